@@ -35,6 +35,7 @@ static const struct register_function {
     {"txn", FUNCTION_TXN},
     {"watch", FUNCTION_WATCH},
     {"add", FUNCTION_ADD},
+    {"append", FUNCTION_APPEND},
     {"transfer", FUNCTION_TRANSFER},
     {"enqueue", FUNCTION_ENQUEUE},
     {"dequeue", FUNCTION_DEQUEUE},

@@ -63,6 +63,7 @@ static const char *const function_names[FUNCTION_COUNT] = {
     [FUNCTION_RENEW] = "renew",
     [FUNCTION_TXN] = "txn",
     [FUNCTION_ADD] = "add",
+    [FUNCTION_APPEND] = "append",
     [FUNCTION_TRANSFER] = "transfer",
     [FUNCTION_ENQUEUE] = "enqueue",
     [FUNCTION_DEQUEUE] = "dequeue",

@@ -65,6 +65,7 @@ enum function {
     FUNCTION_RENEW,
     FUNCTION_TXN,
     FUNCTION_ADD,
+    FUNCTION_APPEND,
     FUNCTION_TRANSFER,
     FUNCTION_ENQUEUE,
     FUNCTION_DEQUEUE,
@@ -83,7 +84,7 @@ enum function {
     FUNCTION_READ, /* of registers: decode-registers.c */
     FUNCTION_WATCH,
 };
-#define FUNCTION_COUNT 36
+#define FUNCTION_COUNT 37
 
 enum code {
     CODE_OK,

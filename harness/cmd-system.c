@@ -555,8 +555,9 @@ system_test(const struct command *self, const char *dir, const char *provider,
     t.system = system_of(t.scenario.system, t.scenario.system_params, &t.room);
     if (t.system == NULL || t.system->process == NULL)
         error_set(&err, ERROR_CONFIG, "%s names no system", path);
-    else
-        t.system->check_params(t.scenario.system_params, &err);
+    else if (t.system->check_params(t.scenario.system_params, &err) == 0)
+        system_judge_check_level("isolation", t.system->promises.isolation,
+                                 &err);
     if (err.kind == ERROR_NONE) {
         system_point(&t, true, "%s describes the system '%s'", path,
                      t.system->name);

@@ -133,6 +133,8 @@ dist_families_DATA = \
 	scenarios/families/retry_pressure.yaml \
 	scenarios/families/append.yaml \
 	scenarios/families/bank.yaml \
+	scenarios/families/kv.yaml \
+	scenarios/families/rw.yaml \
 	scenarios/families/counter.yaml \
 	scenarios/families/slots.yaml \
 	scenarios/families/lease.yaml \

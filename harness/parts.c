@@ -6,6 +6,7 @@
 #include "harness/base/file.h"
 #include "harness/parts.h"
 #include "harness/provider/provider.h"
+#include "harness/system-judge.h"
 #include "systems/system.h"
 #include "workloads/workload.h"
 
@@ -16,11 +17,13 @@ parts_check_workload(const struct scenario *s, const struct workload_ops *ops,
 {
     struct workload *workload =
         ops->new_(s->workload_params, 0, (unsigned)s->client_count, err);
+    int result;
 
     if (workload == NULL)
         return error_wrap(err, "workload");
+    result = system_judge_check_level("level", workload->level, err);
     ops->free(workload);
-    return 0;
+    return result;
 }
 
 static int
@@ -81,7 +84,9 @@ parts_check(const struct scenario *s, struct error *err)
                          "'%s' needs",
                          s->system, workload->capability, s->workload);
     if (parts_check_nodes(s, system, err) < 0 ||
-        system->check_params(s->system_params, err) < 0)
+        system->check_params(s->system_params, err) < 0 ||
+        system_judge_check_level("isolation", system->promises.isolation, err) <
+            0)
         return -1;
     return parts_check_workload(s, workload, err);
 }

@@ -5,14 +5,39 @@
 #include <unistd.h>
 
 #include "analyzer/analyzer.h"
+#include "analyzer/models/model.h"
 #include "harness/live-judge.h"
 #include "harness/system-judge.h"
+
+/* NULL: there is no such level. */
+static const char *
+system_judge_at(const char *model, const char *level)
+{
+    CLEANUP_FREE char *name = xasprintf("%s:%s", model, level);
+    const struct model_ops *found = model_find(name);
+
+    return found == NULL ? NULL : found->name;
+}
+
+int
+system_judge_check_level(const char *key, const char *level, struct error *err)
+{
+    if (level == NULL || system_judge_at(workload_rw_ops.model, level) != NULL)
+        return 0;
+    return error_set(err, ERROR_CONFIG,
+                     "'%s': there is no level '%s'; docs/TRANSACTIONS.md names "
+                     "all, for example snapshot-isolation",
+                     key, level);
+}
 
 const char *
 system_judge_model(const struct system_ops *system, const struct workload *w)
 {
-    if (w->model != NULL)
-        return w->model;
+    const char *level =
+        w->level != NULL ? w->level : system->promises.isolation;
+
+    if (w->ops->transactions && level != NULL)
+        return system_judge_at(w->ops->model, level);
     if (system->promises.at_least_once && w->ops->model_at_least_once != NULL)
         return w->ops->model_at_least_once;
     if (system->promises.eventual && w->ops->model_eventual != NULL)

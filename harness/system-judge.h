@@ -12,7 +12,12 @@
 #include "harness/base/history.h"
 #include "workloads/workload.h"
 
-/* What judges the workload on a system with these promises. */
+/* CONFIG unless 'level', the value of 'key', is NULL or one of isolation. */
+int system_judge_check_level(const char *key, const char *level,
+                             struct error *err);
+
+/* What judges the workload on a system with these promises; the levels of both
+ * were checked. */
 const char *system_judge_model(const struct system_ops *system,
                                const struct workload *w);
 

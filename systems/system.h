@@ -46,6 +46,8 @@ struct system_promises {
     bool at_least_once;
     /* Its nodes agree only some time after the last write. */
     bool eventual;
+    /* The level of its transactions; NULL: strictly serializable. */
+    const char *isolation;
 };
 
 /* ---- optional interfaces ---- */

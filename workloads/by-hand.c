@@ -15,7 +15,10 @@
  *   #  an id, or a whole number     [  a list of whole numbers
  *   ?  a whole number or null       ~  a token; may be left out
  *   {  micro-operations: ["append", key, number] or ["r", key, null]
+ *   <  the same with "w" for "append"   $  a text
  */
+#define BY_HAND_MARKS "#[?~{<$"
+
 static const struct by_hand {
     const char *capability, *function;
     bool mutation;
@@ -60,7 +63,11 @@ static const struct by_hand {
     {"locked_register", "release", true, "lock ~token", NULL},
     {"locked_register", "read", false, "key", "get"},
     {"locked_register", "cas", true, "key ?expected value lock ~token", NULL},
+    {"kv", "get", false, "key", "get"},
+    {"kv", "put", true, "key $value", "put"},
+    {"kv", "append", true, "key $value", NULL},
     {"append", "txn", true, "{value", NULL},
+    {"rw", "txn", true, "<value", NULL},
     {"set", "add", true, "key value", "put"},
     {"set", "read", false, "key", "get"},
     {"watch", "write", true, "{value", NULL},
@@ -104,7 +111,7 @@ by_hand_names(const char *args)
     char *names = xstrdup(args), *to = names;
 
     for (; *args != '\0'; args++)
-        if (strchr("#[?~{", *args) == NULL)
+        if (strchr(BY_HAND_MARKS, *args) == NULL)
             *to++ = *args;
     *to = '\0';
     return names;
@@ -154,7 +161,7 @@ by_hand_whole_numbers(const json_t *list)
 }
 
 static bool
-by_hand_micro_operations(const json_t *list)
+by_hand_micro_operations(const json_t *list, const char *write)
 {
     const json_t *item;
     size_t i;
@@ -165,7 +172,7 @@ by_hand_micro_operations(const json_t *list)
 
         if (json_array_size(item) != 3 || name == NULL ||
             !json_is_integer(json_array_get(item, 1)) ||
-            !(strcmp(name, "append") == 0
+            !(strcmp(name, write) == 0
                   ? json_is_integer(number)
                   : strcmp(name, "r") == 0 && json_is_null(number)))
             return false;
@@ -204,11 +211,15 @@ by_hand_value(char kind, const char *key, const json_t *given, struct arena *a,
         return NULL;
     if (kind == '[' && !by_hand_whole_numbers(given))
         return "no list of 1 to 4 whole numbers, as [1,2]";
-    if (kind == '{' && !by_hand_micro_operations(given))
+    if (kind == '{' && !by_hand_micro_operations(given, "append"))
         return "no list as [[\"append\",0,5],[\"r\",0,null]]";
+    if (kind == '<' && !by_hand_micro_operations(given, "w"))
+        return "no list as [[\"w\",0,5],[\"r\",0,null]]";
+    if (kind == '$' && !json_is_string(given))
+        return "no text, as x1";
     if (kind == '~' && !json_is_integer(given) && !json_is_string(given))
         return "no token";
-    if (strchr("[{~", kind) == NULL && !by_hand_number(key, given) &&
+    if (strchr("[{<$~", kind) == NULL && !by_hand_number(key, given) &&
         !(kind == '?' && json_is_null(given)))
         return kind == '#' ? "no id" : "no whole number from 0";
     return value_from_json(a, given, ret, &ignored) < 0 ? "too long" : NULL;
@@ -229,7 +240,7 @@ by_hand_argument(const struct by_hand *h, const char *word, size_t len,
                  const json_t *args, struct arena *a, struct fields *ret,
                  struct error *err)
 {
-    char kind = strchr("#[?~{", word[0]) == NULL ? ' ' : word[0];
+    char kind = strchr(BY_HAND_MARKS, word[0]) == NULL ? ' ' : word[0];
     size_t skip = kind == ' ' ? 0 : 1;
     char *key = arena_printf(a, "%.*s", (int)(len - skip), word + skip);
     const json_t *given =

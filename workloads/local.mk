@@ -7,7 +7,7 @@ libordeal_workloads_a_SOURCES = \
 	%D%/allocator.c \
 	%D%/allocator.h \
 	%D%/ambiguous-write-retry.c \
-	%D%/append.c %D%/bank.c \
+	%D%/bank.c %D%/kv.c %D%/txn.c \
 	%D%/block-register.c \
 	%D%/by-hand.c %D%/by-hand.h \
 	%D%/expiration-and-recovery.c \

@@ -108,9 +108,10 @@ plain_read(const char *function, struct arena *a, struct workload_step *ret)
 }
 
 struct value
-plain_list_operation(struct arena *a, int64_t key, int64_t number)
+plain_micro_operation(struct arena *a, const char *write, int64_t key,
+                      int64_t number)
 {
-    const char *name = number == 0 ? "r" : "append";
+    const char *name = number == 0 ? "r" : write;
     struct value *items = arena_alloc(a, 3 * sizeof(*items));
 
     items[0] = (struct value){.type = VALUE_STRING,

@@ -68,9 +68,10 @@ void plain_mutation(struct plain *p, unsigned client, const char *function,
 void plain_read(const char *function, struct arena *a,
                 struct workload_step *ret);
 
-/* [append, key, number], or [r, key, nil] for number 0: a part of what a
- * transaction does with lists. */
-struct value plain_list_operation(struct arena *a, int64_t key, int64_t number);
+/* [write, key, number], or ["r", key, null] for number 0: one step of a
+ * transaction. */
+struct value plain_micro_operation(struct arena *a, const char *write,
+                                   int64_t key, int64_t number);
 
 /* For sweeps over every key there ever was; false: done. */
 bool plain_sweep_key(struct plain *p, unsigned *cursor, int64_t *ret);

@@ -32,7 +32,7 @@ watch_new(const json_t *params, uint64_t seed, unsigned client_count,
 static void
 watch_look(int64_t key, struct arena *a, struct workload_step *ret)
 {
-    struct value one = plain_list_operation(a, key, 0);
+    struct value one = plain_micro_operation(a, "append", key, 0);
 
     plain_read("watch", a, ret);
     fields_set_list(a, &ret->op.args, "value", &one, 1);
@@ -52,7 +52,7 @@ watch_next(struct workload *base, unsigned client, struct arena *a,
     }
     plain_mutation(p, client, "write", ret);
     key = plain_key_to_write(p, client, &number);
-    one = plain_list_operation(a, key, number);
+    one = plain_micro_operation(a, "append", key, number);
     fields_set_list(a, &ret->op.args, "value", &one, 1);
 }
 

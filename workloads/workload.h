@@ -52,6 +52,7 @@ struct workload_ops {
     /* For systems that promise 'at_least_once' or 'eventual'; NULL: the same.
      */
     const char *model_at_least_once, *model_eventual;
+    bool transactions;           /* the model has levels of isolation */
     const char *const *checkers; /* that judge it, NULL-terminated */
     struct workload *(*new_)(const json_t *params, uint64_t seed,
                              unsigned client_count, struct error *err);
@@ -88,8 +89,8 @@ struct workload {
     bool stay;
     /* Nothing changes any more: what is read now is final. */
     bool settled;
-    /* What judges it, where that depends on parameters; NULL: as ops say. */
-    const char *model;
+    /* The isolation that transactions are judged at; NULL: the system's. */
+    const char *level;
 };
 
 const struct workload_ops *workload_find(const char *name); /* NULL: none */
@@ -109,7 +110,9 @@ extern const struct workload_ops workload_register_ops;
 extern const struct workload_ops workload_lock_ops;
 extern const struct workload_ops workload_lease_ops;
 extern const struct workload_ops workload_locked_register_ops;
+extern const struct workload_ops workload_kv_ops;
 extern const struct workload_ops workload_append_ops;
+extern const struct workload_ops workload_rw_ops;
 extern const struct workload_ops workload_set_ops;
 extern const struct workload_ops workload_bank_ops;
 extern const struct workload_ops workload_queue_ops;

@@ -29,7 +29,7 @@ typedef void etcd_invoke_function(struct etcd_call *c,
 etcd_invoke_function etcd_invoke_register, etcd_invoke_lock, etcd_invoke_lease,
     etcd_invoke_append, etcd_invoke_set, etcd_invoke_watch, etcd_invoke_bank,
     etcd_invoke_queue, etcd_invoke_unique_ids, etcd_invoke_counter,
-    etcd_invoke_slots;
+    etcd_invoke_slots, etcd_invoke_kv, etcd_invoke_rw;
 
 /* Borrows the cluster. */
 struct client *etcd_client_new(const struct cluster *c,

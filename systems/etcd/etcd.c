@@ -253,14 +253,15 @@ etcd_ready(const struct cluster *c, int64_t timeout_ns,
 
 /* The names, and who serves them, in the same order. */
 static const char *const etcd_capabilities[] = {
-    "register", "lock",  "lease", "locked_register", "append",
-    "set",      "watch", "bank",  "queue",           "unique_ids",
-    "counter",  "slots", NULL};
+    "register", "lock", "lease", "locked_register", "append",  "set",
+    "watch",    "bank", "queue", "unique_ids",      "counter", "slots",
+    "kv",       "rw",   NULL};
 static etcd_invoke_function *const etcd_invokes[] = {
     etcd_invoke_register,   etcd_invoke_lock,    etcd_invoke_lease,
     etcd_invoke_lock,       etcd_invoke_append,  etcd_invoke_set,
     etcd_invoke_watch,      etcd_invoke_bank,    etcd_invoke_queue,
-    etcd_invoke_unique_ids, etcd_invoke_counter, etcd_invoke_slots};
+    etcd_invoke_unique_ids, etcd_invoke_counter, etcd_invoke_slots,
+    etcd_invoke_kv,         etcd_invoke_rw};
 
 static struct client *
 etcd_open_client(const struct cluster *c, const char *capability,

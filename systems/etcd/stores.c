@@ -7,7 +7,7 @@
  *   enqueue   a put of a key of its own; dequeue: the oldest key is looked for,
  *             then deleted if it is still there; drain: all are deleted at once
  *   transfer  both accounts are read, then written if neither has changed
- *   add       so is the counter
+ *   add       so is the counter, and the text of put and append
  *   allocate  the first free slot is looked for, then put if it still is free
  */
 #include "config.h"
@@ -33,40 +33,79 @@ etcd_invoke_unique_ids(struct etcd_call *c, const struct operation *op)
                        (int64_t)c->ret->position.index);
 }
 
-/* A put of what was found to be last changed by 'revision'. */
+/* A put of what was found to be last changed by 'revision'.  Takes the value.
+ */
 static bool
 store_replace(struct etcd_call *c, const char *key, uint64_t revision,
-              int64_t value)
+              json_t *value)
 {
     return etcd_commit(
         c, json_pack("[o]", etcd_unchanged(etcd_base64(key), revision)),
         json_pack("[{s:{s:o, s:o}}]", "request_put", "key", etcd_base64(key),
-                  "value", etcd_text("", value)));
+                  "value", value));
+}
+
+/* The key of an operation, as it was read. */
+struct store_item {
+    const char *name;
+    const char *base64; /* NULL: it is not there */
+    uint64_t revision;
+};
+
+static bool
+store_read(struct etcd_call *c, const struct operation *op, const char *prefix,
+           struct store_item *ret)
+{
+    json_auto_t *json = NULL;
+    const char *value;
+    int64_t key = 0;
+
+    fields_int(&op->args, "key", &key);
+    ret->name = arena_printf(c->arena, "%s%" PRId64, prefix, key);
+    json = etcd_post(c, "/v3/kv/range",
+                     json_pack("{s:o}", "key", etcd_base64(ret->name)), NULL,
+                     NULL);
+    value = json_string_value(json_object_get(store_first(json), "value"));
+    ret->base64 = value == NULL ? NULL : arena_printf(c->arena, "%s", value);
+    ret->revision = etcd_number(store_first(json), "mod_revision");
+    return json != NULL && etcd_answered(json, c->ret) != 0;
 }
 
 void
 etcd_invoke_counter(struct etcd_call *c, const struct operation *op)
 {
-    CLEANUP_FREE char *name = NULL;
-    json_auto_t *json = NULL;
-    const json_t *kv;
-    int64_t key = 0, amount = 0, value = 0;
+    struct store_item item;
+    int64_t amount = 0, value = 0;
 
-    fields_int(&op->args, "key", &key);
     fields_int(&op->args, "value", &amount);
-    name = xasprintf("c%" PRId64, key);
-    json = etcd_post(c, "/v3/kv/range",
-                     json_pack("{s:o}", "key", etcd_base64(name)), NULL, NULL);
-    kv = store_first(json);
-    if (json == NULL || etcd_answered(json, c->ret) == 0 ||
-        (kv != NULL &&
-         !etcd_decode(c->arena, json_string_value(json_object_get(kv, "value")),
-                      &value)))
+    if (!store_read(c, op, "c", &item) ||
+        (item.base64 != NULL && !etcd_decode(c->arena, item.base64, &value)))
         etcd_not_begun(c);
     else if (op->mutation)
-        store_replace(c, name, etcd_number(kv, "mod_revision"), value + amount);
+        store_replace(c, item.name, item.revision,
+                      etcd_text("", value + amount));
     else
         fields_set_int(c->arena, &c->ret->fields, "value", value);
+}
+
+void
+etcd_invoke_kv(struct etcd_call *c, const struct operation *op)
+{
+    const char *text = NULL, *piece = "";
+    struct store_item item;
+
+    fields_string(&op->args, "value", &piece);
+    if (store_read(c, op, "x", &item))
+        text = item.base64 == NULL || strcmp(op->function, "put") == 0
+                   ? ""
+                   : etcd_plain(c->arena, item.base64);
+    if (text == NULL)
+        etcd_not_begun(c);
+    else if (op->mutation)
+        store_replace(c, item.name, item.revision,
+                      etcd_base64(arena_printf(c->arena, "%s%s", text, piece)));
+    else
+        fields_set_string(c->arena, &c->ret->fields, "value", text);
 }
 
 /* ---- slots: a key each while somebody has it ---- */
@@ -101,7 +140,7 @@ store_allocate(struct etcd_call *c)
     for (slot = 0; slot < STORE_SLOTS && (taken >> slot & 1);)
         slot++;
     name = xasprintf("s/%" PRId64, slot);
-    if (slot < STORE_SLOTS && store_replace(c, name, 0, slot))
+    if (slot < STORE_SLOTS && store_replace(c, name, 0, etcd_text("", slot)))
         fields_set_int(c->arena, &c->ret->fields, "value", slot);
 }
 

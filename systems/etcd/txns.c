@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Lists, sets and watched keys.
+ * Transactions over lists or registers, sets and watched keys.
  *
  *   txn    reads all keys of the transaction at one revision, then writes in a
  *          request that holds only while none of them has changed since.  One
- *          without appends ends with the first
+ *          without writes ends with the first
  *   add    a key of its own for each element; read: all of them at once
  *   write  of a watched key: a put
  *   watch  asks for the key's last revision, then watches the key from its
  *          first one on until that has come
  *
- * A list is the text "1,2,3".
+ * A list is the text "1,2,3", a register a list of one.
  */
 #include "config.h"
 
@@ -30,10 +30,11 @@ struct txn_key {
     uint64_t revision; /* 0: it is not there */
     const struct value *items;
     size_t count;
-    bool appended;
+    bool written;
 };
 
 struct txn {
+    bool registers; /* else lists */
     struct txn_key keys[TXN_KEYS_MAX];
     size_t count;
 };
@@ -85,9 +86,14 @@ txn_operation(const struct value *v, int64_t *ret_key, int64_t *ret_number)
         items[0].type != VALUE_STRING || items[1].type != VALUE_INT)
         return false;
     *ret_key = items[1].integer;
-    *ret_number = strcmp(items[0].string.text, "append") == 0 ? items[2].integer
-                                                              : 0; /* a read */
+    *ret_number = strcmp(items[0].string.text, "r") == 0 ? 0 : items[2].integer;
     return true;
+}
+
+static json_t *
+txn_name(const struct txn *t, int64_t key)
+{
+    return etcd_text(t->registers ? "t" : "a", key);
 }
 
 static struct txn_key *
@@ -115,7 +121,7 @@ txn_read_keys(struct etcd_call *c, struct txn *t)
     for (i = 0; i < t->count; i++)
         json_array_append_new(ranges,
                               json_pack("{s:{s:o}}", "request_range", "key",
-                                        etcd_text("a", t->keys[i].key)));
+                                        txn_name(t, t->keys[i].key)));
     json = etcd_post(c, "/v3/kv/txn", json_pack("{s:o}", "success", ranges),
                      NULL, NULL);
     json_array_foreach (json_object_get(json, "responses"), i, answer) {
@@ -152,18 +158,21 @@ txn_apply(struct txn *t, struct arena *a, const struct value *operations,
         txn_operation(operation, &key, &number);
         k = txn_find(t, key);
         memcpy(own, operation->list.items, 3 * sizeof(*own));
-        if (number == 0 && k->count > 0) {
+        if (number == 0 && k->count == 1 && t->registers) {
+            own[2] = k->items[0];
+        } else if (number == 0 && k->count > 0) {
             own[2] =
                 (struct value){.type = VALUE_LIST,
                                .list = {.items = k->items, .count = k->count}};
         } else if (number != 0) {
+            k->count = t->registers ? 0 : k->count;
             longer = arena_alloc(a, (k->count + 1) * sizeof(*longer));
             if (k->count > 0)
                 memcpy(longer, k->items, k->count * sizeof(*longer));
             longer[k->count++] =
                 (struct value){.type = VALUE_INT, .integer = number};
             k->items = longer;
-            k->appended = true;
+            k->written = true;
         }
         ret[i] = (struct value){.type = VALUE_LIST,
                                 .list = {.items = own, .count = 3}};
@@ -179,24 +188,24 @@ txn_commit(struct etcd_call *c, const struct txn *t)
     for (size_t i = 0; i < t->count; i++) {
         const struct txn_key *k = &t->keys[i];
 
-        json_array_append_new(
-            compare, etcd_unchanged(etcd_text("a", k->key), k->revision));
-        if (k->appended)
+        json_array_append_new(compare,
+                              etcd_unchanged(txn_name(t, k->key), k->revision));
+        if (k->written)
             json_array_append_new(puts,
                                   json_pack("{s:{s:o, s:o}}", "request_put",
-                                            "key", etcd_text("a", k->key),
-                                            "value", txn_print_list(k)));
+                                            "key", txn_name(t, k->key), "value",
+                                            txn_print_list(k)));
     }
     etcd_commit(c, compare, puts);
 }
 
-void
-etcd_invoke_append(struct etcd_call *c, const struct operation *op)
+static void
+txn_invoke(struct etcd_call *c, const struct operation *op, bool registers)
 {
     const struct value *operations = fields_get(&op->args, "value");
-    struct txn t = {0};
+    struct txn t = {.registers = registers};
     struct value *answers;
-    bool appends = false;
+    bool writes = false;
     uint64_t revision;
 
     for (size_t i = 0; i < operations->list.count; i++) {
@@ -208,7 +217,7 @@ etcd_invoke_append(struct etcd_call *c, const struct operation *op)
                 .kind = EVENT_FAIL, .error = "invalid_request", .redirect = -1};
             return;
         }
-        appends |= number != 0;
+        writes |= number != 0;
     }
     revision = txn_read_keys(c, &t);
     if (revision == 0) {
@@ -217,13 +226,25 @@ etcd_invoke_append(struct etcd_call *c, const struct operation *op)
     }
     answers = arena_alloc(c->arena, operations->list.count * sizeof(*answers));
     txn_apply(&t, c->arena, operations, answers);
-    if (appends)
+    if (writes)
         txn_commit(c, &t);
     else
         fields_set_int(c->arena, &c->ret->fields, "applied", (int64_t)revision);
     if (c->ret->kind == EVENT_OK)
         fields_set_list(c->arena, &c->ret->fields, "value", answers,
                         operations->list.count);
+}
+
+void
+etcd_invoke_append(struct etcd_call *c, const struct operation *op)
+{
+    txn_invoke(c, op, false);
+}
+
+void
+etcd_invoke_rw(struct etcd_call *c, const struct operation *op)
+{
+    txn_invoke(c, op, true);
 }
 
 /* ---- sets ---- */

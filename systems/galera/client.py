@@ -41,6 +41,18 @@ def transaction(cursor: Any, operations: list[Any]) -> dict[str, Any]:
     return {"value": done}
 
 
+def rw_transaction(cursor: Any, operations: list[Any]) -> dict[str, Any]:
+    done = []
+    for action, key, number in operations:
+        if action == "w":
+            cursor.execute("REPLACE INTO cells VALUES (%s, %s)", (key, number))
+            done.append([action, key, number])
+        else:
+            found = cursor.execute("SELECT v FROM cells WHERE k = %s", (key,))
+            done.append([action, key, cursor.fetchone()[0] if found else None])
+    return {"value": done}
+
+
 def register(cursor: Any, function: str, args: dict[str, Any]) -> dict[str, Any]:
     if function == "write":
         cursor.execute("REPLACE INTO registers VALUES (%s, %s)", (args["key"], args["value"]))
@@ -55,6 +67,8 @@ def register(cursor: Any, function: str, args: dict[str, Any]) -> dict[str, Any]
 
 
 def run(cursor: Any, function: str, args: dict[str, Any]) -> dict[str, Any]:
+    if CAPABILITY == "rw":
+        return rw_transaction(cursor, args["value"])
     if function == "txn":
         return transaction(cursor, args["value"])
     if CAPABILITY == "register":

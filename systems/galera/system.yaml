@@ -4,7 +4,8 @@
 # what its defaults hold.
 name: galera
 client: /usr/bin/python3 client.py # with Debian's python3-pymysql
-capabilities: [append, register, set]
+capabilities: [append, rw, register, set]
+isolation: snapshot-isolation
 packages: [mariadb-server, galera-4]
 files:
   /data/opt/start-galera: start.sh

@@ -4,7 +4,7 @@
 # (https://github.com/patroni/patroni/pull/2689).
 name: patroni-etcd3
 client: /usr/bin/python3 ../patroni/client.py
-capabilities: [register, append, bank, set, queue, unique_ids]
+capabilities: [register, append, rw, bank, set, queue, unique_ids]
 packages: [patroni, python3-etcd, postgresql, etcd-server]
 files: {/data/opt/node.py: ../patroni/node.py}
 ports: [5432]

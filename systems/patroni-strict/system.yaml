@@ -3,7 +3,7 @@
 # without one (Patroni's synchronous_mode and synchronous_mode_strict).
 name: patroni-strict
 client: /usr/bin/python3 ../patroni/client.py
-capabilities: [register, append, bank, set, queue, unique_ids]
+capabilities: [register, append, rw, bank, set, queue, unique_ids]
 packages: [patroni, python3-etcd, postgresql, etcd-server]
 files: {/data/opt/node.py: ../patroni/node.py}
 ports: [5432]

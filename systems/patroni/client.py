@@ -26,6 +26,7 @@ BEGIN = """BEGIN ISOLATION LEVEL SERIALIZABLE;
 
 PUT = "INSERT INTO registers VALUES (%s, %s) ON CONFLICT (k) DO UPDATE SET v = excluded.v"
 APPEND = "INSERT INTO lists VALUES (%s, ARRAY[%s::bigint]) ON CONFLICT (k) DO UPDATE SET v = lists.v || excluded.v"
+PUT_CELL = "INSERT INTO cells VALUES (%s, %s) ON CONFLICT (k) DO UPDATE SET v = excluded.v"
 PAY_IN = "INSERT INTO accounts VALUES (%s, %s) ON CONFLICT (k) DO UPDATE SET v = accounts.v + excluded.v"
 TAKE_OUT = """DELETE FROM queues WHERE id = (
     SELECT id FROM queues WHERE k = %s ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED) RETURNING v"""
@@ -62,6 +63,14 @@ def txn(ask: Ask, args: Args) -> Args:
     return {"value": done}
 
 
+def rw_txn(ask: Ask, args: Args) -> Args:
+    done = []
+    for action, key, number in args["value"]:
+        found = ask(PUT_CELL, key, number) if action == "w" else ask("SELECT v FROM cells WHERE k = %s", key)
+        done.append([action, key, found[0] if found else number])
+    return {"value": done}
+
+
 def transfer(ask: Ask, args: Args) -> Args:
     if args["from"] is not None:
         balance = ask("SELECT v FROM accounts WHERE k = %s", args["from"])
@@ -91,6 +100,7 @@ FUNCTIONS: dict[str, Callable[[Ask, Args], Args]] = {
     "register write": write,
     "register cas": cas,
     "append txn": txn,
+    "rw txn": rw_txn,
     "bank transfer": transfer,
     "bank read": lambda ask, _: {"value": ask("SELECT ARRAY[k, v] FROM accounts")},
     "set add": add,

@@ -29,6 +29,7 @@ CREATE DATABASE t OWNER client;
 \\c t client
 CREATE TABLE registers (k bigint PRIMARY KEY, v bigint NOT NULL);
 CREATE TABLE lists (k bigint PRIMARY KEY, v bigint[] NOT NULL);
+CREATE TABLE cells (k bigint PRIMARY KEY, v bigint NOT NULL);
 CREATE TABLE accounts (k bigint PRIMARY KEY, v bigint NOT NULL);
 CREATE TABLE sets (k bigint, v bigint, PRIMARY KEY (k, v));
 CREATE TABLE queues (id bigserial PRIMARY KEY, k bigint NOT NULL, v bigint NOT NULL);

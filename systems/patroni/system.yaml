@@ -5,7 +5,7 @@
 # ../patroni-strict waits for a standby.
 name: patroni
 client: /usr/bin/python3 client.py # with Debian's python3-psycopg2
-capabilities: [register, append, bank, set, queue, unique_ids]
+capabilities: [register, append, rw, bank, set, queue, unique_ids]
 packages: [patroni, python3-etcd, postgresql, etcd-server]
 files: {/data/opt/node.py: node.py}
 ports: [5432]

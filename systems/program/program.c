@@ -27,10 +27,12 @@
 #define PROGRAM_SERVES "serves"
 
 static const char *const program_keys[] = {
-    "client",       "description", "packages", "files",        "install",
-    "start",        "stop",        "status",   "ports",        "peer_port",
-    "capabilities", "promises",    "data",     "directory",    "setup",
-    "recovery_s",   "binary",      "nodes",    NODE_SIZE_KEYS, NULL};
+    "client",  "description", "packages",     "files",
+    "install", "start",       "stop",         "status",
+    "ports",   "peer_port",   "capabilities", "promises",
+    "data",    "directory",   "setup",        "recovery_s",
+    "binary",  "nodes",       "isolation",    NODE_SIZE_KEYS,
+    NULL};
 
 static const char *const program_promises[] = {
     "remembers", "positions", "one_primary", "at_least_once", "eventual", NULL};
@@ -648,6 +650,7 @@ program_describe(const char *name, const json_t *params,
                  struct system_room *room)
 {
     const json_t *ports = json_object_get(params, "ports");
+    const json_t *isolation = json_object_get(params, "isolation");
     unsigned nodes = program_number(params, "nodes");
     struct system_ops *ops = &room->ops;
     size_t i;
@@ -680,6 +683,9 @@ program_describe(const char *name, const json_t *params,
         .one_primary = program_promise(params, "one_primary"),
         .at_least_once = program_promise(params, "at_least_once"),
         .eventual = program_promise(params, "eventual")};
+    if (isolation != NULL)
+        ops->promises.isolation =
+            program_keep(room, json_string_value(isolation));
     if (json_is_true(json_object_get(params, "status")))
         ops->status = &program_status_ops;
     room->data = (struct system_data){PROGRAM_DATA, room->files};

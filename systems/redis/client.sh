@@ -36,6 +36,7 @@ set -f
 ends=$(printf '\r\n.')
 ends=${ends%.}
 IFS= read -r line
+field capability && capability=$value
 echo '{"protocol":1}'
 while IFS= read -r line; do
     field id && id=$value
@@ -43,14 +44,19 @@ while IFS= read -r line; do
     field host && host=$value
     field port && port=$value
     field timeout_ms && seconds=$(((value + 999) / 1000))
-    field key && key=r$value
+    field key && key=$capability$value
     field value && new=$value
     field expected && expected=$value
+    case $function in
+    get) function='read' ;;
+    put) function='write' ;;
+    esac
     case $function in
     # Replicas answer, too, with what they had some time ago.
     read) ask "ROLE
 GET $key" ;;
     write) ask "SET $key $new" ;;
+    append) ask "APPEND $key $new" ;;
     cas) ask "EVAL \"local v = redis.call('GET', KEYS[1]) if v == ARGV[1] then redis.call('SET', KEYS[1], ARGV[2]) return 'swapped' end return v\" 1 $key $expected $new" ;;
     status) ask ROLE ;;
     esac
@@ -63,9 +69,9 @@ GET $key" ;;
     read:*' master '*' $-1 +OK') answer ok '"result":{"value":null}' ;;
     read:*' master '*' +OK')
         value=${reply% +OK}
-        answer ok "\"result\":{\"value\":${value##* }}"
+        answer ok "\"result\":{\"value\":\"${value##* }\"}"
         ;;
-    write:'+OK +OK') answer ok ;;
+    write:'+OK +OK' | append::*' +OK') answer ok ;;
     cas:'$7 swapped +OK') answer ok '"result":{"code":"ok"}' ;;
     cas:'$-1 +OK') answer ok '"result":{"code":"value_mismatch"}' ;;
     cas:'$'*' +OK')

@@ -5,7 +5,7 @@
 # "Redis Sentinel": asynchronous replication).
 name: redis
 client: sh client.sh
-capabilities: [register]
+capabilities: [register, kv]
 packages: [redis-tools]  # has the server, too; redis-server would start one here
 files: {/data/opt/start-redis: start.sh}
 ports: [6379, 26379]

@@ -53,6 +53,7 @@ check 'a word that means nothing' without '{adress}' 's/{address}/{adress}/'
 check 'a file that is not there' without 'server.px' 's/: server.py/: server.px/'
 check 'a name that is taken' \
     sh -c 'sed "s/^name: kv/name: etcd/" kv/system.yaml >kv/etcd.yaml; "$1" plan register-control --system kv/etcd.yaml 2>&1 | grep "another name"' sh "$ordeal"
+check 'a level that is none' without "no level 'snapshots'" 's/^ports:.*/&\nisolation: snapshots/'
 check 'a key that is none' without "'prots'" 's/^ports:/prots:/'
 
 rm -rf broken

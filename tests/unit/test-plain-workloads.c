@@ -147,7 +147,7 @@ serve_lists(struct store *s, const struct operation *op, struct arena *a,
         memcpy(own, items, 3 * sizeof(*own));
         answers[i] = (struct value){.type = VALUE_LIST,
                                     .list = {.items = own, .count = 3}};
-        if (strcmp(items[0].string.text, "append") == 0) {
+        if (strcmp(items[0].string.text, "r") != 0) {
             if (!store_errs(s))
                 put(s, key, items[2].integer);
         } else {
@@ -155,6 +155,47 @@ serve_lists(struct store *s, const struct operation *op, struct arena *a,
         }
     }
     fields_set_list(a, &r->fields, "value", answers, all->list.count);
+    return true;
+}
+
+/* As lists, of which reads show the last item. */
+static bool
+serve_rw(struct store *s, const struct operation *op, struct arena *a,
+         struct attempt_result *r)
+{
+    const struct value *all;
+
+    CHECK(serve_lists(s, op, a, r));
+    all = fields_get(&r->fields, "value");
+    for (size_t i = 0; i < all->list.count; i++) {
+        struct value *v = (struct value *)&all->list.items[i].list.items[2];
+
+        if (v->type == VALUE_LIST)
+            *v = v->list.count == 0 ? (struct value){.type = VALUE_NULL}
+                                    : v->list.items[v->list.count - 1];
+    }
+    return true;
+}
+
+/* It errs by executing a write twice. */
+static bool
+serve_kv(struct store *s, const struct operation *op, struct arena *a,
+         struct attempt_result *r)
+{
+    int64_t key = arg(op, "key");
+    const char *text = "";
+
+    if (fields_string(&op->args, "value", &text)) {
+        for (int times = store_errs(s) ? 2 : 1; times > 0; times--) {
+            if (strcmp(op->function, "put") == 0)
+                s->objects[key].count = 0;
+            put(s, key, strtol(text + 1, NULL, 10));
+        }
+        return true;
+    }
+    for (size_t i = 0; i < s->objects[key].count; i++)
+        text = arena_printf(a, "%sx%d", text, (int)s->objects[key].items[i]);
+    fields_set_string(a, &r->fields, "value", text);
     return true;
 }
 
@@ -298,6 +339,8 @@ static const struct trial trials[] = {
     {&workload_locked_register_ops, serve_lock, serve_register,
      "{\"fenced\":0}"},
     {&workload_append_ops, serve_lists, NULL, NULL},
+    {&workload_rw_ops, serve_rw, NULL, NULL},
+    {&workload_kv_ops, serve_kv, NULL, NULL},
     {&workload_watch_ops, serve_lists, NULL, NULL},
     {&workload_set_ops, serve_set, NULL, NULL},
     {&workload_bank_ops, serve_bank, NULL, NULL},

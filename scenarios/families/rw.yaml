@@ -1,0 +1,17 @@
+# SPDX-License-Identifier: Apache-2.0
+description: >-
+  Transactions that write registers and read them, at every node.
+workload:
+  name: rw
+  clients: 8
+  rate: 40
+system: etcd
+nodes: 3
+nemeses:
+  [control, crash-restart, partition-heal, failovers, node-crash, node-cut, node-outages]
+evidence: # a minute
+  operations: 100 # a member that is cut off costs each client its patience
+# What fails while such an operation is prepared certainly did not happen.
+evidence_under:
+  crash-restart:
+    unknown_attempts: 0

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Texts by key that are put, appended to and read.  The pieces of a key are
+ * "x1", "x2", ..., so that a read shows each write since the last put: one that
+ * was executed twice, too, which a register would hide.
+ */
+#include "config.h"
+
+#include <inttypes.h>
+
+#include "workloads/plain.h"
+
+enum kv_action { KV_GET, KV_PUT, KV_APPEND };
+static const char *const kv_actions[] = {"get", "put", "append"};
+static const int kv_weights[] = {45, 10, 45};
+
+static struct workload *
+kv_new(const json_t *params, uint64_t seed, unsigned client_count,
+       struct error *err)
+{
+    const struct plain_words words = {kv_actions, kv_weights,
+                                      ARRAY_LEN(kv_weights), NULL, 0};
+    struct plain *p = xcalloc(1, sizeof(*p));
+
+    p->keys = 4;
+    p->key_writes = 64;
+    if (plain_begin(p, &workload_kv_ops, &words, params, seed, client_count,
+                    err) == 0)
+        return &p->base;
+    free(p);
+    return NULL;
+}
+
+static void
+kv_get(int64_t key, struct arena *a, struct workload_step *ret)
+{
+    plain_read("get", a, ret);
+    fields_set_int(a, &ret->op.args, "key", key);
+}
+
+static void
+kv_next(struct workload *base, unsigned client, struct arena *a,
+        struct workload_step *ret)
+{
+    struct plain *p = (struct plain *)base;
+    unsigned action = plain_action(p, client);
+    int64_t number;
+
+    if (action == KV_GET) {
+        kv_get(plain_key(p, client), a, ret);
+        return;
+    }
+    plain_mutation(p, client, kv_actions[action], ret);
+    fields_set_int(a, &ret->op.args, "key",
+                   plain_key_to_write(p, client, &number));
+    fields_set_string(a, &ret->op.args, "value",
+                      arena_printf(a, "x%" PRId64, number));
+}
+
+static bool
+kv_sweep(struct workload *base, unsigned *cursor, struct arena *a,
+         struct workload_step *ret)
+{
+    int64_t key;
+
+    if (!plain_sweep_key((struct plain *)base, cursor, &key))
+        return false;
+    kv_get(key, a, ret);
+    return true;
+}
+
+static const char *const kv_checkers[] = {"linearizable", NULL};
+
+const struct workload_ops workload_kv_ops = {
+    .name = "kv",
+    .description = "texts by key that are put, appended to and read",
+    .capability = "kv",
+    .model = "kv",
+    .checkers = kv_checkers,
+    .new_ = kv_new,
+    .setup = plain_no_setup,
+    .next = kv_next,
+    .done = plain_done,
+    .sweep = kv_sweep,
+    .free = plain_free,
+};
