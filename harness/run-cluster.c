@@ -366,6 +366,16 @@ run_record_disks(struct run *r, struct error *err)
     return 0;
 }
 
+/* People who get the cluster may inject any fault. */
+static bool
+run_changes_clocks(const struct run *r)
+{
+    for (size_t i = 0; i < r->plan.entry_count; i++)
+        if ((r->plan.entries[i].ops->nodes & NODE_CLOCK) != 0)
+            return true;
+    return r->options->by_hand != NULL || r->options->keep;
+}
+
 int
 run_phase_provision(struct run *r, struct error *err)
 {
@@ -379,6 +389,7 @@ run_phase_provision(struct run *r, struct error *err)
         .packages = system_packages(r->system, s->system_params),
         .node_count = (unsigned)s->node_count,
         .client_count = (unsigned)s->client_count,
+        .clocks = run_changes_clocks(r),
         .given_up = by_hand == NULL ? signals_came : by_hand->given_up,
         .name = by_hand == NULL ? NULL : by_hand->name,
     };

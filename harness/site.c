@@ -40,6 +40,7 @@ site_open(struct site *s, const struct site_options *o, struct clock *clock,
         .client_host_count = o->client_count < CLIENT_HOST_COUNT_MAX
                                  ? o->client_count
                                  : CLIENT_HOST_COUNT_MAX,
+        .clocks = o->clocks,
         .given_up = o->given_up,
     };
 

@@ -21,6 +21,7 @@ struct site_options {
     const char *const *packages; /* see struct cluster_spec */
     unsigned node_count;
     unsigned client_count;  /* that are to have hosts, shared or not */
+    bool clocks;            /* see struct cluster_spec */
     bool (*given_up)(void); /* see struct cluster_spec */
 };
 

@@ -777,7 +777,7 @@ kubevirt_facts(struct provider *p)
 const struct provider_ops provider_kubevirt_ops = {
     .name = "kubevirt",
     .description = "virtual machines of KubeVirt in a Kubernetes cluster",
-    .traits = NODE_MACHINE | NODE_KERNEL | NODE_OUTLIVES,
+    .traits = NODE_MACHINE | NODE_KERNEL | NODE_OUTLIVES | NODE_CLOCK,
     .remote = &remote_ssh_ops,
     .checks = kubevirt_checks,
     .check_fault = access_check_fault,

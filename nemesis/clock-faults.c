@@ -23,7 +23,10 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/params.h"
+#include "harness/wallclock/wallclock.h"
+#include "nemesis/daemon.h"
 #include "nemesis/fanout.h"
+#include "nemesis/guest.h"
 #include "nemesis/held.h"
 #include "nemesis/registry.h"
 #include "nemesis/target.h"
@@ -292,6 +295,44 @@ clock_show_gain(json_t *evidence, const char *key, struct clock_gain g)
 
 /* ---- inject ---- */
 
+/* Without a kernel of its own a node has its clock from a library, and a daemon
+ * that did not load it would not notice the fault.  One that has just started
+ * may still be loading it. */
+static int
+clock_check_daemon(const struct fault_world *w, unsigned node,
+                   struct error *err)
+{
+    static const char script[] =
+        "for try in 1 2 3 4 5 6 7 8 9 10; do\n"
+        "    [ -e /proc/$1/exe ] || exit 0\n"
+        "    ! grep -qF " WALLCLOCK_FILE " /proc/$1/maps || exit 0\n"
+        "    sleep 0.2\n"
+        "done\n"
+        "exit 1\n";
+    CLEANUP(exec_result_release) struct exec_result result;
+    struct system_node n = world_node(w, node);
+    struct process_id daemon = {0};
+    char pid[16];
+    const char *const argv[] = {"sh", "-c", script, "sh", pid, NULL};
+
+    exec_result_init(&result);
+    if (w->provider == NULL || (w->provider->ops->traits & NODE_KERNEL) != 0 ||
+        w->system->process == NULL)
+        return 0;
+    if (w->system->process->look(&n, &daemon, err) < 0)
+        return -1;
+    snprintf(pid, sizeof(pid), "%d", (int)daemon.pid);
+    if (guest_exec(n.remote, argv, NULL, &result, err) < 0)
+        return -1;
+    if (result.status == 0)
+        return 0;
+    return error_set(
+        err, ERROR_ENVIRONMENT,
+        "node '%s': the daemon reads this host's clock, because it is linked "
+        "statically or drops LD_PRELOAD; use virtual machines",
+        w->cluster->nodes[node].name);
+}
+
 static int
 clock_inject_node(void *ctx, unsigned node, struct error *err)
 {
@@ -303,7 +344,8 @@ clock_inject_node(void *ctx, unsigned node, struct error *err)
 
     for (int i = 0; i < 2; i++)
         snprintf(texts[i], sizeof(texts[i]), "%" PRId64, c->args[i]);
-    if (clock_read(f->world, node, &c->before[node], err) < 0)
+    if (clock_check_daemon(f->world, node, err) < 0 ||
+        clock_read(f->world, node, &c->before[node], err) < 0)
         return -1;
     c->known[node] = true;
     if (held_start(f, node, f->ops->name, args, err) < 0)
@@ -573,7 +615,7 @@ clock_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 }
 
 #define CLOCK_OPS                                                              \
-    .takes = FAULT_TAKES_CLOCK, .nodes = NODE_KERNEL,                          \
+    .takes = FAULT_TAKES_CLOCK, .nodes = NODE_CLOCK,                           \
     .available = held_available, .undo_record = held_undo_record,              \
     .inject = clock_inject, .renew = held_renew, .prove = clock_prove,         \
     .heal = clock_heal, .undo = held_undo, .teardown = clock_teardown

@@ -106,6 +106,7 @@ fault_check_provider(const struct fault_ops *ops,
         {NODE_KERNEL, "nodes with a kernel and a disk of their own"},
         {NODE_SWITCHED, "nodes whose network is the driver's switch"},
         {NODE_LOSES, "nodes that lose with their power what was not flushed"},
+        {NODE_CLOCK, "nodes with a clock of their own"},
     };
 
     for (size_t i = 0; i < ARRAY_LEN(traits); i++) {

@@ -91,6 +91,8 @@ nemesis_inject(struct nemesis *n, struct nemesis_active *a)
     nemesis_step(n, a, "journalled", NULL, NULL);
     if (fault_inject(&a->fault, &err) < 0) {
         snprintf(n->hand_error, sizeof(n->hand_error), "%s", err.text);
+        log_warning("nemesis", "fault %" PRIu64 " was not injected: %s",
+                    a->entry->id, err.text);
         nemesis_step(n, a, "injected", NULL, err.text);
         a->due_ns = nemesis_now_ns(n);
         return;

@@ -89,7 +89,7 @@ layers() {
         sources | grep -E "^$dir/" | xargs -r grep -nE "#include \"($forbidden)"
     done <<'END'
 harness/base harness/(remote|fabric|platter|provider)/|nemesis/|workloads/|systems/|analyzer/|artifacts/
-harness/(remote|fabric|platter|datafs) harness/provider/|harness/[a-z-]*\.h|nemesis/|workloads/|systems/|analyzer/|artifacts/
+harness/(remote|fabric|platter|datafs|wallclock) harness/provider/|harness/[a-z-]*\.h|nemesis/|workloads/|systems/|analyzer/|artifacts/
 harness/provider harness/[a-z-]*\.h|nemesis/|workloads/|systems/|analyzer/|artifacts/
 analyzer harness/(remote|provider)/|harness/[a-z-]*\.h|nemesis/|workloads/|systems/|replica/
 workloads nemesis/|analyzer/|artifacts/|harness/provider/libvirt

@@ -14,7 +14,7 @@ libordeal_platter_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) \
 ORDEAL_PLATTER_LIBS = libordeal-platter.a \
 	$(ORDEAL_BASE_LIBS)
 
-# The nbdkit plugin: the one shared object, made without libtool.  Never with
+# The nbdkit plugin: a shared object, made without libtool.  Never with
 # sanitizers, which would have to be loaded into nbdkit first; the store and
 # the control protocol are tested under them by unit tests.
 platterdir = $(pkglibdir)

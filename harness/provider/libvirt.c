@@ -821,8 +821,8 @@ libvirt_machine_of(struct provider *p, unsigned node)
 const struct provider_ops provider_libvirt_ops = {
     .name = "libvirt",
     .description = "virtual machines by QEMU through libvirt on this host",
-    .traits =
-        NODE_MACHINE | NODE_KERNEL | NODE_SWITCHED | NODE_OUTLIVES | NODE_LOSES,
+    .traits = NODE_MACHINE | NODE_KERNEL | NODE_SWITCHED | NODE_OUTLIVES |
+              NODE_LOSES | NODE_CLOCK,
     .remote = &remote_ssh_ops,
     .checks = libvirt_checks,
     .open = libvirt_open,

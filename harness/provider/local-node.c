@@ -25,6 +25,7 @@
 #include "harness/provider/local-node.h"
 #include "harness/provider/provider.h"
 #include "harness/remote/local.h"
+#include "harness/wallclock/wallclock.h"
 
 #define LOCAL_NODE_WORDS_MAX 512
 #define LOCAL_NODE_PREFIX_BITS 24
@@ -110,6 +111,25 @@ local_node_program(struct words *w, const char *name)
 }
 
 static int
+local_node_add_clock(struct words *w, const struct local_node_config *c,
+                     struct error *err)
+{
+    static const char right[sizeof(struct wallclock)];
+    const char *file = arena_printf(&w->arena, "%s/wallclock", c->dir);
+    CLEANUP_FREE char *tree = self_build_tree();
+    CLEANUP_FREE char *library =
+        tree == NULL ? self_installed(ORDEAL_PKGLIBDIR "/ordeal-wallclock.so")
+                     : xasprintf("%s/ordeal-wallclock.so", tree);
+
+    WORDS(w, "--bind", file, WALLCLOCK_FILE, "--ro-bind",
+          arena_strdup(&w->arena, library), WALLCLOCK_LIBRARY, "--setenv",
+          "LD_PRELOAD", WALLCLOCK_LIBRARY);
+    /* Else a daemon with AddressSanitizer refuses any preloaded library. */
+    WORDS(w, "--setenv", "ASAN_OPTIONS", "verify_asan_link_order=0");
+    return file_write_atomic(file, right, sizeof(right), 0644, err);
+}
+
+static int
 local_node_words(struct words *w, const struct local_node_config *c,
                  struct error *err)
 {
@@ -126,6 +146,8 @@ local_node_words(struct words *w, const struct local_node_config *c,
           arena_printf(&w->arena, "%s/data", c->dir), "/data");
     if (c->data_socket != 0)
         WORDS(w, "--dev-bind", "/dev/fuse", "/dev/fuse");
+    if (c->clock && local_node_add_clock(w, c, err) < 0)
+        return -1;
     WORDS(w, "--ro-bind", local_node_program(w, "ordeal-svc"),
           LOCAL_NODE_PROGRAMS "/svc", "--ro-bind",
           local_node_program(w, "ordeal-node"),

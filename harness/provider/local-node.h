@@ -34,6 +34,7 @@ struct local_node_config {
     const char *shared_dir; /* exists; the node sees it as NODE_SHARED_DIR */
     unsigned index, node_count, client_host_count;
     int data_socket; /* to datafs.h; 0: /data is DIR/data itself */
+    bool clock; /* its daemons get a wall clock of their own (wallclock.h) */
 };
 
 /*

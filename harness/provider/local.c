@@ -55,6 +55,7 @@ struct local {
     char *begin_with;             /* DIR/n1/data ...; NULL: empty */
     char *disk_logs;              /* DIR/n1/disk.log ...; NULL: none */
     int64_t disk_zero_ns;         /* when their times begin */
+    bool clocks;                  /* struct cluster_spec */
     bool loses;                   /* a power cut, what was not flushed: */
     struct datafs data[NODE_COUNT_MAX];
     uint64_t cut_count[NODE_COUNT_MAX];
@@ -225,6 +226,7 @@ local_start_node(struct local *l, unsigned index, struct error *err)
         .index = index,
         .node_count = l->cluster->node_count,
         .client_host_count = l->client_host_count,
+        .clock = l->clocks,
     };
     CLEANUP_FREE char *log =
         l->disk_logs == NULL
@@ -398,6 +400,7 @@ local_make(struct local *l, const struct cluster_spec *spec, struct error *err)
     if (cluster_save(l->cluster, "local", json_object(), err) < 0)
         return -1;
     l->client_host_count = spec->client_host_count;
+    l->clocks = spec->clocks;
     l->loses = datafs_check(&ignored) == 0;
     for (unsigned i = 0; i < spec->node_count; i++) {
         if (spec->given_up != NULL && spec->given_up())
@@ -658,7 +661,7 @@ local_recover(const char *runtime_dir, struct error *err)
 const struct provider_ops provider_local_ops = {
     .name = "local",
     .description = "processes of this host in namespaces of their own",
-    .traits = NODE_SWITCHED | NODE_LOSES,
+    .traits = NODE_SWITCHED | NODE_LOSES | NODE_CLOCK,
     .check_trait = local_check_trait,
     .machine = &local_machine_ops,
     .checks = local_checks,

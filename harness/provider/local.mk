@@ -2,6 +2,7 @@
 include harness/fabric/local.mk
 include harness/platter/local.mk
 include harness/datafs/local.mk
+include harness/wallclock/local.mk
 noinst_LIBRARIES += libordeal-provider.a
 libordeal_provider_a_SOURCES = \
 	%D%/accelerator.c %D%/accelerator.h \
@@ -25,7 +26,8 @@ libordeal_provider_a_SOURCES = \
 	%D%/runtime-dir.c %D%/runtime-dir.h \
 	%D%/supervise.c %D%/supervise.h
 libordeal_provider_a_CPPFLAGS = $(AM_CPPFLAGS) $(LIBVIRT_CFLAGS) \
-	$(JANSSON_CFLAGS) -DORDEAL_LIBEXECDIR='"$(pkglibexecdir)"'
+	$(JANSSON_CFLAGS) -DORDEAL_LIBEXECDIR='"$(pkglibexecdir)"' \
+	-DORDEAL_PKGLIBDIR='"$(pkglibdir)"'
 # The provider kubevirt is a library of its own, and the two need each other.
 ORDEAL_PROVIDER_LIBS = libordeal-provider.a libordeal-kubevirt.a \
 	libordeal-provider.a libordeal-image.a \

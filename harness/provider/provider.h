@@ -103,6 +103,7 @@ struct cluster_spec {
     unsigned port_count;   /* at most NODE_PORT_COUNT_MAX */
     /* Hosts from which clients dial, where they can be had; 0: none. */
     unsigned client_host_count;
+    bool clocks; /* faults may change the wall clocks of nodes */
     /* Asked every few seconds while machines boot: true ends create with an
      * error.  Any thread.  NULL: it waits to the end. */
     bool (*given_up)(void);
@@ -131,10 +132,11 @@ struct provider_check {
 /* What the nodes of a provider are beyond a place to run programs. */
 enum node_trait {
     NODE_MACHINE = 1 << 0,  /* a machine: provider_ops.machine */
-    NODE_KERNEL = 1 << 1,   /* clock, memory, processors, disk of its own */
+    NODE_KERNEL = 1 << 1,   /* memory, processors, disk of its own */
     NODE_SWITCHED = 1 << 2, /* on a switch of this process: .fabric */
     NODE_OUTLIVES = 1 << 3, /* runs on when its driver is killed */
     NODE_LOSES = 1 << 4,    /* with its power, what was not flushed */
+    NODE_CLOCK = 1 << 5,    /* a wall clock of its own: cluster_spec.clocks */
 };
 
 struct provider_ops {

@@ -2,7 +2,8 @@
 /*
  * Harm to the wall clock.  What it should say is known at each moment from
  * CLOCK_MONOTONIC_RAW, which neither steps nor slews touch: the note has one
- * pair of readings from before.
+ * pair of readings from before.  The clock is the kernel's, or on a local node
+ * that of wallclock.h.
  *
  * Failure modes: a kernel that refuses to set the clock (no CAP_SYS_TIME) fails
  * the act; frequency and steps are undone together, so half a harm is undone
@@ -17,6 +18,7 @@
 #include <sys/timex.h>
 #include <time.h>
 
+#include "harness/wallclock/wallclock.h"
 #include "nemesis/harm/harm.h"
 
 #define NS_PER_S INT64_C(1000000000)
@@ -38,13 +40,58 @@ harm_clock_ns(int clock_id)
     return t.tv_sec * NS_PER_S + t.tv_nsec;
 }
 
+/* NULL: the kernel's clock is the node's. */
+static struct wallclock *
+clock_local(void)
+{
+    static struct wallclock *mapped;
+
+    if (mapped == NULL)
+        mapped = wallclock_map(O_RDWR);
+    return mapped;
+}
+
+static int64_t
+clock_wall_ns(void)
+{
+    const struct wallclock *local = clock_local();
+    int64_t ns = harm_clock_ns(CLOCK_REALTIME);
+
+    return local == NULL ? ns : ns + wallclock_error_ns(local, ns);
+}
+
+/* Lets the clock gain 'ppm' on the rate that the note has. */
+static int
+clock_set_rate(const struct harm_note *note, int64_t ppm, struct error *err)
+{
+    struct wallclock *local = clock_local();
+    struct timex t = {
+        .modes = ADJ_TICK | ADJ_FREQUENCY,
+        .tick = (long)(note->refs[REF_TICK] + ppm / CLOCK_TICK_PPM),
+        .freq = (long)(note->refs[REF_FREQUENCY] +
+                       ppm % CLOCK_TICK_PPM * CLOCK_PPM_UNIT),
+    };
+
+    if (local != NULL) {
+        local->ppm = 0;
+        local->since_ns = harm_clock_ns(CLOCK_REALTIME);
+        local->ppm = ppm;
+    } else if (adjtimex(&t) < 0) {
+        return error_errno(err, ERROR_ENVIRONMENT, errno, "adjtimex");
+    }
+    return 0;
+}
+
 static int
 clock_write(int64_t realtime_ns, struct error *err)
 {
     struct timespec t = {.tv_sec = realtime_ns / NS_PER_S,
                          .tv_nsec = realtime_ns % NS_PER_S};
+    struct wallclock *local = clock_local();
 
-    if (realtime_ns < 0 || clock_settime(CLOCK_REALTIME, &t) < 0)
+    if (local != NULL)
+        local->step_ns += realtime_ns - clock_wall_ns();
+    else if (realtime_ns < 0 || clock_settime(CLOCK_REALTIME, &t) < 0)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "clock_settime");
     return 0;
 }
@@ -58,7 +105,7 @@ harm_clock_look(struct error *err)
     if (adjtimex(&t) < 0)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "adjtimex");
     raw_ns = harm_clock_ns(CLOCK_MONOTONIC_RAW);
-    realtime_ns = harm_clock_ns(CLOCK_REALTIME);
+    realtime_ns = clock_wall_ns();
     printf("{\"raw_ns\":%" PRId64 ",\"realtime_ns\":%" PRId64
            ",\"tick_us\":%ld,\"frequency\":%ld}\n",
            raw_ns, realtime_ns, t.tick, t.freq);
@@ -93,19 +140,15 @@ clock_prepare(struct harm *h, struct error *err)
     h->note.refs[REF_TICK] = t.tick;
     h->note.refs[REF_FREQUENCY] = t.freq;
     h->note.refs[REF_RAW] = harm_clock_ns(CLOCK_MONOTONIC_RAW);
-    h->note.refs[REF_REALTIME] = harm_clock_ns(CLOCK_REALTIME);
+    h->note.refs[REF_REALTIME] = clock_wall_ns();
     return 0;
 }
 
 static int
 clock_undo(const struct harm_note *note, struct error *err)
 {
-    struct timex t = {.modes = ADJ_TICK | ADJ_FREQUENCY,
-                      .tick = (long)note->refs[REF_TICK],
-                      .freq = (long)note->refs[REF_FREQUENCY]};
-
-    if (adjtimex(&t) < 0)
-        return error_errno(err, ERROR_ENVIRONMENT, errno, "adjtimex");
+    if (clock_set_rate(note, 0, err) < 0)
+        return -1;
     return clock_write(clock_should_ns(note), err);
 }
 
@@ -166,17 +209,7 @@ const struct harm_kind harm_clock_strobe = {
 static int
 clock_drift_act(struct harm *h, struct error *err)
 {
-    int64_t ticks = h->args[0] / CLOCK_TICK_PPM;
-    int64_t rest_ppm = h->args[0] % CLOCK_TICK_PPM;
-    struct timex t = {
-        .modes = ADJ_TICK | ADJ_FREQUENCY,
-        .tick = (long)(h->note.refs[REF_TICK] + ticks),
-        .freq = (long)(h->note.refs[REF_FREQUENCY] + rest_ppm * CLOCK_PPM_UNIT),
-    };
-
-    if (adjtimex(&t) < 0)
-        return error_errno(err, ERROR_ENVIRONMENT, errno, "adjtimex");
-    return 0;
+    return clock_set_rate(&h->note, h->args[0], err);
 }
 
 const struct harm_kind harm_clock_drift = {

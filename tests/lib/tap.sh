@@ -97,6 +97,12 @@ need_vm() {
     "$ordeal" image path >/dev/null 2>&1 || skip_all 'no guest image (ordeal image build)'
 }
 
+need_local_nodes() {
+    export ORDEAL_PROVIDER=local
+    "$ordeal" up >"$work/up" 2>&1 || skip_all "no local nodes here: $(tail -n 1 "$work/up")"
+    "$ordeal" down >/dev/null
+}
+
 done_testing() {
     echo "1..$tap_count"
     [ "$tap_failures" = 0 ]
