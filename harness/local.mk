@@ -223,6 +223,8 @@ dist_nemeses_DATA = \
 	scenarios/nemesis/node-cut.yaml \
 	scenarios/nemesis/node-outages.yaml \
 	scenarios/nemesis/partition-heal.yaml \
+	scenarios/nemesis/node-replace.yaml \
+	scenarios/nemesis/rolling-upgrade.yaml \
 	scenarios/nemesis/rolling-restart.yaml \
 	scenarios/nemesis/upgrade.yaml \
 	scenarios/nemesis/power-cut.yaml

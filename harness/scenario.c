@@ -391,14 +391,17 @@ scenario_load_system(const char *file, struct error *err)
 static void
 scenario_change_system(json_t *params, json_t *own)
 {
-    const char *binary = json_string_value(json_object_get(own, "binary"));
+    static const char *const keys[] = {"binary", "other_binary"};
+    CLEANUP_FREE char *here = get_current_dir_name();
 
-    if (binary != NULL && binary[0] != '/') {
-        CLEANUP_FREE char *here = get_current_dir_name();
+    for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
+        const char *path = json_string_value(json_object_get(own, keys[i]));
 
-        json_object_set_new(own, "binary", json_sprintf("%s/%s", here, binary));
+        if (path != NULL && path[0] != '/')
+            json_object_set_new(own, keys[i],
+                                json_sprintf("%s/%s", here, path));
     }
-    if (binary != NULL)
+    if (json_object_get(own, "binary") != NULL)
         json_object_del(params, "packages");
     json_object_update(params, own);
 }

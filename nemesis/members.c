@@ -21,7 +21,6 @@
 #include "nemesis/daemon.h"
 #include "nemesis/registry.h"
 
-#define MEMBERS_ASK_NS (3 * NS_PER_S)
 #define MEMBERS_CHANGE_NS (20 * NS_PER_S)
 #define MEMBERS_AGAIN_NS (500 * NS_PER_MS)
 
@@ -36,23 +35,24 @@ members_setup(struct fault *f, struct error *err)
 static bool
 members_available(const struct fault_world *w)
 {
-    return daemon_available(w) && w->system->members != NULL &&
-           w->system->data != NULL;
+    return daemon_available(w) && w->system->members != NULL;
 }
 
 /* Whether 'node' is a member, from one of those that are not in 'leaving'. */
 static int
 members_look(const struct fault_world *w, node_set leaving, unsigned node,
-             unsigned *ret_asked, bool *ret, struct error *err)
+             struct system_node *ret_asked, bool *ret, struct error *err)
 {
     const struct cluster *c = w->cluster;
 
-    error_set(err, ERROR_ENVIRONMENT, "no other node is left to ask");
+    if (leaving == node_set_all(c->node_count))
+        return error_set(err, ERROR_ENVIRONMENT,
+                         "no other node is left to ask");
     for (unsigned i = 0; i < c->node_count; i++) {
         if (leaving >> i & 1)
             continue;
-        *ret_asked = i;
-        if (w->system->members->look(c, i, node, MEMBERS_ASK_NS, ret, err) == 0)
+        *ret_asked = world_node(w, i);
+        if (w->system->members->look(ret_asked, node, ret, err) == 0)
             return 0;
     }
     return -1;
@@ -67,18 +67,20 @@ members_change(const struct fault_world *w, node_set leaving, unsigned node,
     int64_t deadline_ns = clock_now_ns(w->clock) + MEMBERS_CHANGE_NS;
 
     for (;;) {
-        struct system_node n = world_node(w, node);
-        unsigned asked = 0;
+        bool late = clock_now_ns(w->clock) >= deadline_ns;
+        struct system_node asked;
         bool is = false;
 
         if (members_look(w, leaving, node, &asked, &is, err) == 0) {
             if (is == in)
                 return 0;
-            if ((in ? ops->add(&n, asked, MEMBERS_ASK_NS, err)
-                    : ops->remove(&n, asked, MEMBERS_ASK_NS, err)) == 0)
-                continue;
+            if (!late && (in ? ops->add : ops->remove)(&asked, node, err) == 0)
+                error_set(err, ERROR_ENVIRONMENT, "%s %s",
+                          w->cluster->nodes[node].name,
+                          in ? "was added, but is not listed as a member"
+                             : "was removed, but is still listed as a member");
         }
-        if (clock_now_ns(w->clock) >= deadline_ns)
+        if (late)
             return -1;
         clock_sleep_ns(w->clock, MEMBERS_AGAIN_NS);
     }
@@ -106,7 +108,8 @@ members_inject(struct fault *f, struct error *err)
     for (unsigned i = 0; i < w->cluster->node_count; i++) {
         if (!(f->targets >> i & 1))
             continue;
-        if (members_change(w, f->targets, i, false, err) < 0 ||
+        if ((w->system->members->stop_first && members_stop(w, i, err) < 0) ||
+            members_change(w, f->targets, i, false, err) < 0 ||
             members_stop(w, i, err) < 0)
             return -1;
         d->acted[i] = true;
@@ -114,25 +117,38 @@ members_inject(struct fault *f, struct error *err)
     return 0;
 }
 
+/* Makes a new member of the node, which does not run yet. */
+static int
+members_renew(const struct fault_world *w, unsigned node, struct error *err)
+{
+    const struct system_member_ops *ops = w->system->members;
+    const char *const wipe[] = {"rm", "-rf", ops->dir, NULL};
+    const char *const make[] = {"mkdir", "-p", "-m", "0700", ops->dir, NULL};
+    struct system_node n = world_node(w, node);
+
+    if (members_stop(w, node, err) < 0 || remote_run(n.remote, wipe, err) < 0 ||
+        remote_run(n.remote, make, err) < 0)
+        return -1;
+    return ops->prepare == NULL ? 0 : ops->prepare(&n, err);
+}
+
 /* A member that was let in already has no data of before either. */
 static int
 members_bring_back(const struct fault_world *w, node_set nodes, unsigned node,
                    struct error *err)
 {
-    const char *dir = w->system->data->dir;
-    const char *const wipe[] = {"rm", "-rf", dir, NULL};
-    const char *const make[] = {"mkdir", "-p", "-m", "0700", dir, NULL};
-    unsigned asked = 0;
+    node_set one = (node_set)1 << node;
+    struct system_node asked;
     bool is = false;
 
     if (members_look(w, nodes, node, &asked, &is, err) < 0)
         return -1;
-    if (!is && (members_stop(w, node, err) < 0 ||
-                remote_run(&w->remotes[node], wipe, err) < 0 ||
-                remote_run(&w->remotes[node], make, err) < 0 ||
-                members_change(w, nodes, node, true, err) < 0))
+    if (!is &&
+        (members_renew(w, node, err) < 0 ||
+         (w->system->members->start_first && daemon_restart(w, one, err) < 0) ||
+         members_change(w, nodes, node, true, err) < 0))
         return -1;
-    return daemon_restart(w, (node_set)1 << node, err);
+    return daemon_restart(w, one, err);
 }
 
 static int
@@ -172,7 +188,7 @@ members_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
     bool good = true;
 
     for (unsigned i = 0; i < w->cluster->node_count; i++) {
-        unsigned asked = 0;
+        struct system_node asked;
         bool is = false;
 
         if (!(f->targets >> i & 1))
@@ -195,7 +211,7 @@ const struct fault_ops fault_member_replace_ops = {
     .description = "a member leaves for good, a new one takes its place",
     .hides = FAULT_HIDES_SERVICE | FAULT_HOLDS_DAEMON,
     .takes = FAULT_TAKES_PROCESS | FAULT_TAKES_FILES,
-    .needs = FAULT_NEEDS_PROCESS | FAULT_NEEDS_DATA | FAULT_NEEDS_MEMBERS,
+    .needs = FAULT_NEEDS_PROCESS | FAULT_NEEDS_MEMBERS,
     .takes_nodes_down = true,
     .may_exit = FAULT_EXIT_REMOVED,
     .setup = members_setup,

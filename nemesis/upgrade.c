@@ -57,8 +57,10 @@ upgrade_look(const struct fault_world *w, unsigned node,
     struct exec_options options = {.timeout_ns = FAULT_EXEC_TIMEOUT_NS};
     CLEANUP(exec_result_release) struct exec_result result;
     struct process_id now = {0};
-    char path[64];
-    const char *const argv[] = {"readlink", path, NULL};
+    const char *script = w->system->which_program;
+    char path[64], pid[16];
+    const char *const by_link[] = {"readlink", path, NULL};
+    const char *const by_script[] = {"sh", "-c", script, "sh", pid, NULL};
 
     exec_result_init(&result);
     ret[0] = '\0';
@@ -67,7 +69,9 @@ upgrade_look(const struct fault_world *w, unsigned node,
     if (now.pid == 0)
         return 0;
     snprintf(path, sizeof(path), "/proc/%d/exe", (int)now.pid);
-    if (remote_exec(n.remote, argv, &options, &result, err) < 0)
+    snprintf(pid, sizeof(pid), "%d", (int)now.pid);
+    if (remote_exec(n.remote, script == NULL ? by_link : by_script, &options,
+                    &result, err) < 0)
         return -1;
     snprintf(ret, UPGRADE_FILE_MAX, "%.*s",
              (int)strcspn(buf_text(&result.out), "\n"), buf_text(&result.out));
@@ -186,13 +190,14 @@ upgrade_heal_node(void *ctx, unsigned node, struct error *err)
 {
     const struct fault *f = ctx;
     const struct upgrade_state *s = f->state;
+    struct system_node n = world_node(f->world, node);
     bool held = others_hide(f, FAULT_HOLDS_DAEMON) >> node & 1;
     char now[UPGRADE_FILE_MAX];
 
     if (upgrade_look(f->world, node, now, err) < 0)
         return -1;
     if (now[0] != '\0' && strcmp(now, s->before[node]) == 0)
-        return 0;
+        return f->world->system->choose_program(&n, false, err);
     return upgrade_choose(f->world, node, false, !held, err);
 }
 

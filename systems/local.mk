@@ -17,7 +17,9 @@ libordeal_systems_a_SOURCES = \
 	%D%/memory.h \
 	%D%/program/answers.c \
 	%D%/program/client.c \
+	%D%/program/description.c \
 	%D%/program/files.c \
+	%D%/program/members.c \
 	%D%/program/program.c %D%/program/program.h \
 	%D%/program/status.c \
 	%D%/program/talk.c %D%/program/talk.h \

@@ -114,15 +114,23 @@ struct system_crash_ops {
               unsigned nth, int64_t timeout_ns, struct error *err);
 };
 
-/* Its members can leave and come while it serves.  Orders go to 'asked', a node
- * that stays a member. */
+/*
+ * Its members can leave and come while it serves.  'asked' is a node that stays
+ * a member.  Each call has a deadline of its own.
+ *
+ *   remove -> stop -> 'dir' is emptied -> prepare -> add -> start
+ */
 struct system_member_ops {
-    int (*look)(const struct cluster *c, unsigned asked, unsigned member,
-                int64_t timeout_ns, bool *ret, struct error *err);
-    int (*remove)(const struct system_node *n, unsigned asked,
-                  int64_t timeout_ns, struct error *err);
-    /* As a new one: its next start, without any data, joins. */
-    int (*add)(const struct system_node *n, unsigned asked, int64_t timeout_ns,
+    const char *dir;  /* on a node: all that a member knows */
+    bool stop_first;  /* stop comes before remove */
+    bool start_first; /* start comes before add */
+    int (*look)(const struct system_node *asked, unsigned member, bool *ret,
+                struct error *err);
+    int (*remove)(const struct system_node *asked, unsigned member,
+                  struct error *err);
+    /* On the new member: its next start joins.  NULL: it does anyway. */
+    int (*prepare)(const struct system_node *n, struct error *err);
+    int (*add)(const struct system_node *asked, unsigned member,
                struct error *err);
 };
 
@@ -199,6 +207,9 @@ struct system_ops {
      * the parameter SYSTEM_OTHER_PROGRAM. */
     int (*choose_program)(const struct system_node *n, bool other,
                           struct error *err);
+    /* A script that prints which of the two the process "$1" runs; NULL: its
+     * executable tells. */
+    const char *which_program;
     /*
      * The bounds and windows that these parameters give the system when it
      * serves the capability, for the history's meta (docs/CHECKERS.md): new
@@ -232,6 +243,9 @@ const struct system_ops *system_find(const char *name); /* NULL: none */
 struct system_room {
     struct system_ops ops;
     struct system_data data;
+    struct system_member_ops members;
+    struct system_exits exits;
+    int removed[SYSTEM_LIST_MAX + 1];
     const char *capabilities[SYSTEM_LIST_MAX + 1];
     const char *packages[SYSTEM_LIST_MAX + 1];
     const char *files[SYSTEM_LIST_MAX + 1];

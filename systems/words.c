@@ -26,12 +26,15 @@ words_value(const struct words_place *p, const char *name, size_t len,
             char number[static 8])
 {
     const struct node *n = &p->cluster->nodes[p->node];
+    const struct node *member = p->member == NULL ? n : p->member;
     const struct {
         const char *name, *value;
         uint16_t number;
     } values[] = {
         {"node", n->name, 0},
         {"address", n->cluster_address, 0},
+        {"member", member->name, 0},
+        {"member_address", member->cluster_address, 0},
         {"cluster", p->cluster->run_id, 0},
         {"data", p->data, 0},
         {"capability", p->capability == NULL ? "" : p->capability, 0},
@@ -40,6 +43,8 @@ words_value(const struct words_place *p, const char *name, size_t len,
         {"node_count", NULL, (uint16_t)p->cluster->node_count},
     };
 
+    if (p->member == NULL && strncmp(name, "member", 6) == 0)
+        return NULL;
     for (size_t i = 0; i < ARRAY_LEN(values); i++) {
         if (strlen(values[i].name) != len ||
             strncmp(values[i].name, name, len) != 0)

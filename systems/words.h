@@ -21,6 +21,7 @@
 struct words_place {
     const struct cluster *cluster;
     unsigned node;
+    const struct node *member; /* {member} {member_address}; NULL: none */
     const char *data, *capability;
     uint16_t client_port, peer_port;
 };

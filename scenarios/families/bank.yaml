@@ -8,7 +8,8 @@ workload:
 system: etcd
 nodes: 3
 nemeses:
-  [control, crash-restart, partition-heal, failovers, node-crash, node-cut, node-outages]
+  [control, crash-restart, partition-heal, failovers, node-crash, node-cut, node-outages,
+   node-clock, node-replace, rolling-restart, rolling-upgrade]
 evidence: # a minute
   operations: 100 # a member that is cut off costs each client its patience
 # What fails while such an operation is prepared certainly did not happen.

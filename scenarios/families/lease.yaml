@@ -13,7 +13,9 @@ workload:
   give_up_ms: 60000
 system: etcd
 nodes: 3
-nemeses: [long-pause, node-crash, node-cut, node-outages]
+nemeses:
+  [long-pause, node-crash, node-cut, node-outages, node-clock, node-replace, rolling-restart,
+   rolling-upgrade]
 expect: linearizable # docs/FOUND.md
 evidence: # a minute
   operations: 100

@@ -11,6 +11,7 @@ workload:
 system: etcd
 nodes: 3
 nemeses:
-  [control, crash-restart, partition-heal, clock, each-kind, node-crash, node-cut, node-outages]
+  [control, crash-restart, partition-heal, clock, each-kind, node-crash, node-cut, node-outages,
+   node-clock, node-replace, rolling-restart, rolling-upgrade]
 evidence: # a minute
   operations: 60

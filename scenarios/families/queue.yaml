@@ -9,7 +9,7 @@ system: etcd
 nodes: 3
 nemeses:
   [control, crash-restart, partition-heal, clock, node-crash, node-cut, node-clock,
-   node-outages]
+   node-outages, node-replace, rolling-restart, rolling-upgrade]
 evidence: # a minute
   operations: 100 # a member that is cut off costs each client its patience
 # What fails while such an operation is prepared certainly did not happen.

@@ -9,7 +9,8 @@ system: etcd
 nodes: 3
 nemeses:
   [control, crash-restart, partition-heal, power-cut, clock, node-crash, node-cut, node-clock,
-   node-outages, rolling-restart, member-replace, upgrade, long-partition, failovers, each-kind]
+   node-outages, rolling-restart, member-replace, upgrade, long-partition, failovers, each-kind,
+   node-replace, rolling-upgrade]
 evidence: # a minute
   operations: 100 # a member that is cut off costs each client its patience
 # etcd elects a new leader after 2.5 s, and emulated machines take as long to

@@ -19,7 +19,6 @@
 #define ETCD_PROGRAM "/usr/bin/etcd" /* of Debian's package */
 #define ETCD_BINARY "/data/opt/etcd" /* the user's own */
 #define ETCD_OTHER "/data/opt/etcd.other"
-#define ETCD_DATA "/data/etcd"
 #define ETCD_BUG "unsafe-no-fsync"
 
 static const struct service etcd_service = {

@@ -8,6 +8,7 @@
 #define ETCD_CLIENT_PORT 2379
 #define ETCD_PEER_PORT 2380
 
+#define ETCD_DATA "/data/etcd"
 #define ETCD_WORDS "/data/opt/etcd.arguments" /* its command line on a node */
 
 extern const struct system_ops system_etcd_ops;

@@ -9,14 +9,17 @@
 #include "harness/base/arena.h"
 #include "systems/etcd/etcd.h"
 
+#define ETCD_MEMBER_ASK_NS (3 * NS_PER_S)
+
 /* A member that was added has no name before its first start: its address tells
  * which it is. */
 static int
-etcd_member_find(const struct cluster *c, unsigned asked, unsigned member,
-                 int64_t timeout_ns, char ret_id[static 24], struct error *err)
+etcd_member_find(const struct system_node *asked, unsigned member,
+                 char ret_id[static 24], struct error *err)
 {
-    json_auto_t *json =
-        etcd_ask(c, asked, "/v3/cluster/member/list", "{}", timeout_ns, err);
+    const struct cluster *c = asked->cluster;
+    json_auto_t *json = etcd_ask(c, asked->index, "/v3/cluster/member/list",
+                                 "{}", ETCD_MEMBER_ASK_NS, err);
     CLEANUP_FREE char *url = etcd_peer_url(&c->nodes[member]);
     size_t i;
     json_t *one;
@@ -24,7 +27,7 @@ etcd_member_find(const struct cluster *c, unsigned asked, unsigned member,
     if (!json_is_array(json_object_get(json, "members")))
         return error_set(err, ERROR_ENVIRONMENT,
                          "%s does not tell the members of the cluster",
-                         c->nodes[asked].name);
+                         c->nodes[asked->index].name);
     ret_id[0] = '\0';
     json_array_foreach (json_object_get(json, "members"), i, one) {
         const char *theirs = json_string_value(
@@ -37,63 +40,71 @@ etcd_member_find(const struct cluster *c, unsigned asked, unsigned member,
 }
 
 static int
-etcd_member_look(const struct cluster *c, unsigned asked, unsigned member,
-                 int64_t timeout_ns, bool *ret, struct error *err)
+etcd_member_look(const struct system_node *asked, unsigned member, bool *ret,
+                 struct error *err)
 {
     char id[24];
 
-    if (etcd_member_find(c, asked, member, timeout_ns, id, err) < 0)
+    if (etcd_member_find(asked, member, id, err) < 0)
         return -1;
     *ret = id[0] != '\0';
     return 0;
 }
 
 static int
-etcd_member_order(const struct cluster *c, unsigned asked, const char *path,
-                  json_t *order, int64_t timeout_ns, struct error *err)
+etcd_member_order(const struct system_node *asked, const char *path,
+                  json_t *order, struct error *err)
 {
+    const struct cluster *c = asked->cluster;
     CLEANUP_FREE char *body = json_dumps(order, JSON_COMPACT);
-    json_auto_t *answer = etcd_ask(c, asked, path, body, timeout_ns, err);
+    json_auto_t *answer =
+        etcd_ask(c, asked->index, path, body, ETCD_MEMBER_ASK_NS, err);
 
     json_decref(order);
     return answer != NULL ? 0
                           : error_set(err, ERROR_ENVIRONMENT, "%s refused '%s'",
-                                      c->nodes[asked].name, path);
+                                      c->nodes[asked->index].name, path);
 }
 
 static int
-etcd_member_remove(const struct system_node *n, unsigned asked,
-                   int64_t timeout_ns, struct error *err)
+etcd_member_remove(const struct system_node *asked, unsigned member,
+                   struct error *err)
 {
     char id[24];
 
-    if (etcd_member_find(n->cluster, asked, n->index, timeout_ns, id, err) < 0)
+    if (etcd_member_find(asked, member, id, err) < 0)
         return -1;
-    return etcd_member_order(n->cluster, asked, "/v3/cluster/member/remove",
-                             json_pack("{s:s}", "ID", id), timeout_ns, err);
+    return etcd_member_order(asked, "/v3/cluster/member/remove",
+                             json_pack("{s:s}", "ID", id), err);
 }
 
 /* Its next start finds a cluster that exists, instead of making one. */
 static int
-etcd_member_add(const struct system_node *n, unsigned asked, int64_t timeout_ns,
-                struct error *err)
+etcd_member_prepare(const struct system_node *n, struct error *err)
 {
     static const char script[] =
         "for f in \"$1\" \"$1.own\"; do [ ! -e \"$f\" ] || "
         "sed -i '/^--initial-cluster-state$/{n;s/.*/existing/}' \"$f\" || "
         "exit; done";
     const char *const argv[] = {"sh", "-c", script, "sh", ETCD_WORDS, NULL};
-    CLEANUP_FREE char *url = etcd_peer_url(&n->cluster->nodes[n->index]);
 
-    if (remote_run(n->remote, argv, err) < 0)
-        return -1;
-    return etcd_member_order(n->cluster, asked, "/v3/cluster/member/add",
-                             json_pack("{s:[s]}", "peerURLs", url), timeout_ns,
-                             err);
+    return remote_run(n->remote, argv, err);
+}
+
+static int
+etcd_member_add(const struct system_node *asked, unsigned member,
+                struct error *err)
+{
+    CLEANUP_FREE char *url = etcd_peer_url(&asked->cluster->nodes[member]);
+
+    return etcd_member_order(asked, "/v3/cluster/member/add",
+                             json_pack("{s:[s]}", "peerURLs", url), err);
 }
 
 const struct system_member_ops etcd_member_ops = {
+    .dir = ETCD_DATA,
     .look = etcd_member_look,
     .remove = etcd_member_remove,
+    .prepare = etcd_member_prepare,
     .add = etcd_member_add,
 };

@@ -6,7 +6,8 @@
  * Happy path: a file is put as it is.  A directory becomes an archive here,
  * which tar takes apart on the node.  "binary" goes to one place, whatever its
  * name is, and commands look for programs there first; nodes that see a
- * directory of this host share one copy.
+ * directory of this host share one copy.  That place is a link, which an
+ * upgrade turns to "other_binary".
  */
 #include "config.h"
 
@@ -24,7 +25,8 @@
 #include "systems/service.h"
 
 #define PROGRAM_BINARY "/data/opt/binary"
-#define PROGRAM_SHARED "binary" /* in the cluster's directory for that */
+#define PROGRAM_OWN "/data/opt/own_binary"
+#define PROGRAM_OTHER "/data/opt/other_binary"
 #define PROGRAM_COPY_TIMEOUT_NS (300 * NS_PER_S)
 
 /* Where a file of the user's is: beside the description. */
@@ -39,21 +41,45 @@ program_file(const json_t *params, const char *path)
                : xasprintf("%s/%s", directory, path);
 }
 
+/* *ret: its name if it is one file, else NULL. */
 static int
-program_check_binary(const json_t *params, struct error *err)
+program_check_binary(const json_t *params, const char *key, const char **ret,
+                     struct error *err)
 {
-    const json_t *binary = json_object_get(params, "binary");
+    const json_t *binary = json_object_get(params, key);
     CLEANUP_FREE char *path = NULL;
+    struct stat st;
 
+    *ret = NULL;
     if (binary == NULL)
         return 0;
     if (json_string_length(binary) == 0)
         return error_set(err, ERROR_CONFIG,
-                         "'binary' must name a program here, or the directory "
-                         "of a release");
+                         "'%s' must name a program here, or the directory "
+                         "of a release",
+                         key);
     path = program_file(params, json_string_value(binary));
-    if (!path_exists(path))
-        return error_set(err, ERROR_CONFIG, "'binary': there is no '%s'", path);
+    if (stat(path, &st) < 0)
+        return error_set(err, ERROR_CONFIG, "'%s': there is no '%s'", key,
+                         path);
+    if (!S_ISDIR(st.st_mode))
+        *ret = basename(json_string_value(binary));
+    return 0;
+}
+
+static int
+program_check_binaries(const json_t *params, struct error *err)
+{
+    const char *own, *other;
+
+    if (program_check_binary(params, "binary", &own, err) < 0 ||
+        program_check_binary(params, SYSTEM_OTHER_PROGRAM, &other, err) < 0)
+        return -1;
+    if (own != NULL && other != NULL && strcmp(own, other) != 0)
+        return error_set(err, ERROR_CONFIG,
+                         "'start' runs both versions, so '%s' and '%s' need "
+                         "the same name: put them into two directories",
+                         own, other);
     return 0;
 }
 
@@ -81,7 +107,7 @@ program_check_files(const json_t *params, struct error *err)
             return error_set(err, ERROR_CONFIG, "'files': there is no '%s'",
                              path);
     }
-    return program_check_binary(params, err);
+    return program_check_binaries(params, err);
 }
 
 /* ---- directories ---- */
@@ -183,7 +209,8 @@ program_put_files(const struct system_node *n, const json_t *params,
  * original where that is on the same file system: a release may be large.
  */
 static int
-program_share(const struct cluster *c, const char *from, struct error *err)
+program_share(const struct cluster *c, const char *from, const char *key,
+              struct error *err)
 {
     static const char script[] =
         "exec 9>\"$2.lock\" && flock 9 || exit\n"
@@ -195,38 +222,74 @@ program_share(const struct cluster *c, const char *from, struct error *err)
         "cp -rH \"$1\" \"$2.new\"; } || exit\n"
         "find \"$2.new\" -type d ! -perm -u+w -exec chmod u+w {} + &&\n"
         "mv \"$2.new\" \"$2\"\n";
-    CLEANUP_FREE char *to = xasprintf("%s/" PROGRAM_SHARED, c->shared_dir);
+    CLEANUP_FREE char *to = xasprintf("%s/%s", c->shared_dir, key);
     const char *const argv[] = {"sh", "-c", script, "share", from, to, NULL};
 
     return path_exists(to) ||
                    process_must(argv, PROGRAM_COPY_TIMEOUT_NS, err) == 0
                ? 0
-               : error_wrap(err, "'binary'");
+               : error_wrap(err, "'%s'", key);
 }
 
-int
-program_put_binary(const struct system_node *n, const json_t *params,
-                   struct error *err)
+static int
+program_put_version(const struct system_node *n, const json_t *params,
+                    const char *key, const char *to, struct error *err)
 {
-    static const char *const link[] = {
-        "ln", "-sfn", NODE_SHARED_DIR "/" PROGRAM_SHARED, PROGRAM_BINARY, NULL};
-    const char *binary = json_string_value(json_object_get(params, "binary"));
+    CLEANUP_FREE char *shared = xasprintf(NODE_SHARED_DIR "/%s", key);
+    const char *const link[] = {"ln", "-sfn", shared, to, NULL};
+    const char *binary = json_string_value(json_object_get(params, key));
     CLEANUP_FREE char *from =
         binary == NULL ? NULL : program_file(params, binary);
 
     if (binary == NULL)
         return 0;
     if (n->cluster->shared_dir[0] == '\0')
-        return program_send(n, from, PROGRAM_BINARY, err);
-    return program_share(n->cluster, from, err) < 0
+        return program_send(n, from, to, err);
+    return program_share(n->cluster, from, key, err) < 0
                ? -1
                : remote_run(n->remote, link, err);
 }
 
+int
+program_put_binary(const struct system_node *n, const json_t *params,
+                   struct error *err)
+{
+    if (program_put_version(n, params, "binary", PROGRAM_OWN, err) < 0)
+        return -1;
+    return program_put_version(n, params, SYSTEM_OTHER_PROGRAM, PROGRAM_OTHER,
+                               err);
+}
+
+/* Without "binary" the link leads nowhere, and commands find the package. */
+int
+program_choose(const struct system_node *n, bool other, struct error *err)
+{
+    static const char script[] =
+        "ln -sfn \"$1\" " PROGRAM_BINARY " && sync /data/opt";
+    const char *const argv[] = {
+        "sh", "-c", script, "choose", other ? PROGRAM_OTHER : PROGRAM_OWN,
+        NULL};
+
+    return remote_run(n->remote, argv, err);
+}
+
+/* The executable may be an interpreter: then the program is among its arguments
+ * or its open files. */
+const char program_which[] =
+    "chosen=$(readlink -f " PROGRAM_BINARY ")\n"
+    "{\n"
+    "    cat /proc/$1/maps\n"
+    "    ls -l /proc/$1/fd /proc/$1/cwd\n"
+    "    tr '\\0' '\\n' </proc/$1/cmdline\n"
+    "} | sed \"s|" PROGRAM_BINARY "|$chosen|g\" |\n"
+    "grep -qF \"$(readlink -f " PROGRAM_OTHER ")\" &&\n"
+    "echo " SYSTEM_OTHER_PROGRAM " || echo own\n";
+
 const char *
 program_find_binary(const json_t *params)
 {
-    return json_object_get(params, "binary") == NULL
+    return json_object_get(params, "binary") == NULL &&
+                   json_object_get(params, SYSTEM_OTHER_PROGRAM) == NULL
                ? ""
                : "PATH=" PROGRAM_BINARY "/bin:" PROGRAM_BINARY
                  "/sbin:" PROGRAM_BINARY ":$PATH\nexport PATH\n";

@@ -12,210 +12,17 @@
 #include <string.h>
 
 #include "harness/base/file.h"
-#include "harness/base/params.h"
 #include "systems/program/program.h"
 #include "systems/service.h"
 #include "systems/words.h"
 
-#define PROGRAM_DATA "/data/db"
 #define PROGRAM_LOGS "/data/log"
+#define PROGRAM_INSTALL_FILE "/data/opt/install.sh"
 #define PROGRAM_START_FILE "/data/opt/start.sh"
 #define PROGRAM_STOP_FILE "/data/opt/stop.sh"
 #define PROGRAM_SETUP_FILE "/data/opt/setup.sh"
 #define PROGRAM_COMMAND_TIMEOUT_NS (300 * NS_PER_S)
 #define PROGRAM_NAME_MAX 32 /* svc's */
-#define PROGRAM_SERVES "serves"
-
-static const char *const program_keys[] = {
-    "client",  "description", "packages",     "files",
-    "install", "start",       "stop",         "status",
-    "ports",   "peer_port",   "capabilities", "promises",
-    "data",    "directory",   "setup",        "recovery_s",
-    "binary",  "nodes",       "isolation",    NODE_SIZE_KEYS,
-    NULL};
-
-static const char *const program_promises[] = {
-    "remembers", "positions", "one_primary", "at_least_once", "eventual", NULL};
-
-/* ---- the description ---- */
-
-uint16_t
-program_port(const json_t *params)
-{
-    const json_t *ports = json_object_get(params, "ports");
-
-    return (uint16_t)json_integer_value(json_array_get(ports, 0));
-}
-
-uint16_t
-program_peer_port(const json_t *params)
-{
-    const json_t *port = json_object_get(params, "peer_port");
-
-    return port == NULL ? program_port(params)
-                        : (uint16_t)json_integer_value(port);
-}
-
-static struct words_place
-program_place(const struct cluster *c, unsigned node, const json_t *params)
-{
-    return (struct words_place){.cluster = c,
-                                .node = node,
-                                .data = PROGRAM_DATA,
-                                .client_port = program_port(params),
-                                .peer_port = program_peer_port(params)};
-}
-
-static int
-program_check_strings(const json_t *params, const char *key, struct error *err)
-{
-    const json_t *list = json_object_get(params, key);
-    size_t i;
-    json_t *item;
-
-    if (list != NULL &&
-        (!json_is_array(list) || json_array_size(list) > SYSTEM_LIST_MAX))
-        return error_set(err, ERROR_CONFIG,
-                         "'%s' must be a list of at most %d words", key,
-                         SYSTEM_LIST_MAX);
-    json_array_foreach ((json_t *)list, i, item) {
-        if (json_string_length(item) == 0)
-            return error_set(err, ERROR_CONFIG, "'%s' must be a list of words",
-                             key);
-    }
-    return 0;
-}
-
-static bool
-program_is_port(const json_t *json)
-{
-    return json_integer_value(json) > 0 && json_integer_value(json) < 65536;
-}
-
-static int
-program_check_ports(const json_t *params, struct error *err)
-{
-    const json_t *ports = json_object_get(params, "ports");
-    const json_t *peer = json_object_get(params, "peer_port");
-    size_t i;
-    json_t *port;
-
-    if (json_array_size(ports) == 0 ||
-        json_array_size(ports) > NODE_PORT_COUNT_MAX)
-        return error_set(err, ERROR_CONFIG,
-                         "'ports' must be a list of the ports of a node that "
-                         "are asked, clients' first, for example [7000]; at "
-                         "most %d",
-                         NODE_PORT_COUNT_MAX);
-    json_array_foreach ((json_t *)ports, i, port) {
-        if (!program_is_port(port))
-            return error_set(err, ERROR_CONFIG,
-                             "'ports': each must be a number from 1 to 65535");
-    }
-    if (peer != NULL && !program_is_port(peer))
-        return error_set(err, ERROR_CONFIG,
-                         "'peer_port' must be a number from 1 to 65535");
-    return 0;
-}
-
-static int
-program_check_promises(const json_t *params, struct error *err)
-{
-    const json_t *list = json_object_get(params, "promises");
-    size_t i;
-    json_t *promise;
-
-    json_array_foreach ((json_t *)list, i, promise) {
-        bool known = false;
-
-        for (const char *const *p = program_promises; *p != NULL; p++)
-            known = known || strcmp(*p, json_string_value(promise)) == 0;
-        if (!known)
-            return error_set(
-                err, ERROR_CONFIG,
-                "'promises': there is no '%.40s'; there are remembers, "
-                "positions, one_primary, at_least_once and eventual",
-                json_string_value(promise));
-    }
-    return 0;
-}
-
-static int
-program_check_commands(const json_t *params, struct error *err)
-{
-    static const char *const commands[] = {"install", "start", "setup", "stop"};
-    struct words_place place = program_place(NULL, 0, params);
-    struct cluster none;
-
-    words_place_any(&place, &none);
-    for (size_t i = 0; i < ARRAY_LEN(commands); i++) {
-        const json_t *command = json_object_get(params, commands[i]);
-        CLEANUP(buf_release) struct buf ignored;
-        CLEANUP_FREE char *where = xasprintf("'%s'", commands[i]);
-
-        buf_init(&ignored, WORDS_COMMAND_MAX);
-        if (command != NULL &&
-            words_fill_command(&ignored, command, &place, where, err) < 0)
-            return -1;
-    }
-    if (json_object_get(params, "start") == NULL)
-        return error_set(err, ERROR_CONFIG,
-                         "'start' must be the command that runs the daemon "
-                         "in the foreground");
-    return 0;
-}
-
-static bool
-program_names_no_primary(const json_t *params)
-{
-    const char *status = json_string_value(json_object_get(params, "status"));
-
-    return status != NULL && strcmp(status, PROGRAM_SERVES) == 0;
-}
-
-static int
-program_check_all(const json_t *params, struct error *err)
-{
-    const json_t *status = json_object_get(params, "status");
-    struct node_size size;
-    unsigned recovery_s = 0, nodes = 0;
-
-    if (params_check_keys(params, program_keys, err) < 0 ||
-        params_whole(params, "recovery_s", 1, 600, &recovery_s, err) < 0 ||
-        params_whole(params, "nodes", 1, NODE_COUNT_MAX, &nodes, err) < 0 ||
-        provider_node_size(params, &size, err) < 0)
-        return -1;
-    if (json_string_length(json_object_get(params, "client")) == 0)
-        return error_set(err, ERROR_CONFIG,
-                         "'client' must be the command that runs the clients' "
-                         "program, for example: python3 client.py");
-    if (status != NULL && !json_is_boolean(status) &&
-        !program_names_no_primary(params))
-        return error_set(err, ERROR_CONFIG,
-                         "'status' must be true, false, or '" PROGRAM_SERVES
-                         "' if it names no primary");
-    if (json_array_size(json_object_get(params, "capabilities")) == 0)
-        return error_set(err, ERROR_CONFIG,
-                         "'capabilities' must be a list of what clients may "
-                         "ask, for example [register]");
-    if (program_check_strings(params, "capabilities", err) < 0 ||
-        program_check_strings(params, "packages", err) < 0 ||
-        program_check_strings(params, "promises", err) < 0 ||
-        program_check_strings(params, "data", err) < 0 ||
-        program_check_promises(params, err) < 0 ||
-        program_check_ports(params, err) < 0 ||
-        program_check_files(params, err) < 0)
-        return -1;
-    return program_check_commands(params, err);
-}
-
-static int
-program_check_params(const json_t *params, struct error *err)
-{
-    if (program_check_all(params, err) == 0)
-        return 0;
-    return error_wrap(err, "system.yaml (docs/CLIENTS.md)");
-}
 
 /* ---- the cluster's ---- */
 
@@ -319,13 +126,18 @@ program_run(const struct system_node *n, const char *what, const char *path,
     return program_exec(n, what, "exec sh -e \"$1\"", path, err);
 }
 
+int
+program_run_install(const struct system_node *n, struct error *err)
+{
+    return program_run(n, "install", PROGRAM_INSTALL_FILE, err);
+}
+
 static int
 program_install(const struct system_node *n, const struct system_options *o,
                 struct error *err)
 {
     static const char *const dirs[] = {"/data/opt", "/data/log", PROGRAM_DATA,
                                        NULL};
-    static const char install[] = "/data/opt/install.sh";
     struct program_service s;
     CLEANUP(buf_release) struct buf words;
     CLEANUP(buf_release) struct buf first;
@@ -341,13 +153,16 @@ program_install(const struct system_node *n, const struct system_options *o,
         service_make_dirs(n, dirs, err) < 0 ||
         program_put_files(n, o->params, err) < 0 ||
         program_put_binary(n, o->params, err) < 0 ||
-        program_put_command(n, o->params, "install", install, err) < 0 ||
+        (program_find_binary(o->params)[0] != '\0' &&
+         program_choose(n, false, err) < 0) ||
+        program_put_command(n, o->params, "install", PROGRAM_INSTALL_FILE,
+                            err) < 0 ||
         program_put_command(n, o->params, "start", PROGRAM_START_FILE, err) <
             0 ||
         program_put_command(n, o->params, "stop", PROGRAM_STOP_FILE, err) < 0 ||
         program_put_command(n, o->params, "setup", PROGRAM_SETUP_FILE, err) <
             0 ||
-        program_run(n, "install", install, err) < 0)
+        program_run_install(n, err) < 0)
         return -1;
     return service_install(n, &s.service, &words, &first, err);
 }
@@ -691,5 +506,10 @@ program_describe(const char *name, const json_t *params,
     room->data = (struct system_data){PROGRAM_DATA, room->files};
     if (room->files[0] != NULL)
         ops->data = &room->data;
+    if (json_object_get(params, SYSTEM_OTHER_PROGRAM) != NULL) {
+        ops->choose_program = program_choose;
+        ops->which_program = program_which;
+    }
+    program_describe_members(params, room);
     return ops;
 }

@@ -8,13 +8,30 @@
 #define ORDEAL_SYSTEMS_PROGRAM_PROGRAM_H
 
 #include "systems/system.h"
+#include "systems/words.h"
 
+#define PROGRAM_DATA "/data/db"
 #define PROGRAM_PROTOCOL 1
 /* Of which node's status a client is asked, instead of an operation. */
 #define PROGRAM_STATUS "status"
 
 /* The parameters of the cluster's system, a new reference; NULL and err. */
 json_t *program_params(const struct cluster *c, struct error *err);
+
+/* description.c.  A command is the value of 'key' in 'map', if it has one. */
+int program_check_params(const json_t *params, struct error *err);
+int program_check_command(const json_t *map, const char *key, bool of_member,
+                          struct error *err);
+bool program_names_no_primary(const json_t *params);
+struct words_place program_place(const struct cluster *c, unsigned node,
+                                 const json_t *params);
+
+/* members.c */
+int program_check_members(const json_t *params, struct error *err);
+void program_describe_members(const json_t *params, struct system_room *room);
+
+/* The command "install", which is on the node already. */
+int program_run_install(const struct system_node *n, struct error *err);
 
 /* "files" and "binary": whether they are there; onto the node, again is fine;
  * and what a command for a shell begins with to find the second one. */
@@ -24,6 +41,10 @@ int program_put_files(const struct system_node *n, const json_t *params,
 int program_put_binary(const struct system_node *n, const json_t *params,
                        struct error *err);
 const char *program_find_binary(const json_t *params);
+
+/* system_ops.choose_program and .which_program. */
+int program_choose(const struct system_node *n, bool other, struct error *err);
+extern const char program_which[];
 
 /* The port that clients are given, and that of other nodes. */
 uint16_t program_port(const json_t *params);

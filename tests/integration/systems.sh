@@ -5,10 +5,8 @@ set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 work=${work:?}
-export ORDEAL_PROVIDER=local
+need_local_nodes
 
-"${ordeal:?}" up >"$work/up" 2>&1 || skip_all "no local nodes here: $(tail -n 1 "$work/up")"
-"$ordeal" down >/dev/null
 for file in "$ORDEAL_SRCDIR"/systems/*/system.yaml; do
     dir=${file%/*}
     if grep -q '^client: .* \.\./' "$file"; then # another one's programs

@@ -625,10 +625,10 @@ fake_crash_at(const struct cluster *c, unsigned node, const char *point,
 /* ---- members and programs ---- */
 
 static int
-fake_member_look(const struct cluster *c, unsigned asked, unsigned member,
-                 int64_t timeout_ns, bool *ret, struct error *err)
+fake_member_look(const struct system_node *asked, unsigned member, bool *ret,
+                 struct error *err)
 {
-    struct fake *f = (struct fake *)c;
+    struct fake *f = (struct fake *)asked->cluster;
 
     if (fake_begin(f, err) < 0)
         return -1;
@@ -637,10 +637,11 @@ fake_member_look(const struct cluster *c, unsigned asked, unsigned member,
 }
 
 static int
-fake_member_change(const struct system_node *sn, bool in, struct error *err)
+fake_member_change(const struct system_node *asked, unsigned member, bool in,
+                   struct error *err)
 {
-    struct fake *f;
-    struct fake_node *n = fake_of(sn, &f);
+    struct fake *f = (struct fake *)asked->cluster;
+    struct fake_node *n = &f->nodes[member];
 
     if (fake_begin(f, err) < 0)
         return -1;
@@ -652,17 +653,17 @@ fake_member_change(const struct system_node *sn, bool in, struct error *err)
 }
 
 static int
-fake_member_remove(const struct system_node *sn, unsigned asked,
-                   int64_t timeout_ns, struct error *err)
+fake_member_remove(const struct system_node *asked, unsigned member,
+                   struct error *err)
 {
-    return fake_member_change(sn, false, err);
+    return fake_member_change(asked, member, false, err);
 }
 
 static int
-fake_member_add(const struct system_node *sn, unsigned asked,
-                int64_t timeout_ns, struct error *err)
+fake_member_add(const struct system_node *asked, unsigned member,
+                struct error *err)
 {
-    return fake_member_change(sn, true, err);
+    return fake_member_change(asked, member, true, err);
 }
 
 static int
@@ -678,6 +679,7 @@ fake_choose_program(const struct system_node *sn, bool other, struct error *err)
 }
 
 static const struct system_member_ops fake_member_ops = {
+    .dir = "/data/fake",
     .look = fake_member_look,
     .remove = fake_member_remove,
     .add = fake_member_add};

@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The keys of a system.yaml (docs/CLIENTS.md), checked before anything starts.
+ */
+#include "config.h"
+
+#include <string.h>
+
+#include "harness/base/params.h"
+#include "systems/program/program.h"
+
+#define PROGRAM_SERVES "serves"
+
+static const char *const program_keys[] = {"client",
+                                           "description",
+                                           "packages",
+                                           "files",
+                                           "install",
+                                           "start",
+                                           "stop",
+                                           "status",
+                                           "ports",
+                                           "peer_port",
+                                           "capabilities",
+                                           "promises",
+                                           "data",
+                                           "directory",
+                                           "setup",
+                                           "recovery_s",
+                                           "binary",
+                                           "nodes",
+                                           "isolation",
+                                           "members",
+                                           SYSTEM_OTHER_PROGRAM,
+                                           NODE_SIZE_KEYS,
+                                           NULL};
+
+static const char *const program_promises[] = {
+    "remembers", "positions", "one_primary", "at_least_once", "eventual", NULL};
+
+uint16_t
+program_port(const json_t *params)
+{
+    const json_t *ports = json_object_get(params, "ports");
+
+    return (uint16_t)json_integer_value(json_array_get(ports, 0));
+}
+
+uint16_t
+program_peer_port(const json_t *params)
+{
+    const json_t *port = json_object_get(params, "peer_port");
+
+    return port == NULL ? program_port(params)
+                        : (uint16_t)json_integer_value(port);
+}
+
+struct words_place
+program_place(const struct cluster *c, unsigned node, const json_t *params)
+{
+    return (struct words_place){.cluster = c,
+                                .node = node,
+                                .data = PROGRAM_DATA,
+                                .client_port = program_port(params),
+                                .peer_port = program_peer_port(params)};
+}
+
+static int
+program_check_strings(const json_t *params, const char *key, struct error *err)
+{
+    const json_t *list = json_object_get(params, key);
+    size_t i;
+    json_t *item;
+
+    if (list != NULL &&
+        (!json_is_array(list) || json_array_size(list) > SYSTEM_LIST_MAX))
+        return error_set(err, ERROR_CONFIG,
+                         "'%s' must be a list of at most %d words", key,
+                         SYSTEM_LIST_MAX);
+    json_array_foreach ((json_t *)list, i, item) {
+        if (json_string_length(item) == 0)
+            return error_set(err, ERROR_CONFIG, "'%s' must be a list of words",
+                             key);
+    }
+    return 0;
+}
+
+static bool
+program_is_port(const json_t *json)
+{
+    return json_integer_value(json) > 0 && json_integer_value(json) < 65536;
+}
+
+static int
+program_check_ports(const json_t *params, struct error *err)
+{
+    const json_t *ports = json_object_get(params, "ports");
+    const json_t *peer = json_object_get(params, "peer_port");
+    size_t i;
+    json_t *port;
+
+    if (json_array_size(ports) == 0 ||
+        json_array_size(ports) > NODE_PORT_COUNT_MAX)
+        return error_set(err, ERROR_CONFIG,
+                         "'ports' must be a list of the ports of a node that "
+                         "are asked, clients' first, for example [7000]; at "
+                         "most %d",
+                         NODE_PORT_COUNT_MAX);
+    json_array_foreach ((json_t *)ports, i, port) {
+        if (!program_is_port(port))
+            return error_set(err, ERROR_CONFIG,
+                             "'ports': each must be a number from 1 to 65535");
+    }
+    if (peer != NULL && !program_is_port(peer))
+        return error_set(err, ERROR_CONFIG,
+                         "'peer_port' must be a number from 1 to 65535");
+    return 0;
+}
+
+static int
+program_check_promises(const json_t *params, struct error *err)
+{
+    const json_t *list = json_object_get(params, "promises");
+    size_t i;
+    json_t *promise;
+
+    json_array_foreach ((json_t *)list, i, promise) {
+        bool known = false;
+
+        for (const char *const *p = program_promises; *p != NULL; p++)
+            known = known || strcmp(*p, json_string_value(promise)) == 0;
+        if (!known)
+            return error_set(
+                err, ERROR_CONFIG,
+                "'promises': there is no '%.40s'; there are remembers, "
+                "positions, one_primary, at_least_once and eventual",
+                json_string_value(promise));
+    }
+    return 0;
+}
+
+int
+program_check_command(const json_t *map, const char *key, bool of_member,
+                      struct error *err)
+{
+    const json_t *command = json_object_get(map, key);
+    CLEANUP(buf_release) struct buf ignored = {.max = WORDS_COMMAND_MAX};
+    CLEANUP_FREE char *where = xasprintf("'%s'", key);
+    struct words_place place = {.data = PROGRAM_DATA};
+    struct cluster none;
+
+    words_place_any(&place, &none);
+    place.member = of_member ? none.nodes : NULL;
+    return command == NULL
+               ? 0
+               : words_fill_command(&ignored, command, &place, where, err);
+}
+
+static int
+program_check_commands(const json_t *params, struct error *err)
+{
+    static const char *const commands[] = {"install", "start", "setup", "stop"};
+
+    for (size_t i = 0; i < ARRAY_LEN(commands); i++)
+        if (program_check_command(params, commands[i], false, err) < 0)
+            return -1;
+    if (json_object_get(params, "start") == NULL)
+        return error_set(err, ERROR_CONFIG,
+                         "'start' must be the command that runs the daemon "
+                         "in the foreground");
+    return 0;
+}
+
+bool
+program_names_no_primary(const json_t *params)
+{
+    const char *status = json_string_value(json_object_get(params, "status"));
+
+    return status != NULL && strcmp(status, PROGRAM_SERVES) == 0;
+}
+
+static int
+program_check_all(const json_t *params, struct error *err)
+{
+    const json_t *status = json_object_get(params, "status");
+    struct node_size size;
+    unsigned recovery_s = 0, nodes = 0;
+
+    if (params_check_keys(params, program_keys, err) < 0 ||
+        params_whole(params, "recovery_s", 1, 600, &recovery_s, err) < 0 ||
+        params_whole(params, "nodes", 1, NODE_COUNT_MAX, &nodes, err) < 0 ||
+        provider_node_size(params, &size, err) < 0)
+        return -1;
+    if (json_string_length(json_object_get(params, "client")) == 0)
+        return error_set(err, ERROR_CONFIG,
+                         "'client' must be the command that runs the clients' "
+                         "program, for example: python3 client.py");
+    if (status != NULL && !json_is_boolean(status) &&
+        !program_names_no_primary(params))
+        return error_set(err, ERROR_CONFIG,
+                         "'status' must be true, false, or '" PROGRAM_SERVES
+                         "' if it names no primary");
+    if (json_array_size(json_object_get(params, "capabilities")) == 0)
+        return error_set(err, ERROR_CONFIG,
+                         "'capabilities' must be a list of what clients may "
+                         "ask, for example [register]");
+    if (program_check_strings(params, "capabilities", err) < 0 ||
+        program_check_strings(params, "packages", err) < 0 ||
+        program_check_strings(params, "promises", err) < 0 ||
+        program_check_strings(params, "data", err) < 0 ||
+        program_check_promises(params, err) < 0 ||
+        program_check_ports(params, err) < 0 ||
+        program_check_members(params, err) < 0 ||
+        program_check_files(params, err) < 0)
+        return -1;
+    return program_check_commands(params, err);
+}
+
+int
+program_check_params(const json_t *params, struct error *err)
+{
+    if (program_check_all(params, err) == 0)
+        return 0;
+    return error_wrap(err, "system.yaml (docs/CLIENTS.md)");
+}

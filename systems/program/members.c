@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * "members" of a description: the user's commands that list, remove and add
+ * members.  They run on a node that stays; {member} names the one that changes.
+ */
+#include "config.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#include "harness/base/params.h"
+#include "systems/program/program.h"
+#include "systems/service.h"
+
+/* A tool in Java or Erlang needs seconds to start. */
+#define MEMBERS_COMMAND_NS (30 * NS_PER_S)
+
+static const char *const members_commands[] = {"list", "remove", "add", "join"};
+
+static bool
+members_flag(const json_t *members, const char *key)
+{
+    return json_is_true(json_object_get(members, key));
+}
+
+static int
+members_check_flag(const json_t *members, const char *key, struct error *err)
+{
+    const json_t *flag = json_object_get(members, key);
+
+    if (flag == NULL || json_is_boolean(flag))
+        return 0;
+    return error_set(err, ERROR_CONFIG, "'%s' must be true or false", key);
+}
+
+static int
+members_check_exits(const json_t *exits, struct error *err)
+{
+    bool good = exits == NULL || (json_is_array(exits) &&
+                                  json_array_size(exits) <= SYSTEM_LIST_MAX);
+    json_t *status;
+    size_t i;
+
+    json_array_foreach ((json_t *)exits, i, status)
+        good = good && json_integer_value(status) > 0 &&
+               json_integer_value(status) < 256;
+    return good ? 0
+                : error_set(err, ERROR_CONFIG,
+                            "'exits' must be a list of at most %d statuses "
+                            "from 1 to 255",
+                            SYSTEM_LIST_MAX);
+}
+
+int
+program_check_members(const json_t *params, struct error *err)
+{
+    static const char *const keys[] = {"list",  "remove",     "add",
+                                       "join",  "stop_first", "start_first",
+                                       "exits", NULL};
+    const json_t *members = json_object_get(params, "members");
+
+    if (members == NULL)
+        return 0;
+    if (json_is_object(members) &&
+        (params_check_keys(members, keys, err) < 0 ||
+         members_check_flag(members, "stop_first", err) < 0 ||
+         members_check_flag(members, "start_first", err) < 0 ||
+         members_check_exits(json_object_get(members, "exits"), err) < 0))
+        return error_wrap(err, "'members'");
+    if (json_object_get(members, "list") == NULL ||
+        json_object_get(members, "remove") == NULL ||
+        (json_object_get(members, "add") == NULL &&
+         !members_flag(members, "start_first")))
+        return error_set(err, ERROR_CONFIG,
+                         "'members' must be a map with the commands 'list', "
+                         "'remove' and 'add'");
+    for (size_t i = 0; i < ARRAY_LEN(members_commands); i++)
+        if (program_check_command(members, members_commands[i], true, err) < 0)
+            return error_wrap(err, "'members'");
+    return 0;
+}
+
+/* A command that the description does not have does nothing. */
+static int
+members_exec(const struct system_node *n, const char *key, unsigned member,
+             struct exec_result *ret, struct error *err)
+{
+    const struct exec_options options = {.timeout_ns = MEMBERS_COMMAND_NS};
+    json_auto_t *params = program_params(n->cluster, err);
+    const json_t *command =
+        json_object_get(json_object_get(params, "members"), key);
+    struct words_place place = program_place(n->cluster, n->index, params);
+    CLEANUP(buf_release) struct buf text = {.max = WORDS_COMMAND_MAX};
+    const char *argv[] = {"sh", "-ec", NULL, NULL};
+
+    if (command == NULL)
+        return params == NULL ? -1 : 0;
+    place.member = &n->cluster->nodes[member];
+    buf_puts(&text, program_find_binary(params));
+    if (words_fill_command(&text, command, &place, key, err) < 0)
+        return -1;
+    argv[2] = buf_text(&text);
+    if (remote_exec(n->remote, argv, &options, ret, err) < 0)
+        return error_wrap(err, "members: '%s'", key);
+    if (ret->status == 0)
+        return 0;
+    return error_set(err, ERROR_ENVIRONMENT,
+                     "members: '%s' ended with %d on %s: %.300s", key,
+                     ret->status, service_node(n)->name,
+                     buf_text(ret->err.len > 0 ? &ret->err : &ret->out));
+}
+
+static int
+members_run(const struct system_node *n, const char *key, unsigned member,
+            struct error *err)
+{
+    CLEANUP(exec_result_release) struct exec_result result;
+
+    exec_result_init(&result);
+    return members_exec(n, key, member, &result, err);
+}
+
+/* "n1" is no word of "n12". */
+static bool
+members_has_word(const char *text, const char *word)
+{
+    for (const char *at = text; (at = strstr(at, word)) != NULL; at++)
+        if ((at == text || !isalnum((unsigned char)at[-1])) &&
+            !isalnum((unsigned char)at[strlen(word)]))
+            return true;
+    return false;
+}
+
+static bool
+members_lists(const char *text, const struct node *n)
+{
+    return members_has_word(text, n->name) ||
+           members_has_word(text, n->cluster_address);
+}
+
+/* A list without the node that was asked would prove any removal. */
+static int
+members_look(const struct system_node *asked, unsigned member, bool *ret,
+             struct error *err)
+{
+    CLEANUP(exec_result_release) struct exec_result result;
+
+    exec_result_init(&result);
+    if (members_exec(asked, "list", member, &result, err) < 0)
+        return -1;
+    if (!members_lists(buf_text(&result.out), service_node(asked)))
+        return error_set(err, ERROR_ENVIRONMENT,
+                         "members: 'list' must print the name or address of "
+                         "each member, but %s does not list itself: %.200s",
+                         service_node(asked)->name, buf_text(&result.out));
+    *ret = members_lists(buf_text(&result.out), &asked->cluster->nodes[member]);
+    return 0;
+}
+
+static int
+members_remove(const struct system_node *asked, unsigned member,
+               struct error *err)
+{
+    return members_run(asked, "remove", member, err);
+}
+
+static int
+members_add(const struct system_node *asked, unsigned member, struct error *err)
+{
+    return members_run(asked, "add", member, err);
+}
+
+/* What 'install' had written below {data} is gone with the data. */
+static int
+members_prepare(const struct system_node *n, struct error *err)
+{
+    return program_run_install(n, err) < 0
+               ? -1
+               : members_run(n, "join", n->index, err);
+}
+
+void
+program_describe_members(const json_t *params, struct system_room *room)
+{
+    const json_t *members = json_object_get(params, "members");
+    const json_t *exits = json_object_get(members, "exits");
+
+    if (members == NULL)
+        return;
+    room->members = (struct system_member_ops){
+        .dir = PROGRAM_DATA,
+        .stop_first = members_flag(members, "stop_first"),
+        .start_first = members_flag(members, "start_first"),
+        .look = members_look,
+        .remove = members_remove,
+        .prepare = members_prepare,
+        .add = members_add};
+    room->ops.members = &room->members;
+    for (size_t i = 0; i < json_array_size(exits) && i < SYSTEM_LIST_MAX; i++)
+        room->removed[i] = (int)json_integer_value(json_array_get(exits, i));
+    room->exits.removed = room->removed;
+    room->ops.exits = &room->exits;
+}
