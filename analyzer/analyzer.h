@@ -45,11 +45,10 @@ struct analyzer_options {
     const char *const *ignore; /* fields of op maps that tell nothing, ends
                                   with NULL; or NULL */
     const char *name;          /* of the history for people; NULL: its path */
-    const char *file;    /* which the certificate is about; NULL: the path */
-    bool overdrafts;     /* the balances of a bank may be negative */
-    bool knossos;        /* meaning of fail: analyzer/calls.h */
-    size_t memory_bytes; /* cap of the engines; 0: the default */
-    unsigned jobs;       /* threads; 0: one per processor */
+    bool overdrafts;           /* the balances of a bank may be negative */
+    bool knossos;              /* meaning of fail: analyzer/calls.h */
+    size_t memory_bytes;       /* cap of the engines; 0: the default */
+    unsigned jobs;             /* threads; 0: one per processor */
     const char *certificate, *html, *core; /* files to write, or NULL */
     /* The checkers found an order that the model does not know of: what it
      * calls invalid is undecided.  Set by analyzer_run. */

@@ -235,6 +235,7 @@ calls_new(const struct calls_options *options, struct error *err)
     c->strict = !options->knossos;
     c->overdrafts = options->overdrafts;
     c->guessed = options->guessed;
+    c->ignore = options->ignore;
     c->keying = options->bare ? KEYING_BARE : KEYING_UNSEEN;
     if (options->initial != NULL) {
         int status = -1;

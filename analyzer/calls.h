@@ -73,7 +73,9 @@ struct calls {
     bool guessed;        /* others fit the history, too */
     bool from_empty;     /* struct record_file */
     bool by_time;        /* read in the order of times, not of lines */
-    uint8_t keying;      /* whether values carry keys (keying.h) */
+    const char *const *ignore; /* struct record_file; borrowed */
+    const char *remark;        /* what the model assumed, for people; or NULL */
+    uint8_t keying;            /* whether values carry keys (keying.h) */
     uint8_t named[CALLS_NAMED_MAX]; /* kept by decode: 1 + the function of each
                                        function_number of records; 0: not yet
                                        known */

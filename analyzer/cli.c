@@ -456,7 +456,6 @@ cli_check_source(void *arg, const struct source *s)
     struct error err = {0};
 
     options.name = s->name;
-    options.file = s->file;
     bundle_look_init(&look, s->path);
     bundle_look_warn(&look, s->name, stderr);
     if (analyzer_run(s->path, &options, &result, &err) < 0) {

@@ -336,13 +336,10 @@ judge_began(const struct judgement *j, json_t *ret)
     const struct calls *c = j->calls;
     char value[64], text[160];
 
-    if (c->initial == VALUE_NIL && c->model->initial == NULL)
-        json_object_set_new(
-            ret, "remark",
-            json_string("what was read first and never written was there "
-                        "before, and is shown as nil"));
+    if (c->remark != NULL)
+        json_object_set_new(ret, "remark", json_string(c->remark));
     if (c->initial == VALUE_ABSENT || c->model->initial == NULL ||
-        j->options->initial != NULL)
+        j->options->initial != NULL || c->from_empty)
         return;
     snprintf(text, sizeof(text),
              "the state began with %s, which was read and not written by "
@@ -504,12 +501,6 @@ judge_write_html(const struct judgement *j, struct error *err)
     return judge_close(out, path, 0, err);
 }
 
-static const char *
-judge_file(const struct judgement *j)
-{
-    return j->options->file != NULL ? j->options->file : j->path;
-}
-
 static int
 judge_write_certificate(const struct judgement *j, struct error *err)
 {
@@ -519,8 +510,7 @@ judge_write_certificate(const struct judgement *j, struct error *err)
     if (out == NULL)
         return -1;
     return judge_close(
-        out, path,
-        explain_certificate(j->calls, &j->result, judge_file(j), out, err),
+        out, path, explain_certificate(j->calls, &j->result, j->path, out, err),
         err);
 }
 

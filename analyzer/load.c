@@ -5,14 +5,13 @@
  */
 #include "config.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "analyzer/analyzer.h"
+#include "analyzer/formats/format.h"
 #include "analyzer/promises.h"
 #include "analyzer/table.h"
-#include "harness/base/history-format.h"
 
 #define BUNDLE_HISTORY "history.ordeal"
 
@@ -20,24 +19,6 @@ static void
 reader_free_p(struct history_reader **p)
 {
     history_reader_free(*p);
-}
-
-/* The beginning of a history of ours, binary or JSONL. */
-static bool
-load_is_ours(const char *path)
-{
-    static const char text[] = "{\"ordeal-history\"";
-    char begin[sizeof(text) - 1] = {0};
-    FILE *file = fopen(path, "re");
-    size_t len;
-
-    if (file == NULL)
-        return false;
-    len = fread(begin, 1, sizeof(begin), file);
-    fclose(file);
-    return (len >= HISTORY_MAGIC_BYTES &&
-            memcmp(begin, HISTORY_MAGIC, HISTORY_MAGIC_BYTES) == 0) ||
-           (len == sizeof(begin) && memcmp(begin, text, len) == 0);
 }
 
 char *
@@ -83,11 +64,13 @@ analyzer_load(const char *path, bool run, bool by_model, struct table **ret,
     const char *model;
     struct stat st;
 
-    if (run || stat(path, &st) < 0 || S_ISDIR(st.st_mode) ||
-        load_is_ours(path)) {
-        reader = history_reader_open(history, err);
-        if (reader == NULL)
-            return -1;
+    if (format_open_ours(history, &reader, err) < 0)
+        return -1;
+    /* It has to be ours: the reader says why it is not. */
+    if (reader == NULL && (run || stat(path, &st) < 0 || S_ISDIR(st.st_mode)) &&
+        (reader = history_reader_open(history, err)) == NULL)
+        return -1;
+    if (reader != NULL) {
         t = table_new(history_reader_meta(reader));
         model = json_string_value(json_object_get(t->meta, "model"));
         if ((!run && model != NULL && strcmp(model, "allocator") != 0 &&

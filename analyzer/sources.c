@@ -22,7 +22,6 @@
 #include "analyzer/sources.h"
 #include "harness/base/cleanup.h"
 #include "harness/base/file.h"
-#include "harness/base/history-format.h"
 #include "harness/base/history.h"
 
 #define DEPTH_MAX 16
@@ -266,11 +265,10 @@ list_archive(const char *path, struct list *ret, struct error *err)
     return status;
 }
 
-/* Of an archive or, without one, of a packed file: unpacked to a file that has
- * no name. */
+/* The current member, unpacked to a file that has no name. */
 static int
-judge_unpacked(struct archive *a, struct input *in, struct source *s,
-               source_sink *sink, void *arg, struct error *err)
+judge_unpacked(struct archive *a, struct source *s, source_sink *sink,
+               void *arg, struct error *err)
 {
     FILE *file = tmpfile();
     char path[64];
@@ -279,8 +277,7 @@ judge_unpacked(struct archive *a, struct input *in, struct source *s,
     if (file == NULL)
         return error_errno(err, ERROR_ENVIRONMENT, errno,
                            "%s: a temporary file", s->name);
-    status = a != NULL ? archive_copy(a, fileno(file), err)
-                       : input_copy(in, fileno(file), err);
+    status = archive_copy(a, fileno(file), err);
     if (status == 0) {
         snprintf(path, sizeof(path), "/proc/self/fd/%d", fileno(file));
         s->path = path;
@@ -312,49 +309,10 @@ each_of_archive(const char *operand, source_sink *sink, void *arg,
                 CLEANUP_FREE char *shown = xasprintf("%s:%s", operand, name);
                 struct source s = {.name = shown};
 
-                status = judge_unpacked(a, NULL, &s, sink, arg, err);
+                status = judge_unpacked(a, &s, sink, arg, err);
                 break;
             }
     list_release(&all);
-    return status;
-}
-
-/* ---- files ---- */
-
-/* One of our own histories in gzip or zstd, or in another encoding. */
-static bool
-is_packed_ours(struct input *in)
-{
-    static const char text[] = "{\"ordeal-history\"";
-    struct error ignored;
-    size_t len;
-    char *p;
-
-    while (p = input_window(in, &len), len < sizeof(text))
-        if (input_more(in, &ignored) <= 0)
-            break;
-    return !input_is_plain_file(in) &&
-           ((len >= HISTORY_MAGIC_BYTES &&
-             memcmp(p, HISTORY_MAGIC, HISTORY_MAGIC_BYTES) == 0) ||
-            strncmp(p, text, strlen(text)) == 0);
-}
-
-static int
-each_of_file(const char *operand, source_sink *sink, void *arg,
-             struct error *err)
-{
-    struct source s = {.name = operand, .path = operand};
-    struct input *in = input_open(operand, err);
-    bool packed = in != NULL && is_packed_ours(in);
-    int status = 0;
-
-    if (packed) {
-        s.file = operand;
-        status = judge_unpacked(NULL, in, &s, sink, arg, err);
-    }
-    input_close(in);
-    if (!packed) /* its reader has the better error */
-        sink(arg, &s);
     return status;
 }
 
@@ -368,5 +326,6 @@ sources_each(const char *operand, source_sink *sink, void *arg,
         return each_of_directory(operand, sink, arg, err);
     if (S_ISREG(st.st_mode) && archive_kind(operand) != ARCHIVE_NONE)
         return each_of_archive(operand, sink, arg, err);
-    return each_of_file(operand, sink, arg, err);
+    sink(arg, &(struct source){.name = operand, .path = operand});
+    return 0;
 }

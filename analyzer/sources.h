@@ -22,7 +22,6 @@
 struct source {
     const char *name; /* for people */
     const char *path; /* to be read; a bundle is its directory */
-    const char *file; /* as the user has it, or NULL: 'path' */
 };
 
 /* Judges one of them; its result is its own business. */

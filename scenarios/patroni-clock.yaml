@@ -9,8 +9,18 @@ workload:
   clients: 8
   rate: 20
 nodes: 3
-nemesis: clock
-window: 90s
+# Patroni sleeps for as long as its clock jumped back (docs/FOUND.md).  Jumps of
+# 20 s outlast its lock, and leave time in which it serves.
+nemesis:
+  start_after: 5s
+  interval: 15s
+  faults:
+    - {fault: clock-bump, target: primary, step: 20000, duration: 4s}
+    - {fault: clock-bump, target: random-subset, step: -20000, duration: 4s}
+    - {fault: clock-strobe, target: primary, duration: 4s}
+    - {fault: clock-drift, target: primary, duration: 6s}
+    - {fault: clock-freeze, target: primary, duration: 4s}
+window: 75s
 evidence:
   operations: 60
   faults: 2

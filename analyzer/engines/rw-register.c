@@ -151,6 +151,9 @@ registers_read(struct registers *r, const struct txn_cursor *o)
     bool alone = txn_level_info(t->level)->base == BASE_READ_COMMITTED &&
                  (!k->wrote || !registers_is_own(t, o, value));
 
+    if (version == TXN_NONE) {
+        txn_case_unwritten(t, o->txn, o->key, value);
+    }
     if ((k->read || k->wrote) && k->value != value) {
         registers_internal(r, o, k, value);
     }
@@ -505,13 +508,14 @@ rw_register_judge(struct txn_case *t, struct decision *ret)
            txn_case_judge(t, &(struct txn_reads){r.versions, r.same}, ret);
 }
 
-/* What is there first is nil. */
+/* What is there first is nil, or the model of transactions has made it so. */
 static bool
 rw_register_applies(const struct problem *p)
 {
     uint32_t initial = p->calls->initial;
 
-    return initial == VALUE_ABSENT || initial == VALUE_NIL;
+    return initial == VALUE_ABSENT || initial == VALUE_NIL ||
+           p->calls->model->step == NULL;
 }
 
 static void

@@ -16,6 +16,7 @@
 #include "analyzer/explain/explain.h"
 
 struct picking {
+    const struct calls *calls;
     bool *wanted; /* per rank */
     uint32_t rank_count, rank;
     char **ids; /* operation ids of the core */
@@ -88,7 +89,8 @@ picking_pass(struct picking *p, const char *path, const char *from,
              struct error *err)
 {
     const struct format_ops *format;
-    struct record_file file = {0};
+    struct record_file file = {.ignore = p->calls->ignore,
+                               .by_time = p->calls->by_time};
 
     p->rank = 0;
     return format_read(path, from, &format, &file, picking_record, p, err);
@@ -110,7 +112,7 @@ explain_core_history(const struct calls *c, const struct check_result *r,
                      const char *format, struct error *err)
 {
     const struct decision *d = &r->decision;
-    struct picking p = {.rank_count = c->rank_count};
+    struct picking p = {.calls = c, .rank_count = c->rank_count};
     int status;
 
     if (r->verdict != VERDICT_INVALID || d->core_count == 0)

@@ -140,6 +140,7 @@ dbcop_read(struct input *in, struct record_file *ret, record_sink *sink,
     int status = dbcop_head(in, err);
 
     ret->model = SESSIONS_MODEL;
+    ret->from_empty = true;
     if (status == 0)
         status = dbcop_number(in, INT32_MAX, &sessions, err);
     for (uint64_t s = 0; status == 0 && s < sessions; s++) {

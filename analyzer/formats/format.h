@@ -65,7 +65,7 @@ record_id(const struct record *r, char buf[static ID128_TEXT_SIZE])
 /* What a format knows of the whole file, for the sink. */
 struct record_file {
     const char *model; /* the file says what it is about, or NULL */
-    bool from_empty;   /* a run's: what nothing has written yet is empty */
+    bool from_empty;   /* what nothing has written yet is empty */
     bool late;         /* lines are not in the order of their times */
     uint64_t event_count;
     /* Set by who reads: fields of op maps that tell nothing (--ignore),
@@ -101,6 +101,15 @@ struct format_ops {
 
 extern const struct format_ops *const format_registry[]; /* NULL-terminated */
 const struct format_ops *format_find(const char *name);  /* NULL: none */
+
+/* The surest one for an input of which nothing was read; NULL with err. */
+const struct format_ops *format_guess(struct input *in, struct error *err);
+
+/* All events of a history of ours, binary or JSONL, however it is packed or
+ * encoded.  0 and NULL: the file has another format, or none. */
+struct history_reader;
+int format_open_ours(const char *path, struct history_reader **ret,
+                     struct error *err);
 
 /*
  * Reads 'path' with the format named 'from', or, if NULL, the surest one.

@@ -201,34 +201,50 @@ ordeal_events(struct history_reader *h, struct input *in, record_sink *sink,
 }
 
 static struct history_reader *
-ordeal_open(struct input *in, FILE *spool, struct error *err)
+ordeal_open(struct input *in, struct error *err)
 {
-    struct history_reader *h;
+    struct history_reader *h = NULL;
     char path[64];
+    FILE *spool;
 
     if (input_is_plain_file(in) || input_is_directory(in))
         return history_reader_open(input_path(in), err);
+    spool = tmpfile();
     if (spool == NULL) {
         error_errno(err, ERROR_ENVIRONMENT, errno, "%s: a temporary file",
                     input_path(in));
         return NULL;
     }
-    if (input_copy(in, fileno(spool), err) < 0)
-        return NULL;
     snprintf(path, sizeof(path), "/proc/self/fd/%d", fileno(spool));
-    h = history_reader_open(path, err);
-    if (h == NULL)
+    if (input_copy(in, fileno(spool), err) == 0 &&
+        (h = history_reader_open(path, err)) == NULL)
         error_wrap(err, "%s (unpacked)", input_path(in));
+    fclose(spool);
     return h;
+}
+
+int
+format_open_ours(const char *path, struct history_reader **ret,
+                 struct error *err)
+{
+    struct error ignored;
+    CLEANUP(input_close_p) struct input *in = input_open(path, &ignored);
+    const struct format_ops *format =
+        in == NULL ? NULL : format_guess(in, &ignored);
+    struct history_reader *h = NULL;
+
+    if ((format == &format_ordeal || format == &format_ordeal_jsonl) &&
+        (h = ordeal_open(in, err)) == NULL)
+        return -1;
+    *ret = h;
+    return 0;
 }
 
 static int
 ordeal_read(struct input *in, struct record_file *ret, record_sink *sink,
             void *arg, struct error *err)
 {
-    bool spooled = !input_is_plain_file(in) && !input_is_directory(in);
-    FILE *spool = spooled ? tmpfile() : NULL;
-    struct history_reader *h = ordeal_open(in, spool, err);
+    struct history_reader *h = ordeal_open(in, err);
     int status = -1;
 
     if (h != NULL) {
@@ -239,8 +255,6 @@ ordeal_read(struct input *in, struct record_file *ret, record_sink *sink,
         status = ordeal_events(h, in, sink, arg, err);
         history_reader_free(h);
     }
-    if (spool != NULL)
-        fclose(spool);
     return status;
 }
 

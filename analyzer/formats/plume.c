@@ -85,6 +85,7 @@ plume_read(struct input *in, struct record_file *ret, record_sink *sink,
     int status;
 
     ret->model = SESSIONS_MODEL;
+    ret->from_empty = true;
     while ((status = text_line(in, &line, &len, &number, err)) > 0) {
         if (len == 0)
             continue;

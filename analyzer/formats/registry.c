@@ -49,8 +49,7 @@ no_format(const char *path, const char *what, struct error *err)
     return -1;
 }
 
-/* The surest one; NULL with err. */
-static const struct format_ops *
+const struct format_ops *
 format_guess(struct input *in, struct error *err)
 {
     const struct format_ops *best = NULL;

@@ -6,6 +6,7 @@
 #include "analyzer/formats/op-map.h"
 #include "analyzer/formats/print.h"
 #include "analyzer/formats/typed.h"
+#include "analyzer/models/model.h"
 
 /* Room for the fields that stand for something else. */
 #define TYPED_FIELDS_MAX (FIELDS_MAX - 8)
@@ -13,23 +14,9 @@
 const char *
 typed_model(const char *name)
 {
-    static const char *const names[] = {
-        "register",  "cas-register", "multi-register",
-        "kv",        "mutex",        "fenced-lock",
-        "lease",     "fifo-queue",   "stack",
-        "set",       "set-full",     "total-queue",
-        "counter",   "bank",         "unique-ids",
-        "long-fork", "rw-register",  "list-append",
-        "allocator", "lease-kernel", "quota",
-        "pool",      "block",        "kafka",
-        "monotonic", "pn-counter",   "total-queue:at-least-once",
-        "slots",
-    };
+    const struct model_ops *model = name == NULL ? NULL : model_find(name);
 
-    for (unsigned i = 0; name != NULL && i < ARRAY_LEN(names); i++)
-        if (strcmp(names[i], name) == 0)
-            return names[i];
-    return NULL;
+    return model == NULL ? NULL : model->name;
 }
 
 struct tree

@@ -1,13 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Transactions that read and write registers.  Written values are best unique.
+ *
+ * For the engine every register begins with nil, and a value that no
+ * transaction wrote is an anomaly.  So what registers began with is replaced by
+ * nil here; docs/TRANSACTIONS.md, "Initial values", has the rules.
  */
 #include "config.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "analyzer/engines/engine.h"
 #include "analyzer/map.h"
+#include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
 #include "analyzer/models/txn.h"
 
@@ -19,87 +25,206 @@ rw_register_decode(struct calls *c, const struct record *invoke,
     return txn_decode(c, invoke, end, false, ret, err);
 }
 
-/* What each register began with: what its first reader saw, if he began before
- * any write was answered, and nobody ever wrote it nor read nil there.
- * VALUE_ABSENT: nobody knows. */
-static bool
-rw_register_firsts(const struct calls *c, struct map *ret)
-{
-    struct map answered = {0}; /* the first write of each key */
-    struct txn_op op;
-    bool some = false;
+/* ---- which values were written ---- */
 
-    for (uint32_t i = 0; i < c->count; i++) {
-        for (uint32_t at = 0; txn_next(c, i, &at, &op);) {
-            struct id128 key = {0, op.key};
-            if (op.kind == TXN_WRITE && c->function[i] == TXN_DONE) {
-                uint32_t *first = map_put(&answered, key);
-                *first = c->complete[i] < *first ? c->complete[i] : *first;
-            }
-        }
-    }
-    for (uint32_t i = 0; i < c->count; i++) {
-        for (uint32_t at = 0; txn_next(c, i, &at, &op);) {
-            struct id128 key = {0, op.key};
-            if (op.kind != TXN_READ || !op.known) {
-                continue;
-            }
-            uint32_t *first = map_put(ret, key);
-            if (op.count == 0 || op.elements[0] == VALUE_NIL) {
-                *first = VALUE_ABSENT;
-            } else if (*first == MAP_NONE) {
-                *first = c->invoke[i] < map_get(&answered, key) ? op.elements[0]
-                                                                : VALUE_ABSENT;
-            }
-        }
-    }
-    map_release(&answered);
-    for (uint32_t i = 0; i < c->count; i++) {
-        for (uint32_t at = 0; txn_next(c, i, &at, &op);) {
-            struct id128 key = {0, op.key};
-            if (op.kind == TXN_WRITE && map_get(ret, key) == op.value) {
-                *map_put(ret, key) = VALUE_ABSENT;
-            }
-        }
-    }
-    for (uint32_t i = 0; i < ret->count; i++) {
-        some = some || ret->values[i] != VALUE_ABSENT;
-    }
-    return some;
+struct rw_written {
+    uint64_t *pairs; /* key and value, inverted; 0: free */
+    size_t mask;
+};
+
+static uint64_t
+rw_written_pair(uint32_t key, uint32_t value)
+{
+    return ~((uint64_t)(key ^ 1) << 32 | value); /* no key is VALUE_ABSENT */
 }
 
-/* Reads of what was there before become reads of nil, with which registers
- * begin. */
-static void
-rw_register_prepare(struct calls *c)
+static uint64_t *
+rw_written_slot(const struct rw_written *w, uint32_t key, uint32_t value)
 {
-    struct map first = {0};
+    uint64_t pair = rw_written_pair(key, value);
+    size_t at = model_hash(model_hash(0, key), value) & w->mask;
+
+    while (w->pairs[at] != 0 && w->pairs[at] != pair) {
+        at = (at + 1) & w->mask;
+    }
+    return &w->pairs[at];
+}
+
+static struct rw_written
+rw_written_of(const struct calls *c)
+{
+    struct rw_written w = {.mask = 63};
     struct txn_op op;
 
-    if (!rw_register_firsts(c, &first)) {
-        map_release(&first);
-        return;
+    while (w.mask < c->list_count / 5 * 2) { /* a write takes three words */
+        w.mask = 2 * w.mask + 1;
     }
-    c->initial = VALUE_NIL;
+    w.pairs = xcalloc(w.mask + 1, sizeof(*w.pairs));
+    for (uint32_t i = 0; i < c->count; i++) {
+        for (uint32_t at = 0; txn_next(c, i, &at, &op);) {
+            if (op.kind == TXN_WRITE) {
+                *rw_written_slot(&w, op.key, op.value) =
+                    rw_written_pair(op.key, op.value);
+            }
+        }
+    }
+    return w;
+}
+
+/* ---- what registers began with ---- */
+
+/* A register of which a value was read that no transaction wrote. */
+struct rw_first {
+    uint32_t value;    /* the first such value; nil, if that is one of them */
+    uint32_t reader;   /* the first call that read it */
+    uint32_t answered; /* the rank of the first answer to a write */
+    bool preceded;     /* an earlier call read the register */
+};
+
+struct rw_firsts {
+    struct map keys; /* to places in 'all' */
+    struct rw_first *all;
+    bool loaded; /* the store had values before the history began */
+};
+
+static struct rw_first *
+rw_first_of(const struct rw_firsts *f, uint32_t key)
+{
+    uint32_t place = map_get(&f->keys, (struct id128){0, key});
+
+    return place == MAP_NONE ? NULL : &f->all[place];
+}
+
+static void
+rw_firsts_find(const struct calls *c, const struct rw_written *written,
+               struct rw_firsts *f)
+{
+    struct txn_op op;
+
+    for (uint32_t i = 0; i < c->count; i++) {
+        for (uint32_t at = 0; txn_next(c, i, &at, &op);) {
+            uint32_t place = f->keys.count;
+
+            if (op.count == 0 ||
+                *rw_written_slot(written, op.key, op.elements[0]) != 0 ||
+                rw_first_of(f, op.key) != NULL) {
+                continue;
+            }
+            if ((place & (place + 1)) == 0) {
+                f->all =
+                    xrealloc(f->all, (2 * (size_t)place + 1) * sizeof(*f->all));
+            }
+            f->all[place] =
+                (struct rw_first){op.elements[0], i, CALL_OPEN, false};
+            *map_put(&f->keys, (struct id128){0, op.key}) = place;
+        }
+    }
+}
+
+/* What else happened to these registers. */
+static void
+rw_firsts_weigh(const struct calls *c, const struct rw_written *written,
+                struct rw_firsts *f)
+{
+    struct txn_op op;
+
+    for (uint32_t i = 0; i < c->count; i++) {
+        for (uint32_t at = 0; txn_next(c, i, &at, &op);) {
+            struct rw_first *first = rw_first_of(f, op.key);
+
+            if (first == NULL || !op.known || c->function[i] != TXN_DONE) {
+                continue;
+            }
+            if (op.kind == TXN_WRITE) {
+                first->answered = MIN(first->answered, c->complete[i]);
+                continue;
+            }
+            first->preceded |= i < first->reader;
+            if (op.count == 0 &&
+                *rw_written_slot(written, op.key, VALUE_NIL) == 0) {
+                first->value = VALUE_NIL;
+            }
+        }
+    }
+    for (uint32_t i = 0; i < f->keys.count; i++) {
+        f->loaded |= f->all[i].value != VALUE_NIL &&
+                     c->invoke[f->all[i].reader] < f->all[i].answered;
+    }
+}
+
+/* What a value that was read counts as: itself, nil, or VALUE_ABSENT. */
+static uint32_t
+rw_register_meaning(struct calls *c, const struct rw_firsts *f, uint32_t key,
+                    uint32_t value)
+{
+    const struct rw_first *first = rw_first_of(f, key);
+    bool is_first = first != NULL && first->value == value;
+
+    if (value == c->initial || (is_first && (f->loaded || value == 0))) {
+        c->remark = c->remark != NULL
+                        ? c->remark
+                        : "what a register began with is shown as nil";
+        return VALUE_NIL;
+    }
+    if (is_first && !first->preceded && c->model == &model_rw_register) {
+        c->remark = "the first read of a register shows a value that no "
+                    "transaction wrote, and is passed over as Elle does; with "
+                    "--initial nil or a named level it is an anomaly";
+        return VALUE_ABSENT;
+    }
+    return value;
+}
+
+static void
+rw_register_replace(struct calls *c, const struct rw_firsts *f)
+{
+    struct txn_op op;
+
     for (uint32_t i = 0; i < c->count; i++) {
         uint32_t *words = c->list[i] == 0 ? NULL : &c->lists[c->list[i] + 1];
         uint32_t kept = 0, from = 0;
 
         for (uint32_t at = 0; txn_next(c, i, &at, &op); from = at) {
-            bool before =
-                op.kind == TXN_READ && op.count == 1 &&
-                map_get(&first, (struct id128){0, op.key}) == op.elements[0];
+            uint32_t read = op.count == 0 ? 0
+                                          : rw_register_meaning(c, f, op.key,
+                                                                op.elements[0]);
+
             memmove(words + kept, words + from, (at - from) * sizeof(*words));
             kept += at - from;
-            if (before) {
-                words[--kept - 1] = VALUE_NIL;
+            if (read == VALUE_NIL || read == VALUE_ABSENT) {
+                words[--kept - 1] = read;
+            } else if (op.kind == TXN_WRITE && op.value == c->initial) {
+                words[kept - 1] = VALUE_NIL;
             }
         }
         if (words != NULL) {
             words[-1] = kept;
         }
     }
-    map_release(&first);
+}
+
+static void
+rw_register_prepare(struct calls *c)
+{
+    struct rw_written written = {0};
+    struct rw_firsts f = {0};
+
+    if (c->initial == VALUE_ABSENT && c->from_empty) {
+        c->initial = VALUE_NIL;
+    }
+    if (c->initial == VALUE_ABSENT) {
+        written = rw_written_of(c);
+        rw_firsts_find(c, &written, &f);
+    }
+    if (f.keys.count > 0) {
+        rw_firsts_weigh(c, &written, &f);
+    }
+    if (f.keys.count > 0 || c->initial < VALUE_ABSENT) {
+        rw_register_replace(c, &f);
+    }
+    free(written.pairs);
+    map_release(&f.keys);
+    free(f.all);
 }
 
 static const char *const rw_register_functions[] = {
@@ -113,7 +238,8 @@ static const struct engine_ops *const rw_register_engines[] = {
         .name = level_name, .functions = rw_register_functions,                \
         .description = "transactions that read and write registers",           \
         .decode = rw_register_decode, .prepare = rw_register_prepare,          \
-        .describe = txn_describe, .exact = rw_register_engines,                \
+        .initial = model_initial_value, .describe = txn_describe,              \
+        .exact = rw_register_engines,                                          \
     }
 
 const struct model_ops model_rw_register = RW_REGISTER("rw-register");

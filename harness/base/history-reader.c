@@ -885,12 +885,24 @@ reader_enter_bundle(struct history_reader *r)
     r->path = inner;
 }
 
-/* Our JSONL begins with '{'; the binary form with a byte that is no text. */
+/* Our JSONL begins with '{', after what editors may put before it; the binary
+ * form with a byte that is no text.  Skips a byte order mark. */
+static bool
+reader_is_text(int fd)
+{
+    char first[4] = "";
+
+    if (pread(fd, first, 3, 0) <= 0)
+        return false;
+    if (strcmp(first, "\xef\xbb\xbf") == 0)
+        return lseek(fd, 3, SEEK_SET) == 3;
+    return strspn(first, "{ \t\r\n") > 0;
+}
+
 static int
 reader_open_file(struct history_reader *r, struct error *err)
 {
     struct stat st;
-    char first = '\0';
 
     reader_enter_bundle(r);
     r->fd = open(r->path, O_RDONLY | O_CLOEXEC);
@@ -899,7 +911,7 @@ reader_open_file(struct history_reader *r, struct error *err)
     if (!S_ISREG(st.st_mode))
         return error_set(err, ERROR_CONFIG, "%s: not a regular file", r->path);
     r->size = (uint64_t)st.st_size;
-    if (pread(r->fd, &first, 1, 0) == 1 && first == '{') {
+    if (reader_is_text(r->fd)) {
         FILE *file = fdopen(r->fd, "r");
 
         if (file == NULL)

@@ -207,9 +207,20 @@ with_line_ends(const struct history_case *c, const char *ends)
 }
 
 static void
+with_mark(const struct history_case *c)
+{
+    CLEANUP_FREE char *text =
+        xasprintf("\xef\xbb\xbf%.*s", (int)c->len, c->bytes);
+    CLEANUP_FREE char *path = write_file(c->name, text, strlen(text));
+
+    expect(c, path, "UTF-8 with a mark");
+}
+
+static void
 in_other_clothes(const struct history_case *c)
 {
     in_utf16(c);
+    with_mark(c);
     with_line_ends(c, "\r\n");
     with_line_ends(c, "\r");
 }
