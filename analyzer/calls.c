@@ -30,6 +30,8 @@
 #include "analyzer/keying.h"
 #include "analyzer/map.h"
 #include "analyzer/models/model.h"
+#include "analyzer/models/txn-level.h"
+#include "analyzer/models/txn.h"
 #include "analyzer/values.h"
 
 /* No function of any model. */
@@ -71,7 +73,6 @@ struct building {
     /* Slot by process, or NONE: of those with small numbers, and the others. */
     uint32_t small[PROCESSES_SMALL];
     struct map processes;
-    bool answers_only; /* transactions, as examples of Elle have them */
     /* Per row, once any record has an operation id. */
     struct operation_key *keys;
     uint32_t key_cap;
@@ -804,20 +805,49 @@ add_invoke(struct calls *c, const struct record *r, struct error *err)
     return 0;
 }
 
-static void
-failed_note(struct calls *c, const struct record *invoke,
-            const struct call *call)
+static bool
+calls_are_transactions(const struct calls *c)
 {
-    uint32_t value = call->b != VALUE_ABSENT ? call->b : call->a;
+    return c->model->describe == txn_describe && c->model->step == NULL;
+}
 
+static void
+failed_add(struct calls *c, uint32_t key, uint32_t value, uint32_t line)
+{
     if (value == VALUE_ABSENT || c->failed_count == FAILED_MAX)
         return;
     if (c->failed_count == c->failed_cap) {
         c->failed_cap = c->failed_cap == 0 ? 64 : c->failed_cap * 2;
         c->failed = xrealloc(c->failed, c->failed_cap * sizeof(*c->failed));
     }
-    c->failed[c->failed_count++] =
-        (struct failed_call){call->key, value, line_of(invoke)};
+    c->failed[c->failed_count++] = (struct failed_call){key, value, line};
+}
+
+static void
+failed_note(struct calls *c, const struct record *invoke,
+            const struct call *call)
+{
+    struct txn_op op;
+
+    failed_add(c, call->key, call->b != VALUE_ABSENT ? call->b : call->a,
+               line_of(invoke));
+    for (uint32_t at = 0;
+         calls_are_transactions(c) && txn_next_of(c, call->list, &at, &op);)
+        failed_add(c, op.key, op.value, line_of(invoke));
+}
+
+/* No model judges an attempt that reached no state, but a read may show what it
+ * would have written.  'call' comes empty. */
+static void
+failed_note_attempt(struct calls *c, const struct record *invoke,
+                    struct call call)
+{
+    uint32_t lists = c->list_count;
+    struct error ignored;
+
+    if (c->model->decode(c, invoke, NULL, &call, &ignored) == DECODED_OPEN)
+        failed_note(c, invoke, &call);
+    c->list_count = lists;
 }
 
 uint32_t
@@ -854,7 +884,9 @@ attempt_end(struct calls *c, struct slot *s, const struct record *end,
         return -1;
     assert(end != NULL || o.decoded != DECODED_CALL); /* no answer came */
     assert(o.decoded == DECODED_DROP || o.call.function < FUNCTION_NONE);
-    if (failed && o.decoded == DECODED_DROP)
+    if (failed && end->attempt_only)
+        failed_note_attempt(c, invoke, o.call);
+    else if (failed && o.decoded == DECODED_DROP)
         failed_note(c, invoke, &o.call);
     /* A refusal tells something where the model judges it. */
     c->answered += end != NULL && o.decoded == DECODED_CALL &&
@@ -876,9 +908,9 @@ add_completion(struct calls *c, const struct record *r, struct error *err)
         names_alike("drain", r->function))
         return 0;
     /* Of an order of calls without any calls nothing can be said. */
-    b->answers_only |=
+    c->answers_only |=
         c->rank_count == 0 && c->model->step == NULL && c->model->exact != NULL;
-    if (*cell == NONE && b->answers_only) {
+    if (*cell == NONE && c->answers_only) {
         struct record invoke = *r;
 
         invoke.type = RECORD_INVOKE;
@@ -927,7 +959,7 @@ calls_add(void *arg, const struct record *r, struct error *err)
         status = error_set(err, ERROR_CONFIG,
                            "process %lld: not from 0 to 4294967294",
                            (long long)r->process);
-    else if (r->type == RECORD_INVOKE && c->building->answers_only)
+    else if (r->type == RECORD_INVOKE && c->answers_only)
         status = error_set(err, ERROR_CONFIG,
                            "'%s' is invoked, which no call before it was",
                            r->function);
@@ -963,10 +995,21 @@ calls_compact(struct calls *c)
 }
 
 /* The history does not say when they began: each may have begun before all
- * others ended. */
+ * others ended.  A level of sessions compares only calls of one process, which
+ * came in the order of their answers. */
 static void
 calls_overlap(struct calls *c)
 {
+    enum txn_order order = calls_are_transactions(c)
+                               ? txn_level_info(txn_level_of(c->model))->order
+                               : ORDER_NONE;
+
+    if (order == ORDER_SESSION)
+        return;
+    if (order == ORDER_REAL_TIME)
+        c->remark =
+            "the history has no invocations, so real time was not judged; a "
+            "level such as session-ser judges the order of each process";
     for (uint32_t i = 0; i < c->count; i++) {
         c->invoke[i] = i;
         if (c->complete[i] != CALL_OPEN)
@@ -1010,7 +1053,7 @@ calls_finish(struct calls *c, struct error *err)
         if (attempt_end(c, &b->slots[i], NULL, 0, err) < 0)
             return line_wrap(b->slots[i].invoke.line, err);
     calls_compact(c);
-    if (b->answers_only)
+    if (c->answers_only)
         calls_overlap(c);
     building_free(b);
     c->building = NULL;

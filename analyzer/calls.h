@@ -73,6 +73,7 @@ struct calls {
     bool guessed;        /* others fit the history, too */
     bool from_empty;     /* struct record_file */
     bool by_time;        /* read in the order of times, not of lines */
+    bool answers_only;   /* the history has no invocations */
     const char *const *ignore; /* struct record_file; borrowed */
     const char *remark;        /* what the model assumed, for people; or NULL */
     uint8_t keying;            /* whether values carry keys (keying.h) */

@@ -61,7 +61,7 @@ analyzer_load(const char *path, bool run, bool by_model, struct table **ret,
     CLEANUP(reader_free_p) struct history_reader *reader = NULL;
     CLEANUP_FREE char *history = analyzer_history_path(path);
     CLEANUP(table_free_p) struct table *t = NULL;
-    const char *model;
+    const char *model, *by;
     struct stat st;
 
     if (format_open_ours(history, &reader, err) < 0)
@@ -73,7 +73,10 @@ analyzer_load(const char *path, bool run, bool by_model, struct table **ret,
     if (reader != NULL) {
         t = table_new(history_reader_meta(reader));
         model = json_string_value(json_object_get(t->meta, "model"));
-        if ((!run && model != NULL && strcmp(model, "allocator") != 0 &&
+        by = model != NULL
+                 ? model
+                 : json_string_value(json_object_get(t->meta, FORMAT_JUDGE_BY));
+        if ((!run && by != NULL && strcmp(by, "allocator") != 0 &&
              !t->promises.run) ||
             !load_events(reader, t, run || model != NULL, by_model))
             table_free(TAKE(t));

@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "analyzer/formats/format.h"
 #include "analyzer/formats/input.h"
@@ -15,6 +16,7 @@
 
 struct history_command {
     const char *operation, *node, *function, *kind, *to, *as, *format;
+    const char *ignore[2];
     uint64_t process, limit, event;
     int64_t from_ns, to_ns, at_ns;
     bool json;
@@ -54,7 +56,15 @@ history_run_cat(const struct command *self, const struct history_command *c,
     return 0;
 }
 
-/* Any history that the analyzer reads, written as another tool's. */
+static int
+history_skip_record(void *arg, const struct record *r, struct error *err)
+{
+    return 0;
+}
+
+/* Any history that the analyzer reads, written as another tool's.  What a file
+ * is about, and whether its lines are in the order of time, is known at its
+ * end: so it is read twice, unless it is a pipe. */
 static int
 history_run_rewrite(const struct history_command *c, const char *path,
                     struct error *err)
@@ -63,12 +73,18 @@ history_run_rewrite(const struct history_command *c, const char *path,
         record_writer_new(stdout, c->as == NULL ? "jsonl" : c->as, err);
     CLEANUP_FREE char *from = input_resolve(path);
     const struct format_ops *format;
-    struct record_file file = {0};
+    struct record_file file = {.ignore = c->ignore};
     struct error ignored;
+    struct stat st;
     int result;
 
     if (writer == NULL)
         return -1;
+    if (stat(from, &st) == 0 && (S_ISREG(st.st_mode) || S_ISDIR(st.st_mode)))
+        format_read(from, c->format, &format, &file, history_skip_record, NULL,
+                    &ignored);
+    file.by_time = file.late;
+    record_writer_describe(writer, &file);
     result = format_read(from, c->format, &format, &file, history_write_record,
                          writer, err);
     if (record_writer_close(writer, result == 0 ? err : &ignored) < 0)
@@ -128,6 +144,8 @@ history_main(const struct command *self, int argc, char **argv)
          "convert: JSONL into this binary file (default: to JSONL)"},
         {"as", 0, OPTION_STRING, &c.as, "FORMAT",
          "convert: clients' records as edn or json (Jepsen), or jsonl (ours)"},
+        {"ignore", 0, OPTION_STRING, &c.ignore[0], "FIELD",
+         "convert: a field of operations to leave out"},
         {"read-as", 0, OPTION_STRING, &c.format, "FORMAT",
          "convert: how FILE is written ('ordeal check --list-formats')"},
         {"format", 0, OPTION_FORMAT, &c.json, "text|json", "how to print"},

@@ -390,7 +390,13 @@ txn_case_unwritten(struct txn_case *t, uint32_t reader, uint32_t key,
                txn_case_long_name(t, reader, name),
                value_print(t->calls, value, words, sizeof(words)));
     txn_case_key_words(t, key, &t->witness.text);
-    buf_puts(&t->witness.text, ", which no transaction wrote");
+    uint32_t failed = calls_failed(t->calls, t->keys[key].number, value);
+    if (failed == 0) {
+        buf_puts(&t->witness.text, ", which no transaction wrote");
+    } else {
+        buf_printf(&t->witness.text, ", whose write had failed (line %u)",
+                   failed);
+    }
 }
 
 void

@@ -218,6 +218,8 @@ explain_certificate(const struct calls *c, const struct check_result *r,
         fputs(",\n \"initial\": ", out);
         put_string(out, value_print(c, c->initial, initial, sizeof(initial)));
     }
+    if (c->by_time)
+        fputs(",\n \"by-time\": true", out);
     if (c->overdrafts)
         fputs(",\n \"negative-balances\": true", out);
     put_verdict(out, c, r);

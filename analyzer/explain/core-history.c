@@ -14,39 +14,20 @@
 #include <string.h>
 
 #include "analyzer/explain/explain.h"
+#include "analyzer/map.h"
 
 struct picking {
     const struct calls *calls;
+    const struct decision *decision;
     bool *wanted; /* per rank */
     uint32_t rank_count, rank;
     char **ids; /* operation ids of the core */
     uint32_t id_count;
     bool writing; /* the second pass */
     struct record_writer *writer;
-    struct process *processes;
-    uint32_t process_count, process_cap;
+    /* Whether the call under way is wanted; MAP_NONE: there is none. */
+    struct map processes;
 };
-
-/* Whose call is under way is decided by its invocation. */
-struct process {
-    int64_t process;
-    bool wanted;
-};
-
-static struct process *
-picking_process(struct picking *p, int64_t process)
-{
-    for (uint32_t i = 0; i < p->process_count; i++)
-        if (p->processes[i].process == process)
-            return &p->processes[i];
-    if (p->process_count == p->process_cap) {
-        p->process_cap = p->process_cap == 0 ? 16 : p->process_cap * 2;
-        p->processes =
-            xrealloc(p->processes, p->process_cap * sizeof(*p->processes));
-    }
-    p->processes[p->process_count] = (struct process){.process = process};
-    return &p->processes[p->process_count++];
-}
 
 static bool
 picking_knows(const struct picking *p, const char *id)
@@ -57,16 +38,33 @@ picking_knows(const struct picking *p, const char *id)
     return false;
 }
 
+/* Without invocations the ranks are not those of the file. */
+static int
+picking_answer(struct picking *p, const struct record *r, struct error *err)
+{
+    for (uint32_t i = 0; p->writing && i < p->decision->core_count; i++)
+        if (p->calls->line[p->decision->core[i]] == r->line)
+            return record_writer_add(p->writer, r, err);
+    return 0;
+}
+
 static int
 picking_record(void *arg, const struct record *r, struct error *err)
 {
     struct picking *p = arg;
-    uint32_t rank = p->rank++;
-    bool wanted = rank < p->rank_count && p->wanted[rank];
-    struct process *process;
+    bool wanted = p->rank < p->rank_count && p->wanted[p->rank];
+    uint32_t *process =
+        map_put(&p->processes, (struct id128){0, (uint64_t)r->process});
+    uint32_t before = *process;
     char text[ID128_TEXT_SIZE];
     const char *id = r->unremembered ? NULL : record_id(r, text);
 
+    if (p->calls->answers_only)
+        return picking_answer(p, r, err);
+    /* The end of a drain in pieces completes nothing, and has no rank. */
+    p->rank += r->type == RECORD_INVOKE || before != MAP_NONE;
+    *process =
+        r->type != RECORD_INVOKE ? MAP_NONE : wanted || picking_knows(p, id);
     if (!p->writing) {
         if (wanted && id != NULL && !picking_knows(p, id)) {
             p->ids = xrealloc(p->ids, (p->id_count + 1) * sizeof(*p->ids));
@@ -74,14 +72,9 @@ picking_record(void *arg, const struct record *r, struct error *err)
         }
         return 0;
     }
-    process = picking_process(p, r->process);
-    if (r->type == RECORD_INVOKE)
-        process->wanted = wanted || picking_knows(p, id);
-    if (!process->wanted)
-        return 0;
-    if (r->type != RECORD_INVOKE)
-        process->wanted = false;
-    return record_writer_add(p->writer, r, err);
+    return *process == true || before == true
+               ? record_writer_add(p->writer, r, err)
+               : 0;
 }
 
 static int
@@ -93,6 +86,8 @@ picking_pass(struct picking *p, const char *path, const char *from,
                                .by_time = p->calls->by_time};
 
     p->rank = 0;
+    map_release(&p->processes);
+    p->processes = (struct map){0};
     return format_read(path, from, &format, &file, picking_record, p, err);
 }
 
@@ -103,7 +98,7 @@ picking_release(struct picking *p)
         free(p->ids[i]);
     free(p->ids);
     free(p->wanted);
-    free(p->processes);
+    map_release(&p->processes);
 }
 
 int
@@ -112,7 +107,13 @@ explain_core_history(const struct calls *c, const struct check_result *r,
                      const char *format, struct error *err)
 {
     const struct decision *d = &r->decision;
-    struct picking p = {.calls = c, .rank_count = c->rank_count};
+    struct picking p = {.calls = c, .decision = d, .rank_count = c->rank_count};
+    /* A few calls do not tell their model, nor what the state began with.  But
+     * transactions of a cycle read values whose writers are left out. */
+    const struct record_file about = {
+        .model = c->model->name,
+        .from_empty = c->initial >= VALUE_ABSENT &&
+                      (c->model->step != NULL || d->core_count == 1)};
     int status;
 
     if (r->verdict != VERDICT_INVALID || d->core_count == 0)
@@ -128,6 +129,8 @@ explain_core_history(const struct calls *c, const struct check_result *r,
     p.writing = true;
     if (status == 0) {
         p.writer = record_writer_new(out, format, err);
+        if (p.writer != NULL)
+            record_writer_describe(p.writer, &about);
         status = p.writer == NULL ? -1 : picking_pass(&p, path, from, err);
     }
     if (p.writer != NULL) {

@@ -179,11 +179,10 @@ jsonl_event(struct jsonl *j, struct record *r, bool *ret_client)
 }
 
 /* Nested values promise nothing. */
-static struct promises
-jsonl_promises(const struct tree *meta)
+static void
+jsonl_meta(const struct tree *meta, struct typed *t, struct record_file *ret)
 {
     json_t *json = json_object();
-    struct promises ret;
 
     for (uint32_t i = 0; i < meta->count; i++) {
         const struct tree *key = &meta->items[2 * i], *value = key + 1;
@@ -193,15 +192,14 @@ jsonl_promises(const struct tree *meta)
         else if (value->kind == TREE_BOOL)
             json_object_set_new(json, key->text, json_boolean(value->truth));
     }
-    ret = promises_of(json);
+    typed_meta(json, t, ret);
     json_decref(json);
-    return ret;
 }
 
 static const char *
 jsonl_first(struct jsonl *j, struct record_file *ret)
 {
-    const struct tree *version = tree_get(&j->line, JSONL_KEY), *model;
+    const struct tree *version = tree_get(&j->line, JSONL_KEY);
     const struct tree *meta = tree_get(&j->line, "meta");
 
     if (version == NULL)
@@ -210,11 +208,7 @@ jsonl_first(struct jsonl *j, struct record_file *ret)
         return "only version 1 is supported";
     if (meta == NULL || meta->kind != TREE_MAP)
         return "'meta' must be an object";
-    model = tree_get(meta, "model");
-    if (model != NULL && model->kind == TREE_STRING)
-        ret->model = typed_model(model->text);
-    ret->from_empty = tree_get(meta, "scenario") != NULL;
-    j->typed.promises = jsonl_promises(meta);
+    jsonl_meta(meta, &j->typed, ret);
     return NULL;
 }
 

@@ -174,15 +174,17 @@ ordeal_record(struct parse *ps, const struct event *e, struct typed *t,
 }
 
 static int
-ordeal_events(struct history_reader *h, struct input *in, record_sink *sink,
-              void *arg, struct error *err)
+ordeal_events(struct history_reader *h, struct input *in,
+              struct record_file *ret, record_sink *sink, void *arg,
+              struct error *err)
 {
     struct parse ps;
-    struct typed t = {.promises = promises_of(history_reader_meta(h))};
+    struct typed t = {0};
     struct event e;
     struct record r;
     int status;
 
+    typed_meta(history_reader_meta(h), &t, ret);
     parse_init(&ps);
     parse_begin(&ps, "", 0, true);
     while ((status = history_next(h, &e, err)) > 0) {
@@ -248,11 +250,7 @@ ordeal_read(struct input *in, struct record_file *ret, record_sink *sink,
     int status = -1;
 
     if (h != NULL) {
-        ret->model = typed_model(json_string_value(
-            json_object_get(history_reader_meta(h), "model")));
-        ret->from_empty =
-            json_object_get(history_reader_meta(h), "scenario") != NULL;
-        status = ordeal_events(h, in, sink, arg, err);
+        status = ordeal_events(h, in, ret, sink, arg, err);
         history_reader_free(h);
     }
     return status;

@@ -11,12 +11,18 @@
 /* Room for the fields that stand for something else. */
 #define TYPED_FIELDS_MAX (FIELDS_MAX - 8)
 
-const char *
-typed_model(const char *name)
+void
+typed_meta(const json_t *meta, struct typed *t, struct record_file *ret)
 {
-    const struct model_ops *model = name == NULL ? NULL : model_find(name);
+    const json_t *name = json_object_get(meta, "model");
+    const struct model_ops *model;
 
-    return model == NULL ? NULL : model->name;
+    name = name != NULL ? name : json_object_get(meta, FORMAT_JUDGE_BY);
+    model = json_is_string(name) ? model_find(json_string_value(name)) : NULL;
+    ret->model = model == NULL ? NULL : model->name;
+    ret->from_empty = json_object_get(meta, "scenario") != NULL ||
+                      json_is_true(json_object_get(meta, "from_empty"));
+    t->promises = promises_of(meta);
 }
 
 struct tree

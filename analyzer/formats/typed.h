@@ -63,7 +63,7 @@ struct tree typed_id(struct parse *ps, struct id128 id);
 int typed_event(struct arena *a, const struct record *r, struct event *ret,
                 struct error *err);
 
-/* The names that models have, for the meta's "model": NULL: none. */
-const char *typed_model(const char *name);
+/* What the meta of a history says of its events, and of the whole. */
+void typed_meta(const json_t *meta, struct typed *t, struct record_file *ret);
 
 #endif

@@ -64,6 +64,18 @@ record_writer_new(FILE *out, const char *format, struct error *err)
     return NULL;
 }
 
+void
+record_writer_describe(struct record_writer *w, const struct record_file *file)
+{
+    if (w->writing != WRITING_JSONL || file->model == NULL)
+        return;
+    buf_reset(&w->line);
+    buf_printf(&w->line,
+               "{\"ordeal-history\":1,\"meta\":{\"" FORMAT_JUDGE_BY
+               "\":\"%s\"%s}}\n",
+               file->model, file->from_empty ? ",\"from_empty\":true" : "");
+}
+
 static int
 write_jsonl(struct record_writer *w, const struct record *r, struct error *err)
 {
