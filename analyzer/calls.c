@@ -358,7 +358,7 @@ tree_bytes(const struct tree *t)
         return 0;
     items = t->kind == TREE_LIST ? t->count : 2 * (size_t)t->count;
     for (size_t i = 0; i < items; i++)
-        n += tree_bytes(&t->items[i]);
+        n += tree_is_flat(&t->items[i]) ? 0 : tree_bytes(&t->items[i]);
     return n + items * sizeof(struct tree);
 }
 
@@ -381,7 +381,10 @@ tree_keep(const struct tree *t, struct tree *ret, unsigned char *p)
         ret->items = copy;
         p += items * sizeof(*copy);
         for (size_t i = 0; i < items; i++)
-            p = tree_keep(&t->items[i], &copy[i], p);
+            if (tree_is_flat(&t->items[i]))
+                copy[i] = t->items[i];
+            else
+                p = tree_keep(&t->items[i], &copy[i], p);
     }
     return p;
 }
@@ -739,7 +742,8 @@ same_function(const struct record *invoke, const struct record *end)
 static bool
 drains(const struct record *invoke, const struct record *end)
 {
-    return names_alike("drain", invoke->function) &&
+    return (*invoke->function | 0x20) == 'd' &&
+           names_alike("drain", invoke->function) &&
            names_have("dequeue deq", end->function);
 }
 

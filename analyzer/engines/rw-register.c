@@ -16,6 +16,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "analyzer/engines/txn-case.h"
 #include "analyzer/engines/txn-solve.h"
@@ -41,6 +42,8 @@ struct registers {
     uint32_t *same;     /* per version: txn-solve.h */
     uint32_t *updaters; /* per version: who read and replaced it */
     uint32_t *next;     /* per write */
+    bool antis;         /* the level has a use for anti-dependencies */
+    bool repeats;       /* some versions have the same value */
 };
 
 /* ---- what reads tell ---- */
@@ -92,8 +95,9 @@ registers_only(const struct registers *r, const struct txn_cursor *o)
 {
     uint32_t version = r->shown[o->op_index];
 
-    return version == TXN_NONE || r->same[version] != version ? TXN_NONE
-                                                              : version;
+    return version == TXN_NONE || (r->repeats && r->same[version] != version)
+               ? TXN_NONE
+               : version;
 }
 
 /* A read of a write: whether it should have been seen. */
@@ -142,9 +146,7 @@ registers_read(struct registers *r, const struct txn_cursor *o)
     struct txn_case *t = r->t;
     struct registers_key *k = &r->keys[o->key];
     uint32_t value = o->op.count == 0 ? VALUE_NIL : o->op.elements[0];
-    uint32_t version = o->op.count == 0 ? t->write_count + o->key
-                                        : txn_case_writer(t, o->key, value);
-    r->shown[o->op_index] = version;
+    uint32_t version = r->shown[o->op_index];
     uint32_t only = registers_only(r, o);
     bool first = !k->wrote && !k->read;
     /* At read committed each read stands for itself. */
@@ -220,6 +222,29 @@ registers_write(struct registers *r, const struct txn_cursor *o)
     k->value = o->op.value;
 }
 
+/* The version that each read shows.  Apart from all else that is done with a
+ * read, many of these are looked up at once. */
+static void
+registers_find_shown(struct registers *r)
+{
+    const struct txn_case *t = r->t;
+
+    for (uint32_t i = 0; i < t->txn_count; i++) {
+        struct txn_cursor o = txn_case_ops(t, MIN(i + 4, t->txn_count - 1));
+
+        while (txn_case_next(t, &o)) {
+            if (o.op.count > 0) {
+                txn_case_fetch(t, o.key, o.op.elements[0]);
+            }
+        }
+        for (o = txn_case_ops(t, i); txn_case_next(t, &o);) {
+            r->shown[o.op_index] =
+                o.op.count == 0 ? t->write_count + o.key
+                                : txn_case_writer(t, o.key, o.op.elements[0]);
+        }
+    }
+}
+
 static bool
 registers_look(void *engine, const struct txn_cursor *o)
 {
@@ -290,10 +315,11 @@ registers_depend(void *engine, const struct txn_cursor *o)
         return true;
     }
     if (version >= t->write_count) {
-        return r->versions[o->op_index] == TXN_NONE ||
+        return !r->antis || r->versions[o->op_index] == TXN_NONE ||
                registers_first_read(r, o->txn, o->key);
     }
-    uint32_t writer = t->writes[version].txn, updater = r->updaters[version];
+    uint32_t writer = t->writes[version].txn;
+    uint32_t updater = r->antis ? r->updaters[version] : TXN_NONE;
     if (txn_case_counts(t, writer) && writer != o->txn &&
         !txn_graph_add(&t->graph, writer, o->txn, TXN_WR)) {
         return false;
@@ -307,7 +333,7 @@ registers_dependencies(struct registers *r)
 {
     struct txn_case *t = r->t;
 
-    for (uint32_t i = 0; i < t->write_count; i++) {
+    for (uint32_t i = 0; r->antis && i < t->write_count; i++) {
         struct registers_key *k = &r->keys[t->writes[i].key];
 
         if (txn_case_counts(t, t->writes[i].txn) && t->writes[i].final) {
@@ -449,13 +475,14 @@ registers_same(struct registers *r)
     }
     for (uint32_t i = 0; i < t->write_count; i++) {
         const struct txn_write *w = &t->writes[i];
-        uint32_t first = w->value == VALUE_NIL
-                             ? t->write_count + w->key
-                             : txn_case_writer(t, w->key, w->value);
+        uint32_t first = w->value == VALUE_NIL ? t->write_count + w->key
+                         : w->ambiguous ? txn_case_writer(t, w->key, w->value)
+                                        : i;
 
         if (first != i && t->status[w->txn] != STATUS_FAILED) {
             r->same[i] = r->same[first];
             r->same[first] = i;
+            r->repeats = true;
             /* It may be the one that was read; else it comes last. */
             if (t->status[w->txn] == STATUS_OPEN) {
                 t->status[w->txn] = STATUS_SEEN;
@@ -484,6 +511,7 @@ registers_alloc(struct registers *r)
         return false;
     }
     registers_same(r);
+    registers_find_shown(r);
     memset(r->versions, 0xff, (size_t)t->op_count * sizeof(*r->versions));
     memset(r->updaters, 0xff, versions * sizeof(*r->updaters));
     for (uint32_t i = 0; i < t->key_count; i++) {
@@ -498,14 +526,17 @@ registers_alloc(struct registers *r)
 static bool
 rw_register_judge(struct txn_case *t, struct decision *ret)
 {
-    struct registers r = {.t = t};
+    struct registers r = {
+        .t = t, .antis = txn_level_info(t->level)->base >= BASE_PREFIX};
 
     t->because = registers_because;
     t->seen_by = registers_seen_by;
     t->engine = &r; /* cppcheck-suppress autoVariables */
     return registers_alloc(&r) && txn_case_each(t, registers_look) &&
            registers_dependencies(&r) &&
-           txn_case_judge(t, &(struct txn_reads){r.versions, r.same}, ret);
+           txn_case_judge(
+               t, &(struct txn_reads){r.versions, r.repeats ? r.same : NULL},
+               ret);
 }
 
 /* What is there first is nil, or the model of transactions has made it so. */

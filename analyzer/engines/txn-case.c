@@ -2,7 +2,7 @@
 /*
  * A problem of transactions in tables.  Tables of keys and of writes are found
  * by hashing, open addressing, at most half full; a slot holds a number plus
- * one.
+ * one.  The bits that a number of a write leaves free hold more of its hash.
  */
 #include "config.h"
 
@@ -14,6 +14,8 @@
 #include "analyzer/engines/txn-case.h"
 #include "analyzer/engines/txn-solve.h"
 #include "harness/base/arena.h"
+
+#define TXN_AHEAD 16
 
 /* ---- tables ---- */
 
@@ -90,24 +92,31 @@ txn_case_key(struct txn_case *t, uint32_t number)
 static uint32_t *
 txn_case_slot(const struct txn_case *t, uint32_t key, uint32_t value)
 {
-    uint32_t mask = t->write_slot_count - 1;
-    uint32_t at = txn_hash(value, key + 1) & mask;
+    uint32_t mask = t->write_slot_count - 1, hash = txn_hash(value, key + 1);
+    uint32_t at = hash & mask;
 
-    while (t->write_slots[at] != 0) {
-        const struct txn_write *w = &t->writes[t->write_slots[at] - 1];
+    for (uint32_t slot; (slot = t->write_slots[at]) != 0;
+         at = (at + 1) & mask) {
+        const struct txn_write *w = &t->writes[(slot & mask) - 1];
 
-        if (w->key == key && w->value == value) {
+        if ((slot ^ hash) <= mask && w->key == key && w->value == value) {
             break;
         }
-        at = (at + 1) & mask;
     }
     return &t->write_slots[at];
+}
+
+void
+txn_case_fetch(const struct txn_case *t, uint32_t key, uint32_t value)
+{
+    __builtin_prefetch(
+        &t->write_slots[txn_hash(value, key + 1) & (t->write_slot_count - 1)]);
 }
 
 uint32_t
 txn_case_writer(const struct txn_case *t, uint32_t key, uint32_t value)
 {
-    uint32_t slot = *txn_case_slot(t, key, value);
+    uint32_t slot = *txn_case_slot(t, key, value) & (t->write_slot_count - 1);
 
     return slot == 0 ? TXN_NONE : slot - 1;
 }
@@ -119,17 +128,19 @@ txn_case_enter(struct txn_case *t, uint32_t write)
 {
     struct txn_write *w = &t->writes[write];
     uint32_t *slot = txn_case_slot(t, w->key, w->value);
+    uint32_t mask = t->write_slot_count - 1;
+    uint32_t entry = (txn_hash(w->value, w->key + 1) & ~mask) | (write + 1);
 
     if (*slot == 0) {
-        *slot = write + 1;
+        *slot = entry;
         return;
     }
-    struct txn_write *other = &t->writes[*slot - 1];
+    struct txn_write *other = &t->writes[(*slot & mask) - 1];
     if (t->status[w->txn] == STATUS_FAILED) {
         w->ambiguous = true;
     } else if (t->status[other->txn] == STATUS_FAILED) {
         other->ambiguous = true;
-        *slot = write + 1;
+        *slot = entry;
     } else {
         w->ambiguous = true;
         other->ambiguous = true;
@@ -155,7 +166,20 @@ txn_case_add_write(struct txn_case *t, uint32_t txn, uint32_t key,
         t->writes[before].final = false;
     }
     t->keys[key].last_write = number;
-    txn_case_enter(t, number);
+}
+
+/* Slots lie far apart, so each is fetched some writes ahead. */
+static void
+txn_case_enter_all(struct txn_case *t)
+{
+    for (uint32_t i = 0; i < t->write_count; i++) {
+        if (i + TXN_AHEAD < t->write_count) {
+            const struct txn_write *w = &t->writes[i + TXN_AHEAD];
+
+            txn_case_fetch(t, w->key, w->value);
+        }
+        txn_case_enter(t, i);
+    }
 }
 
 /* ---- reading the problem ---- */
@@ -212,6 +236,7 @@ txn_case_read(struct txn_case *t)
     }
     t->first_op[t->txn_count] = t->op_count;
     t->first_write[t->txn_count] = t->write_count;
+    txn_case_enter_all(t);
     return true;
 }
 
@@ -868,12 +893,15 @@ txn_case_valid(const struct txn_case *t, const uint32_t *order, uint32_t count,
         }
     }
     if (!txn_replay(t->problem, t->level, ret->order, ret->order_count,
-                    &wrong)) {
+                    t->budget, &wrong)) {
         decision_release(ret);
         *ret = (struct decision){.verdict = VERDICT_UNKNOWN};
         snprintf(ret->reason, sizeof(ret->reason),
                  "internal: the order that was found does not replay (line "
                  "%u); please report this history",
                  t->calls->line[wrong]);
+        if (budget_expired(t->budget)) {
+            txn_case_give_up(t, ret);
+        }
     }
 }

@@ -157,6 +157,8 @@ bool txn_case_wrote(const struct txn_case *t, uint32_t txn, uint32_t key,
  * have committed); TXN_NONE: nobody's. */
 uint32_t txn_case_writer(const struct txn_case *t, uint32_t key,
                          uint32_t value);
+/* Says that this will be asked soon. */
+void txn_case_fetch(const struct txn_case *t, uint32_t key, uint32_t value);
 
 /* Whether it counts as having happened at this level. */
 static inline bool
@@ -233,8 +235,9 @@ void txn_case_valid(const struct txn_case *t, const uint32_t *order,
                     uint32_t count, struct decision *ret);
 
 /* txn-replay.c: whether the order of calls explains all that they read; if not,
- * *ret_call is where it does not. */
+ * *ret_call is where it does not, or where the time was over. */
 bool txn_replay(const struct problem *p, enum txn_level level,
-                const uint32_t *order, uint32_t count, uint32_t *ret_call);
+                const uint32_t *order, uint32_t count, struct budget *b,
+                uint32_t *ret_call);
 
 #endif

@@ -13,18 +13,19 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "analyzer/engines/txn-case.h"
 #include "harness/base/arena.h"
 
 #define REPLAY_NONE UINT32_MAX
+#define REPLAY_LANES 64 /* processes beyond these share them */
 
 /* A key, a value of it, or a process. */
 struct replay_cell {
     uint64_t name;
     uint32_t last;   /* the last write (of a value: for good), or REPLAY_NONE */
     uint32_t commit; /* when that was made, plus one */
-    uint32_t first;  /* of a key: when the first one was made, plus one */
     uint32_t invoke; /* of a process: its latest invocation that started */
     uint32_t sight;  /* of a process: the last sight that it was in, and */
     uint32_t limit;  /* what it answered before this was seen as well */
@@ -42,9 +43,14 @@ struct replay {
     /* Whom calls read from, REPLAY_NONE behind those of each; per call where
      * they begin, 0: not looked up yet. */
     uint32_t *sources, source_count, *first_source;
+    /* Causal: per call, and for the last one of each lane, a vector clock: the
+     * latest start in each lane of itself and of all that it may see. */
+    int32_t (*clocks)[REPLAY_LANES];
+    const int32_t *lane_clocks[REPLAY_LANES];
     struct replay_cell *cells, all; /* all: as if there were one process */
     uint32_t cell_count;
-    uint32_t *slots, mask; /* cells by their names, plus one */
+    /* Cells by their names, plus one; above the mask more of the hash. */
+    uint32_t *slots, mask;
     struct replay_write {
         uint32_t value, cell, before;
         uint32_t count; /* with all before it */
@@ -57,13 +63,20 @@ struct replay {
     bool *done;
 };
 
+static uint32_t
+replay_hash(uint64_t name)
+{
+    return (uint32_t)((name + 1) * UINT64_C(0xd6e8feb86659fd93) >> 32);
+}
+
 static uint32_t *
 replay_slot(const struct replay *r, uint64_t name)
 {
-    uint64_t hash = (name + 1) * UINT64_C(0xd6e8feb86659fd93);
-    uint32_t at = (uint32_t)(hash >> 32) & r->mask;
+    uint32_t hash = replay_hash(name), at = hash & r->mask;
 
-    while (r->slots[at] != 0 && r->cells[r->slots[at] - 1].name != name) {
+    while (r->slots[at] != 0 &&
+           ((r->slots[at] ^ hash) > r->mask ||
+            r->cells[(r->slots[at] & r->mask) - 1].name != name)) {
         at = (at + 1) & r->mask;
     }
     return &r->slots[at];
@@ -76,7 +89,8 @@ replay_more_slots(struct replay *r)
     free(r->slots);
     r->slots = xcalloc((size_t)r->mask + 1, sizeof(*r->slots));
     for (uint32_t i = 0; i < r->cell_count; i++) {
-        *replay_slot(r, r->cells[i].name) = i + 1;
+        *replay_slot(r, r->cells[i].name) =
+            (replay_hash(r->cells[i].name) & ~r->mask) | (i + 1);
     }
 }
 
@@ -94,9 +108,9 @@ replay_cell(struct replay *r, uint32_t key, uint32_t what)
         }
         r->cells[r->cell_count] =
             (struct replay_cell){.name = name, .last = REPLAY_NONE};
-        *slot = ++r->cell_count;
+        *slot = (replay_hash(name) & ~r->mask) | ++r->cell_count;
     }
-    return &r->cells[*slot - 1];
+    return &r->cells[(*slot & r->mask) - 1];
 }
 
 static void
@@ -169,6 +183,7 @@ replay_was_there(struct replay *r, uint32_t call, const struct txn_op *op)
     }
     if (!r->lists) {
         return op->count == 0 || own ||
+               (at != REPLAY_NONE && r->writes[at].value == op->elements[0]) ||
                replay_cell(r, op->key, op->elements[0])->commit != 0;
     }
     for (; at != REPLAY_NONE && r->writes[at].count > op->count;
@@ -204,6 +219,10 @@ replay_repeats(struct replay *r, uint32_t call, uint32_t until,
         return read->count == 0 ? r->writes[last].value == VALUE_NIL
                                 : r->writes[last].value == read->elements[0];
     }
+    if (r->lists && last != REPLAY_NONE && r->writes[last].call == call &&
+        read->count != r->writes[last].count) {
+        return false; /* what it took for its own, another one appended */
+    }
     return read->count >= own &&
            replay_compare(r, last, read->elements + read->count - own, own) &&
            (!before.known ||
@@ -234,7 +253,11 @@ replay_shown(struct replay *r, uint32_t call, uint32_t until,
     *ret_commit = 0;
     *ret_writer = call;
     if (count > 0) {
-        write = replay_cell(r, read->key, read->elements[count - 1])->last;
+        write = replay_cell(r, read->key, VALUE_ABSENT)->last; /* mostly */
+        if (write == REPLAY_NONE ||
+            r->writes[write].value != read->elements[count - 1]) {
+            write = replay_cell(r, read->key, read->elements[count - 1])->last;
+        }
         while (write != REPLAY_NONE &&
                (r->writes[write].commit >= r->start[call] ||
                 (r->lists && r->writes[write].count != count))) {
@@ -304,35 +327,80 @@ replay_comes_before(struct replay *r, uint32_t call, uint32_t limit)
     return process->sight == r->sight && r->c->complete[call] < process->limit;
 }
 
-/* Whether one of its reads shows a version older than 'commit' of a key that
- * 'other' writes; NULL: older than the last one.  *oldest: all writes behind
- * these are at this place or later. */
+/* Whether one of its reads shows a version of the key older than 'commit'. */
 static bool
-replay_overlooks(struct replay *r, uint32_t call, const struct txn_op *other,
-                 uint32_t commit, uint32_t *oldest)
+replay_overlooks(struct replay *r, uint32_t call, uint32_t key, uint32_t commit)
 {
     uint32_t shown, writer, before = 0;
     struct txn_op op;
-    bool found = false;
+
+    for (uint32_t at = 0; txn_next(r->c, call, &at, &op); before = at) {
+        if (op.kind == TXN_READ && op.known && op.key == key &&
+            replay_shown(r, call, before, &op, &shown, &writer) &&
+            shown < commit) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* After replay_look; its own entry comes last (replay_sees_all). */
+static void
+replay_tick(struct replay *r, uint32_t call)
+{
+    const int32_t *before = r->lane_clocks[r->c->process[call] % REPLAY_LANES];
+    int32_t clock[REPLAY_LANES] = {0};
+
+    if (r->level->order == ORDER_SESSION && before != NULL) {
+        memcpy(clock, before, sizeof(clock));
+    }
+    for (const uint32_t *s = &r->sources[r->first_source[call]];
+         *s != REPLAY_NONE; s++) {
+        for (unsigned i = 0; i < REPLAY_LANES; i++) {
+            clock[i] = MAX(clock[i], r->clocks[*s][i]);
+        }
+    }
+    memcpy(r->clocks[call], clock, sizeof(clock));
+}
+
+/* False: it certainly does not see the other. */
+static bool
+replay_may_see(const struct replay *r, uint32_t call, uint32_t other)
+{
+    uint32_t process = r->c->process[other];
+
+    if (r->level->order == ORDER_REAL_TIME) {
+        return true;
+    }
+    if (r->clocks != NULL) {
+        return r->clocks[call][process % REPLAY_LANES] >=
+               (int32_t)r->start[other];
+    }
+    return r->seen[other] == r->sight ||
+           (r->level->order == ORDER_SESSION && process == r->c->process[call]);
+}
+
+/* The first place of a write that it may see, behind a version that it read. */
+static uint32_t
+replay_oldest(struct replay *r, uint32_t call)
+{
+    uint32_t oldest = r->start[call], shown, writer, before = 0;
+    struct txn_op op;
 
     for (uint32_t at = 0; txn_next(r->c, call, &at, &op); before = at) {
         if (op.kind != TXN_READ || !op.known ||
-            (other != NULL && other->key != op.key) ||
             !replay_shown(r, call, before, &op, &shown, &writer)) {
             continue;
         }
-        if (other == NULL) {
-            commit = replay_cell(r, op.key, VALUE_ABSENT)->commit;
-        }
-        if (shown < commit) {
-            if (shown == 0) {
-                shown = replay_cell(r, op.key, VALUE_ABSENT)->first - 1;
+        for (uint32_t w = replay_cell(r, op.key, VALUE_ABSENT)->last;
+             w != REPLAY_NONE && r->start[r->writes[w].call] > shown;
+             w = r->writes[w].before) {
+            if (replay_may_see(r, call, r->writes[w].call)) {
+                oldest = MIN(oldest, r->start[r->writes[w].call]);
             }
-            found = true;
-            *oldest = shown < *oldest ? shown : *oldest;
         }
     }
-    return found;
+    return oldest - 1;
 }
 
 /* Nobody whom it sees wrote behind what it read.  It sees whom it read from and
@@ -343,17 +411,22 @@ replay_sees_all(struct replay *r, uint32_t call, uint32_t place)
 {
     const struct calls *c = r->c;
     bool causal = r->level->base == BASE_CAUSAL;
-    uint32_t limit = c->invoke[call], oldest = place;
+    uint32_t limit = c->invoke[call], lane = c->process[call] % REPLAY_LANES;
     struct txn_op op;
 
-    if (!replay_overlooks(r, call, NULL, 0, &oldest)) {
-        return true;
-    }
     r->sight++;
     replay_look(r, call);
     replay_look_back(r, call);
+    if (causal) {
+        replay_tick(r, call);
+    }
+    uint32_t oldest = replay_oldest(r, call);
+    if (causal) {
+        r->clocks[call][lane] = (int32_t)r->start[call];
+        r->lane_clocks[lane] = r->clocks[call];
+    }
     for (uint32_t i = place; i-- > oldest;) {
-        uint32_t other = r->order[i], ignored = 0;
+        uint32_t other = r->order[i];
 
         if (r->seen[other] != r->sight &&
             !replay_comes_before(r, other, limit)) {
@@ -361,7 +434,7 @@ replay_sees_all(struct replay *r, uint32_t call, uint32_t place)
         }
         for (uint32_t at = 0; txn_next(c, other, &at, &op);) {
             if (op.kind != TXN_READ &&
-                replay_overlooks(r, call, &op, i + 1, &ignored)) {
+                replay_overlooks(r, call, op.key, i + 1)) {
                 return false;
             }
         }
@@ -430,11 +503,10 @@ replay_commit(struct replay *r, uint32_t call, uint32_t place)
     struct txn_op op;
 
     for (uint32_t at = 0; txn_next(r->c, call, &at, &op);) {
-        struct replay_cell *cell = replay_cell(r, op.key, VALUE_ABSENT);
-
         if (op.kind == TXN_READ) {
             continue;
         }
+        struct replay_cell *cell = replay_cell(r, op.key, VALUE_ABSENT);
         if (cell->commit != place + 1 && cell->commit > r->start[call] &&
             (r->level->base == BASE_SNAPSHOT ||
              (r->lists && txn_reads_own(r->c, call, op.key)))) {
@@ -442,10 +514,11 @@ replay_commit(struct replay *r, uint32_t call, uint32_t place)
         }
         replay_write(r, call, &op);
         cell->commit = place + 1;
-        cell->first = cell->first == 0 ? place + 1 : cell->first;
     }
-    /* Of a register only the last write is for good. */
-    for (uint32_t i = first; i < r->write_count; i++) {
+    /* Of a register only the last write is for good.  Only levels without
+     * snapshots look for old values. */
+    for (uint32_t i = first; r->level->base < BASE_PREFIX && i < r->write_count;
+         i++) {
         const struct replay_cell *cell = &r->cells[r->writes[i].cell];
 
         if (cell->last == i || r->lists) {
@@ -501,7 +574,7 @@ replay_event(struct replay *r, uint32_t call, uint32_t place)
 
 bool
 txn_replay(const struct problem *p, enum txn_level level, const uint32_t *order,
-           uint32_t count, uint32_t *ret_call)
+           uint32_t count, struct budget *b, uint32_t *ret_call)
 {
     struct replay r = {
         .problem = p, .c = p->calls, .level = txn_level_info(level)};
@@ -513,6 +586,9 @@ txn_replay(const struct problem *p, enum txn_level level, const uint32_t *order,
     r.lists = strncmp(p->calls->model->name, "list-append", 11) == 0;
     if (r.level->base == BASE_READ_ATOMIC || r.level->base == BASE_CAUSAL) {
         r.seen = xcalloc((size_t)p->calls->count + 1, sizeof(*r.seen));
+    }
+    if (r.level->base == BASE_CAUSAL) {
+        r.clocks = xcalloc((size_t)p->calls->count + 1, sizeof(*r.clocks));
     }
     r.order = order;
     r.first_source =
@@ -527,10 +603,13 @@ txn_replay(const struct problem *p, enum txn_level level, const uint32_t *order,
     r.sources = xcalloc(names, sizeof(*r.sources));
     r.source_count = 1;
     r.mask = 511;
+    while (r.level->base < BASE_PREFIX && r.mask < names / 8) {
+        r.mask = 2 * r.mask + 1;
+    }
     replay_more_slots(&r);
     for (uint32_t i = 0; fits && i < count; i++) {
         *ret_call = order[i];
-        fits = replay_event(&r, order[i], i);
+        fits = !budget_expired(b) && replay_event(&r, order[i], i);
     }
     for (uint32_t i = 0; fits && i < p->count; i++) {
         *ret_call = problem_call(p, i);
@@ -539,6 +618,7 @@ txn_replay(const struct problem *p, enum txn_level level, const uint32_t *order,
                p->calls->complete[*ret_call] == CALL_OPEN;
     }
     free(r.seen);
+    free(r.clocks);
     free(r.sources);
     free(r.first_source);
     free(r.start);

@@ -20,6 +20,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "analyzer/engines/txn-events.h"
 #include "analyzer/engines/txn-solve.h"
@@ -29,6 +30,7 @@
 #define SOLVE_PAUSE 100      /* conflicts before the first new beginning */
 #define SOLVE_OVERWRITES_MAX 4096
 #define SOLVE_READERS_ROUND 3
+#define SOLVE_LANES 64 /* of a vector clock; more processes share them */
 
 struct solve_list {
     uint32_t *items, count, cap;
@@ -75,6 +77,8 @@ struct solver {
     uint32_t *seen; /* the last round of 'sight' that came to it */
     uint32_t *via;  /* and through whom */
     bool *follow;   /* what it sees is seen as well */
+    /* Causal: of each lane it sees nothing from this place of the order on. */
+    int32_t (*horizon)[SOLVE_LANES];
     uint32_t sight;
     bool doubt; /* several wrote what was read: the order may not replay */
 };
@@ -748,8 +752,104 @@ solve_overlooked(struct solver *s, uint32_t reader, uint32_t other)
     }
 }
 
-/* Goes back from the reader to the first write behind a version that it read.
- */
+static uint32_t
+solve_process(const struct solver *s, uint32_t txn)
+{
+    return s->t->calls->process[txn_case_call(s->t, txn)];
+}
+
+static void
+solve_widen(const struct solver *s, int32_t *restrict horizon, uint32_t seen)
+{
+    int32_t *lane = &horizon[solve_process(s, seen) % SOLVE_LANES];
+
+    for (unsigned i = 0; i < SOLVE_LANES; i++) {
+        horizon[i] = MAX(horizon[i], s->horizon[seen][i]);
+    }
+    *lane = MAX(*lane, (int32_t)s->events.place[seen] + 1);
+}
+
+static void
+solve_horizon(struct solver *s, uint32_t reader, enum txn_order order)
+{
+    const struct txn_case *t = s->t;
+    int32_t horizon[SOLVE_LANES] = {0};
+
+    if (order == ORDER_SESSION && s->before[reader] != TXN_NONE) {
+        solve_widen(s, horizon, s->before[reader]);
+    }
+    for (uint32_t i = t->first_op[reader]; i < t->first_op[reader + 1]; i++) {
+        if (s->reads->versions[i] < t->write_count) {
+            solve_widen(s, horizon, t->writes[s->reads->versions[i]].txn);
+        }
+    }
+    memcpy(s->horizon[reader], horizon, sizeof(horizon));
+}
+
+static bool
+solve_may_see(const struct solver *s, uint32_t txn, uint32_t other)
+{
+    return txn == other ||
+           (int32_t)s->events.place[other] <
+               s->horizon[txn][solve_process(s, other) % SOLVE_LANES];
+}
+
+/* Follows the clocks from the reader to the other, and notes the way.  False:
+ * they lead astray, because a lane is no chain of transactions. */
+static bool
+solve_trace(struct solver *s, uint32_t reader, uint32_t other,
+            enum txn_order order)
+{
+    const struct txn_case *t = s->t;
+    const uint32_t *place = s->events.place, *same = s->reads->same;
+
+    for (uint32_t txn = reader, next; txn != other; txn = next) {
+        next = s->before[txn];
+        if (order != ORDER_SESSION || next == TXN_NONE ||
+            !solve_may_see(s, next, other)) {
+            next = txn;
+        }
+        for (uint32_t i = t->first_op[txn]; i < t->first_op[txn + 1]; i++) {
+            uint32_t w = s->reads->versions[i];
+
+            if (w < t->write_count && (same == NULL || same[w] == w) &&
+                place[t->writes[w].txn] < place[next] &&
+                solve_may_see(s, t->writes[w].txn, other)) {
+                next = t->writes[w].txn;
+            }
+        }
+        if (next == txn) {
+            return false;
+        }
+        s->via[next] = txn;
+    }
+    return true;
+}
+
+/* The place of the first write behind the version of which it is not clear
+ * whether the reader sees it; else its own.  Whom it read from is marked. */
+static uint32_t
+solve_suspect(struct solver *s, uint32_t reader, uint32_t version,
+              enum txn_order order)
+{
+    for (uint32_t w = s->behind[version]; w != TXN_NONE; w = s->behind[w]) {
+        uint32_t txn = s->t->writes[w].txn;
+        bool may = s->horizon != NULL
+                       ? solve_may_see(s, reader, txn)
+                       : order == ORDER_SESSION &&
+                             solve_process(s, txn) == solve_process(s, reader);
+
+        if (s->seen[txn] == s->sight ||
+            (may && s->horizon != NULL && solve_trace(s, reader, txn, order))) {
+            solve_overlooked(s, reader, txn);
+        } else if (may || order == ORDER_REAL_TIME) {
+            return s->events.place[txn];
+        }
+    }
+    return s->events.place[reader];
+}
+
+/* Goes back from the reader to the first write that it may have overlooked. */
 static void
 solve_sight(struct solver *s, uint32_t reader)
 {
@@ -760,6 +860,11 @@ solve_sight(struct solver *s, uint32_t reader)
     uint32_t call = txn_case_call(t, reader), limit = t->calls->invoke[call];
     uint32_t latest = reader; /* whose invocation 'limit' is */
 
+    s->sight++;
+    solve_see_behind(s, reader, reader);
+    if (s->horizon != NULL) {
+        solve_horizon(s, reader, level->order);
+    }
     for (uint32_t i = t->first_op[reader]; i < t->first_op[reader + 1]; i++) {
         uint32_t version = s->reads->versions[i];
 
@@ -769,17 +874,12 @@ solve_sight(struct solver *s, uint32_t reader)
             solve_committed(s, reader, version);
             continue;
         }
-        if (version == TXN_NONE || s->behind[version] == TXN_NONE) {
-            continue;
+        if (version != TXN_NONE) {
+            uint32_t place = solve_suspect(s, reader, version, level->order);
+
+            oldest = MIN(place, oldest);
         }
-        uint32_t place = e->place[t->writes[s->behind[version]].txn];
-        oldest = place < oldest ? place : oldest;
     }
-    if (oldest == e->place[reader]) {
-        return;
-    }
-    s->sight++;
-    solve_see_behind(s, reader, reader);
     for (uint32_t i = e->place[reader]; i-- > oldest;) {
         uint32_t txn = events_txn(e, e->at[i]);
 
@@ -873,7 +973,8 @@ solve_replay(struct solver *s)
     for (uint32_t i = 0; i < t->key_count; i++) {
         s->current[i] = t->write_count + i;
     }
-    for (uint32_t i = 0; i < e->nodes && !t->pool.failed; i++) {
+    for (uint32_t i = 0;
+         i < e->nodes && !t->pool.failed && !budget_expired(t->budget); i++) {
         uint32_t node = e->at[i], txn = events_txn(e, node);
 
         if (txn == TXN_NONE || !txn_case_counts(t, txn)) {
@@ -896,6 +997,10 @@ solve_run(struct solver *s)
 
     if (!events_sort(&s->events)) {
         return s->events.ring_count > 0 ? SOLVE_NONE : SOLVE_STOPPED;
+    }
+    if (txn_level_info(s->t->level)->base == BASE_READ_COMMITTED &&
+        s->reads->same == NULL) {
+        return SOLVE_FOUND; /* the known arcs are all that it asks for */
     }
     while (result == SOLVE_FOUND) {
         solve_replay(s);
@@ -987,7 +1092,7 @@ solve_release(struct solver *s)
         s->variables,   s->slots,         s->clauses,     s->words.items,
         s->given.items, s->trail.items,   s->marks.items, s->lits.items,
         s->why.items,   s->touched.items, s->current,     s->behind,
-        s->seen,        s->via,           s->follow,
+        s->seen,        s->via,           s->follow,      s->horizon,
     };
 
     for (size_t i = 0; i < ARRAY_LEN(arrays); i++) {
@@ -1011,6 +1116,10 @@ solve_sight_init(struct solver *s)
     s->seen = txn_pool_alloc(&t->pool, t->txn_count, sizeof(uint32_t));
     s->via = txn_pool_alloc(&t->pool, t->txn_count, sizeof(uint32_t));
     s->follow = txn_pool_alloc(&t->pool, t->txn_count, sizeof(bool));
+    if (base == BASE_CAUSAL) {
+        s->horizon =
+            txn_pool_alloc(&t->pool, t->txn_count, sizeof(*s->horizon));
+    }
 }
 
 /* One search; INVALID marks 'blamed', VALID fills the order. */

@@ -38,10 +38,15 @@ names_alike(const char *a, const char *b)
 bool
 names_have(const char *words, const char *name)
 {
-    for (const char *at = words; *at != '\0'; at += strcspn(at, " ")) {
-        at += *at == ' ';
-        if (names_alike(at, name))
+    const char *rest = name;
+    char initial = name_next(&rest);
+
+    for (const char *at = words; *at != '\0'; at += *at == ' ') {
+        rest = at;
+        if (name_next(&rest) == initial && names_alike(at, name))
             return true;
+        while (*at != '\0' && *at != ' ')
+            at++;
     }
     return false;
 }

@@ -159,12 +159,14 @@ op_map_type(const struct tree *t, enum record_type *ret)
 
     if (t == NULL || t->kind < TREE_STRING || t->kind > TREE_KEYWORD)
         return false;
+    if (record_type_parse(t->text, ret))
+        return true;
     for (unsigned i = 0; i < ARRAY_LEN(others); i++)
         if (names_have(others[i], t->text)) {
             *ret = (enum record_type)i;
             return true;
         }
-    return record_type_parse(t->text, ret);
+    return false;
 }
 
 /* A field that is not by its usual name.  What is strange is looked at when it

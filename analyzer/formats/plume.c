@@ -29,14 +29,21 @@ plume_parse(const char *line, size_t len, struct plume_line *ret)
         return false;
     ret->write = (line[0] | 32) == 'w';
     for (int i = 0; i < 4; i++) {
-        const char *stop =
-            i == 3 ? end - 1 : memchr(at, ',', (size_t)(end - at));
+        const char *stop;
+        uint64_t n = 0;
 
-        while (at < end && *at == ' ')
+        while (*at == ' ')
             at++;
-        if (stop == NULL || stop <= at ||
-            !parse_integer(at, (size_t)(stop - at), &ret->numbers[i]))
-            return false;
+        for (stop = at; *stop >= '0' && *stop <= '9' && stop - at < 18; stop++)
+            n = 10 * n + (uint64_t)(*stop - '0');
+        ret->numbers[i] = (int64_t)n;
+        /* Signs, and numbers that may overflow. */
+        if (stop == at || (i == 3 ? stop != end - 1 : *stop != ',')) {
+            stop = i == 3 ? end - 1 : memchr(at, ',', (size_t)(end - at));
+            if (stop == NULL ||
+                !parse_integer(at, (size_t)(stop - at), &ret->numbers[i]))
+                return false;
+        }
         at = stop + 1;
     }
     return true;
@@ -86,7 +93,7 @@ plume_read(struct input *in, struct record_file *ret, record_sink *sink,
 
     ret->model = SESSIONS_MODEL;
     ret->from_empty = true;
-    while ((status = text_line(in, &line, &len, &number, err)) > 0) {
+    while ((status = input_line(in, &line, &len, &number, err)) > 0) {
         if (len == 0)
             continue;
         if (!plume_parse(line, len, &l))

@@ -5,13 +5,6 @@
 
 #include "analyzer/formats/tree.h"
 
-bool
-tree_is(const struct tree *t, const char *text)
-{
-    return t != NULL && (t->kind == TREE_STRING || t->kind == TREE_KEYWORD) &&
-           strlen(text) == t->count && memcmp(t->text, text, t->count) == 0;
-}
-
 const struct tree *
 tree_get(const struct tree *map, const char *key)
 {

@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "harness/base/arena.h"
 
@@ -46,7 +47,12 @@ struct tree {
 const struct tree *tree_get(const struct tree *map, const char *key);
 
 /* Whether it is a string or a keyword with this text. */
-bool tree_is(const struct tree *t, const char *text);
+static inline bool
+tree_is(const struct tree *t, const char *text)
+{
+    return t != NULL && (t->kind == TREE_STRING || t->kind == TREE_KEYWORD) &&
+           strlen(text) == t->count && memcmp(t->text, text, t->count) == 0;
+}
 
 /* With all that hangs below it. */
 struct tree tree_copy(struct arena *a, const struct tree *t);

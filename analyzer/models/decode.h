@@ -72,7 +72,17 @@ struct model_words {
     uint32_t *words;
     uint32_t count, cap;
 };
-void model_words_add(struct model_words *w, uint32_t word);
+
+static inline void
+model_words_add(struct model_words *w, uint32_t word)
+{
+    if (w->count == w->cap) {
+        w->cap = w->cap == 0 ? 64 : w->cap * 2;
+        w->words = xrealloc(w->words, (size_t)w->cap * sizeof(*w->words));
+    }
+    w->words[w->count++] = word;
+}
+
 void model_words_add64(struct model_words *w, int64_t n);
 void model_words_release(struct model_words *w);
 /* Makes the list (0 when there are no words) and frees them. */

@@ -249,16 +249,6 @@ model_value_or_nil(struct calls *c, const struct tree *t)
 }
 
 void
-model_words_add(struct model_words *w, uint32_t word)
-{
-    if (w->count == w->cap) {
-        w->cap = w->cap == 0 ? 16 : w->cap * 2;
-        w->words = xrealloc(w->words, (size_t)w->cap * sizeof(*w->words));
-    }
-    w->words[w->count++] = word;
-}
-
-void
 model_words_add64(struct model_words *w, int64_t n)
 {
     uint32_t words[2];

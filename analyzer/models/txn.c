@@ -10,14 +10,11 @@
 #include "analyzer/models/decode.h"
 #include "analyzer/models/txn.h"
 
-const struct tree *
-txn_part(const struct tree *op, unsigned part)
+static const struct tree *
+txn_named_part(const struct tree *op, unsigned part)
 {
     static const char *const names[] = {"f fn op type t", "k key", "v value"};
 
-    if (op == NULL || op->kind != TREE_MAP) {
-        return tree_item(op, part);
-    }
     for (uint32_t i = 0; i < op->count; i++) {
         const struct tree *name = &op->items[2 * i];
 
@@ -27,6 +24,13 @@ txn_part(const struct tree *op, unsigned part)
         }
     }
     return NULL;
+}
+
+const struct tree *
+txn_part(const struct tree *op, unsigned part)
+{
+    return op != NULL && op->kind == TREE_MAP ? txn_named_part(op, part)
+                                              : tree_item(op, part);
 }
 
 static bool

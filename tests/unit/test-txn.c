@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "analyzer/engines/engine.h"
+#include "analyzer/engines/txn-case.h"
 #include "harness/base/arena.h"
 #include "harness/base/buf.h"
 #include "harness/base/rng.h"
@@ -359,20 +360,21 @@ test_unread(void)
     IS("list-append", NULL, "0 0-1 ax1", "1 2-3 ax2", "2 4-5 ax3");
 }
 
-/* Elements that no transaction appended.  A part of a history may lack who did.
- */
+/* Values that no transaction wrote.  A part of a history may lack who did. */
 static void
 test_unwritten(void)
 {
-    static const char *const texts[] = {"0 0-1 ax1", "0 2-3 rx[9,1]"};
+    static const char *const texts[][2] = {{"0 0-1 ax1", "0 2-3 rx[9,1]"},
+                                           {"0 0-1 wx1", "0 2-3 rx9"}};
 
-    for (unsigned i = 0; i < LEVEL_COUNT; i++) {
+    for (unsigned i = 0; i < 2 * LEVEL_COUNT; i++) {
         char model[80];
 
-        snprintf(model, sizeof(model), "list-append:%s",
-                 txn_level_info((enum txn_level)i)->name);
+        snprintf(model, sizeof(model), "%s:%s",
+                 i % 2 == 0 ? "list-append" : "rw-register",
+                 txn_level_info((enum txn_level)(i / 2))->name);
         forget();
-        history = txn_text_calls(model, texts, ARRAY_LEN(texts));
+        history = txn_text_calls(model, texts[i % 2], 2);
         judge(history, &last);
         CHECK_INT(last.verdict, VERDICT_INVALID);
         CHECK(strncmp(last.headline, "unwritten-read,", 15) == 0);
@@ -512,7 +514,6 @@ static void
 test_register_reads(void)
 {
     IS("rw-register", NULL, "0 0-1 wx1", "1 2-3 rx1");
-    IS("rw-register", NULL, "0 0-1 wx2", "0 2-3 rx3", "0 4-5 rx2");
     IS("rw-register:rc", "G1a", "0 0-1! wx1", "1 2-3 rx1");
     IS("rw-register:ru", NULL, "0 0-1! wx1", "1 2-3 rx1");
     IS("rw-register", NULL, "0 0-? wx1", "1 2-3 rx1");
@@ -881,6 +882,33 @@ orders_agree(const struct calls *c, const struct decision *d, bool allowed)
     return right;
 }
 
+/* Of a history without an order the replay, which proves each VALID, accepts
+ * neither that of the invocations nor some near it. */
+static bool
+replay_refuses(const struct calls *c, struct rng *rng)
+{
+    struct problem p = {.calls = c, .count = c->count, .key = VALUE_ABSENT};
+    struct budget b = {.clock = clock_monotonic(), .deadline_ns = INT64_MAX};
+    enum txn_level level = txn_level_of(c->model);
+    CLEANUP_FREE uint32_t *order = xcalloc(2 * c->count, sizeof(*order));
+    uint32_t count = 0, wrong;
+
+    for (uint32_t i = 0; i < c->count; i++)
+        for (int n = 1 + txn_level_has_snapshots(level); n > 0; n--)
+            if (c->function[i] != TXN_FAILED)
+                order[count++] = i;
+    for (int tries = 0; tries < 8; tries++) {
+        uint32_t *x = &order[rng_below(rng, count)],
+                 *y = &order[rng_below(rng, count)], call = *x;
+
+        if (txn_replay(&p, level, order, count, &b, &wrong))
+            return false;
+        *x = *y;
+        *y = call;
+    }
+    return true;
+}
+
 /* What is invalid has no order, and what is not has one. */
 static bool
 random_agrees(uint64_t seed, const char *model, bool repeated,
@@ -907,6 +935,7 @@ random_agrees(uint64_t seed, const char *model, bool repeated,
                 strstr(last.reason, "internal") == NULL;
     if (base >= BASE_PREFIX)
         right = right && orders_agree(history, &last, allowed);
+    right = right && (allowed || replay_refuses(history, &h.rng));
     if (!right) {
         printf("# seed %llu: truth: %s\n", (unsigned long long)seed,
                allowed ? "allowed" : "not allowed");
