@@ -344,16 +344,18 @@ run_recover(const char *output, unsigned *ret_count, struct error *err)
 {
     char(*dirs)[RUNTIME_DIR_SIZE] =
         xcalloc(RUNTIME_DIR_COUNT_MAX, RUNTIME_DIR_SIZE);
-    size_t dir_count;
-    int result = 0;
+    size_t dir_count = runtime_dir_list(dirs, RUNTIME_DIR_COUNT_MAX);
+    int result = 0, pid;
 
+    /* This waits for drivers that are dying, whose bundles come next. */
+    for (size_t i = 0; i < dir_count; i++)
+        runtime_dir_owner(dirs[i], &pid);
     *ret_count = recover_bundles(output, "") +
                  recover_bundles(output, "shrinks/*/runs/");
     dir_count = runtime_dir_list(dirs, RUNTIME_DIR_COUNT_MAX);
     recover_hands(dirs, dir_count);
     for (size_t i = 0; i < dir_count; i++) {
         struct error one = {0};
-        int pid;
 
         if (runtime_dir_owner(dirs[i], &pid))
             continue;

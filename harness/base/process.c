@@ -281,6 +281,25 @@ process_start_ticks(int pid, uint64_t *ret)
     return true;
 }
 
+bool
+process_is_dying(int pid)
+{
+    const unsigned long exiting = 0x4, signalled = 0x400; /* linux/sched.h */
+    CLEANUP_FREE char *path = xasprintf("/proc/%d/stat", pid);
+    struct error err = {0};
+    CLEANUP_FREE char *text = file_read(path, 8192, NULL, &err);
+    char *p = text == NULL ? NULL : strrchr(text, ')');
+    unsigned long fields[32] = {0}; /* 9: flags; 31: pending signals */
+
+    if (p == NULL || strncmp(p, ") Z", 3) == 0)
+        return false;
+    for (size_t i = 3;
+         i < ARRAY_LEN(fields) && (p = strchr(p + 1, ' ')) != NULL; i++)
+        fields[i] = strtoul(p + 1, NULL, 10);
+    return (fields[9] & (exiting | signalled)) != 0 ||
+           (fields[31] >> (SIGKILL - 1) & 1) != 0;
+}
+
 char *
 process_find_program(const char *program)
 {

@@ -64,6 +64,9 @@ int process_launch(const char *const argv[], const char *const *environment,
  */
 bool process_start_ticks(int pid, uint64_t *ret);
 
+/* Whether it was killed or has begun to exit, and has not ended yet. */
+bool process_is_dying(int pid);
+
 /* A program's file in PATH, which the caller frees; NULL: there is none. */
 char *process_find_program(const char *name);
 

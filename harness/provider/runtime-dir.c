@@ -19,6 +19,7 @@
 #include <sys/stat.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/clock.h"
 #include "harness/base/file.h"
 #include "harness/base/process.h"
 #include "harness/provider/runtime-dir.h"
@@ -209,17 +210,27 @@ runtime_dir_list(char (*ret)[RUNTIME_DIR_SIZE], size_t max)
     return count;
 }
 
+static bool
+runtime_dir_owner_is_decided(void *pid)
+{
+    return !process_is_dying(*(int *)pid);
+}
+
 bool
 runtime_dir_owner(const char *path, int *ret_pid)
 {
     CLEANUP_FREE char *owner_path = xasprintf("%s/owner", path);
     struct error err = {0};
     CLEANUP_FREE char *text = file_read(owner_path, 256, NULL, &err);
+    struct clock *clock = clock_monotonic();
     uint64_t noted, ticks;
     int pid;
 
     if (text == NULL || sscanf(text, "%d %" SCNu64, &pid, &noted) != 2)
         return false;
+    /* A busy host needs a moment to end a driver that was killed. */
+    clock_poll(clock, clock_now_ns(clock) + 10 * NS_PER_S, 5 * NS_PER_MS,
+               runtime_dir_owner_is_decided, &pid);
     if (pid <= 0 || !process_start_ticks(pid, &ticks) || ticks != noted)
         return false;
     *ret_pid = pid;

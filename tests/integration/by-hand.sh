@@ -121,7 +121,6 @@ wait
 check 'once more' "$ordeal" up --name c
 check 'with clients' "$ordeal" load
 check_status 'the holder dies' 3 "$ordeal" fault inject pause --target n1 --die-after proved
-sleep 1 # it dies, which takes a busy host a moment
 check 'recovery finishes it' "$ordeal" recover
 check 'what was recorded is judged' json_is "$ORDEAL_OUTPUT/latest/manifest.json" \
     'j["status"] == "infra" and j["checkers"]'

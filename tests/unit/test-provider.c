@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -221,6 +222,33 @@ test_an_owner_that_died_is_known(void)
     CHECK(!runtime_dir_owner(scratch, &pid));
     CHECK(unlink(owner) == 0);
     CHECK(!runtime_dir_owner(scratch, &pid));
+}
+
+/* It takes the kernel a while to free the memory of this one. */
+static void
+test_an_owner_that_is_dying_is_none(void)
+{
+    CLEANUP_FREE char *owner = xasprintf("%s/owner", scratch), *text = NULL;
+    pid_t child = fork();
+    uint64_t ticks;
+    int pid;
+
+    CHECK(child >= 0);
+    if (child == 0) {
+        if (mmap(NULL, 256 << 20, PROT_WRITE,
+                 MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1,
+                 0) != MAP_FAILED)
+            raise(SIGSTOP);
+        _exit(1);
+    }
+    CHECK(waitpid(child, NULL, WUNTRACED) == child);
+    CHECK(process_start_ticks(child, &ticks));
+    text = xasprintf("%d %llu\n", (int)child, (unsigned long long)ticks);
+    CHECK_OK(file_write_atomic(owner, text, strlen(text), 0600, &err), &err);
+    CHECK(runtime_dir_owner(scratch, &pid));
+    kill(child, SIGKILL);
+    CHECK(!runtime_dir_owner(scratch, &pid));
+    CHECK(waitpid(child, NULL, 0) == child && unlink(owner) == 0);
 }
 
 /* ---- the cluster file ---- */
@@ -717,6 +745,7 @@ main(void)
     RUN(test_runtime_dir_follows_tmpdir_when_it_can);
     RUN(test_runtime_dirs_of_a_session_are_listed);
     RUN(test_an_owner_that_died_is_known);
+    RUN(test_an_owner_that_is_dying_is_none);
     RUN(test_cluster_file_round_trip);
     RUN(test_damaged_cluster_files_are_refused);
     RUN(test_config_archive_is_a_tar);
