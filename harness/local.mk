@@ -231,6 +231,7 @@ dist_nemeses_DATA = \
 suitesdir = $(pkgdatadir)/scenarios/suites
 dist_suites_DATA = scenarios/suites/ci.yaml scenarios/suites/machines.yaml \
 	scenarios/suites/failure-matrix.yaml scenarios/suites/found.yaml \
+	scenarios/suites/allocdb.yaml \
 	scenarios/suites/silence.yaml \
 	scenarios/suites/silence-machines.yaml \
 	scenarios/suites/nightly.yaml \

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 id: silence-machines
 description: >-
-  As silence, under wrong clocks, for which nodes need a kernel of their own.
+  As silence, under wrong clocks, on machines or with --provider local.
 runs:
   - scenario: register-clock
     window: 40s

@@ -9,6 +9,8 @@ runs:
     window: 14s
   - scenario: locked_register-crash-restart
     window: 14s
+  - scenario: rw-crash-restart
+    window: 14s
   - scenario: watch-crash-restart
     window: 14s
   - scenario: register-member-replace

@@ -34,7 +34,7 @@ passed() {
     return 1
 }
 
-check 'the whole suite ran' [ "$(wc -l <"$work/rows")" = 7 ]
+check 'the whole suite ran' [ "$(wc -l <"$work/rows")" = 8 ]
 while read -r scenario status why; do
     check "$scenario is as it should be" passed "$status" "$why"
 done <"$work/rows"
