@@ -51,6 +51,7 @@ bank_decide(const struct problem *p, struct budget *b, struct decision *ret)
     const struct calls *c = p->calls;
     uint32_t first = EXACT_NONE;
     int64_t expected = 0, total;
+    bool accounts = false;
     bool known =
         c->initial != VALUE_ABSENT && value_to_int(c, c->initial, &expected);
 
@@ -65,6 +66,7 @@ bank_decide(const struct problem *p, struct budget *b, struct decision *ret)
         if (!bank_total(c, call, &total, ret)) {
             return;
         }
+        accounts |= call_list_count(c, call) > 0;
         if (!known) {
             known = true;
             expected = total;
@@ -77,6 +79,10 @@ bank_decide(const struct problem *p, struct budget *b, struct decision *ret)
                           expected, total);
             return;
         }
+    }
+    if (first != EXACT_NONE && !accounts) {
+        exact_unknown(ret, "nothing was tested: no read shows an account");
+        return;
     }
     exact_valid(ret, NULL, 0);
 }

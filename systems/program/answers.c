@@ -3,6 +3,9 @@
  * Many stores keep texts, and their clients hand over what they got: "7" for
  * the 7 that was written.  Values of workloads are whole numbers, so that this
  * is the number; what a system makes itself (tokens, ids) stays as it is.
+ *
+ * Models pass over a read without a value, so a client that forgets it would
+ * test nothing.  Such an answer means "empty", or is refused.
  */
 #include "config.h"
 
@@ -48,12 +51,56 @@ answers_take(struct arena *a, const struct value *v)
     return taken;
 }
 
-void
-program_take_numbers(const struct operation *op, struct arena *a,
-                     struct fields *result)
+/* The same micro-operations, but for what reads saw. */
+static bool
+answers_repeat(const struct value *asked, const struct value *answer)
 {
+    if (answer != NULL &&
+        (answer->type != VALUE_LIST || answer->list.count != asked->list.count))
+        return false;
+    for (size_t i = 0; i < asked->list.count; i++) {
+        const struct value *q = asked->list.items[i].list.items;
+        const struct value *a = answer == NULL ? NULL : &answer->list.items[i];
+        bool reads = q[2].type == VALUE_NULL;
+
+        if (a == NULL ? reads
+                      : a->type != VALUE_LIST || a->list.count != 3 ||
+                            !value_equal(&q[1], &a->list.items[1]) ||
+                            (!reads && !value_equal(&q[2], &a->list.items[2])))
+            return false;
+    }
+    return true;
+}
+
+static bool
+answers_reads(const char *capability, const struct operation *op,
+              const char *of)
+{
+    return capability != NULL && strcmp(capability, of) == 0 &&
+           strcmp(op->function, "read") == 0;
+}
+
+const char *
+program_take_value(const char *capability, const struct operation *op,
+                   struct arena *a, struct fields *result)
+{
+    const struct value *asked = fields_get(&op->args, "value");
     const struct value *value = fields_get(result, "value");
 
     if (value != NULL && strcmp(op->function, "generate") != 0)
         fields_set(a, result, "value", answers_take(a, value));
+    value = fields_get(result, "value");
+    if (value != NULL && value->type == VALUE_NULL)
+        value = NULL;
+    if (asked != NULL && asked->type == VALUE_LIST &&
+        !answers_repeat(asked, value))
+        return "its 'value' must repeat each micro-operation, with what was "
+               "read";
+    if (value == NULL && answers_reads(capability, op, "bank"))
+        return "its 'value' must be a list of [account, balance]";
+    if (value == NULL && answers_reads(capability, op, "counter"))
+        fields_set_int(a, result, "value", 0);
+    if (value == NULL && answers_reads(capability, op, "set"))
+        fields_set(a, result, "value", (struct value){.type = VALUE_LIST});
+    return NULL;
 }

@@ -299,10 +299,10 @@ program_invoke(struct client *c, const struct operation *op, unsigned node,
                                        JSON_REJECT_DUPLICATES, NULL);
 
         why = program_take_answer(pc, json, a, ret);
-        if (why == NULL) {
-            program_take_numbers(op, a, &ret->fields);
+        if (why == NULL && ret->kind == EVENT_OK)
+            why = program_take_value(pc->capability, op, a, &ret->fields);
+        if (why == NULL)
             return;
-        }
     }
     program_doubt(pc, outcome, why, ret);
 }

@@ -50,9 +50,10 @@ extern const char program_which[];
 uint16_t program_port(const json_t *params);
 uint16_t program_peer_port(const json_t *params);
 
-/* Texts of whole numbers in the 'value' of an answer become numbers. */
-void program_take_numbers(const struct operation *op, struct arena *a,
-                          struct fields *result);
+/* Makes the 'value' of an 'ok' what models expect.  NULL, or what is wrong. */
+const char *program_take_value(const char *capability,
+                               const struct operation *op, struct arena *a,
+                               struct fields *result);
 
 /* A client that asks as the clients of a workload do. */
 struct client *program_client_new(const struct cluster *c,

@@ -43,6 +43,13 @@ check 'answers, and soon' without "'write': 0 of 5 were" \
     's/^def attempt.*/&\n    return {"outcome": "unknown", "error": "late"}/'
 check 'a store may do without compare-and-set' sh -c 'rm -rf plain; cp -r kv plain; sed -i "s/^def attempt.*/&\n    if question[\"function\"] == \"cas\":\n        return {\"outcome\": \"fail\", \"error\": \"unsupported\", \"again\": False}/" plain/client.py
     "$1" system test ./plain' sh "$ordeal"
+forgets() { # forgets CAPABILITY WORDS: a client that says 'ok', and nothing else
+    without "$2" "s/^capabilities:.*/capabilities: [$1]/
+        s/^def attempt.*/&\\n    return {'outcome': 'ok'}/"
+}
+check 'what a transaction read' forgets rw 'must repeat each micro-operation'
+check 'balances' forgets bank 'must be a list of [account, balance]'
+check 'what a counter has' forgets counter "answers to 'counter' contradict"
 check 'a server that does not start' without 'no-such-server' 's/^  - exec python3.*/  - exec no-such-server/'
 check 'a setup that would wait for it for ever' without 'the daemon has ended' \
     's/^  - exec python3.*/  - exec false/; $a setup: sleep 400'
