@@ -20,6 +20,15 @@
 #define RUN_EXITS_NAMED_MAX 8 /* a witness is read by people */
 
 static bool
+run_exit_is_listed(const int *statuses, int number)
+{
+    for (; statuses != NULL && *statuses != 0; statuses++)
+        if (*statuses == number)
+            return true;
+    return false;
+}
+
+static bool
 run_exit_is_asked_for(const struct run *r, unsigned node, const char *how)
 {
     int number = 0;
@@ -28,8 +37,10 @@ run_exit_is_asked_for(const struct run *r, unsigned node, const char *how)
         return number == SIGKILL || number == SIGTERM;
     if (sscanf(how, "exit status %d", &number) != 1)
         return false;
-    /* Before there was a client nothing had been promised: who ends with words
-     * then was set up wrong, which makes the run infra. */
+    if (r->system->exits != NULL && strstr(how, "asked to stop") != NULL &&
+        run_exit_is_listed(r->system->exits->stopped, number))
+        return true;
+    /* An exit before clients start is a setup error: the run is infra. */
     return number == 0 || r->load == NULL ||
            (r->nemesis != NULL && nemesis_may_exit(r->nemesis, node, number));
 }
@@ -40,14 +51,9 @@ run_exit_is_refusal(const struct run *r, const char *how)
 {
     int number = 0;
 
-    if (sscanf(how, "exit status %d", &number) != 1)
-        return false;
-    for (const int *s = r->system->exits == NULL ? NULL
-                                                 : r->system->exits->refusals;
-         s != NULL && *s != 0; s++)
-        if (*s == number)
-            return true;
-    return false;
+    return sscanf(how, "exit status %d", &number) == 1 &&
+           r->system->exits != NULL &&
+           run_exit_is_listed(r->system->exits->refusals, number);
 }
 
 /* Looks through one console; what is found is added to 'text'. */

@@ -2,7 +2,7 @@
 /*
  * upgrade: the targets run another program of the same system, on the data of
  * their own one, until the heal brings that back.  On some nodes it makes a
- * cluster of mixed versions; node after node, a rolling upgrade and downgrade.
+ * cluster of mixed versions; with a 'step', a rolling upgrade and downgrade.
  *
  * Happy path: note the file that the process runs, stop it, choose the other
  * program, start; another file runs, and serves.
@@ -23,22 +23,30 @@
 #include "nemesis/registry.h"
 
 #define UPGRADE_STOP_NS (20 * NS_PER_S)
+#define UPGRADE_STEP_MAX_NS (10 * NS_PER_S)
 #define UPGRADE_POLL_NS (200 * NS_PER_MS)
 #define UPGRADE_FILE_MAX 256
 
 struct upgrade_state {
     struct daemon_fault daemon; /* first: the functions of daemon.h want it */
     char before[NODE_COUNT_MAX][UPGRADE_FILE_MAX];
+    int64_t step_ns; /* between two nodes; 0: all at once */
 };
 
 static int
 upgrade_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {NULL};
+    static const char *const keys[] = {"step", NULL};
+    struct upgrade_state *s;
+    int64_t step_ns = 0;
 
-    if (params_check_keys(f->params, keys, err) < 0)
+    if (params_check_keys(f->params, keys, err) < 0 ||
+        params_duration(f->params, "step", &step_ns, err) < 0)
         return -1;
-    f->state = xcalloc(1, sizeof(struct upgrade_state));
+    if (step_ns > UPGRADE_STEP_MAX_NS)
+        return error_set(err, ERROR_CONFIG, "step must be at most 10s");
+    f->state = s = xcalloc(1, sizeof(*s));
+    s->step_ns = step_ns;
     return 0;
 }
 
@@ -93,6 +101,42 @@ upgrade_choose(const struct fault_world *w, unsigned node, bool other,
     return start ? w->system->start(&n, err) : 0;
 }
 
+static bool
+upgrade_all_serve(void *ctx)
+{
+    const struct fault_world *w = ((struct fault *)ctx)->world;
+    char missing[SYSTEM_MISSING_MAX];
+
+    return w->system->ready(
+        w->cluster, system_patience_ns(w->cluster, TARGET_STATUS_TIMEOUT_NS),
+        missing);
+}
+
+/* Does it on all targets, whatever fails.  A node that does not serve again
+ * delays the next one, and is left to the proof. */
+static int
+upgrade_each(struct fault *f,
+             int (*act)(void *ctx, unsigned node, struct error *err),
+             struct error *err)
+{
+    const struct upgrade_state *s = f->state;
+    struct clock *clock = f->world->clock;
+    int result = 0;
+
+    if (s->step_ns == 0)
+        return fanout(f->targets, act, f, err);
+    for (node_set left = f->targets; left != 0; left &= left - 1) {
+        if (left != f->targets) {
+            clock_poll(clock, clock_now_ns(clock) + FAULT_HEAL_TIMEOUT_NS,
+                       UPGRADE_POLL_NS, upgrade_all_serve, f);
+            clock_sleep_ns(clock, s->step_ns);
+        }
+        if (act(f, (unsigned)__builtin_ctz(left), err) < 0)
+            result = -1;
+    }
+    return result;
+}
+
 static int
 upgrade_inject_node(void *ctx, unsigned node, struct error *err)
 {
@@ -110,7 +154,7 @@ upgrade_inject(struct fault *f, struct error *err)
 {
     if (daemon_remember(f, err) < 0)
         return -1;
-    return fanout(f->targets, upgrade_inject_node, f, err);
+    return upgrade_each(f, upgrade_inject_node, err);
 }
 
 static int
@@ -204,7 +248,7 @@ upgrade_heal_node(void *ctx, unsigned node, struct error *err)
 static int
 upgrade_heal(struct fault *f, struct error *err)
 {
-    return fanout(f->targets, upgrade_heal_node, f, err);
+    return upgrade_each(f, upgrade_heal_node, err);
 }
 
 static int

@@ -151,6 +151,7 @@ struct system_exits {
     const int *damaged;      /* what it found on the disk is damaged */
     const int *refusals;     /* that, and all else that it will not serve on */
     const int *removed;      /* it is no member any more */
+    const int *stopped;      /* it was asked to stop */
 };
 
 #define SYSTEM_DIGEST_SIZE 65 /* hex digits and NUL */

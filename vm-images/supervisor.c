@@ -450,6 +450,7 @@ request_stop(struct supervisor *s, struct client *c, const struct request *r,
         return;
     }
     kill(service->pid, SIGTERM);
+    service->stopping = true;
     c->phase = CLIENT_STOPPING;
     c->service = service;
     c->start_number = service->starts;
@@ -622,10 +623,12 @@ supervisor_ended(struct supervisor *s, pid_t pid, int wait_status)
             continue;
         service->running = false;
         service->wait_status = wait_status;
-        s->say("service %s: pid %d ended, %s %d", service->name, (int)pid,
+        s->say("service %s: pid %d ended, %s %d%s", service->name, (int)pid,
                WIFSIGNALED(wait_status) ? "signal" : "exit status",
                WIFSIGNALED(wait_status) ? WTERMSIG(wait_status)
-                                        : WEXITSTATUS(wait_status));
+                                        : WEXITSTATUS(wait_status),
+               service->stopping ? ", asked to stop" : "");
+        service->stopping = false;
         return true;
     }
     return false;

@@ -37,8 +37,9 @@
 
 struct service {
     char name[SERVICE_NAME_MAX + 1];
-    bool running; /* pid is not reaped yet */
-    pid_t pid;    /* the last one */
+    bool stopping; /* by SIGTERM */
+    bool running;  /* pid is not reaped yet */
+    pid_t pid;     /* the last one */
     uint64_t start_ticks;
     int wait_status; /* of the last end, when !running */
     unsigned starts;

@@ -199,5 +199,4 @@ program_describe_members(const json_t *params, struct system_room *room)
     for (size_t i = 0; i < json_array_size(exits) && i < SYSTEM_LIST_MAX; i++)
         room->removed[i] = (int)json_integer_value(json_array_get(exits, i));
     room->exits.removed = room->removed;
-    room->ops.exits = &room->exits;
 }

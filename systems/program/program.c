@@ -399,6 +399,9 @@ static const struct system_process_ops program_process_ops = {
 static const struct system_status_ops program_status_ops = {.ask =
                                                                 program_status};
 
+/* How daemons answer SIGTERM beside 0: NATS for example, and all in Java. */
+static const int program_stopped[] = {1, 143, 0};
+
 static const struct system_ops program_ops = {
     .description = "a system that a file describes",
     .check_params = program_check_params,
@@ -510,6 +513,8 @@ program_describe(const char *name, const json_t *params,
         ops->choose_program = program_choose;
         ops->which_program = program_which;
     }
+    room->exits.stopped = program_stopped;
+    ops->exits = &room->exits;
     program_describe_members(params, room);
     return ops;
 }

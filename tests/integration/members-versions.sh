@@ -15,7 +15,7 @@ id: own
 system: ./$1
 workload: {name: $2, rate: 40, clients: 3}
 window: $3
-nemesis: {faults: [{target: one, $4}]}
+nemesis: {faults: [{$4}]}
 evidence: {faults: 1}
 END
 }
@@ -27,12 +27,14 @@ refused() { # refused WORDS
 
 "$ordeal" system new kv >out
 mkdir v1 v2
-sed '1s|.*|#!/usr/bin/python3|' kv/server.py >v1/kv-server
+# It answers SIGTERM as Java does.
+sed '1s|.*|#!/usr/bin/python3|
+    s/^REGISTERS =.*/&\nimport signal; signal.signal(15, lambda *_: os._exit(143))/' kv/server.py >v1/kv-server
 chmod +x v1/kv-server
 cp v1/kv-server v2
 sed -i 's|^files:.*|binary: ../v1/kv-server|; /server.py: server.py/d
     s|exec python3 .*server.py|exec kv-server|' kv/system.yaml
-scenario kv register 9s 'fault: upgrade, at: 2s, duration: 3s'
+scenario kv register 9s 'fault: upgrade, target: all, step: 300ms, at: 2s, duration: 3s'
 check 'an upgrade needs another version' refused other_binary
 echo 'other_binary: server.py' >>kv/system.yaml
 check 'of the same name' refused 'need the same name'
@@ -40,7 +42,6 @@ sed -i 's|^other_binary: .*|other_binary: ../v2|' kv/system.yaml
 check 'a version that reads the old log passes' "$ordeal" run run.yaml
 sed -i 's|open(LOG,|open(LOG + ".v2",|' v2/kv-server
 check_status 'one that does not is a violation' 1 "$ordeal" run run.yaml
-mv v2/kv-server v2/another-name
 cp v1/kv-server kv/kv-server
 sed -i 's|^binary:.*|files: {/data/opt/kv-server: kv-server}|
     s|exec kv-server|exec /data/opt/kv-server|' kv/system.yaml
@@ -48,7 +49,7 @@ check_status 'one that never ran proves nothing' 4 "$ordeal" run run.yaml
 
 # ---- members ----
 
-scenario kv register 9s 'fault: member-replace, at: 1s, duration: 1s'
+scenario kv register 9s 'fault: member-replace, target: one, at: 1s, duration: 1s'
 check 'members need commands' refused "'members'"
 echo 'members: {list: "true"}' >>kv/system.yaml
 check 'all of them' refused "'list', 'remove' and 'add'"
@@ -66,7 +67,7 @@ check_status 'a store without copies loses the keys of a member' 1 "$ordeal" run
 check 'which was stopped first, and started first' grep 'faults_confirmed  *1 ' out
 
 cp -r "$ORDEAL_SRCDIR/tests/integration/own-etcd" .
-scenario own-etcd set 20s 'fault: member-replace, at: 7s, duration: 2s'
+scenario own-etcd set 20s 'fault: member-replace, target: one, at: 7s, duration: 2s'
 check 'etcd loses nothing' "$ordeal" run run.yaml
 check 'nothing is left' nothing_left
 done_testing
