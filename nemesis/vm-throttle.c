@@ -34,6 +34,8 @@
  * each percent of its time, so that it is as long under any throttle. */
 #define THROTTLE_ROUNDS_PER_PERCENT 500
 #define THROTTLE_WORK_TRIES 3
+/* The throttle and a busy host multiply. */
+#define THROTTLE_WORK_NS (3 * FAULT_EXEC_TIMEOUT_NS)
 /* A busy moment of the host passes. */
 #define THROTTLE_EFFECT_NS (15 * NS_PER_S)
 #define THROTTLE_POLL_NS (500 * NS_PER_MS)
@@ -99,7 +101,7 @@ throttle_work_once(const struct fault_world *w, unsigned node,
     int64_t begin_ns = clock_now_ns(w->clock);
 
     exec_result_init(&result);
-    if (guest_script(&w->remotes[node], &throttle_work_script, args, &result,
+    if (guest_script_for(&w->remotes[node], &throttle_work_script, args, THROTTLE_WORK_NS, &result,
                      err) < 0)
         return -1;
     if (result.status != 0)
