@@ -30,14 +30,6 @@
 /* Writes in doubt at the same time; with more, time stands still. */
 #define CLIENT_DOUBTS_MAX 64
 
-/* Answered commands whose slot is remembered, by the id's last bits. */
-#define CLIENT_ANSWERED_MAX 1024
-
-struct client_answered {
-    struct id128 id;
-    uint64_t slot;
-};
-
 struct allocdb_client {
     struct client base;
     const struct cluster *cluster;
@@ -45,7 +37,7 @@ struct allocdb_client {
     struct allocdb_clock clock;
     struct id128 doubts[CLIENT_DOUBTS_MAX];
     unsigned doubt_count;
-    struct client_answered answered[CLIENT_ANSWERED_MAX];
+    json_t *slots; /* of answered commands, by id: some ten a second */
     struct buf request, reply;
 };
 
@@ -80,11 +72,12 @@ static uint64_t
 client_slot_of(struct allocdb_client *ac, struct id128 id, bool cached,
                uint64_t now)
 {
-    struct client_answered *known = &ac->answered[id.lo % CLIENT_ANSWERED_MAX];
+    char name[ID128_TEXT_SIZE];
 
-    if (!cached || !id128_equal(known->id, id))
-        *known = (struct client_answered){id, now};
-    return known->slot;
+    id128_format(id, name);
+    if (!cached || json_object_get(ac->slots, name) == NULL)
+        json_object_set_new(ac->slots, name, json_integer((json_int_t)now));
+    return (uint64_t)json_integer_value(json_object_get(ac->slots, name));
 }
 
 /* ---- requests ---- */
@@ -470,6 +463,7 @@ client_free(struct client *c)
     allocdb_clock_close(&ac->clock);
     buf_release(&ac->request);
     buf_release(&ac->reply);
+    json_decref(ac->slots);
     free(ac);
 }
 
@@ -488,8 +482,10 @@ allocdb_client_new(const struct cluster *c, uint64_t client, struct error *err)
     ac->client_id = client;
     buf_init(&ac->request, CLIENT_REPLY_BYTES_MAX);
     buf_init(&ac->reply, CLIENT_REPLY_BYTES_MAX);
-    if (allocdb_clock_open(&ac->clock, c, err) == 0)
-        return &ac->base;
-    free(ac);
-    return NULL;
+    if (allocdb_clock_open(&ac->clock, c, err) < 0) {
+        free(ac);
+        return NULL;
+    }
+    ac->slots = json_object();
+    return &ac->base;
 }

@@ -435,6 +435,32 @@ test_time_waits_for_doubt(void)
     teardown(&f);
 }
 
+/* An answer from memory has the slot of the first, whichever ids came between.
+ */
+static void
+test_slot_of_a_repeated_command(void)
+{
+    char cached[] = RESERVED;
+    struct operation first, other, later;
+    struct attempt_result r;
+    struct fixture f;
+    int64_t slot = -1, again = -2;
+
+    cached[sizeof(cached) - 2] = '1';
+    setup(&f);
+    first = reserve(&f, 1);
+    other = reserve(&f, 1 + (UINT64_C(1) << 40));
+    later = tick(&f, 9);
+    r = invoke(&f, 0, &first, RESERVED);
+    fields_int(&r.fields, "slot", &slot);
+    invoke(&f, 0, &other, RESERVED);
+    invoke(&f, 1, &later, TICKED);
+    r = invoke(&f, 0, &first, cached);
+    fields_int(&r.fields, "slot", &again);
+    CHECK_INT(again, slot);
+    teardown(&f);
+}
+
 /* Clients that do not agree on time: a slot that was read may be old when it
  * arrives, but a retry names it again. */
 static void
@@ -600,6 +626,7 @@ main(void)
     RUN(test_log_from_what_was_prepared);
     RUN(test_answers);
     RUN(test_time_waits_for_doubt);
+    RUN(test_slot_of_a_repeated_command);
     RUN(test_clients_apart);
     RUN(test_operator_waits_for_who_gets_on);
     RUN(test_busy_primary);
