@@ -21,7 +21,7 @@
 #define PROGRAM_START_FILE "/data/opt/start.sh"
 #define PROGRAM_STOP_FILE "/data/opt/stop.sh"
 #define PROGRAM_SETUP_FILE "/data/opt/setup.sh"
-#define PROGRAM_COMMAND_TIMEOUT_NS (300 * NS_PER_S)
+#define PROGRAM_COMMAND_TIMEOUT_NS (600 * NS_PER_S)
 #define PROGRAM_NAME_MAX 32 /* svc's */
 
 /* ---- the cluster's ---- */
@@ -169,14 +169,21 @@ program_install(const struct system_node *n, const struct system_options *o,
 
 /* ---- the daemon ---- */
 
-/* It may wait for what a daemon that has ended never does. */
+/*
+ * It may wait for what a daemon that has ended never does.  On an emulated
+ * machine each program that a loop starts costs a tenth of a second, so there
+ * the setup yields to the daemon, also as a session (sched(7), "autogroup").
+ */
 static int
 program_run_setup(const struct system_node *n, const char *path,
                   struct error *err)
 {
     static const char script[] =
-        "setsid sh -e \"$1\" & setup=$!\n"
-        "while sleep 1; do\n"
+        "[ -d " NODE_SHARED_DIR " ] && nice=0 || nice=10\n"
+        "setsid sh -c 'echo $2 2>/dev/null >/proc/self/autogroup\n"
+        "    busybox renice -n $2 -p $$\n"
+        "    exec sh -e \"$1\"' setup \"$1\" $nice & setup=$!\n"
+        "while sleep $((nice / 2 + 1)); do\n"
         "    svc status \"$2\" | grep -q '\"state\":\"exited\"' || continue\n"
         "    : >\"$1.ended\"\n"
         "    kill -9 -$setup\n"
