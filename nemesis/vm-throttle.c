@@ -101,8 +101,8 @@ throttle_work_once(const struct fault_world *w, unsigned node,
     int64_t begin_ns = clock_now_ns(w->clock);
 
     exec_result_init(&result);
-    if (guest_script_for(&w->remotes[node], &throttle_work_script, args, THROTTLE_WORK_NS, &result,
-                     err) < 0)
+    if (guest_script_for(&w->remotes[node], &throttle_work_script, args,
+                         THROTTLE_WORK_NS, &result, err) < 0)
         return -1;
     if (result.status != 0)
         return error_set(
