@@ -60,6 +60,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/shrink/state.c %D%/shrink/state.h \
 	%D%/shrink/tell.c %D%/shrink/tell.h \
 	%D%/signals.c %D%/signals.h \
+	%D%/system-judge.c %D%/system-judge.h \
 	%D%/site.c %D%/site.h
 libordeal_driver_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(YAML_CFLAGS) \
 	-DORDEAL_DATADIR='"$(pkgdatadir)"' -DORDEAL_BINDIR='"$(bindir)"'
@@ -92,8 +93,7 @@ ordeal_SOURCES = \
 	%D%/cmd-watch.c \
 	%D%/commands.h \
 	%D%/complete.c %D%/complete.h \
-	%D%/main.c \
-	%D%/system-judge.c %D%/system-judge.h
+	%D%/main.c
 ordeal_CPPFLAGS = $(libordeal_driver_a_CPPFLAGS) $(EDIT_CFLAGS)
 ordeal_LDADD = $(EDIT_LIBS) libordeal-driver.a $(ORDEAL_SERVE_LIBS) $(ORDEAL_NEMESIS_LIBS) \
 	$(ORDEAL_WORKLOADS_LIBS) $(ORDEAL_SYSTEMS_LIBS) $(ORDEAL_PROVIDER_LIBS) \
