@@ -150,6 +150,26 @@ set_full_absences(struct set_full *s)
     return true;
 }
 
+/* A set without a known element can lose none, like one that was begun as the
+ * run ended.  If another set has one, that decides. */
+static bool
+set_full_is_unused(const struct set_full *s)
+{
+    const struct calls *c = s->c;
+
+    for (uint32_t i = 0; i < s->count; i++) {
+        if (s->elements[i].known_call != EXACT_NONE) {
+            return false;
+        }
+    }
+    for (uint32_t i = 0; s->p->count > 0 && i < c->count; i++) {
+        if (c->function[i] == SET_FULL_ADD && c->complete[i] != CALL_OPEN) {
+            return c->key[i] != c->key[problem_call(s->p, 0)];
+        }
+    }
+    return false;
+}
+
 static void
 set_full_judge(struct set_full *s)
 {
@@ -174,7 +194,7 @@ set_full_judge(struct set_full *s)
             return;
         }
     }
-    if (stable == 0) {
+    if (stable == 0 && !set_full_is_unused(s)) {
         exact_unknown(s->d, "no read shows any element that was added");
     } else {
         exact_valid(s->d, NULL, 0);
