@@ -46,7 +46,9 @@ check-unit: $(check_PROGRAMS)
 .PHONY: check-heavy check-light check-archive build-light
 check-heavy: all $(HEAVY_TESTS)
 	$(MAKE) $(AM_MAKEFLAGS) check-TESTS TESTS='$(HEAVY_TESTS)'
-build-light: all $(LIGHT_TESTS)
+# 'all' runs a make of its own, which must not build a library beside this one.
+build-light: all
+	$(MAKE) $(AM_MAKEFLAGS) $(LIGHT_TESTS)
 check-light: build-light
 	$(MAKE) $(AM_MAKEFLAGS) check-TESTS TESTS='$(LIGHT_TESTS)'
 # The source archive has every file of the tree.
