@@ -170,9 +170,10 @@ serve_rw(struct store *s, const struct operation *op, struct arena *a,
     for (size_t i = 0; i < all->list.count; i++) {
         struct value *v = (struct value *)&all->list.items[i].list.items[2];
 
-        if (v->type == VALUE_LIST)
-            *v = v->list.count == 0 ? (struct value){.type = VALUE_NULL}
-                                    : v->list.items[v->list.count - 1];
+        if (v->type == VALUE_LIST && v->list.count == 0)
+            v->type = VALUE_NULL;
+        else if (v->type == VALUE_LIST)
+            *v = v->list.items[v->list.count - 1];
     }
     return true;
 }
