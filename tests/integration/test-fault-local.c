@@ -49,6 +49,10 @@ static const struct row {
     {"file-flip", "{\"file\":\"meta\",\"bits\":3}", 4},
     {"file-flip", "{\"file\":\"log/*.log\",\"heal\":\"restore\"}", 2},
     {"file-rollback", "{\"file\":\"log/mark\"}", 1},
+    {"clock-bump", "{\"step\":60000}", 1},
+    {"clock-strobe", "{}", 2},
+    {"clock-drift", "{}", 4},
+    {"clock-freeze", "{}", 1},
     {"net-drop", "{}", 1},
     {"net-drop", "{\"shape\":\"isolate\",\"links\":\"clients\"}", 1},
 };
@@ -91,7 +95,8 @@ setup(void)
                                    .system = &system_replica_ops,
                                    .run_id = "fault-local",
                                    .node_count = NODES,
-                                   .client_count = 1};
+                                   .client_count = 1,
+                                   .clocks = true};
     json_auto_t *params = json_pack("{s:[s]}", "arguments", "--crash-points");
     CLEANUP_FREE char *binary =
         xasprintf("%s/ordeal-replica", getenv("ORDEAL_BUILDDIR"));
