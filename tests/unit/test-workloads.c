@@ -117,12 +117,12 @@ check_read(const struct workload_step *s)
           fields_int(&s->op.args, "required", &required));
 }
 
-/* Locks and ids cannot be read; queues and lists are by mutations. */
+/* Locks and ids cannot be read; queues and transactions read by mutations. */
 static bool
 reads_by_itself(const struct workload_ops *ops)
 {
     return ops->sweep != NULL && strcmp(ops->name, "queue") != 0 &&
-           strcmp(ops->name, "append") != 0;
+           !ops->transactions;
 }
 
 /* Mutations have ids, reads claims, and only client 0 moves the time. */
