@@ -150,8 +150,8 @@ set_full_absences(struct set_full *s)
     return true;
 }
 
-/* A set without a known element can lose none, like one that was begun as the
- * run ended.  If another set has one, that decides. */
+/* True if this set has no acknowledged or observed element, but another set has
+ * an acknowledged add.  A workload may start a new set just as the run ends. */
 static bool
 set_full_is_unused(const struct set_full *s)
 {

@@ -105,8 +105,8 @@ const struct format_ops *format_find(const char *name);  /* NULL: none */
 /* The surest one for an input of which nothing was read; NULL with err. */
 const struct format_ops *format_guess(struct input *in, struct error *err);
 
-/* All events of a history of ours, binary or JSONL, however it is packed or
- * encoded.  0 and NULL: the file has another format, or none. */
+/* Opens an Ordeal history, binary or JSONL, and unpacks or decodes it first if
+ * needed.  Returns 0 and sets *ret to NULL for any other file. */
 struct history_reader;
 int format_open_ours(const char *path, struct history_reader **ret,
                      struct error *err);
