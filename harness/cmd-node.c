@@ -331,6 +331,13 @@ command_become(const struct command *self, struct provider *p,
     return command_failed(self, &err);
 }
 
+/* Where the command begins: after the node, and after a "--" behind it. */
+static int
+command_first_word(const struct cluster_command *c, char **argv)
+{
+    return c->count > 1 && strcmp(argv[1], "--") == 0 ? 2 : 1;
+}
+
 /* Words as ssh takes them: the node's shell reads them once more. */
 static int
 ssh_main(const struct command *self, int argc, char **argv)
@@ -343,8 +350,8 @@ ssh_main(const struct command *self, int argc, char **argv)
     if (status >= 0)
         return status;
     node = cluster_operand(self, &c, argv);
-    for (int i = 1; i < c.count; i++)
-        buf_printf(&line, "%s%s", i == 1 ? "" : " ", argv[i]);
+    for (int i = command_first_word(&c, argv); i < c.count; i++)
+        buf_printf(&line, "%s%s", line.len == 0 ? "" : " ", argv[i]);
     status = node == NULL ? EXIT_USAGE
              : line.truncated
                  ? usage_error(self, "the command is too long")
@@ -368,13 +375,12 @@ exec_main(const struct command *self, int argc, char **argv)
     struct cluster_command c = {0};
     int status = cluster_begin(self, &c, NULL, true, argc, argv);
     const struct node *node;
-    int first = 1;
+    int first;
 
     if (status >= 0)
         return status;
     node = cluster_operand(self, &c, argv);
-    if (first < c.count && strcmp(argv[first], "--") == 0)
-        first++;
+    first = command_first_word(&c, argv);
     buf_puts(&line, "exec");
     for (int i = first; i < c.count; i++) {
         buf_puts(&line, " ");
