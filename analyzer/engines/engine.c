@@ -78,6 +78,7 @@ decision_release(struct decision *d)
     }
     free(d->edges);
     free(d->order);
+    free(d->sources);
     free(d->core);
     free(d->core_firm);
     memset(d, 0, sizeof(*d));

@@ -98,6 +98,12 @@ struct decision {
     char reason[REASON_TEXT_MAX];         /* UNKNOWN: why */
     uint32_t *order; /* VALID: the calls that took effect, in that order */
     uint32_t order_count;
+    /* VALID, of transactions at levels where the order does not tell which of
+     * several writers of a value was read; by readers, rising. */
+    struct source_of_read {
+        uint32_t reader, writer; /* calls */
+    } * sources;
+    uint32_t source_count;
     uint32_t *core; /* INVALID: calls that suffice, rising; NULL: not known */
     uint32_t core_count;
     /* INVALID: the call that nothing explains, plus one; 0: not known. */

@@ -34,13 +34,15 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/toggle.c %D%/toggle.h \
 	%D%/total-queue.c \
 	%D%/txn-case.c %D%/txn-case.h \
+	%D%/txn-clauses.c \
 	%D%/txn-events.c %D%/txn-events.h \
 	%D%/txn-graph.c %D%/txn-graph.h \
 	%D%/txn-infer.c \
 	%D%/txn-orders.c \
 	%D%/txn-replay.c \
 	%D%/txn-shrink.c \
-	%D%/txn-solve.c %D%/txn-solve.h \
+	%D%/txn-sight.c \
+	%D%/txn-solve.c %D%/txn-solve.h %D%/txn-solver.h \
 	%D%/unique-ids.c \
 	%D%/window.c %D%/window.h \
 	%D%/witness.c

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Transactions that read and write registers, each value written to a key once
+ * Transactions that read and write registers, at best each value of a key once
  * (Kingsbury and Alvaro, Elle, VLDB 2020, 4.2 and later).  Registers do not
  * show the order of their versions; three things are known of it: what was
  * there first came first, who read a version and replaced it made the next one,
@@ -241,6 +241,26 @@ registers_find_shown(struct registers *r)
             r->shown[o.op_index] =
                 o.op.count == 0 ? t->write_count + o.key
                                 : txn_case_writer(t, o.key, o.op.elements[0]);
+        }
+    }
+}
+
+/* A read may have seen a writer that this part of the history lacks. */
+static void
+registers_forget_shown(struct registers *r)
+{
+    const struct txn_case *t = r->t;
+    CLEANUP(map_release) struct map here = {0};
+
+    txn_case_count_writers(t, &here);
+    for (uint32_t i = 0; i < t->txn_count; i++) {
+        for (struct txn_cursor o = txn_case_ops(t, i); txn_case_next(t, &o);) {
+            struct id128 id = txn_value_id(
+                t, o.key, o.op.count == 0 ? VALUE_NIL : o.op.elements[0]);
+
+            if (map_get(&here, id) != map_get(t->writers, id)) {
+                r->shown[o.op_index] = TXN_NONE;
+            }
         }
     }
 }
@@ -512,6 +532,9 @@ registers_alloc(struct registers *r)
     }
     registers_same(r);
     registers_find_shown(r);
+    if (t->writers != NULL) {
+        registers_forget_shown(r);
+    }
     memset(r->versions, 0xff, (size_t)t->op_count * sizeof(*r->versions));
     memset(r->updaters, 0xff, versions * sizeof(*r->updaters));
     for (uint32_t i = 0; i < t->key_count; i++) {

@@ -182,6 +182,20 @@ txn_case_enter_all(struct txn_case *t)
     }
 }
 
+void
+txn_case_count_writers(const struct txn_case *t, struct map *ret)
+{
+    for (uint32_t i = 0; i < t->write_count; i++) {
+        const struct txn_write *w = &t->writes[i];
+
+        if (t->status[w->txn] != STATUS_FAILED) {
+            uint32_t *count = map_put(ret, txn_value_id(t, w->key, w->value));
+
+            *count = *count == MAP_NONE ? 1 : *count + 1;
+        }
+    }
+}
+
 /* ---- reading the problem ---- */
 
 static bool
@@ -865,20 +879,6 @@ txn_case_judge(struct txn_case *t, const struct txn_reads *reads,
 }
 
 void
-txn_case_run(const struct problem *p, struct budget *b, txn_judge *judge,
-             enum txn_level level, bool words, struct decision *ret)
-{
-    struct txn_case t;
-
-    if (!txn_case_init(&t, p, b, level, words) || !judge(&t, ret)) {
-        txn_case_give_up(&t, ret);
-    }
-    ret->steps = t.op_count;
-    ret->peak_bytes = b->peak_bytes;
-    txn_case_release(&t);
-}
-
-void
 txn_case_valid(const struct txn_case *t, const uint32_t *order, uint32_t count,
                struct decision *ret)
 {
@@ -892,8 +892,7 @@ txn_case_valid(const struct txn_case *t, const uint32_t *order, uint32_t count,
             ret->order[ret->order_count++] = txn_case_call(t, order[i]);
         }
     }
-    if (!txn_replay(t->problem, t->level, ret->order, ret->order_count,
-                    t->budget, &wrong)) {
+    if (!txn_replay(t->problem, t->level, ret, t->budget, &wrong)) {
         decision_release(ret);
         *ret = (struct decision){.verdict = VERDICT_UNKNOWN};
         snprintf(ret->reason, sizeof(ret->reason),

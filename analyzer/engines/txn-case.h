@@ -15,6 +15,7 @@
 #define ORDEAL_ANALYZER_ENGINES_TXN_CASE_H
 
 #include "analyzer/engines/txn-graph.h"
+#include "analyzer/map.h"
 #include "analyzer/models/txn.h"
 #include "harness/base/buf.h"
 
@@ -82,6 +83,10 @@ struct txn_case {
     uint32_t write_count;
     uint32_t *write_slots, write_slot_count;
     uint32_t ambiguous; /* a write whose value is not unique, or TXN_NONE */
+    /* Of a part of a history: how often the whole wrote each value
+     * (txn_value_id) without failing.  A read of one that lacks a writer here
+     * tells nothing.  NULL: no value has several. */
+    const struct map *writers;
     struct txn_graph graph;
     uint32_t *named; /* per transaction: its number in the witness, plus one */
     struct txn_witness witness;
@@ -160,6 +165,15 @@ uint32_t txn_case_writer(const struct txn_case *t, uint32_t key,
 /* Says that this will be asked soon. */
 void txn_case_fetch(const struct txn_case *t, uint32_t key, uint32_t value);
 
+static inline struct id128
+txn_value_id(const struct txn_case *t, uint32_t key, uint32_t value)
+{
+    return (struct id128){t->keys[key].number, value};
+}
+
+/* Counts the writes of each value that did not fail. */
+void txn_case_count_writers(const struct txn_case *t, struct map *ret);
+
 /* Whether it counts as having happened at this level. */
 static inline bool
 txn_case_counts(const struct txn_case *t, uint32_t txn)
@@ -215,11 +229,6 @@ void txn_infer(struct txn_case *t, const struct txn_reads *reads,
 /* An engine: decides, or returns false when memory or time is out. */
 typedef bool txn_judge(struct txn_case *t, struct decision *ret);
 
-/* One run of an engine over a case of its own; *ret comes zeroed.  Without
- * 'words' an INVALID that no cheap look finds has no description. */
-void txn_case_run(const struct problem *p, struct budget *b, txn_judge *judge,
-                  enum txn_level level, bool words, struct decision *ret);
-
 /* txn-shrink.c: runs the engine at the model's level.  Of an INVALID it makes
  * the core as small as it gets, by running the engine on parts of it, and finds
  * out which levels hold. */
@@ -234,10 +243,9 @@ void txn_shrunk(txn_judge *judge, const struct problem *p, struct budget *b,
 void txn_case_valid(const struct txn_case *t, const uint32_t *order,
                     uint32_t count, struct decision *ret);
 
-/* txn-replay.c: whether the order of calls explains all that they read; if not,
- * *ret_call is where it does not, or where the time was over. */
+/* txn-replay.c: whether the decision's order and sources explain all that was
+ * read; if not, *ret_call is where they do not, or where the time was over. */
 bool txn_replay(const struct problem *p, enum txn_level level,
-                const uint32_t *order, uint32_t count, struct budget *b,
-                uint32_t *ret_call);
+                const struct decision *d, struct budget *b, uint32_t *ret_call);
 
 #endif

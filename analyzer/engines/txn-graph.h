@@ -29,7 +29,7 @@
 
 /* ---- memory under the budget ---- */
 
-#define TXN_BLOCKS_MAX 64 /* arrays that live at one time; some thirty do */
+#define TXN_BLOCKS_MAX 96 /* arrays that live at one time; some sixty do */
 
 struct txn_pool {
     struct budget *budget;

@@ -6,7 +6,9 @@
  *
  * A call stands in the order once, or twice where it reads a snapshot when it
  * starts and writes when it commits.  At read committed a read may show any
- * version that was committed by then.
+ * version that was committed by then.  At read atomic and causal a register's
+ * value is that of the last of the reader's sources that wrote it; without such
+ * a source nil is what was there first, and another value the last writer's.
  */
 #include "config.h"
 
@@ -39,6 +41,8 @@ struct replay {
     bool lists, snapshots;
     bool noted; /* 'written' is set */
     const uint32_t *order;
+    const struct decision *decision;
+    uint32_t *first_named; /* per call: its first of decision->sources */
     uint32_t *seen, sight; /* per call: the last sight that it was in */
     /* Whom calls read from, REPLAY_NONE behind those of each; per call where
      * they begin, 0: not looked up yet. */
@@ -233,6 +237,39 @@ replay_repeats(struct replay *r, uint32_t call, uint32_t until,
 
 /* ---- what a transaction sees, where it reads no snapshot ---- */
 
+static bool
+replay_left(const struct replay *r, uint32_t call, const struct txn_op *read)
+{
+    uint32_t value = VALUE_ABSENT;
+    struct txn_op op;
+
+    for (uint32_t at = 0; txn_next(r->c, call, &at, &op);) {
+        if (op.kind != TXN_READ && op.key == read->key) {
+            value = op.value;
+        }
+    }
+    return value == (read->count == 0 ? VALUE_NIL : read->elements[0]);
+}
+
+/* The last of the call's sources that committed what it read; REPLAY_NONE. */
+static uint32_t
+replay_source(const struct replay *r, uint32_t call, const struct txn_op *read)
+{
+    const struct decision *d = r->decision;
+    uint32_t last = REPLAY_NONE;
+
+    for (uint32_t i = d->source_count == 0 ? 0 : r->first_named[call];
+         i < d->source_count && d->sources[i].reader == call; i++) {
+        uint32_t writer = d->sources[i].writer;
+
+        if (r->done[writer] && replay_left(r, writer, read) &&
+            (last == REPLAY_NONE || r->start[writer] > r->start[last])) {
+            last = writer;
+        }
+    }
+    return last;
+}
+
 /* When the version that a read shows was committed, plus one; 0: it was there
  * first.  Own appends stand behind it.  False: it tells nothing of others. */
 static bool
@@ -251,8 +288,10 @@ replay_shown(struct replay *r, uint32_t call, uint32_t until,
     }
     count -= own;
     *ret_commit = 0;
-    *ret_writer = call;
-    if (count > 0) {
+    *ret_writer = replay_source(r, call, read);
+    if (*ret_writer != REPLAY_NONE) {
+        *ret_commit = r->start[*ret_writer];
+    } else if (count > 0) {
         write = replay_cell(r, read->key, VALUE_ABSENT)->last; /* mostly */
         if (write == REPLAY_NONE ||
             r->writes[write].value != read->elements[count - 1]) {
@@ -573,11 +612,14 @@ replay_event(struct replay *r, uint32_t call, uint32_t place)
 }
 
 bool
-txn_replay(const struct problem *p, enum txn_level level, const uint32_t *order,
-           uint32_t count, struct budget *b, uint32_t *ret_call)
+txn_replay(const struct problem *p, enum txn_level level,
+           const struct decision *d, struct budget *b, uint32_t *ret_call)
 {
-    struct replay r = {
-        .problem = p, .c = p->calls, .level = txn_level_info(level)};
+    struct replay r = {.problem = p,
+                       .c = p->calls,
+                       .level = txn_level_info(level),
+                       .decision = d,
+                       .order = d->order};
     uint32_t names = 64;
     bool fits = true;
 
@@ -590,7 +632,11 @@ txn_replay(const struct problem *p, enum txn_level level, const uint32_t *order,
     if (r.level->base == BASE_CAUSAL) {
         r.clocks = xcalloc((size_t)p->calls->count + 1, sizeof(*r.clocks));
     }
-    r.order = order;
+    r.first_named =
+        xcalloc((size_t)p->calls->count + 1, sizeof(*r.first_named));
+    for (uint32_t i = d->source_count; i-- > 0;) {
+        r.first_named[d->sources[i].reader] = i;
+    }
     r.first_source =
         xcalloc((size_t)p->calls->count + 1, sizeof(*r.first_source));
     r.start = xcalloc((size_t)p->calls->count + 1, sizeof(*r.start));
@@ -607,9 +653,9 @@ txn_replay(const struct problem *p, enum txn_level level, const uint32_t *order,
         r.mask = 2 * r.mask + 1;
     }
     replay_more_slots(&r);
-    for (uint32_t i = 0; fits && i < count; i++) {
-        *ret_call = order[i];
-        fits = !budget_expired(b) && replay_event(&r, order[i], i);
+    for (uint32_t i = 0; fits && i < d->order_count; i++) {
+        *ret_call = d->order[i];
+        fits = !budget_expired(b) && replay_event(&r, d->order[i], i);
     }
     for (uint32_t i = 0; fits && i < p->count; i++) {
         *ret_call = problem_call(p, i);
@@ -621,6 +667,7 @@ txn_replay(const struct problem *p, enum txn_level level, const uint32_t *order,
     free(r.clocks);
     free(r.sources);
     free(r.first_source);
+    free(r.first_named);
     free(r.start);
     free(r.done);
     free(r.cells);

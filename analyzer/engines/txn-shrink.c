@@ -5,6 +5,9 @@
  * pieces of falling size are left out, down to single calls, until no single
  * one can go; first while the rest shows the same anomaly, then while it shows
  * any.
+ *
+ * Where several wrote a value that was read, the core has all of them: each may
+ * have been the one.
  */
 #include "config.h"
 
@@ -28,10 +31,29 @@ struct txn_shrink {
     const struct decision *first;
     uint32_t *core, count, *rest;
     bool *twin; /* per call: others appended a value of it, too; or NULL */
+    const struct map *writers; /* struct txn_case */
     uint64_t judged, judged_max;
     bool any; /* anomaly will do */
     bool stopped;
 };
+
+/* One run of the engine over a case of its own; *ret comes zeroed.  Without
+ * 'words' an INVALID that no cheap look finds has no description. */
+static void
+txn_shrink_run(const struct txn_shrink *s, const struct problem *p,
+               enum txn_level level, bool words, struct decision *ret)
+{
+    struct txn_case t;
+    bool whole = txn_case_init(&t, p, s->budget, level, words);
+
+    t.writers = p->count < p->calls->count ? s->writers : NULL;
+    if (!whole || !s->judge(&t, ret)) {
+        txn_case_give_up(&t, ret);
+    }
+    ret->steps = t.op_count;
+    ret->peak_bytes = s->budget->peak_bytes;
+    txn_case_release(&t);
+}
 
 /* How much of the headline is the anomaly's name, with a comma. */
 static size_t
@@ -75,7 +97,7 @@ txn_shrink_without(struct txn_shrink *s, uint32_t from, uint32_t count)
     memcpy(s->rest, s->core, from * sizeof(*s->rest));
     memcpy(s->rest + from, s->core + from + count,
            (s->count - from - count) * sizeof(*s->rest));
-    txn_case_run(&p, s->budget, s->judge, s->level, !s->any, &d);
+    txn_shrink_run(s, &p, s->level, !s->any, &d);
     same = s->any ? d.verdict == VERDICT_INVALID : txn_shrink_same(s, &d);
     decision_release(&d);
     if (same) {
@@ -142,17 +164,25 @@ txn_shrink_passes(struct txn_shrink *s)
 }
 
 /* Where several appended one value, none of them can be left out: what was read
- * of it would seem to be of the others. */
+ * of it would seem to be of the others.  Of a register the read is left out
+ * with them. */
 static void
-txn_shrink_twins(struct txn_shrink *s, const struct problem *p)
+txn_shrink_twins(struct txn_shrink *s, const struct problem *p,
+                 struct map *writers)
 {
+    bool lists = strncmp(p->calls->model->name, "list-append", 11) == 0;
+    bool repeats = false;
     struct txn_case t;
 
-    if (strncmp(p->calls->model->name, "list-append", 11) != 0) {
-        return;
+    if (txn_case_init(&t, p, s->budget, s->level, false)) {
+        for (uint32_t i = 0; i < t.write_count; i++) {
+            repeats |= t.writes[i].ambiguous || t.writes[i].value == VALUE_NIL;
+        }
     }
-    if (txn_case_init(&t, p, s->budget, s->level, false) &&
-        t.ambiguous != TXN_NONE) {
+    if (repeats && !lists) {
+        txn_case_count_writers(&t, writers);
+        s->writers = writers;
+    } else if (repeats && t.ambiguous != TXN_NONE) {
         s->twin = xcalloc((size_t)p->calls->count + 1, sizeof(*s->twin));
         for (uint32_t i = 0; i < t.write_count; i++) {
             s->twin[txn_case_call(&t, t.writes[i].txn)] |=
@@ -174,7 +204,7 @@ txn_shrink_begin(struct txn_shrink *s, const struct problem *p,
     struct decision again = {.verdict = VERDICT_UNKNOWN};
 
     if (d->core_count > 0) {
-        txn_case_run(&core, s->budget, s->judge, s->level, false, &again);
+        txn_shrink_run(s, &core, s->level, false, &again);
     }
     if ((again.verdict != VERDICT_INVALID || s->twin != NULL) &&
         !budget_expired(s->budget) && d->core_count != 1) {
@@ -194,31 +224,74 @@ txn_shrink_begin(struct txn_shrink *s, const struct problem *p,
     memcpy(s->core, d->core, s->count * sizeof(*s->core));
 }
 
+/* Judges what is left of the core, with words. */
+static bool
+txn_shrink_left_is_invalid(const struct txn_shrink *s, struct decision *ret)
+{
+    struct problem core = {.calls = s->calls,
+                           .members = s->core,
+                           .count = s->count,
+                           .key = VALUE_ABSENT};
+
+    *ret = (struct decision){.verdict = VERDICT_UNKNOWN};
+    txn_shrink_run(s, &core, s->level, true, ret);
+    if (ret->verdict != VERDICT_INVALID) {
+        decision_release(ret); /* no time */
+        return false;
+    }
+    return true;
+}
+
+static bool
+txn_shrink_is_nameless(const struct decision *d)
+{
+    return txn_shrink_name(d) == 0 || strncmp(d->headline, "no order", 8) == 0;
+}
+
+/* No single cycle refutes all the writers that a read may have seen: the
+ * headline gets that of one of them. */
+static void
+txn_shrink_example(struct txn_shrink *s, struct decision *d)
+{
+    size_t len = strlen(d->headline);
+    struct decision one;
+
+    s->writers = NULL;
+    s->any = true;
+    s->stopped = false;
+    s->judged = 0;
+    txn_shrink_passes(s);
+    if (s->count < d->core_count && txn_shrink_left_is_invalid(s, &one)) {
+        const char *words = strstr(one.headline, ": ");
+
+        if (words != NULL) {
+            snprintf(d->headline + len, sizeof(d->headline) - len,
+                     ": a value that was read has several writers, and none "
+                     "fits; for example%.400s",
+                     words);
+        }
+        decision_release(&one);
+    }
+}
+
 static void
 txn_shrink(struct txn_shrink *s, const struct problem *p, struct decision *d)
 {
-    struct decision again = {.verdict = VERDICT_UNKNOWN};
+    CLEANUP(map_release) struct map writers = {0};
+    struct decision again;
 
     s->first = d;
-    s->any = txn_shrink_name(d) == 0 ||
-             strncmp(d->headline, "no order", 8) == 0; /* it has no name */
-    txn_shrink_twins(s, p);
+    s->any = txn_shrink_is_nameless(d);
+    txn_shrink_twins(s, p, &writers);
     txn_shrink_begin(s, p, d);
     txn_shrink_passes(s);
-    if (s->count < d->core_count) {
-        struct problem core = {.calls = p->calls,
-                               .members = s->core,
-                               .count = s->count,
-                               .key = VALUE_ABSENT};
-
-        /* In the words of what is left. */
-        txn_case_run(&core, s->budget, s->judge, s->level, true, &again);
-        if (again.verdict == VERDICT_INVALID) {
-            txn_shrink_words(s, d, &again);
-        } else {
-            decision_release(&again); /* no time */
-        }
+    if (s->count < d->core_count && txn_shrink_left_is_invalid(s, &again)) {
+        txn_shrink_words(s, d, &again);
     }
+    if (s->writers != NULL && txn_shrink_is_nameless(d)) {
+        txn_shrink_example(s, d);
+    }
+    s->writers = NULL;
     free(s->core);
     free(s->rest);
     free(s->twin);
@@ -239,7 +312,7 @@ txn_shrink_holds(const struct txn_shrink *s, const struct problem *p,
 
         if (l->base == base && l->order == order) {
             *ret = l->name;
-            txn_case_run(p, s->budget, s->judge, (enum txn_level)i, false, &d);
+            txn_shrink_run(s, p, (enum txn_level)i, false, &d);
             break;
         }
     }
@@ -298,7 +371,7 @@ txn_shrunk(txn_judge *judge, const struct problem *p, struct budget *b,
                            .budget = b,
                            .calls = p->calls};
 
-    txn_case_run(p, b, judge, s.level, true, ret);
+    txn_shrink_run(&s, p, s.level, true, ret);
     if (ret->verdict == VERDICT_INVALID) {
         txn_shrink(&s, p, ret);
         txn_shrink_left(&s, p, ret);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Decides prefix consistency, snapshot isolation and serializability, alone,
- * with the order of sessions or with real time: looks for an order of starts
- * and commits in which every read finds what it saw, within the dependencies
- * that are known.  Sound and complete; it ends with an order that replays, with
- * a contradiction, or with the budget.
+ * Decides each level from read committed on, alone, with the order of sessions
+ * or with real time: looks for an order of starts and commits in which every
+ * read finds what it saw, within the dependencies that are known.  Sound and
+ * complete; it ends with an order that replays, with a contradiction, or with
+ * the budget.
  *
  * Threads: one.
  */

@@ -22,6 +22,8 @@
 #define CERTIFICATE_VERSION 1
 /* Where the order has starts and commits. */
 #define CERTIFICATE_VERSION_SNAPSHOTS 2
+/* Where reads have sources. */
+#define CERTIFICATE_VERSION_SOURCES 3
 #define READ_BYTES 65536
 /* So that lines of an order are fit for an editor. */
 #define NUMBERS_A_LINE 20
@@ -165,6 +167,21 @@ put_core(FILE *out, const struct calls *c, bool lines, const struct decision *d)
 }
 
 static void
+put_sources(FILE *out, const struct calls *c, bool lines,
+            const struct decision *d)
+{
+    const uint32_t *names = lines ? c->line : c->invoke;
+
+    for (uint32_t i = 0; i < d->source_count; i++)
+        fprintf(out, "%s[%" PRIu32 ",%" PRIu32 "]%s",
+                i == 0                    ? ",\n \"sources\": ["
+                : i % NUMBERS_A_LINE == 0 ? ",\n  "
+                                          : ",",
+                names[d->sources[i].reader], names[d->sources[i].writer],
+                i + 1 == d->source_count ? "]" : "");
+}
+
+static void
 put_verdict(FILE *out, const struct calls *c, const struct check_result *r)
 {
     const struct decision *d = &r->decision;
@@ -178,6 +195,7 @@ put_verdict(FILE *out, const struct calls *c, const struct check_result *r)
     } else if (r->verdict == VERDICT_VALID) {
         if (r->order != NULL)
             put_numbers(out, c, lines, "order", r->order, r->order_count);
+        put_sources(out, c, lines, d);
     } else {
         fputs(",\n \"headline\": ", out);
         put_string(out, d->headline);
@@ -192,6 +210,8 @@ put_verdict(FILE *out, const struct calls *c, const struct check_result *r)
 static int
 certificate_version(const struct calls *c, const struct check_result *r)
 {
+    if (r->decision.source_count > 0)
+        return CERTIFICATE_VERSION_SOURCES;
     return r->order != NULL && c->model->describe == txn_describe &&
                    txn_level_has_snapshots(txn_level_of(c->model))
                ? CERTIFICATE_VERSION_SNAPSHOTS

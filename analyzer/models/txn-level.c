@@ -25,6 +25,9 @@ txn_level_info(enum txn_level level)
 bool
 txn_level_parse(const char *name, enum txn_level *ret)
 {
+    if (strcmp(name, "strong-serializable") == 0) {
+        name = "strict"; /* as Elle calls it, too */
+    }
     for (unsigned i = 0; i < LEVEL_COUNT; i++) {
         if (strcmp(name, txn_levels[i].name) == 0 ||
             strcmp(name, txn_levels[i].alias) == 0) {

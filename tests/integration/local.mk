@@ -128,8 +128,8 @@ test_fault_local_LDADD = $(ORDEAL_DRIVER_LIBS) $(ORDEAL_NEMESIS_LIBS) \
 EXTRA_test_fault_local_DEPENDENCIES = ordeal-datafs ordeal-harm ordeal-ns-port \
 	ordeal-replica vm-images/ordeal-node vm-images/ordeal-svc
 
-TESTS += %D%/certificates %D%/evidence
-EXTRA_DIST += %D%/certificates %D%/evidence
+TESTS += %D%/certificates %D%/evidence %D%/txn-certificates
+EXTRA_DIST += %D%/certificates %D%/evidence %D%/txn-certificates
 
 TESTS += %D%/installed-gate.sh
 EXTRA_DIST += %D%/installed-gate.sh

@@ -314,6 +314,10 @@ struct truth_order {
     uint32_t order[TRUTH_TXNS], count;
     uint32_t place[TRUTH_TXNS]; /* TRUTH_TXNS: it did not happen */
     bool sees[TRUTH_TXNS][TRUTH_TXNS];
+    /* Of those that wrote a register's value, a transaction read the last one
+     * but so many. */
+    uint32_t passed[TRUTH_TXNS][TRUTH_KEYS];
+    uint32_t keys[TRUTH_KEYS], key_count;
 };
 
 #define TRUTH_FIRST TRUTH_TXNS
@@ -340,6 +344,16 @@ truth_list(const struct truth_order *t, uint32_t key, uint32_t until,
     return last;
 }
 
+static inline uint32_t
+truth_order_key(const struct truth_order *t, uint32_t key)
+{
+    uint32_t i = 0;
+
+    while (i < t->key_count && t->keys[i] != key)
+        i++;
+    return i;
+}
+
 /* Whom a read shows, perhaps with own writes behind it; TRUTH_NONE: nothing
  * that was ever committed before it. */
 static inline uint32_t
@@ -348,6 +362,7 @@ truth_shown(const struct truth_order *t, uint32_t txn, uint32_t before,
 {
     bool strict = t->level->base >= BASE_READ_ATOMIC;
     uint32_t own[TRUTH_VALUES], own_count = 0, values[TRUTH_VALUES], count;
+    uint32_t pass = t->passed[txn][truth_order_key(t, read->key)];
     struct txn_op op;
 
     for (uint32_t at = 0; at < before && txn_next(t->calls, txn, &at, &op);)
@@ -364,6 +379,8 @@ truth_shown(const struct truth_order *t, uint32_t txn, uint32_t before,
     for (uint32_t until = t->place[txn] + 1; until-- > 0;) {
         uint32_t last = truth_list(t, read->key, until, values, &count);
 
+        if (!t->lists && until > 0 && last != t->order[until - 1])
+            continue; /* each writer once */
         /* At read committed the last of its own may be missing.  They stand
          * behind all that came before. */
         for (uint32_t with = strict ? own_count : 0; with <= own_count;
@@ -375,7 +392,8 @@ truth_shown(const struct truth_order *t, uint32_t txn, uint32_t before,
             for (uint32_t i = 0; i < with; i++)
                 values[n++] = own[i];
             if (read->count == n &&
-                memcmp(read->elements, values, n * sizeof(*values)) == 0)
+                memcmp(read->elements, values, n * sizeof(*values)) == 0 &&
+                pass-- == 0)
                 return last;
         }
     }
@@ -501,6 +519,37 @@ truth_order_fits(struct truth_order *t)
     return true;
 }
 
+/* Whether the transaction reads the key from others, and finds a writer. */
+static inline bool
+truth_has_writer(const struct truth_order *t, uint32_t txn, uint32_t key)
+{
+    struct txn_op op;
+
+    for (uint32_t at = 0; txn_next(t->calls, txn, &at, &op);)
+        if (op.key == key)
+            return op.kind == TXN_READ && op.known &&
+                   truth_shown(t, txn, 0, &op) != TRUTH_NONE;
+    return false;
+}
+
+/* Tries each writer for each read, from this transaction and key on. */
+static inline bool
+truth_any_writers(struct truth_order *t, uint32_t at)
+{
+    if (t->lists || t->level->base < BASE_READ_ATOMIC ||
+        at == t->count * t->key_count)
+        return truth_order_fits(t);
+    uint32_t txn = t->order[at / t->key_count], key = at % t->key_count;
+    bool found;
+
+    do {
+        found = truth_any_writers(t, at + 1);
+        t->passed[txn][key]++;
+    } while (!found && truth_has_writer(t, txn, t->keys[key]));
+    t->passed[txn][key] = 0;
+    return found;
+}
+
 static inline bool
 truth_any_order(struct truth_order *t)
 {
@@ -511,7 +560,7 @@ truth_any_order(struct truth_order *t)
         finished = finished &&
                    (t->place[i] < TRUTH_TXNS || c->function[i] == TXN_FAILED ||
                     c->complete[i] == CALL_OPEN);
-    if (finished && truth_order_fits(t))
+    if (finished && truth_any_writers(t, 0))
         return true;
     for (uint32_t i = 0; i < c->count; i++) {
         if (t->place[i] < TRUTH_TXNS || c->function[i] == TXN_FAILED)
@@ -532,9 +581,16 @@ truth_allows_weak(const struct calls *c, enum txn_level level)
     struct truth_order t = {.calls = c,
                             .level = txn_level_info(level),
                             .lists = strncmp(c->model->name, "list", 4) == 0};
+    struct txn_op op;
 
     for (uint32_t i = 0; i < TRUTH_TXNS; i++)
         t.place[i] = TRUTH_TXNS;
+    for (uint32_t i = 0; i < c->count; i++)
+        for (uint32_t at = 0; txn_next(c, i, &at, &op);)
+            if (truth_order_key(&t, op.key) == t.key_count) {
+                assert(t.key_count < TRUTH_KEYS);
+                t.keys[t.key_count++] = op.key;
+            }
     return truth_any_order(&t);
 }
 

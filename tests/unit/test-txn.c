@@ -651,11 +651,30 @@ test_register_repeated(void)
                                     "2 6-7 rx1"},
               4) &&
           last.verdict == VERDICT_INVALID && core_stands(history, &last));
+    /* Without the second writer it would seem that sessions are broken. */
+    CHECK_INT(last.core_count, 4);
+    CHECK(strstr(last.headline, "-process") == NULL);
     CHECK(!is("rw-register:si", NULL,
               (const char *const[]){"0 0-9 wx1 wy1", "1 1-8 wx1 wy1",
                                     "2 2-7 rx1 ry_"},
               3) &&
           last.verdict == VERDICT_INVALID && core_stands(history, &last));
+}
+
+/* The second write of x = 1 lies between the first and its reader in every
+ * order, and the reader must not have seen it. */
+static void
+test_register_earlier_writer(void)
+{
+    static const char *const texts[] = {"0 0-9 wx1 wa1",
+                                        "1 1-10 ra1 wx1 wy1 wz1",
+                                        "2 2-11 rx1 ry_ wz2", "3 3-12 ry1 rz2"};
+
+    CHECK(is("rw-register:read-atomic", NULL, texts, 4));
+    CHECK_INT(last.source_count, 1);
+    CHECK_INT(last.sources[0].writer, 0);
+    CHECK(truth_allows(history, txn_level_of(history->model)));
+    CHECK(is("rw-register:causal", NULL, texts, 4));
 }
 
 /* ---- random histories ---- */
@@ -900,8 +919,13 @@ replay_refuses(const struct calls *c, struct rng *rng)
     for (int tries = 0; tries < 8; tries++) {
         uint32_t *x = &order[rng_below(rng, count)],
                  *y = &order[rng_below(rng, count)], call = *x;
+        struct source_of_read any = {*x, *y};
+        struct decision d = {.order = order,
+                             .order_count = count,
+                             .sources = &any,
+                             .source_count = c->model->name[0] == 'r'};
 
-        if (txn_replay(&p, level, order, count, &b, &wrong))
+        if (txn_replay(&p, level, &d, &b, &wrong))
             return false;
         *x = *y;
         *y = call;
@@ -926,13 +950,9 @@ random_agrees(uint64_t seed, const char *model, bool repeated,
     allowed = truth_allows(history, txn_level_of(history->model));
     right = last.verdict == VERDICT_INVALID
                 ? !allowed && core_stands(history, &last) &&
-                      /* Appends of one value stay in it together. */
-                      ((h.lists && repeated) || core_minimal(history, &last))
+                      /* Writers of one value stay in it together. */
+                      (repeated || core_minimal(history, &last))
                 : allowed && last.verdict == VERDICT_VALID;
-    /* The writer of a value is not always found out there. */
-    if (!h.lists && repeated && last.verdict == VERDICT_UNKNOWN)
-        right = (base == BASE_READ_ATOMIC || base == BASE_CAUSAL) &&
-                strstr(last.reason, "internal") == NULL;
     if (base >= BASE_PREFIX)
         right = right && orders_agree(history, &last, allowed);
     right = right && (allowed || replay_refuses(history, &h.rng));
@@ -1396,6 +1416,7 @@ main(void)
     RUN(test_register_orders);
     RUN(test_register_no_order);
     RUN(test_register_repeated);
+    RUN(test_register_earlier_writer);
     RUN(test_random_lists);
     RUN(test_random_registers);
     RUN(test_core_without_choices);
