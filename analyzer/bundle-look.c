@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "analyzer/bundle-look.h"
-#include "analyzer/checker.h"
+#include "analyzer/checkers/checker.h"
 #include "analyzer/report.h"
 #include "artifacts/bundle.h"
 #include "harness/base/cleanup.h"

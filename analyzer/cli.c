@@ -16,7 +16,7 @@
 
 #include "analyzer/analyzer.h"
 #include "analyzer/bundle-look.h"
-#include "analyzer/checker.h"
+#include "analyzer/checkers/checker.h"
 #include "analyzer/judge-model.h"
 #include "analyzer/report.h"
 #include "analyzer/sources.h"

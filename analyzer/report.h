@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-#include "analyzer/checker.h"
+#include "analyzer/checkers/checker.h"
 
 /* A result without findings: verdict valid, operations and evidence. */
 json_t *report_new(const struct table *t);

@@ -15,7 +15,7 @@
 #include <string.h>
 
 #include "analyzer/analyzer.h"
-#include "analyzer/checker.h"
+#include "analyzer/checkers/checker.h"
 #include "analyzer/judge-model.h"
 #include "analyzer/report.h"
 

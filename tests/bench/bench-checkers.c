@@ -20,7 +20,7 @@
 #include <time.h>
 
 #include "analyzer/analyzer.h"
-#include "analyzer/checker.h"
+#include "analyzer/checkers/checker.h"
 
 #define CLIENTS 8
 #define ROUNDS 7

@@ -18,7 +18,7 @@
 #include <string.h>
 
 #include "analyzer/analyzer.h"
-#include "analyzer/checker.h"
+#include "analyzer/checkers/checker.h"
 
 #define BUILDER_PROCESSES 64
 #define AT(view, at) ((struct position){true, (view), (at)})

@@ -7,7 +7,7 @@
 #ifndef ORDEAL_TESTS_TINY_ALLOCATOR_H
 #define ORDEAL_TESTS_TINY_ALLOCATOR_H
 
-#include "analyzer/table.h"
+#include "analyzer/table/table.h"
 
 /* Small enough that tables fill up, records are dropped and leases retire. */
 #define TINY_RESOURCES 2

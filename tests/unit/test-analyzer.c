@@ -5,7 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "analyzer/order.h"
+#include "analyzer/checkers/order.h"
 #include "harness/base/rng.h"
 #include "tests/lib/table-builder.h"
 #include "tests/lib/tap.h"

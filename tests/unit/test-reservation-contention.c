@@ -2,7 +2,7 @@
 /* The generator: pure, seeded, and with everything in it that it promises. */
 #include "config.h"
 
-#include "analyzer/checker.h"
+#include "analyzer/checkers/checker.h"
 #include "tests/lib/fake-system.h"
 #include "tests/lib/tap.h"
 #include "workloads/workload.h"

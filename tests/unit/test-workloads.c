@@ -2,7 +2,7 @@
 /* What holds for every workload: pure, seeded, judged, and swept. */
 #include "config.h"
 
-#include "analyzer/checker.h"
+#include "analyzer/checkers/checker.h"
 #include "analyzer/models/model.h"
 #include "systems/etcd/etcd.h"
 #include "tests/lib/fake-system.h"

@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: Apache-2.0
+libordeal_analyzer_a_SOURCES += \
+	%D%/allocator/allocation-calls.c \
+	%D%/allocator/allocation-model.c \
+	%D%/allocator/allocation.c %D%/allocator/allocation.h \
+	%D%/allocator/allocator.c %D%/allocator/allocator.h \
+	%D%/allocator/linearizable.c \
+	%D%/block-values.c \
+	%D%/bundle-atomicity.c \
+	%D%/checker.c %D%/checker.h \
+	%D%/describe.c \
+	%D%/double-allocation.c \
+	%D%/dual-primary.c \
+	%D%/duplicate-execution.c \
+	%D%/early-expiration.c \
+	%D%/early-reuse.c \
+	%D%/facts.c %D%/facts.h \
+	%D%/hold-misuse.c \
+	%D%/holds.c %D%/holds.h \
+	%D%/judge-read.c %D%/judge-read.h \
+	%D%/lost-write.c \
+	%D%/missing-operation-id.c \
+	%D%/order.c %D%/order.h \
+	%D%/phantom-result.c \
+	%D%/pool-overcommit.c \
+	%D%/position-conflict.c \
+	%D%/quota-overspend.c \
+	%D%/registry.c \
+	%D%/replica-divergence.c \
+	%D%/retired-vs-not-found.c \
+	%D%/stale-holder.c \
+	%D%/stale-read.c \
+	%D%/unresolved-ambiguity.c \
+	%D%/view.c

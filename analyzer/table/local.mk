@@ -1,0 +1,8 @@
+# SPDX-License-Identifier: Apache-2.0
+libordeal_analyzer_a_SOURCES += \
+	%D%/decode-engines.c \
+	%D%/decode-registers.c \
+	%D%/decode.c \
+	%D%/evidence.c \
+	%D%/load.c \
+	%D%/table.c %D%/table.h
