@@ -20,6 +20,7 @@ libordeal_systems_a_SOURCES = \
 	%D%/program/description.c \
 	%D%/program/files.c \
 	%D%/program/members.c \
+	%D%/program/prepared.c \
 	%D%/program/program.c %D%/program/program.h \
 	%D%/program/status.c \
 	%D%/program/talk.c %D%/program/talk.h \

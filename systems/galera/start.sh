@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=sh
-# On a node: start-galera install|start DATA [NODE ADDRESS ADDRESSES...]
+# On a node: start-galera prepare|start DATA [NODE ADDRESS ADDRESSES...]
 #
-# All nodes are installed with the same data at the same position: none has to
+# All nodes begin with the same data at the same position: none has to
 # copy another's.  The first start of n1 makes the cluster.  Each start says how
 # far the node came: after a crash it would else serve what it has for good,
 # whatever the others have
@@ -28,7 +28,7 @@ serve() {
         --wsrep-sst-method=ordeal "$@"
 }
 
-if [ "$what" = install ]; then
+if [ "$what" = prepare ]; then
     # --rpm: it leaves the programs alone, which are read-only on a node.
     mariadb-install-db --no-defaults --rpm --skip-test-db --user=root \
         --datadir="$db" --innodb-log-file-size=16M >/dev/null
@@ -52,6 +52,7 @@ END
     done
     kill $!
     wait $!
+    rm "$data/first.log" "$db/galera.cache" # a start makes the cache anew
     exit
 fi
 

@@ -3,7 +3,7 @@
 # wsrep_sst_ordeal: a node that comes back asks the others for what it missed.
 # Galera starts this on both sides, and sends the missed transactions itself;
 # only the position is handed over here.  A node without any data is not served:
-# each one is installed with some (start.sh).
+# each one begins with some (start.sh).
 use strict;
 use warnings;
 use IO::Socket::INET;

@@ -12,7 +12,7 @@ files:
   /data/opt/wsrep_sst_ordeal: state.pl
 ports: [3306]
 peer_port: 4567
-install: sh /data/opt/start-galera install {data}
+prepare: sh /data/opt/start-galera prepare {data}
 start:
   - exec sh /data/opt/start-galera start {data} {node} {address}
   - each: '{address}'

@@ -9,10 +9,13 @@ packages: [patroni, python3-etcd, postgresql, etcd-server]
 files: {/data/opt/node.py: ../patroni/node.py}
 ports: [5432]
 peer_port: 2380
+prepare: /usr/bin/python3 /data/opt/node.py prepare {data}
 start:
   - exec /usr/bin/python3 /data/opt/node.py strict etcd3 {data} {node}
   - each: '{node}={address}'
-setup: until psql -qh {data} -U client -c 'SELECT FROM registers' t; do sleep 1; done 2>/dev/null
+setup: >- # until this node is the primary, or follows it
+  until psql -qAth {data} -U postgres -c 'SELECT 1 WHERE NOT pg_is_in_recovery()
+  OR EXISTS (SELECT FROM pg_stat_wal_receiver)' | grep -q 1; do sleep 1; done 2>/dev/null
 memory_mib: 448
 data_disk_mib: 640
 recovery_s: 240 # a former primary fetches what it missed, and syncs each file twice

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """On a node: node.py asynchronous|strict etcd|etcd3 DATA NODE NODE=ADDRESS...
+           node.py prepare DATA
 
-Runs etcd and Patroni, which runs PostgreSQL.  Faults strike one process, this
+All nodes begin with the same database, so none copies another's.  A start
+runs etcd and Patroni, which runs PostgreSQL.  Faults strike one process, this
 one: a keeper lets all others end, stand still and go on with it, as on a
 machine.
 """
@@ -37,6 +39,28 @@ CREATE SEQUENCE ids;
 """
 
 
+def programs_dir() -> str:
+    return max(glob.glob("/usr/lib/postgresql/*/bin"), key=lambda path: int(path.split("/")[4]))
+
+
+def as_postgres(words: list[str]) -> list[str]:
+    """PostgreSQL refuses to run as root, and a local node has no other user: here root has another number."""
+    user = pwd.getpwnam("postgres")
+    return ["unshare", "--user", f"--map-user={user.pw_uid}", f"--map-group={user.pw_gid}", "--", *words]
+
+
+def prepare(data: str) -> int:
+    def run(program: str, *words: str, script: str = "") -> None:
+        subprocess.run(as_postgres([f"{programs_dir()}/{program}", *words]), input=script, text=True, check=True)
+
+    where = f"--pgdata={data}/postgresql"
+    run("initdb", where, "--encoding=UTF8", "--locale=C", "--data-checksums", "--no-sync", "--auth=trust")
+    run("pg_ctl", "start", where, "--timeout=300", f"--options=-k {data} -c listen_addresses= -c fsync=off")
+    run("psql", "--quiet", f"--host={data}", "--set=ON_ERROR_STOP=1", "postgres", script=SCHEMA)
+    run("pg_ctl", "stop", where, "--timeout=300")
+    return 0
+
+
 def patroni_settings(mode: str, store: str, data: str, node: str, members: dict[str, str]) -> dict[str, Any]:
     address = members[node]
     # One node alone has no standby to wait for.
@@ -59,14 +83,12 @@ def patroni_settings(mode: str, store: str, data: str, node: str, members: dict[
                     "parameters": {"max_connections": 60, "max_wal_size": "64MB", "min_wal_size": "32MB"},
                 },
             },
-            "initdb": [{"encoding": "UTF8"}, {"locale": "C"}, "data-checksums"],
-            "post_init": f"sh {data}/schema.sh",
         },
         "postgresql": {
             "listen": "0.0.0.0:5432",
             "connect_address": f"{address}:5432",
             "data_dir": f"{data}/postgresql",
-            "bin_dir": max(glob.glob("/usr/lib/postgresql/*/bin"), key=lambda path: int(path.split("/")[4])),
+            "bin_dir": programs_dir(),
             "pgpass": f"{data}/pgpass",
             "use_unix_socket": True,
             "use_unix_socket_repl": True,
@@ -85,13 +107,6 @@ def patroni_settings(mode: str, store: str, data: str, node: str, members: dict[
     }
 
 
-def write_files(data: str, settings: dict[str, Any]) -> None:
-    with open(f"{data}/patroni.json", "w", encoding="utf-8") as file:
-        json.dump(settings, file, indent=1)
-    with open(f"{data}/schema.sh", "w", encoding="utf-8") as file:
-        file.write(f"psql -v ON_ERROR_STOP=1 \"$1\" <<'END'\n{SCHEMA}END\n")
-
-
 def etcd_words(data: str, node: str, members: dict[str, str]) -> list[str]:
     options = {
         "name": node,
@@ -108,13 +123,6 @@ def etcd_words(data: str, node: str, members: dict[str, str]) -> list[str]:
         "log-level": "warn",
     }
     return ["etcd", *(f"--{name}={value}" for name, value in options.items())]
-
-
-def start(words: list[str]) -> int:
-    """PostgreSQL refuses to run as root, and a local node has no other user: here root has another number."""
-    user = pwd.getpwnam("postgres")
-    other = ["unshare", "--user", f"--map-user={user.pw_uid}", f"--map-group={user.pw_gid}", "--"]
-    return subprocess.Popen(other + words).pid
 
 
 def signal_all(number: int) -> bool:
@@ -150,9 +158,10 @@ def keep(master: psutil.Process, mode: str, store: str, data: str, node: str, me
     ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
     lock = open(f"{data}/lock", "w", encoding="utf-8")
     fcntl.flock(lock, fcntl.LOCK_EX)  # what was killed before this start may not have ended yet
-    write_files(data, patroni_settings(mode, store, data, node, members))
-    etcd = start(etcd_words(data, node, members))
-    patroni = start(["patroni", f"{data}/patroni.json"])
+    with open(f"{data}/patroni.json", "w", encoding="utf-8") as file:
+        json.dump(patroni_settings(mode, store, data, node, members), file, indent=1)
+    etcd = subprocess.Popen(as_postgres(etcd_words(data, node, members))).pid
+    patroni = subprocess.Popen(as_postgres(["patroni", f"{data}/patroni.json"])).pid
     signal.signal(signal.SIGTERM, lambda *_: os.kill(patroni, signal.SIGTERM))
     status = follow(master, [etcd, patroni])
     while signal_all(signal.SIGKILL):
@@ -161,6 +170,8 @@ def keep(master: psutil.Process, mode: str, store: str, data: str, node: str, me
 
 
 def main() -> int:
+    if sys.argv[1] == "prepare":
+        return prepare(sys.argv[2])
     mode, store, data, node, *peers = sys.argv[1:]
     members = dict(peer.split("=") for peer in peers)
     master = psutil.Process()

@@ -11,29 +11,18 @@
 
 #define PROGRAM_SERVES "serves"
 
-static const char *const program_keys[] = {"client",
-                                           "description",
-                                           "packages",
-                                           "files",
-                                           "install",
-                                           "start",
-                                           "stop",
-                                           "status",
-                                           "ports",
-                                           "peer_port",
-                                           "capabilities",
-                                           "promises",
-                                           "data",
-                                           "directory",
-                                           "setup",
-                                           "recovery_s",
-                                           "binary",
-                                           "nodes",
-                                           "isolation",
-                                           "members",
-                                           SYSTEM_OTHER_PROGRAM,
-                                           NODE_SIZE_KEYS,
-                                           NULL};
+static const char *const program_keys[] = {"client",       "description",
+                                           "packages",     "files",
+                                           "prepare",      "install",
+                                           "start",        "stop",
+                                           "status",       "ports",
+                                           "peer_port",    "capabilities",
+                                           "promises",     "data",
+                                           "directory",    "setup",
+                                           "recovery_s",   "binary",
+                                           "nodes",        "isolation",
+                                           "members",      SYSTEM_OTHER_PROGRAM,
+                                           NODE_SIZE_KEYS, NULL};
 
 static const char *const program_promises[] = {
     "remembers", "positions", "one_primary", "at_least_once", "eventual", NULL};
@@ -159,7 +148,8 @@ program_check_command(const json_t *map, const char *key, bool of_member,
 static int
 program_check_commands(const json_t *params, struct error *err)
 {
-    static const char *const commands[] = {"install", "start", "setup", "stop"};
+    static const char *const commands[] = {"prepare", "install", "start",
+                                           "setup", "stop"};
 
     for (size_t i = 0; i < ARRAY_LEN(commands); i++)
         if (program_check_command(params, commands[i], false, err) < 0)

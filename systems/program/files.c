@@ -112,14 +112,14 @@ program_check_files(const json_t *params, struct error *err)
 
 /* ---- directories ---- */
 
-/* Unpacks the archive in 'to', which is made. */
-static int
-program_unpack(const struct system_node *n, int archive, const char *to,
-               struct error *err)
+int
+program_unpack(const struct system_node *n, int archive, const char *options,
+               const char *to, struct error *err)
 {
     static const char script[] =
-        "mkdir -p \"$1\" && cd \"$1\" && tar -xof - && sync";
-    const char *const argv[] = {"sh", "-c", script, "unpack", to, NULL};
+        "mkdir -p \"$1\" && cd \"$1\" && tar $2 - && sync";
+    const char *const argv[] = {"sh", "-c",    script, "unpack",
+                                to,   options, NULL};
     struct exec_options o = {.timeout_ns = PROGRAM_COPY_TIMEOUT_NS};
     CLEANUP(exec_result_release) struct exec_result result;
     struct stat st;
@@ -160,7 +160,7 @@ program_send(const struct system_node *n, const char *from, const char *to,
     unlink(path);
     if (archive < 0)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "%s", path);
-    return program_unpack(n, archive, to, err) == 0
+    return program_unpack(n, archive, "-xof", to, err) == 0
                ? 0
                : error_wrap(err, "'%s'", from);
 }
@@ -285,12 +285,18 @@ const char program_which[] =
     "grep -qF \"$(readlink -f " PROGRAM_OTHER ")\" &&\n"
     "echo " SYSTEM_OTHER_PROGRAM " || echo own\n";
 
+bool
+program_has_binary(const json_t *params)
+{
+    return json_object_get(params, "binary") != NULL ||
+           json_object_get(params, SYSTEM_OTHER_PROGRAM) != NULL;
+}
+
 const char *
 program_find_binary(const json_t *params)
 {
-    return json_object_get(params, "binary") == NULL &&
-                   json_object_get(params, SYSTEM_OTHER_PROGRAM) == NULL
-               ? ""
-               : "PATH=" PROGRAM_BINARY "/bin:" PROGRAM_BINARY
-                 "/sbin:" PROGRAM_BINARY ":$PATH\nexport PATH\n";
+    return program_has_binary(params)
+               ? "PATH=" PROGRAM_BINARY "/bin:" PROGRAM_BINARY
+                 "/sbin:" PROGRAM_BINARY ":$PATH\nexport PATH\n"
+               : "";
 }

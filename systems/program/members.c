@@ -170,11 +170,14 @@ members_add(const struct system_node *asked, unsigned member, struct error *err)
     return members_run(asked, "add", member, err);
 }
 
-/* What 'install' had written below {data} is gone with the data. */
+/* What 'prepare' and 'install' had written below {data} is gone with the data.
+ */
 static int
 members_prepare(const struct system_node *n, struct error *err)
 {
-    return program_run_install(n, err) < 0
+    json_auto_t *params = program_params(n->cluster, err);
+
+    return params == NULL || program_make_data(n, params, err) < 0
                ? -1
                : members_run(n, "join", n->index, err);
 }

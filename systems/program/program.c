@@ -64,8 +64,7 @@ program_service(const struct system_node *n, struct program_service *ret,
 
 /* ---- install ---- */
 
-/* The command with everything filled in, as a file on the node. */
-static int
+int
 program_put_command(const struct system_node *n, const json_t *params,
                     const char *key, const char *path, struct error *err)
 {
@@ -82,10 +81,7 @@ program_put_command(const struct system_node *n, const json_t *params,
     return service_put_text(n, buf_text(&text), path, err);
 }
 
-/* The user's command 'what' by 'script', whose "$1" is 'path'.  What it says
- * is in a log, to be read meanwhile; the reason of a failure stands at the end
- * of that. */
-static int
+int
 program_exec(const struct system_node *n, const char *what, const char *script,
              const char *path, struct error *err)
 {
@@ -119,7 +115,7 @@ program_exec(const struct system_node *n, const char *what, const char *script,
                      said[0] == '\0' ? "" : ": ", said);
 }
 
-static int
+int
 program_run(const struct system_node *n, const char *what, const char *path,
             struct error *err)
 {
@@ -127,8 +123,11 @@ program_run(const struct system_node *n, const char *what, const char *path,
 }
 
 int
-program_run_install(const struct system_node *n, struct error *err)
+program_make_data(const struct system_node *n, const json_t *params,
+                  struct error *err)
 {
+    if (program_put_prepared(n, params, err) < 0)
+        return -1;
     return program_run(n, "install", PROGRAM_INSTALL_FILE, err);
 }
 
@@ -153,8 +152,7 @@ program_install(const struct system_node *n, const struct system_options *o,
         service_make_dirs(n, dirs, err) < 0 ||
         program_put_files(n, o->params, err) < 0 ||
         program_put_binary(n, o->params, err) < 0 ||
-        (program_find_binary(o->params)[0] != '\0' &&
-         program_choose(n, false, err) < 0) ||
+        (program_has_binary(o->params) && program_choose(n, false, err) < 0) ||
         program_put_command(n, o->params, "install", PROGRAM_INSTALL_FILE,
                             err) < 0 ||
         program_put_command(n, o->params, "start", PROGRAM_START_FILE, err) <
@@ -162,7 +160,7 @@ program_install(const struct system_node *n, const struct system_options *o,
         program_put_command(n, o->params, "stop", PROGRAM_STOP_FILE, err) < 0 ||
         program_put_command(n, o->params, "setup", PROGRAM_SETUP_FILE, err) <
             0 ||
-        program_run_install(n, err) < 0)
+        program_make_data(n, o->params, err) < 0)
         return -1;
     return service_install(n, &s.service, &words, &first, err);
 }
@@ -178,8 +176,7 @@ static int
 program_run_setup(const struct system_node *n, const char *path,
                   struct error *err)
 {
-    static const char script[] =
-        "[ -d " NODE_SHARED_DIR " ] && nice=0 || nice=10\n"
+    static const char rest[] =
         "setsid sh -c 'echo $2 2>/dev/null >/proc/self/autogroup\n"
         "    busybox renice -n $2 -p $$\n"
         "    exec sh -e \"$1\"' setup \"$1\" $nice & setup=$!\n"
@@ -193,6 +190,8 @@ program_run_setup(const struct system_node *n, const char *path,
         "kill $watch\n"
         "[ ! -e \"$1.ended\" ] || echo 'the daemon has ended'\n"
         "exit $status\n";
+    bool local = n->cluster->shared_dir[0] != '\0';
+    CLEANUP_FREE char *script = xasprintf("nice=%d\n%s", local ? 0 : 10, rest);
 
     return program_exec(n, "setup", script, path, err);
 }

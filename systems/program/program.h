@@ -30,8 +30,26 @@ struct words_place program_place(const struct cluster *c, unsigned node,
 int program_check_members(const json_t *params, struct error *err);
 void program_describe_members(const json_t *params, struct system_room *room);
 
-/* The command "install", which is on the node already. */
-int program_run_install(const struct system_node *n, struct error *err);
+/* The command 'key' with everything filled in, as a file on the node. */
+int program_put_command(const struct system_node *n, const json_t *params,
+                        const char *key, const char *path, struct error *err);
+
+/* Runs the user's command 'what': the file at 'path', or 'script', whose "$1"
+ * is 'path'.  Its output goes to a log, whose end explains a failure. */
+int program_run(const struct system_node *n, const char *what, const char *path,
+                struct error *err);
+int program_exec(const struct system_node *n, const char *what,
+                 const char *script, const char *path, struct error *err);
+
+/* Fills an empty {data}: with the data of "prepare", then by "install". */
+int program_make_data(const struct system_node *n, const json_t *params,
+                      struct error *err);
+int program_put_prepared(const struct system_node *n, const json_t *params,
+                         struct error *err);
+
+/* Gives the open archive to "tar OPTIONS -" in 'to', which is made. */
+int program_unpack(const struct system_node *n, int archive,
+                   const char *options, const char *to, struct error *err);
 
 /* "files" and "binary": whether they are there; onto the node, again is fine;
  * and what a command for a shell begins with to find the second one. */
@@ -40,6 +58,7 @@ int program_put_files(const struct system_node *n, const json_t *params,
                       struct error *err);
 int program_put_binary(const struct system_node *n, const json_t *params,
                        struct error *err);
+bool program_has_binary(const json_t *params);
 const char *program_find_binary(const json_t *params);
 
 /* system_ops.choose_program and .which_program. */

@@ -60,8 +60,8 @@ TESTS += %D%/crash-states.sh
 EXTRA_DIST += %D%/crash-states.sh
 TESTS += %D%/shrink.sh
 EXTRA_DIST += %D%/shrink.sh %D%/shrink.yaml
-TESTS += %D%/systems.sh %D%/local-clocks.sh %D%/members-versions.sh
-EXTRA_DIST += %D%/systems.sh %D%/local-clocks.sh %D%/members-versions.sh \
+TESTS += %D%/systems.sh %D%/local-clocks.sh %D%/members-versions.sh %D%/prepared.sh
+EXTRA_DIST += %D%/systems.sh %D%/local-clocks.sh %D%/members-versions.sh %D%/prepared.sh \
 	%D%/own-etcd/system.yaml %D%/own-etcd/client.py
 
 TESTS += %D%/manual.sh %D%/manual-tables

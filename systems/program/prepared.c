@@ -1,0 +1,199 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The data that nodes begin with: what the command "prepare" leaves in {data}.
+ *
+ * Happy path: the first node that needs the data runs the command.  Its archive
+ * stays in the user's cache, named by all that it was made from, and each node
+ * of this run and of later ones unpacks it.  So does the node that made it: the
+ * first run starts as all others do.
+ *
+ * Failure modes: a command that fails or is interrupted leaves no archive.
+ * Without a cache to write to, the archive lasts as long as the cluster.
+ */
+#include "config.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "harness/base/file.h"
+#include "harness/base/log.h"
+#include "harness/base/process.h"
+#include "systems/program/program.h"
+#include "systems/service.h"
+
+#define PREPARED_COMMAND_FILE "/data/opt/prepare.sh"
+#define PREPARED_ARCHIVE "/data/opt/prepared.tar.gz"
+#define PREPARED_TIMEOUT_NS (300 * NS_PER_S)
+/* Another run may be preparing, and then a node of this one. */
+#define PREPARED_WAIT_NS (1800 * NS_PER_S)
+#define PREPARED_KEPT "32"
+
+/* The command as this node has it, and the programs that it may run. */
+static int
+prepared_describe_node(const struct system_node *n, struct exec_result *ret,
+                       struct error *err)
+{
+    static const char script[] =
+        "cat " PREPARED_COMMAND_FILE "; uname -m\n"
+        "md5sum /var/lib/dpkg/status; ls -lL /usr/local/bin";
+    static const char *const argv[] = {"sh", "-c", script, NULL};
+
+    return remote_exec(n->remote, argv, NULL, ret, err);
+}
+
+/* The archive's name: a digest of the node and of the user's files. */
+static char *
+prepared_name(const struct system_node *n, const json_t *params,
+              struct error *err)
+{
+    static const char script[] =
+        "{ cat; while [ $# != 0 ]; do echo \"$1\"\n"
+        "    find -H \"$2\" -type f -exec cksum {} + | cut -d' ' -f1,2 | sort\n"
+        "    shift 2\n"
+        "done; } | sha256sum";
+    const json_t *files = json_object_get(params, "files");
+    const char *binary = json_string_value(json_object_get(params, "binary"));
+    CLEANUP(arena_release) struct arena a = {0};
+    const char **argv =
+        arena_alloc(&a, (2 * json_object_size(files) + 7) * sizeof(*argv));
+    CLEANUP(exec_result_release) struct exec_result node;
+    CLEANUP(process_result_release) struct process_result sum;
+    struct process_options o = {.output_max = 4096};
+    size_t count = 0;
+    const char *to;
+    json_t *from;
+
+    exec_result_init(&node);
+    process_result_init(&sum);
+    argv[count++] = "sh";
+    argv[count++] = "-c";
+    argv[count++] = script;
+    argv[count++] = "digest";
+    json_object_foreach ((json_t *)files, to, from) {
+        argv[count++] = to;
+        argv[count++] = json_string_value(from);
+    }
+    argv[count++] = binary == NULL ? NULL : "binary";
+    argv[count++] = binary;
+    argv[count] = NULL;
+    if (prepared_describe_node(n, &node, err) < 0)
+        return NULL;
+    o.directory = json_string_value(json_object_get(params, "directory"));
+    o.input = node.out.data;
+    o.input_len = node.out.len;
+    if (process_run(argv, &o,
+                    clock_now_ns(clock_monotonic()) + PREPARED_TIMEOUT_NS, &sum,
+                    err) < 0)
+        return NULL;
+    if (sum.status == 0 && sum.err.len == 0)
+        return xasprintf("%.32s.tar.gz", buf_text(&sum.out));
+    error_set(err, ERROR_ENVIRONMENT, "%.300s", buf_text(&sum.err));
+    return NULL;
+}
+
+static char *
+prepared_directory(const struct cluster *c, struct error *err)
+{
+    char *dir = cache_path("prepared");
+    struct error ignored;
+
+    if (dir_make(dir, 0700, &ignored) == 0 && access(dir, W_OK) == 0)
+        return dir;
+    free(dir);
+    dir = xasprintf("%s/prepared", c->runtime_dir);
+    if (dir_make(dir, 0700, err) == 0)
+        return dir;
+    free(dir);
+    return NULL;
+}
+
+struct prepared_wait {
+    const struct remote *remote;
+    const char *path;
+    int dir_fd;
+    bool given_up;
+};
+
+/* Until the archive is there, or it is this node's turn to make it. */
+static bool
+prepared_is_due(void *ctx)
+{
+    struct prepared_wait *w = ctx;
+
+    w->given_up = w->remote->given_up != NULL && w->remote->given_up();
+    return w->given_up || path_exists(w->path) ||
+           flock(w->dir_fd, LOCK_EX | LOCK_NB) == 0;
+}
+
+static int
+prepared_make(const struct system_node *n, const char *dir, const char *path,
+              struct error *err)
+{
+    static const char pack[] =
+        "set -e; cd " PROGRAM_DATA "; tar -czf " PREPARED_ARCHIVE " .\n"
+        "find . -mindepth 1 -maxdepth 1 -exec rm -rf {} +";
+    static const char prune[] = "cd \"$1\" && ls -At | sed 1," PREPARED_KEPT
+                                "d | xargs -r -d '\\n' rm -f --";
+    static const char *const drop[] = {"rm", PREPARED_ARCHIVE, NULL};
+    const char *const argv[] = {"sh", "-c", prune, "prune", dir, NULL};
+
+    log_info("deploy", "%s runs 'prepare'; later runs begin with its data",
+             service_node(n)->name);
+    if (program_run(n, "prepare", PREPARED_COMMAND_FILE, err) < 0 ||
+        program_exec(n, "prepare", pack, "", err) < 0)
+        return -1;
+    if (remote_get(n->remote, PREPARED_ARCHIVE, path, REMOTE_PUT_BYTES_MAX,
+                   err) < 0)
+        return error_wrap(err, "the data of 'prepare'");
+    return remote_run(n->remote, drop, err) < 0
+               ? -1
+               : process_must(argv, PREPARED_TIMEOUT_NS, err);
+}
+
+static int
+prepared_provide(const struct system_node *n, const char *dir, const char *path,
+                 struct error *err)
+{
+    CLEANUP_CLOSE int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    struct prepared_wait w = {n->remote, path, fd, false};
+    struct clock *clock = clock_monotonic();
+
+    if (fd < 0)
+        return error_errno(err, ERROR_ENVIRONMENT, errno, "'%s'", dir);
+    if (!clock_poll(clock, clock_now_ns(clock) + PREPARED_WAIT_NS,
+                    100 * NS_PER_MS, prepared_is_due, &w) ||
+        w.given_up)
+        return error_set(err, ERROR_TRANSIENT,
+                         "gave up waiting for another node's 'prepare'");
+    return path_exists(path) ? 0 : prepared_make(n, dir, path, err);
+}
+
+int
+program_put_prepared(const struct system_node *n, const json_t *params,
+                     struct error *err)
+{
+    CLEANUP_FREE char *name = NULL, *dir = NULL, *path = NULL;
+    CLEANUP_CLOSE int archive = -1;
+
+    if (json_object_get(params, "prepare") == NULL)
+        return 0;
+    if (program_put_command(n, params, "prepare", PREPARED_COMMAND_FILE, err) <
+            0 ||
+        (name = prepared_name(n, params, err)) == NULL ||
+        (dir = prepared_directory(n->cluster, err)) == NULL)
+        return error_wrap(err, "prepare");
+    path = xasprintf("%s/%s", dir, name);
+    if (prepared_provide(n, dir, path, err) < 0)
+        return -1;
+    archive = open(path, O_RDONLY | O_CLOEXEC);
+    if (archive < 0)
+        return error_errno(err, ERROR_ENVIRONMENT, errno, "'%s'", path);
+    futimens(archive, NULL); /* what was used last is kept longest */
+    return program_unpack(n, archive, "-xzf", PROGRAM_DATA, err) == 0
+               ? 0
+               : error_wrap(err, "'%s' (remove it to prepare anew)", path);
+}
