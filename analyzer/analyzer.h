@@ -77,17 +77,6 @@ int analyzer_judge(const struct table *t,
                    const struct analyzer_options *options, json_t **ret,
                    struct error *err);
 
-/*
- * Reads a history into a new table, finished (analyzer/table/table.h): that of
- * a run, an allocator's in our own format, or with 'run' any of ours.  0 and
- * NULL: it is another one, which a model judges alone.  Histories that name no
- * model are converted ones, as a rule: they are the allocator's when they read
- * as such, 'by_model' (an option says what they are about, or asks for
- * evidence) to the end.
- */
-int analyzer_load(const char *path, bool run, bool by_model, struct table **ret,
-                  struct error *err);
-
 /* The file that holds the history: 'path' itself, or that of a bundle.  The
  * caller frees. */
 char *analyzer_history_path(const char *path);

@@ -52,16 +52,23 @@ judge_choose(const char *path, const struct analyzer_options *o,
     return 1;
 }
 
+static struct calls_options
+judge_reading(const struct analyzer_options *o, const struct model_ops *model,
+              bool guessed)
+{
+    return (struct calls_options){.model = model,
+                                  .knossos = o->knossos,
+                                  .overdrafts = o->overdrafts,
+                                  .guessed = guessed,
+                                  .ignore = o->ignore,
+                                  .initial = o->initial};
+}
+
 static int
 judge_read(struct judgement *j, const struct model_ops *model,
            struct error *err)
 {
-    struct calls_options options = {.model = model,
-                                    .knossos = j->options->knossos,
-                                    .overdrafts = j->options->overdrafts,
-                                    .guessed = j->guessed,
-                                    .ignore = j->options->ignore,
-                                    .initial = j->options->initial};
+    struct calls_options options = judge_reading(j->options, model, j->guessed);
     int64_t started = clock_now_ns(clock_monotonic());
 
     j->calls = calls_read(&options, j->path, j->options->from, &j->format, err);
@@ -546,15 +553,20 @@ judge_names(const char *path, const struct analyzer_options *o,
     return 0;
 }
 
-/* One model's verdict; -1: it does not understand the history. */
-static int
-judge_by(struct judgement *j, const struct model_ops *model, struct error *err)
+static void
+judge_verdict(struct judgement *j)
 {
-    if (judge_read(j, model, err) < 0)
-        return -1;
     judge_check(j);
     judge_untested(j);
     judge_doubt(j);
+}
+
+static int
+judge_conclude(const struct judgement *j, json_t **ret, struct error *err)
+{
+    if (judge_write(j, err) < 0)
+        return -1;
+    *ret = judge_result(j);
     return 0;
 }
 
@@ -631,17 +643,41 @@ judge_model(const char *path, const struct analyzer_options *options,
     for (int i = 0; i < count; i++) {
         all[i] = (struct judgement){
             .path = path, .options = options, .guessed = count > 1};
-        judge_by(&all[i], models[i], err);
+        if (judge_read(&all[i], models[i], err) == 0)
+            judge_verdict(&all[i]);
     }
     chosen = count < 0 ? -1 : judge_agree(path, all, (unsigned)count, err);
-    if (chosen >= 0) {
-        result = judge_write(&all[chosen], err);
-        if (result == 0)
-            *ret = judge_result(&all[chosen]);
-    }
+    if (chosen >= 0)
+        result = judge_conclude(&all[chosen], ret, err);
     for (int i = 0; i < count; i++)
         judge_release(&all[i]);
     return result;
+}
+
+struct calls *
+judge_calls_new(const struct analyzer_options *o)
+{
+    struct calls_options options =
+        judge_reading(o, model_find(o->model), false);
+    struct error ignored;
+
+    return options.model == NULL || o->from != NULL
+               ? NULL
+               : calls_new(&options, &ignored);
+}
+
+int
+judge_calls(const char *path, const struct analyzer_options *options,
+            struct calls *calls, json_t **ret, struct error *err)
+{
+    CLEANUP(judge_release)
+    struct judgement j = {.path = path,
+                          .options = options,
+                          .format = format_find("ordeal"),
+                          .calls = calls};
+
+    judge_verdict(&j);
+    return judge_conclude(&j, ret, err);
 }
 
 /* ---- text ---- */

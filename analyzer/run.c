@@ -18,6 +18,7 @@
 #include "analyzer/checkers/checker.h"
 #include "analyzer/judge-model.h"
 #include "analyzer/report.h"
+#include "analyzer/table/load.h"
 
 /* The checker of a model's judgement, where the table has none of its own. */
 #define RUN_LINEARIZABLE "linearizable"
@@ -184,31 +185,42 @@ run_asks_model(const struct analyzer_options *o)
            o->certificate != NULL || o->core != NULL || o->html != NULL;
 }
 
+static struct analyzer_options
+run_model_options(const struct table *t, const struct analyzer_options *options)
+{
+    struct analyzer_options own = *options;
+
+    own.checkers = NULL;
+    if (own.model == NULL)
+        own.model = t->model;
+    return own;
+}
+
 /*
  * The model's own judgement as one more checker.  What cannot be read by it, or
  * was cut, is never valid; if somebody asked for it that is an error, unless it
  * would hide a violation.
  */
 static int
-run_ask_model(const char *path, const struct table *t,
+run_ask_model(const char *path, struct load *l,
               const struct analyzer_options *options, json_t *result,
               struct error *err)
 {
+    const struct table *t = l->table;
     bool asked = run_asks_model(options);
-    struct analyzer_options own = *options;
+    struct analyzer_options own = run_model_options(t, options);
     json_t *judged = NULL;
     struct error why = {0};
 
-    own.checkers = NULL;
     own.explained = options->model == NULL && options->initial == NULL &&
                     report_is(result, RUN_LINEARIZABLE, VERDICT_VALID);
-    if (own.model == NULL)
-        own.model = t->model;
     if (t->cut != NULL && !asked) {
         report_add_unknown(result, RUN_LINEARIZABLE, t->cut);
         return 0;
     }
-    if (judge_model(path, &own, &judged, &why) == 0) {
+    if ((l->calls != NULL
+             ? judge_calls(path, &own, TAKE(l->calls), &judged, &why)
+             : judge_model(path, &own, &judged, &why)) == 0) {
         report_merge(result, judged, own.explained);
         json_decref(judged);
         return 0;
@@ -269,19 +281,28 @@ int
 analyzer_run(const char *path, const struct analyzer_options *options,
              json_t **ret, struct error *err)
 {
-    CLEANUP(table_free_p) struct table *t = NULL;
+    CLEANUP(load_release) struct load l = {0};
     CLEANUP_FREE char *history = analyzer_history_path(path);
-    bool asked = run_asks_model(options);
+    bool asked = run_asks_model(options), by_model;
+    const struct table *t;
     json_t *result = NULL;
 
-    if (analyzer_load(path, options->origin == ORIGIN_RUN, asked, &t, err) < 0)
+    if (load_open(&l, path, options->origin == ORIGIN_RUN, err) < 0)
         return -1;
+    by_model = l.table != NULL && (asked || run_needs_model(l.table, options));
+    if (by_model) {
+        struct analyzer_options own = run_model_options(l.table, options);
+
+        l.calls = judge_calls_new(&own);
+    }
+    if (l.table != NULL)
+        load_events(&l, asked);
+    t = l.table;
     if (t == NULL)
         return judge_model(history, options, ret, err);
     if (analyzer_judge(t, options, &result, err) < 0)
         return -1;
-    if ((asked || run_needs_model(t, options)) &&
-        run_ask_model(history, t, options, result, err) < 0) {
+    if (by_model && run_ask_model(history, &l, options, result, err) < 0) {
         json_decref(result);
         return -1;
     }

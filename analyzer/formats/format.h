@@ -108,8 +108,8 @@ const struct format_ops *format_guess(struct input *in, struct error *err);
 /* Opens an Ordeal history, binary or JSONL, and unpacks or decodes it first if
  * needed.  Returns 0 and sets *ret to NULL for any other file. */
 struct history_reader;
-int format_open_ours(const char *path, struct history_reader **ret,
-                     struct error *err);
+int format_open_ours(const char *path, const struct format_ops **ret_format,
+                     struct history_reader **ret, struct error *err);
 
 /*
  * Reads 'path' with the format named 'from', or, if NULL, the surest one.

@@ -134,7 +134,7 @@ ordeal_fields(struct parse *ps, const struct event *e, struct typed *t,
     return typed_fields(ps, &fields, t, r);
 }
 
-static enum typed_status
+enum typed_status
 ordeal_record(struct parse *ps, const struct event *e, struct typed *t,
               struct record *r)
 {
@@ -226,8 +226,8 @@ ordeal_open(struct input *in, struct error *err)
 }
 
 int
-format_open_ours(const char *path, struct history_reader **ret,
-                 struct error *err)
+format_open_ours(const char *path, const struct format_ops **ret_format,
+                 struct history_reader **ret, struct error *err)
 {
     struct error ignored;
     CLEANUP(input_close_p) struct input *in = input_open(path, &ignored);
@@ -238,6 +238,7 @@ format_open_ours(const char *path, struct history_reader **ret,
     if ((format == &format_ordeal || format == &format_ordeal_jsonl) &&
         (h = ordeal_open(in, err)) == NULL)
         return -1;
+    *ret_format = format;
     *ret = h;
     return 0;
 }

@@ -56,6 +56,9 @@ enum typed_status { TYPED_RECORD, TYPED_SKIP, TYPED_ERROR };
  * value and the rest; 'r' has its type already. */
 enum typed_status typed_fields(struct parse *ps, const struct tree *fields,
                                struct typed *t, struct record *r);
+/* The same of a whole event of a binary history (ordeal.c). */
+enum typed_status ordeal_record(struct parse *ps, const struct event *e,
+                                struct typed *t, struct record *r);
 /* An id as a tree. */
 struct tree typed_id(struct parse *ps, struct id128 id);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * From a file to a table.  Damage in the middle of a history does not end the
- * judgement: what came before it stands.
+ * Damage in the middle of a history does not end the judgement: what came
+ * before it stands in the table.
  */
 #include "config.h"
 
@@ -9,17 +9,11 @@
 #include <sys/stat.h>
 
 #include "analyzer/analyzer.h"
-#include "analyzer/formats/format.h"
-#include "analyzer/promises.h"
-#include "analyzer/table/table.h"
+#include "analyzer/formats/formats.h"
+#include "analyzer/formats/typed.h"
+#include "analyzer/table/load.h"
 
 #define BUNDLE_HISTORY "history.ordeal"
-
-static void
-reader_free_p(struct history_reader **p)
-{
-    history_reader_free(*p);
-}
 
 char *
 analyzer_history_path(const char *path)
@@ -31,56 +25,91 @@ analyzer_history_path(const char *path)
                : xstrdup(path);
 }
 
-/* All events; false: the history was not 'sure' to be one for the table, which
- * refused an event before the first invocation or, 'whole', any. */
-static bool
-load_events(struct history_reader *reader, struct table *t, bool sure,
-            bool whole)
-{
-    struct error damage = {0};
-    struct event event;
-    int got;
-
-    while ((got = history_next(reader, &event, &damage)) == 1) {
-        bool tells = !sure && (whole || t->attempts.count == 0);
-
-        table_add(t, &event);
-        if (tells && t->cut != NULL)
-            return false;
-    }
-    table_finish(t, history_reader_sealed(reader),
-                 history_reader_dropped_bytes(reader),
-                 got < 0 ? damage.text : NULL);
-    return true;
-}
-
 int
-analyzer_load(const char *path, bool run, bool by_model, struct table **ret,
-              struct error *err)
+load_open(struct load *l, const char *path, bool run, struct error *err)
 {
-    CLEANUP(reader_free_p) struct history_reader *reader = NULL;
     CLEANUP_FREE char *history = analyzer_history_path(path);
-    CLEANUP(table_free_p) struct table *t = NULL;
     const char *model, *by;
     struct stat st;
 
-    if (format_open_ours(history, &reader, err) < 0)
+    if (format_open_ours(history, &l->format, &l->reader, err) < 0)
         return -1;
     /* It has to be ours: the reader says why it is not. */
-    if (reader == NULL && (run || stat(path, &st) < 0 || S_ISDIR(st.st_mode)) &&
-        (reader = history_reader_open(history, err)) == NULL)
+    if (l->reader == NULL &&
+        (run || stat(path, &st) < 0 || S_ISDIR(st.st_mode)) &&
+        (l->reader = history_reader_open(history, err)) == NULL)
         return -1;
-    if (reader != NULL) {
-        t = table_new(history_reader_meta(reader));
-        model = json_string_value(json_object_get(t->meta, "model"));
-        by = model != NULL
-                 ? model
-                 : json_string_value(json_object_get(t->meta, FORMAT_JUDGE_BY));
-        if ((!run && by != NULL && strcmp(by, "allocator") != 0 &&
-             !t->promises.run) ||
-            !load_events(reader, t, run || model != NULL, by_model))
-            table_free(TAKE(t));
-    }
-    *ret = TAKE(t);
+    if (l->reader == NULL)
+        return 0;
+    l->table = table_new(history_reader_meta(l->reader));
+    model = json_string_value(json_object_get(l->table->meta, "model"));
+    by = model != NULL ? model
+                       : json_string_value(
+                             json_object_get(l->table->meta, FORMAT_JUDGE_BY));
+    l->sure = run || model != NULL;
+    if (!run && by != NULL && strcmp(by, "allocator") != 0 &&
+        !l->table->promises.run)
+        table_free(TAKE(l->table));
     return 0;
+}
+
+static void
+load_call(struct load *l, struct parse *ps, struct typed *typed,
+          const struct event *e)
+{
+    struct record record;
+    enum typed_status is = ordeal_record(ps, e, typed, &record);
+    struct error ignored;
+
+    if (is == TYPED_ERROR ||
+        (is == TYPED_RECORD && calls_add(l->calls, &record, &ignored) < 0))
+        calls_free(TAKE(l->calls));
+}
+
+void
+load_events(struct load *l, bool by_model)
+{
+    CLEANUP(parse_release) struct parse ps;
+    struct table *t = l->table;
+    struct record_file file = {0};
+    struct error damage = {0};
+    struct typed typed = {0};
+    struct event event;
+    int got;
+
+    parse_init(&ps);
+    parse_begin(&ps, "", 0, true);
+    typed_meta(t->meta, &typed, &file);
+    /* Calls of a text are named by their lines, which events do not have. */
+    if (l->format != &format_ordeal)
+        calls_free(TAKE(l->calls));
+    while ((got = history_next(l->reader, &event, &damage)) == 1) {
+        bool tells = !l->sure && (by_model || t->attempts.count == 0);
+
+        table_add(t, &event);
+        if (tells && t->cut != NULL) {
+            table_free(TAKE(l->table));
+            calls_free(TAKE(l->calls));
+            return;
+        }
+        if (l->calls != NULL)
+            load_call(l, &ps, &typed, &event);
+    }
+    table_finish(t, history_reader_sealed(l->reader),
+                 history_reader_dropped_bytes(l->reader),
+                 got < 0 ? damage.text : NULL);
+    history_reader_free(TAKE(l->reader));
+    if (l->calls == NULL)
+        return;
+    l->calls->from_empty = file.from_empty;
+    if (got < 0 || calls_finish(l->calls, &damage) < 0)
+        calls_free(TAKE(l->calls));
+}
+
+void
+load_release(struct load *l)
+{
+    history_reader_free(l->reader);
+    table_free(l->table);
+    calls_free(l->calls);
 }

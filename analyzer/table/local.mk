@@ -4,5 +4,5 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/decode-registers.c \
 	%D%/decode.c \
 	%D%/evidence.c \
-	%D%/load.c \
+	%D%/load.c %D%/load.h \
 	%D%/table.c %D%/table.h

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Reads one of our own histories, once: each event goes into the table, and
+ * that of a client into the model's calls as well.
+ *
+ *   load_open -> load_events -> load_release
+ *
+ * Threads: one.
+ */
+#ifndef ORDEAL_ANALYZER_TABLE_LOAD_H
+#define ORDEAL_ANALYZER_TABLE_LOAD_H
+
+#include "analyzer/calls.h"
+#include "analyzer/table/table.h"
+
+struct load {
+    struct history_reader *reader;
+    const struct format_ops *format;
+    bool sure; /* that the table understands it */
+    /* Of a run, of an allocator, or with 'run' of any history of ours.  NULL:
+     * it is another one, which a model judges alone. */
+    struct table *table;
+    /* Set by the caller, empty, and then finished.  NULL afterwards: the model
+     * has to read the file by itself, and says what is wrong with it. */
+    struct calls *calls;
+};
+
+/* Reads the meta, from which the table begins.  'l' comes zeroed. */
+int load_open(struct load *l, const char *path, bool run, struct error *err);
+
+/*
+ * Finishes the table.  Histories that name no model are converted ones, as a
+ * rule: they are the allocator's when they read as such, 'by_model' (an option
+ * says what they are about, or asks for evidence) to the end.
+ */
+void load_events(struct load *l, bool by_model);
+
+void load_release(struct load *l);
+
+#endif
