@@ -5,6 +5,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/allocator/allocation.c %D%/allocator/allocation.h \
 	%D%/allocator/allocator.c %D%/allocator/allocator.h \
 	%D%/allocator/linearizable.c \
+	%D%/allocator/rules.h \
 	%D%/block-values.c \
 	%D%/bundle-atomicity.c \
 	%D%/checker.c %D%/checker.h \

@@ -19,7 +19,7 @@
 #include <string.h>
 
 #include "analyzer/checkers/allocator/allocation.h"
-#include "analyzer/checkers/allocator/allocator.h"
+#include "analyzer/checkers/allocator/rules.h"
 #include "analyzer/models/decode.h"
 
 enum {
@@ -168,12 +168,6 @@ state_marked(const struct model_state *s, uint32_t mark, uint32_t *ret)
 
 /* ---- leases ---- */
 
-static bool
-lease_ended(const uint32_t *lease)
-{
-    return (STATE_BIT(lease[LEASE_STATE]) & STATES_ENDED) != 0;
-}
-
 static const uint32_t *
 lease_members(const struct calls *c, const uint32_t *lease, uint32_t *ret_count)
 {
@@ -199,22 +193,26 @@ lease_set_members(const struct calls *c, struct model_state *s,
     }
 }
 
-static void
-lease_end(const struct calls *c, struct model_state *s, uint32_t at,
-          enum state state)
+/* Returns its epoch. */
+static int64_t
+lease_move(const struct calls *c, struct model_state *s, uint32_t at,
+           enum function fn)
 {
+    struct rules_move move = rules_move(fn);
     uint32_t *lease = s->words + at;
+    int64_t epoch = model_get64(lease + LEASE_EPOCH) + move.raises_epoch;
+    bool ends = rules_has_ended(move.to);
 
-    lease[LEASE_STATE] = state;
-    model_put64(lease + LEASE_RETIRE, model_get64(s->words + STATE_SLOT) +
-                                          allocation_limit(c, PARAM_HISTORY));
-    lease_set_members(c, s, lease, ALLOCATION_NONE);
-}
-
-static void
-lease_raise_epoch(uint32_t *lease)
-{
-    model_put64(lease + LEASE_EPOCH, model_get64(lease + LEASE_EPOCH) + 1);
+    lease[LEASE_STATE] = move.to;
+    model_put64(lease + LEASE_EPOCH, epoch);
+    if (ends) {
+        model_put64(lease + LEASE_RETIRE,
+                    model_get64(s->words + STATE_SLOT) +
+                        allocation_limit(c, PARAM_HISTORY));
+    }
+    lease_set_members(c, s, lease,
+                      ends ? ALLOCATION_NONE : lease[LEASE_NUMBER]);
+    return epoch;
 }
 
 /* Records that are over and leases that retire with the slot go. */
@@ -232,7 +230,8 @@ state_advance(const struct calls *c, struct model_state *s, int64_t slot)
     }
     for (uint32_t at = state_leases(s); at < s->count;) {
         const uint32_t *lease = s->words + at;
-        if (!lease_ended(lease) || model_get64(lease + LEASE_RETIRE) >= slot) {
+        if (!rules_has_ended((enum state)lease[LEASE_STATE]) ||
+            model_get64(lease + LEASE_RETIRE) >= slot) {
             at += LEASE_WORDS;
             continue;
         }
@@ -254,21 +253,20 @@ code_of_create(const struct calls *c, uint32_t call,
 {
     uint32_t at;
 
-    if (state_resource(s, allocation_word(c, call, WORD_MEMBERS), &at)) {
-        return CODE_ALREADY_EXISTS;
-    }
-    return allocation_flag(c, ALLOCATION_WHOLE) &&
-                   s->words[STATE_RESOURCES] >=
-                       allocation_limit(c, PARAM_RESOURCES)
-               ? CODE_RESOURCE_TABLE_FULL
-               : CODE_OK;
+    return rules_create(
+        state_resource(s, allocation_word(c, call, WORD_MEMBERS), &at),
+        allocation_flag(c, ALLOCATION_WHOLE) &&
+            s->words[STATE_RESOURCES] >= allocation_limit(c, PARAM_RESOURCES));
 }
 
 /* Of a reserve that finds its resources free. */
 static enum code
 code_of_room(const struct calls *c, uint32_t call, const struct model_state *s)
 {
-    int64_t live = 0, members = 0, bucket = 0;
+    const struct rules_room limits = {allocation_limit(c, PARAM_RESERVATIONS),
+                                      allocation_limit(c, PARAM_MEMBERS),
+                                      allocation_limit(c, PARAM_BUCKET)};
+    struct rules_room used = {0};
     int64_t round = allocation_limit(c, PARAM_TTL) + 1;
     int64_t deadline = model_get64(s->words + STATE_SLOT) +
                        allocation_number(c, call, WORD_AMOUNT);
@@ -279,22 +277,13 @@ code_of_room(const struct calls *c, uint32_t call, const struct model_state *s)
     for (uint32_t at = state_leases(s); at < s->count; at += LEASE_WORDS) {
         uint32_t count;
         lease_members(c, s->words + at, &count);
-        live++;
-        members += count;
-        bucket += s->words[at + LEASE_STATE] == STATE_RESERVED &&
-                  model_get64(s->words + at + LEASE_DEADLINE) % round ==
-                      deadline % round;
+        used.leases++;
+        used.members += count;
+        used.bucket += s->words[at + LEASE_STATE] == STATE_RESERVED &&
+                       model_get64(s->words + at + LEASE_DEADLINE) % round ==
+                           deadline % round;
     }
-    members += call_list_count(c, call) - WORD_MEMBERS;
-    if (live >= allocation_limit(c, PARAM_RESERVATIONS)) {
-        return CODE_RESERVATION_TABLE_FULL;
-    }
-    if (members > allocation_limit(c, PARAM_MEMBERS)) {
-        return CODE_RESERVATION_MEMBER_TABLE_FULL;
-    }
-    return bucket >= allocation_limit(c, PARAM_BUCKET)
-               ? CODE_EXPIRATION_INDEX_FULL
-               : CODE_OK;
+    return rules_room(used, call_list_count(c, call) - WORD_MEMBERS, limits);
 }
 
 static enum code
@@ -303,27 +292,22 @@ code_of_reserve(const struct calls *c, uint32_t call,
 {
     const uint32_t *list = call_list(c, call);
     uint32_t count = call_list_count(c, call), at;
-    enum code code = allocator_request(
+    enum code code = rules_request(
         count - WORD_MEMBERS, allocation_limit(c, PARAM_BUNDLE),
         model_get64(list + WORD_AMOUNT), allocation_limit(c, PARAM_TTL));
 
-    if (code != CODE_OK) {
-        return code;
+    for (uint32_t i = WORD_MEMBERS; code == CODE_OK && i < count; i++) {
+        bool exists = state_resource(s, list[i], &at);
+        uint32_t first = WORD_MEMBERS;
+
+        while (list[first] != list[i]) {
+            first++;
+        }
+        code = rules_member(first < i, exists,
+                            exists && s->words[at + RESOURCE_LEASE] !=
+                                          ALLOCATION_NONE);
     }
-    for (uint32_t i = WORD_MEMBERS; i < count; i++) {
-        for (uint32_t j = WORD_MEMBERS; j < i; j++) {
-            if (list[j] == list[i]) {
-                return CODE_RESOURCE_BUSY;
-            }
-        }
-        if (!state_resource(s, list[i], &at)) {
-            return CODE_RESOURCE_NOT_FOUND;
-        }
-        if (s->words[at + RESOURCE_LEASE] != ALLOCATION_NONE) {
-            return CODE_RESOURCE_BUSY;
-        }
-    }
-    return code_of_room(c, call, s);
+    return code == CODE_OK ? code_of_room(c, call, s) : code;
 }
 
 static enum code
@@ -337,12 +321,12 @@ code_of_command(const struct calls *c, uint32_t call,
         return CODE_RESERVATION_NOT_FOUND;
     }
     lease = s->words + at;
-    return allocator_command((enum function)c->function[call],
-                             (enum state)lease[LEASE_STATE],
-                             c->lists[lease[LEASE_CALL] + 1 + WORD_HOLDER] ==
-                                 allocation_word(c, call, WORD_HOLDER),
-                             model_get64(lease + LEASE_EPOCH) ==
-                                 allocation_number(c, call, WORD_AMOUNT));
+    return rules_command((enum function)c->function[call],
+                         (enum state)lease[LEASE_STATE],
+                         c->lists[lease[LEASE_CALL] + 1 + WORD_HOLDER] ==
+                             allocation_word(c, call, WORD_HOLDER),
+                         model_get64(lease + LEASE_EPOCH) ==
+                             allocation_number(c, call, WORD_AMOUNT));
 }
 
 bool
@@ -370,7 +354,7 @@ do_reserve(const struct calls *c, uint32_t call, struct model_state *s,
     if (number == ALLOCATION_NONE || state_lease(s, number, &at)) {
         return false;
     }
-    model_put64(lease + LEASE_EPOCH, 1);
+    model_put64(lease + LEASE_EPOCH, RULES_FIRST_EPOCH);
     model_put64(lease + LEASE_DEADLINE, deadline);
     memcpy(state_insert(s, at, LEASE_WORDS), lease, sizeof(lease));
     lease_set_members(c, s, lease, number);
@@ -385,24 +369,7 @@ do_command(const struct calls *c, uint32_t call, struct model_state *s)
     bool there = state_lease(s, allocation_word(c, call, WORD_LEASE), &at);
 
     assert(there);
-    switch (c->function[call]) {
-    case FUNCTION_CONFIRM:
-        s->words[at + LEASE_STATE] = STATE_ACTIVE;
-        lease_set_members(c, s, s->words + at, s->words[at]);
-        break;
-    case FUNCTION_REVOKE:
-        s->words[at + LEASE_STATE] = STATE_REVOKING;
-        lease_raise_epoch(s->words + at);
-        lease_set_members(c, s, s->words + at, s->words[at]);
-        break;
-    case FUNCTION_RELEASE:
-        lease_raise_epoch(s->words + at);
-        lease_end(c, s, at, STATE_RELEASED);
-        break;
-    default:
-        lease_end(c, s, at, STATE_REVOKED);
-    }
-    return model_get64(s->words + at + LEASE_EPOCH);
+    return lease_move(c, s, at, (enum function)c->function[call]);
 }
 
 static void
@@ -517,7 +484,7 @@ execute(const struct calls *c, uint32_t call, struct model_state *s,
     }
     if (function <= FUNCTION_RESERVE_BUNDLE) {
         r->lease = allocation_word(c, call, WORD_MAKES);
-        r->epoch = 1;
+        r->epoch = RULES_FIRST_EPOCH;
         return do_reserve(c, call, s, &r->deadline);
     }
     r->lease = allocation_word(c, call, WORD_LEASE);
@@ -637,8 +604,8 @@ step_expiry(const struct calls *c, uint32_t call, struct model_state *s)
     }
     uint32_t *lease = s->words + at;
     int64_t deadline = model_get64(lease + LEASE_DEADLINE);
-    if (lease[LEASE_STATE] != STATE_RESERVED ||
-        deadline > model_get64(s->words + STATE_SLOT)) {
+    if (!rules_expires((enum state)lease[LEASE_STATE], deadline,
+                       model_get64(s->words + STATE_SLOT))) {
         return false;
     }
     if (c->function[call] == ALLOCATION_ROW &&
@@ -646,8 +613,7 @@ step_expiry(const struct calls *c, uint32_t call, struct model_state *s)
          !same_members(c, call, WORD_ROW_MEMBERS, lease))) {
         return false;
     }
-    lease_raise_epoch(lease);
-    lease_end(c, s, at, STATE_EXPIRED);
+    lease_move(c, s, at, FUNCTION_TICK);
     return true;
 }
 

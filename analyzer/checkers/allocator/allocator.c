@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The rules in the order in which the engine applies them.  Every change of a
+ * Every change of a
  * resource, a lease or a binding first writes the old value to the journal, if
  * there is a mark to which it may be taken back.
  */
@@ -275,7 +275,7 @@ presence(const struct allocator *m, const struct model_lease *l)
 {
     if (!l->exists)
         return ABSENT;
-    if ((STATE_BIT(l->state) & STATES_ENDED) == 0 || l->retire_low >= m->slot)
+    if (!rules_has_ended(l->state) || l->retire_low >= m->slot)
         return PRESENT;
     return l->retire_high < m->slot ? ABSENT : PERHAPS;
 }
@@ -285,19 +285,9 @@ create_code(const struct allocator *m, uint32_t op)
 {
     const struct table *t = m->facts->table;
 
-    if (m->resources[member(m, t->operations.resources[op], 0)].exists)
-        return CODE_ALREADY_EXISTS;
-    return m->resource_count >= t->limits.resources ? CODE_RESOURCE_TABLE_FULL
-                                                    : CODE_OK;
-}
-
-enum code
-allocator_request(int64_t resources, int64_t bundle, int64_t ttl,
-                  int64_t ttl_slots)
-{
-    if (resources == 0 || resources > bundle)
-        return CODE_BUNDLE_TOO_LARGE;
-    return ttl == 0 || ttl > ttl_slots ? CODE_TTL_OUT_OF_RANGE : CODE_OK;
+    return rules_create(
+        m->resources[member(m, t->operations.resources[op], 0)].exists,
+        m->resource_count >= t->limits.resources);
 }
 
 /* Up to the members; what follows depends on how full the tables are. */
@@ -308,79 +298,42 @@ members_code(const struct allocator *m, uint32_t op)
     const struct limits *n = &m->facts->table->limits;
     struct span span = o->resources[op];
     enum code code =
-        allocator_request(span.count, n->bundle,
-                          operation_amount(m->facts->table, op), n->ttl_slots);
+        rules_request(span.count, n->bundle,
+                      operation_amount(m->facts->table, op), n->ttl_slots);
 
-    if (code != CODE_OK)
-        return code;
-    for (uint32_t i = 0; i < span.count; i++) {
-        uint32_t resource = member(m, span, i);
+    for (uint32_t i = 0; code == CODE_OK && i < span.count; i++) {
+        uint32_t resource = member(m, span, i), first = 0;
 
-        for (uint32_t j = 0; j < i; j++)
-            if (member(m, span, j) == resource)
-                return CODE_RESOURCE_BUSY;
-        if (!m->resources[resource].exists)
-            return CODE_RESOURCE_NOT_FOUND;
-        if (m->resources[resource].state != STATE_AVAILABLE)
-            return CODE_RESOURCE_BUSY;
+        while (member(m, span, first) != resource)
+            first++;
+        code = rules_member(first < i, m->resources[resource].exists,
+                            m->resources[resource].state != STATE_AVAILABLE);
     }
-    return CODE_OK;
+    return code;
 }
 
+/* Leases that have perhaps retired may or may not take room. */
 static bool
 accepts_reserve(const struct allocator *m, uint32_t op, enum code code)
 {
     const struct table *t = m->facts->table;
     const struct limits *n = &t->limits;
+    const struct rules_room limits = {n->reservations, n->members, n->bucket};
     int64_t count = t->operations.resources[op].count;
     enum code first = members_code(m, op);
-    bool bucket_full;
+    struct rules_room used = {m->live - m->maybe, m->members - m->maybe_members,
+                              -1};
 
     if (first != CODE_OK)
         return code == first;
-    bucket_full =
-        m->buckets != NULL &&
-        m->buckets[(m->slot + operation_amount(t, op)) % (n->ttl_slots + 1)] >=
-            n->bucket;
-    switch (code) {
-    case CODE_OK:
-        return m->live - m->maybe < n->reservations &&
-               m->members - m->maybe_members + count <= n->members &&
-               !bucket_full;
-    case CODE_RESERVATION_TABLE_FULL:
-        return m->live - m->sure >= n->reservations;
-    case CODE_RESERVATION_MEMBER_TABLE_FULL:
-        return m->live - m->maybe < n->reservations &&
-               m->members - m->sure_members + count > n->members;
-    case CODE_EXPIRATION_INDEX_FULL:
-        return bucket_full;
-    default:
-        return false;
-    }
-}
-
-enum code
-allocator_command(enum function fn, enum state state, bool holder, bool epoch)
-{
-    bool right;
-
-    if (fn == FUNCTION_CONFIRM || fn == FUNCTION_RELEASE) {
-        if (!holder)
-            return CODE_HOLDER_MISMATCH;
-        if (!epoch)
-            return CODE_STALE_EPOCH;
-    }
-    if ((STATE_BIT(state) & STATES_ENDED) != 0)
-        return CODE_RESERVATION_RETIRED;
-    if (fn == FUNCTION_CONFIRM)
-        right = state == STATE_RESERVED;
-    else if (fn == FUNCTION_RELEASE)
-        right = state != STATE_REVOKING;
-    else if (fn == FUNCTION_REVOKE)
-        right = state == STATE_ACTIVE;
-    else
-        right = state == STATE_REVOKING;
-    return right ? CODE_OK : CODE_INVALID_STATE;
+    if (m->buckets != NULL)
+        used.bucket = m->buckets[(m->slot + operation_amount(t, op)) %
+                                 (n->ttl_slots + 1)];
+    if (code == CODE_RESERVATION_TABLE_FULL)
+        used.leases = m->live - m->sure;
+    if (code == CODE_RESERVATION_MEMBER_TABLE_FULL)
+        used.members = m->members - m->sure_members;
+    return code == rules_room(used, count, limits);
 }
 
 static enum code
@@ -390,9 +343,9 @@ command_code(const struct allocator *m, uint32_t op,
     const struct table *t = m->facts->table;
     const struct operations *o = &t->operations;
 
-    return allocator_command((enum function)o->function[op], l->state,
-                             l->holder == o->holder[op],
-                             l->epoch == operation_amount(t, op));
+    return rules_command((enum function)o->function[op], l->state,
+                         l->holder == o->holder[op],
+                         l->epoch == operation_amount(t, op));
 }
 
 static const struct model_lease *
@@ -457,16 +410,21 @@ free_members(struct allocator *m, uint32_t lease, int64_t slot)
 }
 
 static void
-end_lease(struct allocator *m, uint32_t lease, enum state state,
-          struct slots when)
+move_lease(struct allocator *m, uint32_t lease, enum function fn,
+           struct slots when)
 {
     int64_t history = m->facts->table->limits.history_slots, ended;
-    struct model_lease *l;
+    struct rules_move move = rules_move(fn);
+    struct model_lease *l = change_lease(m, lease);
 
-    change_counts(m);
-    l = change_lease(m, lease);
     bucket_add(m, l, -1);
-    l->state = state;
+    l->state = move.to;
+    l->epoch += move.raises_epoch;
+    if (!rules_has_ended(move.to)) {
+        set_members(m, lease, move.to);
+        return;
+    }
+    change_counts(m);
     ended = when.low > l->created_slot ? when.low : l->created_slot;
     l->retire_low = ended + history;
     l->retire_high = when.high + history;
@@ -491,7 +449,7 @@ make_lease(struct allocator *m, uint32_t op, uint32_t lease, struct slots when)
         .state = STATE_RESERVED,
         .holder = o->holder[op],
         .resources = o->resources[op],
-        .epoch = 1,
+        .epoch = RULES_FIRST_EPOCH,
         .created_slot = when.low,
         .ttl = ttl,
         .deadline_low = when.low + ttl,
@@ -501,26 +459,6 @@ make_lease(struct allocator *m, uint32_t op, uint32_t lease, struct slots when)
         made_since(l, m->resources[member(m, l->resources, i)].free_slot);
     bucket_add(m, l, 1);
     set_members(m, lease, STATE_RESERVED);
-}
-
-static void
-confirm_lease(struct allocator *m, uint32_t lease)
-{
-    struct model_lease *l = change_lease(m, lease);
-
-    bucket_add(m, l, -1);
-    l->state = STATE_ACTIVE;
-    set_members(m, lease, STATE_ACTIVE);
-}
-
-static void
-revoke_lease(struct allocator *m, uint32_t lease)
-{
-    struct model_lease *l = change_lease(m, lease);
-
-    l->state = STATE_REVOKING;
-    l->epoch++;
-    set_members(m, lease, STATE_REVOKING);
 }
 
 /* Whether the lease was there tells how long ago it ended. */
@@ -533,25 +471,6 @@ learn_presence(struct allocator *m, uint32_t lease, bool there)
         change_lease(m, lease)->retire_low = m->slot;
     else
         change_lease(m, lease)->retire_high = m->slot - 1;
-}
-
-static void
-do_command(struct allocator *m, uint32_t op, uint32_t lease, struct slots when)
-{
-    switch ((enum function)m->facts->table->operations.function[op]) {
-    case FUNCTION_CONFIRM:
-        confirm_lease(m, lease);
-        break;
-    case FUNCTION_RELEASE:
-        change_lease(m, lease)->epoch++;
-        end_lease(m, lease, STATE_RELEASED, when);
-        break;
-    case FUNCTION_REVOKE:
-        revoke_lease(m, lease);
-        break;
-    default:
-        end_lease(m, lease, STATE_REVOKED, when);
-    }
 }
 
 void
@@ -567,7 +486,7 @@ allocator_do(struct allocator *m, uint32_t op, enum code code, uint32_t lease,
         lease = allocator_resolve(m, f->lease_of_id[o->lease[op]]);
         learn_presence(m, lease, code != CODE_RESERVATION_NOT_FOUND);
         if (code == CODE_OK)
-            do_command(m, op, lease, when);
+            move_lease(m, lease, fn, when);
     } else if (code == CODE_OK && fn == FUNCTION_CREATE_RESOURCE) {
         change_counts(m);
         m->resource_count++;
@@ -588,15 +507,13 @@ allocator_can_expire(const struct allocator *m, uint32_t lease)
 {
     const struct model_lease *l = &m->leases[lease];
 
-    return l->exists && l->state == STATE_RESERVED &&
-           l->deadline_low <= m->slot;
+    return l->exists && rules_expires(l->state, l->deadline_low, m->slot);
 }
 
 void
 allocator_expire(struct allocator *m, uint32_t lease, struct slots when)
 {
-    change_lease(m, lease)->epoch++;
-    end_lease(m, lease, STATE_EXPIRED, when);
+    move_lease(m, lease, FUNCTION_TICK, when);
 }
 
 /* ---- what it shows ---- */

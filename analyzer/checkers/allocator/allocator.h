@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The allocator as a model: what the system must answer and do, by the engine's
- * rules (docs/CHECKERS.md, "The allocator model").  The questions
+ * rules (rules.h).  The questions
  * (allocator_accepts, allocator_shows) are pure; the changes are journalled
  * from the first mark to the commit, so that a search can take them back.
  *
@@ -21,7 +21,7 @@
 #ifndef ORDEAL_ANALYZER_CHECKERS_ALLOCATOR_ALLOCATOR_H
 #define ORDEAL_ANALYZER_CHECKERS_ALLOCATOR_ALLOCATOR_H
 
-#include "analyzer/checkers/facts.h"
+#include "analyzer/checkers/allocator/rules.h"
 
 struct model_resource {
     bool exists;
@@ -68,16 +68,6 @@ struct allocator {
 
 void allocator_init(struct allocator *m, const struct facts *f);
 void allocator_release(struct allocator *m);
-
-/*
- * What the engine answers to a reserve before it looks at the resources, and to
- * a command on a lease that is there: 'holder' and 'epoch' say whether the
- * command names the lease's.
- */
-enum code allocator_request(int64_t resources, int64_t bundle, int64_t ttl,
-                            int64_t ttl_slots);
-enum code allocator_command(enum function fn, enum state state, bool holder,
-                            bool epoch);
 
 /* Time passes; 'slot' is not below the current one. */
 void allocator_advance(struct allocator *m, int64_t slot);

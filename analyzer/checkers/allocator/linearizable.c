@@ -779,7 +779,7 @@ grant_fits(const struct replay *r, const struct answer *a, uint32_t answer)
     int64_t epoch = answer_epoch(t, a), deadline = answer_deadline(t, a);
 
     return f->leases[f->lease_of_id[a->lease]].creator == answer &&
-           (epoch == SLOT_NONE || epoch == 1) &&
+           (epoch == SLOT_NONE || epoch == RULES_FIRST_EPOCH) &&
            (deadline == SLOT_NONE ||
             deadline == r->model.slot + operation_amount(t, a->operation));
 }
