@@ -18,7 +18,8 @@ libordeal_analyzer_a_SOURCES = \
 	%D%/sources.c %D%/sources.h \
 	%D%/values.c %D%/values.h \
 	%D%/verdict.h
-libordeal_analyzer_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
+libordeal_analyzer_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) \
+	$(NETTLE_CFLAGS)
 ORDEAL_ANALYZER_LIBS = libordeal-analyzer.a $(ORDEAL_ARTIFACTS_LIBS) \
 	$(ORDEAL_BASE_LIBS)
 EXTRA_DIST += docs/CHECKERS.md docs/dev/ENGINES.md \

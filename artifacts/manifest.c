@@ -12,7 +12,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <openssl/evp.h>
+#include <nettle/sha2.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -110,7 +110,7 @@ struct manifest_file {
 };
 
 static int
-manifest_read(struct manifest_scan *s, int fd, EVP_MD_CTX *md,
+manifest_read(struct manifest_scan *s, int fd, struct sha256_ctx *md,
               struct manifest_file *ret)
 {
     size_t kept = 0;
@@ -124,7 +124,7 @@ manifest_read(struct manifest_scan *s, int fd, EVP_MD_CTX *md,
             continue;
         if (n <= 0)
             return n < 0 ? -1 : 0;
-        EVP_DigestUpdate(md, fresh, (size_t)n);
+        sha256_update(md, (size_t)n, fresh);
         ret->size += (uint64_t)n;
         all = kept + (size_t)n;
         ret->secret = ret->secret || secrets_key(s->buffer, all);
@@ -139,25 +139,19 @@ manifest_hash(struct manifest_scan *s, const char *path,
 {
     CLEANUP_FREE char *full = xasprintf("%s/%s", s->dir, path);
     CLEANUP_CLOSE int fd = open(full, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-    unsigned char digest[EVP_MAX_MD_SIZE];
-    unsigned len = 0;
-    EVP_MD_CTX *md;
+    uint8_t digest[SHA256_DIGEST_SIZE];
+    struct sha256_ctx md;
     int status;
 
     memset(ret, 0, sizeof(*ret));
     if (fd < 0)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "%s", full);
-    md = EVP_MD_CTX_new();
-    if (md == NULL || EVP_DigestInit_ex(md, EVP_sha256(), NULL) != 1) {
-        EVP_MD_CTX_free(md);
-        return error_set(err, ERROR_ENVIRONMENT, "libcrypto has no SHA-256");
-    }
-    status = manifest_read(s, fd, md, ret);
+    sha256_init(&md);
+    status = manifest_read(s, fd, &md, ret);
     if (status < 0)
         error_errno(err, ERROR_ENVIRONMENT, errno, "%s: read", full);
-    EVP_DigestFinal_ex(md, digest, &len);
-    EVP_MD_CTX_free(md);
-    for (unsigned i = 0; i < len && i < 32; i++)
+    sha256_digest(&md, sizeof(digest), digest);
+    for (unsigned i = 0; i < sizeof(digest); i++)
         snprintf(ret->sha256 + 2 * i, 3, "%02x", digest[i]);
     return status;
 }

@@ -10,7 +10,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <openssl/evp.h>
+#include <nettle/sha2.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -28,50 +28,32 @@
 /* So that lines of an order are fit for an editor. */
 #define NUMBERS_A_LINE 20
 
-static void
-digest_free(EVP_MD_CTX **md)
-{
-    EVP_MD_CTX_free(*md);
-}
-
-static void
-digest_close(int *fd)
-{
-    if (*fd >= 0)
-        close(*fd);
-}
-
 /* Of the file's bytes as they are, packed or not. */
 static int
-file_digest(const char *path, char ret[2 * EVP_MAX_MD_SIZE + 1],
+file_digest(const char *path, char ret[2 * SHA256_DIGEST_SIZE + 1],
             uint64_t *ret_bytes, struct error *err)
 {
-    CLEANUP(digest_free) EVP_MD_CTX *md = EVP_MD_CTX_new();
-    CLEANUP(digest_close) int fd = open(path, O_RDONLY | O_CLOEXEC);
+    CLEANUP_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC);
     CLEANUP_FREE unsigned char *bytes = xcalloc(1, READ_BYTES);
-    unsigned char sum[EVP_MAX_MD_SIZE];
-    unsigned len = 0;
+    uint8_t sum[SHA256_DIGEST_SIZE];
+    struct sha256_ctx md;
     ssize_t n;
 
     if (fd < 0)
         return error_errno(err, ERROR_CONFIG, errno, "%s", path);
-    if (md == NULL || EVP_DigestInit_ex(md, EVP_sha256(), NULL) != 1)
-        return error_set(err, ERROR_ENVIRONMENT, "no SHA-256");
+    sha256_init(&md);
     *ret_bytes = 0;
     while ((n = read(fd, bytes, READ_BYTES)) != 0) {
         if (n < 0 && errno == EINTR)
             continue;
         if (n < 0)
             return error_errno(err, ERROR_CONFIG, errno, "%s", path);
-        EVP_DigestUpdate(md, bytes, (size_t)n);
+        sha256_update(&md, (size_t)n, bytes);
         *ret_bytes += (uint64_t)n;
     }
-    EVP_DigestFinal_ex(md, sum, &len);
-    for (unsigned i = 0; i < len; i++) {
-        ret[2 * i] = "0123456789abcdef"[sum[i] >> 4];
-        ret[2 * i + 1] = "0123456789abcdef"[sum[i] & 15];
-    }
-    ret[2 * len] = '\0';
+    sha256_digest(&md, sizeof(sum), sum);
+    for (unsigned i = 0; i < sizeof(sum); i++)
+        snprintf(ret + 2 * i, 3, "%02x", sum[i]);
     return 0;
 }
 
@@ -222,7 +204,7 @@ int
 explain_certificate(const struct calls *c, const struct check_result *r,
                     const char *history, FILE *out, struct error *err)
 {
-    char sum[2 * EVP_MAX_MD_SIZE + 1], initial[512];
+    char sum[2 * SHA256_DIGEST_SIZE + 1], initial[512];
     uint64_t bytes = 0;
 
     if (file_digest(history, sum, &bytes, err) < 0)

@@ -30,6 +30,7 @@ libordeal_base_a_SOURCES = \
 libordeal_base_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(ZSTD_CFLAGS) \
 	$(CRYPTO_CFLAGS) -DORDEAL_BINDIR='"$(bindir)"' \
 	-DORDEAL_LIBEXECDIR='"$(pkglibexecdir)"'
-ORDEAL_BASE_LIBS = libordeal-base.a $(JANSSON_LIBS) $(ZSTD_LIBS) $(CRYPTO_LIBS)
+ORDEAL_BASE_LIBS = libordeal-base.a $(JANSSON_LIBS) $(ZSTD_LIBS) $(NETTLE_LIBS) \
+	$(CRYPTO_LIBS)
 
 EXTRA_DIST += docs/HISTORY-FORMAT.md
