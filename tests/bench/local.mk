@@ -45,11 +45,12 @@ bench-checkers: checkers-bench$(EXEEXT)
 # 'make bench-analyzer': the whole table of the analyzer's goals, a few minutes;
 # PORCUPINE=DIR, a checkout, is run beside it.
 PORCUPINE =
-EXTRA_DIST += %D%/bench-analyzer %D%/plot-scaling docs/analyzer-scaling.svg
+EXTRA_DIST += %D%/bench-analyzer %D%/bench-command %D%/plot-scaling \
+	docs/analyzer-scaling.svg
 .PHONY: bench-analyzer
 bench-analyzer: ordeal$(EXEEXT) checkers-bench$(EXEEXT) txn-bench$(EXEEXT) \
 	engines-bench$(EXEEXT) exact-bench$(EXEEXT) check-bench$(EXEEXT) \
-	allocator-bench$(EXEEXT)
+	allocator-bench$(EXEEXT) ordeal-check$(EXEEXT)
 	ORDEAL_SRCDIR=$(srcdir) ORDEAL_BUILDDIR=. \
 		$(srcdir)/%D%/bench-analyzer $(PORCUPINE)
 

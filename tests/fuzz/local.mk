@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Fuzz targets; as tests they mutate their own seeds for a few seconds.
+EXTRA_DIST += %D%/campaign
 check_PROGRAMS += fuzz-allocdb
 TESTS += fuzz-allocdb
 fuzz_allocdb_SOURCES = %D%/fuzz-allocdb.c
