@@ -43,6 +43,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/txn-shrink.c \
 	%D%/txn-sight.c \
 	%D%/txn-solve.c %D%/txn-solve.h %D%/txn-solver.h \
+	%D%/txn-writers.c %D%/txn-writers.h \
 	%D%/unique-ids.c \
 	%D%/window.c %D%/window.h \
 	%D%/witness.c

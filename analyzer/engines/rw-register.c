@@ -20,6 +20,9 @@
 
 #include "analyzer/engines/txn-case.h"
 #include "analyzer/engines/txn-solve.h"
+#include "analyzer/engines/txn-writers.h"
+
+#define REGISTERS_AHEAD 24
 
 /* Per key. */
 struct registers_key {
@@ -245,23 +248,17 @@ registers_find_shown(struct registers *r)
     }
 }
 
-/* A read may have seen a writer that this part of the history lacks. */
+/* The writes that reads show lie far apart: each is fetched some reads ahead.
+ */
 static void
-registers_forget_shown(struct registers *r)
+registers_fetch(const struct registers *r, const struct txn_cursor *o)
 {
-    const struct txn_case *t = r->t;
-    CLEANUP(map_release) struct map here = {0};
+    uint32_t version =
+        r->shown[MIN(o->op_index + REGISTERS_AHEAD, r->t->op_count - 1)];
 
-    txn_case_count_writers(t, &here);
-    for (uint32_t i = 0; i < t->txn_count; i++) {
-        for (struct txn_cursor o = txn_case_ops(t, i); txn_case_next(t, &o);) {
-            struct id128 id = txn_value_id(
-                t, o.key, o.op.count == 0 ? VALUE_NIL : o.op.elements[0]);
-
-            if (map_get(&here, id) != map_get(t->writers, id)) {
-                r->shown[o.op_index] = TXN_NONE;
-            }
-        }
+    if (version < r->t->write_count) {
+        __builtin_prefetch(&r->t->writes[version]);
+        __builtin_prefetch(&r->updaters[r->antis ? version : 0]);
     }
 }
 
@@ -271,6 +268,7 @@ registers_look(void *engine, const struct txn_cursor *o)
     struct registers *r = engine;
     struct registers_key *k = &r->keys[o->key];
 
+    registers_fetch(r, o);
     if (k->txn != o->txn) {
         k->txn = o->txn;
         k->read = k->wrote = false;
@@ -279,6 +277,9 @@ registers_look(void *engine, const struct txn_cursor *o)
     if (o->op.kind != TXN_READ) {
         registers_write(r, o);
     } else if (o->op.known) {
+        if (r->t->writers != NULL && txn_writers_lack(r->t->writers, r->t, o)) {
+            r->shown[o->op_index] = TXN_NONE;
+        }
         registers_read(r, o);
     }
     return true;
@@ -331,6 +332,7 @@ registers_depend(void *engine, const struct txn_cursor *o)
     uint32_t version =
         o->op.kind == TXN_READ && o->op.known ? registers_only(r, o) : TXN_NONE;
 
+    registers_fetch(r, o);
     if (version == TXN_NONE) {
         return true;
     }
@@ -532,9 +534,6 @@ registers_alloc(struct registers *r)
     }
     registers_same(r);
     registers_find_shown(r);
-    if (t->writers != NULL) {
-        registers_forget_shown(r);
-    }
     memset(r->versions, 0xff, (size_t)t->op_count * sizeof(*r->versions));
     memset(r->updaters, 0xff, versions * sizeof(*r->updaters));
     for (uint32_t i = 0; i < t->key_count; i++) {

@@ -13,6 +13,7 @@
 #include "analyzer/engines/exact.h"
 #include "analyzer/engines/txn-case.h"
 #include "analyzer/engines/txn-solve.h"
+#include "analyzer/engines/txn-writers.h"
 #include "harness/base/arena.h"
 
 #define TXN_AHEAD 16
@@ -179,20 +180,6 @@ txn_case_enter_all(struct txn_case *t)
             txn_case_fetch(t, w->key, w->value);
         }
         txn_case_enter(t, i);
-    }
-}
-
-void
-txn_case_count_writers(const struct txn_case *t, struct map *ret)
-{
-    for (uint32_t i = 0; i < t->write_count; i++) {
-        const struct txn_write *w = &t->writes[i];
-
-        if (t->status[w->txn] != STATUS_FAILED) {
-            uint32_t *count = map_put(ret, txn_value_id(t, w->key, w->value));
-
-            *count = *count == MAP_NONE ? 1 : *count + 1;
-        }
     }
 }
 
@@ -827,6 +814,20 @@ txn_case_invalid(struct txn_case *t, struct decision *ret)
     w->edge_count = 0;
 }
 
+/* Where real time told which writer a read saw, the anomaly rests on that, and
+ * on the transactions that overwrote the others. */
+static void
+txn_case_by_time(struct txn_case *t)
+{
+    if (t->writers == NULL || !t->writers->by_time) {
+        return;
+    }
+    t->witness.order = ORDER_REAL_TIME;
+    for (uint32_t i = 0; i < t->txn_count; i++) {
+        txn_case_numbered(t, i);
+    }
+}
+
 /* The order in which sessions ran always helps to find one. */
 static bool
 txn_case_finish(struct txn_case *t)
@@ -871,6 +872,7 @@ txn_case_judge(struct txn_case *t, const struct txn_reads *reads,
                   txn_case_kinds(t->level, txn_level_info(t->level)->order));
     }
     if (t->witness.anomaly != ANOMALY_NONE) {
+        txn_case_by_time(t);
         txn_case_invalid(t, ret);
     } else if (!orders) {
         ret->verdict = VERDICT_VALID;

@@ -15,7 +15,6 @@
 #define ORDEAL_ANALYZER_ENGINES_TXN_CASE_H
 
 #include "analyzer/engines/txn-graph.h"
-#include "analyzer/map.h"
 #include "analyzer/models/txn.h"
 #include "harness/base/buf.h"
 
@@ -83,10 +82,8 @@ struct txn_case {
     uint32_t write_count;
     uint32_t *write_slots, write_slot_count;
     uint32_t ambiguous; /* a write whose value is not unique, or TXN_NONE */
-    /* Of a part of a history: how often the whole wrote each value
-     * (txn_value_id) without failing.  A read of one that lacks a writer here
-     * tells nothing.  NULL: no value has several. */
-    const struct map *writers;
+    /* Of the whole history, if this is a part of one whose values repeat. */
+    const struct txn_writers *writers;
     struct txn_graph graph;
     uint32_t *named; /* per transaction: its number in the witness, plus one */
     struct txn_witness witness;
@@ -164,15 +161,6 @@ uint32_t txn_case_writer(const struct txn_case *t, uint32_t key,
                          uint32_t value);
 /* Says that this will be asked soon. */
 void txn_case_fetch(const struct txn_case *t, uint32_t key, uint32_t value);
-
-static inline struct id128
-txn_value_id(const struct txn_case *t, uint32_t key, uint32_t value)
-{
-    return (struct id128){t->keys[key].number, value};
-}
-
-/* Counts the writes of each value that did not fail. */
-void txn_case_count_writers(const struct txn_case *t, struct map *ret);
 
 /* Whether it counts as having happened at this level. */
 static inline bool

@@ -7,6 +7,8 @@
  */
 #include "config.h"
 
+#include <stdlib.h>
+
 #include "analyzer/engines/txn-solver.h"
 
 #define SOLVE_PAUSE 100 /* conflicts before the first new beginning */
@@ -97,7 +99,7 @@ solve_literal(struct solver *s, uint32_t a, uint32_t b)
         }
     }
     s->variables[s->variable_count] = (struct solve_variable){
-        .ends = {low, high}, .watch = {TXN_NONE, TXN_NONE}};
+        .ends = {low, high}, .watch = {TXN_NONE, TXN_NONE}, .near = high};
     s->slots[at] = ++s->variable_count;
     return (s->variable_count - 1) << 1 | other;
 }
@@ -150,6 +152,7 @@ solve_clause(struct solver *s, enum solve_kind kind)
                               .count = s->lits.count,
                               .why = s->words.count + s->lits.count,
                               .why_count = s->why.count,
+                              .kept = s->lits.count > 0 ? s->lits.items[0] : 0,
                               .next = {TXN_NONE, TXN_NONE}};
     for (uint32_t i = 0; i < s->lits.count; i++) {
         solve_add(s, &s->words, s->lits.items[i]);
@@ -404,42 +407,50 @@ solve_distance(const struct solver *s, uint32_t lit)
     if ((lit & 1) != 0 || s->variables[lit >> 1].value > 0) {
         return solve_truth(s, lit) >= 0 ? -1 : 1;
     }
-    /* The last one before the reader is the best guess. */
-    return far < 0 ? -far : far + s->events.nodes;
+    return far >= 0 ? far + s->events.nodes
+                    : llabs(solve_place(s, ends[0]) -
+                            solve_place(s, s->variables[lit >> 1].near));
 }
 
-/* Of the next clause that the order breaks the literal that moves least;
- * TXN_NONE: it breaks none. */
+/* TXN_NONE: the order does not break it; else its literal that moves least. */
+static uint32_t
+solve_mend(struct solver *s, struct solve_clause *c)
+{
+    uint32_t best = TXN_NONE;
+    int64_t least = 0;
+
+    budget_spend(s->t->budget, 1);
+    if (solve_distance(s, c->kept) < 0) {
+        return TXN_NONE;
+    }
+    budget_spend(s->t->budget, c->count);
+    for (uint32_t i = 0; i < c->count; i++) {
+        uint32_t lit = s->words.items[c->first + i];
+        int64_t far = solve_distance(s, lit);
+
+        if (far < 0) {
+            c->kept = lit;
+            return TXN_NONE;
+        }
+        if (solve_truth(s, lit) == 0 && (best == TXN_NONE || far < least)) {
+            c->kept = best = lit;
+            least = far;
+        }
+    }
+    return best;
+}
+
+/* The same of the next clause that the order breaks. */
 static uint32_t
 solve_choose(struct solver *s)
 {
     for (uint32_t fine = 0; fine < s->given.count; fine++, s->at_given++) {
-        uint32_t best = TXN_NONE;
-        int64_t least = 0;
-
-        if (s->events.moved) {
-            s->events.moved = false;
-            fine = 0;
-        }
         if (s->at_given >= s->given.count) {
             s->at_given = 0;
         }
-        const struct solve_clause *c = &s->clauses[s->given.items[s->at_given]];
-        for (uint32_t i = 0; i < c->count; i++) {
-            uint32_t lit = s->words.items[c->first + i];
-            int64_t far = solve_distance(s, lit);
-
-            if (far < 0) {
-                best = TXN_NONE;
-                break;
-            }
-            if (solve_truth(s, lit) == 0 && (best == TXN_NONE || far < least)) {
-                best = lit;
-                least = far;
-            }
-        }
-        if (best != TXN_NONE) {
-            return best;
+        uint32_t lit = solve_mend(s, &s->clauses[s->given.items[s->at_given]]);
+        if (lit != TXN_NONE) {
+            return lit;
         }
     }
     return TXN_NONE;
@@ -456,7 +467,6 @@ solve_satisfy(struct solver *s)
             return SOLVE_NONE;
         }
     }
-    s->events.moved = true;
     while (!s->t->pool.failed && !budget_expired(s->t->budget)) {
         uint32_t conflict = solve_propagate(s), lit;
 

@@ -420,7 +420,6 @@ events_move(struct txn_events *e, uint32_t before, uint32_t behind)
         e->place[node] = place;
         e->at[place] = node;
     }
-    e->moved = true;
 }
 
 bool

@@ -38,7 +38,6 @@ struct txn_events {
     uint32_t arc_count, arc_cap;
     uint32_t *place; /* per node: where it stands in the order */
     uint32_t *at;    /* and the other way round */
-    bool moved;      /* set when the order changes */
     /* The last cycle: its nodes, and the chosen arcs on it. */
     uint32_t *ring, ring_count, *names, name_count;
     /* Searches. */

@@ -6,8 +6,8 @@
  * one can go; first while the rest shows the same anomaly, then while it shows
  * any.
  *
- * Where several wrote a value that was read, the core has all of them: each may
- * have been the one.
+ * Where several wrote a value that was read, the core has all that the read may
+ * have seen (txn-writers.h).
  */
 #include "config.h"
 
@@ -15,13 +15,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analyzer/engines/txn-case.h"
+#include "analyzer/engines/txn-writers.h"
 #include "harness/base/arena.h"
 
 /* Calls judged in all, per call of the first core and besides: the cores of
  * cycles are small, those without a cycle may be the whole history. */
 #define SHRINK_CALLS_MAX 1000000
 #define SHRINK_CALLS_PER_CALL 16
+/* What a part of the history, or another level, may cost beside twice what the
+ * verdict did: either may be far harder, and only the words depend on it. */
+#define SHRINK_STEPS 10000000
+#define SHRINK_STEPS_PER_CALL 1000
+#define SHRINK_STEPS_AS_CALL 64 /* so many count as one more call judged */
 
 struct txn_shrink {
     txn_judge *judge;
@@ -31,9 +36,11 @@ struct txn_shrink {
     const struct decision *first;
     uint32_t *core, count, *rest;
     bool *twin; /* per call: others appended a value of it, too; or NULL */
-    const struct map *writers; /* struct txn_case */
+    const struct txn_writers *writers; /* where values of registers repeat */
     uint64_t judged, judged_max;
-    bool any; /* anomaly will do */
+    uint64_t steps_max;    /* of a run; 0: the budget alone ends it */
+    const char *undecided; /* the first level that took more */
+    bool any;              /* anomaly will do */
     bool stopped;
 };
 
@@ -43,15 +50,21 @@ static void
 txn_shrink_run(const struct txn_shrink *s, const struct problem *p,
                enum txn_level level, bool words, struct decision *ret)
 {
+    struct budget *b = s->budget;
+    uint64_t given = b->steps_max;
     struct txn_case t;
-    bool whole = txn_case_init(&t, p, s->budget, level, words);
 
+    if (s->steps_max != 0 && (given == 0 || b->steps + s->steps_max < given)) {
+        b->steps_max = b->steps + s->steps_max;
+    }
+    bool whole = txn_case_init(&t, p, b, level, words);
     t.writers = p->count < p->calls->count ? s->writers : NULL;
     if (!whole || !s->judge(&t, ret)) {
         txn_case_give_up(&t, ret);
     }
     ret->steps = t.op_count;
-    ret->peak_bytes = s->budget->peak_bytes;
+    ret->peak_bytes = b->peak_bytes;
+    b->steps_max = given;
     txn_case_release(&t);
 }
 
@@ -82,6 +95,7 @@ txn_shrink_without(struct txn_shrink *s, uint32_t from, uint32_t count)
                         .count = s->count - count,
                         .key = VALUE_ABSENT};
     struct decision d = {.verdict = VERDICT_UNKNOWN};
+    uint64_t steps = s->budget->steps;
     bool same;
 
     for (uint32_t i = from; s->twin != NULL && i < from + count; i++) {
@@ -98,6 +112,7 @@ txn_shrink_without(struct txn_shrink *s, uint32_t from, uint32_t count)
     memcpy(s->rest + from, s->core + from + count,
            (s->count - from - count) * sizeof(*s->rest));
     txn_shrink_run(s, &p, s->level, !s->any, &d);
+    s->judged += (s->budget->steps - steps) / SHRINK_STEPS_AS_CALL;
     same = s->any ? d.verdict == VERDICT_INVALID : txn_shrink_same(s, &d);
     decision_release(&d);
     if (same) {
@@ -168,7 +183,7 @@ txn_shrink_passes(struct txn_shrink *s)
  * with them. */
 static void
 txn_shrink_twins(struct txn_shrink *s, const struct problem *p,
-                 struct map *writers)
+                 struct txn_writers *writers)
 {
     bool lists = strncmp(p->calls->model->name, "list-append", 11) == 0;
     bool repeats = false;
@@ -180,7 +195,10 @@ txn_shrink_twins(struct txn_shrink *s, const struct problem *p,
         }
     }
     if (repeats && !lists) {
-        txn_case_count_writers(&t, writers);
+        txn_writers_init(writers, &t);
+        /* An anomaly with a name rests on no repeated value. */
+        writers->by_time =
+            s->any && txn_level_info(s->level)->order == ORDER_REAL_TIME;
         s->writers = writers;
     } else if (repeats && t.ambiguous != TXN_NONE) {
         s->twin = xcalloc((size_t)p->calls->count + 1, sizeof(*s->twin));
@@ -277,7 +295,7 @@ txn_shrink_example(struct txn_shrink *s, struct decision *d)
 static void
 txn_shrink(struct txn_shrink *s, const struct problem *p, struct decision *d)
 {
-    CLEANUP(map_release) struct map writers = {0};
+    CLEANUP(txn_writers_release) struct txn_writers writers = {0};
     struct decision again;
 
     s->first = d;
@@ -301,7 +319,7 @@ txn_shrink(struct txn_shrink *s, const struct problem *p, struct decision *d)
 
 /* Whether the whole is valid at another level. */
 static bool
-txn_shrink_holds(const struct txn_shrink *s, const struct problem *p,
+txn_shrink_holds(struct txn_shrink *s, const struct problem *p,
                  enum txn_base base, enum txn_order order, const char **ret)
 {
     struct decision d = {.verdict = VERDICT_UNKNOWN};
@@ -313,6 +331,9 @@ txn_shrink_holds(const struct txn_shrink *s, const struct problem *p,
         if (l->base == base && l->order == order) {
             *ret = l->name;
             txn_shrink_run(s, p, (enum txn_level)i, false, &d);
+            if (d.verdict == VERDICT_UNKNOWN && s->undecided == NULL) {
+                s->undecided = l->name;
+            }
             break;
         }
     }
@@ -324,13 +345,14 @@ txn_shrink_holds(const struct txn_shrink *s, const struct problem *p,
 /* The strongest levels that hold, in the headline behind the one that does not:
  * one that honours less of an order, and one that asks less of the data. */
 static void
-txn_shrink_left(const struct txn_shrink *s, const struct problem *p,
+txn_shrink_left(struct txn_shrink *s, const struct problem *p,
                 struct decision *d)
 {
     const struct txn_level_info *level = txn_level_info(s->level);
     char *behind = strstr(d->headline, ", so not ");
     const char *names[2] = {NULL, NULL};
     char text[2 * DECISION_HEADLINE_MAX];
+    CLEANUP(buf_release) struct buf holds = {.max = DECISION_HEADLINE_MAX};
     unsigned count = 0;
 
     for (unsigned o = level->order; o-- > 0 && count == 0;) {
@@ -348,14 +370,17 @@ txn_shrink_left(const struct txn_shrink *s, const struct problem *p,
         return;
     }
     behind += strlen(", so not ") + strlen(level->name);
-    snprintf(text, sizeof(text), "%.*s (%s%s%s%s)%s",
-             (int)(behind - d->headline), d->headline,
-             count == 0 ? "no level allows it" : names[0],
-             count > 1 ? " and " : "", count > 1 ? names[1] : "",
-             count == 0  ? ""
-             : count > 1 ? " hold"
-                         : " holds",
-             behind);
+    buf_printf(&holds, "%s%s%s", count == 0 ? "" : names[0],
+               count > 1 ? " and " : "", count > 1 ? names[1] : "");
+    buf_puts(&holds, count > 1 ? " hold" : count > 0 ? " holds" : "");
+    if (s->undecided != NULL) {
+        buf_printf(&holds, "%s%s is undecided", count > 0 ? "; " : "",
+                   s->undecided);
+    } else if (count == 0) {
+        buf_puts(&holds, "no level allows it");
+    }
+    snprintf(text, sizeof(text), "%.*s (%s)%s", (int)(behind - d->headline),
+             d->headline, buf_text(&holds), behind);
     if (strlen(text) >= DECISION_HEADLINE_MAX) {
         memcpy(text + DECISION_HEADLINE_MAX - 4, "...", 4);
     }
@@ -373,6 +398,8 @@ txn_shrunk(txn_judge *judge, const struct problem *p, struct budget *b,
 
     txn_shrink_run(&s, p, s.level, true, ret);
     if (ret->verdict == VERDICT_INVALID) {
+        s.steps_max = 2 * b->steps + SHRINK_STEPS +
+                      SHRINK_STEPS_PER_CALL * (uint64_t)p->count;
         txn_shrink(&s, p, ret);
         txn_shrink_left(&s, p, ret);
     }

@@ -6,8 +6,9 @@
  * that version.
  *
  * Where several wrote the value, the read saw the one that the search has
- * chosen, or else the last one before the reader.  A clause holds only under
- * the choices that it rests on, and asks the search to make them.
+ * chosen, or else a guess: the earliest that fits, for what a reader does not
+ * see it cannot overlook.  A clause holds only under the choices that it rests
+ * on, and asks the search to make them.
  */
 #include "config.h"
 
@@ -17,7 +18,8 @@
 #include "analyzer/engines/txn-solver.h"
 #include "harness/base/arena.h"
 
-#define SIGHT_LANES 64 /* of a vector clock; more processes share them */
+#define SIGHT_LANES 64      /* of a vector clock; more processes share them */
+#define SIGHT_GUESS_MAX 256 /* versions that a guess goes back */
 
 struct sight {
     struct solver *s;
@@ -34,9 +36,7 @@ struct sight {
     /* Where values repeat, else NULL.  Per micro-operation: */
     uint32_t *chosen; /* 'versions' */
     bool *asked;      /* there is a clause that it saw one of them */
-    /* Per version: */
-    uint32_t *kind; /* one of those with its value, the same for all */
-    uint32_t *last; /* of a kind: the latest so far in this run */
+    uint32_t *kind;   /* per version: the first of those with its value */
 };
 
 /* ---- which version a read saw ---- */
@@ -58,89 +58,19 @@ static void
 sight_ask(struct sight *v, uint32_t reader, uint32_t op)
 {
     struct solver *s = v->s;
-    uint32_t first = s->reads->versions[op], w = first;
 
     if (v->asked[op]) {
         return;
     }
     v->asked[op] = true;
-    do {
-        if (solve_is_source(v->t, reader, w)) {
-            solve_add(s, &s->lits, sight_saw(v, reader, w));
-        }
-        w = s->reads->same[w];
-    } while (w != first);
-    solve_add(s, &s->why, reader);
+    solve_sources(s, reader, op);
+    for (uint32_t i = 0; v->chosen[op] < v->t->write_count &&
+                         !s->t->pool.failed && i < s->lits.count;
+         i++) {
+        s->variables[s->lits.items[i] >> 1].near =
+            v->t->writes[v->chosen[op]].txn;
+    }
     solve_give(s);
-}
-
-/* Takes up what the search has chosen. */
-void
-sight_begin(struct sight *v)
-{
-    const struct solver *s = v->s;
-    const struct txn_case *t = v->t;
-
-    if (v->chosen == NULL) {
-        return;
-    }
-    for (uint32_t i = 0; i < t->op_count; i++) {
-        v->chosen[i] = sight_is_choice(v, i) ? TXN_NONE : s->reads->versions[i];
-    }
-    memset(v->last, 0xff,
-           ((size_t)t->write_count + t->key_count) * sizeof(*v->last));
-    for (uint32_t w = t->write_count; w < t->write_count + t->key_count; w++) {
-        v->last[v->kind[w]] = w;
-    }
-    for (uint32_t i = 0; i < s->trail.count; i++) {
-        const uint32_t *ends = s->variables[s->trail.items[i] >> 1].ends;
-        uint32_t version = ends[0] & ~SOLVE_SAW;
-
-        if ((ends[0] & SOLVE_SAW) == 0 || (s->trail.items[i] & 1) != 0) {
-            continue;
-        }
-        for (uint32_t op = t->first_op[ends[1]]; op < t->first_op[ends[1] + 1];
-             op++) {
-            if (sight_is_choice(v, op) &&
-                v->kind[s->reads->versions[op]] == v->kind[version]) {
-                v->chosen[op] = version;
-            }
-        }
-    }
-}
-
-/* Each read gets a version that is before it.  One that finds none makes a
- * clause, and shows nothing in this run. */
-static void
-sight_choose(struct sight *v, uint32_t reader)
-{
-    struct solver *s = v->s;
-    const struct txn_case *t = v->t;
-
-    for (uint32_t i = t->first_op[reader]; i < t->first_op[reader + 1]; i++) {
-        uint32_t w = v->chosen[i];
-
-        if (!sight_is_choice(v, i)) {
-            continue;
-        }
-        if (w == TXN_NONE) {
-            v->chosen[i] = v->last[v->kind[s->reads->versions[i]]];
-            if (v->chosen[i] == TXN_NONE) {
-                sight_ask(v, reader, i);
-            }
-        } else if (solve_place(s, w | SOLVE_SAW) > solve_place(s, reader)) {
-            solve_add(s, &s->lits, sight_saw(v, reader, w) ^ 1);
-            solve_add(s, &s->lits, solve_literal(s, t->writes[w].txn, reader));
-            solve_give(s);
-            v->chosen[i] = TXN_NONE;
-        }
-    }
-    for (uint32_t w = t->first_write[reader]; w < t->first_write[reader + 1];
-         w++) {
-        if (t->writes[w].final) {
-            v->last[v->kind[w]] = w;
-        }
-    }
 }
 
 /* The read by whose choice 'reader' sees 'writer'; TXN_NONE: it needs none. */
@@ -370,6 +300,96 @@ sight_suspect(struct sight *v, uint32_t reader, uint32_t version)
     return s->events.place[reader];
 }
 
+/* Whether the reader sees it by what is chosen so far; a guess may be wrong. */
+static bool
+sight_knows(const struct sight *v, uint32_t reader, uint32_t txn)
+{
+    const struct txn_case *t = v->t;
+    bool reads = false;
+
+    if (v->level->order == ORDER_REAL_TIME &&
+        t->calls->complete[txn_case_call(t, txn)] <
+            t->calls->invoke[txn_case_call(t, reader)]) {
+        return true;
+    }
+    if (v->horizon != NULL) {
+        return sight_may_see(v, reader, txn);
+    }
+    for (uint32_t i = t->first_op[reader]; i < t->first_op[reader + 1]; i++) {
+        reads |=
+            v->chosen[i] < t->write_count && t->writes[v->chosen[i]].txn == txn;
+    }
+    return reads || (v->level->order == ORDER_SESSION &&
+                     sight_process(v, txn) == sight_process(v, reader));
+}
+
+/* The earliest version with the read's value that nothing known has replaced;
+ * without one the last before it.  TXN_NONE: there is none. */
+static uint32_t
+sight_guess(const struct sight *v, uint32_t reader, uint32_t op)
+{
+    const struct txn_case *t = v->t;
+    uint32_t kind = v->kind[v->s->reads->versions[op]], guess = TXN_NONE;
+    uint32_t w = v->s->current[t->op_keys[op]];
+    bool known = false;
+
+    for (uint32_t back = 0; !known || guess == TXN_NONE; back++) {
+        guess = v->kind[w] == kind ? w : guess;
+        if (w >= t->write_count) {
+            break;
+        }
+        known = known || back == SIGHT_GUESS_MAX ||
+                sight_knows(v, reader, t->writes[w].txn);
+        w = v->s->prior[w];
+    }
+    return guess;
+}
+
+/* Each read gets a version that is before it.  One that finds none makes a
+ * clause, and shows nothing in this run. */
+static void
+sight_choose(struct sight *v, uint32_t reader)
+{
+    struct solver *s = v->s;
+    const struct txn_case *t = v->t;
+    uint32_t first = t->first_op[reader], end = t->first_op[reader + 1];
+    bool moved = true;
+
+    for (uint32_t i = first; i < end; i++) {
+        uint32_t saw = s->saw[i];
+        uint32_t w = saw == TXN_NONE
+                         ? TXN_NONE
+                         : s->variables[saw >> 1].ends[0] & ~SOLVE_SAW;
+
+        v->chosen[i] = sight_is_choice(v, i) ? w : s->reads->versions[i];
+        if (saw != TXN_NONE &&
+            solve_place(s, w | SOLVE_SAW) > solve_place(s, reader)) {
+            solve_add(s, &s->lits, saw ^ 1);
+            solve_add(s, &s->lits, solve_literal(s, t->writes[w].txn, reader));
+            solve_give(s);
+            v->chosen[i] = TXN_NONE;
+        }
+    }
+    /* What one read shows may replace the guess of another. */
+    for (unsigned round = 0; moved && round < SIGHT_GUESS_MAX; round++) {
+        moved = false;
+        if (v->horizon != NULL) {
+            sight_horizon(v, reader);
+        }
+        for (uint32_t i = first; i < end; i++) {
+            if (sight_is_choice(v, i) && !v->asked[i]) {
+                uint32_t guess = sight_guess(v, reader, i);
+
+                moved |= guess != v->chosen[i];
+                v->chosen[i] = guess;
+                if (guess == TXN_NONE) {
+                    sight_ask(v, reader, i);
+                }
+            }
+        }
+    }
+}
+
 /* Goes back from the reader to the first write that it may have overlooked. */
 void
 sight_look(struct sight *v, uint32_t reader)
@@ -430,11 +450,11 @@ sight_prepare_choices(struct sight *v)
     v->versions = v->chosen =
         txn_pool_alloc(&t->pool, t->op_count, sizeof(*v->chosen));
     v->asked = txn_pool_alloc(&t->pool, t->op_count, sizeof(*v->asked));
-    v->last = txn_pool_alloc(&t->pool, versions, sizeof(*v->last));
     v->kind = txn_pool_alloc(&t->pool, versions, sizeof(*v->kind));
     if (t->pool.failed) {
         return;
     }
+    memset(v->chosen, 0xff, (size_t)t->op_count * sizeof(*v->chosen));
     memset(v->kind, 0xff, (size_t)versions * sizeof(*v->kind));
     for (uint32_t i = 0; i < versions; i++) {
         for (uint32_t w = i; v->kind[w] == TXN_NONE; w = same[w]) {
@@ -478,8 +498,8 @@ sight_free(struct sight *v)
         return;
     }
     struct txn_pool *pool = &v->s->t->pool;
-    void *const arrays[] = {v->seen,  v->via,  v->follow, v->horizon, v->chosen,
-                            v->asked, v->kind, v->last,   v};
+    void *const arrays[] = {v->seen,   v->via,   v->follow, v->horizon,
+                            v->chosen, v->asked, v->kind,   v};
 
     for (size_t i = 0; i < ARRAY_LEN(arrays); i++) {
         txn_pool_free(pool, arrays[i]);

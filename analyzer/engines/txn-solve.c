@@ -65,38 +65,81 @@ solve_between(struct solver *s, uint32_t reader, uint32_t key, uint32_t version,
     }
 }
 
+/* The last transaction that wrote the key and was answered before the reader
+ * was invoked; TXN_NONE. */
+static uint32_t
+solve_settled(const struct solver *s, uint32_t reader, uint32_t key)
+{
+    const struct txn_case *t = s->t;
+    uint32_t invoke = t->calls->invoke[txn_case_call(t, reader)];
+
+    for (uint32_t w = s->current[key]; w < t->write_count; w = s->prior[w]) {
+        if (t->calls->complete[txn_case_call(t, t->writes[w].txn)] < invoke) {
+            return t->writes[w].txn;
+        }
+    }
+    return TXN_NONE;
+}
+
+void
+solve_sources(struct solver *s, uint32_t reader, uint32_t op)
+{
+    const struct txn_case *t = s->t;
+    const struct calls *c = t->calls;
+    uint32_t w = s->reads->versions[op], from = 0, until = CALL_OPEN;
+    uint32_t settled = TXN_NONE;
+
+    if (txn_level_info(t->level)->order == ORDER_REAL_TIME) {
+        until = c->complete[txn_case_call(t, reader)];
+        settled = solve_settled(s, reader, t->op_keys[op]);
+    }
+    if (settled != TXN_NONE) {
+        from = c->invoke[txn_case_call(t, settled)];
+        solve_add(s, &s->why, settled);
+    }
+    solve_add(s, &s->why, reader);
+    do {
+        uint32_t call =
+            w < t->write_count ? txn_case_call(t, t->writes[w].txn) : TXN_NONE;
+
+        if (call == TXN_NONE
+                ? settled == TXN_NONE
+                : solve_is_source(t, reader, w) && c->invoke[call] < until &&
+                      c->complete[call] >= from) {
+            solve_add(s, &s->lits,
+                      solve_literal(s, w | SOLVE_SAW,
+                                    events_start(&s->events, reader)));
+        }
+        w = s->reads->same[w];
+    } while (w != s->reads->versions[op]);
+}
+
 /* A read that finds another version than it saw. */
 static void
-solve_broken(struct solver *s, uint32_t reader, uint32_t key, uint32_t version)
+solve_broken(struct solver *s, uint32_t reader, uint32_t op)
 {
     const struct txn_case *t = s->t;
     const struct txn_events *e = &s->events;
-    uint32_t start = events_start(e, reader), w = version;
+    uint32_t start = events_start(e, reader), key = t->op_keys[op];
+    uint32_t saw = TXN_NONE, w = s->reads->versions[op];
 
-    if (!solve_repeats(s, version)) {
-        solve_between(s, reader, key, version, TXN_NONE);
+    if (solve_repeats(s, w)) {
+        saw = s->saw[op];
+        if (saw == TXN_NONE) {
+            solve_sources(s, reader, op);
+            solve_give(s);
+            return;
+        }
+        w = s->variables[saw >> 1].ends[0] & ~SOLVE_SAW;
+    }
+    if (saw == TXN_NONE ||
+        solve_place(s, w | SOLVE_SAW) < (int64_t)e->place[start]) {
+        solve_between(s, reader, key, w, saw);
         return;
     }
-    do {
-        if (solve_is_source(t, reader, w)) {
-            uint32_t saw = solve_literal(s, w | SOLVE_SAW, start);
-
-            if (solve_truth(s, saw) > 0) {
-                s->lits.count = 0;
-                if (solve_place(s, w | SOLVE_SAW) < (int64_t)e->place[start]) {
-                    solve_between(s, reader, key, w, saw);
-                    return;
-                }
-                solve_add(s, &s->lits, saw ^ 1);
-                solve_add(s, &s->lits,
-                          solve_literal(s, events_commit(e, t->writes[w].txn),
-                                        start));
-                break;
-            }
-            solve_add(s, &s->lits, saw);
-        }
-        w = s->reads->same[w];
-    } while (w != version);
+    solve_add(s, &s->lits, saw ^ 1);
+    solve_add(s, &s->lits,
+              solve_literal(s, events_commit(e, t->writes[w].txn), start));
     solve_give(s);
 }
 
@@ -109,10 +152,13 @@ solve_committed(struct solver *s, uint32_t reader, uint32_t version)
     uint32_t start = events_start(e, reader), w = version;
 
     do {
-        if (solve_place(s, w | SOLVE_SAW) < 0) {
-            s->lits.count = 0;
+        if (solve_is_source(t, reader, w) &&
+            solve_place(s, w | SOLVE_SAW) < (int64_t)e->place[start]) {
             return;
         }
+        w = s->reads->same[w];
+    } while (w != version);
+    do {
         if (solve_is_source(t, reader, w)) {
             solve_add(
                 s, &s->lits,
@@ -120,12 +166,6 @@ solve_committed(struct solver *s, uint32_t reader, uint32_t version)
         }
         w = s->reads->same[w];
     } while (w != version);
-    for (uint32_t i = 0; i < s->lits.count; i++) {
-        if (solve_distance(s, s->lits.items[i]) < 0) {
-            s->lits.count = 0;
-            return;
-        }
-    }
     solve_give(s);
 }
 
@@ -151,7 +191,7 @@ solve_start(struct solver *s, uint32_t txn)
                 solve_committed(s, txn, version);
             }
         } else if (solve_value(t, s->current[key]) != solve_value(t, version)) {
-            solve_broken(s, txn, key, version);
+            solve_broken(s, txn, i);
         }
     }
 }
@@ -182,7 +222,35 @@ solve_commit(struct solver *s, uint32_t txn)
             }
         }
         s->behind[*current] = w;
+        s->prior[w] = *current;
         *current = w;
+    }
+}
+
+/* Notes for each read what the search has chosen as its version. */
+static void
+solve_chosen(struct solver *s)
+{
+    const struct txn_case *t = s->t;
+
+    memset(s->saw, 0xff, (size_t)t->op_count * sizeof(*s->saw));
+    for (uint32_t i = 0; i < s->trail.count; i++) {
+        uint32_t lit = s->trail.items[i];
+        const uint32_t *ends = s->variables[lit >> 1].ends;
+        uint32_t w = ends[0] & ~SOLVE_SAW;
+
+        if ((ends[0] & SOLVE_SAW) == 0 || (lit & 1) != 0) {
+            continue;
+        }
+        uint32_t reader = events_txn(&s->events, ends[1]);
+        uint32_t key =
+            w < t->write_count ? t->writes[w].key : w - t->write_count;
+        for (uint32_t op = t->first_op[reader]; op < t->first_op[reader + 1];
+             op++) {
+            if (t->op_keys[op] == key && s->reads->versions[op] != TXN_NONE) {
+                s->saw[op] = lit;
+            }
+        }
     }
 }
 
@@ -198,8 +266,8 @@ solve_replay(struct solver *s)
     for (uint32_t i = 0; i < t->key_count; i++) {
         s->current[i] = t->write_count + i;
     }
-    if (s->sight != NULL) {
-        sight_begin(s->sight);
+    if (s->saw != NULL) {
+        solve_chosen(s);
     }
     for (uint32_t i = 0;
          i < e->nodes && !t->pool.failed && !budget_expired(t->budget); i++) {
@@ -253,6 +321,7 @@ solve_release(struct solver *s)
         s->variables,   s->slots,         s->clauses,     s->words.items,
         s->given.items, s->trail.items,   s->marks.items, s->lits.items,
         s->why.items,   s->touched.items, s->current,     s->behind,
+        s->prior,       s->saw,
     };
 
     for (size_t i = 0; i < ARRAY_LEN(arrays); i++) {
@@ -297,6 +366,10 @@ solve_once(struct txn_case *t, const struct txn_reads *reads, unsigned kinds,
 
     s.current = txn_pool_alloc(&t->pool, t->key_count, sizeof(*s.current));
     s.behind = txn_pool_alloc(&t->pool, versions, sizeof(*s.behind));
+    s.prior = txn_pool_alloc(&t->pool, t->write_count, sizeof(*s.prior));
+    if (reads->same != NULL) {
+        s.saw = txn_pool_alloc(&t->pool, t->op_count, sizeof(*s.saw));
+    }
     s.sight = sight_new(&s);
     if (events_init(&s.events, t, kinds, before) && !t->pool.failed) {
         result = solve_run(&s);

@@ -22,7 +22,8 @@ struct solve_variable {
                           with SOLVE_SAW, and the start that saw it */
     uint32_t watch[2]; /* by literal: clauses that watch it */
     uint32_t depth, reason;
-    int8_t value; /* 1, -1; 0: open */
+    uint32_t near; /* the event to which a version is best close */
+    int8_t value;  /* 1, -1; 0: open */
     bool marked;
 };
 
@@ -33,6 +34,7 @@ struct solve_clause {
     uint32_t first, count; /* literals, in 'words'; the first two are watched */
     uint32_t why, why_count; /* of a learnt one clauses, else transactions */
     uint32_t next[2];
+    uint32_t kept; /* the literal that the order obeyed last */
 };
 
 struct solver {
@@ -52,6 +54,10 @@ struct solver {
     /* Replaying: */
     uint32_t *current; /* per key: the version that is there */
     uint32_t *behind;  /* per version: what replaced it */
+    uint32_t *prior;   /* and what it replaced */
+    /* Per micro-operation, if values repeat: the true literal that says which
+     * version it saw, or TXN_NONE. */
+    uint32_t *saw;
     uint32_t round;
     const uint32_t *before; /* per transaction: what its process ran before */
     struct sight *sight;    /* at read atomic and causal; else NULL */
@@ -93,14 +99,20 @@ enum solve_result solve_satisfy(struct solver *s);
  * 'seen' has room for all clauses. */
 void solve_blame(struct solver *s, bool *seen, bool *blamed);
 
+/* ---- txn-solve.c ---- */
+
+/* Adds to 'lits' that the reader saw this version, for each one with the value
+ * that real time leaves it; and to 'why' who rules the others out.  The order
+ * has been run up to the reader. */
+void solve_sources(struct solver *s, uint32_t reader, uint32_t op);
+
 /* ---- txn-sight.c ---- */
 
 /* NULL at other levels, or without memory. */
 struct sight *sight_new(struct solver *s);
 void sight_free(struct sight *v);
 
-/* Before each run of the order, and then for each transaction in its turn. */
-void sight_begin(struct sight *v);
+/* For each transaction in its turn, while the order is run. */
 void sight_look(struct sight *v, uint32_t reader);
 
 /* After a run that broke nothing: fills ret->sources. */

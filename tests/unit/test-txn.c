@@ -651,9 +651,15 @@ test_register_repeated(void)
                                     "2 6-7 rx1"},
               4) &&
           last.verdict == VERDICT_INVALID && core_stands(history, &last));
-    /* Without the second writer it would seem that sessions are broken. */
-    CHECK_INT(last.core_count, 4);
-    CHECK(strstr(last.headline, "-process") == NULL);
+    CHECK(strstr(last.headline, "G-single-realtime,") != NULL);
+    CHECK(
+        !is("rw-register", NULL,
+            (const char *const[]){"0 0-1 wx1 wa1", "1 2-9 ry1 wx1", "0 3-4 wx2",
+                                  "2 5-6 rx1", "0 7-8 wy1", "2 10-11 wx1"},
+            6) &&
+        last.verdict == VERDICT_INVALID && core_stands(history, &last));
+    /* The second may have written what was read, but for its own read. */
+    CHECK(last.core_count == 4 && last.core[0] == 1 && last.core[3] == 4);
     CHECK(!is("rw-register:si", NULL,
               (const char *const[]){"0 0-9 wx1 wy1", "1 1-8 wx1 wy1",
                                     "2 2-7 rx1 ry_"},
