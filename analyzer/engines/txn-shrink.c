@@ -303,7 +303,8 @@ txn_shrink(struct txn_shrink *s, const struct problem *p, struct decision *d)
     txn_shrink_twins(s, p, &writers);
     txn_shrink_begin(s, p, d);
     txn_shrink_passes(s);
-    if (s->count < d->core_count && txn_shrink_left_is_invalid(s, &again)) {
+    if ((s->count < d->core_count || txn_shrink_is_nameless(d)) &&
+        txn_shrink_left_is_invalid(s, &again)) {
         txn_shrink_words(s, d, &again);
     }
     if (s->writers != NULL && txn_shrink_is_nameless(d)) {
@@ -323,19 +324,15 @@ txn_shrink_holds(struct txn_shrink *s, const struct problem *p,
                  enum txn_base base, enum txn_order order, const char **ret)
 {
     struct decision d = {.verdict = VERDICT_UNKNOWN};
-    unsigned i = LEVEL_COUNT;
+    enum txn_level level = txn_level_with(base, order);
 
-    while (i-- > 0) {
-        const struct txn_level_info *l = txn_level_info((enum txn_level)i);
-
-        if (l->base == base && l->order == order) {
-            *ret = l->name;
-            txn_shrink_run(s, p, (enum txn_level)i, false, &d);
-            if (d.verdict == VERDICT_UNKNOWN && s->undecided == NULL) {
-                s->undecided = l->name;
-            }
-            break;
-        }
+    if (level == LEVEL_COUNT) {
+        return false;
+    }
+    *ret = txn_level_info(level)->name;
+    txn_shrink_run(s, p, level, false, &d);
+    if (d.verdict == VERDICT_UNKNOWN && s->undecided == NULL) {
+        s->undecided = *ret;
     }
     bool holds = d.verdict == VERDICT_VALID;
     decision_release(&d);
@@ -387,6 +384,55 @@ txn_shrink_left(struct txn_shrink *s, const struct problem *p,
     memcpy(d->headline, text, strlen(text) + 1);
 }
 
+/* Whether a level with real time, as strong or stronger, has an order that will
+ * do for this one.  The strongest leaves the least to choose. */
+static bool
+txn_shrink_timed(struct txn_shrink *s, const struct problem *p,
+                 struct decision *ret)
+{
+    enum txn_base least = txn_level_info(s->level)->base;
+    uint32_t wrong;
+
+    for (unsigned base = BASE_SERIAL; base >= least; base--) {
+        enum txn_level timed = txn_level_with(base, ORDER_REAL_TIME);
+
+        if (timed == s->level || txn_level_has_snapshots(timed) !=
+                                     txn_level_has_snapshots(s->level)) {
+            continue;
+        }
+        decision_release(ret);
+        txn_shrink_run(s, p, timed, false, ret);
+        if (ret->verdict == VERDICT_VALID &&
+            txn_replay(p, s->level, ret, s->budget, &wrong)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A search with much to choose may lose its way among orders that no system
+ * would produce: when it is not quick, stronger levels are tried first. */
+static void
+txn_shrink_decide(struct txn_shrink *s, const struct problem *p,
+                  struct decision *ret)
+{
+    uint64_t steps = SHRINK_STEPS + SHRINK_STEPS_PER_CALL * (uint64_t)p->count;
+
+    if (s->level != LEVEL_READ_UNCOMMITTED &&
+        s->level != LEVEL_STRICT_SERIALIZABLE &&
+        s->level != LEVEL_STRONG_SNAPSHOT_ISOLATION) {
+        s->steps_max = steps / 4;
+        txn_shrink_run(s, p, s->level, true, ret);
+        s->steps_max = 4 * steps;
+        if (ret->verdict != VERDICT_UNKNOWN || txn_shrink_timed(s, p, ret)) {
+            return;
+        }
+        decision_release(ret);
+    }
+    s->steps_max = 0;
+    txn_shrink_run(s, p, s->level, true, ret);
+}
+
 void
 txn_shrunk(txn_judge *judge, const struct problem *p, struct budget *b,
            struct decision *ret)
@@ -396,7 +442,7 @@ txn_shrunk(txn_judge *judge, const struct problem *p, struct budget *b,
                            .budget = b,
                            .calls = p->calls};
 
-    txn_shrink_run(&s, p, s.level, true, ret);
+    txn_shrink_decide(&s, p, ret);
     if (ret->verdict == VERDICT_INVALID) {
         s.steps_max = 2 * b->steps + SHRINK_STEPS +
                       SHRINK_STEPS_PER_CALL * (uint64_t)p->count;

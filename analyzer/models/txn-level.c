@@ -22,6 +22,17 @@ txn_level_info(enum txn_level level)
     return &txn_levels[level];
 }
 
+enum txn_level
+txn_level_with(enum txn_base base, enum txn_order order)
+{
+    for (unsigned i = LEVEL_COUNT; i-- > 0;) {
+        if (txn_levels[i].base == base && txn_levels[i].order == order) {
+            return (enum txn_level)i;
+        }
+    }
+    return LEVEL_COUNT;
+}
+
 bool
 txn_level_parse(const char *name, enum txn_level *ret)
 {

@@ -88,6 +88,9 @@ txn_level_has_snapshots(enum txn_level level)
     return base == BASE_PREFIX || base == BASE_SNAPSHOT;
 }
 
+/* LEVEL_COUNT: there is no such level. */
+enum txn_level txn_level_with(enum txn_base base, enum txn_order order);
+
 /* By name or alias; false: there is none. */
 bool txn_level_parse(const char *name, enum txn_level *ret);
 

@@ -1088,6 +1088,7 @@ struct store {
     bool lists, serial;
     struct store_state now;
     uint32_t commits, written[STORE_KEYS], next_value;
+    uint32_t txns, values; /* how many; values 0: all differ */
     struct store_client {
         uint32_t call; /* plus one; 0: idle */
         bool begun, ended, failed;
@@ -1116,8 +1117,10 @@ store_begin(struct store *s, struct store_client *c)
         words[count + 1] = key;
         if (rng_chance(&s->rng, 0.5)) {
             words[count] = s->lists ? TXN_APPEND : TXN_WRITE;
-            words[count + 2] = ++s->next_value;
-            values[s->lists ? *n : 0] = s->next_value;
+            words[count + 2] = s->values == 0
+                                   ? ++s->next_value
+                                   : (uint32_t)rng_below(&s->rng, s->values);
+            values[s->lists ? *n : 0] = words[count + 2];
             *n = s->lists ? *n + 1 : 1;
             c->wrote[key] = true;
             count += 3;
@@ -1169,7 +1172,7 @@ store_answer(struct store *s, struct store_client *c)
 {
     uint32_t call = c->call - 1;
 
-    if (rng_chance(&s->rng, 0.1)) {
+    if (rng_chance(&s->rng, s->values == 0 ? 0.1 : 0.005)) {
         store_open(s, call);
     } else {
         s->calls->complete[call] = s->rank++;
@@ -1188,7 +1191,7 @@ store_step(struct store *s)
     struct store_client *c = &s->clients[process];
 
     if (c->call == 0) {
-        if (s->calls->count == STORE_TXNS)
+        if (s->calls->count == s->txns)
             return;
         c->call =
             1 + calls_append(s->calls, TXN_DONE, process, s->rank++, CALL_OPEN);
@@ -1207,7 +1210,7 @@ store_step(struct store *s)
 }
 
 static struct calls *
-store_calls(uint64_t seed, const char *model)
+store_calls(uint64_t seed, const char *model, uint32_t txns, uint32_t values)
 {
     struct store *s = xcalloc(1, sizeof(*s));
     struct calls *c = calls_new_raw(model_find(model));
@@ -1217,7 +1220,9 @@ store_calls(uint64_t seed, const char *model)
     s->lists = model[0] == 'l';
     s->serial = txn_level_info(level)->base == BASE_SERIAL;
     s->calls = c;
-    for (uint32_t i = 0; i < 8 * STORE_TXNS; i++)
+    s->txns = txns;
+    s->values = values;
+    for (uint32_t i = 0; i < 8 * txns; i++)
         store_step(s);
     c->rank_count = s->rank;
     free(s);
@@ -1232,7 +1237,7 @@ correct_level(const char *model)
 
     for (uint64_t seed = first; seed < first + count; seed++) {
         forget();
-        history = store_calls(seed, model);
+        history = store_calls(seed, model, STORE_TXNS, 0);
         judge(history, &last);
         if (last.verdict != VERDICT_VALID) {
             printf("# seed %llu\n", (unsigned long long)seed);
@@ -1255,6 +1260,46 @@ test_random_correct(void)
         snprintf(name, sizeof(name), "rw-register:%s", level);
         correct_level(name);
     }
+}
+
+/* Returns the steps that it took. */
+static uint64_t
+judge_within(const struct calls *c, uint64_t steps, struct decision *ret)
+{
+    struct problem p = {.calls = c, .count = c->count, .key = VALUE_ABSENT};
+    struct budget b = {.clock = clock_monotonic(),
+                       .deadline_ns = INT64_MAX,
+                       .memory_bytes = 64 << 20,
+                       .steps_max = steps};
+
+    engine_decide(c->model->exact[0], &p, &b, ret);
+    return b.steps;
+}
+
+/* Five values in thousands of writes: each level is decided, and an invalid
+ * history does not take all that it is given. */
+static void
+test_few_values(void)
+{
+    const uint64_t steps = 100000000;
+    unsigned wrong = 0;
+    char name[80];
+
+    for (unsigned i = 0; i < LEVEL_COUNT; i++) {
+        snprintf(name, sizeof(name), "rw-register:%s",
+                 txn_level_info((enum txn_level)i)->name);
+        forget();
+        history = store_calls(i, name, 2000, 5);
+        printf("# %s: %llu steps\n", name,
+               (unsigned long long)judge_within(history, steps, &last));
+        wrong += last.verdict != VERDICT_VALID;
+    }
+    CHECK_INT(wrong, 0);
+    forget();
+    history = store_calls(1, "rw-register:si", 2000, 5);
+    history->model = model_find("rw-register:strict");
+    CHECK(judge_within(history, steps, &last) < steps);
+    CHECK(last.verdict == VERDICT_INVALID && last.core_count < 20);
 }
 
 #define LAG_KEYS 50
@@ -1429,6 +1474,7 @@ main(void)
     RUN(test_core_at_prefix);
     RUN(test_random_repeated);
     RUN(test_random_correct);
+    RUN(test_few_values);
     RUN(test_lagging_readers);
     char root[1024];
     if (corpus_root(root) != NULL)
