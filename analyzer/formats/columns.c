@@ -139,7 +139,7 @@ columns_begin(struct columns *c, const char *line)
     snprintf(c->header, sizeof(c->header), "%s", line);
     count = columns_split(c->header, c->separator, c->names, COLUMNS_MAX);
     for (unsigned i = 0; i < count; i++) {
-        c->names[i] = cell_trim(c->names[i]);
+        c->names[i] = cell_trim(cell_trim(c->names[i])); /* in quotes, too */
         known |=
             names_have("type event f function op operation value", c->names[i]);
     }

@@ -52,6 +52,10 @@ plume_parse(const char *line, size_t len, struct plume_line *ret)
 static unsigned
 plume_sniff(const char *bytes, size_t len, const char *path)
 {
+    while (len > 0 && strchr(" \t\r\n", *bytes) != NULL) {
+        bytes++;
+        len--;
+    }
     const char *newline = memchr(bytes, '\n', len);
     size_t n = newline == NULL ? len : (size_t)(newline - bytes);
     struct plume_line ignored;
@@ -94,7 +98,7 @@ plume_read(struct input *in, struct record_file *ret, record_sink *sink,
     ret->model = SESSIONS_MODEL;
     ret->from_empty = true;
     while ((status = input_line(in, &line, &len, &number, err)) > 0) {
-        if (len == 0)
+        if (len == strspn(line, " \t"))
             continue;
         if (!plume_parse(line, len, &l))
             status = input_error(in, number, err,

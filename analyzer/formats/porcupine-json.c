@@ -25,6 +25,7 @@
  */
 #include "config.h"
 
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -131,12 +132,21 @@ time_of(const struct tree *t, long double *ret)
 
     if (t != NULL && t->kind == TREE_STRING && t->count > 0) {
         *ret = strtold(t->text, &end);
-        return *end == '\0' || time_of_date(t->text, ret);
+        return *end == '\0' ? !isnan(*ret) : time_of_date(t->text, ret);
     }
     if (t == NULL || (t->kind != TREE_REAL && !tree_whole(t, &n)))
         return false;
     *ret = t->kind == TREE_REAL ? (long double)t->real : (long double)n;
-    return true;
+    return !isnan(*ret);
+}
+
+/* null, NaN, "N/A", "never": what people write where there is no time. */
+static bool
+is_no_time(const struct tree *t)
+{
+    return is_nil(t) || t->kind == TREE_BOOL || t->kind == TREE_REAL ||
+           ((t->kind == TREE_STRING || t->kind == TREE_KEYWORD) &&
+            strpbrk(t->text, "0123456789") == NULL);
 }
 
 /* A call that never returned has no time, or the last one there is. */
@@ -151,6 +161,8 @@ read_operation(struct operations *all, const struct tree *t, uint64_t line)
 
     if (!time_of(call, &o->begin))
         return "an operation needs the time of its call";
+    if (!time_of(end, &o->end) && !is_no_time(end))
+        return "the time of its return is neither a number nor a date";
     if (client != NULL && !tree_whole(client, &o->client) &&
         client->kind == TREE_STRING)
         op_map_named_process(client->text, &all->scratch, &o->client);

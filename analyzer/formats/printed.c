@@ -446,7 +446,10 @@ printed_yaml(struct parse *ps, const char **ret_start, struct tree *ret,
     if (strncmp(ps->p, "---", 3) != 0)
         return false;
     ps->p += strcspn(ps->p, "\n");
-    if (yaml_line(ps) != 0 || printed_name(ps->p, &name) == NULL)
+    column = yaml_line(ps);
+    if (column != SIZE_MAX && yaml_is_item(ps->p + column))
+        return printed_yaml(ps, ret_start, ret, ret_status);
+    if (column != 0 || printed_name(ps->p, &name) == NULL)
         return false;
     *ret_status = yaml_block(ps, 0, ret, 0);
     return true;
