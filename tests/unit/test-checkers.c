@@ -715,6 +715,23 @@ test_linearizable_searches_what_does_not_replay(void)
 }
 
 /* Without positions every order that keeps real time is tried. */
+/* The table of leases is asked before the bucket of the deadline. */
+static void
+test_linearizable_knows_which_table_is_full(void)
+{
+    for (int bucket = 0; bucket < 2; bucket++) {
+        begin("{'positions':'total','limits':{'reservations':1,'bucket':1}}");
+        reserve(1, 10, 3, AT(1, 3), 3, 0);
+        done(&b, 1, 11, "reserve", "{'resource':8,'holder':3,'ttl':5}",
+             AT(1, 4),
+             bucket ? "{'code':'expiration_index_full','slot':0}"
+                    : "{'code':'reservation_table_full','slot':0}");
+        judge(&b, NULL);
+        CHECK_STR(verdict_of(&b, "linearizable"), bucket ? "invalid" : "valid");
+        builder_release(&b);
+    }
+}
+
 static void
 test_linearizable_without_positions(void)
 {
@@ -957,6 +974,7 @@ main(void)
     RUN(test_bundle_atomicity);
     RUN(test_retired_vs_not_found);
     RUN(test_linearizable_searches_what_does_not_replay);
+    RUN(test_linearizable_knows_which_table_is_full);
     RUN(test_linearizable_without_positions);
     RUN(test_linearizable_believes_no_wrong_position);
     return tap_done();
