@@ -105,8 +105,8 @@ corrupt_late(struct calls *c, struct rng *rng)
 }
 
 static enum verdict
-decide(const struct bench *b, const struct calls *c, double *ret_s,
-       size_t *ret_bytes)
+decide(const struct bench *b, const struct engine_ops *e, const struct calls *c,
+       double *ret_s, size_t *ret_bytes)
 {
     struct clock *clock = clock_monotonic();
     struct budget budget = {.clock = clock,
@@ -116,7 +116,7 @@ decide(const struct bench *b, const struct calls *c, double *ret_s,
     struct decision d;
     double begin = cpu_s();
 
-    engine_decide(&engine_portfolio, &p, &budget, &d);
+    engine_decide(e, &p, &budget, &d);
     *ret_s = cpu_s() - begin;
     *ret_bytes = d.peak_bytes;
     enum verdict v = d.verdict;
@@ -146,10 +146,84 @@ bench_register(const struct bench *b, const struct target *t, uint32_t count,
         rng_init(&rng, 1);
         corrupt_late(c, &rng);
     }
-    enum verdict v = decide(b, c, &seconds, &bytes);
+    enum verdict v = decide(b, &engine_portfolio, c, &seconds, &bytes);
     bytes += count >= 1000000 ? calls_bytes(c) : 0;
     calls_free(c);
     print_row(t, verdict_name(v), seconds, (double)bytes);
+}
+
+/* Whether an exact engine is needed: the first of these histories that it
+ * decides and the general search does not. */
+static void
+bench_needed(const struct bench *b, const struct random_model *m,
+             const struct engine_ops *e)
+{
+    static const struct random_options shapes[] = {
+        {.calls = 20000, .clients = 4, .values = 5, .crashes = 0},
+        {.calls = 20000, .clients = 10, .values = 0, .crashes = 20},
+        {.calls = 20000, .clients = 50, .values = 0, .crashes = 0},
+        {.calls = 20000, .clients = 50, .values = 5, .crashes = 200},
+        {.calls = 1000000, .clients = 100, .values = 0, .crashes = 0},
+    };
+    char found[128] = "none";
+
+    for (size_t i = 0; i < 2 * ARRAY_LEN(shapes); i++) {
+        const struct random_options *o = &shapes[i / 2];
+        CLEANUP(calls_free_p) struct calls *c = random_calls(m, o);
+        struct problem p = {c, NULL, c->count, VALUE_ABSENT};
+        enum verdict v = VERDICT_UNKNOWN;
+        double own_s, general_s;
+        struct rng rng;
+        size_t bytes;
+
+        rng_init(&rng, 1);
+        if (i % 2 == 1) {
+            random_calls_corrupt(m, c, &rng);
+        }
+        if (e->applies == NULL || e->applies(&p)) {
+            v = decide(b, e, c, &own_s, &bytes);
+        }
+        if (v != VERDICT_UNKNOWN && decide(b, &engine_portfolio, c, &general_s,
+                                           &bytes) == VERDICT_UNKNOWN) {
+            snprintf(found, sizeof(found),
+                     "%u calls, %u clients, %u crashes, %s values: %s in %.0f "
+                     "ms, not in %.1f s",
+                     o->calls, o->clients, o->crashes,
+                     o->values == 0 ? "unique" : "5", verdict_name(v),
+                     own_s * 1e3, general_s);
+            break;
+        }
+    }
+    printf("9 | what only %s decides of %s | %s | one | - | -\n", e->name,
+           m->ops->name, found);
+    fflush(stdout);
+}
+
+/* As workloads call: elements are added and asked for. */
+static void
+set_draw(struct random_calls *g, struct random_client *client, struct call *ret)
+{
+    do {
+        random_set_draw(g, client, ret);
+    } while (ret->function != SET_ADD && ret->function != SET_CONTAINS);
+}
+
+static void
+bench_all_needed(const struct bench *b)
+{
+    static const char *const names[] = {
+        "register",    "fifo-queue", "stack",         "set",
+        "fenced-lock", "counter",    "multi-register"};
+
+    for (size_t i = 0; i < ARRAY_LEN(names) && row_wanted(b, "9"); i++) {
+        struct random_model m = *random_model_find(names[i]);
+
+        m.draw = m.ops == &model_set ? set_draw : m.draw;
+        for (const struct engine_ops *const *e = m.ops->exact; *e != NULL;
+             e++) {
+            bench_needed(b, &m, *e);
+        }
+    }
 }
 
 /* ---- the files of others ---- */
@@ -313,5 +387,6 @@ main(int argc, char **argv)
     bench_etcd(&b);
     bench_kv(&b);
     bench_generated(&b);
+    bench_all_needed(&b);
     return 0;
 }
