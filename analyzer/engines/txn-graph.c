@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analyzer/column.h"
 #include "analyzer/engines/exact.h"
 #include "analyzer/engines/txn-graph.h"
 #include "harness/base/arena.h"
@@ -57,7 +56,7 @@ txn_pool_alloc(struct txn_pool *pool, size_t count, size_t size)
         pool->failed = true;
         return NULL;
     }
-    block->p = column_resize(NULL, 0, bytes);
+    block->p = xcalloc(1, bytes);
     block->bytes = bytes;
     return block->p;
 }
@@ -78,7 +77,7 @@ txn_pool_grow(struct txn_pool *pool, void *p, size_t bytes)
         pool->failed = true;
         return NULL;
     }
-    block->p = column_resize(p, block->bytes, bytes);
+    block->p = xrealloc(p, bytes);
     block->bytes = bytes;
     return block->p;
 }
@@ -93,7 +92,7 @@ txn_pool_free(struct txn_pool *pool, void *p)
 
     assert(block != NULL);
     budget_give(pool->budget, block->bytes);
-    column_free(p, block->bytes);
+    free(p);
     block->p = NULL;
     block->bytes = 0;
 }

@@ -611,6 +611,32 @@ replay_event(struct replay *r, uint32_t call, uint32_t place)
     return replay_in_time(r, call, false) && replay_commit(r, call, place);
 }
 
+/* Calls and their cells lie far apart: what the next ones need is fetched. */
+static void
+replay_fetch(const struct replay *r, uint32_t place)
+{
+    const struct calls *c = r->c;
+    struct txn_op op;
+
+    if (place + 8 >= r->decision->order_count || c->lists == NULL) {
+        return;
+    }
+    __builtin_prefetch(&c->list[r->order[place + 8]]);
+    __builtin_prefetch(&c->lists[c->list[r->order[place + 4]]]);
+    __builtin_prefetch(&c->lists[c->list[r->order[place + 4]]] + 16);
+    for (uint32_t at = 0; r->level->base < BASE_PREFIX &&
+                          txn_next(c, r->order[place + 2], &at, &op);) {
+        uint64_t key = (uint64_t)op.key << 32;
+
+        __builtin_prefetch(
+            &r->slots[replay_hash(key | VALUE_ABSENT) & r->mask]);
+        __builtin_prefetch(
+            &r->slots[replay_hash(key |
+                                  (op.count > 0 ? op.elements[0] : op.value)) &
+                      r->mask]);
+    }
+}
+
 bool
 txn_replay(const struct problem *p, enum txn_level level,
            const struct decision *d, struct budget *b, uint32_t *ret_call)
@@ -655,6 +681,7 @@ txn_replay(const struct problem *p, enum txn_level level,
     replay_more_slots(&r);
     for (uint32_t i = 0; fits && i < d->order_count; i++) {
         *ret_call = d->order[i];
+        replay_fetch(&r, i);
         fits = !budget_expired(b) && replay_event(&r, d->order[i], i);
     }
     for (uint32_t i = 0; fits && i < p->count; i++) {
