@@ -93,8 +93,7 @@ check-e2e: all $(check_PROGRAMS)
 # printed).
 NIGHTLY_TRIALS = 100000
 NIGHTLY_SCHEDULES = 100000
-NIGHTLY_LOCAL_TESTS = test-fault-fabric tests/e2e/shrink.sh \
-	tests/integration/mongodb.sh
+NIGHTLY_LOCAL_TESTS = test-fault-fabric tests/integration/mongodb.sh
 NIGHTLY_TESTS = test-engines test-exact-register test-exact-queue \
 	test-exact-set test-exact-screens test-exact-logs test-txn \
 	test-platter-model \

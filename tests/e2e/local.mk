@@ -28,8 +28,9 @@ NIGHTLY_E2E_TESTS = $(DRIVER_TESTS) \
 	%D%/run-mixes.sh \
 	%D%/run-plan.sh \
 	%D%/run-planted-bug.sh \
-	%D%/run-power-cut.sh
-EXTRA_DIST += $(E2E_TESTS) $(NIGHTLY_E2E_TESTS) %D%/shrink.sh %D%/bug-matrix \
+	%D%/run-power-cut.sh \
+	%D%/shrink.sh
+EXTRA_DIST += $(E2E_TESTS) $(NIGHTLY_E2E_TESTS) %D%/bug-matrix \
 	%D%/fault-pairs %D%/disk-error-once.yaml %D%/twelve-faults.yaml \
 	tests/lib/fault-rows.sh tests/lib/guest.sh tests/lib/tap.sh
 
