@@ -17,7 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analyzer/engines/txn-case.h"
+#include "analyzer/engines/txn-run.h"
 #include "harness/base/arena.h"
 
 /* Per key. */
@@ -1092,7 +1092,7 @@ static void
 list_append_decide(const struct problem *p, struct budget *b,
                    struct decision *ret)
 {
-    txn_shrunk(list_append_judge, p, b, ret);
+    txn_decide(list_append_judge, p, b, ret);
 }
 
 const struct engine_ops engine_list_append = {

@@ -40,6 +40,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/txn-infer.c \
 	%D%/txn-orders.c \
 	%D%/txn-replay.c \
+	%D%/txn-run.c %D%/txn-run.h \
 	%D%/txn-shrink.c \
 	%D%/txn-sight.c \
 	%D%/txn-solve.c %D%/txn-solve.h %D%/txn-solver.h \

@@ -18,7 +18,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "analyzer/engines/txn-case.h"
+#include "analyzer/engines/txn-run.h"
 #include "analyzer/engines/txn-solve.h"
 #include "analyzer/engines/txn-writers.h"
 
@@ -575,7 +575,7 @@ static void
 rw_register_decide(const struct problem *p, struct budget *b,
                    struct decision *ret)
 {
-    txn_shrunk(rw_register_judge, p, b, ret);
+    txn_decide(rw_register_judge, p, b, ret);
 }
 
 const struct engine_ops engine_rw_register = {

@@ -214,15 +214,6 @@ void txn_case_cycle(struct txn_case *t, const struct txn_cycle *cycle,
 void txn_infer(struct txn_case *t, const struct txn_reads *reads,
                unsigned kinds);
 
-/* An engine: decides, or returns false when memory or time is out. */
-typedef bool txn_judge(struct txn_case *t, struct decision *ret);
-
-/* txn-shrink.c: runs the engine at the model's level.  Of an INVALID it makes
- * the core as small as it gets, by running the engine on parts of it, and finds
- * out which levels hold. */
-void txn_shrunk(txn_judge *judge, const struct problem *p, struct budget *b,
-                struct decision *ret);
-
 /*
  * VALID with an order of transactions, of which those stay that happened
  * (committed, or seen by one that is); where the level knows snapshots, of

@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "analyzer/engines/txn-run.h"
 #include "analyzer/engines/txn-writers.h"
 #include "harness/base/arena.h"
 
@@ -22,51 +23,18 @@
  * cycles are small, those without a cycle may be the whole history. */
 #define SHRINK_CALLS_MAX 1000000
 #define SHRINK_CALLS_PER_CALL 16
-/* What a part of the history, or another level, may cost beside twice what the
- * verdict did: either may be far harder, and only the words depend on it. */
-#define SHRINK_STEPS 10000000
-#define SHRINK_STEPS_PER_CALL 1000
 #define SHRINK_STEPS_AS_CALL 64 /* so many count as one more call judged */
 
 struct txn_shrink {
-    txn_judge *judge;
-    enum txn_level level;
+    struct txn_runner run;
     const struct calls *calls;
-    struct budget *budget;
     const struct decision *first;
     uint32_t *core, count, *rest;
     bool *twin; /* per call: others appended a value of it, too; or NULL */
-    const struct txn_writers *writers; /* where values of registers repeat */
     uint64_t judged, judged_max;
-    uint64_t steps_max;    /* of a run; 0: the budget alone ends it */
-    const char *undecided; /* the first level that took more */
-    bool any;              /* anomaly will do */
+    bool any; /* anomaly will do */
     bool stopped;
 };
-
-/* One run of the engine over a case of its own; *ret comes zeroed.  Without
- * 'words' an INVALID that no cheap look finds has no description. */
-static void
-txn_shrink_run(const struct txn_shrink *s, const struct problem *p,
-               enum txn_level level, bool words, struct decision *ret)
-{
-    struct budget *b = s->budget;
-    uint64_t given = b->steps_max;
-    struct txn_case t;
-
-    if (s->steps_max != 0 && (given == 0 || b->steps + s->steps_max < given)) {
-        b->steps_max = b->steps + s->steps_max;
-    }
-    bool whole = txn_case_init(&t, p, b, level, words);
-    t.writers = p->count < p->calls->count ? s->writers : NULL;
-    if (!whole || !s->judge(&t, ret)) {
-        txn_case_give_up(&t, ret);
-    }
-    ret->steps = t.op_count;
-    ret->peak_bytes = b->peak_bytes;
-    b->steps_max = given;
-    txn_case_release(&t);
-}
 
 /* How much of the headline is the anomaly's name, with a comma. */
 static size_t
@@ -95,7 +63,7 @@ txn_shrink_without(struct txn_shrink *s, uint32_t from, uint32_t count)
                         .count = s->count - count,
                         .key = VALUE_ABSENT};
     struct decision d = {.verdict = VERDICT_UNKNOWN};
-    uint64_t steps = s->budget->steps;
+    uint64_t steps = s->run.budget->steps;
     bool same;
 
     for (uint32_t i = from; s->twin != NULL && i < from + count; i++) {
@@ -104,15 +72,15 @@ txn_shrink_without(struct txn_shrink *s, uint32_t from, uint32_t count)
         }
     }
     s->judged += s->count;
-    if (s->judged > s->judged_max || budget_expired(s->budget)) {
+    if (s->judged > s->judged_max || budget_expired(s->run.budget)) {
         s->stopped = true;
         return false;
     }
     memcpy(s->rest, s->core, from * sizeof(*s->rest));
     memcpy(s->rest + from, s->core + from + count,
            (s->count - from - count) * sizeof(*s->rest));
-    txn_shrink_run(s, &p, s->level, !s->any, &d);
-    s->judged += (s->budget->steps - steps) / SHRINK_STEPS_AS_CALL;
+    txn_run(&s->run, &p, s->run.level, !s->any, &d);
+    s->judged += (s->run.budget->steps - steps) / SHRINK_STEPS_AS_CALL;
     same = s->any ? d.verdict == VERDICT_INVALID : txn_shrink_same(s, &d);
     decision_release(&d);
     if (same) {
@@ -189,7 +157,7 @@ txn_shrink_twins(struct txn_shrink *s, const struct problem *p,
     bool repeats = false;
     struct txn_case t;
 
-    if (txn_case_init(&t, p, s->budget, s->level, false)) {
+    if (txn_case_init(&t, p, s->run.budget, s->run.level, false)) {
         for (uint32_t i = 0; i < t.write_count; i++) {
             repeats |= t.writes[i].ambiguous || t.writes[i].value == VALUE_NIL;
         }
@@ -198,8 +166,8 @@ txn_shrink_twins(struct txn_shrink *s, const struct problem *p,
         txn_writers_init(writers, &t);
         /* An anomaly with a name rests on no repeated value. */
         writers->by_time =
-            s->any && txn_level_info(s->level)->order == ORDER_REAL_TIME;
-        s->writers = writers;
+            s->any && txn_level_info(s->run.level)->order == ORDER_REAL_TIME;
+        s->run.writers = writers;
     } else if (repeats && t.ambiguous != TXN_NONE) {
         s->twin = xcalloc((size_t)p->calls->count + 1, sizeof(*s->twin));
         for (uint32_t i = 0; i < t.write_count; i++) {
@@ -222,10 +190,10 @@ txn_shrink_begin(struct txn_shrink *s, const struct problem *p,
     struct decision again = {.verdict = VERDICT_UNKNOWN};
 
     if (d->core_count > 0) {
-        txn_shrink_run(s, &core, s->level, false, &again);
+        txn_run(&s->run, &core, s->run.level, false, &again);
     }
     if ((again.verdict != VERDICT_INVALID || s->twin != NULL) &&
-        !budget_expired(s->budget) && d->core_count != 1) {
+        !budget_expired(s->run.budget) && d->core_count != 1) {
         free(d->core);
         d->core = xcalloc((size_t)p->count + 1, sizeof(*d->core));
         d->core_count = p->count;
@@ -244,7 +212,7 @@ txn_shrink_begin(struct txn_shrink *s, const struct problem *p,
 
 /* Judges what is left of the core, with words. */
 static bool
-txn_shrink_left_is_invalid(const struct txn_shrink *s, struct decision *ret)
+txn_shrink_describe(const struct txn_shrink *s, struct decision *ret)
 {
     struct problem core = {.calls = s->calls,
                            .members = s->core,
@@ -252,7 +220,7 @@ txn_shrink_left_is_invalid(const struct txn_shrink *s, struct decision *ret)
                            .key = VALUE_ABSENT};
 
     *ret = (struct decision){.verdict = VERDICT_UNKNOWN};
-    txn_shrink_run(s, &core, s->level, true, ret);
+    txn_run(&s->run, &core, s->run.level, true, ret);
     if (ret->verdict != VERDICT_INVALID) {
         decision_release(ret); /* no time */
         return false;
@@ -274,12 +242,12 @@ txn_shrink_example(struct txn_shrink *s, struct decision *d)
     size_t len = strlen(d->headline);
     struct decision one;
 
-    s->writers = NULL;
+    s->run.writers = NULL;
     s->any = true;
     s->stopped = false;
     s->judged = 0;
     txn_shrink_passes(s);
-    if (s->count < d->core_count && txn_shrink_left_is_invalid(s, &one)) {
+    if (s->count < d->core_count && txn_shrink_describe(s, &one)) {
         const char *words = strstr(one.headline, ": ");
 
         if (words != NULL) {
@@ -292,161 +260,29 @@ txn_shrink_example(struct txn_shrink *s, struct decision *d)
     }
 }
 
-static void
-txn_shrink(struct txn_shrink *s, const struct problem *p, struct decision *d)
+void
+txn_shrink(const struct txn_runner *run, const struct problem *p,
+           struct decision *d)
 {
+    struct txn_shrink shrink = {.run = *run,
+                                .calls = p->calls,
+                                .first = d,
+                                .any = txn_shrink_is_nameless(d)};
+    struct txn_shrink *s = &shrink;
     CLEANUP(txn_writers_release) struct txn_writers writers = {0};
     struct decision again;
 
-    s->first = d;
-    s->any = txn_shrink_is_nameless(d);
     txn_shrink_twins(s, p, &writers);
     txn_shrink_begin(s, p, d);
     txn_shrink_passes(s);
     if ((s->count < d->core_count || txn_shrink_is_nameless(d)) &&
-        txn_shrink_left_is_invalid(s, &again)) {
+        txn_shrink_describe(s, &again)) {
         txn_shrink_words(s, d, &again);
     }
-    if (s->writers != NULL && txn_shrink_is_nameless(d)) {
+    if (s->run.writers != NULL && txn_shrink_is_nameless(d)) {
         txn_shrink_example(s, d);
     }
-    s->writers = NULL;
     free(s->core);
     free(s->rest);
     free(s->twin);
-}
-
-/* ---- what holds ---- */
-
-/* Whether the whole is valid at another level. */
-static bool
-txn_shrink_holds(struct txn_shrink *s, const struct problem *p,
-                 enum txn_base base, enum txn_order order, const char **ret)
-{
-    struct decision d = {.verdict = VERDICT_UNKNOWN};
-    enum txn_level level = txn_level_with(base, order);
-
-    if (level == LEVEL_COUNT) {
-        return false;
-    }
-    *ret = txn_level_info(level)->name;
-    txn_shrink_run(s, p, level, false, &d);
-    if (d.verdict == VERDICT_UNKNOWN && s->undecided == NULL) {
-        s->undecided = *ret;
-    }
-    bool holds = d.verdict == VERDICT_VALID;
-    decision_release(&d);
-    return holds;
-}
-
-/* The strongest levels that hold, in the headline behind the one that does not:
- * one that honours less of an order, and one that asks less of the data. */
-static void
-txn_shrink_left(struct txn_shrink *s, const struct problem *p,
-                struct decision *d)
-{
-    const struct txn_level_info *level = txn_level_info(s->level);
-    char *behind = strstr(d->headline, ", so not ");
-    const char *names[2] = {NULL, NULL};
-    char text[2 * DECISION_HEADLINE_MAX];
-    CLEANUP(buf_release) struct buf holds = {.max = DECISION_HEADLINE_MAX};
-    unsigned count = 0;
-
-    for (unsigned o = level->order; o-- > 0 && count == 0;) {
-        count +=
-            txn_shrink_holds(s, p, level->base, (enum txn_order)o, &names[0]);
-    }
-    for (unsigned o = level->order + 1, before = count;
-         o-- > 0 && (count == 0 || o == level->order);) {
-        for (unsigned i = level->base; i-- > 0 && count == before;) {
-            count += txn_shrink_holds(s, p, (enum txn_base)i, (enum txn_order)o,
-                                      &names[count]);
-        }
-    }
-    if (behind == NULL || budget_expired(s->budget)) {
-        return;
-    }
-    behind += strlen(", so not ") + strlen(level->name);
-    buf_printf(&holds, "%s%s%s", count == 0 ? "" : names[0],
-               count > 1 ? " and " : "", count > 1 ? names[1] : "");
-    buf_puts(&holds, count > 1 ? " hold" : count > 0 ? " holds" : "");
-    if (s->undecided != NULL) {
-        buf_printf(&holds, "%s%s is undecided", count > 0 ? "; " : "",
-                   s->undecided);
-    } else if (count == 0) {
-        buf_puts(&holds, "no level allows it");
-    }
-    snprintf(text, sizeof(text), "%.*s (%s)%s", (int)(behind - d->headline),
-             d->headline, buf_text(&holds), behind);
-    if (strlen(text) >= DECISION_HEADLINE_MAX) {
-        memcpy(text + DECISION_HEADLINE_MAX - 4, "...", 4);
-    }
-    memcpy(d->headline, text, strlen(text) + 1);
-}
-
-/* Whether a level with real time, as strong or stronger, has an order that will
- * do for this one.  The strongest leaves the least to choose. */
-static bool
-txn_shrink_timed(struct txn_shrink *s, const struct problem *p,
-                 struct decision *ret)
-{
-    enum txn_base least = txn_level_info(s->level)->base;
-    uint32_t wrong;
-
-    for (unsigned base = BASE_SERIAL; base >= least; base--) {
-        enum txn_level timed = txn_level_with(base, ORDER_REAL_TIME);
-
-        if (timed == s->level || txn_level_has_snapshots(timed) !=
-                                     txn_level_has_snapshots(s->level)) {
-            continue;
-        }
-        decision_release(ret);
-        txn_shrink_run(s, p, timed, false, ret);
-        if (ret->verdict == VERDICT_VALID &&
-            txn_replay(p, s->level, ret, s->budget, &wrong)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* A search with much to choose may lose its way among orders that no system
- * would produce: when it is not quick, stronger levels are tried first. */
-static void
-txn_shrink_decide(struct txn_shrink *s, const struct problem *p,
-                  struct decision *ret)
-{
-    uint64_t steps = SHRINK_STEPS + SHRINK_STEPS_PER_CALL * (uint64_t)p->count;
-
-    if (s->level != LEVEL_READ_UNCOMMITTED &&
-        s->level != LEVEL_STRICT_SERIALIZABLE &&
-        s->level != LEVEL_STRONG_SNAPSHOT_ISOLATION) {
-        s->steps_max = steps / 4;
-        txn_shrink_run(s, p, s->level, true, ret);
-        s->steps_max = 4 * steps;
-        if (ret->verdict != VERDICT_UNKNOWN || txn_shrink_timed(s, p, ret)) {
-            return;
-        }
-        decision_release(ret);
-    }
-    s->steps_max = 0;
-    txn_shrink_run(s, p, s->level, true, ret);
-}
-
-void
-txn_shrunk(txn_judge *judge, const struct problem *p, struct budget *b,
-           struct decision *ret)
-{
-    struct txn_shrink s = {.judge = judge,
-                           .level = txn_level_of(p->calls->model),
-                           .budget = b,
-                           .calls = p->calls};
-
-    txn_shrink_decide(&s, p, ret);
-    if (ret->verdict == VERDICT_INVALID) {
-        s.steps_max = 2 * b->steps + SHRINK_STEPS +
-                      SHRINK_STEPS_PER_CALL * (uint64_t)p->count;
-        txn_shrink(&s, p, ret);
-        txn_shrink_left(&s, p, ret);
-    }
 }

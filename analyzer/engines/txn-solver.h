@@ -22,7 +22,7 @@ struct solve_variable {
                           with SOLVE_SAW, and the start that saw it */
     uint32_t watch[2]; /* by literal: clauses that watch it */
     uint32_t depth, reason;
-    uint32_t near; /* the event to which a version is best close */
+    uint32_t near; /* of several versions, try the nearest to this event */
     int8_t value;  /* 1, -1; 0: open */
     bool marked;
 };
@@ -103,7 +103,7 @@ void solve_blame(struct solver *s, bool *seen, bool *blamed);
 
 /* Adds to 'lits' that the reader saw this version, for each one with the value
  * that real time leaves it; and to 'why' who rules the others out.  The order
- * has been run up to the reader. */
+ * has been run at least up to the reader. */
 void solve_sources(struct solver *s, uint32_t reader, uint32_t op);
 
 /* ---- txn-sight.c ---- */
