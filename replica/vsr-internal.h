@@ -69,6 +69,10 @@ struct peer {
     uint64_t suspects_ns;
     struct vote vote;
     struct answer answer;
+    /* It fetches a snapshot, or the entries after it, and needs all that
+     * follows this index.  It is not waited for after fetch_ends_ns. */
+    uint64_t fetch_index;
+    uint64_t fetch_ends_ns;
 };
 
 struct read {
@@ -224,6 +228,8 @@ void vsr_on_view_notice(struct vsr *v, const struct vsr_message *m);
 void vsr_transfer_start(struct vsr *v, uint8_t peer, uint64_t from_index);
 void vsr_transfer_stop(struct vsr *v);
 void vsr_transfer_tick(struct vsr *v);
+/* The index, or a lower one if a peer that catches up still needs entries. */
+uint64_t vsr_transfer_spares(const struct vsr *v, uint64_t index);
 void vsr_on_get_entries(struct vsr *v, const struct vsr_message *m);
 void vsr_on_entries(struct vsr *v, const struct vsr_message *m);
 void vsr_on_get_snapshot(struct vsr *v, const struct vsr_message *m);

@@ -101,6 +101,29 @@ offer_snapshot(const struct vsr *v, struct vsr_message *answer)
     answer->snapshot = v->snapshot;
 }
 
+static void
+note_fetch(struct vsr *v, uint8_t peer, uint64_t index)
+{
+    v->peers[peer].fetch_index = index;
+    v->peers[peer].fetch_ends_ns =
+        v->now_ns + TRANSFER_RETRIES_MAX * v->config.retransmit_ns;
+}
+
+static bool
+is_fetching(const struct vsr *v, unsigned peer)
+{
+    return v->now_ns < v->peers[peer].fetch_ends_ns;
+}
+
+uint64_t
+vsr_transfer_spares(const struct vsr *v, uint64_t index)
+{
+    for (unsigned i = 0; i < v->config.replica_count; i++)
+        if (is_fetching(v, i) && v->peers[i].fetch_index < index)
+            index = v->peers[i].fetch_index;
+    return index;
+}
+
 /* Too far behind for entries: it would fall back further meanwhile.  Judged by
  * the snapshot, so that taking it is always progress. */
 static bool
@@ -120,12 +143,18 @@ vsr_on_get_entries(struct vsr *v, const struct vsr_message *m)
     a.prev = m->prev;
     a.commit = v->commit;
     a.index = v->op;
+    /* Who has just taken a snapshot gets entries, however many have come since:
+     * under load the next snapshot would be too old as well. */
+    bool follows_snapshot = is_fetching(v, m->from) &&
+                            m->prev.index >= v->peers[m->from].fetch_index;
+    if (follows_snapshot)
+        note_fetch(v, m->from, m->prev.index);
     if (m->prev.index > v->op) {
         a.result = VSR_TRANSFER_MISMATCH;
         a.hint = vsr_at(v, v->op);
     } else if (m->prev.index < v->base.index) {
         offer_snapshot(v, &a);
-    } else if (beyond_budget(v, m->prev.index)) {
+    } else if (!follows_snapshot && beyond_budget(v, m->prev.index)) {
         v->counters.catch_up_breaches++;
         offer_snapshot(v, &a);
     } else if (vsr_view_at(v, m->prev.index) != m->prev.view) {
@@ -152,10 +181,12 @@ vsr_on_get_snapshot(struct vsr *v, const struct vsr_message *m)
     a.session = m->session;
     a.offset = m->offset;
     a.prev = m->prev;
-    if (current)
+    if (current) {
         a.snapshot = m->snapshot;
-    else
+        note_fetch(v, m->from, m->snapshot.index);
+    } else {
         offer_snapshot(v, &a);
+    }
     vsr_send(v, &a);
 }
 

@@ -660,9 +660,9 @@ on_snapshot_taken(struct vsr *v, struct vsr_position position)
     uint64_t retain = v->config.retain_entries;
     if (v->op - v->base.index > v->config.log_entries_max / 2 ||
         v->bytes > v->config.log_bytes_max / 2)
-        retain = 0;
-    if (position.index > retain)
-        vsr_release(v, position.index - retain);
+        vsr_release(v, position.index);
+    else if (position.index > retain)
+        vsr_release(v, vsr_transfer_spares(v, position.index - retain));
 }
 
 static void

@@ -111,9 +111,11 @@ test_schedules_keep_every_rule(void)
 static void
 test_seeds_of_mended_bugs(void)
 {
-    /* A replica without its disk fetched snapshots that its peer had given up
-     * for an older one, for ever. */
-    static const uint64_t seeds[] = {1798205482};
+    /* In each, a replica without its disk fetched snapshots for ever. */
+    static const uint64_t seeds[] = {
+        1798205482, /* its peer had given them up for an older one */
+        1798267208, /* each was too old for entries by the time it had come */
+    };
 
     for (size_t i = 0; i < ARRAY_LEN(seeds); i++) {
         struct sim_report r;
