@@ -20,7 +20,7 @@ END
 begins() {
     "$ordeal" up --system ./kv || return
     for node in n1 n2 n3; do
-        "$ordeal" ssh $node -- 'stat -c %a /data/db/db; cat /data/db/db/id' | paste -s
+        "$ordeal" ssh "$node" -- 'stat -c %a /data/db/db; cat /data/db/db/id' | paste -s
     done | sort -u >"$1"
     "$ordeal" down
     cat "$1"
