@@ -16,9 +16,9 @@
 struct load {
     struct history_reader *reader;
     const struct format_ops *format;
-    bool sure; /* that the table understands it */
-    /* Of a run, of an allocator, or with 'run' of any history of ours.  NULL:
-     * it is another one, which a model judges alone. */
+    bool sure; /* the table is known to understand the history */
+    /* Histories of runs and of allocators get a table; with 'run', all of ours
+     * do.  For any other it is NULL, and a model judges alone. */
     struct table *table;
     /* Set by the caller, empty, and then finished.  NULL afterwards: the model
      * has to read the file by itself, and says what is wrong with it. */
