@@ -40,6 +40,9 @@
  * contradictions do not turn on that, and are found at the price of a history
  * without open calls; the last pass, which joins nothing, is the exact search.
  *
+ * A call that is supposed to be a maybe (window.h) is an open call that ends:
+ * at its answer each configuration goes on both with and without it.
+ *
  * Memory: configurations times live calls, and twelve bytes for each call in an
  * explanation that still lives, which share their beginnings (struct node).
  */
@@ -118,6 +121,12 @@ static const uint32_t breadths[] = {1, 16, 16, UINT32_MAX};
 #define NARROW_SPREAD 8u
 #define NARROW_OPEN 4u
 
+/* Configurations that a supposition may make: in all, so many more for each
+ * event, and within one answer. */
+#define SUPPOSED_STEPS_MAX 25000u
+#define SUPPOSED_STEPS_EVENT 25u
+#define SUPPOSED_WIDTH_MAX 4096u
+
 struct set {
     uint64_t *items;
     struct digest *digests;
@@ -158,16 +167,17 @@ struct search {
     uint32_t move_count, move_cap;
     uint64_t *fresh; /* pure calls invoked since the last pass */
     struct live_list buckets;
-    uint32_t bucket;     /* none below it has anything */
-    uint32_t target;     /* bit of the call that must be linearized */
-    uint64_t *candidate; /* room for one configuration, */
-    uint64_t *join;      /* and for what two have in common */
-    uint32_t passes;     /* that came to the end; the last one joins nothing */
-    bool joined;         /* in this pass */
-    bool dropped;        /* in this pass: that nothing is left is no proof */
-    uint32_t sure;       /* the event when it was first */
-    uint32_t proven;     /* the event that the passes before came to for sure */
-    uint32_t *order;     /* what a pass that joined found */
+    uint32_t bucket;       /* none below it has anything */
+    uint32_t target;       /* bit of the call that must be linearized, */
+    enum window_kind kind; /* and its kind */
+    uint64_t *candidate;   /* room for one configuration, */
+    uint64_t *join;        /* and for what two have in common */
+    uint32_t passes; /* that came to the end; the last one joins nothing */
+    bool joined;     /* in this pass */
+    bool dropped;    /* in this pass: that nothing is left is no proof */
+    uint32_t sure;   /* the event when it was first */
+    uint32_t proven; /* the event that the passes before came to for sure */
+    uint32_t *order; /* what a pass that joined found */
     uint32_t order_count;
     struct node **chunks;
     uint32_t chunk_count, chunk_cap, node_count, node_free;
@@ -726,9 +736,7 @@ eager(struct search *s, uint32_t state, uint64_t *bits)
 static bool
 target_done(const struct search *s, const uint64_t *bits)
 {
-    bool pure = s->target / 64 >= s->w->effect_words;
-
-    return bit_get(bits, s->target) != pure;
+    return bit_get(bits, s->target) != (s->kind == WINDOW_PURE);
 }
 
 static uint32_t
@@ -881,7 +889,7 @@ premature(struct search *s, const struct configuration *c, struct move m,
 {
     uint32_t calls[LATE_MAX + 1], late = c->late, node = c->node;
     uint32_t base = c->base;
-    bool pure = s->target / 64 >= s->w->effect_words;
+    bool pure = s->kind == WINDOW_PURE;
 
     if (s->reach.apart == NULL || late == 0 || late > LATE_MAX ||
         !target_done(s, bits)) {
@@ -1027,6 +1035,18 @@ refresh(struct search *s)
     return all;
 }
 
+/* To the next set as it is: the target did not happen. */
+static void
+pass_over(struct search *s, struct configuration *c)
+{
+    struct configuration *next = set_add(s, &s->next, c->state, bits_of(c));
+
+    if (next != NULL && c->node != NONE) {
+        next->node = c->node;
+        node_at(s, c->node)->count++;
+    }
+}
+
 /* Hands all configurations on: to the next set, or to be expanded. */
 static void
 close_begin(struct search *s)
@@ -1040,6 +1060,9 @@ close_begin(struct search *s)
     for (uint32_t i = 0; i < s->now.item_count && !s->failed; i++) {
         struct configuration *c = set_at(s, &s->now, i);
         if (c->state != NONE) {
+            if (s->kind == WINDOW_MAYBE && !target_done(s, bits_of(c))) {
+                pass_over(s, c);
+            }
             if (!admit(s, c->state, bits_of(c), c->node, NONE,
                        (struct past){NONE, NONE, 0, c->use})) {
                 node_drop(s, c->node);
@@ -1105,10 +1128,11 @@ static void
 answer(struct search *s, uint32_t member)
 {
     s->target = window_bit(s->w, member);
+    s->kind = window_kind(s->w, member);
     s->pass++;
     s->move_count = 0;
     if (refresh(s)) {
-        if (window_kind(s->w, member) == WINDOW_EFFECT) {
+        if (s->kind != WINDOW_PURE) {
             clear_target(s);
         }
     } else if (!s->failed) {
@@ -1424,10 +1448,10 @@ search_words(const struct window *w)
     return w->words * 3 + 1;
 }
 
+/* All but the space. */
 static void
-configurations_release(void *search)
+search_free(struct search *s)
 {
-    struct search *s = search;
     struct budget *b = s->b;
 
     set_release(s, &s->now);
@@ -1451,29 +1475,32 @@ configurations_release(void *search)
     budget_free(b, s->chunks, s->chunk_cap, sizeof(*s->chunks));
     budget_free(b, s->candidate, search_words(s->w), sizeof(uint64_t));
     free(s->order);
-    space_release(&s->space);
     budget_give(b, sizeof(*s));
     free(s);
 }
 
-static void *
-configurations_make(const struct window *w, struct budget *b)
+static void
+configurations_release(void *search)
+{
+    struct search *s = search;
+
+    space_release(&s->space);
+    search_free(s);
+}
+
+/* It works on a copy of 'space'; NULL: memory.  Else 'failed' says the same. */
+static struct search *
+search_new(const struct window *w, const struct space *space, struct budget *b)
 {
     size_t bits = (size_t)search_words(w) * sizeof(uint64_t);
-    struct space space;
 
-    if (!space_init(&space, w->p, b)) {
-        return NULL;
-    }
-    uint32_t first = space_first(&space);
-    if (first == SPACE_FULL || !budget_take(b, sizeof(struct search) + bits)) {
-        space_release(&space);
+    if (!budget_take(b, sizeof(struct search) + bits)) {
         return NULL;
     }
     struct search *s = xcalloc(1, sizeof(*s));
     s->w = w;
     s->b = b;
-    s->space = space;
+    s->space = *space;
     s->stride = sizeof(struct configuration) / sizeof(uint64_t) + w->words;
     s->node_free = NONE;
     s->use = ROLES_NONE;
@@ -1481,13 +1508,28 @@ configurations_make(const struct window *w, struct budget *b)
     s->candidate = xcalloc(search_words(w), sizeof(uint64_t));
     s->fresh = s->candidate + w->words;
     s->join = s->fresh + w->words;
-    if (!live_init(&s->live, w, &s->space, b) || !set_reset(s, &s->now, 1) ||
-        set_add(s, &s->now, first, s->candidate) == NULL) {
-        configurations_release(s);
+    uint32_t first = space_first(&s->space);
+    s->failed = first == SPACE_FULL || !live_init(&s->live, w, &s->space, b) ||
+                !set_reset(s, &s->now, 1) ||
+                set_add(s, &s->now, first, s->candidate) == NULL;
+    return s;
+}
+
+static void *
+configurations_make(const struct window *w, struct budget *b)
+{
+    struct space space;
+
+    if (!space_init(&space, w->p, b)) {
+        return NULL;
+    }
+    struct search *s = search_new(w, &space, b);
+    if (s == NULL) {
+        space_release(&space);
         return NULL;
     }
     cover_init(s);
-    if (!reach_make(&s->reach, w, b)) {
+    if (s->failed || !reach_make(&s->reach, w, b)) {
         configurations_release(s);
         return NULL;
     }
@@ -1544,6 +1586,42 @@ narrow_make(const struct window *w, struct budget *b)
         s->passes = ARRAY_LEN(breadths) - 1;
     }
     return s;
+}
+
+/* The exact pass alone.  What a model says of calls that cover each other, or
+ * that can be put off, it says of calls as they were recorded. */
+enum search_status
+search_supposed(const struct window *w, struct space *space, struct budget *b,
+                uint32_t **ret_order, uint32_t *ret_count)
+{
+    uint64_t most =
+        SUPPOSED_STEPS_MAX + (uint64_t)SUPPOSED_STEPS_EVENT * w->event_count;
+    struct search *s = search_new(w, space, b);
+    enum search_status status = SEARCH_RUNNING;
+    uint32_t item = 0;
+
+    if (s == NULL) {
+        return SEARCH_MEMORY;
+    }
+    s->passes = ARRAY_LEN(breadths) - 1;
+    while (status == SEARCH_RUNNING && s->configurations < most &&
+           s->work.item_count < SUPPOSED_WIDTH_MAX) {
+        status = configurations_run(s, 64);
+    }
+    if (status == SEARCH_VALID && ret_order != NULL) {
+        while (set_at(s, &s->now, item)->state == NONE) {
+            item++;
+        }
+        *ret_order = explanation(s, item, ret_count);
+        if (*ret_order == NULL) {
+            status = SEARCH_MEMORY;
+        } else {
+            budget_give(b, *ret_count * sizeof(**ret_order));
+        }
+    }
+    *space = s->space;
+    search_free(s);
+    return status;
 }
 
 const struct search_ops search_narrow = {

@@ -74,6 +74,16 @@ live_chain_open(struct live_calls *l, uint32_t bit)
     return true;
 }
 
+/* Whether two in the list of effects could change places: a call that may have
+ * happened is no stand-in for one that has. */
+static bool
+live_equal(const struct live_calls *l, uint32_t x, uint32_t y)
+{
+    uint32_t firm = l->w->effect_words * 64;
+
+    return l->of[x].class == l->of[y].class && (x < firm) == (y < firm);
+}
+
 /* Places one that was pushed at the end where it belongs. */
 static void
 live_sort_in(struct live_calls *l, struct live_list *list)
@@ -89,15 +99,14 @@ live_sort_in(struct live_calls *l, struct live_list *list)
     if (list != &l->effects) {
         return;
     }
-    uint32_t class = l->of[bit].class;
     for (uint32_t j = i; j-- > 0;) {
-        if (l->of[list->items[j]].class == class) {
+        if (live_equal(l, list->items[j], bit)) {
             l->of[bit].earlier = list->items[j];
             break;
         }
     }
     for (uint32_t j = i + 1; j < list->count; j++) {
-        if (l->of[list->items[j]].class == class) {
+        if (live_equal(l, list->items[j], bit)) {
             l->of[list->items[j]].earlier = bit;
             break;
         }

@@ -9,6 +9,7 @@
 #ifndef ORDEAL_ANALYZER_ENGINES_SEARCH_H
 #define ORDEAL_ANALYZER_ENGINES_SEARCH_H
 
+#include "analyzer/engines/space.h"
 #include "analyzer/engines/window.h"
 
 enum search_status {
@@ -38,6 +39,15 @@ extern const struct search_ops search_configurations, search_depth;
 /* Configurations, but a few at a time: finds orders where those are too many.
  */
 extern const struct search_ops search_narrow;
+
+/*
+ * Configurations through a window of window_suppose, in the caller's space.
+ * RUNNING: there were too many.  VALID: unless 'ret_order' is NULL, the calls
+ * with effect that an explanation used, in its order (malloc'd).
+ */
+enum search_status search_supposed(const struct window *w, struct space *space,
+                                   struct budget *b, uint32_t **ret_order,
+                                   uint32_t *ret_count);
 
 /* One search to its end: what engine_configurations and engine_depth do. */
 void search_decide(const struct search_ops *ops, const struct problem *p,

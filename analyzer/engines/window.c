@@ -12,8 +12,8 @@
 #include "analyzer/engines/space.h"
 #include "analyzer/engines/window.h"
 
-/* Completion and event must fit one word with a bit to spare. */
-#define WINDOW_MEMBERS_MAX (1u << 31)
+/* Each may need a bit of its own, whose number must fit beside the kind. */
+#define WINDOW_MEMBERS_MAX (WINDOW_SLOT_MASK - 128)
 
 /* Which bits of one kind are taken. */
 struct slots {
@@ -27,7 +27,8 @@ struct maker {
     struct budget *b;
     uint32_t *heap; /* live definite members, earliest completion first */
     uint32_t heap_count, heap_cap;
-    struct slots effect, pure;
+    struct slots slots[WINDOW_NOTHING]; /* by kind; open calls only count */
+    uint32_t end, count;                /* the last rank; members up to it */
 };
 
 static uint32_t
@@ -105,36 +106,47 @@ slots_take(struct slots *s, struct budget *b)
 }
 
 static enum window_kind
-maker_kind(const struct calls *c, uint32_t call)
+maker_kind(const struct maker *m, uint32_t member)
 {
-    bool open = c->complete[call] == CALL_OPEN;
+    const struct calls *c = m->w->p->calls;
+    uint32_t call = problem_call(m->w->p, member);
+    bool open = c->complete[call] > m->end;
+    enum supposed role = m->w->role != NULL ? m->w->role[member]
+                         : open             ? SUPPOSED_MAYBE
+                                            : SUPPOSED_FIRM;
 
-    if (c->model->pure != NULL && c->model->pure(c, call)) {
-        return open ? WINDOW_NOTHING : WINDOW_PURE;
+    if (role == SUPPOSED_OUT) {
+        return WINDOW_NOTHING;
     }
-    return open ? WINDOW_OPEN : WINDOW_EFFECT;
+    if (c->model->pure != NULL && c->model->pure(c, call)) {
+        return role == SUPPOSED_FIRM ? WINDOW_PURE : WINDOW_NOTHING;
+    }
+    return role == SUPPOSED_FIRM ? WINDOW_EFFECT
+           : open                ? WINDOW_OPEN
+                                 : WINDOW_MAYBE;
 }
 
 static bool
 maker_invoke(struct maker *m, uint32_t member)
 {
     struct window *w = m->w;
-    enum window_kind kind = maker_kind(w->p->calls, problem_call(w->p, member));
+    enum window_kind kind = maker_kind(m, member);
     uint32_t bit = 0;
 
     if (kind == WINDOW_OPEN) {
         bit = w->open_count++;
     } else if (kind != WINDOW_NOTHING) {
-        bit = slots_take(kind == WINDOW_PURE ? &m->pure : &m->effect, m->b);
+        bit = slots_take(&m->slots[kind], m->b);
         if (bit == UINT32_MAX || !heap_push(m, member)) {
             return false;
         }
     }
     w->slots[member] = (uint32_t)kind << WINDOW_KIND_SHIFT | bit;
-    if (kind != WINDOW_NOTHING) {
-        w->events[w->event_count++] = member << 1;
+    if (kind == WINDOW_NOTHING) {
+        return true;
     }
-    return true;
+    w->events[w->event_count++] = member << 1;
+    return !budget_expired(m->b);
 }
 
 static void
@@ -142,8 +154,7 @@ maker_complete_before(struct maker *m, uint64_t rank)
 {
     while (m->heap_count > 0 && maker_complete(m, m->heap[0]) < rank) {
         uint32_t member = heap_pop(m);
-        bit_clear(window_kind(m->w, member) == WINDOW_PURE ? m->pure.taken
-                                                           : m->effect.taken,
+        bit_clear(m->slots[window_kind(m->w, member)].taken,
                   window_bit(m->w, member));
         m->w->events[m->w->event_count++] = member << 1 | 1;
     }
@@ -154,24 +165,25 @@ static void
 maker_place(struct maker *m)
 {
     struct window *w = m->w;
+    uint32_t first[WINDOW_NOTHING + 1] = {0};
 
-    w->effect_words = (m->effect.high + 63) / 64;
-    w->pure_words = (m->pure.high + 63) / 64;
-    w->open_words = (w->open_count + 63) / 64;
+    w->effect_words = (m->slots[WINDOW_EFFECT].high + 63) / 64;
+    w->pure_words = (m->slots[WINDOW_PURE].high + 63) / 64;
+    w->open_words = (w->open_count + m->slots[WINDOW_MAYBE].high + 63) / 64;
     w->words = w->effect_words + w->pure_words + w->open_words;
-    for (uint32_t i = 0; i < w->p->count; i++) {
-        enum window_kind kind = window_kind(w, i);
-        w->slots[i] += kind == WINDOW_PURE ? w->effect_words * 64
-                       : kind == WINDOW_OPEN
-                           ? (w->effect_words + w->pure_words) * 64
-                           : 0;
+    first[WINDOW_PURE] = w->effect_words * 64;
+    first[WINDOW_OPEN] = first[WINDOW_PURE] + w->pure_words * 64;
+    first[WINDOW_MAYBE] = first[WINDOW_OPEN] + w->open_count;
+    for (uint32_t i = 0; i < m->count; i++) {
+        w->slots[i] += first[window_kind(w, i)];
     }
 }
 
 bool
-window_make(struct window *w, const struct problem *p, struct budget *b)
+window_suppose(struct window *w, const struct problem *p, const uint8_t *role,
+               uint32_t end, struct budget *b)
 {
-    struct maker m = {.w = w, .b = b};
+    struct maker m = {.w = w, .b = b, .end = end};
     size_t bytes = (size_t)p->count * 3 * sizeof(uint32_t);
     bool ok = p->count < WINDOW_MEMBERS_MAX && budget_take(b, bytes);
 
@@ -180,23 +192,35 @@ window_make(struct window *w, const struct problem *p, struct budget *b)
         return false;
     }
     w->p = p;
+    w->role = role;
     w->events = xrealloc(NULL, (size_t)p->count * 2 * sizeof(uint32_t) + 1);
     w->slots = xrealloc(NULL, (size_t)p->count * sizeof(uint32_t) + 1);
-    for (uint32_t i = 0; ok && i < p->count; i++) {
-        maker_complete_before(&m, p->calls->invoke[problem_call(p, i)]);
-        ok = maker_invoke(&m, i) && !budget_expired(b);
+    for (; ok && m.count < p->count; m.count++) {
+        uint32_t rank = p->calls->invoke[problem_call(p, m.count)];
+        if (rank > end) {
+            break;
+        }
+        maker_complete_before(&m, rank);
+        ok = maker_invoke(&m, m.count);
     }
     if (ok) {
         maker_complete_before(&m, UINT64_MAX);
         maker_place(&m);
     }
     budget_free(b, m.heap, m.heap_cap, sizeof(*m.heap));
-    budget_free(b, m.effect.taken, m.effect.cap, sizeof(uint64_t));
-    budget_free(b, m.pure.taken, m.pure.cap, sizeof(uint64_t));
+    for (uint32_t i = 0; i < ARRAY_LEN(m.slots); i++) {
+        budget_free(b, m.slots[i].taken, m.slots[i].cap, sizeof(uint64_t));
+    }
     if (!ok) {
         window_release(w, b);
     }
     return ok;
+}
+
+bool
+window_make(struct window *w, const struct problem *p, struct budget *b)
+{
+    return window_suppose(w, p, NULL, CALL_OPEN - 1, b);
 }
 
 void

@@ -8,6 +8,8 @@
  *   WINDOW_EFFECT  definite, may change the state; bit: it is linearized
  *   WINDOW_PURE    definite, changes nothing; bit: it is still pending
  *   WINDOW_OPEN    outcome unknown; bit: it was used.  Never reused.
+ *   WINDOW_MAYBE   supposed to have happened in its interval or not at all;
+ *                  bit: it was used.  Among the open ones, but reused.
  *   WINDOW_NOTHING open and pure: says nothing at all
  *
  * A set is 'words' words: first those of effects, then pure ones, then open
@@ -25,10 +27,14 @@ enum window_kind {
     WINDOW_EFFECT,
     WINDOW_PURE,
     WINDOW_OPEN,
+    WINDOW_MAYBE,
     WINDOW_NOTHING,
 };
 
-#define WINDOW_KIND_SHIFT 30
+/* What is supposed of a call: see explain/suppose.h. */
+enum supposed { SUPPOSED_OUT, SUPPOSED_MAYBE, SUPPOSED_FIRM };
+
+#define WINDOW_KIND_SHIFT 29
 #define WINDOW_SLOT_MASK ((1u << WINDOW_KIND_SHIFT) - 1)
 
 struct window {
@@ -38,10 +44,15 @@ struct window {
     uint32_t *slots; /* per member: kind and bit */
     uint32_t effect_words, pure_words, open_words, words;
     uint32_t open_count;
+    const uint8_t *role; /* per member; NULL: all are as they were recorded */
 };
 
 /* False: the budget does not allow it, in memory or time (nothing is kept). */
 bool window_make(struct window *w, const struct problem *p, struct budget *b);
+/* The same with an enum supposed per member, of those invoked up to rank 'end'.
+ * Only search_supposed can walk through it. */
+bool window_suppose(struct window *w, const struct problem *p,
+                    const uint8_t *role, uint32_t end, struct budget *b);
 void window_release(struct window *w, struct budget *b);
 
 static inline enum window_kind

@@ -68,9 +68,9 @@ choosing_try(struct choosing *ch, struct suppose *s, uint32_t i,
 
     ret->call = problem_call(ch->p, i);
     ch->role[i] = SUPPOSED_FIRM;
-    ret->with = suppose_decide(s, ch->role, &b, NULL, NULL);
+    ret->with = suppose_decide(s, ch->role, ch->end, &b, NULL, NULL);
     ch->role[i] = SUPPOSED_OUT;
-    ret->without = suppose_decide(s, ch->role, &b, NULL, NULL);
+    ret->without = suppose_decide(s, ch->role, ch->end, &b, NULL, NULL);
     ch->role[i] = SUPPOSED_MAYBE;
 }
 
@@ -90,15 +90,16 @@ words_choices(const struct problem *p, const struct decision *d,
     p = &part;
     ch.role = xcalloc(part.count + 1, 1);
     choosing_roles(&ch);
-    struct suppose *s = suppose_new(p, ch.end);
+    struct suppose s;
+    suppose_init(&s, p);
     for (uint32_t i = 0; i < p->count; i++)
         *ret_total += choosing_takes(&ch, i);
     for (int of_core = 1; of_core >= 0; of_core--)
         for (uint32_t i = 0; i < p->count && count < CHOICES_MAX; i++)
             if (choosing_takes(&ch, i) &&
                 (words_number(d, problem_call(p, i)) > 0) == of_core)
-                choosing_try(&ch, s, i, &ret[count++]);
-    suppose_free(s);
+                choosing_try(&ch, &s, i, &ret[count++]);
+    suppose_release(&s);
     free(ch.role);
     return count;
 }

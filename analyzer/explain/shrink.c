@@ -13,8 +13,8 @@
  * Being contradictory is monotone here (more firm calls contradict more), so
  * QuickXplain (Junker, AAAI 2004), which needs few questions for a small core
  * among many calls, ends 1-minimal, as delta debugging would (Zeller and
- * Hildebrandt, 2002).  The prefix cut is part of the suppose: calls that ended
- * after the core's last answer cannot have been needed.
+ * Hildebrandt, 2002).  The prefix cut is part of the supposition: calls that
+ * ended after the core's last answer cannot have been needed.
  *
  * What is in both parts as they are recorded is again invalid by itself: a part
  * of the history that has all firm calls.
@@ -49,7 +49,7 @@
 
 struct shrink {
     const struct problem *p;
-    struct suppose *s;
+    struct suppose s;
     struct budget *budget;
     uint8_t *role; /* FIRM: in the core; else OUT or MAYBE as is relevant */
     uint32_t *out; /* indexes of the problem */
@@ -73,7 +73,8 @@ static bool
 shrink_contradict(struct shrink *sh)
 {
     relevant_maybes(sh->p, sh->role);
-    enum verdict v = suppose_decide(sh->s, sh->role, sh->budget, NULL, NULL);
+    enum verdict v =
+        suppose_decide(&sh->s, sh->role, sh->end, sh->budget, NULL, NULL);
     if (v == VERDICT_UNKNOWN)
         sh->unsure = true;
     return v == VERDICT_INVALID;
@@ -199,9 +200,6 @@ shrink_prefer(const struct shrink *sh, uint32_t *candidates, uint32_t count)
 static void
 shrink_begin(struct shrink *sh, uint32_t end)
 {
-    if (sh->s == NULL)
-        sh->s = suppose_new(sh->p, end);
-    suppose_set_end(sh->s, end);
     sh->end = end;
     memset(sh->role, SUPPOSED_MAYBE, sh->p->count);
     sh->out_count = 0;
@@ -403,15 +401,15 @@ context_explains(struct shrink *sh, uint8_t *role)
     CLEANUP_FREE uint32_t *order = NULL;
     uint32_t count = 0;
 
-    if (suppose_decide(sh->s, role, sh->budget, &order, &count) !=
+    if (suppose_decide(&sh->s, role, sh->end, sh->budget, &order, &count) !=
         VERDICT_VALID)
         return false;
     for (uint32_t i = 0; i < sh->p->count; i++)
         if (role[i] == SUPPOSED_MAYBE)
             role[i] = SUPPOSED_OUT;
     for (uint32_t i = 0; i < count; i++)
-        if (role[order[i]] == SUPPOSED_OUT)
-            role[order[i]] = SUPPOSED_MAYBE;
+        if (role[shrink_index(sh->p, order[i])] == SUPPOSED_OUT)
+            role[shrink_index(sh->p, order[i])] = SUPPOSED_MAYBE;
     return true;
 }
 
@@ -423,7 +421,7 @@ context_reduce(struct shrink *sh, uint8_t *role)
         if (role[i] != SUPPOSED_MAYBE)
             continue;
         role[i] = SUPPOSED_OUT;
-        if (suppose_decide(sh->s, role, sh->budget, NULL, NULL) !=
+        if (suppose_decide(&sh->s, role, sh->end, sh->budget, NULL, NULL) !=
             VERDICT_VALID)
             role[i] = SUPPOSED_MAYBE;
     }
@@ -594,6 +592,7 @@ explain_shrink(const struct problem *p, struct decision *d, struct budget *b)
     struct context x = {.count = 0};
     bool minimal = false;
 
+    suppose_init(&sh.s, &part);
     sh.role = xcalloc(part.count + 1, 1);
     sh.out = xcalloc(part.count + 1, sizeof(*sh.out));
     x.calls = xcalloc(part.count + 1, sizeof(*x.calls));
@@ -602,7 +601,7 @@ explain_shrink(const struct problem *p, struct decision *d, struct budget *b)
         context_leases(&sh, &x);
         shrink_store(&sh, &x, d);
     }
-    suppose_free(sh.s);
+    suppose_release(&sh.s);
     free(sh.role);
     free(sh.out);
     free(x.calls);

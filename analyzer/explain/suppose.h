@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Suppositions: whether calls contradict each other whatever one thinks of the
- * rest of the history.
+ * Suppositions: whether calls contradict each other whichever of the other
+ * calls took effect.
  *
  * Each call of a problem is given a role:
  *
@@ -16,47 +16,34 @@
  * found by erasing calls has no such property (a read whose writer was erased
  * contradicts all by itself), so cores are made by suppositions.
  *
- * The search is the just-in-time one of Lowe ("Testing for linearizability",
- * 2017) with optional calls: when a maybe call ends, each configuration goes on
- * both with and without it.  Of configurations with one state and one set of
- * firm calls only those with a minimal set of used maybe calls are kept: not
- * having used a maybe call is never a disadvantage.
+ * The search is that of engines/configurations.c.
  *
  * Threads: one at a time.
  */
 #ifndef ORDEAL_ANALYZER_EXPLAIN_SUPPOSE_H
 #define ORDEAL_ANALYZER_EXPLAIN_SUPPOSE_H
 
-#include "analyzer/engines/engine.h"
+#include "analyzer/engines/space.h"
+#include "analyzer/engines/window.h"
 
-enum supposed { SUPPOSED_OUT, SUPPOSED_MAYBE, SUPPOSED_FIRM };
+/* States and steps are remembered from one question to the next: shrinking asks
+ * nearly the same one hundreds of times. */
+struct suppose {
+    struct budget memory; /* of the space */
+    struct space space;
+};
 
-/* Overlapping calls; more of them are not searched (UNKNOWN). */
-#define SUPPOSE_SLOTS_MAX 256
-
-struct suppose;
-
-/* Events after rank 'end' are not looked at: what is invoked after it is out,
- * what completes after it is maybe.  CALL_OPEN: all are.  The problem must have
- * a model with step and outlive the suppose. */
-struct suppose *suppose_new(const struct problem *p, uint32_t end);
-void suppose_set_end(struct suppose *s, uint32_t end);
-void suppose_free(struct suppose *s);
-void suppose_free_p(struct suppose **s);
-
-/* Most steps of one suppose_decide, and so many more for each event. */
-#define SUPPOSE_STEPS_MAX 100000u
-#define SUPPOSE_STEPS_EVENT 100u
-/* Most configurations between two events. */
-#define SUPPOSE_WIDTH_MAX 4096u
+/* The problem must have a model with step; it and *s stay where they are. */
+void suppose_init(struct suppose *s, const struct problem *p);
+void suppose_release(struct suppose *s);
 
 /*
- * 'role' has an enum supposed per call of the problem.  VALID: if 'ret_order'
- * is not NULL, *ret_order is the order found, as indexes into the problem
- * (malloc'd).  UNKNOWN: a limit was reached.
+ * 'role' has an enum supposed per call of the problem; calls invoked after rank
+ * 'end' are out.  VALID: if 'ret_order' is not NULL, *ret_order has the calls
+ * with effect that explain it (malloc'd).  UNKNOWN: a limit was reached.
  */
 enum verdict suppose_decide(struct suppose *s, const uint8_t *role,
-                            struct budget *b, uint32_t **ret_order,
-                            uint32_t *ret_count);
+                            uint32_t end, struct budget *b,
+                            uint32_t **ret_order, uint32_t *ret_count);
 
 #endif

@@ -606,9 +606,40 @@ check_core(const struct calls *c, const struct decision *d)
     }
 }
 
+/* With any roles the search says what brute force says of all parts. */
 static void
-check_random(const char *model, int count)
+check_suppositions(const struct calls *c, struct rng *r)
 {
+    struct problem p = {.calls = c, .count = c->count, .key = VALUE_ABSENT};
+    CLEANUP(suppose_release) struct suppose s;
+
+    suppose_init(&s, &p);
+    for (int round = 0; round < 3; round++) {
+        uint32_t with[SUPPOSED_FIRM + 1] = {0};
+        uint8_t role[SMALL_MAX];
+        struct budget b = seconds(10);
+        enum verdict truth = VERDICT_INVALID;
+
+        for (uint32_t i = 0; i < c->count; i++) {
+            role[i] = rng_chance(r, 0.1) ? SUPPOSED_OUT
+                      : c->complete[i] == CALL_OPEN || rng_chance(r, 0.5)
+                          ? SUPPOSED_MAYBE
+                          : SUPPOSED_FIRM;
+            with[role[i]] |= 1u << i;
+        }
+        for (uint32_t more = 0; more < 1u << c->count; more++)
+            if (truth != VERDICT_VALID && (more & ~with[SUPPOSED_MAYBE]) == 0)
+                truth = brute(c, with[SUPPOSED_FIRM] | more);
+        CHECK_INT(suppose_decide(&s, role, CALL_OPEN - 1, &b, NULL, NULL),
+                  truth);
+    }
+}
+
+static void
+check_random(const char *model)
+{
+    const char *trials = getenv("ORDEAL_EXPLAIN_TRIALS");
+    int count = trials == NULL ? 1500 : (int)strtol(trials, NULL, 10);
     const struct model_ops *m = model_find(model);
     struct rng root;
     int invalid = 0;
@@ -620,6 +651,7 @@ check_random(const char *model, int count)
         struct calls *c = random_calls(m, &r);
         struct decision d;
 
+        check_suppositions(c, &r);
         if (brute(c, (1u << c->count) - 1) == VERDICT_INVALID) {
             invalid++;
             CHECK(shrink(c, &d));
@@ -635,49 +667,49 @@ check_random(const char *model, int count)
 static void
 test_random_register(void)
 {
-    check_random("register", 1500);
+    check_random("register");
 }
 
 static void
 test_random_cas_register(void)
 {
-    check_random("cas-register", 1500);
+    check_random("cas-register");
 }
 
 static void
 test_random_multi_register(void)
 {
-    check_random("multi-register", 1500);
+    check_random("multi-register");
 }
 
 static void
 test_random_kv(void)
 {
-    check_random("kv", 1500);
+    check_random("kv");
 }
 
 static void
 test_random_queue(void)
 {
-    check_random("fifo-queue", 1500);
+    check_random("fifo-queue");
 }
 
 static void
 test_random_stack(void)
 {
-    check_random("stack", 1500);
+    check_random("stack");
 }
 
 static void
 test_random_set(void)
 {
-    check_random("set", 1500);
+    check_random("set");
 }
 
 static void
 test_random_mutex(void)
 {
-    check_random("mutex", 1500);
+    check_random("mutex");
 }
 
 int
