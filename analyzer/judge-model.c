@@ -668,13 +668,12 @@ judge_calls_new(const struct analyzer_options *o)
 
 int
 judge_calls(const char *path, const struct analyzer_options *options,
-            struct calls *calls, json_t **ret, struct error *err)
+            const struct format_ops *format, struct calls *calls, json_t **ret,
+            struct error *err)
 {
     CLEANUP(judge_release)
-    struct judgement j = {.path = path,
-                          .options = options,
-                          .format = format_find("ordeal"),
-                          .calls = calls};
+    struct judgement j = {
+        .path = path, .options = options, .format = format, .calls = calls};
 
     judge_verdict(&j);
     return judge_conclude(&j, ret, err);

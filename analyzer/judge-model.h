@@ -30,12 +30,13 @@ int model_guess(const char *path, const struct analyzer_options *o,
 int judge_model(const char *path, const struct analyzer_options *options,
                 json_t **ret, struct error *err);
 
-/* The same in two steps, for who reads our binary history anyway: empty calls
- * of options->model (NULL: judge_model says why there are none), and the
+/* The same in two steps, for a caller that reads the history itself: empty
+ * calls of options->model (NULL: judge_model says why there are none), and the
  * judgement of the finished ones, which it takes. */
 struct calls *judge_calls_new(const struct analyzer_options *options);
 int judge_calls(const char *path, const struct analyzer_options *options,
-                struct calls *calls, json_t **ret, struct error *err);
+                const struct format_ops *format, struct calls *calls,
+                json_t **ret, struct error *err);
 
 /* The result for a terminal; and its end alone: who decided, and why. */
 void judge_model_print(const json_t *result, const char *path, FILE *out);

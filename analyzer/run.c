@@ -219,7 +219,7 @@ run_ask_model(const char *path, struct load *l,
         return 0;
     }
     if ((l->calls != NULL
-             ? judge_calls(path, &own, TAKE(l->calls), &judged, &why)
+             ? judge_calls(path, &own, l->format, TAKE(l->calls), &judged, &why)
              : judge_model(path, &own, &judged, &why)) == 0) {
         report_merge(result, judged, own.explained);
         json_decref(judged);

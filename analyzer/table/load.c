@@ -61,6 +61,8 @@ load_call(struct load *l, struct parse *ps, struct typed *typed,
     enum typed_status is = ordeal_record(ps, e, typed, &record);
     struct error ignored;
 
+    if (l->format == &format_ordeal_jsonl)
+        record.line = history_reader_line(l->reader);
     if (is == TYPED_ERROR ||
         (is == TYPED_RECORD && calls_add(l->calls, &record, &ignored) < 0))
         calls_free(TAKE(l->calls));
@@ -80,9 +82,6 @@ load_events(struct load *l, bool by_model)
     parse_init(&ps);
     parse_begin(&ps, "", 0, true);
     typed_meta(t->meta, &typed, &file);
-    /* Calls of a text are named by their lines, which events do not have. */
-    if (l->format != &format_ordeal)
-        calls_free(TAKE(l->calls));
     while ((got = history_next(l->reader, &event, &damage)) == 1) {
         bool tells = !l->sure && (by_model || t->attempts.count == 0);
 

@@ -109,6 +109,7 @@ void history_text_free(struct history_text *t);
 int history_text_next(struct history_text *t, struct event *ret,
                       struct error *err);
 bool history_text_sealed(const struct history_text *t);
+uint64_t history_text_line(const struct history_text *t);
 
 static inline void
 history_put_u32(unsigned char *p, uint32_t v)

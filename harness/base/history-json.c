@@ -339,7 +339,7 @@ text_take_seal(struct history_text *t, const json_t *seal, struct error *err)
     }
     status = text_line(t, &len, err);
     if (status > 0) {
-        error_set(err, ERROR_CONFIG, "something follows the seal");
+        error_set(err, ERROR_CONFIG, "unexpected data after the seal");
         return text_wrap(t, err);
     }
     t->ended = t->sealed = status == 0;
@@ -375,6 +375,12 @@ bool
 history_text_sealed(const struct history_text *t)
 {
     return t->sealed;
+}
+
+uint64_t
+history_text_line(const struct history_text *t)
+{
+    return t->line_number;
 }
 
 /* ---- export and import ---- */

@@ -963,6 +963,12 @@ history_reader_meta(const struct history_reader *r)
     return r->meta;
 }
 
+uint64_t
+history_reader_line(const struct history_reader *r)
+{
+    return r->text != NULL ? history_text_line(r->text) : 0;
+}
+
 bool
 history_reader_sealed(const struct history_reader *r)
 {

@@ -146,6 +146,9 @@ const json_t *history_reader_meta(const struct history_reader *r);
 int history_next(struct history_reader *r, struct event *ret,
                  struct error *err);
 
+/* The line of the last event in JSONL; 0 in the binary form. */
+uint64_t history_reader_line(const struct history_reader *r);
+
 /* After the end: sealed or not, and how many trailing bytes were dropped. */
 bool history_reader_sealed(const struct history_reader *r);
 uint64_t history_reader_dropped_bytes(const struct history_reader *r);

@@ -218,7 +218,7 @@ static const struct {
     {FIRST GOOD "{\"ordeal-history-seal\":{\"events\":2}}\n",
      "3: the seal does not match the 1 events"},
     {FIRST GOOD "{\"ordeal-history-seal\":{\"events\":1}}\n" GOOD,
-     "4: something follows the seal"},
+     "4: unexpected data after the seal"},
 };
 
 static void
