@@ -62,6 +62,15 @@ record_id(const struct record *r, char buf[static ID128_TEXT_SIZE])
     return buf;
 }
 
+/* The function that a file names: Clojure's ":read" in a string is "read". */
+static inline const char *
+record_function(const char *name)
+{
+    while (*name == ':')
+        name++;
+    return name;
+}
+
 /* What a format knows of the whole file, for the sink. */
 struct record_file {
     const char *model; /* the file says what it is about, or NULL */

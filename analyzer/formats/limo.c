@@ -210,7 +210,7 @@ limo_call(struct limo *l, int64_t thread, char *text, struct record *r)
     memcpy(c->name, text, n + 1);
     c->function = limo_name(text, &c->removal);
     r->type = RECORD_INVOKE;
-    r->function = c->function != NULL ? c->function : c->name;
+    r->function = c->function != NULL ? c->function : record_function(c->name);
     l->value = c->has_argument && !c->removal ? word_tree(c->argument)
                                               : (struct tree){0};
     return NULL;
@@ -228,7 +228,7 @@ limo_return(struct limo *l, int64_t thread, char *text, struct record *r)
     c = &l->calls[cell->call];
     limo_give(l, cell);
     r->type = RECORD_OK;
-    r->function = c->function != NULL ? c->function : c->name;
+    r->function = c->function != NULL ? c->function : record_function(c->name);
     l->value = (struct tree){0};
     if (strcmp(text, "empty") == 0)
         return NULL;

@@ -432,11 +432,12 @@ op_map_called(struct op_map_scratch *s, const struct tree *const *found,
               struct record *ret)
 {
     const struct tree *args = found[KEY_ARGS];
-    bool answer =
-        ret->type != RECORD_INVOKE && names_have(NAMES_READ, ret->function);
+    bool answer;
 
     if (args == NULL)
         return;
+    answer =
+        ret->type != RECORD_INVOKE && names_have(NAMES_READ, ret->function);
     if (answer && found[KEY_VALUE] == NULL) {
         ret->value = args;
         return;
@@ -461,7 +462,7 @@ op_map_versioned(const char *function, const struct tree *map)
             !names_have("value " NAMES_VERSION, key->text))
             return NULL;
     }
-    return names_have(NAMES_READ, function) ? value : NULL;
+    return value != NULL && names_have(NAMES_READ, function) ? value : NULL;
 }
 
 /* The same of a key: [1 {:value 5, :version 3}]. */
@@ -510,11 +511,10 @@ op_map_unfold(struct op_map_scratch *s, struct record *ret)
 static void
 op_map_refused(const struct tree *success, struct record *ret)
 {
-    const struct tree *said = success;
+    const struct tree *said = success != NULL ? success : ret->value;
 
-    if (said == NULL && names_have(NAMES_TRYING, ret->function))
-        said = ret->value;
-    if (ret->type != RECORD_OK || said == NULL || said->kind != TREE_BOOL)
+    if (ret->type != RECORD_OK || said->kind != TREE_BOOL ||
+        (success == NULL && !names_have(NAMES_TRYING, ret->function)))
         return;
     if (names_have(NAMES_TELLING, ret->function))
         ret->value = said;
@@ -556,7 +556,7 @@ op_map_enum(struct op_map_scratch *s, const struct tree **found,
 
     if (found[KEY_F]->count != 1 || one->kind != TREE_STRING)
         return;
-    ret->function = one->text;
+    ret->function = record_function(one->text);
     ret->value = found[KEY_VALUE] = &one[1];
     if (one[1].kind != TREE_MAP)
         return;
@@ -603,8 +603,7 @@ op_map_record(const struct tree *map, struct op_map_scratch *s,
         if (found[KEY_F]->kind != TREE_KEYWORD &&
             found[KEY_F]->kind != TREE_STRING)
             return op_map_wrong(s, "'f' must be a keyword or a string");
-        ret->function = found[KEY_F]->text;
-        ret->function += strspn(ret->function, ":"); /* keywords in JSON */
+        ret->function = record_function(found[KEY_F]->text);
     }
     if (found[KEY_INDEX] == NULL || !tree_whole(found[KEY_INDEX], &s->index))
         s->index = -1;

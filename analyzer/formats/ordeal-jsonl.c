@@ -165,7 +165,7 @@ jsonl_event(struct jsonl *j, struct record *r, bool *ret_client)
     *r = (struct record){
         .type = (enum record_type)(k < 4 ? k : 0),
         .process = process == NULL ? UINT32_MAX : process->integer,
-        .function = f->text,
+        .function = record_function(f->text),
         .error = error,
         .attempt_only = k == RECORD_FAIL,
         .position = RECORD_POSITION_NONE,
@@ -225,7 +225,7 @@ jsonl_line(struct jsonl *j, struct record *r, bool *ret_client)
     if (j->line.kind != TREE_MAP)
         return "an event is a JSON object";
     if (j->sealed)
-        return "something follows the seal";
+        return "unexpected data after the seal";
     if (seal != NULL) {
         j->sealed = true;
         seal = tree_get(seal, "events");

@@ -150,21 +150,22 @@ ordeal_record(struct parse *ps, const struct event *e, struct typed *t,
         return TYPED_SKIP;
     if (parse_is_used(ps))
         parse_begin(ps, "", 0, true);
-    *r = (struct record){
-        .type = types[e->kind],
-        .process = e->process,
-        .function = e->function,
-        .function_number = e->function_number,
-        .attempt = e->attempt,
-        .attempt_only = e->kind == EVENT_FAIL,
-        .term = e->position.term,
-        .position =
-            e->position.known ? e->position.index : RECORD_POSITION_NONE,
-        .time_ns = e->time_ns,
-        .line = e->index,
-        .operation = e->operation,
-        .unremembered = !t->promises.remembers,
-    };
+    /* Field by field: to zero the whole first takes 6 % of a check's time. */
+    r->type = types[e->kind];
+    r->process = e->process;
+    r->function = record_function(e->function);
+    r->function_number = e->function_number;
+    r->value = r->key = r->error = NULL;
+    r->operation_id = NULL;
+    r->operation = e->operation;
+    r->unremembered = !t->promises.remembers;
+    r->attempt = e->attempt;
+    r->attempt_only = e->kind == EVENT_FAIL;
+    r->final = false;
+    r->term = e->position.term;
+    r->position = e->position.known ? e->position.index : RECORD_POSITION_NONE;
+    r->time_ns = e->time_ns;
+    r->line = e->index;
     if (e->error != NULL) {
         t->error = ordeal_text(e->error, strlen(e->error));
         r->error = &t->error;

@@ -163,7 +163,7 @@ log_line(char *line, struct parse *ps, struct tree *value, struct record *r,
         *what = "expected 'PROCESS :TYPE :F VALUE'";
         return false;
     }
-    r->function = words[2] + strspn(words[2], ":");
+    r->function = record_function(words[2]);
     *value = (struct tree){0};
     if (n < 4)
         return true;

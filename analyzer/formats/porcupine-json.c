@@ -256,7 +256,7 @@ operation_name(const struct tree *op, bool arguments)
         return op->truth ? "get" : "put";
     if (tree_whole(op, &n))
         return n < 0 || n > 2 ? NULL : (arguments ? by_place : by_key)[n];
-    return op->kind == TREE_STRING ? op->text : NULL;
+    return op->kind == TREE_STRING ? record_function(op->text) : NULL;
 }
 
 static const char key_names[] = "key k name";
@@ -309,7 +309,7 @@ input_of_enum(const struct tree *in, struct record *r)
 
     if (!map && in->kind != TREE_STRING)
         return false;
-    r->function = map ? in->items[0].text : in->text;
+    r->function = record_function(map ? in->items[0].text : in->text);
     r->key = field(inner, key_names);
     r->value =
         map && inner->kind == TREE_MAP ? field(inner, value_names) : inner;

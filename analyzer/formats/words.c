@@ -52,8 +52,14 @@ record_type_parse(const char *text, enum record_type *ret)
 {
     static const char *const names[] = {"invoke call", "ok return",
                                         "fail failed", "info timeout unknown"};
+    static const char *const usual[] = {"invoke", "ok", "fail", "info"};
 
     text += *text == ':';
+    for (unsigned i = 0; i < ARRAY_LEN(usual); i++)
+        if (text[0] == usual[i][0] && strcmp(text, usual[i]) == 0) {
+            *ret = (enum record_type)i;
+            return true;
+        }
     for (unsigned i = 0; i < ARRAY_LEN(names); i++)
         if (names_have(names[i], text)) {
             *ret = (enum record_type)i;
