@@ -20,7 +20,7 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/text.c %D%/text.h \
 	%D%/watch.c %D%/watch.h
 libordeal_artifacts_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) \
-	$(CRYPTO_CFLAGS) $(NETTLE_CFLAGS)
+	$(NETTLE_CFLAGS)
 ORDEAL_ARTIFACTS_LIBS = libordeal-artifacts.a
 
 # What the report's page brings along, as strings.

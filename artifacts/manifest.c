@@ -12,6 +12,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <nettle/base16.h>
 #include <nettle/sha2.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -151,8 +152,7 @@ manifest_hash(struct manifest_scan *s, const char *path,
     if (status < 0)
         error_errno(err, ERROR_ENVIRONMENT, errno, "%s: read", full);
     sha256_digest(&md, sizeof(digest), digest);
-    for (unsigned i = 0; i < sizeof(digest); i++)
-        snprintf(ret->sha256 + 2 * i, 3, "%02x", digest[i]);
+    base16_encode_update(ret->sha256, sizeof(digest), digest);
     return status;
 }
 

@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <nettle/base16.h>
 #include <nettle/sha2.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -52,8 +53,8 @@ file_digest(const char *path, char ret[2 * SHA256_DIGEST_SIZE + 1],
         *ret_bytes += (uint64_t)n;
     }
     sha256_digest(&md, sizeof(sum), sum);
-    for (unsigned i = 0; i < sizeof(sum); i++)
-        snprintf(ret + 2 * i, 3, "%02x", sum[i]);
+    base16_encode_update(ret, sizeof(sum), sum);
+    ret[BASE16_ENCODE_LENGTH(sizeof(sum))] = '\0';
     return 0;
 }
 

@@ -7,8 +7,8 @@
 #include "config.h"
 
 #include <inttypes.h>
-#include <openssl/evp.h>
-#include <openssl/sha.h>
+#include <nettle/base64.h>
+#include <nettle/sha2.h>
 #include <string.h>
 
 #include "artifacts/page/page.h"
@@ -69,16 +69,19 @@ put_row(struct page *p, const char *name, const char *value)
 static void
 put_policy(struct page *p, const char *script)
 {
-    unsigned char digest[SHA256_DIGEST_LENGTH];
-    unsigned char text[4 * (SHA256_DIGEST_LENGTH + 2) / 3 + 1];
+    uint8_t digest[SHA256_DIGEST_SIZE];
+    char text[BASE64_ENCODE_RAW_LENGTH(SHA256_DIGEST_SIZE) + 1] = "";
+    struct sha256_ctx md;
 
-    SHA256((const unsigned char *)script, strlen(script), digest);
-    EVP_EncodeBlock(text, digest, sizeof(digest));
+    sha256_init(&md);
+    sha256_update(&md, strlen(script), (const uint8_t *)script);
+    sha256_digest(&md, sizeof(digest), digest);
+    base64_encode_raw(text, sizeof(digest), digest);
     buf_printf(p->out,
                "<meta http-equiv=\"Content-Security-Policy\" "
                "content=\"default-src 'none'; style-src 'unsafe-inline'; "
                "script-src 'sha256-%s'\">\n",
-               (const char *)text);
+               text);
 }
 
 static void

@@ -68,8 +68,8 @@ bench-txn: txn-bench$(EXEEXT)
 # and AWDIT on the same files.
 AWDIT =
 .PHONY: bench-isolation
-bench-isolation: ordeal$(EXEEXT)
-	$(srcdir)/%D%/bench-isolation ./ordeal$(EXEEXT) $(AWDIT)
+bench-isolation: ordeal-check$(EXEEXT)
+	$(srcdir)/%D%/bench-isolation ./ordeal-check$(EXEEXT) $(AWDIT)
 EXTRA_DIST += %D%/bench-isolation
 
 # 'make bench-fabric [BENCH_FABRIC_SECONDS=N]': frames through the switch.
