@@ -612,6 +612,20 @@ lists_observed(const struct lists *l, const struct lists_key *k, uint32_t count,
     return write;
 }
 
+/* At read atomic and causal a reader sees whom it read from: the last to
+ * append. Where a part of the history lacks that one, it is not the one before.
+ */
+static bool
+lists_lacks_writer(const struct lists *l, const struct lists_key *k,
+                   uint32_t count, uint32_t before)
+{
+    enum txn_base base = txn_level_info(l->t->level)->base;
+
+    return (base == BASE_READ_ATOMIC || base == BASE_CAUSAL) &&
+           before != TXN_NONE && l->place[before] + 1 < count &&
+           l->element[k->chain + l->place[before] + 1] == TXN_NONE;
+}
+
 /* What a read of a chain that is not broken tells. */
 static bool
 lists_read(struct lists *l, const struct txn_cursor *o)
@@ -630,6 +644,9 @@ lists_read(struct lists *l, const struct txn_cursor *o)
             lists_intermediate(l, txn, last,
                                ", which was not yet its last to that key");
         }
+    }
+    if (lists_lacks_writer(l, k, o->op.count, before)) {
+        return true;
     }
     if (before != TXN_NONE &&
         !txn_graph_add(&t->graph, t->writes[before].txn, txn, TXN_WR)) {

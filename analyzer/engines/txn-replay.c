@@ -658,8 +658,10 @@ txn_replay(const struct problem *p, enum txn_level level,
     if (r.level->base == BASE_CAUSAL) {
         r.clocks = xcalloc((size_t)p->calls->count + 1, sizeof(*r.clocks));
     }
-    r.first_named =
-        xcalloc((size_t)p->calls->count + 1, sizeof(*r.first_named));
+    if (d->source_count > 0) {
+        r.first_named =
+            xcalloc((size_t)p->calls->count + 1, sizeof(*r.first_named));
+    }
     for (uint32_t i = d->source_count; i-- > 0;) {
         r.first_named[d->sources[i].reader] = i;
     }

@@ -37,27 +37,37 @@ txn_run(const struct txn_runner *s, const struct problem *p,
 
 /* ---- what holds ---- */
 
+static enum verdict
+run_at(const struct txn_runner *s, const struct problem *p,
+       enum txn_level level)
+{
+    struct decision d = {.verdict = VERDICT_UNKNOWN};
+
+    txn_run(s, p, level, false, &d);
+    enum verdict verdict = d.verdict;
+    decision_release(&d);
+    return verdict;
+}
+
 /* Whether the whole is valid at another level; *undecided names the first that
- * takes too long. */
+ * takes too long.  Most levels the core refutes at no cost. */
 static bool
 run_holds(const struct txn_runner *s, const struct problem *p,
           enum txn_base base, enum txn_order order, const char **ret,
           const char **undecided)
 {
-    struct decision d = {.verdict = VERDICT_UNKNOWN};
     enum txn_level level = txn_level_with(base, order);
 
-    if (level == LEVEL_COUNT) {
+    if (level == LEVEL_COUNT ||
+        (s->core != NULL && run_at(s, s->core, level) == VERDICT_INVALID)) {
         return false;
     }
     *ret = txn_level_info(level)->name;
-    txn_run(s, p, level, false, &d);
-    if (d.verdict == VERDICT_UNKNOWN && *undecided == NULL) {
+    enum verdict verdict = run_at(s, p, level);
+    if (verdict == VERDICT_UNKNOWN && *undecided == NULL) {
         *undecided = *ret;
     }
-    bool holds = d.verdict == VERDICT_VALID;
-    decision_release(&d);
-    return holds;
+    return verdict == VERDICT_VALID;
 }
 
 /* The strongest levels that hold, in the headline behind the one that does not:
@@ -166,7 +176,12 @@ txn_decide(txn_judge *judge, const struct problem *p, struct budget *b,
     if (ret->verdict == VERDICT_INVALID) {
         s.steps_max =
             2 * b->steps + RUN_STEPS + RUN_STEPS_PER_CALL * (uint64_t)p->count;
-        txn_shrink(&s, p, ret);
+        bool unique = txn_shrink(&s, p, ret);
+        struct problem core = {p->calls, ret->core, ret->core_count,
+                               VALUE_ABSENT};
+
+        s.core =
+            unique && core.count > 0 && core.count < p->count ? &core : NULL;
         run_say_what_holds(&s, p, ret);
     }
 }

@@ -24,6 +24,8 @@ struct txn_runner {
     struct budget *budget;
     uint64_t steps_max; /* of a run; 0: the budget alone ends it */
     const struct txn_writers *writers; /* where values of registers repeat */
+    const struct problem
+        *core; /* where none do: what it violates, the whole does */
 };
 
 /* One run over a case of its own; *ret comes zeroed.  Without 'words' an
@@ -31,8 +33,9 @@ struct txn_runner {
 void txn_run(const struct txn_runner *s, const struct problem *p,
              enum txn_level level, bool words, struct decision *ret);
 
-/* Makes the core of an INVALID as small as it gets. */
-void txn_shrink(const struct txn_runner *run, const struct problem *p,
+/* Makes the core of an INVALID as small as it gets.  Returns whether no value
+ * is written twice. */
+bool txn_shrink(const struct txn_runner *run, const struct problem *p,
                 struct decision *d);
 
 #endif

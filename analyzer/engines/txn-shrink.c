@@ -148,8 +148,8 @@ txn_shrink_passes(struct txn_shrink *s)
 
 /* Where several appended one value, none of them can be left out: what was read
  * of it would seem to be of the others.  Of a register the read is left out
- * with them. */
-static void
+ * with them.  False: values repeat, or that is not known. */
+static bool
 txn_shrink_twins(struct txn_shrink *s, const struct problem *p,
                  struct txn_writers *writers)
 {
@@ -157,10 +157,9 @@ txn_shrink_twins(struct txn_shrink *s, const struct problem *p,
     bool repeats = false;
     struct txn_case t;
 
-    if (txn_case_init(&t, p, s->run.budget, s->run.level, false)) {
-        for (uint32_t i = 0; i < t.write_count; i++) {
-            repeats |= t.writes[i].ambiguous || t.writes[i].value == VALUE_NIL;
-        }
+    bool whole = txn_case_init(&t, p, s->run.budget, s->run.level, false);
+    for (uint32_t i = 0; whole && i < t.write_count; i++) {
+        repeats |= t.writes[i].ambiguous || t.writes[i].value == VALUE_NIL;
     }
     if (repeats && !lists) {
         txn_writers_init(writers, &t);
@@ -176,6 +175,7 @@ txn_shrink_twins(struct txn_shrink *s, const struct problem *p,
         }
     }
     txn_case_release(&t);
+    return whole && !repeats;
 }
 
 /* A core that is not invalid by itself lacks something: then it is all. */
@@ -260,7 +260,7 @@ txn_shrink_example(struct txn_shrink *s, struct decision *d)
     }
 }
 
-void
+bool
 txn_shrink(const struct txn_runner *run, const struct problem *p,
            struct decision *d)
 {
@@ -272,7 +272,7 @@ txn_shrink(const struct txn_runner *run, const struct problem *p,
     CLEANUP(txn_writers_release) struct txn_writers writers = {0};
     struct decision again;
 
-    txn_shrink_twins(s, p, &writers);
+    bool unique = txn_shrink_twins(s, p, &writers);
     txn_shrink_begin(s, p, d);
     txn_shrink_passes(s);
     if ((s->count < d->core_count || txn_shrink_is_nameless(d)) &&
@@ -285,4 +285,5 @@ txn_shrink(const struct txn_runner *run, const struct problem *p,
     free(s->core);
     free(s->rest);
     free(s->twin);
+    return unique;
 }

@@ -64,6 +64,20 @@ core_stands(const struct calls *c, const struct decision *d)
     return invalid;
 }
 
+static bool
+part_is_invalid(const struct problem *p)
+{
+    struct budget b = {.clock = clock_monotonic(),
+                       .deadline_ns = INT64_MAX,
+                       .memory_bytes = MEMORY};
+    struct decision d;
+
+    engine_decide(p->calls->model->exact[0], p, &b, &d);
+    bool invalid = d.verdict == VERDICT_INVALID;
+    decision_release(&d);
+    return invalid;
+}
+
 /* Whatever is left out, what is left is not invalid. */
 static bool
 core_minimal(const struct calls *c, const struct decision *d)
@@ -76,17 +90,11 @@ core_minimal(const struct calls *c, const struct decision *d)
                             .members = members,
                             .count = d->core_count - 1,
                             .key = VALUE_ABSENT};
-        struct budget b = {.clock = clock_monotonic(),
-                           .deadline_ns = INT64_MAX,
-                           .memory_bytes = MEMORY};
-        struct decision again;
 
         memcpy(members, d->core, i * sizeof(*members));
         memcpy(members + i, d->core + i + 1,
                (d->core_count - i - 1) * sizeof(*members));
-        engine_decide(c->model->exact[0], &p, &b, &again);
-        minimal = again.verdict != VERDICT_INVALID;
-        decision_release(&again);
+        minimal = !part_is_invalid(&p);
     }
     free(members);
     return minimal;
@@ -939,6 +947,83 @@ replay_refuses(const struct calls *c, struct rng *rng)
     return true;
 }
 
+/* Whether a call outside of 'part' wrote a value that 'reader' read. */
+static bool
+lacks_writer(const struct calls *c, uint32_t part, uint32_t reader)
+{
+    struct txn_op read, op;
+
+    for (uint32_t at = 0; txn_next(c, reader, &at, &read);) {
+        uint32_t value = read.count == 0 ? VALUE_NIL : read.elements[0];
+
+        for (uint32_t i = 0; read.kind == TXN_READ && i < c->count; i++)
+            for (uint32_t k = 0; !(part >> i & 1) && txn_next(c, i, &k, &op);)
+                if (op.key == read.key && op.value == value)
+                    return true;
+    }
+    return false;
+}
+
+/* Of registers whose values repeat: whatever is left out, with all that may
+ * have read from it, what is left is not invalid. */
+static bool
+core_minimal_by_groups(const struct calls *c, const struct decision *d)
+{
+    uint32_t members[32], core = 0;
+    bool minimal = true;
+
+    for (uint32_t i = 0; i < d->core_count; i++)
+        core |= 1u << d->core[i];
+    for (uint32_t gone = 0; gone < d->core_count && minimal; gone++) {
+        uint32_t part = core & ~(1u << d->core[gone]);
+        struct problem p = {c, members, 0, VALUE_ABSENT};
+
+        for (uint32_t round = 0; round < c->count; round++)
+            for (uint32_t i = 0; i < c->count; i++)
+                if (lacks_writer(c, part, i))
+                    part &= ~(1u << i);
+        for (uint32_t i = 0; i < c->count; i++)
+            if (part >> i & 1)
+                members[p.count++] = i;
+        minimal = !part_is_invalid(&p);
+    }
+    return minimal;
+}
+
+/* A core proves something only if no part of a valid history is invalid. */
+static bool
+part_is_innocent(const struct calls *c, struct rng *rng)
+{
+    uint32_t members[32];
+    struct problem p = {c, members, 0, VALUE_ABSENT};
+
+    for (uint32_t i = 0; i < c->count; i++)
+        if (rng_chance(rng, 0.7))
+            members[p.count++] = i;
+    return !part_is_invalid(&p);
+}
+
+/* Whether the headline names the strongest of the weaker levels that hold. */
+static bool
+names_what_holds(const struct calls *c, const struct decision *d)
+{
+    const struct txn_level_info *asked = txn_level_info(txn_level_of(c->model));
+    char alone[80], second[80];
+
+    for (unsigned base = asked->base; base-- > BASE_READ_COMMITTED;) {
+        enum txn_level level = txn_level_with(base, asked->order);
+
+        if (level == LEVEL_COUNT || !truth_allows(c, level))
+            continue;
+        snprintf(alone, sizeof(alone), "(%s holds",
+                 txn_level_info(level)->name);
+        snprintf(second, sizeof(second), " and %s hold",
+                 txn_level_info(level)->name);
+        return strstr(d->headline, alone) || strstr(d->headline, second);
+    }
+    return true;
+}
+
 /* What is invalid has no order, and what is not has one. */
 static bool
 random_agrees(uint64_t seed, const char *model, bool repeated,
@@ -954,11 +1039,17 @@ random_agrees(uint64_t seed, const char *model, bool repeated,
     judge(history, &last);
     verdicts[last.verdict]++;
     allowed = truth_allows(history, txn_level_of(history->model));
-    right = last.verdict == VERDICT_INVALID
-                ? !allowed && core_stands(history, &last) &&
-                      /* Writers of one value stay in it together. */
-                      (repeated || core_minimal(history, &last))
-                : allowed && last.verdict == VERDICT_VALID;
+    right =
+        last.verdict == VERDICT_INVALID
+            ? !allowed && core_stands(history, &last) &&
+
+                  /* Appends of one value stay in a core together. */
+                  (repeated ? h.lists || core_minimal_by_groups(history, &last)
+                            : core_minimal(history, &last))
+            : allowed && last.verdict == VERDICT_VALID;
+    if (!repeated)
+        right = right && (allowed ? part_is_innocent(history, &h.rng)
+                                  : names_what_holds(history, &last));
     if (base >= BASE_PREFIX)
         right = right && orders_agree(history, &last, allowed);
     right = right && (allowed || replay_refuses(history, &h.rng));
