@@ -191,7 +191,7 @@ cli_bytes(const char *value, size_t *ret)
     if (end == value || value[0] == '-' || errno != 0 || n == 0 ||
         (*end != '\0' && (unit == NULL || end[1] != '\0')) ||
         n > SIZE_MAX >> shift)
-        return cli_usage("no number of bytes: ", value);
+        return cli_usage("invalid size: ", value);
     *ret = (size_t)n << shift;
     return 0;
 }

@@ -46,9 +46,9 @@ words_size(const struct problem *p, const struct decision *d, struct buf *out)
     if (d->core_firm == NULL || rest == 0)
         return;
     if (rest == 1)
-        buf_puts(out, "; whatever one thinks of the other call");
+        buf_puts(out, "; whether or not the other call took effect");
     else
-        buf_printf(out, "; whatever one thinks of the other %u calls", rest);
+        buf_printf(out, "; whichever of the other %u calls took effect", rest);
 }
 
 const char *
