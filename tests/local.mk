@@ -90,7 +90,7 @@ check-e2e: all $(check_PROGRAMS)
 # them what mostly waits, on local nodes.  In the processor time that these leave,
 # random histories against brute force (NIGHTLY_TRIALS a model) and schedules of the
 # simulation that no night had before (NIGHTLY_SCHEDULES, from a seed that is
-# printed).
+# printed).  Last and alone, what runs several clusters at a time.
 NIGHTLY_TRIALS = 100000
 NIGHTLY_SCHEDULES = 100000
 NIGHTLY_LOCAL_TESTS = test-fault-fabric tests/integration/mongodb.sh
@@ -99,12 +99,14 @@ NIGHTLY_TESTS = test-engines test-exact-register test-exact-queue \
 	test-platter-model \
 	test-model-lease-kernel test-model-allocator test-model-quota-pool \
 	test-checkers-random test-retries test-simulation
-.PHONY: check-nightly check-night-machines check-night-local check-night-random
+.PHONY: check-nightly check-night-machines check-night-local \
+	check-night-random check-night-lanes
 check-nightly: all $(check_PROGRAMS)
 	$(srcdir)/tests/check-all $(srcdir) . night
-check-night-machines: AGAIN = $(NIGHTLY_E2E_TESTS)
+check-night-machines: AGAIN = $(NIGHTLY_KUBEVIRT_TESTS) $(NIGHTLY_E2E_TESTS)
+check-night-lanes: AGAIN = $(NIGHTLY_LANE_TESTS)
 check-night-local: AGAIN = $(NIGHTLY_LOCAL_TESTS)
-check-night-machines check-night-local check-night-again:
+check-night-machines check-night-local check-night-lanes check-night-again:
 	ORDEAL_NIGHTLY=1 $(MAKE) $(AM_MAKEFLAGS) check-TESTS TESTS='$(AGAIN)'
 check-night-random:
 	ORDEAL_TRIALS=$(NIGHTLY_TRIALS) ORDEAL_TXN_TRIALS=$(NIGHTLY_TRIALS) \

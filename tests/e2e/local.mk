@@ -6,13 +6,14 @@ E2E_TESTS = \
 	%D%/machine-runs.sh
 # The driver's own behaviour, which local nodes show in seconds; by night it is
 # tried on virtual machines, too.
-DRIVER_TESTS = \
+DRIVER_TESTS = %D%/gate.sh $(ONE_LANE_DRIVER_TESTS)
+ONE_LANE_DRIVER_TESTS = \
 	%D%/driver-dies.sh \
-	%D%/gate.sh \
 	%D%/run-cannot-write.sh \
 	%D%/system-crashes.sh \
 	%D%/unprivileged.sh
-NIGHTLY_E2E_TESTS = $(DRIVER_TESTS) \
+NIGHTLY_LANE_TESTS = %D%/gate.sh %D%/shrink.sh
+NIGHTLY_E2E_TESTS = $(ONE_LANE_DRIVER_TESTS) \
 	%D%/bare-debian.sh \
 	%D%/cluster-by-hand.sh \
 	%D%/disk-error.sh \
@@ -28,9 +29,9 @@ NIGHTLY_E2E_TESTS = $(DRIVER_TESTS) \
 	%D%/run-mixes.sh \
 	%D%/run-plan.sh \
 	%D%/run-planted-bug.sh \
-	%D%/run-power-cut.sh \
-	%D%/shrink.sh
-EXTRA_DIST += $(E2E_TESTS) $(NIGHTLY_E2E_TESTS) %D%/bug-matrix \
+	%D%/run-power-cut.sh
+EXTRA_DIST += $(E2E_TESTS) $(NIGHTLY_E2E_TESTS) $(NIGHTLY_LANE_TESTS) \
+	%D%/bug-matrix \
 	%D%/fault-pairs %D%/disk-error-once.yaml %D%/twelve-faults.yaml \
 	tests/lib/fault-rows.sh tests/lib/guest.sh tests/lib/tap.sh
 

@@ -5,8 +5,9 @@
 TESTS += %D%/test-fake %D%/real-api.sh %D%/operation.sh \
 	%D%/registry.sh
 E2E_TESTS += %D%/runs.sh
-NIGHTLY_E2E_TESTS += %D%/operation.sh %D%/simulator.sh %D%/runs.sh \
-	%D%/survival.sh %D%/faults.sh %D%/cloud.sh %D%/by-hand.sh
+NIGHTLY_KUBEVIRT_TESTS = %D%/cloud.sh %D%/by-hand.sh %D%/faults.sh \
+	%D%/operation.sh %D%/simulator.sh %D%/survival.sh
+NIGHTLY_LANE_TESTS += %D%/runs.sh
 KUBEVIRT_TESTS = %D%/test-fake %D%/real-api.sh %D%/operation.sh \
 	%D%/registry.sh %D%/simulator.sh %D%/runs.sh %D%/survival.sh \
 	%D%/faults.sh %D%/cloud.sh %D%/by-hand.sh

@@ -70,7 +70,7 @@ print(r if not isinstance(r, bool) else str(r).lower())' "$1" "$2"
 json_is() {
     [ "$(json "$1" "bool($2)")" = true ] && return 0
     echo "not true: $2"
-    json "$1" "$(printf '%s' "$2" | sed 's/ *\(>=\|<=\|==\|<\|>\).*//')"
+    json "$1" "$(printf '%s' "$2" | sed 's/ *\(>=\|<=\|==\|<\|>\).*//')" 2>/dev/null
     return 1
 }
 
