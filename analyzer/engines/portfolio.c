@@ -10,8 +10,9 @@
  * that search runs which had less time so far, in slices that grow: the answer
  * comes after about three times the time of the best one.  A turn in which a
  * search came no further into the history counts four times: it is likely to be
- * lost.  A search that runs out of memory gives its memory back, and the others
- * go on.
+ * lost.  One that walks briskly through the history keeps the turn, for free:
+ * that adds a time linear in its length.  A search that runs out of memory
+ * gives its memory back, and the others go on.
  */
 #include "config.h"
 
@@ -25,7 +26,8 @@
 #define SLICE_NS (4 * NS_PER_MS) /* long enough that turns cost nothing */
 #define SLICE_STEPS_MAX (1u << 20)
 #define NARROW_AFTER_NS (50 * NS_PER_MS) /* most are decided by then */
-#define STUCK_PRICE 4 /* who came no further in a turn waits so much longer */
+#define STUCK_PRICE 4  /* who came no further in a turn waits so much longer */
+#define BRISK_STEPS 16 /* for an event, at most */
 
 struct runner {
     const struct search_ops *ops;
@@ -53,21 +55,33 @@ runner_start(struct portfolio *p, struct runner *r)
     r->begun = true;
 }
 
-static void
-runner_turn(struct portfolio *p, struct runner *r)
+/* Returns whether it was brisk. */
+static bool
+runner_slice(struct portfolio *p, struct runner *r)
 {
     int64_t begin = clock_now_ns(p->b->clock);
-    uint32_t progress = r->ops->progress(r->search);
+    uint32_t before = r->ops->progress(r->search);
 
     r->status = r->ops->run(r->search, r->slice);
     int64_t used = clock_now_ns(p->b->clock) - begin;
-    bool stuck = progress == r->ops->progress(r->search);
+    uint32_t events = r->ops->progress(r->search) - before;
+    bool brisk = events >= r->slice / BRISK_STEPS;
     /* At least something, so that turns change under a clock that stands. */
-    r->used_ns += (used > 0 ? used : 1) * (stuck ? STUCK_PRICE : 1);
+    if (!brisk) {
+        r->used_ns += (used > 0 ? used : 1) * (events == 0 ? STUCK_PRICE : 1);
+    }
     if (used < SLICE_NS / 2 && r->slice < SLICE_STEPS_MAX) {
         r->slice *= 2;
     } else if (used > SLICE_NS * 2 && r->slice > 64) {
         r->slice /= 2;
+    }
+    return brisk;
+}
+
+static void
+runner_turn(struct portfolio *p, struct runner *r)
+{
+    while (runner_slice(p, r) && r->status == SEARCH_RUNNING) {
     }
 }
 
