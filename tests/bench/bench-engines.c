@@ -208,12 +208,44 @@ set_draw(struct random_calls *g, struct random_client *client, struct call *ret)
     } while (ret->function != SET_ADD && ret->function != SET_CONTAINS);
 }
 
+/* Fifty clients take a mutex in turns, every 25th time one more gives up
+ * waiting, and the last release is missing. */
+static void
+bench_lock_needed(const struct bench *b)
+{
+    const uint32_t holds = 100000;
+    CLEANUP(calls_free_p) struct calls *c = calls_new_raw(&model_mutex);
+    double own_s, general_s;
+    size_t bytes;
+
+    for (uint32_t i = 0; i < 2 * holds + 1; i++) {
+        uint32_t owner = i / 2 % 50, at = c->rank_count, call;
+
+        if (i % 50 == 0) {
+            call = calls_append(c, LOCK_ACQUIRE, 50 + i, at, CALL_OPEN);
+            c->a[call] = value_of_int(c, 50 + i);
+        }
+        if (i != 2 * holds - 1) {
+            call = calls_append(c, i % 2 == 0 ? LOCK_ACQUIRE : LOCK_RELEASE,
+                                owner, at + 1, at + 2);
+            c->a[call] = value_of_int(c, owner);
+        }
+        c->rank_count = at + 3;
+    }
+    enum verdict own = decide(b, &engine_lock, c, &own_s, &bytes);
+    enum verdict general = decide(b, &engine_portfolio, c, &general_s, &bytes);
+    printf(
+        "9 | what only lock decides of mutex | %u calls, of which %u gave up "
+        "waiting: %s in %.0f ms, %s after %.1f s | one | - | -\n",
+        c->count, holds / 25 + 1, verdict_name(own), own_s * 1e3,
+        verdict_name(general), general_s);
+}
+
 static void
 bench_all_needed(const struct bench *b)
 {
     static const char *const names[] = {
-        "register",    "fifo-queue", "stack",         "set",
-        "fenced-lock", "counter",    "multi-register"};
+        "register", "fifo-queue", "stack", "set", "counter", "multi-register"};
 
     for (size_t i = 0; i < ARRAY_LEN(names) && row_wanted(b, "9"); i++) {
         struct random_model m = *random_model_find(names[i]);
@@ -223,6 +255,9 @@ bench_all_needed(const struct bench *b)
              e++) {
             bench_needed(b, &m, *e);
         }
+    }
+    if (row_wanted(b, "9")) {
+        bench_lock_needed(b);
     }
 }
 
