@@ -96,7 +96,7 @@ NIGHTLY_SCHEDULES = 100000
 NIGHTLY_LOCAL_TESTS = test-fault-fabric tests/integration/mongodb.sh
 NIGHTLY_TESTS = test-engines test-exact-register test-exact-queue \
 	test-exact-set test-exact-screens test-exact-logs test-txn \
-	test-platter-model \
+	test-explain test-platter-model \
 	test-model-lease-kernel test-model-allocator test-model-quota-pool \
 	test-checkers-random test-retries test-simulation
 .PHONY: check-nightly check-night-machines check-night-local \

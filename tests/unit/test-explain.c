@@ -638,7 +638,7 @@ check_suppositions(const struct calls *c, struct rng *r)
 static void
 check_random(const char *model)
 {
-    const char *trials = getenv("ORDEAL_EXPLAIN_TRIALS");
+    const char *trials = getenv("ORDEAL_TEST_TRIALS");
     int count = trials == NULL ? 1500 : (int)strtol(trials, NULL, 10);
     const struct model_ops *m = model_find(model);
     struct rng root;
