@@ -72,7 +72,7 @@ check 'and go on, slower' "$ordeal" load --rate 50
 "$ordeal" logs --follow --since 1ms n1 n3 >"$work/followed" &
 followed=$!
 check 'the primary dies' "$ordeal" fault inject kill --target primary
-sleep 2
+sleep 6 # a replay skips a fault that is late by half its length
 check 'the verdict' "$ordeal" finish
 check 'logs are followed to the end' wait "$followed"
 check 'those of two nodes' [ "$(cut -c 15-18 "$work/followed" | sort -u | xargs)" = 'n1 n3' ]
