@@ -612,9 +612,8 @@ lists_observed(const struct lists *l, const struct lists_key *k, uint32_t count,
     return write;
 }
 
-/* At read atomic and causal a reader sees whom it read from: the last to
- * append. Where a part of the history lacks that one, it is not the one before.
- */
+/* At read atomic and causal a reader sees the last appender.  Where a part of
+ * the history lacks that one, the one before does not take its place. */
 static bool
 lists_lacks_writer(const struct lists *l, const struct lists_key *k,
                    uint32_t count, uint32_t before)

@@ -73,8 +73,7 @@ set_kind(const struct set *s, uint32_t call)
                : result == 0 ? TOGGLE_IS_ON
                              : TOGGLE_MAKE_ON;
     case SET_REMOVE:
-        /* A remove without a result found nothing: its element is never added.
-         */
+        /* Without a result it found nothing: its element is never added. */
         return result == 1 ? TOGGLE_OFF : TOGGLE_IS_OFF;
     case SET_CONTAINS:
         return open          ? TOGGLE_NOTHING

@@ -24,8 +24,8 @@ struct txn_runner {
     struct budget *budget;
     uint64_t steps_max; /* of a run; 0: the budget alone ends it */
     const struct txn_writers *writers; /* where values of registers repeat */
-    const struct problem
-        *core; /* where none do: what it violates, the whole does */
+    /* Where none repeat: a level that the core violates, the whole does. */
+    const struct problem *core;
 };
 
 /* One run over a case of its own; *ret comes zeroed.  Without 'words' an
