@@ -81,7 +81,7 @@ live_equal(const struct live_calls *l, uint32_t x, uint32_t y)
 {
     uint32_t firm = l->w->effect_words * 64;
 
-    return l->of[x].class == l->of[y].class && (x < firm) == (y < firm);
+    return (x < firm) == (y < firm) && l->of[x].class == l->of[y].class;
 }
 
 /* Places one that was pushed at the end where it belongs. */
