@@ -1488,7 +1488,7 @@ configurations_release(void *search)
     search_free(s);
 }
 
-/* It works on a copy of 'space'; NULL: memory.  Else 'failed' says the same. */
+/* Copies 'space'.  Without memory it returns NULL, or sets 'failed'. */
 static struct search *
 search_new(const struct window *w, const struct space *space, struct budget *b)
 {
@@ -1505,7 +1505,6 @@ search_new(const struct window *w, const struct space *space, struct budget *b)
     s->node_free = NONE;
     s->use = ROLES_NONE;
     s->roles = (struct roles){.b = b};
-    s->reach.w = w; /* nothing is put off without reach_make */
     s->candidate = xcalloc(search_words(w), sizeof(uint64_t));
     s->fresh = s->candidate + w->words;
     s->join = s->fresh + w->words;

@@ -10,9 +10,9 @@
  * that search runs which had less time so far, in slices that grow: the answer
  * comes after about three times the time of the best one.  A turn in which a
  * search came no further into the history counts four times: it is likely to be
- * lost.  One that walks briskly through the history keeps the turn, for free:
- * that adds a time linear in its length.  A search that runs out of memory
- * gives its memory back, and the others go on.
+ * lost.  A search keeps the turn, uncharged, while it needs few steps per
+ * event; that adds linear time at most.  A search that runs out of memory gives
+ * its memory back, and the others go on.
  */
 #include "config.h"
 
@@ -55,7 +55,7 @@ runner_start(struct portfolio *p, struct runner *r)
     r->begun = true;
 }
 
-/* Returns whether it was brisk. */
+/* Returns whether the search needed at most BRISK_STEPS steps per event. */
 static bool
 runner_slice(struct portfolio *p, struct runner *r)
 {
@@ -66,8 +66,8 @@ runner_slice(struct portfolio *p, struct runner *r)
     int64_t used = clock_now_ns(p->b->clock) - begin;
     uint32_t events = r->ops->progress(r->search) - before;
     bool brisk = events >= r->slice / BRISK_STEPS;
-    /* At least something, so that turns change under a clock that stands. */
     if (!brisk) {
+        /* At least 1 ns, so that turns change even if the clock stands. */
         r->used_ns += (used > 0 ? used : 1) * (events == 0 ? STUCK_PRICE : 1);
     }
     if (used < SLICE_NS / 2 && r->slice < SLICE_STEPS_MAX) {

@@ -344,9 +344,11 @@ bool
 reach_hopeless(const struct reach *r, const struct space *space, uint32_t state,
                uint32_t target)
 {
+    if (r->apart == NULL) {
+        return false;
+    }
     const struct calls *c = r->w->p->calls;
-
-    if (r->apart == NULL || c->model->apart->hopeless == NULL) {
+    if (c->model->apart->hopeless == NULL) {
         return false;
     }
     struct model_state s = reach_state(space, state);

@@ -50,7 +50,7 @@ run_at(const struct txn_runner *s, const struct problem *p,
 }
 
 /* Whether the whole is valid at another level; *undecided names the first that
- * takes too long.  Most levels the core refutes at no cost. */
+ * takes too long.  The small core is tried first: it refutes most levels. */
 static bool
 run_holds(const struct txn_runner *s, const struct problem *p,
           enum txn_base base, enum txn_order order, const char **ret,

@@ -24,7 +24,7 @@ struct txn_runner {
     struct budget *budget;
     uint64_t steps_max; /* of a run; 0: the budget alone ends it */
     const struct txn_writers *writers; /* where values of registers repeat */
-    /* Where none repeat: a level that the core violates, the whole does. */
+    /* Set if no value repeats: the history violates what its core violates. */
     const struct problem *core;
 };
 

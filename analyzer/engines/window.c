@@ -25,7 +25,8 @@ struct slots {
 struct maker {
     struct window *w;
     struct budget *b;
-    uint32_t *heap; /* live definite members, earliest completion first */
+    const uint8_t *role; /* per member; NULL: as the history recorded them */
+    uint32_t *heap;      /* live definite members, earliest completion first */
     uint32_t heap_count, heap_cap;
     struct slots slots[WINDOW_NOTHING]; /* by kind; open calls only count */
     uint32_t end, count;                /* the last rank; members up to it */
@@ -111,9 +112,9 @@ maker_kind(const struct maker *m, uint32_t member)
     const struct calls *c = m->w->p->calls;
     uint32_t call = problem_call(m->w->p, member);
     bool open = c->complete[call] > m->end;
-    enum supposed role = m->w->role != NULL ? m->w->role[member]
-                         : open             ? SUPPOSED_MAYBE
-                                            : SUPPOSED_FIRM;
+    enum supposed role = m->role != NULL ? m->role[member]
+                         : open          ? SUPPOSED_MAYBE
+                                         : SUPPOSED_FIRM;
 
     if (role == SUPPOSED_OUT) {
         return WINDOW_NOTHING;
@@ -183,7 +184,7 @@ bool
 window_suppose(struct window *w, const struct problem *p, const uint8_t *role,
                uint32_t end, struct budget *b)
 {
-    struct maker m = {.w = w, .b = b, .end = end};
+    struct maker m = {.w = w, .b = b, .role = role, .end = end};
     size_t bytes = (size_t)p->count * 3 * sizeof(uint32_t);
     bool ok = p->count < WINDOW_MEMBERS_MAX && budget_take(b, bytes);
 
@@ -192,7 +193,6 @@ window_suppose(struct window *w, const struct problem *p, const uint8_t *role,
         return false;
     }
     w->p = p;
-    w->role = role;
     w->events = xrealloc(NULL, (size_t)p->count * 2 * sizeof(uint32_t) + 1);
     w->slots = xrealloc(NULL, (size_t)p->count * sizeof(uint32_t) + 1);
     for (; ok && m.count < p->count; m.count++) {

@@ -44,7 +44,6 @@ struct window {
     uint32_t *slots; /* per member: kind and bit */
     uint32_t effect_words, pure_words, open_words, words;
     uint32_t open_count;
-    const uint8_t *role; /* per member; NULL: all are as they were recorded */
 };
 
 /* False: the budget does not allow it, in memory or time (nothing is kept). */

@@ -407,9 +407,12 @@ context_explains(struct shrink *sh, uint8_t *role)
     for (uint32_t i = 0; i < sh->p->count; i++)
         if (role[i] == SUPPOSED_MAYBE)
             role[i] = SUPPOSED_OUT;
-    for (uint32_t i = 0; i < count; i++)
-        if (role[shrink_index(sh->p, order[i])] == SUPPOSED_OUT)
-            role[shrink_index(sh->p, order[i])] = SUPPOSED_MAYBE;
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t index = shrink_index(sh->p, order[i]);
+
+        if (role[index] == SUPPOSED_OUT)
+            role[index] = SUPPOSED_MAYBE;
+    }
     return true;
 }
 

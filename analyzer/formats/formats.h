@@ -29,6 +29,7 @@ unsigned split_words(char *text, char **words, unsigned cap);
 /* "invoke", "ok", "fail", "info", or another word for it; a colon before it is
  * passed over. */
 bool record_type_parse(const char *text, enum record_type *ret);
+extern const char *const record_type_names[]; /* as Jepsen writes them */
 
 /* Operations with the times of their calls and returns (porcupine-json.c). */
 int operations_read(struct input *in, enum syntax syntax, record_sink *sink,

@@ -47,16 +47,18 @@ split_words(char *text, char **words, unsigned cap)
     return n;
 }
 
+const char *const record_type_names[] = {"invoke", "ok", "fail", "info"};
+
 bool
 record_type_parse(const char *text, enum record_type *ret)
 {
     static const char *const names[] = {"invoke call", "ok return",
                                         "fail failed", "info timeout unknown"};
-    static const char *const usual[] = {"invoke", "ok", "fail", "info"};
 
     text += *text == ':';
-    for (unsigned i = 0; i < ARRAY_LEN(usual); i++)
-        if (text[0] == usual[i][0] && strcmp(text, usual[i]) == 0) {
+    for (unsigned i = 0; i < ARRAY_LEN(names); i++)
+        if (text[0] == record_type_names[i][0] &&
+            strcmp(text, record_type_names[i]) == 0) {
             *ret = (enum record_type)i;
             return true;
         }

@@ -24,8 +24,6 @@ struct record_writer {
     struct arena arena;
 };
 
-static const char *const type_names[] = {"invoke", "ok", "fail", "info"};
-
 static int
 writer_flush_line(struct record_writer *w, struct error *err)
 {
@@ -126,7 +124,7 @@ write_edn(struct record_writer *w, const struct record *r)
     buf_printf(b, "{:index %llu", (unsigned long long)w->count);
     if (r->time_ns >= 0)
         buf_printf(b, ", :time %lld", (long long)r->time_ns);
-    buf_printf(b, ", :type :%s, :process %lld", type_names[r->type],
+    buf_printf(b, ", :type :%s, :process %lld", record_type_names[r->type],
                (long long)r->process);
     edn_pair(b, "f", &f);
     if (r->key != NULL)
@@ -169,9 +167,8 @@ write_json(struct record_writer *w, const struct record *r, struct error *err)
                (unsigned long long)w->count);
     if (r->time_ns >= 0)
         buf_printf(b, ",\"time\":%lld", (long long)r->time_ns);
-    buf_printf(b,
-               ",\"type\":\"%s\",\"process\":%lld,\"f\":", type_names[r->type],
-               (long long)r->process);
+    buf_printf(b, ",\"type\":\"%s\",\"process\":%lld,\"f\":",
+               record_type_names[r->type], (long long)r->process);
     json_print_text(b, r->function, strlen(r->function));
     if ((r->key != NULL && !json_pair(b, "key", r->key)) ||
         !json_pair(b, "value", r->value) ||

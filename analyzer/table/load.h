@@ -17,8 +17,8 @@ struct load {
     struct history_reader *reader;
     const struct format_ops *format;
     bool sure; /* the table is known to understand the history */
-    /* Histories of runs and of allocators get a table; with 'run', all of ours
-     * do.  For any other it is NULL, and a model judges alone. */
+    /* load_open makes a table for the history of a run or an allocator, and
+     * with 'run' for any Ordeal history.  NULL: only a model judges it. */
     struct table *table;
     /* Set by the caller, empty, and then finished.  NULL afterwards: the model
      * has to read the file by itself, and says what is wrong with it. */

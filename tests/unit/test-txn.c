@@ -34,36 +34,6 @@ judge(const struct calls *c, struct decision *ret)
     engine_decide(c->model->exact[0], &p, &b, ret);
 }
 
-/* The core alone is invalid as well, and its edges join its calls. */
-static bool
-core_stands(const struct calls *c, const struct decision *d)
-{
-    struct problem p = {.calls = c,
-                        .members = d->core,
-                        .count = d->core_count,
-                        .key = VALUE_ABSENT};
-    struct budget b = {.clock = clock_monotonic(),
-                       .deadline_ns = INT64_MAX,
-                       .memory_bytes = MEMORY};
-    struct decision again;
-    bool invalid;
-
-    engine_decide(c->model->exact[0], &p, &b, &again);
-    invalid = again.verdict == VERDICT_INVALID;
-    decision_release(&again);
-    for (uint32_t i = 1; i < d->core_count; i++)
-        invalid = invalid && d->core[i - 1] < d->core[i];
-    for (uint32_t i = 0; i < d->edge_count; i++) {
-        unsigned ends = 0;
-
-        for (uint32_t j = 0; j < d->core_count; j++)
-            ends += (d->core[j] == d->edges[i].from) +
-                    (d->core[j] == d->edges[i].to);
-        invalid = invalid && ends == 2 && d->edges[i].text != NULL;
-    }
-    return invalid;
-}
-
 static bool
 part_is_invalid(const struct problem *p)
 {
@@ -75,6 +45,29 @@ part_is_invalid(const struct problem *p)
     engine_decide(p->calls->model->exact[0], p, &b, &d);
     bool invalid = d.verdict == VERDICT_INVALID;
     decision_release(&d);
+    return invalid;
+}
+
+/* The core alone is invalid as well, and its edges join its calls. */
+static bool
+core_stands(const struct calls *c, const struct decision *d)
+{
+    struct problem p = {.calls = c,
+                        .members = d->core,
+                        .count = d->core_count,
+                        .key = VALUE_ABSENT};
+    bool invalid = part_is_invalid(&p);
+
+    for (uint32_t i = 1; i < d->core_count; i++)
+        invalid = invalid && d->core[i - 1] < d->core[i];
+    for (uint32_t i = 0; i < d->edge_count; i++) {
+        unsigned ends = 0;
+
+        for (uint32_t j = 0; j < d->core_count; j++)
+            ends += (d->core[j] == d->edges[i].from) +
+                    (d->core[j] == d->edges[i].to);
+        invalid = invalid && ends == 2 && d->edges[i].text != NULL;
+    }
     return invalid;
 }
 
@@ -1042,7 +1035,6 @@ random_agrees(uint64_t seed, const char *model, bool repeated,
     right =
         last.verdict == VERDICT_INVALID
             ? !allowed && core_stands(history, &last) &&
-
                   /* Appends of one value stay in a core together. */
                   (repeated ? h.lists || core_minimal_by_groups(history, &last)
                             : core_minimal(history, &last))
