@@ -20,6 +20,7 @@
 #define SEARCH_MS_MIN 100u      /* of a fault, and idle time */
 #define SEARCH_NEEDED 2.0 /* faults that matter, as long as none is known */
 #define SEARCH_CERTAIN 0.999
+#define SEARCH_RESTARTS_MAX 2u /* of the search for fewer faults */
 
 /* Of a long plan its begin is tried first: so many faults, then four times as
  * many. */
@@ -38,6 +39,8 @@ struct search {
     struct search_case *cases;
     size_t count, capacity, fault_count;
     size_t best, question;
+    size_t start, trail; /* where SEARCH_FAULTS began, and how far it came */
+    unsigned restarts;
     enum search_stage stage;
     size_t step; /* within the stage */
     bool hurried;
@@ -58,6 +61,16 @@ search_copy(const struct search *s, const struct search_case *from)
     c.ms = xcalloc(s->fault_count + 1, sizeof(*c.ms));
     memcpy(c.ms, from->ms, s->fault_count * sizeof(*c.ms));
     return c;
+}
+
+static size_t
+search_faults_left(const struct search *s, size_t number)
+{
+    size_t left = 0;
+
+    for (size_t i = 0; i < s->fault_count; i++)
+        left += s->cases[number].ms[i] > 0;
+    return left;
 }
 
 static bool
@@ -235,20 +248,42 @@ search_propose_faults(struct search *s, struct search_case *c)
 static void
 search_learn(struct search *s)
 {
-    const struct search_case *best = &s->cases[s->best];
+    const struct search_case *trail = &s->cases[s->trail];
     const struct search_case *c = &s->cases[s->question];
     double none_needed = 1;
     size_t count = 0;
 
     for (size_t i = 0; i < s->fault_count; i++) {
-        if (best->ms[i] > 0 && c->ms[i] == 0) {
+        if (trail->ms[i] > 0 && c->ms[i] == 0) {
             none_needed *= 1 - s->need[i];
             count++;
         }
     }
     for (size_t i = 0; i < s->fault_count; i++)
-        if (best->ms[i] > 0 && c->ms[i] == 0)
+        if (trail->ms[i] > 0 && c->ms[i] == 0)
             s->need[i] = count == 1 ? 1 : s->need[i] / (1 - none_needed);
+}
+
+/*
+ * A plan may fail in several ways, and the faults that are left may be those of
+ * a long one.  So the plan as it was before is run without each of them: if it
+ * still fails, there is another way, which may be shorter.
+ */
+static bool
+search_propose_other(struct search *s, struct search_case *c)
+{
+    const struct search_case *best = &s->cases[s->best];
+
+    if (s->restarts == SEARCH_RESTARTS_MAX ||
+        search_faults_left(s, s->best) <= (size_t)SEARCH_NEEDED)
+        return false;
+    for (; s->step < s->fault_count; s->step++) {
+        if (best->ms[s->step] > 0 && c->ms[s->step] > 0) {
+            c->ms[s->step] = 0;
+            return true;
+        }
+    }
+    return false;
 }
 
 /* All of them, then each alone. */
@@ -327,6 +362,7 @@ static search_propose *const search_stages[SEARCH_DONE] = {
     [SEARCH_BASE] = search_propose_base,
     [SEARCH_TAIL] = search_propose_tail,
     [SEARCH_FAULTS] = search_propose_faults,
+    [SEARCH_OTHER] = search_propose_other,
     [SEARCH_DURATIONS] = search_propose_durations,
     [SEARCH_GAPS] = search_propose_gaps,
     [SEARCH_NODES] = search_propose_nodes,
@@ -369,15 +405,14 @@ search_answered(const struct search *s)
     return search_answer(s, s->question) != ODDS_OPEN;
 }
 
-/* As long as nothing is known, all that are left are alike. */
+/* Faults are left out of this case.  As long as nothing is known, all of them
+ * are alike. */
 static void
-search_suspect_all(struct search *s)
+search_start_from(struct search *s, size_t number)
 {
-    const struct search_case *best = &s->cases[s->best];
-    double left = SEARCH_NEEDED;
+    double left = SEARCH_NEEDED + (double)search_faults_left(s, number);
 
-    for (size_t i = 0; i < s->fault_count; i++)
-        left += best->ms[i] > 0;
+    s->start = s->trail = number;
     for (size_t i = 0; i < s->fault_count; i++)
         s->need[i] = SEARCH_NEEDED / left;
 }
@@ -389,10 +424,20 @@ search_accept(struct search *s)
     struct odds o = s->cases[s->question].odds;
     double seen = o.runs == 0 ? 0 : (double)o.hits / o.runs;
 
-    s->best = s->question;
+    if (s->stage == SEARCH_OTHER) {
+        s->restarts++;
+        search_start_from(s, s->question);
+        search_enter(s, SEARCH_FAULTS);
+        return;
+    }
+    s->trail = s->question;
+    if (s->stage != SEARCH_FAULTS ||
+        search_faults_left(s, s->trail) < search_faults_left(s, s->best))
+        s->best = s->question;
+    if (s->stage < SEARCH_FAULTS)
+        search_start_from(s, s->best);
     if (s->stage == SEARCH_BASE) {
         s->worth = seen / 2 < SEARCH_WORTH ? seen / 2 : SEARCH_WORTH;
-        search_suspect_all(s);
         search_enter(s, SEARCH_TAIL);
     } else if (s->stage == SEARCH_WITHOUT) {
         s->step = 0;
@@ -428,10 +473,21 @@ search_settle(struct search *s)
     s->question = SEARCH_CASE_NONE;
 }
 
+/* The case that this stage makes smaller ones from. */
+static size_t
+search_origin(const struct search *s)
+{
+    if (s->stage == SEARCH_FAULTS)
+        return s->trail;
+    if (s->stage == SEARCH_OTHER)
+        return s->start;
+    return s->best == SEARCH_CASE_NONE ? 0 : s->best;
+}
+
 static void
 search_propose_next(struct search *s)
 {
-    size_t from = s->best == SEARCH_CASE_NONE ? 0 : s->best;
+    size_t from = search_origin(s);
     struct search_case c = search_copy(s, &s->cases[from]);
 
     c.stage = s->stage;

@@ -39,6 +39,7 @@ enum search_stage {
     SEARCH_BASE,      /* does it come back, with less idle time? */
     SEARCH_TAIL,      /* less time after the last fault */
     SEARCH_FAULTS,    /* fewer faults */
+    SEARCH_OTHER,     /* does it fail in another way? Then fewer faults again */
     SEARCH_DURATIONS, /* shorter ones */
     SEARCH_GAPS,
     SEARCH_NODES,

@@ -26,6 +26,8 @@ struct truth {
     unsigned nodes, clients;     /* at least */
     uint32_t gap_ms, tail_ms;    /* at least */
     double odds, stray;          /* when all is there; when not */
+    bool other[FAULTS_MAX];      /* these together fail, too, */
+    double other_odds;           /* so often */
 };
 
 struct sum {
@@ -70,10 +72,13 @@ truth_fails(const struct truth *t, const struct search_case *c, struct rng *rng)
     bool all = c->tail_ms >= t->tail_ms && c->nodes >= t->nodes &&
                c->clients >= t->clients &&
                (c->gap_ms == SEARCH_GAP_WHOLE || c->gap_ms >= t->gap_ms);
+    bool other = all && t->other_odds > 0;
 
-    for (unsigned i = 0; i < t->fault_count; i++)
+    for (unsigned i = 0; i < t->fault_count; i++) {
         all = all && c->ms[i] >= t->needed[i];
-    return rng_chance(rng, all ? t->odds : t->stray);
+        other = other && (c->ms[i] > 0 || !t->other[i]);
+    }
+    return rng_chance(rng, all ? t->odds : other ? t->other_odds : t->stray);
 }
 
 /* Two lanes: each answer comes when the next run was started already. */
@@ -166,6 +171,31 @@ test_rare(void)
     CHECK(search_many(1000, 12, 2, 0.5, 0).exact >= 900);
     CHECK(search_many(1000, 12, 2, 0.35, 0).exact >= 900);
     CHECK(search_many(1000, 12, 2, 0.8, 0.01).exact >= 900);
+}
+
+/* Two faults fail nearly always, and five in a row now and then: the two are
+ * the result, wherever the search goes first. */
+static void
+test_two_ways(void)
+{
+    struct sum sum = {0};
+    struct rng rng;
+
+    rng_init(&rng, 5);
+    for (unsigned i = 0; i < 1000; i++) {
+        struct truth t = truth_draw(&rng, 12, 2, 0.9);
+        struct search *s = search_of(t.ms, 12, 3, 8);
+        uint64_t first = rng_below(&rng, 8);
+
+        t.other_odds = 0.4;
+        for (unsigned k = 0; k < 5; k++)
+            t.other[first + k] = true;
+        sum_add(&sum, &t, s, truth_search(&t, s, &rng));
+        search_free(s);
+    }
+    printf("# exact in %u of 1000 searches, %u runs\n", sum.exact,
+           sum.runs / sum.searches);
+    CHECK(sum.exact >= 990);
 }
 
 /* One in twenty intervals may miss the truth. */
@@ -377,5 +407,6 @@ main(void)
     RUN(test_certain);
     RUN(test_likely);
     RUN(test_rare);
+    RUN(test_two_ways);
     return tap_done();
 }
