@@ -291,16 +291,17 @@ file_sha(struct fault *f, unsigned node, char ret[static FILE_SHA_SIZE],
 
 /*
  * $1 the mark, $2 the data directory, then patterns: files to keep a copy of.
- * The daemon is writing there: a file may be gone before it is copied.
+ * The daemon is writing there: a file may be gone when it is opened, and back a
+ * moment later.  So the shell opens it once, and only the copying can fail.
  */
 static const struct guest_script file_mark_script = {
-    "ordeal-file-mark",
-    "rm -rf \"$1\" && mkdir \"$1\" && cd \"$2\" || exit 1\n"
-    "old=$1/old\nshift 2\n"
-    "for p; do for f in $p; do f=./$f\n"
-    "[ ! -f \"$f\" ] || { mkdir -p \"$old/${f%/*}\" &&\n"
-    "cp \"$f\" \"$old/$f\"; } || [ ! -e \"$f\" ] || exit 1\n"
-    "done; done\nsync\n"};
+    "ordeal-file-mark", "rm -rf \"$1\" && mkdir \"$1\" && cd \"$2\" || exit 1\n"
+                        "old=$1/old\nshift 2\n"
+                        "for p; do for f in $p; do f=./$f\n"
+                        "[ -f \"$f\" ] || continue\n"
+                        "mkdir -p \"$old/${f%/*}\" || exit 1\n"
+                        "{ cat >\"$old/$f\" || exit 1; } <\"$f\" || :\n"
+                        "done; done\nsync\n"};
 /* $1 the mark, $2 the data directory, $3 what to heal by. */
 static const struct guest_script file_save_script = {
     "ordeal-file-save", "rm -rf \"$1/data\" && { [ \"$3\" != restore ] ||\n"
