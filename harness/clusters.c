@@ -44,7 +44,7 @@ clusters_list(size_t *ret_count)
             file_read(path, CLUSTER_NAME_MAX, NULL, &ignored);
         int pid;
 
-        if (name == NULL)
+        if (name == NULL || runtime_dir_is_aside(dirs[i]))
             continue;
         snprintf(c->name, sizeof(c->name), "%s", name);
         memcpy(c->dir, dirs[i], sizeof(c->dir));

@@ -21,7 +21,7 @@ struct named_cluster {
     bool held; /* its process lives */
 };
 
-/* All of this user's, by name; to be freed. */
+/* This user's, by name, but not those of another $TMPDIR; to be freed. */
 struct named_cluster *clusters_list(size_t *ret_count);
 
 /* CONFIG: it is no name (letters, digits, '.', '_', '-'), or it is taken. */

@@ -210,6 +210,23 @@ runtime_dir_list(char (*ret)[RUNTIME_DIR_SIZE], size_t max)
     return count;
 }
 
+bool
+runtime_dir_is_aside(const char *path)
+{
+    char own[RUNTIME_BASE_MAX], tmp[RUNTIME_BASE_MAX];
+    const char *tmpdir = getenv("TMPDIR");
+    struct error ignored;
+    struct stat st;
+
+    runtime_dir_place(PLACE_TMP, tmp);
+    if (tmpdir == NULL || tmpdir[0] != '/' ||
+        !runtime_dir_place(PLACE_LASTING, own) || strcmp(own, tmp) == 0 ||
+        strncmp(path, tmp, strlen(tmp)) != 0 || path[strlen(tmp)] != '/')
+        return false;
+    return lstat(own, &st) == 0 ? runtime_dir_check(own, &ignored) == 0
+                                : access(tmpdir, W_OK | X_OK) == 0;
+}
+
 static bool
 runtime_dir_owner_is_decided(void *pid)
 {

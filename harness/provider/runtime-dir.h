@@ -35,6 +35,10 @@ int runtime_dir_remove(const char *path, struct error *err);
 /* All of this user's, living or left over; at most RUNTIME_DIR_COUNT_MAX. */
 size_t runtime_dir_list(char (*ret)[RUNTIME_DIR_SIZE], size_t max);
 
+/* Whether it was made with another $TMPDIR: it lies below /tmp, and this
+ * process has a $TMPDIR elsewhere that it can use. */
+bool runtime_dir_is_aside(const char *path);
+
 /* Whether 'path' is a directory of ours in the sense above. */
 int runtime_dir_check(const char *path, struct error *err);
 

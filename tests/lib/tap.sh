@@ -17,7 +17,7 @@ trap tap_end EXIT
 trap 'exit 130' INT TERM
 # Nothing that a test starts may be mistaken for a user's.
 export ORDEAL_OUTPUT="$work/runs" TMPDIR="$work"
-unset XDG_RUNTIME_DIR
+unset XDG_RUNTIME_DIR ORDEAL_CLUSTER
 
 skip_all() {
     echo "1..0 # SKIP $1"

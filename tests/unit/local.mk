@@ -288,7 +288,7 @@ test_dial_SOURCES = %D%/test-dial.c
 test_dial_LDADD = $(ORDEAL_PROVIDER_LIBS)
 UNIT_TESTS += test-provider
 test_provider_SOURCES = %D%/test-provider.c
-test_provider_LDADD = $(ORDEAL_PROVIDER_LIBS)
+test_provider_LDADD = libordeal-driver.a $(ORDEAL_PROVIDER_LIBS)
 UNIT_TESTS += test-checkers-random
 test_checkers_random_SOURCES = %D%/test-checkers-random.c \
 	tests/lib/random-trial.h tests/lib/table-builder.h \

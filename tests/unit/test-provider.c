@@ -15,6 +15,7 @@
 #include "harness/base/file.h"
 #include "harness/base/orphans.h"
 #include "harness/base/process.h"
+#include "harness/clusters.h"
 #include "harness/provider/accelerator.h"
 #include "harness/provider/cluster.h"
 #include "harness/provider/domain-xml.h"
@@ -191,6 +192,26 @@ test_runtime_dir_follows_tmpdir_when_it_can(void)
     CHECK(rmdir(link) == 0);
     setenv("TMPDIR", "/a/very/long/path/that/leaves/no/room", 1);
     CHECK_OK(runtime_dir_create("test", dir, &err), &err);
+    CHECK_OK(runtime_dir_remove(dir, &err), &err);
+    unsetenv("TMPDIR");
+}
+
+/* With a TMPDIR of its own, 'ordeal down' must not mean a cluster in /tmp. */
+static void
+test_clusters_of_another_tmpdir_are_not_meant(void)
+{
+    char dir[RUNTIME_DIR_SIZE], meant[RUNTIME_DIR_SIZE];
+    CLEANUP_FREE char *name = xasprintf("test-%d", (int)getpid());
+
+    setenv("TMPDIR", "/tmp", 1);
+    CHECK_OK(runtime_dir_create("test", dir, &err), &err);
+    CHECK_OK(clusters_claim(dir, name, &err), &err);
+    CHECK_OK(clusters_choose(name, meant, &err), &err);
+    setenv("TMPDIR", "/a/very/long/path/that/leaves/no/room", 1);
+    CHECK_OK(clusters_choose(name, meant, &err), &err);
+    setenv("TMPDIR", scratch, 1);
+    CHECK(clusters_choose(NULL, meant, &err) < 0);
+    CHECK(listed(dir)); /* 'ordeal recover' finds it */
     CHECK_OK(runtime_dir_remove(dir, &err), &err);
     unsetenv("TMPDIR");
 }
@@ -743,6 +764,7 @@ main(void)
     RUN(test_a_process_that_nobody_reaped_is_none);
     RUN(test_runtime_dir_is_private_and_short);
     RUN(test_runtime_dir_follows_tmpdir_when_it_can);
+    RUN(test_clusters_of_another_tmpdir_are_not_meant);
     RUN(test_runtime_dirs_of_a_session_are_listed);
     RUN(test_an_owner_that_died_is_known);
     RUN(test_an_owner_that_is_dying_is_none);
