@@ -8,16 +8,17 @@
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 need_vm
 
-# Two clusters of emulated machines at a time are slow to fail over.
-window=15s
-[ "${ORDEAL_PROVIDER-}" = local ] || window=40s
+# Two clusters of emulated machines at a time are slow to fail over.  On two cores
+# they answer so little between partitions that such a run is insufficient.
+window=15s nemesis=partition-heal
+[ "${ORDEAL_PROVIDER-}" = local ] || window=40s nemesis=crash-restart
 cat >"$work/suite.yaml" <<END
 id: short
 description: a few rows
 seed: 23
 runs:
   - {scenario: expiration_and_recovery-crash-restart, window: $window}
-  - {scenario: quota-partition-heal, window: $window}
+  - {scenario: quota-$nemesis, window: $window}
   - {scenario: block_register-control, window: 10s}
   - {scenario: reservation_contention-control, window: 10s, bug: double-allocation}
 END

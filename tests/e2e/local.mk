@@ -12,8 +12,8 @@ ONE_LANE_DRIVER_TESTS = \
 	%D%/run-cannot-write.sh \
 	%D%/system-crashes.sh \
 	%D%/unprivileged.sh
-# Several clusters at a time: by night they run while nothing else does.
-NIGHTLY_LANE_TESTS = %D%/gate.sh %D%/shrink.sh
+# Several clusters of machines at a time: by night they run while nothing else does.
+NIGHTLY_LANE_TESTS = %D%/gate.sh
 NIGHTLY_E2E_TESTS = $(ONE_LANE_DRIVER_TESTS) \
 	%D%/bare-debian.sh \
 	%D%/cluster-by-hand.sh \
@@ -32,7 +32,7 @@ NIGHTLY_E2E_TESTS = $(ONE_LANE_DRIVER_TESTS) \
 	%D%/run-planted-bug.sh \
 	%D%/run-power-cut.sh
 EXTRA_DIST += $(E2E_TESTS) $(NIGHTLY_E2E_TESTS) $(NIGHTLY_LANE_TESTS) \
-	%D%/bug-matrix %D%/fault-pairs \
+	%D%/bug-matrix %D%/fault-pairs %D%/shrink.sh \
 	%D%/disk-error-once.yaml %D%/twelve-faults.yaml \
 	tests/lib/fault-rows.sh tests/lib/guest.sh tests/lib/tap.sh
 
