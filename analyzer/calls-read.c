@@ -82,7 +82,9 @@ calls_read(const struct calls_options *options, const char *path,
         r.bare = true;
         status = read_once(&r, path, from, ret_format, err);
     }
-    if (status < 0 || calls_finish(r.calls, err) < 0) {
+    if (status == 0 && calls_finish(r.calls, &again) < 0)
+        status = error_set(err, again.kind, "%s:%s", path, again.text);
+    if (status < 0) {
         calls_free(r.calls);
         return NULL;
     }

@@ -1063,5 +1063,8 @@ calls_finish(struct calls *c, struct error *err)
     c->building = NULL;
     if (c->model->prepare != NULL)
         c->model->prepare(c);
-    return 0;
+    if (c->doubt == NULL)
+        return 0;
+    error_set(err, ERROR_CONFIG, "%s", c->doubt);
+    return line_wrap(c->doubt_line, err);
 }

@@ -74,9 +74,12 @@ struct calls {
     bool from_empty;     /* struct record_file */
     bool by_time;        /* read in the order of times, not of lines */
     bool answers_only;   /* the history has no invocations */
+    bool bare_names;     /* of locks or their owners (models/lock-names.c) */
     const char *const *ignore; /* struct record_file; borrowed */
     const char *remark;        /* what the model assumed, for people; or NULL */
-    uint8_t keying;            /* whether values carry keys (keying.h) */
+    const char *doubt;         /* why prepare refuses the history, or NULL */
+    uint32_t doubt_line;
+    uint8_t keying;                 /* whether values carry keys (keying.h) */
     uint8_t named[CALLS_NAMED_MAX]; /* kept by decode: 1 + the function of each
                                        function_number of records; 0: not yet
                                        known */

@@ -50,6 +50,8 @@ struct guess {
     char names[GUESS_FUNCTIONS_MAX][GUESS_NAME_MAX];
     unsigned count, records, looks;
     bool invoked, stopped;
+    bool asked;    /* reads are invoked with [key nil] */
+    bool numbered; /* locks are asked for with a number, which answers repeat */
 };
 
 /*
@@ -199,7 +201,7 @@ guess_answer(struct guess *g, const struct record *r)
         (v->kind == TREE_LIST && v->count > 0 && guess_is_row(&v->items[0])))
         g->looks |= LOOK_ROWS;
     if (names_have("acquire lock", r->function) &&
-        (v->kind == TREE_INT || v->kind == TREE_MAP))
+        ((v->kind == TREE_INT && !g->numbered) || v->kind == TREE_MAP))
         g->looks |= tree_get(v, "fence") != NULL ? LOOK_FENCES : LOOK_TOKENS;
     if (!names_have(NAMES_READ, r->function))
         return;
@@ -230,6 +232,11 @@ guess_add(void *arg, const struct record *r, struct error *err)
     g->invoked |= r->type == RECORD_INVOKE;
     if (r->type != RECORD_INVOKE && g->invoked)
         return 0;
+    g->asked |= g->invoked && guess_is_pair(r->value) &&
+                r->value->items[1].kind == TREE_NIL &&
+                names_have(NAMES_READ, r->function);
+    g->numbered |= g->invoked && r->value->kind == TREE_INT &&
+                   names_have("acquire lock", r->function);
     if (r->value->kind == TREE_LIST && names_have("write", r->function))
         g->looks |= guess_is_pair(r->value) ? LOOK_PAIRS : LOOK_LISTED;
     if (r->value->kind == TREE_LIST && r->value->count == 2 &&
@@ -288,6 +295,10 @@ guess_lists(struct guess *g)
 
     if (pairs)
         g->looks &= ~(unsigned)LOOK_ALIKE;
+    /* Not two elements, but a key and its number. */
+    if (g->asked && !keyed && (g->looks & LOOK_PAIRED) != 0)
+        g->looks =
+            (g->looks & ~(unsigned)(LOOK_LISTS | LOOK_SETTLED)) | LOOK_INTEGERS;
     if ((g->looks & (LOOK_LISTS | LOOK_LISTED)) != LOOK_LISTS ||
         (pairs && (!keyed || (g->looks & LOOK_PAIRED) != 0)))
         return;
@@ -301,6 +312,8 @@ guess_models(struct guess *g)
         LOOK_APPENDS | LOOK_WRITES | LOOK_READS | LOOK_WORDS;
     static const struct guess_row reads = {"read get", "read get", 0, NULL};
 
+    if (g->count == 0) /* any model says that nothing was tested */
+        return "register";
     if ((g->looks & transactions) != 0 && (g->looks & LOOK_MESSAGES) == 0)
         return guess_transactions(g);
     guess_lists(g);
@@ -349,9 +362,6 @@ guess_fails(const struct guess *g, const char *path, struct error *err)
     char functions[256] = "";
     size_t len = 0;
 
-    if (g->count == 0)
-        return error_set(err, ERROR_CONFIG,
-                         "%s: it has no operation of a client", path);
     for (unsigned i = 0; i < g->count && len < sizeof(functions); i++)
         len += (size_t)snprintf(functions + len, sizeof(functions) - len,
                                 "%s'%s'", i == 0 ? "" : ", ", g->names[i]);

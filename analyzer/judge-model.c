@@ -21,6 +21,7 @@
 #include "analyzer/judge-model.h"
 #include "analyzer/models/registry.h"
 #include "analyzer/models/txn-level.h"
+#include "analyzer/models/txn.h"
 
 #define JUDGE_TEXT_MAX (64u << 10)
 #define JUDGE_CORE_SHOWN_MAX 64
@@ -105,10 +106,17 @@ static bool
 judge_tells(const struct calls *c, uint32_t call)
 {
     const struct model_ops *m = c->model;
+    struct txn_op op;
 
-    return c->complete[call] != CALL_OPEN &&
-           ((m->mute >> c->function[call] & 1) == 0 ||
-            c->result[call] != VALUE_ABSENT);
+    if (c->complete[call] == CALL_OPEN)
+        return false;
+    if (m->describe != txn_describe)
+        return (m->mute >> c->function[call] & 1) == 0 ||
+               c->result[call] != VALUE_ABSENT;
+    for (uint32_t at = 0; txn_next(c, call, &at, &op);)
+        if (op.kind == TXN_READ && op.known)
+            return true;
+    return false;
 }
 
 /* Whether some answer could have contradicted the model. */

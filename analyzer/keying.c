@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Keys within values: jepsen.independent gives each client's value as a pair
- * [key value], reads and removals ask with [key nil].
+ * [key value], reads and removals ask with [key nil].  Others invoke a read
+ * with the key alone, and answer it with the value, or with both.
  *
  * One pair may as well be a value of two elements; a history that has nothing
  * else is taken for one with keys.  The first value that is no pair says that
@@ -18,6 +19,7 @@
 
 #include "analyzer/formats/names.h"
 #include "analyzer/keying.h"
+#include "analyzer/values.h"
 
 static bool
 keying_is_pair(const struct tree *t)
@@ -54,6 +56,13 @@ keying_asks(const struct tree *pair, const char *function)
     return pair->items[1].kind == TREE_NIL && !keying_compares(function);
 }
 
+static bool
+keying_names(const struct record *r)
+{
+    return r->value->kind != TREE_NIL && r->value->kind < TREE_LIST &&
+           names_have(NAMES_READ, r->function);
+}
+
 static int
 keying_mixed(const char *function, struct error *err)
 {
@@ -77,7 +86,7 @@ keying_invoke(uint8_t *keying, bool in_answers, const struct record *r,
     if (*keying == KEYING_BARE)
         return asks ? keying_mixed(r->function, err) : 0;
     if (!pair) {
-        if (*keying == KEYING_PAIRS)
+        if (*keying != KEYING_SURE)
             *keying = KEYING_WRONG;
         return keying_mixed(r->function, err);
     }
@@ -109,9 +118,22 @@ keying_split(uint8_t *keying, bool in_answers, const struct record *r,
     bool answers = invoke != NULL && r->type == RECORD_OK &&
                    invoke->value->kind == TREE_NIL;
 
+    if (invoke == NULL && *keying != KEYING_BARE && *keying != KEYING_SURE &&
+        !in_answers && keying_names(r)) {
+        *keying = KEYING_NAMED;
+        ret->rest = (struct tree){.kind = TREE_NIL};
+        ret->record = *r;
+        ret->record.key = r->value;
+        ret->record.value = &ret->rest;
+        return 1;
+    }
     if (invoke == NULL && keying_invoke(keying, in_answers, r, err) < 0)
         return -1;
     if (*keying == KEYING_BARE)
+        return 0;
+    if (answers && *keying == KEYING_NAMED && invoke->key != NULL &&
+        (!keying_is_pair(r->value) ||
+         tree_hash(r->value->items, 0) != tree_hash(invoke->key, 0)))
         return 0;
     if (keying_is_triple(r)) {
         ret->rest = *r->value;

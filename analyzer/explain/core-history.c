@@ -38,6 +38,20 @@ picking_knows(const struct picking *p, const char *id)
     return false;
 }
 
+/* A core is about one lock, which its few values may not show: a key says it.
+ */
+static int
+picking_write(struct picking *p, const struct record *r, struct error *err)
+{
+    static const struct tree lock = {
+        .kind = TREE_STRING, .count = 4, .text = "lock"};
+    struct record keyed = *r;
+
+    if (p->calls->bare_names && r->key == NULL)
+        keyed.key = &lock;
+    return record_writer_add(p->writer, &keyed, err);
+}
+
 /* Without invocations the ranks are not those of the file. */
 static int
 picking_answer(struct picking *p, const struct record *r, struct error *err)
@@ -72,9 +86,7 @@ picking_record(void *arg, const struct record *r, struct error *err)
         }
         return 0;
     }
-    return *process == true || before == true
-               ? record_writer_add(p->writer, r, err)
-               : 0;
+    return *process == true || before == true ? picking_write(p, r, err) : 0;
 }
 
 static int

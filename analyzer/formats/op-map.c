@@ -499,7 +499,8 @@ op_map_unfold(struct op_map_scratch *s, struct record *ret)
         ret->value = value;
         return OP_MAP_RECORD;
     }
-    if (ret->key != NULL || tree_get(inner, "key") == NULL)
+    if (ret->key != NULL ||
+        (tree_get(inner, "key") == NULL && tree_get(inner, "k") == NULL))
         return OP_MAP_RECORD;
     op_map_pick(inner, s, found);
     ret->key = found[KEY_KEY];

@@ -6,6 +6,8 @@
 #include "analyzer/formats/formats.h"
 #include "harness/base/buf.h"
 
+#define FORMAT_TITLE_LINES_MAX 8
+
 const struct format_ops *const format_registry[] = {
     &format_ordeal,
     &format_ordeal_jsonl,
@@ -49,43 +51,84 @@ no_format(const char *path, const char *what, struct error *err)
     return -1;
 }
 
-const struct format_ops *
-format_guess(struct input *in, struct error *err)
+/* The format that is surest of these bytes; with 'only', no other. */
+static const struct format_ops *
+format_sniff(const struct format_ops *only, const char *bytes, size_t len,
+             const char *path)
 {
     const struct format_ops *best = NULL;
     unsigned sure = 0;
-    char *bytes;
-    size_t len;
 
-    for (;;) {
-        int more;
-
-        bytes = input_window(in, &len);
-        if (len >= FORMAT_SNIFF_SIZE)
-            break;
-        more = input_more(in, err);
-        if (more < 0)
-            return NULL;
-        if (more == 0)
-            break;
-    }
-    bytes = input_window(in, &len);
-    if (len > FORMAT_SNIFF_SIZE)
-        len = FORMAT_SNIFF_SIZE;
-    for (unsigned i = 0; format_registry[i] != NULL; i++) {
-        unsigned is = format_registry[i]->sniff(bytes, len, input_path(in));
+    for (const struct format_ops *const *f = format_registry; *f != NULL; f++) {
+        unsigned is =
+            only == NULL || only == *f ? (*f)->sniff(bytes, len, path) : 0;
 
         if (is > sure) {
             sure = is;
-            best = format_registry[i];
+            best = *f;
         }
     }
-    if (best == NULL)
+    return best;
+}
+
+/* The bytes of a title or a prompt: a few lines without brackets, above one
+ * that has the first.  0: there is none. */
+static size_t
+format_title(const char *bytes, size_t len)
+{
+    size_t first = strcspn(bytes, "{["), title = 0;
+    unsigned lines = 0;
+
+    for (size_t i = 0; i < first && first < len; i++)
+        if (bytes[i] == '\n') {
+            title = i + 1;
+            lines++;
+        }
+    return lines <= FORMAT_TITLE_LINES_MAX && bytes[first] != '\0' ? title : 0;
+}
+
+/* *ret: what it looks like, or NULL.  A title is passed over if the file is
+ * known only without it. */
+static int
+format_look(struct input *in, const struct format_ops *only,
+            const struct format_ops **ret, struct error *err)
+{
+    size_t len, title;
+    char *bytes;
+    int more = 1;
+
+    for (input_window(in, &len); len < FORMAT_SNIFF_SIZE && more > 0;
+         input_window(in, &len))
+        more = input_more(in, err);
+    if (more < 0)
+        return -1;
+    bytes = input_window(in, &len);
+    if (len > FORMAT_SNIFF_SIZE)
+        len = FORMAT_SNIFF_SIZE;
+    *ret = format_sniff(only, bytes, len, input_path(in));
+    title = *ret == NULL ? format_title(bytes, len) : 0;
+    if (title > 0)
+        *ret = format_sniff(only, bytes + title, len - title, input_path(in));
+    if (*ret != NULL)
+        input_skip(in, title);
+    return 0;
+}
+
+const struct format_ops *
+format_guess(struct input *in, struct error *err)
+{
+    const struct format_ops *format;
+    size_t len;
+
+    if (format_look(in, NULL, &format, err) < 0)
+        return NULL;
+    input_window(in, &len);
+    if (format == NULL)
         no_format(input_path(in),
                   len == 0 ? "is empty, so its format cannot be detected"
                            : "looks like no format known here",
                   err);
-    return best;
+    return format;
 }
 
 struct delivery {
@@ -115,7 +158,7 @@ format_read(const char *path, const char *from,
             record_sink *sink, void *arg, struct error *err)
 {
     CLEANUP(input_close_p) struct input *in = NULL;
-    const struct format_ops *format;
+    const struct format_ops *format, *seen;
     struct record_file file = {.ignore = ret->ignore, .by_time = ret->by_time};
     struct delivery d = {.path = path, .file = &file, .sink = sink, .arg = arg};
     int status;
@@ -126,7 +169,8 @@ format_read(const char *path, const char *from,
     if (in == NULL)
         return -1;
     format = from != NULL ? format_find(from) : format_guess(in, err);
-    if (format == NULL)
+    if (format == NULL ||
+        (from != NULL && format_look(in, format, &seen, err) < 0))
         return -1;
     status = format->read(in, &file, deliver, &d, err);
     *ret_format = format;

@@ -176,7 +176,17 @@ void lock_decode_words(struct calls *c, const struct record *invoke,
 enum decoded lock_decode(struct calls *c, const struct record *invoke,
                          const struct record *end, struct call *ret,
                          struct error *err);
+void lock_prepare(struct calls *c);
 void lock_describe(const struct calls *c, uint32_t call, struct buf *out);
+
+/* ---- lock-names.c ---- */
+
+/* The value that may name the call's lock, for its 'b'; ABSENT: it has none. */
+uint32_t lock_name(struct calls *c, const struct record *invoke,
+                   const struct call *call);
+/* Makes keys of those that do, and empties 'b'.  With 'tokens' a number there
+ * is no name, and stays. */
+void lock_names_settle(struct calls *c, bool tokens);
 
 /* ---- fifo-queue.c, for the stack ---- */
 

@@ -33,7 +33,18 @@ fenced_lock_decode(struct calls *c, const struct record *invoke,
          (ret->b != VALUE_ABSENT && !value_to_int(c, ret->b, &n)))) {
         return model_bad_value(c, invoke, "a token is not an integer", err);
     }
+    uint32_t name = lock_name(c, invoke, ret);
+    if (ret->b == VALUE_ABSENT && name != VALUE_ABSENT &&
+        !value_to_int(c, name, &n)) {
+        ret->b = name;
+    }
     return decoded;
+}
+
+static void
+fenced_lock_prepare(struct calls *c)
+{
+    lock_names_settle(c, true);
 }
 
 static void
@@ -130,6 +141,7 @@ const struct model_ops model_fenced_lock = {
     .functions = fenced_lock_functions,
     .pairs = true,
     .decode = fenced_lock_decode,
+    .prepare = fenced_lock_prepare,
     .init = fenced_lock_init,
     .step = fenced_lock_step,
     .describe = lock_describe,

@@ -73,7 +73,8 @@ lease_decode(struct calls *c, const struct record *invoke,
     }
     uint8_t f = ret->function;
     lock_decode_words(c, invoke, end, f == LEASE_ACQUIRE, ret);
-    ret->b = ret->result = VALUE_ABSENT;
+    ret->b = lock_name(c, invoke, ret);
+    ret->result = VALUE_ABSENT;
     if (f == LEASE_EXPIRE && tree_get(invoke->value, "owner") == NULL) {
         ret->a = VALUE_ABSENT; /* nobody's process: the system's */
     }
@@ -213,6 +214,7 @@ const struct model_ops model_lease = {
     .functions = lease_functions,
     .pairs = true,
     .decode = lease_decode,
+    .prepare = lock_prepare,
     .initial = model_initial_int,
     .init = lease_init,
     .step = lease_step,

@@ -16,6 +16,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/lease-kernel.c %D%/lease-kernel.h \
 	%D%/lease.c \
 	%D%/list-append.c \
+	%D%/lock-names.c \
 	%D%/long-fork.c \
 	%D%/model.c %D%/model.h \
 	%D%/monotonic.c \

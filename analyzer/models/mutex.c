@@ -7,7 +7,6 @@
 #include "config.h"
 
 #include "analyzer/engines/engine.h"
-#include "analyzer/map.h"
 #include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
 
@@ -30,8 +29,9 @@ void
 lock_decode_words(struct calls *c, const struct record *invoke,
                   const struct record *end, bool acquires, struct call *ret)
 {
-    static const char *const locks[] = {"lock", "name", "key", "resource",
-                                        NULL};
+    static const char *const locks[] = {
+        "lock",    "name",    "key",       "resource",  "path", "mutex",
+        "lock-id", "lock_id", "lock-name", "lock_name", NULL};
     static const char *const owners[] = {"owner", "holder", "client", NULL};
     static const char *const tokens[] = {"token", "fence", "epoch", NULL};
     const struct tree *value = invoke->value;
@@ -85,39 +85,16 @@ mutex_decode(struct calls *c, const struct record *invoke,
              const struct record *end, struct call *ret, struct error *err)
 {
     enum decoded decoded = lock_decode(c, invoke, end, ret, err);
-    bool text = invoke->value->kind == TREE_STRING ||
-                invoke->value->kind == TREE_KEYWORD;
 
-    ret->b = text ? value_number(c, invoke->value) : VALUE_ABSENT;
+    ret->b = lock_name(c, invoke, ret);
     ret->result = VALUE_ABSENT;
     return decoded;
 }
 
-/* A text alone names the lock, or the client.  It is the lock's name when
- * several clients say it, or one client says several. */
-static void
-mutex_prepare(struct calls *c)
+void
+lock_prepare(struct calls *c)
 {
-    struct map seen = {0};
-    bool locks = false;
-
-    for (uint32_t i = 0; i < c->count; i++) {
-        if (c->b[i] != VALUE_ABSENT) {
-            uint32_t *by = map_put(&seen, (struct id128){0, c->b[i]});
-            locks |= *by != MAP_NONE && *by != c->process[i];
-            *by = c->process[i];
-            by = map_put(&seen, (struct id128){1, c->process[i]});
-            locks |= *by != MAP_NONE && *by != c->b[i];
-            *by = c->b[i];
-        }
-    }
-    for (uint32_t i = 0; seen.count > 0 && i < c->count; i++) {
-        if (locks && c->key[i] == VALUE_ABSENT) {
-            c->key[i] = c->b[i];
-        }
-        c->b[i] = VALUE_ABSENT;
-    }
-    map_release(&seen);
+    lock_names_settle(c, false);
 }
 
 static void
@@ -235,7 +212,7 @@ const struct model_ops model_reentrant_mutex = {
     .functions = mutex_functions,
     .pairs = true,
     .decode = reentrant_decode,
-    .prepare = mutex_prepare,
+    .prepare = lock_prepare,
     .init = reentrant_init,
     .step = reentrant_step,
     .describe = lock_describe,
@@ -299,7 +276,7 @@ const struct model_ops model_mutex = {
     .functions = mutex_functions,
     .pairs = true,
     .decode = mutex_decode,
-    .prepare = mutex_prepare,
+    .prepare = lock_prepare,
     .init = mutex_init,
     .step = mutex_step,
     .describe = lock_describe,

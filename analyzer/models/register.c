@@ -9,6 +9,7 @@
 #include "config.h"
 
 #include "analyzer/engines/engine.h"
+#include "analyzer/formats/names.h"
 #include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
 
@@ -24,6 +25,14 @@ register_versioned(const struct calls *c, const struct tree *value,
     }
     *ret = tree_item(value, 1);
     return true;
+}
+
+static bool
+register_says_missing(const struct tree *value)
+{
+    return (value->kind == TREE_KEYWORD || value->kind == TREE_STRING) &&
+           names_have("not-found key-not-found key-does-not-exist no-such-key",
+                      value->text);
 }
 
 static enum decoded
@@ -42,7 +51,8 @@ register_decode_read(struct calls *c, const struct record *invoke,
     if (tree_is_nil(value) && !c->strict) {
         return DECODED_DROP;
     }
-    ret->result = model_value_or_nil(c, value);
+    ret->result =
+        register_says_missing(value) ? VALUE_NIL : model_value_or_nil(c, value);
     return DECODED_CALL;
 }
 
@@ -121,6 +131,11 @@ register_decode_cas(struct calls *c, const struct record *invoke,
     case ENDED_OPEN:
         return DECODED_OPEN;
     case ENDED_OK:
+        if (tree_item(end->value, 2) != NULL &&
+            tree_item(end->value, 2)->kind == TREE_BOOL) {
+            return model_bad_value(
+                c, end, "its answer is [from to], true or false", err);
+        }
         ret->result = 1;
         return DECODED_CALL;
     default:
