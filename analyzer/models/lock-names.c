@@ -5,9 +5,9 @@
  * tells which.  Until then it stands in the call's 'b'.
  *
  * Values name locks if clients share them and change between them.  They also
- * do if different ones are often held at once, and are shared or held by one
- * client.  Where that is seldom, they name the owners of one lock: a client
- * keeps its name when it goes on as another process.  What is left is refused.
+ * do if different ones are often held at once, and one client holds two or
+ * clients take turns with one.  Where that is seldom, they name the owners of
+ * one lock.  What is left is refused.
  */
 #include "config.h"
 
@@ -80,6 +80,29 @@ lock_any_differ(const struct calls *c, const uint32_t *names,
     return differ;
 }
 
+/* Whether a process gives a name again after another one did.  A client that
+ * keeps its own name as a new process does not. */
+static bool
+lock_takes_turns(const struct calls *c, const uint32_t *names)
+{
+    struct map seen = {0};
+    bool turns = false;
+
+    for (uint32_t i = 0; i < c->count && !turns; i++) {
+        if (names[i] != VALUE_ABSENT) {
+            struct id128 name = {0, names[i]};
+            struct id128 given = {c->process[i] + 1ul, names[i]};
+
+            turns = map_get(&seen, given) != map_get(&seen, name) &&
+                    map_get(&seen, given) != MAP_NONE;
+            *map_put(&seen, name) = i;
+            *map_put(&seen, given) = i;
+        }
+    }
+    map_release(&seen);
+    return turns;
+}
+
 /* Acquisitions that were answered while the one before, with another name, was
  * not released. */
 struct lock_overlaps {
@@ -146,7 +169,7 @@ lock_names_locks(struct calls *c, const uint32_t *names)
     bool shared = lock_any_differ(c, names, names, c->process);
 
     if ((shared && lock_any_differ(c, names, c->process, names)) ||
-        (often && (shared || o.own))) {
+        (often && (o.own || lock_takes_turns(c, names)))) {
         return true;
     }
     if (o.count > 0) {
