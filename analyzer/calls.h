@@ -77,9 +77,10 @@ struct calls {
     bool bare_names;     /* of locks or their owners (models/lock-names.c) */
     const char *const *ignore; /* struct record_file; borrowed */
     const char *remark;        /* what the model assumed, for people; or NULL */
-    const char *doubt;         /* why prepare refuses the history, or NULL */
+    const char *doubt;         /* why the model refuses the history, or NULL */
     uint32_t doubt_line;
-    uint8_t keying;                 /* whether values carry keys (keying.h) */
+    uint8_t shapes; /* of what is put in and comes out (models/decode.h) */
+    uint8_t keying; /* whether values carry keys (keying.h) */
     uint8_t named[CALLS_NAMED_MAX]; /* kept by decode: 1 + the function of each
                                        function_number of records; 0: not yet
                                        known */

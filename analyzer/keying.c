@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Keys within values: jepsen.independent gives each client's value as a pair
- * [key value], reads and removals ask with [key nil].  Others invoke a read
- * with the key alone, and answer it with the value, or with both.
+ * [key value], reads and removals ask with [key nil].  Others invoke
+ * these with the key alone, and answer with the value, or with both.
  *
  * One pair may as well be a value of two elements; a history that has nothing
  * else is taken for one with keys.  The first value that is no pair says that
@@ -60,7 +60,7 @@ static bool
 keying_names(const struct record *r)
 {
     return r->value->kind != TREE_NIL && r->value->kind < TREE_LIST &&
-           names_have(NAMES_READ, r->function);
+           names_have(NAMES_READ " delete del dequeue deq pop", r->function);
 }
 
 static int
@@ -90,7 +90,7 @@ keying_invoke(uint8_t *keying, bool in_answers, const struct record *r,
             *keying = KEYING_WRONG;
         return keying_mixed(r->function, err);
     }
-    if (asks)
+    if (asks && *keying != KEYING_NAMED)
         *keying = KEYING_SURE;
     return 0;
 }
@@ -118,8 +118,8 @@ keying_split(uint8_t *keying, bool in_answers, const struct record *r,
     bool answers = invoke != NULL && r->type == RECORD_OK &&
                    invoke->value->kind == TREE_NIL;
 
-    if (invoke == NULL && *keying != KEYING_BARE && *keying != KEYING_SURE &&
-        !in_answers && keying_names(r)) {
+    if (invoke == NULL && *keying != KEYING_BARE && !in_answers &&
+        keying_names(r)) {
         *keying = KEYING_NAMED;
         ret->rest = (struct tree){.kind = TREE_NIL};
         ret->record = *r;

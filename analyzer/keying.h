@@ -13,7 +13,7 @@ enum keying {
     KEYING_UNSEEN,
     KEYING_PAIRS, /* all values so far can be [key value] */
     KEYING_SURE,  /* and one, [key nil], is nothing else */
-    KEYING_NAMED, /* or, of reads, the key alone */
+    KEYING_NAMED, /* or, of reads and removals, the key alone */
     KEYING_BARE,  /* values are values */
     KEYING_WRONG, /* taken for pairs, and are not: to be read again, as bare */
 };

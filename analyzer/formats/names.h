@@ -27,7 +27,8 @@ bool names_have(const char *words, const char *name);
 /* Of which true and false are the answer, and false no refusal. */
 #define NAMES_TELLING "contains member has exists add remove"
 /* Of which false is a refusal. */
-#define NAMES_TRYING NAMES_CAS " acquire lock try-lock try-acquire offer"
+#define NAMES_TRYING                                                           \
+    NAMES_CAS " acquire lock try-lock try-acquire release unlock offer"
 
 /* What stores tell of a value beside it. */
 #define NAMES_VERSION                                                          \

@@ -66,6 +66,14 @@ void model_record_key(struct calls *c, const struct record *r,
 /* The value's number, nil's when there is none. */
 uint32_t model_value_or_nil(struct calls *c, const struct tree *t);
 
+/*
+ * The same of a value that 'r' puts in, or answers.  If only single values are
+ * put in and only lists or maps come out, the answers are wrapped in something,
+ * and calls_finish refuses the history: it would be invalid for no reason.
+ */
+uint32_t model_value_passed(struct calls *c, const struct record *r,
+                            const struct tree *t);
+
 /* A list in the calls from words collected one by one; its owner is a local
  * with CLEANUP(model_words_release). */
 struct model_words {
@@ -194,6 +202,7 @@ void lock_names_settle(struct calls *c, bool tokens);
 enum decoded queue_decode(struct calls *c, const struct record *invoke,
                           const struct record *end, struct call *ret,
                           struct error *err);
+void queue_prepare(struct calls *c);
 void model_init_empty(const struct calls *c, uint32_t key,
                       struct model_state *out);
 void queue_describe(const struct calls *c, uint32_t call, struct buf *out);

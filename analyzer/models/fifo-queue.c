@@ -31,7 +31,7 @@ queue_decode_take(struct calls *c, const struct record *end, struct call *ret)
         ret->result =
             end->value->kind == TREE_KEYWORD && queue_says_empty(end->value)
                 ? VALUE_NIL
-                : model_value_or_nil(c, end->value);
+                : model_value_passed(c, end, end->value);
         return DECODED_CALL;
     default:
         /* Nothing was taken.  Only who says so has seen that it was empty. */
@@ -71,8 +71,24 @@ queue_decode(struct calls *c, const struct record *invoke,
     if (tree_is_nil(invoke->value)) {
         return model_bad_value(c, invoke, "nil cannot be put in", err);
     }
-    ret->a = value_number(c, invoke->value);
+    ret->a = model_value_passed(c, invoke, invoke->value);
     return model_plain_end(end);
+}
+
+/* JSON has no keywords: the string "empty" is no value unless it was put in. */
+void
+queue_prepare(struct calls *c)
+{
+    uint32_t empty = value_of_text(c, "empty", strlen("empty"));
+
+    for (uint32_t i = 0; i < c->count; i++) {
+        if (c->a[i] == empty) {
+            return;
+        }
+    }
+    for (uint32_t i = 0; i < c->count; i++) {
+        c->result[i] = c->result[i] == empty ? VALUE_NIL : c->result[i];
+    }
 }
 
 void
@@ -181,6 +197,7 @@ const struct model_ops model_fifo_queue = {
     .mute = 1u << QUEUE_ENQUEUE,
     .pairs = true,
     .decode = queue_decode,
+    .prepare = queue_prepare,
     .init = model_init_empty,
     .step = fifo_queue_step,
     .apply = fifo_queue_apply,

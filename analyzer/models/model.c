@@ -248,6 +248,31 @@ model_value_or_nil(struct calls *c, const struct tree *t)
     return tree_is_nil(t) ? VALUE_NIL : value_number(c, t);
 }
 
+enum { SHAPE_IN = 1, SHAPE_IN_NESTED = 2, SHAPE_OUT = 4, SHAPE_OUT_NESTED = 8 };
+
+uint32_t
+model_value_passed(struct calls *c, const struct record *r,
+                   const struct tree *t)
+{
+    if (tree_is_nil(t)) {
+        return VALUE_NIL;
+    }
+    unsigned shape = (r->type == RECORD_INVOKE ? SHAPE_IN : SHAPE_OUT)
+                     << (t->kind >= TREE_LIST);
+    if ((c->shapes & shape) == 0) {
+        c->shapes |= (uint8_t)shape;
+        c->doubt = c->shapes == (SHAPE_IN | SHAPE_OUT_NESTED)
+                       ? "only single values are put in, but every answer is a "
+                         "list or a map: give the value alone, or another "
+                         "--model"
+                       : NULL;
+        if (shape == SHAPE_OUT_NESTED) {
+            c->doubt_line = (uint32_t)r->line;
+        }
+    }
+    return value_number(c, t);
+}
+
 void
 model_words_add64(struct model_words *w, int64_t n)
 {

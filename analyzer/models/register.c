@@ -35,6 +35,17 @@ register_says_missing(const struct tree *value)
                       value->text);
 }
 
+/* "not-found" is nil.  What is appended to kv comes out as a list. */
+static uint32_t
+register_value(struct calls *c, const struct record *r, const struct tree *t)
+{
+    if (register_says_missing(t)) {
+        return VALUE_NIL;
+    }
+    return c->model == &model_kv ? model_value_or_nil(c, t)
+                                 : model_value_passed(c, r, t);
+}
+
 static enum decoded
 register_decode_read(struct calls *c, const struct record *invoke,
                      const struct record *end, struct call *ret)
@@ -51,8 +62,7 @@ register_decode_read(struct calls *c, const struct record *invoke,
     if (tree_is_nil(value) && !c->strict) {
         return DECODED_DROP;
     }
-    ret->result =
-        register_says_missing(value) ? VALUE_NIL : model_value_or_nil(c, value);
+    ret->result = register_value(c, end, value);
     return DECODED_CALL;
 }
 
@@ -125,8 +135,8 @@ register_decode_cas(struct calls *c, const struct record *invoke,
         return model_bad_value(c, invoke, "its value must be a pair [from to]",
                                err);
     }
-    ret->a = value_number(c, tree_item(pair, 0));
-    ret->b = value_number(c, tree_item(pair, 1));
+    ret->a = register_value(c, invoke, tree_item(pair, 0));
+    ret->b = register_value(c, invoke, tree_item(pair, 1));
     switch (model_ended(end)) {
     case ENDED_OPEN:
         return DECODED_OPEN;
@@ -141,6 +151,28 @@ register_decode_cas(struct calls *c, const struct record *invoke,
     default:
         return register_decode_refusal(c, end, ret);
     }
+}
+
+/* The value of a deletion is at most what was there. */
+static enum decoded
+register_decode_write(struct calls *c, const struct record *invoke,
+                      const struct record *end, struct call *ret,
+                      struct error *err)
+{
+    const struct tree *value = invoke->value;
+
+    ret->a = VALUE_NIL;
+    if ((*invoke->function | 0x20) == 'd') {
+        return model_plain_end(end);
+    }
+    if (tree_is_nil(value) && model_ended(end) == ENDED_OK &&
+        end->value->kind == TREE_INT) {
+        return model_bad_value(
+            c, end, "it answers a value, which its invocation must have", err);
+    }
+    register_versioned(c, value, &value);
+    ret->a = register_value(c, invoke, value);
+    return model_plain_end(end);
 }
 
 enum decoded
@@ -159,7 +191,6 @@ register_decode(struct calls *c, const struct record *invoke,
         {"del", REGISTER_WRITE},
         {NULL, 0},
     };
-    const struct tree *value = invoke->value;
 
     if (!model_named_function(c, invoke, aliases, &ret->function)) {
         return model_unknown_function(c, invoke, err);
@@ -171,9 +202,7 @@ register_decode(struct calls *c, const struct record *invoke,
     case REGISTER_CAS:
         return register_decode_cas(c, invoke, end, ret, err);
     default:
-        register_versioned(c, value, &value);
-        ret->a = model_value_or_nil(c, value);
-        return model_plain_end(end);
+        return register_decode_write(c, invoke, end, ret, err);
     }
 }
 

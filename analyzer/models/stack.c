@@ -76,6 +76,7 @@ const struct model_ops model_stack = {
     .mute = 1u << STACK_PUSH,
     .pairs = true,
     .decode = queue_decode,
+    .prepare = queue_prepare,
     .init = model_init_empty,
     .step = stack_step,
     .apply = stack_apply,

@@ -73,7 +73,7 @@ static const struct engine_ops *const total_queue_exact[] = {
     {                                                                          \
         .name = its_name, .description = its_description,                      \
         .functions = total_queue_functions, .mute = 1u << TOTAL_QUEUE_ENQUEUE, \
-        .pairs = true, .decode = total_queue_decode,                           \
+        .pairs = true, .decode = total_queue_decode, .prepare = queue_prepare, \
         .describe = total_queue_describe, .exact = total_queue_exact,          \
     }
 
