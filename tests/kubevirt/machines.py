@@ -73,6 +73,7 @@ class Machines:
     stuck: dict[str, tuple[str, str]] = field(default_factory=dict)
     timers: list[tuple[float, int, Callable[[], object]]] = field(default_factory=list)
     numbers: "itertools.count[int]" = field(default_factory=itertools.count)
+    emptying: set[str] = field(default_factory=set)  # namespaces whose time has come
 
     def start(self) -> None:
         """Begins to act on what the log says."""
@@ -111,7 +112,8 @@ class Machines:
                 self.pod_gone(event)
             if kind == INSTANCES and self.kubevirt:
                 self.settle((MACHINES, space, name))
-            self.empty_space(space)
+            if space in self.emptying:
+                self.empty_space(space)
             return
         leaving = "deletionTimestamp" in event.new["metadata"]
         if leaving and "foregroundDeletion" in event.new["metadata"].get("finalizers", []):
@@ -197,12 +199,14 @@ class Machines:
         holder = self.store.objects.get((SPACES, "", space))
         if holder is None or "deletionTimestamp" not in holder["metadata"]:
             return
+        self.emptying.add(space)
         with self.store.changed:
             held = [key for key in self.store.objects if key[1] == space]
         for key in held:
             self.drop(key, gracePeriodSeconds=0)
         with self.store.changed:
             if not any(key[1] == space for key in self.store.objects):
+                self.emptying.discard(space)
                 self.store.write((SPACES, "", space), None)
 
     # KubeVirt: machines and their instances.
