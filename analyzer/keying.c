@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Keys within values: jepsen.independent gives each client's value as a pair
- * [key value], reads and removals ask with [key nil].  Others invoke
- * these with the key alone, and answer with the value, or with both.
+ * [key value], reads and removals ask with [key nil].  Others invoke these
+ * with the key alone, and answer with the value, or with both.
  *
  * One pair may as well be a value of two elements; a history that has nothing
  * else is taken for one with keys.  The first value that is no pair says that

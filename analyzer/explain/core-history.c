@@ -38,8 +38,7 @@ picking_knows(const struct picking *p, const char *id)
     return false;
 }
 
-/* A core is about one lock, which its few values may not show: a key says it.
- */
+/* A core is about one lock; its few values may not show that, so a key does. */
 static int
 picking_write(struct picking *p, const struct record *r, struct error *err)
 {

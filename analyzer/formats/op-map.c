@@ -483,6 +483,18 @@ op_map_keyed(struct op_map_scratch *s, struct record *ret)
     ret->value = &s->value;
 }
 
+/* A register may hold {:k 1}: so short a name counts beside a :v, or in what a
+ * read asks for. */
+static bool
+op_map_has_key(const struct record *r)
+{
+    return tree_get(r->value, "key") != NULL ||
+           (tree_get(r->value, "k") != NULL &&
+            (tree_get(r->value, "v") != NULL ||
+             (r->type == RECORD_INVOKE &&
+              names_have(NAMES_READ, r->function))));
+}
+
 /* A value that has the key as a field of its own:
  * {:f :put, :value {:key "a", :value 1}}. */
 static enum op_map_status
@@ -499,8 +511,7 @@ op_map_unfold(struct op_map_scratch *s, struct record *ret)
         ret->value = value;
         return OP_MAP_RECORD;
     }
-    if (ret->key != NULL ||
-        (tree_get(inner, "key") == NULL && tree_get(inner, "k") == NULL))
+    if (ret->key != NULL || !op_map_has_key(ret))
         return OP_MAP_RECORD;
     op_map_pick(inner, s, found);
     ret->key = found[KEY_KEY];

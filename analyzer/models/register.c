@@ -162,7 +162,7 @@ register_decode_write(struct calls *c, const struct record *invoke,
     const struct tree *value = invoke->value;
 
     ret->a = VALUE_NIL;
-    if ((*invoke->function | 0x20) == 'd') {
+    if ((*invoke->function | 0x20) == 'd') { /* delete, del */
         return model_plain_end(end);
     }
     if (tree_is_nil(value) && model_ended(end) == ENDED_OK &&
