@@ -32,7 +32,7 @@ struct op_map_reader {
         uint32_t rank;
     } clocks[OP_MAP_CLOCKS];
     int64_t latest_ns; /* the last call that has its answer began then */
-    int64_t last_ns, last_index;
+    int64_t last_ns, first_index, last_index;
     uint64_t late, count;
     uint64_t falls; /* a line is earlier than the one above it */
     bool back;      /* the same of one process */
@@ -86,6 +86,20 @@ op_map_by_time(const struct op_map_reader *o)
            (o->back != few || (!o->back && !o->returned));
 }
 
+/* The numbers begin again, and so does the time of a process that was there:
+ * the logs of several clients have other processes. */
+static bool
+op_map_begins_again(const struct op_map_reader *o, const struct record *r)
+{
+    const struct op_map_clock *c =
+        &o->clocks[(uint64_t)r->process % OP_MAP_CLOCKS];
+
+    return o->scratch.index == o->first_index && !o->unindexed &&
+           r->type == RECORD_INVOKE && c->number > 0 &&
+           c->process == r->process && r->time_ns >= 0 &&
+           r->time_ns < c->last_ns;
+}
+
 static int
 op_map_deliver(struct op_map_reader *o, const struct tree *map, uint64_t line,
                bool keep, struct error *err)
@@ -100,6 +114,11 @@ op_map_deliver(struct op_map_reader *o, const struct tree *map, uint64_t line,
     r.line = line;
     if (o->adjust != NULL)
         o->adjust(&r);
+    if (op_map_begins_again(o, &r))
+        return input_error(o->in, line, err,
+                           "index and time begin again: a second history needs "
+                           "a file of its own");
+    o->first_index = o->count == 0 ? o->scratch.index : o->first_index;
     o->unindexed |= o->scratch.index <= o->last_index;
     o->last_index = o->scratch.index;
     o->count++;

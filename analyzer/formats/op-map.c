@@ -347,6 +347,12 @@ op_map_matters(struct op_map_scratch *s, const struct tree *key,
     char text[OP_MAP_TEXT_SIZE];
 
     s->invoked |= r->type == RECORD_INVOKE;
+    /* A condition changes what the call does, though every call has it. */
+    if (value->kind == TREE_BOOL && value->truth &&
+        names_have(
+            "create-if-not-exists if-not-exists if-absent if-exists nx xx",
+            key->text))
+        return true;
     if (value->kind == TREE_BOOL ? r->type != RECORD_OK
                                  : s->invoked && r->type != RECORD_INVOKE)
         return false;
