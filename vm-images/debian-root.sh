@@ -151,6 +151,8 @@ owners() {
 tree=$1 archives=$2 essential=$3
 shift 3
 export DEBIAN_FRONTEND=noninteractive DEBCONF_NONINTERACTIVE_SEEN=true
+# The day that /etc/shadow notes for each account, whenever the image is built.
+: "${SOURCE_DATE_EPOCH:?}"
 # User namespaces know one user: fakeroot keeps the owners.
 export FAKEROOTDONTTRYCHOWN=1
 libfakeroot=$(libfakeroot_find)

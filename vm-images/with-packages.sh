@@ -55,7 +55,8 @@ make_debian_tree() {
     mkdir "$tree"
     essential_path
     # shellcheck disable=SC2046 # names have no spaces
-    namespaced fakeroot -- "$here/debian-root.sh" "$tree" "$work/archives" "$essential" \
+    SOURCE_DATE_EPOCH=$epoch namespaced fakeroot -- "$here/debian-root.sh" \
+        "$tree" "$work/archives" "$essential" \
         $(awk '{ print $1 "=" $2 }' <<<"$packages") \
         >"$work/owners" 2>"$work/install.log" || {
         grep -m 1 -B 5 -A 1 '^dpkg: error' "$work/install.log" >&2 ||

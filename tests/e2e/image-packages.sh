@@ -27,6 +27,9 @@ note "SSH answered after $boot_ms ms"
 check 'etcd is at its ordinary path' \
     guest '/usr/bin/etcd --version | grep "^etcd Version"'
 check 'its user is there' guest 'id etcd && [ "$(stat -c %U /var/lib/etcd)" = etcd ]'
+# A build of tomorrow has the same bytes.
+check 'no account has the day of the build' guest \
+    '[ "$(cut -d: -f3 /etc/shadow | sort -u)" = 19675 ]'
 
 etcd_serves() {
     for _ in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15; do
