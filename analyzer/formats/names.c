@@ -51,6 +51,15 @@ names_have(const char *words, const char *name)
     return false;
 }
 
+bool
+names_listed(const char *const *list, const char *name)
+{
+    for (; list != NULL && *list != NULL; list++)
+        if (names_alike(*list, name))
+            return true;
+    return false;
+}
+
 const char *
 names_plain(const char *function)
 {

@@ -16,6 +16,9 @@ bool names_alike(const char *a, const char *b);
 /* Whether one of the words, between spaces, is the name. */
 bool names_have(const char *words, const char *name);
 
+/* The same of a list that ends with NULL; 'list' may be NULL. */
+bool names_listed(const char *const *list, const char *name);
+
 /* Names of functions that mean one thing, whatever the object is. */
 #define NAMES_READ                                                             \
     "read get load fetch select query lookup retrieve read-all get-all "       \

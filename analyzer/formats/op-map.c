@@ -141,15 +141,6 @@ static enum op_map_status PRINTF_LIKE(2, 3)
 }
 
 static bool
-op_map_is_ignored(const struct op_map_scratch *s, const char *name)
-{
-    for (const char *const *n = s->ignore; n != NULL && *n != NULL; n++)
-        if (names_alike(*n, name))
-            return true;
-    return false;
-}
-
-static bool
 op_map_type(const struct tree *t, enum record_type *ret)
 {
     static const char *const others[] = {
@@ -175,8 +166,9 @@ static void
 op_map_pick_other(const struct tree *key, const struct tree *value,
                   struct op_map_scratch *s, const struct tree **found)
 {
-    int meaning = op_map_is_ignored(s, key->text) ? (int)KEY_NOTHING
-                                                  : op_map_meaning(key->text);
+    int meaning = names_listed(s->ignore, key->text)
+                      ? (int)KEY_NOTHING
+                      : op_map_meaning(key->text);
     enum record_type type;
 
     if (meaning == KEY_NOTHING)

@@ -92,9 +92,9 @@ lock_takes_turns(const struct calls *c, const uint32_t *names)
         if (names[i] != VALUE_ABSENT) {
             struct id128 name = {0, names[i]};
             struct id128 given = {c->process[i] + 1ul, names[i]};
+            uint32_t before = map_get(&seen, given);
 
-            turns = map_get(&seen, given) != map_get(&seen, name) &&
-                    map_get(&seen, given) != MAP_NONE;
+            turns = before != MAP_NONE && before != map_get(&seen, name);
             *map_put(&seen, name) = i;
             *map_put(&seen, given) = i;
         }
@@ -151,12 +151,8 @@ lock_may_be_named(const struct calls *c, uint32_t name)
 {
     size_t len = 0;
 
-    for (const char *const *n = c->ignore; n != NULL && *n != NULL; n++) {
-        if (names_alike(*n, "value")) {
-            return false;
-        }
-    }
-    return value_to_text(c, name, &len) == NULL || len < LOCK_DRAWN_BYTES;
+    return !names_listed(c->ignore, "value") &&
+           (value_to_text(c, name, &len) == NULL || len < LOCK_DRAWN_BYTES);
 }
 
 /* Whether the names are those of locks. */
