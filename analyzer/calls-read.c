@@ -12,30 +12,51 @@
 #include "analyzer/formats/format.h"
 #include "analyzer/formats/names.h"
 #include "analyzer/keying.h"
+#include "analyzer/models/model.h"
 
 /* One reading of the file. */
 struct reading {
     const struct calls_options *options;
     struct calls *calls;
+    struct record_file file;
     bool bare;    /* values carry no keys, though the first seemed to */
-    bool by_time; /* in the order of times */
     bool plain;   /* functions are what their names mean */
+    bool entries; /* {key value} is [key value] */
     bool named;   /* it ended at a function that has another name */
+    bool asked;   /* a read was invoked with {key nil} */
 };
+
+static bool
+is_entry(const struct tree *t)
+{
+    return t->kind == TREE_MAP && t->count == 1;
+}
 
 static int
 read_record(void *arg, const struct record *r, struct error *err)
 {
     struct reading *reading = arg;
-    struct record plain;
+    struct record changed;
+    struct tree pair;
     int status;
 
-    if (reading->plain) {
-        plain = *r;
-        plain.function = names_plain(r->function);
-        plain.function_number = 0;
-        return calls_add(reading->calls, &plain, err);
+    reading->calls->from_empty = reading->file.from_empty;
+    if (reading->plain || reading->entries) {
+        changed = *r;
+        r = &changed;
     }
+    if (reading->plain) {
+        changed.function = names_plain(r->function);
+        changed.function_number = 0;
+    }
+    if (reading->entries && is_entry(r->value)) {
+        pair = (struct tree){.kind = TREE_LIST, .count = 2};
+        pair.items = r->value->items;
+        changed.value = &pair;
+    }
+    if (is_entry(r->value) && r->value->items[1].kind == TREE_NIL)
+        reading->asked |=
+            r->type == RECORD_INVOKE && names_have(NAMES_READ, r->function);
     status = calls_add(reading->calls, r, err);
     reading->named = status < 0 && names_plain(r->function) != r->function;
     return status;
@@ -45,23 +66,26 @@ static int
 read_once(struct reading *r, const char *path, const char *from,
           const struct format_ops **ret_format, struct error *err)
 {
-    struct record_file file = {.ignore = r->options->ignore,
-                               .by_time = r->by_time};
     struct calls_options options = *r->options;
+    struct error why;
     int status;
 
+    r->file = (struct record_file){.ignore = options.ignore,
+                                   .by_time = r->file.by_time};
     options.bare |= r->bare;
     calls_free(r->calls);
     r->calls = calls_new(&options, err);
     if (r->calls == NULL)
         return -1;
-    status = format_read(path, from, ret_format, &file, read_record, r, err);
-    r->calls->from_empty = file.from_empty;
-    r->calls->by_time = r->by_time;
-    if (file.late && !r->by_time) {
-        r->by_time = true;
+    status = format_read(path, from, ret_format, &r->file, read_record, r, err);
+    r->calls->from_empty = r->file.from_empty;
+    r->calls->by_time = r->file.by_time;
+    if (r->file.late && !r->file.by_time) {
+        r->file.by_time = true;
         return read_once(r, path, from, ret_format, err);
     }
+    if (status == 0 && calls_finish(r->calls, &why) < 0)
+        return error_set(err, why.kind, "%s:%s", path, why.text);
     return status;
 }
 
@@ -77,13 +101,18 @@ calls_read(const struct calls_options *options, const char *path,
     if (status < 0 && r.named) {
         r.plain = true;
         status = read_once(&r, path, from, ret_format, &again);
+        /* It was read to its end: the name was not what is wrong. */
+        if (status < 0 && r.calls->building == NULL)
+            *err = again;
     }
     if (status < 0 && r.calls != NULL && r.calls->keying == KEYING_WRONG) {
         r.bare = true;
         status = read_once(&r, path, from, ret_format, err);
     }
-    if (status == 0 && calls_finish(r.calls, &again) < 0)
-        status = error_set(err, again.kind, "%s:%s", path, again.text);
+    if (status < 0 && r.asked && options->model->pairs) {
+        r.entries = true;
+        status = read_once(&r, path, from, ret_format, &again);
+    }
     if (status < 0) {
         calls_free(r.calls);
         return NULL;

@@ -22,6 +22,8 @@
 #include "config.h"
 
 #include <assert.h>
+#include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -29,9 +31,10 @@
 #include "analyzer/formats/names.h"
 #include "analyzer/keying.h"
 #include "analyzer/map.h"
-#include "analyzer/models/model.h"
+#include "analyzer/models/decode.h"
 #include "analyzer/models/txn-level.h"
 #include "analyzer/models/txn.h"
+#include "analyzer/unused.h"
 #include "analyzer/values.h"
 
 /* No function of any model. */
@@ -81,6 +84,7 @@ struct building {
     uint64_t *cells;
     uint64_t cell_mask, cell_count;
     unsigned cell_shift;
+    struct unused *unused;
 };
 
 /* ---- columns ---- */
@@ -271,6 +275,7 @@ building_free(struct building *b)
     map_release(&b->processes);
     COLUMN_FREE(b->keys, b->key_cap);
     free(b->cells);
+    unused_free(b->unused);
     free(b);
 }
 
@@ -286,6 +291,7 @@ calls_free(struct calls *c)
         COLUMN_FREE(c->position, c->cap);
     free(c->lists);
     free(c->failed);
+    free(c->doubt);
     values_free(c->values);
     building_free(c->building);
     free(c);
@@ -726,6 +732,21 @@ line_wrap(uint64_t line, struct error *err)
     return error_wrap(err, "%llu", (unsigned long long)line);
 }
 
+void
+calls_doubt(struct calls *c, uint64_t line, const char *fmt, ...)
+{
+    char text[256];
+    va_list ap;
+
+    if (c->doubt != NULL)
+        return;
+    va_start(ap, fmt);
+    vsnprintf(text, sizeof(text), fmt, ap);
+    va_end(ap);
+    c->doubt = xstrdup(text);
+    c->doubt_line = line > UINT32_MAX ? UINT32_MAX : (uint32_t)line;
+}
+
 /* A completion may leave its function out. */
 static bool
 same_function(const struct record *invoke, const struct record *end)
@@ -879,6 +900,8 @@ attempt_end(struct calls *c, struct slot *s, const struct record *end,
         .position = end == NULL ? RECORD_POSITION_NONE : end->position,
     };
     bool failed = end != NULL && end->type == RECORD_FAIL;
+    const struct record *ok =
+        end != NULL && end->type == RECORD_OK ? end : NULL;
 
     if (failed && end->attempt_only)
         o.decoded = DECODED_DROP;
@@ -888,6 +911,11 @@ attempt_end(struct calls *c, struct slot *s, const struct record *end,
         return -1;
     assert(end != NULL || o.decoded != DECODED_CALL); /* no answer came */
     assert(o.decoded == DECODED_DROP || o.call.function < FUNCTION_NONE);
+    /* Histories that begin empty are runs, cores, or of a fixed format. */
+    if (unused_possible(invoke, ok, o.call.used) && !c->from_empty &&
+        (ok != NULL || o.decoded != DECODED_DROP))
+        unused_look(&c->building->unused, c, invoke, ok, &o.call,
+                    c->invoke[s->row]);
     if (failed && end->attempt_only)
         failed_note_attempt(c, invoke, o.call);
     else if (failed && o.decoded == DECODED_DROP)
@@ -1056,6 +1084,8 @@ calls_finish(struct calls *c, struct error *err)
     for (uint32_t i = 0; i < open; i++)
         if (attempt_end(c, &b->slots[i], NULL, 0, err) < 0)
             return line_wrap(b->slots[i].invoke.line, err);
+    unused_settle(b->unused, c);
+    model_passed_settle(c);
     calls_compact(c);
     if (c->answers_only)
         calls_overlap(c);

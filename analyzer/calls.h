@@ -77,8 +77,9 @@ struct calls {
     bool bare_names;     /* of locks or their owners (models/lock-names.c) */
     const char *const *ignore; /* struct record_file; borrowed */
     const char *remark;        /* what the model assumed, for people; or NULL */
-    const char *doubt;         /* why the model refuses the history, or NULL */
+    char *doubt;               /* why the history is refused, or NULL */
     uint32_t doubt_line;
+    uint32_t shape_lines[8]; /* where each bit of 'shapes' was first seen */
     uint8_t shapes; /* of what is put in and comes out (models/decode.h) */
     uint8_t keying; /* whether values carry keys (keying.h) */
     uint8_t named[CALLS_NAMED_MAX]; /* kept by decode: 1 + the function of each
@@ -123,6 +124,10 @@ void calls_free_p(struct calls **p);
  * a process with two calls at once, a completion without invocation, contents
  * the model does not know. */
 int calls_add(void *arg, const struct record *r, struct error *err);
+
+/* Makes calls_finish refuse the history; the first reason stands. */
+void calls_doubt(struct calls *c, uint64_t line, const char *fmt, ...)
+    PRINTF_LIKE(3, 4);
 
 /* After the last record: what never completed is open. */
 int calls_finish(struct calls *c, struct error *err);

@@ -12,6 +12,7 @@
 
 #include "analyzer/formats/names.h"
 #include "analyzer/judge-model.h"
+#include "analyzer/models/registry.h"
 #include "analyzer/models/txn.h"
 
 /* Enough to have seen each function of a mixed load. */
@@ -43,7 +44,8 @@ enum {
     LOOK_PAIRS = 524288,  /* a key and a single value are written */
     LOOK_PAIRED = 1048576,  /* and read */
     LOOK_SEVERAL = 2097152, /* [[:w x 1] [:w y 1]] */
-    LOOK_EITHER = 4194304   /* [key [nil 1]] is inserted */
+    LOOK_EITHER = 4194304,  /* [key [nil 1]] is inserted */
+    LOOK_TTL = 8388608      /* a lock is asked for with a time to live */
 };
 
 struct guess {
@@ -244,6 +246,10 @@ guess_add(void *arg, const struct record *r, struct error *err)
         g->looks |= LOOK_EITHER;
     if (r->value->kind == TREE_NIL && names_have("remove", r->function))
         g->looks |= LOOK_TAKES;
+    if (tree_get(r->value, "ttl") != NULL ||
+        tree_get(r->value, "ttl_ms") != NULL ||
+        tree_get(r->value, "ttl_s") != NULL)
+        g->looks |= LOOK_TTL;
     if (tree_get(r->value, "block") != NULL)
         g->looks |= LOOK_BLOCKS;
     while (i < g->count && strcmp(g->names[i], r->function) != 0)
@@ -390,5 +396,10 @@ model_guess(const char *path, const struct analyzer_options *o,
     count = names == NULL ? 0 : guess_split(names, ret);
     if (count == 0 && format->model != NULL)
         count = guess_split(format->model, ret);
+    /* A lock with a time to live may pass to another owner unreleased. */
+    if (count > 0 && count < MODEL_GUESSES_MAX && file.model == NULL &&
+        (g->looks & LOOK_TTL) != 0 &&
+        (ret[0] == &model_mutex || ret[0] == &model_fenced_lock))
+        ret[count++] = &model_lease;
     return count > 0 ? (int)count : guess_fails(g, path, err);
 }

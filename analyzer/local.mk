@@ -16,6 +16,7 @@ libordeal_analyzer_a_SOURCES = \
 	%D%/report.c %D%/report.h \
 	%D%/run.c \
 	%D%/sources.c %D%/sources.h \
+	%D%/unused.c %D%/unused.h \
 	%D%/values.c %D%/values.h \
 	%D%/verdict.h
 libordeal_analyzer_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) \

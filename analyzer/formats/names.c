@@ -108,3 +108,33 @@ tree_whole(const struct tree *t, int64_t *ret)
         return false;
     }
 }
+
+static bool
+field_denies(const struct tree *name, const struct tree *value)
+{
+    if (!tree_is_text(name) || value->kind == TREE_NIL)
+        return false;
+    if (names_have("error err", name->text))
+        return value->kind == TREE_BOOL ? value->truth
+               : value->kind == TREE_INT
+                   ? value->integer != 0
+                   : value->count > 0 && !tree_is(value, "OK");
+    return names_have(NAMES_SUCCESS " granted status result type code",
+                      name->text) &&
+           tree_denies(value);
+}
+
+bool
+tree_denies(const struct tree *t)
+{
+    for (uint32_t i = 0; t->kind == TREE_MAP && i < t->count; i++)
+        if (field_denies(&t->items[2 * i], &t->items[2 * i + 1]))
+            return true;
+    if (t->kind == TREE_BOOL)
+        return !t->truth;
+    return tree_is_text(t) &&
+           names_have("timeout timed-out error err fail failed failure busy "
+                      "unavailable refused rejected denied aborted conflict "
+                      "full unknown not-leader",
+                      t->text);
+}

@@ -37,10 +37,22 @@ bool names_listed(const char *const *list, const char *name);
 #define NAMES_VERSION                                                          \
     "version revision rev mod-revision index etag timestamp ts"
 
+/* Fields that say where or when a call was made, and nothing of its effect. */
+#define NAMES_IDLE                                                             \
+    "node nodes host server port address comment latency duration elapsed "    \
+    "start end timestamp ts t read-ts datetime date wall wall-time retries "   \
+    "attempts definite session seek-to-beginning keys"
+/* Fields whose truth says whether the call took effect. */
+#define NAMES_SUCCESS "success succeeded ok applied swapped acquired"
+
 /* The models' word for the function, or the name itself. */
 const char *names_plain(const char *function);
 
 /* A whole number, however it is written: 3, 3.0, "3". */
 bool tree_whole(const struct tree *t, int64_t *ret);
+
+/* Whether an answer reports a failure: false, :timeout, {:ok false},
+ * {:error "full"}, {:status :failed}. */
+bool tree_denies(const struct tree *t);
 
 #endif

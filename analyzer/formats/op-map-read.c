@@ -174,7 +174,7 @@ op_map_read(struct input *in, enum syntax syntax, struct record_file *file,
             break;
     }
     file->late = op_map_by_time(o);
-    memset(o->scratch.fields, 0, sizeof(o->scratch.fields));
+    o->scratch.unknown = (struct op_map_fields){0};
     if (o->kept_count > 0)
         qsort(o->kept, o->kept_count, sizeof(*o->kept), op_map_kept_compare);
     for (uint32_t i = 0; status == 0 && i < o->kept_count; i++)

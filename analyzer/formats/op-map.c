@@ -101,15 +101,12 @@ static const struct {
     {KEY_TIME, "time time-ns t-ns"},
     {KEY_ERROR, "error err"},
     {KEY_FINAL, "final"},
-    {KEY_SUCCESS, "succeeded ok applied swapped acquired"},
+    {KEY_SUCCESS, NAMES_SUCCESS},
     {KEY_ARGS, "arguments params"},
     {KEY_ARGUMENT,
      "owner holder token fence epoch ttl ttl-ms ttl-s lease resource "
      "resources from to amount expected old new code"},
-    {KEY_NOTHING,
-     "node nodes host server port address comment latency duration elapsed "
-     "start end timestamp ts t read-ts datetime date wall wall-time retries "
-     "attempts definite session seek-to-beginning keys"},
+    {KEY_NOTHING, NAMES_IDLE},
 };
 
 /* KEY_COUNT and more: see the enum; -1: nobody knows it. */
@@ -331,7 +328,7 @@ op_map_process(const struct tree *process, bool info, struct op_map_scratch *s,
 }
 
 bool
-op_map_matters(struct op_map_scratch *s, const struct tree *key,
+op_map_matters(struct op_map_fields *s, const struct tree *key,
                const struct record *r)
 {
     const struct tree *value = key + 1;
@@ -380,13 +377,13 @@ op_map_arguments(struct op_map_scratch *s, struct record *ret, bool answered)
     bool beside = ret->value->kind != TREE_NIL;
 
     for (uint32_t i = 0; i < s->strange_count && s->wrong == NULL; i++)
-        if (op_map_matters(s, s->strange[i], ret) ||
+        if (op_map_matters(&s->unknown, s->strange[i], ret) ||
             (!answered && ret->type == RECORD_OK &&
              names_have(NAMES_READ, ret->function)))
             s->wrong = s->strange[i]->text;
     for (uint32_t i = 0; beside && i < s->argument_count && s->wrong == NULL;
          i++)
-        if (op_map_matters(s, &s->arguments[2 * i], ret))
+        if (op_map_matters(&s->unknown, &s->arguments[2 * i], ret))
             s->wrong = s->arguments[2 * i].text;
     if (s->wrong != NULL)
         return op_map_wrong(s,

@@ -39,6 +39,10 @@ struct op_map_field { /* one that nobody knows: has its first value come again,
     char name[OP_MAP_TEXT_SIZE], first[OP_MAP_TEXT_SIZE];
     bool again, other;
 };
+struct op_map_fields {
+    struct op_map_field fields[OP_MAP_ARGUMENTS_MAX];
+    bool invoked; /* an invocation had one */
+};
 struct op_map_scratch { /* zero before the first map, released at the end */
     struct tree nil, value, spread, compared[3], keyed[2];
     char id[32], what[256];
@@ -49,8 +53,8 @@ struct op_map_scratch { /* zero before the first map, released at the end */
     const struct tree *strange[OP_MAP_ARGUMENTS_MAX]; /* unknown ones */
     uint32_t argument_count, strange_count;
     /* Of the maps so far: */
-    struct op_map_field fields[OP_MAP_ARGUMENTS_MAX];
-    bool has_processes, has_numbers, invoked;
+    struct op_map_fields unknown;
+    bool has_processes, has_numbers;
     bool blocks; /* their versions are judged, those of registers are not */
     char **names;
     uint32_t name_count;
@@ -71,7 +75,7 @@ bool op_map_compared(const struct record *r, struct tree ret[3]);
  * a call has several values, and each stands in several invocations; a boolean
  * may be the answer.  Whatever is always the same, or never, tells nothing.
  */
-bool op_map_matters(struct op_map_scratch *s, const struct tree *key,
+bool op_map_matters(struct op_map_fields *s, const struct tree *key,
                     const struct record *r);
 enum op_map_status op_map_record(const struct tree *map,
                                  struct op_map_scratch *scratch,

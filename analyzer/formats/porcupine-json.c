@@ -287,7 +287,7 @@ unknown_field(const struct tree *map, struct op_map_scratch *s,
         for (size_t k = 0; !found && k < ARRAY_LEN(known); k++)
             found = names_have(known[k], key->text);
         if (!found && !is_nil(&map->items[2 * i + 1]) &&
-            (s == NULL || op_map_matters(s, key, r)))
+            (s == NULL || op_map_matters(&s->unknown, key, r)))
             return key->text;
     }
     return NULL;

@@ -46,12 +46,18 @@ struct tree {
  * no map. */
 const struct tree *tree_get(const struct tree *map, const char *key);
 
+static inline bool
+tree_is_text(const struct tree *t)
+{
+    return t->kind == TREE_STRING || t->kind == TREE_KEYWORD;
+}
+
 /* Whether it is a string or a keyword with this text. */
 static inline bool
 tree_is(const struct tree *t, const char *text)
 {
-    return t != NULL && (t->kind == TREE_STRING || t->kind == TREE_KEYWORD) &&
-           strlen(text) == t->count && memcmp(t->text, text, t->count) == 0;
+    return t != NULL && tree_is_text(t) && strlen(text) == t->count &&
+           memcmp(t->text, text, t->count) == 0;
 }
 
 /* With all that hangs below it. */

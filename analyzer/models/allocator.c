@@ -99,6 +99,7 @@ const struct model_ops model_allocator = {
     .description = "leases on bundles of resources, with deadlines in slots",
     .functions = allocator_functions,
     .forgets = true,
+    .fields = KERNEL_FIELDS,
     .decode = kernel_decode,
     .prepare = allocator_prepare,
     .init = kernel_init,

@@ -7,6 +7,7 @@
 #include "config.h"
 
 #include "analyzer/engines/engine.h"
+#include "analyzer/map.h"
 #include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
 
@@ -34,8 +35,8 @@ bank_decode_transfer(struct calls *c, const struct record *invoke,
 
 /* {account balance}, the pairs [account balance], or balances in order. */
 static enum decoded
-bank_decode_read(struct calls *c, const struct record *end, struct call *ret,
-                 struct error *err)
+bank_decode_read(struct calls *c, const struct record *invoke,
+                 const struct record *end, struct call *ret, struct error *err)
 {
     const struct tree *all = end == NULL ? NULL : end->value;
     CLEANUP(model_words_release) struct model_words w = {0};
@@ -44,11 +45,20 @@ bank_decode_read(struct calls *c, const struct record *end, struct call *ret,
     if (model_ended(end) != ENDED_OK || tree_is_nil(all)) {
         return DECODED_DROP;
     }
+    ret->used |= USED_ANSWER;
+    if (invoke->value->kind >= TREE_LIST && all->kind >= TREE_LIST &&
+        invoke->value->count == all->count) {
+        ret->used |= USED_VALUE;
+        ret->a = all->count;
+    }
     good = all->kind == TREE_MAP || all->kind == TREE_LIST;
     for (uint32_t i = 0; good && i < all->count; i++) {
         bool map = all->kind == TREE_MAP;
         const struct tree account = {.kind = TREE_INT, .integer = i};
-        const struct tree alone[2] = {account, all->items[i]};
+        const struct tree *asked = tree_item(invoke->value, i);
+        const struct tree alone[2] = {
+            asked != NULL && asked->kind != TREE_NIL ? *asked : account,
+            all->items[i]};
         const struct tree *pair = map ? &all->items[2 * i]
                                   : alone[1].kind == TREE_INT
                                       ? alone
@@ -76,7 +86,44 @@ bank_decode(struct calls *c, const struct record *invoke,
     model_record_key(c, invoke, ret);
     return ret->function == BANK_TRANSFER
                ? bank_decode_transfer(c, invoke, end, ret, err)
-               : bank_decode_read(c, end, ret, err);
+               : bank_decode_read(c, invoke, end, ret, err);
+}
+
+/* A read that names its accounts must name all: only their total is fixed. */
+static void
+bank_prepare(struct calls *c)
+{
+    struct map accounts = {0}, counts = {0};
+    uint32_t first = 0;
+
+    while (first < c->count && c->a[first] == VALUE_ABSENT) {
+        first++;
+    }
+    for (uint32_t i = 0; first < c->count && i < c->count; i++) {
+        bool read = c->function[i] == BANK_READ;
+
+        for (uint32_t k = 0; k < (read ? call_list_count(c, i) : 2);
+             k += read ? 2 : 1) {
+            uint32_t *seen = map_put(
+                &accounts, (struct id128){c->key[i], call_list(c, i)[k]});
+            uint32_t *count = map_put(&counts, (struct id128){0, c->key[i]});
+
+            *count = (*count == MAP_NONE ? 0 : *count) + (*seen == MAP_NONE);
+            *seen = i;
+        }
+    }
+    for (uint32_t i = first; i < c->count; i++) {
+        uint32_t count = map_get(&counts, (struct id128){0, c->key[i]});
+
+        if (c->a[i] != VALUE_ABSENT && c->a[i] > 0 && c->a[i] < count) {
+            calls_doubt(c, c->line[i],
+                        "this read asks for %u of %u accounts; model 'bank' "
+                        "judges reads of all accounts",
+                        c->a[i], count);
+        }
+    }
+    map_release(&accounts);
+    map_release(&counts);
 }
 
 static void
@@ -113,7 +160,9 @@ const struct model_ops model_bank = {
     .functions = bank_functions,
     .mute = 1u << BANK_TRANSFER,
     .pairs = true,
+    .fields = "from to amount",
     .decode = bank_decode,
+    .prepare = bank_prepare,
     .initial = model_initial_int,
     .describe = bank_describe,
     .exact = bank_exact,

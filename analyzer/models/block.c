@@ -70,7 +70,9 @@ block_decode(struct calls *c, const struct record *invoke,
                                                     {NULL, 0}};
     const struct tree *value = invoke->value;
 
+    ret->used = USED_ANSWER;
     if (strcmp(invoke->function, "tick") == 0) {
+        ret->used |= USED_VALUE;
         return DECODED_DROP;
     }
     if (!model_named_function(c, invoke, aliases, &ret->function)) {
@@ -195,6 +197,7 @@ const struct model_ops model_block = {
     .name = "block",
     .description = "an array of registers with versions",
     .functions = block_functions,
+    .fields = MODEL_RUN_FIELDS " block value expected",
     .decode = block_decode,
     .init = block_init,
     .step = block_step,

@@ -27,6 +27,7 @@ const struct model_ops model_cas_register = {
     .functions = cas_register_functions,
     .mute = 1u << REGISTER_WRITE,
     .pairs = true,
+    .fields = MODEL_RUN_FIELDS,
     .decode = register_decode,
     .prepare = register_prepare,
     .initial = model_initial_value,

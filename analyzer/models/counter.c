@@ -56,6 +56,7 @@ counter_number(struct calls *c, const struct tree *answer, int64_t amount,
     after = (int64_t)((uint64_t)after +
                       ((way & COUNTER_GETS_OLD) != 0 ? (uint64_t)amount : 0));
     ret->result = value_of_int(c, after);
+    ret->used |= USED_ANSWER;
     return true;
 }
 
@@ -76,6 +77,7 @@ counter_decode_add(struct calls *c, const struct record *invoke,
         amount = -amount;
     }
     ret->a = value_of_int(c, amount);
+    ret->used |= USED_VALUE;
     /* What is asked with an amount repeats it, without one tells the number. */
     if ((ret->function == COUNTER_ADD_GET || tree_is_nil(invoke->value)) &&
         model_ended(end) == ENDED_OK && !tree_is_nil(end->value) &&
@@ -114,6 +116,7 @@ counter_decode(struct calls *c, const struct record *invoke,
         return model_bad_value(c, end, "a read answers no integer", err);
     }
     ret->result = value_of_int(c, n);
+    ret->used |= USED_ANSWER;
     return DECODED_CALL;
 }
 

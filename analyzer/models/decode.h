@@ -58,6 +58,8 @@ uint32_t model_code(const struct tree *answer, const char *const *codes);
 /* Whether a read of our own histories is to be judged: its "claim" is
  * linearizable, or it makes none. */
 bool model_claims_linearizable(const struct record *invoke);
+/* For model_ops.fields: what any invocation of these histories may have. */
+#define MODEL_RUN_FIELDS "claim required client"
 
 /* Fills in the call's key when the record has one. */
 void model_record_key(struct calls *c, const struct record *r,
@@ -67,12 +69,14 @@ void model_record_key(struct calls *c, const struct record *r,
 uint32_t model_value_or_nil(struct calls *c, const struct tree *t);
 
 /*
- * The same of a value that 'r' puts in, or answers.  If only single values are
- * put in and only lists or maps come out, the answers are wrapped in something,
- * and calls_finish refuses the history: it would be invalid for no reason.
+ * The same of a value that 'r' puts in, or answers.  model_passed_settle
+ * refuses a history that would be invalid for no reason: all answers are
+ * wrapped in something, all that is put in is a batch, or an answer is a word
+ * for a failure.
  */
 uint32_t model_value_passed(struct calls *c, const struct record *r,
                             const struct tree *t);
+void model_passed_settle(struct calls *c);
 
 /* A list in the calls from words collected one by one; its owner is a local
  * with CLEANUP(model_words_release). */
@@ -175,6 +179,10 @@ void register_describe_state(const struct calls *c, const struct model_state *s,
                              struct buf *out);
 
 /* ---- mutex.c, for the fenced lock and the lease ---- */
+
+#define LOCK_FIELDS                                                            \
+    "lock name key resource path mutex lock-id lock_id lock-name lock_name "   \
+    "id owner holder client token fence epoch"
 
 /* Fills in key, owner (a), and the token of an acquisition (result) or of a
  * later command (b). */

@@ -140,6 +140,7 @@ const struct model_ops model_fenced_lock = {
     .aliases = fenced_lock_aliases,
     .functions = fenced_lock_functions,
     .pairs = true,
+    .fields = LOCK_FIELDS,
     .decode = fenced_lock_decode,
     .prepare = fenced_lock_prepare,
     .init = fenced_lock_init,

@@ -65,6 +65,7 @@ queue_decode(struct calls *c, const struct record *invoke,
         return model_unknown_function(c, invoke, err);
     }
     model_record_key(c, invoke, ret);
+    ret->used |= ret->function == QUEUE_ENQUEUE ? USED_VALUE : USED_ANSWER;
     if (ret->function != QUEUE_ENQUEUE) {
         return queue_decode_take(c, end, ret);
     }

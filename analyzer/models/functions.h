@@ -97,12 +97,13 @@ enum kafka_function {
 /* bank. */
 enum bank_function {
     BANK_TRANSFER, /* list: from, to, amount */
-    BANK_READ,     /* list: account, balance, account, balance, ... */
+    BANK_READ,     /* list: account, balance, account, balance, ...; a: how
+                      many accounts the invocation names, or ABSENT */
 };
 
 /* unique-ids. */
 enum unique_ids_function {
-    UNIQUE_IDS_GENERATE, /* result: the id */
+    UNIQUE_IDS_GENERATE, /* result: the id; of a batch, list: the ids */
     UNIQUE_IDS_INSERT,   /* result: the key, of which none was there */
 };
 

@@ -63,7 +63,8 @@ kafka_operation(struct calls *c, const struct tree *op, bool answered,
         }
         return a == NULL || a->kind == TREE_MAP || tree_is_nil(a);
     }
-    if (!tree_is(f, "send") || a == NULL || value == NULL) {
+    if (!tree_is(f, "send") || a == NULL || value == NULL ||
+        tree_item(op, 3) != NULL) {
         return false;
     }
     if (answered && tree_is_pair(value)) {
@@ -130,6 +131,13 @@ kafka_decode(struct calls *c, const struct record *invoke,
         return model_unknown_function(c, invoke, err);
     }
     model_record_key(c, invoke, ret);
+    if (ret->function <= KAFKA_FAILED || invoke->value->kind == TREE_LIST) {
+        ret->used |= USED_VALUE;
+    }
+    if (ret->function == KAFKA_FAILED ||
+        (end != NULL && end->value->kind == TREE_LIST)) {
+        ret->used |= USED_ANSWER;
+    }
     switch (ret->function) {
     case KAFKA_TXN:
         return kafka_decode_txn(c, invoke, end, ret, err);

@@ -303,6 +303,7 @@ const struct model_ops model_kv = {
     .functions = kv_functions,
     .mute = 1u << REGISTER_WRITE | 1u << REGISTER_APPEND,
     .pairs = true,
+    .fields = MODEL_RUN_FIELDS,
     .decode = kv_decode,
     .prepare = kv_prepare,
     .initial = model_initial_value,

@@ -335,6 +335,7 @@ kernel_decode(struct calls *c, const struct record *invoke,
         {NULL, 0},
     };
 
+    ret->used = USED_ANSWER;
     if (!model_named_function(c, invoke, aliases, &ret->function)) {
         return model_unknown_function(c, invoke, err);
     }

@@ -841,6 +841,7 @@ const struct model_ops model_lease_kernel = {
     .name = "lease-kernel",
     .description = "leases on bundles of resources, with epochs, no clock",
     .functions = kernel_functions,
+    .fields = KERNEL_FIELDS,
     .decode = kernel_decode,
     .prepare = kernel_prepare,
     .init = kernel_init,

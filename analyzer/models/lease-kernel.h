@@ -223,6 +223,8 @@ kernel_named(const struct model_state *s, uint32_t lease)
     return 0;
 }
 
+#define KERNEL_FIELDS                                                          \
+    MODEL_RUN_FIELDS " resource resources holder lease epoch ttl slot"
 enum decoded kernel_decode(struct calls *c, const struct record *invoke,
                            const struct record *end, struct call *ret,
                            struct error *err);

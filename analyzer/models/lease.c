@@ -96,6 +96,9 @@ lease_decode(struct calls *c, const struct record *invoke,
     if (f == LEASE_RENEW && until == LEASE_UNTIL_NEVER && ok) {
         until = lease_until(c, invoke, end->value);
     }
+    if (ok && until > 0 && lease_until(c, invoke, end->value) < until) {
+        ret->used &= (uint8_t)~USED_ANSWER; /* it grants less than was asked */
+    }
     model_put64(words + LEASE_CALL_UNTIL,
                 f == LEASE_RENEW && until == LEASE_UNTIL_NEVER
                     ? LEASE_UNTIL_SAME
@@ -213,6 +216,7 @@ const struct model_ops model_lease = {
     .description = "a lock that is lent for a time, renewed, or expires",
     .functions = lease_functions,
     .pairs = true,
+    .fields = LOCK_FIELDS " ttl ttl_ms ttl_s",
     .decode = lease_decode,
     .prepare = lock_prepare,
     .initial = model_initial_int,

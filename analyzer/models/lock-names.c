@@ -173,9 +173,9 @@ lock_names_locks(struct calls *c, const uint32_t *names)
                     "{:lock NAME} would name a lock";
     }
     if (often && lock_may_be_named(c, names[o.first])) {
-        c->doubt = "the values may name several locks, or the owners of one: "
-                   "write {:lock NAME} for a lock; --ignore value for owners";
-        c->doubt_line = c->line[o.first];
+        calls_doubt(c, c->line[o.first],
+                    "the values may name several locks, or the owners of one: "
+                    "write {:lock NAME} for a lock; --ignore value for owners");
     }
     return false;
 }

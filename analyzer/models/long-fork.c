@@ -53,6 +53,7 @@ long_fork_decode(struct calls *c, const struct record *invoke,
         return model_unknown_function(c, invoke, err);
     }
     model_record_key(c, invoke, ret);
+    ret->used |= USED_VALUE;
     if (write != NULL) {
         ret->function = LONG_FORK_WRITE;
         ret->a = value_number(c, tree_item(write, 1));
@@ -64,10 +65,12 @@ long_fork_decode(struct calls *c, const struct record *invoke,
         return model_bad_value(c, invoke, "its value is not a transaction",
                                err);
     }
-    if (model_ended(end) != ENDED_OK || end->value->kind != TREE_LIST) {
+    if (model_ended(end) != ENDED_OK || tree_is_nil(end->value)) {
         return DECODED_DROP;
     }
-    bool good = long_fork_reads(c, end->value, &w);
+    bool good =
+        end->value->kind == TREE_LIST && long_fork_reads(c, end->value, &w);
+    ret->used |= USED_ANSWER;
     ret->list = model_words_list(c, &w);
     if (!good) {
         return model_bad_value(c, end,

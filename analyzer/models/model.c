@@ -239,6 +239,7 @@ model_record_key(struct calls *c, const struct record *r, struct call *ret)
 {
     if (r->key != NULL) {
         ret->key = value_number(c, r->key);
+        ret->used |= USED_KEY;
     }
 }
 
@@ -248,29 +249,56 @@ model_value_or_nil(struct calls *c, const struct tree *t)
     return tree_is_nil(t) ? VALUE_NIL : value_number(c, t);
 }
 
-enum { SHAPE_IN = 1, SHAPE_IN_NESTED = 2, SHAPE_OUT = 4, SHAPE_OUT_NESTED = 8 };
+/* Bits of calls.shapes: of what is put in, and SHAPE_OUT higher of answers. */
+enum { SHAPE_SINGLE, SHAPE_NESTED, SHAPE_DENIAL, SHAPE_FALSE, SHAPE_OUT };
 
 uint32_t
 model_value_passed(struct calls *c, const struct record *r,
                    const struct tree *t)
 {
-    if (tree_is_nil(t)) {
+    unsigned shape = t->kind >= TREE_LIST ? SHAPE_NESTED : SHAPE_SINGLE;
+
+    if (t->kind == TREE_NIL) {
         return VALUE_NIL;
     }
-    unsigned shape = (r->type == RECORD_INVOKE ? SHAPE_IN : SHAPE_OUT)
-                     << (t->kind >= TREE_LIST);
-    if ((c->shapes & shape) == 0) {
-        c->shapes |= (uint8_t)shape;
-        c->doubt = c->shapes == (SHAPE_IN | SHAPE_OUT_NESTED)
-                       ? "only single values are put in, but every answer is a "
-                         "list or a map: give the value alone, or another "
-                         "--model"
-                       : NULL;
-        if (shape == SHAPE_OUT_NESTED) {
-            c->doubt_line = (uint32_t)r->line;
-        }
+    if (t->kind != TREE_INT && shape == SHAPE_SINGLE && tree_denies(t)) {
+        shape = t->kind == TREE_BOOL ? SHAPE_FALSE : SHAPE_DENIAL;
+    }
+    shape += r->type == RECORD_INVOKE ? 0 : SHAPE_OUT;
+    if ((c->shapes >> shape & 1) == 0) {
+        c->shapes |= (uint8_t)(1u << shape);
+        c->shape_lines[shape] = (uint32_t)r->line;
     }
     return value_number(c, t);
+}
+
+void
+model_passed_settle(struct calls *c)
+{
+    unsigned in = c->shapes % (1u << SHAPE_OUT), out = c->shapes >> SHAPE_OUT;
+    const uint32_t *lines = c->shape_lines + SHAPE_OUT;
+
+    if (in == 1u << SHAPE_SINGLE && out == 1u << SHAPE_NESTED) {
+        calls_doubt(c, lines[SHAPE_NESTED],
+                    "only single values are put in, but every answer is a list "
+                    "or a map: give the value alone, or another --model");
+    }
+    if (in == 1u << SHAPE_NESTED && out == 1u << SHAPE_SINGLE) {
+        calls_doubt(c, lines[SHAPE_SINGLE],
+                    "only lists or maps are put in, but every answer is a "
+                    "single value: give each value a call of its own");
+    }
+    /* A register may begin with false. */
+    if (c->model->initial != NULL) {
+        out &= ~(1u << SHAPE_FALSE);
+    }
+    for (unsigned shape = SHAPE_DENIAL; shape <= SHAPE_FALSE; shape++) {
+        if (((out & ~in) >> shape & 1) != 0 && !c->from_empty) {
+            calls_doubt(c, lines[shape],
+                        "the answer reports a failure, but its type is 'ok': "
+                        "make it 'fail' or 'info'");
+        }
+    }
 }
 
 void

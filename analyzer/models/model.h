@@ -32,10 +32,18 @@ void model_state_resize(struct model_state *s,
                         uint32_t count); /* new words are zero */
 void model_state_copy(struct model_state *to, const struct model_state *from);
 
+/* The parts of its records that decode made use of.  A history in which
+ * another part may mean something is refused (analyzer/unused.h). */
+enum {
+    USED_KEY = 1,    /* of the invocation */
+    USED_VALUE = 2,  /* of the invocation, all of it; else model_ops.fields */
+    USED_ANSWER = 4, /* the value of a completion that is 'ok' */
+};
+
 /* One call as decoded from its records, before it has a place in the columns.
  */
 struct call {
-    uint8_t function;
+    uint8_t function, used;
     uint32_t key, a, b, result;
     uint32_t list; /* made with calls_list, or 0 */
 };
@@ -118,10 +126,14 @@ struct model_ops {
      * read asks with says nothing here. */
     bool pairs_in_answers;
 
+    /* The fields that decode reads of a value that is a map, between spaces;
+     * or NULL. */
+    const char *fields;
+
     /*
      * From records to a call.  'end' is the completion (RECORD_OK, RECORD_FAIL
      * or RECORD_INFO), or NULL: none came.  Interns values in 'c'; fills *ret,
-     * which comes with key, a, b, result ABSENT and list 0.
+     * which comes with key, a, b, result ABSENT, list and used 0.
      */
     enum decoded (*decode)(struct calls *c, const struct record *invoke,
                            const struct record *end, struct call *ret,

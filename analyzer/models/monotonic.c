@@ -109,6 +109,8 @@ monotonic_decode(struct calls *c, const struct record *invoke,
     if (model_ended(end) != ENDED_OK || tree_is_nil(end->value)) {
         return DECODED_DROP; /* no value is known */
     }
+    /* A map repeats the keys that were asked for. */
+    ret->used |= USED_ANSWER | (end->value->kind == TREE_MAP ? USED_VALUE : 0);
     if (ret->function == MONOTONIC_READ && end->value->kind == TREE_LIST) {
         ret->function = MONOTONIC_SCAN;
         good = monotonic_scan(c, end->value, &w);

@@ -7,6 +7,7 @@
 #include "config.h"
 
 #include "analyzer/engines/engine.h"
+#include "analyzer/formats/names.h"
 #include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
 
@@ -40,8 +41,16 @@ lock_decode_words(struct calls *c, const struct record *invoke,
     const struct tree *token = lock_field(value, tokens);
 
     model_record_key(c, invoke, ret);
-    if (lock != NULL) {
+    if (lock != NULL && ret->key != value_number(c, lock)) {
         ret->key = value_number(c, lock);
+        ret->used &= (uint8_t)~USED_KEY;
+    }
+    /* A name or a token (lock-names.c); an answer may be a handle, too. */
+    if (value->kind != TREE_MAP) {
+        ret->used |= USED_VALUE;
+    }
+    if (model_ended(end) == ENDED_OK && !tree_denies(end->value)) {
+        ret->used |= USED_ANSWER;
     }
     if (owner != NULL) {
         ret->a = value_number(c, owner);
@@ -211,6 +220,7 @@ const struct model_ops model_reentrant_mutex = {
     .aliases = reentrant_aliases,
     .functions = mutex_functions,
     .pairs = true,
+    .fields = LOCK_FIELDS,
     .decode = reentrant_decode,
     .prepare = lock_prepare,
     .init = reentrant_init,
@@ -235,13 +245,27 @@ slots_decode(struct calls *c, const struct record *invoke,
     if (!model_named_function(c, invoke, aliases, &ret->function)) {
         return model_unknown_function(c, invoke, err);
     }
+    ret->used = USED_KEY | USED_VALUE;
     if (ret->function == LOCK_ACQUIRE) {
         slot = model_ended(end) == ENDED_OK ? end->value : NULL;
+        /* [pool nil] is answered [pool slot]. */
+        if (!tree_is_pair(invoke->value) || !tree_is_pair(slot)) {
+            ret->used = USED_KEY;
+        }
+        if (slot != NULL && !tree_denies(slot)) {
+            ret->used |= USED_ANSWER;
+        }
     }
     if (tree_is_nil(slot)) {
         return DECODED_DROP;
     }
     ret->key = value_number(c, slot);
+    if (invoke->key != NULL) { /* each key has slots of its own */
+        const struct tree both[] = {*invoke->key, *slot};
+
+        ret->key = value_number(
+            c, &(struct tree){.kind = TREE_LIST, .count = 2, .items = both});
+    }
     return model_plain_end(end);
 }
 
@@ -275,6 +299,7 @@ const struct model_ops model_mutex = {
     .aliases = mutex_aliases,
     .functions = mutex_functions,
     .pairs = true,
+    .fields = LOCK_FIELDS,
     .decode = mutex_decode,
     .prepare = lock_prepare,
     .init = mutex_init,

@@ -144,7 +144,9 @@ pool_decode(struct calls *c, const struct record *invoke,
     int64_t slot = -1, quantity = 0, deadline = 0;
     CLEANUP(model_words_release) struct model_words w = {0};
 
+    ret->used = USED_ANSWER;
     if (strcmp(invoke->function, "tick") == 0) {
+        ret->used |= USED_VALUE;
         return DECODED_DROP;
     }
     if (!model_named_function(c, invoke, aliases, &ret->function)) {
@@ -666,6 +668,7 @@ const struct model_ops model_pool = {
     .description = "capacity that is held until a deadline, then confirmed",
     .functions = pool_functions,
     .forgets = true,
+    .fields = MODEL_RUN_FIELDS " pool hold total quantity deadline",
     .decode = pool_decode,
     .init = pool_init,
     .step = pool_step,

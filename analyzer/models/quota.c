@@ -130,7 +130,9 @@ quota_decode(struct calls *c, const struct record *invoke,
     CLEANUP(model_words_release) struct model_words w = {0};
     int64_t slot = -1, told = -1;
 
+    ret->used = USED_ANSWER;
     if (strcmp(invoke->function, "tick") == 0) {
+        ret->used |= USED_VALUE;
         return DECODED_DROP;
     }
     if (!model_named_function(c, invoke, aliases, &ret->function)) {
@@ -450,6 +452,8 @@ const struct model_ops model_quota = {
     .description = "buckets that refill with a logical clock and are debited",
     .functions = quota_functions,
     .forgets = true,
+    .fields =
+        MODEL_RUN_FIELDS " bucket amount limit initial refill refill_per_slot",
     .decode = quota_decode,
     .init = quota_init,
     .step = quota_step,

@@ -52,6 +52,7 @@ register_decode_read(struct calls *c, const struct record *invoke,
 {
     const struct tree *value, *asked;
 
+    ret->used |= USED_ANSWER;
     if (model_ended(end) != ENDED_OK || !model_claims_linearizable(invoke)) {
         return DECODED_DROP;
     }
@@ -130,7 +131,9 @@ register_decode_cas(struct calls *c, const struct record *invoke,
 
     if (register_versioned(c, pair, &inner) && tree_is_pair(inner)) {
         pair = inner;
+        ret->used |= USED_ANSWER; /* it has the version */
     }
+    ret->used |= USED_VALUE;
     if (!tree_is_pair(pair)) {
         return model_bad_value(c, invoke, "its value must be a pair [from to]",
                                err);
@@ -153,7 +156,7 @@ register_decode_cas(struct calls *c, const struct record *invoke,
     }
 }
 
-/* The value of a deletion is at most what was there. */
+/* The value and the answer of a deletion are at most what was there. */
 static enum decoded
 register_decode_write(struct calls *c, const struct record *invoke,
                       const struct record *end, struct call *ret,
@@ -162,7 +165,9 @@ register_decode_write(struct calls *c, const struct record *invoke,
     const struct tree *value = invoke->value;
 
     ret->a = VALUE_NIL;
+    ret->used |= USED_VALUE;
     if ((*invoke->function | 0x20) == 'd') { /* delete, del */
+        ret->used |= USED_ANSWER;
         return model_plain_end(end);
     }
     if (tree_is_nil(value) && model_ended(end) == ENDED_OK &&
@@ -170,7 +175,9 @@ register_decode_write(struct calls *c, const struct record *invoke,
         return model_bad_value(
             c, end, "it answers a value, which its invocation must have", err);
     }
-    register_versioned(c, value, &value);
+    if (register_versioned(c, value, &value)) {
+        ret->used |= USED_ANSWER;
+    }
     ret->a = register_value(c, invoke, value);
     return model_plain_end(end);
 }
@@ -366,6 +373,7 @@ const struct model_ops model_register = {
     .functions = register_functions,
     .mute = 1u << REGISTER_WRITE,
     .pairs = true,
+    .fields = MODEL_RUN_FIELDS,
     .decode = register_decode,
     .prepare = register_prepare,
     .initial = model_initial_value,

@@ -26,11 +26,17 @@ set_full_decode(struct calls *c, const struct record *invoke,
         return model_unknown_function(c, invoke, err);
     }
     model_record_key(c, invoke, ret);
+    ret->used |= ret->function == SET_FULL_ADD ? USED_VALUE : USED_ANSWER;
     if (ret->function == SET_FULL_ADD) {
         if (tree_is_nil(invoke->value)) {
             return model_bad_value(c, invoke, "no element is named", err);
         }
-        ret->a = value_number(c, invoke->value);
+        ret->a = model_value_passed(c, invoke, invoke->value);
+        /* False: it was there already, or it was refused. */
+        if (model_ended(end) == ENDED_OK && end->value->kind == TREE_BOOL) {
+            ret->used |= USED_ANSWER;
+            return end->value->truth ? DECODED_CALL : DECODED_OPEN;
+        }
         return model_plain_end(end);
     }
     if (model_ended(end) != ENDED_OK || tree_is_nil(end->value)) {
@@ -43,7 +49,11 @@ set_full_decode(struct calls *c, const struct record *invoke,
         if (tree_is_nil(&end->value->items[i])) {
             return model_bad_value(c, end, "a set has no nil", err);
         }
-        model_words_add(&w, value_number(c, &end->value->items[i]));
+        /* Where a read asks with [key nil], pairs are no batches. */
+        model_words_add(
+            &w, tree_is_pair(invoke->value)
+                    ? value_number(c, &end->value->items[i])
+                    : model_value_passed(c, end, &end->value->items[i]));
     }
     ret->list = model_words_list(c, &w);
     return DECODED_CALL;

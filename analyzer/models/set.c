@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A set.  A state is its elements, rising.  add and remove may say whether they
- * changed anything (true or false); an answer of another kind says nothing.
+ * changed anything (true or false).
  */
 #include "config.h"
 
@@ -28,7 +28,7 @@ set_decode_read(struct calls *c, const struct record *end, struct call *ret,
         if (tree_is_nil(&end->value->items[i])) {
             return model_bad_value(c, end, "a set has no nil", err);
         }
-        model_words_add(&w, value_number(c, &end->value->items[i]));
+        model_words_add(&w, model_value_passed(c, end, &end->value->items[i]));
     }
     model_words_unique(&w);
     ret->list = model_words_list(c, &w);
@@ -56,21 +56,26 @@ set_decode(struct calls *c, const struct record *invoke,
     }
     const struct tree *element = invoke->value;
     model_record_key(c, invoke, ret);
+    ret->used |= ret->function == SET_READ ? USED_ANSWER : USED_VALUE;
     if (ret->function == SET_READ) {
         return set_decode_read(c, end, ret, err);
     }
     if (tree_is_nil(element)) {
         return model_bad_value(c, invoke, "no element is named", err);
     }
-    ret->a = value_number(c, element);
+    ret->a = model_value_passed(c, invoke, element);
     /* An element that is true or false itself may come back as it was. */
     bool told = model_ended(end) == ENDED_OK && end->value->kind == TREE_BOOL &&
                 (ret->function == SET_CONTAINS || element->kind != TREE_BOOL);
     if (told) {
         ret->result = end->value->truth;
+        ret->used |= USED_ANSWER;
     }
     if (ret->function == SET_CONTAINS && !told) {
-        return DECODED_DROP;
+        return model_ended(end) != ENDED_OK || tree_is_nil(end->value)
+                   ? DECODED_DROP
+                   : model_bad_value(c, end,
+                                     "it answers neither true nor false", err);
     }
     return model_plain_end(end);
 }

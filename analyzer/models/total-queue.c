@@ -24,7 +24,7 @@ total_queue_decode_drain(struct calls *c, const struct record *end,
     }
     for (uint32_t i = 0; !tree_is_nil(end->value) && i < end->value->count;
          i++) {
-        model_words_add(&w, value_number(c, &end->value->items[i]));
+        model_words_add(&w, model_value_passed(c, end, &end->value->items[i]));
     }
     ret->list = model_words_list(c, &w);
     return DECODED_CALL;
@@ -40,6 +40,7 @@ total_queue_decode(struct calls *c, const struct record *invoke,
     if (model_named_function(c, invoke, NULL, &function) &&
         function == TOTAL_QUEUE_DRAIN) {
         ret->function = function;
+        ret->used = USED_ANSWER;
         model_record_key(c, invoke, ret);
         return total_queue_decode_drain(c, end, ret, err);
     }

@@ -185,6 +185,7 @@ txn_decode(struct calls *c, const struct record *invoke,
     if (wrong != NULL) {
         return model_bad_value(c, r, wrong, err);
     }
+    ret->used = USED_VALUE | USED_ANSWER | (ops == &one.all ? USED_KEY : 0);
     ret->function = ended == ENDED_FAIL ? TXN_FAILED : TXN_DONE;
     return ended == ENDED_OPEN ? DECODED_OPEN : DECODED_CALL;
 }

@@ -82,6 +82,8 @@ load_events(struct load *l, bool by_model)
     parse_init(&ps);
     parse_begin(&ps, "", 0, true);
     typed_meta(t->meta, &typed, &file);
+    if (l->calls != NULL)
+        l->calls->from_empty = file.from_empty;
     while ((got = history_next(l->reader, &event, &damage)) == 1) {
         bool tells = !l->sure && (by_model || t->attempts.count == 0);
 
@@ -98,10 +100,7 @@ load_events(struct load *l, bool by_model)
                  history_reader_dropped_bytes(l->reader),
                  got < 0 ? damage.text : NULL);
     history_reader_free(TAKE(l->reader));
-    if (l->calls == NULL)
-        return;
-    l->calls->from_empty = file.from_empty;
-    if (got < 0 || calls_finish(l->calls, &damage) < 0)
+    if (l->calls != NULL && (got < 0 || calls_finish(l->calls, &damage) < 0))
         calls_free(TAKE(l->calls));
 }
 

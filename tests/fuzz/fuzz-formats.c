@@ -21,6 +21,7 @@
 #include "analyzer/formats/formats.h"
 #include "analyzer/formats/fressian.h"
 #include "analyzer/formats/print.h"
+#include "analyzer/judge-model.h"
 #include "analyzer/models/model.h"
 #include "analyzer/values.h"
 #include "harness/base/clock.h"
@@ -182,6 +183,31 @@ fuzz_again(FILE *out, const struct fuzz_read *first)
     buf_release(&f.text);
 }
 
+/* The same by a real model: the one that fits, or any. */
+static void
+fuzz_model(int fd, const char *from, size_t len)
+{
+    const struct model_ops *models[MODEL_GUESSES_MAX];
+    const struct analyzer_options how = {.from = from};
+    struct calls_options options = {0};
+    const struct format_ops *format;
+    struct error err = {0};
+    struct calls *c;
+    char path[64];
+    size_t count = 0;
+
+    while (model_registry[count] != NULL)
+        count++;
+    fuzz_fd_path(path, sizeof(path), fd);
+    options.model = len % 2 == 0 && model_guess(path, &how, models, &err) > 0
+                        ? models[0]
+                        : model_registry[len / 2 % count];
+    c = calls_read(&options, path, from, &format, &err);
+    if (c == NULL && (err.kind == ERROR_NONE || err.kind == ERROR_BUG))
+        abort();
+    calls_free(c);
+}
+
 static void
 fuzz_format(const char *from, const uint8_t *data, size_t len)
 {
@@ -206,8 +232,9 @@ fuzz_format(const char *from, const uint8_t *data, size_t len)
     if (record_writer_close(f.writer, &err) < 0)
         abort();
     fuzz_again(out, &f);
+    fuzz_model(fd, from, len);
     if (f.calls != NULL) {
-        if (calls_finish(f.calls, &err) < 0)
+        if (calls_finish(f.calls, &err) < 0 && err.kind != ERROR_CONFIG)
             abort();
         fuzz_calls_check(f.calls);
         calls_free(f.calls);

@@ -23,12 +23,14 @@ max_register_decode(struct calls *c, const struct record *invoke,
             return DECODED_DROP;
         }
         ret->result = value_number(c, end->value);
+        ret->used = USED_ANSWER;
         return DECODED_CALL;
     }
     if (invoke->value->kind != TREE_INT || invoke->value->integer < 0) {
         return model_bad_value(c, invoke, "no natural number", err);
     }
     ret->a = value_number(c, invoke->value);
+    ret->used = USED_VALUE;
     return model_plain_end(end);
 }
 

@@ -17,6 +17,7 @@ tiny_decode(struct calls *c, const struct record *invoke,
 {
     const struct tree *v = invoke->value;
 
+    ret->used = USED_KEY | USED_VALUE | USED_ANSWER;
     if (strcmp(invoke->function, "put") == 0) {
         ret->function = TINY_PUT;
         if (v->kind == TREE_NIL) {
