@@ -36,30 +36,34 @@ static int
 read_record(void *arg, const struct record *r, struct error *err)
 {
     struct reading *reading = arg;
-    struct record changed;
-    struct tree pair;
-    int status;
 
     reading->calls->from_empty = reading->file.from_empty;
-    if (reading->plain || reading->entries) {
-        changed = *r;
-        r = &changed;
-    }
+    if (is_entry(r->value) && r->value->items[1].kind == TREE_NIL)
+        reading->asked |=
+            r->type == RECORD_INVOKE && names_have(NAMES_READ, r->function);
+    if (calls_add(reading->calls, r, err) == 0)
+        return 0;
+    reading->named = names_plain(r->function) != r->function;
+    return -1;
+}
+
+/* The same when a first reading has failed. */
+static int
+read_changed(void *arg, const struct record *r, struct error *err)
+{
+    const struct reading *reading = arg;
+    struct record changed = *r;
+    struct tree pair = {.kind = TREE_LIST, .count = 2};
+
     if (reading->plain) {
         changed.function = names_plain(r->function);
         changed.function_number = 0;
     }
     if (reading->entries && is_entry(r->value)) {
-        pair = (struct tree){.kind = TREE_LIST, .count = 2};
         pair.items = r->value->items;
         changed.value = &pair;
     }
-    if (is_entry(r->value) && r->value->items[1].kind == TREE_NIL)
-        reading->asked |=
-            r->type == RECORD_INVOKE && names_have(NAMES_READ, r->function);
-    status = calls_add(reading->calls, r, err);
-    reading->named = status < 0 && names_plain(r->function) != r->function;
-    return status;
+    return read_record(arg, &changed, err);
 }
 
 static int
@@ -77,7 +81,9 @@ read_once(struct reading *r, const char *path, const char *from,
     r->calls = calls_new(&options, err);
     if (r->calls == NULL)
         return -1;
-    status = format_read(path, from, ret_format, &r->file, read_record, r, err);
+    status = format_read(path, from, ret_format, &r->file,
+                         r->plain || r->entries ? read_changed : read_record, r,
+                         err);
     r->calls->from_empty = r->file.from_empty;
     r->calls->by_time = r->file.by_time;
     if (r->file.late && !r->file.by_time) {

@@ -593,7 +593,7 @@ row_fill(struct calls *c, uint32_t row, const struct outcome *o)
     c->b[row] = o->call.b;
     c->result[row] = o->call.result;
     /* Most calls have none: that column takes no memory then. */
-    if (c->list[row] != o->call.list)
+    if (c->list_count != 0 && c->list[row] != o->call.list)
         c->list[row] = o->call.list;
     calls_set_position(c, row, answered ? o->position : RECORD_POSITION_NONE);
 }

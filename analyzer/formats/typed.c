@@ -238,14 +238,6 @@ typed_register(struct parse *ps, const struct tree *fields, struct typed *t,
     }
 }
 
-bool
-typed_ignores(const struct typed *t, const char *function)
-{
-    return t->promises.registers && t->promises.run &&
-           (strcmp(function, "acquire") == 0 ||
-            strcmp(function, "release") == 0);
-}
-
 /* ---- runs that only a model judges ---- */
 
 /* Locks are named, and their answers have tokens, or the time of a lease. */

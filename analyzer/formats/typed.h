@@ -47,7 +47,13 @@ struct typed {
 };
 
 /* Whether the model has nothing to do with this function. */
-bool typed_ignores(const struct typed *t, const char *function);
+static inline bool
+typed_ignores(const struct typed *t, const char *function)
+{
+    return t->promises.registers && t->promises.run &&
+           (strcmp(function, "acquire") == 0 ||
+            strcmp(function, "release") == 0);
+}
 
 /* False: no client's event (a fault, a note).  -1 and 'what': malformed. */
 enum typed_status { TYPED_RECORD, TYPED_SKIP, TYPED_ERROR };

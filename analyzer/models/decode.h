@@ -17,7 +17,14 @@
 enum ended { ENDED_OPEN, ENDED_OK, ENDED_FAIL };
 
 /* What came of a call; 'end' NULL: nothing ever. */
-enum ended model_ended(const struct record *end);
+static inline enum ended
+model_ended(const struct record *end)
+{
+    if (end == NULL || end->type == RECORD_INFO) {
+        return ENDED_OPEN;
+    }
+    return end->type == RECORD_OK ? ENDED_OK : ENDED_FAIL;
+}
 
 /* DECODED_ERROR with a sentence that names model and function. */
 enum decoded model_unknown_function(const struct calls *c,
@@ -36,13 +43,40 @@ bool model_named_function(struct calls *c, const struct record *r,
                           const struct function_alias *aliases, uint8_t *ret);
 
 /* For calls that happened, may have happened, or did not and tell nothing. */
-enum decoded model_plain_end(const struct record *end);
+static inline enum decoded
+model_plain_end(const struct record *end)
+{
+    switch (model_ended(end)) {
+    case ENDED_OK:
+        return DECODED_CALL;
+    case ENDED_OPEN:
+        return DECODED_OPEN;
+    default:
+        return DECODED_DROP;
+    }
+}
 
 /* NULL counts as nil. */
-bool tree_is_nil(const struct tree *t);
+static inline bool
+tree_is_nil(const struct tree *t)
+{
+    return t == NULL || t->kind == TREE_NIL;
+}
+
 /* NULL: no list, or no such item. */
-const struct tree *tree_item(const struct tree *t, uint32_t i);
-bool tree_is_pair(const struct tree *t);
+static inline const struct tree *
+tree_item(const struct tree *t, uint32_t i)
+{
+    return t != NULL && t->kind == TREE_LIST && i < t->count ? &t->items[i]
+                                                             : NULL;
+}
+
+static inline bool
+tree_is_pair(const struct tree *t)
+{
+    return t != NULL && t->kind == TREE_LIST && t->count == 2;
+}
+
 /* A text; "resource-busy" is "resource_busy". */
 bool tree_is_word(const struct tree *t, const char *name);
 
@@ -62,8 +96,14 @@ bool model_claims_linearizable(const struct record *invoke);
 #define MODEL_RUN_FIELDS "claim required client"
 
 /* Fills in the call's key when the record has one. */
-void model_record_key(struct calls *c, const struct record *r,
-                      struct call *ret);
+static inline void
+model_record_key(struct calls *c, const struct record *r, struct call *ret)
+{
+    if (r->key != NULL) {
+        ret->key = value_number(c, r->key);
+        ret->used |= USED_KEY;
+    }
+}
 
 /* The value's number, nil's when there is none. */
 uint32_t model_value_or_nil(struct calls *c, const struct tree *t);

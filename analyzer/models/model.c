@@ -212,37 +212,6 @@ model_claims_linearizable(const struct record *invoke)
     return tree_is_nil(claim) || tree_is_word(claim, "linearizable");
 }
 
-enum ended
-model_ended(const struct record *end)
-{
-    if (end == NULL || end->type == RECORD_INFO) {
-        return ENDED_OPEN;
-    }
-    return end->type == RECORD_OK ? ENDED_OK : ENDED_FAIL;
-}
-
-enum decoded
-model_plain_end(const struct record *end)
-{
-    switch (model_ended(end)) {
-    case ENDED_OK:
-        return DECODED_CALL;
-    case ENDED_OPEN:
-        return DECODED_OPEN;
-    default:
-        return DECODED_DROP;
-    }
-}
-
-void
-model_record_key(struct calls *c, const struct record *r, struct call *ret)
-{
-    if (r->key != NULL) {
-        ret->key = value_number(c, r->key);
-        ret->used |= USED_KEY;
-    }
-}
-
 uint32_t
 model_value_or_nil(struct calls *c, const struct tree *t)
 {
@@ -368,19 +337,6 @@ model_search(const uint32_t *words, uint32_t count, uint32_t word)
 }
 
 bool
-tree_is_nil(const struct tree *t)
-{
-    return t == NULL || t->kind == TREE_NIL;
-}
-
-const struct tree *
-tree_item(const struct tree *t, uint32_t i)
-{
-    return t != NULL && t->kind == TREE_LIST && i < t->count ? &t->items[i]
-                                                             : NULL;
-}
-
-bool
 tree_is_word(const struct tree *t, const char *name)
 {
     if (t == NULL || (t->kind != TREE_STRING && t->kind != TREE_KEYWORD) ||
@@ -427,12 +383,6 @@ model_field_natural(const struct tree *map, const char *name, int64_t *ret)
     }
     *ret = t->integer;
     return true;
-}
-
-bool
-tree_is_pair(const struct tree *t)
-{
-    return t != NULL && t->kind == TREE_LIST && t->count == 2;
 }
 
 int

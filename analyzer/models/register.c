@@ -15,7 +15,7 @@
 
 /* Jepsen's tests of etcd have values [version value], of which a call does not
  * know the version yet.  *ret: the value alone. */
-static bool
+static inline bool
 register_versioned(const struct calls *c, const struct tree *value,
                    const struct tree **ret)
 {
@@ -36,7 +36,7 @@ register_says_missing(const struct tree *value)
 }
 
 /* "not-found" is nil.  What is appended to kv comes out as a list. */
-static uint32_t
+static inline uint32_t
 register_value(struct calls *c, const struct record *r, const struct tree *t)
 {
     if (register_says_missing(t)) {
