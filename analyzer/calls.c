@@ -833,7 +833,7 @@ add_invoke(struct calls *c, const struct record *r, struct error *err)
 static bool
 calls_are_transactions(const struct calls *c)
 {
-    return c->model->describe == txn_describe && c->model->step == NULL;
+    return model_has_transactions(c->model) && c->model->step == NULL;
 }
 
 static void

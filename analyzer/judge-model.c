@@ -110,7 +110,7 @@ judge_tells(const struct calls *c, uint32_t call)
 
     if (c->complete[call] == CALL_OPEN)
         return false;
-    if (m->describe != txn_describe)
+    if (!model_has_transactions(m))
         return (m->mute >> c->function[call] & 1) == 0 ||
                c->result[call] != VALUE_ABSENT;
     for (uint32_t at = 0; txn_next(c, call, &at, &op);)

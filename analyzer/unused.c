@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * An unused part means nothing if it repeats what the other record of the call
- * says, or if it is a single value and the same in all calls of its function.
+ * says, or if it is always the same for its function.
  * An answer must not report a failure.  Fields of a map are treated like the
  * fields of an op map (op_map_matters).  Numbers that answer changes and rise
  * with real time are versions or offsets; the result says that they were not
@@ -16,6 +16,7 @@
 
 #include "analyzer/formats/names.h"
 #include "analyzer/formats/op-map.h"
+#include "analyzer/models/decode.h"
 #include "analyzer/unused.h"
 #include "analyzer/values.h"
 
@@ -35,6 +36,7 @@ struct version {
 struct unused {
     struct function_series {
         struct series values, answers;
+        uint8_t no_item; /* a bit for each item of a pair that is not echoed */
         uint32_t number_line; /* of the first number that may mean something */
     } functions[UINT8_MAX + 1];
     struct series keys;
@@ -60,7 +62,7 @@ same(const struct tree *a, const struct tree *b)
     return a != NULL && tree_hash(a, 0) == tree_hash(b, 0);
 }
 
-/* Nil, or what people write in its place: "", _, ?, [nil nil]. */
+/* Nil, or what people write in its place: "", _, -, ?, [nil nil]. */
 static bool
 is_blank(const struct tree *t)
 {
@@ -68,7 +70,7 @@ is_blank(const struct tree *t)
         if (!is_blank(&t->items[i]))
             return false;
     return t->kind == TREE_NIL || t->kind == TREE_LIST || tree_is(t, "") ||
-           tree_is(t, "_") || tree_is(t, "?");
+           tree_is(t, "_") || tree_is(t, "-") || tree_is(t, "?");
 }
 
 static bool
@@ -95,6 +97,21 @@ model_has_field(const struct model_ops *m, const struct tree *name)
     return false;
 }
 
+/* It says who called, how long it waited, or which message it was. */
+static bool
+field_is_idle(const struct calls *c, const struct tree *name,
+              const struct record *r)
+{
+    int64_t n;
+
+    return names_listed(c->ignore, name->text) ||
+           names_have(NAMES_IDLE " timeout timeout-ms request-id req-id msg-id "
+                                 "op-id seq nonce",
+                      name->text) ||
+           (names_have(NAMES_PROCESS, name->text) && tree_whole(&name[1], &n) &&
+            n == r->process);
+}
+
 /* 'invoke' is NULL if 'r' is the invocation itself. */
 static bool
 field_matters(struct unused *u, const struct calls *c, const struct tree *name,
@@ -103,15 +120,13 @@ field_matters(struct unused *u, const struct calls *c, const struct tree *name,
     struct tree pair[2] = {name[0], name[1]};
     bool known = model_has_field(c->model, name);
 
-    if (names_listed(c->ignore, name->text))
-        return false;
     if (invoke != NULL && (known || tree_is(name, "value"))) {
         const struct tree *asked =
             known ? tree_get(invoke->value, name->text) : invoke->value;
 
         return asked != NULL && !is_blank(asked) && !same(asked, &name[1]);
     }
-    if (known || names_have(NAMES_IDLE " timeout timeout-ms", name->text))
+    if (known)
         return false;
     if (name[1].kind == TREE_NIL) /* a read asks for this part */
         return invoke == NULL && names_have(NAMES_READ, r->function);
@@ -125,18 +140,33 @@ field_matters(struct unused *u, const struct calls *c, const struct tree *name,
 }
 
 static void
+doubt_field(struct calls *c, const struct record *r, const struct tree *name)
+{
+    calls_doubt(c, r->line,
+                "model '%s' does not use the field '%.40s' of '%.40s'; if it "
+                "does not matter: --ignore '%.40s'",
+                c->model->name, name->text, r->function, name->text);
+}
+
+/* Returns the only field that is not idle, if the model does not know it. */
+static const struct tree *
 look_fields(struct unused *u, struct calls *c, const struct record *r,
             const struct record *invoke)
 {
+    const struct tree *last = NULL;
+    uint32_t count = 0;
+
     for (uint32_t i = 0; i < r->value->count; i++) {
         const struct tree *name = &r->value->items[2 * i];
 
+        if (field_is_idle(c, name, r))
+            continue;
         if (field_matters(u, c, name, r, invoke))
-            calls_doubt(c, r->line,
-                        "model '%s' does not use the field '%.40s' of '%.40s'; "
-                        "if it does not matter: --ignore '%.40s'",
-                        c->model->name, name->text, r->function, name->text);
+            doubt_field(c, r, name);
+        last = name;
+        count++;
     }
+    return count == 1 && !model_has_field(c->model, last) ? last : NULL;
 }
 
 static void
@@ -153,6 +183,7 @@ static void
 look_value(struct unused *u, struct calls *c, const struct record *invoke,
            const struct record *ok, const struct call *call)
 {
+    struct series *values = &u->functions[call->function].values;
     const struct tree *value = invoke->value;
 
     /* Knossos copies the answer of a read into its invocation. */
@@ -161,11 +192,14 @@ look_value(struct unused *u, struct calls *c, const struct record *invoke,
          (call->used & USED_ANSWER) != 0 &&
          (value->kind != TREE_MAP || names_have(NAMES_READ, invoke->function))))
         return;
-    if (has_fields(value))
-        look_fields(u, c, invoke, NULL);
-    else if (value->kind == TREE_MAP ||
-             series_add(&u->functions[call->function].values, value))
+    if (has_fields(value)) {
+        const struct tree *only = look_fields(u, c, invoke, NULL);
+
+        if (only != NULL && series_add(values, &only[1]))
+            doubt_field(c, invoke, only);
+    } else if (value->kind == TREE_MAP || series_add(values, value)) {
         doubt_part(c, invoke->line, "value", invoke->function);
+    }
 }
 
 static void
@@ -182,6 +216,7 @@ static void
 look_answer(struct unused *u, struct calls *c, const struct record *invoke,
             const struct record *ok, const struct call *call, uint32_t began)
 {
+    static const struct tree yes = {.kind = TREE_BOOL, .truth = true};
     struct function_series *f = &u->functions[call->function];
     const struct tree *answer = ok->value;
     int64_t n;
@@ -189,20 +224,30 @@ look_answer(struct unused *u, struct calls *c, const struct record *invoke,
     if (is_blank(answer) || same(invoke->value, answer) ||
         same(invoke->key, answer))
         return;
+    if (tree_is_text(answer) && names_have("ok done success", answer->text))
+        answer = &yes;
     if (has_fields(answer) && !tree_denies(answer)) {
         look_fields(u, c, ok, invoke);
         return;
     }
     bool differs = series_add(&f->answers, answer);
+    bool number = tree_whole(answer, &n);
+    /* A count of rows, an exit status and HTTP's 2xx only acknowledge. */
+    bool plain =
+        !differs && (number ? n == 0 || n == 1 || n / 10 == 20
+                            : answer->kind < TREE_LIST && !tree_denies(answer));
 
-    /* A compare-and-set may answer with the value that it found. */
-    if (!tree_whole(answer, &n) || invoke->value->kind == TREE_LIST) {
-        if (differs || answer->kind >= TREE_LIST || tree_denies(answer))
+    /* A compare-and-set may always answer its 'from', or always its 'to'.  Any
+     * other number may be the value that it found, and no version. */
+    for (uint32_t i = 0; i < 2; i++)
+        f->no_item |=
+            (uint8_t)(!same(tree_item(invoke->value, i), answer) << i);
+    if (!number || invoke->value->kind == TREE_LIST) {
+        if (!plain && f->no_item == 3)
             doubt_part(c, ok->line, "answer", invoke->function);
         return;
     }
-    /* A count of rows, an exit status and HTTP's 2xx only acknowledge. */
-    if (f->number_line == 0 && (differs || (n != 0 && n != 1 && n / 10 != 20)))
+    if (f->number_line == 0 && !plain)
         f->number_line = (uint32_t)ok->line;
     if (invoke->attempt <= 1) /* a retry may be answered the same again */
         version_add(u, (struct version){n, call->key, began, c->rank_count,
@@ -220,12 +265,14 @@ unused_look(struct unused **u, struct calls *c, const struct record *invoke,
     const struct tree *key =
         invoke->key != NULL || ok == NULL ? invoke->key : ok->key;
 
-    if (ok != NULL && ok->key != NULL && !same(key, ok->key))
+    if (ok != NULL && ok->key != NULL && !is_blank(ok->key) &&
+        !same(key, ok->key))
         calls_doubt(c, ok->line,
                     "'%.40s' is answered with another key than that of its "
                     "invocation in line %llu",
                     invoke->function, (unsigned long long)invoke->line);
-    if (key != NULL && ((call->used & USED_KEY) == 0 || invoke->key == NULL) &&
+    if (key != NULL && !is_blank(key) &&
+        ((call->used & USED_KEY) == 0 || invoke->key == NULL) &&
         !names_listed(c->ignore, "key") && series_add(&(*u)->keys, key))
         doubt_part(c, invoke->key != NULL ? invoke->line : ok->line, "key",
                    invoke->function);

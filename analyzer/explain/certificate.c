@@ -107,8 +107,7 @@ core_is_firm(const struct calls *c, const struct decision *d, uint32_t i)
 static bool
 core_is_call(const struct calls *c, uint32_t call)
 {
-    return c->model->describe != txn_describe ||
-           c->function[call] != TXN_FAILED;
+    return !model_has_transactions(c->model) || c->function[call] != TXN_FAILED;
 }
 
 /* Whether the edges are a cycle, each behind the one before. */
@@ -195,7 +194,7 @@ certificate_version(const struct calls *c, const struct check_result *r)
 {
     if (r->decision.source_count > 0)
         return CERTIFICATE_VERSION_SOURCES;
-    return r->order != NULL && c->model->describe == txn_describe &&
+    return r->order != NULL && model_has_transactions(c->model) &&
                    txn_level_has_snapshots(txn_level_of(c->model))
                ? CERTIFICATE_VERSION_SNAPSHOTS
                : CERTIFICATE_VERSION;

@@ -37,6 +37,7 @@ bool names_listed(const char *const *list, const char *name);
 #define NAMES_VERSION                                                          \
     "version revision rev mod-revision index etag timestamp ts"
 
+#define NAMES_PROCESS "process process-id proc p client client-id thread worker"
 /* Fields that say where or when a call was made, and nothing of its effect. */
 #define NAMES_IDLE                                                             \
     "node nodes host server port address comment latency duration elapsed "    \

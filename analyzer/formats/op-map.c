@@ -92,7 +92,7 @@ static const struct {
     const char *names;
 } op_names[] = {
     {KEY_TYPE, "type kind event action phase"},
-    {KEY_PROCESS, "process process-id proc p client client-id thread worker"},
+    {KEY_PROCESS, NAMES_PROCESS},
     {KEY_F, "f function func op operation method"},
     {KEY_VALUE,
      "value val v arg argument input result output ret return response "

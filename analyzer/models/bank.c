@@ -30,6 +30,8 @@ bank_decode_transfer(struct calls *c, const struct record *invoke,
     model_words_add(&w, value_number(c, to));
     model_words_add(&w, value_number(c, amount));
     ret->list = model_words_list(c, &w);
+    /* The total is the same whether or not it took effect. */
+    ret->used |= USED_ANSWER;
     return model_plain_end(end);
 }
 

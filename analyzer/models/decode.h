@@ -222,7 +222,7 @@ void register_describe_state(const struct calls *c, const struct model_state *s,
 
 #define LOCK_FIELDS                                                            \
     "lock name key resource path mutex lock-id lock_id lock-name lock_name "   \
-    "id owner holder client token fence epoch"
+    "id owner holder client token fence epoch ttl ttl_ms ttl_s"
 
 /* Fills in key, owner (a), and the token of an acquisition (result) or of a
  * later command (b). */

@@ -103,4 +103,11 @@ enum decoded txn_decode(struct calls *c, const struct record *invoke,
 /* "append x 1, read y: [1 2]: ok". */
 void txn_describe(const struct calls *c, uint32_t call, struct buf *out);
 
+/* Whether the lists of the model's calls are micro-operations. */
+static inline bool
+model_has_transactions(const struct model_ops *m)
+{
+    return m->describe == txn_describe;
+}
+
 #endif
