@@ -20,7 +20,7 @@
 static const struct engine_ops *const agree_engines[] = {
     &engine_configurations, &engine_depth, &engine_narrow, &engine_portfolio};
 
-/* How many random histories: ORDEAL_TRIALS (1,000,000 at night), or these. */
+/* How many random histories: ORDEAL_TRIALS, or these. */
 static inline uint64_t
 agree_trials(uint64_t usual)
 {

@@ -4,7 +4,7 @@
  * sequential model, valid ones and corrupted ones.  Verdicts must agree, orders
  * replay, cores be invalid.
  *
- * ORDEAL_TRIALS histories a model (1,000,000 at night), ORDEAL_TEST_SEED.
+ * ORDEAL_TRIALS histories a model, ORDEAL_TEST_SEED.
  */
 #include "config.h"
 
