@@ -104,10 +104,14 @@ field_is_idle(const struct calls *c, const struct tree *name,
 {
     int64_t n;
 
-    return names_listed(c->ignore, name->text) ||
-           names_have(NAMES_IDLE " timeout timeout-ms request-id req-id msg-id "
-                                 "op-id seq nonce",
-                      name->text) ||
+    if (names_listed(c->ignore, name->text))
+        return true;
+    /* In an argument these name a range or its keys, and no times. */
+    return (!names_have("start end keys", name->text) &&
+            names_have(NAMES_IDLE
+                       " timeout timeout-ms request-id req-id msg-id "
+                       "op-id seq nonce",
+                       name->text)) ||
            (names_have(NAMES_PROCESS, name->text) && tree_whole(&name[1], &n) &&
             n == r->process);
 }

@@ -93,7 +93,7 @@ lease_decode(struct calls *c, const struct record *invoke,
     int64_t until = f == LEASE_ACQUIRE || f == LEASE_RENEW
                         ? lease_until(c, invoke, invoke->value)
                         : 0;
-    if (f == LEASE_RENEW && until == LEASE_UNTIL_NEVER && ok) {
+    if (until == LEASE_UNTIL_NEVER && ok) {
         until = lease_until(c, invoke, end->value);
     }
     if (ok && until > 0 && lease_until(c, invoke, end->value) < until) {

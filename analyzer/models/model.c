@@ -247,6 +247,9 @@ model_passed_settle(struct calls *c)
     unsigned in = c->shapes % (1u << SHAPE_OUT), out = c->shapes >> SHAPE_OUT;
     const uint32_t *lines = c->shape_lines + SHAPE_OUT;
 
+    if (c->from_empty) { /* a run: the system did answer so */
+        return;
+    }
     if (in == 1u << SHAPE_SINGLE && out == 1u << SHAPE_NESTED) {
         calls_doubt(c, lines[SHAPE_NESTED],
                     "only single values are put in, but every answer is a list "
@@ -262,7 +265,7 @@ model_passed_settle(struct calls *c)
         out &= ~(1u << SHAPE_FALSE);
     }
     for (unsigned shape = SHAPE_DENIAL; shape <= SHAPE_FALSE; shape++) {
-        if (((out & ~in) >> shape & 1) != 0 && !c->from_empty) {
+        if (((out & ~in) >> shape & 1) != 0) {
             calls_doubt(c, lines[shape],
                         "the answer reports a failure, but its type is 'ok': "
                         "make it 'fail' or 'info'");
