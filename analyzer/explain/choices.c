@@ -13,14 +13,16 @@
 #include "analyzer/explain/suppose.h"
 #include "analyzer/explain/words.h"
 
-/* For all choices of one explanation. */
-#define CHOICES_NS (500 * NS_PER_MS)
+/* For all choices of one explanation: steps, so that it is the same on a busy
+ * machine. */
+#define CHOICES_STEPS 400000
 
 struct choosing {
     const struct problem *p;
     const struct decision *d;
     uint8_t *role;
     uint32_t end; /* the last answer of the core */
+    struct budget budget;
 };
 
 /* Those of the core are firm. */
@@ -57,28 +59,27 @@ choosing_takes(const struct choosing *ch, uint32_t i)
            c->invoke[call] < ch->end;
 }
 
-static void
-choosing_try(struct choosing *ch, struct suppose *s, uint32_t i,
-             struct choice *ret)
+static bool
+choosing_refutes(struct choosing *ch, struct suppose *s, uint32_t i,
+                 enum supposed role)
 {
-    struct budget b = {.clock = clock_monotonic(),
-                       .deadline_ns =
-                           clock_now_ns(clock_monotonic()) + CHOICES_NS,
-                       .memory_bytes = SIZE_MAX};
-
-    ret->call = problem_call(ch->p, i);
-    ch->role[i] = SUPPOSED_FIRM;
-    ret->with = suppose_decide(s, ch->role, ch->end, &b, NULL, NULL);
-    ch->role[i] = SUPPOSED_OUT;
-    ret->without = suppose_decide(s, ch->role, ch->end, &b, NULL, NULL);
+    ch->role[i] = (uint8_t)role;
+    enum verdict verdict =
+        suppose_decide(s, ch->role, ch->end, &ch->budget, NULL, NULL);
     ch->role[i] = SUPPOSED_MAYBE;
+    return verdict == VERDICT_INVALID;
 }
 
 uint32_t
 words_choices(const struct problem *p, const struct decision *d,
-              struct choice ret[CHOICES_MAX], uint32_t *ret_total)
+              uint32_t ret[CHOICES_MAX], uint32_t *ret_total)
 {
-    struct choosing ch = {.p = p, .d = d};
+    struct choosing ch = {.p = p,
+                          .d = d,
+                          .budget = {.clock = clock_monotonic(),
+                                     .deadline_ns = INT64_MAX,
+                                     .memory_bytes = SIZE_MAX,
+                                     .steps_max = CHOICES_STEPS}};
     uint32_t count = 0;
 
     *ret_total = 0;
@@ -97,8 +98,11 @@ words_choices(const struct problem *p, const struct decision *d,
     for (int of_core = 1; of_core >= 0; of_core--)
         for (uint32_t i = 0; i < p->count && count < CHOICES_MAX; i++)
             if (choosing_takes(&ch, i) &&
-                (words_number(d, problem_call(p, i)) > 0) == of_core)
-                choosing_try(&ch, &s, i, &ret[count++]);
+                (words_number(d, problem_call(p, i)) > 0) == of_core &&
+                ch.budget.steps < CHOICES_STEPS &&
+                choosing_refutes(&ch, &s, i, SUPPOSED_FIRM) &&
+                choosing_refutes(&ch, &s, i, SUPPOSED_OUT))
+                ret[count++] = problem_call(p, i);
     suppose_release(&s);
     free(ch.role);
     return count;

@@ -328,16 +328,10 @@ put_edges(struct page *page)
                    d->edge_count - PAGE_EDGES_MAX);
 }
 
-static const char *
-choice_word(enum verdict v)
-{
-    return v == VERDICT_INVALID ? "&#10007; refuted" : "? not decided";
-}
-
 static void
 put_choices(struct page *page)
 {
-    struct choice choices[CHOICES_MAX];
+    uint32_t choices[CHOICES_MAX];
     uint32_t total, n = words_choices(&page->r->problem, &page->r->decision,
                                       choices, &total);
 
@@ -349,7 +343,7 @@ put_choices(struct page *page)
              "<tr><th>call</th><th>client</th><th>it took effect</th><th>it "
              "did not</th></tr></thead><tbody>\n");
     for (uint32_t i = 0; i < n; i++) {
-        uint32_t call = choices[i].call;
+        uint32_t call = choices[i];
         uint32_t number = words_number(&page->r->decision, call);
 
         buf_puts(page->out, "<tr><td class=\"w\">");
@@ -357,11 +351,10 @@ put_choices(struct page *page)
             buf_printf(page->out, "#%u ", number);
         page_call_words(page, call);
         buf_printf(page->out,
-                   " <span class=\"note\">line %u</span></td><td>%u</td><td>%s"
-                   "</td><td>%s</td></tr>\n",
-                   page->c->line[call], page->c->process[call],
-                   choice_word(choices[i].with),
-                   choice_word(choices[i].without));
+                   " <span class=\"note\">line %u</span></td><td>%u</td>"
+                   "<td>&#10007; refuted</td><td>&#10007; refuted</td>"
+                   "</tr>\n",
+                   page->c->line[call], page->c->process[call]);
     }
     buf_puts(page->out, "</tbody></table>\n");
     if (total > n)

@@ -263,31 +263,18 @@ put_edges(const struct drawing *dr)
     buf_puts(dr->out, "\n");
 }
 
-static const char *
-choice_words(const struct choice *ch)
-{
-    if (ch->with == VERDICT_INVALID && ch->without == VERDICT_INVALID)
-        return "refuted whether or not it took effect";
-    if (ch->with == VERDICT_INVALID)
-        return "refuted if it took effect; the other choice was not decided";
-    if (ch->without == VERDICT_INVALID)
-        return "refuted if it did not take effect; the other choice was not "
-               "decided";
-    return "not decided by itself";
-}
-
 static void
 put_choices(const struct drawing *dr)
 {
     const struct decision *d = &dr->r->decision;
-    struct choice choices[CHOICES_MAX];
+    uint32_t choices[CHOICES_MAX];
     uint32_t total, n = words_choices(&dr->r->problem, d, choices, &total);
 
     if (n == 0)
         return;
     buf_puts(dr->out, "Calls without an answer\n");
     for (uint32_t i = 0; i < n; i++) {
-        uint32_t call = choices[i].call, number = words_number(d, call);
+        uint32_t call = choices[i], number = words_number(d, call);
         char words[160], first[256];
 
         call_words(dr->c, call, words, sizeof(words));
@@ -297,7 +284,7 @@ put_choices(const struct drawing *dr)
             snprintf(first, sizeof(first),
                      "  line %u, client %u, %s: ", dr->c->line[call],
                      dr->c->process[call], words);
-        put_wrapped(dr->out, first, 4, choice_words(&choices[i]));
+        put_wrapped(dr->out, first, 4, "refuted whether or not it took effect");
     }
     if (total > n)
         buf_printf(dr->out,

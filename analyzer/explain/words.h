@@ -31,18 +31,13 @@ void words_size(const struct problem *p, const struct decision *d,
 /* Fills in edges between calls of the core: explain/edges.c. */
 void words_edges(const struct problem *p, struct decision *d);
 
-/* An open call that might have mattered, and what came of supposing that it
- * took effect, and that it did not. */
-struct choice {
-    uint32_t call;
-    enum verdict with, without;
-};
 #define CHOICES_MAX 8u
 
-/* Those of the core first, then others that were under way: at most
- * CHOICES_MAX; *ret_total is how many open calls there are that the core was
+/* Open calls that might have mattered, each refuted as having taken effect and
+ * as not.  Those of the core come first; at most CHOICES_MAX, fewer if that
+ * takes long.  *ret_total is how many open calls there are that the core was
  * refuted with and without.  0 when the model has no steps. */
 uint32_t words_choices(const struct problem *p, const struct decision *d,
-                       struct choice ret[CHOICES_MAX], uint32_t *ret_total);
+                       uint32_t ret[CHOICES_MAX], uint32_t *ret_total);
 
 #endif
