@@ -241,6 +241,7 @@ calls_new(const struct calls_options *options, struct error *err)
     c->overdrafts = options->overdrafts;
     c->guessed = options->guessed;
     c->ignore = options->ignore;
+    c->unread.allowed = options->leave_unread && model->answering != NULL;
     c->keying = options->bare ? KEYING_BARE : KEYING_UNSEEN;
     if (options->initial != NULL) {
         int status = -1;
@@ -720,12 +721,6 @@ row_settle(struct calls *c, uint32_t row, const struct record *invoke,
 
 /* ---- records ---- */
 
-static uint32_t
-line_of(const struct record *r)
-{
-    return r->line > UINT32_MAX ? UINT32_MAX : (uint32_t)r->line;
-}
-
 static int
 line_wrap(uint64_t line, struct error *err)
 {
@@ -744,7 +739,7 @@ calls_doubt(struct calls *c, uint64_t line, const char *fmt, ...)
     vsnprintf(text, sizeof(text), fmt, ap);
     va_end(ap);
     c->doubt = xstrdup(text);
-    c->doubt_line = line > UINT32_MAX ? UINT32_MAX : (uint32_t)line;
+    c->doubt_line = calls_line(line);
 }
 
 /* A completion may leave its function out. */
@@ -824,7 +819,7 @@ add_invoke(struct calls *c, const struct record *r, struct error *err)
     s = slot_take(b);
     slot_keep(s, r, building_name(b, r));
     *cell = (uint32_t)(s - b->slots);
-    s->row = row_begin(c, (uint32_t)r->process, line_of(r));
+    s->row = row_begin(c, (uint32_t)r->process, calls_line(r->line));
     if (has_operation(r))
         operation_note(c, s->row, r);
     return 0;
@@ -855,10 +850,10 @@ failed_note(struct calls *c, const struct record *invoke,
     struct txn_op op;
 
     failed_add(c, call->key, call->b != VALUE_ABSENT ? call->b : call->a,
-               line_of(invoke));
+               calls_line(invoke->line));
     for (uint32_t at = 0;
          calls_are_transactions(c) && txn_next_of(c, call->list, &at, &op);)
-        failed_add(c, op.key, op.value, line_of(invoke));
+        failed_add(c, op.key, op.value, calls_line(invoke->line));
 }
 
 /* No model judges an attempt that reached no state, but a read may show what it
@@ -896,7 +891,7 @@ attempt_end(struct calls *c, struct slot *s, const struct record *end,
                  .b = VALUE_ABSENT,
                  .result = VALUE_ABSENT},
         .complete = rank,
-        .end_line = end == NULL ? 0 : line_of(end),
+        .end_line = end == NULL ? 0 : calls_line(end->line),
         .position = end == NULL ? RECORD_POSITION_NONE : end->position,
     };
     bool failed = end != NULL && end->type == RECORD_FAIL;
@@ -912,7 +907,7 @@ attempt_end(struct calls *c, struct slot *s, const struct record *end,
     assert(end != NULL || o.decoded != DECODED_CALL); /* no answer came */
     assert(o.decoded == DECODED_DROP || o.call.function < FUNCTION_NONE);
     /* Histories that begin empty are runs, cores, or of a fixed format. */
-    if (unused_possible(invoke, ok, o.call.used) && !c->from_empty &&
+    if (unused_possible(c, invoke, ok, o.call.used) && !c->from_empty &&
         (ok != NULL || o.decoded != DECODED_DROP))
         unused_look(&c->building->unused, c, invoke, ok, &o.call,
                     c->invoke[s->row]);

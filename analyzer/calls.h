@@ -79,6 +79,12 @@ struct calls {
     const char *remark;        /* what the model assumed, for people; or NULL */
     char *doubt;               /* why the history is refused, or NULL */
     uint32_t doubt_line;
+    struct unread {
+        bool allowed; /* calls_options.leave_unread */
+        bool rise;    /* they may be versions */
+        uint8_t function;
+        uint32_t line; /* of the first; 0: there are none */
+    } unread;
     uint32_t shape_lines[8]; /* where each bit of 'shapes' was first seen */
     uint8_t shapes; /* of what is put in and comes out (models/decode.h) */
     uint8_t keying; /* whether values carry keys (keying.h) */
@@ -112,6 +118,9 @@ struct calls_options {
     bool guessed;        /* others fit the history, too */
     const char *initial; /* text of --initial, or NULL: the model's default */
     const char *const *ignore; /* struct record_file */
+    /* Answers that one of model_ops.answering may understand are noted in
+     * calls.unread, and not refused: the caller must see to them. */
+    bool leave_unread;
     bool bare; /* values carry no keys, though the first seemed to (keying.h) */
 };
 
@@ -124,6 +133,13 @@ void calls_free_p(struct calls **p);
  * a process with two calls at once, a completion without invocation, contents
  * the model does not know. */
 int calls_add(void *arg, const struct record *r, struct error *err);
+
+/* A record's line as the columns hold it. */
+static inline uint32_t
+calls_line(uint64_t line)
+{
+    return line > UINT32_MAX ? UINT32_MAX : (uint32_t)line;
+}
 
 /* Makes calls_finish refuse the history; the first reason stands. */
 void calls_doubt(struct calls *c, uint64_t line, const char *fmt, ...)

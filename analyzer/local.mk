@@ -10,6 +10,7 @@ libordeal_analyzer_a_SOURCES = \
 	%D%/column.c %D%/column.h \
 	%D%/guess.c \
 	%D%/judge-model.c %D%/judge-model.h \
+	%D%/judge-result.c %D%/judge-result.h \
 	%D%/keying.c %D%/keying.h \
 	%D%/map.c %D%/map.h \
 	%D%/promises.c %D%/promises.h \

@@ -4,8 +4,9 @@
  * says, or if it is always the same for its function.
  * An answer must not report a failure.  Fields of a map are treated like the
  * fields of an op map (op_map_matters).  Numbers that answer changes and rise
- * with real time are versions or offsets; the result says that they were not
- * judged.  docs/FORMATS.md has these rules for users.
+ * with real time are versions or offsets, unless they may be wrong sums or
+ * sizes; the result says that they were not judged.  docs/FORMATS.md has these
+ * rules for users.
  *
  * Memory: 24 bytes for each unused number that is an answer.
  */
@@ -23,8 +24,7 @@
 /* Parts that must all be the same. */
 struct series {
     uint64_t first; /* a hash */
-    uint32_t count;
-    bool differs;
+    bool begun, differs;
 };
 
 struct version {
@@ -38,6 +38,7 @@ struct unused {
         struct series values, answers;
         uint8_t no_item; /* a bit for each item of a pair that is not echoed */
         uint32_t number_line; /* of the first number that may mean something */
+        uint32_t plain_line; /* of the first answer that may only acknowledge */
     } functions[UINT8_MAX + 1];
     struct series keys;
     struct op_map_fields fields;
@@ -51,7 +52,8 @@ series_add(struct series *s, const struct tree *t)
 {
     uint64_t hash = tree_hash(t, 0);
 
-    s->first = s->count++ == 0 ? hash : s->first;
+    s->first = s->begun ? s->first : hash;
+    s->begun = true;
     s->differs |= s->first != hash;
     return s->differs;
 }
@@ -183,6 +185,34 @@ doubt_part(struct calls *c, uint64_t line, const char *part,
                 c->model->name, part, function, part);
 }
 
+/* Such a function may be answered with a sum, a size or the contents. */
+static bool
+function_adds(const struct calls *c, uint8_t function)
+{
+    const char *name = c->model->functions[function];
+
+    return c->model->step != NULL &&
+           (strcmp(name, "add") == 0 || strcmp(name, "append") == 0 ||
+            strcmp(name, "enqueue") == 0 || strcmp(name, "push") == 0);
+}
+
+/* Whether another model is going to be tried on the function's answers. */
+static bool
+left_unread(const struct calls *c, uint8_t function)
+{
+    return c->unread.allowed && function_adds(c, function);
+}
+
+static void
+doubt_answer(struct calls *c, uint64_t line, uint8_t function, const char *name,
+             bool rise)
+{
+    if (!left_unread(c, function))
+        doubt_part(c, line, "answer", name);
+    else if (c->unread.line == 0)
+        c->unread = (struct unread){true, rise, function, calls_line(line)};
+}
+
 static void
 look_value(struct unused *u, struct calls *c, const struct record *invoke,
            const struct record *ok, const struct call *call)
@@ -226,8 +256,12 @@ look_answer(struct unused *u, struct calls *c, const struct record *invoke,
     int64_t n;
 
     if (is_blank(answer) || same(invoke->value, answer) ||
-        same(invoke->key, answer))
+        same(invoke->key, answer)) {
+        /* Beside other answers these may be the first states. */
+        if (left_unread(c, call->function))
+            series_add(&f->answers, answer);
         return;
+    }
     if (tree_is_text(answer) && names_have("ok done success", answer->text))
         answer = &yes;
     if (has_fields(answer) && !tree_denies(answer)) {
@@ -246,13 +280,15 @@ look_answer(struct unused *u, struct calls *c, const struct record *invoke,
     for (uint32_t i = 0; i < 2; i++)
         f->no_item |=
             (uint8_t)(!same(tree_item(invoke->value, i), answer) << i);
+    if (plain && f->plain_line == 0 && left_unread(c, call->function))
+        f->plain_line = calls_line(ok->line);
     if (!number || invoke->value->kind == TREE_LIST) {
         if (!plain && f->no_item == 3)
-            doubt_part(c, ok->line, "answer", invoke->function);
+            doubt_answer(c, ok->line, call->function, invoke->function, false);
         return;
     }
     if (f->number_line == 0 && !plain)
-        f->number_line = (uint32_t)ok->line;
+        f->number_line = calls_line(ok->line);
     if (invoke->attempt <= 1) /* a retry may be answered the same again */
         version_add(u, (struct version){n, call->key, began, c->rank_count,
                                         call->function});
@@ -299,12 +335,14 @@ version_compare(const void *a, const void *b)
     return (x->number > y->number) - (x->number < y->number);
 }
 
-/* Whether the numbers of a function, by key, all differ and keep real time. */
+/* Whether a function has several numbers, which by key all differ and keep real
+ * time. */
 static bool
 versions_rise(const struct unused *u, unsigned function)
 {
     const struct version *before = NULL;
     uint32_t began = 0;
+    bool several = false;
 
     for (size_t i = 0; i < u->version_count; i++) {
         const struct version *v = &u->versions[i];
@@ -316,28 +354,60 @@ versions_rise(const struct unused *u, unsigned function)
         else if (before->number == v->number || v->ended <= began)
             return false;
         began = v->began > began ? v->began : began;
+        several |= before != NULL && before->number != v->number;
         before = v;
     }
-    return true;
+    return several;
+}
+
+/* Whether rising numbers skip one where they may be sizes: those are at most
+ * the events so far, unless they count bytes. */
+static bool
+versions_skip(const struct unused *u, const struct calls *c, uint8_t function)
+{
+    bool bytes = strcmp(c->model->functions[function], "append") == 0;
+
+    for (size_t i = 1; i < u->version_count; i++) {
+        const struct version *before = &u->versions[i - 1], *v = before + 1;
+
+        if (v->function == function && before->function == function &&
+            before->key == v->key && before->number + 1 != v->number &&
+            (bytes || before->number <= before->ended))
+            return true;
+    }
+    return false;
+}
+
+static void
+settle_answers(const struct unused *u, struct calls *c, uint8_t function)
+{
+    const struct function_series *f = &u->functions[function];
+    uint32_t line = f->number_line != 0  ? f->number_line
+                    : f->answers.differs ? f->plain_line
+                                         : 0;
+
+    if (line == 0)
+        return;
+    bool rise = f->number_line != 0 && versions_rise(u, function);
+
+    if (rise)
+        c->remark = "changes are answered with numbers that rise; these "
+                    "are taken for versions or offsets, and not judged";
+    if (!rise || left_unread(c, function) ||
+        (function_adds(c, function) && versions_skip(u, c, function)))
+        doubt_answer(c, line, function, c->model->functions[function], rise);
 }
 
 void
 unused_settle(struct unused *u, struct calls *c)
 {
-    if (u == NULL || u->version_count == 0)
+    if (u == NULL)
         return;
-    qsort(u->versions, u->version_count, sizeof(*u->versions), version_compare);
-    for (unsigned i = 0; i < ARRAY_LEN(u->functions); i++) {
-        const struct function_series *f = &u->functions[i];
-
-        if (f->number_line == 0)
-            continue;
-        if (f->answers.differs && versions_rise(u, i))
-            c->remark = "changes are answered with numbers that rise; these "
-                        "are taken for versions or offsets, and not judged";
-        else
-            doubt_part(c, f->number_line, "answer", c->model->functions[i]);
-    }
+    if (u->version_count > 0)
+        qsort(u->versions, u->version_count, sizeof(*u->versions),
+              version_compare);
+    for (unsigned i = 0; i < ARRAY_LEN(u->functions); i++)
+        settle_answers(u, c, (uint8_t)i);
 }
 
 void

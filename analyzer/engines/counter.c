@@ -14,6 +14,8 @@
  *
  * Which different amounts a read within the bounds saw is a subset sum, NP-hard
  * (Karp 1972): that is left to the general engines.
+ *
+ * Additions that answer the number are for counter-totals.c.
  */
 #include "config.h"
 
@@ -21,6 +23,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "analyzer/engines/counter-totals.h"
 #include "analyzer/engines/exact.h"
 #include "analyzer/models/functions.h"
 
@@ -423,10 +426,6 @@ counter_read_calls(struct counter *k)
     for (uint32_t i = 0; i < k->p->count; i++) {
         uint32_t call = problem_call(k->p, i);
         bool read = c->function[call] == COUNTER_READ;
-        if (c->key[call] != c->key[problem_call(k->p, 0)]) {
-            exact_unknown(k->d, "the calls have several keys");
-            return false;
-        }
         if (read && c->complete[call] == CALL_OPEN) {
             continue;
         }
@@ -455,10 +454,23 @@ counter_decide(const struct problem *p, struct budget *b, struct decision *ret)
 {
     struct counter k = {.p = p, .c = p->calls, .b = b, .d = ret};
     size_t most = (size_t)p->count + 2;
+    bool totals = false;
 
     if (p->calls->initial != VALUE_ABSENT &&
         !value_to_int(p->calls, p->calls->initial, &k.initial)) {
         exact_unknown(ret, "the initial value is not an integer");
+        return;
+    }
+    for (uint32_t i = 0; i < p->count; i++) {
+        uint32_t call = problem_call(p, i);
+        if (k.c->key[call] != k.c->key[problem_call(p, 0)]) {
+            exact_unknown(ret, "the calls have several keys");
+            return;
+        }
+        totals |= k.c->function[call] == COUNTER_ADD_GET;
+    }
+    if (totals) {
+        counter_totals_decide(p, k.initial, b, ret);
         return;
     }
     k.bytes = most * (3 * sizeof(uint64_t) + 4 * sizeof(uint32_t) +
@@ -487,21 +499,8 @@ counter_decide(const struct problem *p, struct budget *b, struct decision *ret)
     budget_give(b, k.bytes);
 }
 
-/* An addition that tells the number is a read as well: for the searches. */
-static bool
-counter_applies(const struct problem *p)
-{
-    for (uint32_t i = 0; i < p->count; i++) {
-        if (p->calls->function[problem_call(p, i)] == COUNTER_ADD_GET) {
-            return false;
-        }
-    }
-    return true;
-}
-
 const struct engine_ops engine_counter = {
     .name = "counter",
     .description = "reads within bounds; equal amounts exactly",
-    .applies = counter_applies,
     .decide = counter_decide,
 };

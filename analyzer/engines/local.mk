@@ -4,6 +4,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/brute.c \
 	%D%/configurations.c \
 	%D%/container.c %D%/container.h \
+	%D%/counter-totals.c %D%/counter-totals.h \
 	%D%/counter.c \
 	%D%/depth.c \
 	%D%/engine.c %D%/engine.h \

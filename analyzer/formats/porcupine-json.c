@@ -8,8 +8,9 @@
  *   {"ClientId": 0, "Kind": false, "Value": {"Op": "get", "Key": "x"}, "Id": 0}
  *
  * What is in Input and Output is the program's own.  An operation is a name, or
- * a number of Porcupine's examples and of MIT's labs: 0 get, 1 put, 2 append by
- * key; 0 read, 1 write, 2 cas with two arguments; true get, false put.
+ * a number of Porcupine's examples and of MIT's labs: 0 get, 1 put, 2 and 3
+ * append by key; 0 read, 1 write, 2 cas with two arguments; true get, false
+ * put.
  *
  * Others write an operation without Input and Output:
  *
@@ -246,7 +247,7 @@ read_all(struct input *in, enum syntax syntax, struct operations *all,
 static const char *
 operation_name(const struct tree *op, bool arguments)
 {
-    static const char *const by_key[] = {"get", "put", "append"};
+    static const char *const by_key[] = {"get", "put", "append", "append"};
     static const char *const by_place[] = {"read", "write", "cas"};
     int64_t n;
 
@@ -255,7 +256,9 @@ operation_name(const struct tree *op, bool arguments)
     if (op->kind == TREE_BOOL)
         return op->truth ? "get" : "put";
     if (tree_whole(op, &n))
-        return n < 0 || n > 2 ? NULL : (arguments ? by_place : by_key)[n];
+        return n < 0 || n > (arguments ? 2 : 3)
+                   ? NULL
+                   : (arguments ? by_place : by_key)[n];
     return op->kind == TREE_STRING ? record_function(op->text) : NULL;
 }
 

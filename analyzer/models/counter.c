@@ -2,6 +2,7 @@
 /*
  * A counter.  A state is its number, as two words.  What adds and answers with
  * the number, before or after, is one call; without that answer it only adds.
+ * The function's name says which it is, or else the model's.
  */
 #include "config.h"
 
@@ -78,8 +79,13 @@ counter_decode_add(struct calls *c, const struct record *invoke,
     }
     ret->a = value_of_int(c, amount);
     ret->used |= USED_VALUE;
+    if (ret->function == COUNTER_ADD && c->model == &model_counter_before) {
+        way |= COUNTER_GETS_OLD;
+    }
     /* What is asked with an amount repeats it, without one tells the number. */
-    if ((ret->function == COUNTER_ADD_GET || tree_is_nil(invoke->value)) &&
+    if ((ret->function == COUNTER_ADD_GET || tree_is_nil(invoke->value) ||
+         c->model == &model_counter_after ||
+         c->model == &model_counter_before) &&
         model_ended(end) == ENDED_OK && !tree_is_nil(end->value) &&
         !counter_number(c, end->value, amount, way, ret) &&
         ret->function == COUNTER_ADD_GET) {
@@ -148,7 +154,7 @@ counter_step(const struct calls *c, uint32_t call, const struct model_state *in,
     /* Wraps around, as counters of 64 bits do. */
     now = (int64_t)((uint64_t)now + (uint64_t)n);
     model_put64(out->words, now);
-    return c->function[call] == COUNTER_ADD ||
+    return c->result[call] == VALUE_ABSENT ||
            (value_to_int(c, c->result[call], &n) && n == now);
 }
 
@@ -186,18 +192,27 @@ static const char *const counter_functions[] = {[COUNTER_ADD] = "add",
 
 static const struct engine_ops *const counter_exact[] = {&engine_counter, NULL};
 
-const struct model_ops model_counter = {
-    .name = "counter",
-    .description = "a number that is added to and read",
-    .functions = counter_functions,
-    .mute = 1u << COUNTER_ADD,
-    .pairs = true,
-    .decode = counter_decode,
-    .initial = model_initial_int,
-    .init = counter_init,
-    .step = counter_step,
-    .pure = counter_pure,
-    .describe = counter_describe,
-    .describe_state = counter_describe_state,
-    .exact = counter_exact,
-};
+static const struct model_ops *const counter_answering[] = {
+    &model_counter_after, &model_counter_before, NULL};
+
+#define COUNTER(its_name, its_description, its_answering)                      \
+    {                                                                          \
+        .name = its_name, .description = its_description,                      \
+        .functions = counter_functions, .mute = 1u << COUNTER_ADD,             \
+        .pairs = true, .decode = counter_decode, .initial = model_initial_int, \
+        .init = counter_init, .step = counter_step, .pure = counter_pure,      \
+        .describe = counter_describe,                                          \
+        .describe_state = counter_describe_state, .answering = its_answering,  \
+        .exact = counter_exact,                                                \
+    }
+
+const struct model_ops model_counter =
+    COUNTER("counter", "a number that is added to and read", counter_answering);
+
+const struct model_ops model_counter_after =
+    COUNTER("counter:add-and-get",
+            "a counter whose additions answer the number after them", NULL);
+
+const struct model_ops model_counter_before =
+    COUNTER("counter:get-and-add",
+            "a counter whose additions answer the number before them", NULL);

@@ -5,7 +5,8 @@
  * compared with their concatenation, as text or as a list of elements.
  *
  * Of a get or put whose value is a list, the call's list is a zero followed by
- * the elements.
+ * the elements.  An append has a result in the models where it is answered with
+ * the text before it, or after.
  *
  * Appends that nobody answered could have come in any order, and most of what
  * they make nobody ever sees.  Contents that no answer begins with are all one
@@ -37,6 +38,16 @@ kv_elements(struct calls *c, const struct tree *value)
     return model_words_list(c, &w);
 }
 
+/* Whether the answer of an append is the key's text; after it that is not nil.
+ */
+static bool
+kv_answers(const struct model_ops *m, const struct tree *answer)
+{
+    return m != &model_kv &&
+           (answer->kind == TREE_STRING ||
+            (answer->kind == TREE_NIL && m == &model_kv_before));
+}
+
 static enum decoded
 kv_decode(struct calls *c, const struct record *invoke,
           const struct record *end, struct call *ret, struct error *err)
@@ -50,6 +61,11 @@ kv_decode(struct calls *c, const struct record *invoke,
                        tree_item(invoke->value, 1)->kind == TREE_LIST
                    ? model_bad_value(c, invoke, "lists are not compared", err)
                    : decoded;
+    }
+    if (ret->function == REGISTER_APPEND && decoded == DECODED_CALL &&
+        kv_answers(c->model, end->value)) {
+        ret->result = model_value_or_nil(c, end->value);
+        ret->used |= USED_ANSWER;
     }
     ret->list = kv_elements(c, ret->function == REGISTER_READ ? end->value
                                                               : invoke->value);
@@ -125,6 +141,8 @@ kv_note_all(const struct calls *c)
             noted += count > 0
                          ? kv_note(c, VALUE_NIL, call_list(c, i) + 1, count - 1)
                          : kv_note(c, c->result[i], NULL, 0);
+        } else if (c->result[i] != VALUE_ABSENT) {
+            noted += kv_note(c, c->result[i], NULL, 0);
         }
     }
     return noted;
@@ -241,6 +259,9 @@ kv_step(const struct calls *c, uint32_t call, const struct model_state *in,
     uint8_t function = c->function[call];
     bool refused = function == REGISTER_CAS && c->result[call] == 0;
     bool unseen = in->count == 1 && in->words[0] == KV_UNSEEN;
+    bool told = function == REGISTER_APPEND &&
+                c->result[call] != VALUE_ABSENT &&
+                c->complete[call] != CALL_OPEN;
 
     if (function == REGISTER_READ || function == REGISTER_APPEND || refused) {
         model_state_copy(out, in);
@@ -249,7 +270,7 @@ kv_step(const struct calls *c, uint32_t call, const struct model_state *in,
     }
     if (unseen && function != REGISTER_WRITE) {
         /* Compared and set: not legal, whatever follows. */
-        return function == REGISTER_APPEND || refused ||
+        return (function == REGISTER_APPEND && !told) || refused ||
                (function == REGISTER_READ && c->complete[call] == CALL_OPEN);
     }
     switch (function) {
@@ -267,8 +288,11 @@ kv_step(const struct calls *c, uint32_t call, const struct model_state *in,
         return kv_is_text(c, in, c->a[call]);
     default:
         kv_add(c, call, c->a[call], out);
+        bool legal =
+            !told || kv_is_text(c, c->model == &model_kv_before ? in : out,
+                                c->result[call]);
         kv_forget(c, out);
-        return true;
+        return legal;
     }
 }
 
@@ -296,21 +320,34 @@ static const char *const kv_aliases[] = {"key-value", NULL};
 
 static const struct engine_ops *const kv_exact[] = {&engine_register, NULL};
 
+static const struct model_ops *const kv_answering[] = {&model_kv_before,
+                                                       &model_kv_after, NULL};
+
+#define KV_OPS                                                                 \
+    .functions = kv_functions,                                                 \
+    .mute = 1u << REGISTER_WRITE | 1u << REGISTER_APPEND, .pairs = true,       \
+    .fields = MODEL_RUN_FIELDS, .decode = kv_decode, .prepare = kv_prepare,    \
+    .initial = model_initial_value, .init = kv_init, .step = kv_step,          \
+    .pure = register_pure, .describe = register_describe,                      \
+    .describe_state = kv_describe_state
+
 const struct model_ops model_kv = {
     .name = "kv",
     .description = "values by key: get, put, append, compare and set",
     .aliases = kv_aliases,
-    .functions = kv_functions,
-    .mute = 1u << REGISTER_WRITE | 1u << REGISTER_APPEND,
-    .pairs = true,
-    .fields = MODEL_RUN_FIELDS,
-    .decode = kv_decode,
-    .prepare = kv_prepare,
-    .initial = model_initial_value,
-    .init = kv_init,
-    .step = kv_step,
-    .pure = register_pure,
-    .describe = register_describe,
-    .describe_state = kv_describe_state,
+    KV_OPS,
+    .answering = kv_answering,
     .exact = kv_exact,
+};
+
+const struct model_ops model_kv_before = {
+    .name = "kv:get-and-append",
+    .description = "values by key; an append answers the text before it",
+    KV_OPS,
+};
+
+const struct model_ops model_kv_after = {
+    .name = "kv:append-and-get",
+    .description = "values by key; an append answers the text after it",
+    KV_OPS,
 };

@@ -219,6 +219,11 @@ struct model_ops {
      */
     bool forgets;
 
+    /* The same model where what adds to the state is answered with the state
+     * after it, or before; NULL-terminated, or NULL.  They are tried when such
+     * answers are left unused. */
+    const struct model_ops *const *answering;
+
     /* Asked in this order before the general engines; NULL-terminated. */
     const struct engine_ops *const *exact;
 };

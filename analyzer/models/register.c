@@ -20,7 +20,7 @@ register_versioned(const struct calls *c, const struct tree *value,
                    const struct tree **ret)
 {
     if (!tree_is_pair(value) || !tree_is_nil(tree_item(value, 0)) ||
-        c->model == &model_kv) {
+        c->model->step == model_kv.step) {
         return false;
     }
     *ret = tree_item(value, 1);
@@ -42,8 +42,8 @@ register_value(struct calls *c, const struct record *r, const struct tree *t)
     if (register_says_missing(t)) {
         return VALUE_NIL;
     }
-    return c->model == &model_kv ? model_value_or_nil(c, t)
-                                 : model_value_passed(c, r, t);
+    return c->model->step == model_kv.step ? model_value_or_nil(c, t)
+                                           : model_value_passed(c, r, t);
 }
 
 static enum decoded

@@ -21,5 +21,7 @@ const struct model_ops *const model_registry[] = {
     &model_block,          &model_pn_counter,
     &model_monotonic,      &model_kafka,
     &model_queue_repeats,  &model_reentrant_mutex,
-    &model_slots,          NULL,
+    &model_slots,          &model_counter_after,
+    &model_counter_before, &model_kv_before,
+    &model_kv_after,       NULL,
 };

@@ -11,7 +11,7 @@
 extern const struct model_ops model_register;
 extern const struct model_ops model_cas_register;
 extern const struct model_ops model_multi_register;
-extern const struct model_ops model_kv;
+extern const struct model_ops model_kv, model_kv_before, model_kv_after;
 extern const struct model_ops model_mutex;
 extern const struct model_ops model_reentrant_mutex;
 extern const struct model_ops model_slots;
@@ -24,6 +24,7 @@ extern const struct model_ops model_set_full;
 extern const struct model_ops model_total_queue;
 extern const struct model_ops model_queue_repeats;
 extern const struct model_ops model_counter;
+extern const struct model_ops model_counter_after, model_counter_before;
 extern const struct model_ops model_pn_counter;
 extern const struct model_ops model_monotonic;
 extern const struct model_ops model_kafka;

@@ -21,7 +21,8 @@
 #include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
 
-/* Whether the map has more than its id and what any message has. */
+/* Whether the map has more than its id and what any message has.  A node or a
+ * time, which mean nothing to other models, may be part of an id. */
 static bool
 unique_ids_has_more(const struct calls *c, const struct tree *map)
 {

@@ -81,13 +81,17 @@ random_kv_answer(struct random_calls *g, struct random_client *client,
 {
     char text[4096];
     size_t at = 0, len;
+    bool told =
+        g->c->function[call] == REGISTER_APPEND && g->c->model != &model_kv;
+    bool after = told && g->c->model == &model_kv_after;
 
     (void)client;
-    if (g->c->function[call] != REGISTER_READ) {
+    if (g->c->function[call] != REGISTER_READ && !told) {
         return true;
     }
-    for (uint32_t i = 0; i < s->count; i++) {
-        const char *piece = value_to_text(g->c, s->words[i], &len);
+    for (uint32_t i = 0; i < s->count + after; i++) {
+        const char *piece = value_to_text(
+            g->c, i < s->count ? s->words[i] : g->c->a[call], &len);
         if (at + len > sizeof(text)) {
             return false;
         }
@@ -249,6 +253,9 @@ random_counter_draw(struct random_calls *g, struct random_client *client,
     if (ret->function == COUNTER_ADD) {
         ret->a = value_of_int(g->c, (int64_t)random_below(g, 4) -
                                         (g->options->values == 0 ? 0 : 1));
+        if (g->c->model != &model_counter && random_below(g, 4) > 0) {
+            ret->function = COUNTER_ADD_GET;
+        }
     }
 }
 
@@ -256,10 +263,15 @@ static inline bool
 random_counter_answer(struct random_calls *g, struct random_client *client,
                       const struct model_state *s, uint32_t call)
 {
+    int64_t amount = 0;
+
     (void)client;
-    if (g->c->function[call] == COUNTER_READ) {
+    if (g->c->function[call] == COUNTER_ADD_GET) {
+        value_to_int(g->c, g->c->a[call], &amount);
+    }
+    if (g->c->function[call] != COUNTER_ADD) {
         uint64_t n = s->words[0] | (uint64_t)s->words[1] << 32;
-        g->c->result[call] = value_of_int(g->c, (int64_t)n);
+        g->c->result[call] = value_of_int(g->c, (int64_t)n + amount);
     }
     return true;
 }
@@ -436,6 +448,8 @@ static const struct random_model random_models[] = {
     {&model_cas_register, random_cas_register_draw, random_register_answer,
      NULL},
     {&model_kv, random_kv_draw, random_kv_answer, NULL},
+    {&model_kv_before, random_kv_draw, random_kv_answer, NULL},
+    {&model_kv_after, random_kv_draw, random_kv_answer, NULL},
     {&model_fifo_queue, random_queue_draw, random_queue_answer, NULL},
     {&model_stack, random_queue_draw, random_stack_answer, NULL},
     {&model_set, random_set_draw, random_set_answer, NULL},
@@ -445,6 +459,8 @@ static const struct random_model random_models[] = {
      NULL},
     {&model_fenced_lock, random_lock_draw, random_fenced_lock_answer, NULL},
     {&model_counter, random_counter_draw, random_counter_answer, NULL},
+    {&model_counter_after, random_counter_draw, random_counter_answer, NULL},
+    {&model_counter_before, random_counter_draw, random_counter_answer, NULL},
     {&model_multi_register, random_multi_register_draw,
      random_multi_register_answer, NULL},
     {&model_lease, random_lease_draw, random_lease_answer,

@@ -80,6 +80,49 @@ test_counter_bounds_agree_with_brute_force(void)
     CHECK(trial_run(&t, 60000));
 }
 
+/* The same where most additions tell the number, some of them a wrong one. */
+static void
+counter_fill_totals(struct calls *c, struct rng *rng)
+{
+    int64_t sign = rng_below(rng, 3) == 0 ? -1 : 1, now = 0;
+    uint32_t order[TRIAL_CALLS_MAX] = {0};
+
+    /* Mostly in the order of their invocations. */
+    for (uint32_t i = 0; i < c->count; i++) {
+        uint32_t to = i > 0 && rng_below(rng, 6) == 0 ? i - 1 : i;
+        order[i] = order[to];
+        order[to] = i;
+    }
+    for (uint32_t i = 0; i < c->count; i++) {
+        uint32_t call = order[i];
+        bool open = c->complete[call] == CALL_OPEN;
+        bool read = rng_below(rng, 4) == 0;
+        int64_t by = read ? 0 : (int64_t)rng_below(rng, 3);
+        int64_t off =
+            rng_below(rng, 10) == 0 ? (int64_t)rng_below(rng, 5) - 2 : 0;
+
+        now += !open || rng_below(rng, 2) == 0 ? by : 0;
+        c->function[call] = read                              ? COUNTER_READ
+                            : open || rng_below(rng, 10) == 0 ? COUNTER_ADD
+                                                              : COUNTER_ADD_GET;
+        c->a[call] = read ? VALUE_ABSENT : value_of_int(c, sign * by);
+        if (!open && c->function[call] != COUNTER_ADD) {
+            c->result[call] = value_of_int(c, sign * (now + off));
+        }
+    }
+}
+
+static void
+test_counter_totals_agree_with_brute_force(void)
+{
+    struct trial t = {.model = model_find("counter"),
+                      .engine = &engine_counter,
+                      .fill = counter_fill_totals,
+                      .unknown_max_percent = 40};
+
+    CHECK(trial_run(&t, 60000));
+}
+
 /* ---- what is said of a few calls ---- */
 
 static struct calls *screen;
@@ -803,6 +846,7 @@ main(void)
 {
     RUN(test_counter_agrees_with_brute_force);
     RUN(test_counter_bounds_agree_with_brute_force);
+    RUN(test_counter_totals_agree_with_brute_force);
     RUN(test_counter_bounds);
     RUN(test_counter_of_different_amounts);
     RUN(test_bank);

@@ -9,6 +9,7 @@
 
 #include "analyzer/explain/explain.h"
 #include "analyzer/explain/suppose.h"
+#include "analyzer/explain/words.h"
 #include "analyzer/models/decode.h"
 #include "analyzer/models/functions.h"
 #include "analyzer/models/txn.h"
@@ -300,6 +301,32 @@ test_text(void)
     }
     decision_release(&r.decision);
     buf_release(&out);
+    calls_free(c);
+}
+
+/* Forty open additions make too many sums to try each of them again. */
+static void
+test_choices_are_bounded(void)
+{
+    struct calls *c = calls_new_raw(model_find("counter"));
+    uint32_t choices[CHOICES_MAX], total;
+    struct check_result r;
+
+    for (uint32_t i = 0; i < 42; i++) {
+        bool open = i < 40;
+        uint32_t call = calls_append(c, open ? COUNTER_ADD : COUNTER_ADD_GET, i,
+                                     2 * i, open ? CALL_OPEN : 2 * i + 1);
+
+        c->a[call] = open ? 1000 + i * i : 1;
+        c->result[call] = open ? VALUE_ABSENT : 30000;
+    }
+    check_calls(c, &(struct check_options){.jobs = 1}, &r);
+    CHECK_INT(r.verdict, VERDICT_INVALID);
+    CHECK_INT(r.decision.core_count, 2);
+    CHECK(words_choices(&r.problem, &r.decision, choices, &total) <
+          CHOICES_MAX);
+    CHECK_INT(total, 40);
+    check_result_release(&r);
     calls_free(c);
 }
 
@@ -732,6 +759,7 @@ main(void)
     RUN(test_words_lock);
     RUN(test_words_queue);
     RUN(test_text);
+    RUN(test_choices_are_bounded);
     RUN(test_html);
     RUN(test_html_is_bounded);
     return tap_done();

@@ -975,26 +975,28 @@ test_random_valid(void)
     }
 }
 
-/* Most corrupted histories are invalid, or the models see nothing. */
 /* What is kept of texts that nobody reads makes no difference: with and without
  * it, before and after an answer is changed. */
 static void
 test_kv_unseen(void)
 {
+    static const char *const names[] = {"kv", "kv:get-and-append",
+                                        "kv:append-and-get"};
     struct rng rng;
     uint32_t invalid = 0;
 
     rng_init(&rng, 5);
-    for (uint32_t i = 0; i < 600; i++) {
+    for (uint32_t i = 0; i < 600 * ARRAY_LEN(names); i++) {
+        const struct random_model *m = random_model_find(names[i / 600]);
         struct random_options o = {.seed = i,
                                    .calls = 9,
                                    .clients = 1 + i % 4,
                                    .values = 1 + i % 3,
                                    .crashes = 2};
-        struct calls *c = random_calls(random_model_find("kv"), &o);
+        struct calls *c = random_calls(m, &o);
 
         if (i % 2 == 1) {
-            random_calls_corrupt(random_model_find("kv"), c, &rng);
+            random_calls_corrupt(m, c, &rng);
         }
         enum verdict plain = judge(c);
         c->model->prepare(c);
@@ -1006,6 +1008,7 @@ test_kv_unseen(void)
     CHECK(invalid > 50);
 }
 
+/* Most corrupted histories are invalid, or the models see nothing. */
 static void
 test_random_corrupt(void)
 {
