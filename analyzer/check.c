@@ -367,11 +367,11 @@ check_prove_part(struct check *k)
     }
     r->confirmed_by = part_confirm(k, &r->problem, d);
     r->confirmed = r->confirmed_by != NULL;
-    if (d->verdict == VERDICT_INVALID) {
-        explain_words(&r->problem, d);
-    } else {
+    if (d->verdict != VERDICT_INVALID) {
         r->invalid_parts--;
         r->unknown_parts++;
+    } else if (!k->options->no_shrink) {
+        explain_words(&r->problem, d);
     }
 }
 

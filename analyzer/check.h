@@ -16,7 +16,7 @@ struct check_options {
     int64_t deadline_ns;     /* how long; 0: the default */
     size_t memory_bytes;     /* cap for the engines; 0: the default */
     unsigned jobs;           /* threads; 0: one per processor */
-    bool no_shrink;          /* leave cores as the engine found them */
+    bool no_shrink;          /* cores stay as found, and get no words */
     const atomic_bool *stop; /* set by SIGTERM: end with what there is */
 };
 

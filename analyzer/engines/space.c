@@ -20,14 +20,11 @@
 #define SPACE_CLASSES_SPARE 4096
 
 bool
-budget_grow(struct budget *b, void **items, uint32_t *cap, uint32_t need,
-            size_t item_size)
+budget_double(struct budget *b, void **items, uint32_t *cap, uint32_t need,
+              size_t item_size)
 {
     uint64_t grown = *cap < 16 ? 16 : *cap;
 
-    if (need <= *cap) {
-        return true;
-    }
     while (grown < need) {
         grown *= 2;
     }

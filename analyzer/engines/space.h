@@ -73,8 +73,17 @@ void space_forget_classes(struct space *s);
 
 /* Makes room for 'need' items (at least doubling); false: it is not allowed,
  * nothing is changed. */
-bool budget_grow(struct budget *b, void **items, uint32_t *cap, uint32_t need,
-                 size_t item_size);
+bool budget_double(struct budget *b, void **items, uint32_t *cap, uint32_t need,
+                   size_t item_size);
+
+/* The same only if there is no room yet. */
+static inline bool
+budget_grow(struct budget *b, void **items, uint32_t *cap, uint32_t need,
+            size_t item_size)
+{
+    return need <= *cap || budget_double(b, items, cap, need, item_size);
+}
+
 void budget_free(struct budget *b, void *items, uint32_t cap, size_t item_size);
 
 static inline uint64_t

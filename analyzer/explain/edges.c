@@ -59,22 +59,28 @@ real_time_text(const struct edging *e, uint32_t from, uint32_t to)
                      words_number(e->d, to), c->line[to]);
 }
 
+/* From each call to those after it that have no other between them.  The core
+ * is in the order of invocation. */
 static void
 edges_real_time(struct edging *e)
 {
+    const struct calls *c = e->c;
     const struct decision *d = e->d;
 
-    for (uint32_t i = 0; i < d->core_count; i++)
-        for (uint32_t j = i + 1; j < d->core_count; j++) {
-            uint32_t a = d->core[i], b = d->core[j];
-            bool direct = precedes(e->c, a, b);
+    for (uint32_t i = 0; i < d->core_count; i++) {
+        uint32_t a = d->core[i], between = CALL_OPEN;
 
-            for (uint32_t k = 0; k < d->core_count && direct; k++)
-                direct = !(precedes(e->c, a, d->core[k]) &&
-                           precedes(e->c, d->core[k], b));
-            if (direct)
-                edge_add(e, a, b, EDGE_REAL_TIME, real_time_text(e, a, b));
+        for (uint32_t j = i + 1; j < d->core_count; j++) {
+            uint32_t b = d->core[j];
+
+            if (between < c->invoke[b] || d->edge_count == DECISION_EDGES_MAX)
+                break;
+            if (!precedes(c, a, b))
+                continue;
+            edge_add(e, a, b, EDGE_REAL_TIME, real_time_text(e, a, b));
+            between = c->complete[b] < between ? c->complete[b] : between;
         }
+    }
 }
 
 /* The value a call saw; false: none. */
