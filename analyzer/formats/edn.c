@@ -245,6 +245,68 @@ edn_number(struct parse *ps, struct tree *ret)
 
 /* ---- collections ---- */
 
+/* Longer keywords and numbers are not common. */
+#define COMMON_KEYWORD_MAX 31
+#define COMMON_DIGITS_MAX 18
+
+static const bool common_letters[UINT8_MAX + 1] = {['a' ... 'z'] = true,
+                                                   ['0' ... '9'] = true,
+                                                   ['-'] = true,
+                                                   ['_'] = true,
+                                                   ['?'] = true};
+static const bool common_ends[UINT8_MAX + 1] = {
+    [' '] = true, [','] = true, [']'] = true, ['}'] = true, ['\n'] = true};
+
+/* Returns what follows the item, which may be the middle of a token; or 'p'. */
+static inline const char *
+edn_common_item(struct parse *ps, const char *p, struct tree *ret)
+{
+    uint32_t len = 0;
+
+    if (*p == ':') {
+        char *text = ps->block + ps->block_used;
+
+        for (; len < COMMON_KEYWORD_MAX && common_letters[(uint8_t)p[1 + len]];
+             len++)
+            text[len] = p[1 + len];
+        text[len] = '\0';
+        ps->block_used += (len + 8) & ~7u;
+        *ret = (struct tree){.kind = TREE_KEYWORD, .count = len, .text = text};
+        return len == 0 ? p : p + 1 + len;
+    }
+    if (p[0] == 'n' && p[1] == 'i' && p[2] == 'l') {
+        *ret = (struct tree){.kind = TREE_NIL};
+        return p + 3;
+    }
+    int64_t n = 0;
+
+    for (; len < COMMON_DIGITS_MAX && p[len] >= '0' && p[len] <= '9'; len++)
+        n = n * 10 + (p[len] - '0');
+    *ret = (struct tree){.kind = TREE_INT, .integer = n};
+    return p + len;
+}
+
+/* Nearly all items are short keywords, naturals or nil: pushes those that come
+ * next, as edn_any would read them. */
+static void
+edn_common(struct parse *ps)
+{
+    const char *p = ps->p;
+
+    while (ps->stack_count < ps->stack_cap &&
+           PARSE_BLOCK_BYTES - ps->block_used > COMMON_KEYWORD_MAX) {
+        while (*p == ' ' || *p == ',')
+            p++;
+        const char *end = edn_common_item(ps, p, &ps->stack[ps->stack_count]);
+
+        if (end == p || !common_ends[(uint8_t)*end])
+            break;
+        ps->stack_count++;
+        p = end;
+    }
+    ps->p = p;
+}
+
 static enum parsed
 edn_collection(struct parse *ps, enum tree_kind kind, char close,
                struct tree *ret, int depth)
@@ -254,8 +316,12 @@ edn_collection(struct parse *ps, enum tree_kind kind, char close,
     ps->p++;
     for (;;) {
         struct tree item;
-        enum parsed status = edn_any(ps, &item, depth);
+        enum parsed status = PARSED_CLOSE;
 
+        if (depth < TREE_DEPTH_MAX)
+            edn_common(ps);
+        if (*ps->p != close || depth >= TREE_DEPTH_MAX)
+            status = edn_any(ps, &item, depth);
         if (status == PARSED) {
             parse_push(ps, &item);
             continue;

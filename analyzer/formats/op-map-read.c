@@ -10,6 +10,9 @@
 /* Processes whose times are known at once; of two in one place the later. */
 #define OP_MAP_CLOCKS 4096
 
+/* Functions that get a number. */
+#define OP_MAP_FUNCTIONS 16
+
 /* Maps are kept only to be told in the order of their times. */
 struct op_map_kept {
     struct tree map;
@@ -38,6 +41,7 @@ struct op_map_reader {
     bool back;      /* the same of one process */
     bool returned;  /* a process has lines above and below those of others */
     bool unindexed; /* no numbers that rise with the lines */
+    const char *functions[OP_MAP_FUNCTIONS];
     struct arena arena;
     struct op_map_kept *kept;
     uint32_t kept_count, kept_cap;
@@ -100,6 +104,20 @@ op_map_begins_again(const struct op_map_reader *o, const struct record *r)
            r->time_ns < c->last_ns;
 }
 
+/* For record.function_number, which saves the sink looking the name up. */
+static uint32_t
+op_map_function_number(struct op_map_reader *o, const char *function)
+{
+    for (uint32_t i = 0; i < OP_MAP_FUNCTIONS; i++) {
+        if (o->functions[i] == NULL)
+            o->functions[i] = arena_strdup(&o->arena, function);
+        if (*o->functions[i] == *function &&
+            strcmp(o->functions[i], function) == 0)
+            return i + 1;
+    }
+    return 0;
+}
+
 static int
 op_map_deliver(struct op_map_reader *o, const struct tree *map, uint64_t line,
                bool keep, struct error *err)
@@ -114,6 +132,7 @@ op_map_deliver(struct op_map_reader *o, const struct tree *map, uint64_t line,
     r.line = line;
     if (o->adjust != NULL)
         o->adjust(&r);
+    r.function_number = op_map_function_number(o, r.function);
     if (op_map_begins_again(o, &r))
         return input_error(o->in, line, err,
                            "index and time begin again: a second history needs "

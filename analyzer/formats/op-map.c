@@ -18,7 +18,7 @@ op_map_u64(const struct tree *t, uint64_t *ret)
         *ret = (uint64_t)t->integer;
         return true;
     }
-    if ((t->kind != TREE_STRING && t->kind != TREE_KEYWORD) || t->count == 0)
+    if (!tree_is_text(t) || t->count == 0)
         return false;
     for (uint32_t i = 0; i < t->count; i++) {
         unsigned digit = (unsigned char)t->text[i] - (unsigned)'0';
@@ -145,7 +145,7 @@ op_map_type(const struct tree *t, enum record_type *ret)
         "response reply complete completed success end finished", "",
         "error crash crashed timed-out indeterminate"};
 
-    if (t == NULL || t->kind < TREE_STRING || t->kind > TREE_KEYWORD)
+    if (t == NULL || !tree_is_text(t))
         return false;
     if (record_type_parse(t->text, ret))
         return true;
@@ -203,10 +203,11 @@ op_map_pick(const struct tree *map, struct op_map_scratch *s,
         const struct tree *key = &map->items[2 * i];
         unsigned k = 0;
 
-        if (key->kind != TREE_KEYWORD && key->kind != TREE_STRING)
+        if (!tree_is_text(key))
             continue;
         while (k < KEY_COUNT &&
                (op_keys[k].len != key->count ||
+                op_keys[k].name[0] != key->text[0] ||
                 memcmp(op_keys[k].name, key->text, key->count) != 0))
             k++;
         if (k < KEY_COUNT)
@@ -215,7 +216,7 @@ op_map_pick(const struct tree *map, struct op_map_scratch *s,
     }
     for (uint32_t i = 0; others && i < map->count; i++) {
         const struct tree *key = &map->items[2 * i];
-        bool usual = key->kind != TREE_KEYWORD && key->kind != TREE_STRING;
+        bool usual = !tree_is_text(key);
 
         for (unsigned k = 0; k < KEY_COUNT && !usual; k++)
             usual = found[k] == &map->items[2 * i + 1];
@@ -241,7 +242,7 @@ op_map_identity(const struct tree *const *found, struct op_map_scratch *s,
     uint64_t n;
 
     ret->unremembered = found[KEY_ATTEMPT_OF] != NULL;
-    if (id != NULL && (id->kind == TREE_STRING || id->kind == TREE_KEYWORD)) {
+    if (id != NULL && tree_is_text(id)) {
         ret->operation_id = id->text;
     } else if (id != NULL && id->kind == TREE_INT) {
         snprintf(s->id, sizeof(s->id), "%lld", (long long)id->integer);
@@ -310,8 +311,7 @@ op_map_process(const struct tree *process, bool info, struct op_map_scratch *s,
                    : OP_MAP_RECORD;
     s->has_processes = true;
     number = tree_whole(process, &n);
-    named = !number &&
-            (process->kind == TREE_STRING || process->kind == TREE_KEYWORD);
+    named = !number && tree_is_text(process);
     if ((named && strstr(process->text, "nemesis") != NULL) ||
         (info && (number ? n < 0 : !named || s->has_numbers)))
         return OP_MAP_SKIP;
@@ -349,7 +349,7 @@ op_map_matters(struct op_map_fields *s, const struct tree *key,
         snprintf(text, sizeof(text), "%lld",
                  value->kind == TREE_INT ? (long long)value->integer
                                          : (long long)value->truth);
-    else if (value->kind == TREE_STRING || value->kind == TREE_KEYWORD)
+    else if (tree_is_text(value))
         snprintf(text, sizeof(text), "%s", value->text);
     else
         return false;
@@ -453,7 +453,7 @@ op_map_versioned(const char *function, const struct tree *map)
     for (uint32_t i = 0; value != NULL && i < map->count; i++) {
         const struct tree *key = &map->items[2 * i];
 
-        if ((key->kind != TREE_KEYWORD && key->kind != TREE_STRING) ||
+        if (!tree_is_text(key) ||
             !names_have("value " NAMES_VERSION, key->text))
             return NULL;
     }
@@ -543,8 +543,7 @@ op_map_compared(const struct record *r, struct tree ret[3])
         for (uint32_t i = 0; i < map->count; i++) {
             const struct tree *key = &map->items[2 * i];
 
-            if ((key->kind == TREE_KEYWORD || key->kind == TREE_STRING) &&
-                names_have(names[side], key->text)) {
+            if (tree_is_text(key) && names_have(names[side], key->text)) {
                 ret[1 + side] = key[1];
                 found |= 1u << side;
             }
@@ -607,8 +606,7 @@ op_map_record(const struct tree *map, struct op_map_scratch *s,
     if (found[KEY_F] != NULL && found[KEY_F]->kind == TREE_MAP)
         op_map_enum(s, found, ret);
     else if (found[KEY_F] != NULL && found[KEY_F]->kind != TREE_NIL) {
-        if (found[KEY_F]->kind != TREE_KEYWORD &&
-            found[KEY_F]->kind != TREE_STRING)
+        if (!tree_is_text(found[KEY_F]))
             return op_map_wrong(s, "'f' must be a keyword or a string");
         ret->function = record_function(found[KEY_F]->text);
     }

@@ -99,7 +99,8 @@ keys_equal(const struct tree *a, const struct tree *b)
     if (a->kind == TREE_INT)
         return a->integer == b->integer;
     return (a->kind == TREE_STRING || a->kind == TREE_KEYWORD) &&
-           a->count == b->count && memcmp(a->text, b->text, a->count) == 0;
+           a->count == b->count && *a->text == *b->text &&
+           memcmp(a->text, b->text, a->count) == 0;
 }
 
 static bool

@@ -145,6 +145,41 @@ test_json(void)
               "error: a map has the same key twice");
 }
 
+/* Common items between spaces take a shortcut, which those before a tab do not.
+ */
+static void
+test_edn_shortcut(void)
+{
+    static const char *const pieces[] = {
+        ":",        ":f", "type", "a-long-name-of-",
+        "nil",      "0",  "7",    "123456789",
+        "-",        ".",  "N",    "/",
+        "\xc3\xa4", "[",  "]",    "{",
+        "}",        "#_", " ",    " ",
+        " ",        " ",  " ",    " "};
+    struct rng rng;
+    uint32_t read = 0;
+
+    rng_init(&rng, 1);
+    for (uint32_t i = 0; i < 50000; i++) {
+        char text[512] = "[", quick[4096];
+
+        for (uint64_t n = rng_below(&rng, 16); n > 0; n--) {
+            const char *piece = pieces[rng_below(&rng, ARRAY_LEN(pieces))];
+
+            strcat(text, strchr("]}", *piece) != NULL ? " " : "");
+            strcat(text, piece);
+        }
+        strcat(text, " ]");
+        snprintf(quick, sizeof(quick), "%s", reads(true, text));
+        read += *quick == '[';
+        for (char *at = text; (at = strchr(at, ' ')) != NULL;)
+            *at = '\t';
+        CHECK_STR(reads(true, text), quick);
+    }
+    CHECK(read > 10000);
+}
+
 static void
 test_depth(void)
 {
@@ -1159,6 +1194,7 @@ main(void)
 
     RUN(test_edn);
     RUN(test_json);
+    RUN(test_edn_shortcut);
     RUN(test_depth);
     RUN(test_every_prefix);
     RUN(test_jepsen_edn);
