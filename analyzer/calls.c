@@ -758,8 +758,7 @@ same_function(const struct record *invoke, const struct record *end)
 static bool
 drains(const struct record *invoke, const struct record *end)
 {
-    return (*invoke->function | 0x20) == 'd' &&
-           names_alike("drain", invoke->function) &&
+    return names_alike("drain", invoke->function) &&
            names_have("dequeue deq", end->function);
 }
 
@@ -951,16 +950,17 @@ add_completion(struct calls *c, const struct record *r, struct error *err)
             "process %lld completes '%s' without having invoked it",
             (long long)r->process, r->function);
     s = &b->slots[*cell];
-    if (drains(&s->invoke, r)) {
+    if (!same_function(&s->invoke, r)) {
+        if (!drains(&s->invoke, r))
+            return error_set(err, ERROR_CONFIG,
+                             "process %lld completes '%s', but what it invoked "
+                             "last is the '%s' of line %llu",
+                             (long long)r->process, r->function,
+                             s->invoke.function,
+                             (unsigned long long)s->invoke.line);
         s->invoke.function = r->function; /* until this call ends */
         s->invoke.function_number = r->function_number;
     }
-    if (!same_function(&s->invoke, r))
-        return error_set(err, ERROR_CONFIG,
-                         "process %lld completes '%s', but what it invoked "
-                         "last is the '%s' of line %llu",
-                         (long long)r->process, r->function, s->invoke.function,
-                         (unsigned long long)s->invoke.line);
     if (split_key(c, slot_record(s), &r, &bare, err) < 0)
         return -1;
     rank = c->rank_count++;
@@ -971,7 +971,7 @@ add_completion(struct calls *c, const struct record *r, struct error *err)
     return 0;
 }
 
-int
+__attribute__((flatten)) int
 calls_add(void *arg, const struct record *r, struct error *err)
 {
     struct calls *c = arg;

@@ -39,7 +39,7 @@ ordeal_int(int64_t n)
     return (struct tree){.kind = TREE_INT, .integer = n};
 }
 
-static struct tree
+__attribute__((noinline)) static struct tree
 ordeal_value(struct parse *ps, const struct value *v)
 {
     struct tree t = {0}, *items;
@@ -116,7 +116,7 @@ ordeal_plain(struct parse *ps, const struct event *e, struct typed *t,
     return true;
 }
 
-static enum typed_status
+__attribute__((noinline)) static enum typed_status
 ordeal_fields(struct parse *ps, const struct event *e, struct typed *t,
               struct record *r)
 {
@@ -174,7 +174,8 @@ ordeal_record(struct parse *ps, const struct event *e, struct typed *t,
                                      : ordeal_fields(ps, e, t, r);
 }
 
-static int
+/* Flat: calls are a tenth of the time of a record. */
+__attribute__((flatten)) static int
 ordeal_events(struct history_reader *h, struct input *in,
               struct record_file *ret, record_sink *sink, void *arg,
               struct error *err)

@@ -139,17 +139,21 @@ struct delivery {
 };
 
 /* Sinks know lines, not files. */
+__attribute__((noinline)) static int
+deliver_failed(const struct delivery *d, struct error *err)
+{
+    struct error own = *err;
+
+    return error_set(err, own.kind, "%s:%s", d->path, own.text);
+}
+
 static int
 deliver(void *arg, const struct record *r, struct error *err)
 {
     struct delivery *d = arg;
-    struct error own;
 
     d->file->event_count++;
-    if (d->sink(d->arg, r, err) == 0)
-        return 0;
-    own = *err;
-    return error_set(err, own.kind, "%s:%s", d->path, own.text);
+    return d->sink(d->arg, r, err) == 0 ? 0 : deliver_failed(d, err);
 }
 
 int

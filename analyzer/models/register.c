@@ -247,11 +247,11 @@ register_step(const struct calls *c, uint32_t call,
 static bool
 register_apply(const struct calls *c, uint32_t call, struct model_state *state)
 {
-    if (c->function[call] == REGISTER_WRITE) {
-        state->words[0] = c->a[call];
-        return true;
-    }
-    return c->complete[call] == CALL_OPEN || c->result[call] == state->words[0];
+    /* Without a branch, for who writes is anybody's guess. */
+    uint32_t write = c->function[call] == REGISTER_WRITE, now = state->words[0];
+
+    state->words[0] = (c->a[call] & -write) | (now & (write - 1));
+    return write | (c->complete[call] == CALL_OPEN) | (c->result[call] == now);
 }
 
 bool

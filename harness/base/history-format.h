@@ -148,7 +148,7 @@ history_zigzag(int64_t v)
 static inline int64_t
 history_unzigzag(uint64_t v)
 {
-    return (int64_t)(v >> 1 ^ (v & 1 ? UINT64_MAX : 0));
+    return (int64_t)(v >> 1 ^ -(v & 1));
 }
 
 #endif

@@ -412,8 +412,10 @@ get_event(struct history_reader *r, struct event *ret)
  * number is loaded beyond its end. */
 #define PLAIN_ROOM (1 + 8 * 10 + 16 + PLAIN_FIELDS_MAX * (10 + 1 + 16) + 8)
 
-/* Of three bytes and more; NULL: not plain. */
-__attribute__((noinline)) static const unsigned char *
+#define PLAIN __attribute__((always_inline)) static inline
+
+/* Without a branch, for numbers of any length; NULL: not plain. */
+PLAIN const unsigned char *
 plain_long_varint(const unsigned char *p, uint64_t *ret)
 {
     uint64_t w = history_get_u64(p);
@@ -431,18 +433,12 @@ plain_long_varint(const unsigned char *p, uint64_t *ret)
     return p + (__builtin_ctzll(stop) + 1) / 8;
 }
 
-#define PLAIN __attribute__((always_inline)) static inline
-
 PLAIN const unsigned char *
 plain_varint(const unsigned char *p, uint64_t *ret)
 {
-    if (p[0] < 0x80) {
+    if (__builtin_expect(p[0] < 0x80, 1)) {
         *ret = p[0];
         return p + 1;
-    }
-    if (p[1] < 0x80) {
-        *ret = (uint64_t)(p[0] & 0x7f) | (uint64_t)p[1] << 7;
-        return p + 2;
     }
     return plain_long_varint(p, ret);
 }
@@ -464,10 +460,10 @@ plain_text(const struct history_reader *r, const unsigned char *p,
     uint64_t code = 0;
 
     p = plain_varint(p, &code);
-    if (p == NULL || code < HISTORY_STRING_BASE ||
-        code - HISTORY_STRING_BASE >= r->text_count)
+    code -= HISTORY_STRING_BASE; /* what is below wraps around */
+    if (p == NULL || code >= r->text_count)
         return NULL;
-    *ret = (uint32_t)(code - HISTORY_STRING_BASE);
+    *ret = (uint32_t)code;
     return p;
 }
 
@@ -480,7 +476,7 @@ plain_value(const struct history_reader *r, const unsigned char *p,
     uint64_t v;
 
     if (tag == HISTORY_VALUE_INT) {
-        p = plain_varint(p, &v);
+        p = plain_long_varint(p, &v);
         if (p == NULL)
             return NULL;
         ret->type = VALUE_INT;
@@ -548,7 +544,7 @@ plain_fields(struct history_reader *r, const unsigned char *p,
 }
 
 /* What only some events have. */
-static const unsigned char *
+PLAIN const unsigned char *
 plain_rest(const struct history_reader *r, const unsigned char *p,
            unsigned char tag, struct event *ret)
 {
@@ -580,7 +576,7 @@ plain_rest(const struct history_reader *r, const unsigned char *p,
     return p;
 }
 
-static bool
+PLAIN bool
 plain_event(struct history_reader *r, struct event *ret)
 {
     const unsigned char *p = r->p;
@@ -592,7 +588,7 @@ plain_event(struct history_reader *r, struct event *ret)
         return false;
     tag = *p++;
     if ((tag & HISTORY_EVENT_KIND_MASK) >= EVENT_KIND_COUNT ||
-        (p = plain_varint(p, &since)) == NULL ||
+        (p = plain_long_varint(p, &since)) == NULL ||
         (p = plain_text(r, p, &function)) == NULL ||
         (p = plain_u32(p, &ret->attempt)) == NULL)
         return false;
@@ -792,7 +788,7 @@ reader_next(struct history_reader *r, struct event *ret, struct error *err)
     }
     if (r->scratch.used_bytes > 0)
         arena_reset(&r->scratch);
-    if (!plain_event(r, ret) && !get_event(r, ret))
+    if (!get_event(r, ret))
         return reader_damage(r, err, "holds a malformed event");
     ret->index = r->next_event - r->events_left;
     if (--r->events_left == 0) {
@@ -804,8 +800,8 @@ reader_next(struct history_reader *r, struct event *ret, struct error *err)
     return 1;
 }
 
-int
-history_next(struct history_reader *r, struct event *ret, struct error *err)
+__attribute__((noinline)) static int
+reader_next_any(struct history_reader *r, struct event *ret, struct error *err)
 {
     int status;
 
@@ -819,6 +815,16 @@ history_next(struct history_reader *r, struct event *ret, struct error *err)
     if (status < 0)
         r->failure = *err;
     return status;
+}
+
+int
+history_next(struct history_reader *r, struct event *ret, struct error *err)
+{
+    if (r->events_left <= 1 || r->failure.kind != ERROR_NONE ||
+        !plain_event(r, ret))
+        return reader_next_any(r, ret, err);
+    ret->index = r->next_event - r->events_left--;
+    return 1;
 }
 
 /* ---- life ---- */
