@@ -414,7 +414,7 @@ get_event(struct history_reader *r, struct event *ret)
 
 #define PLAIN __attribute__((always_inline)) static inline
 
-/* Without a branch, for numbers of any length; NULL: not plain. */
+/* Of any length; NULL: not plain. */
 PLAIN const unsigned char *
 plain_long_varint(const unsigned char *p, uint64_t *ret)
 {
@@ -441,6 +441,18 @@ plain_varint(const unsigned char *p, uint64_t *ret)
         return p + 1;
     }
     return plain_long_varint(p, ret);
+}
+
+/* The same where one byte or two is anybody's guess. */
+PLAIN const unsigned char *
+plain_number(const unsigned char *p, uint64_t *ret)
+{
+    uint64_t two = p[0] >> 7;
+
+    if ((p[0] & p[1]) >= 0x80)
+        return plain_long_varint(p, ret);
+    *ret = (uint64_t)(p[0] & 0x7f) | ((uint64_t)p[1] << 7 & -two);
+    return p + 1 + two;
 }
 
 PLAIN const unsigned char *
@@ -476,7 +488,7 @@ plain_value(const struct history_reader *r, const unsigned char *p,
     uint64_t v;
 
     if (tag == HISTORY_VALUE_INT) {
-        p = plain_long_varint(p, &v);
+        p = plain_number(p, &v);
         if (p == NULL)
             return NULL;
         ret->type = VALUE_INT;
@@ -588,7 +600,7 @@ plain_event(struct history_reader *r, struct event *ret)
         return false;
     tag = *p++;
     if ((tag & HISTORY_EVENT_KIND_MASK) >= EVENT_KIND_COUNT ||
-        (p = plain_long_varint(p, &since)) == NULL ||
+        (p = plain_number(p, &since)) == NULL ||
         (p = plain_text(r, p, &function)) == NULL ||
         (p = plain_u32(p, &ret->attempt)) == NULL)
         return false;
