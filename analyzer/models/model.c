@@ -431,8 +431,12 @@ model_initial_int(struct calls *c, const char *text, uint32_t *ret,
 
 /* ---- what answers tell ---- */
 
-/* Bits for each hash. */
-#define SEEN_BITS 16
+/*
+ * A Bloom filter of a word for each hash, which has four bits in each of two.
+ * It must err far less often than once in as many calls as are open: each of
+ * them is tried behind a state that seems to be seen.
+ */
+#define SEEN_WORDS 2
 
 bool
 model_seen_begin(struct calls *c, uint64_t count)
@@ -443,7 +447,7 @@ model_seen_begin(struct calls *c, uint64_t count)
     if (count > MODEL_SEEN_MAX) {
         return false;
     }
-    while (words * (32u / SEEN_BITS) < count) {
+    while (words < count) {
         words *= 2;
     }
     for (uint32_t i = 0; i < words; i++) {
@@ -454,21 +458,37 @@ model_seen_begin(struct calls *c, uint64_t count)
 }
 
 static uint32_t *
-seen_word(const struct calls *c, uint64_t hash)
+seen_word(const struct calls *c, uint64_t hash, uint32_t which,
+          uint32_t *ret_bits)
 {
-    return &c->lists[c->common + 1 + (hash / 32 & (c->lists[c->common] - 1))];
+    uint64_t h = model_hash(hash, which + 1);
+
+    *ret_bits = 1u << h % 32 | 1u << h / 32 % 32 | 1u << (h >> 10) % 32 |
+                1u << (h >> 15) % 32;
+    return &c->lists[c->common + 1 + (h >> 32 & (c->lists[c->common] - 1))];
 }
 
 void
 model_seen_add(const struct calls *c, uint64_t hash)
 {
-    *seen_word(c, hash) |= 1u << hash % 32;
+    for (uint32_t i = 0, bits; i < SEEN_WORDS; i++) {
+        uint32_t *word = seen_word(c, hash, i, &bits);
+
+        *word |= bits;
+    }
 }
 
 bool
 model_seen(const struct calls *c, uint64_t hash)
 {
-    return (*seen_word(c, hash) >> hash % 32 & 1) != 0;
+    for (uint32_t i = 0, bits; i < SEEN_WORDS; i++) {
+        uint32_t word = *seen_word(c, hash, i, &bits);
+
+        if ((word & bits) != bits) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* ---- words ---- */
