@@ -12,7 +12,9 @@
 #include "analyzer/explain/relevant.h"
 #include "analyzer/explain/suppose.h"
 #include "analyzer/models/functions.h"
+#include "analyzer/models/registry.h"
 #include "analyzer/models/txn.h"
+#include "harness/base/buf.h"
 
 /* Values in use: open addressing, never more than half full. */
 struct seen {
@@ -190,8 +192,7 @@ relevant_shares(const struct calls *c, uint32_t call, const struct seen *s)
     return false;
 }
 
-/* Whether any value may matter to this firm call, or any call to any. */
-static bool
+bool
 relevant_to_all(const struct calls *c, uint32_t call)
 {
     return relevant_family(c->model) == FAMILY_REGISTER &&
@@ -205,6 +206,67 @@ relevant_all(const struct problem *p, uint8_t *role)
     for (uint32_t i = 0; i < p->count; i++)
         if (role[i] != SUPPOSED_FIRM)
             role[i] = SUPPOSED_MAYBE;
+}
+
+/* ---- texts that are appended to ---- */
+
+/* With more of what firm calls saw, looking for pieces costs too much. */
+#define RELEVANT_TEXT_MAX 16384
+
+/* What the firm calls saw, one text after the other.  False: nothing is
+ * appended, or something is compared or is no text. */
+static bool
+texts_seen(const struct problem *p, const uint8_t *role, struct buf *out)
+{
+    const struct calls *c = p->calls;
+    bool appends = false;
+    size_t len;
+
+    for (uint32_t i = 0; i < p->count; i++) {
+        uint32_t call = problem_call(p, i), result = c->result[call];
+        uint32_t put =
+            c->function[call] == REGISTER_READ ? VALUE_NIL : c->a[call];
+
+        appends |= c->function[call] == REGISTER_APPEND;
+        if (c->function[call] == REGISTER_CAS || c->list[call] != 0 ||
+            (put != VALUE_NIL && value_to_text(c, put, &len) == NULL))
+            return false;
+        if (role[i] != SUPPOSED_FIRM || result == VALUE_NIL ||
+            result == VALUE_ABSENT)
+            continue;
+        const char *text = value_to_text(c, result, &len);
+        if (text == NULL)
+            return false;
+        buf_append(out, text, len);
+    }
+    return appends && !out->truncated;
+}
+
+/* False: see texts_seen. */
+static bool
+relevant_texts(const struct problem *p, uint8_t *role)
+{
+    const struct calls *c = p->calls;
+    CLEANUP(buf_release) struct buf seen;
+
+    buf_init(&seen, RELEVANT_TEXT_MAX);
+    if (!texts_seen(p, role, &seen))
+        return false;
+    for (uint32_t i = 0; i < p->count; i++) {
+        uint32_t call = problem_call(p, i);
+        size_t len = 0;
+
+        if (role[i] == SUPPOSED_FIRM)
+            continue;
+        const char *piece = c->function[call] == REGISTER_READ
+                                ? NULL
+                                : value_to_text(c, c->a[call], &len);
+        bool shows = piece == NULL ||
+                     memmem(buf_text(&seen), seen.len, piece, len) != NULL;
+        role[i] = shows && c->function[call] != REGISTER_READ ? SUPPOSED_MAYBE
+                                                              : SUPPOSED_OUT;
+    }
+    return true;
 }
 
 /* ---- models that say what is at stake ---- */
@@ -347,6 +409,8 @@ relevant_maybes(const struct problem *p, uint8_t *role)
             relevant_all(p, role);
         return;
     }
+    if (c->model->step == model_kv.step && relevant_texts(p, role))
+        return;
     bool all = relevant_family(c->model) == FAMILY_NONE;
 
     for (uint32_t i = 0; i < p->count && !all; i++) {

@@ -10,10 +10,12 @@
  *   queue, stack,   each value has a life of its own; taking all calls of a
  *   set             value away leaves the order of the others (linearizability-
  *                   preserving values, Lee and Mathur, OOPSLA 2025)
- *
+ *   appended texts  behind a piece that no firm call saw, none sees anything
+ *                   until the next put: that piece can go, with what may have
+ *                   followed it
  *   leases, holds,  an order stays one when a lease or a hold is struck out
- * with debits          all that was done to it; a refusal needs whoever is at
- * its places (model_stake)
+ *   debits          with all that was done to it; a refusal needs whoever is
+ *                   at its places (model_stake)
  *
  * For all other models everything is relevant.
  *
@@ -38,5 +40,8 @@ struct problem relevant_part(const struct problem *p, const uint32_t *core,
  * *ret_list; 0 and no list when its model is not one of those above. */
 uint32_t relevant_values(const struct calls *c, uint32_t call,
                          uint32_t ret[RELEVANT_VALUES_MAX]);
+
+/* Whether any value may matter to this firm call, or any call to any. */
+bool relevant_to_all(const struct calls *c, uint32_t call);
 
 #endif

@@ -132,7 +132,7 @@ shrink_is_plain(const struct shrink *sh, uint32_t index)
     struct model_stake stake = {.subject = VALUE_ABSENT};
 
     if (c->model->stake == NULL)
-        return true;
+        return !relevant_to_all(c, problem_call(sh->p, index));
     c->model->stake(c, problem_call(sh->p, index), &stake);
     return !stake.needs_places && !stake.needs_all;
 }
@@ -262,11 +262,28 @@ shrink_among_these(struct shrink *sh, const uint32_t *from, uint32_t count,
     return window != 0;
 }
 
+/* Whether the call that is answered at 'end' is plain, and some other is not.
+ */
+static bool
+shrink_ends_plainly(const struct shrink *sh, uint32_t end)
+{
+    bool others = false;
+
+    for (uint32_t i = 0; i < sh->p->count; i++) {
+        if (shrink_is_plain(sh, i))
+            continue;
+        if (sh->p->calls->complete[problem_call(sh->p, i)] == end)
+            return false;
+        others = true;
+    }
+    return others;
+}
+
 static bool
 shrink_among(struct shrink *sh, const uint32_t *from, uint32_t count,
              uint32_t end)
 {
-    if (sh->p->calls->model->stake == NULL)
+    if (sh->p->calls->model->stake == NULL && !shrink_ends_plainly(sh, end))
         return shrink_among_these(sh, from, count, end);
     sh->plain = true;
     bool found = shrink_among_these(sh, from, count, end);

@@ -330,6 +330,53 @@ test_choices_are_bounded(void)
     calls_free(c);
 }
 
+/* Of 2,000 calls forty are open; a late read is stale. */
+static void
+check_small_core(const char *model)
+{
+    struct calls *c = calls_new_raw(model_find(model));
+    bool kv = strcmp(model, "kv") == 0;
+    uint32_t written = VALUE_NIL, before = VALUE_NIL;
+    struct check_result r;
+
+    for (uint32_t i = 0; i < 2000; i++) {
+        uint8_t f = i % 4 == 0   ? REGISTER_WRITE
+                    : i % 4 == 1 ? REGISTER_READ
+                    : kv         ? REGISTER_APPEND
+                                 : REGISTER_CAS;
+        bool open = i % 48 == (kv ? 2 : 0);
+        uint32_t call =
+            calls_append(c, f, i, 2 * i, open ? CALL_OPEN : 2 * i + 1);
+        char text[16];
+        uint32_t value = value_of_text(
+            c, text, (size_t)snprintf(text, sizeof(text), "<%u>", i));
+
+        c->a[call] = f == REGISTER_READ ? VALUE_ABSENT : value;
+        c->b[call] = f == REGISTER_CAS ? value : VALUE_ABSENT;
+        c->result[call] = f == REGISTER_CAS    ? 0
+                          : f != REGISTER_READ ? VALUE_ABSENT
+                          : i == 1997          ? before
+                                               : written;
+        before = i == 1000 ? value : before;
+        written = f == REGISTER_WRITE ? value : written;
+    }
+    if (kv)
+        c->model->prepare(c);
+    check_calls(c, &(struct check_options){.jobs = 1}, &r);
+    printf("# %s: %u calls\n", model, r.decision.core_count);
+    CHECK_INT(r.verdict, VERDICT_INVALID);
+    CHECK(r.decision.core_count <= 4);
+    check_result_release(&r);
+    calls_free(c);
+}
+
+static void
+test_small_cores_among_open_calls(void)
+{
+    check_small_core("cas-register");
+    check_small_core("kv");
+}
+
 /* Nothing of it is fetched or run, and no text from outside is markup. */
 static void
 test_html(void)
@@ -541,6 +588,30 @@ random_words(struct calls *c, uint32_t i, struct rng *r)
         c->result[i] = (uint32_t)rng_below(r, 2);
 }
 
+/* Makes the calls puts, appends and gets of letters. */
+static void
+random_letters(struct calls *c, struct rng *r)
+{
+    static const char *const texts[] = {"a", "b", "c", "", "ab", "ba", "aa"};
+    bool told = strcmp(c->model->name, "kv") != 0;
+
+    for (uint32_t i = 0; i < c->count; i++) {
+        const char *piece = texts[rng_below(r, 4)];
+        const char *seen = texts[rng_below(r, ARRAY_LEN(texts))];
+        uint8_t f =
+            c->function[i] == REGISTER_CAS ? REGISTER_APPEND : c->function[i];
+        bool sees = f == REGISTER_READ || (f == REGISTER_APPEND && told);
+
+        c->function[i] = f;
+        c->a[i] = f == REGISTER_READ ? VALUE_ABSENT
+                                     : value_of_text(c, piece, strlen(piece));
+        c->b[i] = VALUE_ABSENT;
+        c->result[i] = sees && c->complete[i] != CALL_OPEN
+                           ? value_of_text(c, seen, strlen(seen))
+                           : VALUE_ABSENT;
+    }
+}
+
 static struct calls *
 random_calls(const struct model_ops *m, struct rng *r)
 {
@@ -575,6 +646,9 @@ random_calls(const struct model_ops *m, struct rng *r)
                 random_words(c, call, r);
             }
     c->rank_count = 2 * n;
+    if (strncmp(m->name, "kv", 2) == 0 &&
+        (m->name[2] == ':' || rng_chance(r, 0.5)))
+        random_letters(c, r);
     return c;
 }
 
@@ -713,6 +787,8 @@ static void
 test_random_kv(void)
 {
     check_random("kv");
+    check_random("kv:get-and-append");
+    check_random("kv:append-and-get");
 }
 
 static void
@@ -760,6 +836,7 @@ main(void)
     RUN(test_words_queue);
     RUN(test_text);
     RUN(test_choices_are_bounded);
+    RUN(test_small_cores_among_open_calls);
     RUN(test_html);
     RUN(test_html_is_bounded);
     return tap_done();
