@@ -163,14 +163,16 @@ test_edn_shortcut(void)
     rng_init(&rng, 1);
     for (uint32_t i = 0; i < 50000; i++) {
         char text[512] = "[", quick[4096];
+        size_t len = 1;
 
         for (uint64_t n = rng_below(&rng, 16); n > 0; n--) {
             const char *piece = pieces[rng_below(&rng, ARRAY_LEN(pieces))];
 
-            strcat(text, strchr("]}", *piece) != NULL ? " " : "");
-            strcat(text, piece);
+            len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%s",
+                                    strchr("]}", *piece) != NULL ? " " : "",
+                                    piece);
         }
-        strcat(text, " ]");
+        snprintf(text + len, sizeof(text) - len, " ]");
         snprintf(quick, sizeof(quick), "%s", reads(true, text));
         read += *quick == '[';
         for (char *at = text; (at = strchr(at, ' ')) != NULL;)
