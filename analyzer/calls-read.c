@@ -8,6 +8,8 @@
  */
 #include "config.h"
 
+#include <string.h>
+
 #include "analyzer/calls.h"
 #include "analyzer/formats/format.h"
 #include "analyzer/formats/names.h"
@@ -86,6 +88,9 @@ read_once(struct reading *r, const char *path, const char *from,
                          err);
     r->calls->from_empty = r->file.from_empty;
     r->calls->by_time = r->file.by_time;
+    for (char *rest = r->file.unjudged, *name;
+         (name = strsep(&rest, " ")) != NULL;)
+        names_add(r->calls->unjudged, name);
     if (r->file.late && !r->file.by_time) {
         r->file.by_time = true;
         return read_once(r, path, from, ret_format, err);

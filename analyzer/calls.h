@@ -77,11 +77,13 @@ struct calls {
     bool bare_names;     /* of locks or their owners (models/lock-names.c) */
     const char *const *ignore; /* struct record_file; borrowed */
     const char *remark;        /* what the model assumed, for people; or NULL */
-    char *doubt;               /* why the history is refused, or NULL */
+    char unjudged[NAMES_LIST_SIZE]; /* fields that were left out */
+    char *doubt;                    /* why the history is refused, or NULL */
     uint32_t doubt_line;
     struct unread {
         bool allowed; /* calls_options.leave_unread */
         bool rise;    /* they may be versions */
+        bool assumed; /* others were taken for the state after the call */
         uint8_t function;
         uint32_t line; /* of the first; 0: there are none */
     } unread;

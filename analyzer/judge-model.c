@@ -344,6 +344,29 @@ judge_answering(const struct judgement *j)
     return best;
 }
 
+static void
+judge_replace(struct judgement *j, struct judgement *other)
+{
+    judge_release(j);
+    *j = *other;
+    other->calls = NULL;
+}
+
+/* What the model took for the state after a change may be that before it.
+ * Runs and cores, which begin empty, mean what their model says. */
+static void
+judge_assumed(struct judgement *j)
+{
+    judge_verdict(j);
+    if (j->result.verdict != VERDICT_INVALID || !j->calls->unread.allowed ||
+        !j->calls->unread.assumed || j->calls->from_empty)
+        return;
+    CLEANUP(judge_release) struct judgement best = judge_answering(j);
+
+    if (best.calls != NULL && judge_fitting(&best) > judge_fitting(j))
+        judge_replace(j, &best);
+}
+
 /*
  * Nobody says what the answers are.  They are the state if that explains the
  * history; or its beginning, and they cannot be versions.  Versions are not
@@ -362,9 +385,7 @@ judge_unread(struct judgement *j, struct error *err)
         if (best.result.verdict != VERDICT_VALID)
             best.calls->remark = "the answers of changes were judged, too; if "
                                  "they mean something else: --ignore answer";
-        judge_release(j);
-        *j = best;
-        best.calls = NULL;
+        judge_replace(j, &best);
         return 0;
     }
     if (c->unread.rise) {
@@ -452,7 +473,7 @@ judge_model(const char *path, const struct analyzer_options *options,
         if (judge_read(&all[i], models[i], err) < 0)
             continue;
         if (all[i].calls->unread.line == 0)
-            judge_verdict(&all[i]);
+            judge_assumed(&all[i]);
         else
             refused = judge_unread(&all[i], err) < 0;
     }

@@ -315,6 +315,8 @@ judge_result(const struct judgement *j)
     judge_meaning(j, ret);
     judge_again(j, ret);
     judge_began(j, ret);
+    if (c->unjudged[0] != '\0')
+        json_object_set_new(ret, "unjudged_fields", json_string(c->unjudged));
     if (c->by_time)
         json_object_set_new(ret, "remark",
                             json_string("the lines are not in the order of "
@@ -336,9 +338,13 @@ judge_model_print_how(const json_t *result, FILE *out)
         json_string_value(json_object_get(result, "confirmed_by"));
     const char *why = json_string_value(json_object_get(result, "explanation"));
     const char *remark = json_string_value(json_object_get(result, "remark"));
+    const char *fields =
+        json_string_value(json_object_get(result, "unjudged_fields"));
 
     if (remark != NULL)
         fprintf(out, "  %s\n", remark);
+    if (fields != NULL)
+        fprintf(out, "  unknown fields, not judged: %s\n", fields);
     if (json_is_true(json_object_get(result, "core_unfinished")))
         fprintf(out, "  the core may be larger than it need be: making it "
                      "smaller took too long\n");

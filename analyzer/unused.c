@@ -191,9 +191,8 @@ function_adds(const struct calls *c, uint8_t function)
 {
     const char *name = c->model->functions[function];
 
-    return c->model->step != NULL &&
-           (strcmp(name, "add") == 0 || strcmp(name, "append") == 0 ||
-            strcmp(name, "enqueue") == 0 || strcmp(name, "push") == 0);
+    return strcmp(name, "add") == 0 || strcmp(name, "append") == 0 ||
+           strcmp(name, "enqueue") == 0 || strcmp(name, "push") == 0;
 }
 
 /* Whether another model is going to be tried on the function's answers. */
@@ -210,7 +209,10 @@ doubt_answer(struct calls *c, uint64_t line, uint8_t function, const char *name,
     if (!left_unread(c, function))
         doubt_part(c, line, "answer", name);
     else if (c->unread.line == 0)
-        c->unread = (struct unread){true, rise, function, calls_line(line)};
+        c->unread = (struct unread){.allowed = true,
+                                    .rise = rise,
+                                    .function = function,
+                                    .line = calls_line(line)};
 }
 
 static void
@@ -301,6 +303,7 @@ unused_look(struct unused **u, struct calls *c, const struct record *invoke,
     if (*u == NULL) {
         *u = xcalloc(1, sizeof(**u));
         (*u)->fields.invoked = !c->answers_only;
+        (*u)->fields.unjudged = c->unjudged;
     }
     const struct tree *key =
         invoke->key != NULL || ok == NULL ? invoke->key : ok->key;

@@ -18,6 +18,7 @@
 
 #include <stdio.h>
 
+#include "analyzer/formats/names.h"
 #include "analyzer/formats/tree.h"
 #include "harness/base/error.h"
 #include "harness/base/id128.h"
@@ -77,6 +78,7 @@ struct record_file {
     bool from_empty;   /* what nothing has written yet is empty */
     bool late;         /* lines are not in the order of their times */
     uint64_t event_count;
+    char unjudged[NAMES_LIST_SIZE]; /* unknown fields that were left out */
     /* Set by who reads: fields of op maps that tell nothing (--ignore),
      * NULL-terminated, or NULL. */
     const char *const *ignore;

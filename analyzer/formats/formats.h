@@ -32,8 +32,9 @@ bool record_type_parse(const char *text, enum record_type *ret);
 extern const char *const record_type_names[]; /* as Jepsen writes them */
 
 /* Operations with the times of their calls and returns (porcupine-json.c). */
-int operations_read(struct input *in, enum syntax syntax, record_sink *sink,
-                    void *arg, struct error *err);
+int operations_read(struct input *in, enum syntax syntax,
+                    struct record_file *file, record_sink *sink, void *arg,
+                    struct error *err);
 bool is_operation(const struct tree *map);
 
 /* A file of events (op maps) or of operations, which 'look' tells by its first

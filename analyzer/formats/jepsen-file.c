@@ -316,7 +316,10 @@ jepsen_file_read(struct input *in, struct record_file *ret, record_sink *sink,
                  void *arg, struct error *err)
 {
     struct jepsen_file j = {
-        .in = in, .scratch = {.ignore = ret->ignore}, .sink = sink, .arg = arg};
+        .in = in,
+        .scratch = {.ignore = ret->ignore, .unknown.unjudged = ret->unjudged},
+        .sink = sink,
+        .arg = arg};
     FILE *spool = input_is_plain_file(in) ? NULL : tmpfile();
     int status = -1;
 

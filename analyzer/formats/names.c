@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "analyzer/formats/names.h"
 #include "analyzer/formats/parse.h"
 
 /* Integers up to here are the same as reals. */
+#define NAME_SHOWN_MAX 32
 #define REAL_WHOLE_MAX 9007199254740992.0 /* 2^53 */
 
 /* The next character that matters; a word ends at a space. */
@@ -49,6 +51,21 @@ names_have(const char *words, const char *name)
             at++;
     }
     return false;
+}
+
+void
+names_add(char list[static NAMES_LIST_SIZE], const char *name)
+{
+    char word[NAME_SHOWN_MAX + 1];
+    size_t len = 0, used = strlen(list);
+
+    for (; len < NAME_SHOWN_MAX && name[len] != '\0'; len++)
+        word[len] = name[len] > ' ' && name[len] <= '~' ? name[len] : '_';
+    word[len] = '\0';
+    if (len == 0 || names_have(list, word) || names_have(list, "..."))
+        return;
+    snprintf(list + used, NAMES_LIST_SIZE - used, "%s%s", used > 0 ? " " : "",
+             used + len + sizeof("  ...") > NAMES_LIST_SIZE ? "..." : word);
 }
 
 bool

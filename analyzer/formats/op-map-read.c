@@ -184,6 +184,7 @@ op_map_read(struct input *in, enum syntax syntax, struct record_file *file,
     o->arg = arg;
     o->adjust = adjust;
     o->scratch.ignore = file->ignore;
+    o->scratch.unknown.unjudged = file->unjudged;
     o->last_index = -1;
     arena_init(&o->arena);
     parse_stream_init(&s, in, syntax);
@@ -221,6 +222,6 @@ records_read(struct input *in, enum syntax syntax,
         return -1;
     bytes = input_window(in, &len);
     look(bytes, len, &timed);
-    return timed ? operations_read(in, syntax, sink, arg, err)
+    return timed ? operations_read(in, syntax, file, sink, arg, err)
                  : op_map_read(in, syntax, file, sink, arg, NULL, err);
 }

@@ -327,11 +327,13 @@ op_map_process(const struct tree *process, bool info, struct op_map_scratch *s,
     return OP_MAP_RECORD;
 }
 
-bool
-op_map_matters(struct op_map_fields *s, const struct tree *key,
-               const struct record *r)
+static bool
+field_matters(struct op_map_fields *s, const struct tree *key,
+              const struct record *r)
 {
     const struct tree *value = key + 1;
+    bool answer = value->kind == TREE_BOOL ||
+                  (r->type == RECORD_OK && names_have(NAMES_STATE, key->text));
     struct op_map_field *f = s->fields;
     char text[OP_MAP_TEXT_SIZE];
 
@@ -342,8 +344,7 @@ op_map_matters(struct op_map_fields *s, const struct tree *key,
             "create-if-not-exists if-not-exists if-absent if-exists nx xx",
             key->text))
         return true;
-    if (value->kind == TREE_BOOL ? r->type != RECORD_OK
-                                 : s->invoked && r->type != RECORD_INVOKE)
+    if (answer ? r->type != RECORD_OK : s->invoked && r->type != RECORD_INVOKE)
         return false;
     if (value->kind == TREE_BOOL || value->kind == TREE_INT)
         snprintf(text, sizeof(text), "%lld",
@@ -352,7 +353,7 @@ op_map_matters(struct op_map_fields *s, const struct tree *key,
     else if (tree_is_text(value))
         snprintf(text, sizeof(text), "%s", value->text);
     else
-        return false;
+        return answer;
     while (f < s->fields + OP_MAP_ARGUMENTS_MAX && f->name[0] != '\0' &&
            strncmp(f->name, key->text, sizeof(f->name) - 1) != 0)
         f++;
@@ -367,7 +368,18 @@ op_map_matters(struct op_map_fields *s, const struct tree *key,
         f->again = true;
     else
         f->other = true;
-    return f->other && (f->again || value->kind == TREE_BOOL);
+    return f->other && (f->again || answer);
+}
+
+bool
+op_map_matters(struct op_map_fields *s, const struct tree *key,
+               const struct record *r)
+{
+    if (field_matters(s, key, r))
+        return true;
+    if (s->unjudged != NULL)
+        names_add(s->unjudged, key->text);
+    return false;
 }
 
 /* What stands beside the value, and belongs to it: {:f :acquire, :owner 3}. */

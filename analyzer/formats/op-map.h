@@ -41,7 +41,8 @@ struct op_map_field { /* one that nobody knows: has its first value come again,
 };
 struct op_map_fields {
     struct op_map_field fields[OP_MAP_ARGUMENTS_MAX];
-    bool invoked; /* an invocation had one */
+    bool invoked;   /* an invocation had one */
+    char *unjudged; /* for names_add: those that do not matter; or NULL */
 };
 struct op_map_scratch { /* zero before the first map, released at the end */
     struct tree nil, value, spread, compared[3], keyed[2];
@@ -73,7 +74,8 @@ bool op_map_compared(const struct record *r, struct tree ret[3]);
 /*
  * Whether a field that nobody here knows may matter.  What names the object of
  * a call has several values, and each stands in several invocations; a boolean
- * may be the answer.  Whatever is always the same, or never, tells nothing.
+ * may be the answer, and so may what is named like a state.  Whatever else is
+ * always the same, or never, is left out, and listed.
  */
 bool op_map_matters(struct op_map_fields *s, const struct tree *key,
                     const struct record *r);

@@ -290,7 +290,8 @@ unknown_field(const struct tree *map, struct op_map_scratch *s,
         for (size_t k = 0; !found && k < ARRAY_LEN(known); k++)
             found = names_have(known[k], key->text);
         if (!found && !is_nil(&map->items[2 * i + 1]) &&
-            (s == NULL || op_map_matters(&s->unknown, key, r)))
+            (s == NULL || (!names_listed(s->ignore, key->text) &&
+                           op_map_matters(&s->unknown, key, r))))
             return key->text;
     }
     return NULL;
@@ -336,14 +337,11 @@ input_of(struct operations *all, const struct operation *o, struct record *r,
             "to the program that wrote it";
     if (in->kind != TREE_MAP)
         return false;
-    *what = unknown_field(in, &all->scratch, r);
-    if (*what != NULL)
-        return false;
     r->function = operation_name(field(in, op_names), second != NULL);
     if (r->function == NULL && value != NULL && value->kind == TREE_LIST)
         r->function = "txn";
     *what = "nothing tells which operation it is: 'Op' is a name, or a number "
-            "from 0 to 2";
+            "from 0 to 3";
     if (r->function == NULL)
         return false;
     r->key = field(in, key_names);
@@ -524,6 +522,31 @@ time_whole(long double time)
     return time >= 0 && time < (long double)INT64_MAX ? (int64_t)time : -1;
 }
 
+/* Refuses a field of the record's Input or Output that may matter. */
+static int
+fields_known(struct input *in, struct operations *all,
+             const struct operation *o, const struct record *r,
+             struct error *err)
+{
+    bool call = r->type == RECORD_INVOKE;
+    const struct tree *map = call ? &o->input : &o->output;
+    struct record rust;
+    const char *name;
+
+    if (map->kind != TREE_MAP ||
+        (call ? input_of_enum(map, &rust) : r->value == map))
+        return 0;
+    all->scratch.unknown.invoked = true;
+    name = unknown_field(map, &all->scratch, r);
+    if (name == NULL)
+        return 0;
+    return input_error(
+        in, o->line, err,
+        "nothing here knows what the field '%.40s' of %s means; if it "
+        "tells nothing of the operation: --ignore '%.40s'",
+        name, call ? "Input" : "Output", name);
+}
+
 static int
 tell(struct input *in, struct operations *all, record_sink *sink, void *arg,
      struct error *err)
@@ -550,12 +573,7 @@ tell(struct input *in, struct operations *all, record_sink *sink, void *arg,
         const char *what;
 
         if (!input_of(all, o, &r, &what)) {
-            status = strchr(what, ' ') != NULL
-                         ? input_error(in, o->line, err, "%s", what)
-                         : input_error(in, o->line, err,
-                                       "nothing here knows what the field '%s' "
-                                       "of Input means",
-                                       what);
+            status = input_error(in, o->line, err, "%s", what);
             break;
         }
         if (r.value == NULL)
@@ -568,7 +586,9 @@ tell(struct input *in, struct operations *all, record_sink *sink, void *arg,
             if (!wait)
                 busy[o->client] = false;
         }
-        status = sink(arg, &r, err);
+        status = fields_known(in, all, o, &r, err);
+        if (status == 0)
+            status = sink(arg, &r, err);
     }
     free(busy);
     return status;
@@ -605,10 +625,11 @@ porcupine_json_sniff(const char *bytes, size_t len, const char *path)
 }
 
 int
-operations_read(struct input *in, enum syntax syntax, record_sink *sink,
-                void *arg, struct error *err)
+operations_read(struct input *in, enum syntax syntax, struct record_file *file,
+                record_sink *sink, void *arg, struct error *err)
 {
-    struct operations all = {0};
+    struct operations all = {.scratch = {.ignore = file->ignore,
+                                         .unknown.unjudged = file->unjudged}};
     int status;
 
     arena_init(&all.arena);
@@ -625,8 +646,7 @@ static int
 porcupine_json_read(struct input *in, struct record_file *ret,
                     record_sink *sink, void *arg, struct error *err)
 {
-    (void)ret;
-    return operations_read(in, SYNTAX_JSON, sink, arg, err);
+    return operations_read(in, SYNTAX_JSON, ret, sink, arg, err);
 }
 
 const struct format_ops format_porcupine_json = {

@@ -91,6 +91,8 @@ counter_decode_add(struct calls *c, const struct record *invoke,
         ret->function == COUNTER_ADD_GET) {
         return model_bad_value(c, end, "it answers no integer", err);
     }
+    c->unread.assumed |=
+        ret->function == COUNTER_ADD && ret->result != VALUE_ABSENT;
     ret->function = ret->result == VALUE_ABSENT ? COUNTER_ADD : COUNTER_ADD_GET;
     return model_plain_end(end);
 }

@@ -168,6 +168,9 @@ register_decode_write(struct calls *c, const struct record *invoke,
     ret->used |= USED_VALUE;
     if ((*invoke->function | 0x20) == 'd') { /* delete, del */
         ret->used |= USED_ANSWER;
+        if (model_ended(end) == ENDED_OK && !tree_is_nil(end->value)) {
+            c->remark = "what deletions answer was not judged";
+        }
         return model_plain_end(end);
     }
     if (tree_is_nil(value) && model_ended(end) == ENDED_OK &&
