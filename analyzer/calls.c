@@ -971,6 +971,7 @@ add_completion(struct calls *c, const struct record *r, struct error *err)
     return 0;
 }
 
+/* Flat: calls are a tenth of the time of a record. */
 __attribute__((flatten)) int
 calls_add(void *arg, const struct record *r, struct error *err)
 {

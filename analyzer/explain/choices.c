@@ -14,8 +14,9 @@
 #include "analyzer/explain/words.h"
 
 /* For all choices of one explanation: steps, so that it is the same on a busy
- * machine. */
+ * machine; and time, where states are so large that steps are slow. */
 #define CHOICES_STEPS 400000
+#define CHOICES_NS (2 * NS_PER_S)
 
 struct choosing {
     const struct problem *p;
@@ -74,12 +75,13 @@ uint32_t
 words_choices(const struct problem *p, const struct decision *d,
               uint32_t ret[CHOICES_MAX], uint32_t *ret_total)
 {
-    struct choosing ch = {.p = p,
-                          .d = d,
-                          .budget = {.clock = clock_monotonic(),
-                                     .deadline_ns = INT64_MAX,
-                                     .memory_bytes = SIZE_MAX,
-                                     .steps_max = CHOICES_STEPS}};
+    struct choosing ch = {
+        .p = p,
+        .d = d,
+        .budget = {.clock = clock_monotonic(),
+                   .deadline_ns = clock_now_ns(clock_monotonic()) + CHOICES_NS,
+                   .memory_bytes = SIZE_MAX,
+                   .steps_max = CHOICES_STEPS}};
     uint32_t count = 0;
 
     *ret_total = 0;

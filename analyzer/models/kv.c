@@ -44,7 +44,7 @@ static bool
 kv_answers(const struct model_ops *m, const struct tree *answer)
 {
     return m != &model_kv &&
-           (answer->kind == TREE_STRING ||
+           (answer->kind == TREE_STRING || answer->kind == TREE_INT ||
             (answer->kind == TREE_NIL && m == &model_kv_before));
 }
 
