@@ -49,6 +49,7 @@ enum {
 };
 
 struct guess {
+    struct record_file file;
     char names[GUESS_FUNCTIONS_MAX][GUESS_NAME_MAX];
     unsigned count, records, looks;
     bool invoked, stopped;
@@ -225,7 +226,7 @@ guess_add(void *arg, const struct record *r, struct error *err)
     struct guess *g = arg;
     unsigned i = 0;
 
-    if (g->records++ == GUESS_RECORDS_MAX) {
+    if (g->records++ == GUESS_RECORDS_MAX || g->file.model != NULL) {
         g->stopped = true;
         return error_set(err, ERROR_CONFIG, "enough");
     }
@@ -383,21 +384,21 @@ model_guess(const char *path, const struct analyzer_options *o,
 {
     CLEANUP_FREE struct guess *g = xcalloc(1, sizeof(*g));
     const struct format_ops *format = NULL;
-    struct record_file file = {.ignore = o->ignore};
     const char *names;
     unsigned count;
 
-    if (format_read(path, o->from, &format, &file, guess_add, g, err) < 0 &&
+    g->file.ignore = o->ignore;
+    if (format_read(path, o->from, &format, &g->file, guess_add, g, err) < 0 &&
         !g->stopped)
         return -1;
-    names = file.model != NULL ? file.model : guess_models(g);
+    names = g->file.model != NULL ? g->file.model : guess_models(g);
     if (names == NULL)
         names = guess_plain(g);
     count = names == NULL ? 0 : guess_split(names, ret);
     if (count == 0 && format->model != NULL)
         count = guess_split(format->model, ret);
     /* A lock with a time to live may pass to another owner unreleased. */
-    if (count > 0 && count < MODEL_GUESSES_MAX && file.model == NULL &&
+    if (count > 0 && count < MODEL_GUESSES_MAX && g->file.model == NULL &&
         (g->looks & LOOK_TTL) != 0 &&
         (ret[0] == &model_mutex || ret[0] == &model_fenced_lock))
         ret[count++] = &model_lease;

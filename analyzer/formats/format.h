@@ -124,8 +124,8 @@ int format_open_ours(const char *path, const struct format_ops **ret_format,
 
 /*
  * Reads 'path' with the format named 'from', or, if NULL, the surest one.
- * *ret_format is what read it.  It and *ret (whose 'ignore' is asked) are also
- * set when reading ended with -1, once the format was known.
+ * *ret_format is what read it.  It and *ret (whose 'ignore' is asked) are set
+ * once the format is known: the sink may look at them, also after a -1.
  */
 int format_read(const char *path, const char *from,
                 const struct format_ops **ret_format, struct record_file *ret,

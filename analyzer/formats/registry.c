@@ -163,9 +163,7 @@ format_read(const char *path, const char *from,
 {
     CLEANUP(input_close_p) struct input *in = NULL;
     const struct format_ops *format, *seen;
-    struct record_file file = {.ignore = ret->ignore, .by_time = ret->by_time};
-    struct delivery d = {.path = path, .file = &file, .sink = sink, .arg = arg};
-    int status;
+    struct delivery d = {.path = path, .file = ret, .sink = sink, .arg = arg};
 
     if (from != NULL && format_find(from) == NULL)
         return error_set(err, ERROR_CONFIG, "there is no format '%s'", from);
@@ -176,8 +174,7 @@ format_read(const char *path, const char *from,
     if (format == NULL ||
         (from != NULL && format_look(in, format, &seen, err) < 0))
         return -1;
-    status = format->read(in, &file, deliver, &d, err);
     *ret_format = format;
-    *ret = file;
-    return status;
+    *ret = (struct record_file){.ignore = ret->ignore, .by_time = ret->by_time};
+    return format->read(in, ret, deliver, &d, err);
 }
