@@ -10,12 +10,11 @@
  *   queue, stack,   each value has a life of its own; taking all calls of a
  *   set             value away leaves the order of the others (linearizability-
  *                   preserving values, Lee and Mathur, OOPSLA 2025)
- *   appended texts  behind a piece that no firm call saw, none sees anything
- *                   until the next put: that piece can go, with what may have
- *                   followed it
- *   leases, holds,  an order stays one when a lease or a hold is struck out
- *   debits          with all that was done to it; a refusal needs whoever is
- *                   at its places (model_stake)
+ *   appended texts  if no firm call read a piece, no firm call reads between
+ *                   that piece and the next put, so the piece is left out
+ *   leases, holds,  an order stays valid without a lease or a hold and all
+ *   debits          calls on it; a refusal needs the calls that hold its
+ *                   resources (model_stake)
  *
  * For all other models everything is relevant.
  *

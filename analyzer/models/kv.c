@@ -38,8 +38,7 @@ kv_elements(struct calls *c, const struct tree *value)
     return model_words_list(c, &w);
 }
 
-/* Whether the answer of an append is the key's text; after it that is not nil.
- */
+/* Whether an append answers the key's text.  Nil is the empty text before. */
 static bool
 kv_answers(const struct model_ops *m, const struct tree *answer)
 {

@@ -432,9 +432,9 @@ model_initial_int(struct calls *c, const char *text, uint32_t *ret,
 /* ---- what answers tell ---- */
 
 /*
- * A Bloom filter of a word for each hash, which has four bits in each of two.
- * It must err far less often than once in as many calls as are open: each of
- * them is tried behind a state that seems to be seen.
+ * A Bloom filter: a hash sets four bits in each of two words.  False positives
+ * must be very rare, because the search tries every open call after a state
+ * that the filter has.
  */
 #define SEEN_WORDS 2
 
