@@ -1,4 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
 # What releases promised and wrote, against this build.
 TESTS += %D%/still-works
-EXTRA_DIST += %D%/still-works %D%/59e6642
+EXTRA_DIST += %D%/still-works %D%/59e6642 %D%/17d1fde
