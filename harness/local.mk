@@ -1,18 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 noinst_LIBRARIES += libordeal-driver.a libordeal-yaml.a
-libordeal_yaml_a_SOURCES = %D%/yaml.c %D%/yaml.h
+libordeal_yaml_a_SOURCES = %D%/base/yaml.c %D%/base/yaml.h
 libordeal_yaml_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(YAML_CFLAGS)
 ORDEAL_YAML_LIBS = libordeal-yaml.a $(YAML_LIBS)
 libordeal_driver_a_SOURCES = \
-	%D%/clusters.c %D%/clusters.h \
-	%D%/control.c %D%/control.h \
-	%D%/crash-moments.c %D%/crash-moments.h \
-	%D%/digests.c %D%/digests.h \
-	%D%/run-shell.c %D%/run-shell.h \
-	%D%/crash-states.c %D%/crash-states.h \
-	%D%/deploy.c %D%/deploy.h \
-	%D%/expectation.c %D%/expectation.h \
-	%D%/failure.c %D%/failure.h \
+	%D%/deployment/clusters.c %D%/deployment/clusters.h \
+	%D%/deployment/control.c %D%/deployment/control.h \
+	%D%/crash-states/crash-moments.c %D%/crash-states/crash-moments.h \
+	%D%/deployment/digests.c %D%/deployment/digests.h \
+	%D%/run/run-shell.c %D%/run/run-shell.h \
+	%D%/crash-states/crash-states.c %D%/crash-states/crash-states.h \
+	%D%/deployment/deploy.c %D%/deployment/deploy.h \
+	%D%/scenario/expectation.c %D%/scenario/expectation.h \
+	%D%/scenario/failure.c %D%/scenario/failure.h \
 	%D%/gate/build-id.c %D%/gate/build-id.h \
 	%D%/gate/claims.c %D%/gate/claims.h \
 	%D%/gate/gate.c %D%/gate/gate.h \
@@ -24,34 +24,34 @@ libordeal_driver_a_SOURCES = \
 	%D%/gate/verdict.c %D%/gate/verdict.h \
 	%D%/gate/work-dir.c %D%/gate/work-dir.h \
 	%D%/gate/test-results.c %D%/gate/test-results.h \
-	%D%/history-tool.c %D%/history-tool.h \
-	%D%/keeper.c %D%/keeper.h \
-	%D%/latency.c %D%/latency.h \
-	%D%/live-judge.c %D%/live-judge.h \
-	%D%/load.c %D%/load.h \
-	%D%/loss.c %D%/loss.h \
-	%D%/options.c %D%/options.h \
-	%D%/output.c %D%/output.h \
-	%D%/parts.c %D%/parts.h \
-	%D%/paths.c %D%/paths.h \
-	%D%/progress.c %D%/progress.h \
-	%D%/readiness.c %D%/readiness.h \
-	%D%/node-logs.c %D%/node-logs.h \
-	%D%/recover.c \
-	%D%/run.c %D%/run.h \
-	%D%/run-cluster.c \
-	%D%/run-exits.c \
-	%D%/run-failure.c \
-	%D%/run-internal.h \
-	%D%/run-live.c \
-	%D%/run-load.c \
-	%D%/run-settle.c \
-	%D%/run-network.c \
-	%D%/run-report.c \
-	%D%/run-session.c \
-	%D%/run-stop.c \
-	%D%/scenario-compose.c %D%/scenario-compose.h \
-	%D%/scenario.c %D%/scenario.h \
+	analyzer/cli/history-tool.c analyzer/cli/history-tool.h \
+	%D%/deployment/keeper.c %D%/deployment/keeper.h \
+	%D%/load/latency.c %D%/load/latency.h \
+	%D%/run/live-judge.c %D%/run/live-judge.h \
+	%D%/load/load.c %D%/load/load.h \
+	%D%/deployment/loss.c %D%/deployment/loss.h \
+	%D%/base/options.c %D%/base/options.h \
+	%D%/base/output.c %D%/base/output.h \
+	%D%/run/parts.c %D%/run/parts.h \
+	%D%/base/paths.c %D%/base/paths.h \
+	%D%/run/progress.c %D%/run/progress.h \
+	%D%/deployment/readiness.c %D%/deployment/readiness.h \
+	%D%/deployment/node-logs.c %D%/deployment/node-logs.h \
+	%D%/run/recover.c \
+	%D%/run/run.c %D%/run/run.h \
+	%D%/run/run-cluster.c \
+	%D%/run/run-exits.c \
+	%D%/run/run-failure.c \
+	%D%/run/run-internal.h \
+	%D%/run/run-live.c \
+	%D%/run/run-load.c \
+	%D%/run/run-settle.c \
+	%D%/run/run-network.c \
+	%D%/run/run-report.c \
+	%D%/run/run-session.c \
+	%D%/run/run-stop.c \
+	%D%/scenario/scenario-compose.c %D%/scenario/scenario-compose.h \
+	%D%/scenario/scenario.c %D%/scenario/scenario.h \
 	%D%/shrink/odds.c %D%/shrink/odds.h \
 	%D%/shrink/repeat.c %D%/shrink/repeat.h \
 	%D%/shrink/search.c %D%/shrink/search.h \
@@ -59,41 +59,41 @@ libordeal_driver_a_SOURCES = \
 	%D%/shrink/smaller.c %D%/shrink/smaller.h \
 	%D%/shrink/state.c %D%/shrink/state.h \
 	%D%/shrink/tell.c %D%/shrink/tell.h \
-	%D%/signals.c %D%/signals.h \
-	%D%/system-judge.c %D%/system-judge.h \
-	%D%/site.c %D%/site.h
+	%D%/base/signals.c %D%/base/signals.h \
+	%D%/run/system-judge.c %D%/run/system-judge.h \
+	%D%/deployment/site.c %D%/deployment/site.h
 libordeal_driver_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(YAML_CFLAGS) \
 	-DORDEAL_DATADIR='"$(pkgdatadir)"' -DORDEAL_BINDIR='"$(bindir)"'
 
 bin_PROGRAMS += ordeal
 ordeal_SOURCES = \
-	%D%/cmd-ask.c \
-	%D%/cmd-check.c \
-	%D%/cmd-cluster.c \
-	%D%/cmd-crash-states.c \
-	%D%/cmd-dial.c \
-	%D%/cmd-doctor.c \
-	%D%/cmd-fault.c \
-	%D%/cmd-gate.c \
-	%D%/cmd-history.c \
-	%D%/cmd-image.c \
-	%D%/cmd-kubevirt.c \
-	%D%/cmd-load.c \
-	%D%/cmd-logs.c \
-	%D%/cmd-node.c \
-	%D%/cmd-plan.c \
-	%D%/cmd-recover.c \
-	%D%/cmd-report.c \
-	%D%/cmd-run.c \
-	%D%/cmd-runs.c \
-	%D%/cmd-serve.c \
-	%D%/cmd-shell.c \
-	%D%/cmd-shrink.c \
-	%D%/cmd-system.c \
-	%D%/cmd-watch.c \
-	%D%/commands.h \
-	%D%/complete.c %D%/complete.h \
-	%D%/main.c
+	%D%/cli/cmd-ask.c \
+	%D%/cli/cmd-check.c \
+	%D%/cli/cmd-cluster.c \
+	%D%/cli/cmd-crash-states.c \
+	%D%/cli/cmd-dial.c \
+	%D%/cli/cmd-doctor.c \
+	%D%/cli/cmd-fault.c \
+	%D%/cli/cmd-gate.c \
+	%D%/cli/cmd-history.c \
+	%D%/cli/cmd-image.c \
+	%D%/cli/cmd-kubevirt.c \
+	%D%/cli/cmd-load.c \
+	%D%/cli/cmd-logs.c \
+	%D%/cli/cmd-node.c \
+	%D%/cli/cmd-plan.c \
+	%D%/cli/cmd-recover.c \
+	%D%/cli/cmd-report.c \
+	%D%/cli/cmd-run.c \
+	%D%/cli/cmd-runs.c \
+	%D%/cli/cmd-serve.c \
+	%D%/cli/cmd-shell.c \
+	%D%/cli/cmd-shrink.c \
+	%D%/cli/cmd-system.c \
+	%D%/cli/cmd-watch.c \
+	%D%/cli/commands.h \
+	%D%/cli/complete.c %D%/cli/complete.h \
+	%D%/cli/main.c
 ordeal_CPPFLAGS = $(libordeal_driver_a_CPPFLAGS) $(EDIT_CFLAGS)
 ordeal_LDADD = $(EDIT_LIBS) libordeal-driver.a $(ORDEAL_SERVE_LIBS) $(ORDEAL_NEMESIS_LIBS) \
 	$(ORDEAL_WORKLOADS_LIBS) $(ORDEAL_SYSTEMS_LIBS) $(ORDEAL_PROVIDER_LIBS) \
@@ -244,9 +244,9 @@ zshdir = $(datadir)/zsh/site-functions
 install-data-local:
 	$(MKDIR_P) '$(DESTDIR)$(completiondir)' '$(DESTDIR)$(zshdir)'
 	for name in ordeal ordeal-check; do \
-		$(INSTALL_DATA) '$(srcdir)/harness/completion.bash' \
+		$(INSTALL_DATA) '$(srcdir)/harness/cli/completion.bash' \
 			"$(DESTDIR)$(completiondir)/$$name" && \
-		$(INSTALL_DATA) '$(srcdir)/harness/completion.zsh' \
+		$(INSTALL_DATA) '$(srcdir)/harness/cli/completion.zsh' \
 			"$(DESTDIR)$(zshdir)/_$$name" || exit; \
 	done
 	for dir in docs docs/ci docs/dev docs/schemas; do \
@@ -261,7 +261,7 @@ uninstall-local:
 		rm -f "$(DESTDIR)$(completiondir)/$$name" \
 			"$(DESTDIR)$(zshdir)/_$$name"; \
 	done
-EXTRA_DIST += docs/SHRINK.md harness/completion.bash harness/completion.zsh docs/man-pages debian/changelog \
+EXTRA_DIST += docs/SHRINK.md harness/cli/completion.bash harness/cli/completion.zsh docs/man-pages debian/changelog \
 	debian/control debian/copyright debian/ordeal-check.install \
 	debian/ordeal.install \
 	debian/ordeal.lintian-overrides debian/rules debian/source/format

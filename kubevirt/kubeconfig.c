@@ -17,7 +17,7 @@
 #include "harness/base/arena.h"
 #include "harness/base/buf.h"
 #include "harness/base/file.h"
-#include "harness/yaml.h"
+#include "harness/base/yaml.h"
 #include "kubevirt/kubeconfig.h"
 
 #define KUBECONFIG_FILE_BYTES_MAX (8u << 20)

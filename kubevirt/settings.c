@@ -5,7 +5,7 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/params.h"
-#include "harness/yaml.h"
+#include "harness/base/yaml.h"
 #include "kubevirt/settings.h"
 
 static int

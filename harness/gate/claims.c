@@ -9,11 +9,11 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/file.h"
+#include "harness/base/paths.h"
+#include "harness/base/yaml.h"
 #include "harness/gate/claims.h"
 #include "harness/gate/state.h"
 #include "harness/gate/test-results.h"
-#include "harness/paths.h"
-#include "harness/yaml.h"
 
 /* What there is for one claim at one level. */
 struct claim_level {

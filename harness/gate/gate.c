@@ -28,7 +28,7 @@
 #include "harness/gate/table.h"
 #include "harness/gate/verdict.h"
 #include "harness/gate/work-dir.h"
-#include "harness/run.h"
+#include "harness/run/run.h"
 #include "systems/system.h"
 
 /* Every claim of a large suite, with all it says. */

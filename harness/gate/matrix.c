@@ -5,11 +5,11 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/clock.h"
-#include "harness/expectation.h"
+#include "harness/deployment/readiness.h"
 #include "harness/gate/matrix.h"
-#include "harness/parts.h"
-#include "harness/readiness.h"
-#include "harness/scenario.h"
+#include "harness/run/parts.h"
+#include "harness/scenario/expectation.h"
+#include "harness/scenario/scenario.h"
 #include "nemesis/schedule.h"
 #include "workloads/workload.h"
 

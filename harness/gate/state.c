@@ -10,9 +10,9 @@
 #include "harness/base/clock.h"
 #include "harness/base/file.h"
 #include "harness/base/rng.h"
-#include "harness/expectation.h"
-#include "harness/failure.h"
 #include "harness/gate/state.h"
+#include "harness/scenario/expectation.h"
+#include "harness/scenario/failure.h"
 
 static json_t *
 gate_row_new(const struct matrix_row *row, size_t number)

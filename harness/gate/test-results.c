@@ -6,10 +6,10 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/file.h"
+#include "harness/base/paths.h"
 #include "harness/base/self.h"
 #include "harness/gate/build-id.h"
 #include "harness/gate/test-results.h"
-#include "harness/paths.h"
 
 #define TEST_RESULTS_SCHEMA 2
 #define TEST_RESULTS_TRS_BYTES_MAX (1u << 20)

@@ -19,16 +19,16 @@
 #include "harness/base/print.h"
 #include "harness/base/rng.h"
 #include "harness/base/self.h"
+#include "harness/base/signals.h"
 #include "harness/gate/lane.h"
 #include "harness/gate/work-dir.h"
-#include "harness/run.h"
+#include "harness/run/run.h"
 #include "harness/shrink/repeat.h"
 #include "harness/shrink/search.h"
 #include "harness/shrink/shrink.h"
 #include "harness/shrink/smaller.h"
 #include "harness/shrink/state.h"
 #include "harness/shrink/tell.h"
-#include "harness/signals.h"
 
 #define SHRINK_POLL_NS (50 * NS_PER_MS)
 /* A run that was asked to end still heals, sweeps, collects and judges. */

@@ -10,10 +10,10 @@
 #include "harness/base/clock.h"
 #include "harness/base/file.h"
 #include "harness/base/rng.h"
+#include "harness/base/yaml.h"
 #include "harness/shrink/repeat.h"
 #include "harness/shrink/smaller.h"
 #include "harness/shrink/state.h"
-#include "harness/yaml.h"
 #include "nemesis/schedule.h"
 
 static json_t *

@@ -73,7 +73,7 @@ check 'and their words' completes 'shape=one_way shape=one shape=one-way' fault 
 check 'workloads' completes 'lock locked_register' load lock
 check 'what bash asks' bash -c '
     PATH=$ORDEAL_BUILDDIR:$PATH
-    . "$ORDEAL_SRCDIR/harness/completion.bash"
+    . "$ORDEAL_SRCDIR/harness/cli/completion.bash"
     COMP_WORDS=(ordeal fault inj) COMP_CWORD=2
     _ordeal 2>/dev/null
     [ "${COMPREPLY[*]}" = inject ]'
@@ -83,7 +83,7 @@ completes_in_zsh() {
         compadd() { shift ${@[(i)--]}; print -rn -- "$@ "; (( $# )) }
         _files() { print -rn files }
         words=("${(@s: :)1}") CURRENT=${#words}
-        . "$ORDEAL_SRCDIR/harness/completion.zsh"' - "$1")
+        . "$ORDEAL_SRCDIR/harness/cli/completion.zsh"' - "$1")
     [ "$(echo "$found" | xargs)" = "$2" ] || { echo "$found" && false; }
 }
 if command -v zsh >/dev/null; then

@@ -18,8 +18,8 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/file.h"
-#include "harness/deploy.h"
-#include "harness/site.h"
+#include "harness/deployment/deploy.h"
+#include "harness/deployment/site.h"
 #include "nemesis/nemesis.h"
 #include "tests/lib/tap.h"
 

@@ -6,7 +6,7 @@
  */
 #include "config.h"
 
-#include "harness/load.h"
+#include "harness/load/load.h"
 #include "harness/provider/forwards.h"
 #include "systems/replica/replica.h"
 #include "tests/lib/tap.h"

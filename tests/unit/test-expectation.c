@@ -4,8 +4,8 @@
 
 #include <string.h>
 
-#include "harness/expectation.h"
-#include "harness/scenario.h"
+#include "harness/scenario/expectation.h"
+#include "harness/scenario/scenario.h"
 #include "replica/bugs.h"
 #include "systems/replica/replica.h"
 #include "tests/lib/tap.h"

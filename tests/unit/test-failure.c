@@ -7,9 +7,9 @@
 
 #include <string.h>
 
-#include "harness/failure.h"
 #include "harness/gate/matrix.h"
-#include "harness/scenario.h"
+#include "harness/scenario/failure.h"
+#include "harness/scenario/scenario.h"
 #include "tests/lib/tap.h"
 
 static const struct failure_node nodes[] = {

@@ -4,8 +4,8 @@
 
 #include <fcntl.h>
 
+#include "analyzer/cli/history-tool.h"
 #include "harness/base/file.h"
-#include "harness/history-tool.h"
 #include "tests/lib/random-event.h"
 #include "tests/lib/tap.h"
 

@@ -8,7 +8,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "harness/load.h"
+#include "harness/load/load.h"
 #include "tests/lib/fake-system.h"
 #include "tests/lib/tap.h"
 

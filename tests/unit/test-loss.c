@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "harness/base/clock.h"
-#include "harness/loss.h"
+#include "harness/deployment/loss.h"
 #include "tests/lib/tap.h"
 
 #define NODES 3

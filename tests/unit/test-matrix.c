@@ -11,7 +11,7 @@
 #include "harness/base/file.h"
 #include "harness/gate/matrix.h"
 #include "harness/gate/state.h"
-#include "harness/scenario.h"
+#include "harness/scenario/scenario.h"
 #include "nemesis/schedule.h"
 #include "tests/lib/tap.h"
 #include "workloads/workload.h"

@@ -3,7 +3,7 @@
 
 #include "harness/base/cleanup.h"
 #include "harness/base/clock.h"
-#include "harness/options.h"
+#include "harness/base/options.h"
 #include "tests/lib/tap.h"
 
 static const struct command command = {

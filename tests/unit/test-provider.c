@@ -15,7 +15,7 @@
 #include "harness/base/file.h"
 #include "harness/base/orphans.h"
 #include "harness/base/process.h"
-#include "harness/clusters.h"
+#include "harness/deployment/clusters.h"
 #include "harness/provider/accelerator.h"
 #include "harness/provider/cluster.h"
 #include "harness/provider/domain-xml.h"

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "harness/readiness.h"
+#include "harness/deployment/readiness.h"
 #include "tests/lib/tap.h"
 
 static struct {

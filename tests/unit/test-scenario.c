@@ -5,8 +5,8 @@
 
 #include "harness/base/clock.h"
 #include "harness/base/file.h"
-#include "harness/scenario.h"
-#include "harness/yaml.h"
+#include "harness/base/yaml.h"
+#include "harness/scenario/scenario.h"
 #include "tests/lib/tap.h"
 
 /* Loads 'text' as a scenario file. */

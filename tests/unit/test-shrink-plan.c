@@ -8,9 +8,9 @@
 #include "harness/base/arena.h"
 #include "harness/base/clock.h"
 #include "harness/base/rng.h"
-#include "harness/scenario.h"
+#include "harness/base/yaml.h"
+#include "harness/scenario/scenario.h"
 #include "harness/shrink/smaller.h"
-#include "harness/yaml.h"
 #include "nemesis/schedule.h"
 #include "tests/lib/tap.h"
 

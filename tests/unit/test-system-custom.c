@@ -5,7 +5,7 @@
  */
 #include "config.h"
 
-#include "harness/scenario.h"
+#include "harness/scenario/scenario.h"
 #include "tests/lib/scripted-node.h"
 
 /* A scenario that ships, with that system under it. */

@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * One operation by hand, as a client of the cluster of 'ordeal up'.  The
+ * process that holds it asks, and records it (harness/run/run-session.c).
+ */
+#include "config.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "artifacts/status.h"
+#include "harness/base/arena.h"
+#include "harness/base/print.h"
+#include "harness/cli/commands.h"
+#include "harness/deployment/clusters.h"
+#include "harness/deployment/control.h"
+
+/* Beyond what a verdict's statuses say: an answer is no verdict. */
+#define ASK_EXIT_REFUSED 1
+#define ASK_EXIT_UNKNOWN 2
+
+#define ASK_KEYS                                                               \
+    "For clusters whose clients have keys: 'ordeal up etcd', or 'ordeal up "   \
+    "--workload\nblock_register'. Keys are numbers from 0, values numbers.\n"
+
+#define ASK_DETAILS                                                            \
+    "The history has it like any other, and the verdict of 'ordeal finish' "   \
+    "counts it. Exit\nstatus: 0 answered, 1 it certainly did not happen, 2 "   \
+    "it may have happened or not."
+
+static int
+ask_status(const json_t *answer)
+{
+    const char *outcome = json_string_value(json_object_get(answer, "outcome"));
+
+    return strcmp(outcome, "ok") == 0     ? 0
+           : strcmp(outcome, "fail") == 0 ? ASK_EXIT_REFUSED
+                                          : ASK_EXIT_UNKNOWN;
+}
+
+/* For people; of 'get' the value alone goes to standard output. */
+static void
+ask_print(const struct command *self, const json_t *answer)
+{
+    const char *node = json_string_value(json_object_get(answer, "node"));
+    const json_t *result = json_object_get(answer, "result");
+    const json_t *value = json_object_get(result, "value");
+    double ms = json_number_value(json_object_get(answer, "ms"));
+    int status = ask_status(answer);
+    CLEANUP_FREE char *text =
+        json_dumps(self == &command_get && value != NULL ? value : result,
+                   JSON_COMPACT | JSON_ENCODE_ANY);
+
+    if (status != 0)
+        fprintf(stderr, "ordeal %s: %s: %s (%s, %.1f ms)\n", self->name,
+                status == ASK_EXIT_REFUSED ? "refused" : "no answer",
+                json_string_value(json_object_get(answer, "error")), node, ms);
+    else if (self == &command_get)
+        printf("%s\n", value == NULL ? "null" : text);
+    else
+        printf("ok (%s, %.1f ms)%s%s\n", node, ms,
+               json_object_size(result) == 0 ? "" : " ",
+               json_object_size(result) == 0 ? "" : text);
+}
+
+/* What words and parameters stand for; takes nothing. */
+static json_t *
+ask_request(const struct command *self, char **words, int count,
+            const char *node, struct error *err)
+{
+    const char *const keys[] = {"key", "value"};
+    int fixed = self == &command_put ? 2 : 1;
+    json_t *args = json_object(), *request;
+
+    for (int i = 0; self != &command_ask && i < fixed; i++) {
+        json_t *value = json_loads(words[i], JSON_DECODE_ANY, NULL);
+
+        json_object_set_new(args, keys[i],
+                            value != NULL ? value : json_string(words[i]));
+    }
+    if (command_params(words + fixed, count - fixed, args, err) < 0) {
+        json_decref(args);
+        return NULL;
+    }
+    request =
+        json_pack("{s:s, s:s, s:o}", "do", "ask", "function",
+                  self == &command_ask ? words[0] : self->name, "args", args);
+    if (node != NULL)
+        json_object_set_new(request, "node", json_string(node));
+    return request;
+}
+
+static int
+ask_main(const struct command *self, int argc, char **argv)
+{
+    const char *cluster = NULL, *node = NULL;
+    bool as_json = false;
+    const struct option_spec specs[] = {
+        {"node", 'n', OPTION_STRING, &node, "NODE",
+         "ask this node, once (default: where clients ask, until it answers)"},
+        COMMAND_CLUSTER_OPTION(&cluster),
+        {"format", 0, OPTION_FORMAT, &as_json, "text|json", "how to print"},
+    };
+    char dir[RUNTIME_DIR_SIZE];
+    struct error err = {0};
+    json_auto_t *request = NULL, *answer = NULL;
+    int count, exit_status;
+
+    if (options_parse(self, specs, ARRAY_LEN(specs), false, argc, argv, &count,
+                      &exit_status) != OPTIONS_OK)
+        return exit_status;
+    if (count < (self == &command_put ? 2 : 1))
+        return usage_error(self, "it needs %s", self->synopsis);
+    request = ask_request(self, argv, count, node, &err);
+    if (request != NULL && clusters_choose(cluster, dir, &err) == 0)
+        answer = control_ask(dir, request, NULL, &err);
+    if (answer == NULL)
+        return command_failed(self, &err);
+    if (as_json)
+        print_json(stdout, answer);
+    else
+        ask_print(self, answer);
+    return ask_status(answer);
+}
+
+const struct command command_put = {
+    .name = "put",
+    .synopsis = "KEY VALUE [options]",
+    .summary = "write a value, as a client of the cluster of 'up'",
+    .details = ASK_KEYS ASK_DETAILS,
+    .run = ask_main,
+};
+
+const struct command command_get = {
+    .name = "get",
+    .synopsis = "KEY [claim=any] [options]",
+    .summary = "read a value, as a client of the cluster of 'up'",
+    .details =
+        ASK_KEYS ASK_DETAILS "\nWith claim=any a node says what it has, where "
+                             "the system offers that.",
+    .run = ask_main,
+};
+
+const struct command command_ask = {
+    .name = "ask",
+    .synopsis = "FUNCTION [KEY=VALUE...] [options]",
+    .summary = "any other operation of such a client",
+    .details = "The functions are those of the cluster's workload "
+               "(docs/WORKLOADS.md): 'ordeal ask\nreserve resource=3 holder=7 "
+               "ttl=20'. For an unknown one the command prints the "
+               "list.\n" ASK_DETAILS,
+    .run = ask_main,
+};

@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* 'ordeal crash-states': a power cut at one moment of a run, in every way. */
+#include "config.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "artifacts/status.h"
+#include "harness/base/print.h"
+#include "harness/cli/commands.h"
+#include "harness/crash-states/crash-states.h"
+#include "harness/provider/supervise.h"
+
+#define CRASH_STATES_DEFAULT 20
+#define CRASH_MOMENTS_MAX 10000
+
+struct crash_command {
+    const struct command *self;
+    struct crash_options o;
+    bool as_json;
+};
+
+static void
+crash_tell(void *ctx, const json_t *state)
+{
+    const struct crash_command *c = ctx;
+    const char *why = json_string_value(json_object_get(state, "why"));
+
+    if (c->as_json) {
+        print_json_line(stdout, state);
+    } else {
+        printf(
+            "at %.9fs, state %-3lld %s; lost: %lld changes of names and sizes, "
+            "%lld sectors\n",
+            (double)json_integer_value(json_object_get(state, "at_ns")) /
+                NS_PER_S,
+            (long long)json_integer_value(json_object_get(state, "state")),
+            json_string_value(json_object_get(state, "result")),
+            (long long)json_integer_value(
+                json_object_get(state, "lost_changes")),
+            (long long)json_integer_value(
+                json_object_get(state, "lost_sectors")));
+        if (why != NULL)
+            printf("          %s\n", why);
+    }
+    fflush(stdout);
+}
+
+static int
+crash_child(void *arg)
+{
+    struct crash_command *c = arg;
+    struct error err = {0};
+    bool bad = false;
+
+    if (crash_states(&c->o, &bad, &err) < 0)
+        return command_failed(c->self, &err);
+    if (!c->as_json && !bad)
+        printf("the system recovers from all of them\n");
+    return bad ? run_status_exit(STATUS_VIOLATION) : 0;
+}
+
+static int
+crash_main(const struct command *self, int argc, char **argv)
+{
+    struct crash_command c = {.self = self,
+                              .o = {.at_ns = -1,
+                                    .first = 1,
+                                    .count = CRASH_STATES_DEFAULT,
+                                    .tell = crash_tell,
+                                    .ctx = &c}};
+    uint64_t moments = 0;
+    const struct option_spec specs[] = {
+        {"at", 0, OPTION_DURATION, &c.o.at_ns, "TIME",
+         "when the power fails, since the start of the run (default: when the "
+         "last write was acknowledged)"},
+        {"moments", 0, OPTION_UINT, &moments, "NUMBER",
+         "instead of --at: this many moments of the run, each just before a "
+         "node flushed its writes"},
+        {"node", 0, OPTION_STRING, &c.o.node, "NODE",
+         "only this node loses power (default: all)"},
+        {"states", 'n', OPTION_UINT, &c.o.count, "NUMBER",
+         "how many to try for each moment (default: 20)"},
+        {"first", 0, OPTION_UINT, &c.o.first, "NUMBER",
+         "start with this one, to repeat it"},
+        {"format", 0, OPTION_FORMAT, &c.as_json, "text|json", "how to print"},
+    };
+    int count, exit_status;
+
+    if (options_parse(self, specs, ARRAY_LEN(specs), false, argc, argv, &count,
+                      &exit_status) != OPTIONS_OK)
+        return exit_status;
+    if (count != 1)
+        return usage_error(self, "which bundle?");
+    if (moments > CRASH_MOMENTS_MAX)
+        return usage_error(self, "--moments: at most %d", CRASH_MOMENTS_MAX);
+    if (moments > 0 && c.o.at_ns >= 0)
+        return usage_error(self, "--at and --moments exclude each other");
+    c.o.moments = (unsigned)moments;
+    c.o.bundle = argv[0];
+    return supervise_main(crash_child, &c);
+}
+
+const struct command command_crash_states = {
+    .name = "crash-states",
+    .synopsis = "BUNDLE [options]",
+    .summary = "start a system on every disk that a power cut may leave",
+    .details =
+        "For runs with --record-disks. Between two flushes a disk may have "
+        "any part of what was\nwritten; state 1 has none of it, state 2 all, "
+        "the others are drawn by their number.\nThe cluster is started on "
+        "each, read, and judged by what clients had been told. Ends\nwith the "
+        "first that does not recover: exit status 1.",
+    .run = crash_main,
+};

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* 'ordeal doctor': tests every hop a run needs, by doing it. */
+#include "config.h"
+
+#include <jansson.h>
+#include <stdio.h>
+
+#include "artifacts/status.h"
+#include "harness/base/cleanup.h"
+#include "harness/base/print.h"
+#include "harness/cli/commands.h"
+#include "harness/deployment/readiness.h"
+#include "harness/provider/supervise.h"
+
+struct doctor_options {
+    const struct command *self;
+    const char *provider;
+    bool quick, json;
+    json_t *rows;
+};
+
+static void
+doctor_tell(void *ctx, const char *name, const struct diagnosis *f)
+{
+    const struct doctor_options *o = ctx;
+
+    json_array_append_new(o->rows,
+                          json_pack("{s:s, s:b, s:s, s:s}", "check", name, "ok",
+                                    f->ok, "found", f->found, "fix", f->fix));
+    if (o->json)
+        return;
+    printf("%-4s %-12s %s\n", f->ok ? "ok" : "FAIL", name, f->found);
+    if (!f->ok)
+        printf("     %-12s fix: %s\n", "", f->fix);
+    fflush(stdout);
+}
+
+static int
+doctor_child(void *arg)
+{
+    struct doctor_options *o = arg;
+    struct error err = {0};
+    int good;
+
+    o->rows = json_array();
+    good = readiness_look(provider_find(o->provider), NULL, o->quick,
+                          doctor_tell, o, &err);
+    if (good < 0)
+        return command_failed(o->self, &err);
+    if (o->json)
+        print_json(stdout, o->rows);
+    else if (good)
+        printf("everything a run needs is here\n");
+    json_decref(o->rows);
+    return good ? 0 : EXIT_INFRA;
+}
+
+static int
+doctor_main(const struct command *self, int argc, char **argv)
+{
+    struct doctor_options o = {.self = self, .provider = PROVIDER_DEFAULT};
+    const struct option_spec specs[] = {
+        {"provider", 0, OPTION_STRING, &o.provider, "NAME",
+         "what makes the nodes (default: " PROVIDER_DEFAULT ")"},
+        {"quick", 'q', OPTION_FLAG, &o.quick, NULL, "start no machine"},
+        {"format", 0, OPTION_FORMAT, &o.json, "text|json", "how to print"},
+    };
+    int count, exit_status;
+
+    if (options_parse(self, specs, ARRAY_LEN(specs), false, argc, argv, &count,
+                      &exit_status) != OPTIONS_OK)
+        return exit_status;
+    if (count != 0)
+        return usage_error(self, "'%s': it takes no operand", argv[0]);
+    if (provider_find(o.provider) == NULL)
+        return usage_error(self, "--provider: no provider '%s'", o.provider);
+    return supervise_main(doctor_child, &o);
+}
+
+const struct command command_doctor = {
+    .name = "doctor",
+    .synopsis = "[options]",
+    .summary = "test every hop that this machine needs, with the fix for each",
+    .details = "Makes one node and runs a program on it. Exit status 0 when "
+               "all is well, 3 when\nsomething is missing.",
+    .run = doctor_main,
+};

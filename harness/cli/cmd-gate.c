@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* 'ordeal gate': a whole suite over lanes. */
+#include "config.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "harness/base/arena.h"
+#include "harness/base/output.h"
+#include "harness/base/rng.h"
+#include "harness/base/self.h"
+#include "harness/cli/commands.h"
+#include "harness/deployment/site.h"
+#include "harness/gate/claims.h"
+#include "harness/gate/gate.h"
+#include "harness/gate/matrix.h"
+#include "harness/gate/test-results.h"
+
+#define GATE_SUITE "release-gate"
+
+/* Zero, or the exit status for words that do not go together. */
+static int
+gate_check(const struct command *self, const struct gate_options *o, int count,
+           const char *tests, const char *write_tests)
+{
+    if (count > 1 || (count == 1 && o->resume != NULL))
+        return usage_error(self, "give one suite, or one gate to resume");
+    if (write_tests != NULL && tests == NULL)
+        return usage_error(
+            self, "--write-tests needs --tests, the tree that was tested");
+    if (o->only != NULL && o->resume != NULL)
+        return usage_error(self, "--resume goes on with its own rows: leave "
+                                 "out the suite and --only");
+    if (o->lanes < 1 || o->lanes > GATE_LANES_MAX)
+        return usage_error(self, "--lanes: from 1 to %d", GATE_LANES_MAX);
+    if (o->repeat < 1 || o->repeat > MATRIX_ROWS_MAX)
+        return usage_error(self, "--repeat: from 1 to %d", MATRIX_ROWS_MAX);
+    return 0;
+}
+
+static int
+gate_main(const struct command *self, int argc, char **argv)
+{
+    CLEANUP_FREE char *tree = self_build_tree();
+    const char *tests = tree, *write_tests = NULL;
+    struct gate_options o = {.lanes = 1,
+                             .repeat = 1,
+                             .seed = GATE_SEED_ANY,
+                             .provider = site_provider_wanted()};
+    const struct option_spec specs[] = {
+        {"lanes", 'l', OPTION_UINT, &o.lanes, "NUMBER",
+         "clusters at the same time (default: 1)"},
+        {"window", 'w', OPTION_DURATION, &o.window_ns, "DURATION",
+         "of every run; shortened windows are no evidence for a release"},
+        {"seed", 's', OPTION_UINT, &o.seed, "NUMBER",
+         "fixes the seeds of all runs (default: the suite's, or fresh)"},
+        {"repeat", 0, OPTION_UINT, &o.repeat, "NUMBER",
+         "the whole suite so often, with other seeds each time (default: 1)"},
+        {"only", 0, OPTION_STRING, &o.only, "PATTERN",
+         "only runs of such scenarios ('*-clock'); counts for no release"},
+        {"resume", 0, OPTION_STRING, &o.resume, "DIR|last",
+         "continue an interrupted gate"},
+        {"tests", 0, OPTION_STRING, &tests, "DIR|FILE",
+         "results of tests, for the claims: a build tree, or "
+         "the " TEST_RESULTS_FILE " of one (default: this program's tree)"},
+        {"write-tests", 0, OPTION_STRING, &write_tests, "FILE",
+         "only write the results of --tests to a file"},
+        {"system", 0, OPTION_STRING, &o.system, "NAME|FILE",
+         "of every run; FILE is a daemon of yours (docs/SYSTEMS.md)"},
+        {"provider", 0, OPTION_STRING, &o.provider, "NAME",
+         "of every run (default: their own)"},
+        {"output", 'o', OPTION_STRING, &o.output, "DIR",
+         "where bundles go (default: runs, or $ORDEAL_OUTPUT)"},
+        {"uri", 0, OPTION_STRING, &o.uri, "URI", PROVIDER_URI_HELP},
+        {"metrics", 0, OPTION_STRING, &o.metrics, "FILE",
+         "also write the metrics for Prometheus here"},
+        {"claims", 0, OPTION_FLAG, &o.claims, NULL,
+         "print each claim with what is not proven of it"},
+        {"quiet", 'q', OPTION_FLAG, &o.quiet, NULL, "no progress"},
+        {"format", 0, OPTION_FORMAT, &o.as_json, "text|json",
+         "how to print the result"},
+    };
+    enum run_status status = STATUS_INTERNAL;
+    const char *commit = getenv("ORDEAL_COMMIT"); /* the build knows it */
+    struct error err = {0};
+    json_t *results;
+    int count, exit_status, result;
+
+    if (options_parse(self, specs, ARRAY_LEN(specs), false, argc, argv, &count,
+                      &exit_status) != OPTIONS_OK)
+        return exit_status;
+    exit_status = gate_check(self, &o, count, tests, write_tests);
+    if (exit_status != 0)
+        return exit_status;
+    o.suite = count == 1 ? argv[0] : GATE_SUITE;
+    o.output = output_directory(o.output);
+    results = tests == NULL ? NULL : claims_tests(tests, commit, &err);
+    o.tests = results;
+    if (tests != NULL && results == NULL)
+        result = -1;
+    else if (write_tests != NULL)
+        result = test_results_write(write_tests, results, &err);
+    else
+        result = gate_run(&o, &status, &err);
+    json_decref(results);
+    if (result < 0)
+        return command_failed(self, &err);
+    return write_tests != NULL ? 0 : run_status_exit(status);
+}
+
+const struct command command_gate = {
+    .name = "gate",
+    .synopsis = "[SUITE] [--lanes N] [options]",
+    .summary = "run a whole suite over lanes: table, claims, one exit status",
+    .details =
+        "Without SUITE: " GATE_SUITE
+        ", the runs that a release needs ('ordeal plan SUITE' prints "
+        "them).\nEach run has machines and a process of its own; one that ends "
+        "as 'infra' is retried\nonce. Ctrl-C ends the runs under way; --resume "
+        "last goes on with those that are missing.\nThe exit status is that of "
+        "the worst row; a missing, blocked or shortened row makes a\nrelease "
+        "at best 'insufficient'.",
+    .run = gate_main,
+};

@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * 'ordeal logs': what one daemon wrote, from its node; or what all nodes say,
+ * from the file that the holder of the cluster writes
+ * (harness/deployment/node-logs.h).
+ */
+#include "config.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "artifacts/status.h"
+#include "harness/base/arena.h"
+#include "harness/base/clock.h"
+#include "harness/cli/commands.h"
+#include "harness/provider/cluster.h"
+#include "systems/system.h"
+
+#define LOGS_POLL_NS (100 * NS_PER_MS)
+
+struct logs_wish {
+    char **nodes; /* none: all */
+    int node_count;
+    double from_s; /* on the clock of the lines */
+};
+
+static bool
+logs_wanted(const struct logs_wish *w, const char *line)
+{
+    double at_s = 0;
+    char node[32] = "";
+
+    if (sscanf(line, " %lfs %31s", &at_s, node) != 2 || at_s < w->from_s)
+        return false;
+    for (int i = 0; i < w->node_count; i++)
+        if (strcmp(w->nodes[i], node) == 0)
+            return true;
+    return w->node_count == 0;
+}
+
+/* Up to the end; a line that is half written is for the next time. */
+static void
+logs_print_new(FILE *in, const struct logs_wish *w)
+{
+    CLEANUP_FREE char *line = NULL;
+    size_t size = 0;
+    ssize_t len;
+
+    while ((len = getline(&line, &size, in)) > 0) {
+        if (line[len - 1] != '\n') {
+            fseeko(in, -len, SEEK_CUR);
+            break;
+        }
+        if (logs_wanted(w, line))
+            fwrite(line, 1, (size_t)len, stdout);
+    }
+    clearerr(in);
+    fflush(stdout);
+}
+
+/* 'follow': until the cluster ends, or the reader of our output does. */
+static int
+logs_merged(const char *dir, struct logs_wish *w, int64_t since_ns, bool follow,
+            struct error *err)
+{
+    json_auto_t *state = command_state(dir, err);
+    const char *path = json_string_value(json_object_get(state, "logs"));
+    bool held = follow;
+    FILE *in;
+
+    if (state == NULL)
+        return -1;
+    in = fopen(path, "re");
+    if (in == NULL)
+        return error_errno(err, ERROR_ENVIRONMENT, errno, "%s", path);
+    if (since_ns > 0)
+        w->from_s = json_number_value(json_object_get(state, "seconds")) -
+                    (double)since_ns / (double)NS_PER_S;
+    do {
+        int pid;
+
+        held = held && runtime_dir_owner(dir, &pid) && !ferror(stdout);
+        logs_print_new(in, w);
+        if (held)
+            clock_sleep_ns(clock_monotonic(), LOGS_POLL_NS);
+    } while (held);
+    fclose(in);
+    return 0;
+}
+
+static int
+logs_main(const struct command *self, int argc, char **argv)
+{
+    const char *name = NULL;
+    int64_t since_ns = 0;
+    bool follow = false;
+    const struct option_spec specs[] = {
+        {"follow", 'f', OPTION_FLAG, &follow, NULL,
+         "go on, until the cluster ends"},
+        {"since", 's', OPTION_DURATION, &since_ns, "DURATION",
+         "only what came within this time, as 30s"},
+        COMMAND_CLUSTER_OPTION(&name),
+    };
+    struct logs_wish w = {.nodes = argv};
+    struct provider provider;
+    struct error err = {0};
+    int exit_status;
+
+    if (options_parse(self, specs, ARRAY_LEN(specs), false, argc, argv,
+                      &w.node_count, &exit_status) != OPTIONS_OK)
+        return exit_status;
+    if (command_attach(name, &provider, &err) < 0)
+        return command_failed(self, &err);
+    exit_status = 0;
+    for (int i = 0; i < w.node_count && exit_status == 0; i++)
+        if (cluster_node(&provider.cluster, argv[i]) == NULL)
+            exit_status = usage_error(self, "no node '%s'", argv[i]);
+    if (exit_status == 0 && w.node_count == 1 && !follow && since_ns == 0)
+        exit_status = command_become(self, &provider,
+                                     cluster_node(&provider.cluster, argv[0]),
+                                     "cat " SYSTEM_LOGS);
+    else if (exit_status == 0 && logs_merged(provider.cluster.runtime_dir, &w,
+                                             since_ns, follow, &err) < 0)
+        exit_status = command_failed(self, &err);
+    provider_close(&provider);
+    return exit_status;
+}
+
+const struct command command_logs = {
+    .name = "logs",
+    .synopsis = "[NODE...] [options]",
+    .summary = "the logs of all nodes, in order of arrival",
+    .details =
+        "For one node, without --follow and --since, its daemon's whole log. "
+        "Otherwise the lines\nof all nodes, or of those named, each with its "
+        "time on this host's clock since the\ncluster was made.",
+    .run = logs_main,
+};

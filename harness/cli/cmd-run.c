@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* 'ordeal run': one or more scenarios, one after the other. */
+#include "config.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "artifacts/bundle.h"
+#include "harness/base/arena.h"
+#include "harness/base/log.h"
+#include "harness/base/output.h"
+#include "harness/base/rng.h"
+#include "harness/cli/commands.h"
+#include "harness/deployment/site.h"
+#include "harness/provider/supervise.h"
+#include "harness/run/run.h"
+#include "harness/shrink/repeat.h"
+
+struct run_command {
+    const struct command *self;
+    struct run_options options;
+    char **scenarios;
+    int scenario_count;
+    uint64_t repeat; /* each so often */
+};
+
+/* What a run in a process of its own hands back, in memory that both have. */
+struct run_apart {
+    const struct run_options *options;
+    struct run_result result;
+    struct error err;
+    int returned;
+};
+
+static int
+run_apart_child(void *arg)
+{
+    struct run_apart *a = arg;
+
+    a->returned = run_scenario(a->options, &a->result, &a->err);
+    fflush(NULL);
+    _exit(0);
+}
+
+/*
+ * As run_scenario().  Each run loads the driver of virtual machines, and a
+ * process can load it only some twenty times.
+ */
+static int
+run_apart(const struct run_options *o, struct run_result *ret,
+          struct error *err)
+{
+    struct run_apart *a = mmap(NULL, sizeof(*a), PROT_READ | PROT_WRITE,
+                               MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    int returned;
+
+    if (a == MAP_FAILED)
+        return error_errno(err, ERROR_ENVIRONMENT, errno, "mmap");
+    a->options = o;
+    a->returned = -1;
+    error_set(&a->err, ERROR_ENVIRONMENT, "the run's process was killed");
+    fflush(NULL);
+    supervise_main(run_apart_child, a);
+    *ret = a->result;
+    *err = a->returned < 0 ? a->err : (struct error){0};
+    returned = a->returned;
+    munmap(a, sizeof(*a));
+    return returned;
+}
+
+/* The scenario so often as the command says; false: a signal ended it. */
+static bool
+run_command_repeat(struct run_command *c, enum run_status *worst,
+                   struct error *err)
+{
+    struct run_result result = {0};
+    struct repeat repeat;
+
+    repeat_init(&repeat);
+    for (uint64_t i = 0; i < c->repeat && !result.interrupted; i++) {
+        CLEANUP_FREE char *path = NULL;
+        json_t *manifest;
+
+        result = (struct run_result){0};
+        if ((c->repeat * (uint64_t)c->scenario_count > 1
+                 ? run_apart(&c->options, &result, err)
+                 : run_scenario(&c->options, &result, err)) < 0)
+            break;
+        *worst = run_status_worst(*worst, result.status);
+        path = xasprintf("%s/" BUNDLE_MANIFEST, result.bundle);
+        manifest = json_load_file(path, 0, NULL);
+        if (!result.interrupted)
+            repeat_add(&repeat, manifest);
+        json_decref(manifest);
+    }
+    if (c->repeat > 1)
+        repeat_print(&repeat, c->options.scenario, c->options.as_json);
+    repeat_release(&repeat);
+    return !result.interrupted;
+}
+
+/* The child of the reaping parent: all runs, the worst status wins. */
+static int
+run_command_child(void *arg)
+{
+    struct run_command *c = arg;
+    enum run_status worst = STATUS_PASSED;
+
+    for (int i = 0; i < c->scenario_count; i++) {
+        struct error err = {0};
+        bool go_on;
+
+        c->options.scenario = c->scenarios[i];
+        go_on = run_command_repeat(c, &worst, &err);
+        if (err.kind != ERROR_NONE)
+            return command_failed(c->self, &err);
+        if (!go_on)
+            break;
+    }
+    return run_status_exit(worst);
+}
+
+static int
+run_main(const struct command *self, int argc, char **argv)
+{
+    struct run_command c = {
+        .self = self, .repeat = 1, .options.provider = site_provider_wanted()};
+    struct run_options *o = &c.options;
+    const char *rate = NULL;
+    uint64_t seed = UINT64_MAX;
+    const struct option_spec specs[] = {
+        {"window", 'w', OPTION_DURATION, &o->window_ns, "DURATION",
+         "how long clients and faults run (60s, 15m, 2h)"},
+        {"seed", 's', OPTION_UINT, &seed, "NUMBER",
+         "fixes the fault plan and what clients ask (default: fresh)"},
+        {"plan", 'p', OPTION_STRING, &o->plan, "FILE",
+         "replay the faults of this plan.json at their offsets"},
+        {"nodes", 'n', OPTION_UINT, &o->node_count, "NUMBER", "how many"},
+        {"clients", 'c', OPTION_UINT, &o->client_count, "NUMBER",
+         "concurrent clients"},
+        {"rate", 'r', OPTION_STRING, &rate, "NUMBER",
+         "operations per second over all clients, 0: no limit"},
+        {"bug", 'b', OPTION_STRING, &o->bug, "NAME",
+         "plant a bug in the replicas (ordeal-replica --list-bugs)"},
+        {"system", 0, OPTION_STRING, &o->system, "NAME|FILE",
+         "instead of the scenario's; FILE is a daemon of yours "
+         "(docs/SYSTEMS.md)"},
+        {"provider", 0, OPTION_STRING, &o->provider, "NAME",
+         "instead of the scenario's; local: processes of this host, in "
+         "seconds (docs/PROVIDERS.md)"},
+        {"output", 'o', OPTION_STRING, &o->output, "DIR",
+         "where bundles go (default: runs, or $ORDEAL_OUTPUT)"},
+        {"uri", 0, OPTION_STRING, &o->uri, "URI", PROVIDER_URI_HELP},
+        {"quiet", 'q', OPTION_FLAG, &o->quiet, NULL, "no progress"},
+        {"format", 0, OPTION_FORMAT, &o->as_json, "text|json",
+         "how to print the verdict; json: one line at the start, one at the "
+         "end"},
+        {"repeat", 0, OPTION_UINT, &c.repeat, "NUMBER",
+         "run this many times and count each failure; with --seed the same "
+         "plan each time"},
+        {"record-disks", 0, OPTION_FLAG, &o->record_disks, NULL,
+         "record what local nodes write and flush, for 'ordeal crash-states'"},
+        {"stop-on-violation", 0, OPTION_FLAG, &o->stop, NULL,
+         "judge while clients work; at the first violation all nodes stand "
+         "still, with --keep until you have looked"},
+        {"keep-memory", 0, OPTION_FLAG, &o->keep_memory, NULL,
+         "with --stop-on-violation: also save the memory of virtual machines"},
+        {"keep", 'k', OPTION_FLAG, &o->keep, NULL,
+         "after the verdict keep the cluster up until Ctrl-C"},
+    };
+    char *end = NULL;
+    int exit_status;
+
+    if (options_parse(self, specs, ARRAY_LEN(specs), false, argc, argv,
+                      &c.scenario_count, &exit_status) != OPTIONS_OK)
+        return exit_status;
+    if (c.scenario_count == 0)
+        return usage_error(self, "which scenario? 'ordeal plan' lists them");
+    if (c.repeat < 1 || c.repeat > REPEAT_MAX)
+        return usage_error(self, "--repeat: from 1 to %d", REPEAT_MAX);
+    o->rate = rate == NULL ? -1 : strtod(rate, &end);
+    if (rate != NULL && (*end != '\0' || o->rate < 0 || end == rate))
+        return usage_error(self, "--rate: '%s' is not a number", rate);
+    o->seed_given = seed != UINT64_MAX;
+    o->seed = seed;
+    o->output = output_directory(o->output);
+    c.scenarios = argv;
+    return supervise_main(run_command_child, &c);
+}
+
+const struct command command_run = {
+    .name = "run",
+    .synopsis = "SCENARIO... [options]",
+    .summary = "run scenarios: machines, load, faults, verdict, bundle",
+    .details =
+        "A SCENARIO is the id of one that ships ('ordeal plan' lists them) or "
+        "a YAML file.\nProgress goes to standard error; the last lines on "
+        "standard output are the\nverdict and the bundle. Ctrl-C ends the load "
+        "early and still judges what there is\n(status 'insufficient'); a "
+        "second one goes straight to the end.",
+    .run = run_main,
+};

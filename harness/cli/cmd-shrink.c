@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* 'ordeal shrink': what of a failing run's faults its failure needs. */
+#include "config.h"
+
+#include "harness/base/clock.h"
+#include "harness/base/output.h"
+#include "harness/cli/commands.h"
+#include "harness/shrink/shrink.h"
+
+static int
+shrink_main(const struct command *self, int argc, char **argv)
+{
+    struct shrink_options o = {.lanes = 1, .budget_ns = 1800 * NS_PER_S};
+    const struct option_spec specs[] = {
+        {"budget", 0, OPTION_DURATION, &o.budget_ns, "DURATION",
+         "time limit, with the time before --resume (default: 30m)"},
+        {"lanes", 'l', OPTION_UINT, &o.lanes, "NUMBER",
+         "clusters at the same time (default: 1)"},
+        {"checker", 0, OPTION_STRING, &o.checker, "NAME",
+         "only a violation that this checker finds counts (default: each that "
+         "found one in the bundle)"},
+        {"resume", 0, OPTION_STRING, &o.resume, "DIR|last",
+         "continue an interrupted shrink"},
+        {"output", 'o', OPTION_STRING, &o.output, "DIR",
+         "where bundles go (default: runs, or $ORDEAL_OUTPUT)"},
+        {"uri", 0, OPTION_STRING, &o.uri, "URI", PROVIDER_URI_HELP},
+        {"quiet", 'q', OPTION_FLAG, &o.quiet, NULL, "no progress"},
+        {"format", 0, OPTION_FORMAT, &o.as_json, "text|json",
+         "how to print the report"},
+    };
+    enum run_status status = STATUS_INTERNAL;
+    struct error err = {0};
+    int count, exit_status;
+
+    if (options_parse(self, specs, ARRAY_LEN(specs), false, argc, argv, &count,
+                      &exit_status) != OPTIONS_OK)
+        return exit_status;
+    if (count + (o.resume != NULL) != 1)
+        return usage_error(self, "one bundle, or one shrink to resume");
+    if (o.lanes < 1 || o.lanes > SHRINK_LANES_MAX)
+        return usage_error(self, "--lanes: from 1 to %d", SHRINK_LANES_MAX);
+    o.bundle = argv[0];
+    o.output = output_directory(o.output);
+    if (shrink_run(&o, &status, &err) < 0)
+        return command_failed(self, &err);
+    return run_status_exit(status);
+}
+
+const struct command command_shrink = {
+    .name = "shrink",
+    .synopsis = "BUNDLE | --resume DIR|last [options]",
+    .summary = "find the few faults that a run's violation needs",
+    .details =
+        "Runs the scenario of BUNDLE again and again with fewer and shorter "
+        "faults, less time\nbetween them, fewer nodes and clients, and ends "
+        "with a scenario that shows the\nviolation by itself, and how often. A "
+        "failure is a chance: a smaller plan is given up\nonly after several "
+        "runs without it (docs/SHRINK.md). The exit status is 0 when the\n"
+        "violation is shrunk, 2 when it did not come back, 4 when time ran "
+        "out.",
+    .run = shrink_main,
+};

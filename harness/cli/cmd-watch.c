@@ -1,0 +1,273 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * 'ordeal watch': what runs, once a second.  On a terminal it is drawn on a
+ * screen of its own, which goes when the command ends; elsewhere a line tells
+ * each change.  Runs that have ended are told with their verdict.
+ */
+#include "config.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/ioctl.h>
+
+#include "artifacts/bundle.h"
+#include "artifacts/serve/index.h"
+#include "artifacts/watch.h"
+#include "harness/base/arena.h"
+#include "harness/base/output.h"
+#include "harness/base/print.h"
+#include "harness/base/signals.h"
+#include "harness/cli/commands.h"
+
+#define WATCH_RUNS_MAX 64u /* as many as a gate has lanes */
+#define WATCH_INTERVAL_NS NS_PER_S
+#define WATCH_POLL_NS (100 * NS_PER_MS)
+#define WATCH_TELL_NS (10 * NS_PER_S) /* without a change */
+
+struct watched {
+    char *bundle;
+    json_t *look;
+    int64_t told_ns;
+    char *told; /* phase and faults of the last line */
+};
+
+struct watching {
+    const char *dir;
+    struct runs_index *index; /* NULL: 'dir' is the one bundle */
+    struct watched runs[WATCH_RUNS_MAX];
+    unsigned count;
+    struct buf ended; /* lines of runs that have ended */
+    bool as_json, terminal, any;
+};
+
+/* ---- which ---- */
+
+static void
+watching_add(struct watching *w, const char *bundle)
+{
+    for (unsigned i = 0; i < w->count; i++)
+        if (strcmp(w->runs[i].bundle, bundle) == 0)
+            return;
+    if (w->count < WATCH_RUNS_MAX)
+        w->runs[w->count++] = (struct watched){.bundle = xstrdup(bundle)};
+    w->any = true;
+}
+
+static int
+watching_find(struct watching *w, struct error *err)
+{
+    sqlite3_stmt *row;
+
+    if (w->index == NULL)
+        return 0;
+    if (runs_index_refresh(w->index, err) < 0)
+        return -1;
+    row = runs_index_prepare(
+        w->index,
+        "SELECT path FROM run WHERE status = 'running' ORDER BY started, path",
+        NULL, 0);
+    while (sqlite3_step(row) == SQLITE_ROW) {
+        CLEANUP_FREE char *bundle =
+            xasprintf("%s/%s", w->dir, runs_index_text(row, 0));
+
+        watching_add(w, bundle);
+    }
+    sqlite3_finalize(row);
+    return 0;
+}
+
+/* ---- telling ---- */
+
+static void
+watching_size(unsigned *width, unsigned *height)
+{
+    struct winsize size;
+
+    *width = 80;
+    *height = 24;
+    if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0) {
+        *width = size.ws_col;
+        *height = size.ws_row;
+    }
+}
+
+/* The whole screen, in one write. */
+static void
+watching_draw(struct watching *w)
+{
+    unsigned width, height, lines = 0;
+    struct buf text, frame;
+
+    watching_size(&width, &height);
+    buf_init(&text, WATCH_BYTES_MAX);
+    buf_init(&frame, 2 * WATCH_BYTES_MAX);
+    if (w->count == 1)
+        watch_render(w->runs[0].look, width, height - 1, &text);
+    for (unsigned i = 0; i < w->count && w->count > 1; i++)
+        watch_render_line(w->runs[i].look, width, &text);
+    if (w->count == 0)
+        buf_printf(&text, "Nothing runs at the moment.\n\n%s",
+                   buf_text(&w->ended));
+    buf_puts(&frame, "\033[H");
+    for (const char *p = buf_text(&text); *p != '\0' && ++lines < height;) {
+        size_t len = strcspn(p, "\n");
+
+        buf_append(&frame, p, len);
+        buf_puts(&frame, "\033[K\n");
+        p += len + (p[len] == '\n');
+    }
+    buf_puts(&frame, "\033[J");
+    fputs(buf_text(&frame), stdout);
+    buf_release(&text);
+    buf_release(&frame);
+}
+
+/* A line when phase or faults changed, and at intervals. */
+static void
+watching_tell(struct watched *run)
+{
+    CLEANUP_FREE char *faults =
+        json_dumps(json_object_get(run->look, "faults"), JSON_COMPACT);
+    char *now = xasprintf(
+        "%s %s", json_string_value(json_object_get(run->look, "phase")),
+        faults);
+    int64_t now_ns = clock_now_ns(clock_monotonic());
+    struct buf line;
+
+    if (run->told != NULL && strcmp(run->told, now) == 0 &&
+        now_ns - run->told_ns < WATCH_TELL_NS) {
+        free(now);
+        return;
+    }
+    free(run->told);
+    run->told = now;
+    run->told_ns = now_ns;
+    buf_init(&line, WATCH_BYTES_MAX);
+    watch_render_line(run->look, UINT32_MAX, &line);
+    fputs(buf_text(&line), stdout);
+    buf_release(&line);
+}
+
+static void
+watching_forget(struct watching *w, unsigned i)
+{
+    struct watched *run = &w->runs[i];
+
+    json_decref(run->look);
+    free(run->bundle);
+    free(run->told);
+    memmove(run, run + 1, (--w->count - i) * sizeof(*run));
+}
+
+static void
+watching_end(struct watching *w, unsigned i)
+{
+    struct buf line;
+
+    buf_init(&line, WATCH_BYTES_MAX);
+    watch_render_line(w->runs[i].look, UINT32_MAX, &line);
+    if (w->terminal)
+        buf_puts(&w->ended, buf_text(&line));
+    else if (!w->as_json)
+        fputs(buf_text(&line), stdout);
+    buf_release(&line);
+    watching_forget(w, i);
+}
+
+static void
+watching_look(struct watching *w)
+{
+    for (unsigned i = 0; i < w->count;) {
+        struct watched *run = &w->runs[i];
+        json_t *look = watch_look(run->bundle, run->look);
+        const char *status = json_string_value(json_object_get(look, "status"));
+
+        json_decref(run->look);
+        run->look = look;
+        if (w->as_json)
+            print_json_line(stdout, look);
+        if (strcmp(status, "running") != 0) {
+            watching_end(w, i);
+            continue;
+        }
+        if (!w->as_json && !w->terminal)
+            watching_tell(run);
+        i++;
+    }
+    if (w->terminal)
+        watching_draw(w);
+    fflush(stdout);
+}
+
+/* ---- the command ---- */
+
+static int
+watching_run(struct watching *w, bool follow, struct error *err)
+{
+    int status;
+
+    if (w->terminal)
+        fputs("\033[?1049h\033[?25l", stdout);
+    while ((status = watching_find(w, err)) == 0 && !ferror(stdout)) {
+        int64_t due = clock_now_ns(clock_monotonic()) + WATCH_INTERVAL_NS;
+
+        watching_look(w);
+        if ((w->count == 0 && !follow) || signals_came())
+            break;
+        while (clock_now_ns(clock_monotonic()) < due && !signals_came())
+            clock_sleep_ns(clock_monotonic(), WATCH_POLL_NS);
+    }
+    if (w->terminal)
+        printf("\033[?25h\033[?1049l%s", buf_text(&w->ended));
+    if (status == 0 && !w->any && !w->as_json)
+        printf("Nothing runs below %s; --follow waits for new runs\n", w->dir);
+    while (w->count > 0)
+        watching_forget(w, 0);
+    return status;
+}
+
+static int
+watch_main(const struct command *self, int argc, char **argv)
+{
+    struct watching w = {.dir = NULL};
+    const char *term = getenv("TERM");
+    CLEANUP_FREE char *phase = NULL;
+    bool follow = false;
+    const struct option_spec specs[] = {
+        {"follow", 'f', OPTION_FLAG, &follow, NULL,
+         "wait for new runs when all have ended"},
+        {"format", 0, OPTION_FORMAT, &w.as_json, "text|json",
+         "how to print; json: a line for each look at each run"},
+    };
+    struct error err = {0};
+    int count, status;
+
+    if (options_parse(self, specs, ARRAY_LEN(specs), false, argc, argv, &count,
+                      &status) != OPTIONS_OK)
+        return status;
+    if (count > 1)
+        return usage_error(self, "one directory, please");
+    w.dir = output_directory(count == 1 ? argv[0] : NULL);
+    w.terminal = !w.as_json && isatty(STDOUT_FILENO) == 1 && term != NULL &&
+                 strcmp(term, "dumb") != 0;
+    buf_init(&w.ended, WATCH_BYTES_MAX);
+    signals_catch();
+    if (bundle_state(w.dir, &phase) != BUNDLE_FOREIGN)
+        watching_add(&w, w.dir);
+    else if ((w.index = runs_index_open(w.dir, &err)) == NULL)
+        return command_failed(self, &err);
+    status = watching_run(&w, follow && w.index != NULL, &err);
+    runs_index_free(w.index);
+    buf_release(&w.ended);
+    return status < 0 ? command_failed(self, &err) : 0;
+}
+
+const struct command command_watch = {
+    .name = "watch",
+    .synopsis = "[DIR|BUNDLE] [options]",
+    .summary = "show what runs: phase, answers, nodes, faults, last events",
+    .details = "One run in full, several with a line each: those of a gate, "
+               "too. It reads the bundles below\nDIR (default: runs, or "
+               "$ORDEAL_OUTPUT) as they grow and asks nothing of the runs.",
+    .run = watch_main,
+};

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * 'ordeal COMMAND ...': finds the command and runs it.  Commands that make
+ * virtual machines run below a small reaping parent (provider/supervise.h),
+ * because providers wait for processes that nothing else would reap.
+ */
+#include "config.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "artifacts/status.h"
+#include "harness/base/log.h"
+#include "harness/base/print.h"
+#include "harness/cli/commands.h"
+
+/* One line each, so that additions do not collide. */
+/* clang-format off */
+const struct command *const command_all[] = {
+    &command_doctor,
+    &command_image,
+    &command_kubevirt,
+    &command_plan,
+    &command_run,
+    &command_gate,
+    &command_check,
+    &command_history,
+    &command_up,
+    &command_down,
+    &command_status,
+    &command_ssh,
+    &command_exec,
+    &command_logs,
+    &command_dial,
+    &command_recover,
+    &command_fault,
+    &command_system,
+    &command_report,
+    &command_load,
+    &command_put,
+    &command_get,
+    &command_ask,
+    &command_finish,
+    &command_serve,
+    &command_watch,
+    &command_runs,
+    &command_prune,
+    &command_crash_states,
+    &command_shell,
+    &command_shrink,
+    NULL,
+};
+/* clang-format on */
+
+static void
+main_help(void)
+{
+    printf("usage: ordeal [--verbose] [--debug MODULES] COMMAND ...\n\n"
+           "Puts a replicated system through an ordeal (crashes, partitions, "
+           "pauses) and\njudges what its clients saw.\n\ncommands:\n");
+    for (size_t i = 0; command_all[i] != NULL; i++)
+        printf("  %-9s %s\n", command_all[i]->name, command_all[i]->summary);
+    printf(
+        "\nStart with 'ordeal run reservation_contention-crash-restart "
+        "--provider "
+        "local\n--window 10s'; for virtual machines with 'ordeal doctor', then "
+        "'ordeal image build'\nand the same without --provider; for a history "
+        "that you have with\n'ordeal check HISTORY'.  Every command has "
+        "--help.\n\nExit status: 0 passed, 1 violation, 2 unknown, 3 infra, 4 "
+        "insufficient evidence,\n5 dirty, 64 usage, 70 internal.\n");
+}
+
+int
+command_failed(const struct command *command, const struct error *err)
+{
+    fprintf(stderr, "ordeal %s: %s\n", command->name, err->text);
+    switch (err->kind) {
+    case ERROR_CONFIG:
+        return EXIT_USAGE;
+    case ERROR_BUG:
+        return EXIT_INTERNAL;
+    default:
+        return EXIT_INFRA;
+    }
+}
+
+/* Global options; the index of the command, or argc. */
+static int
+main_options(int argc, char **argv)
+{
+    int i = 1;
+
+    for (; i < argc && argv[i][0] == '-'; i++) {
+        if (strcmp(argv[i], "--verbose") == 0 || strcmp(argv[i], "-v") == 0)
+            log_set_level(LOG_DEBUG);
+        else if (strcmp(argv[i], "--debug") == 0 && i + 2 < argc)
+            log_set_debug(argv[++i]);
+        else
+            break;
+    }
+    return i;
+}
+
+static int
+main_run(int argc, char **argv)
+{
+    int first = main_options(argc, argv);
+
+    if (first >= argc || strcmp(argv[first], "--help") == 0 ||
+        strcmp(argv[first], "-h") == 0 || strcmp(argv[first], "help") == 0) {
+        main_help();
+        return first >= argc ? EXIT_USAGE : 0;
+    }
+    if (strcmp(argv[first], "--version") == 0) {
+        printf("ordeal %s\n", PACKAGE_VERSION);
+        return 0;
+    }
+    for (size_t i = 0; command_all[i] != NULL; i++)
+        if (strcmp(argv[first], command_all[i]->name) == 0)
+            return command_all[i]->run(command_all[i], argc - first,
+                                       argv + first);
+    if (strcmp(argv[first], "--debug") == 0)
+        fprintf(stderr, "ordeal: --debug needs modules ('all': every one) and "
+                        "a command; see 'ordeal --help'\n");
+    else
+        fprintf(stderr, "ordeal: unknown %s '%s'; see 'ordeal --help'\n",
+                argv[first][0] == '-' ? "option" : "command", argv[first]);
+    return EXIT_USAGE;
+}
+
+/* An answer that got lost is no success; a verdict stays what it is. */
+int
+command_main(int argc, char **argv)
+{
+    struct error err = {0};
+    int status = main_run(argc, argv);
+
+    if (print_finish(stdout, &err) == 0)
+        return status;
+    fprintf(stderr, "ordeal: %s\n", err.text);
+    return status == 0 ? EXIT_INFRA : status;
+}
+
+int
+main(int argc, char **argv)
+{
+    signal(SIGPIPE, SIG_IGN);
+    signal(SIGXFSZ, SIG_IGN); /* a full quota is an error, not the end */
+    return command_main(argc, argv);
+}

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Gets the system onto the nodes and waits until it serves.
+ *
+ * Threads: each function uses one thread per node inside and returns when all
+ * have ended.  remotes[i] is the caller's way to node i.
+ */
+#ifndef ORDEAL_HARNESS_DEPLOYMENT_DEPLOY_H
+#define ORDEAL_HARNESS_DEPLOYMENT_DEPLOY_H
+
+#include "systems/system.h"
+
+/* Installs and starts the system on every node.  'given_up' (NULL: never) is
+ * asked meanwhile: true ends it with an error. */
+int deploy_start(const struct cluster *cluster, const struct system_ops *system,
+                 const struct system_options *options, struct remote *remotes,
+                 bool (*given_up)(void), struct error *err);
+
+/* The same where all of it is installed: starts it, as after a power cut. */
+int deploy_restart(const struct cluster *cluster,
+                   const struct system_ops *system,
+                   const struct system_options *options, struct remote *remotes,
+                   bool (*given_up)(void), struct error *err);
+
+/* What deploy_start() installed, for any process that knows the cluster; in
+ * 'room' where its parameters describe it.  NULL and err: it is not known. */
+const struct system_ops *deploy_system(const struct cluster *cluster,
+                                       struct system_room *room,
+                                       struct error *err);
+
+/*
+ * Waits until the system says that all nodes serve.  'given_up' (NULL: never)
+ * is asked between looks: true ends the wait with an error.  So does a daemon
+ * that exited, with the last line of its log, where 'remotes' (NULL: none)
+ * reach it.
+ */
+int deploy_wait_ready(const struct cluster *cluster,
+                      const struct system_ops *system, struct remote *remotes,
+                      struct clock *clock, int64_t timeout_ns,
+                      bool (*given_up)(void), struct error *err);
+
+/* system->collect on every node into DIR/NODE/; failures become notes. */
+void deploy_collect(const struct cluster *cluster,
+                    const struct system_ops *system, struct remote *remotes,
+                    const char *dir);
+
+/* The node that says it is primary with the highest term, or -1: none does, or
+ * the system does not tell. */
+int deploy_primary(const struct cluster *cluster,
+                   const struct system_ops *system, int64_t timeout_ns,
+                   uint64_t *ret_term);
+
+#endif

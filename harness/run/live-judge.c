@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Failure modes: a history that cannot be judged is left to the end of the run,
+ * which says why. */
+#include "config.h"
+
+#include <assert.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "analyzer/analyzer.h"
+#include "harness/base/arena.h"
+#include "harness/base/log.h"
+#include "harness/run/live-judge.h"
+
+#define LIVE_POLL_NS (2 * NS_PER_MS)
+#define LIVE_LOOK_MAX_NS (10 * NS_PER_S)
+
+struct live_judge {
+    char *path;
+    struct history_writer *history;
+    void (*act)(void *ctx, const struct live_violation *v);
+    void *ctx;
+    struct live_violation violation;
+    atomic_bool stopping, found;
+    pthread_t thread;
+};
+
+const json_t *
+live_judge_guilty(const json_t *analysis)
+{
+    const json_t *checker;
+    size_t i;
+
+    json_array_foreach (json_object_get(analysis, "checkers"), i, checker) {
+        const char *verdict =
+            json_string_value(json_object_get(checker, "verdict"));
+
+        if (verdict != NULL && strcmp(verdict, "invalid") == 0)
+            return checker;
+    }
+    return NULL;
+}
+
+static int64_t
+live_event_ns(const char *path, uint64_t index)
+{
+    struct error ignored = {0};
+    struct history_reader *reader = history_reader_open(path, &ignored);
+    struct event event = {0};
+    int64_t time_ns = 0;
+
+    while (reader != NULL && history_next(reader, &event, &ignored) == 1)
+        if (event.index == index)
+            time_ns = event.time_ns;
+    history_reader_free(reader);
+    return time_ns;
+}
+
+static void
+live_describe(struct live_judge *j, const json_t *checker, uint64_t judged)
+{
+    struct live_violation *v = &j->violation;
+    const json_t *witness = json_object_get(checker, "witness");
+    const char *text = json_string_value(json_object_get(witness, "text"));
+    const json_t *event;
+    size_t i;
+
+    snprintf(v->checker, sizeof(v->checker), "%s",
+             json_string_value(json_object_get(checker, "checker")));
+    snprintf(v->text, sizeof(v->text), "%s", text == NULL ? "" : text);
+    json_array_foreach (json_object_get(witness, "events"), i, event) {
+        uint64_t index = (uint64_t)json_integer_value(event);
+
+        if (index > v->event)
+            v->event = index;
+    }
+    if (json_array_size(json_object_get(witness, "events")) == 0)
+        v->event = judged - 1;
+    v->event_ns = live_event_ns(j->path, v->event);
+}
+
+/* Whether the history contradicts itself. */
+static bool
+live_look(struct live_judge *j, uint64_t judged)
+{
+    const struct analyzer_options options = {.deadline_ns = LIVE_LOOK_MAX_NS,
+                                             .origin = ORIGIN_RUN,
+                                             .stop = &j->stopping,
+                                             .jobs = 1};
+    struct error ignored = {0};
+    json_t *analysis = NULL;
+    const json_t *guilty;
+
+    j->violation.looks++;
+    if (analyzer_run(j->path, &options, &analysis, &ignored) < 0)
+        return false;
+    guilty = atomic_load(&j->stopping) ? NULL : live_judge_guilty(analysis);
+    if (guilty != NULL)
+        live_describe(j, guilty, judged);
+    json_decref(analysis);
+    return guilty != NULL;
+}
+
+static void *
+live_main(void *arg)
+{
+    struct live_judge *j = arg;
+    struct clock *clock = clock_monotonic();
+    uint64_t judged = 0;
+
+    while (!atomic_load(&j->stopping)) {
+        int64_t began_ns = clock_now_ns(clock), took_ns;
+        struct history_stat stat;
+
+        history_writer_stat(j->history, &stat);
+        if (stat.event_count == judged) {
+            clock_sleep_ns(clock, LIVE_POLL_NS);
+            continue;
+        }
+        judged = stat.event_count;
+        if (live_look(j, judged)) {
+            j->act(j->ctx, &j->violation);
+            atomic_store(&j->found, true);
+            break;
+        }
+        took_ns = clock_now_ns(clock) - began_ns;
+        if (took_ns > j->violation.longest_ns)
+            j->violation.longest_ns = took_ns;
+        clock_sleep_ns(clock, took_ns);
+    }
+    return NULL;
+}
+
+struct live_judge *
+live_judge_start(const char *path, struct history_writer *history,
+                 void (*act)(void *ctx, const struct live_violation *v),
+                 void *ctx)
+{
+    struct live_judge *j = xcalloc(1, sizeof(*j));
+
+    j->path = xstrdup(path);
+    j->history = history;
+    j->act = act;
+    j->ctx = ctx;
+    if (pthread_create(&j->thread, NULL, live_main, j) != 0)
+        assert(!"cannot start a thread");
+    return j;
+}
+
+bool
+live_judge_found(const struct live_judge *j)
+{
+    return j != NULL && atomic_load(&j->found);
+}
+
+void
+live_judge_stop(struct live_judge *j)
+{
+    if (j == NULL)
+        return;
+    atomic_store(&j->stopping, true);
+    pthread_join(j->thread, NULL);
+    log_debug("judge", "%llu looks, the longest %.1f ms",
+              (unsigned long long)j->violation.looks,
+              (double)j->violation.longest_ns / 1e6);
+    free(j->path);
+    free(j);
+}

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Judges a history while it is written, again and again from its begin: what
+ * contradicts itself now is not mended by what follows.
+ *
+ *   live_judge_start -> (live_judge_found ...) -> live_judge_stop
+ *
+ * At the first violation 'act' is called at once, in the judge's thread.  One
+ * look takes as long as 'ordeal check' of the same history, and half of the
+ * time it waits, so that clients get the processors.
+ */
+#ifndef ORDEAL_HARNESS_RUN_LIVE_JUDGE_H
+#define ORDEAL_HARNESS_RUN_LIVE_JUDGE_H
+
+#include <jansson.h>
+
+#include "harness/base/history.h"
+
+struct live_violation {
+    char checker[64];
+    char text[1024];    /* the witness */
+    uint64_t event;     /* the last of the witness: the guilty answer */
+    int64_t event_ns;   /* when it was recorded */
+    uint64_t looks;     /* how often the history was judged */
+    int64_t longest_ns; /* the longest look */
+};
+
+struct live_judge;
+
+/* The first checker of an analysis that says invalid, or NULL. */
+const json_t *live_judge_guilty(const json_t *analysis);
+
+/* Borrows all but the path. */
+struct live_judge *
+live_judge_start(const char *path, struct history_writer *history,
+                 void (*act)(void *ctx, const struct live_violation *v),
+                 void *ctx);
+
+/* Whether act() was called, and is done. */
+bool live_judge_found(const struct live_judge *j);
+
+void live_judge_stop(struct live_judge *j); /* NULL is fine */
+
+#endif

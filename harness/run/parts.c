@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include "harness/base/arena.h"
+#include "harness/base/buf.h"
+#include "harness/base/file.h"
+#include "harness/provider/provider.h"
+#include "harness/run/parts.h"
+#include "harness/run/system-judge.h"
+#include "systems/system.h"
+#include "workloads/workload.h"
+
+/* Its parameters are known by making one. */
+static int
+parts_check_workload(const struct scenario *s, const struct workload_ops *ops,
+                     struct error *err)
+{
+    struct workload *workload =
+        ops->new_(s->workload_params, 0, (unsigned)s->client_count, err);
+    int result;
+
+    if (workload == NULL)
+        return error_wrap(err, "workload");
+    result = system_judge_check_level("level", workload->level, err);
+    ops->free(workload);
+    return result;
+}
+
+static int
+parts_check_provider(const struct scenario *s, const struct provider_ops *ops,
+                     struct error *err)
+{
+    struct provider provider;
+
+    if (provider_open(&provider, ops, clock_monotonic(), s->provider_params,
+                      err) < 0)
+        return -1;
+    provider_close(&provider);
+    return 0;
+}
+
+static int
+parts_check_nodes(const struct scenario *s, const struct system_ops *system,
+                  struct error *err)
+{
+    CLEANUP(buf_release) struct buf counts = {.max = 256};
+
+    if (system->node_counts == 0 || system->node_counts >> s->node_count & 1)
+        return 0;
+    for (unsigned i = 1; i <= NODE_COUNT_MAX; i++)
+        if (system->node_counts >> i & 1)
+            buf_printf(&counts, "%s%u", counts.len == 0 ? "" : " or ", i);
+    return error_set(err, ERROR_CONFIG,
+                     "system '%s' runs on %s nodes, not on %u", s->system,
+                     buf_text(&counts), (unsigned)s->node_count);
+}
+
+int
+parts_check(const struct scenario *s, struct error *err)
+{
+    const struct provider_ops *provider = provider_need(s->provider, err);
+    struct system_room room;
+    const struct system_ops *system =
+        system_of(s->system, s->system_params, &room);
+    const struct workload_ops *workload = workload_find(s->workload);
+
+    if (provider == NULL || parts_check_provider(s, provider, err) < 0)
+        return -1;
+    if (system == NULL)
+        return error_set(err, ERROR_CONFIG, "no system '%s'%s", s->system,
+                         path_exists(s->system)
+                             ? "; that of a directory here begins with ./"
+                             : "");
+    if (system == &room.ops && system_find(s->system) != NULL)
+        return error_set(err, ERROR_CONFIG,
+                         "'%s' is a system of Ordeal's own: yours needs "
+                         "another name",
+                         s->system);
+    if (workload == NULL)
+        return error_set(err, ERROR_CONFIG, "no workload '%s'", s->workload);
+    if (!system_serves(system, s->system_params, workload->capability))
+        return error_set(err, ERROR_CONFIG,
+                         "system '%s' has no capability '%s', which workload "
+                         "'%s' needs",
+                         s->system, workload->capability, s->workload);
+    if (parts_check_nodes(s, system, err) < 0 ||
+        system->check_params(s->system_params, err) < 0 ||
+        system_judge_check_level("isolation", system->promises.isolation, err) <
+            0)
+        return -1;
+    return parts_check_workload(s, workload, err);
+}

@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Systems whose nodes agree only after a while (the promise 'eventual').  What
+ * clients read at the end counts when all nodes answer alike, or when they had
+ * their time for it.
+ */
+#include "config.h"
+
+#include "harness/base/log.h"
+#include "harness/base/signals.h"
+#include "harness/run/run-internal.h"
+
+#define SETTLE_POLL_NS (250 * NS_PER_MS)
+
+static uint64_t
+settle_hash(const json_t *json)
+{
+    CLEANUP_FREE char *text =
+        json_dumps(json, JSON_ENCODE_ANY | JSON_SORT_KEYS | JSON_COMPACT);
+    uint64_t hash = UINT64_C(0xcbf29ce484222325);
+
+    for (const char *c = text; c != NULL && *c != '\0'; c++)
+        hash = (hash ^ (unsigned char)*c) * UINT64_C(0x100000001b3);
+    return hash;
+}
+
+/* The items of a list may come in any order. */
+static uint64_t
+settle_digest(const struct fields *answer)
+{
+    json_auto_t *json = fields_to_json(answer);
+    const json_t *value = json_object_get(json, "value");
+    uint64_t sum = json_array_size(value);
+    size_t i;
+    json_t *item;
+
+    if (!json_is_array(value))
+        return settle_hash(value);
+    json_array_foreach ((json_t *)value, i, item)
+        sum += settle_hash(item);
+    return sum;
+}
+
+/* False: a node answers otherwise than the first, or not, as 'ret' says. */
+static bool
+settle_agrees(struct run *r, const struct operation *op, char ret[static 160])
+{
+    const struct cluster *c = &r->site.provider.cluster;
+    uint64_t first = 0;
+
+    for (unsigned i = 0; i < c->node_count; i++) {
+        struct load_answer answer;
+        struct error err = {0};
+        uint64_t digest;
+
+        if (load_ask(r->load, op, (int)i, &answer, &err) < 0 ||
+            answer.result.kind != EVENT_OK) {
+            snprintf(ret, 160, "%s does not answer", c->nodes[i].name);
+            return false;
+        }
+        digest = settle_digest(&answer.result.fields);
+        first = i == 0 ? digest : first;
+        if (digest == first)
+            continue;
+        snprintf(ret, 160, "%s and %s still answer a '%s' differently",
+                 c->nodes[0].name, c->nodes[i].name, op->function);
+        return false;
+    }
+    return true;
+}
+
+static bool
+settle_all(struct run *r, char ret[static 160])
+{
+    CLEANUP(arena_release) struct arena a = {0};
+    struct workload_step step;
+    unsigned cursor = 0;
+
+    while (r->workload_ops->sweep(r->workload, &cursor, &a, &step))
+        if (!settle_agrees(r, &step.op, ret))
+            return false;
+    return true;
+}
+
+void
+run_settle(struct run *r, int64_t patience_ns)
+{
+    int64_t until_ns = clock_now_ns(r->clock) + patience_ns;
+    char why[160] = "";
+    bool settled;
+
+    if (!r->system->promises.eventual || r->workload_ops->sweep == NULL)
+        return;
+    while (!(settled = settle_all(r, why)) && !signals_came() &&
+           clock_now_ns(r->clock) < until_ns)
+        clock_sleep_ns(r->clock, SETTLE_POLL_NS);
+    if (signals_came())
+        return;
+    r->workload->settled = true;
+    json_array_append_new(
+        r->own_checkers,
+        json_pack("{s:s, s:s, s:s, s:i, s:{s:o, s:[]}}", "checker", "agreement",
+                  "verdict", settled ? "valid" : "invalid", "reason",
+                  settled ? "" : why, "count", settled ? 0 : 1, "witness",
+                  "text",
+                  json_sprintf("%.0f s after the last fault was healed, %s",
+                               (double)patience_ns / (double)NS_PER_S, why),
+                  "events"));
+}

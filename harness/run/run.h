@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * One execution of one scenario, from plan to bundle.
+ *
+ * Threads: one run per process at a time (the provider's event loop and the
+ * signals belong to it).
+ */
+#ifndef ORDEAL_HARNESS_RUN_RUN_H
+#define ORDEAL_HARNESS_RUN_RUN_H
+
+#include "artifacts/status.h"
+#include "harness/scenario/scenario.h"
+
+/* In the runtime directory of a cluster that commands break. */
+#define RUN_SESSION_JOURNAL "undo.journal"
+
+/*
+ * A run without a load and a plan of its own: commands say what happens, until
+ * 'finish' or 'down' (harness/run/run-session.c).
+ */
+struct run_by_hand {
+    struct scenario *scenario; /* what is where; taken */
+    const char *name;          /* of the cluster */
+    /* Its nodes serve, and commands are answered.  -1 and err: it ends. */
+    int (*ready)(const char *runtime_dir, struct error *err);
+    bool (*given_up)(void); /* while it comes up */
+};
+
+/* What the command line says; 0 and NULL mean the scenario's own. */
+struct run_options {
+    const char *scenario;        /* id or path */
+    struct run_by_hand *by_hand; /* instead; NULL: a run as usual */
+    int64_t window_ns;
+    bool seed_given;
+    uint64_t seed;
+    uint64_t node_count, client_count;
+    double rate; /* negative: the scenario's */
+    const char *bug;
+    const char *system;   /* instead of the scenario's: a name, or a file */
+    const char *provider; /* instead of the scenario's */
+    const char *plan;   /* a plan.json to replay, NULL: planned from the seed */
+    const char *output; /* directory of bundles */
+    const char *uri;    /* the provider's parameter 'uri' */
+    bool keep;          /* leave the cluster up */
+    bool stop;          /* at the first violation all nodes stand still */
+    bool keep_memory;   /* of machines that stand still */
+    bool record_disks;  /* for 'ordeal crash-states' */
+    bool quiet;         /* no progress */
+    bool as_json;       /* tell begin and end as lines of JSON */
+};
+
+struct run_result {
+    enum run_status status;
+    char bundle[4096]; /* "" when none was made */
+    bool interrupted;  /* by a signal: start no further run */
+};
+
+/*
+ * Runs the scenario.  A run that could not even be planned (bad scenario, no
+ * such bug) fails with ERROR_CONFIG and leaves nothing; everything later ends
+ * in a bundle and a status, and returns 0.
+ */
+int run_scenario(const struct run_options *options, struct run_result *ret,
+                 struct error *err);
+
+/*
+ * Finishes what a dead driver left: heals by the undo journals, collects what
+ * the nodes still have, ends virtual machines.  Looks at the bundles below
+ * 'output' and at the private runtime directories of this user.  *ret_count
+ * is how many runs there were to finish.
+ */
+int run_recover(const char *output, unsigned *ret_count, struct error *err);
+
+#endif
