@@ -1,58 +1,58 @@
 # SPDX-License-Identifier: Apache-2.0
 noinst_LIBRARIES += libordeal-nemesis.a
 libordeal_nemesis_a_SOURCES = \
-	%D%/boot.c %D%/boot.h \
-	%D%/clock-faults.c \
-	%D%/command.c \
-	%D%/crash-point.c \
-	%D%/daemon.c %D%/daemon.h \
+	%D%/node/boot.c %D%/node/boot.h \
+	%D%/process/clock-faults.c \
+	%D%/process/command.c \
+	%D%/process/crash-point.c \
+	%D%/node/daemon.c %D%/node/daemon.h \
 	%D%/net/net-echo.c \
 	%D%/net/net-fault.h \
-	%D%/disk-fill.c \
+	%D%/disk/disk-fill.c \
 	%D%/net/net-faults.c \
 	%D%/net/net-links.c \
 	%D%/net/net-params.c \
 	%D%/net/net-pings.c \
-	%D%/fanout.c %D%/fanout.h \
-	%D%/fault.c %D%/fault.h \
-	%D%/file-faults.c \
-	%D%/fs-freeze.c \
-	%D%/guest.c %D%/guest.h \
-	%D%/held.c %D%/held.h \
+	%D%/node/fanout.c %D%/node/fanout.h \
+	%D%/fault/fault.c %D%/fault/fault.h \
+	%D%/disk/file-faults.c \
+	%D%/disk/fs-freeze.c \
+	%D%/node/guest.c %D%/node/guest.h \
+	%D%/node/held.c %D%/node/held.h \
 	%D%/journal.c %D%/journal.h \
-	%D%/kill.c \
-	%D%/members.c \
+	%D%/process/kill.c \
+	%D%/process/members.c \
 	%D%/nemesis.c %D%/nemesis.h %D%/nemesis-internal.h \
 	%D%/nemesis-aim.c %D%/nemesis-hand.c %D%/nemesis-reboot.c \
 	%D%/nemesis-record.c %D%/nemesis-recover.c \
-	%D%/netem.c \
-	%D%/null.c \
-	%D%/others.c %D%/others.h \
-	%D%/partition.c \
-	%D%/pause.c \
-	%D%/plan.c %D%/plan-needs.c %D%/planner.c \
+	%D%/net/netem.c \
+	%D%/fault/null.c \
+	%D%/fault/others.c %D%/fault/others.h \
+	%D%/net/partition.c \
+	%D%/process/pause.c \
+	%D%/plan/plan.c %D%/plan/plan-needs.c %D%/plan/planner.c \
 	%D%/disk/disk.c %D%/disk/disk.h \
 	%D%/disk/disk-contents.c \
 	%D%/disk/disk-faults.c \
-	%D%/power-cut.c \
-	%D%/pressure.c \
-	%D%/probe.c %D%/probe.h \
-	%D%/registry.c %D%/registry.h \
-	%D%/schedule.c %D%/schedule.h %D%/schedule-internal.h \
-	%D%/stop.c \
-	%D%/target.c %D%/target.h \
-	%D%/throttle-work.c %D%/throttle-work.h \
-	%D%/trigger.c %D%/trigger.h \
-	%D%/upgrade.c \
-	%D%/vm-move.c \
-	%D%/vm-partition.c \
-	%D%/vm-power.c \
-	%D%/vm-restart.c \
-	%D%/vm-unplug.c \
-	%D%/vm-rollback.c \
-	%D%/vm-state.c \
-	%D%/vm-throttle.c \
-	%D%/watch.c %D%/watch.h
+	%D%/machine/power-cut.c \
+	%D%/process/pressure.c \
+	%D%/node/probe.c %D%/node/probe.h \
+	%D%/fault/registry.c %D%/fault/registry.h \
+	%D%/plan/schedule.c %D%/plan/schedule.h %D%/plan/schedule-internal.h \
+	%D%/process/stop.c \
+	%D%/fault/target.c %D%/fault/target.h \
+	%D%/machine/throttle-work.c %D%/machine/throttle-work.h \
+	%D%/plan/trigger.c %D%/plan/trigger.h \
+	%D%/process/upgrade.c \
+	%D%/machine/vm-move.c \
+	%D%/net/vm-partition.c \
+	%D%/machine/vm-power.c \
+	%D%/machine/vm-restart.c \
+	%D%/net/vm-unplug.c \
+	%D%/machine/vm-rollback.c \
+	%D%/machine/vm-state.c \
+	%D%/machine/vm-throttle.c \
+	%D%/fault/watch.c %D%/fault/watch.h
 libordeal_nemesis_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
 # Of the provider only what does not need a provider: the wrappers of machine.h.
 ORDEAL_NEMESIS_LIBS = libordeal-nemesis.a libordeal-fabric.a \

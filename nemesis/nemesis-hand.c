@@ -14,7 +14,7 @@
 
 #include "harness/base/arena.h"
 #include "nemesis/nemesis-internal.h"
-#include "nemesis/probe.h"
+#include "nemesis/node/probe.h"
 
 /* Faults by hand in one cluster's life; their entries are kept for the record.
  */

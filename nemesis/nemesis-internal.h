@@ -13,9 +13,9 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "nemesis/fault/others.h"
+#include "nemesis/fault/watch.h"
 #include "nemesis/nemesis.h"
-#include "nemesis/others.h"
-#include "nemesis/watch.h"
 
 /* A fault that is due and could not begin yet is tried so often. */
 #define NEMESIS_TRY_NS (200 * NS_PER_MS)

@@ -16,8 +16,8 @@
 
 #include "harness/base/file.h"
 #include "nemesis/disk/disk.h"
+#include "nemesis/fault/target.h"
 #include "nemesis/nemesis.h"
-#include "nemesis/target.h"
 
 /* A disk that is gone fails a write at once; a busy one takes it by then. */
 #define RECOVERY_DISK_NS (5 * NS_PER_S)

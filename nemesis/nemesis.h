@@ -38,7 +38,7 @@
 
 #include "harness/base/history.h"
 #include "nemesis/journal.h"
-#include "nemesis/schedule.h"
+#include "nemesis/plan/schedule.h"
 
 #define NEMESIS_TARGET_WAIT_NS (5 * NS_PER_S)
 /*

@@ -18,7 +18,7 @@
 #include "harness/deployment/clusters.h"
 #include "harness/deployment/control.h"
 #include "harness/run/run-internal.h"
-#include "nemesis/fault.h"
+#include "nemesis/fault/fault.h"
 
 struct fault_command {
     const struct command *self;

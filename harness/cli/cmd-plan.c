@@ -18,7 +18,7 @@
 #include "harness/gate/matrix.h"
 #include "harness/run/parts.h"
 #include "harness/scenario/scenario.h"
-#include "nemesis/schedule.h"
+#include "nemesis/plan/schedule.h"
 
 static json_t *
 plan_rows(const struct matrix *m)

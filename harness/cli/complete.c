@@ -17,7 +17,7 @@
 #include "harness/cli/commands.h"
 #include "harness/cli/complete.h"
 #include "harness/deployment/clusters.h"
-#include "nemesis/fault.h"
+#include "nemesis/fault/fault.h"
 #include "workloads/by-hand.h"
 #include "workloads/workload.h"
 

@@ -10,7 +10,7 @@
 #include "harness/run/parts.h"
 #include "harness/scenario/expectation.h"
 #include "harness/scenario/scenario.h"
-#include "nemesis/schedule.h"
+#include "nemesis/plan/schedule.h"
 #include "workloads/workload.h"
 
 static const char *const matrix_row_keys[] = {"scenario", "window", "bug",

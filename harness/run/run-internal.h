@@ -17,7 +17,7 @@
 #include "harness/run/run.h"
 #include "nemesis/journal.h"
 #include "nemesis/nemesis.h"
-#include "nemesis/schedule.h"
+#include "nemesis/plan/schedule.h"
 #include "workloads/workload.h"
 
 /* One question to a node that answers in milliseconds. */

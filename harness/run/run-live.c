@@ -10,7 +10,7 @@
 #include <stdatomic.h>
 
 #include "harness/run/run-internal.h"
-#include "nemesis/fanout.h"
+#include "nemesis/node/fanout.h"
 
 #define LIVE_INTERVAL_NS NS_PER_S
 #define LIVE_ASK_NS (NS_PER_S / 2)

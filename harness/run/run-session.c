@@ -38,8 +38,8 @@
 #include "harness/run/progress.h"
 #include "harness/run/run-internal.h"
 #include "harness/run/run-shell.h"
-#include "nemesis/fanout.h"
-#include "nemesis/target.h"
+#include "nemesis/fault/target.h"
+#include "nemesis/node/fanout.h"
 #include "workloads/by-hand.h"
 
 #define SESSION_POLL_NS (50 * NS_PER_MS)

@@ -11,7 +11,7 @@
 #include "harness/base/arena.h"
 #include "harness/base/cleanup.h"
 #include "harness/shrink/smaller.h"
-#include "nemesis/schedule.h"
+#include "nemesis/plan/schedule.h"
 
 static json_int_t
 smaller_int(const json_t *object, const char *key)

@@ -14,7 +14,7 @@
 #include "harness/shrink/repeat.h"
 #include "harness/shrink/smaller.h"
 #include "harness/shrink/state.h"
-#include "nemesis/schedule.h"
+#include "nemesis/plan/schedule.h"
 
 static json_t *
 shrink_load_json(const char *dir, const char *name, struct error *err)

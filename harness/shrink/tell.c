@@ -8,7 +8,7 @@
 #include "harness/base/buf.h"
 #include "harness/shrink/smaller.h"
 #include "harness/shrink/tell.h"
-#include "nemesis/schedule.h"
+#include "nemesis/plan/schedule.h"
 
 #define TELL_BYTES_MAX (1u << 20)
 #define TELL_LEFT_MAX 4u

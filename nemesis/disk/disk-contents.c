@@ -28,8 +28,8 @@
 #include "harness/base/params.h"
 #include "harness/provider/machine.h"
 #include "nemesis/disk/disk.h"
-#include "nemesis/guest.h"
-#include "nemesis/registry.h"
+#include "nemesis/fault/registry.h"
+#include "nemesis/node/guest.h"
 
 #define CONTENTS_PROBE_FILE "/data/.ordeal-block"
 #define CONTENTS_PATH_MAX 256

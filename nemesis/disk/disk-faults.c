@@ -19,7 +19,7 @@
 #include "harness/base/arena.h"
 #include "harness/base/params.h"
 #include "nemesis/disk/disk.h"
-#include "nemesis/registry.h"
+#include "nemesis/fault/registry.h"
 
 #define DISK_RATE_MIN 0.01
 #define DISK_BYTES_MAX 1e15

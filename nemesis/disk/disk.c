@@ -19,11 +19,11 @@
 #include "harness/base/arena.h"
 #include "harness/platter/platter.h"
 #include "harness/provider/machine.h"
-#include "nemesis/boot.h"
 #include "nemesis/disk/disk.h"
-#include "nemesis/fanout.h"
-#include "nemesis/guest.h"
-#include "nemesis/others.h"
+#include "nemesis/fault/others.h"
+#include "nemesis/node/boot.h"
+#include "nemesis/node/fanout.h"
+#include "nemesis/node/guest.h"
 
 #define DISK_ORDER_TIMEOUT_NS (10 * NS_PER_S)
 /* A disk that was stalled has a queue to work off. */

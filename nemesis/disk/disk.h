@@ -19,7 +19,7 @@
 #ifndef ORDEAL_NEMESIS_DISK_H
 #define ORDEAL_NEMESIS_DISK_H
 
-#include "nemesis/daemon.h"
+#include "nemesis/node/daemon.h"
 
 #define DISK_BLOCK_BYTES 4096u
 

@@ -13,10 +13,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "nemesis/fanout.h"
-#include "nemesis/guest.h"
+#include "nemesis/fault/target.h"
 #include "nemesis/net/net-fault.h"
-#include "nemesis/target.h"
+#include "nemesis/node/fanout.h"
+#include "nemesis/node/guest.h"
 
 #define NET_ECHO_PORT "7197"
 #define NET_ECHO_LINES 2048

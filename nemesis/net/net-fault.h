@@ -3,15 +3,15 @@
  * What the faults of the fabric share (nemesis/net/net-*.c only): one rule
  * on links of the switch, from its parameters to its proofs.
  *
- * Stations are the nodes and the hosts of clients, as in nemesis/probe.h, and
- * number i is port i of the switch.
+ * Stations are the nodes and the hosts of clients, as in nemesis/node/probe.h,
+ * and number i is port i of the switch.
  */
 #ifndef ORDEAL_NEMESIS_NET_FAULT_H
 #define ORDEAL_NEMESIS_NET_FAULT_H
 
 #include "harness/fabric/shape.h"
 #include "harness/fabric/switch.h"
-#include "nemesis/probe.h"
+#include "nemesis/node/probe.h"
 
 enum net_kind {
     NET_DROP,

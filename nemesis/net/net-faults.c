@@ -24,10 +24,10 @@
 #include <string.h>
 
 #include "harness/base/arena.h"
+#include "nemesis/fault/others.h"
+#include "nemesis/fault/registry.h"
+#include "nemesis/fault/target.h"
 #include "nemesis/net/net-fault.h"
-#include "nemesis/others.h"
-#include "nemesis/registry.h"
-#include "nemesis/target.h"
 
 #define NET_POLL_NS (500 * NS_PER_MS)
 /* Another fault of the network may take all frames of a link before this one

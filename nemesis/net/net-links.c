@@ -7,8 +7,8 @@
 
 #include <string.h>
 
+#include "nemesis/fault/target.h"
 #include "nemesis/net/net-fault.h"
-#include "nemesis/target.h"
 
 /* Whether a link is one of those that were asked for. */
 static bool

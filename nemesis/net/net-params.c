@@ -10,8 +10,8 @@
 
 #include "harness/base/cleanup.h"
 #include "harness/base/params.h"
+#include "nemesis/fault/target.h"
 #include "nemesis/net/net-fault.h"
-#include "nemesis/target.h"
 
 /* Below, pings of emulated guests are no proof; above, TCP gives up. */
 #define NET_DELAY_NS_MIN (50 * NS_PER_MS)

@@ -13,10 +13,10 @@
 #include <string.h>
 
 #include "harness/base/arena.h"
-#include "nemesis/fanout.h"
-#include "nemesis/guest.h"
+#include "nemesis/fault/target.h"
 #include "nemesis/net/net-fault.h"
-#include "nemesis/target.h"
+#include "nemesis/node/fanout.h"
+#include "nemesis/node/guest.h"
 
 /* Of a rate: so many pings that the last waits this long for the others. */
 #define NET_RATE_BACKLOG_NS (NS_PER_S / 2)

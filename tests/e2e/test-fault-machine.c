@@ -24,8 +24,8 @@
 #include "harness/deployment/site.h"
 #include "harness/provider/runtime-dir.h"
 #include "harness/provider/supervise.h"
-#include "nemesis/registry.h"
-#include "nemesis/target.h"
+#include "nemesis/fault/registry.h"
+#include "nemesis/fault/target.h"
 #include "tests/lib/tap.h"
 #include "vm-images/image.h"
 

@@ -17,7 +17,7 @@
 #include "harness/provider/cluster.h"
 #include "harness/provider/runtime-dir.h"
 #include "harness/provider/supervise.h"
-#include "nemesis/fault.h"
+#include "nemesis/fault/fault.h"
 #include "systems/system.h"
 #include "tests/lib/tap.h"
 #include "vm-images/image.h"

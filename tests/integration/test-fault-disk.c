@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 
 #include "harness/provider/machine.h"
-#include "nemesis/registry.h"
+#include "nemesis/fault/registry.h"
 #include "tests/lib/fake-remote.h"
 #include "tests/lib/fault-pairs.h"
 #include "tests/lib/platter-fixture.h"

@@ -15,8 +15,8 @@
 #include "harness/provider/client-hosts.h"
 #include "harness/provider/forwards.h"
 #include "harness/provider/guest-files.h"
-#include "nemesis/fault.h"
-#include "nemesis/target.h"
+#include "nemesis/fault/fault.h"
+#include "nemesis/fault/target.h"
 #include "tests/lib/fault-fixture.h"
 #include "tests/lib/fault-pairs.h"
 

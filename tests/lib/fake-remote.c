@@ -8,7 +8,7 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#include "nemesis/held.h"
+#include "nemesis/node/held.h"
 #include "tests/lib/fake-remote.h"
 
 #define FAKE_BOOT_ID "11111111-2222-3333-4444-555555555555"

@@ -13,7 +13,7 @@
 #ifndef ORDEAL_TESTS_FAKE_REMOTE_H
 #define ORDEAL_TESTS_FAKE_REMOTE_H
 
-#include "nemesis/fault.h"
+#include "nemesis/fault/fault.h"
 
 #define FAKE_RULES_MAX 32
 #define FAKE_TIMERS_MAX 4

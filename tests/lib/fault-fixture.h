@@ -7,7 +7,7 @@
 #ifndef ORDEAL_TESTS_FAULT_FIXTURE_H
 #define ORDEAL_TESTS_FAULT_FIXTURE_H
 
-#include "nemesis/fault.h"
+#include "nemesis/fault/fault.h"
 #include "tests/lib/tap.h"
 
 struct fake; /* tests/lib/fake-remote.h */

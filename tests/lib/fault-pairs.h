@@ -11,8 +11,8 @@
 #ifndef ORDEAL_TESTS_FAULT_PAIRS_H
 #define ORDEAL_TESTS_FAULT_PAIRS_H
 
-#include "nemesis/fault.h"
-#include "nemesis/others.h"
+#include "nemesis/fault/fault.h"
+#include "nemesis/fault/others.h"
 #include "tests/lib/tap.h"
 
 struct pair_fault {

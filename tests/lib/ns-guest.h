@@ -13,7 +13,7 @@
 #ifndef ORDEAL_TESTS_NS_GUEST_H
 #define ORDEAL_TESTS_NS_GUEST_H
 
-#include "nemesis/fault.h"
+#include "nemesis/fault/fault.h"
 
 #define NS_NODES 3
 #define NS_TIMERS 4

@@ -10,8 +10,8 @@
 #include <string.h>
 
 #include "harness/provider/machine.h"
-#include "nemesis/registry.h"
-#include "nemesis/throttle-work.h"
+#include "nemesis/fault/registry.h"
+#include "nemesis/machine/throttle-work.h"
 #include "tests/lib/fake-remote.h"
 #include "tests/lib/tap.h"
 

@@ -8,9 +8,9 @@
 
 #include "harness/base/arena.h"
 #include "harness/fabric/shape.h"
-#include "nemesis/guest.h"
-#include "nemesis/registry.h"
-#include "nemesis/target.h"
+#include "nemesis/fault/registry.h"
+#include "nemesis/fault/target.h"
+#include "nemesis/node/guest.h"
 #include "tests/lib/fake-remote.h"
 #include "tests/lib/fault-fixture.h"
 

@@ -12,7 +12,7 @@
 #include "harness/gate/matrix.h"
 #include "harness/gate/state.h"
 #include "harness/scenario/scenario.h"
-#include "nemesis/schedule.h"
+#include "nemesis/plan/schedule.h"
 #include "tests/lib/tap.h"
 #include "workloads/workload.h"
 

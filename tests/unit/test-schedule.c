@@ -2,7 +2,7 @@
 /* Schedules, plans and target specs: pure functions of the seed. */
 #include "config.h"
 
-#include "nemesis/schedule.h"
+#include "nemesis/plan/schedule.h"
 #include "tests/lib/tap.h"
 
 #define WINDOW_NS (600 * NS_PER_S)

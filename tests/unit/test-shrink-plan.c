@@ -11,7 +11,7 @@
 #include "harness/base/yaml.h"
 #include "harness/scenario/scenario.h"
 #include "harness/shrink/smaller.h"
-#include "nemesis/schedule.h"
+#include "nemesis/plan/schedule.h"
 #include "tests/lib/tap.h"
 
 static const char scenario_text[] =

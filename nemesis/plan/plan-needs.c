@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Whether system and provider have what the faults of a plan need of them: told
+ * before anything starts.  What else nodes must be able to do,
+ * fault_ops.available() tells once they exist.
+ */
+#include "config.h"
+
+#include "nemesis/fault/watch.h"
+#include "nemesis/plan/schedule.h"
+
+static const struct {
+    enum fault_need need;
+    const char *what;
+} plan_needs[] = {
+    {FAULT_NEEDS_PROCESS, "one process on each node that can be signalled"},
+    {FAULT_NEEDS_CRASH_POINTS, "crash points"},
+    {FAULT_NEEDS_DATA, "known data files"},
+    {FAULT_NEEDS_MEMBERS, "commands that change its 'members'"},
+    {FAULT_NEEDS_OTHER_PROGRAM, "the parameter '" SYSTEM_OTHER_PROGRAM "'"},
+};
+
+static bool
+plan_system_has(const struct system_ops *s, const json_t *params,
+                enum fault_need need)
+{
+    switch (need) {
+    case FAULT_NEEDS_PROCESS:
+        return s->process != NULL;
+    case FAULT_NEEDS_CRASH_POINTS:
+        return s->crash != NULL;
+    case FAULT_NEEDS_DATA:
+        return s->data != NULL;
+    case FAULT_NEEDS_MEMBERS:
+        return s->members != NULL;
+    case FAULT_NEEDS_OTHER_PROGRAM:
+        return s->choose_program != NULL &&
+               (params == NULL ||
+                json_object_get(params, SYSTEM_OTHER_PROGRAM) != NULL);
+    }
+    return false;
+}
+
+int
+plan_check_system(const struct plan *p, const struct system_ops *s,
+                  const json_t *params, struct error *err)
+{
+    for (size_t i = 0; i < p->entry_count; i++) {
+        const struct plan_entry *e = &p->entries[i];
+
+        for (size_t n = 0; n < ARRAY_LEN(plan_needs); n++)
+            if ((e->ops->needs & plan_needs[n].need) != 0 &&
+                !plan_system_has(s, params, plan_needs[n].need))
+                return error_set(err, ERROR_CONFIG,
+                                 "fault '%s' needs %s, which system '%s' does "
+                                 "not have",
+                                 e->ops->name, plan_needs[n].what, s->name);
+        if (target_needs_roles(e->spec.kind) && s->status == NULL)
+            return error_set(err, ERROR_CONFIG,
+                             "fault '%s' targets '%s', but system '%s' does "
+                             "not tell which node is primary: aim it at 'one', "
+                             "as nemeses do whose names begin with 'node-'",
+                             e->ops->name, e->target, s->name);
+        if (e->on.kind == TRIGGER_SYSTEM && watch_event(s, e->on.name) < 0)
+            return error_set(err, ERROR_CONFIG,
+                             "system '%s' does not report '%s'", s->name,
+                             e->on.name);
+    }
+    return 0;
+}
+
+int
+plan_check_provider(const struct plan *p, const struct provider_ops *provider,
+                    struct error *err)
+{
+    for (size_t i = 0; i < p->entry_count; i++)
+        if (fault_check_provider(p->entries[i].ops, provider, err) < 0)
+            return -1;
+    return 0;
+}
