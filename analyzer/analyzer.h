@@ -46,7 +46,7 @@ struct analyzer_options {
                                   with NULL; or NULL */
     const char *name;          /* of the history for people; NULL: its path */
     bool overdrafts;           /* the balances of a bank may be negative */
-    bool knossos;              /* meaning of fail: analyzer/calls.h */
+    bool knossos;              /* meaning of fail: analyzer/calls/calls.h */
     size_t memory_bytes;       /* cap of the engines; 0: the default */
     unsigned jobs;             /* threads; 0: one per processor */
     const char *certificate, *html, *core; /* files to write, or NULL */

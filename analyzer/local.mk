@@ -2,23 +2,23 @@
 noinst_LIBRARIES += libordeal-analyzer.a
 libordeal_analyzer_a_SOURCES = \
 	%D%/analyzer.h \
-	%D%/bundle-look.c %D%/bundle-look.h \
-	%D%/calls-read.c \
-	%D%/calls.c %D%/calls.h \
+	%D%/cli/bundle-look.c %D%/cli/bundle-look.h \
+	%D%/calls/calls-read.c \
+	%D%/calls/calls.c %D%/calls/calls.h \
 	%D%/check.c %D%/check.h \
-	%D%/cli.c \
-	%D%/column.c %D%/column.h \
+	%D%/cli/cli.c \
+	%D%/calls/column.c %D%/calls/column.h \
 	%D%/guess.c \
 	%D%/judge-model.c %D%/judge-model.h \
 	%D%/judge-result.c %D%/judge-result.h \
-	%D%/keying.c %D%/keying.h \
-	%D%/map.c %D%/map.h \
+	%D%/calls/keying.c %D%/calls/keying.h \
+	%D%/calls/map.c %D%/calls/map.h \
 	%D%/promises.c %D%/promises.h \
 	%D%/report.c %D%/report.h \
 	%D%/run.c \
-	%D%/sources.c %D%/sources.h \
-	%D%/unused.c %D%/unused.h \
-	%D%/values.c %D%/values.h \
+	%D%/cli/sources.c %D%/cli/sources.h \
+	%D%/calls/unused.c %D%/calls/unused.h \
+	%D%/calls/values.c %D%/calls/values.h \
 	%D%/verdict.h
 libordeal_analyzer_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) \
 	$(NETTLE_CFLAGS)
@@ -35,5 +35,5 @@ include analyzer/explain/local.mk
 
 # 'ordeal check' alone, for people who only judge.
 bin_PROGRAMS += ordeal-check
-ordeal_check_SOURCES = analyzer/ordeal-check.c
+ordeal_check_SOURCES = analyzer/cli/ordeal-check.c
 ordeal_check_LDADD = $(ORDEAL_ANALYZER_LIBS)

@@ -1,52 +1,52 @@
 # SPDX-License-Identifier: Apache-2.0
 libordeal_analyzer_a_SOURCES += \
-	%D%/bank.c \
-	%D%/brute.c \
-	%D%/configurations.c \
-	%D%/container.c %D%/container.h \
-	%D%/counter-totals.c %D%/counter-totals.h \
-	%D%/counter.c \
-	%D%/depth.c \
+	%D%/exact/bank.c \
+	%D%/search/brute.c \
+	%D%/search/configurations.c \
+	%D%/exact/container.c %D%/exact/container.h \
+	%D%/exact/counter-totals.c %D%/exact/counter-totals.h \
+	%D%/exact/counter.c \
+	%D%/search/depth.c \
 	%D%/engine.c %D%/engine.h \
-	%D%/exact.c %D%/exact.h \
-	%D%/kafka.c \
-	%D%/lease-kernel.c \
-	%D%/lease.c \
-	%D%/list-append.c \
-	%D%/live.c %D%/live.h \
-	%D%/lock.c \
-	%D%/long-fork.c \
-	%D%/monotonic.c \
+	%D%/exact/exact.c %D%/exact/exact.h \
+	%D%/exact/kafka.c \
+	%D%/exact/lease-kernel.c \
+	%D%/exact/lease.c \
+	%D%/txn/list-append.c \
+	%D%/search/live.c %D%/search/live.h \
+	%D%/exact/lock.c \
+	%D%/txn/long-fork.c \
+	%D%/exact/monotonic.c \
 	%D%/parts.c \
-	%D%/pn-counter.c \
-	%D%/portfolio.c \
-	%D%/places.c %D%/places.h \
-	%D%/queue-pairs.c %D%/queue.c \
-	%D%/reach.c %D%/reach.h \
-	%D%/register.c \
+	%D%/exact/pn-counter.c \
+	%D%/search/portfolio.c \
+	%D%/exact/places.c %D%/exact/places.h \
+	%D%/exact/queue-pairs.c %D%/exact/queue.c \
+	%D%/search/reach.c %D%/search/reach.h \
+	%D%/exact/register.c \
 	%D%/replay.c \
-	%D%/roles.c %D%/roles.h \
-	%D%/rw-register.c \
-	%D%/search.c %D%/search.h \
-	%D%/set-full.c \
-	%D%/set.c \
-	%D%/space.c %D%/space.h \
-	%D%/stack-frames.c %D%/stack.c \
-	%D%/toggle.c %D%/toggle.h \
-	%D%/total-queue.c \
-	%D%/txn-case.c %D%/txn-case.h \
-	%D%/txn-clauses.c \
-	%D%/txn-events.c %D%/txn-events.h \
-	%D%/txn-graph.c %D%/txn-graph.h \
-	%D%/txn-infer.c \
-	%D%/txn-orders.c \
-	%D%/txn-replay.c \
-	%D%/txn-run.c %D%/txn-run.h \
-	%D%/txn-shrink.c \
-	%D%/txn-sight.c \
-	%D%/txn-solve.c %D%/txn-solve.h %D%/txn-solver.h \
-	%D%/txn-writers.c %D%/txn-writers.h \
-	%D%/unique-ids.c \
-	%D%/window.c %D%/window.h \
-	%D%/witness.c
+	%D%/search/roles.c %D%/search/roles.h \
+	%D%/txn/rw-register.c \
+	%D%/search/search.c %D%/search/search.h \
+	%D%/exact/set-full.c \
+	%D%/exact/set.c \
+	%D%/search/space.c %D%/search/space.h \
+	%D%/exact/stack-frames.c %D%/exact/stack.c \
+	%D%/exact/toggle.c %D%/exact/toggle.h \
+	%D%/exact/total-queue.c \
+	%D%/txn/txn-case.c %D%/txn/txn-case.h \
+	%D%/txn/txn-clauses.c \
+	%D%/txn/txn-events.c %D%/txn/txn-events.h \
+	%D%/txn/txn-graph.c %D%/txn/txn-graph.h \
+	%D%/txn/txn-infer.c \
+	%D%/txn/txn-orders.c \
+	%D%/txn/txn-replay.c \
+	%D%/txn/txn-run.c %D%/txn/txn-run.h \
+	%D%/txn/txn-shrink.c \
+	%D%/txn/txn-sight.c \
+	%D%/txn/txn-solve.c %D%/txn/txn-solve.h %D%/txn/txn-solver.h \
+	%D%/txn/txn-writers.c %D%/txn/txn-writers.h \
+	%D%/exact/unique-ids.c \
+	%D%/search/window.c %D%/search/window.h \
+	%D%/search/witness.c
 EXTRA_DIST += docs/dev/ENGINES.md

@@ -23,7 +23,7 @@
 #include <string.h>
 
 #include "analyzer/engines/engine.h"
-#include "analyzer/engines/space.h"
+#include "analyzer/engines/search/space.h"
 
 #define TOUCHES_MAX 1024 /* more than that: everything is one part */
 #define NONE UINT32_MAX

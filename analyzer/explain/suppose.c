@@ -3,7 +3,7 @@
 
 #include <assert.h>
 
-#include "analyzer/engines/search.h"
+#include "analyzer/engines/search/search.h"
 #include "analyzer/explain/suppose.h"
 
 #define SPACE_BYTES_MAX ((size_t)256 << 20)

@@ -16,15 +16,15 @@
  * found by erasing calls has no such property (a read whose writer was erased
  * contradicts all by itself), so cores are made by suppositions.
  *
- * The search is that of engines/configurations.c.
+ * The search is that of engines/search/configurations.c.
  *
  * Threads: one at a time.
  */
 #ifndef ORDEAL_ANALYZER_EXPLAIN_SUPPOSE_H
 #define ORDEAL_ANALYZER_EXPLAIN_SUPPOSE_H
 
-#include "analyzer/engines/space.h"
-#include "analyzer/engines/window.h"
+#include "analyzer/engines/search/space.h"
+#include "analyzer/engines/search/window.h"
 
 /* States and steps are remembered from one question to the next: shrinking asks
  * nearly the same one hundreds of times. */

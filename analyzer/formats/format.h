@@ -2,7 +2,7 @@
 /*
  * Formats: how other tools, and we, write histories down.  A format turns bytes
  * into a stream of records in the file's order, which is the order of time; the
- * sink (analyzer/calls.h) folds them into calls.
+ * sink (analyzer/calls/calls.h) folds them into calls.
  *
  *   bytes --input (plain, gzip, zstd)--> format --record--> sink
  *

@@ -6,8 +6,8 @@
  */
 #include "config.h"
 
+#include "analyzer/calls/map.h"
 #include "analyzer/engines/engine.h"
-#include "analyzer/map.h"
 #include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
 

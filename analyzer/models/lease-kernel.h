@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Calls of the lease kernel in columns, between lease-kernel-decode.c, which
- * fills them, lease-kernel.c, which steps, and engines/lease-kernel.c.
+ * fills them, lease-kernel.c, which steps, and its exact engine.
  *
  *   function   a         b               result     list
  *   reserve    holder    lease told      code       KERNEL_RESERVE_*

@@ -11,8 +11,8 @@
  */
 #include "config.h"
 
+#include "analyzer/calls/map.h"
 #include "analyzer/formats/names.h"
-#include "analyzer/map.h"
 #include "analyzer/models/decode.h"
 #include "harness/base/arena.h"
 

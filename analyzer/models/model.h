@@ -13,7 +13,7 @@
 #ifndef ORDEAL_ANALYZER_MODELS_MODEL_H
 #define ORDEAL_ANALYZER_MODELS_MODEL_H
 
-#include "analyzer/calls.h"
+#include "analyzer/calls/calls.h"
 
 struct buf;
 struct budget;
@@ -33,7 +33,7 @@ void model_state_resize(struct model_state *s,
 void model_state_copy(struct model_state *to, const struct model_state *from);
 
 /* The parts of its records that decode made use of.  A history in which
- * another part may mean something is refused (analyzer/unused.h). */
+ * another part may mean something is refused (analyzer/calls/unused.h). */
 enum {
     USED_KEY = 1,    /* of the invocation */
     USED_VALUE = 2,  /* of the invocation, all of it; else model_ops.fields */

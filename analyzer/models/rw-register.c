@@ -11,8 +11,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "analyzer/calls/map.h"
 #include "analyzer/engines/engine.h"
-#include "analyzer/map.h"
 #include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
 #include "analyzer/models/txn.h"

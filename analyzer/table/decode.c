@@ -10,7 +10,7 @@
  */
 #include "config.h"
 
-#include "analyzer/column.h"
+#include "analyzer/calls/column.h"
 #include "analyzer/table/table.h"
 
 static const char *const code_names[CODE_COUNT] = {

@@ -10,7 +10,7 @@
 #ifndef ORDEAL_ANALYZER_TABLE_LOAD_H
 #define ORDEAL_ANALYZER_TABLE_LOAD_H
 
-#include "analyzer/calls.h"
+#include "analyzer/calls/calls.h"
 #include "analyzer/table/table.h"
 
 struct load {

@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analyzer/column.h"
+#include "analyzer/calls/column.h"
 #include "analyzer/table/table.h"
 
 /* Node names and error classes: a handful; strangers' files may have more. */

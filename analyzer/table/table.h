@@ -30,7 +30,7 @@
 #include <assert.h>
 #include <jansson.h>
 
-#include "analyzer/map.h"
+#include "analyzer/calls/map.h"
 #include "analyzer/promises.h"
 #include "harness/base/history.h"
 

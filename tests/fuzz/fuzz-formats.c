@@ -17,13 +17,13 @@
 #include <string.h>
 #include <sys/mman.h>
 
+#include "analyzer/calls/values.h"
 #include "analyzer/formats/archive.h"
 #include "analyzer/formats/formats.h"
 #include "analyzer/formats/fressian.h"
 #include "analyzer/formats/print.h"
 #include "analyzer/judge-model.h"
 #include "analyzer/models/model.h"
-#include "analyzer/values.h"
 #include "harness/base/clock.h"
 #include "harness/base/file.h"
 #include "harness/base/rng.h"

@@ -4,7 +4,7 @@
 
 #include <stdint.h>
 
-#include "analyzer/column.h"
+#include "analyzer/calls/column.h"
 #include "tests/lib/tap.h"
 
 #define ROWS_MAPPED ((uint32_t)(COLUMN_MAPPED / sizeof(uint32_t)))

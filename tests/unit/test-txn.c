@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "analyzer/engines/engine.h"
-#include "analyzer/engines/txn-case.h"
+#include "analyzer/engines/txn/txn-case.h"
 #include "harness/base/arena.h"
 #include "harness/base/buf.h"
 #include "harness/base/rng.h"

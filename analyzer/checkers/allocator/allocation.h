@@ -23,7 +23,7 @@
 #ifndef ORDEAL_ANALYZER_CHECKERS_ALLOCATOR_ALLOCATION_H
 #define ORDEAL_ANALYZER_CHECKERS_ALLOCATOR_ALLOCATION_H
 
-#include "analyzer/calls.h"
+#include "analyzer/calls/calls.h"
 #include "analyzer/checkers/checker.h"
 
 /* Beyond the table's functions. */

@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * From a file to the finished table.  Whether values carry keys is known at the
+ * end of a history only (keying.h): the few that turn out to be taken wrongly
+ * are read again.
+ *
+ * Failure modes: those of the format and of calls_add, with file and line.
+ */
+#include "config.h"
+
+#include <string.h>
+
+#include "analyzer/calls/calls.h"
+#include "analyzer/calls/keying.h"
+#include "analyzer/formats/format.h"
+#include "analyzer/formats/names.h"
+#include "analyzer/models/model.h"
+
+/* One reading of the file. */
+struct reading {
+    const struct calls_options *options;
+    struct calls *calls;
+    struct record_file file;
+    bool bare;    /* values carry no keys, though the first seemed to */
+    bool plain;   /* functions are what their names mean */
+    bool entries; /* {key value} is [key value] */
+    bool named;   /* it ended at a function that has another name */
+    bool asked;   /* a read was invoked with {key nil} */
+};
+
+static bool
+is_entry(const struct tree *t)
+{
+    return t->kind == TREE_MAP && t->count == 1;
+}
+
+static int
+read_record(void *arg, const struct record *r, struct error *err)
+{
+    struct reading *reading = arg;
+
+    reading->calls->from_empty = reading->file.from_empty;
+    if (is_entry(r->value) && r->value->items[1].kind == TREE_NIL)
+        reading->asked |=
+            r->type == RECORD_INVOKE && names_have(NAMES_READ, r->function);
+    if (calls_add(reading->calls, r, err) == 0)
+        return 0;
+    reading->named = names_plain(r->function) != r->function;
+    return -1;
+}
+
+/* The same when a first reading has failed. */
+static int
+read_changed(void *arg, const struct record *r, struct error *err)
+{
+    const struct reading *reading = arg;
+    struct record changed = *r;
+    struct tree pair = {.kind = TREE_LIST, .count = 2};
+
+    if (reading->plain) {
+        changed.function = names_plain(r->function);
+        changed.function_number = 0;
+    }
+    if (reading->entries && is_entry(r->value)) {
+        pair.items = r->value->items;
+        changed.value = &pair;
+    }
+    return read_record(arg, &changed, err);
+}
+
+static int
+read_once(struct reading *r, const char *path, const char *from,
+          const struct format_ops **ret_format, struct error *err)
+{
+    struct calls_options options = *r->options;
+    struct error why;
+    int status;
+
+    r->file = (struct record_file){.ignore = options.ignore,
+                                   .by_time = r->file.by_time};
+    options.bare |= r->bare;
+    calls_free(r->calls);
+    r->calls = calls_new(&options, err);
+    if (r->calls == NULL)
+        return -1;
+    status = format_read(path, from, ret_format, &r->file,
+                         r->plain || r->entries ? read_changed : read_record, r,
+                         err);
+    r->calls->from_empty = r->file.from_empty;
+    r->calls->by_time = r->file.by_time;
+    for (char *rest = r->file.unjudged, *name;
+         (name = strsep(&rest, " ")) != NULL;)
+        names_add(r->calls->unjudged, name);
+    if (r->file.late && !r->file.by_time) {
+        r->file.by_time = true;
+        return read_once(r, path, from, ret_format, err);
+    }
+    if (status == 0 && calls_finish(r->calls, &why) < 0)
+        return error_set(err, why.kind, "%s:%s", path, why.text);
+    return status;
+}
+
+struct calls *
+calls_read(const struct calls_options *options, const char *path,
+           const char *from, const struct format_ops **ret_format,
+           struct error *err)
+{
+    struct reading r = {.options = options};
+    int status = read_once(&r, path, from, ret_format, err);
+    struct error again;
+
+    if (status < 0 && r.named) {
+        r.plain = true;
+        status = read_once(&r, path, from, ret_format, &again);
+        /* It was read to its end: the name was not what is wrong. */
+        if (status < 0 && r.calls->building == NULL)
+            *err = again;
+    }
+    if (status < 0 && r.calls != NULL && r.calls->keying == KEYING_WRONG) {
+        r.bare = true;
+        status = read_once(&r, path, from, ret_format, err);
+    }
+    if (status < 0 && r.asked && options->model->pairs) {
+        r.entries = true;
+        status = read_once(&r, path, from, ret_format, &again);
+    }
+    if (status < 0) {
+        calls_free(r.calls);
+        return NULL;
+    }
+    return r.calls;
+}

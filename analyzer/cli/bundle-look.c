@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The manifest names the driver's checkers; where it cannot be read,
+ * analysis.json has the same.
+ *
+ * Failure modes: a file that cannot be read is a difference.
+ */
+#include "config.h"
+
+#include <string.h>
+
+#include "analyzer/checkers/checker.h"
+#include "analyzer/cli/bundle-look.h"
+#include "analyzer/report.h"
+#include "artifacts/bundle.h"
+#include "harness/base/cleanup.h"
+
+#define LOOK_ANALYSIS "analysis.json"
+
+static json_t *
+look_checkers(const char *dir, const json_t *manifest)
+{
+    CLEANUP_FREE char *path = xasprintf("%s/" LOOK_ANALYSIS, dir);
+    json_t *analysis = manifest == NULL ? json_load_file(path, 0, NULL)
+                                        : json_incref((json_t *)manifest);
+    json_t *ret = json_incref(json_object_get(analysis, "checkers"));
+
+    json_decref(analysis);
+    return ret;
+}
+
+static void
+look_compare(struct bundle_look *look, const char *dir)
+{
+    struct error err = {0};
+    json_t *manifest = NULL;
+    json_t *differences = bundle_differences(dir, &manifest, &err);
+
+    if (differences == NULL)
+        differences = json_pack("[{s:s, s:s}]", "path", ".", "what", err.text);
+    json_object_set_new(look->found, "differences", differences);
+    look->checkers = look_checkers(dir, manifest);
+    json_decref(manifest);
+}
+
+void
+bundle_look_init(struct bundle_look *look, const char *path)
+{
+    static const char *const names[] = {[BUNDLE_RUNNING] = "running",
+                                        [BUNDLE_ABANDONED] = "abandoned",
+                                        [BUNDLE_FINISHED] = "finished"};
+    CLEANUP_FREE char *phase = NULL;
+    enum bundle_state state = bundle_state(path, &phase);
+
+    *look = (struct bundle_look){0};
+    if (state == BUNDLE_FOREIGN)
+        return;
+    look->found = json_pack("{s:s}", "state", names[state]);
+    if (state == BUNDLE_FINISHED)
+        look_compare(look, path);
+    else if (phase != NULL)
+        json_object_set_new(look->found, "phase", json_string(phase));
+}
+
+void
+bundle_look_release(struct bundle_look *look)
+{
+    json_decref(look->found);
+    json_decref(look->checkers);
+}
+
+size_t
+bundle_look_differences(const struct bundle_look *look)
+{
+    return json_array_size(json_object_get(look->found, "differences"));
+}
+
+void
+bundle_look_add(const struct bundle_look *look, bool all_checkers,
+                json_t *result)
+{
+    json_t *checker;
+    size_t i;
+
+    if (look->found != NULL)
+        json_object_set(result, "bundle", look->found);
+    json_array_foreach (look->checkers, i, checker) {
+        const char *name =
+            json_string_value(json_object_get(checker, "checker"));
+
+        if (all_checkers && name != NULL && checker_find(name) == NULL &&
+            !report_has(result, name))
+            report_add_entry(result, json_deep_copy(checker));
+    }
+}
+
+void
+bundle_look_warn(const struct bundle_look *look, const char *path, FILE *out)
+{
+    const json_t *differences = json_object_get(look->found, "differences");
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach ((json_t *)differences, i, one) {
+        fprintf(out, "ordeal check: %s: '%s' is not what the run wrote: %s\n",
+                path, json_string_value(json_object_get(one, "path")),
+                json_string_value(json_object_get(one, "what")));
+    }
+}
+
+void
+bundle_look_print(const struct bundle_look *look, FILE *out)
+{
+    const char *state =
+        json_string_value(json_object_get(look->found, "state"));
+    const char *phase =
+        json_string_value(json_object_get(look->found, "phase"));
+
+    if (state == NULL || strcmp(state, "finished") == 0)
+        return;
+    fprintf(out,
+            strcmp(state, "running") == 0
+                ? "  the run is under way (phase '%s'): this is the verdict so "
+                  "far\n"
+                : "  the driver died in phase '%s': 'ordeal recover' finishes "
+                  "the bundle\n",
+            phase == NULL ? "?" : phase);
+}

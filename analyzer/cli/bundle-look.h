@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What 'ordeal check' finds in a bundle beside its history: whether the files
+ * are those that the run wrote, whether the run is over, and what the driver's
+ * own checkers found, which no history tells.
+ *
+ * Threads: one at a time.
+ */
+#ifndef ORDEAL_ANALYZER_CLI_BUNDLE_LOOK_H
+#define ORDEAL_ANALYZER_CLI_BUNDLE_LOOK_H
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdio.h>
+
+struct bundle_look {
+    /* {"state": "finished|running|abandoned", "phase": ..., "differences":
+     * [{"path", "what"}]}, as it stands in the result; NULL: no bundle. */
+    json_t *found;
+    json_t *checkers; /* of the run, or NULL */
+};
+
+void bundle_look_init(struct bundle_look *look, const char *path);
+void bundle_look_release(struct bundle_look *look);
+
+/* How many files differ from the manifest. */
+size_t bundle_look_differences(const struct bundle_look *look);
+
+/* Adds what was found to a result of the analyzer; the driver's checkers only
+ * when all were asked for. */
+void bundle_look_add(const struct bundle_look *look, bool all_checkers,
+                     json_t *result);
+
+/* Each difference as a line. */
+void bundle_look_warn(const struct bundle_look *look, const char *path,
+                      FILE *out);
+
+/* Whether the run is over, if it is not, as a part of the result's text. */
+void bundle_look_print(const struct bundle_look *look, FILE *out);
+
+#endif
