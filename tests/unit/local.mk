@@ -2,316 +2,316 @@
 # Unit tests: no virtual machine, no network beyond loopback, seconds.
 UNIT_TESTS =
 UNIT_TESTS += test-base
-test_base_SOURCES = %D%/test-base.c
+test_base_SOURCES = %D%/driver/test-base.c
 test_base_LDADD = $(ORDEAL_BASE_LIBS)
 UNIT_TESTS += test-remote-ssh
-test_remote_ssh_SOURCES = %D%/test-remote-ssh.c tests/lib/sshd.h \
+test_remote_ssh_SOURCES = %D%/provider/test-remote-ssh.c tests/lib/sshd.h \
 	tests/lib/tunnel.h
 test_remote_ssh_LDADD = $(ORDEAL_PROVIDER_LIBS)
 
 UNIT_TESTS += test-scenario
-test_scenario_SOURCES = %D%/test-scenario.c
+test_scenario_SOURCES = %D%/driver/test-scenario.c
 test_scenario_LDADD = $(ORDEAL_DRIVER_LIBS) $(ORDEAL_BASE_LIBS)
 UNIT_TESTS += test-expectation
-test_expectation_SOURCES = %D%/test-expectation.c
+test_expectation_SOURCES = %D%/driver/test-expectation.c
 test_expectation_LDADD = $(ordeal_LDADD) $(ORDEAL_REPLICA_LIBS)
 UNIT_TESTS += test-failure
-test_failure_SOURCES = %D%/test-failure.c
+test_failure_SOURCES = %D%/driver/test-failure.c
 test_failure_LDADD = $(ordeal_LDADD)
 UNIT_TESTS += test-gate
-test_gate_SOURCES = %D%/test-gate.c
+test_gate_SOURCES = %D%/driver/test-gate.c
 test_gate_LDADD = $(ordeal_LDADD)
 UNIT_TESTS += test-matrix
-test_matrix_SOURCES = %D%/test-matrix.c
+test_matrix_SOURCES = %D%/driver/test-matrix.c
 test_matrix_LDADD = $(ordeal_LDADD)
 UNIT_TESTS += test-shrink-search
-test_shrink_search_SOURCES = %D%/test-shrink-search.c
+test_shrink_search_SOURCES = %D%/driver/test-shrink-search.c
 test_shrink_search_LDADD = $(ORDEAL_DRIVER_LIBS) $(ORDEAL_BASE_LIBS)
 UNIT_TESTS += test-shrink-plan
-test_shrink_plan_SOURCES = %D%/test-shrink-plan.c
+test_shrink_plan_SOURCES = %D%/driver/test-shrink-plan.c
 test_shrink_plan_LDADD = $(ordeal_LDADD)
 UNIT_TESTS += test-live-judge
-test_live_judge_SOURCES = %D%/test-live-judge.c
+test_live_judge_SOURCES = %D%/driver/test-live-judge.c
 test_live_judge_LDADD = $(ORDEAL_DRIVER_LIBS) $(ORDEAL_ANALYZER_LIBS) \
 	$(ORDEAL_BASE_LIBS)
 UNIT_TESTS += test-loss
-test_loss_SOURCES = %D%/test-loss.c
+test_loss_SOURCES = %D%/driver/test-loss.c
 test_loss_LDADD = $(ORDEAL_DRIVER_LIBS) $(ORDEAL_BASE_LIBS)
 UNIT_TESTS += test-options
-test_options_SOURCES = %D%/test-options.c
+test_options_SOURCES = %D%/driver/test-options.c
 test_options_LDADD = $(ORDEAL_DRIVER_LIBS) $(ORDEAL_BASE_LIBS)
 UNIT_TESTS += test-switch
-test_switch_SOURCES = %D%/test-switch.c tests/lib/frames.h \
+test_switch_SOURCES = %D%/provider/test-switch.c tests/lib/frames.h \
 	tests/lib/stations.h
 test_switch_LDADD = $(ORDEAL_FABRIC_LIBS)
 UNIT_TESTS += test-switch-frame test-switch-link test-switch-rules
 UNIT_TESTS += test-switch-pcap
-test_switch_pcap_SOURCES = %D%/test-switch-pcap.c tests/lib/frames.h \
+test_switch_pcap_SOURCES = %D%/provider/test-switch-pcap.c tests/lib/frames.h \
 	tests/lib/stations.h
 test_switch_pcap_LDADD = $(ORDEAL_FABRIC_LIBS)
 UNIT_TESTS += test-switch-shape
-test_switch_shape_SOURCES = %D%/test-switch-shape.c
+test_switch_shape_SOURCES = %D%/provider/test-switch-shape.c
 test_switch_shape_LDADD = $(ORDEAL_FABRIC_LIBS)
-test_switch_rules_SOURCES = %D%/test-switch-rules.c tests/lib/frames.h \
+test_switch_rules_SOURCES = %D%/provider/test-switch-rules.c tests/lib/frames.h \
 	tests/lib/stations.h
 test_switch_rules_LDADD = $(ORDEAL_FABRIC_LIBS)
-test_switch_frame_SOURCES = %D%/test-switch-frame.c tests/lib/frames.h
+test_switch_frame_SOURCES = %D%/provider/test-switch-frame.c tests/lib/frames.h
 test_switch_frame_LDADD = $(ORDEAL_FABRIC_LIBS)
-test_switch_link_SOURCES = %D%/test-switch-link.c tests/lib/frames.h
+test_switch_link_SOURCES = %D%/provider/test-switch-link.c tests/lib/frames.h
 test_switch_link_LDADD = $(ORDEAL_FABRIC_LIBS)
 
 UNIT_TESTS += test-platter-store test-platter-model test-platter-control
-test_platter_control_SOURCES = %D%/test-platter-control.c
+test_platter_control_SOURCES = %D%/provider/test-platter-control.c
 test_platter_control_LDADD = $(ORDEAL_PLATTER_LIBS)
-test_platter_store_SOURCES = %D%/test-platter-store.c
+test_platter_store_SOURCES = %D%/provider/test-platter-store.c
 test_platter_store_LDADD = $(ORDEAL_PLATTER_LIBS)
-test_platter_model_SOURCES = %D%/test-platter-model.c
+test_platter_model_SOURCES = %D%/provider/test-platter-model.c
 test_platter_model_LDADD = $(ORDEAL_PLATTER_LIBS)
 
 UNIT_TESTS += test-history
-test_history_SOURCES = %D%/test-history.c tests/lib/random-event.h
+test_history_SOURCES = %D%/driver/test-history.c tests/lib/random-event.h
 test_history_LDADD = $(ORDEAL_BASE_LIBS)
 UNIT_TESTS += test-bundle
-test_bundle_SOURCES = %D%/test-bundle.c
+test_bundle_SOURCES = %D%/driver/test-bundle.c
 test_bundle_LDADD = $(ORDEAL_ARTIFACTS_LIBS) $(ORDEAL_BASE_LIBS)
 UNIT_TESTS += test-page
-test_page_SOURCES = %D%/test-page.c tests/lib/sample-bundle.h
+test_page_SOURCES = %D%/driver/test-page.c tests/lib/sample-bundle.h
 test_page_LDADD = $(ORDEAL_ARTIFACTS_LIBS) $(ORDEAL_BASE_LIBS)
 UNIT_TESTS += test-history-text
-test_history_text_SOURCES = %D%/test-history-text.c tests/lib/random-event.h
+test_history_text_SOURCES = %D%/driver/test-history-text.c tests/lib/random-event.h
 test_history_text_LDADD = $(ORDEAL_DRIVER_LIBS) $(ORDEAL_ANALYZER_LIBS) \
 	$(ORDEAL_BASE_LIBS)
 
 UNIT_TESTS += test-formats
-test_formats_SOURCES = %D%/test-formats.c
+test_formats_SOURCES = %D%/analyzer/test-formats.c
 test_formats_LDADD = $(ORDEAL_ANALYZER_LIBS)
 
 UNIT_TESTS += test-histories
-test_histories_SOURCES = %D%/test-histories.c
+test_histories_SOURCES = %D%/analyzer/test-histories.c
 test_histories_LDADD = $(ORDEAL_ANALYZER_LIBS)
 
 UNIT_TESTS += test-journal
-test_journal_SOURCES = %D%/test-journal.c
+test_journal_SOURCES = %D%/nemesis/test-journal.c
 test_journal_LDADD = $(ORDEAL_NEMESIS_LIBS) $(ORDEAL_REMOTE_LIBS)
 UNIT_TESTS += test-fault
-test_fault_SOURCES = %D%/test-fault.c tests/lib/fake-held.c tests/lib/fake-remote.c \
+test_fault_SOURCES = %D%/nemesis/test-fault.c tests/lib/fake-held.c tests/lib/fake-remote.c \
 	tests/lib/fault-fixture.h \
 	tests/lib/fake-remote.h
 test_fault_LDADD = $(ORDEAL_NEMESIS_LIBS) $(ORDEAL_REMOTE_LIBS)
 UNIT_TESTS += test-fault-pairs
-test_fault_pairs_SOURCES = %D%/test-fault-pairs.c tests/lib/fake-held.c \
+test_fault_pairs_SOURCES = %D%/nemesis/test-fault-pairs.c tests/lib/fake-held.c \
 	tests/lib/fake-remote.c tests/lib/fake-remote.h tests/lib/fault-pairs.h
 test_fault_pairs_LDADD = $(ORDEAL_NEMESIS_LIBS) $(ORDEAL_REMOTE_LIBS)
 UNIT_TESTS += test-fault-power
-test_fault_power_SOURCES = %D%/test-fault-power.c tests/lib/fake-held.c \
+test_fault_power_SOURCES = %D%/nemesis/test-fault-power.c tests/lib/fake-held.c \
 	tests/lib/fake-remote.c tests/lib/fake-remote.h
 test_fault_power_LDADD = $(ORDEAL_NEMESIS_LIBS) $(ORDEAL_REMOTE_LIBS)
 UNIT_TESTS += test-fault-net
-test_fault_net_SOURCES = %D%/test-fault-net.c tests/lib/ns-guest.c \
+test_fault_net_SOURCES = %D%/nemesis/test-fault-net.c tests/lib/ns-guest.c \
 	tests/lib/fault-pairs.h \
 	tests/lib/fault-fixture.h \
 	tests/lib/ns-guest.h
 test_fault_net_LDADD = $(ORDEAL_NEMESIS_LIBS) $(ORDEAL_REMOTE_LIBS)
 UNIT_TESTS += test-fault-nemesis
-test_fault_nemesis_SOURCES = %D%/test-fault-nemesis.c \
+test_fault_nemesis_SOURCES = %D%/nemesis/test-fault-nemesis.c \
 	tests/lib/fake-held.c tests/lib/fake-remote.c tests/lib/fake-remote.h \
 	tests/lib/nemesis-fixture.h
 test_fault_nemesis_LDADD = $(ORDEAL_NEMESIS_LIBS) $(ORDEAL_REMOTE_LIBS)
 UNIT_TESTS += test-nemesis-aim
-test_nemesis_aim_SOURCES = %D%/test-nemesis-aim.c \
+test_nemesis_aim_SOURCES = %D%/nemesis/test-nemesis-aim.c \
 	tests/lib/fake-held.c tests/lib/fake-remote.c tests/lib/fake-remote.h \
 	tests/lib/nemesis-fixture.h
 test_nemesis_aim_LDADD = $(ORDEAL_NEMESIS_LIBS) $(ORDEAL_REMOTE_LIBS)
 UNIT_TESTS += test-nemesis-hand
-test_nemesis_hand_SOURCES = %D%/test-nemesis-hand.c \
+test_nemesis_hand_SOURCES = %D%/nemesis/test-nemesis-hand.c \
 	tests/lib/fake-held.c tests/lib/fake-remote.c tests/lib/fake-remote.h \
 	tests/lib/nemesis-fixture.h
 test_nemesis_hand_LDADD = $(ORDEAL_NEMESIS_LIBS) $(ORDEAL_REMOTE_LIBS)
 UNIT_TESTS += test-fault-torture
-test_fault_torture_SOURCES = %D%/test-fault-torture.c \
+test_fault_torture_SOURCES = %D%/nemesis/test-fault-torture.c \
 	tests/lib/fake-held.c tests/lib/fake-remote.c tests/lib/fake-remote.h \
 	tests/lib/nemesis-fixture.h
 test_fault_torture_LDADD = $(ORDEAL_NEMESIS_LIBS) $(ORDEAL_REMOTE_LIBS)
 UNIT_TESTS += test-schedule
-test_schedule_SOURCES = %D%/test-schedule.c
+test_schedule_SOURCES = %D%/nemesis/test-schedule.c
 test_schedule_LDADD = $(ORDEAL_NEMESIS_LIBS) $(ORDEAL_REMOTE_LIBS)
 
 UNIT_TESTS += test-engine-plain
-test_engine_plain_SOURCES = %D%/test-engine-plain.c
+test_engine_plain_SOURCES = %D%/systems/test-engine-plain.c
 test_engine_plain_LDADD = $(ORDEAL_REPLICA_LIBS) $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-engine-lease test-replica-log test-replica-command
-test_replica_command_SOURCES = %D%/test-replica-command.c
+test_replica_command_SOURCES = %D%/systems/test-replica-command.c
 test_replica_command_LDADD = $(ORDEAL_REPLICA_LIBS)
-test_engine_lease_SOURCES = %D%/test-engine-lease.c
+test_engine_lease_SOURCES = %D%/systems/test-engine-lease.c
 test_engine_lease_LDADD = $(ORDEAL_REPLICA_LIBS)
-test_replica_log_SOURCES = %D%/test-replica-log.c
+test_replica_log_SOURCES = %D%/systems/test-replica-log.c
 test_replica_log_LDADD = $(ORDEAL_REPLICA_LIBS)
 
 UNIT_TESTS += test-load
-test_load_SOURCES = %D%/test-load.c tests/lib/fake-system.h
+test_load_SOURCES = %D%/driver/test-load.c tests/lib/fake-system.h
 test_load_LDADD = $(ORDEAL_DRIVER_LIBS) $(ORDEAL_WORKLOADS_LIBS) $(ORDEAL_SYSTEMS_LIBS) \
 	$(ORDEAL_BASE_LIBS)
 
 UNIT_TESTS += test-checkers-others
-test_checkers_others_SOURCES = %D%/test-checkers-others.c \
+test_checkers_others_SOURCES = %D%/analyzer/test-checkers-others.c \
 	tests/lib/table-builder.h
 test_checkers_others_LDADD = $(ORDEAL_ANALYZER_LIBS)
 
 UNIT_TESTS += test-workloads
-test_workloads_SOURCES = %D%/test-workloads.c tests/lib/fake-system.h
+test_workloads_SOURCES = %D%/driver/test-workloads.c tests/lib/fake-system.h
 test_workloads_LDADD = $(ORDEAL_WORKLOADS_LIBS) $(ORDEAL_SYSTEMS_LIBS) \
 	$(ORDEAL_REMOTE_LIBS) $(ORDEAL_ANALYZER_LIBS) $(ORDEAL_BASE_LIBS)
 
 UNIT_TESTS += test-plain-workloads
-test_plain_workloads_SOURCES = %D%/test-plain-workloads.c
+test_plain_workloads_SOURCES = %D%/driver/test-plain-workloads.c
 test_plain_workloads_LDADD = $(test_workloads_LDADD)
 
 UNIT_TESTS += test-reservation-contention
-test_reservation_contention_SOURCES = %D%/test-reservation-contention.c \
+test_reservation_contention_SOURCES = %D%/driver/test-reservation-contention.c \
 	tests/lib/fake-system.h
 test_reservation_contention_LDADD = $(ORDEAL_WORKLOADS_LIBS) \
 	$(ORDEAL_ANALYZER_LIBS)
 
 UNIT_TESTS += test-system-replica
-test_system_replica_SOURCES = %D%/test-system-replica.c tests/lib/toy-server.h \
+test_system_replica_SOURCES = %D%/systems/test-system-replica.c tests/lib/toy-server.h \
 	tests/lib/scripted-node.h
 test_system_replica_LDADD = $(ORDEAL_SYSTEMS_LIBS) $(ORDEAL_PROVIDER_LIBS)
 
 UNIT_TESTS += test-system-custom
-test_system_custom_SOURCES = %D%/test-system-custom.c \
+test_system_custom_SOURCES = %D%/systems/test-system-custom.c \
 	tests/lib/scripted-node.h
 test_system_custom_LDADD = $(ordeal_LDADD)
 
 UNIT_TESTS += test-program-client
-test_program_client_SOURCES = %D%/test-program-client.c
+test_program_client_SOURCES = %D%/systems/test-program-client.c
 test_program_client_LDADD = $(ORDEAL_SYSTEMS_LIBS) $(ORDEAL_PROVIDER_LIBS)
 EXTRA_test_program_client_DEPENDENCIES = ordeal-leash
 
 UNIT_TESTS += test-words
-test_words_SOURCES = %D%/test-words.c
+test_words_SOURCES = %D%/systems/test-words.c
 test_words_LDADD = $(ORDEAL_SYSTEMS_LIBS) $(ORDEAL_PROVIDER_LIBS)
 
 UNIT_TESTS += test-replica-client
-test_replica_client_SOURCES = %D%/test-replica-client.c \
+test_replica_client_SOURCES = %D%/systems/test-replica-client.c \
 	tests/lib/toy-server.h tests/lib/tunnel.h
 test_replica_client_LDADD = $(ORDEAL_SYSTEMS_LIBS) $(ORDEAL_PROVIDER_LIBS)
 
 UNIT_TESTS += test-allocdb
-test_allocdb_SOURCES = %D%/test-allocdb.c tests/lib/eof-server.h
+test_allocdb_SOURCES = %D%/systems/test-allocdb.c tests/lib/eof-server.h
 test_allocdb_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
 test_allocdb_LDADD = $(ORDEAL_SYSTEMS_LIBS) $(ORDEAL_PROVIDER_LIBS)
 UNIT_TESTS += test-etcd-client
-test_etcd_client_SOURCES = %D%/test-etcd-client.c tests/lib/toy-server.h
+test_etcd_client_SOURCES = %D%/systems/test-etcd-client.c tests/lib/toy-server.h
 test_etcd_client_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
 test_etcd_client_LDADD = $(ORDEAL_SYSTEMS_LIBS) $(ORDEAL_PROVIDER_LIBS)
 
 UNIT_TESTS += test-image test-image-config test-image-supervisor
-test_image_SOURCES = %D%/test-image.c
+test_image_SOURCES = %D%/provider/test-image.c
 test_image_LDADD = $(ORDEAL_IMAGE_LIBS)
-test_image_config_SOURCES = %D%/test-image-config.c \
+test_image_config_SOURCES = %D%/provider/test-image-config.c \
 	vm-images/guest-config.c vm-images/guest-config.h
 test_image_config_LDADD = $(ORDEAL_BASE_LIBS)
-test_image_supervisor_SOURCES = %D%/test-image-supervisor.c \
+test_image_supervisor_SOURCES = %D%/provider/test-image-supervisor.c \
 	vm-images/init-process.c vm-images/supervisor.c vm-images/svc-wire.c
 test_image_supervisor_LDADD = $(ORDEAL_BASE_LIBS)
 
 UNIT_TESTS += test-analyzer
-test_analyzer_SOURCES = %D%/test-analyzer.c tests/lib/table-builder.h
+test_analyzer_SOURCES = %D%/analyzer/test-analyzer.c tests/lib/table-builder.h
 test_analyzer_LDADD = $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-column
-test_column_SOURCES = %D%/test-column.c
+test_column_SOURCES = %D%/analyzer/test-column.c
 test_column_LDADD = $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-calls
-test_calls_SOURCES = %D%/test-calls.c
+test_calls_SOURCES = %D%/analyzer/test-calls.c
 test_calls_LDADD = $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-retries
-test_retries_SOURCES = %D%/test-retries.c
+test_retries_SOURCES = %D%/analyzer/test-retries.c
 test_retries_LDADD = $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-exact-register
-test_exact_register_SOURCES = %D%/test-exact-register.c \
+test_exact_register_SOURCES = %D%/analyzer/test-exact-register.c \
 	tests/lib/exact-trial.h
 test_exact_register_LDADD = $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-engines
-test_engines_SOURCES = %D%/test-engines.c tests/lib/engines-agree.h \
+test_engines_SOURCES = %D%/analyzer/test-engines.c tests/lib/engines-agree.h \
 	tests/lib/random-calls.h \
 	tests/lib/random-models.h
 test_engines_LDADD = $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-models
-test_models_SOURCES = %D%/test-models.c tests/lib/max-register.c \
+test_models_SOURCES = %D%/analyzer/test-models.c tests/lib/max-register.c \
 	tests/lib/random-calls.h tests/lib/random-models.h
 test_models_LDADD = $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-txn
-test_txn_SOURCES = %D%/test-txn.c tests/lib/txn-builder.h
+test_txn_SOURCES = %D%/analyzer/test-txn.c tests/lib/txn-builder.h
 test_txn_LDADD = $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-model-lease-kernel
-test_model_lease_kernel_SOURCES = %D%/test-model-lease-kernel.c \
+test_model_lease_kernel_SOURCES = %D%/analyzer/test-model-lease-kernel.c \
 	tests/lib/engines-agree.h
 test_model_lease_kernel_LDADD = $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-exact-screens
-test_exact_screens_SOURCES = %D%/test-exact-screens.c \
+test_exact_screens_SOURCES = %D%/analyzer/test-exact-screens.c \
 	tests/lib/exact-definition.h tests/lib/exact-trial.h
 test_exact_screens_LDADD = $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-exact-logs
-test_exact_logs_SOURCES = %D%/test-exact-logs.c \
+test_exact_logs_SOURCES = %D%/analyzer/test-exact-logs.c \
 	tests/lib/exact-definition.h tests/lib/exact-trial.h
 test_exact_logs_LDADD = $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-exact-set
-test_exact_set_SOURCES = %D%/test-exact-set.c tests/lib/exact-trial.h
+test_exact_set_SOURCES = %D%/analyzer/test-exact-set.c tests/lib/exact-trial.h
 test_exact_set_LDADD = $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-exact-corpora
-test_exact_corpora_SOURCES = %D%/test-exact-corpora.c tests/lib/exact-trial.h
+test_exact_corpora_SOURCES = %D%/analyzer/test-exact-corpora.c tests/lib/exact-trial.h
 test_exact_corpora_LDADD = $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-exact-queue
-test_exact_queue_SOURCES = %D%/test-exact-queue.c tests/lib/exact-trial.h
+test_exact_queue_SOURCES = %D%/analyzer/test-exact-queue.c tests/lib/exact-trial.h
 test_exact_queue_LDADD = $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-model-allocator
-test_model_allocator_SOURCES = %D%/test-model-allocator.c \
+test_model_allocator_SOURCES = %D%/analyzer/test-model-allocator.c \
 	tests/lib/engines-agree.h \
 	tests/lib/random-trial.h tests/lib/table-builder.h \
 	tests/lib/tiny-allocator.h
 test_model_allocator_LDADD = $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-model-quota-pool
-test_model_quota_pool_SOURCES = %D%/test-model-quota-pool.c \
+test_model_quota_pool_SOURCES = %D%/analyzer/test-model-quota-pool.c \
 	tests/lib/engines-agree.h
 test_model_quota_pool_LDADD = $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-analyzer-cli
-test_analyzer_cli_SOURCES = %D%/test-analyzer-cli.c
+test_analyzer_cli_SOURCES = %D%/analyzer/test-analyzer-cli.c
 test_analyzer_cli_LDADD = $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-checkers
-test_checkers_SOURCES = %D%/test-checkers.c tests/lib/table-builder.h
+test_checkers_SOURCES = %D%/analyzer/test-checkers.c tests/lib/table-builder.h
 test_checkers_LDADD = $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-readiness
-test_readiness_SOURCES = %D%/test-readiness.c
+test_readiness_SOURCES = %D%/driver/test-readiness.c
 test_readiness_LDADD = $(ordeal_LDADD)
 UNIT_TESTS += test-dial
-test_dial_SOURCES = %D%/test-dial.c
+test_dial_SOURCES = %D%/driver/test-dial.c
 test_dial_LDADD = $(ORDEAL_PROVIDER_LIBS)
 UNIT_TESTS += test-provider
-test_provider_SOURCES = %D%/test-provider.c
+test_provider_SOURCES = %D%/provider/test-provider.c
 test_provider_LDADD = libordeal-driver.a $(ORDEAL_PROVIDER_LIBS)
 UNIT_TESTS += test-checkers-random
-test_checkers_random_SOURCES = %D%/test-checkers-random.c \
+test_checkers_random_SOURCES = %D%/analyzer/test-checkers-random.c \
 	tests/lib/random-trial.h tests/lib/table-builder.h \
 	tests/lib/tiny-allocator.h
 test_checkers_random_LDADD = $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-checkers-engine
-test_checkers_engine_SOURCES = %D%/test-checkers-engine.c \
+test_checkers_engine_SOURCES = %D%/analyzer/test-checkers-engine.c \
 	tests/lib/table-builder.h
 test_checkers_engine_LDADD = libordeal-replica.a $(ORDEAL_ANALYZER_LIBS)
 
 UNIT_TESTS += test-kubeconfig test-kube-client test-kube-tunnel
-test_kube_tunnel_SOURCES = %D%/test-kube-tunnel.c
+test_kube_tunnel_SOURCES = %D%/provider/test-kube-tunnel.c
 test_kube_tunnel_CPPFLAGS = $(libordeal_kube_a_CPPFLAGS)
 test_kube_tunnel_LDADD = $(ORDEAL_KUBE_LIBS)
-test_kubeconfig_SOURCES = %D%/test-kubeconfig.c
+test_kubeconfig_SOURCES = %D%/provider/test-kubeconfig.c
 test_kubeconfig_CPPFLAGS = $(libordeal_kube_a_CPPFLAGS)
 test_kubeconfig_LDADD = $(ORDEAL_KUBE_LIBS)
-test_kube_client_SOURCES = %D%/test-kube-client.c tests/lib/scripted-http.h
+test_kube_client_SOURCES = %D%/provider/test-kube-client.c tests/lib/scripted-http.h
 test_kube_client_CPPFLAGS = $(libordeal_kube_a_CPPFLAGS)
 test_kube_client_LDADD = $(ORDEAL_KUBE_LIBS)
 
 UNIT_TESTS += test-kubevirt
-test_kubevirt_SOURCES = %D%/test-kubevirt.c tests/lib/scripted-http.h
+test_kubevirt_SOURCES = %D%/provider/test-kubevirt.c tests/lib/scripted-http.h
 test_kubevirt_CPPFLAGS = $(libordeal_kube_a_CPPFLAGS)
 test_kubevirt_LDADD = $(ORDEAL_PROVIDER_LIBS)
 
@@ -319,20 +319,20 @@ check_PROGRAMS += $(UNIT_TESTS)
 TESTS += $(UNIT_TESTS)
 
 UNIT_TESTS += test-datafs
-test_datafs_SOURCES = %D%/test-datafs.c $(DATAFS_TREE_SOURCES)
+test_datafs_SOURCES = %D%/provider/test-datafs.c $(DATAFS_TREE_SOURCES)
 test_datafs_LDADD = $(ORDEAL_BASE_LIBS)
 
 UNIT_TESTS += test-explain
-test_explain_SOURCES = %D%/test-explain.c
+test_explain_SOURCES = %D%/analyzer/test-explain.c
 test_explain_LDADD = $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-certificate
-test_certificate_SOURCES = %D%/test-certificate.c
+test_certificate_SOURCES = %D%/analyzer/test-certificate.c
 test_certificate_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
 test_certificate_LDADD = $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-watch
-test_watch_SOURCES = %D%/test-watch.c
+test_watch_SOURCES = %D%/driver/test-watch.c
 test_watch_LDADD = $(ORDEAL_DRIVER_LIBS) $(ORDEAL_BASE_LIBS)
 UNIT_TESTS += test-serve
-test_serve_SOURCES = %D%/test-serve.c tests/lib/sample-bundle.h
+test_serve_SOURCES = %D%/driver/test-serve.c tests/lib/sample-bundle.h
 test_serve_CPPFLAGS = $(libordeal_serve_a_CPPFLAGS)
 test_serve_LDADD = $(ORDEAL_SERVE_LIBS)
