@@ -4,15 +4,18 @@ libordeal_yaml_a_SOURCES = %D%/base/yaml.c %D%/base/yaml.h
 libordeal_yaml_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(YAML_CFLAGS)
 ORDEAL_YAML_LIBS = libordeal-yaml.a $(YAML_LIBS)
 libordeal_driver_a_SOURCES = \
+	%D%/base/paths.c %D%/base/paths.h \
+	%D%/crash-states/crash-moments.c %D%/crash-states/crash-moments.h \
+	%D%/crash-states/crash-states.c %D%/crash-states/crash-states.h \
 	%D%/deployment/clusters.c %D%/deployment/clusters.h \
 	%D%/deployment/control.c %D%/deployment/control.h \
-	%D%/crash-states/crash-moments.c %D%/crash-states/crash-moments.h \
-	%D%/deployment/digests.c %D%/deployment/digests.h \
-	%D%/run/run-shell.c %D%/run/run-shell.h \
-	%D%/crash-states/crash-states.c %D%/crash-states/crash-states.h \
 	%D%/deployment/deploy.c %D%/deployment/deploy.h \
-	%D%/scenario/expectation.c %D%/scenario/expectation.h \
-	%D%/scenario/failure.c %D%/scenario/failure.h \
+	%D%/deployment/digests.c %D%/deployment/digests.h \
+	%D%/deployment/keeper.c %D%/deployment/keeper.h \
+	%D%/deployment/loss.c %D%/deployment/loss.h \
+	%D%/deployment/node-logs.c %D%/deployment/node-logs.h \
+	%D%/deployment/readiness.c %D%/deployment/readiness.h \
+	%D%/deployment/site.c %D%/deployment/site.h \
 	%D%/gate/build-id.c %D%/gate/build-id.h \
 	%D%/gate/claims.c %D%/gate/claims.h \
 	%D%/gate/gate.c %D%/gate/gate.h \
@@ -21,35 +24,32 @@ libordeal_driver_a_SOURCES = \
 	%D%/gate/metrics.c %D%/gate/metrics.h \
 	%D%/gate/state.c %D%/gate/state.h \
 	%D%/gate/table.c %D%/gate/table.h \
+	%D%/gate/test-results.c %D%/gate/test-results.h \
 	%D%/gate/verdict.c %D%/gate/verdict.h \
 	%D%/gate/work-dir.c %D%/gate/work-dir.h \
-	%D%/gate/test-results.c %D%/gate/test-results.h \
-	analyzer/cli/history-tool.c analyzer/cli/history-tool.h \
-	%D%/deployment/keeper.c %D%/deployment/keeper.h \
 	%D%/load/latency.c %D%/load/latency.h \
-	%D%/run/live-judge.c %D%/run/live-judge.h \
 	%D%/load/load.c %D%/load/load.h \
-	%D%/deployment/loss.c %D%/deployment/loss.h \
-	%D%/base/options.c %D%/base/options.h \
-	%D%/base/output.c %D%/base/output.h \
+	%D%/run/live-judge.c %D%/run/live-judge.h \
 	%D%/run/parts.c %D%/run/parts.h \
-	%D%/base/paths.c %D%/base/paths.h \
 	%D%/run/progress.c %D%/run/progress.h \
-	%D%/deployment/readiness.c %D%/deployment/readiness.h \
-	%D%/deployment/node-logs.c %D%/deployment/node-logs.h \
 	%D%/run/recover.c \
-	%D%/run/run.c %D%/run/run.h \
 	%D%/run/run-cluster.c \
 	%D%/run/run-exits.c \
 	%D%/run/run-failure.c \
 	%D%/run/run-internal.h \
 	%D%/run/run-live.c \
 	%D%/run/run-load.c \
-	%D%/run/run-settle.c \
 	%D%/run/run-network.c \
 	%D%/run/run-report.c \
 	%D%/run/run-session.c \
+	%D%/run/run-settle.c \
+	%D%/run/run-shell.c %D%/run/run-shell.h \
 	%D%/run/run-stop.c \
+	%D%/run/run.c %D%/run/run.h \
+	%D%/run/system-judge.c %D%/run/system-judge.h \
+	%D%/scenario/claims.c %D%/scenario/claims.h \
+	%D%/scenario/expectation.c %D%/scenario/expectation.h \
+	%D%/scenario/failure.c %D%/scenario/failure.h \
 	%D%/scenario/scenario-compose.c %D%/scenario/scenario-compose.h \
 	%D%/scenario/scenario.c %D%/scenario/scenario.h \
 	%D%/shrink/odds.c %D%/shrink/odds.h \
@@ -59,9 +59,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/shrink/smaller.c %D%/shrink/smaller.h \
 	%D%/shrink/state.c %D%/shrink/state.h \
 	%D%/shrink/tell.c %D%/shrink/tell.h \
-	%D%/base/signals.c %D%/base/signals.h \
-	%D%/run/system-judge.c %D%/run/system-judge.h \
-	%D%/deployment/site.c %D%/deployment/site.h
+	analyzer/cli/history-tool.c analyzer/cli/history-tool.h
 libordeal_driver_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(YAML_CFLAGS) \
 	-DORDEAL_DATADIR='"$(pkgdatadir)"' -DORDEAL_BINDIR='"$(bindir)"'
 

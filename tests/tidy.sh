@@ -84,20 +84,53 @@ unfinished() {
     sources | xargs grep -nE '\b(TODO|FIXME|XXX)\b'
 }
 
-layers() {
-    while read -r dir forbidden; do
-        sources | grep -E "^$dir/" | xargs -r grep -nE "#include \"($forbidden)"
-    done <<'END'
-harness/base harness/(remote|fabric|platter|provider)/|nemesis/|workloads/|systems/|analyzer/|artifacts/
-harness/(remote|fabric|platter|datafs|wallclock) harness/provider/|harness/[a-z-]*\.h|nemesis/|workloads/|systems/|analyzer/|artifacts/
-harness/provider harness/[a-z-]*\.h|nemesis/|workloads/|systems/|analyzer/|artifacts/
-analyzer harness/(remote|provider)/|harness/[a-z-]*\.h|nemesis/|workloads/|systems/|replica/
-workloads nemesis/|analyzer/|artifacts/|harness/provider/libvirt
-nemesis workloads/|analyzer/
-artifacts harness/(remote|provider)/|nemesis/|workloads/|systems/|analyzer/
-kubevirt harness/[^y/"][a-z-]*\.h|nemesis/|workloads/|systems/|analyzer/|artifacts/
-replica harness/(remote|provider)/|nemesis/|workloads/|systems/|analyzer/|artifacts/
+# The layers, lowest first; docs/dev/ARCHITECTURE.md draws the same.  A folder
+# includes itself and folders of lower lines, never those beside it.
+layer_order() {
+    cat <<'END'
+harness/base
+harness/remote harness/fabric harness/platter harness/wallclock artifacts replica
+harness/datafs analyzer nemesis/harm
+vm-images analyzer/cli
+harness/provider
+systems kubevirt harness/scenario
+workloads nemesis/fault harness/deployment
+harness/load nemesis/plan nemesis/node
+nemesis/process nemesis/net nemesis/disk nemesis/machine
+nemesis
+harness/run
+harness/gate harness/crash-states
+harness/shrink
+harness/cli
 END
+}
+
+layers() {
+    {
+        layer_order | sed 's/^/layer /'
+        sources | grep -v '^tests/' | xargs grep -nE '^#include "(config\.h|.*/)'
+    } | awk '
+        function folder(path) {
+            while (sub(/\/[^\/]*$/, "", path))
+                if (path in rank) return path
+        }
+        $1 == "layer" { for (i = 2; i <= NF; i++) rank[$i] = NR; next }
+        {
+            split($0, part, /[:"]/)
+            from = folder(part[1])
+            to = folder(part[4])
+            if (from == "") print part[1] ": its folder is in no layer"
+            else if (to != "" && to != from && rank[to] >= rank[from])
+                print $0 ": " to " is not below " from
+        }' | uniq
+    # Faults and workloads know neither each other nor the analyzer.
+    sources | grep -E '^(nemesis|workloads)/' | xargs grep -nE '#include "(analyzer|artifacts)/'
+    sources | grep '^nemesis/' | xargs grep -n '#include "workloads/'
+}
+
+crowded() {
+    sources | sed -n 's,/[^/]*\.c$,,p' | sort | uniq -c |
+        awk '$1 > 35 { print $2 ": " $1 " .c files" }'
 }
 
 # seam PART PATTERN OWN: the files that name a part, beside its own and tests,
@@ -121,7 +154,7 @@ seams() {
 
 # Who stands above the providers names none of their tools.
 above_providers() {
-    sources | grep -E '^(harness/[a-z-]*\.[ch]|harness/gate/|nemesis/|workloads/|systems/|analyzer/|artifacts/)' |
+    sources | grep -E '^(harness/(cli|crash-states|deployment|gate|load|run|scenario|shrink)/|nemesis/|workloads/|systems/|analyzer/|artifacts/)' |
         xargs grep -niE 'libvirt|qemu|bwrap'
 }
 
@@ -189,6 +222,7 @@ point 'no function is longer than 70 lines' lengths
 point 'no banned function is called' banned
 point 'unfinished work is called NEEDSWORK' unfinished
 point 'no layer includes one above it' layers
+point 'no folder has more than 35 .c files' crowded
 point 'every source file is built' built
 point 'a new part touches few files' seams
 point 'nothing above the providers names their tools' above_providers

@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sysexits.h>
 
-#include "artifacts/status.h"
 #include "harness/base/clock.h"
 #include "harness/base/options.h"
 
@@ -21,7 +21,7 @@ usage_error(const struct command *command, const char *fmt, ...)
     vfprintf(stderr, fmt, ap);
     va_end(ap);
     fprintf(stderr, "; see 'ordeal %s --help'\n", command->name);
-    return EXIT_USAGE;
+    return EX_USAGE;
 }
 
 static void
@@ -146,7 +146,7 @@ options_parse(const struct command *command, const struct option_spec *specs,
             *ret_exit_status = 0;
             return OPTIONS_HELP;
         } else if (!options_take(command, specs, spec_count, argc, argv, &i)) {
-            *ret_exit_status = EXIT_USAGE;
+            *ret_exit_status = EX_USAGE;
             return OPTIONS_BAD;
         }
     }

@@ -17,10 +17,7 @@
 
 #include <jansson.h>
 
-#include "harness/base/error.h"
-
-/* The claims of scenarios/claims.yaml.  New reference; CONFIG: it is wrong. */
-json_t *claims_load(struct error *err);
+#include "harness/scenario/claims.h"
 
 /*
  * Results of the tests that the claims name (harness/gate/test-results.h): of a
@@ -40,14 +37,5 @@ json_t *claims_weigh(const json_t *gate_state, const json_t *tests,
 /* The same with claims given (tests). */
 json_t *claims_weigh_list(const json_t *claims, const json_t *gate_state,
                           const json_t *tests, struct error *err);
-
-/*
- * What one run says about the claims that name its scenario: [{"id", "claim",
- * "shown": "held|violated|not shown", "text"}].  'checkers' as in a manifest;
- * 'problem': why the run proves nothing, or NULL.  A new reference, NULL: there
- * is nothing to say.
- */
-json_t *claims_of_run(const json_t *claims, const char *scenario,
-                      const json_t *checkers, const char *problem);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The state that the phases of one run share (harness/run*.c only). */
+/* The state that the phases of one run share (harness/run/ only). */
 #ifndef ORDEAL_HARNESS_RUN_RUN_INTERNAL_H
 #define ORDEAL_HARNESS_RUN_RUN_INTERNAL_H
 

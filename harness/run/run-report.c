@@ -20,9 +20,9 @@
 #include "harness/base/process.h"
 #include "harness/deployment/deploy.h"
 #include "harness/deployment/digests.h"
-#include "harness/gate/claims.h"
 #include "harness/run/progress.h"
 #include "harness/run/run-internal.h"
+#include "harness/scenario/claims.h"
 #include "harness/scenario/expectation.h"
 
 #define RUN_ANALYSE_DEADLINE_NS (240 * NS_PER_S)
