@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include <fnmatch.h>
+#include <stdbool.h>
 #include <string.h>
 
 #include "harness/base/arena.h"
