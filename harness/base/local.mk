@@ -17,6 +17,7 @@ libordeal_base_a_SOURCES = \
 	%D%/history-writer.c \
 	%D%/history.h \
 	%D%/id128.c %D%/id128.h \
+	%D%/json-get.h \
 	%D%/limits.h \
 	%D%/log.c %D%/log.h \
 	%D%/options.c %D%/options.h \
