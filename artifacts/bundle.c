@@ -27,6 +27,7 @@
 #include "harness/base/arena.h"
 #include "harness/base/clock.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/process.h"
 #include "harness/base/rng.h"
 
@@ -457,9 +458,8 @@ bundle_finish(struct bundle *b, const struct run_report *report,
 static bool
 bundle_has_driver(const json_t *status)
 {
-    int pid = (int)json_integer_value(json_object_get(status, "pid"));
-    uint64_t then =
-        (uint64_t)json_integer_value(json_object_get(status, "start_ticks"));
+    int pid = (int)json_get_int(status, "pid");
+    uint64_t then = (uint64_t)json_get_int(status, "start_ticks");
     uint64_t now = 0;
 
     return pid > 0 && process_start_ticks(pid, &now) && now == then;
@@ -471,8 +471,8 @@ bundle_state(const char *dir, char **ret_phase)
     CLEANUP_FREE char *manifest = xasprintf("%s/" BUNDLE_MANIFEST, dir);
     CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_STATUS, dir);
     json_t *status = json_load_file(path, 0, NULL);
-    const char *state = json_string_value(json_object_get(status, "state"));
-    const char *phase = json_string_value(json_object_get(status, "phase"));
+    const char *state = json_get_string(status, "state");
+    const char *phase = json_get_string(status, "phase");
     enum bundle_state ret = BUNDLE_FINISHED;
 
     *ret_phase = phase == NULL ? NULL : xstrdup(phase);
@@ -498,9 +498,9 @@ static void
 bundle_compare_file(json_t *differences, const json_t *listed,
                     const json_t *found)
 {
-    const char *path = json_string_value(json_object_get(found, "path"));
-    json_int_t is = json_integer_value(json_object_get(found, "size"));
-    json_int_t was = json_integer_value(json_object_get(listed, "size"));
+    const char *path = json_get_string(found, "path");
+    json_int_t is = json_get_int(found, "size");
+    json_int_t was = json_get_int(listed, "size");
     char what[80];
 
     if (json_equal(json_object_get(listed, "sha256"),
@@ -526,8 +526,8 @@ bundle_compare(const json_t *listed, const json_t *found)
     while (i < json_array_size(listed) || k < json_array_size(found)) {
         const json_t *a = json_array_get(listed, i);
         const json_t *b = json_array_get(found, k);
-        const char *x = json_string_value(json_object_get(a, "path"));
-        const char *y = json_string_value(json_object_get(b, "path"));
+        const char *x = json_get_string(a, "path");
+        const char *y = json_get_string(b, "path");
         int order = a == NULL   ? 1
                     : b == NULL ? -1
                                 : strcmp(x == NULL ? "" : x, y);
@@ -563,8 +563,7 @@ bundle_load_manifest(const char *dir, char what[static ERROR_TEXT_MAX])
         return NULL;
     }
     if (json_is_array(json_object_get(manifest, "files")) &&
-        json_integer_value(json_object_get(manifest, "schema")) ==
-            BUNDLE_SCHEMA_VERSION)
+        json_get_int(manifest, "schema") == BUNDLE_SCHEMA_VERSION)
         return manifest;
     snprintf(what, ERROR_TEXT_MAX, "not a manifest of schema %d",
              BUNDLE_SCHEMA_VERSION);
@@ -607,14 +606,14 @@ bundle_only_page_differs(const char *dir, json_t **ret_manifest,
     size_t i;
 
     json_array_foreach (differences, i, item) {
-        const char *path = json_string_value(json_object_get(item, "path"));
+        const char *path = json_get_string(item, "path");
 
         if (status == 0 && strcmp(path, PAGE_FILE) != 0)
             status = error_set(
                 err, ERROR_CONFIG,
                 "%s is not as the run left it (%s: %s), so nothing is written "
                 "there; --output FILE writes the report elsewhere",
-                dir, path, json_string_value(json_object_get(item, "what")));
+                dir, path, json_get_string(item, "what"));
     }
     json_decref(differences);
     if (status < 0) {

@@ -15,6 +15,7 @@
 #include "artifacts/report.h"
 #include "artifacts/text.h"
 #include "harness/base/clock.h"
+#include "harness/base/json-get.h"
 
 struct junit {
     const struct run_report *report;
@@ -60,24 +61,17 @@ junit_case_bad(struct junit *j, const char *element, const char *type,
         j->errors++;
 }
 
-static const char *
-junit_text(const json_t *object, const char *key, const char *otherwise)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-
-    return text == NULL ? otherwise : text;
-}
-
 static void
 junit_checker(struct junit *j, const json_t *checker)
 {
-    const char *verdict = junit_text(checker, "verdict", "(no verdict)");
+    const char *verdict =
+        json_get_string_or(checker, "verdict", "(no verdict)");
     const json_t *witness = json_object_get(checker, "witness");
-    const char *reason =
-        junit_text(checker, "reason", junit_text(witness, "text", verdict));
+    const char *reason = json_get_string_or(
+        checker, "reason", json_get_string_or(witness, "text", verdict));
 
-    junit_case_begin(j, "checkers", junit_text(checker, "checker", "(no name)"),
-                     0);
+    junit_case_begin(j, "checkers",
+                     json_get_string_or(checker, "checker", "(no name)"), 0);
     if (strcmp(verdict, "valid") == 0) {
         buf_puts(j->out, "/>\n");
     } else if (strcmp(verdict, "not_applicable") == 0) {
@@ -87,7 +81,7 @@ junit_checker(struct junit *j, const json_t *checker)
         buf_puts(j->out, "/>\n    </testcase>\n");
     } else if (strcmp(verdict, "invalid") == 0) {
         junit_case_bad(j, "failure", "violation", reason,
-                       junit_text(witness, "text", reason));
+                       json_get_string_or(witness, "text", reason));
     } else {
         junit_case_bad(j, "error", "unknown", reason, reason);
     }

@@ -16,6 +16,7 @@
 #include "artifacts/report.h"
 #include "harness/base/arena.h"
 #include "harness/base/clock.h"
+#include "harness/base/json-get.h"
 
 enum run_status
 report_status(const struct run_report *r)
@@ -36,22 +37,15 @@ report_applies(const struct run_report *r, enum run_status status)
     return status == STATUS_PASSED && r->reason_count == 0;
 }
 
-static const char *
-report_text(const json_t *object, const char *key, const char *otherwise)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-
-    return text == NULL ? otherwise : text;
-}
-
 /* False when the verdict asks for no status. */
 static bool
 report_judge_checker(const json_t *checker, struct arena *a,
                      struct report_reason *ret)
 {
-    const char *name = report_text(checker, "checker", "(no name)");
-    const char *verdict = report_text(checker, "verdict", "(no verdict)");
-    const char *reason = report_text(checker, "reason", NULL);
+    const char *name = json_get_string_or(checker, "checker", "(no name)");
+    const char *verdict =
+        json_get_string_or(checker, "verdict", "(no verdict)");
+    const char *reason = json_get_string(checker, "reason");
 
     if (strcmp(verdict, "valid") == 0 || strcmp(verdict, "not_applicable") == 0)
         return false;
@@ -59,7 +53,7 @@ report_judge_checker(const json_t *checker, struct arena *a,
         const json_t *witness = json_object_get(checker, "witness");
 
         ret->status = STATUS_VIOLATION;
-        reason = report_text(witness, "text", reason);
+        reason = json_get_string_or(witness, "text", reason);
     } else {
         ret->status = STATUS_UNKNOWN;
         if (strcmp(verdict, "unknown") != 0)

@@ -13,6 +13,7 @@
 #include "artifacts/text.h"
 #include "harness/base/arena.h"
 #include "harness/base/clock.h"
+#include "harness/base/json-get.h"
 
 /* Longer lists of events are cut: the witness itself is in analysis.json. */
 #define SUMMARY_EVENTS_MAX 32
@@ -25,14 +26,6 @@ static double
 summary_seconds(int64_t ns)
 {
     return (double)ns / (double)NS_PER_S;
-}
-
-static const char *
-summary_text(const json_t *object, const char *key, const char *otherwise)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-
-    return text == NULL ? otherwise : text;
 }
 
 static void
@@ -135,10 +128,11 @@ summary_witness(const json_t *checker, struct buf *out)
     size_t count = json_array_size(events);
 
     buf_puts(out, "\n### ");
-    text_markdown(out, summary_text(checker, "checker", "(no name)"));
+    text_markdown(out, json_get_string_or(checker, "checker", "(no name)"));
     buf_puts(out, "\n\n");
-    summary_block(out, summary_text(witness, "text",
-                                    summary_text(checker, "reason", "?")));
+    summary_block(
+        out, json_get_string_or(witness, "text",
+                                json_get_string_or(checker, "reason", "?")));
     if (count == 0)
         return;
     buf_puts(out, "\nEvents of the history:");
@@ -153,7 +147,7 @@ static void
 summary_core(const struct run_report *r, struct buf *out)
 {
     const json_t *core = json_object_get(r->analysis, "core"), *call;
-    const char *due = summary_text(r->analysis, "due", NULL);
+    const char *due = json_get_string(r->analysis, "due");
     size_t i;
 
     if (json_array_size(core) == 0 || json_array_size(core) > SUMMARY_CORE_MAX)
@@ -161,10 +155,10 @@ summary_core(const struct run_report *r, struct buf *out)
     buf_puts(out, "\nThese calls contradict each other:\n\n");
     json_array_foreach ((json_t *)core, i, call) {
         buf_printf(out, "%zu. client %" JSON_INTEGER_FORMAT ": ", i + 1,
-                   json_integer_value(json_object_get(call, "process")));
-        text_markdown(out, summary_text(call, "text", "?"));
+                   (long long)json_get_int(call, "process"));
+        text_markdown(out, json_get_string_or(call, "text", "?"));
         buf_printf(out, " (event %" JSON_INTEGER_FORMAT ")\n",
-                   json_integer_value(json_object_get(call, "line")));
+                   (long long)json_get_int(call, "line"));
     }
     if (due != NULL) {
         buf_puts(out, "\nDue after the others: ");
@@ -181,7 +175,7 @@ summary_witnesses(const struct run_report *r, struct buf *out)
     size_t i;
 
     json_array_foreach ((json_t *)r->checkers, i, checker) {
-        if (strcmp(summary_text(checker, "verdict", ""), "invalid") != 0)
+        if (!json_get_is(checker, "verdict", "invalid"))
             continue;
         if (!any)
             buf_puts(out, "\n## Witnesses\n");
@@ -254,12 +248,12 @@ summary_checkers(const struct run_report *r, struct buf *out)
                   "|---|---|---:|---|\n");
     json_array_foreach ((json_t *)r->checkers, i, checker) {
         buf_puts(out, "| ");
-        text_markdown(out, summary_text(checker, "checker", "(no name)"));
+        text_markdown(out, json_get_string_or(checker, "checker", "(no name)"));
         buf_puts(out, " | ");
-        text_markdown(out, summary_text(checker, "verdict", "(none)"));
+        text_markdown(out, json_get_string_or(checker, "verdict", "(none)"));
         buf_printf(out, " | %" JSON_INTEGER_FORMAT " | ",
-                   json_integer_value(json_object_get(checker, "count")));
-        text_markdown(out, summary_text(checker, "reason", ""));
+                   (long long)json_get_int(checker, "count"));
+        text_markdown(out, json_get_text(checker, "reason"));
         buf_puts(out, " |\n");
     }
 }
@@ -283,8 +277,8 @@ summary_fault(const json_t *fault, struct buf *out)
     size_t i;
 
     buf_printf(out, "| %" JSON_INTEGER_FORMAT " | ",
-               json_integer_value(json_object_get(fault, "id")));
-    text_markdown(out, summary_text(fault, "fault", "?"));
+               (long long)json_get_int(fault, "id"));
+    text_markdown(out, json_get_string_or(fault, "fault", "?"));
     buf_puts(out, " |");
     json_array_foreach ((json_t *)nodes, i, node) {
         const char *name = json_string_value(node);
@@ -292,15 +286,15 @@ summary_fault(const json_t *fault, struct buf *out)
         buf_puts(out, " ");
         text_markdown(out, name == NULL ? "?" : name);
     }
-    if (json_is_true(json_object_get(fault, "primary")))
+    if (json_get_bool(fault, "primary"))
         buf_puts(out, " (primary)");
     buf_puts(out, " |");
     summary_fault_time(fault, "injected_ns", out);
     summary_fault_time(fault, "healed_ns", out);
     buf_puts(out, " ");
-    text_markdown(out, summary_text(fault, "effect", "not proven"));
+    text_markdown(out, json_get_string_or(fault, "effect", "not proven"));
     buf_puts(out, " | ");
-    text_markdown(out, summary_text(fault, "heal", "not proven"));
+    text_markdown(out, json_get_string_or(fault, "heal", "not proven"));
     buf_puts(out, " |\n");
 }
 

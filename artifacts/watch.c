@@ -15,22 +15,14 @@
 #include "artifacts/watch.h"
 #include "harness/base/arena.h"
 #include "harness/base/clock.h"
+#include "harness/base/json-get.h"
 
 #define LOG_TAIL_BYTES (16u << 10)
-
-static const char *
-watch_text(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-
-    return text == NULL ? "" : text;
-}
 
 static double
 watch_seconds(const json_t *object, const char *key)
 {
-    return (double)json_integer_value(json_object_get(object, key)) /
-           (double)NS_PER_S;
+    return (double)json_get_int(object, key) / (double)NS_PER_S;
 }
 
 /* ---- faults ---- */
@@ -53,25 +45,24 @@ watch_add_event(json_t *events, double seconds, const char *text)
 static void
 watch_tell_stage(json_t *events, const json_t *line)
 {
-    const char *result = watch_text(line, "result");
+    const char *result = json_get_text(line, "result");
     struct buf text;
     json_t *node;
     size_t i;
 
-    if (strcmp(watch_text(line, "stage"), "planned") == 0 ||
-        strcmp(watch_text(line, "stage"), "journalled") == 0)
+    if (json_get_is(line, "stage", "planned") ||
+        json_get_is(line, "stage", "journalled"))
         return;
     buf_init(&text, WATCH_BYTES_MAX);
-    buf_printf(&text, "fault %lld %s",
-               (long long)json_integer_value(json_object_get(line, "id")),
-               watch_text(line, "fault"));
+    buf_printf(&text, "fault %lld %s", (long long)json_get_int(line, "id"),
+               json_get_text(line, "fault"));
     json_array_foreach (json_object_get(line, "nodes"), i, node) {
         buf_printf(&text, " %s", json_string_value(node));
     }
-    buf_printf(&text, ": %s%s%s%s%s", watch_text(line, "stage"),
+    buf_printf(&text, ": %s%s%s%s%s", json_get_text(line, "stage"),
                *result == '\0' ? "" : ", ", result,
-               *watch_text(line, "error") == '\0' ? "" : ": ",
-               watch_text(line, "error"));
+               *json_get_text(line, "error") == '\0' ? "" : ": ",
+               json_get_text(line, "error"));
     for (char *c = text.data; *c != '\0'; c++)
         *c = *c == '_' ? ' ' : *c;
     watch_add_event(events, watch_seconds(line, "time_ns"), buf_text(&text));
@@ -95,8 +86,8 @@ watch_find_fault(const json_t *faults, const json_t *id)
 static void
 watch_fold(json_t *faults, const json_t *line)
 {
-    const char *stage = watch_text(line, "stage");
-    const char *result = watch_text(line, "result");
+    const char *stage = json_get_text(line, "stage");
+    const char *result = json_get_text(line, "result");
     size_t i = watch_find_fault(faults, json_object_get(line, "id"));
     json_t *fault = json_array_get(faults, i);
 
@@ -181,15 +172,15 @@ watch_nodes(json_t *look, const json_t *status)
     size_t i;
 
     json_array_foreach ((json_t *)seen, i, node) {
-        json_int_t commit = json_integer_value(json_object_get(node, "commit"));
+        json_int_t commit = json_get_int(node, "commit");
 
         most = commit > most ? commit : most;
     }
     json_array_foreach ((json_t *)seen, i, node) {
         json_t *copy = json_copy((json_t *)node);
-        json_int_t commit = json_integer_value(json_object_get(node, "commit"));
+        json_int_t commit = json_get_int(node, "commit");
 
-        if (strcmp(watch_text(node, "role"), "unreachable") != 0)
+        if (!json_get_is(node, "role", "unreachable"))
             json_object_set_new(copy, "behind", json_integer(most - commit));
         json_array_append_new(nodes, copy);
     }
@@ -202,8 +193,8 @@ static int
 watch_compare_events(const void *a, const void *b)
 {
     const json_t *const *x = a, *const *y = b;
-    double s = json_number_value(json_object_get(*x, "seconds"));
-    double t = json_number_value(json_object_get(*y, "seconds"));
+    double s = json_get_number(*x, "seconds");
+    double t = json_get_number(*y, "seconds");
 
     return s < t ? -1 : s > t;
 }
@@ -235,8 +226,8 @@ watch_rate(json_t *look, const json_t *before)
 {
     json_t *now = json_object_get(look, "attempts");
     json_t *then = json_object_get(before, "attempts");
-    double seconds = json_number_value(json_object_get(look, "seconds")) -
-                     json_number_value(json_object_get(before, "seconds"));
+    double seconds =
+        json_get_number(look, "seconds") - json_get_number(before, "seconds");
 
     if (now == NULL || then == NULL)
         return;
@@ -244,12 +235,10 @@ watch_rate(json_t *look, const json_t *before)
         json_object_set(now, "ok_per_second",
                         json_object_get(then, "ok_per_second"));
     else
-        json_object_set_new(
-            now, "ok_per_second",
-            json_real(
-                (double)(json_integer_value(json_object_get(now, "ok")) -
-                         json_integer_value(json_object_get(then, "ok"))) /
-                seconds));
+        json_object_set_new(now, "ok_per_second",
+                            json_real((double)(json_get_int(now, "ok") -
+                                               json_get_int(then, "ok")) /
+                                      seconds));
 }
 
 /* That of the manifest, or what the run is doing. */
@@ -282,12 +271,13 @@ watch_look(const char *bundle, const json_t *before)
     json_t *status = json_load_file(path, 0, NULL);
     json_t *faults = json_array(), *steps = json_array(), *logs = json_array();
     json_t *name = json_string(bundle);
-    json_t *look = json_pack(
-        "{s:o, s:s, s:s, s:o, s:s, s:f}", "bundle",
-        name == NULL ? json_string("(not UTF-8)") : name, "scenario",
-        watch_text(status, "scenario"), "system", watch_text(status, "system"),
-        "status", watch_status(bundle), "phase", watch_text(status, "phase"),
-        "seconds", watch_seconds(status, "time_ns"));
+    json_t *look =
+        json_pack("{s:o, s:s, s:s, s:o, s:s, s:f}", "bundle",
+                  name == NULL ? json_string("(not UTF-8)") : name, "scenario",
+                  json_get_text(status, "scenario"), "system",
+                  json_get_text(status, "system"), "status",
+                  watch_status(bundle), "phase", json_get_text(status, "phase"),
+                  "seconds", watch_seconds(status, "time_ns"));
 
     if (json_object_get(status, "left_ns") != NULL)
         json_object_set_new(look, "left",
@@ -340,7 +330,7 @@ put_phase(struct buf *line, const json_t *look)
 {
     const json_t *left = json_object_get(look, "left");
 
-    buf_puts(line, watch_text(look, "phase"));
+    buf_puts(line, json_get_text(look, "phase"));
     if (left != NULL)
         buf_printf(line, ", %.0f s left", json_number_value(left));
 }
@@ -353,38 +343,36 @@ put_attempts(struct buf *line, const json_t *look)
 
     if (attempts == NULL)
         return;
-    buf_printf(line, "ok %lld",
-               (long long)json_integer_value(json_object_get(attempts, "ok")));
+    buf_printf(line, "ok %lld", (long long)json_get_int(attempts, "ok"));
     if (rate != NULL)
         buf_printf(line, " (%.0f/s)", json_number_value(rate));
-    buf_printf(
-        line, "  fail %lld  unknown %lld",
-        (long long)json_integer_value(json_object_get(attempts, "fail")),
-        (long long)json_integer_value(json_object_get(attempts, "unknown")));
+    buf_printf(line, "  fail %lld  unknown %lld",
+               (long long)json_get_int(attempts, "fail"),
+               (long long)json_get_int(attempts, "unknown"));
 }
 
 void
 watch_render_line(const json_t *look, unsigned width, struct buf *out)
 {
     const json_t *faults = json_object_get(look, "faults"), *fault;
-    bool runs = strcmp(watch_text(look, "status"), "running") == 0;
+    bool runs = json_get_is(look, "status", "running");
     struct buf line;
     size_t i;
 
     buf_init(&line, WATCH_BYTES_MAX);
-    buf_printf(&line, "%-9s %s  ", watch_text(look, "status"),
-               watch_text(look, "scenario"));
+    buf_printf(&line, "%-9s %s  ", json_get_text(look, "status"),
+               json_get_text(look, "scenario"));
     if (runs)
         put_phase(&line, look);
     else
-        buf_puts(&line, watch_text(look, "bundle"));
+        buf_puts(&line, json_get_text(look, "bundle"));
     if (runs && json_object_get(look, "attempts") != NULL)
         buf_puts(&line, "  ");
     if (runs)
         put_attempts(&line, look);
     json_array_foreach ((json_t *)faults, i, fault) {
         buf_printf(&line, "%s%s", i == 0 ? "  " : ", ",
-                   watch_text(fault, "fault"));
+                   json_get_text(fault, "fault"));
         put_names(&line, json_object_get(fault, "nodes"));
     }
     put_line(out, width, buf_text(&line));
@@ -406,15 +394,14 @@ put_nodes(const json_t *look, unsigned width, struct buf *out)
     json_array_foreach ((json_t *)nodes, i, node) {
         const json_t *behind = json_object_get(node, "behind");
 
-        snprintf(line, sizeof(line), "%-10s %-12s", watch_text(node, "node"),
-                 watch_text(node, "role"));
+        snprintf(line, sizeof(line), "%-10s %-12s", json_get_text(node, "node"),
+                 json_get_text(node, "role"));
         if (behind != NULL)
-            snprintf(
-                line + strlen(line), sizeof(line) - strlen(line),
-                " %8lld %12lld %8lld",
-                (long long)json_integer_value(json_object_get(node, "term")),
-                (long long)json_integer_value(json_object_get(node, "commit")),
-                (long long)json_integer_value(behind));
+            snprintf(line + strlen(line), sizeof(line) - strlen(line),
+                     " %8lld %12lld %8lld",
+                     (long long)json_get_int(node, "term"),
+                     (long long)json_get_int(node, "commit"),
+                     (long long)json_integer_value(behind));
         put_line(out, width, line);
     }
 }
@@ -423,7 +410,7 @@ static void
 put_faults(const json_t *look, unsigned width, unsigned max, struct buf *out)
 {
     const json_t *faults = json_object_get(look, "faults"), *fault;
-    double now = json_number_value(json_object_get(look, "seconds"));
+    double now = json_get_number(look, "seconds");
     struct buf line;
     size_t i;
 
@@ -431,19 +418,18 @@ put_faults(const json_t *look, unsigned width, unsigned max, struct buf *out)
              json_array_size(faults) == 0 ? "no fault is in force"
                                           : "faults in force");
     json_array_foreach ((json_t *)faults, i, fault) {
-        double since = json_number_value(json_object_get(fault, "since"));
+        double since = json_get_number(fault, "since");
 
         if (i == max)
             break;
         buf_init(&line, WATCH_BYTES_MAX);
-        buf_printf(&line, "  %lld %s",
-                   (long long)json_integer_value(json_object_get(fault, "id")),
-                   watch_text(fault, "fault"));
+        buf_printf(&line, "  %lld %s", (long long)json_get_int(fault, "id"),
+                   json_get_text(fault, "fault"));
         put_names(&line, json_object_get(fault, "nodes"));
-        buf_printf(
-            &line, "%s, for %.0f s: %s",
-            json_is_true(json_object_get(fault, "primary")) ? " (primary)" : "",
-            now > since ? now - since : 0, watch_text(fault, "proof"));
+        buf_printf(&line, "%s, for %.0f s: %s",
+                   json_get_bool(fault, "primary") ? " (primary)" : "",
+                   now > since ? now - since : 0,
+                   json_get_text(fault, "proof"));
         put_line(out, width, buf_text(&line));
         buf_release(&line);
     }
@@ -459,9 +445,8 @@ put_events(const json_t *look, unsigned width, unsigned max, struct buf *out)
     for (size_t i = count > max ? count - max : 0; i < count; i++) {
         event = json_array_get(events, i);
         buf_init(&line, WATCH_BYTES_MAX);
-        buf_printf(&line, "%8.2f s  %s",
-                   json_number_value(json_object_get(event, "seconds")),
-                   watch_text(event, "text"));
+        buf_printf(&line, "%8.2f s  %s", json_get_number(event, "seconds"),
+                   json_get_text(event, "text"));
         put_line(out, width, buf_text(&line));
         buf_release(&line);
     }
@@ -486,12 +471,11 @@ watch_render(const json_t *look, unsigned width, unsigned height,
     struct buf line;
 
     buf_init(&line, WATCH_BYTES_MAX);
-    buf_printf(&line, "%s  %s on %s", watch_text(look, "status"),
-               watch_text(look, "scenario"), watch_text(look, "system"));
+    buf_printf(&line, "%s  %s on %s", json_get_text(look, "status"),
+               json_get_text(look, "scenario"), json_get_text(look, "system"));
     put_line(out, width, buf_text(&line));
     buf_reset(&line);
-    buf_printf(&line, "%.0f s  ",
-               json_number_value(json_object_get(look, "seconds")));
+    buf_printf(&line, "%.0f s  ", json_get_number(look, "seconds"));
     put_phase(&line, look);
     buf_puts(&line, "  ");
     put_attempts(&line, look);

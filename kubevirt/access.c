@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "kubevirt/container.h"
 #include "kubevirt/kubevirt.h"
 
@@ -138,8 +139,7 @@ access_ask(struct kubevirt *k, const struct access_right *r, const char *verb,
     int rc = kube_call(k->kube, &call, &answer, NULL, err);
 
     json_decref(body);
-    *ret = json_is_true(
-        json_object_get(json_object_get(answer, "status"), "allowed"));
+    *ret = json_get_bool(json_object_get(answer, "status"), "allowed");
     json_decref(answer);
     return rc;
 }

@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "harness/base/log.h"
 #include "kubevirt/client.h"
 
@@ -150,8 +151,8 @@ enum kube_reason
 kube_understand(long status, const char *body, struct error *err)
 {
     json_t *object = json_loads(body, 0, NULL);
-    const char *name = json_string_value(json_object_get(object, "reason"));
-    const char *message = json_string_value(json_object_get(object, "message"));
+    const char *name = json_get_string(object, "reason");
+    const char *message = json_get_string(object, "message");
     enum kube_reason reason = kube_reason_of(name, status);
     char text[400];
     size_t len = 0;

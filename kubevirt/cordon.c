@@ -9,6 +9,7 @@
 #include "config.h"
 
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "kubevirt/kubevirt.h"
 
 #define CORDON_HOSTS "/api/v1/nodes"
@@ -40,8 +41,7 @@ cordon_close(struct kubevirt *k, unsigned node, struct error *err)
 
     if (instance == NULL || kube_call(k->kube, &call, &host, NULL, err) < 0)
         return -1;
-    if (json_is_true(
-            json_object_get(json_object_get(host, "spec"), "unschedulable")))
+    if (json_get_bool(json_object_get(host, "spec"), "unschedulable"))
         return 0;
     return cordon_patch(k->kube, name, json_string(k->cluster->run_id), true,
                         err);

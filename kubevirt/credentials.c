@@ -16,6 +16,7 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/process.h"
 #include "kubevirt/credentials.h"
 
@@ -136,15 +137,14 @@ credentials_cluster(const struct kubeconfig *c)
 static char *
 credentials_exec_info(const struct kubeconfig *c)
 {
-    const char *version =
-        json_string_value(json_object_get(c->exec, "apiVersion"));
+    const char *version = json_get_string(c->exec, "apiVersion");
     json_t *info =
         json_pack("{s:s, s:s, s:{s:b}}", "apiVersion",
                   version == NULL ? "client.authentication.k8s.io/v1" : version,
                   "kind", "ExecCredential", "spec", "interactive", false);
     char *text;
 
-    if (json_is_true(json_object_get(c->exec, "provideClusterInfo")))
+    if (json_get_bool(c->exec, "provideClusterInfo"))
         json_object_set_new(json_object_get(info, "spec"), "cluster",
                             credentials_cluster(c));
     text = json_dumps(info, JSON_COMPACT);
@@ -165,8 +165,8 @@ credentials_environment(const struct kubeconfig *c, struct arena *a)
         count++;
     ret = arena_alloc(a, (count + json_array_size(added) + 2) * sizeof(*ret));
     json_array_foreach (added, i, entry) {
-        const char *name = json_string_value(json_object_get(entry, "name"));
-        const char *value = json_string_value(json_object_get(entry, "value"));
+        const char *name = json_get_string(entry, "name");
+        const char *value = json_get_string(entry, "value");
 
         if (name != NULL)
             ret[n++] = arena_printf(a, "%s=%s", name, value ? value : "");
@@ -187,7 +187,7 @@ credentials_command(const json_t *exec, struct arena *a)
         arena_alloc(a, (json_array_size(args) + 2) * sizeof(*ret));
     size_t n = 0, i;
 
-    ret[n++] = json_string_value(json_object_get(exec, "command"));
+    ret[n++] = json_get_string(exec, "command");
     json_array_foreach (args, i, word)
         if (json_is_string(word))
             ret[n++] = json_string_value(word);
@@ -200,13 +200,10 @@ credentials_understand(struct credential_source *s, const char *text,
 {
     json_t *answer = json_loads(text, 0, NULL);
     const json_t *status = json_object_get(answer, "status");
-    const char *token = json_string_value(json_object_get(status, "token"));
-    const char *certificate =
-        json_string_value(json_object_get(status, "clientCertificateData"));
-    const char *key =
-        json_string_value(json_object_get(status, "clientKeyData"));
-    const char *until =
-        json_string_value(json_object_get(status, "expirationTimestamp"));
+    const char *token = json_get_string(status, "token");
+    const char *certificate = json_get_string(status, "clientCertificateData");
+    const char *key = json_get_string(status, "clientKeyData");
+    const char *until = json_get_string(status, "expirationTimestamp");
     int rc = 0;
 
     if (token == NULL && (certificate == NULL || key == NULL))
@@ -228,7 +225,7 @@ static int
 credentials_run(struct credential_source *s, struct error *err)
 {
     const json_t *exec = s->config->exec;
-    const char *hint = json_string_value(json_object_get(exec, "installHint"));
+    const char *hint = json_get_string(exec, "installHint");
     struct process_options o = {.output_max = CREDENTIALS_EXEC_BYTES_MAX};
     CLEANUP(process_result_release) struct process_result result;
     CLEANUP(arena_release) struct arena a;

@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "kubevirt/kubevirt.h"
 
 #define FAULTS_MOVE_NS (120 * NS_PER_S)
@@ -127,21 +128,20 @@ faults_has_moved(void *ctx)
         return false;
     if (instances_is_final(m->instance))
         return true;
-    state = json_object_get(json_object_get(m->instance, "status"),
-                            "migrationState");
-    failed = json_is_true(json_object_get(state, "failed"));
+    state = json_get_path(m->instance, "status", "migrationState");
+    failed = json_get_bool(state, "failed");
     other = strcmp(object_text(state, "migrationUid"), m->migration) != 0;
     error_set(&m->err, ERROR_ENVIRONMENT, "it is still where it was");
     return other &&
-           (failed || (json_is_true(json_object_get(state, "completed")) &&
+           (failed || (json_get_bool(state, "completed") &&
                        strcmp(instances_address(m->instance), m->address)));
 }
 
 static int
 faults_end_move(struct faults_move *m, struct error *err)
 {
-    const json_t *state = json_object_get(
-        json_object_get(m->instance, "status"), "migrationState");
+    const json_t *state =
+        json_get_path(m->instance, "status", "migrationState");
 
     if (instances_is_final(m->instance)) {
         instances_forget_address(m->k, m->node);
@@ -149,7 +149,7 @@ faults_end_move(struct faults_move *m, struct error *err)
                    ? 0
                    : error_set(err, ERROR_ENVIRONMENT, "the machine has ended");
     }
-    if (json_is_true(json_object_get(state, "failed")))
+    if (json_get_bool(state, "failed"))
         return error_set(err, ERROR_ENVIRONMENT, "KubeVirt says: %.300s",
                          object_text(state, "failureReason"));
     instances_note_address(m->k, m->node, instances_address(m->instance));
@@ -185,9 +185,7 @@ faults_check_migratable(struct kubevirt *k, unsigned node, struct error *err)
 
     if (instance == NULL)
         return -1;
-    json_array_foreach (
-        json_object_get(json_object_get(instance, "status"), "conditions"), i,
-        c)
+    json_array_foreach (json_get_path(instance, "status", "conditions"), i, c)
         if (strcmp(object_text(c, "type"), "LiveMigratable") == 0 &&
             strcmp(object_text(c, "status"), "False") == 0)
             rc = error_set(err, ERROR_CONFIG,

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "harness/base/log.h"
 #include "kubevirt/kubevirt.h"
 
@@ -181,8 +182,7 @@ instances_selector(const struct kubevirt *k)
 static const json_t *
 instances_interface(const json_t *instance)
 {
-    return json_array_get(
-        json_object_get(json_object_get(instance, "status"), "interfaces"), 0);
+    return json_array_get(json_get_path(instance, "status", "interfaces"), 0);
 }
 
 const char *

@@ -17,6 +17,7 @@
 #include "harness/base/arena.h"
 #include "harness/base/buf.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/yaml.h"
 #include "kubevirt/kubeconfig.h"
 
@@ -144,9 +145,7 @@ kubeconfig_find(const struct kubeconfig_files *f, const char *list,
         size_t k;
 
         json_array_foreach (entries, k, entry) {
-            const char *own = json_string_value(json_object_get(entry, "name"));
-
-            if (own == NULL || strcmp(own, name) != 0)
+            if (!json_get_is(entry, "name", name))
                 continue;
             *ret_file = &f->files[i];
             return json_object_get(entry, kind);
@@ -164,8 +163,7 @@ kubeconfig_list_names(const struct kubeconfig_files *f, const char *list,
         size_t k;
 
         json_array_foreach (entries, k, entry) {
-            const char *name =
-                json_string_value(json_object_get(entry, "name"));
+            const char *name = json_get_string(entry, "name");
 
             if (name != NULL)
                 buf_printf(out, "%s%s", out->len == 0 ? "" : ", ", name);
@@ -259,9 +257,7 @@ kubeconfig_exec_config(const json_t *cluster)
     size_t i;
 
     json_array_foreach (json_object_get(cluster, "extensions"), i, one) {
-        const char *name = json_string_value(json_object_get(one, "name"));
-
-        if (name != NULL && strcmp(name, KUBECONFIG_EXEC_EXTENSION) == 0)
+        if (json_get_is(one, "name", KUBECONFIG_EXEC_EXTENSION))
             return json_incref(json_object_get(one, "extension"));
     }
     return NULL;
@@ -274,8 +270,7 @@ kubeconfig_take_cluster(struct kubeconfig *c,
 {
     const char *server;
 
-    c->insecure =
-        json_is_true(json_object_get(cluster, "insecure-skip-tls-verify"));
+    c->insecure = json_get_bool(cluster, "insecure-skip-tls-verify");
     c->exec_config = kubeconfig_exec_config(cluster);
     if (kubeconfig_text(cluster, "server", &server, err) < 0 ||
         kubeconfig_take_server(c, server, err) < 0 ||
@@ -515,10 +510,8 @@ kubeconfig_load_again(struct kubeconfig *ret, const json_t *remembered,
 {
     CLEANUP(kubeconfig_files_release)
     struct kubeconfig_files files = {.count = 0};
-    const char *context =
-        json_string_value(json_object_get(remembered, "context"));
-    const char *server =
-        json_string_value(json_object_get(remembered, "server"));
+    const char *context = json_get_string(remembered, "context");
+    const char *server = json_get_string(remembered, "server");
     struct kubeconfig c;
     const json_t *path;
     size_t i;

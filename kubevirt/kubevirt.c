@@ -20,6 +20,7 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/log.h"
 #include "harness/provider/cluster.h"
 #include "harness/provider/guest-files.h"
@@ -119,7 +120,7 @@ kubevirt_save(const struct kubevirt *k)
 static char *
 kubevirt_saved_text(const json_t *saved, const char *key)
 {
-    const char *text = json_string_value(json_object_get(saved, key));
+    const char *text = json_get_string(saved, key);
 
     return text == NULL ? NULL : xstrdup(text);
 }
@@ -131,14 +132,13 @@ kubevirt_attach(struct provider *p, const json_t *saved, struct error *err)
 
     k->space = kubevirt_saved_text(saved, "space");
     k->place = json_incref(json_object_get(saved, "api"));
-    k->settings.way =
-        (enum kubevirt_way)json_integer_value(json_object_get(saved, "way"));
+    k->settings.way = (enum kubevirt_way)json_get_int(saved, "way");
     k->settings.command = json_incref(json_object_get(saved, "command"));
-    k->settings.cordon = json_is_true(json_object_get(saved, "cordon"));
+    k->settings.cordon = json_get_bool(saved, "cordon");
     k->settings.machines = json_incref(json_object_get(saved, "machines"));
     k->settings.user = kubevirt_saved_text(saved, "user");
     k->settings.key = kubevirt_saved_text(saved, "key");
-    if (!json_is_true(json_object_get(saved, "own_space")) && k->space != NULL)
+    if (!json_get_bool(saved, "own_space") && k->space != NULL)
         k->settings.name_space = xstrdup(k->space);
     kubevirt_name_nodes(k, k->cluster->node_count);
     p->cluster.dialer = &k->dialer;
@@ -608,14 +608,13 @@ kubevirt_recover_objects(const struct cluster_file *file, struct error *err)
         return -1;
     if (space == NULL)
         rc = error_set(err, ERROR_CONFIG, "damaged: no namespace");
-    else if (json_is_true(json_object_get(file->saved, "cordon")) &&
+    else if (json_get_bool(file->saved, "cordon") &&
              cordon_open(kube, file->cluster.run_id, err) < 0)
         rc = -1;
     else
-        rc = kubevirt_remove(
-            kube, space,
-            json_is_true(json_object_get(file->saved, "own_space")),
-            file->cluster.run_id, err);
+        rc = kubevirt_remove(kube, space,
+                             json_get_bool(file->saved, "own_space"),
+                             file->cluster.run_id, err);
     kube_close(kube);
     return rc;
 }

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "harness/provider/guest-files.h"
 #include "kubevirt/objects.h"
 
@@ -298,8 +299,7 @@ object_text(const json_t *object, const char *path)
 bool
 object_condition(const json_t *object, const char *type)
 {
-    const json_t *conditions = json_object_get(
-                     json_object_get(object, "status"), "conditions"),
+    const json_t *conditions = json_get_path(object, "status", "conditions"),
                  *c;
     size_t i;
 

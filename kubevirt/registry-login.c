@@ -7,6 +7,7 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/log.h"
 #include "harness/base/process.h"
 #include "kubevirt/registry-login.h"
@@ -78,8 +79,8 @@ login_ask(const char *helper, const char *host)
         return NULL;
     }
     answer = json_loads(buf_text(&r.out), 0, NULL);
-    user = json_string_value(json_object_get(answer, "Username"));
-    password = json_string_value(json_object_get(answer, "Secret"));
+    user = json_get_string(answer, "Username");
+    password = json_get_string(answer, "Secret");
     if (r.status == 0 && user != NULL && password != NULL)
         ret = login_header(user, password);
     json_decref(answer);
@@ -91,15 +92,15 @@ login_ask(const char *helper, const char *host)
 static char *
 login_in(const json_t *config, const char *host)
 {
-    const char *auth = json_string_value(json_object_get(
-        json_object_get(json_object_get(config, "auths"), host), "auth"));
-    const char *helper = json_string_value(
-        json_object_get(json_object_get(config, "credHelpers"), host));
+    const char *auth =
+        json_get_string(json_get_path(config, "auths", host), "auth");
+    const char *helper =
+        json_get_string(json_object_get(config, "credHelpers"), host);
 
     if (auth != NULL)
         return xasprintf("Authorization: Basic %s", auth);
     if (helper == NULL)
-        helper = json_string_value(json_object_get(config, "credsStore"));
+        helper = json_get_string(config, "credsStore");
     return helper == NULL ? NULL : login_ask(helper, host);
 }
 

@@ -15,6 +15,7 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/buf.h"
+#include "harness/base/json-get.h"
 #include "kubevirt/registry-login.h"
 #include "kubevirt/registry.h"
 
@@ -225,9 +226,9 @@ registry_get_token(struct registry *r, struct error *err)
     if (registry_send(r, &q, err) < 0)
         return -1;
     answer = json_loads(buf_text(&r->body), 0, NULL);
-    token = json_string_value(json_object_get(answer, "token"));
+    token = json_get_string(answer, "token");
     if (token == NULL)
-        token = json_string_value(json_object_get(answer, "access_token"));
+        token = json_get_string(answer, "access_token");
     free(r->authorization);
     r->authorization =
         token == NULL ? NULL : xasprintf("Authorization: Bearer %s", token);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "harness/base/params.h"
 #include "harness/base/yaml.h"
 #include "kubevirt/settings.h"
@@ -133,7 +134,7 @@ settings_fill(struct settings *s, const json_t *params, struct error *err)
     if (json_object_get(params, "cordon") != NULL &&
         !json_is_boolean(json_object_get(params, "cordon")))
         return error_set(err, ERROR_CONFIG, "cordon: true or false");
-    s->cordon = json_is_true(json_object_get(params, "cordon"));
+    s->cordon = json_get_bool(params, "cordon");
     s->balanced = service == 1;
     s->disk = disk;
     s->way = way;

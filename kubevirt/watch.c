@@ -18,6 +18,7 @@
 #include <string.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "harness/base/log.h"
 #include "harness/base/rng.h"
 #include "kubevirt/client.h"
@@ -51,8 +52,8 @@ watch_hand_on(struct watch *w, enum kube_event event, const json_t *object)
 static void
 watch_remember(struct watch *w, const json_t *object)
 {
-    const char *version = json_string_value(json_object_get(
-        json_object_get(object, "metadata"), "resourceVersion"));
+    const char *version =
+        json_get_string(json_object_get(object, "metadata"), "resourceVersion");
 
     if (version == NULL || version[0] == '\0')
         return;
@@ -104,8 +105,7 @@ watch_list_page(struct watch *w, char **next, enum kube_reason *ret_reason)
     json_array_foreach (json_object_get(list, "items"), i, item)
         if (watch_hand_on(w, KUBE_EVENT_OBJECT, item) != 0)
             break;
-    more = json_string_value(
-        json_object_get(json_object_get(list, "metadata"), "continue"));
+    more = json_get_string(json_object_get(list, "metadata"), "continue");
     free(*next);
     *next = more == NULL || more[0] == '\0' ? NULL : xstrdup(more);
     json_decref(list);
@@ -142,13 +142,13 @@ watch_take_line(struct watch *w)
 {
     json_t *line = json_loadb(buf_text(&w->line), w->line.len, 0, NULL);
     const json_t *object = json_object_get(line, "object");
-    const char *type = json_string_value(json_object_get(line, "type"));
+    const char *type = json_get_string(line, "type");
 
     if (type == NULL || !json_is_object(object)) {
         watch_forget(w); /* damaged: a list tells what is true */
     } else if (strcmp(type, "ERROR") == 0) {
         log_debug("kubevirt", "%s: %s: listing anew", w->order->path,
-                  json_string_value(json_object_get(object, "message")));
+                  json_get_string(object, "message"));
         watch_forget(w);
     } else {
         watch_remember(w, object);

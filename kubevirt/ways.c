@@ -15,6 +15,7 @@
 #include <sys/wait.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "harness/base/process.h"
 #include "kubevirt/kubevirt.h"
 
@@ -36,12 +37,11 @@ ways_find(struct kubevirt *k, unsigned node,
     instance = instances_get(k, node, err);
     if (instance == NULL)
         return -1;
-    snprintf(ret, KUBEVIRT_ADDRESS_SIZE, "%s",
-             object_text(json_array_get(json_object_get(
-                                            json_object_get(instance, "status"),
-                                            "interfaces"),
-                                        0),
-                         "ipAddress"));
+    snprintf(
+        ret, KUBEVIRT_ADDRESS_SIZE, "%s",
+        object_text(
+            json_array_get(json_get_path(instance, "status", "interfaces"), 0),
+            "ipAddress"));
     json_decref(instance);
     return 0;
 }
@@ -112,9 +112,7 @@ ways_ask_service(struct kubevirt *k, unsigned node, struct error *err)
 
     if (kube_call(k->kube, &call, &service, NULL, err) < 0)
         return -1;
-    ingress = json_object_get(
-        json_object_get(json_object_get(service, "status"), "loadBalancer"),
-        "ingress");
+    ingress = json_get_path(service, "status", "loadBalancer", "ingress");
     snprintf(host, sizeof(host), "%s",
              object_text(json_array_get(ingress, 0), "ip"));
     if (strcmp(object_text(service, "spec/type"), "NodePort") == 0 &&
@@ -142,11 +140,10 @@ ways_find_service(struct kubevirt *k, unsigned node, uint16_t port,
 
     pthread_mutex_lock(&k->lock);
     found = inet_pton(AF_INET, n->host, &ret->sin_addr) == 1;
-    json_array_foreach (
-        json_object_get(json_object_get(n->service, "spec"), "ports"), i, p) {
-        json_int_t outside = json_integer_value(json_object_get(p, "nodePort"));
+    json_array_foreach (json_get_path(n->service, "spec", "ports"), i, p) {
+        json_int_t outside = json_get_int(p, "nodePort");
 
-        if (json_integer_value(json_object_get(p, "port")) != port)
+        if (json_get_int(p, "port") != port)
             continue;
         if (strcmp(object_text(n->service, "spec/type"), "NodePort") != 0)
             outside = port;

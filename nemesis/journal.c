@@ -22,6 +22,7 @@
 #include "harness/base/arena.h"
 #include "harness/base/crc32c.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "nemesis/journal.h"
 
 /* {"crc":"1a2b3c4d","entry": */
@@ -184,9 +185,9 @@ journal_remove(struct journal_pending *p, uint64_t id)
 static bool
 journal_apply(struct journal_pending *p, const json_t *entry)
 {
-    const char *type = json_string_value(json_object_get(entry, "type"));
+    const char *type = json_get_string(entry, "type");
     json_t *undo = json_object_get(entry, "undo");
-    json_int_t id = json_integer_value(json_object_get(entry, "id"));
+    json_int_t id = json_get_int(entry, "id");
 
     if (type == NULL || id <= 0)
         return false;

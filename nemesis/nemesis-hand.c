@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "nemesis/nemesis-internal.h"
 #include "nemesis/node/probe.h"
 
@@ -250,8 +251,7 @@ hand_replay_target(const json_t *record)
     json_t *ret, *node;
     size_t i;
 
-    if (json_is_true(json_object_get(record, "primary")) &&
-        json_array_size(nodes) == 1)
+    if (json_get_bool(record, "primary") && json_array_size(nodes) == 1)
         return json_string("primary");
     buf_init(&names, TARGET_SPEC_MAX);
     json_array_foreach ((json_t *)nodes, i, node) {

@@ -15,6 +15,7 @@
 #include "config.h"
 
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "nemesis/disk/disk.h"
 #include "nemesis/fault/target.h"
 #include "nemesis/nemesis.h"
@@ -96,7 +97,7 @@ recovery_ended(const struct fault_world *w, const struct journal_record *record,
                bool failed, json_t *entry)
 {
     const struct fault_ops *ops =
-        fault_find(json_string_value(json_object_get(record->undo, "fault")));
+        fault_find(json_get_string(record->undo, "fault"));
 
     if (w->nodes_gone) {
         json_object_set_new(entry, "ended", json_string("with its node"));
@@ -161,7 +162,7 @@ recovery_finish(const struct fault_world *w, struct journal *journal,
         struct error one = {0};
         bool provable = false;
 
-        if (!json_is_true(json_object_get(entry, "undone")))
+        if (!json_get_bool(entry, "undone"))
             continue;
         if (json_object_get(entry, "ended") == NULL &&
             !recovery_ended(w, record, false, entry) &&

@@ -28,6 +28,7 @@
 #include "harness/base/buf.h"
 #include "harness/base/clock.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/log.h"
 #include "harness/base/self.h"
 #include "vm-images/architecture.h"
@@ -392,12 +393,12 @@ static bool
 image_is_current(const char *images, const char *name, const json_t *manifest,
                  const char *base)
 {
-    const char *recipe = json_string_value(json_object_get(manifest, "recipe"));
-    const char *below = json_string_value(json_object_get(manifest, "base"));
+    const char *recipe = json_get_string(manifest, "recipe");
     CLEANUP_FREE char *link = NULL, *target = NULL;
 
     if (base == NULL || recipe == NULL ||
-        strcmp(below == NULL ? name : below, strrchr(base, '/') + 1) != 0)
+        strcmp(json_get_string_or(manifest, "base", name),
+               strrchr(base, '/') + 1) != 0)
         return false;
     link = xasprintf("%s/by-recipe/%s", images, recipe);
     target = realpath(link, NULL);
@@ -418,8 +419,8 @@ image_read(const char *images, const char *name, const char *base,
 
     text = file_read(path, MANIFEST_BYTES_MAX, NULL, &ignored);
     manifest = text == NULL ? NULL : json_loads(text, 0, NULL);
-    kernel = json_string_value(json_object_get(manifest, "kernel"));
-    packages = json_string_value(json_object_get(manifest, "wanted"));
+    kernel = json_get_string(manifest, "kernel");
+    packages = json_get_string(manifest, "wanted");
     if (kernel != NULL) {
         ret->hash = xstrdup(name);
         ret->kernel = xstrdup(kernel);

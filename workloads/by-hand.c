@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "harness/base/buf.h"
+#include "harness/base/json-get.h"
 #include "workloads/by-hand.h"
 #include "workloads/generator.h"
 
@@ -269,7 +270,7 @@ static int
 by_hand_claim(const json_t *args, struct arena *a, struct fields *ret,
               struct error *err)
 {
-    const char *claim = json_string_value(json_object_get(args, "claim"));
+    const char *claim = json_get_string(args, "claim");
 
     if (claim == NULL)
         claim = "linearizable";

@@ -10,6 +10,7 @@
 #include "artifacts/text.h"
 #include "artifacts/watch.h"
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 
 #define COMPARE_MAX 8u
 #define LIVE_COLUMNS 120u
@@ -47,7 +48,7 @@ detail_files(struct view *v, const char *path, const json_t *files)
         buf_puts(v->out, "\">");
         text_xml(v->out, name);
         buf_puts(v->out, "</a></td><td class=\"n\">");
-        view_bytes(v->out, json_integer_value(json_object_get(file, "size")));
+        view_bytes(v->out, json_get_int(file, "size"));
         buf_puts(v->out, "</td></tr>\n");
     }
     buf_puts(v->out, "</tbody></table>\n");

@@ -12,6 +12,7 @@
 #include "artifacts/serve/files.h"
 #include "harness/base/arena.h"
 #include "harness/base/buf.h"
+#include "harness/base/json-get.h"
 
 #define ARCHIVE_STEP (64u << 10)
 #define ARCHIVE_WAITING_MAX (16u << 20) /* of one step, with its headers */
@@ -93,9 +94,7 @@ files_has(const json_t *files, const char *path)
     size_t i;
 
     json_array_foreach ((json_t *)files, i, file) {
-        const char *name = json_string_value(json_object_get(file, "path"));
-
-        if (name != NULL && strcmp(name, path) == 0)
+        if (json_get_is(file, "path", path))
             return true;
     }
     return false;
@@ -167,8 +166,8 @@ static int
 archive_begin(struct files_archive *a)
 {
     const char *slash = strrchr(a->bundle, '/');
-    const char *name = json_string_value(
-        json_object_get(json_array_get(a->files, a->next++), "path"));
+    const char *name =
+        json_get_string(json_array_get(a->files, a->next++), "path");
     CLEANUP_FREE char *path =
         xasprintf("%s/%s", a->bundle, name == NULL ? "" : name);
     CLEANUP_FREE char *inside =

@@ -19,13 +19,19 @@ json_get_string(const json_t *object, const char *key)
     return json_string_value(json_object_get(object, key));
 }
 
+static inline const char *
+json_get_string_or(const json_t *object, const char *key, const char *otherwise)
+{
+    const char *text = json_get_string(object, key);
+
+    return text ? text : otherwise;
+}
+
 /* The default is "". */
 static inline const char *
 json_get_text(const json_t *object, const char *key)
 {
-    const char *text = json_get_string(object, key);
-
-    return text ? text : "";
+    return json_get_string_or(object, key, "");
 }
 
 /* The default is 0, also for a real. */

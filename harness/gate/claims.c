@@ -9,6 +9,7 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/gate/claims.h"
 #include "harness/gate/state.h"
 #include "harness/gate/test-results.h"
@@ -62,7 +63,7 @@ struct claim_rows {
 static bool
 claims_row_has(const json_t *row, const char *pattern)
 {
-    const char *id = json_string_value(json_object_get(row, "scenario"));
+    const char *id = json_get_string(row, "scenario");
 
     return id != NULL && fnmatch(pattern, id, 0) == 0 &&
            !json_is_array(json_object_get(row, "must"));
@@ -82,8 +83,8 @@ claims_weigh_row(const json_t *row, const json_t *checkers,
                  struct claim_rows *ret)
 {
     const json_t *attempt = gate_row_attempt(row);
-    const char *id = json_string_value(json_object_get(row, "scenario"));
-    const char *status = json_string_value(json_object_get(row, "status"));
+    const char *id = json_get_string(row, "scenario");
+    const char *status = json_get_string(row, "status");
     const char *verdict = NULL;
     const char *missing = claims_checker_missing(checkers, attempt, &verdict);
 
@@ -100,13 +101,12 @@ claims_weigh_row(const json_t *row, const json_t *checkers,
                                       verdict == NULL ? "missing" : verdict));
     } else if (strcmp(status, "passed") != 0) {
         claims_rows_problem(ret, xasprintf("%s ended as %s", id, status));
-    } else if (json_is_true(json_object_get(row, "shortened"))) {
+    } else if (json_get_bool(row, "shortened")) {
         claims_rows_problem(ret,
                             xasprintf("%s ran with a shortened window", id));
     } else {
         ret->passed++;
-        ret->faults +=
-            json_integer_value(json_object_get(attempt, "faults_confirmed"));
+        ret->faults += json_get_int(attempt, "faults_confirmed");
     }
 }
 
@@ -245,8 +245,7 @@ claims_weigh_one(const struct claims *c, const json_t *claim)
     json_t *result, *list;
 
     for (size_t i = 0; i < ARRAY_LEN(claim_levels); i++) {
-        const json_t *level =
-            json_object_get(json_object_get(claim, "levels"), claim_levels[i]);
+        const json_t *level = json_get_path(claim, "levels", claim_levels[i]);
 
         levels[i].named = level != NULL;
         if (json_is_array(level))

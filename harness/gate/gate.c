@@ -15,6 +15,7 @@
 #include "harness/base/arena.h"
 #include "harness/base/clock.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/log.h"
 #include "harness/base/print.h"
 #include "harness/base/process.h"
@@ -126,12 +127,11 @@ gate_settle_old(struct gate *g, struct error *err)
         if (!gate_row_is(row, "running"))
             continue;
         if (!lane_end_old(gate_row_attempt(row), deadline_ns))
-            return error_set(
-                err, ERROR_ENVIRONMENT,
-                "row %" PRId64 ": its run does not end (process %" PRId64 ")",
-                (int64_t)json_integer_value(json_object_get(row, "number")),
-                (int64_t)json_integer_value(
-                    json_object_get(gate_row_attempt(row), "pid")));
+            return error_set(err, ERROR_ENVIRONMENT,
+                             "row %" PRId64
+                             ": its run does not end (process %" PRId64 ")",
+                             json_get_int(row, "number"),
+                             json_get_int(gate_row_attempt(row), "pid"));
         gate_attempt_interrupt(row, "the gate was interrupted");
     }
     /* What cannot be ended may be of quite another run. */
@@ -179,8 +179,8 @@ gate_start_lane(struct gate *g, struct lane *lane, json_t *row)
         .program = g->program,
         .output = g->options->output,
         .uri = g->options->uri,
-        .system = json_string_value(json_object_get(g->state, "system")),
-        .provider = json_string_value(json_object_get(g->state, "provider")),
+        .system = json_get_string(g->state, "system"),
+        .provider = json_get_string(g->state, "provider"),
         .dir = g->dir,
         .seed = gate_row_seed(g->state, row),
     };
@@ -297,7 +297,7 @@ gate_weigh_claims(const struct gate *g, struct error *err)
     size_t i;
 
     json_array_foreach (json_object_get(g->state, "rows"), i, row) {
-        const char *system = json_string_value(json_object_get(row, "system"));
+        const char *system = json_get_string(row, "system");
 
         if (system == NULL || strcmp(system, system_replica_ops.name) == 0 ||
             strcmp(system, system_custom_ops.name) == 0)

@@ -14,6 +14,7 @@
 #include "harness/base/arena.h"
 #include "harness/base/clock.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/process.h"
 #include "harness/gate/lane.h"
 
@@ -60,8 +61,8 @@ lane_start(struct lane *lane, json_t *row, const struct lane_command *c,
            struct error *err)
 {
     size_t attempt = json_array_size(json_object_get(row, "attempts"));
-    json_int_t window = json_integer_value(json_object_get(row, "window_ns"));
-    json_int_t number = json_integer_value(json_object_get(row, "number"));
+    json_int_t window = json_get_int(row, "window_ns");
+    json_int_t number = json_get_int(row, "number");
     struct lane_words w = {.words = {c->program, "run"}, .count = 2};
     struct arena a;
     int result;
@@ -73,16 +74,15 @@ lane_start(struct lane *lane, json_t *row, const struct lane_command *c,
         lane_add(
             &w, "--window",
             arena_printf(&a, "%" PRId64 "ms", (int64_t)window / NS_PER_MS));
-    lane_add(&w, "--plan", json_string_value(json_object_get(row, "plan")));
-    lane_add(&w, "--clients",
-             json_string_value(json_object_get(row, "clients")));
+    lane_add(&w, "--plan", json_get_string(row, "plan"));
+    lane_add(&w, "--clients", json_get_string(row, "clients"));
     lane_add(&w, "--output", c->output);
     lane_add(&w, "--uri", c->uri);
     lane_add(&w, "--system", c->system);
     lane_add(&w, "--provider", c->provider);
-    lane_add(&w, "--bug", json_string_value(json_object_get(row, "bug")));
+    lane_add(&w, "--bug", json_get_string(row, "bug"));
     w.words[w.count++] = "--quiet";
-    lane_add(&w, "--", json_string_value(json_object_get(row, "scenario")));
+    lane_add(&w, "--", json_get_string(row, "scenario"));
     *lane = (struct lane){
         .row = row,
         .out_path = xasprintf("%s/row-%03" PRId64 "-%zu.out", c->dir,
@@ -113,7 +113,7 @@ lane_read_bundle(const char *out_path)
     if (end == NULL)
         return NULL; /* half a line is none */
     line = json_loadb(text, (size_t)(end - text), 0, NULL);
-    bundle = json_string_value(json_object_get(line, "bundle"));
+    bundle = json_get_string(line, "bundle");
     if (bundle != NULL)
         found = xstrdup(bundle);
     json_decref(line);
@@ -133,7 +133,7 @@ lane_look(struct lane *lane)
         return;
     path = xasprintf("%s/" BUNDLE_STATUS, lane->bundle);
     status = json_load_file(path, 0, NULL);
-    phase = json_string_value(json_object_get(status, "phase"));
+    phase = json_get_string(status, "phase");
     if (phase != NULL)
         snprintf(lane->phase, sizeof(lane->phase), "%s", phase);
     json_decref(status);
@@ -240,9 +240,8 @@ bool
 lane_end_old(const json_t *attempt, int64_t deadline_ns)
 {
     struct lane_old old = {
-        .pid = (pid_t)json_integer_value(json_object_get(attempt, "pid")),
-        .start_ticks = (uint64_t)json_integer_value(
-            json_object_get(attempt, "start_ticks")),
+        .pid = (pid_t)json_get_int(attempt, "pid"),
+        .start_ticks = (uint64_t)json_get_int(attempt, "start_ticks"),
     };
 
     if (old.pid <= 0 || lane_old_is_gone(&old))

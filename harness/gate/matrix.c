@@ -5,6 +5,7 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/clock.h"
+#include "harness/base/json-get.h"
 #include "harness/deployment/readiness.h"
 #include "harness/gate/matrix.h"
 #include "harness/run/parts.h"
@@ -144,8 +145,8 @@ matrix_row_load(const json_t *run, size_t number,
                 const struct matrix_options *o, struct matrix_row *ret,
                 struct error *err)
 {
-    const char *id = json_string_value(json_object_get(run, "scenario"));
-    const char *bug = json_string_value(json_object_get(run, "bug"));
+    const char *id = json_get_string(run, "scenario");
+    const char *bug = json_get_string(run, "bug");
     const json_t *blocking = json_object_get(run, "blocking");
     struct scenario *s;
     int result;
@@ -228,9 +229,7 @@ matrix_suite(const char *name, struct error *err)
 static char *
 matrix_text(const json_t *suite, const char *key)
 {
-    const char *text = json_string_value(json_object_get(suite, key));
-
-    return xstrdup(text == NULL ? "" : text);
+    return xstrdup(json_get_text(suite, key));
 }
 
 /* A whole number, from 0; without it every gate has a fresh one. */
@@ -284,7 +283,7 @@ matrix_load(const struct matrix_options *o, struct matrix *ret,
         return -1;
     m.suite = matrix_text(object, "id");
     m.description = matrix_text(object, "description");
-    m.release = json_is_true(json_object_get(object, "release"));
+    m.release = json_get_bool(object, "release");
     result = matrix_seed(object, &m, err);
     if (result == 0 && json_array_size(runs) > MATRIX_ROWS_MAX / repeat)
         result = error_set(err, ERROR_CONFIG,

@@ -11,6 +11,7 @@
 #include <time.h>
 
 #include "artifacts/status.h"
+#include "harness/base/json-get.h"
 #include "harness/gate/metrics.h"
 #include "harness/gate/state.h"
 
@@ -36,19 +37,13 @@ put_metric(struct buf *out, const char *name, const char *help)
     buf_printf(out, "# HELP %s %s\n# TYPE %s gauge\n", name, help, name);
 }
 
-static const char *
-text_of(const json_t *object, const char *key)
-{
-    return json_string_value(json_object_get(object, key));
-}
-
 /* name{suite="...",label="value"} number */
 static void
 put_sample(struct buf *out, const char *name, const json_t *state,
            const char *label, const char *value, int64_t number)
 {
     buf_printf(out, "%s{", name);
-    put_label(out, "suite", text_of(state, "suite"));
+    put_label(out, "suite", json_get_string(state, "suite"));
     if (label != NULL) {
         buf_puts(out, ",");
         put_label(out, label, value);
@@ -61,7 +56,7 @@ put_sample(struct buf *out, const char *name, const json_t *state,
 static int64_t
 seconds_of(const json_t *state, const char *key)
 {
-    const char *text = text_of(state, key);
+    const char *text = json_get_string(state, key);
     struct tm tm = {0};
 
     return text == NULL || strptime(text, "%Y-%m-%dT%H:%M:%SZ", &tm) == NULL
@@ -77,9 +72,7 @@ count_of(const json_t *list, const char *key, const char *value)
     size_t i;
 
     json_array_foreach ((json_t *)list, i, item) {
-        const char *text = text_of(item, key);
-
-        ret += text != NULL && strcmp(text, value) == 0;
+        ret += json_get_is(item, key, value);
     }
     return ret;
 }
@@ -87,7 +80,6 @@ count_of(const json_t *list, const char *key, const char *value)
 static void
 put_gate(struct buf *out, const json_t *state)
 {
-    const char *status = text_of(state, "status");
     const json_t *rows = gate_state_rows(state);
 
     put_metric(out, "ordeal_gate_status",
@@ -96,7 +88,7 @@ put_gate(struct buf *out, const json_t *state)
         const char *name = run_status_name((enum run_status)s);
 
         put_sample(out, "ordeal_gate_status", state, "status", name,
-                   status != NULL && strcmp(status, name) == 0);
+                   json_get_is(state, "status", name));
     }
     put_metric(out, "ordeal_gate_rows", "Rows of the gate by status.");
     for (unsigned s = 0; s < STATUS_COUNT; s++) {
@@ -133,14 +125,14 @@ put_rows(struct buf *out, const json_t *state, const char *name,
         if (!gate_row_is(row, "done"))
             continue;
         buf_printf(out, "%s{", name);
-        put_label(out, "suite", text_of(state, "suite"));
+        put_label(out, "suite", json_get_string(state, "suite"));
         buf_printf(out, ",row=\"%" JSON_INTEGER_FORMAT "\",",
-                   json_integer_value(json_object_get(row, "number")));
-        put_label(out, "scenario", text_of(row, "scenario"));
+                   (long long)json_get_int(row, "number"));
+        put_label(out, "scenario", json_get_string(row, "scenario"));
         buf_puts(out, ",");
-        put_label(out, "system", text_of(row, "system"));
+        put_label(out, "system", json_get_string(row, "system"));
         buf_puts(out, ",");
-        put_label(out, "bug", text_of(row, "bug"));
+        put_label(out, "bug", json_get_string(row, "bug"));
         buf_printf(out, "} %" PRId64 "\n", value(row));
     }
 }
@@ -148,23 +140,19 @@ put_rows(struct buf *out, const json_t *state, const char *name,
 static int64_t
 row_passed(const json_t *row)
 {
-    const char *status = text_of(row, "status");
-
-    return status != NULL && strcmp(status, "passed") == 0;
+    return json_get_is(row, "status", "passed");
 }
 
 static int64_t
 row_seconds(const json_t *row)
 {
-    return json_integer_value(
-        json_object_get(gate_row_attempt(row), "seconds"));
+    return json_get_int(gate_row_attempt(row), "seconds");
 }
 
 static int64_t
 row_ambiguous(const json_t *row)
 {
-    return json_integer_value(
-        json_object_get(gate_row_attempt(row), "ambiguous"));
+    return json_get_int(gate_row_attempt(row), "ambiguous");
 }
 
 void
@@ -189,10 +177,8 @@ gate_metrics(struct buf *out, const json_t *state)
     put_metric(out, "ordeal_gate_claim_proven",
                "1 for a claim that is proven, 0 for one that is not.");
     json_array_foreach ((json_t *)claims, i, claim) {
-        const char *now = text_of(claim, "state");
-
         put_sample(out, "ordeal_gate_claim_proven", state, "claim",
-                   text_of(claim, "id"),
-                   now != NULL && strcmp(now, "PROVEN") == 0);
+                   json_get_string(claim, "id"),
+                   json_get_is(claim, "state", "PROVEN"));
     }
 }

@@ -9,6 +9,7 @@
 #include "harness/base/arena.h"
 #include "harness/base/clock.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/rng.h"
 #include "harness/gate/state.h"
 #include "harness/scenario/expectation.h"
@@ -58,8 +59,7 @@ gate_state_load(const char *dir, struct error *err)
 
     if (state == NULL)
         error_set(err, ERROR_CONFIG, "%s: %s", path, problem.text);
-    else if (json_integer_value(json_object_get(state, "schema")) !=
-                 GATE_SCHEMA_VERSION ||
+    else if (json_get_int(state, "schema") != GATE_SCHEMA_VERSION ||
              !json_is_array(gate_state_rows(state)))
         error_set(err, ERROR_CONFIG, "%s: not a gate of this version", path);
     else
@@ -104,9 +104,7 @@ gate_state_only(json_t *state, const char *pattern)
 bool
 gate_row_is(const json_t *row, const char *state)
 {
-    const char *now = json_string_value(json_object_get(row, "state"));
-
-    return now != NULL && strcmp(now, state) == 0;
+    return json_get_is(row, "state", state);
 }
 
 json_t *
@@ -134,9 +132,8 @@ gate_state_next(const json_t *state)
 uint64_t
 gate_row_seed(const json_t *state, const json_t *row)
 {
-    const char *text = json_string_value(json_object_get(state, "seed"));
-    uint64_t number =
-        (uint64_t)json_integer_value(json_object_get(row, "number"));
+    const char *text = json_get_string(state, "seed");
+    uint64_t number = (uint64_t)json_get_int(row, "number");
     size_t attempt = json_array_size(json_object_get(row, "attempts"));
     struct rng root, stream;
 
@@ -165,7 +162,7 @@ gate_attempt_begin(json_t *row, uint64_t seed, int64_t wall_ns)
 static enum run_status
 gate_manifest_status(const json_t *manifest)
 {
-    const char *name = json_string_value(json_object_get(manifest, "status"));
+    const char *name = json_get_string(manifest, "status");
     enum run_status status = STATUS_INTERNAL;
 
     if (name != NULL)
@@ -227,8 +224,7 @@ gate_attempt_keep(json_t *attempt, const json_t *manifest)
             json_object_set(attempt, keys[k],
                             json_object_get(manifest, keys[k]));
     json_array_foreach (json_object_get(manifest, "checkers"), i, checker) {
-        const char *name =
-            json_string_value(json_object_get(checker, "checker"));
+        const char *name = json_get_string(checker, "checker");
 
         if (name != NULL)
             json_object_set(checkers, name,
@@ -239,10 +235,7 @@ gate_attempt_keep(json_t *attempt, const json_t *manifest)
     json_object_set_new(attempt, "checkers", checkers);
     faults = json_object_get(manifest, "faults");
     json_array_foreach (faults, i, fault) {
-        const char *effect =
-            json_string_value(json_object_get(fault, "effect"));
-
-        confirmed += effect != NULL && strcmp(effect, "confirmed") == 0;
+        confirmed += json_get_is(fault, "effect", "confirmed");
     }
     json_object_set_new(attempt, "faults_confirmed", json_integer(confirmed));
 }
@@ -251,8 +244,7 @@ static void
 gate_attempt_close(json_t *row, json_t *attempt, enum run_status status,
                    const char *text, int64_t wall_ns)
 {
-    json_int_t started =
-        json_integer_value(json_object_get(attempt, "started_ns"));
+    json_int_t started = json_get_int(attempt, "started_ns");
 
     json_object_set_new(attempt, "status",
                         json_string(run_status_name(status)));
@@ -271,9 +263,7 @@ gate_row_count(const json_t *row, const char *status)
     json_t *attempt;
 
     json_array_foreach (json_object_get(row, "attempts"), i, attempt) {
-        const char *was = json_string_value(json_object_get(attempt, "status"));
-
-        count += was != NULL && strcmp(was, status) == 0;
+        count += json_get_is(attempt, "status", status);
     }
     return count;
 }
@@ -308,9 +298,9 @@ gate_attempt_interrupt(json_t *row, const char *why)
     json_object_set_new(attempt, "text", json_string(why));
     json_object_set_new(row, "state", json_string("waiting"));
     if (json_array_size(json_object_get(row, "attempts")) >= GATE_ATTEMPTS_MAX)
-        gate_attempt_close(
-            row, attempt, STATUS_INFRA, "interrupted too often, given up",
-            json_integer_value(json_object_get(attempt, "started_ns")));
+        gate_attempt_close(row, attempt, STATUS_INFRA,
+                           "interrupted too often, given up",
+                           json_get_int(attempt, "started_ns"));
 }
 
 /* ---- the whole ---- */
@@ -318,14 +308,14 @@ gate_attempt_interrupt(json_t *row, const char *why)
 static enum run_status
 gate_row_status(const json_t *row, bool release)
 {
-    const char *name = json_string_value(json_object_get(row, "status"));
+    const char *name = json_get_string(row, "status");
     enum run_status status = STATUS_INSUFFICIENT; /* it has not run */
 
     if (gate_row_is(row, "done") && name != NULL)
         run_status_parse(name, &status);
-    if (!json_is_true(json_object_get(row, "blocking")))
+    if (!json_get_bool(row, "blocking"))
         return status >= STATUS_INTERNAL ? status : STATUS_PASSED;
-    if (release && json_is_true(json_object_get(row, "shortened")))
+    if (release && json_get_bool(row, "shortened"))
         status = run_status_worst(status, STATUS_INSUFFICIENT);
     return status;
 }
@@ -333,7 +323,7 @@ gate_row_status(const json_t *row, bool release)
 enum run_status
 gate_state_status(const json_t *state)
 {
-    bool release = json_is_true(json_object_get(state, "release"));
+    bool release = json_get_bool(state, "release");
     enum run_status worst = STATUS_PASSED;
     size_t i;
     json_t *row;

@@ -11,26 +11,13 @@
 #include "harness/base/buf.h"
 #include "harness/base/clock.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/gate/metrics.h"
 #include "harness/gate/state.h"
 #include "harness/gate/table.h"
 
 /* Two thousand rows with their reasons. */
 #define TABLE_BYTES_MAX (8u << 20)
-
-static const char *
-table_text(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-
-    return text == NULL ? "" : text;
-}
-
-static json_int_t
-table_number(const json_t *object, const char *key)
-{
-    return json_integer_value(json_object_get(object, key));
-}
 
 /* ---- live ---- */
 
@@ -76,8 +63,8 @@ gate_live_draw(struct gate_live *live, const json_t *state,
         else
             fprintf(stderr,
                     "lane %u  %3" PRId64 " %-44.44s %-10.10s %5" PRId64 " s\n",
-                    i + 1, (int64_t)table_number(lane->row, "number"),
-                    table_text(lane->row, "scenario"), lane->phase,
+                    i + 1, json_get_int(lane->row, "number"),
+                    json_get_text(lane->row, "scenario"), lane->phase,
                     (now_ns - lane->started_ns) / NS_PER_S);
     }
     fprintf(stderr, "%zu done, %zu waiting, %zu blocked, of %zu\n",
@@ -105,7 +92,7 @@ gate_tell_duration(const struct gate_live *live, const json_t *state,
 
     json_array_foreach (gate_state_rows(state), i, row) {
         if (gate_row_is(row, "waiting")) {
-            sum_ns += table_number(row, "window_ns");
+            sum_ns += json_get_int(row, "window_ns");
             count++;
         }
     }
@@ -121,15 +108,15 @@ gate_tell_duration(const struct gate_live *live, const json_t *state,
 void
 gate_tell_begin(struct gate_live *live, const json_t *row, unsigned lane)
 {
-    const char *bug = table_text(row, "bug");
+    const char *bug = json_get_text(row, "bug");
 
     if (live->quiet)
         return;
     gate_live_clear(live);
     fprintf(stderr, "row %" PRId64 "  lane %u  %s%s%s begins (%" PRId64 " s)\n",
-            (int64_t)table_number(row, "number"), lane,
-            table_text(row, "scenario"), bug[0] == '\0' ? "" : ", bug ", bug,
-            (int64_t)table_number(row, "window_ns") / NS_PER_S);
+            json_get_int(row, "number"), lane, json_get_text(row, "scenario"),
+            bug[0] == '\0' ? "" : ", bug ", bug,
+            json_get_int(row, "window_ns") / NS_PER_S);
 }
 
 void
@@ -141,10 +128,10 @@ gate_tell_end(struct gate_live *live, const json_t *row)
         return;
     gate_live_clear(live);
     fprintf(stderr, "row %" PRId64 "  %s: %s%s%s\n",
-            (int64_t)table_number(row, "number"), table_text(row, "scenario"),
-            table_text(attempt, "status"),
-            table_text(attempt, "text")[0] == '\0' ? "" : ": ",
-            table_text(attempt, "text"));
+            json_get_int(row, "number"), json_get_text(row, "scenario"),
+            json_get_text(attempt, "status"),
+            json_get_text(attempt, "text")[0] == '\0' ? "" : ": ",
+            json_get_text(attempt, "text"));
 }
 
 /* ---- of a row ---- */
@@ -157,8 +144,8 @@ table_evidence(const json_t *attempt, const char *name)
     json_t *item;
 
     json_array_foreach (json_object_get(attempt, "evidence"), i, item) {
-        if (strcmp(table_text(item, "name"), name) == 0)
-            return json_integer_value(json_object_get(item, "value"));
+        if (strcmp(json_get_text(item, "name"), name) == 0)
+            return json_get_int(item, "value");
     }
     return -1;
 }
@@ -168,7 +155,7 @@ gate_row_word(const json_t *row)
 {
     if (gate_row_is(row, "blocked"))
         return "BLOCKED";
-    return gate_row_is(row, "done") ? table_text(row, "status") : "missing";
+    return gate_row_is(row, "done") ? json_get_text(row, "status") : "missing";
 }
 
 const char *
@@ -178,10 +165,10 @@ gate_row_reason(const json_t *row)
     const json_t *reasons = json_object_get(attempt, "reasons");
 
     if (gate_row_is(row, "blocked"))
-        return table_text(row, "blocked");
-    if (table_text(attempt, "text")[0] != '\0')
-        return table_text(attempt, "text");
-    return table_text(json_array_get(reasons, 0), "text");
+        return json_get_text(row, "blocked");
+    if (json_get_text(attempt, "text")[0] != '\0')
+        return json_get_text(attempt, "text");
+    return json_get_text(json_array_get(reasons, 0), "text");
 }
 
 static const struct table_column {
@@ -209,14 +196,13 @@ table_markdown_row(struct buf *out, const json_t *row)
 {
     const json_t *attempt = gate_row_attempt(row);
 
-    buf_printf(out, "| %" PRId64 " |", (int64_t)table_number(row, "number"));
+    buf_printf(out, "| %" PRId64 " |", json_get_int(row, "number"));
     table_cell(out, gate_row_word(row));
-    table_cell(out, table_text(row, "scenario"));
-    table_cell(out, table_text(row, "bug"));
+    table_cell(out, json_get_text(row, "scenario"));
+    table_cell(out, json_get_text(row, "bug"));
     buf_printf(out, " %" PRId64 " s%s |",
-               (int64_t)table_number(row, "window_ns") / NS_PER_S,
-               json_is_true(json_object_get(row, "shortened")) ? ", shortened"
-                                                               : "");
+               json_get_int(row, "window_ns") / NS_PER_S,
+               json_get_bool(row, "shortened") ? ", shortened" : "");
     for (size_t i = 0; i < ARRAY_LEN(table_columns); i++) {
         int64_t value = table_evidence(attempt, table_columns[i].evidence);
 
@@ -226,7 +212,7 @@ table_markdown_row(struct buf *out, const json_t *row)
             buf_printf(out, " %" PRId64 " |", value);
     }
     table_cell(out, gate_row_reason(row));
-    table_cell(out, table_text(attempt, "bundle"));
+    table_cell(out, json_get_text(attempt, "bundle"));
     buf_puts(out, "\n");
 }
 
@@ -245,10 +231,10 @@ table_markdown_failures(struct buf *out, const json_t *state)
         if (failure == NULL)
             continue;
         buf_puts(out, "|");
-        table_cell(out, table_text(failure, "failure"));
-        table_cell(out, table_text(failure, "expected"));
-        table_cell(out, table_text(failure, "observed"));
-        table_cell(out, table_text(failure, "reason"));
+        table_cell(out, json_get_text(failure, "failure"));
+        table_cell(out, json_get_text(failure, "expected"));
+        table_cell(out, json_get_text(failure, "observed"));
+        table_cell(out, json_get_text(failure, "reason"));
         buf_puts(out, "\n");
     }
 }
@@ -259,13 +245,12 @@ table_markdown(struct buf *out, const json_t *state)
     size_t i;
     json_t *item;
 
-    buf_printf(out, "# %s: gate %s\n\n", table_text(state, "status"),
-               table_text(state, "suite"));
-    buf_printf(out, "Seed %s, from %s to %s.%s\n\n", table_text(state, "seed"),
-               table_text(state, "started_at"), table_text(state, "ended_at"),
-               json_is_true(json_object_get(state, "release"))
-                   ? ""
-                   : " Counts for no release.");
+    buf_printf(out, "# %s: gate %s\n\n", json_get_text(state, "status"),
+               json_get_text(state, "suite"));
+    buf_printf(
+        out, "Seed %s, from %s to %s.%s\n\n", json_get_text(state, "seed"),
+        json_get_text(state, "started_at"), json_get_text(state, "ended_at"),
+        json_get_bool(state, "release") ? "" : " Counts for no release.");
     buf_puts(out, "| # | status | run | bug | window |");
     for (size_t k = 0; k < ARRAY_LEN(table_columns); k++)
         buf_printf(out, " %s |", table_columns[k].evidence);
@@ -280,12 +265,12 @@ table_markdown(struct buf *out, const json_t *state)
                   "|\n|---|---|---|---|---|---|\n");
     json_array_foreach (json_object_get(state, "claims"), i, item) {
         buf_puts(out, "|");
-        table_cell(out, table_text(item, "state"));
-        table_cell(out, table_text(item, "claim"));
-        table_cell(out, table_text(item, "missing"));
-        table_cell(out, table_text(item, "residual"));
-        table_cell(out, table_text(item, "owner"));
-        table_cell(out, table_text(item, "closes"));
+        table_cell(out, json_get_text(item, "state"));
+        table_cell(out, json_get_text(item, "claim"));
+        table_cell(out, json_get_text(item, "missing"));
+        table_cell(out, json_get_text(item, "residual"));
+        table_cell(out, json_get_text(item, "owner"));
+        table_cell(out, json_get_text(item, "closes"));
         buf_puts(out, "\n");
     }
 }
@@ -309,10 +294,10 @@ table_junit_row(struct buf *out, const json_t *row, unsigned counts[3])
         counts[1]++;
     }
     buf_puts(out, "  <testcase classname=\"gate\" name=\"");
-    text_xml(out, table_text(row, "scenario"));
+    text_xml(out, json_get_text(row, "scenario"));
     buf_printf(out, " #%" PRId64 "\" time=\"%" PRId64 "\"",
-               (int64_t)table_number(row, "number"),
-               (int64_t)table_number(gate_row_attempt(row), "seconds"));
+               json_get_int(row, "number"),
+               json_get_int(gate_row_attempt(row), "seconds"));
     if (element == NULL) {
         buf_puts(out, "/>\n");
         return;
@@ -336,7 +321,7 @@ table_junit(struct buf *out, const json_t *state)
     }
     buf_puts(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
                   "<testsuite name=\"gate ");
-    text_xml(out, table_text(state, "suite"));
+    text_xml(out, json_get_text(state, "suite"));
     buf_printf(out,
                "\" tests=\"%zu\" failures=\"%u\" errors=\"%u\" skipped=\"%u\""
                ">\n",

@@ -6,6 +6,7 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/paths.h"
 #include "harness/base/self.h"
 #include "harness/gate/build-id.h"
@@ -170,12 +171,11 @@ test_results_load(const char *path, struct error *err)
         return NULL;
     }
     results = json_load_file(path, 0, &problem);
-    of = json_string_value(json_object_get(results, "build"));
-    commit = json_string_value(json_object_get(results, "commit"));
+    of = json_get_string(results, "build");
+    commit = json_get_string(results, "commit");
     if (results == NULL)
         error_set(err, ERROR_CONFIG, "--tests: %s: %s", path, problem.text);
-    else if (json_integer_value(json_object_get(results, "schema")) !=
-                 TEST_RESULTS_SCHEMA ||
+    else if (json_get_int(results, "schema") != TEST_RESULTS_SCHEMA ||
              of == NULL || !json_is_object(json_object_get(results, "tests")))
         error_set(err, ERROR_CONFIG,
                   "--tests: %s has no test results that this version can read",
@@ -195,8 +195,7 @@ test_results_load(const char *path, struct error *err)
 char *
 test_results_problem(const json_t *results, const char *name)
 {
-    const json_t *one =
-        json_object_get(json_object_get(results, "tests"), name);
+    const json_t *one = json_get_path(results, "tests", name);
 
     if (results == NULL)
         return xstrdup("no results of tests were handed over (--tests; 'make "

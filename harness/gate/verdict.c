@@ -9,6 +9,7 @@
 #include "artifacts/status.h"
 #include "harness/base/arena.h"
 #include "harness/base/clock.h"
+#include "harness/base/json-get.h"
 #include "harness/gate/state.h"
 #include "harness/gate/table.h"
 #include "harness/gate/verdict.h"
@@ -23,14 +24,6 @@ struct verdict {
     struct buf *out;
     unsigned width, lines; /* lines: of rows, so far */
 };
-
-static const char *
-verdict_text(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-
-    return text == NULL ? "" : text;
-}
 
 /* One line, cut where the terminal ends. */
 static void PRINTF_LIKE(2, 3)
@@ -75,20 +68,20 @@ verdict_compare(const void *a, const void *b)
     const json_t *x = *(json_t *const *)a, *y = *(json_t *const *)b;
     int worse = verdict_rank(y) - verdict_rank(x);
 
-    return worse != 0 ? worse
-                      : (int)(json_integer_value(json_object_get(x, "number")) -
-                              json_integer_value(json_object_get(y, "number")));
+    return worse != 0
+               ? worse
+               : (int)(json_get_int(x, "number") - json_get_int(y, "number"));
 }
 
 static void
 verdict_row(struct verdict *v, const json_t *row)
 {
-    const char *bug = verdict_text(row, "bug");
+    const char *bug = json_get_text(row, "bug");
     const char *reason = gate_row_reason(row);
-    const char *bundle = verdict_text(gate_row_attempt(row), "bundle");
+    const char *bundle = json_get_text(gate_row_attempt(row), "bundle");
 
     verdict_line(v, "%-12s %s%s%s", gate_row_word(row),
-                 verdict_text(row, "scenario"), bug[0] == '\0' ? "" : ", bug ",
+                 json_get_text(row, "scenario"), bug[0] == '\0' ? "" : ", bug ",
                  bug);
     if (verdict_rank(row) == 0)
         return;
@@ -166,19 +159,19 @@ verdict_claims(struct verdict *v, const json_t *claims)
     json_t *claim;
 
     json_array_foreach ((json_t *)claims, i, claim) {
-        verdict_line(v, "%-12s %s: %s", verdict_text(claim, "state"),
-                     verdict_text(claim, "id"), verdict_text(claim, "claim"));
-        if (verdict_text(claim, "missing")[0] != '\0')
+        verdict_line(v, "%-12s %s: %s", json_get_text(claim, "state"),
+                     json_get_text(claim, "id"), json_get_text(claim, "claim"));
+        if (json_get_text(claim, "missing")[0] != '\0')
             verdict_line(v, "             not proven: %s",
-                         verdict_text(claim, "missing"));
-        if (strcmp(verdict_text(claim, "state"), "PROVEN") != 0)
+                         json_get_text(claim, "missing"));
+        if (!json_get_is(claim, "state", "PROVEN"))
             verdict_line(v,
                          "             owner: %s; first proof that would close "
                          "it: %s",
-                         verdict_text(claim, "owner"),
-                         verdict_text(claim, "closes"));
+                         json_get_text(claim, "owner"),
+                         json_get_text(claim, "closes"));
         verdict_line(v, "             residual risk: %s",
-                     verdict_text(claim, "residual"));
+                     json_get_text(claim, "residual"));
     }
 }
 
@@ -193,7 +186,7 @@ verdict_failures(struct verdict *v, const json_t *rows)
     json_array_foreach ((json_t *)rows, i, row) {
         const json_t *failure =
             json_object_get(gate_row_attempt(row), "failure");
-        const char *observed = verdict_text(failure, "observed");
+        const char *observed = json_get_text(failure, "observed");
 
         if (failure == NULL)
             continue;
@@ -201,8 +194,8 @@ verdict_failures(struct verdict *v, const json_t *rows)
             verdict_line(v, "%-32s %-21s %s", "FAILURE", "EXPECTED",
                          "OBSERVED");
         begun = true;
-        verdict_line(v, "%-32s %-21s %s", verdict_text(failure, "failure"),
-                     verdict_text(failure, "expected"),
+        verdict_line(v, "%-32s %-21s %s", json_get_text(failure, "failure"),
+                     json_get_text(failure, "expected"),
                      observed[0] == '\0' ? "fits no outcome" : observed);
     }
 }
@@ -226,19 +219,19 @@ gate_verdict(struct buf *out, const json_t *state, const char *dir,
         verdict_count(&by_status, gate_row_word(item));
     }
     json_array_foreach ((json_t *)all, i, item) {
-        verdict_count(&by_state, verdict_text(item, "state"));
+        verdict_count(&by_state, json_get_text(item, "state"));
     }
     buf_puts(out, "\n");
     verdict_counts(&v, "rows", &by_status, "");
     verdict_counts(&v, "claims", &by_state,
                    claims ? "" : " (each with --claims, or in the report)");
-    if (!json_is_true(json_object_get(state, "release")))
+    if (!json_get_bool(state, "release"))
         verdict_line(&v, "note     suite '%s' counts for no release",
-                     verdict_text(state, "suite"));
-    if (strcmp(verdict_text(state, "state"), "finished") != 0)
+                     json_get_text(state, "suite"));
+    if (!json_get_is(state, "state", "finished"))
         verdict_line(&v, "note     rows are missing: ordeal gate --resume %s",
                      dir);
     verdict_line(&v, "report   %s/summary.md", dir);
-    verdict_line(&v, "%s  gate %s  (seed %s)", verdict_text(state, "status"),
-                 verdict_text(state, "suite"), verdict_text(state, "seed"));
+    verdict_line(&v, "%s  gate %s  (seed %s)", json_get_text(state, "status"),
+                 json_get_text(state, "suite"), json_get_text(state, "seed"));
 }

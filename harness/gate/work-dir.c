@@ -12,6 +12,7 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/clock.h"
+#include "harness/base/json-get.h"
 #include "harness/base/rng.h"
 #include "harness/gate/work-dir.h"
 
@@ -61,9 +62,8 @@ work_dir_last(const char *output, const char *kind, const char *file)
         return NULL;
     for (size_t i = 0; i < found.gl_pathc; i++) {
         json_t *state = json_load_file(found.gl_pathv[i], 0, NULL);
-        const char *now = json_string_value(json_object_get(state, "state"));
-        const char *started =
-            json_string_value(json_object_get(state, "started_at"));
+        const char *now = json_get_string(state, "state");
+        const char *started = json_get_string(state, "started_at");
 
         if (now != NULL && strcmp(now, "finished") != 0 && started != NULL &&
             strcmp(started, best_time) >= 0) {

@@ -29,6 +29,7 @@
 #include "harness/base/arena.h"
 #include "harness/base/clock.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/orphans.h"
 #include "harness/base/process.h"
 #include "harness/base/self.h"
@@ -245,11 +246,10 @@ platter_parse(const char *text, struct error *err)
     if (!json_is_object(reply))
         error_set(err, ERROR_BUG, "not an answer of the disk server: %.100s",
                   text);
-    else if (json_is_true(json_object_get(reply, "ok")))
+    else if (json_get_bool(reply, "ok"))
         return reply;
     else
-        error_set(err, ERROR_CONFIG, "%s",
-                  json_string_value(json_object_get(reply, "error")));
+        error_set(err, ERROR_CONFIG, "%s", json_get_string(reply, "error"));
     json_decref(reply);
     return NULL;
 }
@@ -307,7 +307,7 @@ platter_cut_seed(uint64_t run_seed, const char *node, uint64_t number)
 static uint64_t
 platter_field(const json_t *reply, const char *key)
 {
-    return (uint64_t)json_integer_value(json_object_get(reply, key));
+    return (uint64_t)json_get_int(reply, key);
 }
 
 int

@@ -13,6 +13,7 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/provider/cluster.h"
 
 #define CLUSTER_VERSION 2
@@ -61,7 +62,7 @@ cluster_save(const struct cluster *c, const char *provider, json_t *saved,
 static bool
 cluster_get(const json_t *object, const char *key, char *ret, size_t size)
 {
-    const char *text = json_string_value(json_object_get(object, key));
+    const char *text = json_get_string(object, key);
 
     if (text == NULL || strlen(text) >= size)
         return false;
@@ -72,7 +73,7 @@ cluster_get(const json_t *object, const char *key, char *ret, size_t size)
 static bool
 cluster_get_string(const json_t *object, const char *key, const char **ret)
 {
-    const char *text = json_string_value(json_object_get(object, key));
+    const char *text = json_get_string(object, key);
 
     if (text == NULL)
         return false;
@@ -152,8 +153,7 @@ cluster_load(const char *path, struct cluster_file *ret, struct error *err)
     if (json == NULL)
         return error_set(err, ERROR_CONFIG, "%s: line %d: %s", file, why.line,
                          why.text);
-    if (json_integer_value(json_object_get(json, "ordeal_cluster")) !=
-            CLUSTER_VERSION ||
+    if (json_get_int(json, "ordeal_cluster") != CLUSTER_VERSION ||
         !cluster_from_json(json, &f)) {
         json_decref(json);
         cluster_file_release(&f);

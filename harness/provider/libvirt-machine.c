@@ -27,6 +27,7 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/orphans.h"
 #include "harness/provider/libvirt-connection.h"
 #include "harness/provider/libvirt-machine.h"
@@ -93,18 +94,16 @@ libvirt_machine_look(struct provider *p, unsigned node,
     reply = libvirt_monitor(m, "{\"execute\":\"query-status\"}", err);
     if (reply == NULL)
         return -1;
-    status = json_string_value(json_object_get(reply, "status"));
+    status = json_get_string(reply, "status");
     snprintf(view.status, sizeof(view.status), "%s",
              status == NULL ? "" : status);
-    view.state = json_is_true(json_object_get(reply, "running"))
-                     ? MACHINE_RUNNING
-                     : MACHINE_PAUSED;
+    view.state =
+        json_get_bool(reply, "running") ? MACHINE_RUNNING : MACHINE_PAUSED;
     json_decref(reply);
     reply = libvirt_monitor(m, "{\"execute\":\"query-balloon\"}", err);
     if (reply == NULL)
         return -1;
-    view.memory_bytes =
-        (uint64_t)json_integer_value(json_object_get(reply, "actual"));
+    view.memory_bytes = (uint64_t)json_get_int(reply, "actual");
     json_decref(reply);
     *ret = view;
     return 0;

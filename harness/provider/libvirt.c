@@ -33,6 +33,7 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/log.h"
 #include "harness/base/orphans.h"
 #include "harness/base/params.h"
@@ -747,7 +748,7 @@ libvirt_recover(const char *runtime_dir, struct error *err)
     const char *root = NULL;
 
     if (cluster_load(runtime_dir, &file, &ignored) == 0)
-        root = json_string_value(json_object_get(file.saved, "root"));
+        root = json_get_string(file.saved, "root");
     if (libvirt_recover_dir(runtime_dir, err) < 0)
         return -1;
     return root == NULL || root[0] == '\0' ? 0 : libvirt_recover_dir(root, err);

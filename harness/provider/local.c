@@ -25,6 +25,7 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/params.h"
 #include "harness/base/process.h"
 #include "harness/base/self.h"
@@ -199,8 +200,7 @@ local_open(struct provider *p, const json_t *params, struct error *err)
     l = p->state;
     l->begin_with = data == NULL ? NULL : xstrdup(data);
     l->disk_logs = logs == NULL ? NULL : xstrdup(logs);
-    l->disk_zero_ns =
-        json_integer_value(json_object_get(params, "disk_zero_ns"));
+    l->disk_zero_ns = json_get_int(params, "disk_zero_ns");
     return 0;
 }
 

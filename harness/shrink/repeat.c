@@ -6,6 +6,7 @@
 
 #include "artifacts/status.h"
 #include "harness/base/cleanup.h"
+#include "harness/base/json-get.h"
 #include "harness/base/print.h"
 #include "harness/shrink/odds.h"
 #include "harness/shrink/repeat.h"
@@ -39,11 +40,9 @@ repeat_has(const json_t *names, const char *name)
 static const char *
 repeat_fired(const json_t *checker)
 {
-    const char *name = json_string_value(json_object_get(checker, "checker"));
-    const char *verdict =
-        json_string_value(json_object_get(checker, "verdict"));
+    const char *name = json_get_string(checker, "checker");
 
-    return verdict != NULL && strcmp(verdict, "invalid") == 0 ? name : NULL;
+    return json_get_is(checker, "verdict", "invalid") ? name : NULL;
 }
 
 bool
@@ -66,7 +65,7 @@ repeat_counts(const json_t *manifest)
 {
     static const enum run_status none[] = {STATUS_INFRA, STATUS_DIRTY,
                                            STATUS_INTERNAL};
-    const char *status = json_string_value(json_object_get(manifest, "status"));
+    const char *status = json_get_string(manifest, "status");
 
     for (size_t i = 0; status != NULL && i < ARRAY_LEN(none); i++)
         if (strcmp(status, run_status_name(none[i])) == 0)
@@ -92,8 +91,7 @@ repeat_add(struct repeat *r, const json_t *manifest)
         if (name != NULL)
             json_object_set_new(
                 r->checkers, name,
-                json_integer(1 + json_integer_value(
-                                     json_object_get(r->checkers, name))));
+                json_integer(1 + json_get_int(r->checkers, name)));
     }
 }
 
@@ -112,8 +110,8 @@ static void
 repeat_line(const char *what, const char *name, const json_t *odds)
 {
     printf("%-7s %s: %lld of %lld runs (95 %%: %.0f to %.0f of 100)\n", what,
-           name, (long long)json_integer_value(json_object_get(odds, "failed")),
-           (long long)json_integer_value(json_object_get(odds, "runs")),
+           name, (long long)json_get_int(odds, "failed"),
+           (long long)json_get_int(odds, "runs"),
            100 * json_real_value(json_object_get(odds, "low")),
            100 * json_real_value(json_object_get(odds, "high")));
 }

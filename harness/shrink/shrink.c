@@ -15,6 +15,7 @@
 #include "harness/base/buf.h"
 #include "harness/base/clock.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/log.h"
 #include "harness/base/print.h"
 #include "harness/base/rng.h"
@@ -112,8 +113,7 @@ shrink_open_new(struct shrink *s, struct error *err)
     s->state = shrink_state_new(o->bundle, o->checker, wall_ns, err);
     if (s->state == NULL)
         return -1;
-    id = json_string_value(
-        json_object_get(json_object_get(s->state, "scenario"), "id"));
+    id = json_get_string(json_object_get(s->state, "scenario"), "id");
     s->dir = work_dir_new(o->output, "shrinks", id, wall_ns);
     if (dir_make(s->dir, 0755, err) < 0)
         return -1;
@@ -134,9 +134,9 @@ shrink_settle_old(struct shrink *s, struct error *err)
 
     json_array_foreach (json_object_get(s->state, "running"), i, run) {
         if (!lane_end_old(run, deadline_ns))
-            return error_set(
-                err, ERROR_ENVIRONMENT, "process %" PRId64 " does not end",
-                (int64_t)json_integer_value(json_object_get(run, "pid")));
+            return error_set(err, ERROR_ENVIRONMENT,
+                             "process %" PRId64 " does not end",
+                             json_get_int(run, "pid"));
     }
     if (run_recover(s->options->output, &recovered, &left) < 0)
         log_warning("shrink", "%s, continuing", left.text);
@@ -160,8 +160,7 @@ shrink_open_old(struct shrink *s, struct error *err)
     s->lock_fd = work_dir_lock(s->dir, err);
     if (s->lock_fd < 0 || shrink_settle_old(s, err) < 0)
         return -1;
-    s->before_ns =
-        json_integer_value(json_object_get(s->state, "spent_ms")) * NS_PER_MS;
+    s->before_ns = json_get_int(s->state, "spent_ms") * NS_PER_MS;
     json_object_set_new(s->state, "state", json_string("running"));
     return 0;
 }
@@ -257,12 +256,11 @@ shrink_start(struct shrink *s, struct shrink_lane *l, size_t number,
 static void
 shrink_tidy(struct shrink *s, struct shrink_lane *l, bool failed)
 {
-    const char *before =
-        json_string_value(json_object_get(s->state, "failed_bundle"));
+    const char *before = json_get_string(s->state, "failed_bundle");
     CLEANUP_FREE char *gone = failed && before == NULL
                                   ? NULL
                                   : xstrdup(failed ? before : l->lane.bundle);
-    const char *plan = json_string_value(json_object_get(l->row, "plan"));
+    const char *plan = json_get_string(l->row, "plan");
     struct error err = {0};
 
     if (failed)
@@ -437,8 +435,8 @@ static json_t *
 shrink_report(struct shrink *s)
 {
     json_t *report = tell_report(s->search, s->state);
-    const char *bug = json_string_value(
-        json_object_get(json_object_get(s->state, "options"), "bug"));
+    const char *bug =
+        json_get_string(json_object_get(s->state, "options"), "bug");
 
     json_object_set_new(report, "directory", json_string(s->dir));
     json_object_set(report, "failed_bundle",

@@ -10,14 +10,9 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/cleanup.h"
+#include "harness/base/json-get.h"
 #include "harness/shrink/smaller.h"
 #include "nemesis/plan/schedule.h"
-
-static json_int_t
-smaller_int(const json_t *object, const char *key)
-{
-    return json_integer_value(json_object_get(object, key));
-}
 
 /* When the last of them has ended; of one that waits, when it waits no more. */
 static json_int_t
@@ -29,9 +24,9 @@ smaller_end(const json_t *faults)
 
     json_array_foreach ((json_t *)faults, i, fault) {
         json_int_t begin = json_object_get(fault, "until_ms") != NULL
-                               ? smaller_int(fault, "until_ms")
-                               : smaller_int(fault, "at_ms");
-        json_int_t end = begin + smaller_int(fault, "duration_ms");
+                               ? json_get_int(fault, "until_ms")
+                               : json_get_int(fault, "at_ms");
+        json_int_t end = begin + json_get_int(fault, "duration_ms");
 
         last = end > last ? end : last;
     }
@@ -42,18 +37,18 @@ struct search_case
 smaller_whole(const json_t *plan, unsigned clients)
 {
     const json_t *faults = json_object_get(plan, "faults");
-    json_int_t tail = smaller_int(plan, "window_ms") - smaller_end(faults);
+    json_int_t tail = json_get_int(plan, "window_ms") - smaller_end(faults);
     struct search_case whole = {
         .tail_ms =
             tail > SEARCH_TAIL_MIN_MS ? (uint32_t)tail : SEARCH_TAIL_MIN_MS,
-        .nodes = (unsigned)smaller_int(plan, "nodes"),
+        .nodes = (unsigned)json_get_int(plan, "nodes"),
         .clients = clients,
     };
 
     whole.ms = xcalloc(json_array_size(faults) + 1, sizeof(*whole.ms));
     for (size_t i = 0; i < json_array_size(faults); i++)
         whole.ms[i] =
-            (uint32_t)smaller_int(json_array_get(faults, i), "duration_ms");
+            (uint32_t)json_get_int(json_array_get(faults, i), "duration_ms");
     return whole;
 }
 
@@ -87,8 +82,8 @@ smaller_time(const json_t *faults, json_int_t time, json_int_t gap)
     size_t i;
 
     json_array_foreach ((json_t *)faults, i, fault) {
-        json_int_t at = smaller_int(fault, "at_ms");
-        json_int_t end = at + smaller_int(fault, "duration_ms");
+        json_int_t at = json_get_int(fault, "at_ms");
+        json_int_t end = at + json_get_int(fault, "duration_ms");
 
         if (at > time)
             break;
@@ -111,7 +106,7 @@ smaller_squeeze(json_t *faults, json_int_t gap)
 
     json_array_foreach (faults, i, fault) {
         json_t *until = json_object_get(fault, "until_ms");
-        json_int_t at = smaller_time(before, smaller_int(fault, "at_ms"), gap);
+        json_int_t at = smaller_time(before, json_get_int(fault, "at_ms"), gap);
         json_int_t end;
 
         json_object_set_new(fault, "at_ms", json_integer(at));
@@ -127,10 +122,10 @@ smaller_squeeze(json_t *faults, json_int_t gap)
 static void
 smaller_set_nodes(json_t *plan, unsigned nodes)
 {
-    if (smaller_int(plan, "nodes_down_max") > nodes)
+    if (json_get_int(plan, "nodes_down_max") > nodes)
         json_object_set_new(plan, "nodes_down_max", json_integer(nodes));
-    if (smaller_int(plan, "durability_max") > (nodes - 1) / 2 &&
-        !json_is_true(json_object_get(plan, "beyond_budget")))
+    if (json_get_int(plan, "durability_max") > (nodes - 1) / 2 &&
+        !json_get_bool(plan, "beyond_budget"))
         json_object_set_new(plan, "durability_max",
                             json_integer((nodes - 1) / 2));
     json_object_set_new(plan, "nodes", json_integer(nodes));
@@ -148,11 +143,11 @@ smaller_plan(const json_t *plan, const struct search_case *c, struct error *err)
         smaller_squeeze(faults, c->gap_ms);
     window = smaller_end(faults) + c->tail_ms;
     if (c->gap_ms == SEARCH_GAP_WHOLE &&
-        window > smaller_int(plan, "window_ms"))
-        window = smaller_int(plan, "window_ms");
+        window > json_get_int(plan, "window_ms"))
+        window = json_get_int(plan, "window_ms");
     json_object_set_new(small, "window_ms", json_integer(window));
     json_object_set_new(small, "faults", faults);
-    if (c->nodes != smaller_int(plan, "nodes"))
+    if (c->nodes != json_get_int(plan, "nodes"))
         smaller_set_nodes(small, c->nodes);
     if (plan_from_json(small, &checked, err) < 0) {
         json_decref(small);
@@ -169,7 +164,7 @@ static bool
 smaller_joins(json_t *entries, const json_t *fault, json_int_t *trigger)
 {
     json_t *last = json_array_get(entries, json_array_size(entries) - 1);
-    json_int_t number = smaller_int(fault, "trigger");
+    json_int_t number = json_get_int(fault, "trigger");
     json_t *on = json_object_get(last, "on");
 
     if (number == 0 || number != *trigger || on == NULL) {
@@ -177,7 +172,7 @@ smaller_joins(json_t *entries, const json_t *fault, json_int_t *trigger)
         return false;
     }
     json_object_set_new(on, "limit",
-                        json_integer(smaller_int(on, "limit") + 1));
+                        json_integer(json_get_int(on, "limit") + 1));
     return true;
 }
 
@@ -192,7 +187,7 @@ smaller_entry(const json_t *fault)
     if (on == NULL) {
         json_object_set_new(
             entry, "at",
-            json_sprintf("%lldms", (long long)smaller_int(fault, "at_ms")));
+            json_sprintf("%lldms", (long long)json_get_int(fault, "at_ms")));
     } else {
         on = json_deep_copy(on);
         json_object_set_new(on, "limit", json_integer(1));
@@ -200,7 +195,7 @@ smaller_entry(const json_t *fault)
     }
     json_object_set_new(
         entry, "duration",
-        json_sprintf("%lldms", (long long)smaller_int(fault, "duration_ms")));
+        json_sprintf("%lldms", (long long)json_get_int(fault, "duration_ms")));
     json_object_update(entry, json_object_get(fault, "params"));
     return entry;
 }
@@ -221,7 +216,7 @@ smaller_schedule(const json_t *plan)
                          "nodes_down", json_object_get(plan, "nodes_down_max"),
                          "durability", json_object_get(plan, "durability_max"),
                          "faults", entries);
-    if (json_is_true(json_object_get(plan, "beyond_budget")))
+    if (json_get_bool(plan, "beyond_budget"))
         json_object_set_new(schedule, "beyond_budget", json_true());
     if (json_object_get(plan, "share_nodes") != NULL)
         json_object_set(schedule, "share_nodes",
@@ -242,7 +237,7 @@ smaller_scenario(const json_t *scenario, const json_t *plan, unsigned clients)
     json_object_set_new(
         small, "description",
         json_sprintf("What is left of %s, and shows its failure.",
-                     json_string_value(json_object_get(scenario, "id"))));
+                     json_get_string(scenario, "id")));
     workload = json_is_string(workload) ? json_pack("{s:O}", "name", workload)
                                         : json_incref(workload);
     json_object_set_new(workload, "clients", json_integer(clients));
@@ -250,7 +245,7 @@ smaller_scenario(const json_t *scenario, const json_t *plan, unsigned clients)
     json_object_set(small, "nodes", json_object_get(plan, "nodes"));
     json_object_set_new(
         small, "window",
-        json_sprintf("%lldms", (long long)smaller_int(plan, "window_ms")));
+        json_sprintf("%lldms", (long long)json_get_int(plan, "window_ms")));
     json_object_set_new(small, "nemesis", smaller_schedule(plan));
     return small;
 }

@@ -9,6 +9,7 @@
 #include "harness/base/arena.h"
 #include "harness/base/clock.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/rng.h"
 #include "harness/base/yaml.h"
 #include "harness/shrink/repeat.h"
@@ -76,7 +77,7 @@ shrink_options(const json_t *manifest)
 static void
 shrink_set_rate(json_t *scenario, const json_t *options)
 {
-    const char *rate = json_string_value(json_object_get(options, "rate"));
+    const char *rate = json_get_string(options, "rate");
     json_t *workload = json_object_get(scenario, "workload");
 
     if (rate == NULL)
@@ -146,8 +147,7 @@ shrink_state_new(const char *bundle, const char *checker, int64_t wall_ns,
     json_auto_t *plan = NULL, *checkers = NULL, *scenario = NULL;
     json_auto_t *options = shrink_options(manifest);
     CLEANUP_FREE char *path = realpath(bundle, NULL);
-    const char *clients =
-        json_string_value(json_object_get(options, "clients"));
+    const char *clients = json_get_string(options, "clients");
     char started[21];
 
     if (manifest == NULL)
@@ -173,7 +173,7 @@ json_t *
 shrink_state_load(const char *dir, struct error *err)
 {
     json_t *state = shrink_load_json(dir, SHRINK_FILE, err);
-    const char *version = json_string_value(json_object_get(state, "version"));
+    const char *version = json_get_string(state, "version");
 
     if (state == NULL)
         return NULL;
@@ -200,20 +200,19 @@ shrink_state_save(const char *dir, const json_t *state, struct error *err)
 static bool
 shrink_tell(struct search *search, const json_t *answer)
 {
-    size_t number = (size_t)json_integer_value(json_object_get(answer, "case"));
+    size_t number = (size_t)json_get_int(answer, "case");
 
     search_next(search);
-    if (json_is_true(json_object_get(answer, "hurry"))) {
+    if (json_get_bool(answer, "hurry")) {
         search_hurry(search);
         return true;
     }
     if (number >= search_case_count(search))
         return false;
-    if (json_is_true(json_object_get(answer, "refused")))
+    if (json_get_bool(answer, "refused"))
         search_refuse(search, number);
     else
-        search_result(search, number,
-                      json_is_true(json_object_get(answer, "failed")));
+        search_result(search, number, json_get_bool(answer, "failed"));
     return true;
 }
 
@@ -221,8 +220,8 @@ struct search *
 shrink_state_search(const json_t *state, struct error *err)
 {
     const json_t *plan = json_object_get(state, "plan");
-    struct search_case whole = smaller_whole(
-        plan, (unsigned)json_integer_value(json_object_get(state, "clients")));
+    struct search_case whole =
+        smaller_whole(plan, (unsigned)json_get_int(state, "clients"));
     struct search *search =
         search_new(&whole, json_array_size(json_object_get(plan, "faults")));
     json_t *answer;

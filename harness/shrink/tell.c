@@ -6,6 +6,7 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/buf.h"
+#include "harness/base/json-get.h"
 #include "harness/shrink/smaller.h"
 #include "harness/shrink/tell.h"
 #include "nemesis/plan/schedule.h"
@@ -230,12 +231,6 @@ tell_report(const struct search *s, const json_t *state)
     return report;
 }
 
-static long long
-tell_int(const json_t *object, const char *key)
-{
-    return json_integer_value(json_object_get(object, key));
-}
-
 static void
 tell_size_text(const char *word, const json_t *size, struct buf *out)
 {
@@ -243,10 +238,11 @@ tell_size_text(const char *word, const json_t *size, struct buf *out)
         {"faults", "fault"}, {"nodes", "node"}, {"clients", "client"}};
 
     buf_printf(out, "%-8s%.1f s", word,
-               (double)tell_int(size, "window_ms") / 1e3);
+               (double)json_get_int(size, "window_ms") / 1e3);
     for (size_t i = 0; i < ARRAY_LEN(what); i++)
-        buf_printf(out, ", %lld %s%s", tell_int(size, what[i][0]), what[i][1],
-                   tell_int(size, what[i][0]) == 1 ? "" : "s");
+        buf_printf(out, ", %lld %s%s",
+                   (long long)json_get_int(size, what[i][0]), what[i][1],
+                   (long long)json_get_int(size, what[i][0]) == 1 ? "" : "s");
     buf_puts(out, "\n");
 }
 
@@ -265,7 +261,7 @@ tell_plan_text(const json_t *report, struct buf *out)
         return;
     for (size_t i = 0; i < plan.entry_count; i++)
         plan.entries[i].id =
-            (uint64_t)tell_int(json_array_get(needed, i), "fault");
+            (uint64_t)json_get_int(json_array_get(needed, i), "fault");
     file = open_memstream(&text, &size);
     if (file != NULL) {
         plan_print(&plan, file);
@@ -282,19 +278,21 @@ tell_odds_text(const json_t *report, struct buf *out)
     json_t *needed = json_object_get(report, "needed"), *one;
     size_t i;
 
-    if (tell_int(odds, "runs") > 0)
+    if (json_get_int(odds, "runs") > 0)
         buf_printf(out,
                    "fails   %lld of %lld runs (95 %%: %.0f to %.0f of 100)\n",
-                   tell_int(odds, "failed"), tell_int(odds, "runs"),
+                   (long long)json_get_int(odds, "failed"),
+                   (long long)json_get_int(odds, "runs"),
                    100 * json_real_value(json_object_get(odds, "low")),
                    100 * json_real_value(json_object_get(odds, "high")));
     json_array_foreach (needed, i, one) {
         const json_t *without = json_object_get(one, "without");
 
-        if (tell_int(without, "runs") > 0)
+        if (json_get_int(without, "runs") > 0)
             buf_printf(out, "        %lld of %lld without %lld\n",
-                       tell_int(without, "failed"), tell_int(without, "runs"),
-                       tell_int(one, "fault"));
+                       (long long)json_get_int(without, "failed"),
+                       (long long)json_get_int(without, "runs"),
+                       (long long)json_get_int(one, "fault"));
     }
 }
 
@@ -307,7 +305,7 @@ tell_whole_text(const json_t *report, struct buf *out)
     size_t i;
 
     buf_printf(out, "result  %s\nfailure found by %s",
-               json_string_value(json_object_get(report, "result")),
+               json_get_string(report, "result"),
                json_array_size(checkers) > 1 ? "any of " : "");
     json_array_foreach (checkers, i, name)
         buf_printf(out, "%s%s", i == 0 ? "" : ", ", json_string_value(name));
@@ -318,11 +316,11 @@ tell_whole_text(const json_t *report, struct buf *out)
         tell_plan_text(report, out);
         tell_odds_text(report, out);
     }
-    buf_printf(out, "runs    %lld in %lld s\n", tell_int(report, "runs"),
-               tell_int(report, "spent_ms") / 1000);
+    buf_printf(out, "runs    %lld in %lld s\n",
+               (long long)json_get_int(report, "runs"),
+               (long long)json_get_int(report, "spent_ms") / 1000);
     for (i = 0; i < ARRAY_LEN(last); i++) {
-        const char *text =
-            json_string_value(json_object_get(report, last[i][1]));
+        const char *text = json_get_string(report, last[i][1]);
 
         if (text != NULL)
             buf_printf(out, "%-8s%s\n", last[i][0], text);

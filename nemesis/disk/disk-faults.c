@@ -17,6 +17,7 @@
 #include <stdio.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "harness/base/params.h"
 #include "nemesis/disk/disk.h"
 #include "nemesis/fault/registry.h"
@@ -199,12 +200,6 @@ request_inject(struct fault *f, struct error *err)
 
 /* ---- proofs ---- */
 
-static json_int_t
-stat_of(const json_t *stats, const char *key)
-{
-    return json_integer_value(json_object_get(stats, key));
-}
-
 static int
 request_probe(struct fault *f, unsigned node, int64_t limit_ns,
               struct disk_probe *ret, struct error *err)
@@ -237,7 +232,7 @@ request_look(struct fault *f, unsigned node, int64_t limit_ns,
     if (stats == NULL)
         return -1;
     rule = disk_rule(f, stats);
-    ret->hit = rule == NULL ? -1 : stat_of(rule, "hit");
+    ret->hit = rule == NULL ? -1 : json_get_int(rule, "hit");
     json_object_set_new(f->evidence, name,
                         json_pack("{s:o, s:O?}", "probe",
                                   disk_probe_to_json(&ret->probe), "rule",
@@ -300,21 +295,21 @@ lie_look(struct fault *f, unsigned node, enum proof *ret, struct error *err)
 
     if (before == NULL)
         return -1;
-    lied = -stat_of(before, "lied");
-    flushed = -stat_of(before, "flushes");
+    lied = -json_get_int(before, "lied");
+    flushed = -json_get_int(before, "flushes");
     json_decref(before);
     if (request_probe(f, node, DISK_PROBE_NS, &probe, err) < 0)
         return -1;
     after = disk_order(f->world, node, err, "stats");
     if (after == NULL)
         return -1;
-    lied += stat_of(after, "lied");
-    flushed += stat_of(after, "flushes");
+    lied += json_get_int(after, "lied");
+    flushed += json_get_int(after, "flushes");
     json_object_set_new(f->evidence, f->world->cluster->nodes[node].name,
                         json_pack("{s:o, s:I, s:I, s:I}", "probe",
                                   disk_probe_to_json(&probe), "lied", lied,
                                   "flushed", flushed, "at_risk_records",
-                                  stat_of(after, "log_records")));
+                                  json_get_int(after, "log_records")));
     json_decref(after);
     *ret = probe.finished && probe.status == 0 && lied > 0 && flushed == 0
                ? PROOF_CONFIRMED

@@ -18,6 +18,7 @@
 #include <string.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "harness/base/params.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/registry.h"
@@ -125,7 +126,7 @@ fill_probe(struct fault *f, unsigned node, bool *ret, struct error *err)
     answer = held_call(f->world, node, words, err);
     if (answer == NULL)
         return -1;
-    *ret = json_is_true(json_object_get(answer, "written"));
+    *ret = json_get_bool(answer, "written");
     json_object_set_new(f->evidence, f->world->cluster->nodes[node].name,
                         answer);
     return 0;
@@ -144,11 +145,10 @@ fill_look_full_node(struct fault *f, unsigned node, enum proof *ret,
         fill_probe(f, node, &written, err) < 0)
         return -1;
     answer = json_object_get(f->evidence, f->world->cluster->nodes[node].name);
-    error = json_string_value(json_object_get(answer, "error"));
+    error = json_get_string(answer, "error");
     /* Half: the probe's own blocks, and what the daemon wrote since. */
     s->measured[node] |=
-        json_number_value(json_object_get(answer, "written_kib")) >=
-        s->reserve_kib / 2;
+        json_get_number(answer, "written_kib") >= s->reserve_kib / 2;
     *ret = acts && !written && error != NULL && strcmp(error, "ENOSPC") == 0 &&
                    s->measured[node]
                ? PROOF_CONFIRMED

@@ -17,6 +17,7 @@
 #include <string.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "harness/platter/platter.h"
 #include "harness/provider/machine.h"
 #include "nemesis/disk/disk.h"
@@ -85,9 +86,7 @@ disk_rule(const struct fault *f, const json_t *stats)
     json_t *rule;
 
     json_array_foreach (json_object_get(stats, "rules"), i, rule) {
-        const char *owner = json_string_value(json_object_get(rule, "owner"));
-
-        if (owner != NULL && strcmp(owner, f->ops->name) == 0)
+        if (json_get_is(rule, "owner", f->ops->name))
             return rule;
     }
     return NULL;
@@ -329,7 +328,7 @@ disk_look_healed(struct fault *f, unsigned node, enum proof *ret,
     struct disk_probe probe = {.finished = false};
     json_t *stats = disk_order(f->world, node, err, "stats"), *of;
     bool flipped = strcmp(f->ops->name, "disk-corrupt") == 0 &&
-                   json_integer_value(json_object_get(stats, "flips_open")) > 0;
+                   json_get_int(stats, "flips_open") > 0;
     bool left = disk_rule(f, stats) != NULL || flipped;
     bool blocked = disk_is_blocked(f, node);
 
@@ -369,7 +368,7 @@ disk_prove_healed(struct fault *f, enum proof *ret, struct error *err)
 int
 disk_undo(const struct fault_world *w, const json_t *record, struct error *err)
 {
-    const char *fault = json_string_value(json_object_get(record, "fault"));
+    const char *fault = json_get_string(record, "fault");
     node_set nodes;
 
     if (node_set_from_json(w->cluster, json_object_get(record, "nodes"), &nodes,

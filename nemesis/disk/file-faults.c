@@ -22,6 +22,7 @@
 #include <string.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "harness/base/params.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/registry.h"
@@ -464,7 +465,7 @@ file_heal(struct fault *f, struct error *err)
 static int
 file_undo(const struct fault_world *w, const json_t *record, struct error *err)
 {
-    const char *name = json_string_value(json_object_get(record, "fault"));
+    const char *name = json_get_string(record, "fault");
     struct file_healing h = {.world = w, .fault = name};
     node_set nodes;
 

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "harness/base/json-get.h"
 #include "harness/base/params.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/registry.h"
@@ -91,7 +92,7 @@ freeze_look(struct fault *f, unsigned node, bool frozen, enum proof *ret,
     answer = held_call(f->world, node, words, err);
     if (answer == NULL)
         return -1;
-    write = json_string_value(json_object_get(answer, "write"));
+    write = json_get_string(answer, "write");
     waits = write != NULL && strcmp(write, "waits") == 0;
     /* Also one that fails, where another fault lets it. */
     if (!frozen &&

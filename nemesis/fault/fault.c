@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "harness/base/json-get.h"
 #include "harness/base/params.h"
 #include "nemesis/fault/fault.h"
 #include "nemesis/fault/others.h"
@@ -181,8 +182,7 @@ fault_undo_record(const struct fault *f)
     assert(f->targets != 0);
     record = f->ops->undo_record(f);
     assert(json_is_string(json_object_get(record, "fault")));
-    assert(strcmp(json_string_value(json_object_get(record, "fault")),
-                  f->ops->name) == 0);
+    assert(json_get_is(record, "fault", f->ops->name));
     assert(json_is_array(json_object_get(record, "nodes")));
     json_object_set(record, "params", f->params);
     json_object_set_new(record, "seed", json_integer((json_int_t)f->seed));
@@ -317,7 +317,7 @@ fault_heal(struct fault *f, struct error *err)
 static const struct fault_ops *
 fault_of_record(const json_t *record, struct error *err)
 {
-    const char *name = json_string_value(json_object_get(record, "fault"));
+    const char *name = json_get_string(record, "fault");
     const struct fault_ops *ops;
 
     if (name == NULL) {
@@ -354,7 +354,7 @@ fault_from_record(struct fault *f, const struct fault_world *w,
     if (ops == NULL)
         return -1;
     fault_init(f, ops, w, json_object_get(record, "params"));
-    f->seed = (uint64_t)json_integer_value(json_object_get(record, "seed"));
+    f->seed = (uint64_t)json_get_int(record, "seed");
     if (node_set_from_json(w->cluster, json_object_get(record, "nodes"),
                            &f->targets, err) < 0 ||
         fault_setup(f, err) < 0)

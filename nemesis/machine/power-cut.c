@@ -20,6 +20,7 @@
 #include <inttypes.h>
 
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/params.h"
 #include "harness/platter/platter.h"
 #include "harness/provider/machine.h"
@@ -189,8 +190,8 @@ power_cut_disk_runs(struct fault *f, unsigned node, bool *ret,
                             power_cut_deadline(f->world), err, "stats");
     if (stats == NULL)
         return -1;
-    *ret = json_is_true(json_object_get(stats, "powered")) ||
-           json_integer_value(json_object_get(stats, "generation")) !=
+    *ret = json_get_bool(stats, "powered") ||
+           json_get_int(stats, "generation") !=
                (json_int_t)c->results[node].generation;
     json_decref(stats);
     return 0;
@@ -240,7 +241,7 @@ power_cut_disk_on(const struct fault_world *w, unsigned node, struct error *err)
         return power_cut_latency(w, node, 0, err); /* on with its node */
     p = machine_platter(w->provider, node);
     stats = platter_command(p, power_cut_deadline(w), err, "stats");
-    powered = json_is_true(json_object_get(stats, "powered"));
+    powered = json_get_bool(stats, "powered");
     json_decref(stats);
     if (stats == NULL)
         return -1;

@@ -26,6 +26,7 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/params.h"
 #include "harness/platter/platter.h"
 #include "harness/provider/machine.h"
@@ -158,8 +159,7 @@ rollback_save_paused(const struct fault_world *w, unsigned node,
     CLEANUP_FREE char *path = rollback_snapshot_path(w, node);
     json_t *stats = platter_command(machine_platter(w->provider, node),
                                     rollback_deadline(w), err, "stats");
-    json_int_t records =
-        json_integer_value(json_object_get(stats, "log_records"));
+    json_int_t records = json_get_int(stats, "log_records");
 
     json_decref(stats);
     if (stats == NULL)

@@ -34,6 +34,7 @@
 #include <string.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "harness/base/params.h"
 #include "harness/fabric/shape.h"
 #include "nemesis/fault/registry.h"
@@ -472,7 +473,7 @@ static int
 partition_undo(const struct fault_world *w, const json_t *record,
                struct error *err)
 {
-    const char *table = json_string_value(json_object_get(record, "table"));
+    const char *table = json_get_string(record, "table");
     struct partition_undo undo = {.world = w, .table = table};
     node_set nodes;
 
@@ -523,16 +524,14 @@ partition_packets(const json_t *listing, const char *name)
 
     json_array_foreach (json_object_get(listing, "nftables"), i, item) {
         const json_t *rule = json_object_get(item, "rule");
-        const char *comment =
-            json_string_value(json_object_get(rule, "comment"));
 
-        if (comment == NULL || strcmp(comment, name) != 0)
+        if (!json_get_is(rule, "comment", name))
             continue;
         json_array_foreach (json_object_get(rule, "expr"), j, expression) {
             const json_t *counter = json_object_get(expression, "counter");
 
             if (counter != NULL)
-                return json_integer_value(json_object_get(counter, "packets"));
+                return json_get_int(counter, "packets");
         }
     }
     return -1;
@@ -635,8 +634,8 @@ partition_search_node(void *ctx, unsigned node, struct error *err)
     if (listing == NULL)
         return -1;
     json_array_foreach (json_object_get(listing, "nftables"), i, item) {
-        const char *name = json_string_value(
-            json_object_get(json_object_get(item, "table"), "name"));
+        const char *name =
+            json_get_string(json_object_get(item, "table"), "name");
 
         search->present[node] |= name != NULL && strcmp(name, p->table) == 0;
     }

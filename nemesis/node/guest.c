@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "harness/base/json-get.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/guest.h"
 
@@ -157,12 +158,11 @@ guest_timer_parse(struct remote *r, const char *text, bool *ret,
                   struct error *err)
 {
     json_t *status = json_loads(text, JSON_DISABLE_EOF_CHECK, NULL);
-    const char *state = json_string_value(json_object_get(status, "state"));
+    const char *state = json_get_string(status, "state");
     bool known = state != NULL;
 
     *ret = known && strcmp(state, "exited") == 0 &&
-           json_integer_value(json_object_get(status, "exit_status")) ==
-               GUEST_TIMER_EXIT_FIRED;
+           json_get_int(status, "exit_status") == GUEST_TIMER_EXIT_FIRED;
     json_decref(status);
     if (!known)
         return error_set(err, ERROR_ENVIRONMENT,
@@ -175,7 +175,7 @@ static bool
 guest_timer_runs(const char *text)
 {
     json_t *status = json_loads(text, JSON_DISABLE_EOF_CHECK, NULL);
-    const char *state = json_string_value(json_object_get(status, "state"));
+    const char *state = json_get_string(status, "state");
     bool runs = state != NULL && strcmp(state, "running") == 0;
 
     json_decref(status);

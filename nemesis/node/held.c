@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "harness/base/json-get.h"
 #include "nemesis/fault/target.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/guest.h"
@@ -98,9 +99,7 @@ held_start(struct fault *f, unsigned node, const char *kind,
 static bool
 held_fired(const json_t *answer)
 {
-    const char *state = json_string_value(json_object_get(answer, "state"));
-
-    return state != NULL && strcmp(state, "fired") == 0;
+    return json_get_is(answer, "state", "fired");
 }
 
 /* ---- renew, stop ---- */
@@ -157,7 +156,7 @@ held_undo_record(const struct fault *f)
 int
 held_undo(const struct fault_world *w, const json_t *record, struct error *err)
 {
-    const char *name = json_string_value(json_object_get(record, "fault"));
+    const char *name = json_get_string(record, "fault");
     const char *const words[] = {"stop", name, NULL};
     struct held_act act = {.world = w, .words = words};
     node_set nodes;
@@ -177,9 +176,9 @@ held_acts(struct fault *f, unsigned node, bool *ret, struct error *err)
 
     if (answer == NULL)
         return -1;
-    state = json_string_value(json_object_get(answer, "state"));
+    state = json_get_string(answer, "state");
     *ret = state != NULL && strcmp(state, "acting") == 0 &&
-           json_is_true(json_object_get(answer, "running"));
+           json_get_bool(answer, "running");
     f->self_healed[node] |= held_fired(answer);
     json_decref(answer);
     return 0;

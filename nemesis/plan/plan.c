@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "harness/base/params.h"
 #include "nemesis/plan/schedule.h"
 
@@ -274,8 +275,7 @@ plan_read_budgets(struct plan *p, const json_t *json, struct error *err)
 static int
 plan_check_version(const json_t *json, struct error *err)
 {
-    json_int_t version =
-        json_integer_value(json_object_get(json, "ordeal-plan"));
+    json_int_t version = json_get_int(json, "ordeal-plan");
 
     if (version == 1)
         return 0;

@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "harness/base/json-get.h"
 #include "harness/base/params.h"
 #include "nemesis/plan/schedule-internal.h"
 
@@ -255,7 +256,7 @@ schedule_read_at(struct planner *p, const struct block *b, const json_t *entry,
 static bool
 schedule_is_void(const struct plan *plan, const json_t *entry)
 {
-    const char *name = json_string_value(json_object_get(entry, "fault"));
+    const char *name = json_get_string(entry, "fault");
     const struct fault_ops *ops = name == NULL ? NULL : fault_find(name);
 
     return plan->node_count == 1 && ops != NULL && ops->cuts_nodes_apart;
