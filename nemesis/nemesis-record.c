@@ -97,7 +97,7 @@ nemesis_grant_list(struct nemesis *n, node_set targets, const int *statuses)
 void
 nemesis_grant_exits(struct nemesis *n, const struct fault *f)
 {
-    const struct system_ops *system = f->world->system;
+    const struct system *system = f->world->system;
     const struct system_exits none = {0};
     const struct system_exits *exits =
         system->exits == NULL ? &none : system->exits;

@@ -436,7 +436,7 @@ nemesis_check(const struct fault_world *w, const struct plan *plan,
                              "fault '%s' does not work on these nodes",
                              all[i]->name);
     }
-    return plan_check_system(plan, w->system, NULL, err);
+    return plan_check_system(plan, w->system, err);
 }
 
 /* Whether somebody waits for what the system reports of itself. */

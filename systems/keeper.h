@@ -20,8 +20,8 @@ struct system_keeper_ops {
      * Looks at all nodes, and acts where it must; 'said' is what it did, ""
      * nothing.  remotes[i] leads to node i; 'memory' is kept between calls.
      */
-    int (*tend)(const struct cluster *c, struct remote *remotes,
-                struct system_watch *memory,
+    int (*tend)(const struct system *s, const struct cluster *c,
+                struct remote *remotes, struct system_watch *memory,
                 char said[static SYSTEM_MISSING_MAX], struct error *err);
 };
 

@@ -24,12 +24,13 @@ libordeal_systems_a_SOURCES = \
 	%D%/program/program.c %D%/program/program.h \
 	%D%/program/status.c \
 	%D%/program/talk.c %D%/program/talk.h \
-	%D%/registry.c %D%/system.h \
+	%D%/registry.c \
 	%D%/replica/api.c \
 	%D%/replica/client.c \
 	%D%/replica/memory.c \
 	%D%/replica/replica.c %D%/replica/replica.h \
 	%D%/service.c %D%/service.h \
+	%D%/system.c %D%/system.h \
 	%D%/words.c %D%/words.h
 libordeal_systems_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(CURL_CFLAGS) \
 	$(CRYPTO_CFLAGS)

@@ -3,18 +3,20 @@
 
 #include <string.h>
 
+#include "harness/base/file.h"
 #include "systems/allocdb/allocdb.h"
 #include "systems/etcd/etcd.h"
+#include "systems/program/program.h"
 #include "systems/system.h"
 
-static const struct system_ops *const systems[] = {
-    &system_replica_ops,
-    &system_custom_ops,
-    &system_etcd_ops,
-    &system_allocdb_ops,
+static const struct system *const systems[] = {
+    &system_replica,
+    &system_custom,
+    &system_etcd,
+    &system_allocdb,
 };
 
-const struct system_ops *
+const struct system *
 system_find(const char *name)
 {
     for (size_t i = 0; i < ARRAY_LEN(systems); i++)
@@ -23,37 +25,37 @@ system_find(const char *name)
     return NULL;
 }
 
-const struct system_ops *
-system_of(const char *name, const json_t *params, struct system_room *room)
+struct system *
+system_new(const char *name, const json_t *params, struct error *err)
 {
-    return json_object_get(params, "client") == NULL
-               ? system_find(name)
-               : program_describe(name, params, room);
-}
+    const struct system *builtin = system_find(name);
+    bool described = json_object_get(params, "client") != NULL;
+    struct system *s;
 
-bool
-system_offers(const struct system_ops *s, const char *capability)
-{
-    for (const char *const *c = s->capabilities; *c != NULL; c++)
-        if (strcmp(*c, capability) == 0)
-            return true;
-    return false;
-}
-
-bool
-system_serves(const struct system_ops *s, const json_t *params,
-              const char *capability)
-{
-    const json_t *list = json_object_get(params, "capabilities");
-    size_t i;
-    json_t *name;
-
-    if (!json_is_array(list))
-        return system_offers(s, capability);
-    json_array_foreach ((json_t *)list, i, name) {
-        if (json_is_string(name) &&
-            strcmp(json_string_value(name), capability) == 0)
-            return system_offers(s, capability);
+    if (builtin == NULL && !described) {
+        error_set(err, ERROR_CONFIG, "no system '%s'%s", name,
+                  path_exists(name)
+                      ? "; that of a directory here begins with ./"
+                      : "");
+        return NULL;
     }
-    return false;
+    s = xcalloc(1, sizeof(*s));
+    if (!described)
+        *s = *builtin;
+    s->params = params == NULL ? json_object() : json_deep_copy(params);
+    if (described)
+        program_describe(s, name);
+    else if (json_object_get(params, "binary") != NULL)
+        s->packages = NULL; /* the user's program replaces the package */
+    return s;
+}
+
+void
+system_free(struct system *s)
+{
+    if (s == NULL)
+        return;
+    json_decref(s->params);
+    arena_release(&s->arena);
+    free(s);
 }

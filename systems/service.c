@@ -269,3 +269,48 @@ service_collect(const struct system_node *n, const struct service *s,
         return -1;
     return got;
 }
+
+/* ---- as callbacks of a system ---- */
+
+const struct service *
+service_selected(const struct system_node *n)
+{
+    return n->service != NULL ? n->service : &n->system->services[0];
+}
+
+int
+service_start_selected(const struct system_node *n, struct error *err)
+{
+    return service_start(n, service_selected(n), err);
+}
+
+int
+service_stop_selected(const struct system_node *n, int64_t timeout_ns,
+                      struct error *err)
+{
+    return service_stop(n, service_selected(n), timeout_ns, err);
+}
+
+int
+service_collect_selected(const struct system_node *n, const char *dir,
+                         struct error *err)
+{
+    return service_collect(n, service_selected(n), dir, err);
+}
+
+int
+service_look_selected(const struct system_node *n, struct process_id *ret,
+                      struct error *err)
+{
+    return service_process(n, service_selected(n), ret, err);
+}
+
+static int
+service_signal_selected(const struct system_node *n, int signo,
+                        struct error *err)
+{
+    return service_signal(n, service_selected(n), signo, err);
+}
+
+const struct system_process_ops service_process_ops = {
+    .look = service_look_selected, .signal = service_signal_selected};

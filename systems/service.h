@@ -25,13 +25,6 @@
 #define SERVICE_WORDS_MAX 128
 #define SERVICE_WORDS_BYTES_MAX 16384
 
-struct service {
-    const char *name;     /* for svc */
-    const char *words;    /* files on the node: its command line, ... */
-    const char *new_file; /* ... the marker, ... */
-    const char *log;      /* ... and what it prints */
-};
-
 const struct node *service_node(const struct system_node *n);
 
 /*
@@ -71,5 +64,18 @@ int service_process(const struct system_node *n, const struct service *s,
 /* svc-status.json and the log, as NAME.log, into 'dir'. */
 int service_collect(const struct system_node *n, const struct service *s,
                     const char *dir, struct error *err);
+
+/* The service that n names, else the main one. */
+const struct service *service_selected(const struct system_node *n);
+
+/* The callbacks of a system whose one service needs nothing but svc. */
+int service_start_selected(const struct system_node *n, struct error *err);
+int service_stop_selected(const struct system_node *n, int64_t timeout_ns,
+                          struct error *err);
+int service_collect_selected(const struct system_node *n, const char *dir,
+                             struct error *err);
+int service_look_selected(const struct system_node *n, struct process_id *ret,
+                          struct error *err);
+extern const struct system_process_ops service_process_ops;
 
 #endif

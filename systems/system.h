@@ -5,10 +5,13 @@
  * where a system has none.  A fault or a scenario that needs a missing one is
  * refused before anything starts.
  *
- *   install -> start -> ready -> (clients | faults)* -> stop
+ *   new -> (reset -> install -> start -> ready -> ... -> stop)* -> free
  *
- * Threads: each caller brings its own remotes (struct system_node); system
- * functions keep no mutable state, so any thread may call them.
+ * An instance belongs to no cluster.  It can be installed any number of times,
+ * with other options each time, on nodes whose /data is empty.
+ *
+ * Threads: an instance does not change after system_new(), and each caller
+ * brings its own remotes (struct system_node), so any thread may use it.
  */
 #ifndef ORDEAL_SYSTEMS_SYSTEM_H
 #define ORDEAL_SYSTEMS_SYSTEM_H
@@ -17,18 +20,24 @@
 #include "systems/client.h"
 #include "systems/memory.h"
 
+struct service;
+struct system;
+
 /* What a system function works on: the cluster, and this thread's way in. */
 struct system_node {
     const struct cluster *cluster;
     unsigned index;
     struct remote *remote;
+    const struct system *system;
+    /* NULL: start, stop and collect apply to all services of the node, look and
+     * signal to the main service. */
+    const struct service *service;
 };
 
 struct system_options {
     const char *bug;    /* planted bug, NULL: none */
     const char *binary; /* host path of the reference replica's daemon */
     uint64_t seed;
-    const json_t *params; /* scenario's "system" object; borrowed */
     /* What clients will ask of it; NULL: the system's first. */
     const char *capability;
 };
@@ -91,8 +100,9 @@ struct system_watch {
 /* Its nodes say which of them is the primary. */
 struct system_status_ops {
     /* Past the cluster network; quick; ROLE_UNKNOWN is not an error. */
-    int (*ask)(const struct cluster *c, unsigned node, int64_t timeout_ns,
-               struct system_status *ret, struct error *err);
+    int (*ask)(const struct system *s, const struct cluster *c, unsigned node,
+               int64_t timeout_ns, struct system_status *ret,
+               struct error *err);
     /* What watch() can report ("view-change", ...), NULL-terminated; NULL:
      * nothing.  At most 32. */
     const char *const *events;
@@ -160,10 +170,58 @@ struct system_exits {
 #define SYSTEM_MISSING_MAX 256
 #define SYSTEM_OTHER_PROGRAM "other_binary"
 
+/* A daemon that svc runs under one name, with all of its processes. */
+struct service {
+    const char *name;
+    unsigned nodes;        /* bit i: it runs on node i; 0: on all nodes */
+    const uint16_t *ports; /* a part of the system's */
+    unsigned port_count;
+    const struct system_data *data; /* NULL: not known */
+    const char *log;                /* files on the node: its output, ... */
+    const char *words;              /* ... its command line, ... */
+    const char *new_file;           /* ... the marker of the first start */
+};
+
+static inline bool
+service_runs_on(const struct service *s, unsigned node)
+{
+    return s->nodes == 0 || (s->nodes >> node & 1) != 0;
+}
+
+/* The wrappers below have the contracts. */
+struct system_ops {
+    int (*check)(const struct system *s, struct error *err);
+    int (*install)(const struct system_node *n, const struct system_options *o,
+                   struct error *err);
+    int (*start)(const struct system_node *n, struct error *err);
+    int (*stop)(const struct system_node *n, int64_t timeout_ns,
+                struct error *err);
+    bool (*ready)(const struct system *s, const struct cluster *c,
+                  int64_t timeout_ns, char missing[static SYSTEM_MISSING_MAX]);
+    struct client *(*client_new)(const struct system *s,
+                                 const struct cluster *c,
+                                 const char *capability, uint64_t client_id,
+                                 struct error *err);
+    int (*collect)(const struct system_node *n, const char *dir,
+                   struct error *err);
+
+    /* Optional. */
+    int (*reset)(const struct cluster *c, struct error *err);
+    json_t *(*limits)(const json_t *params, const char *capability);
+};
+
 struct system_keeper_ops; /* systems/keeper.h */
 
-struct system_ops {
-    const char *name, *description;
+struct system {
+    const struct system_ops *ops;
+    const char *name;
+    json_t *params;     /* a private copy; read-only */
+    struct arena arena; /* holds what the parameters describe */
+
+    /* The first is the main service, and has the name of the system. */
+    const struct service *services;
+    unsigned service_count;
+
     const char *const *capabilities; /* "allocator", ..., NULL */
     /* A node is started for one of them, and serves no other. */
     bool one_capability;
@@ -178,23 +236,6 @@ struct system_ops {
     struct node_size size; /* the least that it needs; 0: what nodes have */
     int64_t recovery_ns; /* to serve again after the last heal; 0: the run's */
 
-    /* The scenario's parameters, before anything exists.  CONFIG errors. */
-    int (*check_params)(const json_t *params, struct error *err);
-    int (*install)(const struct system_node *n, const struct system_options *o,
-                   struct error *err);
-    int (*start)(const struct system_node *n, struct error *err);
-    int (*stop)(const struct system_node *n, int64_t timeout_ns,
-                struct error *err); /* graceful; waits for the end */
-    /*
-     * Whether all nodes serve.  Each question takes at most timeout_ns.  False:
-     * 'missing' says what is wanting, "n2 does not answer".
-     */
-    bool (*ready)(const struct cluster *c, int64_t timeout_ns,
-                  char missing[static SYSTEM_MISSING_MAX]);
-    struct client *(*client_new)(const struct cluster *c,
-                                 const char *capability, uint64_t client_id,
-                                 struct error *err);
-
     /* ---- optional, NULL: it has none ---- */
 
     const struct system_process_ops *process;
@@ -202,7 +243,7 @@ struct system_ops {
     const struct system_crash_ops *crash;
     const struct system_member_ops *members;
     const struct system_keeper_ops *keeper;
-    const struct system_data *data;
+    const struct system_data *data; /* of all services */
     const struct system_exits *exits;
     /* While its daemon is down: the next start runs its own program, or that of
      * the parameter SYSTEM_OTHER_PROGRAM. */
@@ -211,12 +252,6 @@ struct system_ops {
     /* A script that prints which of the two the process "$1" runs; NULL: its
      * executable tells. */
     const char *which_program;
-    /*
-     * The bounds and windows that these parameters give the system when it
-     * serves the capability, for the history's meta (docs/CHECKERS.md): new
-     * object; only what differs from the defaults.
-     */
-    json_t *(*limits)(const json_t *params, const char *capability);
     /* How long it remembers operation ids under these limits; NULL: for ever.
      */
     struct memory *(*memory_new)(const json_t *limits);
@@ -224,12 +259,7 @@ struct system_ops {
     int (*digest)(const struct cluster *c, unsigned node, uint64_t index,
                   int64_t timeout_ns, char ret[static SYSTEM_DIGEST_SIZE],
                   struct error *err);
-    /* Logs, digests, metrics, exit records into dir (exists). */
-    int (*collect)(const struct system_node *n, const char *dir,
-                   struct error *err);
 };
-
-const struct system_ops *system_find(const char *name); /* NULL: none */
 
 /* In a cluster's runtime directory, for any process that knows it: the name of
  * what is installed there, and its parameters. */
@@ -238,38 +268,71 @@ const struct system_ops *system_find(const char *name); /* NULL: none */
 /* And a directory of files in which clients' programs say what they like. */
 #define SYSTEM_CLIENTS_DIR "clients"
 
-#define SYSTEM_LIST_MAX 32 /* of each list of a description */
-
-/* Room for a system that its parameters describe: what its ops point to. */
-struct system_room {
-    struct system_ops ops;
-    struct system_data data;
-    struct system_member_ops members;
-    struct system_exits exits;
-    int removed[SYSTEM_LIST_MAX + 1];
-    const char *capabilities[SYSTEM_LIST_MAX + 1];
-    const char *packages[SYSTEM_LIST_MAX + 1];
-    const char *files[SYSTEM_LIST_MAX + 1];
-    uint16_t ports[NODE_PORT_COUNT_MAX];
-    char text[4096];
-    size_t text_len;
-};
+/* The built-in system of that name, without parameters; NULL: none. */
+const struct system *system_find(const char *name);
+extern const struct system system_replica, system_custom;
 
 /*
- * The system of that name; or, where the parameters name a program for its
- * clients, the one that they describe, which is made in 'room' and stays there
- * (docs/CLIENTS.md).  NULL: there is none.
+ * The built-in system of that name, or the one that the parameters describe if
+ * they name a client program (docs/CLIENTS.md).  'params' may be NULL.  They
+ * are not checked here: recovery must work after the user's files are gone.
  */
-const struct system_ops *system_of(const char *name, const json_t *params,
-                                   struct system_room *room);
+struct system *system_new(const char *name, const json_t *params,
+                          struct error *err);
+void system_free(struct system *s);
+
+static inline void
+system_free_p(struct system **s)
+{
+    system_free(*s);
+}
+
+/* Checks the parameters before anything exists.  CONFIG errors. */
+int system_check(const struct system *s, struct error *err);
+
+/* NULL: it has no such service. */
+const struct service *system_service(const struct system *s, const char *name);
 
 /* Whether it offers clients of the capability. */
-bool system_offers(const struct system_ops *s, const char *capability);
+bool system_serves(const struct system *s, const char *capability);
 
-/* The same of a system with these parameters, whose "capabilities" (a list)
- * may be fewer. */
-bool system_serves(const struct system_ops *s, const json_t *params,
-                   const char *capability);
+/*
+ * The bounds and windows that it has when it serves the capability, for the
+ * history's meta (docs/CHECKERS.md): a new object with only what differs from
+ * the defaults, or NULL.
+ */
+json_t *system_limits(const struct system *s, const char *capability);
+
+/*
+ * Drops what an earlier installation left in this process and in the runtime
+ * directory: status programs, client logs, a keeper's view.  Call it once
+ * before the nodes are installed, while no client and no keeper runs.
+ */
+int system_reset(const struct system *s, const struct cluster *c,
+                 struct error *err);
+
+int system_install(const struct system_node *n, const struct system_options *o,
+                   struct error *err);
+int system_start(const struct system_node *n, struct error *err);
+/* Graceful; waits for the end. */
+int system_stop(const struct system_node *n, int64_t timeout_ns,
+                struct error *err);
+/* Logs, digests, metrics, exit records into dir (exists). */
+int system_collect(const struct system_node *n, const char *dir,
+                   struct error *err);
+
+/*
+ * Whether all nodes serve.  Each question takes at most timeout_ns.  False:
+ * 'missing' says what is wanting, "n2 does not answer".
+ */
+bool system_ready(const struct system *s, const struct cluster *c,
+                  int64_t timeout_ns, char missing[static SYSTEM_MISSING_MAX]);
+
+/* The client borrows the cluster. */
+struct client *system_client_new(const struct system *s,
+                                 const struct cluster *c,
+                                 const char *capability, uint64_t client_id,
+                                 struct error *err);
 
 /* The timeout of a question to a node, with what the way there may take. */
 static inline int64_t
@@ -278,36 +341,9 @@ system_patience_ns(const struct cluster *c, int64_t timeout_ns)
     return timeout_ns + (c->dialer == NULL ? 0 : c->dialer->detour_ns);
 }
 
-/* ops->status->ask(); of a system that tells nothing the role is ROLE_OTHER. */
-static inline int
-system_ask(const struct system_ops *s, const struct cluster *c, unsigned node,
-           int64_t timeout_ns, struct system_status *ret, struct error *err)
-{
-    if (s->status != NULL)
-        return s->status->ask(c, node, system_patience_ns(c, timeout_ns), ret,
-                              err);
-    *ret = (struct system_status){.role = ROLE_OTHER};
-    return 0;
-}
-
-/* The packages that its nodes need with these parameters: none where "binary"
- * names a program of the user's.  A system that a file describes names what it
- * needs beside that. */
-static inline const char *const *
-system_packages(const struct system_ops *s, const json_t *params)
-{
-    return json_object_get(params, "binary") == NULL ||
-                   json_object_get(params, "client") != NULL
-               ? s->packages
-               : NULL;
-}
-
-extern const struct system_ops system_replica_ops;
-extern const struct system_ops system_custom_ops;
-
-/* systems/program: fills the room; what is wrong, check_params() tells. */
-const struct system_ops *program_describe(const char *name,
-                                          const json_t *params,
-                                          struct system_room *room);
+/* status->ask(); of a system that tells nothing the role is ROLE_OTHER. */
+int system_ask(const struct system *s, const struct cluster *c, unsigned node,
+               int64_t timeout_ns, struct system_status *ret,
+               struct error *err);
 
 #endif

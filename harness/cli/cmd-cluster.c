@@ -181,13 +181,12 @@ up_start(struct up_options *o)
 static const char *
 up_find_workload(const struct scenario *s)
 {
-    struct system_room room;
-    const struct system_ops *system =
-        system_of(s->system, s->system_params, &room);
+    struct error ignored = {0};
+    CLEANUP(system_free_p)
+    struct system *system = system_new(s->system, s->system_params, &ignored);
 
     for (size_t i = 0; system != NULL && workload_registry[i] != NULL; i++)
-        if (system_serves(system, s->system_params,
-                          workload_registry[i]->capability))
+        if (system_serves(system, workload_registry[i]->capability))
             return workload_registry[i]->name;
     return "register";
 }
@@ -196,7 +195,7 @@ up_find_workload(const struct scenario *s)
 static void
 up_allow_crash_points(struct scenario *s)
 {
-    if (strcmp(s->system, system_replica_ops.name) == 0 &&
+    if (strcmp(s->system, system_replica.name) == 0 &&
         json_object_get(s->system_params, "arguments") == NULL)
         json_object_set_new(s->system_params, "arguments",
                             json_pack("[s]", "--crash-points"));

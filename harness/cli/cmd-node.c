@@ -170,8 +170,8 @@ command_state_of_chosen(void)
 
 /* Nodes that stand still would not answer. */
 static void
-status_ask(const struct system_ops *system, const struct cluster *c,
-           unsigned node, bool still, struct system_status *ret)
+status_ask(const struct system *system, const struct cluster *c, unsigned node,
+           bool still, struct system_status *ret)
 {
     struct error err = {0};
 
@@ -183,8 +183,7 @@ static int
 status_main(const struct command *self, int argc, char **argv)
 {
     struct cluster_command c = {0};
-    const struct system_ops *system;
-    struct system_room room;
+    CLEANUP(system_free_p) struct system *system = NULL;
     bool as_json = false;
     int status = cluster_begin(self, &c, &as_json, false, argc, argv);
     struct error unknown = {0};
@@ -198,7 +197,7 @@ status_main(const struct command *self, int argc, char **argv)
         provider_close(&c.provider);
         return usage_error(self, "'%s': it takes no operand", argv[0]);
     }
-    system = deploy_system(&c.provider.cluster, &room, &unknown);
+    system = deploy_system(&c.provider.cluster, &unknown);
     if (system == NULL) {
         provider_close(&c.provider);
         return command_failed(self, &unknown);

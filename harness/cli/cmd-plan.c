@@ -93,7 +93,7 @@ plan_scenario(const char *name, const struct plan_options *o, struct error *err)
 {
     struct scenario *s = scenario_load(name, err);
     struct plan plan = {0};
-    struct system_room room;
+    CLEANUP(system_free_p) struct system *system = NULL;
     json_t *json;
     int result;
 
@@ -105,7 +105,8 @@ plan_scenario(const char *name, const struct plan_options *o, struct error *err)
     }
     if (o->provider != NULL)
         scenario_use_provider(s, o->provider);
-    if (parts_check(s, err) < 0) {
+    if (parts_check(s, err) < 0 ||
+        (system = system_new(s->system, s->system_params, err)) == NULL) {
         error_wrap(err, "%s", s->path);
         scenario_free(s);
         return -1;
@@ -116,9 +117,7 @@ plan_scenario(const char *name, const struct plan_options *o, struct error *err)
         (unsigned)(o->node_count != 0 ? o->node_count : s->node_count), &plan,
         err);
     if (result == 0)
-        result = plan_check_system(
-            &plan, system_of(s->system, s->system_params, &room),
-            s->system_params, err);
+        result = plan_check_system(&plan, system, err);
     if (result == 0)
         result = plan_check_provider(&plan, provider_find(s->provider), err);
     if (result < 0) {

@@ -71,7 +71,7 @@ system_write_file(const char *dir, const char *name, const char *file,
 }
 
 static int
-system_new(const struct command *self, const char *path)
+system_create(const struct command *self, const char *path)
 {
     CLEANUP_FREE char *dir = xstrdup(path);
     const char *name;
@@ -113,8 +113,7 @@ struct system_trial {
     const struct command *self;
     const char *provider;
     struct scenario scenario; /* its system alone */
-    struct system_room room;
-    const struct system_ops *system;
+    struct system *system;
     struct site site;
     struct {
         const char *name;
@@ -204,17 +203,15 @@ system_deploy(struct system_trial *t, struct error *err)
     CLEANUP_FREE char *what =
         xasprintf("'install' and 'start' ran on %s",
                   t->node_count == 1 ? "a node" : "each of the nodes");
-    const json_t *params = t->scenario.system_params;
-    const struct site_options site = {
-        .provider = provider_need(t->provider, err),
-        .system = t->system,
-        .run_id = id,
-        .packages = system_packages(t->system, params),
-        .node_count = t->node_count,
-        .client_count = 1,
-        .given_up = signals_came};
-    const struct system_options options = {
-        .params = params, .capability = t->system->capabilities[0]};
+    const struct site_options site = {.provider =
+                                          provider_need(t->provider, err),
+                                      .system = t->system,
+                                      .run_id = id,
+                                      .node_count = t->node_count,
+                                      .client_count = 1,
+                                      .given_up = signals_came};
+    const struct system_options options = {.capability =
+                                               t->system->capabilities[0]};
 
     if (site.provider == NULL ||
         site_open(&t->site, &site, clock_monotonic(), err) < 0 ||
@@ -229,7 +226,7 @@ static void
 system_look_process(struct system_trial *t)
 {
     const struct system_node n = {&t->site.provider.cluster, 0,
-                                  &t->site.remotes[0]};
+                                  &t->site.remotes[0], t->system, NULL};
     CLEANUP(exec_result_release) struct exec_result said;
     struct process_id id = {0};
     struct error err = {0};
@@ -392,8 +389,8 @@ static int
 system_ask_capability(struct system_trial *t, const char *capability,
                       struct error *err)
 {
-    struct client *client =
-        t->system->client_new(&t->site.provider.cluster, capability, 0, err);
+    struct client *client = system_client_new(
+        t->system, &t->site.provider.cluster, capability, 0, err);
     unsigned workloads = 0;
 
     if (client == NULL)
@@ -452,7 +449,7 @@ static int
 system_kill(struct system_trial *t, struct error *err)
 {
     const struct system_node n = {&t->site.provider.cluster, 0,
-                                  &t->site.remotes[0]};
+                                  &t->site.remotes[0], t->system, NULL};
 
     if (t->system->process->signal(&n, SIGKILL, err) < 0)
         return error_wrap(err, "killing the daemon");
@@ -466,7 +463,7 @@ system_kill(struct system_trial *t, struct error *err)
             break;
         clock_sleep_ns(clock_monotonic(), 50 * NS_PER_MS);
     }
-    if (t->system->start(&n, err) < 0)
+    if (system_start(&n, err) < 0)
         return error_wrap(err, "starting it again");
     return system_serve(t, "it was killed and started again", err);
 }
@@ -496,7 +493,7 @@ system_show_logs(const struct system_trial *t)
 
 /* As many as a run has, where the system may do with them. */
 static unsigned
-system_nodes(const struct system_ops *system)
+system_nodes(const struct system *system)
 {
     unsigned count = SYSTEM_NODES;
 
@@ -552,10 +549,8 @@ system_test(const struct command *self, const char *dir, const char *provider,
 
     if (scenario_use_system(&t.scenario, path, &err) < 0)
         return command_failed(self, &err);
-    t.system = system_of(t.scenario.system, t.scenario.system_params, &t.room);
-    if (t.system == NULL || t.system->process == NULL)
-        error_set(&err, ERROR_CONFIG, "%s names no system", path);
-    else if (t.system->check_params(t.scenario.system_params, &err) == 0)
+    t.system = system_new(t.scenario.system, t.scenario.system_params, &err);
+    if (t.system != NULL && system_check(t.system, &err) == 0)
         system_judge_check_level("isolation", t.system->promises.isolation,
                                  &err);
     if (err.kind == ERROR_NONE) {
@@ -565,6 +560,7 @@ system_test(const struct command *self, const char *dir, const char *provider,
     } else {
         status = command_failed(self, &err);
     }
+    system_free(t.system);
     free(t.scenario.system);
     json_decref(t.scenario.system_params);
     return status;
@@ -589,7 +585,7 @@ system_main(const struct command *self, int argc, char **argv)
     if (node_count > NODE_COUNT_MAX)
         return usage_error(self, "--nodes: at most %d", NODE_COUNT_MAX);
     if (count == 2 && strcmp(argv[0], "new") == 0)
-        return system_new(self, argv[1]);
+        return system_create(self, argv[1]);
     if (count == 2 && strcmp(argv[0], "test") == 0)
         return system_test(self, argv[1], provider == NULL ? "local" : provider,
                            node_count);

@@ -43,8 +43,7 @@ struct crash {
     const struct crash_options *o;
     const struct provider_ops *provider; /* the run's */
     struct scenario *scenario;
-    const struct system_ops *system;
-    struct system_room room;
+    struct system *system;
     struct system_options system_options;
     char *bug, *binary;
     char run_id[64]; /* of the run: data know whose they are */
@@ -98,11 +97,9 @@ crash_find_system(struct crash *c, struct error *err)
         workload_find(workload) == NULL)
         return error_set(err, ERROR_CONFIG, "%s: not the bundle of a run",
                          c->o->bundle);
-    json_decref(c->scenario->system_params);
-    c->scenario->system_params = json_incref(params);
-    c->system = system_of(system, params, &c->room);
+    c->system = system_new(system, params, err);
     if (c->system == NULL)
-        return error_set(err, ERROR_CONFIG, "no system '%s'", system);
+        return -1;
     snprintf(c->run_id, sizeof(c->run_id), "%s", id);
     for (char *p = c->run_id; *p != '\0'; p++)
         if (*p >= 'A' && *p <= 'Z')
@@ -112,7 +109,6 @@ crash_find_system(struct crash *c, struct error *err)
     c->system_options = (struct system_options){
         .bug = c->bug,
         .binary = c->binary,
-        .params = c->scenario->system_params,
         .capability = workload_find(workload)->capability};
     return 0;
 }
@@ -310,8 +306,9 @@ crash_read_all(struct crash *c, struct site *site, struct history_writer *w,
 {
     const struct scenario *s = c->scenario;
     const struct workload_ops *ops = workload_find(s->workload);
-    struct client *client = c->system->client_new(
-        &site->provider.cluster, c->system_options.capability, 0, err);
+    struct client *client =
+        system_client_new(c->system, &site->provider.cluster,
+                          c->system_options.capability, 0, err);
     struct workload *workload =
         client == NULL
             ? NULL
@@ -387,7 +384,6 @@ crash_try(struct crash *c, struct site *site, json_t *tell, struct error *err)
         .system = c->system,
         .params = params,
         .run_id = c->run_id,
-        .packages = system_packages(c->system, c->scenario->system_params),
         .node_count =
             (unsigned)json_array_size(json_object_get(c->meta, "nodes")),
         .client_count = 1,
@@ -448,6 +444,7 @@ crash_release(struct crash *c)
 
     if (c->dir[0] != '\0')
         runtime_dir_remove(c->dir, &err);
+    system_free(c->system);
     scenario_free(c->scenario);
     json_decref(c->meta);
     arena_release(&c->arena);

@@ -19,7 +19,6 @@
 
 struct deploy_job {
     struct system_node node;
-    const struct system_ops *system;
     const struct system_options *options;
     const char *dir;
     pthread_t thread;
@@ -32,9 +31,9 @@ deploy_start_one(void *arg)
 {
     struct deploy_job *job = arg;
 
-    job->result = job->system->install(&job->node, job->options, &job->err);
+    job->result = system_install(&job->node, job->options, &job->err);
     if (job->result == 0)
-        job->result = job->system->start(&job->node, &job->err);
+        job->result = system_start(&job->node, &job->err);
     return NULL;
 }
 
@@ -43,7 +42,7 @@ deploy_restart_one(void *arg)
 {
     struct deploy_job *job = arg;
 
-    job->result = job->system->start(&job->node, &job->err);
+    job->result = system_start(&job->node, &job->err);
     return NULL;
 }
 
@@ -56,17 +55,19 @@ deploy_collect_one(void *arg)
 
     job->result = dir_make(dir, 0755, &job->err);
     if (job->result == 0)
-        job->result = job->system->collect(&job->node, dir, &job->err);
+        job->result = system_collect(&job->node, dir, &job->err);
     return NULL;
 }
 
 /* Runs 'work' for all nodes at once; the jobs hold the results. */
 static void
 deploy_each(struct deploy_job *jobs, const struct cluster *cluster,
-            struct remote *remotes, void *(*work)(void *))
+            const struct system *system, struct remote *remotes,
+            void *(*work)(void *))
 {
     for (unsigned i = 0; i < cluster->node_count; i++) {
-        jobs[i].node = (struct system_node){cluster, i, &remotes[i]};
+        jobs[i].node =
+            (struct system_node){cluster, i, &remotes[i], system, NULL};
         if (pthread_create(&jobs[i].thread, NULL, work, &jobs[i]) != 0)
             assert(!"cannot start a thread");
     }
@@ -76,16 +77,16 @@ deploy_each(struct deploy_job *jobs, const struct cluster *cluster,
 
 /* For other processes, which know of the cluster by its directory alone. */
 static int
-deploy_name_system(const struct cluster *cluster,
-                   const struct system_ops *system, const json_t *params,
+deploy_name_system(const struct cluster *cluster, const struct system *system,
                    struct error *err)
 {
     CLEANUP_FREE char *path =
         xasprintf("%s/" SYSTEM_FILE, cluster->runtime_dir);
     CLEANUP_FREE char *params_path =
         xasprintf("%s/" SYSTEM_PARAMS_FILE, cluster->runtime_dir);
-    CLEANUP_FREE char *text =
-        params == NULL ? xstrdup("{}") : json_dumps(params, JSON_COMPACT);
+    CLEANUP_FREE char *text = system->params == NULL
+                                  ? xstrdup("{}")
+                                  : json_dumps(system->params, JSON_COMPACT);
 
     if (file_write_atomic(params_path, text, strlen(text), 0600, err) < 0)
         return -1;
@@ -93,9 +94,8 @@ deploy_name_system(const struct cluster *cluster,
                              err);
 }
 
-const struct system_ops *
-deploy_system(const struct cluster *cluster, struct system_room *room,
-              struct error *err)
+struct system *
+deploy_system(const struct cluster *cluster, struct error *err)
 {
     CLEANUP_FREE char *path =
         xasprintf("%s/" SYSTEM_FILE, cluster->runtime_dir);
@@ -103,29 +103,24 @@ deploy_system(const struct cluster *cluster, struct system_room *room,
         xasprintf("%s/" SYSTEM_PARAMS_FILE, cluster->runtime_dir);
     CLEANUP_FREE char *name = file_read(path, 64, NULL, err);
     json_auto_t *params = json_load_file(params_path, 0, NULL);
-    const struct system_ops *system =
-        name == NULL ? NULL : system_of(name, params, room);
 
-    if (name != NULL && system == NULL)
-        error_set(err, ERROR_CONFIG, "%s: no system '%s'", path, name);
-    return system;
+    return name == NULL ? NULL : system_new(name, params, err);
 }
 
 static int
-deploy_all(const struct cluster *cluster, const struct system_ops *system,
+deploy_all(const struct cluster *cluster, const struct system *system,
            const struct system_options *options, struct remote *remotes,
            bool (*given_up)(void), void *(*work)(void *), struct error *err)
 {
     struct deploy_job jobs[NODE_COUNT_MAX] = {0};
 
-    if (deploy_name_system(cluster, system, options->params, err) < 0)
+    if (deploy_name_system(cluster, system, err) < 0)
         return -1;
     for (unsigned i = 0; i < cluster->node_count; i++) {
-        jobs[i].system = system;
         jobs[i].options = options;
         remotes[i].given_up = given_up;
     }
-    deploy_each(jobs, cluster, remotes, work);
+    deploy_each(jobs, cluster, system, remotes, work);
     for (unsigned i = 0; i < cluster->node_count; i++)
         remotes[i].given_up = NULL; /* what follows clears up */
     for (unsigned i = 0; i < cluster->node_count; i++) {
@@ -139,16 +134,18 @@ deploy_all(const struct cluster *cluster, const struct system_ops *system,
 }
 
 int
-deploy_start(const struct cluster *cluster, const struct system_ops *system,
+deploy_start(const struct cluster *cluster, const struct system *system,
              const struct system_options *options, struct remote *remotes,
              bool (*given_up)(void), struct error *err)
 {
+    if (system_reset(system, cluster, err) < 0)
+        return -1;
     return deploy_all(cluster, system, options, remotes, given_up,
                       deploy_start_one, err);
 }
 
 int
-deploy_restart(const struct cluster *cluster, const struct system_ops *system,
+deploy_restart(const struct cluster *cluster, const struct system *system,
                const struct system_options *options, struct remote *remotes,
                bool (*given_up)(void), struct error *err)
 {
@@ -157,16 +154,14 @@ deploy_restart(const struct cluster *cluster, const struct system_ops *system,
 }
 
 void
-deploy_collect(const struct cluster *cluster, const struct system_ops *system,
+deploy_collect(const struct cluster *cluster, const struct system *system,
                struct remote *remotes, const char *dir)
 {
     struct deploy_job jobs[NODE_COUNT_MAX] = {0};
 
-    for (unsigned i = 0; i < cluster->node_count; i++) {
-        jobs[i].system = system;
+    for (unsigned i = 0; i < cluster->node_count; i++)
         jobs[i].dir = dir;
-    }
-    deploy_each(jobs, cluster, remotes, deploy_collect_one);
+    deploy_each(jobs, cluster, system, remotes, deploy_collect_one);
     for (unsigned i = 0; i < cluster->node_count; i++)
         if (jobs[i].result < 0)
             log_warning("collect", "%s: %s, continuing", cluster->nodes[i].name,
@@ -174,7 +169,7 @@ deploy_collect(const struct cluster *cluster, const struct system_ops *system,
 }
 
 int
-deploy_primary(const struct cluster *cluster, const struct system_ops *system,
+deploy_primary(const struct cluster *cluster, const struct system *system,
                int64_t timeout_ns, uint64_t *ret_term)
 {
     int primary = -1;
@@ -199,7 +194,7 @@ deploy_primary(const struct cluster *cluster, const struct system_ops *system,
 
 struct deploy_wait {
     const struct cluster *cluster;
-    const struct system_ops *system;
+    const struct system *system;
     struct remote *remotes; /* NULL: processes are not looked at */
     bool (*given_up)(void);
     unsigned looks;
@@ -214,7 +209,7 @@ deploy_has_ended(struct deploy_wait *w, unsigned i)
 {
     static const char *const last[] = {"sh", "-c",
                                        "cat " SYSTEM_LOGS " | tail -n 1", NULL};
-    struct system_node node = {w->cluster, i, &w->remotes[i]};
+    struct system_node node = {w->cluster, i, &w->remotes[i], w->system, NULL};
     CLEANUP(exec_result_release) struct exec_result said;
     struct process_id process = {0};
     struct error err = {0};
@@ -236,8 +231,8 @@ deploy_is_over(void *ctx)
     struct deploy_wait *w = ctx;
 
     w->stopped = w->given_up != NULL && w->given_up();
-    if (w->stopped ||
-        w->system->ready(w->cluster, DEPLOY_STATUS_TIMEOUT_NS, w->missing))
+    if (w->stopped || system_ready(w->system, w->cluster,
+                                   DEPLOY_STATUS_TIMEOUT_NS, w->missing))
         return true;
     if (w->remotes == NULL || w->system->process == NULL ||
         ++w->looks % DEPLOY_LOOKS_A_PROCESS != 0)
@@ -248,10 +243,9 @@ deploy_is_over(void *ctx)
 }
 
 int
-deploy_wait_ready(const struct cluster *cluster,
-                  const struct system_ops *system, struct remote *remotes,
-                  struct clock *clock, int64_t timeout_ns,
-                  bool (*given_up)(void), struct error *err)
+deploy_wait_ready(const struct cluster *cluster, const struct system *system,
+                  struct remote *remotes, struct clock *clock,
+                  int64_t timeout_ns, bool (*given_up)(void), struct error *err)
 {
     struct deploy_wait wait = {.cluster = cluster,
                                .system = system,

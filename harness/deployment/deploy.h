@@ -10,23 +10,21 @@
 
 #include "systems/system.h"
 
-/* Installs and starts the system on every node.  'given_up' (NULL: never) is
+/* Installs and starts the system on every node, also after an earlier
+ * installation was stopped and /data emptied.  'given_up' (NULL: never) is
  * asked meanwhile: true ends it with an error. */
-int deploy_start(const struct cluster *cluster, const struct system_ops *system,
+int deploy_start(const struct cluster *cluster, const struct system *system,
                  const struct system_options *options, struct remote *remotes,
                  bool (*given_up)(void), struct error *err);
 
 /* The same where all of it is installed: starts it, as after a power cut. */
-int deploy_restart(const struct cluster *cluster,
-                   const struct system_ops *system,
+int deploy_restart(const struct cluster *cluster, const struct system *system,
                    const struct system_options *options, struct remote *remotes,
                    bool (*given_up)(void), struct error *err);
 
-/* What deploy_start() installed, for any process that knows the cluster; in
- * 'room' where its parameters describe it.  NULL and err: it is not known. */
-const struct system_ops *deploy_system(const struct cluster *cluster,
-                                       struct system_room *room,
-                                       struct error *err);
+/* A new instance of what deploy_start() installed, for any process that knows
+ * the cluster.  NULL and err: it is not known. */
+struct system *deploy_system(const struct cluster *cluster, struct error *err);
 
 /*
  * Waits until the system says that all nodes serve.  'given_up' (NULL: never)
@@ -35,19 +33,17 @@ const struct system_ops *deploy_system(const struct cluster *cluster,
  * reach it.
  */
 int deploy_wait_ready(const struct cluster *cluster,
-                      const struct system_ops *system, struct remote *remotes,
+                      const struct system *system, struct remote *remotes,
                       struct clock *clock, int64_t timeout_ns,
                       bool (*given_up)(void), struct error *err);
 
 /* system->collect on every node into DIR/NODE/; failures become notes. */
-void deploy_collect(const struct cluster *cluster,
-                    const struct system_ops *system, struct remote *remotes,
-                    const char *dir);
+void deploy_collect(const struct cluster *cluster, const struct system *system,
+                    struct remote *remotes, const char *dir);
 
 /* The node that says it is primary with the highest term, or -1: none does, or
  * the system does not tell. */
-int deploy_primary(const struct cluster *cluster,
-                   const struct system_ops *system, int64_t timeout_ns,
-                   uint64_t *ret_term);
+int deploy_primary(const struct cluster *cluster, const struct system *system,
+                   int64_t timeout_ns, uint64_t *ret_term);
 
 #endif

@@ -8,7 +8,7 @@
 
 /* False: a node does not say how far it is. */
 static bool
-digests_common(const struct system_ops *system, const struct cluster *c,
+digests_common(const struct system *system, const struct cluster *c,
                uint64_t *ret)
 {
     struct error err = {0};
@@ -28,7 +28,7 @@ digests_common(const struct system_ops *system, const struct cluster *c,
 }
 
 void
-digests_note(const struct system_ops *system, const struct cluster *c,
+digests_note(const struct system *system, const struct cluster *c,
              struct history_writer *history)
 {
     struct error err = {0};

@@ -10,7 +10,7 @@
 #include "harness/base/history.h"
 #include "systems/system.h"
 
-void digests_note(const struct system_ops *system, const struct cluster *c,
+void digests_note(const struct system *system, const struct cluster *c,
                   struct history_writer *history);
 
 #endif

@@ -11,6 +11,7 @@
 #include "harness/deployment/keeper.h"
 
 struct keeper {
+    const struct system *system;
     const struct cluster *cluster;
     const struct system_keeper_ops *ops;
     struct clock *clock;
@@ -31,7 +32,8 @@ keeper_main(void *arg)
         char said[SYSTEM_MISSING_MAX] = "";
         struct error err = {0};
 
-        if (k->ops->tend(k->cluster, k->remotes, &memory, said, &err) < 0 &&
+        if (k->ops->tend(k->system, k->cluster, k->remotes, &memory, said,
+                         &err) < 0 &&
             strcmp(err.text, last.text) != 0)
             log_warning("keeper", "%s, continuing", err.text);
         last = err;
@@ -45,7 +47,7 @@ keeper_main(void *arg)
 }
 
 struct keeper *
-keeper_start(struct provider *provider, const struct system_ops *system,
+keeper_start(struct provider *provider, const struct system *system,
              struct clock *clock)
 {
     const struct system_keeper_ops *ops = system->keeper;
@@ -55,6 +57,7 @@ keeper_start(struct provider *provider, const struct system_ops *system,
         return NULL;
     k = xcalloc(1, sizeof(*k));
     k->cluster = &provider->cluster;
+    k->system = system;
     k->ops = ops;
     k->clock = clock;
     for (unsigned i = 0; i < k->cluster->node_count; i++)

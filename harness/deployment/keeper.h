@@ -14,8 +14,7 @@ struct keeper;
 
 /* Borrows all three.  NULL: the system does without. */
 struct keeper *keeper_start(struct provider *provider,
-                            const struct system_ops *system,
-                            struct clock *clock);
+                            const struct system *system, struct clock *clock);
 
 /* How often it did something; NULL is fine. */
 unsigned keeper_stop(struct keeper *k);

@@ -34,7 +34,7 @@ site_open(struct site *s, const struct site_options *o, struct clock *clock,
     struct cluster_spec spec = {
         .node_count = o->node_count,
         .run_id = o->run_id,
-        .packages = o->packages,
+        .packages = o->system->packages,
         .ports = o->system->ports,
         .port_count = o->system->port_count,
         .client_host_count = o->client_count < CLIENT_HOST_COUNT_MAX

@@ -14,11 +14,10 @@
 
 struct site_options {
     const struct provider_ops *provider;
-    const struct system_ops *system; /* for its ports */
-    const json_t *params;            /* provider_open()'s, NULL: none */
+    const struct system *system; /* for its ports and packages */
+    const json_t *params;        /* provider_open()'s, NULL: none */
     const char *run_id;
     const char *name; /* of a cluster for commands (clusters.h); NULL: none */
-    const char *const *packages; /* see struct cluster_spec */
     unsigned node_count;
     unsigned client_count;  /* that are to have hosts, shared or not */
     bool clocks;            /* see struct cluster_spec */

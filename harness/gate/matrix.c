@@ -41,12 +41,13 @@ matrix_blocked_plan(const struct scenario *s, int64_t window_ns)
 {
     struct error err = {0};
     struct plan plan = {0};
-    struct system_room room;
+    CLEANUP(system_free_p)
+    struct system *system = system_new(s->system, s->system_params, &err);
 
-    if (plan_build(s->schedule, 0, window_ns, (unsigned)s->node_count, &plan,
+    if (system != NULL &&
+        plan_build(s->schedule, 0, window_ns, (unsigned)s->node_count, &plan,
                    &err) == 0 &&
-        plan_check_system(&plan, system_of(s->system, s->system_params, &room),
-                          s->system_params, &err) == 0)
+        plan_check_system(&plan, system, &err) == 0)
         plan_check_provider(&plan, provider_find(s->provider), &err);
     plan_release(&plan);
     return err.kind == ERROR_NONE ? NULL : xstrdup(err.text);

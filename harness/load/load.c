@@ -717,8 +717,8 @@ load_client_init(struct load *l, unsigned i, struct error *err)
     c->process = i;
     c->rng = rng_fork(&root, "load", i);
     arena_init(&c->arena);
-    c->client = l->o.system->client_new(l->o.cluster,
-                                        l->o.workload->ops->capability, i, err);
+    c->client = system_client_new(l->o.system, l->o.cluster,
+                                  l->o.workload->ops->capability, i, err);
     return c->client == NULL ? -1 : 0;
 }
 

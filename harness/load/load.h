@@ -43,7 +43,7 @@
 
 /* Everything borrowed for the life of the load.  0 means the default. */
 struct load_options {
-    const struct system_ops *system;
+    const struct system *system;
     const struct cluster *cluster;
     struct workload *workload;
     struct history_writer *history;

@@ -40,7 +40,7 @@ parts_check_provider(const struct scenario *s, const struct provider_ops *ops,
 }
 
 static int
-parts_check_nodes(const struct scenario *s, const struct system_ops *system,
+parts_check_nodes(const struct scenario *s, const struct system *system,
                   struct error *err)
 {
     CLEANUP(buf_release) struct buf counts = {.max = 256};
@@ -59,32 +59,29 @@ int
 parts_check(const struct scenario *s, struct error *err)
 {
     const struct provider_ops *provider = provider_need(s->provider, err);
-    struct system_room room;
-    const struct system_ops *system =
-        system_of(s->system, s->system_params, &room);
+    CLEANUP(system_free_p) struct system *system = NULL;
+    const struct system *builtin = system_find(s->system);
     const struct workload_ops *workload = workload_find(s->workload);
 
     if (provider == NULL || parts_check_provider(s, provider, err) < 0)
         return -1;
+    system = system_new(s->system, s->system_params, err);
     if (system == NULL)
-        return error_set(err, ERROR_CONFIG, "no system '%s'%s", s->system,
-                         path_exists(s->system)
-                             ? "; that of a directory here begins with ./"
-                             : "");
-    if (system == &room.ops && system_find(s->system) != NULL)
+        return -1;
+    if (builtin != NULL && builtin->ops != system->ops)
         return error_set(err, ERROR_CONFIG,
                          "'%s' is a system of Ordeal's own: yours needs "
                          "another name",
                          s->system);
     if (workload == NULL)
         return error_set(err, ERROR_CONFIG, "no workload '%s'", s->workload);
-    if (!system_serves(system, s->system_params, workload->capability))
+    if (!system_serves(system, workload->capability))
         return error_set(err, ERROR_CONFIG,
                          "system '%s' has no capability '%s', which workload "
                          "'%s' needs",
                          s->system, workload->capability, s->workload);
     if (parts_check_nodes(s, system, err) < 0 ||
-        system->check_params(s->system_params, err) < 0 ||
+        system_check(system, err) < 0 ||
         system_judge_check_level("isolation", system->promises.isolation, err) <
             0)
         return -1;

@@ -106,7 +106,7 @@ recover_tell(const struct recover_run *run, const struct nemesis_recovery *r)
 
 /* Heals by the journal over the nodes that still answer. */
 static int
-recover_faults(struct recover_run *run, const struct system_ops *system,
+recover_faults(struct recover_run *run, const struct system *system,
                const char *journal, struct error *err)
 {
     struct cluster *cluster = &run->provider.cluster;
@@ -173,13 +173,12 @@ recover_evidence(struct recover_run *run, const char *nodes)
 static void
 recover_nodes(struct recover_run *run)
 {
-    struct system_room room;
-    const struct system_ops *system;
+    CLEANUP(system_free_p) struct system *system = NULL;
     CLEANUP_FREE char *journal = xasprintf("%s/undo.journal", run->dir);
     CLEANUP_FREE char *nodes = xasprintf("%s/nodes", run->dir);
     struct error err = {0};
 
-    system = deploy_system(&run->provider.cluster, &room, &err);
+    system = deploy_system(&run->provider.cluster, &err);
     if (system == NULL)
         return;
     recover_faults(run, system, journal, &err);
@@ -203,9 +202,8 @@ recover_hand(const char *runtime)
             0) {
             log_warning("recover", "%s, continuing", err.text);
         } else {
-            struct system_room room;
-            const struct system_ops *system =
-                deploy_system(&run.provider.cluster, &room, &err);
+            CLEANUP(system_free_p)
+            struct system *system = deploy_system(&run.provider.cluster, &err);
 
             if (system == NULL)
                 log_warning("recover", "%s, continuing", err.text);

@@ -102,7 +102,9 @@ run_find_parts(struct run *r, struct error *err)
     if (parts_check(s, err) < 0)
         return error_wrap(err, "%s", s->path);
     r->provider = provider_find(s->provider);
-    r->system = system_of(s->system, s->system_params, &r->system_room);
+    r->system = system_new(s->system, s->system_params, err);
+    if (r->system == NULL)
+        return -1;
     r->workload_ops = workload_find(s->workload);
     r->workload = r->workload_ops->new_(s->workload_params, r->seed,
                                         (unsigned)s->client_count, err);
@@ -118,8 +120,7 @@ run_plan_faults(struct run *r, struct error *err)
         plan_build(r->scenario->schedule, r->seed, r->window_ns,
                    (unsigned)r->scenario->node_count, &r->plan, err) < 0)
         return error_wrap(err, "%s: nemesis", r->scenario->path);
-    if (plan_check_system(&r->plan, r->system, r->scenario->system_params,
-                          err) < 0)
+    if (plan_check_system(&r->plan, r->system, err) < 0)
         return -1;
     return plan_check_provider(&r->plan, r->provider, err);
 }
@@ -172,10 +173,7 @@ run_history_meta(const struct run *r)
                         json_boolean(r->system->promises.remembers));
     json_object_set_new(meta, "primary",
                         json_boolean(r->system->promises.one_primary));
-    limits = r->system->limits == NULL
-                 ? NULL
-                 : r->system->limits(r->scenario->system_params,
-                                     r->workload_ops->capability);
+    limits = system_limits(r->system, r->workload_ops->capability);
     if (json_object_size(limits) > 0)
         json_object_set(meta, "limits", limits);
     json_decref(limits);
@@ -316,7 +314,6 @@ run_phase_plan(struct run *r, struct error *err)
         .bug = r->options->bug,
         .binary = r->replica_path,
         .seed = r->seed,
-        .params = r->scenario->system_params,
         .capability = r->workload_ops->capability,
     };
     if (readiness_quick(r->provider, r->scenario->provider_params, err) < 0 ||
@@ -386,7 +383,6 @@ run_phase_provision(struct run *r, struct error *err)
         .system = r->system,
         .params = s->provider_params,
         .run_id = r->id,
-        .packages = system_packages(r->system, s->system_params),
         .node_count = (unsigned)s->node_count,
         .client_count = (unsigned)s->client_count,
         .clocks = run_changes_clocks(r),

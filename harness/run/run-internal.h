@@ -37,8 +37,7 @@ struct run {
     json_t *expectation; /* of the planted bug, or NULL */
     json_t *failure;     /* row of the failure matrix, or NULL */
     const struct provider_ops *provider;
-    const struct system_ops *system;
-    struct system_room system_room; /* where its parameters describe it */
+    struct system *system;
     struct system_options system_options;
     const struct workload_ops *workload_ops;
     struct plan plan;

@@ -57,10 +57,7 @@ run_be_patient(struct run *r, struct load_options *o)
 static int
 run_make_load(struct run *r, struct error *err)
 {
-    json_auto_t *limits = r->system->limits == NULL
-                              ? NULL
-                              : r->system->limits(r->scenario->system_params,
-                                                  r->workload_ops->capability);
+    json_auto_t *limits = system_limits(r->system, r->workload_ops->capability);
     struct load_options options = {
         .system = r->system,
         .cluster = &r->site.provider.cluster,

@@ -650,8 +650,8 @@ run_claims(const struct run *r, const struct run_report *report)
     const char *problem = NULL;
     json_t *claims, *ret;
 
-    if (strcmp(r->system->name, system_replica_ops.name) != 0 &&
-        strcmp(r->system->name, system_custom_ops.name) != 0)
+    if (strcmp(r->system->name, system_replica.name) != 0 &&
+        strcmp(r->system->name, system_custom.name) != 0)
         return NULL;
     if (r->options->bug != NULL)
         problem = "the run has a planted bug";

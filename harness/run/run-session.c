@@ -195,7 +195,7 @@ session_choose_workload(struct run *r, const char *name, const json_t *params,
 
     if (ops == NULL)
         return error_set(err, ERROR_CONFIG, "no workload '%s'", name);
-    if (!system_serves(r->system, r->scenario->system_params, ops->capability))
+    if (!system_serves(r->system, ops->capability))
         return error_set(err, ERROR_CONFIG,
                          "system '%s' has no capability '%s', which workload "
                          "'%s' needs",
@@ -322,8 +322,7 @@ session_workload_for(const struct run *r, const char *function)
         by_hand_has(r->workload_ops->capability, function))
         return r->workload_ops;
     while (*w != NULL && !(by_hand_has((*w)->capability, function) &&
-                           system_serves(r->system, r->scenario->system_params,
-                                         (*w)->capability)))
+                           system_serves(r->system, (*w)->capability)))
         w++;
     return *w == NULL ? r->workload_ops : *w;
 }
@@ -438,7 +437,7 @@ session_look_at(void *ctx, unsigned i, struct error *err)
     struct session_look *look = ctx;
     struct run *r = look->r;
     const struct cluster *c = &r->site.provider.cluster;
-    struct system_node node = {c, i, &r->nemesis_remotes[i]};
+    struct system_node node = {c, i, &r->nemesis_remotes[i], r->system, NULL};
     struct system_status status = {0};
     struct process_id process = {0};
     bool known;

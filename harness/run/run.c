@@ -247,6 +247,7 @@ run_release(struct run *r)
     history_writer_abandon(r->history);
     plan_release(&r->plan);
     bundle_free(r->bundle);
+    system_free(r->system);
     scenario_free(r->scenario);
     loss_free(r->loss);
     json_decref(r->notes);

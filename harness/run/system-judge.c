@@ -31,7 +31,7 @@ system_judge_check_level(const char *key, const char *level, struct error *err)
 }
 
 const char *
-system_judge_model(const struct system_ops *system, const struct workload *w)
+system_judge_model(const struct system *system, const struct workload *w)
 {
     const char *level =
         w->level != NULL ? w->level : system->promises.isolation;
@@ -46,8 +46,7 @@ system_judge_model(const struct system_ops *system, const struct workload *w)
 }
 
 static json_t *
-system_judge_meta(const struct system_ops *system,
-                  const struct workload *workload)
+system_judge_meta(const struct system *system, const struct workload *workload)
 {
     const struct system_promises *p = &system->promises;
 
@@ -61,8 +60,8 @@ system_judge_meta(const struct system_ops *system,
 
 int
 system_judge_begin(struct system_judge *j, const struct cluster *cluster,
-                   const struct system_ops *system,
-                   const struct workload *workload, struct error *err)
+                   const struct system *system, const struct workload *workload,
+                   struct error *err)
 {
     json_auto_t *meta = system_judge_meta(system, workload);
 

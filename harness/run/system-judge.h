@@ -18,7 +18,7 @@ int system_judge_check_level(const char *key, const char *level,
 
 /* What judges the workload on a system with these promises; the levels of both
  * were checked. */
-const char *system_judge_model(const struct system_ops *system,
+const char *system_judge_model(const struct system *system,
                                const struct workload *w);
 
 struct system_judge {
@@ -32,7 +32,7 @@ struct system_judge {
 
 /* Files are in the cluster's directory until the end. */
 int system_judge_begin(struct system_judge *j, const struct cluster *cluster,
-                       const struct system_ops *system,
+                       const struct system *system,
                        const struct workload *workload, struct error *err);
 void system_judge_invoke(struct system_judge *j, const struct operation *op,
                          unsigned node);

@@ -348,7 +348,7 @@ file_stop(const struct fault_world *w, unsigned node, struct error *err)
 
     if (w->system->process->look(&n, &now, err) < 0)
         return -1;
-    return now.pid == 0 ? 0 : w->system->stop(&n, FILE_STOP_TIMEOUT_NS, err);
+    return now.pid == 0 ? 0 : system_stop(&n, FILE_STOP_TIMEOUT_NS, err);
 }
 
 static int
@@ -383,7 +383,7 @@ file_inject_node(void *ctx, unsigned node, struct error *err)
         file_sha(f, node, n->harmed, err) < 0)
         return -1;
     /* What becomes of it is the system's answer, not ours to demand. */
-    return s->daemon == 0 ? f->world->system->start(&sn, err) : 0;
+    return s->daemon == 0 ? system_start(&sn, err) : 0;
 }
 
 static int

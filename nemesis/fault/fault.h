@@ -39,7 +39,7 @@ struct others;        /* nemesis/fault/others.h */
 /* What a fault may use.  remotes[i] is the nemesis's own way to node i. */
 struct fault_world {
     const struct cluster *cluster;
-    const struct system_ops *system;
+    const struct system *system;
     struct remote *remotes;
     struct clock *clock;
     /* Made the nodes, and can do to them what machines can be done to.

@@ -32,7 +32,7 @@ struct watch {
 };
 
 int
-watch_event(const struct system_ops *system, const char *name)
+watch_event(const struct system *system, const char *name)
 {
     const char *const *events =
         system->status == NULL ? NULL : system->status->events;
@@ -48,7 +48,7 @@ watch_main(void *ctx)
 {
     struct watch_node *n = ctx;
     struct watch *w = n->watch;
-    const struct system_ops *system = w->world->system;
+    const struct system *system = w->world->system;
     const struct cluster *c = w->world->cluster;
     struct system_watch state = {0};
 

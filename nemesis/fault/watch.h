@@ -21,7 +21,7 @@
 struct watch;
 
 /* The place of 'name' among the system's events, -1: it reports no such. */
-int watch_event(const struct system_ops *system, const char *name);
+int watch_event(const struct system *system, const char *name);
 
 /* The system has events. */
 struct watch *watch_start(const struct fault_world *w,

@@ -89,7 +89,7 @@ static int
 net_inject(struct fault *f, struct error *err)
 {
     struct net_fault *n = f->state;
-    const struct system_ops *system = f->world->system;
+    const struct system *system = f->world->system;
 
     assert(n->id == 0);
     if (net_choose_links(f, n, err) < 0)

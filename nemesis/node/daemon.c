@@ -56,8 +56,10 @@ struct system_node
 world_node(const struct fault_world *w, unsigned index)
 {
     assert(index < w->cluster->node_count);
-    return (struct system_node){
-        .cluster = w->cluster, .index = index, .remote = &w->remotes[index]};
+    return (struct system_node){.cluster = w->cluster,
+                                .index = index,
+                                .remote = &w->remotes[index],
+                                .system = w->system};
 }
 
 static bool
@@ -309,7 +311,7 @@ daemon_restart_node(void *ctx, unsigned i, struct error *err)
         return -1;
     if (now.pid != 0)
         return 0;
-    return w->system->start(&n, err);
+    return system_start(&n, err);
 }
 
 int

@@ -21,8 +21,7 @@ static const struct {
 };
 
 static bool
-plan_system_has(const struct system_ops *s, const json_t *params,
-                enum fault_need need)
+plan_system_has(const struct system *s, enum fault_need need)
 {
     switch (need) {
     case FAULT_NEEDS_PROCESS:
@@ -35,22 +34,22 @@ plan_system_has(const struct system_ops *s, const json_t *params,
         return s->members != NULL;
     case FAULT_NEEDS_OTHER_PROGRAM:
         return s->choose_program != NULL &&
-               (params == NULL ||
-                json_object_get(params, SYSTEM_OTHER_PROGRAM) != NULL);
+               (s->params == NULL ||
+                json_object_get(s->params, SYSTEM_OTHER_PROGRAM) != NULL);
     }
     return false;
 }
 
 int
-plan_check_system(const struct plan *p, const struct system_ops *s,
-                  const json_t *params, struct error *err)
+plan_check_system(const struct plan *p, const struct system *s,
+                  struct error *err)
 {
     for (size_t i = 0; i < p->entry_count; i++) {
         const struct plan_entry *e = &p->entries[i];
 
         for (size_t n = 0; n < ARRAY_LEN(plan_needs); n++)
             if ((e->ops->needs & plan_needs[n].need) != 0 &&
-                !plan_system_has(s, params, plan_needs[n].need))
+                !plan_system_has(s, plan_needs[n].need))
                 return error_set(err, ERROR_CONFIG,
                                  "fault '%s' needs %s, which system '%s' does "
                                  "not have",

@@ -89,11 +89,10 @@ int plan_build(const json_t *schedule, uint64_t seed, int64_t window_ns,
                unsigned node_count, struct plan *ret, struct error *err);
 void plan_release(struct plan *p);
 
-/* Whether the system with these parameters (NULL: not known) has what the
- * plan's faults need; ERROR_CONFIG names the
+/* Whether the system has what the plan's faults need; ERROR_CONFIG names the
  * first fault and what it lacks.  Starts nothing. */
-int plan_check_system(const struct plan *p, const struct system_ops *s,
-                      const json_t *params, struct error *err);
+int plan_check_system(const struct plan *p, const struct system *s,
+                      struct error *err);
 
 /* ERROR_CONFIG names the first fault that the provider's nodes cannot have. */
 int plan_check_provider(const struct plan *p,

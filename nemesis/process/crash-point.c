@@ -49,7 +49,7 @@ crash_params(const struct fault *f, struct crash *ret, struct error *err)
 }
 
 static bool
-crash_point_is_known(const struct system_ops *system, const char *point)
+crash_point_is_known(const struct system *system, const char *point)
 {
     const char *const *p = system->crash == NULL ? NULL : system->crash->points;
 

@@ -94,7 +94,7 @@ members_stop(const struct fault_world *w, unsigned node, struct error *err)
 
     if (w->system->process->look(&n, &now, err) < 0)
         return -1;
-    return now.pid == 0 ? 0 : w->system->stop(&n, MEMBERS_CHANGE_NS, err);
+    return now.pid == 0 ? 0 : system_stop(&n, MEMBERS_CHANGE_NS, err);
 }
 
 static int

@@ -51,7 +51,7 @@ stop_node(void *ctx, unsigned i, struct error *err)
     const struct fault_world *w = act->fault->world;
     struct system_node n = world_node(w, i);
 
-    if (w->system->stop(&n, act->timeout_ns, err) < 0)
+    if (system_stop(&n, act->timeout_ns, err) < 0)
         return -1;
     ((struct daemon_fault *)act->fault->state)->acted[i] = true;
     return 0;

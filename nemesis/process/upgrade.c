@@ -95,10 +95,10 @@ upgrade_choose(const struct fault_world *w, unsigned node, bool other,
     struct process_id now = {0};
 
     if (w->system->process->look(&n, &now, err) < 0 ||
-        (now.pid != 0 && w->system->stop(&n, UPGRADE_STOP_NS, err) < 0) ||
+        (now.pid != 0 && system_stop(&n, UPGRADE_STOP_NS, err) < 0) ||
         w->system->choose_program(&n, other, err) < 0)
         return -1;
-    return start ? w->system->start(&n, err) : 0;
+    return start ? system_start(&n, err) : 0;
 }
 
 static bool
@@ -107,9 +107,9 @@ upgrade_all_serve(void *ctx)
     const struct fault_world *w = ((struct fault *)ctx)->world;
     char missing[SYSTEM_MISSING_MAX];
 
-    return w->system->ready(
-        w->cluster, system_patience_ns(w->cluster, TARGET_STATUS_TIMEOUT_NS),
-        missing);
+    return system_ready(
+        w->system, w->cluster,
+        system_patience_ns(w->cluster, TARGET_STATUS_TIMEOUT_NS), missing);
 }
 
 /* Does it on all targets, whatever fails.  A node that does not serve again

@@ -6,6 +6,7 @@
  */
 #include "config.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -17,13 +18,6 @@
 
 #define ALLOCDB_BINARY "/data/opt/allocdb"
 #define ALLOCDB_LAYOUT "/data/opt/allocdb.layout"
-
-const struct service allocdb_service = {
-    .name = "allocdb",
-    .words = "/data/opt/allocdb.arguments",
-    .new_file = "/data/opt/allocdb.new",
-    .log = "/data/log/allocdb.log",
-};
 
 /* ---- parameters ---- */
 
@@ -86,8 +80,9 @@ allocdb_check_layout(const json_t *layout, struct error *err)
 /* {"binary": "/path/here", "layout": {"core.max_bundle_size": 1},
  * "common_clock": false} */
 static int
-allocdb_check_params(const json_t *params, struct error *err)
+allocdb_check(const struct system *s, struct error *err)
 {
+    const json_t *params = s->params;
     const char *key;
     json_t *value;
 
@@ -181,8 +176,9 @@ allocdb_install(const struct system_node *n, const struct system_options *o,
     static const char *const dirs[] = {"/data/opt", "/data/log", ALLOCDB_DATA,
                                        NULL};
     const char *binary =
-        json_string_value(json_object_get(o->params, "binary"));
-    bool apart = json_is_false(json_object_get(o->params, "common_clock"));
+        json_string_value(json_object_get(n->system->params, "binary"));
+    bool apart =
+        json_is_false(json_object_get(n->system->params, "common_clock"));
     CLEANUP(buf_release) struct buf words;
     CLEANUP(buf_release) struct buf first;
     CLEANUP(buf_release) struct buf layout;
@@ -197,8 +193,8 @@ allocdb_install(const struct system_node *n, const struct system_options *o,
                ALLOCDB_BINARY "\nreplica-daemon\n--layout-file\n" ALLOCDB_LAYOUT
                               "\n--replica-id\n%u\n",
                n->index + 1);
-    allocdb_layout(n, o->params, &layout);
-    if (allocdb_check_params(o->params, err) < 0 ||
+    allocdb_layout(n, n->system->params, &layout);
+    if (allocdb_check(n->system, err) < 0 ||
         service_make_dirs(n, dirs, err) < 0 ||
         remote_put(n->remote, binary, ALLOCDB_BINARY, 0755, err) < 0 ||
         service_put_text(n, buf_text(&layout), ALLOCDB_LAYOUT, err) < 0 ||
@@ -208,6 +204,17 @@ allocdb_install(const struct system_node *n, const struct system_options *o,
                              err) < 0 ||
           allocdb_clock_choose(n->cluster, apart, err) < 0)))
         return error_wrap(err, "allocdb: install");
+    return 0;
+}
+
+/* The next installation writes its own view; logical time begins at 0. */
+static int
+allocdb_reset(const struct cluster *c, struct error *err)
+{
+    CLEANUP_FREE char *slot = xasprintf("%s/allocdb.slot", c->runtime_dir);
+
+    if (unlink(slot) < 0 && errno != ENOENT)
+        return error_errno(err, ERROR_ENVIRONMENT, errno, "%s", slot);
     return 0;
 }
 
@@ -251,26 +258,14 @@ allocdb_signal(const struct system_node *n, int signo, struct error *err)
     return result;
 }
 
-static int
-allocdb_process(const struct system_node *n, struct process_id *ret,
-                struct error *err)
-{
-    return service_process(n, &allocdb_service, ret, err);
-}
-
-static int
-allocdb_collect(const struct system_node *n, const char *dir, struct error *err)
-{
-    return service_collect(n, &allocdb_service, dir, err);
-}
-
 /* ---- what a replica says ---- */
 
 /* A primary that waits for its peers, as it does while they are cut off, does
  * not answer for seconds: it is there, and the operator knows its role. */
 static int
-allocdb_status(const struct cluster *c, unsigned node, int64_t timeout_ns,
-               struct system_status *ret, struct error *err)
+allocdb_status(const struct system *system, const struct cluster *c,
+               unsigned node, int64_t timeout_ns, struct system_status *ret,
+               struct error *err)
 {
     struct allocdb_status status;
     struct allocdb_view view;
@@ -287,8 +282,8 @@ allocdb_status(const struct cluster *c, unsigned node, int64_t timeout_ns,
 
 /* All in the keeper's view, and none behind: no replica catches up alone. */
 static bool
-allocdb_ready(const struct cluster *c, int64_t timeout_ns,
-              char missing[static SYSTEM_MISSING_MAX])
+allocdb_ready(const struct system *system, const struct cluster *c,
+              int64_t timeout_ns, char missing[static SYSTEM_MISSING_MAX])
 {
     struct allocdb_view view = {0};
     uint64_t commit = 0;
@@ -321,8 +316,9 @@ allocdb_ready(const struct cluster *c, int64_t timeout_ns,
 }
 
 static struct client *
-allocdb_open_client(const struct cluster *c, const char *capability,
-                    uint64_t client_id, struct error *err)
+allocdb_open_client(const struct system *system, const struct cluster *c,
+                    const char *capability, uint64_t client_id,
+                    struct error *err)
 {
     (void)capability;
     return allocdb_client_new(c, client_id, err);
@@ -341,13 +337,37 @@ static const struct system_exits allocdb_exits = {.write_failed =
                                                   .damaged = allocdb_errors,
                                                   .refusals = allocdb_errors};
 static const struct system_process_ops allocdb_process_ops = {
-    .look = allocdb_process, .signal = allocdb_signal};
+    .look = service_look_selected, .signal = allocdb_signal};
 static const struct system_status_ops allocdb_status_ops = {.ask =
                                                                 allocdb_status};
 
-const struct system_ops system_allocdb_ops = {
+const struct service allocdb_service = {
     .name = "allocdb",
-    .description = "AllocDB, a program of yours: leases of resources",
+    .ports = allocdb_ports,
+    .port_count = ARRAY_LEN(allocdb_ports),
+    .data = &allocdb_data,
+    .words = "/data/opt/allocdb.arguments",
+    .new_file = "/data/opt/allocdb.new",
+    .log = "/data/log/allocdb.log",
+};
+
+static const struct system_ops allocdb_ops = {
+    .check = allocdb_check,
+    .install = allocdb_install,
+    .start = allocdb_start,
+    .stop = allocdb_stop,
+    .ready = allocdb_ready,
+    .client_new = allocdb_open_client,
+    .limits = allocdb_limits,
+    .collect = service_collect_selected,
+    .reset = allocdb_reset,
+};
+
+const struct system system_allocdb = {
+    .ops = &allocdb_ops,
+    .name = "allocdb",
+    .services = &allocdb_service,
+    .service_count = 1,
     .capabilities = allocdb_capabilities,
     /* Its answers to writes have positions, those to reads have none. */
     .promises = {.remembers = true, .one_primary = true},
@@ -355,18 +375,10 @@ const struct system_ops system_allocdb_ops = {
     .port_count = ARRAY_LEN(allocdb_ports),
     .peer_port = ALLOCDB_PEER_PORT,
     .node_counts = 1u << ALLOCDB_NODES,
-    .check_params = allocdb_check_params,
-    .install = allocdb_install,
-    .start = allocdb_start,
-    .stop = allocdb_stop,
-    .ready = allocdb_ready,
-    .client_new = allocdb_open_client,
     .process = &allocdb_process_ops,
     .status = &allocdb_status_ops,
     .keeper = &allocdb_keeper_ops,
     .data = &allocdb_data,
     .exits = &allocdb_exits,
-    .limits = allocdb_limits,
     .memory_new = replica_memory_new,
-    .collect = allocdb_collect,
 };

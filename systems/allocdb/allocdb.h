@@ -31,7 +31,7 @@
 #define ALLOCDB_METADATA ALLOCDB_DATA "/replica.metadata"
 #define ALLOCDB_PREPARED ALLOCDB_DATA "/replica.metadata.prepare"
 
-extern const struct system_ops system_allocdb_ops;
+extern const struct system system_allocdb;
 extern const struct service allocdb_service;
 
 /* ---- wire.c: one connection, one request, one reply ---- */

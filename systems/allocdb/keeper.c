@@ -442,9 +442,9 @@ keeper_one_stands(const struct allocdb_status status[], uint64_t commit,
 }
 
 static int
-keeper_tend(const struct cluster *c, struct remote *remotes,
-            struct system_watch *memory, char said[static SYSTEM_MISSING_MAX],
-            struct error *err)
+keeper_tend(const struct system *system, const struct cluster *c,
+            struct remote *remotes, struct system_watch *memory,
+            char said[static SYSTEM_MISSING_MAX], struct error *err)
 {
     struct system_node nodes[ALLOCDB_NODES];
     struct allocdb_status status[ALLOCDB_NODES];
@@ -457,7 +457,7 @@ keeper_tend(const struct cluster *c, struct remote *remotes,
     if (!allocdb_view_read(c, &view))
         return 0;
     for (unsigned i = 0; i < ALLOCDB_NODES; i++) {
-        nodes[i] = (struct system_node){c, i, &remotes[i]};
+        nodes[i] = (struct system_node){c, i, &remotes[i], system, NULL};
         allocdb_ask(c, i, KEEPER_ASK_NS, &status[i]);
     }
     if (!keeper_one_stands(status, commit, seen, now_ns))

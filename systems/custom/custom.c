@@ -19,13 +19,6 @@
 #define CUSTOM_BINARY "/data/opt/custom"
 #define CUSTOM_DATA "/data/custom"
 
-static const struct service custom_service = {
-    .name = "custom",
-    .words = "/data/opt/custom.arguments",
-    .new_file = "/data/opt/custom.new",
-    .log = "/data/log/custom.log",
-};
-
 static const char *const custom_keys[] = {
     "binary", "files", "arguments", "first_start", "capabilities", "limits",
 };
@@ -98,8 +91,9 @@ custom_words(const json_t *params, const struct words_place *p,
 }
 
 static int
-custom_check_params(const json_t *params, struct error *err)
+custom_check(const struct system *s, struct error *err)
 {
+    const json_t *params = s->params;
     struct words_place place = custom_place(NULL, 0, "allocator");
     struct cluster none;
     CLEANUP(buf_release) struct buf words;
@@ -147,7 +141,7 @@ custom_install(const struct system_node *n, const struct system_options *o,
     struct words_place place =
         custom_place(n->cluster, n->index, o->capability);
     const char *binary =
-        json_string_value(json_object_get(o->params, "binary"));
+        json_string_value(json_object_get(n->system->params, "binary"));
     CLEANUP(buf_release) struct buf words;
     CLEANUP(buf_release) struct buf first;
 
@@ -157,52 +151,22 @@ custom_install(const struct system_node *n, const struct system_options *o,
         return error_set(err, ERROR_CONFIG,
                          "system custom has no planted bugs ('%s')", o->bug);
     buf_puts(&words, CUSTOM_BINARY "\n");
-    if (custom_check_params(o->params, err) < 0 ||
-        custom_words(o->params, &place, &words, &first, err) < 0 ||
+    if (custom_check(n->system, err) < 0 ||
+        custom_words(n->system->params, &place, &words, &first, err) < 0 ||
         service_make_dirs(n, dirs, err) < 0 ||
         remote_put(n->remote, binary, CUSTOM_BINARY, 0755, err) < 0 ||
-        custom_put_files(n, json_object_get(o->params, "files"), err) < 0 ||
-        service_install(n, &custom_service, &words, &first, err) < 0)
+        custom_put_files(n, json_object_get(n->system->params, "files"), err) <
+            0 ||
+        service_install(n, service_selected(n), &words, &first, err) < 0)
         return error_wrap(err, "custom: install");
     return 0;
 }
 
-static int
-custom_start(const struct system_node *n, struct error *err)
-{
-    return service_start(n, &custom_service, err);
-}
-
-static int
-custom_stop(const struct system_node *n, int64_t timeout_ns, struct error *err)
-{
-    return service_stop(n, &custom_service, timeout_ns, err);
-}
-
-static int
-custom_signal(const struct system_node *n, int signo, struct error *err)
-{
-    return service_signal(n, &custom_service, signo, err);
-}
-
-static int
-custom_process(const struct system_node *n, struct process_id *ret,
-               struct error *err)
-{
-    return service_process(n, &custom_service, ret, err);
-}
-
-static int
-custom_collect(const struct system_node *n, const char *dir, struct error *err)
-{
-    return replica_collect_daemon(n, &custom_service, dir, err);
-}
-
 static struct client *
-custom_client_new(const struct cluster *c, const char *capability,
-                  uint64_t client_id, struct error *err)
+custom_client_new(const struct system *system, const struct cluster *c,
+                  const char *capability, uint64_t client_id, struct error *err)
 {
-    if (system_offers(&system_custom_ops, capability))
+    if (system_serves(system, capability))
         return replica_client_new(c, client_id, err);
     error_set(err, ERROR_CONFIG, "system custom has no capability '%s'",
               capability);
@@ -212,29 +176,41 @@ custom_client_new(const struct cluster *c, const char *capability,
 static const char *const custom_capabilities[] = {"allocator", "quota", "pool",
                                                   "block", NULL};
 static const uint16_t custom_ports[] = {REPLICA_CLIENT_PORT};
-static const struct system_process_ops custom_process_ops = {
-    .look = custom_process, .signal = custom_signal};
 
-const struct system_ops system_custom_ops = {
+static const struct service custom_service = {
     .name = "custom",
-    .description = "a daemon of yours that speaks the replica's API",
+    .ports = custom_ports,
+    .port_count = ARRAY_LEN(custom_ports),
+    .words = "/data/opt/custom.arguments",
+    .new_file = "/data/opt/custom.new",
+    .log = "/data/log/custom.log",
+};
+
+static const struct system_ops custom_ops = {
+    .check = custom_check,
+    .install = custom_install,
+    .start = service_start_selected,
+    .stop = service_stop_selected,
+    .ready = replica_ready,
+    .client_new = custom_client_new,
+    .limits = custom_limits,
+    .collect = replica_collect,
+};
+
+const struct system system_custom = {
+    .ops = &custom_ops,
+    .name = "custom",
+    .services = &custom_service,
+    .service_count = 1,
     .capabilities = custom_capabilities,
     .one_capability = true,
     .promises = {.remembers = true, .positions = true, .one_primary = true},
     .ports = custom_ports,
     .port_count = ARRAY_LEN(custom_ports),
     .peer_port = REPLICA_PEER_PORT,
-    .check_params = custom_check_params,
-    .install = custom_install,
-    .start = custom_start,
-    .stop = custom_stop,
-    .ready = replica_ready,
-    .client_new = custom_client_new,
-    .process = &custom_process_ops,
+    .process = &service_process_ops,
     .status = &replica_status_ops,
     .exits = &replica_exits,
-    .limits = custom_limits,
     .memory_new = replica_memory_new,
     .digest = replica_digest,
-    .collect = custom_collect,
 };

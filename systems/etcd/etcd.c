@@ -21,19 +21,13 @@
 #define ETCD_OTHER "/data/opt/etcd.other"
 #define ETCD_BUG "unsafe-no-fsync"
 
-static const struct service etcd_service = {
-    .name = "etcd",
-    .words = ETCD_WORDS,
-    .new_file = "/data/opt/etcd.new",
-    .log = "/data/log/etcd.log",
-};
-
 /* ---- install ---- */
 
 /* {"binary": "/path/here", "arguments": ["--snapshot-count", "1000"]} */
 static int
-etcd_check_params(const json_t *params, struct error *err)
+etcd_check(const struct system *s, struct error *err)
 {
+    const json_t *params = s->params;
     CLEANUP(buf_release) struct buf ignored;
     const char *key;
     json_t *value;
@@ -86,8 +80,8 @@ etcd_arguments(const struct system_node *n, const struct system_options *o,
                struct buf *out, struct error *err)
 {
     const char *address = service_node(n)->cluster_address;
-    const json_t *own = json_object_get(o->params, "arguments");
-    bool binary = json_object_get(o->params, "binary") != NULL;
+    const json_t *own = json_object_get(n->system->params, "arguments");
+    bool binary = json_object_get(n->system->params, "binary") != NULL;
     size_t i;
     json_t *word;
 
@@ -124,9 +118,9 @@ etcd_install(const struct system_node *n, const struct system_options *o,
     static const char *const dirs[] = {"/data/opt", "/data/log", ETCD_DATA,
                                        NULL};
     const char *binary =
-        json_string_value(json_object_get(o->params, "binary"));
-    const char *other =
-        json_string_value(json_object_get(o->params, SYSTEM_OTHER_PROGRAM));
+        json_string_value(json_object_get(n->system->params, "binary"));
+    const char *other = json_string_value(
+        json_object_get(n->system->params, SYSTEM_OTHER_PROGRAM));
     CLEANUP(buf_release) struct buf words;
     CLEANUP(buf_release) struct buf first;
 
@@ -141,47 +135,16 @@ etcd_install(const struct system_node *n, const struct system_options *o,
          remote_put(n->remote, binary, ETCD_BINARY, 0755, err) < 0) ||
         (other != NULL &&
          remote_put(n->remote, other, ETCD_OTHER, 0755, err) < 0) ||
-        service_install(n, &etcd_service, &words, &first, err) < 0)
+        service_install(n, service_selected(n), &words, &first, err) < 0)
         return error_wrap(err, "etcd: install");
     return 0;
 }
 
 static int
-etcd_start(const struct system_node *n, struct error *err)
-{
-    return service_start(n, &etcd_service, err);
-}
-
-static int
-etcd_stop(const struct system_node *n, int64_t timeout_ns, struct error *err)
-{
-    return service_stop(n, &etcd_service, timeout_ns, err);
-}
-
-static int
 etcd_choose_program(const struct system_node *n, bool other, struct error *err)
 {
-    return service_choose_program(n, &etcd_service, other ? ETCD_OTHER : NULL,
-                                  err);
-}
-
-static int
-etcd_signal(const struct system_node *n, int signo, struct error *err)
-{
-    return service_signal(n, &etcd_service, signo, err);
-}
-
-static int
-etcd_process(const struct system_node *n, struct process_id *ret,
-             struct error *err)
-{
-    return service_process(n, &etcd_service, ret, err);
-}
-
-static int
-etcd_collect(const struct system_node *n, const char *dir, struct error *err)
-{
-    return service_collect(n, &etcd_service, dir, err);
+    return service_choose_program(n, service_selected(n),
+                                  other ? ETCD_OTHER : NULL, err);
 }
 
 /* ---- what a member says ---- */
@@ -211,8 +174,8 @@ etcd_ask(const struct cluster *c, unsigned node, const char *path,
 }
 
 static int
-etcd_status(const struct cluster *c, unsigned node, int64_t timeout_ns,
-            struct system_status *ret, struct error *err)
+etcd_status(const struct system *system, const struct cluster *c, unsigned node,
+            int64_t timeout_ns, struct system_status *ret, struct error *err)
 {
     json_auto_t *json =
         etcd_ask(c, node, "/v3/maintenance/status", "{}", timeout_ns, err);
@@ -233,8 +196,8 @@ etcd_status(const struct cluster *c, unsigned node, int64_t timeout_ns,
 
 /* /health is a read that needs a quorum. */
 static bool
-etcd_ready(const struct cluster *c, int64_t timeout_ns,
-           char missing[static SYSTEM_MISSING_MAX])
+etcd_ready(const struct system *system, const struct cluster *c,
+           int64_t timeout_ns, char missing[static SYSTEM_MISSING_MAX])
 {
     for (unsigned i = 0; i < c->node_count; i++) {
         struct error err = {0};
@@ -263,8 +226,8 @@ static etcd_invoke_function *const etcd_invokes[] = {
     etcd_invoke_kv,         etcd_invoke_rw};
 
 static struct client *
-etcd_open_client(const struct cluster *c, const char *capability,
-                 uint64_t client_id, struct error *err)
+etcd_open_client(const struct system *system, const struct cluster *c,
+                 const char *capability, uint64_t client_id, struct error *err)
 {
     size_t i = 0;
 
@@ -286,30 +249,43 @@ static const struct system_exits etcd_exits = {.write_failed = etcd_fatal,
                                                .damaged = etcd_fatal,
                                                .refusals = etcd_fatal,
                                                .removed = etcd_fatal};
-static const struct system_process_ops etcd_process_ops = {
-    .look = etcd_process, .signal = etcd_signal};
 static const struct system_status_ops etcd_status_ops = {.ask = etcd_status};
 
-const struct system_ops system_etcd_ops = {
+static const struct service etcd_service = {
     .name = "etcd",
-    .description = "etcd: keys, locks, transactions and what is made of them",
+    .ports = etcd_ports,
+    .port_count = ARRAY_LEN(etcd_ports),
+    .data = &etcd_data,
+    .words = ETCD_WORDS,
+    .new_file = "/data/opt/etcd.new",
+    .log = "/data/log/etcd.log",
+};
+
+static const struct system_ops etcd_ops = {
+    .check = etcd_check,
+    .install = etcd_install,
+    .start = service_start_selected,
+    .stop = service_stop_selected,
+    .ready = etcd_ready,
+    .client_new = etcd_open_client,
+    .collect = service_collect_selected,
+};
+
+const struct system system_etcd = {
+    .ops = &etcd_ops,
+    .name = "etcd",
+    .services = &etcd_service,
+    .service_count = 1,
     .capabilities = etcd_capabilities,
     .promises = {.positions = true},
     .packages = etcd_packages,
     .ports = etcd_ports,
     .port_count = ARRAY_LEN(etcd_ports),
     .peer_port = ETCD_PEER_PORT,
-    .check_params = etcd_check_params,
-    .install = etcd_install,
-    .start = etcd_start,
-    .stop = etcd_stop,
-    .ready = etcd_ready,
-    .client_new = etcd_open_client,
-    .process = &etcd_process_ops,
+    .process = &service_process_ops,
     .status = &etcd_status_ops,
     .members = &etcd_member_ops,
     .data = &etcd_data,
     .exits = &etcd_exits,
     .choose_program = etcd_choose_program,
-    .collect = etcd_collect,
 };

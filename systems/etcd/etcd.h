@@ -11,7 +11,7 @@
 #define ETCD_DATA "/data/etcd"
 #define ETCD_WORDS "/data/opt/etcd.arguments" /* its command line on a node */
 
-extern const struct system_ops system_etcd_ops;
+extern const struct system system_etcd;
 extern const struct system_member_ops etcd_member_ops;
 
 /* Answers carry 64-bit numbers as strings, and leave out those that are 0. */

@@ -338,8 +338,9 @@ static const struct client_ops program_client_ops = {
  * work is told of before the load.  The others start all at once, meanwhile.
  */
 static struct client *
-program_open(const struct cluster *c, const char *capability, uint64_t id,
-             int from, unsigned node, const char *log, struct error *err)
+program_open(const struct system *s, const struct cluster *c,
+             const char *capability, uint64_t id, int from, unsigned node,
+             const char *log, struct error *err)
 {
     struct program_client *pc = xcalloc(1, sizeof(*pc));
     CLEANUP_FREE char *dir =
@@ -356,33 +357,34 @@ program_open(const struct cluster *c, const char *capability, uint64_t id,
         free(pc);
         return NULL;
     }
-    pc->params = program_params(c, err);
-    if (pc->params != NULL &&
-        (id == 0 ? program_start : program_launch)(pc, node, err) == 0)
+    /* A status program lives as long as the cluster, not the instance. */
+    pc->params = json_incref(s->params);
+    if ((id == 0 ? program_start : program_launch)(pc, node, err) == 0)
         return &pc->base;
     program_free(&pc->base);
     return NULL;
 }
 
 struct client *
-program_client_new(const struct cluster *c, const char *capability,
-                   uint64_t client_id, struct error *err)
+program_client_new(const struct system *s, const struct cluster *c,
+                   const char *capability, uint64_t client_id,
+                   struct error *err)
 {
     char log[32];
 
     snprintf(log, sizeof(log), "client-%" PRIu64, client_id);
-    return program_open(c, capability, client_id,
+    return program_open(s, c, capability, client_id,
                         cluster_client_host(c, client_id), 0, log, err);
 }
 
 struct client *
-program_status_client_new(const struct cluster *c, unsigned node,
-                          struct error *err)
+program_status_client_new(const struct system *s, const struct cluster *c,
+                          unsigned node, struct error *err)
 {
     CLEANUP_FREE char *log =
         xasprintf(PROGRAM_STATUS "-%s", c->nodes[node].name);
 
-    return program_open(c, NULL, 0, DIAL_FROM_DRIVER, node, log, err);
+    return program_open(s, c, NULL, 0, DIAL_FROM_DRIVER, node, log, err);
 }
 
 bool

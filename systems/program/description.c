@@ -207,9 +207,9 @@ program_check_all(const json_t *params, struct error *err)
 }
 
 int
-program_check_params(const json_t *params, struct error *err)
+program_check(const struct system *s, struct error *err)
 {
-    if (program_check_all(params, err) == 0)
+    if (program_check_all(s->params, err) == 0)
         return 0;
     return error_wrap(err, "system.yaml (docs/CLIENTS.md)");
 }

@@ -86,7 +86,7 @@ members_exec(const struct system_node *n, const char *key, unsigned member,
              struct exec_result *ret, struct error *err)
 {
     const struct exec_options options = {.timeout_ns = MEMBERS_COMMAND_NS};
-    json_auto_t *params = program_params(n->cluster, err);
+    const json_t *params = n->system->params;
     const json_t *command =
         json_object_get(json_object_get(params, "members"), key);
     struct words_place place = program_place(n->cluster, n->index, params);
@@ -94,7 +94,7 @@ members_exec(const struct system_node *n, const char *key, unsigned member,
     const char *argv[] = {"sh", "-ec", NULL, NULL};
 
     if (command == NULL)
-        return params == NULL ? -1 : 0;
+        return 0;
     place.member = &n->cluster->nodes[member];
     buf_puts(&text, program_find_binary(params));
     if (words_fill_command(&text, command, &place, key, err) < 0)
@@ -175,22 +175,24 @@ members_add(const struct system_node *asked, unsigned member, struct error *err)
 static int
 members_prepare(const struct system_node *n, struct error *err)
 {
-    json_auto_t *params = program_params(n->cluster, err);
-
-    return params == NULL || program_make_data(n, params, err) < 0
+    return program_make_data(n, n->system->params, err) < 0
                ? -1
                : members_run(n, "join", n->index, err);
 }
 
 void
-program_describe_members(const json_t *params, struct system_room *room)
+program_describe_members(struct system *s, struct system_exits *exits)
 {
-    const json_t *members = json_object_get(params, "members");
-    const json_t *exits = json_object_get(members, "exits");
+    const json_t *members = json_object_get(s->params, "members");
+    const json_t *statuses = json_object_get(members, "exits");
+    size_t count = json_array_size(statuses);
+    struct system_member_ops *ops;
+    int *removed;
 
     if (members == NULL)
         return;
-    room->members = (struct system_member_ops){
+    ops = arena_alloc(&s->arena, sizeof(*ops));
+    *ops = (struct system_member_ops){
         .dir = PROGRAM_DATA,
         .stop_first = members_flag(members, "stop_first"),
         .start_first = members_flag(members, "start_first"),
@@ -198,8 +200,9 @@ program_describe_members(const json_t *params, struct system_room *room)
         .remove = members_remove,
         .prepare = members_prepare,
         .add = members_add};
-    room->ops.members = &room->members;
-    for (size_t i = 0; i < json_array_size(exits) && i < SYSTEM_LIST_MAX; i++)
-        room->removed[i] = (int)json_integer_value(json_array_get(exits, i));
-    room->exits.removed = room->removed;
+    s->members = ops;
+    removed = arena_alloc(&s->arena, (count + 1) * sizeof(*removed));
+    for (size_t i = 0; i <= count; i++) /* 0 at the end */
+        removed[i] = (int)json_integer_value(json_array_get(statuses, i));
+    exits->removed = removed;
 }

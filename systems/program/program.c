@@ -22,45 +22,6 @@
 #define PROGRAM_STOP_FILE "/data/opt/stop.sh"
 #define PROGRAM_SETUP_FILE "/data/opt/setup.sh"
 #define PROGRAM_COMMAND_TIMEOUT_NS (600 * NS_PER_S)
-#define PROGRAM_NAME_MAX 32 /* svc's */
-
-/* ---- the cluster's ---- */
-
-json_t *
-program_params(const struct cluster *c, struct error *err)
-{
-    CLEANUP_FREE char *path =
-        xasprintf("%s/" SYSTEM_PARAMS_FILE, c->runtime_dir);
-    json_t *params = json_load_file(path, 0, NULL);
-
-    if (params == NULL)
-        error_set(err, ERROR_ENVIRONMENT, "%s is not there", path);
-    return params;
-}
-
-/* svc's name of the daemon is that of the system. */
-struct program_service {
-    struct service service;
-    char name[PROGRAM_NAME_MAX + 1];
-};
-
-static int
-program_service(const struct system_node *n, struct program_service *ret,
-                struct error *err)
-{
-    CLEANUP_FREE char *path =
-        xasprintf("%s/" SYSTEM_FILE, n->cluster->runtime_dir);
-    CLEANUP_FREE char *name = file_read(path, PROGRAM_NAME_MAX, NULL, err);
-
-    if (name == NULL)
-        return -1;
-    snprintf(ret->name, sizeof(ret->name), "%s", name);
-    ret->service = (struct service){.name = ret->name,
-                                    .words = "/data/opt/start.words",
-                                    .new_file = "/data/opt/start.new",
-                                    .log = "/data/log/daemon.log"};
-    return 0;
-}
 
 /* ---- install ---- */
 
@@ -97,14 +58,12 @@ program_exec(const struct system_node *n, const char *what, const char *script,
     const struct exec_options options = {.timeout_ns =
                                              PROGRAM_COMMAND_TIMEOUT_NS};
     CLEANUP(exec_result_release) struct exec_result result;
-    struct program_service s;
-    const char *const argv[] = {"sh",   "-c", logged, "sh", what,
-                                script, path, s.name, NULL};
+    const char *const argv[] = {"sh",   "-c", logged,          "sh", what,
+                                script, path, n->system->name, NULL};
     const char *said;
 
     exec_result_init(&result);
-    if (program_service(n, &s, err) < 0)
-        return -1;
+
     if (remote_exec(n->remote, argv, &options, &result, err) < 0)
         return error_wrap(err, "%s", what);
     if (result.status == 0)
@@ -137,7 +96,7 @@ program_install(const struct system_node *n, const struct system_options *o,
 {
     static const char *const dirs[] = {"/data/opt", "/data/log", PROGRAM_DATA,
                                        NULL};
-    struct program_service s;
+    const json_t *params = n->system->params;
     CLEANUP(buf_release) struct buf words;
     CLEANUP(buf_release) struct buf first;
 
@@ -148,21 +107,18 @@ program_install(const struct system_node *n, const struct system_options *o,
                          o->bug);
     /* A shell that is given its command as a word becomes the last one. */
     buf_puts(&words, "sh\n-c\nexec sh -c \"$(cat " PROGRAM_START_FILE ")\"\n");
-    if (program_service(n, &s, err) < 0 ||
-        service_make_dirs(n, dirs, err) < 0 ||
-        program_put_files(n, o->params, err) < 0 ||
-        program_put_binary(n, o->params, err) < 0 ||
-        (program_has_binary(o->params) && program_choose(n, false, err) < 0) ||
-        program_put_command(n, o->params, "install", PROGRAM_INSTALL_FILE,
-                            err) < 0 ||
-        program_put_command(n, o->params, "start", PROGRAM_START_FILE, err) <
+    if (service_make_dirs(n, dirs, err) < 0 ||
+        program_put_files(n, params, err) < 0 ||
+        program_put_binary(n, params, err) < 0 ||
+        (program_has_binary(params) && program_choose(n, false, err) < 0) ||
+        program_put_command(n, params, "install", PROGRAM_INSTALL_FILE, err) <
             0 ||
-        program_put_command(n, o->params, "stop", PROGRAM_STOP_FILE, err) < 0 ||
-        program_put_command(n, o->params, "setup", PROGRAM_SETUP_FILE, err) <
-            0 ||
-        program_make_data(n, o->params, err) < 0)
+        program_put_command(n, params, "start", PROGRAM_START_FILE, err) < 0 ||
+        program_put_command(n, params, "stop", PROGRAM_STOP_FILE, err) < 0 ||
+        program_put_command(n, params, "setup", PROGRAM_SETUP_FILE, err) < 0 ||
+        program_make_data(n, params, err) < 0)
         return -1;
-    return service_install(n, &s.service, &words, &first, err);
+    return service_install(n, service_selected(n), &words, &first, err);
 }
 
 /* ---- the daemon ---- */
@@ -215,25 +171,13 @@ program_setup(const struct system_node *n, struct error *err)
                : program_run_setup(n, done, err);
 }
 
-/* Its node may have begun with the data of another cluster. */
-static int
-program_find_shared(const struct system_node *n, struct error *err)
-{
-    json_auto_t *params = NULL;
-
-    if (n->cluster->shared_dir[0] == '\0')
-        return 0;
-    params = program_params(n->cluster, err);
-    return params == NULL ? -1 : program_put_binary(n, params, err);
-}
-
 static int
 program_start(const struct system_node *n, struct error *err)
 {
-    struct program_service s;
-
-    if (program_find_shared(n, err) < 0 || program_service(n, &s, err) < 0 ||
-        service_start(n, &s.service, err) < 0)
+    /* The node may have begun with the data of another cluster. */
+    if ((n->cluster->shared_dir[0] != '\0' &&
+         program_put_binary(n, n->system->params, err) < 0) ||
+        service_start_selected(n, err) < 0)
         return -1;
     return program_setup(n, err);
 }
@@ -241,33 +185,9 @@ program_start(const struct system_node *n, struct error *err)
 static int
 program_stop(const struct system_node *n, int64_t timeout_ns, struct error *err)
 {
-    struct program_service s;
-
-    if (program_service(n, &s, err) < 0 ||
-        program_run(n, "stop", PROGRAM_STOP_FILE, err) < 0)
+    if (program_run(n, "stop", PROGRAM_STOP_FILE, err) < 0)
         return -1;
-    return service_stop(n, &s.service, timeout_ns, err);
-}
-
-static int
-program_signal(const struct system_node *n, int signo, struct error *err)
-{
-    struct program_service s;
-
-    return program_service(n, &s, err) < 0
-               ? -1
-               : service_signal(n, &s.service, signo, err);
-}
-
-static int
-program_look(const struct system_node *n, struct process_id *ret,
-             struct error *err)
-{
-    struct program_service s;
-
-    return program_service(n, &s, err) < 0
-               ? -1
-               : service_process(n, &s.service, ret, err);
+    return service_stop(n, service_selected(n), timeout_ns, err);
 }
 
 /* What others logged there that 'start' began beside the daemon. */
@@ -298,10 +218,7 @@ program_collect_others(const struct system_node *n, const char *dir,
 static int
 program_collect(const struct system_node *n, const char *dir, struct error *err)
 {
-    struct program_service s;
-
-    if (program_service(n, &s, err) < 0 ||
-        service_collect(n, &s.service, dir, err) < 0)
+    if (service_collect(n, service_selected(n), dir, err) < 0)
         return -1;
     return program_collect_others(n, dir, err);
 }
@@ -332,7 +249,8 @@ program_look_port(const struct cluster *c, unsigned node, uint16_t port,
 }
 
 static void
-program_look_status(const struct cluster *c, unsigned node, int64_t timeout_ns,
+program_look_status(const struct system *s, const struct cluster *c,
+                    unsigned node, int64_t timeout_ns,
                     char ret[static SYSTEM_MISSING_MAX])
 {
     CLEANUP(arena_release) struct arena a = {0};
@@ -340,28 +258,25 @@ program_look_status(const struct cluster *c, unsigned node, int64_t timeout_ns,
     struct error err = {0};
 
     ret[0] = '\0';
-    if (program_ask_status(c, node, timeout_ns, &a, &result, &err) < 0)
+    if (program_ask_status(s, c, node, timeout_ns, &a, &result, &err) < 0)
         snprintf(ret, SYSTEM_MISSING_MAX, "%.250s", err.text);
     else if (result.kind != EVENT_OK)
         snprintf(ret, SYSTEM_MISSING_MAX, "its status is '%s'", result.error);
 }
 
 static bool
-program_ready(const struct cluster *c, int64_t timeout_ns,
-              char missing[static SYSTEM_MISSING_MAX])
+program_ready(const struct system *s, const struct cluster *c,
+              int64_t timeout_ns, char missing[static SYSTEM_MISSING_MAX])
 {
-    struct error err = {0};
-    json_auto_t *params = program_params(c, &err);
-    bool ask = json_is_true(json_object_get(params, "status")) ||
-               program_names_no_primary(params);
+    bool ask = s->status != NULL || program_names_no_primary(s->params);
 
     for (unsigned i = 0; i < c->node_count; i++) {
         char what[SYSTEM_MISSING_MAX];
 
         if (ask)
-            program_look_status(c, i, timeout_ns, what);
+            program_look_status(s, c, i, timeout_ns, what);
         else
-            program_look_port(c, i, program_port(params), timeout_ns, what);
+            program_look_port(c, i, program_port(s->params), timeout_ns, what);
         if (what[0] == '\0')
             continue;
         snprintf(missing, SYSTEM_MISSING_MAX, "%s: %.190s", c->nodes[i].name,
@@ -374,8 +289,8 @@ program_ready(const struct cluster *c, int64_t timeout_ns,
 /* {"role": "primary", "term": 3, "commit": 17}; one that says less is some
  * other. */
 static int
-program_status(const struct cluster *c, unsigned node, int64_t timeout_ns,
-               struct system_status *ret, struct error *err)
+program_status(const struct system *s, const struct cluster *c, unsigned node,
+               int64_t timeout_ns, struct system_status *ret, struct error *err)
 {
     CLEANUP(arena_release) struct arena a = {0};
     struct attempt_result result;
@@ -383,7 +298,7 @@ program_status(const struct cluster *c, unsigned node, int64_t timeout_ns,
     int64_t term = 0, commit = 0;
 
     memset(ret, 0, sizeof(*ret));
-    if (program_ask_status(c, node, timeout_ns, &a, &result, err) < 0)
+    if (program_ask_status(s, c, node, timeout_ns, &a, &result, err) < 0)
         return -1;
     if (result.kind != EVENT_OK)
         return 0;
@@ -400,8 +315,16 @@ program_status(const struct cluster *c, unsigned node, int64_t timeout_ns,
 
 /* ---- as a system ---- */
 
-static const struct system_process_ops program_process_ops = {
-    .look = program_look, .signal = program_signal};
+static int
+program_reset(const struct cluster *c, struct error *err)
+{
+    CLEANUP_FREE char *logs =
+        xasprintf("%s/" SYSTEM_CLIENTS_DIR, c->runtime_dir);
+
+    program_end_status(c);
+    return dir_remove(logs, err);
+}
+
 static const struct system_status_ops program_status_ops = {.ask =
                                                                 program_status};
 
@@ -409,43 +332,29 @@ static const struct system_status_ops program_status_ops = {.ask =
 static const int program_stopped[] = {1, 143, 0};
 
 static const struct system_ops program_ops = {
-    .description = "a system that a file describes",
-    .check_params = program_check_params,
+    .check = program_check,
     .install = program_install,
     .start = program_start,
     .stop = program_stop,
     .ready = program_ready,
     .client_new = program_client_new,
-    .process = &program_process_ops,
     .collect = program_collect,
+    .reset = program_reset,
 };
 
-/* A copy that lives in the room; "" when that is full. */
-static const char *
-program_keep(struct system_room *room, const char *text)
+/* The strings of a list, with NULL at the end; "" stands for any other item. */
+static const char *const *
+program_list(struct system *s, const json_t *list)
 {
-    size_t len = text == NULL ? 0 : strlen(text) + 1;
-    char *kept = room->text + room->text_len;
-
-    if (len == 0 || len > sizeof(room->text) - room->text_len)
-        return "";
-    memcpy(kept, text, len);
-    room->text_len += len;
-    return kept;
-}
-
-static void
-program_keep_list(struct system_room *room, const json_t *params,
-                  const char *key, const char **ret)
-{
-    const json_t *list = json_object_get(params, key);
+    const char **ret =
+        arena_alloc(&s->arena, (json_array_size(list) + 1) * sizeof(*ret));
     size_t i;
     json_t *item;
 
-    json_array_foreach ((json_t *)list, i, item) {
-        if (i < SYSTEM_LIST_MAX)
-            ret[i] = program_keep(room, json_string_value(item));
-    }
+    json_array_foreach ((json_t *)list, i, item)
+        ret[i] = json_is_string(item) ? json_string_value(item) : "";
+    ret[json_array_size(list)] = NULL;
+    return ret;
 }
 
 static unsigned
@@ -469,58 +378,76 @@ program_promise(const json_t *params, const char *promise)
     return false;
 }
 
-const struct system_ops *
-program_describe(const char *name, const json_t *params,
-                 struct system_room *room)
+static void
+program_describe_services(struct system *s)
 {
-    const json_t *ports = json_object_get(params, "ports");
-    const json_t *isolation = json_object_get(params, "isolation");
-    unsigned nodes = program_number(params, "nodes");
-    struct system_ops *ops = &room->ops;
+    const json_t *ports = json_object_get(s->params, "ports");
+    const json_t *files = json_object_get(s->params, "data");
+    uint16_t *numbers =
+        arena_alloc(&s->arena, NODE_PORT_COUNT_MAX * sizeof(*numbers));
+    struct system_data *data = arena_alloc(&s->arena, sizeof(*data));
+    struct service *service = arena_alloc(&s->arena, sizeof(*service));
     size_t i;
     json_t *port;
 
-    memset(room, 0, sizeof(*room));
-    *ops = program_ops;
-    ops->name = program_keep(room, name);
-    program_keep_list(room, params, "capabilities", room->capabilities);
-    program_keep_list(room, params, "packages", room->packages);
-    program_keep_list(room, params, "data", room->files);
     json_array_foreach ((json_t *)ports, i, port) {
         if (i < NODE_PORT_COUNT_MAX)
-            room->ports[ops->port_count++] = (uint16_t)json_integer_value(port);
+            numbers[s->port_count++] = (uint16_t)json_integer_value(port);
     }
-    ops->capabilities = room->capabilities;
-    ops->packages = room->packages[0] == NULL ? NULL : room->packages;
-    ops->ports = room->ports;
-    ops->peer_port = program_peer_port(params);
+    s->ports = numbers;
+    *data = (struct system_data){PROGRAM_DATA, program_list(s, files)};
+    s->data = data->files[0] == NULL ? NULL : data;
+    *service = (struct service){.name = s->name,
+                                .ports = s->ports,
+                                .port_count = s->port_count,
+                                .data = s->data,
+                                .log = PROGRAM_LOGS "/daemon.log",
+                                .words = "/data/opt/start.words",
+                                .new_file = "/data/opt/start.new"};
+    s->services = service;
+    s->service_count = 1;
+}
+
+void
+program_describe(struct system *s, const char *name)
+{
+    const json_t *params = s->params;
+    const json_t *packages = json_object_get(params, "packages");
+    const json_t *isolation = json_object_get(params, "isolation");
+    struct system_exits *exits = arena_alloc(&s->arena, sizeof(*exits));
+    unsigned nodes = program_number(params, "nodes");
+
+    s->ops = &program_ops;
+    s->name = arena_strdup(&s->arena, name);
+    s->capabilities = program_list(s, json_object_get(params, "capabilities"));
+    if (json_array_size(packages) > 0)
+        s->packages = program_list(s, packages);
+    s->peer_port = program_peer_port(params);
     if (nodes > 0 && nodes <= NODE_COUNT_MAX)
-        ops->node_counts = 1u << nodes;
-    ops->size = (struct node_size){
+        s->node_counts = 1u << nodes;
+    s->size = (struct node_size){
         .memory_mib = program_number(params, "memory_mib"),
         .vcpus = program_number(params, "vcpus"),
         .data_disk_mib = program_number(params, "data_disk_mib")};
-    ops->recovery_ns = program_number(params, "recovery_s") * NS_PER_S;
-    ops->promises = (struct system_promises){
+    s->recovery_ns = program_number(params, "recovery_s") * NS_PER_S;
+    s->promises = (struct system_promises){
         .remembers = program_promise(params, "remembers"),
         .positions = program_promise(params, "positions"),
         .one_primary = program_promise(params, "one_primary"),
         .at_least_once = program_promise(params, "at_least_once"),
         .eventual = program_promise(params, "eventual")};
     if (isolation != NULL)
-        ops->promises.isolation =
-            program_keep(room, json_string_value(isolation));
+        s->promises.isolation =
+            json_is_string(isolation) ? json_string_value(isolation) : "";
+    s->process = &service_process_ops;
     if (json_is_true(json_object_get(params, "status")))
-        ops->status = &program_status_ops;
-    room->data = (struct system_data){PROGRAM_DATA, room->files};
-    if (room->files[0] != NULL)
-        ops->data = &room->data;
+        s->status = &program_status_ops;
     if (json_object_get(params, SYSTEM_OTHER_PROGRAM) != NULL) {
-        ops->choose_program = program_choose;
-        ops->which_program = program_which;
+        s->choose_program = program_choose;
+        s->which_program = program_which;
     }
-    room->exits.stopped = program_stopped;
-    ops->exits = &room->exits;
-    program_describe_members(params, room);
-    return ops;
+    *exits = (struct system_exits){.stopped = program_stopped};
+    s->exits = exits;
+    program_describe_members(s, exits);
+    program_describe_services(s);
 }

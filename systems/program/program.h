@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A system that a file describes, with clients that are programs in any
- * language (docs/CLIENTS.md).  What the file says is in the cluster's runtime
- * directory, so that these functions, and other processes, find it there.
+ * language (docs/CLIENTS.md).
  */
 #ifndef ORDEAL_SYSTEMS_PROGRAM_PROGRAM_H
 #define ORDEAL_SYSTEMS_PROGRAM_PROGRAM_H
@@ -15,11 +14,14 @@
 /* Of which node's status a client is asked, instead of an operation. */
 #define PROGRAM_STATUS "status"
 
-/* The parameters of the cluster's system, a new reference; NULL and err. */
-json_t *program_params(const struct cluster *c, struct error *err);
+#define SYSTEM_LIST_MAX 32 /* of each list of a description */
+
+/* Fills the instance from its parameters, which may be wrong: program_check()
+ * reports that. */
+void program_describe(struct system *s, const char *name);
 
 /* description.c.  A command is the value of 'key' in 'map', if it has one. */
-int program_check_params(const json_t *params, struct error *err);
+int program_check(const struct system *s, struct error *err);
 int program_check_command(const json_t *map, const char *key, bool of_member,
                           struct error *err);
 bool program_names_no_primary(const json_t *params);
@@ -28,7 +30,7 @@ struct words_place program_place(const struct cluster *c, unsigned node,
 
 /* members.c */
 int program_check_members(const json_t *params, struct error *err);
-void program_describe_members(const json_t *params, struct system_room *room);
+void program_describe_members(struct system *s, struct system_exits *exits);
 
 /* The command 'key' with everything filled in, as a file on the node. */
 int program_put_command(const struct system_node *n, const json_t *params,
@@ -61,7 +63,7 @@ int program_put_binary(const struct system_node *n, const json_t *params,
 bool program_has_binary(const json_t *params);
 const char *program_find_binary(const json_t *params);
 
-/* system_ops.choose_program and .which_program. */
+/* system.choose_program and .which_program. */
 int program_choose(const struct system_node *n, bool other, struct error *err);
 extern const char program_which[];
 
@@ -75,12 +77,14 @@ const char *program_take_value(const char *capability,
                                struct fields *result);
 
 /* A client that asks as the clients of a workload do. */
-struct client *program_client_new(const struct cluster *c,
+struct client *program_client_new(const struct system *s,
+                                  const struct cluster *c,
                                   const char *capability, uint64_t client_id,
                                   struct error *err);
 
 /* One that asks as the driver does, of that node alone. */
-struct client *program_status_client_new(const struct cluster *c, unsigned node,
+struct client *program_status_client_new(const struct system *s,
+                                         const struct cluster *c, unsigned node,
                                          struct error *err);
 
 /* Whether its program has answered all that it was asked, and runs on. */
@@ -91,8 +95,11 @@ bool program_client_reaches(const struct client *c, unsigned node);
 
 /* The result of the function PROGRAM_STATUS there (status.c); ret->kind is
  * EVENT_OK when it serves. */
-int program_ask_status(const struct cluster *c, unsigned node,
-                       int64_t timeout_ns, struct arena *a,
+int program_ask_status(const struct system *s, const struct cluster *c,
+                       unsigned node, int64_t timeout_ns, struct arena *a,
                        struct attempt_result *ret, struct error *err);
+
+/* Ends the programs that answered; the next question starts a new one. */
+void program_end_status(const struct cluster *c);
 
 #endif

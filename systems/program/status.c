@@ -2,7 +2,7 @@
 /*
  * The driver asks for the status of nodes all the time, and a program takes
  * long to start: so each node has one that is asked again and again, until the
- * cluster ends.
+ * cluster ends or the system is installed again.
  *
  * Failure modes: one that ends, hangs or answers nonsense is replaced, and the
  * question asked again, which changes nothing.  One that does so at its second
@@ -66,6 +66,7 @@ status_end_all(void *programs)
 
 /* What is asked of a node, and where the answer goes. */
 struct status_question {
+    const struct system *system;
     const struct cluster *cluster;
     unsigned node;
     int64_t timeout_ns;
@@ -80,7 +81,8 @@ status_ask(struct status_program *p, const struct status_question *q,
     const struct operation op = {.function = PROGRAM_STATUS};
 
     if (p->client == NULL) {
-        p->client = program_status_client_new(q->cluster, q->node, err);
+        p->client =
+            program_status_client_new(q->system, q->cluster, q->node, err);
         p->started_ns = clock_now_ns(clock_monotonic());
     }
     if (p->client == NULL)
@@ -111,11 +113,11 @@ status_ask_again(struct status_programs *all, struct status_program *p,
 }
 
 int
-program_ask_status(const struct cluster *c, unsigned node, int64_t timeout_ns,
-                   struct arena *a, struct attempt_result *ret,
-                   struct error *err)
+program_ask_status(const struct system *s, const struct cluster *c,
+                   unsigned node, int64_t timeout_ns, struct arena *a,
+                   struct attempt_result *ret, struct error *err)
 {
-    const struct status_question q = {c, node, timeout_ns, a, ret};
+    const struct status_question q = {s, c, node, timeout_ns, a, ret};
     struct status_programs *all = cluster_keep(c, status_make, status_end_all);
     struct status_program own = {0}, *p = all == NULL ? &own : &all->of[node];
     int rc;
@@ -135,4 +137,19 @@ program_ask_status(const struct cluster *c, unsigned node, int64_t timeout_ns,
         status_end(p);
     pthread_mutex_unlock(&p->lock);
     return rc;
+}
+
+void
+program_end_status(const struct cluster *c)
+{
+    struct status_programs *all = cluster_keep(c, status_make, status_end_all);
+
+    if (all == NULL)
+        return;
+    for (unsigned i = 0; i < NODE_COUNT_MAX; i++) {
+        pthread_mutex_lock(&all->of[i].lock);
+        status_end(&all->of[i]);
+        pthread_mutex_unlock(&all->of[i].lock);
+    }
+    atomic_store(&all->singly, false);
 }

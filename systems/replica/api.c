@@ -51,8 +51,9 @@ replica_parse_status(const char *body, size_t len, struct system_status *ret)
 }
 
 static int
-replica_status(const struct cluster *c, unsigned node, int64_t timeout_ns,
-               struct system_status *ret, struct error *err)
+replica_status(const struct system *system, const struct cluster *c,
+               unsigned node, int64_t timeout_ns, struct system_status *ret,
+               struct error *err)
 {
     struct http_request request =
         replica_request(c, node, "/v1/status", timeout_ns);
@@ -70,8 +71,8 @@ replica_status(const struct cluster *c, unsigned node, int64_t timeout_ns,
 }
 
 bool
-replica_ready(const struct cluster *c, int64_t timeout_ns,
-              char missing[static SYSTEM_MISSING_MAX])
+replica_ready(const struct system *system, const struct cluster *c,
+              int64_t timeout_ns, char missing[static SYSTEM_MISSING_MAX])
 {
     uint64_t term = 0;
     unsigned primaries = 0;
@@ -80,7 +81,8 @@ replica_ready(const struct cluster *c, int64_t timeout_ns,
         const char *name = c->nodes[i].name;
         struct system_status status = {0};
         struct error err = {0};
-        bool asked = replica_status(c, i, timeout_ns, &status, &err) == 0;
+        bool asked =
+            replica_status(system, c, i, timeout_ns, &status, &err) == 0;
 
         if (!asked || status.role == ROLE_UNKNOWN || status.role == ROLE_OTHER)
             snprintf(missing, SYSTEM_MISSING_MAX, "%s %s%.150s", name,
@@ -319,15 +321,14 @@ replica_collect_pages(const struct system_node *n, const char *dir,
 }
 
 int
-replica_collect_daemon(const struct system_node *n, const struct service *s,
-                       const char *dir, struct error *err)
+replica_collect(const struct system_node *n, const char *dir, struct error *err)
 {
     struct error pages_err = {0}, files_err = {0};
     int pages = replica_collect_pages(n, dir, &pages_err);
-    int files = service_collect(n, s, dir, &files_err);
+    int files = service_collect_selected(n, dir, &files_err);
 
     if (pages == 0 && files == 0)
         return 0;
     *err = files < 0 ? files_err : pages_err;
-    return error_wrap(err, "%s: collect", s->name);
+    return error_wrap(err, "%s: collect", n->system->name);
 }

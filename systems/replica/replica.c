@@ -20,13 +20,6 @@
 #define REPLICA_DATA "/data/replica"
 #define REPLICA_RETRY_SLOTS_DEFAULT 128
 
-static const struct service replica_service = {
-    .name = "replica",
-    .words = "/data/opt/ordeal-replica.arguments",
-    .new_file = "/data/opt/ordeal-replica.new",
-    .log = "/data/log/replica.log",
-};
-
 /* ---- install ---- */
 
 /* The scenario's "system" object: {"arguments": ["--limit", ...], "preload":
@@ -63,8 +56,9 @@ replica_append_params(struct buf *out, const json_t *params, struct error *err)
 }
 
 static int
-replica_check_params(const json_t *params, struct error *err)
+replica_check(const struct system *s, struct error *err)
 {
+    const json_t *params = s->params;
     CLEANUP(buf_release) struct buf ignored;
 
     buf_init(&ignored, SERVICE_WORDS_BYTES_MAX);
@@ -154,9 +148,9 @@ replica_limits(const json_t *params, const char *capability)
 
 /* The library on this host that the daemon is started with; NULL: none. */
 static const char *
-replica_preload(const struct system_options *o)
+replica_preload(const struct system_node *n)
 {
-    return json_string_value(json_object_get(o->params, "preload"));
+    return json_string_value(json_object_get(n->system->params, "preload"));
 }
 
 /* The whole command, a word a line. */
@@ -166,7 +160,7 @@ replica_arguments(const struct system_node *n, const struct system_options *o,
 {
     const struct cluster *c = n->cluster;
 
-    if (replica_preload(o) != NULL)
+    if (replica_preload(n) != NULL)
         buf_puts(out, "/bin/busybox\nenv\nLD_PRELOAD=" REPLICA_PRELOAD "\n");
     buf_printf(
         out,
@@ -180,7 +174,7 @@ replica_arguments(const struct system_node *n, const struct system_options *o,
         buf_printf(out, "--engine\n%s\n", replica_engine(o->capability));
     if (o->bug != NULL)
         buf_printf(out, "--bug\n%s\n", o->bug);
-    return replica_append_params(out, o->params, err);
+    return replica_append_params(out, n->system->params, err);
 }
 
 static int
@@ -189,7 +183,7 @@ replica_install(const struct system_node *n, const struct system_options *o,
 {
     static const char *const dirs[] = {"/data/opt", "/data/log", REPLICA_DATA,
                                        NULL};
-    const char *preload = replica_preload(o);
+    const char *preload = replica_preload(n);
     CLEANUP(buf_release) struct buf words;
     CLEANUP(buf_release) struct buf first;
 
@@ -201,47 +195,17 @@ replica_install(const struct system_node *n, const struct system_options *o,
         remote_put(n->remote, o->binary, REPLICA_BINARY, 0755, err) < 0 ||
         (preload != NULL &&
          remote_put(n->remote, preload, REPLICA_PRELOAD, 0644, err) < 0) ||
-        service_install(n, &replica_service, &words, &first, err) < 0)
+        service_install(n, service_selected(n), &words, &first, err) < 0)
         return error_wrap(err, "replica: install");
     return 0;
 }
 
-static int
-replica_start(const struct system_node *n, struct error *err)
-{
-    return service_start(n, &replica_service, err);
-}
-
-static int
-replica_stop(const struct system_node *n, int64_t timeout_ns, struct error *err)
-{
-    return service_stop(n, &replica_service, timeout_ns, err);
-}
-
-static int
-replica_signal(const struct system_node *n, int signo, struct error *err)
-{
-    return service_signal(n, &replica_service, signo, err);
-}
-
-static int
-replica_process(const struct system_node *n, struct process_id *ret,
-                struct error *err)
-{
-    return service_process(n, &replica_service, ret, err);
-}
-
-static int
-replica_collect(const struct system_node *n, const char *dir, struct error *err)
-{
-    return replica_collect_daemon(n, &replica_service, dir, err);
-}
-
 static struct client *
-replica_open_client(const struct cluster *c, const char *capability,
-                    uint64_t client_id, struct error *err)
+replica_open_client(const struct system *system, const struct cluster *c,
+                    const char *capability, uint64_t client_id,
+                    struct error *err)
 {
-    if (system_offers(&system_replica_ops, capability))
+    if (system_serves(system, capability))
         return replica_client_new(c, client_id, err);
     error_set(err, ERROR_CONFIG, "system replica has no capability '%s'",
               capability);
@@ -257,12 +221,33 @@ static const char *const replica_data_files[] = {"log/*.log", "log/mark",
                                                  "meta", "snapshot", NULL};
 static const struct system_data replica_data = {REPLICA_DATA,
                                                 replica_data_files};
-static const struct system_process_ops replica_process_ops = {
-    .look = replica_process, .signal = replica_signal};
 
-const struct system_ops system_replica_ops = {
+static const struct service replica_service = {
     .name = "replica",
-    .description = "the reference replica: leases, quotas, pools or blocks",
+    .ports = replica_ports,
+    .port_count = ARRAY_LEN(replica_ports),
+    .data = &replica_data,
+    .words = "/data/opt/ordeal-replica.arguments",
+    .new_file = "/data/opt/ordeal-replica.new",
+    .log = "/data/log/replica.log",
+};
+
+static const struct system_ops replica_ops = {
+    .check = replica_check,
+    .install = replica_install,
+    .start = service_start_selected,
+    .stop = service_stop_selected,
+    .ready = replica_ready,
+    .client_new = replica_open_client,
+    .limits = replica_limits,
+    .collect = replica_collect,
+};
+
+const struct system system_replica = {
+    .ops = &replica_ops,
+    .name = "replica",
+    .services = &replica_service,
+    .service_count = 1,
     .capabilities = replica_capabilities,
     .one_capability = true,
     .promises = {.remembers = true, .positions = true, .one_primary = true},
@@ -270,19 +255,11 @@ const struct system_ops system_replica_ops = {
     .port_count = ARRAY_LEN(replica_ports),
     .peer_port = REPLICA_PEER_PORT,
     .node_counts = 1u << 3 | 1u << 5 | 1u << 7,
-    .check_params = replica_check_params,
-    .install = replica_install,
-    .start = replica_start,
-    .stop = replica_stop,
-    .ready = replica_ready,
-    .client_new = replica_open_client,
-    .process = &replica_process_ops,
+    .process = &service_process_ops,
     .status = &replica_status_ops,
     .crash = &replica_crash_ops,
     .data = &replica_data,
     .exits = &replica_exits,
-    .limits = replica_limits,
     .memory_new = replica_memory_new,
     .digest = replica_digest,
-    .collect = replica_collect,
 };

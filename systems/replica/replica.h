@@ -22,8 +22,8 @@ const char *replica_engine(const char *capability);
  */
 extern const struct system_status_ops replica_status_ops;
 /* One primary, and all others its backups in the same term. */
-bool replica_ready(const struct cluster *c, int64_t timeout_ns,
-                   char missing[static SYSTEM_MISSING_MAX]);
+bool replica_ready(const struct system *system, const struct cluster *c,
+                   int64_t timeout_ns, char missing[static SYSTEM_MISSING_MAX]);
 int replica_digest(const struct cluster *c, unsigned node, uint64_t index,
                    int64_t timeout_ns, char ret[static SYSTEM_DIGEST_SIZE],
                    struct error *err);
@@ -37,8 +37,8 @@ struct memory *replica_memory_new(const json_t *limits);
 
 /* What a daemon answers (status, digest, metrics; none when it is down) and
  * what its service left (systems/service.h), as files in 'dir'. */
-int replica_collect_daemon(const struct system_node *n, const struct service *s,
-                           const char *dir, struct error *err);
+int replica_collect(const struct system_node *n, const char *dir,
+                    struct error *err);
 
 /*
  * A client of every capability: which one it is the daemon's engine decides

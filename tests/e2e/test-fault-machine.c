@@ -52,7 +52,7 @@ cluster_make(void)
     struct site_options o = {.provider = f.provider == KUBEVIRT
                                              ? &provider_kubevirt_ops
                                              : &provider_libvirt_ops,
-                             .system = &system_replica_ops,
+                             .system = &system_replica,
                              .run_id = "e2e-fault",
                              .node_count = NODES,
                              .params = params};

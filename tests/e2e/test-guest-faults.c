@@ -69,7 +69,7 @@ static const struct row {
 static int
 create(struct error *err)
 {
-    const struct system_ops *system = &system_replica_ops;
+    const struct system *system = &system_replica;
     json_auto_t *params =
         json_pack("{s:s, s:i}", "image", image_dir, "data_disk_mib", 64);
     struct cluster_spec spec = {.node_count = NODES,
@@ -100,10 +100,10 @@ deploy(struct error *err)
     for (unsigned i = 0; i < NODES; i++) {
         struct system_node n = {.cluster = &f.provider.cluster,
                                 .index = i,
-                                .remote = &f.remotes[i]};
+                                .remote = &f.remotes[i],
+                                .system = &system_replica};
 
-        if (system_replica_ops.install(&n, &options, err) < 0 ||
-            system_replica_ops.start(&n, err) < 0)
+        if (system_install(&n, &options, err) < 0 || system_start(&n, err) < 0)
             return -1;
     }
     return 0;
@@ -119,8 +119,8 @@ ready(void *ctx)
         struct system_status status = {.role = ROLE_UNKNOWN};
         struct error err = {0};
 
-        if (system_replica_ops.status->ask(&f.provider.cluster, i, NS_PER_S,
-                                           &status, &err) < 0)
+        if (system_ask(&system_replica, &f.provider.cluster, i, NS_PER_S,
+                       &status, &err) < 0)
             continue;
         primaries += status.role == ROLE_PRIMARY;
         answers += status.role == ROLE_PRIMARY || status.role == ROLE_BACKUP;
@@ -146,7 +146,7 @@ setup(void)
     CHECK_OK(create(&f.err), &f.err);
     CHECK_OK(deploy(&f.err), &f.err);
     f.world = (struct fault_world){.cluster = &f.provider.cluster,
-                                   .system = &system_replica_ops,
+                                   .system = &system_replica,
                                    .remotes = f.remotes,
                                    .clock = clock_monotonic(),
                                    .provider = &f.provider,
@@ -174,8 +174,8 @@ static void *
 tick_thread(void *unused)
 {
     struct error err = {0};
-    struct client *client = system_replica_ops.client_new(&f.provider.cluster,
-                                                          "allocator", 1, &err);
+    struct client *client = system_client_new(
+        &system_replica, &f.provider.cluster, "allocator", 1, &err);
 
     (void)unused;
     for (int64_t slot = 1; client != NULL && !atomic_load(&ticking.stopping);

@@ -107,8 +107,8 @@ station_address(unsigned i, struct in_addr *ret_address, uint8_t ret_mac[6])
 
 /* n1 says that it is primary. */
 static int
-node_status(const struct cluster *c, unsigned node, int64_t timeout_ns,
-            struct system_status *ret, struct error *err)
+node_status(const struct system *system, const struct cluster *c, unsigned node,
+            int64_t timeout_ns, struct system_status *ret, struct error *err)
 {
     *ret =
         (struct system_status){.role = node == 0 ? ROLE_PRIMARY : ROLE_BACKUP};
@@ -119,11 +119,11 @@ static const uint16_t node_client_ports[] = {7100};
 
 /* Nothing listens there: a refusal shows that packets pass. */
 static const struct system_status_ops node_status_ops = {.ask = node_status};
-static const struct system_ops node_system = {.name = "none",
-                                              .ports = node_client_ports,
-                                              .port_count = 1,
-                                              .status = &node_status_ops,
-                                              .peer_port = 7101};
+static const struct system node_system = {.name = "none",
+                                          .ports = node_client_ports,
+                                          .port_count = 1,
+                                          .status = &node_status_ops,
+                                          .peer_port = 7101};
 
 static int
 nodes_make_port(unsigned i, const char *program, struct switch_port_config *ret,

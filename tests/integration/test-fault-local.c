@@ -62,6 +62,7 @@ static const char *const steps[] = {"journalled", "injected", "proved",
                                     "proved_before_heal", "healed"};
 
 static struct {
+    struct system *system;
     struct site site;
     struct fault_world world;
     char *harm, *journal;
@@ -83,24 +84,27 @@ is_wanted(const char *fault)
 static void
 check_serves(void)
 {
-    CHECK_OK(deploy_wait_ready(&f.site.provider.cluster, &system_replica_ops,
-                               NULL, f.site.clock, READY_NS, NULL, &f.err),
+    CHECK_OK(deploy_wait_ready(&f.site.provider.cluster, &system_replica, NULL,
+                               f.site.clock, READY_NS, NULL, &f.err),
              &f.err);
 }
 
 static int
 setup(void)
 {
+    json_auto_t *params = json_pack("{s:[s]}", "arguments", "--crash-points");
+    struct system *replica = system_new("replica", params, &f.err);
     const struct site_options o = {.provider = provider_find("local"),
-                                   .system = &system_replica_ops,
+                                   .system = replica,
                                    .run_id = "fault-local",
                                    .node_count = NODES,
                                    .client_count = 1,
                                    .clocks = true};
-    json_auto_t *params = json_pack("{s:[s]}", "arguments", "--crash-points");
     CLEANUP_FREE char *binary =
         xasprintf("%s/ordeal-replica", getenv("ORDEAL_BUILDDIR"));
-    struct system_options system = {.binary = binary, .params = params};
+    struct system_options system = {.binary = binary};
+
+    f.system = replica;
 
     if (site_open(&f.site, &o, clock_monotonic(), &f.err) < 0 ||
         deploy_start(&f.site.provider.cluster, o.system, &system,
@@ -122,6 +126,7 @@ static void
 teardown(void)
 {
     site_close(&f.site);
+    system_free(f.system);
     free(f.harm);
     free(f.journal);
 }
@@ -137,8 +142,8 @@ static void *
 tick_thread(void *unused)
 {
     struct error err = {0};
-    struct client *client = system_replica_ops.client_new(
-        &f.site.provider.cluster, "allocator", 1, &err);
+    struct client *client = system_client_new(
+        &system_replica, &f.site.provider.cluster, "allocator", 1, &err);
 
     for (int64_t slot = 1; client != NULL && !atomic_load(&ticking.stopping);
          slot++) {

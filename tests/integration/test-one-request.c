@@ -47,7 +47,7 @@ run_against(enum toy_behaviour behaviour, int status, const char *answer,
     struct cluster cluster = {.node_count = 3};
     json_t *empty = json_object();
     struct error err = {0};
-    struct load_options o = {.system = &system_replica_ops,
+    struct load_options o = {.system = &system_replica,
                              .cluster = &cluster,
                              .clock = clock_monotonic(),
                              .seed = 3,

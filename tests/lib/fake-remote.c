@@ -574,8 +574,8 @@ fake_alive(const struct fake_node *n)
 }
 
 static int
-fake_status(const struct cluster *c, unsigned node, int64_t timeout_ns,
-            struct system_status *ret, struct error *err)
+fake_status(const struct system *system, const struct cluster *c, unsigned node,
+            int64_t timeout_ns, struct system_status *ret, struct error *err)
 {
     struct fake *f = (struct fake *)c;
     const struct fake_node *n = &f->nodes[node];
@@ -691,11 +691,16 @@ static const struct system_process_ops fake_process_ops = {
     .look = fake_process, .signal = fake_signal};
 static const struct system_status_ops fake_status_ops = {.ask = fake_status};
 
-static const struct system_ops fake_system_ops = {
+static const struct system_ops fake_system_ops = {.start = fake_start,
+                                                  .stop = fake_stop};
+static const struct service fake_service = {.name = "fake"};
+
+static const struct system fake_system = {
+    .ops = &fake_system_ops,
     .name = "fake",
+    .services = &fake_service,
+    .service_count = 1,
     .peer_port = 7101,
-    .start = fake_start,
-    .stop = fake_stop,
     .process = &fake_process_ops,
     .status = &fake_status_ops,
     .crash = &fake_crash_ops,
@@ -737,7 +742,7 @@ fake_new(unsigned node_count)
         f->nodes[i].start_ticks = 100 + i;
     }
     f->world = (struct fault_world){.cluster = &f->cluster,
-                                    .system = &fake_system_ops,
+                                    .system = &fake_system,
                                     .remotes = f->remotes,
                                     .clock = &f->clock.clock,
                                     .harm_program = "ordeal-harm"};

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A cluster of pretended guests: processes, svc, nft tables and the packets
- * between them, behind struct remote_ops and struct system_ops, on a virtual
+ * between them, behind struct remote_ops and struct system, on a virtual
  * clock.  It lives in shared memory, so that what a killed child did to the
  * guests outlives the child.
  *

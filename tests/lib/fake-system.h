@@ -167,8 +167,8 @@ static const struct client_ops fake_client_ops = {
 };
 
 static struct client *
-fake_client_new(const struct cluster *c, const char *capability,
-                uint64_t client_id, struct error *err)
+fake_client_new(const struct system *system, const struct cluster *c,
+                const char *capability, uint64_t client_id, struct error *err)
 {
     struct client *client = xcalloc(1, sizeof(*client));
 
@@ -176,12 +176,14 @@ fake_client_new(const struct cluster *c, const char *capability,
     return client;
 }
 
-static const struct system_ops fake_system_ops = {
+static const struct system_ops fake_system_ops = {.client_new =
+                                                      fake_client_new};
+
+static const struct system fake_system = {
+    .ops = &fake_system_ops,
     .name = "fake",
-    .description = "scripted, in process",
     .promises = {.remembers = true, .positions = true, .one_primary = true},
     .memory_new = replica_memory_new,
-    .client_new = fake_client_new,
 };
 
 static void

@@ -271,8 +271,8 @@ ns_process(const struct system_node *n, struct process_id *ret,
 }
 
 static int
-ns_status(const struct cluster *c, unsigned node, int64_t timeout_ns,
-          struct system_status *ret, struct error *err)
+ns_status(const struct system *system, const struct cluster *c, unsigned node,
+          int64_t timeout_ns, struct system_status *ret, struct error *err)
 {
     struct ns_cluster *nc = (struct ns_cluster *)c;
     struct system_node n = {.remote = &nc->remotes[node]};
@@ -290,11 +290,16 @@ static const struct system_process_ops ns_process_ops = {.look = ns_process,
                                                          .signal = ns_signal};
 static const struct system_status_ops ns_status_ops = {.ask = ns_status};
 
-static const struct system_ops ns_system_ops = {
+static const struct system_ops ns_system_ops = {.start = ns_start,
+                                                .stop = ns_stop};
+static const struct service ns_service = {.name = "waiter"};
+
+static const struct system ns_system = {
+    .ops = &ns_system_ops,
     .name = "waiter",
+    .services = &ns_service,
+    .service_count = 1,
     .peer_port = 7101,
-    .start = ns_start,
-    .stop = ns_stop,
     .process = &ns_process_ops,
     .status = &ns_status_ops,
 };
@@ -435,7 +440,7 @@ ns_cluster_make(struct ns_cluster *c)
         if (!ns_node(c, i))
             return "a node could not be plugged into the bridge";
     c->world = (struct fault_world){.cluster = &c->cluster,
-                                    .system = &ns_system_ops,
+                                    .system = &ns_system,
                                     .remotes = c->remotes,
                                     .clock = clock_monotonic()};
     return NULL;

@@ -20,6 +20,7 @@ struct fixture {
     struct cluster cluster;
     struct forwards to_nodes;
     struct remote remote;
+    struct system *system;
     struct system_node node;
     struct {
         char path[64];
@@ -150,14 +151,28 @@ setup(struct fixture *f)
     }
     remote_init(&f->remote, &scripted_ops, &endpoint, clock_monotonic());
     f->remote.state = f;
-    f->node = (struct system_node){&f->cluster, 1, &f->remote};
+    f->node =
+        (struct system_node){&f->cluster, 1, &f->remote, &system_replica, NULL};
     f->svc_says = "";
+}
+
+/* The node runs that system from now on. */
+static inline void
+use_system(struct fixture *f, const char *name, const json_t *params)
+{
+    struct error err = {0};
+
+    system_free(f->system);
+    f->node.system = f->system = system_new(name, params, &err);
+    CHECK(f->system != NULL);
 }
 
 static void
 teardown(struct fixture *f)
 {
     struct error err = {0};
+
+    system_free(f->system);
 
     for (unsigned i = 0; i < FILES_MAX; i++)
         free(f->files[i].text);

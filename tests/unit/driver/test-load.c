@@ -42,7 +42,7 @@ setup(struct fixture *f, unsigned client_count, double rate,
                             json_pack("{s:i, s:i, s:i}", "repeat", 0, "reuse",
                                       0, "reuse_late", 0));
     if (o.system == NULL)
-        o.system = &fake_system_ops;
+        o.system = &fake_system;
     f->workload = o.workload != NULL ? o.workload
                                      : workload_reservation_contention_ops.new_(
                                            params, 7, client_count, &err);
@@ -371,7 +371,7 @@ fate_refused_answered_or_lost(const struct operation *op, unsigned node,
 static void
 test_without_memory_doubt_ends_a_write(void)
 {
-    struct system_ops forgetful = fake_system_ops;
+    struct system forgetful = fake_system;
     struct load_options extra = {.system = &forgetful};
     struct load_resolve_result resolved;
     struct load_stats stats;

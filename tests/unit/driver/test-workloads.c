@@ -29,7 +29,8 @@ setup(struct fixture *f, const struct workload_ops *ops, uint64_t seed)
 
     fake_reset();
     fake_cluster(&cluster, 3);
-    f->client = fake_client_new(&cluster, ops->capability, 1, &err);
+    f->client =
+        fake_client_new(&fake_system, &cluster, ops->capability, 1, &err);
     f->w = ops->new_(params, seed, CLIENTS, &err);
     json_decref(params);
     CHECK(f->w != NULL);
@@ -158,9 +159,9 @@ test_steps_are_well_formed(void)
         CHECK(mutations > STEPS / 10);
         CHECK(reads > STEPS / 50 || !reads_by_itself(workload_registry[i]));
         /* Logical time is the replica's. */
-        CHECK(advances > STEPS / CLIENTS / 10 ||
-              !system_offers(&system_replica_ops,
-                             workload_registry[i]->capability));
+        CHECK(
+            advances > STEPS / CLIENTS / 10 ||
+            !system_serves(&system_replica, workload_registry[i]->capability));
         teardown(&f);
     }
 }
@@ -173,8 +174,8 @@ test_they_are_judged(void)
 
         CHECK(workload_find(ops->name) == ops);
         CHECK(model_find(ops->model) != NULL);
-        CHECK(system_offers(&system_replica_ops, ops->capability) ||
-              system_offers(&system_etcd_ops, ops->capability));
+        CHECK(system_serves(&system_replica, ops->capability) ||
+              system_serves(&system_etcd, ops->capability));
         for (unsigned c = 0; ops->checkers[c] != NULL; c++)
             CHECK(checker_find(ops->checkers[c]) != NULL ||
                   strcmp(ops->checkers[c], ops->model) == 0);

@@ -593,7 +593,7 @@ static void
 test_check_says_what_does_not_work(void)
 {
     struct nemesis_fixture f;
-    struct system_ops mute;
+    struct system mute;
 
     fixture_setup(&f, mixed, 5, WINDOW_NS);
     CHECK_OK(nemesis_check(&f.fake->world, &f.plan, &f.err), &f.err);

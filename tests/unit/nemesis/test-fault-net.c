@@ -320,8 +320,8 @@ daemon_goes_on(void *ctx)
     struct system_status status = {.role = ROLE_UNKNOWN};
     struct error err;
 
-    return cluster.world.system->status->ask(&cluster.cluster, 2, NS_PER_S,
-                                             &status, &err) == 0 &&
+    return system_ask(cluster.world.system, &cluster.cluster, 2, NS_PER_S,
+                      &status, &err) == 0 &&
            status.role != ROLE_UNKNOWN;
 }
 

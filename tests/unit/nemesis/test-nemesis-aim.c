@@ -392,7 +392,7 @@ test_the_system_sets_off_faults(void)
     struct nemesis_fixture f;
     struct clock *clock = clock_monotonic();
     struct system_status_ops status;
-    struct system_ops system;
+    struct system system;
 
     fixture_setup(&f,
                   "{\"start_after\":\"0s\",\"faults\":[{\"fault\":\"null\","

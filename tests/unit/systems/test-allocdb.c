@@ -539,11 +539,13 @@ test_operator_waits_for_who_gets_on(void)
     for (unsigned commit = 5; commit < 10; commit++) {
         say_status(&f.server, "primary", commit);
         say_status(&backups, "backup", commit - 2);
-        allocdb_keeper_ops.tend(&f.cluster, remotes, &memory, said, &err);
+        allocdb_keeper_ops.tend(&system_allocdb, &f.cluster, remotes, &memory,
+                                said, &err);
         CHECK_INT(looks, 0);
     }
     for (unsigned i = 0; i < 200 && looks == 0; i++) {
-        allocdb_keeper_ops.tend(&f.cluster, remotes, &memory, said, &err);
+        allocdb_keeper_ops.tend(&system_allocdb, &f.cluster, remotes, &memory,
+                                said, &err);
         clock_sleep_ns(clock_monotonic(), 50 * NS_PER_MS);
     }
     CHECK(looks > 0);
@@ -570,13 +572,11 @@ test_busy_primary(void)
     CHECK_INT(getsockname(listener, (struct sockaddr *)&address, &len), 0);
     forwards_add(&f.to_node, 0, ALLOCDB_CONTROL_PORT, ntohs(address.sin_port));
     CHECK_OK(allocdb_view_write(&f.cluster, view, &err), &err);
-    system_allocdb_ops.status->ask(&f.cluster, 0, 50 * NS_PER_MS, &status,
-                                   &err);
+    system_ask(&system_allocdb, &f.cluster, 0, 50 * NS_PER_MS, &status, &err);
     CHECK_INT(status.role, ROLE_PRIMARY);
     CHECK_INT(status.term, 7);
     close(listener);
-    system_allocdb_ops.status->ask(&f.cluster, 0, 50 * NS_PER_MS, &status,
-                                   &err);
+    system_ask(&system_allocdb, &f.cluster, 0, 50 * NS_PER_MS, &status, &err);
     CHECK_INT(status.role, ROLE_UNKNOWN);
     teardown(&f);
 }
@@ -588,9 +588,11 @@ check_refused(const char *json, const char *expected)
 {
     json_auto_t *params = json_loads(json, 0, NULL);
     struct error err = {0};
+    CLEANUP(system_free_p)
+    struct system *system = system_new("allocdb", params, &err);
 
     CHECK(params != NULL);
-    CHECK_INT(system_allocdb_ops.check_params(params, &err), -1);
+    CHECK_INT(system_check(system, &err), -1);
     CHECK_INT(err.kind, ERROR_CONFIG);
     CHECK(strstr(err.text, expected) != NULL);
 }
@@ -600,10 +602,12 @@ test_parameters(void)
 {
     json_auto_t *params = json_loads(
         "{\"binary\":\"b\",\"layout\":{\"core.max_bundle_size\":2}}", 0, NULL);
-    json_auto_t *limits = system_allocdb_ops.limits(params, "allocator");
     struct error err = {0};
+    CLEANUP(system_free_p)
+    struct system *system = system_new("allocdb", params, &err);
+    json_auto_t *limits = system_limits(system, "allocator");
 
-    CHECK_OK(system_allocdb_ops.check_params(params, &err), &err);
+    CHECK_OK(system_check(system, &err), &err);
     CHECK_INT(member(limits, "bundle"), 2);
     CHECK_INT(member(limits, "members"), 2048);
     check_refused("{}", "'binary'");

@@ -19,6 +19,7 @@ struct fixture {
     char dir[64];
     struct dialer dialer;
     struct cluster cluster;
+    struct system *system;
     struct client *client;
     struct arena arena;
 };
@@ -44,7 +45,7 @@ setup_cluster(struct fixture *f, const char *loop)
                      "while read -r line; do asked=$((asked + 1)); %s; done",
                      loop),
         "ports", 7000);
-    CLEANUP_FREE char *path = NULL;
+    struct error err = {0};
 
     memset(f, 0, sizeof(*f));
     snprintf(f->dir, sizeof(f->dir), "run.XXXXXX");
@@ -55,8 +56,7 @@ setup_cluster(struct fixture *f, const char *loop)
              f->dir);
     for (unsigned i = 0; i < 2; i++)
         snprintf(f->cluster.nodes[i].name, 3, "n%u", i + 1);
-    path = xasprintf("%s/" SYSTEM_PARAMS_FILE, f->dir);
-    CHECK_INT(json_dump_file(params, path, 0), 0);
+    f->system = system_new("mine", params, &err);
     json_decref(params);
     unlink("started");
 }
@@ -67,7 +67,7 @@ setup(struct fixture *f, const char *loop)
     struct error err = {0};
 
     setup_cluster(f, loop);
-    f->client = program_client_new(&f->cluster, "register", 0, &err);
+    f->client = program_client_new(f->system, &f->cluster, "register", 0, &err);
     if (f->client == NULL)
         printf("# %s\n", err.text);
 }
@@ -80,6 +80,7 @@ teardown(struct fixture *f)
     if (f->client != NULL)
         f->client->ops->free(f->client);
     cluster_release(&f->cluster);
+    system_free(f->system);
     arena_release(&f->arena);
     dir_remove(f->dir, &err);
 }
@@ -244,13 +245,13 @@ test_one_that_cannot_start(void)
     struct error err = {0};
     json_t *params =
         json_pack("{s:s, s:[i]}", "client", "no-such-program", "ports", 7000);
-    CLEANUP_FREE char *path = NULL;
 
     setup(&f, "true");
-    path = xasprintf("%s/" SYSTEM_PARAMS_FILE, f.dir);
-    CHECK_INT(json_dump_file(params, path, 0), 0);
+    system_free(f.system);
+    f.system = system_new("mine", params, &err);
     json_decref(params);
-    CHECK(program_client_new(&f.cluster, "register", 0, &err) == NULL);
+    CHECK(program_client_new(f.system, &f.cluster, "register", 0, &err) ==
+          NULL);
     CHECK(strstr(err.text, "no-such-program") != NULL);
     teardown(&f);
 }
@@ -339,9 +340,9 @@ ask_status(struct fixture *f, unsigned node, int64_t timeout_ns)
     struct attempt_result r = {.kind = EVENT_FAIL};
     struct error err = {0};
 
-    CHECK_INT(
-        program_ask_status(&f->cluster, node, timeout_ns, &f->arena, &r, &err),
-        0);
+    CHECK_INT(program_ask_status(f->system, &f->cluster, node, timeout_ns,
+                                 &f->arena, &r, &err),
+              0);
     return r.kind;
 }
 
@@ -381,6 +382,28 @@ test_status_programs_stay(void)
     CHECK(process_start_ticks(last, &ticks));
     teardown(&f);
     CHECK(!process_start_ticks(last, &ticks));
+}
+
+static void
+test_reset_drops_status_programs_and_logs(void)
+{
+    CLEANUP_FREE char *logs = NULL;
+    struct error err = {0};
+    struct fixture f;
+    uint64_t ticks;
+    pid_t last = 0;
+
+    setup_status(&f, STATUS_OK);
+    logs = xasprintf("%s/" SYSTEM_CLIENTS_DIR, f.dir);
+    CHECK_INT(ask_status(&f, 0, 30 * NS_PER_S), EVENT_OK);
+    CHECK_INT(started(&last), 1);
+    CHECK(path_exists(logs));
+    CHECK_OK(system_reset(f.system, &f.cluster, &err), &err);
+    CHECK(!process_start_ticks(last, &ticks));
+    CHECK(!path_exists(logs));
+    CHECK_INT(ask_status(&f, 0, 30 * NS_PER_S), EVENT_OK);
+    CHECK_INT(started(&last), 2);
+    teardown(&f);
 }
 
 /* As the protocol was released, one question each was all they were asked. */
@@ -443,6 +466,7 @@ main(void)
     RUN(test_one_that_cannot_start);
     RUN(test_nothing_outlives_the_driver);
     RUN(test_status_programs_stay);
+    RUN(test_reset_drops_status_programs_and_logs);
     RUN(test_status_of_programs_that_answer_once);
     RUN(test_status_from_another_program);
     dir_remove(dir, &err);

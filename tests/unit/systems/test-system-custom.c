@@ -30,6 +30,7 @@ load(struct fixture *f)
     CHECK_OK(file_write_atomic(path, text, strlen(text), 0644, &err), &err);
     CHECK_OK(scenario_use_system(s, path, &err), &err);
     CHECK_STR(s->system, "custom");
+    use_system(f, s->system, s->system_params);
     return s;
 }
 
@@ -60,14 +61,13 @@ test_words_are_filled_in(void)
     s = load(&f);
     write_host_file(&f, "daemon");
     write_host_file(&f, "conf");
-    o.params = s->system_params;
-    CHECK_OK(system_custom_ops.check_params(o.params, &err), &err);
-    CHECK_OK(system_custom_ops.install(&f.node, &o, &err), &err);
+    CHECK_OK(system_check(f.system, &err), &err);
+    CHECK_OK(system_install(&f.node, &o, &err), &err);
     CHECK_STR(file_at(&f, "/data/opt/custom"), "daemon");
     CHECK_STR(file_at(&f, "/data/opt/daemon.conf"), "conf");
-    CHECK_OK(system_custom_ops.start(&f.node, &err), &err);
+    CHECK_OK(system_start(&f.node, &err), &err);
     CHECK_STR(f.commands[f.command_count - 1], first);
-    CHECK_OK(system_custom_ops.start(&f.node, &err), &err);
+    CHECK_OK(system_start(&f.node, &err), &err);
     CHECK_STR(f.commands[f.command_count - 1], words);
     scenario_free(s);
     teardown(&f);
@@ -82,11 +82,11 @@ test_serves_what_it_says(void)
 
     setup(&f);
     s = load(&f);
-    CHECK(system_serves(&system_custom_ops, s->system_params, "quota"));
-    CHECK(!system_serves(&system_custom_ops, s->system_params, "pool"));
-    CHECK(!system_serves(&system_custom_ops, s->system_params, "nonsense"));
-    CHECK(system_serves(&system_custom_ops, NULL, "pool"));
-    limits = system_custom_ops.limits(s->system_params, "allocator");
+    CHECK(system_serves(f.system, "quota"));
+    CHECK(!system_serves(f.system, "pool"));
+    CHECK(!system_serves(f.system, "nonsense"));
+    CHECK(system_serves(&system_custom, "pool"));
+    limits = system_limits(f.system, "allocator");
     CHECK_INT(json_integer_value(json_object_get(limits, "ttl_slots")), 9);
     json_decref(limits);
     scenario_free(s);
@@ -98,9 +98,11 @@ check_refused(const char *json, const char *expected)
 {
     json_t *params = json_loads(json, 0, NULL);
     struct error err = {0};
+    CLEANUP(system_free_p)
+    struct system *system = system_new("custom", params, &err);
 
     CHECK(params != NULL);
-    CHECK_INT(system_custom_ops.check_params(params, &err), -1);
+    CHECK_INT(system_check(system, &err), -1);
     CHECK_INT(err.kind, ERROR_CONFIG);
     if (strstr(err.text, expected) == NULL)
         printf("# %s\n", err.text);
@@ -131,8 +133,7 @@ test_bad_files_are_refused(void)
                   "'files'");
     setup(&f);
     s = load(&f);
-    o.params = s->system_params;
-    CHECK_INT(system_custom_ops.install(&f.node, &o, &err), -1);
+    CHECK_INT(system_install(&f.node, &o, &err), -1);
     CHECK(strstr(err.text, "no planted bugs") != NULL);
     CHECK_INT(scenario_use_system(s, "./no-such.yaml", &err), -1);
     CHECK_STR(s->system, "custom");

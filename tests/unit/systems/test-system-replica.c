@@ -16,11 +16,13 @@ install(struct fixture *f, const char *bug, const char *params)
 {
     CLEANUP_FREE char *binary = xasprintf("%s/daemon", f->dir);
     json_t *json = json_loads(params, 0, NULL);
-    struct system_options o = {.bug = bug, .binary = binary, .params = json};
+    struct system_options o = {.bug = bug, .binary = binary};
     struct error err = {0};
 
+    use_system(f, "replica", json);
+
     CHECK_OK(file_write_atomic(binary, "ELF", 3, 0755, &err), &err);
-    CHECK_OK(system_replica_ops.install(&f->node, &o, &err), &err);
+    CHECK_OK(system_install(&f->node, &o, &err), &err);
     json_decref(json);
 }
 
@@ -40,18 +42,18 @@ test_only_the_first_start_founds_the_cluster(void)
     setup(&f);
     install(&f, "early-expiry", "{\"arguments\":[\"--log-level\",\"debug\"]}");
     CHECK_STR(file_at(&f, "/data/opt/ordeal-replica"), "ELF");
-    CHECK_OK(system_replica_ops.start(&f.node, &err), &err);
+    CHECK_OK(system_start(&f.node, &err), &err);
     CHECK_STR(f.commands[f.command_count - 1], first);
-    CHECK_OK(system_replica_ops.start(&f.node, &err), &err);
+    CHECK_OK(system_start(&f.node, &err), &err);
     CHECK_STR(f.commands[f.command_count - 1], words);
     /* Also when the first did not succeed: it may have begun. */
     install(&f, "early-expiry", "{\"arguments\":[\"--log-level\",\"debug\"]}");
     f.svc_exit = 1;
     f.svc_says = "svc: no such file\n";
-    CHECK_INT(system_replica_ops.start(&f.node, &err), -1);
+    CHECK_INT(system_start(&f.node, &err), -1);
     CHECK(strstr(err.text, "no such file") != NULL);
     f.svc_exit = 0;
-    CHECK_OK(system_replica_ops.start(&f.node, &err), &err);
+    CHECK_OK(system_start(&f.node, &err), &err);
     CHECK_STR(f.commands[f.command_count - 1], words);
     teardown(&f);
 }
@@ -75,7 +77,7 @@ test_a_preloaded_library_is_put_and_named(void)
     CHECK_OK(file_write_atomic(library, "SO", 2, 0644, &err), &err);
     install(&f, NULL, params);
     CHECK_STR(file_at(&f, "/data/opt/preload.so"), "SO");
-    CHECK_OK(system_replica_ops.start(&f.node, &err), &err);
+    CHECK_OK(system_start(&f.node, &err), &err);
     CHECK(strncmp(f.commands[f.command_count - 1], words, strlen(words)) == 0);
     teardown(&f);
 }
@@ -92,10 +94,12 @@ test_unknown_parameters_are_refused(void)
     setup(&f);
     for (size_t i = 0; i < ARRAY_LEN(bad); i++) {
         json_t *json = json_loads(bad[i], 0, NULL);
-        struct system_options o = {.binary = "none", .params = json};
+        struct system_options o = {.binary = "none"};
         struct error err = {0};
 
-        CHECK_INT(system_replica_ops.install(&f.node, &o, &err), -1);
+        use_system(&f, "replica", json);
+
+        CHECK_INT(system_install(&f.node, &o, &err), -1);
         CHECK_INT(err.kind, ERROR_CONFIG);
         json_decref(json);
     }
@@ -112,27 +116,27 @@ test_the_capability_decides(void)
     CLEANUP_FREE char *text = NULL;
     struct fixture f;
     json_t *got;
-    struct system_options o = {
-        .binary = "none", .params = params, .capability = "pool"};
+    struct system_options o = {.binary = "none", .capability = "pool"};
     struct error err = {0};
 
+    setup(&f);
+    use_system(&f, "replica", params);
     CHECK_STR(replica_engine(NULL), "lease");
     CHECK_STR(replica_engine("allocator"), "lease");
     CHECK_STR(replica_engine("block"), "block");
-    CHECK(system_offers(&system_replica_ops, "quota"));
-    CHECK(!system_offers(&system_replica_ops, "kv"));
-    got = system_replica_ops.limits(params, "quota");
+    CHECK(system_serves(&system_replica, "quota"));
+    CHECK(!system_serves(&system_replica, "kv"));
+    got = system_limits(f.system, "quota");
     CHECK_INT(json_integer_value(json_object_get(got, "ttl_slots")), 0);
     CHECK_INT(json_integer_value(json_object_get(got, "retry_slots")), 40);
     json_decref(got);
-    got = system_replica_ops.limits(params, "pool");
+    got = system_limits(f.system, "pool");
     CHECK_INT(json_integer_value(json_object_get(got, "retry_slots")), 39);
     json_decref(got);
-    setup(&f);
     text = xasprintf("%s/daemon", f.dir);
     o.binary = text;
     CHECK_OK(file_write_atomic(text, "ELF", 3, 0755, &err), &err);
-    CHECK_OK(system_replica_ops.install(&f.node, &o, &err), &err);
+    CHECK_OK(system_install(&f.node, &o, &err), &err);
     CHECK(strstr(file_at(&f, "/data/opt/ordeal-replica.arguments"),
                  "--engine\npool\n") != NULL);
     json_decref(params);
@@ -147,11 +151,14 @@ test_limits_follow_the_arguments(void)
                                 "\"--retry-window\", \"few\"]}",
                                 0, NULL);
     json_t *want = json_pack("{s:i, s:i}", "ttl_slots", 9, "resources", 7);
-    json_t *got = system_replica_ops.limits(params, "allocator");
+    struct error err = {0};
+    CLEANUP(system_free_p)
+    struct system *system = system_new("replica", params, &err);
+    json_t *got = system_limits(system, "allocator");
 
     CHECK(json_equal(got, want));
     json_decref(got);
-    got = system_replica_ops.limits(NULL, NULL);
+    got = system_limits(&system_replica, NULL);
     CHECK_INT(json_object_size(got), 0);
     json_decref(got);
     json_decref(want);
@@ -169,7 +176,7 @@ test_process_is_what_svc_says(void)
     f.svc_says = "{\"name\":\"replica\",\"state\":\"stopped\",\"pid\":212,"
                  "\"start_ticks\":3456,\"boot_id\":\"b-1\","
                  "\"exit_status\":null,\"exit_signal\":null,\"starts\":2}\n";
-    CHECK_OK(system_replica_ops.process->look(&f.node, &id, &err), &err);
+    CHECK_OK(system_replica.process->look(&f.node, &id, &err), &err);
     CHECK_INT(id.pid, 212);
     CHECK_INT(id.start_ticks, 3456);
     CHECK_STR(id.boot_id, "b-1");
@@ -177,13 +184,13 @@ test_process_is_what_svc_says(void)
     f.svc_says = "{\"name\":\"replica\",\"state\":\"exited\",\"pid\":212,"
                  "\"start_ticks\":3456,\"boot_id\":\"b-1\","
                  "\"exit_status\":74,\"exit_signal\":null,\"starts\":2}\n";
-    CHECK_OK(system_replica_ops.process->look(&f.node, &id, &err), &err);
+    CHECK_OK(system_replica.process->look(&f.node, &id, &err), &err);
     CHECK_INT(id.pid, 0);
     f.svc_says = "no such thing";
-    CHECK_INT(system_replica_ops.process->look(&f.node, &id, &err), -1);
+    CHECK_INT(system_replica.process->look(&f.node, &id, &err), -1);
     f.svc_says = "{\"state\":\"running\",\"pid\":-1,\"start_ticks\":1,"
                  "\"boot_id\":\"b\"}";
-    CHECK_INT(system_replica_ops.process->look(&f.node, &id, &err), -1);
+    CHECK_INT(system_replica.process->look(&f.node, &id, &err), -1);
     teardown(&f);
 }
 
@@ -194,13 +201,13 @@ test_stop_and_signal(void)
     struct fixture f;
 
     setup(&f);
-    CHECK_OK(system_replica_ops.process->signal(&f.node, 9, &err), &err);
+    CHECK_OK(system_replica.process->signal(&f.node, 9, &err), &err);
     CHECK_STR(f.commands[0], "svc signal replica 9");
-    CHECK_OK(system_replica_ops.stop(&f.node, 2500 * NS_PER_MS, &err), &err);
+    CHECK_OK(system_stop(&f.node, 2500 * NS_PER_MS, &err), &err);
     CHECK_STR(f.commands[1], "svc stop replica --timeout 3");
     f.svc_exit = 1;
     f.svc_says = "still running\n";
-    CHECK_INT(system_replica_ops.stop(&f.node, NS_PER_S, &err), -1);
+    CHECK_INT(system_stop(&f.node, NS_PER_S, &err), -1);
     CHECK(strstr(err.text, "still running") != NULL);
     teardown(&f);
 }
@@ -222,13 +229,13 @@ test_status_and_collect_over_http(void)
             "{\"node\":\"n2\",\"role\":\"primary\",\"view\":4,\"commit\":58,"
             "\"recovery\":\"log\"}");
     CHECK_OK(
-        system_replica_ops.status->ask(&f.cluster, 1, NS_PER_S, &status, &err),
+        system_ask(&system_replica, &f.cluster, 1, NS_PER_S, &status, &err),
         &err);
     CHECK_INT(status.role, ROLE_PRIMARY);
     CHECK_INT(status.term, 4);
     CHECK_INT(status.commit_index, 58);
     CHECK_STR(status.recovery, "log");
-    CHECK_OK(system_replica_ops.collect(&f.node, f.dir, &err), &err);
+    CHECK_OK(system_collect(&f.node, f.dir, &err), &err);
     snprintf(path, sizeof(path), "%s/metrics.txt", f.dir);
     metrics = file_read(path, 65536, NULL, &err);
     CHECK(metrics != NULL && strstr(metrics, "primary") != NULL);
@@ -236,7 +243,7 @@ test_status_and_collect_over_http(void)
     CHECK(path_exists(path));
     toy_set(&toy, TOY_RESET, 200, "");
     CHECK_OK(
-        system_replica_ops.status->ask(&f.cluster, 1, NS_PER_S, &status, &err),
+        system_ask(&system_replica, &f.cluster, 1, NS_PER_S, &status, &err),
         &err);
     CHECK_INT(status.role, ROLE_UNKNOWN);
     toy_stop(&toy);
@@ -248,14 +255,14 @@ static void
 check_watch(struct fixture *f, struct toy *toy, struct system_watch *state,
             const char *answer, const char *expected)
 {
-    const char *const *events = system_replica_ops.status->events;
+    const char *const *events = system_replica.status->events;
     struct error err = {0};
     char text[256] = "";
     uint32_t seen = 0;
 
     toy_set(toy, TOY_ANSWER, 200, answer);
-    CHECK_OK(system_replica_ops.status->watch(&f->cluster, 1, NS_PER_S, state,
-                                              &seen, &err),
+    CHECK_OK(system_replica.status->watch(&f->cluster, 1, NS_PER_S, state,
+                                          &seen, &err),
              &err);
     for (unsigned i = 0; events[i] != NULL; i++) {
         if (!(seen >> i & 1))
