@@ -10,7 +10,7 @@ include tests/corpora/local.mk
 include tests/released/local.mk
 include tests/schemas/local.mk
 include tests/kubevirt/local.mk
-EXTRA_DIST += %D%/lib/tap.h
+EXTRA_DIST += %D%/lib/tap.h %D%/lib/host.h %D%/lib/host.py %D%/lib/probe
 EXTRA_DIST += %D%/tidy.sh %D%/timed
 EXTRA_DIST += %D%/histories/answers.txt \
 	%D%/histories/late-retry.jsonl \

@@ -2,4 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # Every history with a known verdict: judged right, the core alone invalid
 # again, the certificate accepted by ordeal-verify.
-exec "${ORDEAL_SRCDIR:?}/tests/corpora/check-corpora" --tap --evidence
+# shellcheck source=tests/lib/tap.sh
+. "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
+need corpora
+"$ORDEAL_SRCDIR/tests/corpora/check-corpora" --tap --evidence \
+    "${ORDEAL_SHARED:-$ORDEAL_SRCDIR/../shared}/corpora"

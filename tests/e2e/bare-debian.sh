@@ -11,10 +11,7 @@
 # shellcheck source=tests/lib/tap.sh
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 
-[ "$(id -u)" = 0 ] || skip_all 'debootstrap needs root'
-for tool in debootstrap git unshare; do
-    command -v $tool >/dev/null || skip_all "no $tool"
-done
+need root debootstrap git unshare
 
 # enter TREE USER COMMAND...: as if that tree had been booted.  Not by chroot,
 # in which Linux makes no user namespaces.  Mounts end with the command.

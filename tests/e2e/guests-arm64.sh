@@ -10,13 +10,9 @@
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 
 export ORDEAL_GUEST_ARCH=arm64
-need_tool() {
-    command -v "$1" >/dev/null || skip_all "no $1 (apt-get install $2)"
-}
-need_tool qemu-system-aarch64 qemu-system-arm
+need qemu-system-aarch64
 if [ "$(uname -m)" != aarch64 ]; then
-    need_tool aarch64-linux-gnu-gcc 'gcc-aarch64-linux-gnu libc6-dev-arm64-cross'
-    need_tool qemu-aarch64 qemu-user
+    need aarch64-linux-gnu-gcc qemu-aarch64
     check 'the guest programs are built' \
         env MAKEFLAGS= make -s -C "$ORDEAL_BUILDDIR" guests-arm64
 fi

@@ -9,8 +9,7 @@
 
 # shellcheck source=tests/lib/guest.sh
 . "$ORDEAL_SRCDIR/tests/lib/guest.sh"
-image=$("$ordeal" image path 2>/dev/null) ||
-    skip_all 'no guest image (ordeal image build)'
+need_image
 
 # status_has NAME KEY VALUE: within five seconds, in 'svc status'.
 status_has() {

@@ -10,8 +10,7 @@
 # shellcheck source=tests/lib/guest.sh
 . "$ORDEAL_SRCDIR/tests/lib/guest.sh"
 
-"$ordeal" image path >/dev/null 2>&1 ||
-    skip_all 'no guest image (ordeal image build)'
+need_image
 check_status 'the image with etcd-server is built' 0 \
     "$ordeal" image build --packages etcd-server
 image=$(cat "$work/out")

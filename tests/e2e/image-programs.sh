@@ -70,7 +70,7 @@ guest_cut
 # What the user gets is a cache with the packages, and nothing else.
 user=64321
 as_user() {
-    setpriv --reuid=$user --regid=$user --clear-groups --no-new-privs env -i \
+    setpriv --reuid="$user" --regid="$user" --clear-groups --no-new-privs env -i \
         PATH=/usr/bin:/bin ORDEAL_CACHE_DIR="$work/cache" "$@"
 }
 cache_fill() {
@@ -81,7 +81,7 @@ cache_fill() {
         cp "$1/../../debs/$sha.deb" "$work/cache/debs/" || return 1
     done && chmod 711 "$work" && chown -R "$user" "$work/cache"
 }
-if [ "$(id -u)" = 0 ] && as_user test -x "$ordeal"; then
+if have 'a user without privileges builds an image' root public-build; then
     check_status 'the image with etcd-server is built' 0 \
         "$ordeal" image build --packages etcd-server
     image=$(cat "$work/out")

@@ -9,7 +9,7 @@
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 
 debs=${ORDEAL_CACHE_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/ordeal}/debs
-[ -d "$debs" ] || skip_all 'no packages in the cache (ordeal image build)'
+need guest-image
 
 # recipe CACHE VERB
 recipe() {

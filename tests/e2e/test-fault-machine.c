@@ -26,6 +26,7 @@
 #include "harness/provider/supervise.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/target.h"
+#include "tests/lib/host.h"
 #include "tests/lib/tap.h"
 #include "vm-images/image.h"
 
@@ -291,11 +292,11 @@ main(int argc, char **argv)
                      ? KUBEVIRT
                      : LIBVIRT;
     f.replica = paths_program("ordeal-replica");
-    if (given != NULL) {
+    if (given != NULL)
         f.image_dir = xstrdup(given);
-    } else if (image_path(&f.image_dir, &err) < 0) {
-        printf("1..0 # SKIP no guest image: %s\n", err.text);
-        return 0;
-    }
+    else if (!host_has("vm", "all"))
+        return tap_done();
+    else if (image_path(&f.image_dir, &err) < 0)
+        bail_out(err.text);
     return supervise_main(tests_main, NULL);
 }

@@ -19,6 +19,7 @@
 #include "harness/provider/supervise.h"
 #include "nemesis/fault/fault.h"
 #include "systems/system.h"
+#include "tests/lib/host.h"
 #include "tests/lib/tap.h"
 #include "vm-images/image.h"
 
@@ -380,12 +381,12 @@ main(int argc, char **argv)
     struct error err = {0};
 
     signal(SIGPIPE, SIG_IGN);
-    if (given != NULL) {
+    if (given != NULL)
         image_dir = xstrdup(given);
-    } else if (image_path(&image_dir, &err) < 0) {
-        printf("1..0 # SKIP no guest image: %s\n", err.text);
-        return 0;
-    }
+    else if (!host_has("vm", "all"))
+        return tap_done();
+    else if (image_path(&image_dir, &err) < 0)
+        bail_out(err.text);
     if (argc > 1)
         wanted = argv + 1;
     return supervise_main(tests_main, NULL);

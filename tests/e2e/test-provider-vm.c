@@ -24,6 +24,7 @@
 #include "harness/provider/cluster.h"
 #include "harness/provider/runtime-dir.h"
 #include "harness/provider/supervise.h"
+#include "tests/lib/host.h"
 #include "tests/lib/tap.h"
 #include "vm-images/image.h"
 
@@ -222,11 +223,8 @@ check_clients(void)
     struct link_set links = {{0}};
     unsigned rule;
 
-    if (f.provider.cluster.client_host_count == 0) {
-        printf("# no hosts of clients: %s\n",
-               f.provider.cluster.no_client_hosts);
+    if (!host_has("namespaces", "hosts of clients"))
         return;
-    }
     CHECK_INT(f.provider.cluster.client_host_count, 2);
     CHECK_INT(client_dials(0, 2), DIAL_REFUSED);
     CHECK(shell(2, serve) != NULL);
@@ -563,12 +561,12 @@ main(int argc, char **argv)
 
     signal(SIGPIPE, SIG_IGN);
     program = "/proc/self/exe";
-    if (given != NULL) {
+    if (given != NULL)
         image_dir = xstrdup(given);
-    } else if (image_path(&image_dir, &err) < 0) {
-        printf("1..0 # SKIP no guest image: %s\n", err.text);
-        return 0;
-    }
+    else if (!host_has("vm", "all"))
+        return tap_done();
+    else if (image_path(&image_dir, &err) < 0)
+        bail_out(err.text);
     if (argc > 1 && strcmp(argv[1], "--one") == 0)
         return supervise_main(one_main, NULL);
     if (argc > 1)

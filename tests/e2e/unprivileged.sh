@@ -4,7 +4,7 @@
 # shellcheck source=tests/lib/tap.sh
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 need_vm
-[ "$(id -u)" = 0 ] || skip_all 'the other tests run as an ordinary user already'
+need root public-build
 
 user=64321
 chmod 711 "$work"
@@ -14,11 +14,10 @@ mkdir -p "$work/u/run" "$work/cache"
 chown -R $user:$user "$work/u" "$work/cache"
 chmod 700 "$work/u/run"
 as_user() {
-    setpriv --reuid=$user --regid=$user --clear-groups --no-new-privs env -i \
+    setpriv --reuid="$user" --regid="$user" --clear-groups --no-new-privs env -i \
         PATH=/usr/bin:/bin ORDEAL_CACHE_DIR="$work/cache" \
         ORDEAL_PROVIDER="${ORDEAL_PROVIDER-}" TMPDIR="$work/u/run" ORDEAL_OUTPUT="$work/u/runs" "$@"
 }
-as_user test -x "$ordeal" || skip_all 'the build directory is private to root'
 
 check_status 'the run passes' 0 as_user "$ordeal" run \
     reservation_contention-partition-heal --window 12s

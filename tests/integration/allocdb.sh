@@ -7,11 +7,8 @@ set -u
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 work=${work:?}
 
-[ -n "${ORDEAL_ALLOCDB:-}" ] ||
-    skip_all 'ORDEAL_ALLOCDB names no allocdb-local-cluster'
-"${ordeal:?}" up --provider local >"$work/up" 2>&1 ||
-    skip_all "no local nodes here: $(tail -n 1 "$work/up")"
-"$ordeal" down >/dev/null
+need env:ORDEAL_ALLOCDB
+need_local_nodes
 
 printf 'name: allocdb\nbinary: "%s"\n' "$ORDEAL_ALLOCDB" >"$work/allocdb.yaml"
 for nemesis in control crash-restart; do

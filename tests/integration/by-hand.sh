@@ -5,10 +5,10 @@ set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 work=${work:?}
-export ORDEAL_PROVIDER=local
 bundle=$ORDEAL_OUTPUT/latest
 
-"${ordeal:?}" up --name a >"$work/up" 2>&1 || skip_all "no local nodes here: $(tail -n 1 "$work/up")"
+need_local_nodes
+check 'a cluster comes up' "$ordeal" up --name a
 
 # ---- names ----
 

@@ -5,18 +5,16 @@ set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 work=${work:?}
-export ORDEAL_PROVIDER=local
 bundle=$ORDEAL_OUTPUT/latest
 
-"${ordeal:?}" up >"$work/up" 2>&1 || skip_all "no local nodes here: $(tail -n 1 "$work/up")"
-"$ordeal" down >/dev/null
+need_local_nodes
+need fuse
 short() {
     "$ordeal" run reservation_contention-control --window 4s --quiet "$@"
 }
-"$ordeal" doctor --provider local >"$work/doctor"
-grep -q 'loses what was not flushed' "$work/doctor" ||
-    skip_all 'no power cuts of local nodes here'
 
+"$ordeal" doctor --provider local >"$work/doctor"
+check 'the doctor offers power cuts' grep 'loses what was not flushed' "$work/doctor"
 check 'a run without logs of its disks' short
 check_status 'has none to start from' 64 "$ordeal" crash-states "$bundle"
 check 'why' grep -e '--record-disks' "$work/err"

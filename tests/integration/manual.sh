@@ -7,9 +7,7 @@ set -u
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 work=${work:?}
 
-"${ordeal:?}" up --provider local >"$work/up" 2>&1 ||
-    skip_all "no local nodes here: $(tail -n 1 "$work/up")"
-"$ordeal" down >/dev/null
+need_local_nodes
 
 # A file for each command of a page; a here-document belongs to its command.
 split_commands() {
@@ -35,7 +33,7 @@ follow() {
     done
 }
 
-unset ORDEAL_OUTPUT # the pages have their own words for where bundles are
+unset ORDEAL_OUTPUT ORDEAL_PROVIDER # the pages must work without them
 PATH=$ORDEAL_BUILDDIR:$PATH
 follow TUTORIAL
 follow OWN-SYSTEM

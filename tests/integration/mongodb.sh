@@ -16,15 +16,12 @@ fetch() {
         mv "$mongo.new" "$mongo"
 }
 
-/usr/bin/python3 -c 'import pymongo' 2>/dev/null ||
-    skip_all 'no pymongo (apt-get install python3-pymongo)'
-"${ordeal:?}" up --provider local >"$work/up" 2>&1 ||
-    skip_all "no local nodes here: $(tail -n 1 "$work/up")"
-"$ordeal" down >/dev/null
-[ -x "$mongo/bin/mongod" ] || command -v micromamba >/dev/null ||
-    skip_all 'no micromamba, which fetches MongoDB'
-[ -x "$mongo/bin/mongod" ] || fetch >"$work/fetch" 2>&1 ||
-    skip_all "micromamba: $(tail -n 1 "$work/fetch")"
+need package:python3-pymongo
+need_local_nodes
+if [ ! -x "$mongo/bin/mongod" ]; then
+    need micromamba
+    fetch >"$work/fetch" 2>&1 || bail_out "micromamba: $(tail -n 1 "$work/fetch")"
+fi
 
 printf 'name: mongodb\nbinary: "%s"\n' "$mongo" >"$work/safe.yaml"
 printf 'name: mongodb-w1\nbinary: "%s"\n' "$mongo" >"$work/w1.yaml"

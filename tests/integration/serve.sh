@@ -4,7 +4,7 @@
 # curl on loopback: pages, files, the archive, and that nothing else gets out.
 # shellcheck source=tests/lib/tap.sh
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
-command -v curl >/dev/null || skip_all 'no curl'
+need curl
 export ORDEAL_CACHE_DIR="$work/cache" no_proxy='*'
 
 runs=$work/runs

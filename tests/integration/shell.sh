@@ -6,12 +6,11 @@ set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 work=${work:?}
-export ORDEAL_PROVIDER=local HOME="$work"
+export HOME="$work"
 unset XDG_STATE_HOME ORDEAL_CLUSTER
 bundle=$ORDEAL_OUTPUT/latest
 
-"${ordeal:?}" up >"$work/up" 2>&1 || skip_all "no local nodes here: $(tail -n 1 "$work/up")"
-"$ordeal" down >/dev/null
+need_local_nodes
 
 # ---- scripts ----
 
@@ -86,7 +85,7 @@ completes_in_zsh() {
         . "$ORDEAL_SRCDIR/harness/cli/completion.zsh"' - "$1")
     [ "$(echo "$found" | xargs)" = "$2" ] || { echo "$found" && false; }
 }
-if command -v zsh >/dev/null; then
+if have 'completion in zsh' zsh; then
     check 'what zsh asks' completes_in_zsh 'ordeal fault inj' inject
     check 'parameters in zsh' completes_in_zsh \
         'ordeal fault inject partition ' 'shape= direction= peers='
@@ -95,11 +94,7 @@ fi
 
 # ---- a terminal ----
 
-if ! command -v tmux >/dev/null; then
-    echo '# SKIP the terminal: no tmux'
-    done_testing
-    exit
-fi
+need tmux
 terminal="tmux -S $work/tmux -f /dev/null"
 trap '$terminal kill-server 2>/dev/null; tap_end' EXIT
 

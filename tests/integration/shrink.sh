@@ -8,9 +8,7 @@ set -u
 work=${work:?}
 scenario=$ORDEAL_SRCDIR/tests/integration/shrink.yaml
 
-"${ordeal:?}" up --provider local >"$work/up" 2>&1 ||
-    skip_all "no local nodes here: $(tail -n 1 "$work/up")"
-"$ordeal" down >/dev/null
+need_local_nodes
 
 check_status 'a run fails' 1 "$ordeal" run "$scenario" --provider local --bug double-allocation
 bundle=$(readlink -f "$ORDEAL_OUTPUT/latest")

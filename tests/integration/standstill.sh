@@ -5,12 +5,10 @@ set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 work=${work:?}
-export ORDEAL_PROVIDER=local
 bundle=$ORDEAL_OUTPUT/latest
 bad='run reservation_contention-control --window 10m --bug double-allocation --stop-on-violation'
 
-"${ordeal:?}" up >"$work/up" 2>&1 || skip_all "no local nodes here: $(tail -n 1 "$work/up")"
-"$ordeal" down >/dev/null
+need_local_nodes
 
 # shellcheck disable=SC2086
 check_status 'a run ends at its violation' 1 "$ordeal" $bad
@@ -39,7 +37,7 @@ check 'they go on' "$ordeal" finish
 wait
 check 'to the verdict' grep '^violation' "$work/kept"
 
-if command -v tmux >/dev/null; then
+if have 'a shell on a terminal' tmux; then
     terminal="tmux -S $work/tmux -f /dev/null"
     trap '$terminal kill-server 2>/dev/null; tap_end' EXIT
     # sees PATTERN: it comes to the screen within 60 s.

@@ -7,6 +7,14 @@ set -u
 work=${work:?}
 need_local_nodes
 
+# needs_of FILE: a system's packages, its client's, and a server that Debian lacks.
+needs_of() {
+    sed -n -e 's/^packages: \[\([^]]*\)\].*/\1/p' \
+        -e "s/^client: .* with Debian's \(python3-[a-z0-9-]*\).*/\1/p" "$1" |
+        tr -d , | sed 's/[^ ][^ ]*/package:&/g'
+    sed -n 's/.*there is no \([a-z]*\), and Debian has none.*/\1/p' "$1"
+}
+
 for file in "$ORDEAL_SRCDIR"/systems/*/system.yaml; do
     dir=${file%/*}
     if grep -q '^client: .* \.\./' "$file"; then # another one's programs
@@ -15,13 +23,9 @@ for file in "$ORDEAL_SRCDIR"/systems/*/system.yaml; do
             --system "${dir##*/}"
         continue
     fi
-    "$ordeal" system test "${dir##*/}" --nodes 1 >"$work/said" 2>&1
-    status=$?
-    if grep 'need the Debian package\|Debian has none' "$work/said" >"$work/why"; then
-        note "${dir##*/} is not tried: $(cat "$work/why")"
-        continue
-    fi
-    check "${dir##*/} lacks nothing" sh -c 'cat "$1"; exit "$2"' sh "$work/said" $status
+    # shellcheck disable=SC2046 # a need is one word
+    have "${dir##*/} lacks nothing" $(needs_of "$file") || continue
+    check "${dir##*/} lacks nothing" "$ordeal" system test "${dir##*/}" --nodes 1
 done
 
 # ---- what is missing is said ----

@@ -15,6 +15,7 @@
 #include "harness/provider/forwards.h"
 #include "harness/provider/guest-files.h"
 #include "systems/http.h"
+#include "tests/lib/host.h"
 #include "tests/lib/tap.h"
 #include "tests/lib/toy-server.h"
 
@@ -266,12 +267,8 @@ main(void)
     RUN(test_without_hosts_clients_dial_as_the_driver);
     snprintf(program, sizeof(program), "%s/" NAMESPACE_PROGRAM,
              dir == NULL ? "." : dir);
-    if (setup() < 0) {
-        SKIP(test_clients_have_links_of_their_own, f.err.text);
-        teardown();
+    if (!host_has("namespaces", "hosts of clients"))
         return tap_done();
-    }
-    teardown();
     RUN(test_clients_have_links_of_their_own);
     RUN(test_a_closed_port_refuses);
     RUN(test_a_cut_link_is_silent_and_delivers_nothing_later);

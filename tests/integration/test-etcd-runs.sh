@@ -7,10 +7,8 @@ set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 work=${work:?}
-command -v etcd >/dev/null || skip_all "no etcd here (Debian's etcd-server)"
-"${ordeal:?}" up --provider local >"$work/up" 2>&1 ||
-    skip_all "no local nodes here: $(tail -n 1 "$work/up")"
-"$ordeal" down >/dev/null
+need etcd
+need_local_nodes
 
 # Any other file is another version to the harness.
 cat >"$work/two.yaml" <<END
@@ -25,7 +23,8 @@ check_status 'an upgrade without another program is refused' 64 \
     --provider local --lanes 6 --quiet --format json \
     >"$work/gate.json" 2>"$work/gate.err"
 json "$work/gate.json" '"\n".join("%s %s %s" % (r["scenario"],
-    r["attempts"][-1]["status"], r["attempts"][-1]["reasons"]) for r in j["rows"])' \
+    a["status"], a["reasons"]) for r in j["rows"]
+    for a in r["attempts"][-1:] or [{"status": r["state"], "reasons": r["blocked"]}])' \
     >"$work/rows"
 
 passed() {
@@ -36,6 +35,7 @@ passed() {
 
 check 'the whole suite ran' [ "$(wc -l <"$work/rows")" = 8 ]
 while read -r scenario status why; do
+    case $scenario in *power-cut) have "$scenario" fuse || continue ;; esac
     check "$scenario is as it should be" passed "$status" "$why"
 done <"$work/rows"
 wait $!

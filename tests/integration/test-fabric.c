@@ -27,6 +27,7 @@
 #include "harness/base/clock.h"
 #include "harness/fabric/namespace-port.h"
 #include "harness/fabric/switch.h"
+#include "tests/lib/host.h"
 #include "tests/lib/tap.h"
 
 #define NODE 0u
@@ -624,19 +625,12 @@ int
 main(void)
 {
     const char *dir = getenv("ORDEAL_BUILDDIR");
-    struct namespace_port_config config = ns_config(NODE);
-    struct namespace_port *p;
-    struct error err;
 
     snprintf(program, sizeof(program), "%s/" NAMESPACE_PROGRAM,
              dir == NULL ? "." : dir);
     RUN(test_where_namespaces_are_forbidden_it_says_so);
-    p = namespace_port_new(&config, &err);
-    if (p == NULL) {
-        SKIP(test_fabric, err.text);
+    if (!host_has("namespaces", "the fabric"))
         return tap_done();
-    }
-    namespace_port_free(p);
     RUN(test_connects_say_the_truth);
     RUN(test_each_client_address_is_its_own);
     RUN(test_bulk_arrives_as_it_was);

@@ -13,6 +13,7 @@
 #include "nemesis/fault/registry.h"
 #include "tests/lib/fake-remote.h"
 #include "tests/lib/fault-pairs.h"
+#include "tests/lib/host.h"
 #include "tests/lib/platter-fixture.h"
 
 /* Where the pretended file lies, and how long it is, in blocks of 1 KiB; not at
@@ -561,13 +562,8 @@ test_the_harm_of_another_is_no_proof(void)
 int
 main(void)
 {
-    struct error err = {0};
-    CLEANUP_FREE char *plugin = platter_plugin_path(&err);
-
-    if (plugin == NULL || access("/usr/bin/nbdkit", X_OK) < 0) {
-        printf("1..0 # SKIP no nbdkit, or no plugin: %s\n", err.text);
-        return 0;
-    }
+    if (!host_has("nbdkit", "all"))
+        return tap_done();
     RUN(test_matrix_of_the_disks_faults);
     RUN(test_undo_reaches_the_disk_by_its_directory);
     RUN(test_a_disk_server_that_is_only_slow_is_not_gone);

@@ -19,6 +19,7 @@
 #include "nemesis/fault/target.h"
 #include "tests/lib/fault-fixture.h"
 #include "tests/lib/fault-pairs.h"
+#include "tests/lib/host.h"
 
 #define NODES 3
 #define CLIENTS 2
@@ -538,10 +539,11 @@ main(void)
     RUN(test_bad_params_are_refused);
     snprintf(program, sizeof(program), "%s/" NAMESPACE_PROGRAM,
              dir == NULL ? "." : dir);
-    if (nodes_make(program, &err) < 0) {
-        SKIP(test_matrix_of_the_fabrics_faults, err.text);
-        nodes_end();
+    if (!host_has("namespaces", "faults on the fabric"))
         return tap_done();
+    if (nodes_make(program, &err) < 0) {
+        nodes_end();
+        bail_out(err.text);
     }
     RUN(test_the_first_ping_is_answered);
     RUN(test_matrix_of_the_fabrics_faults);

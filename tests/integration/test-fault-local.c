@@ -21,6 +21,7 @@
 #include "harness/deployment/deploy.h"
 #include "harness/deployment/site.h"
 #include "nemesis/nemesis.h"
+#include "tests/lib/host.h"
 #include "tests/lib/tap.h"
 
 #define NODES 3
@@ -438,10 +439,11 @@ main(int argc, char **argv)
     signal(SIGPIPE, SIG_IGN);
     wanted = argc > 1 ? argv + 1 : NULL;
     RUN(test_every_fault_has_a_row_on_machines);
-    if (setup() < 0) {
-        SKIP(test_rows_of_local_nodes, f.err.text);
-        site_close(&f.site);
+    if (!host_has("local-nodes fuse", "faults on local nodes"))
         return tap_done();
+    if (setup() < 0) {
+        site_close(&f.site);
+        bail_out(f.err.text);
     }
     RUN(check_serves);
     RUN(test_every_fault_that_works_here_has_a_row);

@@ -19,6 +19,7 @@
 #include "harness/provider/machine.h"
 #include "harness/provider/runtime-dir.h"
 #include "harness/remote/local.h"
+#include "tests/lib/host.h"
 #include "tests/lib/tap.h"
 
 #define NODES 2u
@@ -263,11 +264,7 @@ test_a_power_cut_loses_what_was_not_flushed(void)
     struct cut_result result;
 
     setup();
-    if (!machine_can(&f.provider, MACHINE_CUT)) {
-        printf("# not here: the test of what is missing says why\n");
-        teardown();
-        return;
-    }
+    CHECK(machine_can(&f.provider, MACHINE_CUT));
     check_cut(CUT_DROP, "0:==> flushed <==\nsafe\n\n==> not <==\n\n"
                         "==> both <==\nsafe\n\n==> replaced <==\nold\n");
     check_cut(CUT_KEEP, "0:==> flushed <==\nsafe\n\n==> not <==\ngone\n\n"
@@ -296,14 +293,12 @@ test_a_synchronous_disk_loses_nothing(void)
     struct cut_result result;
 
     setup();
-    if (machine_can(&f.provider, MACHINE_CUT)) {
-        CHECK_STR(shell(0, "mount -i -o remount,sync /data; sleep 2; "
-                           "echo safe >/data/a; mv /data/a /data/b"),
-                  "0:");
-        CHECK_OK(machine_cut(&f.provider, 0, &spec, &result, &f.err), &f.err);
-        CHECK_OK(provider_power_on(&f.provider, 0, &f.err), &f.err);
-        CHECK_STR(shell(0, "cat /data/b; ls /data/a 2>/dev/null"), "2:safe\n");
-    }
+    CHECK_STR(shell(0, "mount -i -o remount,sync /data; sleep 2; "
+                       "echo safe >/data/a; mv /data/a /data/b"),
+              "0:");
+    CHECK_OK(machine_cut(&f.provider, 0, &spec, &result, &f.err), &f.err);
+    CHECK_OK(provider_power_on(&f.provider, 0, &f.err), &f.err);
+    CHECK_STR(shell(0, "cat /data/b; ls /data/a 2>/dev/null"), "2:safe\n");
     teardown();
 }
 
@@ -338,13 +333,11 @@ test_the_end_of_a_data_process_is_told(void)
     d = f.provider.cluster.dialer;
     listen_on(0);
     CHECK_INT(try_dial(d, LISTEN_PORT, CLIENT, NULL), DIAL_CONNECTED);
-    if (machine_can(&f.provider, MACHINE_CUT)) {
-        kill_data_processes();
-        clock_sleep_ns(clock_monotonic(), SHORT_NS);
-        CHECK(dial(d, 0, LISTEN_PORT, CLIENT, SHORT_NS, &answer, &f.err) < 0);
-        CHECK(dial_check(d, &f.err) < 0);
-        CHECK(strstr(f.err.text, "serves its data has ended") != NULL);
-    }
+    kill_data_processes();
+    clock_sleep_ns(clock_monotonic(), SHORT_NS);
+    CHECK(dial(d, 0, LISTEN_PORT, CLIENT, SHORT_NS, &answer, &f.err) < 0);
+    CHECK(dial_check(d, &f.err) < 0);
+    CHECK(strstr(f.err.text, "serves its data has ended") != NULL);
     teardown();
 }
 
@@ -440,18 +433,15 @@ int
 main(void)
 {
     signal(SIGPIPE, SIG_IGN);
-    if (create() < 0) {
-        SKIP(test_local_node, f.err.text);
+    if (!host_has("local-nodes", "all"))
         return tap_done();
-    }
-    provider_close(&f.provider);
     RUN(test_a_node_is_as_a_guest_is);
     RUN(test_files_go_into_the_node);
     RUN(test_dials_tell_the_truth);
     RUN(test_power_off_is_silent_and_keeps_the_data);
-    RUN(test_a_power_cut_loses_what_was_not_flushed);
-    RUN(test_a_synchronous_disk_loses_nothing);
-    RUN(test_the_end_of_a_data_process_is_told);
+    RUN_IF("fuse", test_a_power_cut_loses_what_was_not_flushed);
+    RUN_IF("fuse", test_a_synchronous_disk_loses_nothing);
+    RUN_IF("fuse", test_the_end_of_a_data_process_is_told);
     RUN(test_another_process_attaches);
     RUN(test_a_killed_driver_leaves_nothing);
     RUN(test_what_is_missing_is_named);

@@ -10,9 +10,7 @@ set -u
 work=${work:?}
 suite=$ORDEAL_SRCDIR/tests/integration/local-runs.yaml
 
-"${ordeal:?}" up --provider local >"$work/up" 2>&1 ||
-    skip_all "no local nodes here: $(tail -n 1 "$work/up")"
-"$ordeal" down >/dev/null
+need_local_nodes
 
 # ---- one run ----
 
@@ -56,7 +54,8 @@ check 'and everything else works' \
 
 # A line each: scenario, bug or '-', status, why.
 json "$work/gate.json" '"\n".join("%s %s %s %s" % (r["scenario"], r["bug"] or "-",
-    r["attempts"][-1]["status"], r["attempts"][-1]["reasons"]) for r in j["rows"])' \
+    a["status"], a["reasons"]) for r in j["rows"]
+    for a in r["attempts"][-1:] or [{"status": r["state"], "reasons": r["blocked"]}])' \
     >"$work/rows"
 
 passed() {
@@ -76,6 +75,7 @@ caught() {
 
 check 'the whole suite ran' [ "$(wc -l <"$work/rows")" -gt 20 ]
 while read -r scenario bug status why; do
+    case $scenario in *power-cut) have "$scenario" fuse || continue ;; esac
     if [ "$bug" = - ]; then
         check "nothing is found in $scenario" passed "$status" "$why"
     else

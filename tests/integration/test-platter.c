@@ -10,6 +10,7 @@
 
 #include "harness/base/process.h"
 #include "harness/base/rng.h"
+#include "tests/lib/host.h"
 #include "tests/lib/platter-fixture.h"
 
 static struct platter_fixture f;
@@ -644,13 +645,8 @@ test_qemu_flush_is_honest(void)
 int
 main(void)
 {
-    struct error err = {0};
-    CLEANUP_FREE char *plugin = platter_plugin_path(&err);
-
-    if (plugin == NULL || access("/usr/bin/nbdkit", X_OK) < 0) {
-        printf("1..0 # SKIP no nbdkit, or no plugin: %s\n", err.text);
-        return 0;
-    }
+    if (!host_has("nbdkit", "all"))
+        return tap_done();
     RUN(test_what_it_offers);
     RUN(test_confirmed_survives_always);
     RUN(test_a_lying_disk_is_caught);
@@ -667,9 +663,6 @@ main(void)
     RUN(test_one_image_one_platter);
     RUN(test_ends_and_starts_again);
     RUN(test_a_killed_driver_leaves_nothing);
-    if (access("/usr/bin/qemu-io", X_OK) == 0)
-        RUN(test_qemu_flush_is_honest);
-    else
-        SKIP(test_qemu_flush_is_honest, "no qemu-io");
+    RUN_IF("qemu-io", test_qemu_flush_is_honest);
     return tap_done();
 }

@@ -8,6 +8,7 @@
 #include "harness/provider/cluster.h"
 #include "harness/provider/runtime-dir.h"
 #include "kubevirt/capture.h"
+#include "tests/lib/host.h"
 #include "tests/lib/kube-guests.h"
 
 #define NODES 3
@@ -442,12 +443,12 @@ test_rights_are_named(void)
 int
 main(void)
 {
-    const char *why = guests_begin();
+    const char *why;
 
-    if (why != NULL) {
-        printf("1..0 # SKIP %s\n", why);
-        return 0;
-    }
+    if (!host_has("sshd login-shell openssl", "all"))
+        return tap_done();
+    if ((why = guests_begin()) != NULL)
+        bail_out(why);
     RUN(test_a_cluster_in_its_own_namespace);
     RUN(test_power_and_pause);
     RUN(test_machines_that_move);

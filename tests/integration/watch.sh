@@ -5,9 +5,7 @@
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 export ORDEAL_CACHE_DIR="$work/cache"
 
-"$ordeal" up --provider local >"$work/up" 2>&1 ||
-    skip_all "no local nodes here: $(tail -n 1 "$work/up")"
-"$ordeal" down >/dev/null
+need_local_nodes
 mkdir -p "$ORDEAL_OUTPUT"
 check 'where nothing runs it says so and ends' sh -c \
     '"$1" watch | grep -q "^Nothing runs below"' sh "$ordeal"

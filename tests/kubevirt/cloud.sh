@@ -8,11 +8,11 @@ set -u
 # shellcheck source=tests/kubevirt/with-cluster.sh
 . "$ORDEAL_SRCDIR/tests/kubevirt/with-cluster.sh"
 
-[ -n "${ORDEAL_NIGHTLY-}" ] || skip_all 'by night only: ORDEAL_NIGHTLY=1'
+need env:ORDEAL_NIGHTLY
 need_vm
 mkdir "$work/cloud"
 "$ORDEAL_SRCDIR/tests/kubevirt/cloud-image" "$work/cloud" 2>"$work/image.err" ||
-    skip_all "no cloud image: $(tail -n 1 "$work/image.err")"
+    bail_out "cloud-image: $(tail -n 1 "$work/image.err")"
 export CLOUD_IMAGE="$work/cloud"
 
 start_kubevirt

@@ -6,9 +6,8 @@ set -u
 # shellcheck source=tests/lib/tap.sh
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 
-command -v docker-registry >/dev/null || skip_all 'no docker-registry'
-command -v openssl >/dev/null || skip_all 'no openssl'
-image=$("$ordeal" image path 2>/dev/null) || skip_all 'no guest image (ordeal image build)'
+need docker-registry openssl
+need_image
 
 # A copy of it, of which each part is short, and where 'push' may leave its note.
 images=$(dirname "$image")

@@ -8,7 +8,7 @@ set -u
 # shellcheck source=tests/kubevirt/with-cluster.sh
 . "$ORDEAL_SRCDIR/tests/kubevirt/with-cluster.sh"
 
-[ -n "${ORDEAL_NIGHTLY-}" ] || skip_all 'by night only: ORDEAL_NIGHTLY=1'
+need env:ORDEAL_NIGHTLY
 start_kubevirt
 unset ORDEAL_PROVIDER
 "$ORDEAL_SRCDIR/tests/kubevirt/survive" "$work/cluster" "$@"

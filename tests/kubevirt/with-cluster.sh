@@ -5,14 +5,14 @@
 
 # start_cluster [PROGRAM ARG...]: skips the whole test where there can be none.
 start_cluster() {
-    command -v openssl >/dev/null || skip_all 'no openssl'
+    need openssl namespaces
     "$ORDEAL_SRCDIR/tests/kubevirt/cluster" --dir "$work/cluster" -- "$@" \
         >"$work/cluster.ready" 2>"$work/cluster.err" &
     cluster=$!
     until [ -s "$work/cluster.ready" ]; do
         if ! kill -0 "$cluster" 2>/dev/null; then
             wait "$cluster"
-            [ $? = 77 ] && skip_all "$(cat "$work/cluster.err")"
+            [ $? != 77 ] || need micromamba
             cat "$work/cluster.err" >&2
             exit 99
         fi
@@ -25,7 +25,7 @@ start_cluster() {
 # start_kubevirt: the same, with machines.
 start_kubevirt() {
     need_vm
-    command -v xorriso >/dev/null || skip_all 'no xorriso'
+    need xorriso
     start_cluster "$ORDEAL_BUILDDIR/kubevirt-sim" \
         "$ORDEAL_SRCDIR/tests/kubevirt/launcher" "$("$ordeal" image path)"
 }

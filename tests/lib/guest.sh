@@ -14,9 +14,7 @@ arm64 | aarch64)
     console=ttyS0
     ;;
 esac
-for tool in $machine_qemu ssh ssh-keygen sftp tar od; do
-    command -v "$tool" >/dev/null || skip_all "no $tool"
-done
+need "$machine_qemu" ssh ssh-keygen sftp
 
 qemu=
 trap 'guest_cut; tap_end' EXIT

@@ -397,28 +397,13 @@ ns_node(struct ns_cluster *c, unsigned i)
     return ns_start(&sn, &err) == 0 && ns_plug(c, i);
 }
 
-static bool
-ns_tool_missing(const char *const argv[], int fd)
-{
-    struct exec_result result;
-    bool missing;
-
-    exec_result_init(&result);
-    ns_run(fd, argv, NULL, &result);
-    missing = result.status == 127 || result.status == 126;
-    exec_result_release(&result);
-    return missing;
-}
-
 const char *
 ns_cluster_make(struct ns_cluster *c)
 {
     static const char *const bridge[] = {"ip",   "link", "add",    "name",
                                          "hub0", "type", "bridge", NULL};
     static const char *const up[] = {"ip", "link", "set", "hub0", "up", NULL};
-    static const char *const nft[] = {"nft", "--version", NULL};
-    static const char *const busybox[] = {BUSYBOX, "true", NULL};
-    static const char *const ip[] = {"ip", "-V", NULL};
+    CLEANUP_FREE char *path = xasprintf("%s:/usr/sbin", getenv("PATH"));
     const char *reason = ns_enter();
 
     *c = (struct ns_cluster){.cluster.node_count = NS_NODES};
@@ -427,12 +412,7 @@ ns_cluster_make(struct ns_cluster *c)
     c->home_fd = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
     assert(c->home_fd >= 0);
     assert(pipe2(c->lifeline, O_CLOEXEC) == 0);
-    if (ns_tool_missing(nft, c->home_fd))
-        return "no nft (nftables)";
-    if (ns_tool_missing(busybox, c->home_fd))
-        return "no " BUSYBOX " (busybox)";
-    if (ns_tool_missing(ip, c->home_fd))
-        return "no ip (iproute2)";
+    setenv("PATH", path, 1); /* nft is not in the PATH of ordinary users */
     if (!ns_works(c->home_fd, bridge) || !ns_works(c->home_fd, up))
         return "no bridge can be made";
     snprintf(c->cluster.run_id, sizeof(c->cluster.run_id), "ns-test");

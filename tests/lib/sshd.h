@@ -102,7 +102,7 @@ sshd_spawn(struct sshd *s)
     }
 }
 
-/* NULL, or the reason why this machine cannot run one. */
+/* Returns NULL, or the reason why it did not start. */
 static inline const char *
 sshd_start(struct sshd *s)
 {
@@ -110,11 +110,8 @@ sshd_start(struct sshd *s)
     struct error err = {0};
 
     memset(s, 0, sizeof(*s));
-    if (access(SSHD_PROGRAM, X_OK) != 0)
-        return "no " SSHD_PROGRAM " (install openssh-server)";
-    if (pw == NULL || strstr(pw->pw_shell, "nologin") != NULL ||
-        strstr(pw->pw_shell, "false") != NULL)
-        return "the current user has no login shell";
+    if (pw == NULL)
+        return "the current user has no name";
     if (geteuid() == 0)
         s->made_empty_dir = mkdir(SSHD_EMPTY_DIR, 0755) == 0;
     s->user_name = xstrdup(pw->pw_name);

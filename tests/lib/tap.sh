@@ -19,9 +19,29 @@ trap 'exit 130' INT TERM
 export ORDEAL_OUTPUT="$work/runs" TMPDIR="$work"
 unset XDG_RUNTIME_DIR ORDEAL_CLUSTER
 
-skip_all() {
-    echo "1..0 # SKIP $1"
-    exit 0
+# have NAME NEED...: whether the host meets these needs (tests/lib/probe).  If it
+# does not, the point NAME is reported as skipped.  Tests skip in no other way.
+have() {
+    tap_name=$1
+    shift
+    tap_reason=$("$ORDEAL_SRCDIR/tests/lib/probe" "$@")
+    case $? in
+    0) return 0 ;;
+    77) echo "ok $((tap_count += 1)) - $tap_name # SKIP $tap_reason" ;;
+    *) bail_out 'tests/lib/probe failed' ;;
+    esac
+    return 1
+}
+
+# need NEED...: skips the rest of the test unless the host meets these needs.
+need() {
+    have 'all remaining points' "$@" || done_testing
+}
+
+# bail_out REASON: ends the test as a failure.
+bail_out() {
+    echo "Bail out! $1"
+    exit 99
 }
 
 note() {
@@ -92,15 +112,27 @@ nothing_left() {
 
 # Virtual machines, or what $ORDEAL_PROVIDER makes instead.
 need_vm() {
-    [ "${ORDEAL_PROVIDER-}" != local ] || return 0
-    command -v "qemu-system-$(uname -m)" >/dev/null || skip_all 'no QEMU'
-    "$ordeal" image path >/dev/null 2>&1 || skip_all 'no guest image (ordeal image build)'
+    if [ "${ORDEAL_PROVIDER-}" = local ]; then
+        need local-nodes
+    else
+        need vm
+        need_image
+    fi
+}
+
+# Sets $image to the directory of this build's guest image.
+need_image() {
+    need guest-image
+    # shellcheck disable=SC2034 # for the test
+    image=$("$ordeal" image path 2>"$work/err") ||
+        bail_out "ordeal image path: $(tail -n 1 "$work/err")"
 }
 
 need_local_nodes() {
     export ORDEAL_PROVIDER=local
-    "$ordeal" up >"$work/up" 2>&1 || skip_all "no local nodes here: $(tail -n 1 "$work/up")"
-    "$ordeal" down >/dev/null
+    need local-nodes
+    { "$ordeal" up && "$ordeal" down; } >"$work/up" 2>&1 ||
+        bail_out "ordeal up and down: $(tail -n 1 "$work/up")"
 }
 
 done_testing() {

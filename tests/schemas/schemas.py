@@ -14,11 +14,11 @@ import sys
 import tempfile
 from typing import Any
 
-try:
-    import jsonschema
-except ImportError:
-    print("1..0 # SKIP no python3-jsonschema")
-    sys.exit(0)
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lib"))
+import host  # noqa: E402
+
+host.need("package:python3-jsonschema")
+import jsonschema  # noqa: E402
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 SOURCE = os.environ.get("ORDEAL_SRCDIR", os.path.join(HERE, "../.."))
@@ -106,8 +106,12 @@ def outputs(work: str) -> None:
     output("doctor", "--provider", "local")
     output("plan")
     output("plan", "reservation_contention-crash-restart")
-    if ordeal("up").returncode != 0:
-        print("# SKIP the others: no local nodes here")
+    if skip := host.skip("local-nodes"):
+        point("commands on a cluster" + skip, [])
+        return
+    up = ordeal("up")
+    point("up", [f"exit status {up.returncode}"] if up.returncode else [])
+    if up.returncode:
         return
     output("load", "--rate", "50")
     output("status")
@@ -119,8 +123,12 @@ def outputs(work: str) -> None:
     ordeal("finish")
     output("history cat", latest)
     output("watch", os.path.realpath(latest))
-    output("run", "register-control", "--window", "2s", "--record-disks")
-    output("crash-states", latest, "-n", "1")
+    if skip := host.skip("fuse"):
+        point("crash-states" + skip, [])
+        output("run", "register-control", "--window", "2s")
+    else:
+        output("run", "register-control", "--window", "2s", "--record-disks")
+        output("crash-states", latest, "-n", "1")
     output("runs")
 
 

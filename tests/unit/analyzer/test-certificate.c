@@ -13,6 +13,7 @@
 #include "analyzer/explain/explain.h"
 #include "harness/base/history.h"
 #include "harness/base/process.h"
+#include "tests/lib/host.h"
 #include "tests/lib/tap.h"
 
 struct place {
@@ -841,10 +842,7 @@ test_corpora(void)
              shared != NULL ? "" : "/../shared");
     snprintf(path, sizeof(path), "%s/VERDICTS.tsv", corpora);
     f = fopen(path, "r");
-    if (f == NULL) {
-        printf("# no %s: the corpora are not judged\n", path);
-        return;
-    }
+    CHECK(f != NULL);
     while (fgets(line, sizeof(line), f) != NULL) {
         /* Models that the verifier does not do. */
         if (strstr(line, "rw-register") != NULL ||
@@ -856,23 +854,6 @@ test_corpora(void)
     fclose(f);
     printf("# %u files judged\n", judged);
     CHECK(judged > 10);
-}
-
-static bool
-have_python(void)
-{
-    const char *const argv[] = {"python3", "--version", NULL};
-    struct process_options options = {.output_max = 256};
-    struct process_result result;
-    struct error err = {0};
-
-    process_result_init(&result);
-    int status = process_run(argv, &options,
-                             clock_now_ns(clock_monotonic()) + 20 * NS_PER_S,
-                             &result, &err);
-    bool have = status == 0 && result.status == 0;
-    process_result_release(&result);
-    return have;
 }
 
 static void
@@ -905,7 +886,7 @@ int
 main(void)
 {
     RUN(setup);
-    if (have_python()) {
+    if (host_has("python3", "ordeal-verify")) {
         RUN(test_genuine);
         RUN(test_forged);
         RUN(test_promises);
@@ -914,17 +895,7 @@ main(void)
         RUN(test_own_torn);
         RUN(test_own_packed);
         RUN(test_allocdb);
-        RUN(test_corpora);
-    } else {
-        SKIP(test_genuine, "no python3");
-        SKIP(test_forged, "no python3");
-        SKIP(test_promises, "no python3");
-        SKIP(test_other_history, "no python3");
-        SKIP(test_own_histories, "no python3");
-        SKIP(test_own_torn, "no python3");
-        SKIP(test_own_packed, "no python3");
-        SKIP(test_allocdb, "no python3");
-        SKIP(test_corpora, "no python3");
+        RUN_IF("corpora", test_corpora);
     }
     RUN(test_core_history);
     teardown();

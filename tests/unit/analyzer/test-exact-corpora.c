@@ -11,6 +11,7 @@
 
 #include "harness/base/arena.h"
 #include "tests/lib/exact-trial.h"
+#include "tests/lib/host.h"
 
 static const char *
 corpora_path(void)
@@ -25,7 +26,7 @@ corpora_path(void)
         (void)snprintf(path, sizeof(path), "%s/../shared/corpora",
                        tree == NULL ? "." : tree);
     }
-    return access(path, R_OK) == 0 ? path : NULL;
+    return path;
 }
 
 /* The folder of the files, and the model that they are about. */
@@ -124,10 +125,6 @@ test_corpora(void)
 int
 main(void)
 {
-    if (corpora_path() == NULL) {
-        SKIP(test_corpora, "no histories beside the tree");
-    } else {
-        RUN(test_corpora);
-    }
+    RUN_IF("corpora", test_corpora);
     return tap_done();
 }

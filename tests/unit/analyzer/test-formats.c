@@ -17,6 +17,7 @@
 #include "harness/base/file.h"
 #include "harness/base/history.h"
 #include "harness/base/rng.h"
+#include "tests/lib/host.h"
 #include "tests/lib/tap.h"
 
 #define SCRATCH "test-formats.tmp"
@@ -1224,10 +1225,7 @@ main(void)
              : source == NULL ? "."
                               : source,
              shared != NULL ? "" : "/../shared");
-    if (access(corpora_path, R_OK) == 0)
-        RUN(test_corpora);
-    else
-        SKIP(test_corpora, "no corpora beside the source tree");
+    RUN_IF("corpora", test_corpora);
     unlink(SCRATCH);
     return tap_done();
 }

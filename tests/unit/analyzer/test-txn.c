@@ -15,6 +15,7 @@
 #include "harness/base/arena.h"
 #include "harness/base/buf.h"
 #include "harness/base/rng.h"
+#include "tests/lib/host.h"
 #include "tests/lib/tap.h"
 #include "tests/lib/txn-builder.h"
 
@@ -1463,8 +1464,8 @@ static const struct corpus_file {
     {"elle-cli/elle/rw-register.json", "rw-register", VERDICT_VALID, NULL},
 };
 
-/* The folder of the corpora; NULL: there is none. */
-static const char *
+/* The folder of the corpora. */
+static void
 corpus_root(char path[1024])
 {
     const char *shared = getenv("ORDEAL_SHARED");
@@ -1475,7 +1476,6 @@ corpus_root(char path[1024])
     else
         snprintf(path, 1024, "%s/../shared/corpora",
                  source == NULL ? "." : source);
-    return access(path, R_OK) == 0 ? path : NULL;
 }
 
 static bool
@@ -1499,7 +1499,7 @@ test_corpora(void)
     char root[1024], path[2048];
     struct error err;
 
-    CHECK(corpus_root(root) != NULL);
+    corpus_root(root);
     for (size_t i = 0; i < ARRAY_LEN(corpus_files); i++) {
         const struct corpus_file *f = &corpus_files[i];
 
@@ -1559,11 +1559,7 @@ main(void)
     RUN(test_random_correct);
     RUN(test_few_values);
     RUN(test_lagging_readers);
-    char root[1024];
-    if (corpus_root(root) != NULL)
-        RUN(test_corpora);
-    else
-        SKIP(test_corpora, "no corpora beside the tree");
+    RUN_IF("corpora", test_corpora);
     forget();
     return tap_done();
 }

@@ -13,6 +13,7 @@
 #include "nemesis/nemesis.h"
 #include "tests/lib/fault-fixture.h"
 #include "tests/lib/fault-pairs.h"
+#include "tests/lib/host.h"
 #include "tests/lib/ns-guest.h"
 
 static struct ns_cluster cluster;
@@ -411,12 +412,12 @@ test_neither_of_two_proves_or_ends_the_other(void)
 int
 main(void)
 {
-    const char *reason = ns_cluster_make(&cluster);
+    const char *reason;
 
-    if (reason != NULL) {
-        printf("1..0 # SKIP %s\n", reason);
-        return 0;
-    }
+    if (!host_has("namespaces nft busybox", "all"))
+        return tap_done();
+    if ((reason = ns_cluster_make(&cluster)) != NULL)
+        bail_out(reason);
     RUN(test_partition_is_available);
     RUN(test_isolate);
     RUN(test_one_way_in);

@@ -22,6 +22,7 @@
 #include "harness/provider/guest-files.h"
 #include "harness/provider/runtime-dir.h"
 #include "harness/provider/supervise.h"
+#include "tests/lib/host.h"
 #include "tests/lib/tap.h"
 
 static struct error err;
@@ -752,8 +753,6 @@ test_a_system_gets_the_nodes_that_it_needs(void)
 int
 main(void)
 {
-    CLEANUP_FREE char *validator = process_find_program("virt-xml-validate");
-
     signal(SIGPIPE, SIG_IGN);
     snprintf(scratch, sizeof(scratch), "/tmp/ordeal-t-XXXXXX");
     if (mkdtemp(scratch) == NULL)
@@ -776,10 +775,7 @@ main(void)
     RUN(test_a_platter_takes_the_place_of_the_file);
     RUN(test_guests_have_one_of_two_architectures);
     RUN(test_nodes_get_programs_of_their_architecture);
-    if (validator != NULL)
-        RUN(test_libvirt_accepts_the_description);
-    else
-        SKIP(test_libvirt_accepts_the_description, "no virt-xml-validate");
+    RUN_IF("virt-xml-validate", test_libvirt_accepts_the_description);
     RUN(test_a_virtual_cpu_runs_or_the_reason_is_known);
     RUN(test_processes_of_a_directory_are_found_and_ended);
     RUN(test_the_supervisor_reaps_and_passes_on);

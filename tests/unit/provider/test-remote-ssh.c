@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <pthread.h>
 
+#include "tests/lib/host.h"
 #include "tests/lib/sshd.h"
 #include "tests/lib/tap.h"
 #include "tests/lib/tunnel.h"
@@ -639,13 +640,14 @@ test_ssh_keygen_reads_our_keys(void)
 int
 main(void)
 {
-    const char *reason = sshd_start(&sshd);
+    const char *reason;
 
     signal(SIGPIPE, SIG_IGN);
-    if (reason != NULL) {
-        printf("1..0 # SKIP %s\n", reason);
+    if (!host_has("sshd login-shell", "all"))
+        return tap_done();
+    if ((reason = sshd_start(&sshd)) != NULL) {
         sshd_stop(&sshd);
-        return 0;
+        bail_out(reason);
     }
     RUN(test_open_and_exit_statuses);
     RUN(test_streams_are_separate);

@@ -16,6 +16,7 @@
 #include "systems/allocdb/allocdb.h"
 #include "systems/allocdb/codec.h"
 #include "tests/lib/eof-server.h"
+#include "tests/lib/host.h"
 #include "tests/lib/tap.h"
 
 #define QUICK_NS (600 * NS_PER_MS)
@@ -621,11 +622,7 @@ test_parameters(void)
 int
 main(void)
 {
-    if (getenv("ORDEAL_ALLOCDB_VECTORS") != NULL)
-        RUN(test_captured_exchanges);
-    else
-        SKIP(test_captured_exchanges,
-             "ORDEAL_ALLOCDB_VECTORS names no captured exchanges");
+    RUN_IF("env:ORDEAL_ALLOCDB_VECTORS", test_captured_exchanges);
     RUN(test_metadata);
     RUN(test_log_from_what_was_prepared);
     RUN(test_answers);
