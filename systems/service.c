@@ -222,6 +222,10 @@ service_parse_process(const char *line, struct process_id *ret,
             result = error_set(err, ERROR_ENVIRONMENT,
                                "svc status answered '%.100s'", line);
         ret->stopped = strcmp(state, "stopped") == 0;
+        ret->processes =
+            (uint32_t)json_integer_value(json_object_get(json, "processes"));
+        ret->processes_stopped = (uint32_t)json_integer_value(
+            json_object_get(json, "processes_stopped"));
     }
     starts = json_integer_value(json_object_get(json, "starts"));
     if (result == 0 && starts > 0 && starts < UINT32_MAX)
@@ -247,6 +251,7 @@ service_process(const struct system_node *n, const struct service *s,
     if (service_exec(n, argv, 0, &result, err) < 0 ||
         service_parse_process(buf_text(&result.out), &id, err) < 0)
         return error_wrap(err, "%s: process", s->name);
+    snprintf(id.service, sizeof(id.service), "%s", s->name);
     *ret = id;
     return 0;
 }

@@ -68,13 +68,16 @@ struct process_id {
     char boot_id[40];
     bool stopped;    /* state T: SIGSTOP bit */
     uint32_t starts; /* how often it was started since boot, 0: not known */
+    /* It is the main process of this service of svc; "" and 0: not known. */
+    char service[40];
+    uint32_t processes, processes_stopped;
 };
 
-/* It is one process on each node, which can be killed and paused. */
+/* It is a process tree on each node, which can be killed and paused. */
 struct system_process_ops {
     int (*look)(const struct system_node *n, struct process_id *ret,
                 struct error *err);
-    /* SIGKILL, SIGSTOP, SIGCONT by exact process. */
+    /* SIGKILL, SIGSTOP, SIGCONT to all processes of the service. */
     int (*signal)(const struct system_node *n, int signo, struct error *err);
 };
 

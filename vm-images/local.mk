@@ -7,6 +7,11 @@ GUEST_LINK = -static -s -Wl,--build-id=none
 GUEST_BASE = \
 	harness/base/arena.c harness/base/buf.c harness/base/clock.c \
 	harness/base/error.c harness/base/file.c
+SUPERVISOR = \
+	%D%/crash-watch.c %D%/crash-watch.h \
+	%D%/process-tree.c %D%/process-tree.h \
+	%D%/shim.c %D%/shim.h \
+	%D%/supervisor.c %D%/supervisor.h
 
 pkglibexec_PROGRAMS += %D%/ordeal-init %D%/ordeal-svc %D%/ordeal-node \
 	%D%/ordeal-guest
@@ -18,7 +23,7 @@ pkglibexec_PROGRAMS += %D%/ordeal-init %D%/ordeal-svc %D%/ordeal-node \
 	%D%/init-network.c \
 	%D%/init-process.c \
 	%D%/init-root.c \
-	%D%/supervisor.c %D%/supervisor.h \
+	$(SUPERVISOR) \
 	%D%/svc-wire.h \
 	$(GUEST_BASE)
 %C%_ordeal_init_CFLAGS = $(GUEST_COMPILE)
@@ -53,7 +58,7 @@ CLEANFILES += $(GUESTS_AMD64) $(GUESTS_ARM64)
 %C%_ordeal_guest_SOURCES = \
 	%D%/guest-service.c %D%/init.h %D%/init-process.c \
 	%D%/serve.c %D%/serve.h \
-	%D%/supervisor.c %D%/supervisor.h \
+	$(SUPERVISOR) \
 	%D%/svc-wire.h \
 	$(GUEST_BASE)
 %C%_ordeal_guest_CFLAGS = $(GUEST_COMPILE)
@@ -63,7 +68,7 @@ CLEANFILES += $(GUESTS_AMD64) $(GUESTS_ARM64)
 %C%_ordeal_node_SOURCES = \
 	%D%/init.h %D%/init-process.c %D%/local-node.c \
 	%D%/serve.c %D%/serve.h \
-	%D%/supervisor.c %D%/supervisor.h \
+	$(SUPERVISOR) \
 	%D%/svc-wire.h \
 	harness/fabric/namespace-inside.c harness/fabric/namespace-inside.h \
 	harness/fabric/netlink.c harness/fabric/netlink.h \

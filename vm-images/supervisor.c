@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Happy path: a client connects, sends one request, gets one reply.  A start
- * forks; the child reports through a pipe that exec closes.  A stop sends
- * SIGTERM and is answered when the reaper hands over the end.
+ * forks a shim; its child reports through a pipe that exec closes.  A stop or a
+ * kill is answered when the reaper hands over the end of the shim.
  *
  * Failure modes: too many clients or services, a request that is malformed or
  * does not come, an exec that fails or hangs on its log file, a daemon that
@@ -21,6 +21,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -38,6 +39,13 @@
 /* An exec waits for the log's disk only: a stalled one must not hold us. */
 #define START_TIMEOUT_NS (10 * NS_PER_S)
 
+/* A pause is answered by then, also if a process has not stopped yet. */
+#define PAUSE_TIMEOUT_NS (2 * NS_PER_S)
+#define PAUSE_RETRY_NS (2 * NS_PER_MS)
+
+/* After a stop's timeout the shim kills the orphans that are left. */
+#define ORPHANS_TIMEOUT_NS (5 * NS_PER_S)
+
 /* Cores are taken into the bundle, which has the same limit per file. */
 #define CORE_BYTES_MAX (64u << 20)
 
@@ -50,29 +58,10 @@ struct request {
 struct start {
     const char *dir, *log;
     char *const *argv;
+    int report_fd; /* for a struct start_failure */
 };
 
 static void client_drop(struct client *c);
-
-static bool
-process_stat(pid_t pid, char *ret_state, uint64_t *ret_start_ticks)
-{
-    CLEANUP_FREE char *text = NULL;
-    struct error ignored;
-    char path[64];
-    const char *p;
-
-    snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
-    text = file_read(path, 4096, NULL, &ignored);
-    /* The name in parentheses may hold anything: look from its end. */
-    p = text == NULL ? NULL : strrchr(text, ')');
-    if (p == NULL)
-        return false;
-    return sscanf(p,
-                  ") %c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u %*u %*u "
-                  "%*d %*d %*d %*d %*d %*d %" SCNu64,
-                  ret_state, ret_start_ticks) == 2;
-}
 
 static void
 boot_id_read(char ret[static 40])
@@ -118,6 +107,9 @@ supervisor_close(struct supervisor *s)
 {
     for (unsigned i = 0; i < SUPERVISOR_CLIENTS_MAX; i++)
         client_drop(&s->clients[i]);
+    for (; s->service_count > 0; s->service_count--)
+        munmap(s->services[s->service_count - 1].state,
+               sizeof(struct shim_state));
     if (s->listen_fd >= 0)
         close(s->listen_fd);
     s->listen_fd = -1;
@@ -191,11 +183,14 @@ static struct service *
 service_add(struct supervisor *s, const char *name)
 {
     struct service *service;
+    void *state = mmap(NULL, sizeof(struct shim_state), PROT_READ | PROT_WRITE,
+                       MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 
-    if (s->service_count == SERVICE_COUNT_MAX)
+    if (state == MAP_FAILED)
         return NULL;
+    assert(s->service_count < SERVICE_COUNT_MAX);
     service = &s->services[s->service_count++];
-    *service = (struct service){.running = false};
+    *service = (struct service){.state = state};
     memcpy(service->name, name, strlen(name) + 1);
     return service;
 }
@@ -210,34 +205,61 @@ json_number(struct buf *out, const char *key, bool present, uint64_t value)
         buf_printf(out, "\"%s\":null", key);
 }
 
+struct census {
+    unsigned processes, stopped;
+    bool main_stopped;
+};
+
+static struct census
+service_census(const struct service *service)
+{
+    CLEANUP(tree_release) struct tree t;
+    struct census census = {.processes = 0};
+
+    tree_read(service->shim, &t);
+    for (size_t i = 0; i < t.count; i++) {
+        const struct tree_process *p = &t.processes[i];
+        /* A traced process stops at each system call. */
+        bool stopped = !p->ended && (service->paused || p->state != 't') &&
+                       tree_process_is_stopped(p);
+
+        census.processes += !p->ended;
+        census.stopped += stopped;
+        if (p->pid == service->state->main.pid)
+            census.main_stopped = stopped;
+    }
+    return census;
+}
+
 static void
 service_describe(const struct supervisor *s, const char *name,
                  const struct service *service, struct buf *out)
 {
     bool known = service != NULL && service->starts > 0;
     bool ended = known && !service->running;
-    uint64_t ticks;
-    char process_state = '?';
-    const char *state = "none";
+    int status = ended ? service->state->wait_status : 0;
+    struct census census = {.processes = 0};
+    const char *state = ended ? "exited" : "none";
 
-    if (ended)
-        state = "exited";
-    else if (known && process_stat(service->pid, &process_state, &ticks) &&
-             (process_state == 'T' || process_state == 't'))
-        state = "stopped";
-    else if (known)
-        state = "running";
+    if (known && !ended) {
+        census = service_census(service);
+        state = census.main_stopped ? "stopped" : "running";
+    }
     buf_printf(out, "{\"name\":\"%s\",\"state\":\"%s\",", name, state);
-    json_number(out, "pid", known, known ? (uint64_t)service->pid : 0);
+    json_number(out, "pid", known,
+                known ? (uint64_t)service->state->main.pid : 0);
     buf_puts(out, ",");
-    json_number(out, "start_ticks", known, known ? service->start_ticks : 0);
+    json_number(out, "start_ticks", known,
+                known ? service->state->main.start_ticks : 0);
     buf_printf(out, ",\"boot_id\":\"%s\",", s->boot_id);
-    json_number(out, "exit_status", ended && WIFEXITED(service->wait_status),
-                ended ? (uint64_t)WEXITSTATUS(service->wait_status) : 0);
+    json_number(out, "exit_status", ended && WIFEXITED(status),
+                (uint64_t)WEXITSTATUS(status));
     buf_puts(out, ",");
-    json_number(out, "exit_signal", ended && WIFSIGNALED(service->wait_status),
-                ended ? (uint64_t)WTERMSIG(service->wait_status) : 0);
-    buf_printf(out, ",\"starts\":%u}\n", known ? service->starts : 0);
+    json_number(out, "exit_signal", ended && WIFSIGNALED(status),
+                (uint64_t)WTERMSIG(status));
+    buf_printf(out,
+               ",\"starts\":%u,\"processes\":%u,\"processes_stopped\":%u}\n",
+               known ? service->starts : 0, census.processes, census.stopped);
 }
 
 static void
@@ -266,11 +288,12 @@ child_fail(int fd, const char *step)
 
 /* In the child: becomes the daemon, or says why not. */
 static void
-child_become(const struct start *start, int report_fd)
+child_become(void *ctx)
 {
+    const struct start *start = ctx;
     const struct rlimit core = {.rlim_cur = CORE_BYTES_MAX,
                                 .rlim_max = CORE_BYTES_MAX};
-    int in, out;
+    int in, out, report_fd = start->report_fd;
 
     process_child_prepare();
     signal(SIGPIPE, SIG_DFL);
@@ -290,47 +313,59 @@ child_become(const struct start *start, int report_fd)
 }
 
 static void
-service_start(struct supervisor *s, struct client *c, const char *name,
-              const struct start *start, int64_t now_ns)
+client_wait(struct client *c, enum client_phase phase, struct service *service,
+            int64_t deadline_ns)
 {
+    c->phase = phase;
+    c->service = service;
+    c->start_number = service->starts;
+    c->deadline_ns = deadline_ns;
+}
+
+static void
+service_start(struct supervisor *s, struct client *c, const char *name,
+              struct start *start, int64_t now_ns)
+{
+    const struct shim_options options = {
+        .name = name, .say = s->say, .exec = child_become, .ctx = start};
     struct service *service = service_find(s, name);
-    char ignored_state;
     int fds[2];
-    pid_t pid;
 
     if (service != NULL && service->running) {
         client_fail(c, SVC_FAILED, "'%s' runs already, pid %d", name,
-                    (int)service->pid);
+                    (int)service->state->main.pid);
         return;
     }
-    if (service == NULL && (service = service_add(s, name)) == NULL) {
+    if (service == NULL && s->service_count == SERVICE_COUNT_MAX) {
         client_fail(c, SVC_FAILED, "more than %d services", SERVICE_COUNT_MAX);
         return;
     }
-    if (pipe2(fds, O_CLOEXEC | O_NONBLOCK) < 0) {
-        client_fail(c, SVC_FAILED, "pipe: %s", strerror(errno));
+    if ((service == NULL && (service = service_add(s, name)) == NULL) ||
+        pipe2(fds, O_CLOEXEC | O_NONBLOCK) < 0) {
+        client_fail(c, SVC_FAILED, "start of '%s': %s", name, strerror(errno));
         return;
     }
-    pid = fork();
-    if (pid == 0)
-        child_become(start, fds[1]);
+    start->report_fd = fds[1];
+    service->shim = shim_start(&options, service->state);
     close(fds[1]);
-    if (pid < 0) {
+    if (service->shim < 0) {
         close(fds[0]);
         client_fail(c, SVC_FAILED, "fork: %s", strerror(errno));
         return;
     }
     service->running = true;
-    service->pid = pid;
+    service->paused = false;
     service->starts++;
-    service->start_ticks = 0;
-    (void)!process_stat(pid, &ignored_state, &service->start_ticks);
-    s->say("service %s: started, pid %d", name, (int)pid);
-    c->phase = CLIENT_STARTING;
     c->exec_fd = fds[0];
-    c->service = service;
-    c->start_number = service->starts;
-    c->deadline_ns = now_ns + START_TIMEOUT_NS;
+    client_wait(c, CLIENT_STARTING, service, now_ns + START_TIMEOUT_NS);
+}
+
+/* The shim kills what this pass misses. */
+static void
+service_kill(struct service *service)
+{
+    service->state->killed = true;
+    tree_kill(service->shim);
 }
 
 /* Another client may have started the service anew meanwhile. */
@@ -352,7 +387,7 @@ start_progress(struct supervisor *s, struct client *c, int64_t now_ns)
         c->phase = CLIENT_FAILING;
     } else if (now_ns >= c->deadline_ns) {
         if (client_process_runs(c))
-            kill(c->service->pid, SIGKILL);
+            service_kill(c->service);
         client_fail(c, SVC_FAILED, "start of '%s': timed out",
                     c->service->name);
     }
@@ -370,11 +405,35 @@ failure_progress(struct client *c, int64_t now_ns)
 static void
 stop_progress(struct supervisor *s, struct client *c, int64_t now_ns)
 {
+    const struct shim_state *state = c->service->state;
+    int64_t orphans_ns = state->stop_deadline_ns + ORPHANS_TIMEOUT_NS;
+
     if (!client_process_runs(c))
         client_reply_status(s, c, c->service->name);
-    else if (now_ns >= c->deadline_ns)
+    else if (now_ns < c->deadline_ns)
+        return;
+    else if (state->wait_status >= 0 && !state->killed && now_ns < orphans_ns)
+        c->deadline_ns = orphans_ns;
+    else
         client_fail(c, SVC_FAILED, "'%s' did not end in time, pid %d",
-                    c->service->name, (int)c->service->pid);
+                    c->service->name, (int)state->main.pid);
+}
+
+/* The second pass finds a child that was forked during the first. */
+static void
+pause_progress(struct client *c, int64_t now_ns)
+{
+    const struct service *service = c->service;
+    int passes = 0;
+
+    while (client_process_runs(c) && service->paused && passes < 2 &&
+           tree_stop(service->shim))
+        passes++;
+    if (passes == 2 || !client_process_runs(c) || !service->paused ||
+        now_ns >= c->deadline_ns)
+        client_reply(c, SVC_OK, "");
+    else
+        c->retry_ns = now_ns + PAUSE_RETRY_NS;
 }
 
 /* A number in [1, max], or 0. */
@@ -430,6 +489,7 @@ request_start(struct supervisor *s, struct client *c, const struct request *r,
     service_start(s, c, r->argv[1], &start, now_ns);
 }
 
+/* Serves both "stop" and "kill". */
 static void
 request_stop(struct supervisor *s, struct client *c, const struct request *r,
              int64_t now_ns)
@@ -441,37 +501,52 @@ request_stop(struct supervisor *s, struct client *c, const struct request *r,
         timeout_s = number_parse(r->argv[3], SVC_STOP_TIMEOUT_MAX_S);
     if ((r->argc != 2 && r->argc != 4) || timeout_s == 0 ||
         (r->argc == 4 && strcmp(r->argv[2], "--timeout") != 0)) {
-        client_fail(c, SVC_USAGE, "stop: expected [--timeout SECONDS], 1..%d",
-                    SVC_STOP_TIMEOUT_MAX_S);
+        client_fail(c, SVC_USAGE, "%s: expected [--timeout SECONDS], 1..%d",
+                    r->argv[0], SVC_STOP_TIMEOUT_MAX_S);
         return;
     }
     if (service == NULL || !service->running) {
         client_reply_status(s, c, r->argv[1]);
         return;
     }
-    kill(service->pid, SIGTERM);
-    service->stopping = true;
-    c->phase = CLIENT_STOPPING;
-    c->service = service;
-    c->start_number = service->starts;
-    c->deadline_ns = now_ns + timeout_s * NS_PER_S;
+    client_wait(c, CLIENT_STOPPING, service, now_ns + timeout_s * NS_PER_S);
+    if (strcmp(r->argv[0], "kill") == 0) {
+        service_kill(service);
+        return;
+    }
+    service->state->stop_deadline_ns = c->deadline_ns;
+    tree_process_signal(&service->state->main, SIGTERM);
 }
 
 static void
-request_signal(struct supervisor *s, struct client *c, const struct request *r)
+request_signal(struct supervisor *s, struct client *c, const struct request *r,
+               int64_t now_ns)
 {
     struct service *service = service_find(s, r->argv[1]);
     int number = r->argc == 3 ? signal_parse(r->argv[2]) : 0;
 
-    if (number == 0)
+    if (number == 0) {
         client_fail(c, SVC_USAGE, "signal: expected a number or a name");
-    else if (service == NULL || !service->running)
+        return;
+    }
+    if (service == NULL || !service->running) {
         client_fail(c, SVC_FAILED, "'%s' does not run", r->argv[1]);
-    else if (kill(service->pid, number) < 0)
-        client_fail(c, SVC_FAILED, "signal to '%s': %s", r->argv[1],
-                    strerror(errno));
-    else
-        client_reply(c, SVC_OK, "");
+        return;
+    }
+    if (number == SIGSTOP) {
+        service->paused = true;
+        client_wait(c, CLIENT_PAUSING, service, now_ns + PAUSE_TIMEOUT_NS);
+        return;
+    }
+    if (number == SIGCONT) {
+        service->paused = false;
+        tree_continue(service->shim);
+    } else if (number == SIGKILL) {
+        service_kill(service);
+    } else {
+        tree_process_signal(&service->state->main, number);
+    }
+    client_reply(c, SVC_OK, "");
 }
 
 static void
@@ -492,10 +567,10 @@ request_serve(struct supervisor *s, struct client *c, const struct request *r,
         client_reply_status(s, c, r->argv[1]);
     else if (strcmp(command, "start") == 0)
         request_start(s, c, r, now_ns);
-    else if (strcmp(command, "stop") == 0)
+    else if (strcmp(command, "stop") == 0 || strcmp(command, "kill") == 0)
         request_stop(s, c, r, now_ns);
     else if (strcmp(command, "signal") == 0)
-        request_signal(s, c, r);
+        request_signal(s, c, r, now_ns);
     else
         client_fail(c, SVC_USAGE, "'%.64s': no such command", command);
 }
@@ -588,10 +663,14 @@ supervisor_deadline_ns(const struct supervisor *s)
 {
     int64_t nearest_ns = INT64_MAX;
 
-    for (unsigned i = 0; i < SUPERVISOR_CLIENTS_MAX; i++)
-        if (s->clients[i].phase != CLIENT_FREE &&
-            s->clients[i].deadline_ns < nearest_ns)
-            nearest_ns = s->clients[i].deadline_ns;
+    for (unsigned i = 0; i < SUPERVISOR_CLIENTS_MAX; i++) {
+        const struct client *c = &s->clients[i];
+        int64_t at_ns =
+            c->phase == CLIENT_PAUSING ? c->retry_ns : c->deadline_ns;
+
+        if (c->phase != CLIENT_FREE && at_ns < nearest_ns)
+            nearest_ns = at_ns;
+    }
     return nearest_ns;
 }
 
@@ -610,6 +689,8 @@ supervisor_work(struct supervisor *s, int64_t now_ns)
             stop_progress(s, c, now_ns);
         if (c->phase == CLIENT_FAILING)
             failure_progress(c, now_ns);
+        if (c->phase == CLIENT_PAUSING)
+            pause_progress(c, now_ns);
     }
 }
 
@@ -618,17 +699,21 @@ supervisor_ended(struct supervisor *s, pid_t pid, int wait_status)
 {
     for (unsigned i = 0; i < s->service_count; i++) {
         struct service *service = &s->services[i];
+        const struct shim_options options = {.name = service->name,
+                                             .say = s->say};
+        struct shim_state *state = service->state;
 
-        if (!service->running || service->pid != pid)
+        if (!service->running || service->shim != pid)
             continue;
         service->running = false;
-        service->wait_status = wait_status;
-        s->say("service %s: pid %d ended, %s %d%s", service->name, (int)pid,
-               WIFSIGNALED(wait_status) ? "signal" : "exit status",
-               WIFSIGNALED(wait_status) ? WTERMSIG(wait_status)
-                                        : WEXITSTATUS(wait_status),
-               service->stopping ? ", asked to stop" : "");
-        service->stopping = false;
+        /* The shim was killed.  Orphans can no longer be found. */
+        if (state->wait_status < 0) {
+            tree_process_signal(&state->main, SIGSTOP);
+            if (tree_process_exists(&state->main))
+                tree_kill(state->main.pid);
+            tree_process_signal(&state->main, SIGKILL);
+            shim_main_ended(&options, state, wait_status);
+        }
         return true;
     }
     return false;

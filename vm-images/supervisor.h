@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The service manager inside init: it starts daemons when asked, remembers how
- * each ended, and never starts one by itself.
+ * each ended, and never starts one by itself.  A service is the main process
+ * and all its descendants (shim.h); it has exited when the last of them is
+ * gone.
  *
  *   none -- start --> running <-- SIGSTOP/SIGCONT --> stopped
  *                        |                              |
@@ -14,8 +16,8 @@
  * reaper, and hands each end to supervisor_ended(); a pid that was not handed
  * over yet is still ours, so a signal can never hit a stranger.
  *
- * Threads: none.  No call blocks.  Waits (a stop, an exec) belong to a client
- * and have its deadline.
+ * Threads: none.  No call waits for more than a fork.  Other waits (a stop, an
+ * exec) belong to a client and have its deadline.
  */
 #ifndef ORDEAL_VM_IMAGES_SUPERVISOR_H
 #define ORDEAL_VM_IMAGES_SUPERVISOR_H
@@ -26,6 +28,7 @@
 #include <sys/types.h>
 
 #include "harness/base/error.h"
+#include "vm-images/shim.h"
 
 /* A node runs a daemon or two, and a person may add some. */
 #define SERVICE_COUNT_MAX 32
@@ -37,11 +40,10 @@
 
 struct service {
     char name[SERVICE_NAME_MAX + 1];
-    bool stopping; /* by SIGTERM */
-    bool running;  /* pid is not reaped yet */
-    pid_t pid;     /* the last one */
-    uint64_t start_ticks;
-    int wait_status; /* of the last end, when !running */
+    bool running; /* the shim is not reaped yet */
+    bool paused;  /* by SIGSTOP */
+    pid_t shim;
+    struct shim_state *state; /* of the last start */
     unsigned starts;
 };
 
@@ -50,6 +52,7 @@ enum client_phase {
     CLIENT_READING,
     CLIENT_STARTING, /* the exec is under way */
     CLIENT_FAILING,  /* it failed; the child is about to be reaped */
+    CLIENT_PAUSING,
     CLIENT_STOPPING
 };
 
@@ -66,6 +69,7 @@ struct client {
     unsigned start_number; /* which of its starts this client means */
     struct start_failure failure;
     int64_t deadline_ns;
+    int64_t retry_ns; /* the next pass of a pause */
 };
 
 struct supervisor {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * svc: asks init to start, stop, signal or describe a daemon
+ * svc: asks init to start, stop, kill, signal or describe a service
  * (docs/dev/GUEST.md).
  *
  * Happy path: the arguments go to init as they are, the reply is printed, its
@@ -20,6 +20,7 @@
 static const char usage[] =
     "usage: svc start NAME [--dir DIR] [--log FILE] -- PROGRAM ARG...\n"
     "       svc stop NAME [--timeout SECONDS]\n"
+    "       svc kill NAME [--timeout SECONDS]\n"
     "       svc signal NAME SIGNAL\n"
     "       svc status [NAME]\n";
 

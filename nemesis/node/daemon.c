@@ -141,12 +141,14 @@ daemon_prove_node_down(struct fault *f, unsigned i, enum proof *ret,
         return -1;
     alive = guest_process_is(&look, before);
     rebooted = strcmp(look.boot_id, before->boot_id) != 0;
-    json_object_set_new(f->evidence, f->world->cluster->nodes[i].name,
-                        json_pack("{s:i, s:I, s:b, s:b, s:i}", "pid_before",
-                                  (int)before->pid, "start_ticks_before",
-                                  (json_int_t)before->start_ticks, "alive",
-                                  alive, "rebooted", rebooted, "pid_now",
-                                  (int)now.pid));
+    json_object_set_new(
+        f->evidence, f->world->cluster->nodes[i].name,
+        json_pack("{s:i, s:I, s:b, s:b, s:i, s:i, s:i}", "pid_before",
+                  (int)before->pid, "start_ticks_before",
+                  (json_int_t)before->start_ticks, "alive", alive, "rebooted",
+                  rebooted, "pid_now", (int)now.pid, "processes_before",
+                  (int)before->processes, "processes", (int)now.processes));
+    /* svc reports a pid until the last process of the service is gone. */
     *ret = alive || now.pid != 0 ? PROOF_MISMATCH : PROOF_CONFIRMED;
     return 0;
 }

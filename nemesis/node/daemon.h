@@ -33,7 +33,8 @@ int daemon_remember(struct fault *f, struct error *err);
 /* Signals each target's daemon, all at once, and marks 'acted'. */
 int daemon_signal(struct fault *f, int signo, struct error *err);
 
-/* Confirmed: the process remembered is gone from /proc and none runs. */
+/* Confirmed: the process remembered is gone from /proc, and so are all other
+ * processes of its service. */
 int daemon_prove_down(struct fault *f, enum proof *ret, struct error *err);
 
 /*

@@ -295,20 +295,33 @@ clock_show_gain(json_t *evidence, const char *key, struct clock_gain g)
 
 /* ---- inject ---- */
 
-/* Without a kernel of its own a node has its clock from a library, and a daemon
- * that did not load it would not notice the fault.  One that has just started
- * may still be loading it. */
+/*
+ * Without a kernel of its own a node has its clock from a library, and a
+ * process that did not load it would not notice the fault.  One that has just
+ * started may still be loading it.  The script prints the name of the first
+ * such process among the descendants of the shim, which is the parent of the
+ * main process $1.
+ */
 static int
 clock_check_daemon(const struct fault_world *w, unsigned node,
                    struct error *err)
 {
     static const char script[] =
-        "for try in 1 2 3 4 5 6 7 8 9 10; do\n"
-        "    [ -e /proc/$1/exe ] || exit 0\n"
-        "    ! grep -qF " WALLCLOCK_FILE " /proc/$1/maps || exit 0\n"
-        "    sleep 0.2\n"
-        "done\n"
-        "exit 1\n";
+        "pids=$(grep -s ^PPid: /proc/[0-9]*/status | busybox awk -F '[/\t]' "
+        "-v main=$1 '\n"
+        "    { parent[$3] = $NF }\n"
+        "    END { if (main in parent) for (pid in parent)\n"
+        "        for (p = pid; p in parent; p = parent[p])\n"
+        "            if (parent[p] == parent[main]) { print pid; break }\n"
+        "    }') || exit\n"
+        "for pid in $pids; do\n"
+        "    for try in 1 2 3 4 5 6 7 8 9 10; do\n"
+        "        grep -qs ^VmSize: /proc/$pid/status || continue 2\n"
+        "        ! grep -qsF " WALLCLOCK_FILE " /proc/$pid/maps || continue 2\n"
+        "        sleep 0.2\n"
+        "    done\n"
+        "    ! tr -c '[:graph:]\\n' ' ' </proc/$pid/comm || exit 1\n"
+        "done\n";
     CLEANUP(exec_result_release) struct exec_result result;
     struct system_node n = world_node(w, node);
     struct process_id daemon = {0};
@@ -326,11 +339,18 @@ clock_check_daemon(const struct fault_world *w, unsigned node,
         return -1;
     if (result.status == 0)
         return 0;
-    return error_set(
-        err, ERROR_ENVIRONMENT,
-        "node '%s': the daemon reads this host's clock, because it is linked "
-        "statically or drops LD_PRELOAD; use virtual machines",
-        w->cluster->nodes[node].name);
+    if (result.out.len == 0)
+        return error_set(
+            err, ERROR_ENVIRONMENT,
+            "node '%s': cannot list the service's processes: %.120s",
+            w->cluster->nodes[node].name, buf_text(&result.err));
+    return error_set(err, ERROR_ENVIRONMENT,
+                     "node '%s': process '%.*s' reads this host's clock, "
+                     "because it is linked "
+                     "statically or drops LD_PRELOAD; use virtual machines",
+                     w->cluster->nodes[node].name,
+                     (int)strcspn(buf_text(&result.out), "\n"),
+                     buf_text(&result.out));
 }
 
 static int

@@ -3,8 +3,9 @@
  * kill: the daemon dies at once (SIGKILL) and stays down until the heal starts
  * it again.
  *
- * Happy path: remember the process, SIGKILL exactly it, find it gone from
- * /proc; heal by starting the daemon; another process runs and answers.
+ * Happy path: remember the main process, SIGKILL all processes of the service,
+ * find them gone; heal by starting the daemon; another process runs and
+ * answers.
  *
  * Failure modes: a daemon that does not run cannot be killed (inject fails,
  * nothing is claimed).  Nothing in the guest brings it back by itself: init

@@ -3,8 +3,9 @@
  * pause: the daemon is stopped in its tracks (SIGSTOP) and goes on where it
  * was (SIGCONT): a long garbage collection, a stalled hypervisor.
  *
- * Happy path: remember the process, arm the guest's timer, SIGSTOP exactly it,
- * read state T from /proc; heal by SIGCONT; the same process is not in T.
+ * Happy path: remember the main process, arm the guest's timer, SIGSTOP all
+ * processes of the service, find all stopped; heal by SIGCONT; the main process
+ * is the same, and none is stopped.
  *
  * Failure modes: a process that ended meanwhile can neither be proven paused
  * nor healed: a mismatch, which the run reports.
@@ -24,14 +25,15 @@
 #define PAUSE_TIMER "pause"
 #define PAUSE_POLL_NS (100 * NS_PER_MS)
 
-/* $2 the pid, $3 its start ticks: field 22, the 20th after the name. */
-static const char pause_timer[] =
-    GUEST_TIMER_WAIT "p=$2; want=$3\n"
-                     "s=$(" GUEST_BUSYBOX " cat \"/proc/$p/stat\") || exit 0\n"
-                     "set -- ${s##*) }\n"
-                     "[ \"${20}\" = \"$want\" ] || exit 0\n"
-                     "kill -CONT \"$p\" && exit 3\n"
-                     "exit 1\n";
+/* $2 the main pid, $3 its start ticks (field 22, the 20th after the name), $4
+ * the service. */
+static const char pause_timer[] = GUEST_TIMER_WAIT
+    "p=$2; want=$3; service=$4\n"
+    "s=$(" GUEST_BUSYBOX " cat \"/proc/$p/stat\") || exit 0\n"
+    "set -- ${s##*) }\n"
+    "[ \"${20}\" = \"$want\" ] || exit 0\n"
+    "svc signal \"$service\" CONT || kill -CONT \"$p\" || exit 1\n"
+    "exit 3\n";
 
 static int
 pause_setup(struct fault *f, struct error *err)
@@ -48,7 +50,7 @@ pause_arm(void *ctx, unsigned i, struct error *err)
     const struct process_id *before =
         &((struct daemon_fault *)f->state)->before[i];
     char pid[16], ticks[24];
-    const char *const args[] = {pid, ticks, NULL};
+    const char *const args[] = {pid, ticks, before->service, NULL};
     bool armed;
 
     snprintf(pid, sizeof(pid), "%" PRId32, before->pid);
@@ -68,26 +70,41 @@ pause_inject(struct fault *f, struct error *err)
 
 /* ---- proofs ---- */
 
-/* Whether the process remembered is there, and stopped or not as asked. */
+static bool
+pause_any_stopped(const struct process_id *id)
+{
+    return id->pid != 0 && (id->stopped || id->processes_stopped > 0);
+}
+
+/* Whether the main process is the same, and all or none are stopped. */
 static int
 pause_look(struct fault *f, unsigned i, bool want_stopped, enum proof *ret,
            struct error *err)
 {
     const struct process_id *before =
         &((struct daemon_fault *)f->state)->before[i];
+    struct system_node n = world_node(f->world, i);
     struct guest_process look = {0};
+    struct process_id now = {0};
     char state[2] = "";
-    bool same;
+    bool same, stopped;
 
-    if (guest_process_look(&f->world->remotes[i], before->pid, &look, err) < 0)
+    if (guest_process_look(n.remote, before->pid, &look, err) < 0 ||
+        f->world->system->process->look(&n, &now, err) < 0)
         return -1;
     same = guest_process_is(&look, before);
     state[0] = look.exists ? look.state : '-';
-    json_object_set_new(f->evidence, f->world->cluster->nodes[i].name,
-                        json_pack("{s:i, s:b, s:s}", "pid", (int)before->pid,
-                                  "same", same, "state", state));
-    *ret = same && (look.state == 'T') == want_stopped ? PROOF_CONFIRMED
-                                                       : PROOF_MISMATCH;
+    /* svc knows whether a process that waits in the kernel will stop. */
+    stopped = look.state == 'T' || (look.state == 'D' && now.stopped);
+    json_object_set_new(
+        f->evidence, f->world->cluster->nodes[i].name,
+        json_pack("{s:i, s:b, s:s, s:i, s:i}", "pid", (int)before->pid, "same",
+                  same, "state", state, "processes", (int)now.processes,
+                  "processes_stopped", (int)now.processes_stopped));
+    *ret = same && stopped == want_stopped &&
+                   now.processes_stopped == (want_stopped ? now.processes : 0)
+               ? PROOF_CONFIRMED
+               : PROOF_MISMATCH;
     /* It went on, and ended by another fault. */
     if (!want_stopped && !same &&
         (others_hide(f, FAULT_HIDES_SERVICE) >> i & 1))
@@ -108,7 +125,7 @@ pause_look_unknown(struct fault *f, unsigned i, enum proof *ret,
     json_object_set_new(
         f->evidence, f->world->cluster->nodes[i].name,
         json_pack("{s:i, s:b}", "pid", (int)now.pid, "stopped", now.stopped));
-    *ret = now.pid != 0 && now.stopped ? PROOF_MISMATCH : PROOF_CONFIRMED;
+    *ret = pause_any_stopped(&now) ? PROOF_MISMATCH : PROOF_CONFIRMED;
     return 0;
 }
 
@@ -177,7 +194,7 @@ pause_heal_node(void *ctx, unsigned i, struct error *err)
 
     if (w->system->process->look(&n, &now, err) < 0)
         return -1;
-    if (now.pid != 0 && now.stopped &&
+    if (pause_any_stopped(&now) &&
         w->system->process->signal(&n, SIGCONT, err) < 0)
         return -1;
     if (guest_timer_disarm(n.remote, PAUSE_TIMER, &fired, err) < 0)

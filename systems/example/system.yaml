@@ -9,6 +9,6 @@ files:                           # path on each node: file beside this one
   /data/opt/server.py: server.py
 ports: [7000]
 # nodes: 1                       # for a server without peers
-start:                           # in the foreground; {NAME} is filled in
+start:                           # in the foreground; faults hit all its processes; {NAME} is filled in
   - exec python3 /data/opt/server.py {address} {client_port} {data}/log
   - each: '{address}'

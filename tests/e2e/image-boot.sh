@@ -83,6 +83,18 @@ check 'a crash leaves a core' guest \
     'svc start c -- sh -c "kill -SEGV \$\$" && sleep 1
      ls /data/core/core.sh.*'
 check 'and its signal' status_has c exit_signal 11
+check 'a service of four processes' guest \
+    'svc start t -- sh -c "(setsid sleep 1001 &); (sleep 1002 & echo \$! >/tmp/child; wait) & exec sleep 1003"'
+check 'is counted' status_has t processes 4
+check 'SIGSTOP stops all of them' guest \
+    'svc signal t STOP && [ "$(grep -l "^State:.T" /proc/[0-9]*/status | wc -l)" = 4 ]'
+check 'the crash of a child that its parent reaps' guest \
+    'svc signal t CONT && sleep 1 &&
+     kill -SEGV "$(cat /tmp/child)"'
+check 'leaves two' status_has t processes 2
+check 'svc kill leaves none' guest 'svc kill t && ! pidof sleep'
+check 'the crash is on the console once' [ "$(grep -c \
+    '^init: service t: pid [0-9]* (sleep) ended, signal 11' "$work/console")" = 1 ]
 check 'svc without arguments is a usage error' \
     guest_says 'svc 2>/dev/null; echo $?' 2
 check 'starts and ends are on the console' \

@@ -66,5 +66,8 @@ check_status 'one where the later stamp wins loses writes' 1 "$ordeal" run run.y
 sed -i 's/exec python3/exec env -u LD_PRELOAD python3/' kv/system.yaml
 check_status 'a daemon without the library proves nothing' 4 "$ordeal" run run.yaml
 check 'and the run says why' grep "reads this host's clock" out err
+sed -i 's/exec env -u LD_PRELOAD python3/(env -u LD_PRELOAD setsid sleep 1000 \&); exec python3/' kv/system.yaml
+check_status 'nor does a service with one such process' 4 "$ordeal" run run.yaml
+check 'the run names it' grep "process 'sleep' reads this host's clock" out err
 check 'nothing is left' nothing_left
 done_testing

@@ -212,7 +212,7 @@ test_image_config_SOURCES = %D%/provider/test-image-config.c \
 	vm-images/guest-config.c vm-images/guest-config.h
 test_image_config_LDADD = $(ORDEAL_BASE_LIBS)
 test_image_supervisor_SOURCES = %D%/provider/test-image-supervisor.c \
-	vm-images/init-process.c vm-images/supervisor.c vm-images/svc-wire.c
+	vm-images/init-process.c $(SUPERVISOR) vm-images/svc-wire.c
 test_image_supervisor_LDADD = $(ORDEAL_BASE_LIBS)
 
 UNIT_TESTS += test-analyzer

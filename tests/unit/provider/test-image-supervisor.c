@@ -5,7 +5,9 @@
  */
 #include "config.h"
 
+#include <dlfcn.h>
 #include <errno.h>
+#include <glob.h>
 #include <jansson.h>
 #include <poll.h>
 #include <signal.h>
@@ -19,7 +21,9 @@
 #include "harness/base/arena.h"
 #include "harness/base/clock.h"
 #include "harness/base/file.h"
+#include "tests/lib/host.h"
 #include "tests/lib/tap.h"
+#include "vm-images/init.h"
 #include "vm-images/supervisor.h"
 #include "vm-images/svc-wire.h"
 
@@ -29,11 +33,6 @@ struct fixture {
     char text[SVC_REPLY_BYTES_MAX];
 };
 static struct fixture fixture;
-
-static void
-say_nothing(const char *fmt, ...)
-{
-}
 
 /* The loop that init runs, without the signals that end a guest. */
 static void
@@ -45,7 +44,9 @@ supervisor_process(const char *socket, const char *log_dir)
 
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     prctl(PR_SET_CHILD_SUBREAPER, 1);
-    if (supervisor_open(&s, socket, log_dir, say_nothing, &err) < 0)
+    if (chdir(log_dir) < 0 || freopen("console", "a", stderr) == NULL ||
+        chdir("/") < 0 ||
+        supervisor_open(&s, socket, log_dir, init_say, &err) < 0)
         _exit(1);
     for (;;) {
         struct pollfd fds[SUPERVISOR_POLL_MAX];
@@ -106,6 +107,7 @@ teardown(struct fixture *f)
 
     if (f->pid <= 0)
         return;
+    svc_call(f->socket, 2, (const char *[]){"kill", "t"}, f->text);
     kill(f->pid, SIGKILL);
     waitpid(f->pid, NULL, 0);
     free(f->socket);
@@ -343,6 +345,281 @@ check_no_init(struct fixture *f)
     CHECK(strstr(f->text, "refused") != NULL);
 }
 
+/* ---- process trees ---- */
+
+/* Six processes: a child, a child with its own session, an orphan with its own
+ * session, a child with a grandchild, and the main process, which never waits.
+ */
+#define TREE                                                                   \
+    "sleep 1000 & echo $! >child; setsid sleep 1000 & "                        \
+    "(setsid sleep 1000 & echo $! >orphan); "                                  \
+    "(sleep 1000 & echo $! >reaped; wait; : >waited) & "                       \
+    "until [ -s reaped ]; do :; done; : >ready; exec sleep 1000"
+
+static size_t
+paths_matching(const char *pattern)
+{
+    glob_t found = {0};
+    size_t count = glob(pattern, 0, NULL, &found) == 0 ? found.gl_pathc : 0;
+
+    globfree(&found);
+    return count;
+}
+
+/* Counts by working directory, without the supervisor.  Zombies have none. */
+static int
+processes_in(const struct fixture *f, const char *states)
+{
+    glob_t found = {0};
+    int count = 0;
+
+    glob("/proc/[0-9]*", 0, NULL, &found);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        CLEANUP_FREE char *cwd = xasprintf("%s/cwd", found.gl_pathv[i]);
+        CLEANUP_FREE char *stat = xasprintf("%s/stat", found.gl_pathv[i]);
+        CLEANUP_FREE char *text = NULL;
+        char dir[sizeof(f->dir)] = "";
+        struct error err = {0};
+
+        if (readlink(cwd, dir, sizeof(dir) - 1) > 0 && strcmp(dir, f->dir) == 0)
+            text = file_read(stat, 4096, NULL, &err);
+        count += text != NULL && strrchr(text, ')') != NULL &&
+                 strchr(states, strrchr(text, ')')[2]) != NULL;
+    }
+    globfree(&found);
+    return count;
+}
+
+static const char *
+file_text(const struct fixture *f, const char *name)
+{
+    static char text[4096];
+    CLEANUP_FREE char *path = xasprintf("%s/%s", f->dir, name);
+    struct error err = {0};
+    CLEANUP_FREE char *data = file_read(path, sizeof(text) - 1, NULL, &err);
+
+    snprintf(text, sizeof(text), "%s", data == NULL ? "(missing)" : data);
+    return text;
+}
+
+static bool
+file_has(void *ctx)
+{
+    const struct expectation *e = ctx;
+    const char *text = file_text(e->f, e->name);
+
+    return strcmp(text, "(missing)") != 0 && strstr(text, e->value) != NULL;
+}
+
+static bool
+file_gets(struct fixture *f, const char *name, const char *value)
+{
+    struct expectation e = {.f = f, .name = name, .value = value};
+    struct clock *clock = clock_monotonic();
+
+    return clock_poll(clock, clock_now_ns(clock) + 10 * NS_PER_S, 2 * NS_PER_MS,
+                      file_has, &e);
+}
+
+/* Starts the script as service "t" and waits for its file "ready". */
+static bool
+tree_start(struct fixture *f, const char *script)
+{
+    CLEANUP_FREE char *ready = xasprintf("%s/ready", f->dir);
+
+    unlink(ready);
+    return svc(f, "start", "t", "--dir", f->dir, "--", "sh", "-c", script) ==
+               SVC_OK &&
+           file_gets(f, "ready", "");
+}
+
+static int
+crashes_logged(const struct fixture *f)
+{
+    const char *text = file_text(f, "console");
+    int count = 0;
+
+    for (; (text = strstr(text, ") ended, ")) != NULL; text++)
+        count++;
+    return count;
+}
+
+/* Signals the process whose pid is in the file; waits for the console line. */
+static bool
+crash_is_logged(struct fixture *f, const char *file, const char *name,
+                int signo)
+{
+    pid_t pid = (pid_t)strtol(file_text(f, file), NULL, 10);
+    CLEANUP_FREE char *comm = xasprintf("../../proc/%d/comm", (int)pid);
+    CLEANUP_FREE char *line = xasprintf(
+        "service t: pid %d (%s) ended, signal %d\n", (int)pid, name, signo);
+
+    /* The shell forks before it executes the program. */
+    return pid > 0 && file_gets(f, comm, "sleep") && kill(pid, signo) == 0 &&
+           file_gets(f, "console", line);
+}
+
+static void
+check_tree_pause_and_kill(struct fixture *f)
+{
+    CHECK_INT(svc(f, "start", "other", "--", "sleep", "1000"), SVC_OK);
+    CHECK(tree_start(f, TREE));
+    CHECK_STR(field(f, "t", "processes"), "6");
+    CHECK_INT(svc(f, "signal", "t", "STOP"), SVC_OK);
+    CHECK(becomes(f, "t", "processes_stopped", "6"));
+    CHECK_INT(processes_in(f, "RS"), 0);
+    CHECK_STR(field(f, "other", "state"), "running");
+    CHECK_INT(svc(f, "signal", "t", "CONT"), SVC_OK);
+    CHECK_STR(field(f, "t", "processes_stopped"), "0");
+    CHECK_INT(processes_in(f, "RSD"), 6);
+    CHECK_INT(svc(f, "kill", "t"), SVC_OK);
+    CHECK(strstr(f->text, "\"exit_signal\":9") != NULL);
+    CHECK_INT(processes_in(f, "RSDT"), 0);
+    CHECK_STR(file_text(f, "waited"), "(missing)"); /* no process reacted */
+    CHECK_INT(crashes_logged(f), 0);
+    CHECK_STR(field(f, "other", "state"), "running");
+    CHECK_INT(svc(f, "kill", "other"), SVC_OK);
+    CHECK_INT(svc(f, "kill", "other"), SVC_OK);
+}
+
+/* One loop forks into new sessions; one process keeps changing its pid. */
+static void
+check_tree_that_forks(struct fixture *f)
+{
+    for (int i = 0; i < 5; i++) {
+        CLEANUP_FREE char *hops = NULL;
+
+        CHECK(tree_start(
+            f,
+            "hop() { [ $1 = 900 ] || { echo $1 >hops; hop $(($1 + 1)) & } }; "
+            "hop 0; for i in $(seq 200); do (setsid sleep 1000 &); "
+            ": >ready; done; exec sleep 1000"));
+        CHECK_INT(svc(f, "signal", "t", "STOP"), SVC_OK);
+        CHECK_INT(processes_in(f, "RS"), 0);
+        hops = xstrdup(file_text(f, "hops"));
+        clock_sleep_ns(clock_monotonic(), 20 * NS_PER_MS);
+        CHECK_STR(file_text(f, "hops"), hops);
+        if (i > 0)
+            CHECK_INT(svc(f, "signal", "t", "CONT"), SVC_OK);
+        CHECK_INT(svc(f, "kill", "t"), SVC_OK);
+        CHECK_INT(processes_in(f, "RSDT"), 0);
+    }
+}
+
+static void
+check_tree_ends_with_main(struct fixture *f)
+{
+    CHECK(tree_start(f, TREE));
+    CHECK_INT(svc(f, "signal", "t", "SEGV"), SVC_OK);
+    CHECK(becomes(f, "t", "exit_signal", "11"));
+    CHECK_INT(processes_in(f, "RSDT"), 0);
+    CHECK(tree_start(f, "setsid sleep 1000 & : >ready; exit 3"));
+    CHECK(becomes(f, "t", "exit_status", "3"));
+    CHECK_INT(processes_in(f, "RSDT"), 0);
+    CHECK_INT(crashes_logged(f), 0);
+}
+
+static void
+check_tree_stop(struct fixture *f)
+{
+    /* The main process and the orphan each end before their children. */
+    CHECK(tree_start(
+        f,
+        "daemon() { trap \"kill -USR1 \\$!; wait \\$!; echo $1 \\$? >>order; "
+        "exit\" TERM; sleep 1000 & : >$2; wait; }; "
+        "daemon orphan begun & until [ -e begun ]; do :; done; "
+        "daemon main ready"));
+    CHECK_INT(svc(f, "stop", "t"), SVC_OK);
+    CHECK_STR(file_text(f, "order"), "main 138\norphan 138\n");
+    CHECK_INT(processes_in(f, "RSDT"), 0);
+    /* One orphan ignores SIGTERM, and one aborts because main is gone. */
+    CHECK(tree_start(
+        f, "(trap '' TERM; : >deaf; exec sleep 1000) & "
+           "until [ -e deaf ]; do :; done; "
+           "sh -c 'trap \"kill -ABRT $$\" TERM; : >ready; sleep 1000 & wait' & "
+           "exec sleep 1000"));
+    CHECK_INT(svc(f, "stop", "t", "--timeout", "1"), SVC_OK);
+    CHECK_INT(processes_in(f, "RSDT"), 0);
+    CHECK(file_gets(f, "console", "ended, signal 15, asked to stop\n"));
+    CHECK_INT(crashes_logged(f), 0);
+}
+
+static void
+check_tree_crashes(struct fixture *f)
+{
+    CHECK(tree_start(f, "ln -s \"$(command -v sleep)\" 'sleep) a,\n(b'; "
+                        "./sleep* 1000 & echo $! >odd; " TREE));
+    CHECK(crash_is_logged(f, "child", "sleep", SIGSEGV));
+    CHECK(crash_is_logged(f, "orphan", "sleep", SIGABRT));
+    CHECK(crash_is_logged(f, "odd", "sleep? a???b", SIGBUS));
+    CHECK_STR(field(f, "t", "state"), "running");
+    CHECK_STR(field(f, "t", "processes"), "4");
+    /* The zombies are reaped now, and not logged again. */
+    CHECK_INT(svc(f, "kill", "t"), SVC_OK);
+    CHECK_INT(crashes_logged(f), 3);
+}
+
+/* The first crash shows that the shim has seen the tree. */
+static void
+check_tree_crash_reaped(struct fixture *f)
+{
+    CHECK(tree_start(f, TREE));
+    CHECK(crash_is_logged(f, "child", "sleep", SIGSEGV));
+    CHECK(crash_is_logged(f, "reaped", "sleep", SIGSEGV));
+    CHECK(file_gets(f, "waited", ""));
+    CHECK_INT(svc(f, "kill", "t"), SVC_OK);
+    CHECK_INT(crashes_logged(f), 2);
+}
+
+static void
+check_tree_helpers_are_no_crashes(struct fixture *f)
+{
+    CHECK(tree_start(f, "(exit 139) & (false &); yes | head -n 1; "
+                        "for s in TERM KILL HUP PIPE; do sleep 1000 & "
+                        "sleep 0.1; kill -$s $!; done; "
+                        "(sleep 0.3; : >ready; exit 2) & exec sleep 1000"));
+    CHECK(becomes(f, "t", "processes", "1"));
+    CHECK_INT(svc(f, "kill", "t"), SVC_OK);
+    CHECK_INT(crashes_logged(f), 0);
+}
+
+static void
+check_tree_without_shim(struct fixture *f)
+{
+    CHECK(tree_start(f, "setsid sleep 1000 & echo $PPID >ready; wait"));
+    CHECK(file_gets(f, "ready", "\n"));
+    CHECK(kill((pid_t)strtol(file_text(f, "ready"), NULL, 10), SIGKILL) == 0);
+    CHECK(becomes(f, "t", "exit_signal", "9"));
+    for (int i = 0; i < 1000 && processes_in(f, "RSDT") > 0; i++)
+        clock_sleep_ns(clock_monotonic(), 5 * NS_PER_MS);
+    CHECK_INT(processes_in(f, "RSDT"), 0);
+}
+
+static void
+check_no_growth(struct fixture *f)
+{
+    CLEANUP_FREE char *fds = xasprintf("/proc/%d/fd/*", (int)f->pid);
+    CLEANUP_FREE char *statm = xasprintf("../../proc/%d/statm", (int)f->pid);
+    size_t fd_count = 0;
+    long pages = 0;
+
+    for (int i = 0; i < 200; i++) {
+        CHECK_INT(svc(f, "start", "t", "--", "sh", "-c", "sleep 1000 & wait"),
+                  SVC_OK);
+        CHECK_INT(svc(f, "kill", "t"), SVC_OK);
+        if (i != 10)
+            continue;
+        fd_count = paths_matching(fds);
+        pages = strtol(file_text(f, statm), NULL, 10);
+    }
+    /* The last client's socket may still be open. */
+    CHECK(fd_count > 0 && paths_matching(fds) <= fd_count + 1);
+    CHECK(pages > 0);
+    /* AddressSanitizer does not reuse freed memory at once. */
+    CHECK(dlsym(RTLD_DEFAULT, "__asan_init") != NULL ||
+          strtol(file_text(f, statm), NULL, 10) <= pages);
+}
+
 /* One supervisor for each test; a failed test leaves its own to the next. */
 #define SUPERVISED(name)                                                       \
     static void test_##name(void)                                              \
@@ -360,6 +637,15 @@ SUPERVISED(usage)
 SUPERVISED(rude_clients)
 SUPERVISED(limits)
 SUPERVISED(no_init)
+SUPERVISED(tree_pause_and_kill)
+SUPERVISED(tree_that_forks)
+SUPERVISED(tree_ends_with_main)
+SUPERVISED(tree_stop)
+SUPERVISED(tree_crashes)
+SUPERVISED(tree_crash_reaped)
+SUPERVISED(tree_helpers_are_no_crashes)
+SUPERVISED(tree_without_shim)
+SUPERVISED(no_growth)
 
 int
 main(void)
@@ -372,6 +658,15 @@ main(void)
     RUN(test_rude_clients);
     RUN(test_limits);
     RUN(test_no_init);
+    RUN(test_tree_pause_and_kill);
+    RUN(test_tree_that_forks);
+    RUN(test_tree_ends_with_main);
+    RUN(test_tree_stop);
+    RUN(test_tree_crashes);
+    RUN(test_tree_helpers_are_no_crashes);
+    RUN(test_tree_without_shim);
+    RUN(test_no_growth);
+    RUN_IF("linux:6.15", test_tree_crash_reaped);
     teardown(&fixture);
     return tap_done();
 }

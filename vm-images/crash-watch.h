@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Finds the processes of a tree that crashed, without tracing them.  A crash is
+ * an end by SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGABRT, SIGTRAP or SIGSYS.
+ *
+ * The wait status of a zombie is in /proc.  After the parent has reaped a
+ * process, the status comes from a pidfd (Linux 6.15 and later) or from the
+ * kernel's process events (root outside of containers, so virtual machines).
+ * Both work only for a process that an earlier update has seen.
+ *
+ * Threads: none.  The watch lasts as long as its process.
+ */
+#ifndef ORDEAL_VM_IMAGES_CRASH_WATCH_H
+#define ORDEAL_VM_IMAGES_CRASH_WATCH_H
+
+#include "vm-images/process-tree.h"
+
+struct crash_watch {
+    /* Called once for each crash. */
+    void (*report)(void *ctx, const struct tree_process *p, int signo);
+    void *ctx;
+    int events_fd; /* -1: the kernel sends no process events */
+    struct crash_watch_entry *entries;
+    size_t count;
+};
+
+void crash_watch_init(struct crash_watch *w,
+                      void (*report)(void *, const struct tree_process *, int),
+                      void *ctx);
+
+/* Reports the crashes since the last update; 't' is the tree as it is now. */
+void crash_watch_update(struct crash_watch *w, const struct tree *t);
+
+#endif

@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Happy path: fork the main process, then read the tree at each SIGCHLD and at
+ * a fixed interval.  When the main process has exited or ended by SIGTERM, each
+ * orphan gets SIGTERM, so that it can shut its own children down; all that is
+ * left at the deadline gets SIGKILL.  After any other signal all are killed at
+ * once.
+ *
+ * Failure modes: a process that SIGKILL does not end (a disk that hangs) keeps
+ * the shim, and so the service, running.
+ */
+#include "config.h"
+
+#include "vm-images/shim.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+
+#include "harness/base/clock.h"
+#include "vm-images/crash-watch.h"
+
+#define SHIM_INTERVAL_NS (200 * NS_PER_MS)
+#define SHIM_KILL_INTERVAL_NS (20 * NS_PER_MS)
+
+/* Orphans get this long to exit, unless a stop gives them longer. */
+#define SHIM_GRACE_NS (2 * NS_PER_S)
+
+/* Further orphans get no SIGTERM, only SIGKILL. */
+#define SHIM_ORPHANS_MAX 1024
+
+struct shim {
+    const struct shim_options *options;
+    struct shim_state *state;
+    struct crash_watch watch;
+    bool main_ended, graceful;
+    int64_t ended_ns;
+    pid_t terminated[SHIM_ORPHANS_MAX];
+    size_t terminated_count;
+};
+
+void
+shim_main_ended(const struct shim_options *options, struct shim_state *state,
+                int wait_status)
+{
+    options->say("service %s: pid %d ended, %s %d%s", options->name,
+                 (int)state->main.pid,
+                 WIFSIGNALED(wait_status) ? "signal" : "exit status",
+                 WIFSIGNALED(wait_status) ? WTERMSIG(wait_status)
+                                          : WEXITSTATUS(wait_status),
+                 state->stop_deadline_ns != 0 ? ", asked to stop" : "");
+    state->wait_status = wait_status;
+}
+
+static void
+shim_report_crash(void *ctx, const struct tree_process *p, int signo)
+{
+    const struct shim *s = ctx;
+
+    /* Some helpers abort by design when the main process is gone.  A kill
+     * leaves them no time for that. */
+    if (p->pid == s->state->main.pid ||
+        (signo == SIGABRT && s->main_ended && !s->state->killed))
+        return;
+    s->options->say("service %s: pid %d (%s) ended, signal %d",
+                    s->options->name, (int)p->pid, p->name, signo);
+}
+
+static void
+shim_reap_main(struct shim *s)
+{
+    int status;
+
+    if (s->main_ended || waitpid(s->state->main.pid, &status, WNOHANG) <= 0)
+        return;
+    s->main_ended = true;
+    s->graceful = !WIFSIGNALED(status) || WTERMSIG(status) == SIGTERM;
+    s->ended_ns = clock_now_ns(clock_monotonic());
+    shim_main_ended(s->options, s->state, status);
+}
+
+/* Sends SIGTERM once: many daemons take a second one as "exit at once". */
+static void
+shim_terminate(struct shim *s, pid_t orphan)
+{
+    for (size_t i = 0; i < s->terminated_count; i++)
+        if (s->terminated[i] == orphan)
+            return;
+    if (s->terminated_count == SHIM_ORPHANS_MAX)
+        return;
+    s->terminated[s->terminated_count++] = orphan;
+    kill(orphan, SIGTERM);
+}
+
+static bool
+shim_must_kill(const struct shim *s)
+{
+    int64_t deadline_ns = s->state->stop_deadline_ns;
+
+    if (deadline_ns < s->ended_ns + SHIM_GRACE_NS)
+        deadline_ns = s->ended_ns + SHIM_GRACE_NS;
+    return s->main_ended && (s->state->killed || !s->graceful ||
+                             clock_now_ns(clock_monotonic()) >= deadline_ns);
+}
+
+/* Returns whether processes are left.  An orphan is reaped only after the watch
+ * has seen it as a zombie. */
+static bool
+shim_step(struct shim *s)
+{
+    CLEANUP(tree_release) struct tree t;
+    pid_t self = getpid();
+    siginfo_t info;
+
+    tree_read(self, &t);
+    shim_reap_main(s);
+    crash_watch_update(&s->watch, &t);
+    if (shim_must_kill(s))
+        tree_kill(self);
+    for (size_t i = 0; i < t.count && t.processes[i].parent == self; i++) {
+        const struct tree_process *p = &t.processes[i];
+
+        if (p->pid == s->state->main.pid &&
+            p->start_ticks == s->state->main.start_ticks)
+            continue;
+        if (p->ended)
+            waitpid(p->pid, NULL, WNOHANG);
+        else if (s->graceful)
+            shim_terminate(s, p->pid);
+    }
+    return waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0;
+}
+
+/* Applies what the main process must not inherit. */
+static void
+shim_protect(void)
+{
+    CLEANUP_CLOSE int fd = open("/proc/self/oom_score_adj", O_WRONLY);
+    struct rlimit files;
+
+    prctl(PR_SET_NAME, "ordeal-shim");
+    (void)!write(fd, "-1000", 5);
+    /* The watch holds one descriptor for each process. */
+    if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
+        files.rlim_cur = files.rlim_max;
+        setrlimit(RLIMIT_NOFILE, &files);
+    }
+}
+
+/* Exits with errno if the main process cannot be forked. */
+static void
+shim_run(const struct shim_options *options, struct shim_state *state,
+         int ready_fd)
+{
+    struct shim s = {.options = options, .state = state};
+    sigset_t set;
+    pid_t pid;
+
+    sigfillset(&set);
+    sigprocmask(SIG_SETMASK, &set, NULL);
+    setsid();
+    if (prctl(PR_SET_CHILD_SUBREAPER, 1) < 0 || (pid = fork()) < 0)
+        _exit(errno);
+    if (pid == 0)
+        options->exec(options->ctx);
+    state->main.pid = pid;
+    tree_process_read(pid, &state->main);
+    (void)!write(ready_fd, "", 1);
+    options->say("service %s: started, pid %d", options->name, (int)pid);
+    closefrom(STDERR_FILENO + 1);
+    shim_protect();
+    crash_watch_init(&s.watch, shim_report_crash, &s);
+    sigemptyset(&set);
+    sigaddset(&set, SIGCHLD);
+    while (shim_step(&s)) {
+        struct timespec interval = {.tv_nsec = shim_must_kill(&s)
+                                                   ? SHIM_KILL_INTERVAL_NS
+                                                   : SHIM_INTERVAL_NS};
+
+        sigtimedwait(&set, NULL, &interval);
+    }
+    _exit(0);
+}
+
+pid_t
+shim_start(const struct shim_options *options, struct shim_state *state)
+{
+    int ready[2], code, status = 0;
+    char byte;
+    pid_t pid;
+
+    *state = (struct shim_state){.wait_status = -1};
+    if (pipe2(ready, O_CLOEXEC) < 0)
+        return -1;
+    pid = fork();
+    if (pid == 0)
+        shim_run(options, state, ready[1]);
+    code = errno;
+    close(ready[1]);
+    if (pid > 0 && read(ready[0], &byte, 1) != 1) {
+        waitpid(pid, &status, 0);
+        code = WIFEXITED(status) ? WEXITSTATUS(status) : ESRCH;
+        pid = -1;
+    }
+    close(ready[0]);
+    errno = code;
+    return pid;
+}
