@@ -11,20 +11,28 @@ import json
 import os
 import select
 import shutil
+import signal
 import subprocess
+import sys
 import tempfile
 import time
 from typing import Any
 
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lib"))
+import host  # noqa: E402
+
 FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run",
          "--disable-background-networking", "--disable-component-update",
          "--disable-sync", "--hide-scrollbars", "--remote-debugging-pipe",
-         "--window-size=1200,900"]
+         "--window-size=1200,900", "--no-proxy-server",
+         "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
 
 
-def find() -> str | None:
-    """The browser: $CHROMIUM, or the one on PATH."""
-    return os.environ.get("CHROMIUM") or shutil.which("chromium")
+def find() -> str:
+    """The browser: $CHROMIUM, or the one on PATH.  Skips the test without."""
+    program = os.environ.get("CHROMIUM") or "chromium"
+    host.need(program)
+    return program
 
 
 class Page:
@@ -44,7 +52,8 @@ class Page:
             ["bash", "-c", script, "bash", *words, "about:blank"],
             pass_fds=[to_browser, from_browser], stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
-            start_new_session=True)
+            start_new_session=True, env=os.environ | dict.fromkeys(
+                ("XDG_CONFIG_HOME", "XDG_CACHE_HOME", "TMPDIR"), self.profile))
         os.close(to_browser)
         os.close(from_browser)
         self.buffer = b""
@@ -53,15 +62,16 @@ class Page:
         self.complaints: list[str] = []
         self.own: tuple[str, ...] = ("file:", "data:")  # what it may fetch
         self.loaded = False
+        self.documents: set[str] = set()  # those that are loaded, by loaderId
         self._attach()
 
     def _attach(self) -> None:
-        targets = self.call("Target.getTargets")["targetInfos"]
-        target = next(t for t in targets if t["type"] == "page")
+        target = self.call("Target.createTarget", url="about:blank")
         self.session = self.call("Target.attachToTarget", flatten=True,
                                  targetId=target["targetId"])["sessionId"]
         for domain in ("Page", "Runtime", "Log", "Network"):
             self.call(domain + ".enable")
+        self.call("Page.setLifecycleEventsEnabled", enabled=True)
 
     def close(self) -> None:
         """Ends the browser, in order if it can."""
@@ -70,7 +80,7 @@ class Page:
             self.call("Browser.close")
             self.process.wait(10)
         except (OSError, RuntimeError, subprocess.TimeoutExpired):
-            self.process.kill()
+            os.killpg(self.process.pid, signal.SIGKILL)
             self.process.wait()
         os.close(self.write_fd)
         os.close(self.read_fd)
@@ -91,8 +101,9 @@ class Page:
     def _hear(self, message: dict[str, Any]) -> None:
         """Events: the page is loaded, or something complains."""
         method, params = message.get("method"), message.get("params", {})
-        if method == "Page.loadEventFired":
+        if method == "Page.lifecycleEvent" and params["name"] == "load":
             self.loaded = True
+            self.documents.add(params["loaderId"])
         elif method == "Runtime.exceptionThrown":
             detail = params["exceptionDetails"]
             self.complaints.append(detail.get("exception", {}).get(
@@ -143,10 +154,13 @@ class Page:
     def open(self, path: str) -> None:
         """Loads a file, or an address, and waits until the page says that it
         is loaded."""
-        self.complaints, self.loaded = [], False
-        self.call("Page.navigate", url=path if path.startswith("http:")
-                  else "file://" + os.path.abspath(path))
-        self.wait_loaded()
+        self.complaints = []
+        document = self.call(
+            "Page.navigate", url=path if path.startswith("http:")
+            else "file://" + os.path.abspath(path))["loaderId"]
+        while document not in self.documents:
+            self.loaded = False
+            self.wait_loaded()
 
     def wait_loaded(self) -> None:
         """After what makes the browser load a page."""
@@ -161,6 +175,15 @@ class Page:
         if "exceptionDetails" in answer:
             raise RuntimeError(str(answer["exceptionDetails"]))
         return answer["result"].get("value")
+
+    def becomes(self, expression: str) -> bool:
+        """Whether an expression becomes true within a minute."""
+        deadline = time.monotonic() + 60
+        while not self.ask(expression):
+            if time.monotonic() > deadline:
+                return False
+            time.sleep(0.05)
+        return True
 
     def press(self, key: str) -> None:
         """One key, down and up."""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# report.html and the pages of ordeal serve in a headless browser; skips where there is none.
+# report.html and the pages of ordeal serve in a headless browser.
 TESTS += %D%/report.py %D%/serve.py
 EXTRA_DIST += %D%/report.py %D%/serve.py %D%/browser.py
 check_PROGRAMS += make-sample

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """report.html in a browser, as a TAP test: report.py [BUNDLE...]
 
-Without arguments: bundles of an earlier release, a sample with a violation and
+Without arguments: bundles of earlier releases, a sample with a violation and
 one of a million attempts.  Of each page: no complaint of the browser, nothing
 fetched, hovering and zooming work, with the keyboard too, and axe-core finds
 nothing that keeps people out.  Screenshots stay in browser-shots/.
@@ -10,16 +10,17 @@ nothing that keeps people out.  Screenshots stay in browser-shots/.
 from __future__ import annotations
 
 import base64
+import contextlib
 import glob
+import hashlib
 import os
 import resource
-import shutil
 import subprocess
 import sys
 import tempfile
-import time
 
 import browser
+from browser import host
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 BUILD = os.path.abspath(os.environ.get("ORDEAL_BUILDDIR",
@@ -27,6 +28,8 @@ BUILD = os.path.abspath(os.environ.get("ORDEAL_BUILDDIR",
 ORDEAL = os.path.join(BUILD, "ordeal")
 SHOTS = os.path.join(BUILD, "browser-shots")
 AXE = "axe-core@4.10.2"
+AXE_FILE = "package/axe.min.js"
+AXE_SHA256 = "b511cd9dec01c76f4b2ad1723b66b6db37d4c2eb4ed199076e1829d9ee7b75e3"
 MILLION = 1_000_000
 # Of a processor, whatever the history's size.  To open takes less than 2 s of
 # all the browser's processes together; a busy machine makes more of it.
@@ -48,25 +51,24 @@ def point(name: str, problems: list[str]) -> None:
         print("#   " + problem.replace("\n", "\n#   "))
 
 
-def axe_script() -> tuple[str | None, str]:
-    """axe-core from npm, kept beside the build; None: why it cannot be had."""
-    path = os.path.join(BUILD, "axe/node_modules/axe-core/axe.min.js")
-    why = "no npm"
-    if not os.path.exists(path) and shutil.which("npm"):
-        npm = ["npm", "install", "--no-save", "--no-audit", "--loglevel=error",
-               "--prefix", os.path.join(BUILD, "axe"), AXE]
-        try:
-            said = subprocess.run(npm, timeout=120, check=False, text=True,
-                                  stdout=subprocess.DEVNULL,
-                                  stderr=subprocess.PIPE).stderr
-            why = "npm: " + (said.strip() or "no axe-core").splitlines()[0]
-        except subprocess.TimeoutExpired:
-            why = "npm took over 120 s"
-    try:
-        with open(path, encoding="utf-8") as script:
-            return script.read(), ""
-    except OSError:
-        return None, why
+def axe_script() -> str:
+    """Returns axe-core.  It is fetched with npm once, into the build tree."""
+    path = os.path.join(BUILD, AXE + ".js")
+    if not os.path.exists(path):
+        host.need("npm")
+        with tempfile.TemporaryDirectory(dir=BUILD) as new:
+            subprocess.run(["npm", "pack", "--loglevel=error",
+                            "--no-update-notifier", AXE], cwd=new, check=True,
+                           timeout=300, stdout=subprocess.DEVNULL)
+            subprocess.run(["tar", "-xzf", *os.listdir(new), AXE_FILE],
+                           cwd=new, check=True)
+            os.rename(os.path.join(new, AXE_FILE), path)
+    with open(path, "rb") as file:
+        script = file.read()
+    if hashlib.sha256(script).hexdigest() != AXE_SHA256:
+        os.remove(path)
+        sys.exit(f"Bail out! {AXE} does not have the expected checksum")
+    return script.decode()
 
 
 def barriers(page: browser.Page, axe: str) -> list[str]:
@@ -86,8 +88,8 @@ def hover_and_zoom(page: browser.Page) -> list[str]:
                    ".getBoundingClientRect(); return [r.x, r.y, r.width, "
                    "r.height]; })()")
     page.point(box[0] + box[2] / 2, box[1] + box[3] / 2)
-    time.sleep(0.1)
-    if "--event" not in page.ask("document.querySelector('.read').textContent"):
+    if not page.becomes("document.querySelector('.read').textContent"
+                        ".includes('--event')"):
         problems.append("hovering tells nothing")
     before = page.ask("document.querySelector('#shown').textContent")
     page.ask("document.querySelector('.plot').focus()")
@@ -121,8 +123,7 @@ def shoot(page: browser.Page, name: str) -> None:
         out.write(base64.b64decode(shot["data"]))
 
 
-def judge(page: browser.Page, name: str, path: str, axe: str | None,
-          why: str) -> None:
+def judge(page: browser.Page, name: str, path: str, axe: str) -> None:
     """All points of one page."""
     page.open("/dev/null")
     before = page.spent()
@@ -140,10 +141,7 @@ def judge(page: browser.Page, name: str, path: str, axe: str | None,
         problems += first_screen(page)
     shoot(page, name)
     point(f"{name}: reads, hovers and zooms", problems + page.complaints)
-    if axe is None:
-        point(f"{name}: accessible # SKIP {why}", [])
-    else:
-        point(f"{name}: accessible", barriers(page, axe))
+    point(f"{name}: accessible", barriers(page, axe))
 
 
 def report(bundle: str, work: str, name: str) -> str:
@@ -161,9 +159,8 @@ def report(bundle: str, work: str, name: str) -> str:
 
 def samples(work: str) -> dict[str, str]:
     """Bundles by name."""
-    found = {os.path.basename(d): d for d in
-             glob.glob(os.path.join(HERE, "../released/*/bundle-*/"[:-1]))
-             if os.path.isdir(d)}
+    found = {"-".join(d.split("/")[-3:-1]): d for d in
+             sorted(glob.glob(os.path.join(HERE, "../released/*/bundle-*/")))}
     for name, words in {"sample-violation": ["5000", "violation"],
                         "sample-million": [str(MILLION)]}.items():
         made = subprocess.run([os.path.join(BUILD, "make-sample"), work, *words],
@@ -175,19 +172,13 @@ def samples(work: str) -> dict[str, str]:
 def main() -> int:
     """Skips as a whole without a browser."""
     program = browser.find()
-    if program is None:
-        print("1..0 # SKIP no chromium")
-        return 0
-    axe, why = axe_script()
+    axe = axe_script()
     with tempfile.TemporaryDirectory(prefix="ordeal-report.") as work:
         bundles = {os.path.basename(os.path.abspath(b)): b
                    for b in sys.argv[1:]} or samples(work)
-        page = browser.Page(program)
-        try:
+        with contextlib.closing(browser.Page(program)) as page:
             for name, bundle in bundles.items():
-                judge(page, name, report(bundle, work, name), axe, why)
-        finally:
-            page.close()
+                judge(page, name, report(bundle, work, name), axe)
     print(f"1..{count}")
     return 1 if failures else 0
 

@@ -9,19 +9,19 @@ comparing with the keyboard; a run that ends while the page is open.
 """
 from __future__ import annotations
 
-import glob
+import contextlib
 import json
 import os
 import shutil
 import subprocess
 import sys
 import tempfile
-import time
 
 import browser
 import report
 
 HERE = os.path.dirname(os.path.abspath(__file__))
+RELEASE = os.path.join(HERE, "../released/59e6642")
 NEWEST = "queue-cut/20260331T215700Z-0009"
 REAL = "sample/20260101T000000Z-0001"
 RUNNING = "register-live/20260401T000000Z-0001"
@@ -36,11 +36,9 @@ def make_runs(runs: str) -> None:
     """The last one is that of a driver at work: this process."""
     subprocess.run([sys.executable, os.path.join(
         HERE, "../lib/synthetic_runs.py"), runs, "300"], check=True)
-    released = glob.glob(os.path.join(HERE, "../released/*/bundle-violation"))
-    shutil.copytree(released[0], os.path.join(runs, REAL))
+    shutil.copytree(RELEASE + "/bundle-violation", os.path.join(runs, REAL))
     os.makedirs(os.path.join(runs, "gates", GATE))
-    shutil.copy(os.path.join(released[0], "../gate.json"),
-                os.path.join(runs, "gates", GATE))
+    shutil.copy(RELEASE + "/gate.json", os.path.join(runs, "gates", GATE))
     subprocess.run([report.ORDEAL, "report", os.path.join(runs, REAL)],
                    check=True, stdout=subprocess.DEVNULL)
     os.makedirs(os.path.join(runs, RUNNING))
@@ -60,9 +58,10 @@ def finish_running(runs: str) -> None:
         manifest = json.load(old)
     manifest |= {"scenario": "register-live",
                  "started_at": "2026-04-01T00:00:00Z"}
-    with open(os.path.join(runs, RUNNING, "manifest.json"), "w",
-              encoding="utf-8") as out:
+    path = os.path.join(runs, RUNNING, "manifest.json")
+    with open(path + ".new", "w", encoding="utf-8") as out:
         json.dump(manifest, out)
+    os.rename(path + ".new", path)  # the server must not see half of it
 
 
 def look(page: browser.Page, url: str, width: int, scheme: str) -> list[str]:
@@ -109,25 +108,21 @@ def live(page: browser.Page, url: str, runs: str) -> list[str]:
     told = page.ask("document.querySelector('#running').innerText")
     problems = [] if "kill n2" in told else [f"running: '{told}'"]
     finish_running(runs)
-    deadline = time.monotonic() + 30
-    while time.monotonic() < deadline:
-        if page.ask("document.querySelector('#running').innerText.trim() === ''"
+    if page.becomes("document.querySelector('#running').innerText.trim() === ''"
                     " && document.querySelector('.runs tbody').innerText"
                     ".includes('register-live')"):
-            return problems + page.complaints
-        time.sleep(0.2)
+        return problems + page.complaints
     return problems + ["the page does not follow the end of the run"]
 
 
-def judge(page: browser.Page, url: str, runs: str, axe: str | None) -> None:
+def judge(page: browser.Page, url: str, runs: str, axe: str) -> None:
     """All points."""
     for name, path in PAGES.items():
         for width, scheme in ((1200, "light"), (390, "dark")):
             shown = f"serve-{name}-{scheme}"
             problems = look(page, url + path, width, scheme)
             report.shoot(page, shown)
-            if axe is not None:
-                problems += report.barriers(page, axe)
+            problems += report.barriers(page, axe)
             report.point(shown, problems)
     report.point("a scenario has its plots", look(
         page, url + PAGES["scenario"], 1200, "light") + (
@@ -143,9 +138,6 @@ def judge(page: browser.Page, url: str, runs: str, axe: str | None) -> None:
 def main() -> int:
     """Skips as a whole without a browser."""
     program = browser.find()
-    if program is None:
-        print("1..0 # SKIP no chromium")
-        return 0
     axe = report.axe_script()
     with tempfile.TemporaryDirectory(prefix="ordeal-serve.") as work:
         runs = os.path.join(work, "runs")
@@ -153,13 +145,12 @@ def main() -> int:
         os.environ["ORDEAL_CACHE_DIR"] = os.path.join(work, "cache")
         with subprocess.Popen([report.ORDEAL, "serve", runs, "--port", "0"],
                               stdout=subprocess.PIPE, text=True) as server:
-            url = server.stdout.readline().strip().rstrip("/")
-            page = browser.Page(program)
-            page.own += (url,)
             try:
-                judge(page, url, runs, axe)
+                url = server.stdout.readline().strip().rstrip("/")
+                with contextlib.closing(browser.Page(program)) as page:
+                    page.own += (url,)
+                    judge(page, url, runs, axe)
             finally:
-                page.close()
                 server.terminate()
     print(f"1..{report.count}")
     return 1 if report.failures else 0
