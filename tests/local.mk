@@ -6,12 +6,13 @@ include tests/e2e/local.mk
 include tests/fuzz/local.mk
 include tests/bench/local.mk
 include tests/browser/local.mk
+include tests/ci/local.mk
 include tests/corpora/local.mk
 include tests/released/local.mk
 include tests/schemas/local.mk
 include tests/kubevirt/local.mk
 EXTRA_DIST += %D%/lib/tap.h %D%/lib/host.h %D%/lib/host.py %D%/lib/probe
-EXTRA_DIST += %D%/tidy.sh %D%/timed
+EXTRA_DIST += %D%/tidy.sh %D%/timed %D%/allowed-skips %D%/older-python
 EXTRA_DIST += %D%/histories/answers.txt \
 	%D%/histories/late-retry.jsonl \
 	%D%/histories/old.fressian \

@@ -1,53 +1,61 @@
-#!/bin/sh
+#!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # Tidiness as a test (TAP): what reviewers should not have to look for.
-# Each check is a function that prints what it finds; silence is a pass.
-# shellcheck disable=SC2016,SC2046 # awk programs; our file names are words
-set -u
-top=${ORDEAL_SRCDIR:-$(cd "$(dirname "$0")/.." && pwd)}
-cd "$top" || exit 99
-count=0 failures=0
+#   tests/tidy.sh [CHECK...]
+# Each check is a function that prints what it finds.  It passes if it prints
+# nothing and all of its commands succeed, in every stage of a pipeline.
+# shellcheck disable=SC2016 # awk programs
+[ -n "${BASH_VERSION-}" ] || exec bash "$0" "$@"
+set -u -o pipefail
+shopt -s inherit_errexit
+here=$(cd "$(dirname "$0")" && pwd)
+export ORDEAL_SRCDIR=${ORDEAL_SRCDIR:-${here%/*}}
+cd "$ORDEAL_SRCDIR" || exit 99
+build=${ORDEAL_BUILDDIR:-$PWD/build}
+wanted=" $* "
+# shellcheck source=tests/lib/tap.sh
+ORDEAL_BUILDDIR=$build . tests/lib/tap.sh
+
+# filter ARG...: grep, for which no match is not a failure.
+filter() { grep "$@" || [ $? = 1 ]; }
+
+# search ARG...: the same in the files that standard input names.
+search() {
+    mapfile -t names
+    filter "$@" /dev/null "${names[@]}"
+}
 
 # The tree's files: git's when there is git, else all of a source archive.
 list_files() {
-    if git rev-parse --git-dir >/dev/null 2>&1; then
+    if [ -e .git ]; then
         git ls-files -co --exclude-standard
     else
-        find . -type f -not -path './build/*' -not -path './.git/*' \
-            -not -path './runs/*' | sed 's,^\./,,'
+        find . -type f -not -path './build/*' -not -path './runs/*' \
+            -not -path '*/__pycache__/*' | sed 's,^\./,,'
     fi | grep -vE '(^|/)(Makefile\.in|aclocal\.m4|configure|config\.h\.in)~?$|^build-aux/|^autom4te' |
-        while read -r f; do [ -f "$f" ] && printf '%s\n' "$f"; done
+        while read -r f; do [ ! -f "$f" ] || printf '%s\n' "$f"; done
 }
-all_files=$(list_files)
+all_files=$(list_files) || bail_out 'cannot list the files of the tree'
 files() { printf '%s\n' "$all_files"; }
 sources() { files | grep -E '\.[ch]$'; }
 
-# point NAME COMMAND...: holds when the command prints nothing.
+# point NAME CHECK [NEED...]
 point() {
-    count=$((count + 1))
-    name=$1
-    shift
-    found=$("$@" | head -n 20)
-    if [ -z "$found" ]; then
-        echo "ok $count - $name"
-    else
-        failures=$((failures + 1))
-        echo "not ok $count - $name"
-        printf '%s\n' "$found" | sed 's/^/#   /'
-    fi
+    [[ $wanted = '  ' || $wanted = *" $2 "* ]] || return 0
+    have "$1" "${@:3}" || return 0
+    # Not in a condition, where 'set -e' would have no effect.
+    (set -e && "$2") >"$work/found" 2>&1
+    status=$?
+    check "$1" silent "$2"
+}
+silent() {
+    [ "$status" = 0 ] || echo "$1 ended with exit status $status"
+    head -n 19 "$work/found"
+    [ "$status" = 0 ] && [ ! -s "$work/found" ]
 }
 
-# tool_point TOOL NAME COMMAND...: a point that needs a tool.
-tool_point() {
-    tool=$1
-    shift
-    if command -v "$tool" >/dev/null; then
-        point "$@"
-    else
-        count=$((count + 1))
-        echo "ok $count - $1 # SKIP no $tool"
-    fi
-}
+# tool_point TOOL NAME CHECK: a point that needs a tool.
+tool_point() { point "$2" "$3" "$1"; }
 
 licence() {
     files | grep -vE '^(LICENSE|\.gitignore)$|^debian/|\.(json|jsonl|edn|bin|fressian|jepsen|sqlite|png|svg|sum)$|corpus/|/uPlot\.|^tests/released/[^/]*/bundle-' |
@@ -74,14 +82,14 @@ lengths() {
 }
 
 banned() {
-    sources | xargs grep -nE '\b(system|popen|sprintf|vsprintf|strcpy|strcat|gets|atoi|atol|strtok|usleep|tmpnam|mktemp)\(' |
-        grep -vE '^[^:]*:[0-9]*: \*|json_sprintf'
-    sources | grep -vE '^(tests|replica|vm-images)/' | xargs grep -nE '\b(sleep|exit)\(' |
-        grep -vE ':[0-9]+: *(\*|/\*)|_exit\('
+    sources | search -nE '\b(system|popen|sprintf|vsprintf|strcpy|strcat|gets|atoi|atol|strtok|usleep|tmpnam|mktemp)\(' |
+        filter -vE '^[^:]*:[0-9]*: \*|json_sprintf'
+    sources | grep -vE '^(tests|replica|vm-images)/' | search -nE '\b(sleep|exit)\(' |
+        filter -vE ':[0-9]+: *(\*|/\*)|_exit\('
 }
 
 unfinished() {
-    sources | xargs grep -nE '\b(TODO|FIXME|XXX)\b'
+    sources | search -nE '\b(TODO|FIXME|XXX)\b'
 }
 
 # The layers, lowest first; docs/dev/ARCHITECTURE.md draws the same.  A folder
@@ -108,7 +116,7 @@ END
 layers() {
     {
         layer_order | sed 's/^/layer /'
-        sources | grep -v '^tests/' | xargs grep -nE '^#include "(config\.h|.*/)'
+        sources | grep -v '^tests/' | search -nE '^#include "(config\.h|.*/)'
     } | awk '
         function folder(path) {
             while (sub(/\/[^\/]*$/, "", path))
@@ -124,8 +132,8 @@ layers() {
                 print $0 ": " to " is not below " from
         }' | uniq
     # Faults and workloads know neither each other nor the analyzer.
-    sources | grep -E '^(nemesis|workloads)/' | xargs grep -nE '#include "(analyzer|artifacts)/'
-    sources | grep '^nemesis/' | xargs grep -n '#include "workloads/'
+    sources | grep -E '^(nemesis|workloads)/' | search -nE '#include "(analyzer|artifacts)/'
+    sources | grep '^nemesis/' | search -n '#include "workloads/'
 }
 
 crowded() {
@@ -139,7 +147,7 @@ seam() {
     listed=$(sed -nE "s/^\| $1 \|(.*)\|\$/\1/p" HACKING.md | tr -d '`')
     [ "$(echo "$listed" | wc -w)" -le 4 ] || echo "HACKING.md: $1: more than 4 files"
     [ -n "$listed" ] || echo "HACKING.md: no row for $1"
-    files | grep -vE "^($3|tests/|CHANGELOG)" | xargs grep -lE "$2" | while read -r f; do
+    files | grep -vE "^($3|tests/|CHANGELOG)" | search -lE "$2" | while read -r f; do
         case " $listed " in
         *" $f "*) ;;
         *) echo "$f: names $1, and HACKING.md does not say so" ;;
@@ -155,13 +163,13 @@ seams() {
 # Who stands above the providers names none of their tools.
 above_providers() {
     sources | grep -E '^(harness/(cli|crash-states|deployment|gate|load|run|scenario|shrink)/|nemesis/|workloads/|systems/|analyzer/|artifacts/)' |
-        xargs grep -niE 'libvirt|qemu|bwrap'
+        search -niE 'libvirt|qemu|bwrap'
 }
 
 built() {
     {
         files | grep -E '(local\.mk|Makefile\.am)$' |
-            xargs grep -ohE '/[^/ ]+\.c\b' | sed 's/^/rule /'
+            search -ohE '/[^/ ]+\.c\b' | sed 's/^/rule /'
         sources | grep '\.c$'
     } | awk '$1 == "rule" { built[$2] = 1; next }
              { name = $0; sub(/.*\//, "/", name) }
@@ -169,17 +177,17 @@ built() {
 }
 
 private_names() {
-    files | grep -v '^tests/tidy\.sh$' | xargs grep -nIE '/(work|home|tmp/wt)/|deb\.debian\.org|registry\.npmjs'
+    files | grep -v '^tests/tidy\.sh$' | search -nIE '/(work|home|tmp/wt)/|deb\.debian\.org|registry\.npmjs'
 }
 
 # Pages that others link to, and those that sources and messages name.
 pages() {
-    files | grep '\.md$' | xargs grep -oE '\]\([^):#]+' |
-        grep -v '(https$' | while IFS=: read -r page link; do
+    files | grep '\.md$' | search -oE '\]\([^):#]+' |
+        filter -v '(https$' | while IFS=: read -r page link; do
         case $page in */*) dir=${page%/*} ;; *) dir=. ;; esac
         [ -e "$dir/${link#??}" ] || echo "$page: no page ${link#??}"
     done
-    files | grep -v '^tests/released/' | xargs grep -ohIE '\bdocs/[A-Za-z/-]+\.md' | sort -u |
+    files | grep -v '^tests/released/' | search -ohIE '\bdocs/[A-Za-z/-]+\.md' | sort -u |
         while read -r page; do
             [ -e "$page" ] || echo "$page is named somewhere, and is not there"
         done
@@ -199,21 +207,50 @@ not_executable() {
         done
 }
 
+# Python files and scripts, except the older ones and the data of releases.
+new_python() {
+    files | grep -v '^tests/released/.*/' | grep -vxFf tests/older-python |
+        xargs awk 'FILENAME ~ /\.py$/ || /^#!.*python/ { print FILENAME } { nextfile }'
+}
+
+python_lint() {
+    # A new file must not inherit the exemption of a deleted one.
+    filter -v '^#' tests/older-python | while read -r file; do
+        [ -e "$file" ] || echo "tests/older-python: $file is gone; remove its line"
+    done
+    new_python | xargs -r /usr/bin/flake8 --isolated --max-line-length=100
+}
+
+# One at a time, because the programs of different systems share their names.
+python_types() {
+    new_python | filter -v '^tests/' |
+        xargs -r -n 1 /usr/bin/mypy --config-file= --cache-dir="$build/mypy" \
+            --disallow-untyped-defs --follow-imports=silent \
+            --disable-error-code=import --no-error-summary
+}
+
+# Only tests/lib/ prints skips, and the check installs nothing that may be missing.
+skips() {
+    files | grep -E '^tests/.*/' | grep -vE '^tests/(lib/(tap\.sh|host\.(h|py))$|bench/|ci/)' |
+        search -nIw SKIP | filter -v "grep '# SKIP'"
+    sed -n 's/^package:\([^ ]*\) .*/\1/p' tests/allowed-skips |
+        filter -xFf - build-packages | sed 's/$/ is installed by the check: no skip for it/'
+}
+
 format() {
-    sources | xargs clang-format --dry-run 2>&1 | grep -E 'warning|error' | sort -u
+    sources | xargs clang-format --dry-run 2>&1 | filter -E 'warning|error' | sort -u
 }
 
 # What did not change since the last time is not looked at again.
 static_analysis() {
-    seen=${ORDEAL_BUILDDIR:-build}/cppcheck
-    mkdir -p "$seen" || return
-    cppcheck -q -j2 --cppcheck-build-dir="$seen" --std=c11 \
+    mkdir -p "$build/cppcheck"
+    sources | grep '\.c$' | cppcheck -q -j2 --cppcheck-build-dir="$build/cppcheck" --std=c11 \
         --enable=warning,portability --inline-suppr \
         --suppress=missingInclude --suppress=missingIncludeSystem \
         --suppress=unknownMacro --suppress=preprocessorErrorDirective \
         --suppress=ctunullpointer --suppress=ctuuninitvar --suppress=ctuArrayIndex \
         --template='{file}:{line}: {id}: {message}' \
-        -I. $(sources | grep '\.c$') 2>&1
+        -I. --file-list=-
 }
 
 point 'every file says its licence' licence
@@ -229,8 +266,11 @@ point 'nothing above the providers names their tools' above_providers
 point 'no path or host of a machine is named' private_names
 point 'every page that is named is there' pages
 point 'tests can be executed' not_executable
+point 'tests skip only after a probe of the host' skips
+tool_point /usr/bin/flake8 'new Python passes flake8' python_lint
+tool_point /usr/bin/mypy 'new Python outside tests passes mypy' python_types
 tool_point shellcheck 'scripts pass shellcheck' scripts
 tool_point clang-format 'sources are formatted by clang-format' format
 tool_point cppcheck 'cppcheck has no complaint' static_analysis
-echo "1..$count"
-[ "$failures" = 0 ]
+[ $tap_count != 0 ] || bail_out "no such check:$wanted"
+done_testing

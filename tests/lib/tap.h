@@ -2,7 +2,7 @@
 /*
  * The smallest TAP producer (testanything.org): each TEST function is one
  * point; CHECK ends it at the first failure.  Fixtures are structs with setup
- * and teardown functions that the test calls itself.
+ * and teardown functions that the test calls itself.  Skips are in host.h.
  *
  *   static void test_adds(void) { CHECK(1 + 1 == 2); }
  *   int main(void) { RUN(test_adds); return tap_done(); }
@@ -67,9 +67,6 @@ static jmp_buf tap_jump;
         }                                                                      \
         fflush(stdout);                                                        \
     } while (0)
-
-#define SKIP(test, reason)                                                     \
-    printf("ok %d - %s # SKIP %s\n", ++tap_count, #test, reason)
 
 static int
 tap_done(void)

@@ -1,0 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
+# Tests of the check itself: it must fail when it should.
+TESTS += %D%/check-fails.sh %D%/tidy-fails.sh
+EXTRA_DIST += %D%/check-fails.sh %D%/tidy-fails.sh

@@ -1,0 +1,62 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+# tests/tidy.sh on a small tree without git: failing tools and new Python.
+set -u
+# shellcheck source=tests/lib/tap.sh
+. "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
+
+tidy=$ORDEAL_SRCDIR/tests/tidy.sh
+mkdir -p "$work/bin" "$work/tree/tests/lib" "$work/tree/tests/released/0"
+cd "$work/tree" || exit 99
+cp "$ORDEAL_SRCDIR/tests/lib/tap.sh" "$ORDEAL_SRCDIR/tests/lib/probe" tests/lib
+export ORDEAL_SRCDIR="$PWD" ORDEAL_BUILDDIR="$work/build" PATH="$work/bin:$PATH"
+echo 'int x;' >a.c
+
+# finds PATTERN CHECK: this check fails and prints the pattern.
+finds() {
+    ! "$tidy" "$2" >"$work/found" && grep -- "$1" "$work/found"
+}
+
+# with_broken PROGRAM SCRIPT COMMAND...: runs the command with a fake program.
+with_broken() {
+    printf '#!/bin/sh\n%s\n' "$2" >"$work/bin/$1"
+    chmod +x "$work/bin/$1"
+    shift 2
+    "$@"
+    status=$?
+    rm "$work/bin/"*
+    return "$status"
+}
+
+check 'a search without a match passes' "$tidy" unfinished columns crowded
+echo '/* FIXME */' >b.c
+check 'a search with a match fails' finds '^#   b.c:1:' unfinished
+rm b.c
+check 'a tool that dies with only stderr fails' \
+    with_broken awk 'echo "out of memory" >&2; exit 2' finds 'out of memory' columns
+check 'a silent failure in the middle of a pipeline fails' \
+    with_broken sort 'cat >/dev/null; exit 2' finds 'exit status 2' crowded
+check 'an error of grep is not taken for no match' \
+    with_broken grep '[ "$1" != -nE ] || exit 2; exec /bin/grep "$@"' \
+    finds 'exit status' unfinished
+check 'an unknown check fails' finds 'no such check' no_such_check
+
+need /usr/bin/flake8 /usr/bin/mypy
+unused='import os'
+mistyped='number: int = "text"'
+echo old.py >tests/older-python
+printf '%s\n' "$unused" "$mistyped" | tee old.py >tests/released/0/client.py
+echo "$mistyped" >tests/new.py
+printf 'import old\n\nprint(old.number)\n' >new.py
+check 'older files, releases and the types of tests are exempt' \
+    "$tidy" python_lint python_types
+echo "$unused" >tests/new.py
+check 'a lint error in a new test fails' finds 'tests/new.py:1:1: F401' python_lint
+printf '%s\n' '#!/usr/bin/env python3' "$unused" "$mistyped" >script
+check 'a lint error in a new script fails' finds 'script:2:1: F401' python_lint
+check 'a type error in a new script fails' finds 'script:3: error: Incompatible' python_types
+printf 'def untyped(x):\n    return x\n' >new.py
+check 'a function without annotations fails' finds 'new.py:1: .*no-untyped-def' python_types
+rm old.py
+check 'an exemption of a deleted file fails' finds 'old.py is gone' python_lint
+done_testing
