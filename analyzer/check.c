@@ -26,6 +26,7 @@
 
 #include "analyzer/check.h"
 #include "analyzer/explain/explain.h"
+#include "harness/base/heap.h"
 
 /* Parts with fewer calls altogether than this are not worth a thread. */
 #define CALLS_PER_THREAD 4096
@@ -411,45 +412,14 @@ check_prove_invalid(struct check *k)
 
 /* ---- merging orders ---- */
 
-struct merge_head {
-    uint32_t invoke; /* latest in its order up to the next call */
-    uint32_t part, at;
-};
-
-static bool
-merge_before(const struct merge_head *x, const struct merge_head *y)
+/* Returns the heap entry of a part whose next call is order[at]. Its priority
+ * is the latest invocation up to that call; 'invoke' is the one before. */
+static uint64_t
+merge_head(const struct check *k, uint32_t part, uint32_t at, uint32_t invoke)
 {
-    return x->invoke != y->invoke ? x->invoke < y->invoke : x->part < y->part;
-}
+    uint32_t next = k->c->invoke[k->judged[part].order[at]];
 
-static void
-merge_sift(struct merge_head *heap, uint32_t count, uint32_t i)
-{
-    struct merge_head item = heap[i];
-
-    for (;;) {
-        uint32_t child = 2 * i + 1;
-        if (child + 1 < count && merge_before(&heap[child + 1], &heap[child])) {
-            child++;
-        }
-        if (child >= count || !merge_before(&heap[child], &item)) {
-            break;
-        }
-        heap[i] = heap[child];
-        i = child;
-    }
-    heap[i] = item;
-}
-
-/* The latest invocation up to the call that comes next. */
-static void
-merge_look(const struct check *k, struct merge_head *head)
-{
-    uint32_t call = k->judged[head->part].order[head->at];
-
-    if (k->c->invoke[call] > head->invoke) {
-        head->invoke = k->c->invoke[call];
-    }
+    return heap_pair(next > invoke ? next : invoke, part);
 }
 
 static void
@@ -457,7 +427,7 @@ check_merge(struct check *k)
 {
     struct check_result *r = k->ret;
     uint64_t total = 0;
-    uint32_t count = 0;
+    struct heap heap = {0};
 
     for (uint32_t i = 0; i < r->parts.count; i++) {
         if (!k->judged[i].ordered) {
@@ -471,29 +441,23 @@ check_merge(struct check *k)
         return;
     }
     r->order = xcalloc(total + 1, sizeof(*r->order));
-    CLEANUP_FREE struct merge_head *heap =
-        xcalloc(r->parts.count, sizeof(*heap));
+    CLEANUP_FREE uint32_t *at = xcalloc(r->parts.count, sizeof(*at));
     for (uint32_t i = 0; i < r->parts.count; i++) {
         if (k->judged[i].order_count > 0) {
-            heap[count] = (struct merge_head){.part = i};
-            merge_look(k, &heap[count++]);
+            heap_push(&heap, merge_head(k, i, 0, 0));
         }
     }
-    for (uint32_t i = count; i-- > 0;) {
-        merge_sift(heap, count, i);
-    }
-    while (count > 0) {
-        const struct judged *j = &k->judged[heap->part];
-        r->order[r->order_count++] = j->order[heap->at++];
-        if (heap->at < j->order_count) {
-            merge_look(k, heap);
+    while (heap.count > 0) {
+        uint32_t part = (uint32_t)heap.items[0];
+        uint32_t invoke = (uint32_t)(heap.items[0] >> 32);
+        r->order[r->order_count++] = k->judged[part].order[at[part]++];
+        if (at[part] < k->judged[part].order_count) {
+            heap_replace(&heap, merge_head(k, part, at[part], invoke));
         } else {
-            *heap = heap[--count];
-        }
-        if (count > 0) {
-            merge_sift(heap, count, 0);
+            heap_pop(&heap);
         }
     }
+    free(heap.items);
     assert(r->order_count == total);
 }
 

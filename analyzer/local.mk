@@ -12,7 +12,6 @@ libordeal_analyzer_a_SOURCES = \
 	%D%/judge-model.c %D%/judge-model.h \
 	%D%/judge-result.c %D%/judge-result.h \
 	%D%/calls/keying.c %D%/calls/keying.h \
-	%D%/calls/map.c %D%/calls/map.h \
 	%D%/promises.c %D%/promises.h \
 	%D%/report.c %D%/report.h \
 	%D%/run.c \

@@ -21,6 +21,7 @@
 #include "artifacts/manifest.h"
 #include "artifacts/secrets.h"
 #include "harness/base/arena.h"
+#include "harness/base/array.h"
 
 #define MANIFEST_DEPTH_MAX 16
 #define MANIFEST_READ_BYTES (128u << 10)
@@ -43,10 +44,7 @@ manifest_found(struct manifest_scan *s, const char *path, struct error *err)
     if (s->count == BUNDLE_FILE_COUNT_MAX)
         return error_set(err, ERROR_BUG, "%s: more than %d files", s->dir,
                          BUNDLE_FILE_COUNT_MAX);
-    if (s->count == s->cap) {
-        s->cap = s->cap == 0 ? 64 : s->cap * 2;
-        s->paths = xrealloc(s->paths, s->cap * sizeof(*s->paths));
-    }
+    ARRAY_GROW(s->paths, s->count, s->cap, 64);
     s->paths[s->count++] = arena_strdup(&s->arena, path);
     return 0;
 }

@@ -25,6 +25,7 @@
 #include <sys/stat.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/compare.h"
 #include "harness/base/crc32c.h"
 #include "harness/base/file.h"
 #include "replica/bytes.h"
@@ -315,14 +316,6 @@ segment_list(const struct durable_log *log, uint64_t *ret, unsigned *ret_count,
     }
     closedir(dir);
     return rc;
-}
-
-static int
-compare_u64(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-
-    return x < y ? -1 : x > y;
 }
 
 /* Entries of one segment; a torn tail of the last one is cut. */

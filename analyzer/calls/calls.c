@@ -29,13 +29,14 @@
 
 #include "analyzer/calls/column.h"
 #include "analyzer/calls/keying.h"
-#include "analyzer/calls/map.h"
 #include "analyzer/calls/unused.h"
 #include "analyzer/calls/values.h"
 #include "analyzer/formats/names.h"
 #include "analyzer/models/decode.h"
 #include "analyzer/models/txn-level.h"
 #include "analyzer/models/txn.h"
+#include "harness/base/compare.h"
+#include "harness/base/map.h"
 
 /* No function of any model. */
 #define FUNCTION_NONE UINT8_MAX
@@ -1046,13 +1047,7 @@ calls_overlap(struct calls *c)
     c->rank_count = 2 * c->count;
 }
 
-static int
-slot_compare(const void *a, const void *b)
-{
-    const struct slot *p = a, *q = b;
-
-    return p->row < q->row ? -1 : p->row > q->row;
-}
+COMPARATOR(slot_compare, struct slot, ASC(row));
 
 int
 calls_finish(struct calls *c, struct error *err)

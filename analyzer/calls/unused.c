@@ -20,6 +20,7 @@
 #include "analyzer/formats/names.h"
 #include "analyzer/formats/op-map.h"
 #include "analyzer/models/decode.h"
+#include "harness/base/compare.h"
 
 /* Parts that must all be the same. */
 struct series {
@@ -326,17 +327,8 @@ unused_look(struct unused **u, struct calls *c, const struct record *invoke,
         look_answer(*u, c, invoke, ok, call, began);
 }
 
-static int
-version_compare(const void *a, const void *b)
-{
-    const struct version *x = a, *y = b;
-
-    if (x->function != y->function)
-        return x->function < y->function ? -1 : 1;
-    if (x->key != y->key)
-        return x->key < y->key ? -1 : 1;
-    return (x->number > y->number) - (x->number < y->number);
-}
+COMPARATOR(version_compare, struct version,
+           ASC(function) || ASC(key) || ASC(number));
 
 /* Whether a function has several numbers, which by key all differ and keep real
  * time. */

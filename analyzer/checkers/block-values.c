@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "analyzer/checkers/checker.h"
+#include "harness/base/compare.h"
 
 /* A change that was answered ok, by the answer. */
 struct change {
@@ -24,27 +25,10 @@ struct changes {
     size_t count;
 };
 
-static int
-change_compare_event(const void *x, const void *y)
-{
-    const struct change *a = x, *b = y;
+COMPARATOR(change_compare_event, struct change, ASC(block) || ASC(event));
 
-    if (a->block != b->block)
-        return a->block < b->block ? -1 : 1;
-    return a->event < b->event ? -1 : a->event > b->event;
-}
-
-static int
-change_compare_version(const void *x, const void *y)
-{
-    const struct change *a = x, *b = y;
-
-    if (a->block != b->block)
-        return a->block < b->block ? -1 : 1;
-    if (a->version != b->version)
-        return a->version < b->version ? -1 : 1;
-    return a->event < b->event ? -1 : a->event > b->event;
-}
+COMPARATOR(change_compare_version, struct change,
+           ASC(block) || ASC(version) || ASC(event));
 
 static uint32_t
 change_block(const struct table *t, uint32_t op)

@@ -10,21 +10,14 @@
 
 #include "analyzer/checkers/checker.h"
 #include "analyzer/checkers/order.h"
+#include "harness/base/compare.h"
 
 struct commit {
     uint64_t term;
     uint32_t answer;
 };
 
-static int
-commit_compare(const void *x, const void *y)
-{
-    const struct commit *a = x, *b = y;
-
-    if (a->term != b->term)
-        return a->term < b->term ? -1 : 1;
-    return a->answer < b->answer ? -1 : a->answer > b->answer;
-}
+COMPARATOR(commit_compare, struct commit, ASC(term) || ASC(answer));
 
 /* Every attempt before the one that was answered certainly did not happen. */
 static bool

@@ -10,6 +10,8 @@
 
 #include "analyzer/checkers/facts.h"
 #include "analyzer/checkers/order.h"
+#include "harness/base/array.h"
+#include "harness/base/compare.h"
 
 static uint32_t *
 numbers(size_t count)
@@ -62,10 +64,7 @@ struct answer_list {
 static void
 answer_list_add(struct answer_list *l, uint32_t answer)
 {
-    if (l->count == l->cap) {
-        l->cap = l->cap == 0 ? 64 : l->cap * 2;
-        l->items = xrealloc(l->items, (size_t)l->cap * sizeof(*l->items));
-    }
+    ARRAY_GROW(l->items, l->count, l->cap, 64);
     l->items[l->count++] = answer;
 }
 
@@ -93,10 +92,7 @@ collect_shown(struct facts *f, const struct answer_list *shown)
 static void
 add_rise(struct facts *f, uint32_t *cap, int64_t slot, uint32_t event)
 {
-    if (f->rise_count == *cap) {
-        *cap = *cap == 0 ? 64 : *cap * 2;
-        f->rises = xrealloc(f->rises, (size_t)*cap * sizeof(*f->rises));
-    }
+    ARRAY_GROW(f->rises, f->rise_count, *cap, 64);
     f->rises[f->rise_count++] = (struct slot_rise){slot, event};
 }
 
@@ -176,17 +172,7 @@ collect_leases(struct facts *f)
 
 /* ---- resources ---- */
 
-static int
-grant_compare(const void *x, const void *y)
-{
-    const struct grant *a = x, *b = y;
-
-    if (a->index != b->index)
-        return a->index < b->index ? -1 : 1;
-    if (a->end != b->end)
-        return a->end < b->end ? -1 : 1;
-    return 0;
-}
+COMPARATOR(grant_compare, struct grant, ASC(index) || ASC(end));
 
 /* One grant per lease: repeated answers of one execution are one. */
 static void

@@ -11,6 +11,8 @@
 
 #include "analyzer/checkers/judge-read.h"
 #include "analyzer/checkers/order.h"
+#include "harness/base/array.h"
+#include "harness/base/compare.h"
 
 /* ---- sweeps ---- */
 
@@ -25,23 +27,12 @@ struct changes {
     size_t count, cap;
 };
 
-static int
-change_compare(const void *x, const void *y)
-{
-    const struct change *a = x, *b = y;
-
-    if (a->resource != b->resource)
-        return a->resource < b->resource ? -1 : 1;
-    return a->index < b->index ? -1 : a->index > b->index;
-}
+COMPARATOR(change_compare, struct change, ASC(resource) || ASC(index));
 
 static void
 add_change(struct changes *c, uint32_t resource, uint32_t op, uint64_t index)
 {
-    if (c->count == c->cap) {
-        c->cap = c->cap == 0 ? 64 : c->cap * 2;
-        c->items = xrealloc(c->items, c->cap * sizeof(c->items[0]));
-    }
+    ARRAY_GROW(c->items, c->count, c->cap, 64);
     c->items[c->count++] = (struct change){resource, op, index};
 }
 

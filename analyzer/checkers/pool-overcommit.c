@@ -14,6 +14,7 @@
 
 #include "analyzer/checkers/checker.h"
 #include "analyzer/checkers/holds.h"
+#include "harness/base/compare.h"
 
 /* A hold that was placed. */
 struct placing {
@@ -22,15 +23,7 @@ struct placing {
     uint32_t hold; /* in hold_facts */
 };
 
-static int
-placing_compare(const void *x, const void *y)
-{
-    const struct placing *a = x, *b = y;
-
-    if (a->pool != b->pool)
-        return a->pool < b->pool ? -1 : 1;
-    return a->index < b->index ? -1 : a->index > b->index;
-}
+COMPARATOR(placing_compare, struct placing, ASC(pool) || ASC(index));
 
 static bool
 pool_is_confirmed(const struct table *t, const struct hold_fact *h)

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 
 #include "analyzer/checkers/checker.h"
+#include "harness/base/compare.h"
 
 struct debit {
     uint32_t bucket; /* in ids */
@@ -18,17 +19,8 @@ struct debit {
     uint32_t operation;
 };
 
-static int
-debit_compare(const void *x, const void *y)
-{
-    const struct debit *a = x, *b = y;
-
-    if (a->bucket != b->bucket)
-        return a->bucket < b->bucket ? -1 : 1;
-    if (a->slot != b->slot)
-        return a->slot < b->slot ? -1 : 1;
-    return a->operation < b->operation ? -1 : a->operation > b->operation;
-}
+COMPARATOR(debit_compare, struct debit,
+           ASC(bucket) || ASC(slot) || ASC(operation));
 
 static uint32_t
 quota_bucket(const struct table *t, uint32_t op)

@@ -17,15 +17,17 @@
 #include "analyzer/cli/history-tool.h"
 #include "analyzer/promises.h"
 #include "harness/base/arena.h"
+#include "harness/base/array.h"
 #include "harness/base/buf.h"
+#include "harness/base/map.h"
 #include "harness/base/print.h"
 #include "harness/base/value-text.h"
 
 #define TOOL_LINE_BYTES_MAX (1u << 20)
 /* More functions or errors than this are counted under "(others)". */
 #define TOOL_NAMES_MAX 64
-/* 1.5 GiB of table: a nightly run has a hundredth of it. */
-#define TOOL_OPERATIONS_MAX (64u << 20)
+/* 1.8 GiB of table: a nightly run has a hundredth of it. */
+#define TOOL_OPERATIONS_MAX (48u << 20)
 
 /* ---- filters ---- */
 
@@ -281,13 +283,13 @@ struct stat_rows {
 
 /* Of one operation id: was an attempt in doubt, did an answer come? */
 struct stat_operation {
-    struct id128 id;
     uint32_t open; /* attempts without completion */
     bool unknown, answered;
 };
 
 struct stat_operations {
-    struct stat_operation *slots;
+    struct map ids; /* to indices of 'all' */
+    struct stat_operation *all;
     size_t cap, count;
 };
 
@@ -324,48 +326,20 @@ stat_row(struct stat_rows *rows, const char *name)
     return row;
 }
 
-static void
-stat_grow(struct stat_operations *o)
-{
-    struct stat_operations old = *o;
-
-    o->cap = old.cap == 0 ? 1024 : old.cap * 2;
-    o->slots = xcalloc(o->cap, sizeof(*o->slots));
-    for (size_t i = 0; i < old.cap; i++) {
-        struct stat_operation *from = &old.slots[i];
-        size_t slot;
-
-        if (id128_is_zero(from->id))
-            continue;
-        slot = (from->id.lo * UINT64_C(0x9e3779b97f4a7c15) ^ from->id.hi) &
-               (o->cap - 1);
-        while (!id128_is_zero(o->slots[slot].id))
-            slot = (slot + 1) & (o->cap - 1);
-        o->slots[slot] = *from;
-    }
-    free(old.slots);
-}
-
 /* NULL when there are more operations than are followed. */
 static struct stat_operation *
 stat_operation(struct stat_operations *o, struct id128 id)
 {
-    size_t slot;
+    uint32_t at;
 
-    if (o->count * 4 >= o->cap * 3) {
-        if (o->cap >= TOOL_OPERATIONS_MAX)
-            return NULL;
-        stat_grow(o);
+    if (o->count == TOOL_OPERATIONS_MAX)
+        return NULL;
+    at = map_intern(&o->ids, id);
+    if (at == o->count) {
+        ARRAY_GROW(o->all, o->count, o->cap, 1024);
+        o->all[o->count++] = (struct stat_operation){0};
     }
-    slot = (id.lo * UINT64_C(0x9e3779b97f4a7c15) ^ id.hi) & (o->cap - 1);
-    while (!id128_is_zero(o->slots[slot].id) &&
-           !id128_equal(o->slots[slot].id, id))
-        slot = (slot + 1) & (o->cap - 1);
-    if (id128_is_zero(o->slots[slot].id)) {
-        o->slots[slot].id = id;
-        o->count++;
-    }
-    return &o->slots[slot];
+    return &o->all[at];
 }
 
 static void
@@ -422,10 +396,10 @@ stat_ambiguities(const struct stat_state *s, uint64_t *ret_ambiguous,
     const struct stat_operations *o = &s->operations;
 
     *ret_ambiguous = *ret_resolved = 0;
-    for (size_t i = 0; s->remembers && i < o->cap; i++) {
-        const struct stat_operation *op = &o->slots[i];
+    for (size_t i = 0; s->remembers && i < o->count; i++) {
+        const struct stat_operation *op = &o->all[i];
 
-        if (id128_is_zero(op->id) || !(op->unknown || op->open > 0))
+        if (!op->unknown && op->open == 0)
             continue;
         ++*ret_ambiguous;
         *ret_resolved += op->answered;
@@ -593,7 +567,8 @@ stat_new(struct history_reader *r, int *ret_status, struct error *err)
 static void
 stat_free(struct stat_state *s)
 {
-    free(s->operations.slots);
+    map_release(&s->operations.ids);
+    free(s->operations.all);
     free(s);
 }
 

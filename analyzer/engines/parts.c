@@ -23,15 +23,16 @@
 #include <string.h>
 
 #include "analyzer/engines/engine.h"
-#include "analyzer/engines/search/space.h"
+#include "harness/base/array.h"
+#include "harness/base/map.h"
 
 #define TOUCHES_MAX 1024 /* more than that: everything is one part */
 #define NONE UINT32_MAX
 
 /* Keys as small numbers, and which belong together. */
 struct keys {
-    uint32_t *table, mask; /* of indices */
-    uint32_t *key, *parent, count, cap;
+    struct map indices;
+    uint32_t *parent, count, cap;
 };
 
 static uint32_t
@@ -44,54 +45,14 @@ keys_root(struct keys *k, uint32_t i)
     return i;
 }
 
-static void
-keys_put(struct keys *k, uint32_t i)
-{
-    uint64_t h = space_mix(0, k->key[i]);
-    uint32_t at = (uint32_t)(h ^ (h >> 32)) & k->mask;
-
-    while (k->table[at] != NONE) {
-        at = (at + 1) & k->mask;
-    }
-    k->table[at] = i;
-}
-
-static void
-keys_rehash(struct keys *k)
-{
-    size_t places = ((size_t)k->mask + 1) * 2;
-
-    k->mask = (uint32_t)(places - 1);
-    k->table = xrealloc(k->table, places * sizeof(*k->table));
-    memset(k->table, 0xff, places * sizeof(*k->table));
-    for (uint32_t i = 0; i < k->count; i++) {
-        keys_put(k, i);
-    }
-}
-
 static uint32_t
 keys_index(struct keys *k, uint32_t key)
 {
-    uint64_t h = space_mix(0, key);
+    uint32_t i = map_intern(&k->indices, map_key(key));
 
-    for (uint32_t at = (uint32_t)(h ^ (h >> 32)) & k->mask;
-         k->table[at] != NONE; at = (at + 1) & k->mask) {
-        if (k->key[k->table[at]] == key) {
-            return k->table[at];
-        }
-    }
-    if (k->count == k->cap) {
-        k->cap = k->cap == 0 ? 16 : k->cap * 2;
-        k->key = xrealloc(k->key, k->cap * sizeof(*k->key));
-        k->parent = xrealloc(k->parent, k->cap * sizeof(*k->parent));
-    }
-    uint32_t i = k->count++;
-    k->key[i] = key;
-    k->parent[i] = i;
-    if (k->count > k->mask / 2) {
-        keys_rehash(k);
-    } else {
-        keys_put(k, i);
+    if (i == k->count) {
+        ARRAY_GROW(k->parent, k->count, k->cap, 16);
+        k->parent[k->count++] = i;
     }
     return i;
 }
@@ -114,7 +75,10 @@ keys_join(struct keys *k, const struct calls *c, uint32_t call)
         return NONE;
     }
     uint32_t first = keys_index(k, touched[0]);
-    for (uint32_t i = 0; i < count; i++) {
+    if (touched[0] == VALUE_ABSENT) {
+        return NONE;
+    }
+    for (uint32_t i = 1; i < count; i++) {
         if (touched[i] == VALUE_ABSENT) {
             return NONE;
         }
@@ -148,9 +112,11 @@ parts_fill(const struct calls *c, struct keys *k, const uint32_t *first,
     ret->count = count;
     for (uint32_t i = 0; i < k->count; i++) {
         if (part[i] != NONE) {
-            ret->problems[part[i]] = (struct problem){
-                .calls = c,
-                .key = c->model->touches == NULL ? k->key[i] : VALUE_ABSENT};
+            ret->problems[part[i]] =
+                (struct problem){.calls = c,
+                                 .key = c->model->touches == NULL
+                                            ? (uint32_t)k->indices.keys[i].lo
+                                            : VALUE_ABSENT};
         }
     }
     for (uint32_t i = 0; i < c->count; i++) {
@@ -173,8 +139,7 @@ parts_fill(const struct calls *c, struct keys *k, const uint32_t *first,
 static void
 keys_release(struct keys *k)
 {
-    free(k->table);
-    free(k->key);
+    map_release(&k->indices);
     free(k->parent);
 }
 
@@ -197,7 +162,7 @@ parts_dense_keys(const struct calls *c, uint32_t high)
 uint32_t
 parts_keys(const struct calls *c)
 {
-    struct keys k = {.mask = 7};
+    struct keys k = {0};
     uint32_t high = 0, keyless = 0;
 
     for (uint32_t i = 0; i < c->count; i++) {
@@ -210,7 +175,6 @@ parts_keys(const struct calls *c)
     if (high / 64 < c->count) {
         return parts_dense_keys(c, high);
     }
-    keys_rehash(&k);
     for (uint32_t i = 0; i < c->count; i++) {
         keys_index(&k, c->key[i]);
     }
@@ -221,11 +185,10 @@ parts_keys(const struct calls *c)
 void
 parts_make(const struct calls *c, struct arena *arena, struct parts *ret)
 {
-    struct keys k = {.mask = 7};
+    struct keys k = {0};
     CLEANUP_FREE uint32_t *first = NULL;
     bool whole = c->count == 0;
 
-    keys_rehash(&k);
     for (uint32_t i = 0; i < c->count && !whole; i++) {
         if (first == NULL && c->model->touches == NULL &&
             c->key[i] == VALUE_ABSENT) {
@@ -246,7 +209,7 @@ parts_make(const struct calls *c, struct arena *arena, struct parts *ret)
         parts_whole(c, arena, ret);
     } else if (roots == 1) {
         parts_whole(c, arena, ret);
-        ret->problems[0].key = k.key[0];
+        ret->problems[0].key = (uint32_t)k.indices.keys[0].lo;
     } else {
         parts_fill(c, &k, first, arena, ret);
     }

@@ -14,15 +14,15 @@
 #include <string.h>
 
 #include "analyzer/engines/engine.h"
+#include "harness/base/array.h"
 #include "harness/base/buf.h"
+#include "harness/base/map.h"
 
 /* The state of each key, at its place in an open-addressed table. */
 struct replay_keys {
-    uint32_t *places; /* of states, from 1; 0: free */
-    uint32_t mask;
-    uint32_t *key; /* per state */
+    struct map places; /* keys to indices of 'states' */
     struct model_state *states;
-    uint32_t count;
+    uint32_t count, cap;
 };
 
 struct replay {
@@ -68,42 +68,13 @@ replay_fail(struct replay *r, uint32_t call, const char *what)
     return false;
 }
 
-static uint32_t *
-replay_key_place(const struct replay_keys *k, uint32_t key)
-{
-    uint64_t h = key * UINT64_C(0x9e3779b97f4a7c15);
-    uint32_t at = (uint32_t)(h >> 32) & k->mask;
-
-    while (k->places[at] != 0 && k->key[k->places[at] - 1] != key) {
-        at = (at + 1) & k->mask;
-    }
-    return &k->places[at];
-}
-
-/* Twice as many places, and states for half of them. */
-static void
-replay_keys_grow(struct replay_keys *k)
-{
-    uint32_t places = (k->mask + 1) * 2;
-
-    free(k->places);
-    k->places = xcalloc(places, sizeof(*k->places));
-    k->mask = places - 1;
-    k->key = xrealloc(k->key, places / 2 * sizeof(*k->key));
-    k->states = xrealloc(k->states, places / 2 * sizeof(*k->states));
-    for (uint32_t i = 0; i < k->count; i++) {
-        *replay_key_place(k, k->key[i]) = i + 1;
-    }
-}
-
 static void
 replay_keys_release(struct replay_keys *k)
 {
     for (uint32_t i = 0; i < k->count; i++) {
         model_state_release(&k->states[i]);
     }
-    free(k->places);
-    free(k->key);
+    map_release(&k->places);
     free(k->states);
 }
 
@@ -117,18 +88,13 @@ replay_state(struct replay *r, uint32_t call)
     if (k == NULL) {
         return &r->state;
     }
-    uint32_t *place = replay_key_place(k, c->key[call]);
-    if (*place == 0) {
-        if (k->count >= (k->mask + 1) / 2) {
-            replay_keys_grow(k);
-            place = replay_key_place(k, c->key[call]);
-        }
-        k->key[k->count] = c->key[call];
-        k->states[k->count] = (struct model_state){0};
-        c->model->init(c, c->key[call], &k->states[k->count]);
-        *place = ++k->count;
+    uint32_t place = map_intern(&k->places, map_key(c->key[call]));
+    if (place == k->count) {
+        ARRAY_GROW(k->states, k->count, k->cap, 8);
+        k->states[k->count++] = (struct model_state){0};
+        c->model->init(c, c->key[call], &k->states[place]);
     }
-    return &k->states[*place - 1];
+    return &k->states[place];
 }
 
 static bool
@@ -232,9 +198,8 @@ problem_replay_keyed(const struct problem *p, const uint32_t *order,
                      uint32_t order_count, struct budget *b,
                      char reason[REASON_TEXT_MAX])
 {
-    struct replay_keys keys = {.mask = 7};
+    struct replay_keys keys = {0};
 
-    replay_keys_grow(&keys);
     bool ok = replay_order(p, &keys, order, order_count, b, reason);
     replay_keys_release(&keys);
     return ok;

@@ -13,8 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analyzer/calls/map.h"
 #include "analyzer/explain/explain.h"
+#include "harness/base/map.h"
 
 struct picking {
     const struct calls *calls;

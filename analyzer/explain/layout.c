@@ -5,14 +5,7 @@
 
 #include "analyzer/explain/layout.h"
 #include "analyzer/explain/words.h"
-
-static int
-rank_compare(const void *a, const void *b)
-{
-    uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-    return x < y ? -1 : x > y;
-}
+#include "harness/base/compare.h"
 
 static uint32_t
 column_of(const struct layout *l, uint32_t rank)
@@ -42,7 +35,7 @@ layout_columns(const struct calls *c, struct layout *l)
         if (!l->bars[i].open)
             l->column_rank[n++] = c->complete[call];
     }
-    qsort(l->column_rank, n, sizeof(*l->column_rank), rank_compare);
+    qsort(l->column_rank, n, sizeof(*l->column_rank), compare_u32);
     for (uint32_t i = 0; i < n; i++)
         if (kept == 0 || l->column_rank[kept - 1] != l->column_rank[i])
             l->column_rank[kept++] = l->column_rank[i];

@@ -15,12 +15,7 @@
 #include "analyzer/models/registry.h"
 #include "analyzer/models/txn.h"
 #include "harness/base/buf.h"
-
-/* Values in use: open addressing, never more than half full. */
-struct seen {
-    uint32_t *cells; /* value + 1; 0: empty */
-    uint32_t count, cap;
-};
+#include "harness/base/map.h"
 
 enum family {
     FAMILY_NONE,
@@ -52,40 +47,16 @@ relevant_family(const struct model_ops *m)
     return FAMILY_NONE;
 }
 
-static uint32_t
-seen_place(const struct seen *s, uint32_t value)
-{
-    uint32_t at = (value * 2654435761u) & (s->cap - 1);
-
-    while (s->cells[at] != 0 && s->cells[at] != value + 1)
-        at = (at + 1) & (s->cap - 1);
-    return at;
-}
-
 static bool
-seen_has(const struct seen *s, uint32_t value)
+seen_has(const struct map *s, uint32_t value)
 {
-    return s->count > 0 && s->cells[seen_place(s, value)] != 0;
+    return map_get(s, map_key(value)) != MAP_NONE;
 }
 
 static void
-seen_add(struct seen *s, uint32_t value)
+seen_add(struct map *s, uint32_t value)
 {
-    if (s->count * 2 >= s->cap) {
-        struct seen old = *s;
-
-        s->cap = old.cap == 0 ? 64 : old.cap * 2;
-        s->cells = xcalloc(s->cap, sizeof(*s->cells));
-        for (uint32_t i = 0; i < old.cap; i++)
-            if (old.cells[i] != 0)
-                s->cells[seen_place(s, old.cells[i] - 1)] = old.cells[i];
-        free(old.cells);
-    }
-    uint32_t at = seen_place(s, value);
-    if (s->cells[at] == 0) {
-        s->cells[at] = value + 1;
-        s->count++;
-    }
+    map_intern(s, map_key(value));
 }
 
 uint32_t
@@ -119,13 +90,6 @@ relevant_values(const struct calls *c, uint32_t call,
     return n;
 }
 
-/* ABSENT + 1 would be 0, the empty cell's mark: NIL + 1 is. */
-static uint32_t
-seen_value(uint32_t value)
-{
-    return value == VALUE_NIL ? VALUE_ABSENT : value;
-}
-
 /* A register with a value; two that share a number are both relevant. */
 static uint32_t
 seen_register(uint32_t key, uint32_t value)
@@ -134,7 +98,7 @@ seen_register(uint32_t key, uint32_t value)
 }
 
 static void
-relevant_name_reads(const struct calls *c, uint32_t call, struct seen *s)
+relevant_name_reads(const struct calls *c, uint32_t call, struct map *s)
 {
     struct txn_op op;
 
@@ -145,7 +109,7 @@ relevant_name_reads(const struct calls *c, uint32_t call, struct seen *s)
 }
 
 static bool
-relevant_writes(const struct calls *c, uint32_t call, const struct seen *s)
+relevant_writes(const struct calls *c, uint32_t call, const struct map *s)
 {
     struct txn_op op;
 
@@ -157,7 +121,7 @@ relevant_writes(const struct calls *c, uint32_t call, const struct seen *s)
 }
 
 static void
-relevant_name(const struct calls *c, uint32_t call, struct seen *s)
+relevant_name(const struct calls *c, uint32_t call, struct map *s)
 {
     uint32_t values[RELEVANT_VALUES_MAX];
     uint32_t n = relevant_values(c, call, values);
@@ -167,13 +131,13 @@ relevant_name(const struct calls *c, uint32_t call, struct seen *s)
         return;
     }
     for (uint32_t i = 0; i < n; i++)
-        seen_add(s, seen_value(values[i]));
+        seen_add(s, values[i]);
     for (uint32_t i = 0; i < call_list_count(c, call); i++)
-        seen_add(s, seen_value(call_list(c, call)[i]));
+        seen_add(s, call_list(c, call)[i]);
 }
 
 static bool
-relevant_shares(const struct calls *c, uint32_t call, const struct seen *s)
+relevant_shares(const struct calls *c, uint32_t call, const struct map *s)
 {
     uint32_t values[RELEVANT_VALUES_MAX];
     uint32_t n = relevant_values(c, call, values);
@@ -184,10 +148,10 @@ relevant_shares(const struct calls *c, uint32_t call, const struct seen *s)
     if (n == 0 && c->complete[call] == CALL_OPEN)
         return true;
     for (uint32_t i = 0; i < n; i++)
-        if (seen_has(s, seen_value(values[i])))
+        if (seen_has(s, values[i]))
             return true;
     for (uint32_t i = 0; i < call_list_count(c, call); i++)
-        if (seen_has(s, seen_value(call_list(c, call)[i])))
+        if (seen_has(s, call_list(c, call)[i]))
             return true;
     return false;
 }
@@ -273,9 +237,9 @@ relevant_texts(const struct problem *p, uint8_t *role)
 
 struct stakes {
     const struct problem *p;
-    struct seen subjects, places; /* that matter */
-    struct seen founded;          /* places of calls that matter */
-    uint32_t last;                /* what is invoked later comes after them */
+    struct map subjects, places; /* that matter */
+    struct map founded;          /* places of calls that matter */
+    uint32_t last;               /* what is invoked later comes after them */
     bool all;
 };
 
@@ -302,7 +266,7 @@ stakes_places(const struct calls *c, uint32_t call, uint32_t *ret,
 }
 
 static void
-stakes_add_places(struct stakes *s, uint32_t call, struct seen *to)
+stakes_add_places(struct stakes *s, uint32_t call, struct map *to)
 {
     uint32_t places[STAKE_PLACES_MAX], count;
 
@@ -311,18 +275,18 @@ stakes_add_places(struct stakes *s, uint32_t call, struct seen *to)
         return;
     }
     for (uint32_t i = 0; i < count; i++)
-        seen_add(to, seen_value(places[i]));
+        seen_add(to, places[i]);
 }
 
 static bool
-stakes_at(struct stakes *s, uint32_t call, const struct seen *places)
+stakes_at(struct stakes *s, uint32_t call, const struct map *places)
 {
     uint32_t at[STAKE_PLACES_MAX], count;
 
     if (!stakes_places(s->p->calls, call, at, &count))
         s->all = true;
     for (uint32_t i = 0; i < count && i < STAKE_PLACES_MAX; i++)
-        if (seen_has(places, seen_value(at[i])))
+        if (seen_has(places, at[i]))
             return true;
     return false;
 }
@@ -336,7 +300,7 @@ stakes_firm(struct stakes *s, uint32_t call)
         s->last = s->p->calls->complete[call];
     s->all |= stake.needs_all || stake.shakes_all;
     if (stake.subject != VALUE_ABSENT)
-        seen_add(&s->subjects, seen_value(stake.subject));
+        seen_add(&s->subjects, stake.subject);
     if (stake.needs_places)
         stakes_add_places(s, call, &s->places);
     stakes_add_places(s, call, &s->founded);
@@ -356,13 +320,13 @@ stakes_other(struct stakes *s, uint32_t i, bool subjects, uint8_t *role)
     s->all |= stake.shakes_all;
     if (stake.idle || stake.founds)
         return;
-    taken = known && seen_has(&s->subjects, seen_value(stake.subject));
+    taken = known && seen_has(&s->subjects, stake.subject);
     if (!taken && (subjects || !known))
         taken = stakes_at(s, call, &s->places);
     if (!taken)
         return;
     if (subjects && known)
-        seen_add(&s->subjects, seen_value(stake.subject));
+        seen_add(&s->subjects, stake.subject);
     if (subjects)
         return;
     role[i] = SUPPOSED_MAYBE;
@@ -392,9 +356,9 @@ relevant_stakes(const struct problem *p, uint8_t *role)
             (c->model->touches == NULL ||
              stakes_at(&s, problem_call(p, i), &s.founded)))
             role[i] = SUPPOSED_MAYBE;
-    free(s.subjects.cells);
-    free(s.places.cells);
-    free(s.founded.cells);
+    map_release(&s.subjects);
+    map_release(&s.places);
+    map_release(&s.founded);
     return !s.all;
 }
 
@@ -402,7 +366,7 @@ void
 relevant_maybes(const struct problem *p, uint8_t *role)
 {
     const struct calls *c = p->calls;
-    struct seen s = {.count = 0};
+    struct map s = {.count = 0};
 
     if (c->model->stake != NULL) {
         if (!relevant_stakes(p, role))
@@ -438,7 +402,7 @@ relevant_maybes(const struct problem *p, uint8_t *role)
             more = true;
         }
     }
-    free(s.cells);
+    map_release(&s);
 }
 
 struct problem

@@ -30,6 +30,7 @@
 #include "analyzer/explain/relevant.h"
 #include "analyzer/explain/suppose.h"
 #include "analyzer/models/lease-kernel.h"
+#include "harness/base/compare.h"
 
 /* The window of last answers that is looked at behind the very last one, and
  * doubled. */
@@ -115,13 +116,7 @@ struct by_answer {
     uint32_t complete, index;
 };
 
-static int
-by_answer_compare(const void *a, const void *b)
-{
-    const struct by_answer *x = a, *y = b;
-
-    return x->complete < y->complete ? 1 : x->complete > y->complete ? -1 : 0;
-}
+COMPARATOR(by_answer_compare, struct by_answer, DESC(complete));
 
 /* A call that needs nobody but those it is about is a better witness than one
  * that was refused, whoever it was that stood in its way. */
@@ -548,14 +543,6 @@ context_leases(struct shrink *sh, struct context *x)
     }
 }
 
-static int
-firm_compare(const void *a, const void *b)
-{
-    uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-    return x < y ? -1 : x > y;
-}
-
 /* Replaces the core; edges that speak of other calls are gone. */
 static void
 shrink_store(struct shrink *sh, const struct context *x, struct decision *d)
@@ -570,7 +557,7 @@ shrink_store(struct shrink *sh, const struct context *x, struct decision *d)
         d->core[i] = sh->out[i];
     for (uint32_t i = 0; i < x->count; i++)
         d->core[sh->out_count + i] = x->calls[i];
-    qsort(d->core, count, sizeof(*d->core), firm_compare);
+    qsort(d->core, count, sizeof(*d->core), compare_u32);
     for (uint32_t i = 0; i < count; i++) {
         d->core_firm[i] = sh->role[d->core[i]] == SUPPOSED_FIRM;
         d->core[i] = problem_call(sh->p, d->core[i]);

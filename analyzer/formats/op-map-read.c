@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "analyzer/formats/formats.h"
+#include "harness/base/compare.h"
 
 /* Processes whose times are known at once; of two in one place the later. */
 #define OP_MAP_CLOCKS 4096
@@ -156,17 +157,8 @@ op_map_deliver(struct op_map_reader *o, const struct tree *map, uint64_t line,
     return 0;
 }
 
-static int
-op_map_kept_compare(const void *a, const void *b)
-{
-    const struct op_map_kept *x = a, *y = b;
-
-    if (x->time_ns != y->time_ns)
-        return x->time_ns < y->time_ns ? -1 : 1;
-    if (x->rank != y->rank)
-        return x->rank < y->rank ? -1 : 1;
-    return x->number < y->number ? -1 : 1;
-}
+COMPARATOR(op_map_kept_compare, struct op_map_kept,
+           ASC(time_ns) || ASC(rank) || ASC(number));
 
 int
 op_map_read(struct input *in, enum syntax syntax, struct record_file *file,

@@ -9,8 +9,8 @@
 
 #include <string.h>
 
-#include "analyzer/calls/map.h"
 #include "analyzer/formats/sessions.h"
+#include "harness/base/map.h"
 
 struct plume_line {
     bool write;

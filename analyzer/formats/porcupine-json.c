@@ -34,6 +34,7 @@
 #include "analyzer/formats/formats.h"
 #include "analyzer/formats/names.h"
 #include "harness/base/cleanup.h"
+#include "harness/base/compare.h"
 
 /* Times are numbers of any size, in seconds with a fraction too. */
 struct operation {
@@ -459,17 +460,8 @@ output_of(const struct operation *o, const struct tree *nil, struct record *r)
 
 /* ---- telling ---- */
 
-static int
-moment_compare(const void *a, const void *b)
-{
-    const struct moment *x = a, *y = b;
-
-    if (x->time != y->time)
-        return x->time < y->time ? -1 : 1;
-    if (x->end != y->end)
-        return x->end ? 1 : -1;
-    return x->operation < y->operation ? -1 : x->operation > y->operation;
-}
+COMPARATOR(moment_compare, struct moment,
+           ASC(time) || ASC(end) || ASC(operation));
 
 /* The first place that is free; clients of a program may be all the same. */
 static int64_t

@@ -6,10 +6,10 @@
  */
 #include "config.h"
 
-#include "analyzer/calls/map.h"
 #include "analyzer/engines/engine.h"
 #include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
+#include "harness/base/map.h"
 
 static enum decoded
 bank_decode_transfer(struct calls *c, const struct record *invoke,

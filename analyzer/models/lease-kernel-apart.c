@@ -26,6 +26,7 @@
 
 #include "analyzer/engines/engine.h"
 #include "analyzer/models/lease-kernel.h"
+#include "harness/base/compare.h"
 
 /* A lease that was answered, or that only gets show. */
 struct kernel_mark {
@@ -82,16 +83,7 @@ kernel_strange(const struct calls *c, uint32_t call)
            (c->b[call] != VALUE_ABSENT && !value_to_int(c, c->b[call], &lease));
 }
 
-static int
-kernel_compare_mark(const void *a, const void *b)
-{
-    const struct kernel_mark *x = a, *y = b;
-
-    if (x->lease != y->lease) {
-        return x->lease < y->lease ? -1 : 1;
-    }
-    return x->invoke < y->invoke ? -1 : x->invoke > y->invoke;
-}
+COMPARATOR(kernel_compare_mark, struct kernel_mark, ASC(lease) || ASC(invoke));
 
 static void
 kernel_mark(const struct calls *c, uint32_t call, uint32_t resource,
@@ -106,16 +98,8 @@ kernel_mark(const struct calls *c, uint32_t call, uint32_t resource,
     (void)value_to_int(c, c->b[call], &m->lease);
 }
 
-static int
-kernel_compare_clear(const void *a, const void *b)
-{
-    const struct kernel_clear *x = a, *y = b;
-
-    if (x->resource != y->resource) {
-        return x->resource < y->resource ? -1 : 1;
-    }
-    return x->invoke > y->invoke ? -1 : x->invoke < y->invoke;
-}
+COMPARATOR(kernel_compare_clear, struct kernel_clear,
+           ASC(resource) || DESC(invoke));
 
 /* What no release, expiry or name will ever reach holds its resources to the
  * end: so grants, and gets that show a lease or none, must not come after. */

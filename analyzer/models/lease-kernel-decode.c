@@ -13,6 +13,7 @@
 #include "analyzer/models/registry.h"
 #include "harness/base/arena.h"
 #include "harness/base/cleanup.h"
+#include "harness/base/compare.h"
 
 static const struct {
     const char *name;
@@ -363,19 +364,8 @@ struct kernel_seen {
     uint32_t lease, shown, call;
 };
 
-static int
-kernel_compare_seen(const void *a, const void *b)
-{
-    const struct kernel_seen *x = a, *y = b;
-
-    if (x->lease != y->lease) {
-        return x->lease < y->lease ? -1 : 1;
-    }
-    if (x->shown != y->shown) {
-        return x->shown < y->shown ? -1 : 1;
-    }
-    return x->call < y->call ? -1 : x->call > y->call;
-}
+COMPARATOR(kernel_compare_seen, struct kernel_seen,
+           ASC(lease) || ASC(shown) || ASC(call));
 
 static struct kernel_seen *
 kernel_collect(const struct calls *c, uint32_t *ret_count)

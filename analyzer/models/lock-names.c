@@ -11,10 +11,10 @@
  */
 #include "config.h"
 
-#include "analyzer/calls/map.h"
 #include "analyzer/formats/names.h"
 #include "analyzer/models/decode.h"
 #include "harness/base/arena.h"
+#include "harness/base/map.h"
 
 /* One in so many acquisitions is often. */
 #define LOCK_OFTEN 4u

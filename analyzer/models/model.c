@@ -15,6 +15,7 @@
 #include "analyzer/models/registry.h"
 #include "harness/base/arena.h"
 #include "harness/base/buf.h"
+#include "harness/base/compare.h"
 
 void
 model_state_release(struct model_state *s)
@@ -299,13 +300,6 @@ model_words_list(struct calls *c, struct model_words *w)
     return list;
 }
 
-static int
-model_compare_words(const void *a, const void *b)
-{
-    uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-    return (x > y) - (x < y);
-}
-
 void
 model_words_unique(struct model_words *w)
 {
@@ -314,7 +308,7 @@ model_words_unique(struct model_words *w)
     if (w->count == 0) {
         return;
     }
-    qsort(w->words, w->count, sizeof(*w->words), model_compare_words);
+    qsort(w->words, w->count, sizeof(*w->words), compare_u32);
     for (uint32_t i = 1; i < w->count; i++) {
         if (w->words[i] != w->words[to]) {
             w->words[++to] = w->words[i];

@@ -11,11 +11,11 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "analyzer/calls/map.h"
 #include "analyzer/engines/engine.h"
 #include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
 #include "analyzer/models/txn.h"
+#include "harness/base/map.h"
 
 static enum decoded
 rw_register_decode(struct calls *c, const struct record *invoke,

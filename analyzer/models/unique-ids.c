@@ -15,11 +15,11 @@
 
 #include <string.h>
 
-#include "analyzer/calls/map.h"
 #include "analyzer/engines/engine.h"
 #include "analyzer/formats/names.h"
 #include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
+#include "harness/base/map.h"
 
 /* Whether the map has more than its id and what any message has.  A node or a
  * time, which mean nothing to other models, may be part of an id. */

@@ -16,6 +16,7 @@
 
 #include "analyzer/checkers/order.h"
 #include "analyzer/report.h"
+#include "harness/base/compare.h"
 
 /* Times of the attempts of one outcome, each list sorted. */
 struct times {
@@ -28,14 +29,6 @@ static double
 seconds_between(int64_t from_ns, int64_t to_ns)
 {
     return ((double)to_ns - (double)from_ns) / (double)NS_PER_S;
-}
-
-static int
-time_compare(const void *x, const void *y)
-{
-    int64_t a = *(const int64_t *)x, b = *(const int64_t *)y;
-
-    return a < b ? -1 : a > b;
 }
 
 /* Never, if it was not. */
@@ -65,9 +58,9 @@ times_init(struct times times[static 3], const struct table *t)
     }
     for (unsigned o = 0; o < 3; o++) {
         order_nearly(times[o].invoke_ns, times[o].count, sizeof(int64_t),
-                     time_compare);
+                     compare_i64);
         order_nearly(times[o].complete_ns, times[o].count, sizeof(int64_t),
-                     time_compare);
+                     compare_i64);
     }
 }
 
@@ -129,12 +122,7 @@ struct acknowledgements {
     uint32_t count;
 };
 
-static int
-acknowledged_compare(const void *x, const void *y)
-{
-    return time_compare(&((const struct acknowledged *)x)->invoke_ns,
-                        &((const struct acknowledged *)y)->invoke_ns);
-}
+COMPARATOR(acknowledged_compare, struct acknowledged, ASC(invoke_ns));
 
 static void
 acknowledgements_init(struct acknowledgements *a, const struct table *t)

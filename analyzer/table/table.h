@@ -30,9 +30,9 @@
 #include <assert.h>
 #include <jansson.h>
 
-#include "analyzer/calls/map.h"
 #include "analyzer/promises.h"
 #include "harness/base/history.h"
+#include "harness/base/map.h"
 
 #define TABLE_NONE UINT32_MAX
 #define TABLE_EVENTS_MAX (UINT32_MAX - 1u)

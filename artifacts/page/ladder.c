@@ -13,6 +13,7 @@
 
 #include "artifacts/page/recall.h"
 #include "harness/base/buf.h"
+#include "harness/base/compare.h"
 #include "harness/base/value-text.h"
 
 #define LADDER_TEXT_MAX 400u
@@ -23,14 +24,6 @@ struct ladder_pick {
     size_t count;
     int64_t zero_ns;
 };
-
-static int
-ladder_compare(const void *a, const void *b)
-{
-    uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-    return x < y ? -1 : x > y;
-}
 
 static bool
 ladder_listed(const uint64_t *events, size_t count, const uint32_t event)
@@ -59,7 +52,7 @@ ladder_picked(const struct ladder_pick *pick, uint64_t event)
     uint32_t key = (uint32_t)event;
 
     return bsearch(&key, pick->invocations, pick->count, sizeof(key),
-                   ladder_compare) != NULL;
+                   compare_u32) != NULL;
 }
 
 /* "resource 3, holder 6": the fields as a person reads them. */

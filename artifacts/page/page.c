@@ -37,14 +37,6 @@ page_is(const json_t *object, const char *key, const char *text)
     return strcmp(page_string(object, key, ""), text) == 0;
 }
 
-int
-page_compare_ns(const void *a, const void *b)
-{
-    int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
-
-    return x < y ? -1 : x > y;
-}
-
 void
 page_time(struct buf *out, int64_t time_ns)
 {

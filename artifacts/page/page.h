@@ -56,8 +56,6 @@ struct page_finding {
 const char *page_string(const json_t *object, const char *key,
                         const char *otherwise);
 bool page_is(const json_t *object, const char *key, const char *text);
-/* Of two int64_t, for qsort(). */
-int page_compare_ns(const void *a, const void *b);
 /* "4.217 s" */
 void page_time(struct buf *out, int64_t time_ns);
 

@@ -15,6 +15,7 @@
 
 #include "artifacts/page/page.h"
 #include "artifacts/text.h"
+#include "harness/base/compare.h"
 
 #define PICTURE_PLACES_MAX 512u
 /* Of an operation with more attempts the first and the last are drawn. */
@@ -59,7 +60,7 @@ picture_sort(struct picture *p)
 {
     unsigned kept = 0;
 
-    qsort(p->places, p->count, sizeof(p->places[0]), page_compare_ns);
+    qsort(p->places, p->count, sizeof(p->places[0]), compare_i64);
     for (unsigned i = 0; i < p->count; i++)
         if (kept == 0 || p->places[kept - 1] != p->places[i])
             p->places[kept++] = p->places[i];

@@ -17,6 +17,7 @@
 
 #include "artifacts/page/page.h"
 #include "harness/base/clock.h"
+#include "harness/base/compare.h"
 
 #define POINTS_MAX 24000u
 #define POINT_COLUMNS 1200u
@@ -228,7 +229,7 @@ buckets_make(const struct recall *r, struct buckets *b)
                 r->attempts[i].outcome == RECALL_OK)
                 latency[count++] =
                     r->attempts[i].end_ns - r->attempts[i].start_ns;
-        qsort(latency, count, sizeof(*latency), page_compare_ns);
+        qsort(latency, count, sizeof(*latency), compare_i64);
         for (unsigned q = 0; q < ARRAY_LEN(quantile_parts); q++)
             b->quantiles[at][q] = quantile(latency, count, quantile_parts[q]);
     }

@@ -10,51 +10,8 @@
 #include <string.h>
 
 #include "artifacts/page/recall.h"
-
-/* The table of open attempts, by process: open addressing, a power of two. */
-struct open_cell {
-    uint32_t process;
-    uint32_t attempt; /* plus 1; 0: the cell was never used */
-    bool open;
-};
-
-struct open_table {
-    struct open_cell *cells;
-    size_t cap, used;
-};
-
-static struct open_cell *
-open_find(struct open_table *t, uint32_t process)
-{
-    size_t at = (process * 2654435761u) & (t->cap - 1);
-
-    while (t->cells[at].attempt != 0 && t->cells[at].process != process)
-        at = (at + 1) & (t->cap - 1);
-    return &t->cells[at];
-}
-
-/* Its cell; the table stays half empty. */
-static struct open_cell *
-open_cell(struct open_table *t, uint32_t process)
-{
-    struct open_cell *cell;
-
-    if (2 * (t->used + 1) > t->cap) {
-        struct open_table old = *t;
-
-        t->cap = old.cap == 0 ? 256 : 2 * old.cap;
-        t->cells = xcalloc(t->cap, sizeof(*t->cells));
-        for (size_t i = 0; i < old.cap; i++)
-            if (old.cells[i].attempt != 0)
-                *open_find(t, old.cells[i].process) = old.cells[i];
-        free(old.cells);
-    }
-    cell = open_find(t, process);
-    if (cell->attempt == 0)
-        t->used++;
-    cell->process = process;
-    return cell;
-}
+#include "harness/base/array.h"
+#include "harness/base/map.h"
 
 static uint8_t
 names_number(struct recall *r, struct recall_names *names, const char *name)
@@ -71,15 +28,10 @@ names_number(struct recall *r, struct recall_names *names, const char *name)
 }
 
 static void
-recall_invoke(struct recall *r, struct open_table *open, const struct event *e,
+recall_invoke(struct recall *r, struct map *open, const struct event *e,
               int64_t time_ns)
 {
-    struct open_cell *cell = open_cell(open, e->process);
-
-    if (r->count == r->cap) {
-        r->cap = r->cap == 0 ? 4096 : 2 * r->cap;
-        r->attempts = xrealloc(r->attempts, r->cap * sizeof(*r->attempts));
-    }
+    ARRAY_GROW(r->attempts, r->count, r->cap, 4096);
     r->attempts[r->count] = (struct recall_attempt){
         .start_ns = time_ns,
         .end_ns = time_ns,
@@ -89,8 +41,7 @@ recall_invoke(struct recall *r, struct open_table *open, const struct event *e,
         .node = names_number(r, &r->nodes, e->node),
         .outcome = RECALL_OPEN,
     };
-    cell->attempt = (uint32_t)++r->count;
-    cell->open = true;
+    *map_put(open, map_key(e->process)) = (uint32_t)r->count++;
 }
 
 static enum recall_outcome
@@ -102,16 +53,16 @@ recall_outcome_of(enum event_kind kind)
 }
 
 static void
-recall_complete(struct recall *r, struct open_table *open,
-                const struct event *e, int64_t time_ns)
+recall_complete(struct recall *r, struct map *open, const struct event *e,
+                int64_t time_ns)
 {
-    struct open_cell *cell = open_cell(open, e->process);
+    uint32_t *attempt = map_put(open, map_key(e->process));
     struct recall_attempt *a;
 
-    if (!cell->open)
+    if (*attempt == MAP_NONE)
         return;
-    cell->open = false;
-    a = &r->attempts[cell->attempt - 1];
+    a = &r->attempts[*attempt];
+    *attempt = MAP_NONE;
     a->end_ns = time_ns;
     a->to = (uint32_t)e->index;
     a->outcome = (uint8_t)recall_outcome_of(e->kind);
@@ -127,10 +78,7 @@ recall_note(struct recall *r, const struct event *e, int64_t time_ns)
         return;
     fields_int(&e->fields, "term", &view.term);
     view.primary = arena_strdup(&r->arena, view.primary);
-    if (r->view_count == r->view_cap) {
-        r->view_cap = r->view_cap == 0 ? 64 : 2 * r->view_cap;
-        r->views = xrealloc(r->views, r->view_cap * sizeof(*r->views));
-    }
+    ARRAY_GROW(r->views, r->view_count, r->view_cap, 64);
     r->views[r->view_count++] = view;
 }
 
@@ -138,7 +86,7 @@ static void
 recall_read(struct recall *r, struct history_reader *reader, int64_t zero_ns,
             struct error *err)
 {
-    struct open_table open = {0};
+    struct map open = {0}; /* processes to their open attempts */
     struct event e;
     int status;
 
@@ -156,7 +104,7 @@ recall_read(struct recall *r, struct history_reader *reader, int64_t zero_ns,
             recall_complete(r, &open, &e, time_ns);
     }
     r->sealed = status == 0 && history_reader_sealed(reader);
-    free(open.cells);
+    map_release(&open);
 }
 
 struct recall *

@@ -12,6 +12,7 @@
 #include "artifacts/page/page.h"
 #include "artifacts/text.h"
 #include "harness/base/clock.h"
+#include "harness/base/compare.h"
 
 /* A gap is longer than this, and than so many times the usual one. */
 #define GAP_LEAST_NS (250 * NS_PER_MS)
@@ -68,7 +69,7 @@ service_make(const struct page *p, struct service *s)
             a->end_ns <= s->to_ns)
             s->answers[s->count++] = a->end_ns;
     }
-    qsort(s->answers, s->count, sizeof(int64_t), page_compare_ns);
+    qsort(s->answers, s->count, sizeof(int64_t), compare_i64);
     s->gap_ns = GAP_TIMES * (s->to_ns - s->from_ns) / (int64_t)(s->count + 1);
     s->gap_ns = s->gap_ns < GAP_LEAST_NS ? GAP_LEAST_NS : s->gap_ns;
 }

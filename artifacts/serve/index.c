@@ -23,6 +23,7 @@
 #include "artifacts/bundle.h"
 #include "artifacts/serve/index.h"
 #include "harness/base/arena.h"
+#include "harness/base/array.h"
 #include "harness/base/file.h"
 #include "harness/base/log.h"
 
@@ -244,10 +245,7 @@ runs_index_dir(const struct runs_index *x)
 static void
 scan_add(struct scan *s, const char *path, const char *stamp)
 {
-    if (s->count == s->cap) {
-        s->cap = s->cap == 0 ? 256 : 2 * s->cap;
-        s->items = xrealloc(s->items, s->cap * sizeof(*s->items));
-    }
+    ARRAY_GROW(s->items, s->count, s->cap, 256);
     s->items[s->count].path = xstrdup(path);
     snprintf(s->items[s->count].stamp, sizeof(s->items[0].stamp), "%s", stamp);
     s->count++;

@@ -2,15 +2,18 @@
 noinst_LIBRARIES += libordeal-base.a
 libordeal_base_a_SOURCES = \
 	%D%/arena.c %D%/arena.h \
+	%D%/array.h \
 	%D%/buf.c %D%/buf.h \
 	%D%/cleanup.h \
 	%D%/clock.c %D%/clock.h \
 	%D%/clock-since.c %D%/clock-since.h \
+	%D%/compare.h \
 	%D%/crc32c.c %D%/crc32c.h \
 	%D%/diagnosis.c %D%/diagnosis.h \
 	%D%/dial.c %D%/dial.h \
 	%D%/error.c %D%/error.h \
 	%D%/file.c %D%/file.h \
+	%D%/heap.h \
 	%D%/history-format.c %D%/history-format.h \
 	%D%/history-json.c \
 	%D%/history-reader.c \
@@ -20,6 +23,7 @@ libordeal_base_a_SOURCES = \
 	%D%/json-get.h \
 	%D%/limits.h \
 	%D%/log.c %D%/log.h \
+	%D%/map.c %D%/map.h \
 	%D%/options.c %D%/options.h \
 	%D%/orphans.c %D%/orphans.h \
 	%D%/output.c %D%/output.h \

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/compare.h"
 #include "harness/crash-states/crash-moments.h"
 #include "harness/datafs/disk-log.h"
 
@@ -60,13 +61,7 @@ moments_read(struct moments *m, const char *log, int64_t from_ns, int64_t to_ns,
     return 0;
 }
 
-static int
-moments_compare(const void *a, const void *b)
-{
-    const struct moment *x = a, *y = b;
-
-    return (x->at_ns > y->at_ns) - (x->at_ns < y->at_ns);
-}
+COMPARATOR(moments_compare, struct moment, ASC(at_ns));
 
 /* Of the moments from 'first' to before 'end' the one with most to lose. */
 static int64_t

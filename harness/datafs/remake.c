@@ -9,6 +9,7 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/clock.h"
+#include "harness/base/compare.h"
 #include "harness/base/file.h"
 #include "harness/datafs/disk-log.h"
 #include "harness/datafs/remake.h"
@@ -31,13 +32,7 @@ struct remake {
     int64_t now_ns;
 };
 
-static int
-remake_compare(const void *a, const void *b)
-{
-    const struct remake_file *x = a, *y = b;
-
-    return (x->number > y->number) - (x->number < y->number);
-}
+COMPARATOR(remake_compare, struct remake_file, ASC(number));
 
 static struct remake_file *
 remake_find(struct remake *r, uint64_t number)

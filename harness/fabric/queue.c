@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "harness/base/arena.h"
+#include "harness/base/heap.h"
 #include "harness/fabric/queue.h"
 
 #define QUEUE_CAPACITY_FIRST 256
@@ -24,23 +24,13 @@ queue_release(struct queue *q)
 }
 
 static bool
-queue_before(const struct queue_frame *a, const struct queue_frame *b)
+queue_before(const void *x, const void *y)
 {
+    const struct queue_frame *a = x, *b = y;
+
     if (a->due_ns != b->due_ns)
         return a->due_ns < b->due_ns;
     return a->sequence < b->sequence;
-}
-
-static void
-queue_sift_up(struct queue *q, uint32_t i)
-{
-    struct queue_frame f = q->heap[i];
-
-    while (i > 0 && queue_before(&f, &q->heap[(i - 1) / 2])) {
-        q->heap[i] = q->heap[(i - 1) / 2];
-        i = (i - 1) / 2;
-    }
-    q->heap[i] = f;
 }
 
 static void
@@ -48,20 +38,7 @@ queue_sift_down(struct queue *q, uint32_t i)
 {
     struct queue_frame f = q->heap[i];
 
-    for (;;) {
-        uint32_t child = 2 * i + 1;
-
-        if (child >= q->count)
-            break;
-        if (child + 1 < q->count &&
-            queue_before(&q->heap[child + 1], &q->heap[child]))
-            child++;
-        if (!queue_before(&q->heap[child], &f))
-            break;
-        q->heap[i] = q->heap[child];
-        i = child;
-    }
-    q->heap[i] = f;
+    heap_sift_down(q->heap, sizeof(f), q->count, i, &f, queue_before);
 }
 
 bool
@@ -75,17 +52,15 @@ queue_push(struct queue *q, int64_t due_ns, unsigned from, unsigned to,
         free(bytes);
         return false;
     }
-    if (q->count == q->capacity) {
-        q->capacity = q->capacity == 0 ? QUEUE_CAPACITY_FIRST : 2 * q->capacity;
-        q->heap = xrealloc(q->heap, q->capacity * sizeof(q->heap[0]));
-    }
-    q->heap[q->count] = (struct queue_frame){.due_ns = due_ns,
-                                             .sequence = q->sequence++,
-                                             .from = (uint8_t)from,
-                                             .to = (uint8_t)to,
-                                             .len = (uint32_t)len,
-                                             .bytes = bytes};
-    queue_sift_up(q, q->count++);
+    struct queue_frame f = {.due_ns = due_ns,
+                            .sequence = q->sequence++,
+                            .from = (uint8_t)from,
+                            .to = (uint8_t)to,
+                            .len = (uint32_t)len,
+                            .bytes = bytes};
+
+    ARRAY_GROW(q->heap, q->count, q->capacity, QUEUE_CAPACITY_FIRST);
+    heap_sift_up(q->heap, sizeof(f), q->count++, &f, queue_before);
     q->bytes += len;
     ++*on_link;
     return true;

@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/array.h"
 #include "harness/base/crc32c.h"
 #include "harness/base/rng.h"
 #include "harness/platter/cut.h"
@@ -166,10 +167,7 @@ cut_read_replay(struct cut *c, struct cut_spec *spec, struct error *err)
     if (spec->unit_bytes < STORE_SECTOR_BYTES)
         return error_set(err, ERROR_CONFIG, "a list without its unit");
     while (fgets(text, CUT_LINE_SIZE, spec->replay) != NULL) {
-        if (c->line_count == cap) {
-            cap = cap == 0 ? 64 : cap * 2;
-            c->lines = xrealloc(c->lines, cap * sizeof(*c->lines));
-        }
+        ARRAY_GROW(c->lines, c->line_count, cap, 64);
         if (!cut_parse_line(text, &c->lines[c->line_count]))
             return error_set(err, ERROR_CONFIG,
                              "line %zu of the list of survivors is broken",

@@ -11,6 +11,8 @@
 #include <string.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/array.h"
+#include "harness/base/compare.h"
 #include "harness/shrink/search.h"
 
 #define SEARCH_WORTH 0.3        /* a failure in fewer runs helps nobody */
@@ -103,10 +105,7 @@ search_number(struct search *s, struct search_case *c)
         free(c->ms);
         return found;
     }
-    if (s->count == s->capacity) {
-        s->capacity = s->capacity == 0 ? 64 : s->capacity * 2;
-        s->cases = xrealloc(s->cases, s->capacity * sizeof(*s->cases));
-    }
+    ARRAY_GROW(s->cases, s->count, s->capacity, 64);
     s->cases[s->count] = *c;
     return s->count++;
 }
@@ -202,15 +201,7 @@ struct search_order {
     double need;
 };
 
-static int
-search_compare(const void *a, const void *b)
-{
-    const struct search_order *x = a, *y = b;
-
-    if (x->need != y->need)
-        return x->need < y->need ? -1 : 1;
-    return x->fault < y->fault ? -1 : 1;
-}
+COMPARATOR(search_compare, struct search_order, ASC(need) || ASC(fault));
 
 /*
  * Leaves out those least likely to be needed: as many as make the most faults

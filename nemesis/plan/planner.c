@@ -20,6 +20,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "harness/base/compare.h"
 #include "harness/base/params.h"
 #include "nemesis/plan/schedule-internal.h"
 
@@ -408,15 +409,7 @@ planner_first(struct planner *p)
     return first;
 }
 
-static int
-plan_entry_compare(const void *a, const void *b)
-{
-    const struct plan_entry *x = a, *y = b;
-
-    if (x->at_ns != y->at_ns)
-        return x->at_ns < y->at_ns ? -1 : 1;
-    return x->id < y->id ? -1 : 1; /* as they were appended */
-}
+COMPARATOR(plan_entry_compare, struct plan_entry, ASC(at_ns) || ASC(id));
 
 static void
 planner_number(struct plan *plan)

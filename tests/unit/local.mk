@@ -4,6 +4,9 @@ UNIT_TESTS =
 UNIT_TESTS += test-base
 test_base_SOURCES = %D%/driver/test-base.c
 test_base_LDADD = $(ORDEAL_BASE_LIBS)
+UNIT_TESTS += test-containers
+test_containers_SOURCES = %D%/driver/test-containers.c
+test_containers_LDADD = $(ORDEAL_BASE_LIBS)
 UNIT_TESTS += test-remote-ssh
 test_remote_ssh_SOURCES = %D%/provider/test-remote-ssh.c tests/lib/sshd.h \
 	tests/lib/tunnel.h

@@ -16,6 +16,8 @@
 
 #include "analyzer/checkers/allocator/allocation.h"
 #include "analyzer/models/decode.h"
+#include "harness/base/array.h"
+#include "harness/base/compare.h"
 
 /* Slots are summed with limits; beyond this they are nonsense. */
 #define SLOT_MAX (INT64_MAX / 4)
@@ -105,10 +107,7 @@ node_of_operation(const struct allocation_source *s, uint32_t op)
 static struct entry *
 entry_add(struct allocation_source *s, uint8_t function, uint32_t op)
 {
-    if (s->count == s->cap) {
-        s->cap = s->cap == 0 ? 64 : s->cap * 2;
-        s->entries = xrealloc(s->entries, s->cap * sizeof(*s->entries));
-    }
+    ARRAY_GROW(s->entries, s->count, s->cap, 64);
     s->entries[s->count] = (struct entry){
         .function = function,
         .operation = op,
@@ -256,19 +255,7 @@ struct keyed {
     uint32_t at;
 };
 
-static int
-keyed_compare(const void *x, const void *y)
-{
-    const struct keyed *a = x, *b = y;
-
-    if (a->id.hi != b->id.hi) {
-        return a->id.hi < b->id.hi ? -1 : 1;
-    }
-    if (a->id.lo != b->id.lo) {
-        return a->id.lo < b->id.lo ? -1 : 1;
-    }
-    return a->at < b->at ? -1 : a->at > b->at;
-}
+COMPARATOR(keyed_compare, struct keyed, ASC(id.hi) || ASC(id.lo) || ASC(at));
 
 static bool
 keyed_equal(const struct keyed *a, const struct keyed *b)
@@ -671,19 +658,7 @@ struct moment {
     bool ends;
 };
 
-static int
-moment_compare(const void *x, const void *y)
-{
-    const struct moment *a = x, *b = y;
-
-    if (a->key != b->key) {
-        return a->key < b->key ? -1 : 1;
-    }
-    if (a->ends != b->ends) {
-        return a->ends ? 1 : -1;
-    }
-    return a->at < b->at ? -1 : a->at > b->at;
-}
+COMPARATOR(moment_compare, struct moment, ASC(key) || ASC(ends) || ASC(at));
 
 static bool
 entry_is_read(const struct entry *e)

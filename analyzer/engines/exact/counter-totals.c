@@ -19,6 +19,7 @@
 #include "analyzer/engines/exact/counter-totals.h"
 #include "analyzer/engines/exact/exact.h"
 #include "analyzer/models/functions.h"
+#include "harness/base/compare.h"
 
 /* Measured from the initial value, in the direction of the additions. */
 struct stretch {
@@ -72,19 +73,7 @@ totals_direction(struct totals *t)
     return !(up && down) && end >= INT64_MIN && end <= INT64_MAX;
 }
 
-static int
-stretch_compare(const void *a, const void *b)
-{
-    const struct stretch *x = a, *y = b;
-
-    if (x->from != y->from) {
-        return x->from < y->from ? -1 : 1;
-    }
-    if (x->to != y->to) {
-        return x->to < y->to ? -1 : 1;
-    }
-    return (x->call > y->call) - (x->call < y->call);
-}
+COMPARATOR(stretch_compare, struct stretch, ASC(from) || ASC(to) || ASC(call));
 
 static void
 totals_collect(struct totals *t)

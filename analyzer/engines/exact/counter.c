@@ -26,6 +26,7 @@
 #include "analyzer/engines/exact/counter-totals.h"
 #include "analyzer/engines/exact/exact.h"
 #include "analyzer/models/functions.h"
+#include "harness/base/heap.h"
 
 struct counter {
     const struct problem *p;
@@ -40,8 +41,7 @@ struct counter {
     uint32_t add_count, read_count;
     /* by number of additions k: the k-th stands in [first, last] */
     uint32_t *first, *last;
-    uint64_t *heap;
-    uint32_t heap_count;
+    struct heap heap;
     uint32_t *line; /* additions in order */
     uint32_t line_count;
     size_t bytes;
@@ -257,37 +257,6 @@ counter_bounds(struct counter *k)
 
 /* ---- equal amounts ---- */
 
-static void
-counter_heap_add(struct counter *k, uint64_t item)
-{
-    uint32_t at = k->heap_count++;
-
-    while (at > 0 && k->heap[(at - 1) / 2] > item) {
-        k->heap[at] = k->heap[(at - 1) / 2];
-        at = (at - 1) / 2;
-    }
-    k->heap[at] = item;
-}
-
-static uint64_t
-counter_heap_take(struct counter *k)
-{
-    uint64_t ret = k->heap[0], item = k->heap[--k->heap_count];
-    uint32_t at = 0, child;
-
-    while ((child = 2 * at + 1) < k->heap_count) {
-        child +=
-            child + 1 < k->heap_count && k->heap[child + 1] < k->heap[child];
-        if (k->heap[child] >= item) {
-            break;
-        }
-        k->heap[at] = k->heap[child];
-        at = child;
-    }
-    k->heap[at] = item;
-    return ret;
-}
-
 /* How many additions a read saw; its place in the order of reads. */
 static bool
 counter_level(const struct counter *k, uint32_t read, uint32_t *ret)
@@ -366,12 +335,12 @@ counter_schedule(struct counter *k, uint32_t most)
         }
         while (begun < k->add_count && c->invoke[k->by_invoke[begun]] <= at) {
             uint32_t call = k->by_invoke[begun++];
-            counter_heap_add(k, (uint64_t)c->complete[call] << 32 | call);
+            heap_push(&k->heap, heap_pair(c->complete[call], call));
         }
-        if (k->heap_count == 0 || k->first[next] > at) {
+        if (k->heap.count == 0 || k->first[next] > at) {
             return false;
         }
-        uint32_t call = (uint32_t)counter_heap_take(k);
+        uint32_t call = (uint32_t)heap_pop(&k->heap);
         done[call] = 1;
         k->line[k->line_count++] = call;
     }
@@ -481,7 +450,6 @@ counter_decide(const struct problem *p, struct budget *b, struct decision *ret)
     }
     k.adds = xrealloc(NULL, most * sizeof(*k.adds));
     k.reads = xrealloc(NULL, most * sizeof(*k.reads));
-    k.heap = xrealloc(NULL, most * sizeof(*k.heap));
     k.by_invoke = xrealloc(NULL, most * sizeof(*k.by_invoke));
     k.first = xrealloc(NULL, most * sizeof(*k.first));
     k.last = xrealloc(NULL, most * sizeof(*k.last));
@@ -491,7 +459,7 @@ counter_decide(const struct problem *p, struct budget *b, struct decision *ret)
     }
     free(k.adds);
     free(k.reads);
-    free(k.heap);
+    free(k.heap.items);
     free(k.by_invoke);
     free(k.first);
     free(k.last);

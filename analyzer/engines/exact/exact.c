@@ -11,7 +11,9 @@
 #include <string.h>
 
 #include "analyzer/engines/exact/exact.h"
+#include "harness/base/array.h"
 #include "harness/base/buf.h"
+#include "harness/base/compare.h"
 
 /* ---- verdicts ---- */
 
@@ -54,26 +56,6 @@ exact_take(struct budget *b, size_t bytes, struct decision *d)
     return false;
 }
 
-int
-exact_compare_u32(const void *a, const void *b)
-{
-    uint32_t x, y;
-
-    memcpy(&x, a, sizeof(x));
-    memcpy(&y, b, sizeof(y));
-    return (x > y) - (x < y);
-}
-
-int
-exact_compare_u64(const void *a, const void *b)
-{
-    uint64_t x, y;
-
-    memcpy(&x, a, sizeof(x));
-    memcpy(&y, b, sizeof(y));
-    return (x > y) - (x < y);
-}
-
 void
 exact_invalid(struct decision *d, const uint32_t *core, uint32_t count,
               const char *fmt, ...)
@@ -86,7 +68,7 @@ exact_invalid(struct decision *d, const uint32_t *core, uint32_t count,
     for (uint32_t i = 0; i < count; i++) {
         d->core[i] = core[i];
     }
-    qsort(d->core, count, sizeof(*core), exact_compare_u32);
+    qsort(d->core, count, sizeof(*core), compare_u32);
     for (uint32_t i = 0; i < count; i++) {
         if (d->core[i] != EXACT_NONE &&
             (kept == 0 || d->core[kept - 1] != d->core[i])) {
@@ -186,10 +168,7 @@ exact_value(const struct calls *c, uint32_t value)
 void
 exact_list_add(struct exact_list *l, uint32_t item)
 {
-    if (l->count == l->cap) {
-        l->cap = l->cap == 0 ? 16 : l->cap * 2;
-        l->items = xrealloc(l->items, (size_t)l->cap * sizeof(*l->items));
-    }
+    ARRAY_GROW(l->items, l->count, l->cap, 16);
     l->items[l->count++] = item;
 }
 
@@ -281,9 +260,9 @@ void
 calendar_release(struct calendar *k)
 {
     free(k->nodes);
-    free(k->heap);
+    free(k->heap.items);
     k->nodes = NULL;
-    k->heap = NULL;
+    k->heap.items = NULL;
 }
 
 void
@@ -302,37 +281,15 @@ calendar_grow(struct calendar *k)
 void
 calendar_add_far(struct calendar *k, uint32_t rank, uint32_t item)
 {
-    uint64_t number = (uint64_t)rank << 32 | item;
-    uint32_t at = k->heap_count++;
-
-    if (at == k->heap_cap) {
-        k->heap_cap = k->heap_cap == 0 ? 64 : k->heap_cap * 2;
-        k->heap = xrealloc(k->heap, (size_t)k->heap_cap * sizeof(*k->heap));
-    }
-    while (at > 0 && k->heap[(at - 1) / 2] > number) {
-        k->heap[at] = k->heap[(at - 1) / 2];
-        at = (at - 1) / 2;
-    }
-    k->heap[at] = number;
+    heap_push(&k->heap, heap_pair(rank, item));
 }
 
 void
 calendar_come_near(struct calendar *k)
 {
-    while (k->heap_count > 0 &&
-           (uint32_t)(k->heap[0] >> 32) - k->at < CALENDAR_RING) {
-        uint64_t first = k->heap[0], last = k->heap[--k->heap_count];
-        uint32_t at = 0, child;
-        while ((child = 2 * at + 1) < k->heap_count) {
-            child += child + 1 < k->heap_count &&
-                     k->heap[child + 1] < k->heap[child];
-            if (k->heap[child] >= last) {
-                break;
-            }
-            k->heap[at] = k->heap[child];
-            at = child;
-        }
-        k->heap[at] = last;
+    while (k->heap.count > 0 &&
+           (uint32_t)(k->heap.items[0] >> 32) - k->at < CALENDAR_RING) {
+        uint64_t first = heap_pop(&k->heap);
         calendar_add_near(k, (uint32_t)(first >> 32), (uint32_t)first);
     }
 }

@@ -10,6 +10,7 @@
 
 #include "analyzer/engines/engine.h"
 #include "harness/base/cleanup.h"
+#include "harness/base/heap.h"
 
 #define EXACT_NONE UINT32_MAX
 
@@ -66,10 +67,6 @@ void exact_list_release(struct exact_list *l);
 bool exact_sort(uint64_t *keys, size_t count, struct budget *b,
                 struct decision *d);
 
-/* Of a few numbers, for qsort. */
-int exact_compare_u32(const void *a, const void *b);
-int exact_compare_u64(const void *a, const void *b);
-
 /* ---- a calendar ---- */
 
 /*
@@ -90,8 +87,7 @@ struct calendar {
     uint32_t node_count, node_cap, free; /* 'free': a list of nodes */
     uint32_t at;                         /* ranks below are over */
     uint32_t ring_count;
-    uint64_t *heap; /* rank and item */
-    uint32_t heap_count, heap_cap;
+    struct heap heap; /* rank and item */
 };
 
 void calendar_init(struct calendar *k);
@@ -141,12 +137,13 @@ static inline uint32_t
 calendar_take(struct calendar *k, uint32_t until)
 {
     while (k->at < until) {
-        if (k->heap_count > 0) {
+        if (k->heap.count > 0) {
             calendar_come_near(k);
         }
         if (k->ring_count == 0) {
-            uint32_t far =
-                k->heap_count > 0 ? (uint32_t)(k->heap[0] >> 32) : UINT32_MAX;
+            uint32_t far = k->heap.count > 0
+                               ? (uint32_t)(k->heap.items[0] >> 32)
+                               : UINT32_MAX;
             k->at = far < until ? far : until;
             continue;
         }

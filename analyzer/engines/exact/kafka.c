@@ -23,9 +23,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analyzer/calls/map.h"
 #include "analyzer/engines/exact/exact.h"
 #include "analyzer/models/functions.h"
+#include "harness/base/array.h"
+#include "harness/base/compare.h"
+#include "harness/base/map.h"
 
 #define OFFSET_UNKNOWN INT64_MIN
 
@@ -46,34 +48,11 @@ struct kafka {
     bool subscribes;
 };
 
-static int
-compare(int64_t a, int64_t b)
-{
-    return (a > b) - (a < b);
-}
+COMPARATOR(by_offset, struct message,
+           ASC(key) || ASC(offset) || ASC(value) || ASC(call));
 
-static int
-by_offset(const void *a, const void *b)
-{
-    const struct message *x = a, *y = b;
-    int order = compare(x->key, y->key);
-
-    order = order != 0 ? order : compare(x->offset, y->offset);
-    order = order != 0 ? order : compare(x->value, y->value);
-    return order != 0 ? order : compare(x->call, y->call);
-}
-
-static int
-by_value(const void *a, const void *b)
-{
-    const struct message *x = a, *y = b;
-    int order = compare(x->key, y->key);
-
-    order = order != 0 ? order : compare(x->value, y->value);
-    order = order != 0 ? order : compare(y->sent, x->sent);
-    order = order != 0 ? order : compare(x->offset, y->offset);
-    return order != 0 ? order : compare(x->call, y->call);
-}
+COMPARATOR(by_value, struct message,
+           ASC(key) || ASC(value) || DESC(sent) || ASC(offset) || ASC(call));
 
 /* A transaction of unknown outcome was committed, with all its messages, if one
  * that it alone sent was polled.  Offsets of other such transactions mean
@@ -303,10 +282,7 @@ place_of(struct places *all, uint32_t process, uint32_t key)
         return &all->items[*number];
     }
     *number = all->count;
-    if (all->count == all->cap) {
-        all->cap = all->cap == 0 ? 64 : all->cap * 2;
-        all->items = xrealloc(all->items, all->cap * sizeof(*all->items));
-    }
+    ARRAY_GROW(all->items, all->count, all->cap, 64);
     all->items[all->count] =
         (struct place){process, key, EXACT_NONE, OFFSET_UNKNOWN};
     return &all->items[all->count++];

@@ -16,6 +16,7 @@
 
 #include "analyzer/engines/exact/exact.h"
 #include "analyzer/models/lease-kernel.h"
+#include "harness/base/compare.h"
 
 struct grant {
     int64_t lease;
@@ -47,16 +48,7 @@ lease_kernel_applies(const struct problem *p)
     return false;
 }
 
-static int
-grant_compare_lease(const void *a, const void *b)
-{
-    const struct grant *x = a, *y = b;
-
-    if (x->lease != y->lease) {
-        return x->lease < y->lease ? -1 : 1;
-    }
-    return x->call < y->call ? -1 : x->call > y->call;
-}
+COMPARATOR(grant_compare_lease, struct grant, ASC(lease) || ASC(call));
 
 static void
 lease_kernel_twice(const struct calls *c, const struct grant *a,

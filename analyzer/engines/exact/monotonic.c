@@ -18,6 +18,7 @@
 
 #include "analyzer/engines/exact/exact.h"
 #include "analyzer/models/functions.h"
+#include "harness/base/compare.h"
 
 struct seen {
     uint32_t key, call;
@@ -53,22 +54,8 @@ add_edge(struct monotonic *m, uint32_t from, uint32_t to)
     m->to[m->edge_count++] = to;
 }
 
-static int
-seen_compare(const void *a, const void *b)
-{
-    const struct seen *x = a, *y = b;
-
-    if (x->key != y->key) {
-        return x->key < y->key ? -1 : 1;
-    }
-    if (x->value != y->value) {
-        return x->value < y->value ? -1 : 1;
-    }
-    if (x->increment != y->increment) {
-        return x->increment ? -1 : 1;
-    }
-    return x->call < y->call ? -1 : x->call > y->call;
-}
+COMPARATOR(seen_compare, struct seen,
+           ASC(key) || ASC(value) || DESC(increment) || ASC(call));
 
 /* What each call saw, or made.  'call' is its place in the problem. */
 static void
@@ -161,7 +148,7 @@ join_time(struct monotonic *m)
             events[count++] = (uint64_t)m->c->complete[call] << 32 | i;
         }
     }
-    qsort(events, count, sizeof(*events), exact_compare_u64);
+    qsort(events, count, sizeof(*events), compare_u64);
     for (uint32_t e = 0; e < count; e++) {
         uint32_t i = (uint32_t)events[e];
         if (m->c->invoke[problem_call(m->p, i)] == events[e] >> 32) {

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "analyzer/engines/exact/places.h"
+#include "harness/base/compare.h"
 
 /* How long the first rank without an order is looked for, at least. */
 #define PLACES_FEWER_NS NS_PER_S
@@ -112,7 +113,7 @@ spare_sort(struct spare *s)
         uint32_t call = s->open.items[i];
         keys[i] = (uint64_t)spare_what(s, call) << 32 | call;
     }
-    qsort(keys, s->open.count, sizeof(*keys), exact_compare_u64);
+    qsort(keys, s->open.count, sizeof(*keys), compare_u64);
     for (uint32_t i = 0; i < s->open.count; i++) {
         s->open.items[i] = (uint32_t)keys[i];
     }
@@ -313,14 +314,7 @@ struct places_choice {
     uint32_t place, open, rank; /* open: calls without an answer used */
 };
 
-static int
-places_compare(const void *a, const void *b)
-{
-    const struct places_choice *x = a, *y = b;
-
-    return x->open != y->open ? (x->open > y->open) - (x->open < y->open)
-                              : (x->rank > y->rank) - (x->rank < y->rank);
-}
+COMPARATOR(places_compare, struct places_choice, ASC(open) || ASC(rank));
 
 /* The places that wait there, the best first; nobody waits any longer.  Counted
  * in the budget.  EXACT_NONE: it has no room for them. */

@@ -31,6 +31,7 @@
 #include "analyzer/engines/exact/exact.h"
 #include "analyzer/models/functions.h"
 #include "analyzer/models/registry.h"
+#include "harness/base/compare.h"
 
 struct register_zone {
     uint32_t first; /* f; after the sweep where its calls begin to stand */
@@ -578,7 +579,7 @@ static void
 register_sort(uint64_t *ties, uint32_t count)
 {
     if (count > 32) {
-        qsort(ties, count, sizeof(*ties), exact_compare_u64);
+        qsort(ties, count, sizeof(*ties), compare_u64);
         return;
     }
     for (uint32_t i = 1; i < count; i++) {

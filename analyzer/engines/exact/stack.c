@@ -32,6 +32,7 @@
 #include <string.h>
 
 #include "analyzer/engines/exact/container.h"
+#include "harness/base/array.h"
 
 #define STACK_FAR (1 << 29) /* no cover count falls from it to zero */
 /* Ways to match open removals that are tried, times the elements. */
@@ -241,10 +242,7 @@ stack_split(struct stack *s)
 static void
 stack_push_work(struct stack *s, uint32_t low, uint32_t high)
 {
-    if (s->work_count == s->work_cap) {
-        s->work_cap = s->work_cap == 0 ? 64 : s->work_cap * 2;
-        s->work = xrealloc(s->work, s->work_cap * sizeof(*s->work));
-    }
+    ARRAY_GROW(s->work, s->work_count, s->work_cap, 64);
     s->work[s->work_count++] = (struct stack_work){low, high};
 }
 

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "analyzer/engines/search/reach.h"
+#include "harness/base/compare.h"
 
 #define NONE UINT32_MAX
 #define TOUCHES_MAX 1024 /* more than that: nothing is put off */
@@ -18,20 +19,12 @@ struct model_keys {
     struct reach *r;
 };
 
-static int
-reach_compare(const void *a, const void *b)
-{
-    uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-    return (x > y) - (x < y);
-}
-
 /* The number of a key; NONE: no call of the problem touches it. */
 static uint32_t
 reach_key(const struct reach *r, uint32_t key)
 {
     const uint32_t *at =
-        bsearch(&key, r->keys, r->key_count, sizeof(*r->keys), reach_compare);
+        bsearch(&key, r->keys, r->key_count, sizeof(*r->keys), compare_u32);
 
     return at == NULL ? NONE : (uint32_t)(at - r->keys);
 }
@@ -49,7 +42,7 @@ reach_unique(struct reach *r)
 {
     uint32_t count = 0;
 
-    qsort(r->keys, r->key_count, sizeof(*r->keys), reach_compare);
+    qsort(r->keys, r->key_count, sizeof(*r->keys), compare_u32);
     for (uint32_t i = 0; i < r->key_count; i++) {
         if (i == 0 || r->keys[i] != r->keys[i - 1]) {
             r->keys[count++] = r->keys[i];

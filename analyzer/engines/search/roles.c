@@ -7,6 +7,7 @@
 #include "analyzer/engines/exact/exact.h"
 #include "analyzer/engines/search/roles.h"
 #include "analyzer/engines/search/window.h"
+#include "harness/base/compare.h"
 
 #define NONE UINT32_MAX /* nobody */
 #define MEET_MAX 8      /* uses since two explanations parted */
@@ -127,7 +128,7 @@ roles_sort(struct roles_pairs *p)
     uint32_t count = 0;
 
     if (p->count > 0) {
-        qsort(p->items, p->count, sizeof(*p->items), exact_compare_u64);
+        qsort(p->items, p->count, sizeof(*p->items), compare_u64);
     }
     for (uint32_t i = 0; i < p->count; i++) {
         if (i == 0 || p->items[i] != p->items[i - 1]) {

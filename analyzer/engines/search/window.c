@@ -11,6 +11,7 @@
 
 #include "analyzer/engines/search/space.h"
 #include "analyzer/engines/search/window.h"
+#include "harness/base/heap.h"
 
 /* Each may need a bit of its own, whose number must fit beside the kind. */
 #define WINDOW_MEMBERS_MAX (WINDOW_SLOT_MASK - 128)
@@ -26,60 +27,23 @@ struct maker {
     struct window *w;
     struct budget *b;
     const uint8_t *role; /* per member; NULL: as the history recorded them */
-    uint32_t *heap;      /* live definite members, earliest completion first */
-    uint32_t heap_count, heap_cap;
+    struct heap heap;    /* live definite members, earliest completion first */
     struct slots slots[WINDOW_NOTHING]; /* by kind; open calls only count */
     uint32_t end, count;                /* the last rank; members up to it */
 };
 
-static uint32_t
-maker_complete(const struct maker *m, uint32_t member)
-{
-    return m->w->p->calls->complete[problem_call(m->w->p, member)];
-}
-
 static bool
-heap_push(struct maker *m, uint32_t member)
+maker_push(struct maker *m, uint32_t member)
 {
-    uint32_t i = m->heap_count, complete = maker_complete(m, member);
+    const struct problem *p = m->w->p;
 
-    if (!budget_grow(m->b, (void **)&m->heap, &m->heap_cap, i + 1,
-                     sizeof(*m->heap))) {
+    if (!budget_grow(m->b, (void **)&m->heap.items, &m->heap.cap,
+                     m->heap.count + 1, sizeof(*m->heap.items))) {
         return false;
     }
-    m->heap_count++;
-    while (i > 0 && maker_complete(m, m->heap[(i - 1) / 2]) > complete) {
-        m->heap[i] = m->heap[(i - 1) / 2];
-        i = (i - 1) / 2;
-    }
-    m->heap[i] = member;
+    heap_push(&m->heap,
+              heap_pair(p->calls->complete[problem_call(p, member)], member));
     return true;
-}
-
-static uint32_t
-heap_pop(struct maker *m)
-{
-    uint32_t top = m->heap[0], last = m->heap[--m->heap_count], i = 0;
-    uint32_t complete = maker_complete(m, last);
-
-    for (;;) {
-        uint32_t child = 2 * i + 1;
-        if (child >= m->heap_count) {
-            break;
-        }
-        if (child + 1 < m->heap_count &&
-            maker_complete(m, m->heap[child + 1]) <
-                maker_complete(m, m->heap[child])) {
-            child++;
-        }
-        if (maker_complete(m, m->heap[child]) >= complete) {
-            break;
-        }
-        m->heap[i] = m->heap[child];
-        i = child;
-    }
-    m->heap[i] = last;
-    return top;
 }
 
 /* The lowest free bit; UINT32_MAX: no memory. */
@@ -138,7 +102,7 @@ maker_invoke(struct maker *m, uint32_t member)
         bit = w->open_count++;
     } else if (kind != WINDOW_NOTHING) {
         bit = slots_take(&m->slots[kind], m->b);
-        if (bit == UINT32_MAX || !heap_push(m, member)) {
+        if (bit == UINT32_MAX || !maker_push(m, member)) {
             return false;
         }
     }
@@ -153,8 +117,8 @@ maker_invoke(struct maker *m, uint32_t member)
 static void
 maker_complete_before(struct maker *m, uint64_t rank)
 {
-    while (m->heap_count > 0 && maker_complete(m, m->heap[0]) < rank) {
-        uint32_t member = heap_pop(m);
+    while (m->heap.count > 0 && m->heap.items[0] >> 32 < rank) {
+        uint32_t member = (uint32_t)heap_pop(&m->heap);
         bit_clear(m->slots[window_kind(m->w, member)].taken,
                   window_bit(m->w, member));
         m->w->events[m->w->event_count++] = member << 1 | 1;
@@ -207,7 +171,7 @@ window_suppose(struct window *w, const struct problem *p, const uint8_t *role,
         maker_complete_before(&m, UINT64_MAX);
         maker_place(&m);
     }
-    budget_free(b, m.heap, m.heap_cap, sizeof(*m.heap));
+    budget_free(b, m.heap.items, m.heap.cap, sizeof(*m.heap.items));
     for (uint32_t i = 0; i < ARRAY_LEN(m.slots); i++) {
         budget_free(b, m.slots[i].taken, m.slots[i].cap, sizeof(uint64_t));
     }

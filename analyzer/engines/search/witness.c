@@ -19,6 +19,7 @@
 
 #include "analyzer/engines/search/search.h"
 #include "analyzer/engines/search/space.h"
+#include "harness/base/compare.h"
 
 #define NONE UINT32_MAX
 /* Open calls tried for one that is not legal; more make it no proof but a
@@ -55,19 +56,7 @@ witness_applies(const struct problem *p)
     return p->calls->position != NULL && p->calls->model->step != NULL;
 }
 
-static int
-item_compare(const void *x, const void *y)
-{
-    const struct item *a = x, *b = y;
-
-    if (a->position != b->position) {
-        return a->position < b->position ? -1 : 1;
-    }
-    if (a->pure != b->pure) {
-        return a->pure ? 1 : -1;
-    }
-    return a->call < b->call ? -1 : a->call > b->call;
-}
+COMPARATOR(item_compare, struct item, ASC(position) || ASC(pure) || ASC(call));
 
 /* Calls without a position are few; they are put in order of their answers. */
 static void

@@ -15,6 +15,7 @@
 #include "analyzer/engines/txn/txn-solve.h"
 #include "analyzer/engines/txn/txn-writers.h"
 #include "harness/base/arena.h"
+#include "harness/base/compare.h"
 
 #define TXN_AHEAD 16
 
@@ -808,7 +809,7 @@ txn_case_invalid(struct txn_case *t, struct decision *ret)
     for (uint32_t i = 0; i < ret->core_count; i++) {
         ret->core[i] = txn_case_call(t, ret->core[i]);
     }
-    qsort(ret->core, ret->core_count, sizeof(*ret->core), exact_compare_u32);
+    qsort(ret->core, ret->core_count, sizeof(*ret->core), compare_u32);
     ret->edges = TAKE(w->edges);
     ret->edge_count = w->edge_count;
     w->edge_count = 0;

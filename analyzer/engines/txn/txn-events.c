@@ -12,6 +12,7 @@
 
 #include "analyzer/engines/exact/exact.h"
 #include "analyzer/engines/txn/txn-events.h"
+#include "harness/base/compare.h"
 
 /* ---- known arcs ---- */
 
@@ -397,7 +398,7 @@ events_places(const struct txn_events *e, uint32_t *nodes, uint32_t count,
     for (uint32_t i = 0; i < count; i++) {
         places[i] = e->place[nodes[i]];
     }
-    qsort(places, count, sizeof(*places), exact_compare_u32);
+    qsort(places, count, sizeof(*places), compare_u32);
     for (uint32_t i = 0; i < count; i++) {
         nodes[i] = e->at[places[i]];
     }

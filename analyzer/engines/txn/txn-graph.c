@@ -13,6 +13,7 @@
 #include "analyzer/engines/exact/exact.h"
 #include "analyzer/engines/txn/txn-graph.h"
 #include "harness/base/arena.h"
+#include "harness/base/compare.h"
 
 /* ---- memory ---- */
 
@@ -167,7 +168,7 @@ txn_graph_answers(struct txn_graph *g, const bool *takes_part,
         }
     }
     if (!dense) {
-        qsort(answers, count, sizeof(*answers), exact_compare_u64);
+        qsort(answers, count, sizeof(*answers), compare_u64);
     }
     for (uint32_t i = 0; dense && i < c->rank_count; i++) {
         if (answers[i] != 0) {

@@ -19,6 +19,7 @@
 
 #include "analyzer/engines/txn/txn-case.h"
 #include "harness/base/arena.h"
+#include "harness/base/array.h"
 
 #define REPLAY_NONE UINT32_MAX
 #define REPLAY_LANES 64 /* processes beyond these share them */
@@ -122,11 +123,7 @@ replay_write(struct replay *r, uint32_t call, const struct txn_op *op)
 {
     struct replay_cell *cell = replay_cell(r, op->key, VALUE_ABSENT);
 
-    if (r->write_count == r->write_cap) {
-        r->write_cap = r->write_cap == 0 ? 1024 : r->write_cap * 2;
-        r->writes =
-            xrealloc(r->writes, (size_t)r->write_cap * sizeof(*r->writes));
-    }
+    ARRAY_GROW(r->writes, r->write_count, r->write_cap, 1024);
     r->writes[r->write_count] = (struct replay_write){
         .value = op->value,
         .cell = (uint32_t)(cell - r->cells),

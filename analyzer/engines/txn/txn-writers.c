@@ -10,6 +10,7 @@
 
 #include "analyzer/engines/exact/exact.h"
 #include "analyzer/engines/txn/txn-writers.h"
+#include "harness/base/compare.h"
 
 void
 txn_writers_init(struct txn_writers *w, const struct txn_case *whole)
@@ -77,8 +78,8 @@ txn_writers_lack(const struct txn_writers *w, const struct txn_case *part,
 
         budget_spend(part->budget, 1);
         if (c->invoke[call] < until && c->complete[call] >= from &&
-            bsearch(&call, p->members, p->count, sizeof(call),
-                    exact_compare_u32) == NULL) {
+            bsearch(&call, p->members, p->count, sizeof(call), compare_u32) ==
+                NULL) {
             return true;
         }
     }

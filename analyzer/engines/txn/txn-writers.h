@@ -8,8 +8,8 @@
 #ifndef ORDEAL_ANALYZER_ENGINES_TXN_TXN_WRITERS_H
 #define ORDEAL_ANALYZER_ENGINES_TXN_TXN_WRITERS_H
 
-#include "analyzer/calls/map.h"
 #include "analyzer/engines/txn/txn-case.h"
+#include "harness/base/map.h"
 
 struct txn_writers {
     struct map last; /* by key and value: a place in 'all' */

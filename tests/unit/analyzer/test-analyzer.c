@@ -458,35 +458,11 @@ test_order_search(void)
               (1u << 20) - 1);
 }
 
-/* Numbers in a row, all multiples of one, and in no order. */
-static void
-test_map_finds_all(void)
-{
-    const uint64_t factors[] = {1, 16, 256, UINT64_C(0x9e3779b97f4a7c15)};
-    struct map m = {0};
-    uint32_t count = 0;
-
-    for (unsigned f = 0; f < ARRAY_LEN(factors); f++)
-        for (uint64_t i = 0; i < 3000; i++) {
-            struct id128 id = {f, i * factors[f]};
-
-            CHECK_INT(map_get(&m, id), MAP_NONE);
-            *map_put(&m, id) = count++;
-        }
-    CHECK_INT(m.count, count);
-    for (unsigned f = 0; f < ARRAY_LEN(factors); f++)
-        for (uint64_t i = 0; i < 3000; i++)
-            CHECK_INT(map_get(&m, (struct id128){f, i * factors[f]}),
-                      f * 3000 + i);
-    map_release(&m);
-}
-
 int
 main(void)
 {
     RUN(test_order_nearly);
     RUN(test_order_search);
-    RUN(test_map_finds_all);
     RUN(test_retries_fold);
     RUN(test_large_numbers);
     RUN(test_times);

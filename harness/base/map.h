@@ -6,8 +6,8 @@
  *
  * Threads: readers may share a map that does not change.
  */
-#ifndef ORDEAL_ANALYZER_CALLS_MAP_H
-#define ORDEAL_ANALYZER_CALLS_MAP_H
+#ifndef ORDEAL_BASE_MAP_H
+#define ORDEAL_BASE_MAP_H
 
 #include <stddef.h>
 
@@ -24,6 +24,24 @@ struct index {
 };
 
 void index_release(struct index *x);
+
+static inline uint64_t
+index_hash(struct id128 key)
+{
+    uint64_t h =
+        (key.hi ^ UINT64_C(0x9e3779b97f4a7c15)) * UINT64_C(0xbf58476d1ce4e5b9);
+
+    return (h ^ key.lo >> 32) * UINT64_C(0x94d049bb133111eb);
+}
+
+/* Returns the first cell to probe. Consecutive keys get consecutive cells. */
+static inline size_t
+index_home(const struct index *x, struct id128 key)
+{
+    uint64_t h = index_hash(key);
+
+    return ((size_t)(h ^ h >> 32) + (uint32_t)key.lo) & (x->cap - 1);
+}
 
 /* Its number + 1, or 0; 'keys' is the array, of which the numbers that are in
  * the index have not changed. */
@@ -51,5 +69,26 @@ uint32_t map_get(const struct map *m, struct id128 key);
 /* Where the value of 'key' is; a new one holds MAP_NONE.  Valid until the next
  * call. */
 uint32_t *map_put(struct map *m, struct id128 key);
+
+uint32_t map_intern_slow(struct map *m, struct id128 key);
+
+/* Numbers the keys from 0 in order of insertion: adds 'key' if it is absent,
+ * and returns its number, which is also its value. */
+static inline uint32_t
+map_intern(struct map *m, struct id128 key)
+{
+    uint32_t cell =
+        m->count == 0 ? 0 : m->index.cells[index_home(&m->index, key)];
+
+    if (cell != 0 && id128_equal(m->keys[cell - 1], key))
+        return cell - 1;
+    return map_intern_slow(m, key);
+}
+
+static inline struct id128
+map_key(uint64_t number)
+{
+    return (struct id128){.lo = number};
+}
 
 #endif

@@ -9,8 +9,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "analyzer/calls/map.h"
 #include "harness/base/arena.h"
+#include "harness/base/map.h"
 
 #define MAP_CAP_MIN 64
 
@@ -34,12 +34,9 @@
 static inline uint32_t *
 index_cell(const struct index *x, const struct id128 *keys, struct id128 key)
 {
-    uint64_t h =
-        (key.hi ^ UINT64_C(0x9e3779b97f4a7c15)) * UINT64_C(0xbf58476d1ce4e5b9);
-    size_t at;
+    uint64_t h = index_hash(key);
+    size_t at = index_home(x, key);
 
-    h = (h ^ key.lo >> 32) * UINT64_C(0x94d049bb133111eb);
-    at = ((size_t)(h ^ h >> 32) + (uint32_t)key.lo) & (x->cap - 1);
     if (x->cells[at] == 0 || id128_equal(keys[x->cells[at] - 1], key))
         return &x->cells[at];
     h = (h ^ h >> 29 ^ key.lo / MAP_RUN) * UINT64_C(0x94d049bb133111eb);
@@ -131,4 +128,16 @@ map_put(struct map *m, struct id128 key)
     if (*cell == 0)
         *cell = map_add(m, key);
     return &m->values[*cell - 1];
+}
+
+uint32_t
+map_intern_slow(struct map *m, struct id128 key)
+{
+    uint32_t *cell = index_put(&m->index, m->keys, key);
+
+    if (*cell == 0) {
+        *cell = map_add(m, key);
+        m->values[*cell - 1] = *cell - 1;
+    }
+    return *cell - 1;
 }
