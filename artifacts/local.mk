@@ -2,6 +2,7 @@
 noinst_LIBRARIES += libordeal-artifacts.a
 libordeal_artifacts_a_SOURCES = \
 	%D%/bundle.c %D%/bundle.h \
+	%D%/faults.c %D%/faults.h \
 	%D%/junit.c \
 	%D%/manifest.c %D%/manifest.h \
 	%D%/page/ladder.c \

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "artifacts/bundle.h"
+#include "artifacts/faults.h"
 #include "artifacts/text.h"
 #include "artifacts/watch.h"
 #include "harness/base/arena.h"
@@ -43,14 +44,17 @@ watch_add_event(json_t *events, double seconds, const char *text)
 
 /* "fault 1 kill n2: proved, confirmed" */
 static void
-watch_tell_stage(json_t *events, const json_t *line)
+watch_tell_stage(void *events, const json_t *line, json_t *fault)
 {
     const char *result = json_get_text(line, "result");
     struct buf text;
     json_t *node;
     size_t i;
 
-    if (json_get_is(line, "stage", "planned") ||
+    if (json_get_is(line, "stage", "self_healed"))
+        json_object_set_new(fault, "self_healed", json_true());
+    if (json_get_string(line, "fault") == NULL ||
+        json_get_is(line, "stage", "planned") ||
         json_get_is(line, "stage", "journalled"))
         return;
     buf_init(&text, WATCH_BYTES_MAX);
@@ -69,69 +73,32 @@ watch_tell_stage(json_t *events, const json_t *line)
     buf_release(&text);
 }
 
-static size_t
-watch_find_fault(const json_t *faults, const json_t *id)
+/* A fault is active from its injection until its heal is proven. */
+static void
+watch_faults(const char *bundle, json_t *active, json_t *events)
 {
+    json_auto_t *faults = faults_fold(bundle, watch_tell_stage, events);
+    json_t *f;
     size_t i;
-    json_t *fault;
 
-    json_array_foreach ((json_t *)faults, i, fault) {
-        if (json_equal(json_object_get(fault, "id"), id))
-            break;
+    json_array_foreach (faults, i, f) {
+        const char *proof =
+            json_object_get(f, "healed_ns") != NULL
+                ? json_get_string_or(f, "heal", "heal not proven yet")
+                : json_get_string_or(f, "effect", "not proven yet");
+
+        if (json_object_get(f, "injected_ns") == NULL ||
+            json_get_bool(f, "self_healed") ||
+            json_get_is(f, "heal", "confirmed"))
+            continue;
+        json_array_append_new(
+            active, json_pack("{s:O, s:O, s:f, s:s, s:O*, s:O*}", "id",
+                              json_object_get(f, "id"), "fault",
+                              json_object_get(f, "fault"), "since",
+                              watch_seconds(f, "injected_ns"), "proof", proof,
+                              "nodes", json_object_get(f, "nodes"), "primary",
+                              json_object_get(f, "primary")));
     }
-    return i;
-}
-
-/* A fault is in force from its injection until its heal is proven. */
-static void
-watch_fold(json_t *faults, const json_t *line)
-{
-    const char *stage = json_get_text(line, "stage");
-    const char *result = json_get_text(line, "result");
-    size_t i = watch_find_fault(faults, json_object_get(line, "id"));
-    json_t *fault = json_array_get(faults, i);
-
-    if (strcmp(stage, "injected") == 0 && fault == NULL) {
-        fault = json_pack(
-            "{s:O, s:O, s:f, s:s}", "id", json_object_get(line, "id"), "fault",
-            json_object_get(line, "fault"), "since",
-            watch_seconds(line, "time_ns"), "proof", "not proven yet");
-        json_object_set(fault, "nodes", json_object_get(line, "nodes"));
-        json_object_set(fault, "primary", json_object_get(line, "primary"));
-        json_array_append_new(faults, fault);
-    } else if (fault == NULL) {
-        return;
-    } else if (strcmp(stage, "self_healed") == 0 ||
-               (strcmp(stage, "proved_healed") == 0 &&
-                strcmp(result, "confirmed") == 0)) {
-        json_array_remove(faults, i);
-    } else if (strcmp(stage, "healed") == 0) {
-        json_object_set_new(fault, "proof", json_string("heal not proven yet"));
-    } else if (*result != '\0') {
-        json_object_set_new(fault, "proof", json_string(result));
-    }
-}
-
-static void
-watch_faults(const char *bundle, json_t *faults, json_t *events)
-{
-    CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_FAULTS, bundle);
-    FILE *in = fopen(path, "re");
-    CLEANUP_FREE char *text = NULL;
-    size_t cap = 0;
-
-    while (in != NULL && getline(&text, &cap, in) > 0) {
-        json_t *line = json_loads(text, 0, NULL);
-
-        if (json_is_object(line) &&
-            json_is_string(json_object_get(line, "fault"))) {
-            watch_fold(faults, line);
-            watch_tell_stage(events, line);
-        }
-        json_decref(line);
-    }
-    if (in != NULL)
-        fclose(in);
 }
 
 /* ---- the nodes ---- */

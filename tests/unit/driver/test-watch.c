@@ -5,9 +5,11 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "artifacts/faults.h"
 #include "artifacts/watch.h"
 #include "harness/base/arena.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "tests/lib/tap.h"
 
 struct fixture {
@@ -44,6 +46,7 @@ put_status(struct fixture *f, int seconds, int ok)
     "\",\"stage\":\"" stage "\",\"nodes\":[\"n3\"],\"primary\":true" more      \
     "}\n"
 #define CONFIRMED ",\"result\":\"confirmed\""
+#define MISMATCH ",\"result\":\"mismatch\""
 
 static void
 setup(struct fixture *f)
@@ -95,6 +98,54 @@ test_look_has_faults_in_force_and_rates(void)
                           "ok_per_second") == NULL);
     json_decref(first);
     json_decref(second);
+    teardown(&f);
+}
+
+/* Each row adds a stage of one fault. A proof of NULL: it is not active. */
+static void
+test_fold_and_watch_follow_the_stages(void)
+{
+    static const struct {
+        const char *line, *proof;
+    } rows[] = {
+        {STEP("1", "1", "kill", "journalled", ""), NULL},
+        {STEP("2", "1", "kill", "injected", ""), "not proven yet"},
+        {STEP("3", "1", "kill", "proved", MISMATCH), "mismatch"},
+        {STEP("4", "1", "kill", "proved_before_heal", CONFIRMED), "mismatch"},
+        {STEP("5", "1", "kill", "healed", ""), "heal not proven yet"},
+        {STEP("6", "1", "kill", "proved_healed", MISMATCH), "mismatch"},
+        {STEP("7", "1", "kill", "proved_healed", CONFIRMED), NULL},
+        {STEP("8", "2", "kill", "skipped", ""), NULL},
+        {STEP("8", "3", "pause", "injected", ""), "not proven yet"},
+        {STEP("9", "3", "pause", "self_healed", ""), NULL},
+    };
+    CLEANUP(buf_release) struct buf lines = {.max = 4096};
+    CLEANUP_FREE char *text = NULL;
+    json_auto_t *folded = NULL;
+    struct fixture f;
+
+    setup(&f);
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        json_auto_t *look = NULL;
+        const json_t *active;
+
+        buf_puts(&lines, rows[i].line);
+        put(&f, "faults.jsonl", buf_text(&lines));
+        look = watch_look(f.dir, NULL);
+        active = json_object_get(look, "faults");
+        CHECK_INT(json_array_size(active), rows[i].proof != NULL);
+        if (rows[i].proof != NULL)
+            CHECK_STR(json_get_text(json_array_get(active, 0), "proof"),
+                      rows[i].proof);
+    }
+    folded = faults_fold(f.dir, NULL, NULL);
+    text = json_dumps(folded, JSON_COMPACT);
+    CHECK_STR(text, "[{\"id\":1,\"fault\":\"kill\",\"nodes\":[\"n3\"],"
+                    "\"primary\":true,\"injected_ns\":2000000000,"
+                    "\"effect\":\"mismatch\",\"healed_ns\":5000000000,"
+                    "\"heal\":\"confirmed\"},"
+                    "{\"id\":3,\"fault\":\"pause\",\"nodes\":[\"n3\"],"
+                    "\"primary\":true,\"injected_ns\":8000000000}]");
     teardown(&f);
 }
 
@@ -171,6 +222,7 @@ int
 main(void)
 {
     RUN(test_look_has_faults_in_force_and_rates);
+    RUN(test_fold_and_watch_follow_the_stages);
     RUN(test_screen_fits_and_tells);
     RUN(test_look_at_nothing);
     return tap_done();

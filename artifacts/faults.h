@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Folds the stages in a bundle's faults.jsonl into one object per fault. */
+#ifndef ORDEAL_ARTIFACTS_FAULTS_H
+#define ORDEAL_ARTIFACTS_FAULTS_H
+
+#include <jansson.h>
+
+/* 'fault' is the object that the line was folded into, or NULL. */
+typedef void faults_visitor(void *arg, const json_t *line, json_t *fault);
+
+/*
+ * Returns a new array of the faults that got past the journal, as the manifest
+ * lists them. A key is absent until its stage is recorded:
+ *
+ *   {"id", "fault", "nodes", "primary", "injected_ns", "effect", "healed_ns",
+ *    "heal"}
+ *
+ * "effect" is "confirmed" only if the proofs after the injection and before the
+ * heal both are. A missing file gives an empty array, and lines that are not
+ * JSON are skipped. 'visit' may be NULL; it is called after each line.
+ */
+json_t *faults_fold(const char *bundle_dir, faults_visitor *visit, void *arg);
+
+#endif
