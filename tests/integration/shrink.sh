@@ -9,6 +9,7 @@ work=${work:?}
 scenario=$ORDEAL_SRCDIR/tests/integration/shrink.yaml
 
 need_local_nodes
+unset ORDEAL_PROVIDER # shrink takes it from the bundle
 
 check_status 'a run fails' 1 "$ordeal" run "$scenario" --provider local --bug double-allocation
 bundle=$(readlink -f "$ORDEAL_OUTPUT/latest")

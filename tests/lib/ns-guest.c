@@ -11,6 +11,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -314,19 +315,25 @@ ns_write_file(const char *path, const char *text)
     return fd >= 0 && write(fd, text, strlen(text)) == (ssize_t)strlen(text);
 }
 
-/* Our own network namespace, in our own user namespace when not root. */
+/*
+ * Enters a network namespace with a private /run, where faults keep their
+ * leases.  An ordinary user needs a user namespace for that.
+ */
 static const char *
 ns_enter(void)
 {
-    char map[64];
+    CLEANUP_FREE char *users = xasprintf("0 %u 1\n", (unsigned)geteuid());
+    CLEANUP_FREE char *groups = xasprintf("0 %u 1\n", (unsigned)getegid());
 
-    if (geteuid() == 0)
-        return unshare(CLONE_NEWNET) == 0 ? NULL : "no network namespaces";
-    snprintf(map, sizeof(map), "0 %u 1\n", (unsigned)geteuid());
-    if (unshare(CLONE_NEWUSER | CLONE_NEWNET) < 0 ||
-        !ns_write_file("/proc/self/setgroups", "deny") ||
-        !ns_write_file("/proc/self/uid_map", map))
-        return "neither root nor user namespaces";
+    if (geteuid() != 0 && (unshare(CLONE_NEWUSER) < 0 ||
+                           !ns_write_file("/proc/self/setgroups", "deny") ||
+                           !ns_write_file("/proc/self/uid_map", users) ||
+                           !ns_write_file("/proc/self/gid_map", groups)))
+        return "cannot make a user namespace";
+    if (unshare(CLONE_NEWNET | CLONE_NEWNS) < 0 ||
+        mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
+        mount("tmpfs", "/run", "tmpfs", 0, NULL) < 0)
+        return "cannot make a network namespace with a private /run";
     return NULL;
 }
 

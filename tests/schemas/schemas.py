@@ -144,7 +144,8 @@ def main() -> int:
         point("check --format json",
               problems("analysis.json", printed("ordeal", "check", path,
                                                 "--format", "json")))
-    with tempfile.TemporaryDirectory(prefix="ordeal-schemas.") as work:
+    # With a longer TMPDIR, the cluster would lie among those of other tests.
+    with tempfile.TemporaryDirectory(prefix="ord.", dir="/tmp") as work:
         made = subprocess.run([os.path.join(BUILD, "make-sample"), work, "100",
                                "violation"], check=True, text=True,
                               stdout=subprocess.PIPE).stdout.strip()

@@ -754,7 +754,7 @@ int
 main(void)
 {
     signal(SIGPIPE, SIG_IGN);
-    snprintf(scratch, sizeof(scratch), "/tmp/ordeal-t-XXXXXX");
+    snprintf(scratch, sizeof(scratch), "/tmp/ordeal.XXXXXX");
     if (mkdtemp(scratch) == NULL)
         return 99;
     RUN(test_programs_run_and_are_told_apart);
