@@ -86,8 +86,8 @@ static const struct guess_row {
     {"broadcast read topology init", "broadcast", 0, "set-full"},
     {"read write cas get put set compare-and-set compare-and-swap delete del",
      "cas compare-and-set compare-and-swap", 0, "cas-register"},
-    /* Rows that each write changes together, or inserts: no model here. */
-    {"read write", "write", LOOK_ALIKE, ""},
+    /* Lists, or rows that each write changes together: not a set. */
+    {"read write", "write", LOOK_ALIKE, "register"},
     {"read write", "write", LOOK_GATHERED, "set"},
     {"read write", "write", 0, "register"},
     {"get set", "set", 0, "register"},
@@ -387,7 +387,7 @@ model_guess(const char *path, const struct analyzer_options *o,
     const char *names;
     unsigned count;
 
-    g->file.ignore = o->ignore;
+    g->file.reading.ignore = o->ignore;
     if (format_read(path, o->from, &format, &g->file, guess_add, g, err) < 0 &&
         !g->stopped)
         return -1;

@@ -17,6 +17,7 @@
 #include "analyzer/explain/explain.h"
 #include "analyzer/judge-result.h"
 #include "analyzer/models/txn-level.h"
+#include "analyzer/models/txn.h"
 
 /* One answer may fit by chance. */
 #define JUDGE_FITTING_MIN 2
@@ -48,7 +49,7 @@ judge_reading(const struct analyzer_options *o, const struct model_ops *model,
                                   .knossos = o->knossos,
                                   .overdrafts = o->overdrafts,
                                   .guessed = guessed,
-                                  .ignore = o->ignore,
+                                  .reading.ignore = o->ignore,
                                   .initial = o->initial};
 }
 
@@ -82,6 +83,7 @@ judge_check(struct judgement *j)
         .deadline_ns = j->options->deadline_ns,
         .memory_bytes = j->options->memory_bytes,
         .jobs = j->options->jobs,
+        .no_shrink = j->no_shrink,
         .stop = j->options->stop,
     };
     int64_t started = clock_now_ns(clock_monotonic());
@@ -105,25 +107,122 @@ judge_untested(struct judgement *j)
              "nothing was tested: no operation succeeded");
 }
 
-/* The checkers proved an order of more than the model knows of: executions
- * after the system forgot an operation id, as a rule. */
+/* Turns INVALID into UNKNOWN. */
 static void
-judge_doubt(struct judgement *j)
+judge_withdraw(struct judgement *j, const char *reason)
 {
     struct check_result *r = &j->result;
     const char *engine = r->decision.engine;
 
-    if (!j->options->explained || r->verdict != VERDICT_INVALID)
-        return;
     decision_release(&r->decision);
     r->verdict = r->decision.verdict = VERDICT_UNKNOWN;
     r->decision.engine = engine;
     r->confirmed = false;
     r->confirmed_by = NULL;
-    snprintf(r->decision.reason, sizeof(r->decision.reason),
+    snprintf(r->decision.reason, sizeof(r->decision.reason), "%s", reason);
+}
+
+/* The checkers proved an order of more than the model knows of: executions
+ * after the system forgot an operation id, as a rule. */
+static void
+judge_doubt(struct judgement *j)
+{
+    char reason[REASON_TEXT_MAX];
+
+    if (!j->options->explained || j->result.verdict != VERDICT_INVALID)
+        return;
+    snprintf(reason, sizeof(reason),
              "the checkers of the history found an order that explains it, "
              "which model '%s' cannot follow",
              j->calls->model->name);
+    judge_withdraw(j, reason);
+}
+
+static void
+judge_release(struct judgement *j)
+{
+    if (j->calls != NULL)
+        check_result_release(&j->result);
+    calls_free(j->calls);
+    j->calls = NULL;
+}
+
+/* ---- parts that the model leaves out (unjudged.h) ---- */
+
+/* Whether the history is invalid also where unsure calls are open, and the
+ * fields in 'split' (or NULL) name the objects. */
+static bool
+judge_stays_invalid(const struct judgement *j, const char *split)
+{
+    struct calls_options options =
+        judge_reading(j->options, j->calls->model, j->guessed);
+    struct judgement lenient = {.options = j->options, .no_shrink = true};
+    struct error ignored;
+    bool invalid;
+
+    options.reading = j->calls->reading;
+    options.reading.split = split;
+    options.lenient = true;
+    lenient.calls = calls_read(&options, j->path, j->format->name,
+                               &lenient.format, &ignored);
+    if (lenient.calls == NULL)
+        return false;
+    judge_check(&lenient);
+    invalid = lenient.result.verdict == VERDICT_INVALID;
+    judge_release(&lenient);
+    return invalid;
+}
+
+/* Whether an unknown field that names the objects would explain the violation;
+ * 'ret' gets its name.  Transactions name their objects themselves. */
+static bool
+judge_split(const struct judgement *j, char ret[static NAMES_LIST_SIZE])
+{
+    const char *all = j->calls->unjudged.objects;
+
+    if (model_has_transactions(j->calls->model) ||
+        j->calls->model->touches != NULL)
+        return false;
+    for (const char *at = all; *at != '\0'; at += *at == ' ') {
+        int len = (int)strcspn(at, " ");
+
+        snprintf(ret, NAMES_LIST_SIZE, "%.*s", len, at);
+        if (!judge_stays_invalid(j, ret))
+            return true;
+        at += len;
+    }
+    memcpy(ret, all, NAMES_LIST_SIZE);
+    return strchr(all, ' ') != NULL && !judge_stays_invalid(j, ret);
+}
+
+/* A violation that an unjudged part could explain is not proven. */
+static void
+judge_unjudged(struct judgement *j)
+{
+    const struct unjudged *u = &j->calls->unjudged;
+    const char *why = u->why[DOUBT_HISTORY];
+    char field[NAMES_LIST_SIZE], text[REASON_TEXT_MAX];
+
+    if (j->result.verdict != VERDICT_INVALID)
+        return;
+    /* A core of one call has read a value that no call wrote. */
+    if (*why == '\0' && j->result.decision.core_count == 1)
+        why = u->why[DOUBT_WRITTEN];
+    if (*why == '\0' && u->why[DOUBT_OUTCOME][0] != '\0' &&
+        !judge_stays_invalid(j, NULL))
+        why = u->why[DOUBT_OUTCOME];
+    if (*why != '\0')
+        snprintf(text, sizeof(text), "invalid only as it was read; %s", why);
+    else if (judge_split(j, field))
+        snprintf(text, sizeof(text),
+                 "invalid only if the field '%s' does not name the object; if "
+                 "it does, rename it to 'key'; if not: --ignore '%.*s'",
+                 field, (int)strcspn(field, " "), field);
+    else
+        return;
+    judge_withdraw(j, text);
+    j->result.unknown_parts += j->result.invalid_parts;
+    j->result.invalid_parts = 0;
 }
 
 /* ---- evidence in files ---- */
@@ -257,15 +356,6 @@ judge_conclude(const struct judgement *j, json_t **ret, struct error *err)
     return 0;
 }
 
-static void
-judge_release(struct judgement *j)
-{
-    if (j->calls != NULL)
-        check_result_release(&j->result);
-    calls_free(j->calls);
-    j->calls = NULL;
-}
-
 /* ---- answers that the model does not use ---- */
 
 /* The rank of the first answer that nothing explains; 0: it is not known. */
@@ -330,6 +420,10 @@ judge_answering(const struct judgement *j)
 
         if (judge_read(&other, *m, &ignored) < 0)
             continue;
+        if (other.calls->partial && !j->calls->partial) {
+            calls_free(other.calls);
+            continue;
+        }
         judge_verdict(&other);
         if (best.calls != NULL && other.result.verdict != VERDICT_VALID &&
             judge_fitting(&other) <= judge_fitting(&best)) {
@@ -368,39 +462,33 @@ judge_assumed(struct judgement *j)
 }
 
 /*
- * Nobody says what the answers are.  They are the state if that explains the
- * history; or its beginning, and they cannot be versions.  Versions are not
- * needed for a contradiction among the other answers.  The rest is refused.
+ * The history does not say what the answers are.  They are the state if that
+ * explains the history; or its beginning, and they cannot be versions.  Other
+ * answers are left out.
  */
-static int
-judge_unread(struct judgement *j, struct error *err)
+static void
+judge_unread(struct judgement *j)
 {
-    const struct calls *c = j->calls;
+    struct calls *c = j->calls;
     CLEANUP(judge_release) struct judgement best = judge_answering(j);
-    char hint[160] = "";
+    bool fits = best.calls != NULL && judge_fitting(&best) >= JUDGE_FITTING_MIN;
 
     if (best.calls != NULL &&
-        (best.result.verdict == VERDICT_VALID ||
-         (!c->unread.rise && judge_fitting(&best) >= JUDGE_FITTING_MIN))) {
+        (best.result.verdict == VERDICT_VALID || (!c->unread.rise && fits))) {
         if (best.result.verdict != VERDICT_VALID)
             best.calls->remark = "the answers of changes were judged, too; if "
                                  "they mean something else: --ignore answer";
         judge_replace(j, &best);
-        return 0;
+        return;
     }
-    if (c->unread.rise) {
-        judge_verdict(j);
-        if (j->result.verdict == VERDICT_INVALID)
-            return 0;
-    }
-    if (best.calls != NULL)
-        snprintf(hint, sizeof(hint), "; with --model %s, which does, it is %s",
-                 best.calls->model->name, verdict_name(best.result.verdict));
-    return error_set(err, ERROR_CONFIG,
-                     "%s:%u: model '%s' does not use the answer of '%s'%s; if "
-                     "it does not matter: --ignore answer",
-                     j->path, c->unread.line, c->model->name,
-                     c->model->functions[c->unread.function], hint);
+    judge_verdict(j);
+    if (c->unread.rise && j->result.verdict == VERDICT_INVALID)
+        return;
+    names_add(c->unjudged.names, "answer");
+    if (fits)
+        c->remark = "the answers of changes were not judged; they begin like "
+                    "the state before or after each change, which a variant "
+                    "of the model judges (--list-models)";
 }
 
 /* ---- several models ---- */
@@ -423,6 +511,26 @@ judge_ask(const char *path, const struct judgement *all, unsigned count,
                      "%s: %s; say with --model which of them the system "
                      "promises",
                      path, text);
+}
+
+static bool
+judge_uses_all(const struct judgement *j)
+{
+    return j->calls != NULL && !j->calls->partial &&
+           j->calls->unjudged.why[DOUBT_HISTORY][0] == '\0';
+}
+
+/* Models that leave out a part of the history give way to those that do not. */
+static void
+judge_prefer(struct judgement *all, int count)
+{
+    bool any = false;
+
+    for (int i = 0; i < count; i++)
+        any |= judge_uses_all(&all[i]);
+    for (int i = 0; any && i < count; i++)
+        if (!judge_uses_all(&all[i]))
+            judge_release(&all[i]);
 }
 
 /*
@@ -462,12 +570,11 @@ judge_model(const char *path, const struct analyzer_options *options,
     const struct model_ops *models[MODEL_GUESSES_MAX];
     struct judgement all[MODEL_GUESSES_MAX] = {{0}};
     int count, chosen, result = -1;
-    bool refused = false;
 
     if (judge_names(path, options, err) < 0)
         return -1;
     count = judge_choose(path, options, models, err);
-    for (int i = 0; i < count && !refused; i++) {
+    for (int i = 0; i < count; i++) {
         all[i] = (struct judgement){
             .path = path, .options = options, .guessed = count > 1};
         if (judge_read(&all[i], models[i], err) < 0)
@@ -475,16 +582,29 @@ judge_model(const char *path, const struct analyzer_options *options,
         if (all[i].calls->unread.line == 0)
             judge_assumed(&all[i]);
         else
-            refused = judge_unread(&all[i], err) < 0;
+            judge_unread(&all[i]);
     }
-    chosen = count < 0 || refused
-                 ? -1
-                 : judge_agree(path, all, (unsigned)count, err);
+    judge_prefer(all, count);
+    chosen = count < 0 ? -1 : judge_agree(path, all, (unsigned)count, err);
+    if (chosen >= 0)
+        judge_unjudged(&all[chosen]);
     if (chosen >= 0)
         result = judge_conclude(&all[chosen], ret, err);
     for (int i = 0; i < count; i++)
         judge_release(&all[i]);
     return result;
+}
+
+bool
+judge_is_literal(const char *path, const struct analyzer_options *options)
+{
+    const struct model_ops *models[MODEL_GUESSES_MAX];
+    CLEANUP(judge_release)
+    struct judgement j = {.path = path, .options = options};
+    struct error ignored;
+
+    return judge_choose(path, options, models, &ignored) > 0 &&
+           judge_read(&j, models[0], &ignored) == 0 && j.calls->reading.literal;
 }
 
 struct calls *

@@ -38,6 +38,9 @@ int judge_calls(const char *path, const struct analyzer_options *options,
                 const struct format_ops *format, struct calls *calls,
                 json_t **ret, struct error *err);
 
+/* Whether a check of the history reads it literally (struct record_reading). */
+bool judge_is_literal(const char *path, const struct analyzer_options *options);
+
 /* The result for a terminal; and its end alone: who decided, and why. */
 void judge_model_print(const json_t *result, const char *path, FILE *out);
 void judge_model_print_how(const json_t *result, FILE *out);

@@ -315,9 +315,14 @@ judge_result(const struct judgement *j)
     judge_meaning(j, ret);
     judge_again(j, ret);
     judge_began(j, ret);
-    if (c->unjudged[0] != '\0')
-        json_object_set_new(ret, "unjudged_fields", json_string(c->unjudged));
-    if (c->by_time)
+    if (c->unjudged.names[0] != '\0')
+        json_object_set_new(ret, "unjudged_fields",
+                            json_string(c->unjudged.names));
+    if (strstr(j->result.decision.reason, c->unjudged.why[DOUBT_HISTORY]) ==
+        NULL)
+        json_object_set_new(ret, "remark",
+                            json_string(c->unjudged.why[DOUBT_HISTORY]));
+    if (c->reading.by_time)
         json_object_set_new(ret, "remark",
                             json_string("the lines are not in the order of "
                                         "their times, which counts"));

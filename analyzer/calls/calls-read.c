@@ -68,6 +68,17 @@ read_changed(void *arg, const struct record *r, struct error *err)
     return read_record(arg, &changed, err);
 }
 
+static bool
+read_is_mixed(struct record_file *file, const struct model_ops *model)
+{
+    for (char *rest = file->reshaped, *name;
+         (name = strsep(&rest, " ")) != NULL;)
+        if (names_have(file->unjudged.names, name) &&
+            (model->fields == NULL || !names_have(model->fields, name)))
+            return true;
+    return false;
+}
+
 static int
 read_once(struct reading *r, const char *path, const char *from,
           const struct format_ops **ret_format, struct error *err)
@@ -76,8 +87,7 @@ read_once(struct reading *r, const char *path, const char *from,
     struct error why;
     int status;
 
-    r->file = (struct record_file){.ignore = options.ignore,
-                                   .by_time = r->file.by_time};
+    r->file = (struct record_file){.reading = r->file.reading};
     options.bare |= r->bare;
     calls_free(r->calls);
     r->calls = calls_new(&options, err);
@@ -87,12 +97,12 @@ read_once(struct reading *r, const char *path, const char *from,
                          r->plain || r->entries ? read_changed : read_record, r,
                          err);
     r->calls->from_empty = r->file.from_empty;
-    r->calls->by_time = r->file.by_time;
-    for (char *rest = r->file.unjudged, *name;
-         (name = strsep(&rest, " ")) != NULL;)
-        names_add(r->calls->unjudged, name);
-    if (r->file.late && !r->file.by_time) {
-        r->file.by_time = true;
+    r->calls->reading = r->file.reading;
+    r->calls->reshaped = r->file.reshaped[0] != '\0';
+    r->calls->mixed = read_is_mixed(&r->file, options.model);
+    unjudged_merge(&r->calls->unjudged, &r->file.unjudged);
+    if (r->file.late && !r->file.reading.by_time && !r->file.reading.literal) {
+        r->file.reading.by_time = true;
         return read_once(r, path, from, ret_format, err);
     }
     if (status == 0 && calls_finish(r->calls, &why) < 0)
@@ -100,12 +110,19 @@ read_once(struct reading *r, const char *path, const char *from,
     return status;
 }
 
-struct calls *
-calls_read(const struct calls_options *options, const char *path,
+/* Whether the model has used all that may matter. */
+static bool
+calls_are_whole(const struct calls *c)
+{
+    return !c->partial && !unjudged_has_doubt(&c->unjudged);
+}
+
+static struct calls *
+read_calls(const struct calls_options *options, const char *path,
            const char *from, const struct format_ops **ret_format,
            struct error *err)
 {
-    struct reading r = {.options = options};
+    struct reading r = {.options = options, .file.reading = options->reading};
     int status = read_once(&r, path, from, ret_format, err);
     struct error again;
 
@@ -120,13 +137,49 @@ calls_read(const struct calls_options *options, const char *path,
         r.bare = true;
         status = read_once(&r, path, from, ret_format, err);
     }
-    if (status < 0 && r.asked && options->model->pairs) {
-        r.entries = true;
-        status = read_once(&r, path, from, ret_format, &again);
+    if (r.asked && options->model->pairs &&
+        (status < 0 || !calls_are_whole(r.calls))) {
+        struct reading pairs = r;
+
+        pairs.calls = NULL;
+        pairs.entries = true;
+        if (read_once(&pairs, path, from, ret_format, &again) == 0 &&
+            (status < 0 || !pairs.calls->partial)) {
+            calls_free(r.calls);
+            return pairs.calls;
+        }
+        calls_free(pairs.calls);
     }
     if (status < 0) {
         calls_free(r.calls);
         return NULL;
     }
     return r.calls;
+}
+
+/* Fields beside a value, or inside it, may only seem to be its parts.  If the
+ * model cannot use such a value, the literal reading gets a chance. */
+struct calls *
+calls_read(const struct calls_options *options, const char *path,
+           const char *from, const struct format_ops **ret_format,
+           struct error *err)
+{
+    struct calls *c = read_calls(options, path, from, ret_format, err);
+    struct calls_options literally = *options;
+    struct calls *literal;
+    struct error ignored;
+
+    if (options->lenient ||
+        (c != NULL && !c->mixed && (!c->reshaped || calls_are_whole(c))))
+        return c;
+    literally.reading.literal = true;
+    literal = read_calls(&literally, path, from, ret_format, &ignored);
+    if (literal == NULL ||
+        (c != NULL && !c->mixed && !calls_are_whole(literal))) {
+        calls_free(literal);
+        return c;
+    }
+    calls_free(c);
+    literal->partial = true;
+    return literal;
 }

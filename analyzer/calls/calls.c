@@ -22,7 +22,6 @@
 #include "config.h"
 
 #include <assert.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -241,7 +240,8 @@ calls_new(const struct calls_options *options, struct error *err)
     c->strict = !options->knossos;
     c->overdrafts = options->overdrafts;
     c->guessed = options->guessed;
-    c->ignore = options->ignore;
+    c->reading = options->reading;
+    c->lenient = options->lenient;
     c->unread.allowed = options->leave_unread && model->answering != NULL;
     c->keying = options->bare ? KEYING_BARE : KEYING_UNSEEN;
     if (options->initial != NULL) {
@@ -293,7 +293,6 @@ calls_free(struct calls *c)
         COLUMN_FREE(c->position, c->cap);
     free(c->lists);
     free(c->failed);
-    free(c->doubt);
     values_free(c->values);
     building_free(c->building);
     free(c);
@@ -729,18 +728,10 @@ line_wrap(uint64_t line, struct error *err)
 }
 
 void
-calls_doubt(struct calls *c, uint64_t line, const char *fmt, ...)
+calls_leave_out(struct calls *c, const char *part)
 {
-    char text[256];
-    va_list ap;
-
-    if (c->doubt != NULL)
-        return;
-    va_start(ap, fmt);
-    vsnprintf(text, sizeof(text), fmt, ap);
-    va_end(ap);
-    c->doubt = xstrdup(text);
-    c->doubt_line = calls_line(line);
+    names_add(c->unjudged.names, part);
+    c->partial = true;
 }
 
 /* A completion may leave its function out. */
@@ -879,6 +870,28 @@ calls_failed(const struct calls *c, uint32_t key, uint32_t value)
     return 0;
 }
 
+#define CALL_EMPTY                                                             \
+    (struct call)                                                              \
+    {                                                                          \
+        .key = VALUE_ABSENT, .a = VALUE_ABSENT, .b = VALUE_ABSENT,             \
+        .result = VALUE_ABSENT                                                 \
+    }
+
+/* The lenient reading of an attempt that the model has decoded. */
+__attribute__((noinline)) static int
+attempt_weaken(struct calls *c, const struct record *invoke,
+               const struct record *end, struct outcome *o, struct error *err)
+{
+    if (o->decoded == DECODED_CALL && (invoke->unsure || end->unsure)) {
+        o->call = CALL_EMPTY;
+        o->decoded = c->model->decode(c, invoke, NULL, &o->call, err);
+    }
+    if (c->reading.split != NULL)
+        o->call.key = value_of_int(
+            c, (int64_t)((uint64_t)invoke->object << 32 | o->call.key));
+    return o->decoded == DECODED_ERROR ? -1 : 0;
+}
+
 /* What the model makes of an attempt that ended with 'end', or never. */
 static int
 attempt_end(struct calls *c, struct slot *s, const struct record *end,
@@ -886,10 +899,7 @@ attempt_end(struct calls *c, struct slot *s, const struct record *end,
 {
     const struct record *invoke = slot_record(s);
     struct outcome o = {
-        .call = {.key = VALUE_ABSENT,
-                 .a = VALUE_ABSENT,
-                 .b = VALUE_ABSENT,
-                 .result = VALUE_ABSENT},
+        .call = CALL_EMPTY,
         .complete = rank,
         .end_line = end == NULL ? 0 : calls_line(end->line),
         .position = end == NULL ? RECORD_POSITION_NONE : end->position,
@@ -909,8 +919,10 @@ attempt_end(struct calls *c, struct slot *s, const struct record *end,
     /* Histories that begin empty are runs, cores, or of a fixed format. */
     if (unused_possible(c, invoke, ok, o.call.used) && !c->from_empty &&
         (ok != NULL || o.decoded != DECODED_DROP))
-        unused_look(&c->building->unused, c, invoke, ok, &o.call,
+        unused_look(&c->building->unused, c, &s->invoke, ok, &o.call,
                     c->invoke[s->row]);
+    if (c->lenient && attempt_weaken(c, invoke, end, &o, err) < 0)
+        return -1;
     if (failed && end->attempt_only)
         failed_note_attempt(c, invoke, o.call);
     else if (failed && o.decoded == DECODED_DROP)
@@ -1084,8 +1096,5 @@ calls_finish(struct calls *c, struct error *err)
     c->building = NULL;
     if (c->model->prepare != NULL)
         c->model->prepare(c);
-    if (c->doubt == NULL)
-        return 0;
-    error_set(err, ERROR_CONFIG, "%s", c->doubt);
-    return line_wrap(c->doubt_line, err);
+    return 0;
 }

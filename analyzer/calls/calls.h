@@ -72,14 +72,16 @@ struct calls {
     bool overdrafts;     /* of a bank: balances may be negative */
     bool guessed;        /* others fit the history, too */
     bool from_empty;     /* struct record_file */
-    bool by_time;        /* read in the order of times, not of lines */
-    bool answers_only;   /* the history has no invocations */
-    bool bare_names;     /* of locks or their owners (models/lock-names.c) */
-    const char *const *ignore; /* struct record_file; borrowed */
-    const char *remark;        /* what the model assumed, for people; or NULL */
-    char unjudged[NAMES_LIST_SIZE]; /* fields that were left out */
-    char *doubt;                    /* why the history is refused, or NULL */
-    uint32_t doubt_line;
+    bool reshaped;       /* a literal reading may give other values */
+    bool
+        mixed; /* a field is the value in some records, and unknown in others */
+    bool lenient;      /* struct calls_options */
+    bool partial;      /* the model has left out a part that may matter */
+    bool answers_only; /* the history has no invocations */
+    bool bare_names;   /* of locks or their owners (models/lock-names.c) */
+    struct record_reading reading;
+    const char *remark; /* what the model assumed, for people; or NULL */
+    struct unjudged unjudged;
     struct unread {
         bool allowed; /* calls_options.leave_unread */
         bool rise;    /* they may be versions */
@@ -119,9 +121,12 @@ struct calls_options {
     bool overdrafts;     /* balances may be negative */
     bool guessed;        /* others fit the history, too */
     const char *initial; /* text of --initial, or NULL: the model's default */
-    const char *const *ignore; /* struct record_file */
+    struct record_reading reading;
+    /* Unsure calls are open, and the fields in reading.split are part of the
+     * key (unjudged.h). */
+    bool lenient;
     /* Answers that one of model_ops.answering may understand are noted in
-     * calls.unread, and not refused: the caller must see to them. */
+     * calls.unread: the caller must see to them. */
     bool leave_unread;
     bool bare; /* values carry no keys, though the first seemed to (keying.h) */
 };
@@ -143,9 +148,9 @@ calls_line(uint64_t line)
     return line > UINT32_MAX ? UINT32_MAX : (uint32_t)line;
 }
 
-/* Makes calls_finish refuse the history; the first reason stands. */
-void calls_doubt(struct calls *c, uint64_t line, const char *fmt, ...)
-    PRINTF_LIKE(3, 4);
+/* Lists a part of a call ("key", "value", "answer" or a field) that the model
+ * leaves out, though it may matter. */
+void calls_leave_out(struct calls *c, const char *part);
 
 /* After the last record: what never completed is open. */
 int calls_finish(struct calls *c, struct error *err);

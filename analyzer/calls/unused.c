@@ -2,11 +2,9 @@
 /*
  * An unused part means nothing if it repeats what the other record of the call
  * says, or if it is always the same for its function.
- * An answer must not report a failure.  Fields of a map are treated like the
- * fields of an op map (op_map_matters).  Numbers that answer changes and rise
- * with real time are versions or offsets, unless they may be wrong sums or
- * sizes; the result says that they were not judged.  docs/FORMATS.md has these
- * rules for users.
+ * Other parts are listed, and those that may change the outcome of their call
+ * make it unsure.  Numbers that answer changes and rise with real time are
+ * versions or offsets.  docs/FORMATS.md has these rules for users.
  *
  * Memory: 24 bytes for each unused number that is an answer.
  */
@@ -14,11 +12,11 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "analyzer/calls/unused.h"
 #include "analyzer/calls/values.h"
 #include "analyzer/formats/names.h"
-#include "analyzer/formats/op-map.h"
 #include "analyzer/models/decode.h"
 #include "harness/base/compare.h"
 
@@ -38,11 +36,12 @@ struct unused {
     struct function_series {
         struct series values, answers;
         uint8_t no_item; /* a bit for each item of a pair that is not echoed */
+        bool found;      /* an answer has echoed the first item */
         uint32_t number_line; /* of the first number that may mean something */
         uint32_t plain_line; /* of the first answer that may only acknowledge */
+        uint32_t denial_line; /* of the first that may report a failure */
     } functions[UINT8_MAX + 1];
     struct series keys;
-    struct op_map_fields fields;
     struct version *versions;
     size_t version_count, version_cap;
 };
@@ -107,7 +106,7 @@ field_is_idle(const struct calls *c, const struct tree *name,
 {
     int64_t n;
 
-    if (names_listed(c->ignore, name->text))
+    if (names_listed(c->reading.ignore, name->text))
         return true;
     /* In an argument these name a range or its keys, and no times. */
     return (!names_have("start end keys", name->text) &&
@@ -119,15 +118,28 @@ field_is_idle(const struct calls *c, const struct tree *name,
             n == r->process);
 }
 
-/* 'invoke' is NULL if 'r' is the invocation itself. */
-static bool
-field_matters(struct unused *u, const struct calls *c, const struct tree *name,
-              const struct record *r, const struct record *invoke)
+/* Lists a part that may change the outcome of the call. */
+static void
+doubt_part(struct calls *c, struct record *invoke, uint64_t line,
+           const char *part)
 {
-    struct tree pair[2] = {name[0], name[1]};
+    calls_leave_out(c, part);
+    invoke->unsure = true;
+    unjudged_doubt(&c->unjudged, DOUBT_OUTCOME, line,
+                   "model '%s' does not use the '%.40s' of '%.40s'; if it does "
+                   "not matter: --ignore '%.40s'",
+                   c->model->name, part, invoke->function, part);
+}
+
+/* Whether a field changes what the call means.  'r' is the invocation or its
+ * answer. */
+static bool
+field_matters(const struct calls *c, const struct tree *name,
+              const struct record *invoke, const struct record *r)
+{
     bool known = model_has_field(c->model, name);
 
-    if (invoke != NULL && (known || tree_is(name, "value"))) {
+    if (r != invoke && (known || tree_is(name, "value"))) {
         const struct tree *asked =
             known ? tree_get(invoke->value, name->text) : invoke->value;
 
@@ -136,31 +148,17 @@ field_matters(struct unused *u, const struct calls *c, const struct tree *name,
     if (known)
         return false;
     if (name[1].kind == TREE_NIL) /* a read asks for this part */
-        return invoke == NULL && names_have(NAMES_READ, r->function);
-    if (tree_is(&name[1], "shared") ||
-        (tree_is(name, "shared") && !tree_denies(&name[1])))
-        return true;
-    if (name[1].kind >= TREE_LIST)
-        pair[1] = (struct tree){.kind = TREE_INT,
-                                .integer = (int64_t)tree_hash(&name[1], 0)};
-    return op_map_matters(&u->fields, pair, r);
-}
-
-static void
-doubt_field(struct calls *c, const struct record *r, const struct tree *name)
-{
-    calls_doubt(c, r->line,
-                "model '%s' does not use the field '%.40s' of '%.40s'; if it "
-                "does not matter: --ignore '%.40s'",
-                c->model->name, name->text, r->function, name->text);
+        return r == invoke && names_have(NAMES_READ, r->function);
+    return tree_is(&name[1], "shared") ||
+           (tree_is(name, "shared") && !tree_denies(&name[1]));
 }
 
 /* Returns the only field that is not idle, if the model does not know it. */
 static const struct tree *
-look_fields(struct unused *u, struct calls *c, const struct record *r,
-            const struct record *invoke)
+look_fields(struct calls *c, struct record *invoke, const struct record *r)
 {
     const struct tree *last = NULL;
+    struct record marked = *r;
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < r->value->count; i++) {
@@ -168,22 +166,18 @@ look_fields(struct unused *u, struct calls *c, const struct record *r,
 
         if (field_is_idle(c, name, r))
             continue;
-        if (field_matters(u, c, name, r, invoke))
-            doubt_field(c, r, name);
+        if (field_matters(c, name, invoke, r))
+            doubt_part(c, invoke, r->line, name->text);
+        else if (!model_has_field(c->model, name) && name[1].kind != TREE_NIL &&
+                 (r == invoke || !tree_is(name, "value")))
+            unjudged_field(&c->unjudged, name, c->reading.split, &marked);
         last = name;
         count++;
     }
+    invoke->unsure |= marked.unsure;
+    if (r == invoke)
+        invoke->object = marked.object;
     return count == 1 && !model_has_field(c->model, last) ? last : NULL;
-}
-
-static void
-doubt_part(struct calls *c, uint64_t line, const char *part,
-           const char *function)
-{
-    calls_doubt(c, line,
-                "model '%s' does not use the %s of '%.40s'; if it does not "
-                "matter: --ignore %s",
-                c->model->name, part, function, part);
 }
 
 /* Such a function may be answered with a sum, a size or the contents. */
@@ -203,12 +197,35 @@ left_unread(const struct calls *c, uint8_t function)
     return c->unread.allowed && function_adds(c, function);
 }
 
-static void
-doubt_answer(struct calls *c, uint64_t line, uint8_t function, const char *name,
-             bool rise)
+/* Whether an unused answer may say that its call had no effect. */
+static bool
+answer_denies(const struct record *ok)
 {
+    int64_t n;
+
+    return tree_denies(ok->value) || ok->value->kind == TREE_KEYWORD ||
+           names_have(NAMES_TRYING, ok->function) ||
+           (tree_whole(ok->value, &n)
+                ? n <= 0 || (n >= 400 && n < 600)
+                : tree_is_text(ok->value) &&
+                      strncasecmp(ok->value->text, "err", 3) == 0);
+}
+
+static void
+leave_answer(struct calls *c, const struct function_series *f, uint64_t line,
+             uint8_t function, bool rise)
+{
+    if (f->denial_line != 0 && !rise)
+        unjudged_doubt(&c->unjudged, DOUBT_OUTCOME, f->denial_line,
+                       "the answer of '%s' may report a failure; if it does "
+                       "not: --ignore answer",
+                       c->model->functions[function]);
+    if (strcmp(c->model->functions[function], "write") == 0)
+        unjudged_doubt(&c->unjudged, DOUBT_WRITTEN, line,
+                       "the answer of a write may be the value that it wrote; "
+                       "if it is not: --ignore answer");
     if (!left_unread(c, function))
-        doubt_part(c, line, "answer", name);
+        calls_leave_out(c, "answer");
     else if (c->unread.line == 0)
         c->unread = (struct unread){.allowed = true,
                                     .rise = rise,
@@ -217,7 +234,7 @@ doubt_answer(struct calls *c, uint64_t line, uint8_t function, const char *name,
 }
 
 static void
-look_value(struct unused *u, struct calls *c, const struct record *invoke,
+look_value(struct unused *u, struct calls *c, struct record *invoke,
            const struct record *ok, const struct call *call)
 {
     struct series *values = &u->functions[call->function].values;
@@ -229,14 +246,22 @@ look_value(struct unused *u, struct calls *c, const struct record *invoke,
          (call->used & USED_ANSWER) != 0 &&
          (value->kind != TREE_MAP || names_have(NAMES_READ, invoke->function))))
         return;
-    if (has_fields(value)) {
-        const struct tree *only = look_fields(u, c, invoke, NULL);
+    const char *part = "value";
 
-        if (only != NULL && series_add(values, &only[1]))
-            doubt_field(c, invoke, only);
-    } else if (value->kind == TREE_MAP || series_add(values, value)) {
-        doubt_part(c, invoke->line, "value", invoke->function);
+    if (has_fields(value)) {
+        const struct tree *only = look_fields(c, invoke, invoke);
+
+        if (only == NULL)
+            return;
+        part = only->text;
+        value = only + 1;
+    } else if (value->kind == TREE_MAP) {
+        values->differs = true;
     }
+    /* Even the first read may ask for a part of the state only. */
+    invoke->unsure |= names_have(NAMES_READ, invoke->function);
+    if (series_add(values, value))
+        doubt_part(c, invoke, invoke->line, part);
 }
 
 static void
@@ -250,7 +275,7 @@ version_add(struct unused *u, struct version v)
 }
 
 static void
-look_answer(struct unused *u, struct calls *c, const struct record *invoke,
+look_answer(struct unused *u, struct calls *c, struct record *invoke,
             const struct record *ok, const struct call *call, uint32_t began)
 {
     static const struct tree yes = {.kind = TREE_BOOL, .truth = true};
@@ -268,7 +293,7 @@ look_answer(struct unused *u, struct calls *c, const struct record *invoke,
     if (tree_is_text(answer) && names_have("ok done success", answer->text))
         answer = &yes;
     if (has_fields(answer) && !tree_denies(answer)) {
-        look_fields(u, c, ok, invoke);
+        look_fields(c, invoke, ok);
         return;
     }
     bool differs = series_add(&f->answers, answer);
@@ -285,9 +310,18 @@ look_answer(struct unused *u, struct calls *c, const struct record *invoke,
             (uint8_t)(!same(tree_item(invoke->value, i), answer) << i);
     if (plain && f->plain_line == 0 && left_unread(c, call->function))
         f->plain_line = calls_line(ok->line);
+    /* A compare-and-set that answers what it found has answered its 'from'. */
+    bool compares = number && invoke->value->kind == TREE_LIST && n != 0;
+
+    f->found |= same(tree_item(invoke->value, 0), answer);
+    if (answer != &yes && answer_denies(ok)) {
+        invoke->unsure = true;
+        if (f->denial_line == 0 && (!compares || f->found))
+            f->denial_line = calls_line(ok->line);
+    }
     if (!number || invoke->value->kind == TREE_LIST) {
         if (!plain && f->no_item == 3)
-            doubt_answer(c, ok->line, call->function, invoke->function, false);
+            leave_answer(c, f, ok->line, call->function, false);
         return;
     }
     if (f->number_line == 0 && !plain)
@@ -298,32 +332,26 @@ look_answer(struct unused *u, struct calls *c, const struct record *invoke,
 }
 
 void
-unused_look(struct unused **u, struct calls *c, const struct record *invoke,
+unused_look(struct unused **u, struct calls *c, struct record *invoke,
             const struct record *ok, const struct call *call, uint32_t began)
 {
-    if (*u == NULL) {
+    if (*u == NULL)
         *u = xcalloc(1, sizeof(**u));
-        (*u)->fields.invoked = !c->answers_only;
-        (*u)->fields.unjudged = c->unjudged;
-    }
     const struct tree *key =
         invoke->key != NULL || ok == NULL ? invoke->key : ok->key;
 
-    if (ok != NULL && ok->key != NULL && !is_blank(ok->key) &&
-        !same(key, ok->key))
-        calls_doubt(c, ok->line,
-                    "'%.40s' is answered with another key than that of its "
-                    "invocation in line %llu",
-                    invoke->function, (unsigned long long)invoke->line);
-    if (key != NULL && !is_blank(key) &&
-        ((call->used & USED_KEY) == 0 || invoke->key == NULL) &&
-        !names_listed(c->ignore, "key") && series_add(&(*u)->keys, key))
-        doubt_part(c, invoke->key != NULL ? invoke->line : ok->line, "key",
-                   invoke->function);
-    if ((call->used & USED_VALUE) == 0 && !names_listed(c->ignore, "value"))
+    if (!names_listed(c->reading.ignore, "key") && key != NULL &&
+        ((ok != NULL && ok->key != NULL && !is_blank(ok->key) &&
+          !same(key, ok->key)) ||
+         (!is_blank(key) &&
+          ((call->used & USED_KEY) == 0 || invoke->key == NULL) &&
+          series_add(&(*u)->keys, key))))
+        doubt_part(c, invoke, (ok != NULL ? ok : invoke)->line, "key");
+    if ((call->used & USED_VALUE) == 0 &&
+        !names_listed(c->reading.ignore, "value"))
         look_value(*u, c, invoke, ok, call);
     if (ok != NULL && (call->used & USED_ANSWER) == 0 &&
-        !names_listed(c->ignore, "answer"))
+        !names_listed(c->reading.ignore, "answer"))
         look_answer(*u, c, invoke, ok, call, began);
 }
 
@@ -355,24 +383,6 @@ versions_rise(const struct unused *u, unsigned function)
     return several;
 }
 
-/* Whether rising numbers skip one where they may be sizes: those are at most
- * the events so far, unless they count bytes. */
-static bool
-versions_skip(const struct unused *u, const struct calls *c, uint8_t function)
-{
-    bool bytes = strcmp(c->model->functions[function], "append") == 0;
-
-    for (size_t i = 1; i < u->version_count; i++) {
-        const struct version *before = &u->versions[i - 1], *v = before + 1;
-
-        if (v->function == function && before->function == function &&
-            before->key == v->key && before->number + 1 != v->number &&
-            (bytes || before->number <= before->ended))
-            return true;
-    }
-    return false;
-}
-
 static void
 settle_answers(const struct unused *u, struct calls *c, uint8_t function)
 {
@@ -385,12 +395,13 @@ settle_answers(const struct unused *u, struct calls *c, uint8_t function)
         return;
     bool rise = f->number_line != 0 && versions_rise(u, function);
 
+    if (rise && !left_unread(c, function))
+        names_add(c->unjudged.names, "answer");
     if (rise)
         c->remark = "changes are answered with numbers that rise; these "
                     "are taken for versions or offsets, and not judged";
-    if (!rise || left_unread(c, function) ||
-        (function_adds(c, function) && versions_skip(u, c, function)))
-        doubt_answer(c, line, function, c->model->functions[function], rise);
+    if (!rise || left_unread(c, function))
+        leave_answer(c, f, line, function, rise);
 }
 
 void

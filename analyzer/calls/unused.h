@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The parts of a call that its model did not use (struct call, 'used').  Each
- * is shown to mean nothing, or the history is refused with its line.
+ * is shown to mean nothing, or is listed as unjudged (unjudged.h).
  *
  * Threads: as calls.h.
  */
@@ -50,12 +50,12 @@ unused_possible(const struct calls *c, const struct record *invoke,
 }
 
 /* Looks at one call, which began at rank 'began' and has just ended.  *u is
- * made when it is first needed.  May call calls_doubt. */
-void unused_look(struct unused **u, struct calls *c,
-                 const struct record *invoke, const struct record *ok,
-                 const struct call *call, uint32_t began);
+ * made when it is first needed.  May set invoke->unsure and invoke->object. */
+void unused_look(struct unused **u, struct calls *c, struct record *invoke,
+                 const struct record *ok, const struct call *call,
+                 uint32_t began);
 
-/* After the last call; 'u' may be NULL.  May call calls_doubt. */
+/* After the last call; 'u' may be NULL. */
 void unused_settle(struct unused *u, struct calls *c);
 void unused_free(struct unused *u);
 

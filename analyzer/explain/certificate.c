@@ -220,8 +220,14 @@ explain_certificate(const struct calls *c, const struct check_result *r,
         fputs(",\n \"initial\": ", out);
         put_string(out, value_print(c, c->initial, initial, sizeof(initial)));
     }
-    if (c->by_time)
+    if (c->reading.by_time)
         fputs(",\n \"by-time\": true", out);
+    if (c->reading.literal)
+        fputs(",\n \"literal\": true", out);
+    if (c->unjudged.names[0] != '\0') {
+        fputs(",\n \"unjudged\": ", out);
+        put_string(out, c->unjudged.names);
+    }
     if (c->overdrafts)
         fputs(",\n \"negative-balances\": true", out);
     put_verdict(out, c, r);

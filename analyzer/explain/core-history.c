@@ -93,8 +93,7 @@ picking_pass(struct picking *p, const char *path, const char *from,
              struct error *err)
 {
     const struct format_ops *format;
-    struct record_file file = {.ignore = p->calls->ignore,
-                               .by_time = p->calls->by_time};
+    struct record_file file = {.reading = p->calls->reading};
 
     p->rank = 0;
     map_release(&p->processes);

@@ -18,8 +18,8 @@
 
 #include <stdio.h>
 
-#include "analyzer/formats/names.h"
 #include "analyzer/formats/tree.h"
+#include "analyzer/formats/unjudged.h"
 #include "harness/base/error.h"
 #include "harness/base/id128.h"
 
@@ -47,6 +47,9 @@ struct record {
                                 state and tells nothing of it (our own
                                 histories: a refused connection) */
     bool final;              /* a read after all had settled */
+    bool valueless;          /* the map has no field for the value */
+    bool unsure;             /* an unknown field may change the outcome */
+    uint32_t object;         /* a hash of the fields in record_reading.split */
     uint64_t term, position; /* position RECORD_POSITION_NONE: none */
     int64_t time_ns;         /* -1: none */
     uint64_t line;           /* of the file, from 1; of binary ones the
@@ -72,17 +75,25 @@ record_function(const char *name)
     return name;
 }
 
+/* How to read a file.  The pointers are borrowed, and may be NULL. */
+struct record_reading {
+    const char *const *ignore; /* --ignore, NULL-terminated */
+    const char *split;         /* unknown fields that name the object */
+    bool by_time;              /* deliver records in the order of their times */
+    bool literal; /* an op map's 'value' is the value, whatever it holds and
+                     whatever stands beside it */
+};
+
 /* What a format knows of the whole file, for the sink. */
 struct record_file {
     const char *model; /* the file says what it is about, or NULL */
     bool from_empty;   /* what nothing has written yet is empty */
     bool late;         /* lines are not in the order of their times */
+    /* The fields that a literal reading would not take for the value. */
+    char reshaped[NAMES_LIST_SIZE];
     uint64_t event_count;
-    char unjudged[NAMES_LIST_SIZE]; /* unknown fields that were left out */
-    /* Set by who reads: fields of op maps that tell nothing (--ignore),
-     * NULL-terminated, or NULL. */
-    const char *const *ignore;
-    bool by_time; /* tell them in the order of their times */
+    struct unjudged unjudged;
+    struct record_reading reading; /* set by the caller of format_read */
 };
 
 /* Takes one record, borrowed until it returns.  0, or -1 to stop. */
@@ -124,7 +135,7 @@ int format_open_ours(const char *path, const struct format_ops **ret_format,
 
 /*
  * Reads 'path' with the format named 'from', or, if NULL, the surest one.
- * *ret_format is what read it.  It and *ret (whose 'ignore' is asked) are set
+ * *ret_format is what read it.  It and *ret (whose 'reading' is used) are set
  * once the format is known: the sink may look at them, also after a -1.
  */
 int format_read(const char *path, const char *from,

@@ -146,14 +146,13 @@ deliver_one(struct jepsen_file *j, const struct tree *op, struct error *err)
 {
     struct record r;
 
-    j->count++;
+    j->scratch.line = ++j->count;
     switch (op_map_record(op, &j->scratch, &r)) {
     case OP_MAP_SKIP:
         return 0;
     case OP_MAP_ERROR:
         return input_error(j->in, j->count, err, "%s", j->scratch.what);
     default:
-        r.line = j->count;
         return j->sink(j->arg, &r, err);
     }
 }
@@ -316,10 +315,7 @@ jepsen_file_read(struct input *in, struct record_file *ret, record_sink *sink,
                  void *arg, struct error *err)
 {
     struct jepsen_file j = {
-        .in = in,
-        .scratch = {.ignore = ret->ignore, .unknown.unjudged = ret->unjudged},
-        .sink = sink,
-        .arg = arg};
+        .in = in, .scratch = {.file = ret}, .sink = sink, .arg = arg};
     FILE *spool = input_is_plain_file(in) ? NULL : tmpfile();
     int status = -1;
 

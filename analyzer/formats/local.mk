@@ -30,6 +30,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/print.c %D%/print.h \
 	%D%/columns.c \
 	%D%/registry.c \
+	%D%/unjudged.c %D%/unjudged.h \
 	%D%/tree.c %D%/tree.h \
 	%D%/typed.c %D%/typed.h \
 	%D%/words.c \

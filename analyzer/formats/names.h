@@ -46,11 +46,6 @@ bool names_listed(const char *const *list, const char *name);
 /* Fields whose truth says whether the call took effect. */
 #define NAMES_SUCCESS "success succeeded ok applied swapped acquired"
 
-/* Fields of an answer that tell of the state before or after a change. */
-#define NAMES_STATE                                                            \
-    "total sum size length len prev previous prev-value prev-kv old-value "    \
-    "new-value before after current"
-
 /* Adds the name to a list for people, between spaces, unless it is there.  What
  * has no room becomes "...". */
 #define NAMES_LIST_SIZE 160

@@ -41,6 +41,7 @@ struct op_map_reader {
     uint64_t falls; /* a line is earlier than the one above it */
     bool back;      /* the same of one process */
     bool returned;  /* a process has lines above and below those of others */
+    bool again;     /* a second history follows the first */
     bool unindexed; /* no numbers that rise with the lines */
     const char *functions[OP_MAP_FUNCTIONS];
     struct arena arena;
@@ -87,7 +88,7 @@ op_map_by_time(const struct op_map_reader *o)
 {
     bool few = o->falls <= 1 || o->falls * 32 <= o->late;
 
-    return o->late * 50 > o->count && o->unindexed &&
+    return o->late * 50 > o->count && o->unindexed && !o->again &&
            (o->back != few || (!o->back && !o->returned));
 }
 
@@ -124,20 +125,23 @@ op_map_deliver(struct op_map_reader *o, const struct tree *map, uint64_t line,
                bool keep, struct error *err)
 {
     struct record r;
-    enum op_map_status is = op_map_record(map, &o->scratch, &r);
+    enum op_map_status is;
 
+    o->scratch.line = line;
+    is = op_map_record(map, &o->scratch, &r);
     if (is == OP_MAP_SKIP)
         return 0;
     if (is == OP_MAP_ERROR)
         return input_error(o->in, line, err, "%s", o->scratch.what);
-    r.line = line;
     if (o->adjust != NULL)
         o->adjust(&r);
     r.function_number = op_map_function_number(o, r.function);
-    if (op_map_begins_again(o, &r))
-        return input_error(o->in, line, err,
-                           "index and time begin again: a second history needs "
-                           "a file of its own");
+    if (op_map_begins_again(o, &r)) {
+        o->again = true;
+        unjudged_doubt(&o->file->unjudged, DOUBT_HISTORY, line,
+                       "index and time begin again; a second history needs a "
+                       "file of its own");
+    }
     o->first_index = o->count == 0 ? o->scratch.index : o->first_index;
     o->unindexed |= o->scratch.index <= o->last_index;
     o->last_index = o->scratch.index;
@@ -175,18 +179,17 @@ op_map_read(struct input *in, enum syntax syntax, struct record_file *file,
     o->sink = sink;
     o->arg = arg;
     o->adjust = adjust;
-    o->scratch.ignore = file->ignore;
-    o->scratch.unknown.unjudged = file->unjudged;
+    o->scratch.file = file;
     o->last_index = -1;
     arena_init(&o->arena);
     parse_stream_init(&s, in, syntax);
     while ((status = parse_stream_next(&s, &map, err)) > 0) {
-        status = op_map_deliver(o, &map, s.line, file->by_time, err);
+        status = op_map_deliver(o, &map, s.line, file->reading.by_time, err);
         if (status < 0)
             break;
     }
     file->late = op_map_by_time(o);
-    o->scratch.unknown = (struct op_map_fields){0};
+    memset(file->unjudged.fields, 0, sizeof(file->unjudged.fields));
     if (o->kept_count > 0)
         qsort(o->kept, o->kept_count, sizeof(*o->kept), op_map_kept_compare);
     for (uint32_t i = 0; status == 0 && i < o->kept_count; i++)

@@ -9,6 +9,8 @@
 #include "analyzer/formats/formats.h"
 #include "analyzer/formats/names.h"
 
+#define OP_MAP_NAMED_FIRST (1u << 30)
+
 bool
 op_map_u64(const struct tree *t, uint64_t *ret)
 {
@@ -163,13 +165,25 @@ static void
 op_map_pick_other(const struct tree *key, const struct tree *value,
                   struct op_map_scratch *s, const struct tree **found)
 {
-    int meaning = names_listed(s->ignore, key->text)
-                      ? (int)KEY_NOTHING
-                      : op_map_meaning(key->text);
+    int meaning =
+        s->file != NULL && names_listed(s->file->reading.ignore, key->text)
+            ? (int)KEY_NOTHING
+            : op_map_meaning(key->text);
     enum record_type type;
 
     if (meaning == KEY_NOTHING)
         return;
+    /* A literal reading keeps an explicit nil. */
+    if (s->file != NULL && found[KEY_VALUE] != NULL &&
+        is_nil(found[KEY_VALUE]) && !is_nil(value) &&
+        (meaning == KEY_VALUE || meaning == KEY_ARGUMENT)) {
+        names_add(s->file->reshaped, key->text);
+        s->held_back |= s->file->reading.literal;
+    }
+    if (s->file != NULL && s->file->reading.literal &&
+        found[KEY_VALUE] != NULL &&
+        (meaning == KEY_VALUE || meaning == KEY_ARGUMENT))
+        meaning = -1;
     /* {"event": "invoke", "action": "write"}; {"input": [1, 2], "output": true}
      */
     if (meaning == KEY_TYPE && !op_map_type(value, &type))
@@ -182,11 +196,10 @@ op_map_pick_other(const struct tree *key, const struct tree *value,
         s->arguments[2 * s->argument_count++ + 1] = *value;
     } else if (meaning >= 0 && meaning < KEY_COUNT && is_nil(found[meaning])) {
         found[meaning] = value;
-    } else if (!is_nil(value) && (meaning == KEY_VALUE || meaning == KEY_KEY ||
-                                  s->strange_count == OP_MAP_ARGUMENTS_MAX)) {
-        s->wrong = key->text;
-    } else if (!is_nil(value)) {
+    } else if (!is_nil(value) && s->strange_count < OP_MAP_ARGUMENTS_MAX) {
         s->strange[s->strange_count++] = key;
+    } else if (!is_nil(value) && s->file != NULL) {
+        names_add(s->file->unjudged.names, key->text);
     }
 }
 
@@ -198,7 +211,7 @@ op_map_pick(const struct tree *map, struct op_map_scratch *s,
 
     memset(found, 0, KEY_COUNT * sizeof(found[0]));
     s->argument_count = s->strange_count = 0;
-    s->wrong = NULL;
+    s->held_back = false;
     for (uint32_t i = 0; i < map->count; i++) {
         const struct tree *key = &map->items[2 * i];
         unsigned k = 0;
@@ -278,11 +291,6 @@ op_map_named_process(const char *name, struct op_map_scratch *s, int64_t *ret)
 {
     uint32_t i = 0;
 
-    if (s->has_numbers)
-        return op_map_wrong(s,
-                            "'process' is the name '%.40s', and was a "
-                            "number before",
-                            name);
     while (i < s->name_count && strcmp(s->names[i], name) != 0)
         i++;
     if (i == OP_MAP_NAMES_MAX)
@@ -292,15 +300,36 @@ op_map_named_process(const char *name, struct op_map_scratch *s, int64_t *ret)
             s->names = xcalloc(OP_MAP_NAMES_MAX, sizeof(*s->names));
         s->names[s->name_count++] = xstrdup(name);
     }
-    *ret = i;
+    /* Names get numbers above those that are written as text. */
+    *ret = i + (s->has_numbers ? OP_MAP_NAMED_FIRST : 0);
     return OP_MAP_RECORD;
+}
+
+/* A process that is not a client's is skipped.  What it changes is missing. */
+static enum op_map_status
+op_map_stranger(const struct tree *f, struct op_map_scratch *s)
+{
+    const char *name = f != NULL && tree_is_text(f) ? f->text : "txn";
+
+    names_add(s->file->unjudged.names, "process");
+    if (!names_have(NAMES_READ, name) &&
+        (names_plain(name) != name ||
+         names_have("put append insert remove delete push pop transfer lock "
+                    "unlock inc dec txn",
+                    name)))
+        unjudged_doubt(&s->file->unjudged, DOUBT_HISTORY, s->line,
+                       "'%.40s' was skipped, because its process is not a "
+                       "number from 0; give the process a number",
+                       name);
+    return OP_MAP_SKIP;
 }
 
 /* Nemeses have names, or no process at all, and all they say is 'info'. */
 static enum op_map_status
-op_map_process(const struct tree *process, bool info, struct op_map_scratch *s,
-               int64_t *ret)
+op_map_process(const struct tree *const *found, bool info,
+               struct op_map_scratch *s, int64_t *ret)
 {
+    const struct tree *process = found[KEY_PROCESS];
     bool named, number;
     int64_t n;
 
@@ -310,105 +339,51 @@ op_map_process(const struct tree *process, bool info, struct op_map_scratch *s,
                                      "those before it have")
                    : OP_MAP_RECORD;
     s->has_processes = true;
-    number = tree_whole(process, &n);
+    number = tree_whole(process, &n) &&
+             (s->has_numbers || s->name_count == 0 || !tree_is_text(process));
     named = !number && tree_is_text(process);
     if ((named && strstr(process->text, "nemesis") != NULL) ||
-        (info && (number ? n < 0 : !named || s->has_numbers)))
+        (info &&
+         (number ? n < 0 : !named || (s->has_numbers && s->name_count == 0))))
         return OP_MAP_SKIP;
-    if (named)
+    if (named && !s->has_integers)
         return op_map_named_process(process->text, s, ret);
     if (!number || n < 0)
-        return op_map_wrong(s, "'process' is neither a number from 0 nor a "
-                               "name");
-    if (s->name_count > 0)
+        return op_map_stranger(found[KEY_F], s);
+    if (s->name_count > 0 && !s->has_numbers)
         return op_map_wrong(s, "'process' is a number, and was a name before");
     s->has_numbers = true;
+    s->has_integers |= !tree_is_text(process);
     *ret = n;
     return OP_MAP_RECORD;
 }
 
-static bool
-field_matters(struct op_map_fields *s, const struct tree *key,
-              const struct record *r)
-{
-    const struct tree *value = key + 1;
-    bool answer = value->kind == TREE_BOOL ||
-                  (r->type == RECORD_OK && names_have(NAMES_STATE, key->text));
-    struct op_map_field *f = s->fields;
-    char text[OP_MAP_TEXT_SIZE];
-
-    s->invoked |= r->type == RECORD_INVOKE;
-    /* A condition changes what the call does, though every call has it. */
-    if (value->kind == TREE_BOOL && value->truth &&
-        names_have(
-            "create-if-not-exists if-not-exists if-absent if-exists nx xx",
-            key->text))
-        return true;
-    if (answer ? r->type != RECORD_OK : s->invoked && r->type != RECORD_INVOKE)
-        return false;
-    if (value->kind == TREE_BOOL || value->kind == TREE_INT)
-        snprintf(text, sizeof(text), "%lld",
-                 value->kind == TREE_INT ? (long long)value->integer
-                                         : (long long)value->truth);
-    else if (tree_is_text(value))
-        snprintf(text, sizeof(text), "%s", value->text);
-    else
-        return answer;
-    while (f < s->fields + OP_MAP_ARGUMENTS_MAX && f->name[0] != '\0' &&
-           strncmp(f->name, key->text, sizeof(f->name) - 1) != 0)
-        f++;
-    if (f == s->fields + OP_MAP_ARGUMENTS_MAX)
-        return true;
-    if (f->name[0] == '\0') {
-        snprintf(f->name, sizeof(f->name), "%s", key->text);
-        snprintf(f->first, sizeof(f->first), "%s", text);
-        return false;
-    }
-    if (strcmp(f->first, text) == 0)
-        f->again = true;
-    else
-        f->other = true;
-    return f->other && (f->again || answer);
-}
-
-bool
-op_map_matters(struct op_map_fields *s, const struct tree *key,
-               const struct record *r)
-{
-    if (field_matters(s, key, r))
-        return true;
-    if (s->unjudged != NULL)
-        names_add(s->unjudged, key->text);
-    return false;
-}
-
 /* What stands beside the value, and belongs to it: {:f :acquire, :owner 3}. */
-static enum op_map_status
-op_map_arguments(struct op_map_scratch *s, struct record *ret, bool answered)
+static void
+op_map_arguments(struct op_map_scratch *s, struct record *ret)
 {
     bool beside = ret->value->kind != TREE_NIL;
 
-    for (uint32_t i = 0; i < s->strange_count && s->wrong == NULL; i++)
-        if (op_map_matters(&s->unknown, s->strange[i], ret) ||
-            (!answered && ret->type == RECORD_OK &&
-             names_have(NAMES_READ, ret->function)))
-            s->wrong = s->strange[i]->text;
-    for (uint32_t i = 0; beside && i < s->argument_count && s->wrong == NULL;
-         i++)
-        if (op_map_matters(&s->unknown, &s->arguments[2 * i], ret))
-            s->wrong = s->arguments[2 * i].text;
-    if (s->wrong != NULL)
-        return op_map_wrong(s,
-                            "nothing here knows what the field '%.40s' means; "
-                            "if it tells nothing of the operation: --ignore "
-                            "'%.40s'",
-                            s->wrong, s->wrong);
+    for (uint32_t i = 0; i < s->strange_count; i++)
+        unjudged_field(&s->file->unjudged, s->strange[i],
+                       s->file->reading.split, ret);
+    for (uint32_t i = 0; beside && i < s->argument_count; i++)
+        unjudged_field(&s->file->unjudged, &s->arguments[2 * i],
+                       s->file->reading.split, ret);
+    for (uint32_t i = 0; s->held_back && i < s->strange_count; i++)
+        if (ret->type == RECORD_INVOKE &&
+            !names_have(NAMES_READ, ret->function) &&
+            names_have("amount new val v arg argument input",
+                       s->strange[i]->text))
+            unjudged_doubt(&s->file->unjudged, DOUBT_HISTORY, ret->line,
+                           "the field '%.40s' may be the value; if it is not: "
+                           "--ignore '%.40s'",
+                           s->strange[i]->text, s->strange[i]->text);
     if (s->argument_count == 0 || beside)
-        return OP_MAP_RECORD;
+        return;
     s->value = (struct tree){.kind = TREE_MAP, .count = s->argument_count};
     s->value.items = s->arguments;
     ret->value = &s->value;
-    return OP_MAP_RECORD;
 }
 
 struct tree
@@ -443,6 +418,12 @@ op_map_called(struct op_map_scratch *s, const struct tree *const *found,
 
     if (args == NULL)
         return;
+    if (found[KEY_VALUE] != NULL)
+        names_add(s->file->reshaped, "args");
+    if (s->file->reading.literal && found[KEY_VALUE] != NULL) {
+        names_add(s->file->unjudged.names, "args");
+        return;
+    }
     answer =
         ret->type != RECORD_INVOKE && names_have(NAMES_READ, ret->function);
     if (answer && found[KEY_VALUE] == NULL) {
@@ -483,6 +464,7 @@ op_map_keyed(struct op_map_scratch *s, struct record *ret)
     value = op_map_versioned(ret->function, &list->items[1]);
     if (value == NULL)
         return;
+    names_add(s->file->reshaped, "value");
     s->keyed[0] = list->items[0];
     s->keyed[1] = *value;
     s->value = (struct tree){.kind = TREE_LIST, .count = 2};
@@ -504,26 +486,29 @@ op_map_has_key(const struct record *r)
 
 /* A value that has the key as a field of its own:
  * {:f :put, :value {:key "a", :value 1}}. */
-static enum op_map_status
+static void
 op_map_unfold(struct op_map_scratch *s, struct record *ret)
 {
     const struct tree *inner = ret->value, *found[KEY_COUNT], *value;
 
     op_map_keyed(s, ret);
     if (inner == &s->value || inner->kind != TREE_MAP)
-        return OP_MAP_RECORD;
+        return;
     s->blocks |= tree_get(inner, "block") != NULL;
     value = op_map_versioned(ret->function, inner);
     if (value != NULL && !s->blocks) {
+        names_add(s->file->reshaped, "value");
         ret->value = value;
-        return OP_MAP_RECORD;
+        return;
     }
     if (ret->key != NULL || !op_map_has_key(ret))
-        return OP_MAP_RECORD;
+        return;
+    names_add(s->file->reshaped, "value");
     op_map_pick(inner, s, found);
     ret->key = found[KEY_KEY];
     ret->value = found[KEY_VALUE] != NULL ? found[KEY_VALUE] : &s->nil;
-    return op_map_arguments(s, ret, true);
+    ret->valueless = found[KEY_VALUE] == NULL;
+    op_map_arguments(s, ret);
 }
 
 /* Answered, and what was asked for did not happen; or that is the answer. */
@@ -602,13 +587,15 @@ op_map_record(const struct tree *map, struct op_map_scratch *s,
         .error = found[KEY_ERROR],
         .position = RECORD_POSITION_NONE,
         .time_ns = -1,
+        .valueless = s->held_back ||
+                     (found[KEY_VALUE] == NULL && found[KEY_ARGS] == NULL),
+        .line = s->line,
     };
     typed = op_map_type(found[KEY_TYPE], &ret->type);
     if (!typed && found[KEY_PROCESS] == NULL && found[KEY_F] == NULL)
         return OP_MAP_SKIP; /* about the file, or the run */
-    status =
-        op_map_process(found[KEY_PROCESS], typed && ret->type == RECORD_INFO, s,
-                       &ret->process);
+    status = op_map_process(found, typed && ret->type == RECORD_INFO, s,
+                            &ret->process);
     if (status != OP_MAP_RECORD)
         return status;
     if (found[KEY_TYPE] == NULL)
@@ -629,21 +616,20 @@ op_map_record(const struct tree *map, struct op_map_scratch *s,
     ret->final = found[KEY_FINAL] != NULL &&
                  found[KEY_FINAL]->kind == TREE_BOOL && found[KEY_FINAL]->truth;
     op_map_called(s, found, ret);
-    status = op_map_arguments(
-        s, ret, found[KEY_VALUE] != NULL || found[KEY_ARGS] != NULL);
-    if (status == OP_MAP_RECORD)
-        status = op_map_unfold(s, ret);
+    op_map_arguments(s, ret);
+    if (!s->file->reading.literal)
+        op_map_unfold(s, ret);
     op_map_refused(found[KEY_SUCCESS], ret);
     if (op_map_compared(ret, s->compared))
         ret->value = s->compared;
-    return status == OP_MAP_RECORD ? op_map_identity(found, s, ret) : status;
+    return op_map_identity(found, s, ret);
 }
 
 /* By its fields, whatever they are called. */
 unsigned
 op_map_sure(const struct tree *map)
 {
-    struct op_map_scratch s = {.wrong = NULL};
+    struct op_map_scratch s = {.file = NULL};
     const struct tree *found[KEY_COUNT];
     enum record_type type;
 

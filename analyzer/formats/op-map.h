@@ -29,33 +29,23 @@ enum op_map_status { OP_MAP_RECORD, OP_MAP_SKIP, OP_MAP_ERROR };
  * SKIP: what a nemesis says.  ERROR: 'what' says why.  Maps without a process
  * are one client's, if none of those before has one.  Clients may have names
  * instead of numbers: they are numbered as they come.  Each field is
- * understood, known to tell nothing, or refused.
+ * understood, known to tell nothing, or listed as unjudged.
  */
 #define OP_MAP_NAMES_MAX 4096
 #define OP_MAP_ARGUMENTS_MAX 16
-#define OP_MAP_TEXT_SIZE 40
-struct op_map_field { /* one that nobody knows: has its first value come again,
-                         has another one come? */
-    char name[OP_MAP_TEXT_SIZE], first[OP_MAP_TEXT_SIZE];
-    bool again, other;
-};
-struct op_map_fields {
-    struct op_map_field fields[OP_MAP_ARGUMENTS_MAX];
-    bool invoked;   /* an invocation had one */
-    char *unjudged; /* for names_add: those that do not matter; or NULL */
-};
-struct op_map_scratch { /* zero before the first map, released at the end */
+struct op_map_scratch { /* zero but for 'file'; released at the end */
     struct tree nil, value, spread, compared[3], keyed[2];
     char id[32], what[256];
-    int64_t index;             /* the number of the map, or -1 */
-    const char *const *ignore; /* struct record_file */
-    const char *wrong;         /* the field that is refused, or NULL */
+    int64_t index;            /* the number of the map, or -1 */
+    uint64_t line;            /* of the map, set by the caller */
+    struct record_file *file; /* NULL only for op_map_sure */
     struct tree arguments[2 * OP_MAP_ARGUMENTS_MAX];  /* fields of the value */
     const struct tree *strange[OP_MAP_ARGUMENTS_MAX]; /* unknown ones */
     uint32_t argument_count, strange_count;
+    bool held_back; /* a literal reading left a field beside a nil value */
     /* Of the maps so far: */
-    struct op_map_fields unknown;
     bool has_processes, has_numbers;
+    bool has_integers; /* numbers that are not written as text */
     bool blocks; /* their versions are judged, those of registers are not */
     char **names;
     uint32_t name_count;
@@ -71,14 +61,6 @@ struct tree op_map_spread(const char *function, const struct tree *args,
 /* The fields :from 1, :to 2 of a compare-and-set are [1 2], which needs room
  * for three.  False: it has no such fields. */
 bool op_map_compared(const struct record *r, struct tree ret[3]);
-/*
- * Whether a field that nobody here knows may matter.  What names the object of
- * a call has several values, and each stands in several invocations; a boolean
- * may be the answer, and so may what is named like a state.  Whatever else is
- * always the same, or never, is left out, and listed.
- */
-bool op_map_matters(struct op_map_fields *s, const struct tree *key,
-                    const struct record *r);
 enum op_map_status op_map_record(const struct tree *map,
                                  struct op_map_scratch *scratch,
                                  struct record *ret);

@@ -161,7 +161,8 @@ ordeal_record(struct parse *ps, const struct event *e, struct typed *t,
     r->unremembered = !t->promises.remembers;
     r->attempt = e->attempt;
     r->attempt_only = e->kind == EVENT_FAIL;
-    r->final = false;
+    r->final = r->valueless = r->unsure = false;
+    r->object = 0;
     r->term = e->position.term;
     r->position = e->position.known ? e->position.index : RECORD_POSITION_NONE;
     r->time_ns = e->time_ns;

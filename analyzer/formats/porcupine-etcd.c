@@ -20,6 +20,8 @@
 
 #include "analyzer/formats/formats.h"
 
+static const char log_form[] = "expected 'PROCESS :TYPE :F VALUE'";
+
 /* What Jepsen logs before its first operation may be longer than a look. */
 static bool
 log_begins(const char *bytes, size_t len)
@@ -152,7 +154,7 @@ log_line(char *line, struct parse *ps, struct tree *value, struct record *r,
 
     if (operation == NULL) {
         if (log_is_broken(line))
-            *what = "expected 'PROCESS :TYPE :F VALUE'";
+            *what = log_form;
         return false;
     }
     n = split_words(operation, words, 4);
@@ -160,7 +162,7 @@ log_line(char *line, struct parse *ps, struct tree *value, struct record *r,
         return false; /* :nemesis */
     if (n < 3 || !parse_integer(words[0], strlen(words[0]), &r->process) ||
         !record_type_parse(words[1], &r->type)) {
-        *what = "expected 'PROCESS :TYPE :F VALUE'";
+        *what = log_form;
         return false;
     }
     r->function = record_function(words[2]);
@@ -196,6 +198,12 @@ porcupine_etcd_read(struct input *in, struct record_file *ret,
         const char *what = NULL;
 
         if (!log_line(line, &ps, &value, &r, &what)) {
+            /* Jepsen's own logger writes no broken operation. */
+            if (what == log_form && strstr(line, "jepsen.util - ") == NULL) {
+                unjudged_doubt(&ret->unjudged, DOUBT_HISTORY, number,
+                               "the line was skipped; %s", what);
+                continue;
+            }
             if (what == NULL)
                 continue;
             status = input_error(in, number, err, "%s", what);

@@ -273,29 +273,19 @@ static const char answer_names[] =
     "ok success status outcome error err unknown "
     "exists found";
 
-/* A field that none of the words above is, and that may matter (op-map.h);
- * without 's' any that is none.  NULL: all are known. */
-static const char *
-unknown_field(const struct tree *map, struct op_map_scratch *s,
-              const struct record *r)
+/* Whether a field is none of the words above, and has a value. */
+static bool
+is_unknown(const struct tree *key)
 {
     static const char *const known[] = {
         op_names,     key_names,    value_names, first_names,
         second_names, idle_names,   begin_names, end_names,
         client_names, output_names, answer_names};
+    bool found = key->kind != TREE_STRING;
 
-    for (uint32_t i = 0; i < map->count; i++) {
-        const struct tree *key = &map->items[2 * i];
-        bool found = key->kind != TREE_STRING;
-
-        for (size_t k = 0; !found && k < ARRAY_LEN(known); k++)
-            found = names_have(known[k], key->text);
-        if (!found && !is_nil(&map->items[2 * i + 1]) &&
-            (s == NULL || (!names_listed(s->ignore, key->text) &&
-                           op_map_matters(&s->unknown, key, r))))
-            return key->text;
-    }
-    return NULL;
+    for (size_t k = 0; !found && k < ARRAY_LEN(known); k++)
+        found = names_have(known[k], key->text);
+    return !found && !is_nil(key + 1);
 }
 
 static bool
@@ -308,8 +298,7 @@ is_cas(const struct record *r)
 static bool
 input_of_enum(const struct tree *in, struct record *r)
 {
-    bool map = in->kind == TREE_MAP && in->count == 1 &&
-               in->items[0].kind == TREE_STRING && unknown_field(in, NULL, r);
+    bool map = in->kind == TREE_MAP && in->count == 1 && is_unknown(in->items);
     const struct tree *inner = map ? &in->items[1] : NULL;
 
     if (!map && in->kind != TREE_STRING)
@@ -514,29 +503,22 @@ time_whole(long double time)
     return time >= 0 && time < (long double)INT64_MAX ? (int64_t)time : -1;
 }
 
-/* Refuses a field of the record's Input or Output that may matter. */
-static int
-fields_known(struct input *in, struct operations *all,
-             const struct operation *o, const struct record *r,
-             struct error *err)
+/* Lists the unknown fields of the record's Input or Output. */
+static void
+fields_list(struct record_file *file, const struct operation *o,
+            struct record *r)
 {
     bool call = r->type == RECORD_INVOKE;
     const struct tree *map = call ? &o->input : &o->output;
     struct record rust;
-    const char *name;
 
     if (map->kind != TREE_MAP ||
         (call ? input_of_enum(map, &rust) : r->value == map))
-        return 0;
-    all->scratch.unknown.invoked = true;
-    name = unknown_field(map, &all->scratch, r);
-    if (name == NULL)
-        return 0;
-    return input_error(
-        in, o->line, err,
-        "nothing here knows what the field '%.40s' of %s means; if it "
-        "tells nothing of the operation: --ignore '%.40s'",
-        name, call ? "Input" : "Output", name);
+        return;
+    for (const struct tree *key = map->items; key < map->items + 2 * map->count;
+         key += 2)
+        if (is_unknown(key) && !names_listed(file->reading.ignore, key->text))
+            unjudged_field(&file->unjudged, key, file->reading.split, r);
 }
 
 static int
@@ -578,9 +560,8 @@ tell(struct input *in, struct operations *all, record_sink *sink, void *arg,
             if (!wait)
                 busy[o->client] = false;
         }
-        status = fields_known(in, all, o, &r, err);
-        if (status == 0)
-            status = sink(arg, &r, err);
+        fields_list(all->scratch.file, o, &r);
+        status = sink(arg, &r, err);
     }
     free(busy);
     return status;
@@ -590,6 +571,16 @@ bool
 is_operation(const struct tree *map)
 {
     return field(map, begin_names) != NULL && field(map, end_names) != NULL;
+}
+
+/* Jepsen's invocations may have any other fields. */
+static bool
+is_op_map(const struct tree *map)
+{
+    const struct tree *type = tree_get(map, "type");
+
+    return type != NULL && tree_is(type, "invoke") &&
+           tree_get(map, "process") != NULL;
 }
 
 static unsigned
@@ -606,7 +597,7 @@ porcupine_json_sniff(const char *bytes, size_t len, const char *path)
         return 0;
     parse_init(&ps);
     parse_begin(&ps, first, (size_t)(bytes + len - first), false);
-    if (json_value(&ps, &map) == PARSED)
+    if (json_value(&ps, &map) == PARSED && !is_op_map(&map))
         sure = is_operation(&map) ? field(&map, "input") != NULL ? 90 : 30
                : field(&map, "kind") != NULL && field(&map, "id") != NULL &&
                        field(&map, "value") != NULL
@@ -620,8 +611,7 @@ int
 operations_read(struct input *in, enum syntax syntax, struct record_file *file,
                 record_sink *sink, void *arg, struct error *err)
 {
-    struct operations all = {.scratch = {.ignore = file->ignore,
-                                         .unknown.unjudged = file->unjudged}};
+    struct operations all = {.scratch = {.file = file}};
     int status;
 
     arena_init(&all.arena);

@@ -175,6 +175,6 @@ format_read(const char *path, const char *from,
         (from != NULL && format_look(in, format, &seen, err) < 0))
         return -1;
     *ret_format = format;
-    *ret = (struct record_file){.ignore = ret->ignore, .by_time = ret->by_time};
+    *ret = (struct record_file){.reading = ret->reading};
     return format->read(in, ret, deliver, &d, err);
 }

@@ -118,10 +118,10 @@ bank_prepare(struct calls *c)
         uint32_t count = map_get(&counts, (struct id128){0, c->key[i]});
 
         if (c->a[i] != VALUE_ABSENT && c->a[i] > 0 && c->a[i] < count) {
-            calls_doubt(c, c->line[i],
-                        "this read asks for %u of %u accounts; model 'bank' "
-                        "judges reads of all accounts",
-                        c->a[i], count);
+            unjudged_doubt(&c->unjudged, DOUBT_HISTORY, c->line[i],
+                           "this read asks for %u of %u accounts; model 'bank' "
+                           "judges reads of all accounts",
+                           c->a[i], count);
         }
     }
     map_release(&accounts);

@@ -110,7 +110,7 @@ uint32_t model_value_or_nil(struct calls *c, const struct tree *t);
 
 /*
  * The same of a value that 'r' puts in, or answers.  model_passed_settle
- * refuses a history that would be invalid for no reason: all answers are
+ * doubts a history that would be invalid for no reason: all answers are
  * wrapped in something, all that is put in is a batch, or an answer is a word
  * for a failure.
  */
@@ -234,6 +234,13 @@ enum decoded lock_decode(struct calls *c, const struct record *invoke,
                          struct error *err);
 void lock_prepare(struct calls *c);
 void lock_describe(const struct calls *c, uint32_t call, struct buf *out);
+
+/* ---- set.c, for set-full ---- */
+
+/* A read has nil among its elements.  DROP: the element is left out.  ERROR:
+ * the model was a guess, and a wrong one. */
+enum decoded set_read_nil(struct calls *c, const struct record *end,
+                          struct error *err);
 
 /* ---- lock-names.c ---- */
 

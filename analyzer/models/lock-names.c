@@ -7,7 +7,7 @@
  * Values name locks if clients share them and change between them.  They also
  * do if different ones are often held at once, and one client holds two or
  * clients take turns with one.  Where that is seldom, they name the owners of
- * one lock.  What is left is refused.
+ * one lock.  What is left raises a doubt (unjudged.h).
  */
 #include "config.h"
 
@@ -151,7 +151,7 @@ lock_may_be_named(const struct calls *c, uint32_t name)
 {
     size_t len = 0;
 
-    return !names_listed(c->ignore, "value") &&
+    return !names_listed(c->reading.ignore, "value") &&
            (value_to_text(c, name, &len) == NULL || len < LOCK_DRAWN_BYTES);
 }
 
@@ -173,9 +173,10 @@ lock_names_locks(struct calls *c, const uint32_t *names)
                     "{:lock NAME} would name a lock";
     }
     if (often && lock_may_be_named(c, names[o.first])) {
-        calls_doubt(c, c->line[o.first],
-                    "the values may name several locks, or the owners of one: "
-                    "write {:lock NAME} for a lock; --ignore value for owners");
+        unjudged_doubt(
+            &c->unjudged, DOUBT_HISTORY, c->line[o.first],
+            "the values may name several locks, or the owners of one: "
+            "write {:lock NAME} for a lock; --ignore value for owners");
     }
     return false;
 }

@@ -252,14 +252,15 @@ model_passed_settle(struct calls *c)
         return;
     }
     if (in == 1u << SHAPE_SINGLE && out == 1u << SHAPE_NESTED) {
-        calls_doubt(c, lines[SHAPE_NESTED],
-                    "only single values are put in, but every answer is a list "
-                    "or a map: give the value alone, or another --model");
+        unjudged_doubt(
+            &c->unjudged, DOUBT_HISTORY, lines[SHAPE_NESTED],
+            "only single values are put in, but every answer is a list "
+            "or a map: give the value alone, or another --model");
     }
     if (in == 1u << SHAPE_NESTED && out == 1u << SHAPE_SINGLE) {
-        calls_doubt(c, lines[SHAPE_SINGLE],
-                    "only lists or maps are put in, but every answer is a "
-                    "single value: give each value a call of its own");
+        unjudged_doubt(&c->unjudged, DOUBT_HISTORY, lines[SHAPE_SINGLE],
+                       "only lists or maps are put in, but every answer is a "
+                       "single value: give each value a call of its own");
     }
     /* A register may begin with false. */
     if (c->model->initial != NULL) {
@@ -267,9 +268,10 @@ model_passed_settle(struct calls *c)
     }
     for (unsigned shape = SHAPE_DENIAL; shape <= SHAPE_FALSE; shape++) {
         if (((out & ~in) >> shape & 1) != 0) {
-            calls_doubt(c, lines[shape],
-                        "the answer reports a failure, but its type is 'ok': "
-                        "make it 'fail' or 'info'");
+            unjudged_doubt(
+                &c->unjudged, DOUBT_HISTORY, lines[shape],
+                "the answer reports a failure, but its type is 'ok': "
+                "make it 'fail' or 'info'");
         }
     }
 }

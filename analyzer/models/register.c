@@ -144,11 +144,6 @@ register_decode_cas(struct calls *c, const struct record *invoke,
     case ENDED_OPEN:
         return DECODED_OPEN;
     case ENDED_OK:
-        if (tree_item(end->value, 2) != NULL &&
-            tree_item(end->value, 2)->kind == TREE_BOOL) {
-            return model_bad_value(
-                c, end, "its answer is [from to], true or false", err);
-        }
         ret->result = 1;
         return DECODED_CALL;
     default:
@@ -159,8 +154,7 @@ register_decode_cas(struct calls *c, const struct record *invoke,
 /* The value and the answer of a deletion are at most what was there. */
 static enum decoded
 register_decode_write(struct calls *c, const struct record *invoke,
-                      const struct record *end, struct call *ret,
-                      struct error *err)
+                      const struct record *end, struct call *ret)
 {
     const struct tree *value = invoke->value;
 
@@ -175,8 +169,9 @@ register_decode_write(struct calls *c, const struct record *invoke,
     }
     if (tree_is_nil(value) && model_ended(end) == ENDED_OK &&
         end->value->kind == TREE_INT) {
-        return model_bad_value(
-            c, end, "it answers a value, which its invocation must have", err);
+        unjudged_doubt(&c->unjudged, DOUBT_HISTORY, end->line,
+                       "a write of nil is answered with a value; give the "
+                       "written value in the invocation");
     }
     if (register_versioned(c, value, &value)) {
         ret->used |= USED_ANSWER;
@@ -212,7 +207,7 @@ register_decode(struct calls *c, const struct record *invoke,
     case REGISTER_CAS:
         return register_decode_cas(c, invoke, end, ret, err);
     default:
-        return register_decode_write(c, invoke, end, ret, err);
+        return register_decode_write(c, invoke, end, ret);
     }
 }
 

@@ -47,7 +47,10 @@ set_full_decode(struct calls *c, const struct record *invoke,
     }
     for (uint32_t i = 0; i < end->value->count; i++) {
         if (tree_is_nil(&end->value->items[i])) {
-            return model_bad_value(c, end, "a set has no nil", err);
+            if (set_read_nil(c, end, err) == DECODED_ERROR) {
+                return DECODED_ERROR;
+            }
+            continue;
         }
         /* Where a read asks with [key nil], pairs are no batches. */
         model_words_add(

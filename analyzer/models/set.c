@@ -11,6 +11,18 @@
 #include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
 
+enum decoded
+set_read_nil(struct calls *c, const struct record *end, struct error *err)
+{
+    if (c->guessed) {
+        return model_bad_value(c, end, "a set has no nil", err);
+    }
+    calls_leave_out(c, "answer");
+    unjudged_doubt(&c->unjudged, DOUBT_HISTORY, end->line,
+                   "a read answers a list with nil, so it may not be a set");
+    return DECODED_DROP;
+}
+
 static enum decoded
 set_decode_read(struct calls *c, const struct record *end, struct call *ret,
                 struct error *err)
@@ -26,7 +38,10 @@ set_decode_read(struct calls *c, const struct record *end, struct call *ret,
     }
     for (uint32_t i = 0; i < end->value->count; i++) {
         if (tree_is_nil(&end->value->items[i])) {
-            return model_bad_value(c, end, "a set has no nil", err);
+            if (set_read_nil(c, end, err) == DECODED_ERROR) {
+                return DECODED_ERROR;
+            }
+            continue;
         }
         model_words_add(&w, model_value_passed(c, end, &end->value->items[i]));
     }
@@ -72,10 +87,10 @@ set_decode(struct calls *c, const struct record *invoke,
         ret->used |= USED_ANSWER;
     }
     if (ret->function == SET_CONTAINS && !told) {
-        return model_ended(end) != ENDED_OK || tree_is_nil(end->value)
-                   ? DECODED_DROP
-                   : model_bad_value(c, end,
-                                     "it answers neither true nor false", err);
+        if (model_ended(end) == ENDED_OK && !tree_is_nil(end->value)) {
+            calls_leave_out(c, "answer");
+        }
+        return DECODED_DROP;
     }
     return model_plain_end(end);
 }

@@ -94,8 +94,10 @@ txn_words_of(struct calls *c, const struct tree *ops, bool lists, bool reads,
         const struct tree *key = txn_part(op, 1), *value = txn_part(op, 2);
         enum txn_kind kind;
 
-        if (key == NULL || tree_item(op, 3) != NULL ||
-            !txn_kind_of(txn_part(op, 0), lists, &kind)) {
+        if (tree_item(op, 3) != NULL) {
+            calls_leave_out(c, "value");
+        }
+        if (key == NULL || !txn_kind_of(txn_part(op, 0), lists, &kind)) {
             return lists ? "a micro-operation is [append key value] or "
                            "[r key list]"
                          : "a micro-operation is [w key value] or "

@@ -31,7 +31,7 @@ unique_ids_has_more(const struct calls *c, const struct tree *map)
 
         if (!tree_is_text(name) ||
             (!names_have("id type msg-id in-reply-to", name->text) &&
-             !names_listed(c->ignore, name->text))) {
+             !names_listed(c->reading.ignore, name->text))) {
             return true;
         }
     }
@@ -46,11 +46,12 @@ unique_ids_decode_id(struct calls *c, const struct record *invoke,
     uint32_t id = model_field(c, answer, "id");
 
     ret->result = value_number(c, answer);
-    if (!tree_is_nil(invoke->value) && !names_listed(c->ignore, "value") &&
+    if (!tree_is_nil(invoke->value) &&
+        !names_listed(c->reading.ignore, "value") &&
         value_number(c, invoke->value) != ret->result) {
         ret->a = value_number(c, invoke->value);
     }
-    if (id != VALUE_ABSENT && !names_listed(c->ignore, "id")) {
+    if (id != VALUE_ABSENT && !names_listed(c->reading.ignore, "id")) {
         *(unique_ids_has_more(c, answer) ? &ret->b : &ret->result) = id;
     }
     for (uint32_t i = 0; answer->kind == TREE_LIST && i < answer->count; i++) {
@@ -81,7 +82,8 @@ unique_ids_decode(struct calls *c, const struct record *invoke,
         return DECODED_DROP;
     }
     if (end->value->kind != TREE_INT && tree_denies(end->value)) {
-        return model_bad_value(c, end, "it answers a failure, and no id", err);
+        calls_leave_out(c, "answer");
+        return DECODED_DROP;
     }
     if (ret->function == UNIQUE_IDS_GENERATE) {
         unique_ids_decode_id(c, invoke, end->value, ret);
@@ -169,9 +171,10 @@ unique_ids_settle_lists(struct calls *c)
     }
     repeat = unique_ids_repeat(c, READING_LOOSE);
     if (repeat < c->count && unique_ids_repeat(c, READING_PLACED) == c->count) {
-        calls_doubt(c, c->end_line[repeat],
-                    "this list may be one id, or a batch that repeats an id: "
-                    "invoke a batch with its size; write one id as a text");
+        unjudged_doubt(
+            &c->unjudged, DOUBT_HISTORY, c->end_line[repeat],
+            "this list may be one id, or a batch that repeats an id: "
+            "invoke a batch with its size; write one id as a text");
     } else if (repeat < c->count) {
         c->remark = "each list is taken for one id; a batch is invoked with "
                     "its size";
@@ -197,13 +200,18 @@ unique_ids_prepare(struct calls *c)
         c->key[i] = c->key[i] == VALUE_ABSENT ? c->a[i] : c->key[i];
     }
     if (repeat < c->count && unique_ids_repeat(c, READING_STRICT) == c->count) {
-        calls_doubt(c, c->end_line[repeat],
-                    c->b[repeat] != VALUE_ABSENT
-                        ? "an id comes again, with other fields beside it: "
-                          "--ignore FIELD for each that is no part of the id; "
-                          "--ignore id if all are"
-                        : "an id comes again, invoked with another value: "
-                          "write :key for a generator, or give --ignore value");
+        unjudged_doubt(
+            &c->unjudged, DOUBT_HISTORY, c->end_line[repeat],
+            c->b[repeat] != VALUE_ABSENT
+                ? "an id comes again, with other fields beside it: "
+                  "--ignore FIELD for each that is no part of the id; "
+                  "--ignore id if all are"
+                : "an id comes again, invoked with another value: "
+                  "write :key for a generator, or give --ignore value");
+        /* The values may not name generators: the repeat must not pass. */
+        for (uint32_t i = 0; i < c->count; i++) {
+            c->key[i] = c->key[i] == c->a[i] ? VALUE_ABSENT : c->key[i];
+        }
     }
     for (uint32_t i = 0; i < c->count; i++) {
         c->a[i] = c->b[i] = VALUE_ABSENT;

@@ -10,6 +10,7 @@
 #include "analyzer/cli/history-tool.h"
 #include "analyzer/formats/format.h"
 #include "analyzer/formats/input.h"
+#include "analyzer/judge-model.h"
 #include "artifacts/status.h"
 #include "harness/base/cleanup.h"
 #include "harness/cli/commands.h"
@@ -73,7 +74,7 @@ history_run_rewrite(const struct history_command *c, const char *path,
         record_writer_new(stdout, c->as == NULL ? "jsonl" : c->as, err);
     CLEANUP_FREE char *from = input_resolve(path);
     const struct format_ops *format;
-    struct record_file file = {.ignore = c->ignore};
+    struct record_file file = {.reading.ignore = c->ignore};
     struct error ignored;
     struct stat st;
     int result;
@@ -83,12 +84,19 @@ history_run_rewrite(const struct history_command *c, const char *path,
     if (stat(from, &st) == 0 && (S_ISREG(st.st_mode) || S_ISDIR(st.st_mode)))
         format_read(from, c->format, &format, &file, history_skip_record, NULL,
                     &ignored);
-    file.by_time = file.late;
+    file.reading.by_time = file.late;
+    file.reading.literal =
+        file.reshaped[0] != '\0' &&
+        judge_is_literal(from, &(struct analyzer_options){.from = c->format,
+                                                          .ignore = c->ignore});
     record_writer_describe(writer, &file);
     result = format_read(from, c->format, &format, &file, history_write_record,
                          writer, err);
     if (record_writer_close(writer, result == 0 ? err : &ignored) < 0)
         result = -1;
+    if (result == 0 && file.unjudged.names[0] != '\0')
+        fprintf(stderr, "ordeal history: unknown fields, left out: %s\n",
+                file.unjudged.names);
     return result;
 }
 

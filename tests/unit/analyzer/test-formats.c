@@ -516,8 +516,7 @@ test_line_formats(void)
            "ok 2 get {\"a\" 1} id op9 attempt 2 time 8000\n");
     CHECK_STR(read_format->model, "lease-kernel");
     expect("invoke\t0\tcas\t1 2\nok\tx\tcas\t1 2\n", NULL,
-           "invoke 0 cas [1 2]\nerror: " SCRATCH
-           ":2: 'process' is the name 'x', and was a number before");
+           "invoke 0 cas [1 2]\n");
     expect("INFO  jepsen.util - 0\t:invoke\t:read\tnil\n"
            "INFO  jepsen.util - 0\t:okay\t:read\tnil\n",
            NULL,
