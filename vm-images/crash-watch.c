@@ -14,6 +14,7 @@
 #include <linux/connector.h>
 #include <linux/filter.h>
 #include <linux/netlink.h>
+#include <poll.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -186,4 +187,25 @@ crash_watch_update(struct crash_watch *w, const struct tree *t)
             close(e->pidfd);
         *e = w->entries[--w->count];
     }
+}
+
+bool
+crash_watch_is_due(const struct crash_watch *w)
+{
+    for (size_t i = 0; i < w->count; i++) {
+        struct pollfd p = {.fd = w->entries[i].pidfd, .events = POLLIN};
+
+        if (!w->entries[i].process.ended && poll(&p, 1, 0) != 0)
+            return true;
+    }
+    return false;
+}
+
+bool
+crash_watch_has(const struct crash_watch *w, pid_t pid)
+{
+    for (size_t i = 0; i < w->count; i++)
+        if (w->entries[i].process.pid == pid)
+            return true;
+    return false;
 }

@@ -31,4 +31,11 @@ void crash_watch_init(struct crash_watch *w,
 /* Reports the crashes since the last update; 't' is the tree as it is now. */
 void crash_watch_update(struct crash_watch *w, const struct tree *t);
 
+/* Whether a process has ended since the last update.  It does not read /proc.
+ */
+bool crash_watch_is_due(const struct crash_watch *w);
+
+/* Whether the last update saw that pid. */
+bool crash_watch_has(const struct crash_watch *w, pid_t pid);
+
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Happy path: fork the main process, then read the tree at each SIGCHLD and at
- * a fixed interval.  When the main process has exited or ended by SIGTERM, each
+ * Happy path: fork the main process, then read the tree whenever it may have
+ * changed.  When the main process has exited or ended by SIGTERM, each
  * orphan gets SIGTERM, so that it can shut its own children down; all that is
  * left at the deadline gets SIGKILL.  After any other signal all are killed at
  * once.
@@ -16,6 +16,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -25,6 +26,12 @@
 
 #define SHIM_INTERVAL_NS (200 * NS_PER_MS)
 #define SHIM_KILL_INTERVAL_NS (20 * NS_PER_MS)
+
+/* An exec changes only a name, so a quiet tree is read at times too. */
+#define SHIM_QUIET_INTERVALS_MAX 25
+
+/* With more new pids than this it is cheaper to read the whole tree. */
+#define SHIM_NEW_PIDS_MAX 32
 
 /* Orphans get this long to exit, unless a stop gives them longer. */
 #define SHIM_GRACE_NS (2 * NS_PER_S)
@@ -38,6 +45,9 @@ struct shim {
     struct crash_watch watch;
     bool main_ended, graceful;
     int64_t ended_ns;
+    int loadavg_fd;
+    long newest_pid;
+    bool forked; /* in the last interval */
     pid_t terminated[SHIM_ORPHANS_MAX];
     size_t terminated_count;
 };
@@ -134,6 +144,53 @@ shim_step(struct shim *s)
     return waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0;
 }
 
+/* Whether the tree may have gained a process since the last call.  The last
+ * field of /proc/loadavg is the newest pid. */
+static bool
+shim_sees_fork(struct shim *s)
+{
+    char text[128] = "";
+    long before = s->newest_pid;
+
+    if (pread(s->loadavg_fd, text, sizeof(text) - 1, 0) <= 0 ||
+        strrchr(text, ' ') == NULL)
+        return true;
+    s->newest_pid = strtol(strrchr(text, ' '), NULL, 10);
+    if (s->newest_pid < before || s->newest_pid > before + SHIM_NEW_PIDS_MAX)
+        return true;
+    for (long pid = before + 1; pid <= s->newest_pid; pid++) {
+        struct tree_process p;
+
+        if (tree_process_read((pid_t)pid, &p) &&
+            (p.parent == getpid() || crash_watch_has(&s->watch, p.parent)))
+            return true;
+    }
+    return false;
+}
+
+/* Reading /proc at each interval would take 4 % of an emulated processor.  It
+ * is read twice after a fork, since an exec usually follows. */
+static void
+shim_wait(struct shim *s)
+{
+    const struct timespec interval = {.tv_nsec = shim_must_kill(s)
+                                                     ? SHIM_KILL_INTERVAL_NS
+                                                     : SHIM_INTERVAL_NS};
+    sigset_t set;
+
+    sigemptyset(&set);
+    sigaddset(&set, SIGCHLD);
+    for (int i = 0; i < SHIM_QUIET_INTERVALS_MAX; i++) {
+        bool forked_before = s->forked;
+
+        if (sigtimedwait(&set, NULL, &interval) > 0 || s->main_ended)
+            return;
+        s->forked = shim_sees_fork(s);
+        if (s->forked || forked_before || crash_watch_is_due(&s->watch))
+            return;
+    }
+}
+
 /* Applies what the main process must not inherit. */
 static void
 shim_protect(void)
@@ -173,15 +230,10 @@ shim_run(const struct shim_options *options, struct shim_state *state,
     closefrom(STDERR_FILENO + 1);
     shim_protect();
     crash_watch_init(&s.watch, shim_report_crash, &s);
-    sigemptyset(&set);
-    sigaddset(&set, SIGCHLD);
-    while (shim_step(&s)) {
-        struct timespec interval = {.tv_nsec = shim_must_kill(&s)
-                                                   ? SHIM_KILL_INTERVAL_NS
-                                                   : SHIM_INTERVAL_NS};
-
-        sigtimedwait(&set, NULL, &interval);
-    }
+    s.loadavg_fd = open("/proc/loadavg", O_RDONLY);
+    s.newest_pid = pid - 1;
+    while (shim_step(&s))
+        shim_wait(&s);
     _exit(0);
 }
 

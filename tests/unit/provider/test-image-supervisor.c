@@ -444,19 +444,26 @@ crashes_logged(const struct fixture *f)
     return count;
 }
 
-/* Signals the process whose pid is in the file; waits for the console line. */
+/* Returns the pid in the file once that process has executed sleep, or 0. */
+static pid_t
+sleeper(struct fixture *f, const char *file)
+{
+    pid_t pid = (pid_t)strtol(file_text(f, file), NULL, 10);
+    CLEANUP_FREE char *comm = xasprintf("../../proc/%d/comm", (int)pid);
+
+    return file_gets(f, comm, "sleep") ? pid : 0;
+}
+
+/* Signals that process and waits for the console line. */
 static bool
 crash_is_logged(struct fixture *f, const char *file, const char *name,
                 int signo)
 {
-    pid_t pid = (pid_t)strtol(file_text(f, file), NULL, 10);
-    CLEANUP_FREE char *comm = xasprintf("../../proc/%d/comm", (int)pid);
+    pid_t pid = sleeper(f, file);
     CLEANUP_FREE char *line = xasprintf(
         "service t: pid %d (%s) ended, signal %d\n", (int)pid, name, signo);
 
-    /* The shell forks before it executes the program. */
-    return pid > 0 && file_gets(f, comm, "sleep") && kill(pid, signo) == 0 &&
-           file_gets(f, "console", line);
+    return pid > 0 && kill(pid, signo) == 0 && file_gets(f, "console", line);
 }
 
 static void
@@ -564,11 +571,20 @@ static void
 check_tree_crash_reaped(struct fixture *f)
 {
     CHECK(tree_start(f, TREE));
+    CHECK(sleeper(f, "reaped") > 0);
     CHECK(crash_is_logged(f, "child", "sleep", SIGSEGV));
     CHECK(crash_is_logged(f, "reaped", "sleep", SIGSEGV));
     CHECK(file_gets(f, "waited", ""));
     CHECK_INT(svc(f, "kill", "t"), SVC_OK);
     CHECK_INT(crashes_logged(f), 2);
+    /* A child that comes long after the start is watched too. */
+    CHECK(tree_start(f, "mkfifo idle; exec 3<>idle; : >ready; read -r _ <&3; "
+                        "sh -c 'sleep 1; kill -ILL $$'; exec sleep 1000"));
+    clock_sleep_ns(clock_monotonic(), 700 * NS_PER_MS);
+    CHECK_INT(svc(f, "start", "wake", "--dir", f->dir, "--", "sh", "-c",
+                  "echo >idle"),
+              SVC_OK);
+    CHECK(file_gets(f, "console", "(sh) ended, signal 4\n"));
 }
 
 static void
