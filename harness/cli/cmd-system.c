@@ -221,7 +221,6 @@ system_deploy(struct system_trial *t, struct error *err)
     return system_serve(t, what, err);
 }
 
-/* A fault that kills a shell leaves the daemon alive. */
 static void
 system_look_process(struct system_trial *t)
 {
@@ -244,14 +243,8 @@ system_look_process(struct system_trial *t)
     snprintf(path, sizeof(path), "/proc/%d/comm", (int)id.pid);
     remote_exec(&t->site.remotes[0], argv, NULL, &said, &err);
     name = buf_text(&said.out);
-    if (strcmp(name, "sh\n") == 0 || strcmp(name, "bash\n") == 0 ||
-        strcmp(name, "dash\n") == 0)
-        system_point(t, false,
-                     "'start' runs the daemon below a shell, so that faults "
-                     "would hit the shell: begin its last command with 'exec'");
-    else
-        system_point(t, true, "the daemon is the process '%.*s'",
-                     (int)strcspn(name, "\n"), name);
+    system_point(t, true, "the daemon's main process is '%.*s', one of %u",
+                 (int)strcspn(name, "\n"), name, (unsigned)id.processes);
 }
 
 /* ---- what clients ask ---- */

@@ -8,10 +8,10 @@ set -u
 need_local_nodes
 cd "${work:?}" || exit 99
 
-# states_are TEXT: the states of all sleepers and servers on n1; R counts as S.
+# states_are TEXT: the states of all sleepers and servers on n1; R and D count as S.
 states_are() {
     states=$("${ordeal:?}" exec n1 -- sh -c 'cat /proc/[0-9]*/stat' |
-        sed -n 's/^[0-9]* (\(sleep-.\|python3\)) \(.\).*/\2/p' | tr -d '\n' | tr RD SS)
+        sed -n 's/^[0-9]* (\(sleep-.\|python3\)) \(.\).*/\2/p' | tr -d '\n' | sed 's/[RD]/S/g')
     echo "states: $states"
     [ "$states" = "$1" ]
 }

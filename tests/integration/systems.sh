@@ -57,7 +57,9 @@ check 'what a counter has' forgets counter "answers to 'counter' contradict"
 check 'a server that does not start' without 'no-such-server' 's/^  - exec python3.*/  - exec no-such-server/'
 check 'a setup that would wait for it for ever' without 'the daemon has ended' \
     's/^  - exec python3.*/  - exec false/; $a setup: sleep 400'
-check 'a shell before the server' without "'exec'" 's/^  - exec \(.*\)/  - true | \1/'
+check 'a shell may stay above the server' sh -c 'rm -rf piped; cp -r kv piped
+    sed -i "s/^  - exec /  - true | /" piped/system.yaml
+    "$1" system test ./piped --nodes 1 >out && grep "main process is .sh., one of 2" out' sh "$ordeal"
 check 'a word that means nothing' without '{adress}' 's/{address}/{adress}/'
 check 'a file that is not there' without 'server.px' 's/: server.py/: server.px/'
 check 'a name that is taken' \

@@ -563,6 +563,8 @@ fake_process(const struct system_node *sn, struct process_id *ret,
         ret->pid = n->pid;
         ret->start_ticks = n->start_ticks;
         ret->stopped = n->stopped;
+        ret->processes = 1 + n->children;
+        ret->processes_stopped = n->stopped + n->children_stopped;
     }
     return fake_end(f, err);
 }

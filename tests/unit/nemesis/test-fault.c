@@ -466,6 +466,24 @@ test_pause_is_not_healed_by_another_process(void)
     teardown(&f);
 }
 
+static void
+test_pause_is_proven_on_all_processes(void)
+{
+    struct fixture f;
+
+    setup(&f, "pause", "{}", 1);
+    inject(&f);
+    f.fake->nodes[0].children = 1;
+    check_proof(&f, FAULT_EFFECT, PROOF_MISMATCH);
+    f.fake->nodes[0].children_stopped = 1;
+    check_proof(&f, FAULT_EFFECT, PROOF_CONFIRMED);
+    CHECK_OK(fault_heal(&f.fault, &f.err), &f.err);
+    check_proof(&f, FAULT_HEALED, PROOF_MISMATCH);
+    f.fake->nodes[0].children_stopped = 0;
+    check_proof(&f, FAULT_HEALED, PROOF_CONFIRMED);
+    teardown(&f);
+}
+
 /* A dead driver: what the guests do by themselves. */
 static void
 test_timers_heal_without_a_driver(void)
@@ -1035,6 +1053,7 @@ main(void)
     RUN(test_a_daemon_that_ends_after_its_undo_is_started);
     RUN(test_pause_is_seen_to_end_by_itself);
     RUN(test_pause_is_not_healed_by_another_process);
+    RUN(test_pause_is_proven_on_all_processes);
     RUN(test_timers_heal_without_a_driver);
     RUN(test_pause_works_without_svc);
     RUN(test_clock_heal_is_mended_by_the_host);
