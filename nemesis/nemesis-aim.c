@@ -406,6 +406,31 @@ aim_turn(const struct nemesis *n, uint64_t id, unsigned node_count)
     return UINT32_C(1) << turns[place % node_count];
 }
 
+/* Leaves out the nodes on which the fault's service does not run.  False: no
+ * node that the target can mean is left. */
+static bool
+aim_at_service(const struct nemesis *n, const struct plan_entry *e,
+               struct target_spec *spec, struct target_view *view,
+               struct aim_room *room)
+{
+    const struct system *s = n->options.world->system;
+    node_set all = node_set_all(n->options.plan->node_count), hosts;
+
+    if (plan_service(e) == NULL)
+        return true;
+    hosts = all & system_service_nodes(s, system_select(s, plan_service(e)));
+    room->busy |= all & ~hosts;
+    view->backups &= hosts;
+    if (spec->kind == TARGET_ALL)
+        *spec = (struct target_spec){.kind = TARGET_NODES, .nodes = hosts};
+    if (spec->kind == TARGET_PRIMARY)
+        return view->primary < 0 || (hosts >> view->primary & 1) != 0;
+    if (spec->kind == TARGET_MINORITY || spec->kind == TARGET_MAJORITY)
+        return target_count_max(spec, node_set_count(all), 0) <=
+               node_set_count(hosts);
+    return (spec->nodes & ~hosts) == 0;
+}
+
 const char *
 nemesis_aim(struct nemesis *n, const struct nemesis_pending *p, node_set *ret,
             bool *ret_primary)
@@ -436,6 +461,8 @@ nemesis_aim(struct nemesis *n, const struct nemesis_pending *p, node_set *ret,
     target_look(n->options.world, &view);
     aim_trust(n, &view);
     aim_budgets(n, e->ops, &view, &room);
+    if (!aim_at_service(n, e, &spec, &view, &room))
+        return "its service does not run on the nodes it needs";
     if (spec.kind == TARGET_ONE) {
         node_set turn = aim_turn(n, e->id, plan->node_count);
 

@@ -48,7 +48,9 @@ hand_entry(struct nemesis *n, const char *fault, const char *target,
 {
     struct plan_entry e = {.id = n->hand_count + 1,
                            .ops = fault_find(fault),
+                           .params = params,
                            .duration_ns = INT64_MAX / 4};
+    const struct fault_world *w = n->options.world;
 
     if (e.ops == NULL)
         return error_set(err, ERROR_CONFIG, "there is no fault '%.64s'", fault);
@@ -57,17 +59,20 @@ hand_entry(struct nemesis *n, const char *fault, const char *target,
         return error_set(err, ERROR_CONFIG,
                          "%u faults are in force; heal some first",
                          n->active_count);
-    if (!fault_available(e.ops, n->options.world))
+    if (!fault_available(e.ops, w))
         return error_set(err, ERROR_ENVIRONMENT,
                          "fault '%s' does not work on these nodes", fault);
     if (target_parse(target, n->options.plan->node_count, &e.spec, err) < 0 ||
-        fault_check_params(e.ops, params, err) < 0)
+        fault_check_params(e.ops, params, err) < 0 ||
+        plan_check_service(&e, w->system, err) < 0 ||
+        (w->provider != NULL &&
+         plan_check_clock(&e, w->provider->ops, err) < 0))
         return -1;
     if (e.spec.kind == TARGET_EVENT)
         return error_set(err, ERROR_CONFIG,
                          "target 'event': there is no event");
     snprintf(e.target, sizeof(e.target), "%s", target);
-    e.params = json_incref(params);
+    json_incref(params);
     *ret = e;
     return 0;
 }
@@ -90,9 +95,9 @@ static json_t *
 hand_answer(struct nemesis *n, const struct nemesis_active *a, enum proof proof)
 {
     return json_pack(
-        "{s:I, s:s, s:o, s:b, s:s, s:O}", "id", (json_int_t)a->entry->id,
-        "fault", a->entry->ops->name, "nodes",
-        node_set_to_json(n->options.world->cluster, a->fault.targets),
+        "{s:I, s:s, s:s*, s:o, s:b, s:s, s:O}", "id", (json_int_t)a->entry->id,
+        "fault", a->entry->ops->name, FAULT_SERVICE, plan_service(a->entry),
+        "nodes", node_set_to_json(n->options.world->cluster, a->fault.targets),
         "primary", (int)a->primary, "result", proof_name(proof), "evidence",
         a->fault.evidence);
 }
@@ -231,8 +236,9 @@ nemesis_hand_in_force(const struct nemesis *n)
         json_array_append_new(
             ret,
             json_pack(
-                "{s:I, s:s, s:s, s:o, s:o, s:b, s:f}", "id", (json_int_t)e->id,
-                "fault", e->ops->name, "effect", proof_name(a->effect), "links",
+                "{s:I, s:s, s:s*, s:s, s:o, s:o, s:b, s:f}", "id",
+                (json_int_t)e->id, "fault", e->ops->name, FAULT_SERVICE,
+                plan_service(e), "effect", proof_name(a->effect), "links",
                 hand_links(&a->fault), "nodes",
                 node_set_to_json(n->options.world->cluster, a->fault.targets),
                 "primary", (int)a->primary, "seconds",

@@ -160,6 +160,9 @@ nemesis_record_nodes(struct nemesis *n, struct arena *a, struct fields *fields,
     }
     fields_set_list(a, fields, "nodes", names, count);
     fields_set_bool(a, fields, "primary", active->primary);
+    if (plan_service(active->entry) != NULL)
+        fields_set_string(a, fields, FAULT_SERVICE,
+                          plan_service(active->entry));
 }
 
 /* *ret_time_ns: the moment on the history's clock. */
@@ -215,6 +218,9 @@ nemesis_record_line(struct nemesis *n, const struct nemesis_step *s,
             line, "nodes",
             node_set_to_json(n->options.world->cluster, a->fault.targets));
         json_object_set_new(line, "primary", json_boolean(a->primary));
+        if (plan_service(s->entry) != NULL)
+            json_object_set_new(line, FAULT_SERVICE,
+                                json_string(plan_service(s->entry)));
     }
     if (s->result != NULL) {
         json_object_set_new(line, "result", json_string(s->result));
@@ -295,6 +301,8 @@ nemesis_mark(struct nemesis *n, const struct plan_entry *e,
     if (n->options.marked == NULL)
         return;
     buf_printf(&text, "%" PRIu64 " %s", e->id, e->ops->name);
+    if (plan_service(e) != NULL)
+        buf_printf(&text, " %s on", plan_service(e));
     for (unsigned i = 0; a != NULL && i < c->node_count; i++)
         if (a->fault.targets >> i & 1)
             buf_printf(&text, " %s", c->nodes[i].name);

@@ -22,6 +22,7 @@ libordeal_systems_a_SOURCES = \
 	%D%/program/members.c \
 	%D%/program/prepared.c \
 	%D%/program/program.c %D%/program/program.h \
+	%D%/program/services.c \
 	%D%/program/status.c \
 	%D%/program/talk.c %D%/program/talk.h \
 	%D%/registry.c \

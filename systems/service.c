@@ -262,7 +262,10 @@ service_collect(const struct system_node *n, const struct service *s,
 {
     const char *const status[] = {"svc", "status", s->name, NULL};
     CLEANUP_FREE char *log = xasprintf("%s/%s.log", dir, s->name);
-    CLEANUP_FREE char *svc = xasprintf("%s/svc-status.json", dir);
+    CLEANUP_FREE char *svc =
+        s == &n->system->services[0]
+            ? xasprintf("%s/svc-status.json", dir)
+            : xasprintf("%s/%s.svc-status.json", dir, s->name);
     CLEANUP(exec_result_release) struct exec_result result;
     /* First: some nodes give their files also when they are off. */
     int got = remote_get(n->remote, s->log, log, COLLECT_FILE_BYTES_MAX, err);

@@ -61,7 +61,8 @@ int service_signal(const struct system_node *n, const struct service *s,
 int service_process(const struct system_node *n, const struct service *s,
                     struct process_id *ret, struct error *err);
 
-/* svc-status.json and the log, as NAME.log, into 'dir'. */
+/* The log as NAME.log, and svc-status.json (of a further service:
+ * NAME.svc-status.json), into 'dir'. */
 int service_collect(const struct system_node *n, const struct service *s,
                     const char *dir, struct error *err);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "systems/system.h"
@@ -18,6 +19,31 @@ system_service(const struct system *s, const char *name)
         if (strcmp(s->services[i].name, name) == 0)
             return &s->services[i];
     return NULL;
+}
+
+service_set
+system_select(const struct system *s, const char *word)
+{
+    service_set set = 0;
+
+    for (unsigned i = 0; i < s->service_count; i++)
+        if (word == NULL ? i == 0 || s->services[i].hit_by_default
+                         : strcmp(word, s->services[i].name) == 0 ||
+                               strcmp(word, SERVICE_ALL) == 0 ||
+                               (i == 0 && strcmp(word, SERVICE_MAIN) == 0))
+            set |= 1u << i;
+    return set;
+}
+
+unsigned
+system_service_nodes(const struct system *s, service_set set)
+{
+    unsigned nodes = 0;
+
+    for (unsigned i = 0; i < s->service_count; i++)
+        if (set >> i & 1)
+            nodes |= s->services[i].nodes == 0 ? ~0u : s->services[i].nodes;
+    return nodes;
 }
 
 /* The parameter "capabilities" may name fewer than the system has. */
@@ -58,16 +84,113 @@ system_install(const struct system_node *n, const struct system_options *o,
     return n->system->ops->install(n, o, err);
 }
 
+/* Points *ret at service i; false: it does not run on this node. */
+static bool
+system_node_service(const struct system_node *n, unsigned i,
+                    struct system_node *ret)
+{
+    *ret = *n;
+    ret->service = &n->system->services[i];
+    return service_runs_on(ret->service, n->index);
+}
+
+/* The main service comes last: its setup may need the others. */
+int
+system_start_down(const struct system_node *n, struct error *err)
+{
+    const struct system *s = n->system;
+
+    for (unsigned i = 1; i <= s->service_count; i++) {
+        struct process_id now = {0};
+        struct system_node one;
+
+        if (system_node_service(n, i % s->service_count, &one) &&
+            (s->process->look(&one, &now, err) < 0 ||
+             (now.pid == 0 && s->ops->start(&one, err) < 0)))
+            return -1;
+    }
+    return 0;
+}
+
 int
 system_start(const struct system_node *n, struct error *err)
 {
-    return n->system->ops->start(n, err);
+    return n->service != NULL || n->system->service_count == 1
+               ? n->system->ops->start(n, err)
+               : system_start_down(n, err);
+}
+
+int
+system_stop_set(const struct system_node *n, service_set set,
+                int64_t timeout_ns, struct error *err)
+{
+    const struct system *s = n->system;
+
+    for (unsigned left = s->service_count; left > 0; left--) {
+        unsigned i = left % s->service_count;
+        struct process_id now = {0};
+        struct system_node one;
+
+        if ((set >> i & 1) != 0 && system_node_service(n, i, &one) &&
+            (s->process->look(&one, &now, err) < 0 ||
+             (now.pid != 0 && s->ops->stop(&one, timeout_ns, err) < 0)))
+            return -1;
+    }
+    return 0;
 }
 
 int
 system_stop(const struct system_node *n, int64_t timeout_ns, struct error *err)
 {
-    return n->system->ops->stop(n, timeout_ns, err);
+    return n->service != NULL || n->system->service_count == 1
+               ? n->system->ops->stop(n, timeout_ns, err)
+               : system_stop_set(n, SERVICE_SET_ALL, timeout_ns, err);
+}
+
+/* A system's only daemon may write to a log of its own choice. */
+static void
+system_quote_log(const struct system_node *n,
+                 char ret[static SYSTEM_MISSING_MAX])
+{
+    bool alone = n->system->service_count == 1;
+    const char *const argv[] = {"sh",
+                                "-c",
+                                "cat $1 | tail -n 1",
+                                "sh",
+                                alone ? SYSTEM_LOGS : n->service->log,
+                                NULL};
+    CLEANUP_FREE char *what = alone
+                                  ? xstrdup("the daemon")
+                                  : xasprintf("service '%s'", n->service->name);
+    CLEANUP(exec_result_release) struct exec_result said;
+    struct error ignored = {0};
+
+    exec_result_init(&said);
+    remote_exec(n->remote, argv, NULL, &said, &ignored);
+    snprintf(ret, SYSTEM_MISSING_MAX, "%s exited%s%.*s", what,
+             said.out.len == 0 ? "; its log is empty" : "; its log ends: ",
+             (int)strcspn(buf_text(&said.out), "\n"), buf_text(&said.out));
+}
+
+/* In the order of the start: the main service may end because another did. */
+bool
+system_find_exited(const struct system_node *n,
+                   char ret[static SYSTEM_MISSING_MAX])
+{
+    const struct system *s = n->system;
+
+    for (unsigned i = 1; s->process != NULL && i <= s->service_count; i++) {
+        struct process_id now = {0};
+        struct error ignored = {0};
+        struct system_node one;
+
+        if (system_node_service(n, i % s->service_count, &one) &&
+            s->process->look(&one, &now, &ignored) == 0 && now.pid == 0) {
+            system_quote_log(&one, ret);
+            return true;
+        }
+    }
+    return false;
 }
 
 int

@@ -180,10 +180,21 @@ struct service {
     const uint16_t *ports; /* a part of the system's */
     unsigned port_count;
     const struct system_data *data; /* NULL: not known */
-    const char *log;                /* files on the node: its output, ... */
-    const char *words;              /* ... its command line, ... */
-    const char *new_file;           /* ... the marker of the first start */
+    /* A fault that names no service hits it, as it hits the main service. */
+    bool hit_by_default;
+    const char *log;      /* files on the node: its output, ... */
+    const char *words;    /* ... its command line, ... */
+    const char *new_file; /* ... the marker of the first start */
 };
+
+#define SYSTEM_SERVICES_MAX 8
+/* What users may write for the name of a service. */
+#define SERVICE_ALL "all"
+#define SERVICE_MAIN "main"
+
+/* Services of a system as a bit set: bit i is services[i]. */
+typedef uint32_t service_set;
+#define SERVICE_SET_ALL UINT32_MAX
 
 static inline bool
 service_runs_on(const struct service *s, unsigned node)
@@ -191,7 +202,8 @@ service_runs_on(const struct service *s, unsigned node)
     return s->nodes == 0 || (s->nodes >> node & 1) != 0;
 }
 
-/* The wrappers below have the contracts. */
+/* The wrappers below have the contracts.  start and stop handle one service:
+ * the one that n names, else the main one. */
 struct system_ops {
     int (*check)(const struct system *s, struct error *err);
     int (*install)(const struct system_node *n, const struct system_options *o,
@@ -296,6 +308,13 @@ int system_check(const struct system *s, struct error *err);
 /* NULL: it has no such service. */
 const struct service *system_service(const struct system *s, const char *name);
 
+/* Returns the services that a user's word means: a name, SERVICE_ALL,
+ * SERVICE_MAIN, or NULL for those that faults hit by default.  0: none. */
+service_set system_select(const struct system *s, const char *word);
+
+/* Returns the nodes on which one of the services runs, a bit each. */
+unsigned system_service_nodes(const struct system *s, service_set set);
+
 /* Whether it offers clients of the capability. */
 bool system_serves(const struct system *s, const char *capability);
 
@@ -316,10 +335,19 @@ int system_reset(const struct system *s, const struct cluster *c,
 
 int system_install(const struct system_node *n, const struct system_options *o,
                    struct error *err);
+/* The further services start first, then the main service. */
 int system_start(const struct system_node *n, struct error *err);
-/* Graceful; waits for the end. */
+/* Graceful, in the opposite order; waits for the end of each. */
 int system_stop(const struct system_node *n, int64_t timeout_ns,
                 struct error *err);
+/* The same for the services that are down, and for those of the set that run.
+ * These two ignore n->service. */
+int system_start_down(const struct system_node *n, struct error *err);
+int system_stop_set(const struct system_node *n, service_set set,
+                    int64_t timeout_ns, struct error *err);
+/* Whether a service of the node is down; 'ret' then quotes its log. */
+bool system_find_exited(const struct system_node *n,
+                        char ret[static SYSTEM_MISSING_MAX]);
 /* Logs, digests, metrics, exit records into dir (exists). */
 int system_collect(const struct system_node *n, const char *dir,
                    struct error *err);

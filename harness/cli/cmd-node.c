@@ -106,6 +106,9 @@ status_print_fault(const json_t *fault)
     json_array_foreach (json_object_get(fault, "nodes"), i, name) {
         printf(" %s", json_string_value(name));
     }
+    if (json_is_string(json_object_get(fault, "service")))
+        printf(", service %s",
+               json_string_value(json_object_get(fault, "service")));
     printf(", for %.1f s, effect %s",
            json_number_value(json_object_get(fault, "seconds")),
            json_string_value(json_object_get(fault, "effect")));

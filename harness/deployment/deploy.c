@@ -207,39 +207,35 @@ struct deploy_wait {
 static bool
 deploy_has_ended(struct deploy_wait *w, unsigned i)
 {
-    static const char *const last[] = {"sh", "-c",
-                                       "cat " SYSTEM_LOGS " | tail -n 1", NULL};
     struct system_node node = {w->cluster, i, &w->remotes[i], w->system, NULL};
-    CLEANUP(exec_result_release) struct exec_result said;
-    struct process_id process = {0};
-    struct error err = {0};
+    char what[SYSTEM_MISSING_MAX];
 
-    exec_result_init(&said);
-    if (w->system->process->look(&node, &process, &err) < 0 || process.pid != 0)
+    if (!system_find_exited(&node, what))
         return false;
-    remote_exec(&w->remotes[i], last, NULL, &said, &err);
-    snprintf(w->missing, sizeof(w->missing), "%s: the daemon exited%s%.*s",
-             w->cluster->nodes[i].name,
-             said.out.len == 0 ? "; its log is empty" : "; its log ends: ",
-             (int)strcspn(buf_text(&said.out), "\n"), buf_text(&said.out));
+    snprintf(w->missing, sizeof(w->missing), "%.8s: %.240s",
+             w->cluster->nodes[i].name, what);
     return true;
 }
 
+/* A system may serve although one of its further services has exited. */
 static bool
 deploy_is_over(void *ctx)
 {
     struct deploy_wait *w = ctx;
+    bool ready;
 
     w->stopped = w->given_up != NULL && w->given_up();
-    if (w->stopped || system_ready(w->system, w->cluster,
-                                   DEPLOY_STATUS_TIMEOUT_NS, w->missing))
+    if (w->stopped)
         return true;
-    if (w->remotes == NULL || w->system->process == NULL ||
-        ++w->looks % DEPLOY_LOOKS_A_PROCESS != 0)
-        return false;
+    ready = system_ready(w->system, w->cluster, DEPLOY_STATUS_TIMEOUT_NS,
+                         w->missing);
+    if (w->remotes == NULL ||
+        (ready ? w->system->service_count == 1
+               : ++w->looks % DEPLOY_LOOKS_A_PROCESS != 0))
+        return ready;
     for (unsigned i = 0; !w->ended && i < w->cluster->node_count; i++)
         w->ended = deploy_has_ended(w, i);
-    return w->ended;
+    return ready || w->ended;
 }
 
 int

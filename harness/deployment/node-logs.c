@@ -21,7 +21,7 @@
 
 #define LOGS_PROGRAM HARM_DIR "/ordeal-harm"
 #define LOGS_NO_PROGRAM 127
-#define LOGS_FILES_MAX 12
+#define LOGS_FILES_MAX 20 /* those of all services, and a dozen others */
 #define LOGS_PATH_MAX 128
 #define LOGS_LINE_MAX 4000u
 /* How long a node waits for news, and how long it may take to say so. */

@@ -13,6 +13,7 @@
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdbool.h>
+#include <stdlib.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/timerfd.h>
@@ -37,6 +38,7 @@
 #define WALLCLOCK_DATE_MAX_S 8000000000
 
 static const struct wallclock *wallclock;
+static uint32_t wallclock_service; /* its bit; 0: of no service */
 /* Not by NEXT: allocators ask for the time, and dlsym may allocate. */
 static int (*wallclock_libc)(clockid_t, struct timespec *);
 
@@ -52,6 +54,14 @@ wallclock_timespec(int64_t ns)
     return (struct timespec){.tv_sec = ns / NS_PER_S, .tv_nsec = ns % NS_PER_S};
 }
 
+static int64_t
+wallclock_own_error_ns(int64_t host_ns)
+{
+    return (wallclock->spared & wallclock_service) != 0
+               ? 0
+               : wallclock_error_ns(wallclock, host_ns);
+}
+
 static int
 wallclock_get(clockid_t id, struct timespec *t)
 {
@@ -63,13 +73,17 @@ wallclock_get(clockid_t id, struct timespec *t)
 
     if (result == 0 && wall && wallclock != NULL)
         *t = wallclock_timespec(wallclock_ns(t) +
-                                wallclock_error_ns(wallclock, wallclock_ns(t)));
+                                wallclock_own_error_ns(wallclock_ns(t)));
     return result;
 }
 
 __attribute__((constructor)) static void
 wallclock_begin(int argc, char **argv)
 {
+    const char *number = getenv(WALLCLOCK_SERVICE);
+
+    if (number != NULL)
+        wallclock_service = 1u << (strtoul(number, NULL, 10) % 32);
     wallclock_libc = NEXT(clock_gettime);
     wallclock = wallclock_map(O_RDONLY);
     if (wallclock != NULL)
@@ -124,8 +138,8 @@ wallclock_deadline(const struct timespec *t, struct timespec *room)
         t->tv_nsec >= NS_PER_S)
         return t;
     wallclock_libc(CLOCK_REALTIME, room);
-    *room = wallclock_timespec(
-        wallclock_ns(t) - wallclock_error_ns(wallclock, wallclock_ns(room)));
+    *room = wallclock_timespec(wallclock_ns(t) -
+                               wallclock_own_error_ns(wallclock_ns(room)));
     return room;
 }
 

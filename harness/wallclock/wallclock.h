@@ -24,10 +24,14 @@
 #define WALLCLOCK_FILE "/run/wallclock/error"
 #define WALLCLOCK_LIBRARY "/run/wallclock/ordeal-wallclock.so"
 
+/* The variable that tells a process the number of its service. */
+#define WALLCLOCK_SERVICE "ORDEAL_SERVICE_NUMBER"
+
 struct wallclock {
     _Atomic int64_t step_ns;
     _Atomic int64_t ppm;      /* it gains this much of the time */
     _Atomic int64_t since_ns; /* from this time of the host on */
+    _Atomic uint32_t spared;  /* bit i: service i reads the host's time */
 };
 
 /* How far the node's clock is ahead when the host's says 'host_ns'. */

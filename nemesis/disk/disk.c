@@ -43,13 +43,10 @@ disk_remember(struct fault *f, struct error *err)
 {
     struct disk_fault *d = f->state;
 
-    for (unsigned i = 0; i < f->world->cluster->node_count; i++) {
-        struct system_node n = world_node(f->world, i);
-
-        if (f->targets >> i & 1 &&
-            f->world->system->process->look(&n, &d->daemon.before[i], err) < 0)
+    d->daemon.whole_node = true;
+    for (unsigned i = 0; i < f->world->cluster->node_count; i++)
+        if (f->targets >> i & 1 && daemon_remember_node(f, i, err) < 0)
             return -1;
-    }
     return 0;
 }
 
@@ -232,12 +229,18 @@ static const struct guest_script disk_mount_script = {
 static int
 disk_end_daemon(const struct fault_world *w, unsigned node, struct error *err)
 {
-    struct system_node n = world_node(w, node);
-    struct process_id now = {0};
+    struct daemon list[SYSTEM_SERVICES_MAX];
+    unsigned count = daemon_list(w, node, SERVICE_SET_ALL, list);
 
-    if (w->system->process->look(&n, &now, err) < 0)
-        return -1;
-    return now.pid == 0 ? 0 : w->system->process->signal(&n, SIGKILL, err);
+    for (const struct daemon *d = list; d < list + count; d++) {
+        struct process_id now = {0};
+
+        if (daemon_look(d, &now, err) < 0 ||
+            (now.pid != 0 &&
+             w->system->process->signal(&d->n, SIGKILL, err) < 0))
+            return -1;
+    }
+    return 0;
 }
 
 static int

@@ -344,11 +344,12 @@ static int
 file_stop(const struct fault_world *w, unsigned node, struct error *err)
 {
     struct system_node n = world_node(w, node);
-    struct process_id now = {0};
+    service_set set = system_select(w->system, NULL);
 
-    if (w->system->process->look(&n, &now, err) < 0)
-        return -1;
-    return now.pid == 0 ? 0 : system_stop(&n, FILE_STOP_TIMEOUT_NS, err);
+    for (unsigned i = 0; i < w->system->service_count; i++)
+        if (w->system->services[i].data != NULL)
+            set |= 1u << i;
+    return system_stop_set(&n, set, FILE_STOP_TIMEOUT_NS, err);
 }
 
 static int

@@ -94,6 +94,9 @@ struct fault {
     bool listed;      /* among world->others, by this object */
 };
 
+/* The parameter that chooses services; system_select() reads its value. */
+#define FAULT_SERVICE "service"
+
 /* Of a fault without a lease to renew: set by hand. */
 #define FAULT_LEASE_NS (600 * NS_PER_S)
 /* One command on a node; slow guests answer within a second or two. */

@@ -122,6 +122,18 @@ harm_clock_set(int64_t raw_ns, int64_t realtime_ns, struct error *err)
     return harm_clock_look(err);
 }
 
+int
+harm_clock_spare(uint32_t services, struct error *err)
+{
+    struct wallclock *local = clock_local();
+
+    if (local == NULL)
+        return error_set(err, ERROR_ENVIRONMENT,
+                         "all services of this node share the kernel's clock");
+    local->spared = services;
+    return harm_clock_look(err);
+}
+
 /* What the wall clock should say now. */
 static int64_t
 clock_should_ns(const struct harm_note *note)

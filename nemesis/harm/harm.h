@@ -9,7 +9,7 @@
  *   renew NAME SECONDS              the whole lease again from now
  *   stop NAME                       the harm ends; any number of times
  *   status NAME
- *   clock | clock-set RAW_NS REALTIME_NS
+ *   clock | clock-set RAW_NS REALTIME_NS | clock-spare SERVICES
  *   load NAME                       what the processes of a held harm take
  *   spin MS                         how long so much processor time takes
  *   follow MS [PATH SKIP]...        what logs have beyond that (follow.c)
@@ -114,6 +114,8 @@ uint64_t harm_start_ticks(int32_t pid);
 
 int64_t harm_clock_ns(int clock_id);
 int harm_clock_look(struct error *err);
+/* On a local node: these services, a bit each, keep the host's time. */
+int harm_clock_spare(uint32_t services, struct error *err);
 int harm_follow(int64_t wait_ms, char *words[], int count, struct error *err);
 /* The wall clock shall be 'realtime_ns' when CLOCK_MONOTONIC_RAW is 'raw_ns',
  * and go on evenly. */

@@ -111,6 +111,9 @@ main_verb(const char *verb, char *words[], int count, struct error *err)
     if (strcmp(verb, "clock-set") == 0 && count == 2 &&
         main_int(words[0], &a) && main_int(words[1], &b))
         return harm_clock_set(a, b, err);
+    if (strcmp(verb, "clock-spare") == 0 && count == 1 &&
+        main_int(words[0], &a))
+        return harm_clock_spare((uint32_t)a, err);
     if (strcmp(verb, "load") == 0 && count == 1 && main_name(words[0]))
         return harm_load_look(words[0], err);
     if (strcmp(verb, "spin") == 0 && count == 1 && main_int(words[0], &a))

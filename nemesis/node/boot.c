@@ -46,21 +46,24 @@ boot_remember_node(void *ctx, unsigned node, struct error *err)
 {
     struct fault *f = ctx;
     struct boot_fault *b = f->state;
-    struct system_node n = world_node(f->world, node);
-    struct process_id id = {0};
 
-    if (f->world->system->process->look(&n, &id, err) < 0 ||
+    if (daemon_remember_node(f, node, err) < 0 ||
         boot_id(f->world, node, b->before[node], err) < 0)
         return -1;
-    id.starts = 0; /* the next boot counts anew */
-    b->daemon.before[node] = id;
-    b->daemon.acted[node] = id.pid != 0;
+    b->daemon.acted[node] = 0;
+    for (unsigned i = 0; i < SYSTEM_SERVICES_MAX; i++) {
+        struct process_id *id = &b->daemon.before[node][i];
+
+        id->starts = 0; /* the next boot counts anew */
+        b->daemon.acted[node] |= (service_set)(id->pid != 0) << i;
+    }
     return 0;
 }
 
 int
 boot_remember(struct fault *f, struct error *err)
 {
+    ((struct daemon_fault *)f->state)->whole_node = true;
     struct boot_fault *b = f->state;
 
     if (fanout(f->targets, boot_remember_node, f, err) == 0)

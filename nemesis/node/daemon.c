@@ -10,9 +10,11 @@
 #include "config.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "harness/base/params.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/node/daemon.h"
@@ -26,7 +28,10 @@
 int
 daemon_setup(struct fault *f, const char *const keys[], struct error *err)
 {
-    if (params_check_keys(f->params, keys, err) < 0)
+    const char *service;
+
+    if (params_check_keys(f->params, keys, err) < 0 ||
+        params_string(f->params, FAULT_SERVICE, &service, err) < 0)
         return -1;
     f->state = xcalloc(1, sizeof(struct daemon_fault));
     return 0;
@@ -69,26 +74,107 @@ process_same(const struct process_id *a, const struct process_id *b)
            strcmp(a->boot_id, b->boot_id) == 0;
 }
 
+service_set
+daemon_services(const struct fault *f)
+{
+    return ((const struct daemon_fault *)f->state)->whole_node
+               ? SERVICE_SET_ALL
+               : system_select(f->world->system,
+                               json_get_string(f->params, FAULT_SERVICE));
+}
+
+unsigned
+daemon_list(const struct fault_world *w, unsigned node, service_set set,
+            struct daemon ret[static SYSTEM_SERVICES_MAX])
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < w->system->service_count; i++) {
+        const struct service *s = &w->system->services[i];
+        struct daemon *d = &ret[count];
+
+        if (!(set >> i & 1) || !service_runs_on(s, node))
+            continue;
+        *d = (struct daemon){.n = world_node(w, node), .number = i};
+        d->n.service = s;
+        snprintf(d->label, sizeof(d->label), "%s%s%s",
+                 w->cluster->nodes[node].name, i == 0 ? "" : "/",
+                 i == 0 ? "" : s->name);
+        count++;
+    }
+    return count;
+}
+
+int
+daemon_look_each(struct fault *f,
+                 int (*look)(struct fault *f, const struct daemon *d,
+                             enum proof *ret, struct error *err),
+                 enum proof *ret, struct error *err)
+{
+    enum proof all = PROOF_CONFIRMED;
+
+    for (unsigned node = 0; node < f->world->cluster->node_count; node++) {
+        struct daemon list[SYSTEM_SERVICES_MAX];
+        unsigned count = daemon_list(f->world, node, daemon_services(f), list);
+
+        for (unsigned i = 0; (f->targets >> node & 1) && i < count; i++) {
+            enum proof one = PROOF_INCONCLUSIVE;
+
+            if (look(f, &list[i], &one, err) < 0)
+                return -1;
+            all = proof_merge(all, one);
+        }
+    }
+    *ret = all;
+    return 0;
+}
+
+struct process_id *
+daemon_before(const struct fault *f, const struct daemon *d)
+{
+    return &((struct daemon_fault *)f->state)->before[d->n.index][d->number];
+}
+
+int
+daemon_look(const struct daemon *d, struct process_id *ret, struct error *err)
+{
+    return d->n.system->process->look(&d->n, ret, err);
+}
+
+static int
+daemon_remember_one(struct fault *f, const struct daemon *d, enum proof *ret,
+                    struct error *err)
+{
+    struct process_id id = {0};
+
+    (void)ret;
+    if (daemon_look(d, &id, err) < 0)
+        return -1;
+    daemon_before(f, d)->starts = id.starts;
+    if (id.pid == 0 || id.stopped)
+        return error_set(err, ERROR_ENVIRONMENT, "node '%s': the daemon %s",
+                         d->label, id.pid == 0 ? "does not run" : "is stopped");
+    *daemon_before(f, d) = id;
+    return 0;
+}
+
 int
 daemon_remember(struct fault *f, struct error *err)
 {
-    struct daemon_fault *d = f->state;
+    enum proof ignored;
 
-    for (unsigned i = 0; i < f->world->cluster->node_count; i++) {
-        struct system_node n = world_node(f->world, i);
-        struct process_id id = {0};
+    return daemon_look_each(f, daemon_remember_one, &ignored, err);
+}
 
-        if (!(f->targets >> i & 1))
-            continue;
-        if (f->world->system->process->look(&n, &id, err) < 0)
+int
+daemon_remember_node(struct fault *f, unsigned node, struct error *err)
+{
+    struct daemon list[SYSTEM_SERVICES_MAX];
+    unsigned count = daemon_list(f->world, node, SERVICE_SET_ALL, list);
+
+    for (unsigned i = 0; i < count; i++)
+        if (daemon_look(&list[i], daemon_before(f, &list[i]), err) < 0)
             return -1;
-        d->before[i].starts = id.starts;
-        if (id.pid == 0 || id.stopped)
-            return error_set(err, ERROR_ENVIRONMENT, "node '%s': the daemon %s",
-                             f->world->cluster->nodes[i].name,
-                             id.pid == 0 ? "does not run" : "is stopped");
-        d->before[i] = id;
-    }
     return 0;
 }
 
@@ -101,12 +187,15 @@ static int
 daemon_signal_node(void *ctx, unsigned i, struct error *err)
 {
     const struct daemon_act *act = ctx;
-    const struct fault_world *w = act->fault->world;
-    struct system_node n = world_node(w, i);
+    struct fault *f = act->fault;
+    struct daemon list[SYSTEM_SERVICES_MAX];
+    unsigned count = daemon_list(f->world, i, daemon_services(f), list);
 
-    if (w->system->process->signal(&n, act->signo, err) < 0)
-        return -1;
-    ((struct daemon_fault *)act->fault->state)->acted[i] = true;
+    for (const struct daemon *d = list; d < list + count; d++) {
+        if (f->world->system->process->signal(&d->n, act->signo, err) < 0)
+            return -1;
+        ((struct daemon_fault *)f->state)->acted[i] |= 1u << d->number;
+    }
     return 0;
 }
 
@@ -121,12 +210,10 @@ daemon_signal(struct fault *f, int signo, struct error *err)
 /* ---- proofs ---- */
 
 static int
-daemon_prove_node_down(struct fault *f, unsigned i, enum proof *ret,
+daemon_prove_node_down(struct fault *f, const struct daemon *d, enum proof *ret,
                        struct error *err)
 {
-    const struct process_id *before =
-        &((struct daemon_fault *)f->state)->before[i];
-    struct system_node n = world_node(f->world, i);
+    const struct process_id *before = daemon_before(f, d);
     struct guest_process look = {0};
     struct process_id now = {0};
     bool alive, rebooted;
@@ -134,15 +221,14 @@ daemon_prove_node_down(struct fault *f, unsigned i, enum proof *ret,
     if (before->pid == 0)
         return error_set(
             err, ERROR_ENVIRONMENT,
-            "node '%s': its daemon was not checked before the fault",
-            f->world->cluster->nodes[i].name);
-    if (guest_process_look(n.remote, before->pid, &look, err) < 0 ||
-        f->world->system->process->look(&n, &now, err) < 0)
+            "node '%s': its daemon was not checked before the fault", d->label);
+    if (guest_process_look(d->n.remote, before->pid, &look, err) < 0 ||
+        daemon_look(d, &now, err) < 0)
         return -1;
     alive = guest_process_is(&look, before);
     rebooted = strcmp(look.boot_id, before->boot_id) != 0;
     json_object_set_new(
-        f->evidence, f->world->cluster->nodes[i].name,
+        f->evidence, d->label,
         json_pack("{s:i, s:I, s:b, s:b, s:i, s:i, s:i}", "pid_before",
                   (int)before->pid, "start_ticks_before",
                   (json_int_t)before->start_ticks, "alive", alive, "rebooted",
@@ -156,7 +242,7 @@ daemon_prove_node_down(struct fault *f, unsigned i, enum proof *ret,
 static int
 daemon_look_down(struct fault *f, enum proof *ret, struct error *err)
 {
-    return fault_look_each(f, daemon_prove_node_down, ret, err);
+    return daemon_look_each(f, daemon_prove_node_down, ret, err);
 }
 
 int
@@ -182,16 +268,29 @@ role_name(enum node_role role)
     return "?";
 }
 
+static bool
+daemon_acted(const struct fault *f, const struct daemon *d)
+{
+    return ((struct daemon_fault *)f->state)->acted[d->n.index] >> d->number &
+           1;
+}
+
+/* Whether the process is not the one on which the fault acted. */
+static bool
+daemon_is_other(const struct fault *f, const struct daemon *d,
+                const struct process_id *now)
+{
+    return !daemon_acted(f, d) || !process_same(now, daemon_before(f, d));
+}
+
 /* This fault has done its part: what ended is started, or not its to start. */
 static bool
-daemon_is_left_to_others(const struct fault *f, unsigned i,
+daemon_is_left_to_others(const struct fault *f, const struct daemon *d,
                          const struct process_id *now)
 {
-    const struct daemon_fault *d = f->state;
-
-    return !d->acted[i] || now->starts > d->before[i].starts ||
-           (now->pid != 0 && !process_same(now, &d->before[i])) ||
-           (others_hide(f, FAULT_HOLDS_DAEMON) >> i & 1);
+    return !daemon_acted(f, d) || now->starts > daemon_before(f, d)->starts ||
+           (now->pid != 0 && daemon_is_other(f, d, now)) ||
+           (others_hide(f, FAULT_HOLDS_DAEMON) >> d->n.index & 1);
 }
 
 /*
@@ -212,30 +311,29 @@ daemon_start_late(struct fault *f, unsigned i, struct error *err)
 }
 
 static int
-daemon_prove_node_up(struct fault *f, unsigned i, enum proof *ret,
+daemon_prove_node_up(struct fault *f, const struct daemon *d, enum proof *ret,
                      struct error *err)
 {
-    const struct daemon_fault *d = f->state;
-    struct system_node n = world_node(f->world, i);
+    unsigned i = d->n.index;
     struct system_status status = {.role = ROLE_UNKNOWN};
     struct process_id now = {0};
     struct error ignored = {0};
     bool other;
 
-    if (f->world->system->process->look(&n, &now, err) < 0 ||
+    if (daemon_look(d, &now, err) < 0 ||
         (now.pid == 0 && daemon_start_late(f, i, err) < 0))
         return -1;
     if (system_ask(f->world->system, f->world->cluster, i,
                    TARGET_STATUS_TIMEOUT_NS, &status, &ignored) < 0)
         status.role = ROLE_UNKNOWN;
-    other = !d->acted[i] || !process_same(&now, &d->before[i]);
+    other = daemon_is_other(f, d, &now);
     json_object_set_new(
-        f->evidence, f->world->cluster->nodes[i].name,
+        f->evidence, d->label,
         json_pack("{s:i, s:I, s:b, s:b, s:s}", "pid", (int)now.pid,
                   "start_ticks", (json_int_t)now.start_ticks, "another", other,
                   "stopped", now.stopped, "role", role_name(status.role)));
     if (others_hide(f, FAULT_HIDES_SERVICE) >> i & 1)
-        *ret = daemon_is_left_to_others(f, i, &now) ? PROOF_CONFIRMED
+        *ret = daemon_is_left_to_others(f, d, &now) ? PROOF_CONFIRMED
                                                     : PROOF_MISMATCH;
     else
         *ret =
@@ -248,7 +346,7 @@ daemon_prove_node_up(struct fault *f, unsigned i, enum proof *ret,
 static int
 daemon_look_up(struct fault *f, enum proof *ret, struct error *err)
 {
-    return fault_look_each(f, daemon_prove_node_up, ret, err);
+    return daemon_look_each(f, daemon_prove_node_up, ret, err);
 }
 
 /*
@@ -256,33 +354,21 @@ daemon_look_up(struct fault *f, enum proof *ret, struct error *err)
  * hangs or ends is the system's doing, and judged as such.
  */
 static int
-daemon_look_restored(struct fault *f, enum proof *ret, struct error *err)
+daemon_look_restored(struct fault *f, const struct daemon *d, enum proof *ret,
+                     struct error *err)
 {
-    const struct daemon_fault *d = f->state;
-    enum proof proof = PROOF_CONFIRMED;
+    struct process_id now = {0};
+    bool runs, again;
 
-    for (unsigned i = 0; i < f->world->cluster->node_count; i++) {
-        struct system_node n = world_node(f->world, i);
-        struct process_id now = {0};
-        bool runs, again;
-
-        if (!(f->targets >> i & 1))
-            continue;
-        if (f->world->system->process->look(&n, &now, err) < 0)
-            return -1;
-        again = !f->from_record && now.starts > d->before[i].starts;
-        runs = now.pid != 0 && !now.stopped &&
-               (!d->acted[i] || !process_same(&now, &d->before[i]));
-        json_object_set_new(
-            json_object_get(f->evidence, f->world->cluster->nodes[i].name),
-            "restored",
-            json_string(runs    ? "runs, does not answer"
-                        : again ? "was started, ended by itself"
-                                : "no"));
-        proof = proof_merge(proof,
-                            runs || again ? PROOF_CONFIRMED : PROOF_MISMATCH);
-    }
-    *ret = proof;
+    if (daemon_look(d, &now, err) < 0)
+        return -1;
+    again = !f->from_record && now.starts > daemon_before(f, d)->starts;
+    runs = now.pid != 0 && !now.stopped && daemon_is_other(f, d, &now);
+    json_object_set_new(json_object_get(f->evidence, d->label), "restored",
+                        json_string(runs    ? "runs, does not answer"
+                                    : again ? "was started, ended by itself"
+                                            : "no"));
+    *ret = runs || again ? PROOF_CONFIRMED : PROOF_MISMATCH;
     return 0;
 }
 
@@ -294,7 +380,8 @@ daemon_prove_up(struct fault *f, enum proof *ret, struct error *err)
     if (fault_prove_until(f, FAULT_HEALED, FAULT_HEAL_TIMEOUT_NS,
                           DAEMON_POLL_NS, daemon_look_up, &proof, err) < 0)
         return -1;
-    if (proof == PROOF_MISMATCH && daemon_look_restored(f, &proof, err) < 0)
+    if (proof == PROOF_MISMATCH &&
+        daemon_look_each(f, daemon_look_restored, &proof, err) < 0)
         return -1;
     *ret = proof;
     return 0;
@@ -305,15 +392,9 @@ daemon_prove_up(struct fault *f, enum proof *ret, struct error *err)
 static int
 daemon_restart_node(void *ctx, unsigned i, struct error *err)
 {
-    const struct fault_world *w = ctx;
-    struct system_node n = world_node(w, i);
-    struct process_id now = {0};
+    struct system_node n = world_node(ctx, i);
 
-    if (w->system->process->look(&n, &now, err) < 0)
-        return -1;
-    if (now.pid != 0)
-        return 0;
-    return system_start(&n, err);
+    return system_start_down(&n, err);
 }
 
 int

@@ -12,9 +12,18 @@
 #include "nemesis/fault/target.h"
 
 struct daemon_fault {
-    struct process_id before[NODE_COUNT_MAX]; /* pid 0: not looked up */
-    bool acted[NODE_COUNT_MAX];               /* the act was reported done */
-    bool started_late[NODE_COUNT_MAX];        /* it ended after its undo */
+    /* By node and service; pid 0: not looked up. */
+    struct process_id before[NODE_COUNT_MAX][SYSTEM_SERVICES_MAX];
+    service_set acted[NODE_COUNT_MAX]; /* the act was reported done */
+    bool started_late[NODE_COUNT_MAX]; /* it ended after its undo */
+    bool whole_node;                   /* it hits all services */
+};
+
+/* One service on one node that a fault hits. */
+struct daemon {
+    struct system_node n;
+    unsigned number; /* among the system's services */
+    char label[64];  /* "n1" for the main service, else "n1/sentinel" */
 };
 
 /* Allocates f->state; the fault takes no parameters but 'keys'. */
@@ -25,6 +34,28 @@ bool daemon_available(const struct fault_world *w);
 json_t *daemon_undo_record(const struct fault *f);
 
 struct system_node world_node(const struct fault_world *w, unsigned index);
+
+/* Returns the services that the fault hits. */
+service_set daemon_services(const struct fault *f);
+
+/* Fills 'ret' with those of the set that run on the node, the main service
+ * first, and returns their count. */
+unsigned daemon_list(const struct fault_world *w, unsigned node,
+                     service_set set,
+                     struct daemon ret[static SYSTEM_SERVICES_MAX]);
+
+struct process_id *daemon_before(const struct fault *f, const struct daemon *d);
+int daemon_look(const struct daemon *d, struct process_id *ret,
+                struct error *err);
+
+/* fault_look_each() for each service that the fault hits on each target. */
+int daemon_look_each(struct fault *f,
+                     int (*look)(struct fault *f, const struct daemon *d,
+                                 enum proof *ret, struct error *err),
+                     enum proof *ret, struct error *err);
+
+/* Fills 'before' of all services of the node, whether or not they run. */
+int daemon_remember_node(struct fault *f, unsigned node, struct error *err);
 
 /* Fills 'before' of each target.  Fails where no daemon runs, or a stopped one.
  */
@@ -46,7 +77,7 @@ int daemon_prove_down(struct fault *f, enum proof *ret, struct error *err);
  */
 int daemon_prove_up(struct fault *f, enum proof *ret, struct error *err);
 
-/* Starts the daemon where none runs, on all nodes at once; for undos. */
+/* Starts each service that does not run, on all nodes at once; for undos. */
 int daemon_restart(const struct fault_world *w, node_set nodes,
                    struct error *err);
 /* The same for heals: where another fault keeps it down, that one starts it. */

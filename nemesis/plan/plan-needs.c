@@ -6,6 +6,9 @@
  */
 #include "config.h"
 
+#include <string.h>
+
+#include "harness/base/json-get.h"
 #include "nemesis/fault/watch.h"
 #include "nemesis/plan/schedule.h"
 
@@ -40,6 +43,53 @@ plan_system_has(const struct system *s, enum fault_need need)
     return false;
 }
 
+const char *
+plan_service(const struct plan_entry *e)
+{
+    return json_get_string(e->params, FAULT_SERVICE);
+}
+
+int
+plan_check_service(const struct plan_entry *e, const struct system *s,
+                   struct error *err)
+{
+    const char *word = plan_service(e);
+    CLEANUP(buf_release) struct buf names = {.max = ERROR_TEXT_MAX};
+    service_set set = system_select(s, word);
+    node_set absent = e->spec.nodes & ~system_service_nodes(s, set);
+
+    if (word == NULL)
+        return 0;
+    for (unsigned i = 0; i < s->service_count; i++)
+        buf_printf(&names, "%s, ", s->services[i].name);
+    if (set == 0)
+        return error_set(err, ERROR_CONFIG,
+                         "fault '%s': system '%s' has no service '%.40s' "
+                         "(there are: %s" SERVICE_MAIN ", " SERVICE_ALL ")",
+                         e->ops->name, s->name, word, buf_text(&names));
+    if (e->spec.kind == TARGET_NODES && absent != 0)
+        return error_set(err, ERROR_CONFIG,
+                         "fault '%s': service '%s' does not run on n%d",
+                         e->ops->name, word, __builtin_ctz(absent) + 1);
+    return 0;
+}
+
+int
+plan_check_clock(const struct plan_entry *e,
+                 const struct provider_ops *provider, struct error *err)
+{
+    const char *word = plan_service(e);
+
+    if ((e->ops->takes & FAULT_TAKES_CLOCK) == 0 ||
+        (provider->traits & NODE_KERNEL) == 0 || word == NULL ||
+        strcmp(word, SERVICE_ALL) == 0)
+        return 0;
+    return error_set(err, ERROR_CONFIG,
+                     "fault '%s': all services of a machine share one clock; "
+                     "leave out 'service', or use local nodes",
+                     e->ops->name);
+}
+
 int
 plan_check_system(const struct plan *p, const struct system *s,
                   struct error *err)
@@ -54,6 +104,8 @@ plan_check_system(const struct plan *p, const struct system *s,
                                  "fault '%s' needs %s, which system '%s' does "
                                  "not have",
                                  e->ops->name, plan_needs[n].what, s->name);
+        if (plan_check_service(e, s, err) < 0)
+            return -1;
         if (target_needs_roles(e->spec.kind) && s->status == NULL)
             return error_set(err, ERROR_CONFIG,
                              "fault '%s' targets '%s', but system '%s' does "
@@ -73,7 +125,8 @@ plan_check_provider(const struct plan *p, const struct provider_ops *provider,
                     struct error *err)
 {
     for (size_t i = 0; i < p->entry_count; i++)
-        if (fault_check_provider(p->entries[i].ops, provider, err) < 0)
+        if (fault_check_provider(p->entries[i].ops, provider, err) < 0 ||
+            plan_check_clock(&p->entries[i], provider, err) < 0)
             return -1;
     return 0;
 }

@@ -94,6 +94,15 @@ void plan_release(struct plan *p);
 int plan_check_system(const struct plan *p, const struct system *s,
                       struct error *err);
 
+/* Returns the entry's parameter FAULT_SERVICE, or NULL. */
+const char *plan_service(const struct plan_entry *e);
+
+/* The parts of both checks that concern that parameter, for one entry. */
+int plan_check_service(const struct plan_entry *e, const struct system *s,
+                       struct error *err);
+int plan_check_clock(const struct plan_entry *e,
+                     const struct provider_ops *provider, struct error *err);
+
 /* ERROR_CONFIG names the first fault that the provider's nodes cannot have. */
 int plan_check_provider(const struct plan *p,
                         const struct provider_ops *provider, struct error *err);

@@ -22,6 +22,7 @@
 #include <string.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "harness/base/params.h"
 #include "harness/wallclock/wallclock.h"
 #include "nemesis/fault/registry.h"
@@ -78,8 +79,12 @@ struct clock_fault {
 /* ---- parameters ---- */
 
 static int
-clock_alloc(struct fault *f, const struct clock_fault *c)
+clock_alloc(struct fault *f, const struct clock_fault *c, struct error *err)
 {
+    const char *service;
+
+    if (params_string(f->params, FAULT_SERVICE, &service, err) < 0)
+        return -1;
     f->state = xcalloc(1, sizeof(*c));
     memcpy(f->state, c, sizeof(*c));
     return 0;
@@ -117,20 +122,21 @@ clock_step(struct fault *f, unsigned doublings, int64_t *ret_ns,
 static int
 clock_bump_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {"step", NULL};
+    static const char *const keys[] = {"step", FAULT_SERVICE, NULL};
     struct clock_fault c = {0};
 
     if (params_check_keys(f->params, keys, err) < 0 ||
         clock_step(f, 8, &c.step_ns, err) < 0)
         return -1;
     c.args[0] = c.step_ns;
-    return clock_alloc(f, &c);
+    return clock_alloc(f, &c, err);
 }
 
 static int
 clock_strobe_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {"step", "half_period", NULL};
+    static const char *const keys[] = {"step", "half_period", FAULT_SERVICE,
+                                       NULL};
     struct clock_fault c = {.args = {0, 250 * NS_PER_MS}};
 
     if (params_check_keys(f->params, keys, err) < 0 ||
@@ -141,13 +147,13 @@ clock_strobe_setup(struct fault *f, struct error *err)
         return error_set(err, ERROR_CONFIG,
                          "half_period must be from 10ms to 5s");
     c.args[0] = c.step_ns;
-    return clock_alloc(f, &c);
+    return clock_alloc(f, &c, err);
 }
 
 static int
 clock_drift_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {"ppm", NULL};
+    static const char *const keys[] = {"ppm", FAULT_SERVICE, NULL};
     struct clock_fault c = {0};
     struct rng rng;
 
@@ -162,13 +168,13 @@ clock_drift_setup(struct fault *f, struct error *err)
     if (fabs(c.ppm) < CLOCK_PPM_MIN)
         return error_set(err, ERROR_CONFIG, "ppm: less than 10000");
     c.args[0] = (int64_t)c.ppm;
-    return clock_alloc(f, &c);
+    return clock_alloc(f, &c, err);
 }
 
 static int
 clock_freeze_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {"grain", NULL};
+    static const char *const keys[] = {"grain", FAULT_SERVICE, NULL};
     struct clock_fault c = {.args = {10 * NS_PER_MS}};
 
     if (params_check_keys(f->params, keys, err) < 0 ||
@@ -176,7 +182,7 @@ clock_freeze_setup(struct fault *f, struct error *err)
         return -1;
     if (c.args[0] < NS_PER_MS || c.args[0] > 200 * NS_PER_MS)
         return error_set(err, ERROR_CONFIG, "grain: not 1ms to 200ms");
-    return clock_alloc(f, &c);
+    return clock_alloc(f, &c, err);
 }
 
 /* ---- readings ---- */
@@ -303,8 +309,7 @@ clock_show_gain(json_t *evidence, const char *key, struct clock_gain g)
  * main process $1.
  */
 static int
-clock_check_daemon(const struct fault_world *w, unsigned node,
-                   struct error *err)
+clock_check_daemon(const struct daemon *d, struct error *err)
 {
     static const char script[] =
         "pids=$(grep -s ^PPid: /proc/[0-9]*/status | busybox awk -F '[/\t]' "
@@ -323,34 +328,55 @@ clock_check_daemon(const struct fault_world *w, unsigned node,
         "    ! tr -c '[:graph:]\\n' ' ' </proc/$pid/comm || exit 1\n"
         "done\n";
     CLEANUP(exec_result_release) struct exec_result result;
-    struct system_node n = world_node(w, node);
     struct process_id daemon = {0};
     char pid[16];
     const char *const argv[] = {"sh", "-c", script, "sh", pid, NULL};
 
     exec_result_init(&result);
-    if (w->provider == NULL || (w->provider->ops->traits & NODE_KERNEL) != 0 ||
-        w->system->process == NULL)
-        return 0;
-    if (w->system->process->look(&n, &daemon, err) < 0)
+    if (daemon_look(d, &daemon, err) < 0)
         return -1;
     snprintf(pid, sizeof(pid), "%d", (int)daemon.pid);
-    if (guest_exec(n.remote, argv, NULL, &result, err) < 0)
+    if (guest_exec(d->n.remote, argv, NULL, &result, err) < 0)
         return -1;
     if (result.status == 0)
         return 0;
     if (result.out.len == 0)
         return error_set(
             err, ERROR_ENVIRONMENT,
-            "node '%s': cannot list the service's processes: %.120s",
-            w->cluster->nodes[node].name, buf_text(&result.err));
+            "node '%s': cannot list the service's processes: %.120s", d->label,
+            buf_text(&result.err));
     return error_set(err, ERROR_ENVIRONMENT,
                      "node '%s': process '%.*s' reads this host's clock, "
                      "because it is linked "
                      "statically or drops LD_PRELOAD; use virtual machines",
-                     w->cluster->nodes[node].name,
-                     (int)strcspn(buf_text(&result.out), "\n"),
+                     d->label, (int)strcspn(buf_text(&result.out), "\n"),
                      buf_text(&result.out));
+}
+
+/* Without a word the whole node is hit, as on a machine. */
+static int
+clock_choose_services(struct fault *f, unsigned node, struct error *err)
+{
+    const struct fault_world *w = f->world;
+    const char *word = json_get_string(f->params, FAULT_SERVICE);
+    service_set set =
+        word == NULL ? SERVICE_SET_ALL : system_select(w->system, word);
+    struct daemon list[SYSTEM_SERVICES_MAX];
+    unsigned count = daemon_list(w, node, set, list);
+    CLEANUP_FREE char *spared = xasprintf("%" PRIu32, (service_set)~set);
+    const char *const words[] = {"clock-spare", spared, NULL};
+    json_auto_t *answer = NULL;
+
+    if (w->provider == NULL || (w->provider->ops->traits & NODE_KERNEL) != 0 ||
+        w->system->process == NULL)
+        return 0;
+    for (unsigned i = 0; i < count; i++)
+        if (clock_check_daemon(&list[i], err) < 0)
+            return -1;
+    if (w->system->service_count == 1)
+        return 0;
+    answer = held_call(w, node, words, err);
+    return answer == NULL ? -1 : 0;
 }
 
 static int
@@ -364,7 +390,7 @@ clock_inject_node(void *ctx, unsigned node, struct error *err)
 
     for (int i = 0; i < 2; i++)
         snprintf(texts[i], sizeof(texts[i]), "%" PRId64, c->args[i]);
-    if (clock_check_daemon(f->world, node, err) < 0 ||
+    if (clock_choose_services(f, node, err) < 0 ||
         clock_read(f->world, node, &c->before[node], err) < 0)
         return -1;
     c->known[node] = true;

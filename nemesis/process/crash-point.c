@@ -105,10 +105,10 @@ crash_happened(void *ctx)
             w->failed = true;
             return true;
         }
-        if (now.pid == d->before[i].pid &&
-            now.start_ticks == d->before[i].start_ticks)
+        if (now.pid == d->before[i][0].pid &&
+            now.start_ticks == d->before[i][0].start_ticks)
             return false;
-        d->acted[i] = true;
+        d->acted[i] = 1; /* the main service */
     }
     return true;
 }

@@ -22,7 +22,7 @@
 static int
 kill_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {NULL};
+    static const char *const keys[] = {FAULT_SERVICE, NULL};
 
     return daemon_setup(f, keys, err);
 }

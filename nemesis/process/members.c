@@ -90,11 +90,8 @@ static int
 members_stop(const struct fault_world *w, unsigned node, struct error *err)
 {
     struct system_node n = world_node(w, node);
-    struct process_id now = {0};
 
-    if (w->system->process->look(&n, &now, err) < 0)
-        return -1;
-    return now.pid == 0 ? 0 : system_stop(&n, MEMBERS_CHANGE_NS, err);
+    return system_stop_set(&n, SERVICE_SET_ALL, MEMBERS_CHANGE_NS, err);
 }
 
 static int
@@ -112,7 +109,7 @@ members_inject(struct fault *f, struct error *err)
             members_change(w, f->targets, i, false, err) < 0 ||
             members_stop(w, i, err) < 0)
             return -1;
-        d->acted[i] = true;
+        d->acted[i] = SERVICE_SET_ALL;
     }
     return 0;
 }

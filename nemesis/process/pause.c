@@ -14,8 +14,8 @@
 
 #include <inttypes.h>
 #include <signal.h>
-#include <stdio.h>
 
+#include "harness/base/json-get.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
@@ -25,20 +25,24 @@
 #define PAUSE_TIMER "pause"
 #define PAUSE_POLL_NS (100 * NS_PER_MS)
 
-/* $2 the main pid, $3 its start ticks (field 22, the 20th after the name), $4
- * the service. */
+/* From $2 on, for each service: its main pid, the start ticks of that (field
+ * 22, the 20th after the name), and its name. */
 static const char pause_timer[] = GUEST_TIMER_WAIT
-    "p=$2; want=$3; service=$4\n"
-    "s=$(" GUEST_BUSYBOX " cat \"/proc/$p/stat\") || exit 0\n"
-    "set -- ${s##*) }\n"
-    "[ \"${20}\" = \"$want\" ] || exit 0\n"
-    "svc signal \"$service\" CONT || kill -CONT \"$p\" || exit 1\n"
-    "exit 3\n";
+    "ticks() { shift 19; echo \"$1\"; }\n"
+    "status=0; shift\n"
+    "while [ $# != 0 ]; do\n"
+    "p=$1; want=$2; service=$3; shift 3\n"
+    "s=$(" GUEST_BUSYBOX " cat \"/proc/$p/stat\") || continue\n"
+    "[ \"$(ticks ${s##*) })\" = \"$want\" ] || continue\n"
+    "svc signal \"$service\" CONT || kill -CONT \"$p\" || status=1\n"
+    "[ $status = 1 ] || status=3\n"
+    "done\n"
+    "exit $status\n";
 
 static int
 pause_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {NULL};
+    static const char *const keys[] = {FAULT_SERVICE, NULL};
 
     return daemon_setup(f, keys, err);
 }
@@ -47,14 +51,19 @@ static int
 pause_arm(void *ctx, unsigned i, struct error *err)
 {
     struct fault *f = ctx;
-    const struct process_id *before =
-        &((struct daemon_fault *)f->state)->before[i];
-    char pid[16], ticks[24];
-    const char *const args[] = {pid, ticks, before->service, NULL};
+    struct daemon list[SYSTEM_SERVICES_MAX];
+    unsigned count = daemon_list(f->world, i, daemon_services(f), list);
+    const char *args[3 * SYSTEM_SERVICES_MAX + 1] = {0}, **arg = args;
+    CLEANUP(arena_release) struct arena a = {0};
     bool armed;
 
-    snprintf(pid, sizeof(pid), "%" PRId32, before->pid);
-    snprintf(ticks, sizeof(ticks), "%" PRIu64, before->start_ticks);
+    for (const struct daemon *d = list; d < list + count; d++) {
+        const struct process_id *before = daemon_before(f, d);
+
+        *arg++ = arena_printf(&a, "%" PRId32, before->pid);
+        *arg++ = arena_printf(&a, "%" PRIu64, before->start_ticks);
+        *arg++ = before->service;
+    }
     return guest_timer_arm(&f->world->remotes[i], PAUSE_TIMER, pause_timer,
                            args, f->lease_ns, &armed, err);
 }
@@ -78,26 +87,24 @@ pause_any_stopped(const struct process_id *id)
 
 /* Whether the main process is the same, and all or none are stopped. */
 static int
-pause_look(struct fault *f, unsigned i, bool want_stopped, enum proof *ret,
-           struct error *err)
+pause_look(struct fault *f, const struct daemon *d, bool want_stopped,
+           enum proof *ret, struct error *err)
 {
-    const struct process_id *before =
-        &((struct daemon_fault *)f->state)->before[i];
-    struct system_node n = world_node(f->world, i);
+    const struct process_id *before = daemon_before(f, d);
     struct guest_process look = {0};
     struct process_id now = {0};
     char state[2] = "";
     bool same, stopped;
 
-    if (guest_process_look(n.remote, before->pid, &look, err) < 0 ||
-        f->world->system->process->look(&n, &now, err) < 0)
+    if (guest_process_look(d->n.remote, before->pid, &look, err) < 0 ||
+        daemon_look(d, &now, err) < 0)
         return -1;
     same = guest_process_is(&look, before);
     state[0] = look.exists ? look.state : '-';
     /* svc knows whether a process that waits in the kernel will stop. */
     stopped = look.state == 'T' || (look.state == 'D' && now.stopped);
     json_object_set_new(
-        f->evidence, f->world->cluster->nodes[i].name,
+        f->evidence, d->label,
         json_pack("{s:i, s:b, s:s, s:i, s:i}", "pid", (int)before->pid, "same",
                   same, "state", state, "processes", (int)now.processes,
                   "processes_stopped", (int)now.processes_stopped));
@@ -107,62 +114,52 @@ pause_look(struct fault *f, unsigned i, bool want_stopped, enum proof *ret,
                : PROOF_MISMATCH;
     /* It went on, and ended by another fault. */
     if (!want_stopped && !same &&
-        (others_hide(f, FAULT_HIDES_SERVICE) >> i & 1))
+        (others_hide(f, FAULT_HIDES_SERVICE) >> d->n.index & 1))
         *ret = PROOF_CONFIRMED;
     return 0;
 }
 
 /* Nothing is known of before: only that no stopped daemon is there. */
 static int
-pause_look_unknown(struct fault *f, unsigned i, enum proof *ret,
+pause_look_unknown(struct fault *f, const struct daemon *d, enum proof *ret,
                    struct error *err)
 {
-    struct system_node n = world_node(f->world, i);
     struct process_id now = {0};
 
-    if (f->world->system->process->look(&n, &now, err) < 0)
+    if (daemon_look(d, &now, err) < 0)
         return -1;
     json_object_set_new(
-        f->evidence, f->world->cluster->nodes[i].name,
+        f->evidence, d->label,
         json_pack("{s:i, s:b}", "pid", (int)now.pid, "stopped", now.stopped));
     *ret = pause_any_stopped(&now) ? PROOF_MISMATCH : PROOF_CONFIRMED;
     return 0;
 }
 
 static int
-pause_prove_once(struct fault *f, enum fault_phase phase, enum proof *ret,
-                 struct error *err)
+pause_look_one_stopped(struct fault *f, const struct daemon *d, enum proof *ret,
+                       struct error *err)
 {
-    const struct daemon_fault *d = f->state;
-    enum proof proof = PROOF_CONFIRMED;
+    return pause_look(f, d, true, ret, err);
+}
 
-    for (unsigned i = 0; i < f->world->cluster->node_count; i++) {
-        enum proof node = PROOF_INCONCLUSIVE;
-        int result;
-
-        if (!(f->targets >> i & 1))
-            continue;
-        result = d->before[i].pid == 0 && phase == FAULT_HEALED
-                     ? pause_look_unknown(f, i, &node, err)
-                     : pause_look(f, i, phase == FAULT_EFFECT, &node, err);
-        if (result < 0)
-            return -1;
-        proof = proof_merge(proof, node);
-    }
-    *ret = proof;
-    return 0;
+static int
+pause_look_one_going(struct fault *f, const struct daemon *d, enum proof *ret,
+                     struct error *err)
+{
+    return daemon_before(f, d)->pid == 0 ? pause_look_unknown(f, d, ret, err)
+                                         : pause_look(f, d, false, ret, err);
 }
 
 static int
 pause_look_stopped(struct fault *f, enum proof *ret, struct error *err)
 {
-    return pause_prove_once(f, FAULT_EFFECT, ret, err);
+    return daemon_look_each(f, pause_look_one_stopped, ret, err);
 }
 
 static int
 pause_look_going(struct fault *f, enum proof *ret, struct error *err)
 {
-    return pause_prove_once(f, FAULT_HEALED, ret, err);
+    return daemon_look_each(f, pause_look_one_going, ret, err);
 }
 
 /* Signals act within a moment: what is not so after a second is a mismatch. */
@@ -180,6 +177,7 @@ pause_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 
 struct pause_heal {
     const struct fault_world *world;
+    service_set services;
     bool *self_healed; /* by node; NULL: nobody asks */
 };
 
@@ -188,16 +186,20 @@ pause_heal_node(void *ctx, unsigned i, struct error *err)
 {
     const struct pause_heal *heal = ctx;
     const struct fault_world *w = heal->world;
-    struct system_node n = world_node(w, i);
-    struct process_id now = {0};
+    struct daemon list[SYSTEM_SERVICES_MAX];
+    unsigned count = daemon_list(w, i, heal->services, list);
     bool fired;
 
-    if (w->system->process->look(&n, &now, err) < 0)
-        return -1;
-    if (pause_any_stopped(&now) &&
-        w->system->process->signal(&n, SIGCONT, err) < 0)
-        return -1;
-    if (guest_timer_disarm(n.remote, PAUSE_TIMER, &fired, err) < 0)
+    /* The main service goes on last, as it starts last. */
+    while (count-- > 0) {
+        struct process_id now = {0};
+
+        if (daemon_look(&list[count], &now, err) < 0 ||
+            (pause_any_stopped(&now) &&
+             w->system->process->signal(&list[count].n, SIGCONT, err) < 0))
+            return -1;
+    }
+    if (guest_timer_disarm(&w->remotes[i], PAUSE_TIMER, &fired, err) < 0)
         return -1;
     if (heal->self_healed != NULL)
         heal->self_healed[i] |= fired;
@@ -213,7 +215,9 @@ pause_renew(struct fault *f, struct error *err)
 static int
 pause_heal(struct fault *f, struct error *err)
 {
-    struct pause_heal heal = {.world = f->world, .self_healed = f->self_healed};
+    struct pause_heal heal = {.world = f->world,
+                              .services = daemon_services(f),
+                              .self_healed = f->self_healed};
 
     return fanout(f->targets, pause_heal_node, &heal, err);
 }
@@ -221,7 +225,10 @@ pause_heal(struct fault *f, struct error *err)
 static int
 pause_undo(const struct fault_world *w, const json_t *record, struct error *err)
 {
-    struct pause_heal heal = {.world = w};
+    const char *word =
+        json_get_string(json_object_get(record, "params"), FAULT_SERVICE);
+    struct pause_heal heal = {.world = w,
+                              .services = system_select(w->system, word)};
     node_set nodes;
 
     if (node_set_from_json(w->cluster, json_object_get(record, "nodes"), &nodes,

@@ -32,7 +32,7 @@ stop_timeout(const struct fault *f, int64_t *ret_ns, struct error *err)
 static int
 stop_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {"timeout", NULL};
+    static const char *const keys[] = {"timeout", FAULT_SERVICE, NULL};
     int64_t timeout_ns;
 
     if (stop_timeout(f, &timeout_ns, err) < 0)
@@ -51,10 +51,11 @@ stop_node(void *ctx, unsigned i, struct error *err)
     const struct stop_act *act = ctx;
     const struct fault_world *w = act->fault->world;
     struct system_node n = world_node(w, i);
+    service_set set = daemon_services(act->fault);
 
-    if (system_stop(&n, act->timeout_ns, err) < 0)
+    if (system_stop_set(&n, set, act->timeout_ns, err) < 0)
         return -1;
-    ((struct daemon_fault *)act->fault->state)->acted[i] = true;
+    ((struct daemon_fault *)act->fault->state)->acted[i] = set;
     return 0;
 }
 

@@ -92,10 +92,9 @@ upgrade_choose(const struct fault_world *w, unsigned node, bool other,
                bool start, struct error *err)
 {
     struct system_node n = world_node(w, node);
-    struct process_id now = {0};
+    service_set set = system_select(w->system, NULL);
 
-    if (w->system->process->look(&n, &now, err) < 0 ||
-        (now.pid != 0 && system_stop(&n, UPGRADE_STOP_NS, err) < 0) ||
+    if (system_stop_set(&n, set, UPGRADE_STOP_NS, err) < 0 ||
         w->system->choose_program(&n, other, err) < 0)
         return -1;
     return start ? system_start(&n, err) : 0;
@@ -145,7 +144,7 @@ upgrade_inject_node(void *ctx, unsigned node, struct error *err)
 
     if (upgrade_look(f->world, node, s->before[node], err) < 0)
         return -1;
-    s->daemon.acted[node] = true;
+    s->daemon.acted[node] = SERVICE_SET_ALL;
     return upgrade_choose(f->world, node, true, true, err);
 }
 

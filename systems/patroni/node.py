@@ -1,29 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
 """On a node: node.py asynchronous|strict etcd|etcd3 DATA NODE NODE=ADDRESS...
+           node.py member DATA NODE NODE=ADDRESS...
            node.py prepare DATA
 
-All nodes begin with the same database, so none copies another's.  A start
-runs etcd and Patroni, which runs PostgreSQL.  Faults strike one process, this
-one: a keeper lets all others end, stand still and go on with it, as on a
-machine.
+The first form becomes Patroni, which runs PostgreSQL; the second becomes a
+member of etcd.  All nodes begin with the same database, so none copies
+another's.
 """
 
-import ctypes
-import fcntl
 import glob
 import json
 import os
 import pwd
-import signal
 import subprocess
 import sys
-import time
 from typing import Any
-
-import psutil
-
-PR_SET_CHILD_SUBREAPER = 36
-LOOK_S = 0.05
 
 SCHEMA = """
 CREATE ROLE client LOGIN;
@@ -125,61 +116,23 @@ def etcd_words(data: str, node: str, members: dict[str, str]) -> list[str]:
     return ["etcd", *(f"--{name}={value}" for name, value in options.items())]
 
 
-def signal_all(number: int) -> bool:
-    """To all that this process started, and they; False: there is none."""
-    others = psutil.Process().children(recursive=True)
-    for process in others:
-        try:
-            process.send_signal(number)
-        except psutil.NoSuchProcess:
-            pass
-    return bool(others)
-
-
-def follow(master: psutil.Process, programs: list[int]) -> int:
-    """Until the master has been killed or a program has ended; its exit status."""
-    stopped = False
-    while os.getppid() == master.pid:
-        was_stopped, stopped = stopped, master.status() == psutil.STATUS_STOPPED
-        if stopped:  # at each look: one may have started another meanwhile
-            signal_all(signal.SIGSTOP)
-        elif was_stopped:
-            signal_all(signal.SIGCONT)
-        ended, status = os.waitpid(-1, os.WNOHANG)
-        if ended in programs:
-            return os.waitstatus_to_exitcode(status)
-        if ended == 0:
-            time.sleep(LOOK_S)
-    return 1
-
-
-def keep(master: psutil.Process, mode: str, store: str, data: str, node: str, members: dict[str, str]) -> int:
-    # PostgreSQL's server leaves its parent, and becomes a child of this process.
-    ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
-    lock = open(f"{data}/lock", "w", encoding="utf-8")
-    fcntl.flock(lock, fcntl.LOCK_EX)  # what was killed before this start may not have ended yet
+def patroni_words(mode: str, store: str, data: str, node: str, members: dict[str, str]) -> list[str]:
     with open(f"{data}/patroni.json", "w", encoding="utf-8") as file:
         json.dump(patroni_settings(mode, store, data, node, members), file, indent=1)
-    etcd = subprocess.Popen(as_postgres(etcd_words(data, node, members))).pid
-    patroni = subprocess.Popen(as_postgres(["patroni", f"{data}/patroni.json"])).pid
-    signal.signal(signal.SIGTERM, lambda *_: os.kill(patroni, signal.SIGTERM))
-    status = follow(master, [etcd, patroni])
-    while signal_all(signal.SIGKILL):
-        os.waitpid(-1, 0)
-    return status
+    return ["patroni", f"{data}/patroni.json"]
 
 
 def main() -> int:
     if sys.argv[1] == "prepare":
         return prepare(sys.argv[2])
-    mode, store, data, node, *peers = sys.argv[1:]
-    members = dict(peer.split("=") for peer in peers)
-    master = psutil.Process()
-    keeper = os.fork()
-    if keeper == 0:
-        return keep(master, mode, store, data, node, members)
-    signal.signal(signal.SIGTERM, lambda *_: os.kill(keeper, signal.SIGTERM))
-    return os.waitstatus_to_exitcode(os.waitpid(keeper, 0)[1])
+    if sys.argv[1] == "member":
+        data, node, *peers = sys.argv[2:]
+        words = etcd_words(data, node, dict(peer.split("=") for peer in peers))
+    else:
+        mode, store, data, node, *peers = sys.argv[1:]
+        words = patroni_words(mode, store, data, node, dict(peer.split("=") for peer in peers))
+    words = as_postgres(words)
+    os.execvp(words[0], words)
 
 
 if __name__ == "__main__":

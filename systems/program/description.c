@@ -11,18 +11,19 @@
 
 #define PROGRAM_SERVES "serves"
 
-static const char *const program_keys[] = {"client",       "description",
-                                           "packages",     "files",
-                                           "prepare",      "install",
-                                           "start",        "stop",
-                                           "status",       "ports",
-                                           "peer_port",    "capabilities",
-                                           "promises",     "data",
-                                           "directory",    "setup",
-                                           "recovery_s",   "binary",
-                                           "nodes",        "isolation",
-                                           "members",      SYSTEM_OTHER_PROGRAM,
-                                           NODE_SIZE_KEYS, NULL};
+static const char *const program_keys[] = {"client",     "description",
+                                           "packages",   "files",
+                                           "prepare",    "install",
+                                           "start",      "stop",
+                                           "status",     "ports",
+                                           "peer_port",  "capabilities",
+                                           "promises",   "data",
+                                           "directory",  "setup",
+                                           "recovery_s", "binary",
+                                           "nodes",      "isolation",
+                                           "members",    SYSTEM_OTHER_PROGRAM,
+                                           "services",   NODE_SIZE_KEYS,
+                                           NULL};
 
 static const char *const program_promises[] = {
     "remembers", "positions", "one_primary", "at_least_once", "eventual", NULL};
@@ -81,13 +82,15 @@ program_is_port(const json_t *json)
 }
 
 static int
-program_check_ports(const json_t *params, struct error *err)
+program_check_ports(const json_t *params, bool required, struct error *err)
 {
     const json_t *ports = json_object_get(params, "ports");
     const json_t *peer = json_object_get(params, "peer_port");
     size_t i;
     json_t *port;
 
+    if (ports == NULL && !required)
+        return 0;
     if (json_array_size(ports) == 0 ||
         json_array_size(ports) > NODE_PORT_COUNT_MAX)
         return error_set(err, ERROR_CONFIG,
@@ -145,16 +148,25 @@ program_check_command(const json_t *map, const char *key, bool of_member,
                : words_fill_command(&ignored, command, &place, where, err);
 }
 
-static int
-program_check_commands(const json_t *params, struct error *err)
+int
+program_check_flag(const json_t *map, const char *key, struct error *err)
 {
-    static const char *const commands[] = {"prepare", "install", "start",
-                                           "setup", "stop"};
+    const json_t *flag = json_object_get(map, key);
 
-    for (size_t i = 0; i < ARRAY_LEN(commands); i++)
-        if (program_check_command(params, commands[i], false, err) < 0)
-            return -1;
-    if (json_object_get(params, "start") == NULL)
+    if (flag == NULL || json_is_boolean(flag))
+        return 0;
+    return error_set(err, ERROR_CONFIG, "'%s' must be true or false", key);
+}
+
+int
+program_check_service(const json_t *keys, bool is_main, struct error *err)
+{
+    if (program_check_strings(keys, "data", err) < 0 ||
+        program_check_ports(keys, is_main, err) < 0 ||
+        program_check_command(keys, "start", false, err) < 0 ||
+        program_check_command(keys, "stop", false, err) < 0)
+        return -1;
+    if (json_object_get(keys, "start") == NULL)
         return error_set(err, ERROR_CONFIG,
                          "'start' must be the command that runs the daemon "
                          "in the foreground");
@@ -197,19 +209,24 @@ program_check_all(const json_t *params, struct error *err)
     if (program_check_strings(params, "capabilities", err) < 0 ||
         program_check_strings(params, "packages", err) < 0 ||
         program_check_strings(params, "promises", err) < 0 ||
-        program_check_strings(params, "data", err) < 0 ||
+
         program_check_promises(params, err) < 0 ||
-        program_check_ports(params, err) < 0 ||
+
         program_check_members(params, err) < 0 ||
         program_check_files(params, err) < 0)
         return -1;
-    return program_check_commands(params, err);
+    if (program_check_command(params, "prepare", false, err) < 0 ||
+        program_check_command(params, "install", false, err) < 0 ||
+        program_check_command(params, "setup", false, err) < 0)
+        return -1;
+    return program_check_service(params, true, err);
 }
 
 int
 program_check(const struct system *s, struct error *err)
 {
-    if (program_check_all(s->params, err) == 0)
+    if (program_check_all(s->params, err) == 0 &&
+        program_check_services(s, err) == 0)
         return 0;
     return error_wrap(err, "system.yaml (docs/CLIENTS.md)");
 }

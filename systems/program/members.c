@@ -24,16 +24,6 @@ members_flag(const json_t *members, const char *key)
 }
 
 static int
-members_check_flag(const json_t *members, const char *key, struct error *err)
-{
-    const json_t *flag = json_object_get(members, key);
-
-    if (flag == NULL || json_is_boolean(flag))
-        return 0;
-    return error_set(err, ERROR_CONFIG, "'%s' must be true or false", key);
-}
-
-static int
 members_check_exits(const json_t *exits, struct error *err)
 {
     bool good = exits == NULL || (json_is_array(exits) &&
@@ -63,8 +53,8 @@ program_check_members(const json_t *params, struct error *err)
         return 0;
     if (json_is_object(members) &&
         (params_check_keys(members, keys, err) < 0 ||
-         members_check_flag(members, "stop_first", err) < 0 ||
-         members_check_flag(members, "start_first", err) < 0 ||
+         program_check_flag(members, "stop_first", err) < 0 ||
+         program_check_flag(members, "start_first", err) < 0 ||
          members_check_exits(json_object_get(members, "exits"), err) < 0))
         return error_wrap(err, "'members'");
     if (json_object_get(members, "list") == NULL ||

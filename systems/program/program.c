@@ -3,8 +3,8 @@
  * A system that a file describes (docs/CLIENTS.md): packages, files and
  * commands for a shell on the nodes, and a program for the clients here.
  *
- * The daemon is one process of svc, as for the other systems: a shell becomes
- * it.  Without "status" a node serves when its first port takes connections.
+ * svc runs a shell with the "start" of each service.  Without "status" a node
+ * serves when its first port takes connections.
  */
 #include "config.h"
 
@@ -12,24 +12,23 @@
 #include <string.h>
 
 #include "harness/base/file.h"
+#include "harness/wallclock/wallclock.h"
 #include "systems/program/program.h"
 #include "systems/service.h"
 #include "systems/words.h"
 
-#define PROGRAM_LOGS "/data/log"
 #define PROGRAM_INSTALL_FILE "/data/opt/install.sh"
-#define PROGRAM_START_FILE "/data/opt/start.sh"
-#define PROGRAM_STOP_FILE "/data/opt/stop.sh"
 #define PROGRAM_SETUP_FILE "/data/opt/setup.sh"
 #define PROGRAM_COMMAND_TIMEOUT_NS (600 * NS_PER_S)
 
 /* ---- install ---- */
 
 int
-program_put_command(const struct system_node *n, const json_t *params,
+program_put_command(const struct system_node *n, const json_t *map,
                     const char *key, const char *path, struct error *err)
 {
-    const json_t *command = json_object_get(params, key);
+    const json_t *params = n->system->params;
+    const json_t *command = json_object_get(map, key);
     const struct words_place place =
         program_place(n->cluster, n->index, params);
     CLEANUP(buf_release) struct buf text;
@@ -48,7 +47,7 @@ program_exec(const struct system_node *n, const char *what, const char *script,
 {
     static const char logged[] =
         "log=" PROGRAM_LOGS "/$1.log\n"
-        "sh -c \"$2\" \"$1\" \"$3\" \"$4\" "
+        "sh -c \"$2\" \"$1\" \"$3\" "
         ">>$log 2>&1 </dev/null\n"
         "status=$?\n"
         "[ -s $log ] || rm $log\n"
@@ -58,12 +57,11 @@ program_exec(const struct system_node *n, const char *what, const char *script,
     const struct exec_options options = {.timeout_ns =
                                              PROGRAM_COMMAND_TIMEOUT_NS};
     CLEANUP(exec_result_release) struct exec_result result;
-    const char *const argv[] = {"sh",   "-c", logged,          "sh", what,
-                                script, path, n->system->name, NULL};
+    const char *const argv[] = {"sh", "-c",   logged, "sh",
+                                what, script, path,   NULL};
     const char *said;
 
     exec_result_init(&result);
-
     if (remote_exec(n->remote, argv, &options, &result, err) < 0)
         return error_wrap(err, "%s", what);
     if (result.status == 0)
@@ -90,6 +88,41 @@ program_make_data(const struct system_node *n, const json_t *params,
     return program_run(n, "install", PROGRAM_INSTALL_FILE, err);
 }
 
+static bool
+program_is_main(const struct system_node *n)
+{
+    return service_selected(n) == &n->system->services[0];
+}
+
+/* Returns the path of a service's "start" or "stop" on the node. */
+static char *
+program_command_file(const struct system_node *n, const char *key)
+{
+    return program_is_main(n)
+               ? xasprintf("/data/opt/%s.sh", key)
+               : xasprintf("/data/opt/%s.%s.sh", n->service->name, key);
+}
+
+static int
+program_install_service(const struct system_node *n, struct error *err)
+{
+    const json_t *keys = program_service_keys(n->system, n->service);
+    CLEANUP_FREE char *start = program_command_file(n, "start");
+    CLEANUP_FREE char *stop = program_command_file(n, "stop");
+    CLEANUP(buf_release) struct buf words = {.max = SERVICE_WORDS_BYTES_MAX};
+    const struct buf none = {0};
+
+    /* A shell that is given its command as a word becomes the last one. */
+    buf_printf(&words,
+               "sh\n-c\nexport " WALLCLOCK_SERVICE
+               "=%d; exec sh -c \"$(cat %s)\"\n",
+               (int)(n->service - n->system->services), start);
+    if (program_put_command(n, keys, "start", start, err) < 0 ||
+        program_put_command(n, keys, "stop", stop, err) < 0)
+        return -1;
+    return service_install(n, n->service, &words, &none, err);
+}
+
 static int
 program_install(const struct system_node *n, const struct system_options *o,
                 struct error *err)
@@ -97,28 +130,26 @@ program_install(const struct system_node *n, const struct system_options *o,
     static const char *const dirs[] = {"/data/opt", "/data/log", PROGRAM_DATA,
                                        NULL};
     const json_t *params = n->system->params;
-    CLEANUP(buf_release) struct buf words;
-    CLEANUP(buf_release) struct buf first;
+    struct system_node one = *n;
 
-    buf_init(&words, SERVICE_WORDS_BYTES_MAX);
-    buf_init(&first, SERVICE_WORDS_BYTES_MAX);
     if (o->bug != NULL)
         return error_set(err, ERROR_CONFIG, "it has no planted bugs ('%s')",
                          o->bug);
-    /* A shell that is given its command as a word becomes the last one. */
-    buf_puts(&words, "sh\n-c\nexec sh -c \"$(cat " PROGRAM_START_FILE ")\"\n");
     if (service_make_dirs(n, dirs, err) < 0 ||
         program_put_files(n, params, err) < 0 ||
         program_put_binary(n, params, err) < 0 ||
         (program_has_binary(params) && program_choose(n, false, err) < 0) ||
         program_put_command(n, params, "install", PROGRAM_INSTALL_FILE, err) <
             0 ||
-        program_put_command(n, params, "start", PROGRAM_START_FILE, err) < 0 ||
-        program_put_command(n, params, "stop", PROGRAM_STOP_FILE, err) < 0 ||
-        program_put_command(n, params, "setup", PROGRAM_SETUP_FILE, err) < 0 ||
-        program_make_data(n, params, err) < 0)
+        program_put_command(n, params, "setup", PROGRAM_SETUP_FILE, err) < 0)
         return -1;
-    return service_install(n, service_selected(n), &words, &first, err);
+    for (unsigned i = 0; i < n->system->service_count; i++) {
+        one.service = &n->system->services[i];
+        if (service_runs_on(one.service, n->index) &&
+            program_install_service(&one, err) < 0)
+            return -1;
+    }
+    return program_make_data(n, params, err);
 }
 
 /* ---- the daemon ---- */
@@ -137,7 +168,8 @@ program_run_setup(const struct system_node *n, const char *path,
         "    busybox renice -n $2 -p $$\n"
         "    exec sh -e \"$1\"' setup \"$1\" $nice & setup=$!\n"
         "while sleep $((nice / 2 + 1)); do\n"
-        "    svc status \"$2\" | grep -q '\"state\":\"exited\"' || continue\n"
+        "    for name in $services; do svc status $name; done |\n"
+        "        grep -q '\"state\":\"exited\"' || continue\n"
         "    : >\"$1.ended\"\n"
         "    kill -9 -$setup\n"
         "done & watch=$!\n"
@@ -147,9 +179,18 @@ program_run_setup(const struct system_node *n, const char *path,
         "[ ! -e \"$1.ended\" ] || echo 'the daemon has ended'\n"
         "exit $status\n";
     bool local = n->cluster->shared_dir[0] != '\0';
-    CLEANUP_FREE char *script = xasprintf("nice=%d\n%s", local ? 0 : 10, rest);
+    CLEANUP(buf_release) struct buf script = {.max = WORDS_COMMAND_MAX};
+    char exited[SYSTEM_MISSING_MAX];
 
-    return program_exec(n, "setup", script, path, err);
+    buf_printf(&script, "nice=%d services='", local ? 0 : 10);
+    for (unsigned i = 0; i < n->system->service_count; i++)
+        buf_printf(&script, " %s", n->system->services[i].name);
+    buf_printf(&script, "'\n%s", rest);
+    if (program_exec(n, "setup", buf_text(&script), path, err) == 0)
+        return 0;
+    return n->system->service_count > 1 && system_find_exited(n, exited)
+               ? error_wrap(err, "%s", exited)
+               : -1;
 }
 
 /* After the first start alone: no fault waits for it. */
@@ -179,15 +220,26 @@ program_start(const struct system_node *n, struct error *err)
          program_put_binary(n, n->system->params, err) < 0) ||
         service_start_selected(n, err) < 0)
         return -1;
-    return program_setup(n, err);
+    return program_is_main(n) ? program_setup(n, err) : 0;
 }
 
 static int
 program_stop(const struct system_node *n, int64_t timeout_ns, struct error *err)
 {
-    if (program_run(n, "stop", PROGRAM_STOP_FILE, err) < 0)
+    CLEANUP_FREE char *path = program_command_file(n, "stop");
+
+    if (program_run(n, "stop", path, err) < 0)
         return -1;
     return service_stop(n, service_selected(n), timeout_ns, err);
+}
+
+static bool
+program_is_service_log(const struct system *s, const char *path)
+{
+    for (unsigned i = 0; i < s->service_count; i++)
+        if (strcmp(s->services[i].log, path) == 0)
+            return true;
+    return false;
 }
 
 /* What others logged there that 'start' began beside the daemon. */
@@ -208,7 +260,7 @@ program_collect_others(const struct system_node *n, const char *dir,
         CLEANUP_FREE char *from = xasprintf(PROGRAM_LOGS "/%s", name);
         CLEANUP_FREE char *to = xasprintf("%s/%s", dir, name);
 
-        if (strcmp(name, "daemon.log") != 0 &&
+        if (!program_is_service_log(n->system, from) &&
             remote_get(n->remote, from, to, COLLECT_FILE_BYTES_MAX, err) < 0)
             return -1;
     }
@@ -218,9 +270,18 @@ program_collect_others(const struct system_node *n, const char *dir,
 static int
 program_collect(const struct system_node *n, const char *dir, struct error *err)
 {
-    if (service_collect(n, service_selected(n), dir, err) < 0)
-        return -1;
-    return program_collect_others(n, dir, err);
+    struct error later = {0};
+    int result = 0;
+
+    /* A service that never started has no log; the others' logs say why. */
+    for (unsigned i = 0; i < n->system->service_count; i++) {
+        const struct service *s = &n->system->services[i];
+
+        if (service_runs_on(s, n->index) &&
+            service_collect(n, s, dir, result == 0 ? err : &later) < 0)
+            result = -1;
+    }
+    return result < 0 ? -1 : program_collect_others(n, dir, err);
 }
 
 /* ---- does it serve ---- */
@@ -264,6 +325,19 @@ program_look_status(const struct system *s, const struct cluster *c,
         snprintf(ret, SYSTEM_MISSING_MAX, "its status is '%s'", result.error);
 }
 
+/* A further service with ports serves when the first takes connections. */
+static void
+program_look_services(const struct system *s, const struct cluster *c,
+                      unsigned node, int64_t timeout_ns,
+                      char ret[static SYSTEM_MISSING_MAX])
+{
+    for (unsigned i = 1; ret[0] == '\0' && i < s->service_count; i++)
+        if (service_runs_on(&s->services[i], node) &&
+            s->services[i].port_count > 0)
+            program_look_port(c, node, s->services[i].ports[0], timeout_ns,
+                              ret);
+}
+
 static bool
 program_ready(const struct system *s, const struct cluster *c,
               int64_t timeout_ns, char missing[static SYSTEM_MISSING_MAX])
@@ -277,6 +351,7 @@ program_ready(const struct system *s, const struct cluster *c,
             program_look_status(s, c, i, timeout_ns, what);
         else
             program_look_port(c, i, program_port(s->params), timeout_ns, what);
+        program_look_services(s, c, i, timeout_ns, what);
         if (what[0] == '\0')
             continue;
         snprintf(missing, SYSTEM_MISSING_MAX, "%s: %.190s", c->nodes[i].name,
@@ -342,8 +417,7 @@ static const struct system_ops program_ops = {
     .reset = program_reset,
 };
 
-/* The strings of a list, with NULL at the end; "" stands for any other item. */
-static const char *const *
+const char *const *
 program_list(struct system *s, const json_t *list)
 {
     const char **ret =
@@ -376,36 +450,6 @@ program_promise(const json_t *params, const char *promise)
             return true;
     }
     return false;
-}
-
-static void
-program_describe_services(struct system *s)
-{
-    const json_t *ports = json_object_get(s->params, "ports");
-    const json_t *files = json_object_get(s->params, "data");
-    uint16_t *numbers =
-        arena_alloc(&s->arena, NODE_PORT_COUNT_MAX * sizeof(*numbers));
-    struct system_data *data = arena_alloc(&s->arena, sizeof(*data));
-    struct service *service = arena_alloc(&s->arena, sizeof(*service));
-    size_t i;
-    json_t *port;
-
-    json_array_foreach ((json_t *)ports, i, port) {
-        if (i < NODE_PORT_COUNT_MAX)
-            numbers[s->port_count++] = (uint16_t)json_integer_value(port);
-    }
-    s->ports = numbers;
-    *data = (struct system_data){PROGRAM_DATA, program_list(s, files)};
-    s->data = data->files[0] == NULL ? NULL : data;
-    *service = (struct service){.name = s->name,
-                                .ports = s->ports,
-                                .port_count = s->port_count,
-                                .data = s->data,
-                                .log = PROGRAM_LOGS "/daemon.log",
-                                .words = "/data/opt/start.words",
-                                .new_file = "/data/opt/start.new"};
-    s->services = service;
-    s->service_count = 1;
 }
 
 void

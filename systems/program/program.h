@@ -10,6 +10,7 @@
 #include "systems/words.h"
 
 #define PROGRAM_DATA "/data/db"
+#define PROGRAM_LOGS "/data/log"
 #define PROGRAM_PROTOCOL 1
 /* Of which node's status a client is asked, instead of an operation. */
 #define PROGRAM_STATUS "status"
@@ -19,21 +20,33 @@
 /* Fills the instance from its parameters, which may be wrong: program_check()
  * reports that. */
 void program_describe(struct system *s, const char *name);
+/* The strings of a list, with NULL at the end; "" stands for any other item. */
+const char *const *program_list(struct system *s, const json_t *list);
 
 /* description.c.  A command is the value of 'key' in 'map', if it has one. */
 int program_check(const struct system *s, struct error *err);
 int program_check_command(const json_t *map, const char *key, bool of_member,
                           struct error *err);
+int program_check_flag(const json_t *map, const char *key, struct error *err);
+/* The keys that all services have. */
+int program_check_service(const json_t *keys, bool is_main, struct error *err);
 bool program_names_no_primary(const json_t *params);
 struct words_place program_place(const struct cluster *c, unsigned node,
                                  const json_t *params);
+
+/* services.c.  The keys of a service are the map that has its "start". */
+void program_describe_services(struct system *s);
+int program_check_services(const struct system *s, struct error *err);
+const json_t *program_service_keys(const struct system *s,
+                                   const struct service *service);
 
 /* members.c */
 int program_check_members(const json_t *params, struct error *err);
 void program_describe_members(struct system *s, struct system_exits *exits);
 
-/* The command 'key' with everything filled in, as a file on the node. */
-int program_put_command(const struct system_node *n, const json_t *params,
+/* The command 'key' of the map with everything filled in, as a file on the
+ * node. */
+int program_put_command(const struct system_node *n, const json_t *map,
                         const char *key, const char *path, struct error *err);
 
 /* Runs the user's command 'what': the file at 'path', or 'script', whose "$1"

@@ -3,7 +3,7 @@
 # start.sh configure DATA NODE ADDRESS FIRST ...: writes the configurations, once;
 # Redis itself changes them when another node becomes primary.
 # start.sh wait DATA ADDRESS ...: until the sentinel knows all others.
-# start.sh run DATA: the sentinel beside, and Redis.
+# start.sh run DATA: Redis, for users' files that replace 'start'.
 set -eu
 what=$1 data=$2
 if [ "$what" = configure ]; then
@@ -41,6 +41,4 @@ if [ "$what" = wait ]; then
     done
     exit
 fi
-svc status sentinel | grep -q '"running"' ||
-    svc start sentinel --log /data/log/sentinel.log -- /data/opt/redis-sentinel "$data/sentinel.conf" >/dev/null
 exec /data/opt/redis-server "$data/redis.conf"

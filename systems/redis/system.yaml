@@ -8,7 +8,7 @@ client: sh client.sh
 capabilities: [register, kv]
 packages: [redis-tools]  # has the server, too; redis-server would start one here
 files: {/data/opt/start-redis: start.sh}
-ports: [6379, 26379]
+ports: [6379]
 status: true
 promises: [one_primary]
 data: [appendonlydir/*]
@@ -17,7 +17,11 @@ install:
   - ln -sf "$(command -v redis-check-rdb)" /data/opt/redis-sentinel;
   - sh /data/opt/start-redis configure {data} {node} {address}
   - each: '{address}'
-start: exec sh /data/opt/start-redis run {data}
+start: exec /data/opt/redis-server {data}/redis.conf
+services:
+  sentinel:
+    start: exec /data/opt/redis-sentinel {data}/sentinel.conf
+    ports: [26379]
 setup: # sentinels find replicas by and by; until then none of these becomes primary
   - sh /data/opt/start-redis wait {data}
   - each: '{address}'

@@ -62,6 +62,8 @@ TESTS += %D%/shrink.sh
 EXTRA_DIST += %D%/shrink.sh %D%/shrink.yaml
 TESTS += %D%/process-tree.sh
 EXTRA_DIST += %D%/process-tree.sh
+TESTS += %D%/services.sh
+EXTRA_DIST += %D%/services.sh
 TESTS += %D%/systems.sh %D%/local-clocks.sh %D%/members-versions.sh %D%/prepared.sh
 EXTRA_DIST += %D%/systems.sh %D%/local-clocks.sh %D%/members-versions.sh %D%/prepared.sh \
 	%D%/own-etcd/system.yaml %D%/own-etcd/client.py

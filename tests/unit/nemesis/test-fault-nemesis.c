@@ -457,9 +457,9 @@ test_a_renewal_that_fails_is_tried_again(void)
     fixture_setup(&f, long_pause, 3, 320 * NS_PER_S);
     fixture_open(&f);
     f.fake->trip = FAKE_FAIL_BEFORE;
-    /* status x3, process, arm, STOP, look; the first two renewals */
-    f.fake->trip_first = 8;
-    f.fake->trip_last = 9;
+    /* status x3, process, arm, STOP, two looks; the first two renewals */
+    f.fake->trip_first = 9;
+    f.fake->trip_last = 10;
     nemesis_run(f.nemesis);
     CHECK_INT(summary(&f).self_healed, 0);
     CHECK_INT(summary(&f).confirmed, 1);

@@ -160,8 +160,8 @@ test_what_cannot_be_is_refused(void)
     check_refused(&h, "kill", "n9", "{}", "target 'n9'");
     check_refused(&h, "kill", "event", "{}", "there is no event");
     check_refused(&h, "stop", "n1", "{\"x\":1}",
-                  "unknown key 'x' (there are: timeout)");
-    check_refused(&h, "kill", "n1", "{\"x\":1}",
+                  "unknown key 'x' (there are: timeout, service)");
+    check_refused(&h, "null", "n1", "{\"x\":1}",
                   "unknown key 'x' (there are none)");
     check_refused(&h, "vm-reset", "n1", "{}", "does not work on these nodes");
     CHECK(nemesis_hand_heal(h.f.nemesis, 1, &h.f.err) == NULL);
@@ -199,10 +199,10 @@ test_parameters_are_told(void)
     fault_parameters(fault_find("partition"), keys, sizeof(keys));
     CHECK_STR(keys, "shape, direction, peers");
     fault_parameters(fault_find("stop"), keys, sizeof(keys));
-    CHECK_STR(keys, "timeout");
+    CHECK_STR(keys, "timeout, service");
     fault_parameters(fault_find("crash-point"), keys, sizeof(keys));
     CHECK_STR(keys, "point, nth, within");
-    fault_parameters(fault_find("kill"), keys, sizeof(keys));
+    fault_parameters(fault_find("null"), keys, sizeof(keys));
     CHECK_STR(keys, "");
 }
 
