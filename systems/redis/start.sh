@@ -27,6 +27,7 @@ if [ "$what" = configure ]; then
         echo 'sentinel down-after-milliseconds m 3000'
         echo 'sentinel failover-timeout m 10000'
     } >"$data/sentinel.conf"
+    sync "$data/redis.conf" "$data/sentinel.conf" "$data" # or a power cut empties them
     exit
 fi
 if [ "$what" = wait ]; then
