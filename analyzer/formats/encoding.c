@@ -5,11 +5,10 @@
  */
 #include "config.h"
 
+#include <errno.h>
 #include <string.h>
 
 #include "analyzer/formats/encoding.h"
-
-#define UTF8_BYTES_MAX 4
 
 static const struct {
     enum encoding encoding;
@@ -97,77 +96,38 @@ utf8_put(unsigned c, char *to)
     return 4;
 }
 
-static unsigned
-unit16(const unsigned char *p, bool little)
+bool
+encoding_open(enum encoding encoding, iconv_t *ret)
 {
-    return little ? (unsigned)p[1] << 8 | p[0] : (unsigned)p[0] << 8 | p[1];
-}
+    static const char *const names[] = {[ENCODING_UTF16_LE] = "UTF-16LE",
+                                        [ENCODING_UTF16_BE] = "UTF-16BE",
+                                        [ENCODING_UTF32_LE] = "UTF-32LE",
+                                        [ENCODING_UTF32_BE] = "UTF-32BE"};
+    iconv_t converter =
+        names[encoding] == NULL ? NULL : iconv_open("UTF-8", names[encoding]);
 
-/* The next character and its bytes; 0: it is not all there; -1: it is none. */
-static int
-next_character(enum encoding encoding, const unsigned char *p, size_t len,
-               unsigned *ret)
-{
-    bool little =
-        encoding == ENCODING_UTF16_LE || encoding == ENCODING_UTF32_LE;
-    unsigned low;
-
-    if (encoding == ENCODING_UTF32_LE || encoding == ENCODING_UTF32_BE) {
-        if (len < 4)
-            return 0;
-        *ret = unit16(little ? p + 2 : p, little) << 16 |
-               unit16(little ? p : p + 2, little);
-        return *ret > 0x10ffff || (*ret >= 0xd800 && *ret < 0xe000) ? -1 : 4;
-    }
-    if (len < 2)
-        return 0;
-    *ret = unit16(p, little);
-    if (*ret < 0xd800 || *ret >= 0xe000)
-        return 2;
-    if (*ret >= 0xdc00)
-        return -1;
-    if (len < 4)
-        return 0;
-    low = unit16(p + 2, little);
-    if (low < 0xdc00 || low >= 0xe000)
-        return -1;
-    *ret = 0x10000 + ((*ret - 0xd800) << 10) + (low - 0xdc00);
-    return 4;
-}
-
-/* CR becomes LF; everything else stays. */
-static void
-decode_cr(const unsigned char *from, size_t len, char *to)
-{
-    for (size_t i = 0; i < len; i++)
-        to[i] = from[i] == '\r' ? '\n' : (char)from[i];
+    if (converter == (iconv_t)-1)
+        return false;
+    *ret = converter;
+    return true;
 }
 
 bool
-encoding_decode(enum encoding encoding, const unsigned char *from, size_t len,
-                char *to, size_t size, size_t *ret_used, size_t *ret_made)
+encoding_decode(iconv_t converter, unsigned char *from, size_t len, char *to,
+                size_t size, size_t *ret_used, size_t *ret_made)
 {
-    size_t used = 0, made = 0;
+    char *in = (char *)from, *out = to;
 
-    if (encoding == ENCODING_BYTES || encoding == ENCODING_CR) {
-        used = made = len < size ? len : size;
-        if (encoding == ENCODING_CR)
-            decode_cr(from, used, to);
-        else
-            memcpy(to, from, used);
+    if (converter == NULL) {
+        *ret_used = *ret_made = len < size ? len : size;
+        for (size_t i = 0; i < *ret_used; i++)
+            to[i] = from[i] == '\r' ? '\n' : (char)from[i];
+        return true;
     }
-    while (encoding > ENCODING_CR && size - made >= UTF8_BYTES_MAX) {
-        unsigned c;
-        int n = next_character(encoding, from + used, len - used, &c);
-
-        if (n < 0)
-            return false;
-        if (n == 0)
-            break;
-        used += (size_t)n;
-        made += utf8_put(c, to + made);
-    }
-    *ret_used = used;
-    *ret_made = made;
+    if (iconv(converter, &in, &len, &out, &size) == (size_t)-1 &&
+        errno == EILSEQ)
+        return false;
+    *ret_used = (size_t)(in - (char *)from);
+    *ret_made = (size_t)(out - to);
     return true;
 }

@@ -10,6 +10,7 @@
 #ifndef ORDEAL_ANALYZER_FORMATS_ENCODING_H
 #define ORDEAL_ANALYZER_FORMATS_ENCODING_H
 
+#include <iconv.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -32,14 +33,17 @@ enum encoding encoding_sniff(const char *bytes, size_t len, size_t *ret_mark);
 /* "UTF-16 (little endian)". */
 const char *encoding_name(enum encoding encoding);
 
+/* The converter for encoding_decode, to be closed with iconv_close; NULL for
+ * ENCODING_CR.  False and errno: the C library lacks it. */
+bool encoding_open(enum encoding encoding, iconv_t *ret);
+
 /*
  * Makes UTF-8 of as many whole characters as there are and as 'to' has room
  * for.  *ret_used and *ret_made count bytes; both stay 0 when 'from' ends in
  * the middle of its first character.  False: these bytes are no such text.
  */
-bool encoding_decode(enum encoding encoding, const unsigned char *from,
-                     size_t len, char *to, size_t size, size_t *ret_used,
-                     size_t *ret_made);
+bool encoding_decode(iconv_t converter, unsigned char *from, size_t len,
+                     char *to, size_t size, size_t *ret_used, size_t *ret_made);
 
 /* Writes the character as UTF-8, at most 4 bytes; returns how many. */
 size_t utf8_put(unsigned character, char *to);

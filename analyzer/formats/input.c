@@ -51,6 +51,7 @@ struct input {
     ZSTD_DStream *zstd;
     /* Bytes that are no UTF-8 yet. */
     enum encoding encoding;
+    iconv_t converter;
     unsigned char *foreign;
     size_t foreign_at, foreign_len, foreign_cap;
 };
@@ -233,7 +234,7 @@ input_decode(struct input *in, char *to, size_t size, size_t *ret,
     for (;;) {
         size_t left = in->foreign_len - in->foreign_at, used, n;
 
-        if (!encoding_decode(in->encoding, in->foreign + in->foreign_at, left,
+        if (!encoding_decode(in->converter, in->foreign + in->foreign_at, left,
                              to, size, &used, ret))
             return input_error(in, in->line, err, "damaged %s text",
                                encoding_name(in->encoding));
@@ -454,6 +455,9 @@ input_begin_text(struct input *in, struct error *err)
     in->start = mark;
     if (in->encoding == ENCODING_BYTES)
         return 0;
+    if (!encoding_open(in->encoding, &in->converter))
+        return error_errno(err, ERROR_ENVIRONMENT, errno, "%s: iconv for %s",
+                           in->path, encoding_name(in->encoding));
     in->foreign_cap = in->cap;
     in->foreign = xcalloc(1, in->foreign_cap);
     in->foreign_len = in->end - mark;
@@ -493,6 +497,8 @@ input_close(struct input *in)
     free(in->zlib);
     ZSTD_freeDStream(in->zstd);
     free(in->raw);
+    if (in->converter != NULL)
+        iconv_close(in->converter);
     free(in->foreign);
     free(in->buf);
     free(in->path);
