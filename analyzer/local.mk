@@ -20,7 +20,7 @@ libordeal_analyzer_a_SOURCES = \
 	%D%/calls/values.c %D%/calls/values.h \
 	%D%/verdict.h
 libordeal_analyzer_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) \
-	$(NETTLE_CFLAGS)
+	$(NETTLE_CFLAGS) $(ARCHIVE_CFLAGS)
 ORDEAL_ANALYZER_LIBS = libordeal-analyzer.a $(ORDEAL_ARTIFACTS_LIBS) \
 	$(ORDEAL_BASE_LIBS)
 EXTRA_DIST += docs/CHECKERS.md docs/dev/ENGINES.md \

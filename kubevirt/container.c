@@ -8,8 +8,10 @@
  */
 #include "config.h"
 
+#include <archive.h>
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <jansson.h>
 #include <openssl/evp.h>
 #include <stdio.h>
@@ -75,50 +77,47 @@ struct layer {
     struct digest content;
 };
 
-static int
-layer_put(struct layer *l, const void *data, size_t len, struct error *err)
+static la_ssize_t
+layer_put(struct archive *tar, void *arg, const void *data, size_t len)
 {
+    struct layer *l = arg;
+
     EVP_DigestUpdate(l->content.ctx, data, len);
-    if (len == 0 || gzwrite(l->gz, data, (unsigned)len) == (int)len)
-        return 0;
-    return error_errno(err, ERROR_ENVIRONMENT, errno,
-                       "a temporary file for the image");
+    if (gzwrite(l->gz, data, (unsigned)len) == (int)len)
+        return (la_ssize_t)len;
+    archive_set_error(tar, errno, "%s", strerror(errno));
+    return -1;
 }
 
 static int
-layer_put_file(struct layer *l, const char *name, const char *path,
+layer_failed(struct archive *tar, struct error *err)
+{
+    return error_set(err, ERROR_ENVIRONMENT,
+                     "a temporary file for the image: %s",
+                     archive_error_string(tar));
+}
+
+static int
+layer_put_file(struct archive *tar, const char *name, const char *path,
                struct error *err)
 {
-    static const char zeros[TAR_BLOCK];
-    char header[TAR_BLOCK], data[65536];
-    FILE *in = fopen(path, "re");
+    CLEANUP_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC);
+    char data[65536];
     struct stat st;
-    uint64_t left;
-    int rc;
 
-    if (in == NULL || fstat(fileno(in), &st) < 0) {
-        if (in != NULL)
-            fclose(in);
+    if (fd < 0 || fstat(fd, &st) < 0)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "'%s'", path);
+    if (!tar_add(tar, name, 0444, CONTAINER_OWNER, st.st_size))
+        return layer_failed(tar, err);
+    for (ssize_t left = st.st_size, n; left > 0; left -= n) {
+        n = read(fd, data, sizeof(data));
+        if (n <= 0)
+            return error_set(err, ERROR_ENVIRONMENT, "'%s' became shorter",
+                             path);
+        if (archive_write_data(tar, data, (size_t)n) < 0)
+            return layer_failed(tar, err);
     }
-    left = (uint64_t)st.st_size;
-    tar_header(header, name, 0444, CONTAINER_OWNER, left);
-    rc = layer_put(l, header, sizeof(header), err);
-    while (rc == 0 && left > 0) {
-        size_t n =
-            fread(data, 1, left < sizeof(data) ? left : sizeof(data), in);
-
-        if (n == 0)
-            rc = error_set(err, ERROR_ENVIRONMENT, "'%s' became shorter", path);
-        else
-            rc = layer_put(l, data, n, err);
-        left -= n;
-    }
-    fclose(in);
-    if (rc == 0 && st.st_size % TAR_BLOCK != 0)
-        rc = layer_put(l, zeros, TAR_BLOCK - (size_t)st.st_size % TAR_BLOCK,
-                       err);
-    return rc;
+    return 0;
 }
 
 static int
@@ -131,20 +130,24 @@ layer_fill(struct layer *l, const char *dir, struct error *err)
                    {"boot/vmlinuz", "vmlinuz"},
                    {"disk/", NULL},
                    {"disk/root.img", "root.img"}};
-    static const char end[2 * TAR_BLOCK];
-    char header[TAR_BLOCK];
+    struct archive *tar = archive_write_new();
+    int rc = 0;
 
-    for (size_t i = 0; i < ARRAY_LEN(entries); i++) {
+    archive_write_set_format_ustar(tar);
+    archive_write_open(tar, l, NULL, layer_put, NULL);
+    for (size_t i = 0; rc == 0 && i < ARRAY_LEN(entries); i++) {
         CLEANUP_FREE char *path = xasprintf(
             "%s/%s", dir, entries[i].from == NULL ? "" : entries[i].from);
 
-        tar_header(header, entries[i].name, 0755, CONTAINER_OWNER, 0);
-        if ((entries[i].from == NULL
-                 ? layer_put(l, header, sizeof(header), err)
-                 : layer_put_file(l, entries[i].name, path, err)) < 0)
-            return -1;
+        if (entries[i].from != NULL)
+            rc = layer_put_file(tar, entries[i].name, path, err);
+        else if (!tar_add(tar, entries[i].name, 0755, CONTAINER_OWNER, 0))
+            rc = layer_failed(tar, err);
     }
-    return layer_put(l, end, sizeof(end), err);
+    if (archive_write_close(tar) != ARCHIVE_OK && rc == 0)
+        rc = layer_failed(tar, err);
+    archive_write_free(tar);
+    return rc;
 }
 
 /* Into 'file'; the digests of what is in it, and of what that unpacks to. */

@@ -254,12 +254,12 @@ each_of_directory(const char *operand, source_sink *sink, void *arg,
 static int
 list_archive(const char *path, struct list *ret, struct error *err)
 {
-    CLEANUP(archive_close_p) struct archive *a = archive_open(path, err);
+    CLEANUP(members_close_p) struct members *a = members_open(path, err);
     const char *name;
     unsigned rank;
     int status = a == NULL ? -1 : 1;
 
-    while (status > 0 && (status = archive_next(a, &name, err)) > 0)
+    while (status > 0 && (status = members_next(a, &name, err)) > 0)
         if (name_rank(name, &rank))
             list_add(ret, name, rank);
     return status;
@@ -267,7 +267,7 @@ list_archive(const char *path, struct list *ret, struct error *err)
 
 /* The current member, unpacked to a file that has no name. */
 static int
-judge_unpacked(struct archive *a, struct source *s, source_sink *sink,
+judge_unpacked(struct members *a, struct source *s, source_sink *sink,
                void *arg, struct error *err)
 {
     FILE *file = tmpfile();
@@ -277,7 +277,7 @@ judge_unpacked(struct archive *a, struct source *s, source_sink *sink,
     if (file == NULL)
         return error_errno(err, ERROR_ENVIRONMENT, errno,
                            "%s: a temporary file", s->name);
-    status = archive_copy(a, fileno(file), err);
+    status = members_copy(a, fileno(file), err);
     if (status == 0) {
         snprintf(path, sizeof(path), "/proc/self/fd/%d", fileno(file));
         s->path = path;
@@ -291,7 +291,7 @@ static int
 each_of_archive(const char *operand, source_sink *sink, void *arg,
                 struct error *err)
 {
-    CLEANUP(archive_close_p) struct archive *a = NULL;
+    CLEANUP(members_close_p) struct members *a = NULL;
     struct list all = {0};
     const char *name;
     int status = list_archive(operand, &all, err);
@@ -300,10 +300,10 @@ each_of_archive(const char *operand, source_sink *sink, void *arg,
     if (status == 0 && all.count == 0)
         status = nothing_found(operand, err);
     if (status == 0)
-        a = archive_open(operand, err);
+        a = members_open(operand, err);
     if (a == NULL)
         status = -1;
-    while (status >= 0 && (status = archive_next(a, &name, err)) > 0)
+    while (status >= 0 && (status = members_next(a, &name, err)) > 0)
         for (size_t i = 0; i < all.count; i++)
             if (strcmp(all.items[i].path, name) == 0) {
                 CLEANUP_FREE char *shown = xasprintf("%s:%s", operand, name);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Files in tar (POSIX ustar and pax, GNU) and zip archives, one after the
- * other.  A tar archive may be packed as any file (input.h).
+ * The regular files in a tar or zip archive, one after the other.  A tar
+ * archive may be packed as any file (input.h).
  *
  * Threads: one archive, one thread at a time.
  */
@@ -12,19 +12,19 @@
 
 enum archive_kind { ARCHIVE_NONE, ARCHIVE_TAR, ARCHIVE_ZIP };
 
-struct archive;
-
 /* What the file is; NONE also when it cannot be read. */
 enum archive_kind archive_kind(const char *path);
 
-struct archive *archive_open(const char *path, struct error *err);
-void archive_close(struct archive *a); /* NULL is fine */
-void archive_close_p(struct archive **a);
+struct members;
+
+/* Loads libarchive; ERROR_ENVIRONMENT if it is not installed. */
+struct members *members_open(const char *path, struct error *err);
+void members_close_p(struct members **m); /* NULL is fine */
 
 /* 1: the next file, whose name lives until the next call; 0: the end; -1. */
-int archive_next(struct archive *a, const char **ret_name, struct error *err);
+int members_next(struct members *m, const char **ret_name, struct error *err);
 
-/* Writes the file that archive_next told to a file descriptor. */
-int archive_copy(struct archive *a, int fd, struct error *err);
+/* Writes the current file to a file descriptor. */
+int members_copy(struct members *m, int fd, struct error *err);
 
 #endif

@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * The archive is POSIX.1-1988 ustar, written block by block: a header, the
- * text padded to 512 bytes, two zero blocks at the end, the whole padded to
- * 10240 as tar does.
- *
- * The only failures are those of the file system.
- */
+/* The only failures are those of the file system. */
 #include "config.h"
 
+#include <archive.h>
+#include <archive_entry.h>
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -15,20 +11,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "harness/base/arena.h"
 #include "harness/base/buf.h"
 #include "harness/base/file.h"
 #include "harness/base/limits.h"
 #include "harness/provider/guest-files.h"
 
-#define TAR_RECORD 10240
 #define TAR_BYTES_MAX (1 << 20)
-
-struct tar_fields {
-    char name[100], mode[8], uid[8], gid[8], size[12], mtime[12], checksum[8];
-    char type, linkname[100], magic[6], version[2], uname[32], gname[32];
-    char devmajor[8], devminor[8], prefix[155], padding[12];
-};
-_Static_assert(sizeof(struct tar_fields) == TAR_BLOCK, "a tar header");
 
 void
 guest_mac(bool cluster, unsigned index, uint8_t ret[static 6])
@@ -84,65 +73,47 @@ guest_client_address(unsigned index, char ret[static GUEST_ADDRESS_SIZE])
     snprintf(ret, GUEST_ADDRESS_SIZE, "10.77.0.%u", 101 + index);
 }
 
-void
-tar_header(char ret[static TAR_BLOCK], const char *name, unsigned mode,
-           unsigned owner, uint64_t size)
+bool
+tar_add(struct archive *tar, const char *name, unsigned mode, unsigned owner,
+        int64_t size)
 {
-    struct tar_fields h = {.type = '0', .magic = "ustar", .version = "00"};
-    const unsigned char *bytes = (const unsigned char *)&h;
-    size_t len = strlen(name);
-    unsigned sum = 0;
+    struct archive_entry *entry = archive_entry_new();
+    int status;
 
-    assert(len > 0 && len < sizeof(h.name) && size < UINT64_C(1) << 33);
-    memcpy(h.name, name, len);
-    if (name[len - 1] == '/')
-        h.type = '5';
-    snprintf(h.mode, sizeof(h.mode), "%07o", mode & 07777);
-    snprintf(h.uid, sizeof(h.uid), "%07o", owner & 07777777);
-    snprintf(h.gid, sizeof(h.gid), "%07o", owner & 07777777);
-    snprintf(h.size, sizeof(h.size), "%011llo",
-             (unsigned long long)(size & 077777777777));
-    snprintf(h.mtime, sizeof(h.mtime), "%011o", 0);
-    memset(h.checksum, ' ', sizeof(h.checksum));
-    for (size_t i = 0; i < sizeof(h); i++)
-        sum += bytes[i];
-    snprintf(h.checksum, sizeof(h.checksum), "%06o", sum & 0777777);
-    memcpy(ret, &h, sizeof(h));
-}
-
-static void
-tar_pad(struct buf *out, size_t unit)
-{
-    static const char zeros[TAR_BLOCK];
-
-    while (out->len % unit != 0 && !out->truncated) {
-        size_t left = unit - out->len % unit;
-
-        buf_append(out, zeros, left < TAR_BLOCK ? left : TAR_BLOCK);
-    }
+    archive_entry_set_pathname(entry, name);
+    archive_entry_set_mode(
+        entry, mode | (name[strlen(name) - 1] == '/' ? AE_IFDIR : AE_IFREG));
+    archive_entry_set_uid(entry, owner);
+    archive_entry_set_gid(entry, owner);
+    archive_entry_set_size(entry, size);
+    status = archive_write_header(tar, entry);
+    archive_entry_free(entry);
+    return status == ARCHIVE_OK;
 }
 
 int
 tar_write(const char *path, const struct tar_entry *entries, unsigned count,
           struct error *err)
 {
-    static const char end[2 * TAR_BLOCK];
-    CLEANUP(buf_release) struct buf out;
+    CLEANUP_FREE char *bytes = xcalloc(1, TAR_BYTES_MAX);
+    struct archive *tar = archive_write_new();
+    size_t used;
+    bool fits;
 
-    buf_init(&out, TAR_BYTES_MAX);
-    for (unsigned i = 0; i < count; i++) {
-        char header[TAR_BLOCK];
+    archive_write_set_format_ustar(tar);
+    archive_write_set_bytes_in_last_block(tar, 0); /* whole records, as tar */
+    fits = archive_write_open_memory(tar, bytes, TAR_BYTES_MAX, &used) ==
+           ARCHIVE_OK;
+    for (unsigned i = 0; fits && i < count; i++) {
+        size_t len = strlen(entries[i].text);
 
-        tar_header(header, entries[i].name, entries[i].mode, 0,
-                   strlen(entries[i].text));
-        buf_append(&out, header, sizeof(header));
-        buf_puts(&out, entries[i].text);
-        tar_pad(&out, TAR_BLOCK);
+        fits =
+            tar_add(tar, entries[i].name, entries[i].mode, 0, (int64_t)len) &&
+            archive_write_data(tar, entries[i].text, len) >= 0;
     }
-    buf_append(&out, end, sizeof(end));
-    tar_pad(&out, TAR_RECORD);
-    assert(!out.truncated);
-    return file_write_atomic(path, out.data, out.len, 0600, err);
+    fits = archive_write_free(tar) == ARCHIVE_OK && fits;
+    assert(fits);
+    return file_write_atomic(path, bytes, used, 0600, err);
 }
 
 static int

@@ -33,4 +33,4 @@ ORDEAL_PROVIDER_LIBS = libordeal-provider.a libordeal-kubevirt.a \
 	libordeal-provider.a libordeal-image.a \
 	libordeal-platter.a libordeal-datafs.a libordeal-fabric.a \
 	libordeal-remote.a $(LIBVIRT_LIBS) $(SSH2_LIBS) $(ZLIB_LIBS) \
-	$(ORDEAL_KUBE_LIBS)
+	$(ARCHIVE_LIBS) $(ORDEAL_KUBE_LIBS)

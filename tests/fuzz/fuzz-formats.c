@@ -299,16 +299,16 @@ fuzz_fressian(const uint8_t *data, size_t len)
 static void
 fuzz_archive_file(int fd)
 {
-    CLEANUP(archive_close_p) struct archive *a = NULL;
+    CLEANUP(members_close_p) struct members *a = NULL;
     CLEANUP_CLOSE int out = fuzz_memory("", 0);
     struct error err = {0};
     const char *name;
     char path[64];
 
     fuzz_fd_path(path, sizeof(path), fd);
-    a = archive_open(path, &err);
-    while (a != NULL && archive_next(a, &name, &err) > 0)
-        if (archive_copy(a, out, &err) < 0)
+    a = members_open(path, &err);
+    while (a != NULL && members_next(a, &name, &err) > 0)
+        if (members_copy(a, out, &err) < 0)
             break;
 }
 

@@ -18,6 +18,8 @@
 #include "tests/lib/sshd.h"
 #include "tests/lib/tap.h"
 
+#define TAR_BLOCK 512
+
 #define GUESTS_MAX 1024
 
 static struct error err;

@@ -351,6 +351,9 @@ test_tar(void)
     CHECK(gzclose(gz) == Z_OK);
     free(all);
     expect_runs(packed, 1, 2);
+    /* Cut behind its first member, a valid run, it must not pass. */
+    CHECK(truncate(path, 1024) == 0);
+    expect_runs(path, 64, 0);
 }
 
 static void
