@@ -34,7 +34,7 @@ params_check_keys(const json_t *object, const char *const keys[],
             return error_set(err, ERROR_CONFIG,
                              "unknown key '%.64s' (there are none)", key);
         return error_set(err, ERROR_CONFIG,
-                         "unknown key '%.64s'" PARAMS_KEYS "%s)", key,
+                         "unknown key '%.64s' (there are: %s)", key,
                          buf_text(&list));
     }
     return 0;

@@ -12,10 +12,7 @@
 
 #include "harness/base/error.h"
 
-/* Before the list of those known, in the error of params_check_keys(). */
-#define PARAMS_KEYS " (there are: "
-
-/* The same of params_choice(). */
+/* Precedes the list of words in the error of params_choice(). */
 #define PARAMS_WORDS "is not one of "
 
 /* 'keys' is NULL-terminated; every key of 'object' must be in it. */

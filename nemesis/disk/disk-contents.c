@@ -58,39 +58,22 @@ struct contents {
     struct contents_block blocks[NODE_COUNT_MAX];
 };
 
-static int
-contents_setup(struct fault *f, bool stale, struct error *err)
-{
-    static const char *const keys[] = {"path", "block", NULL};
-    struct contents *c = xcalloc(1, sizeof(*c));
+enum { CONTENTS_CORRUPT, CONTENTS_STALE };
 
-    c->stale = stale;
-    f->state = c;
-    if (params_check_keys(f->params, keys, err) < 0 ||
-        params_string(f->params, "path", &c->path, err) < 0 ||
-        params_choice(f->params, "block", contents_places, &c->place, err) <
-            0 ||
-        (c->path != NULL &&
-         (strncmp(c->path, "/data/", 6) != 0 ||
-          strlen(c->path) >= CONTENTS_PATH_MAX) &&
-         error_set(err, ERROR_CONFIG, "path must be a pattern below /data") <
-             0)) {
-        daemon_teardown(f);
+static int
+contents_setup(struct fault *f, struct error *err)
+{
+    struct contents *c = f->state;
+
+    c->stale = f->ops->variant == CONTENTS_STALE;
+    if (params_string(f->params, "path", &c->path, err) < 0 ||
+        params_choice(f->params, "block", contents_places, &c->place, err) < 0)
         return -1;
-    }
+    if (c->path != NULL && (strncmp(c->path, "/data/", 6) != 0 ||
+                            strlen(c->path) >= CONTENTS_PATH_MAX))
+        return error_set(err, ERROR_CONFIG,
+                         "path must be a pattern below /data");
     return 0;
-}
-
-static int
-corrupt_setup(struct fault *f, struct error *err)
-{
-    return contents_setup(f, false, err);
-}
-
-static int
-stale_setup(struct fault *f, struct error *err)
-{
-    return contents_setup(f, true, err);
 }
 
 /* ---- the guest's side ---- */
@@ -448,18 +431,18 @@ contents_heal(struct fault *f, struct error *err)
 }
 
 #define CONTENTS_OPS                                                           \
+    .keys = FAULT_KEYS("path", "block"),                                       \
+    .state_size = sizeof(struct contents), .setup = contents_setup,            \
     .hides = FAULT_HIDES_SERVICE, .takes = FAULT_TAKES_FILES,                  \
     .breaks_durability = true, .nodes = NODE_MACHINE,                          \
     .may_exit = FAULT_EXIT_WRITE_FAILED | FAULT_EXIT_DAMAGED,                  \
-    .available = disk_available, .undo_record = daemon_undo_record,            \
-    .inject = contents_inject, .prove = contents_prove, .heal = contents_heal, \
-    .undo = disk_undo, .teardown = daemon_teardown
+    .available = disk_available, .inject = contents_inject,                    \
+    .prove = contents_prove, .heal = contents_heal, .undo = disk_undo
 
 const struct fault_ops fault_disk_corrupt_ops = {
     .name = "disk-corrupt",
     .description = "one bit of a file on the data disk is turned",
     .needs = FAULT_NEEDS_PROCESS,
-    .setup = corrupt_setup,
     CONTENTS_OPS,
 };
 
@@ -467,6 +450,6 @@ const struct fault_ops fault_disk_stale_ops = {
     .name = "disk-stale",
     .description = "a block of a file on the data disk reads as it was",
     .needs = FAULT_NEEDS_PROCESS,
-    .setup = stale_setup,
+    .variant = CONTENTS_STALE,
     CONTENTS_OPS,
 };

@@ -53,18 +53,12 @@ static int
 request_read_rule(const struct fault *f, struct disk_request_fault *d,
                   struct error *err)
 {
-    static const char *const error_keys[] = {"kind",   "rate",   "nth", "count",
-                                             "offset", "length", NULL};
-    static const char *const full_keys[] = {"rate", "nth", "count", NULL};
     CLEANUP(buf_release) struct buf order = {.max = sizeof(d->order) - 1};
     bool ranged = json_object_get(f->params, "offset") != NULL ||
                   json_object_get(f->params, "length") != NULL;
     double rate = 1, nth = 0, count = 0, length = 0;
 
-    if (params_check_keys(f->params,
-                          d->harm == DISK_FULL ? full_keys : error_keys,
-                          err) < 0 ||
-        params_choice(f->params, "kind", disk_kinds, &d->kind, err) < 0 ||
+    if (params_choice(f->params, "kind", disk_kinds, &d->kind, err) < 0 ||
         params_number(f->params, "rate", DISK_RATE_MIN, 1, &rate, err) < 0 ||
         params_number(f->params, "nth", 1, 1e9, &nth, err) < 0 ||
         params_number(f->params, "count", 1, 1e9, &count, err) < 0 ||
@@ -92,13 +86,11 @@ static int
 request_read_delay(const struct fault *f, struct disk_request_fault *d,
                    struct error *err)
 {
-    static const char *const keys[] = {"kind", "delay", "jitter", NULL};
     int64_t jitter_ns = 0;
 
     d->kind = DISK_KIND_ANY;
     d->delay_ns = 100 * NS_PER_MS;
-    if (params_check_keys(f->params, keys, err) < 0 ||
-        params_choice(f->params, "kind", disk_kinds, &d->kind, err) < 0 ||
+    if (params_choice(f->params, "kind", disk_kinds, &d->kind, err) < 0 ||
         params_duration(f->params, "delay", &d->delay_ns, err) < 0 ||
         params_duration(f->params, "jitter", &jitter_ns, err) < 0)
         return -1;
@@ -114,12 +106,11 @@ request_read_delay(const struct fault *f, struct disk_request_fault *d,
 }
 
 static int
-request_read(const struct fault *f, struct disk_request_fault *d,
-             struct error *err)
+request_setup(struct fault *f, struct error *err)
 {
-    static const char *const stall_keys[] = {"kind", NULL};
-    static const char *const none[] = {NULL};
+    struct disk_request_fault *d = f->state;
 
+    d->harm = f->ops->variant;
     switch (d->harm) {
     case DISK_ERROR:
     case DISK_FULL:
@@ -128,61 +119,16 @@ request_read(const struct fault *f, struct disk_request_fault *d,
         return request_read_delay(f, d, err);
     case DISK_STALL:
         d->kind = DISK_KIND_ANY;
-        if (params_check_keys(f->params, stall_keys, err) < 0 ||
-            params_choice(f->params, "kind", disk_kinds, &d->kind, err) < 0)
+        if (params_choice(f->params, "kind", disk_kinds, &d->kind, err) < 0)
             return -1;
         snprintf(d->order, sizeof(d->order), "stall kind=%s",
                  disk_kinds[d->kind]);
         return 0;
     case DISK_LIE:
         snprintf(d->order, sizeof(d->order), "lie on");
-        return params_check_keys(f->params, none, err);
+        return 0;
     }
     return error_set(err, ERROR_BUG, "no such fault");
-}
-
-static int
-request_setup(struct fault *f, enum disk_harm harm, struct error *err)
-{
-    struct disk_request_fault *d = xcalloc(1, sizeof(*d));
-
-    d->harm = harm;
-    if (request_read(f, d, err) < 0) {
-        free(d);
-        return -1;
-    }
-    f->state = d;
-    return 0;
-}
-
-static int
-error_setup(struct fault *f, struct error *err)
-{
-    return request_setup(f, DISK_ERROR, err);
-}
-
-static int
-full_setup(struct fault *f, struct error *err)
-{
-    return request_setup(f, DISK_FULL, err);
-}
-
-static int
-slow_setup(struct fault *f, struct error *err)
-{
-    return request_setup(f, DISK_SLOW, err);
-}
-
-static int
-stall_setup(struct fault *f, struct error *err)
-{
-    return request_setup(f, DISK_STALL, err);
-}
-
-static int
-lie_setup(struct fault *f, struct error *err)
-{
-    return request_setup(f, DISK_LIE, err);
 }
 
 static int
@@ -340,10 +286,10 @@ request_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 }
 
 #define REQUEST_OPS                                                            \
+    .state_size = sizeof(struct disk_request_fault), .setup = request_setup,   \
     .nodes = NODE_MACHINE, .available = disk_available,                        \
-    .undo_record = daemon_undo_record, .inject = request_inject,               \
-    .prove = request_prove, .heal = disk_heal, .undo = disk_undo,              \
-    .teardown = daemon_teardown
+    .inject = request_inject, .prove = request_prove, .heal = disk_heal,       \
+    .undo = disk_undo
 
 const struct fault_ops fault_disk_error_ops = {
     .name = "disk-error",
@@ -352,7 +298,8 @@ const struct fault_ops fault_disk_error_ops = {
     .needs = FAULT_NEEDS_PROCESS,
     .takes_nodes_down = true,
     .may_exit = FAULT_EXIT_WRITE_FAILED,
-    .setup = error_setup,
+    .keys = FAULT_KEYS("kind", "rate", "nth", "count", "offset", "length"),
+    .variant = DISK_ERROR,
     REQUEST_OPS,
 };
 
@@ -363,7 +310,8 @@ const struct fault_ops fault_disk_full_ops = {
     .needs = FAULT_NEEDS_PROCESS,
     .takes_nodes_down = true,
     .may_exit = FAULT_EXIT_WRITE_FAILED,
-    .setup = full_setup,
+    .keys = FAULT_KEYS("rate", "nth", "count"),
+    .variant = DISK_FULL,
     REQUEST_OPS,
 };
 
@@ -371,7 +319,8 @@ const struct fault_ops fault_disk_slow_ops = {
     .name = "disk-slow",
     .description = "each request to the data disk takes longer",
     .needs = FAULT_NEEDS_PROCESS,
-    .setup = slow_setup,
+    .keys = FAULT_KEYS("kind", "delay", "jitter"),
+    .variant = DISK_SLOW,
     REQUEST_OPS,
 };
 
@@ -381,7 +330,8 @@ const struct fault_ops fault_disk_stall_ops = {
     .hides = FAULT_HIDES_SERVICE | FAULT_HIDES_DISK,
     .needs = FAULT_NEEDS_PROCESS,
     .takes_nodes_down = true,
-    .setup = stall_setup,
+    .keys = FAULT_KEYS("kind"),
+    .variant = DISK_STALL,
     REQUEST_OPS,
 };
 
@@ -392,6 +342,6 @@ const struct fault_ops fault_disk_lying_flush_ops = {
     .needs = FAULT_NEEDS_PROCESS,
     .breaks_durability = true,
     .may_exit = FAULT_EXIT_DAMAGED,
-    .setup = lie_setup,
+    .variant = DISK_LIE,
     REQUEST_OPS,
 };

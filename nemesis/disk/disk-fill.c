@@ -40,23 +40,10 @@ struct fill {
 static int
 fill_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {"reserve", NULL};
-    struct fill s = {.reserve_kib = 0.0};
+    struct fill *s = f->state;
 
-    if (params_check_keys(f->params, keys, err) < 0 ||
-        params_number(f->params, "reserve", 0.0, 1048576.0, &s.reserve_kib,
-                      err) < 0)
-        return -1;
-    f->state = xcalloc(1, sizeof(s));
-    memcpy(f->state, &s, sizeof(s));
-    return 0;
-}
-
-static void
-fill_teardown(struct fault *f)
-{
-    free(f->state);
-    f->state = NULL;
+    return params_number(f->params, "reserve", 0.0, 1048576.0, &s->reserve_kib,
+                         err);
 }
 
 static bool
@@ -103,11 +90,12 @@ fill_heal(struct fault *f, struct error *err)
 }
 
 static int
-fill_undo(const struct fault_world *w, const json_t *record, struct error *err)
+fill_undo(const struct fault_world *w, const json_t *record, node_set nodes,
+          struct error *err)
 {
-    if (held_undo(w, record, err) < 0)
+    if (held_undo(w, record, nodes, err) < 0)
         return -1;
-    return daemon_undo_restart(w, record, err);
+    return daemon_undo_restart(w, record, nodes, err);
 }
 
 /* ---- proofs ---- */
@@ -184,26 +172,14 @@ fill_look_free_node(struct fault *f, unsigned node, enum proof *ret,
 }
 
 static int
-fill_look_full(struct fault *f, enum proof *ret, struct error *err)
-{
-    return fault_look_each(f, fill_look_full_node, ret, err);
-}
-
-static int
-fill_look_free(struct fault *f, enum proof *ret, struct error *err)
-{
-    return fault_look_each(f, fill_look_free_node, ret, err);
-}
-
-static int
 fill_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
            struct error *err)
 {
     if (phase == FAULT_EFFECT)
-        return fault_prove_until(f, phase, FILL_EFFECT_TIMEOUT_NS, FILL_POLL_NS,
-                                 fill_look_full, ret, err);
-    return fault_prove_until(f, phase, FAULT_HEAL_TIMEOUT_NS, FILL_POLL_NS,
-                             fill_look_free, ret, err);
+        return fault_prove_each(f, FILL_EFFECT_TIMEOUT_NS, FILL_POLL_NS,
+                                fill_look_full_node, ret, err);
+    return fault_prove_each(f, FAULT_HEAL_TIMEOUT_NS, FILL_POLL_NS,
+                            fill_look_free_node, ret, err);
 }
 
 const struct fault_ops fault_disk_fill_ops = {
@@ -214,14 +190,14 @@ const struct fault_ops fault_disk_fill_ops = {
     .takes_nodes_down = true,
     .on_data_disk = true,
     .may_exit = FAULT_EXIT_WRITE_FAILED,
+    .keys = FAULT_KEYS("reserve"),
+    .state_size = sizeof(struct fill),
     .setup = fill_setup,
     .nodes = NODE_KERNEL,
     .available = fill_available,
-    .undo_record = held_undo_record,
     .inject = fill_inject,
     .renew = held_renew,
     .prove = fill_prove,
     .heal = fill_heal,
     .undo = fill_undo,
-    .teardown = fill_teardown,
 };

@@ -369,14 +369,11 @@ disk_prove_healed(struct fault *f, enum proof *ret, struct error *err)
  * client still takes orders; one that does not answer in time may do harm yet.
  */
 int
-disk_undo(const struct fault_world *w, const json_t *record, struct error *err)
+disk_undo(const struct fault_world *w, const json_t *record, node_set nodes,
+          struct error *err)
 {
     const char *fault = json_get_string(record, "fault");
-    node_set nodes;
 
-    if (node_set_from_json(w->cluster, json_object_get(record, "nodes"), &nodes,
-                           err) < 0)
-        return -1;
     for (unsigned i = 0; i < w->cluster->node_count; i++) {
         CLEANUP_FREE char *control =
             xasprintf("%s/n%u-data.ctl", w->cluster->runtime_dir, i + 1);

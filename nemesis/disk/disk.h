@@ -71,7 +71,7 @@ int disk_heal(struct fault *f, struct error *err);
  */
 int disk_prove_healed(struct fault *f, enum proof *ret, struct error *err);
 
-int disk_undo(const struct fault_world *w, const json_t *record,
+int disk_undo(const struct fault_world *w, const json_t *record, node_set nodes,
               struct error *err);
 
 #endif

@@ -70,64 +70,32 @@ file_amount_key(enum file_kind kind)
 }
 
 static int
-file_setup_kind(struct fault *f, enum file_kind kind, struct error *err)
+file_setup(struct fault *f, struct error *err)
 {
-    const char *const keys[] = {"file",
-                                "heal",
-                                "daemon",
-                                file_amount_key(kind),
-                                kind == FILE_ROLLBACK ? "age" : NULL,
-                                NULL};
-    struct file_fault s = {.kind = kind, .age_ns = 2 * NS_PER_S};
+    enum file_kind kind = f->ops->variant;
+    struct file_fault *s = f->state;
     double max = kind == FILE_FLIP ? 4096.0 : 16777216.0;
 
-    if (params_check_keys(f->params, keys, err) < 0 ||
-        params_string(f->params, "file", &s.pattern, err) < 0 ||
-        params_choice(f->params, "heal", file_heals, &s.heal, err) < 0 ||
-        params_choice(f->params, "daemon", file_daemons, &s.daemon, err) < 0 ||
-        params_number(f->params, file_amount_key(kind), 1.0, max, &s.amount,
+    *s = (struct file_fault){.kind = kind, .age_ns = 2 * NS_PER_S};
+    if (params_string(f->params, "file", &s->pattern, err) < 0 ||
+        params_choice(f->params, "heal", file_heals, &s->heal, err) < 0 ||
+        params_choice(f->params, "daemon", file_daemons, &s->daemon, err) < 0 ||
+        params_number(f->params, file_amount_key(kind), 1.0, max, &s->amount,
                       err) < 0 ||
-        params_duration(f->params, "age", &s.age_ns, err) < 0)
+        params_duration(f->params, "age", &s->age_ns, err) < 0)
         return -1;
-    if (s.daemon == 1 && s.heal == FILE_RESTORE)
+    if (s->daemon == 1 && s->heal == FILE_RESTORE)
         return error_set(
             err, ERROR_CONFIG,
             "heal: a file cannot be restored while the daemon has it open");
-    if (s.pattern != NULL &&
-        (strlen(s.pattern) >= FILE_NAME_MAX ||
-         strstr(s.pattern, "..") != NULL || s.pattern[0] == '/'))
+    if (s->pattern != NULL &&
+        (strlen(s->pattern) >= FILE_NAME_MAX ||
+         strstr(s->pattern, "..") != NULL || s->pattern[0] == '/'))
         return error_set(err, ERROR_CONFIG,
                          "file must be a path below the data directory");
-    if (s.age_ns < 0 || s.age_ns > 30 * NS_PER_S)
+    if (s->age_ns < 0 || s->age_ns > 30 * NS_PER_S)
         return error_set(err, ERROR_CONFIG, "age: not 0s to 30s");
-    f->state = xcalloc(1, sizeof(s));
-    memcpy(f->state, &s, sizeof(s));
     return 0;
-}
-
-static int
-file_truncate_setup(struct fault *f, struct error *err)
-{
-    return file_setup_kind(f, FILE_TRUNCATE, err);
-}
-
-static int
-file_flip_setup(struct fault *f, struct error *err)
-{
-    return file_setup_kind(f, FILE_FLIP, err);
-}
-
-static int
-file_rollback_setup(struct fault *f, struct error *err)
-{
-    return file_setup_kind(f, FILE_ROLLBACK, err);
-}
-
-static void
-file_teardown(struct fault *f)
-{
-    free(f->state);
-    f->state = NULL;
 }
 
 static bool
@@ -464,15 +432,12 @@ file_heal(struct fault *f, struct error *err)
 }
 
 static int
-file_undo(const struct fault_world *w, const json_t *record, struct error *err)
+file_undo(const struct fault_world *w, const json_t *record, node_set nodes,
+          struct error *err)
 {
     const char *name = json_get_string(record, "fault");
     struct file_healing h = {.world = w, .fault = name};
-    node_set nodes;
 
-    if (node_set_from_json(w->cluster, json_object_get(record, "nodes"), &nodes,
-                           err) < 0)
-        return -1;
     return fanout(nodes, file_heal_node, &h, err);
 }
 
@@ -560,41 +525,30 @@ file_look_healed_node(struct fault *f, unsigned node, enum proof *ret,
 }
 
 static int
-file_look_effect(struct fault *f, enum proof *ret, struct error *err)
-{
-    return fault_look_each(f, file_look_effect_node, ret, err);
-}
-
-static int
-file_look_healed(struct fault *f, enum proof *ret, struct error *err)
-{
-    return fault_look_each(f, file_look_healed_node, ret, err);
-}
-
-static int
 file_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
            struct error *err)
 {
     if (phase == FAULT_EFFECT)
-        return file_look_effect(f, ret, err);
-    return fault_prove_until(f, phase, FAULT_HEAL_TIMEOUT_NS, FILE_POLL_NS,
-                             file_look_healed, ret, err);
+        return fault_look_each(f, file_look_effect_node, ret, err);
+    return fault_prove_each(f, FAULT_HEAL_TIMEOUT_NS, FILE_POLL_NS,
+                            file_look_healed_node, ret, err);
 }
 
 #define FILE_OPS                                                               \
+    .state_size = sizeof(struct file_fault), .setup = file_setup,              \
     .hides = FAULT_HIDES_SERVICE,                                              \
     .takes = FAULT_TAKES_FILES | FAULT_TAKES_PROCESS,                          \
     .takes_nodes_down = true, .breaks_durability = true, .on_data_disk = true, \
     .may_exit = FAULT_EXIT_DAMAGED, .available = file_available,               \
-    .undo_record = held_undo_record, .inject = file_inject,                    \
-    .prove = file_prove, .heal = file_heal, .undo = file_undo,                 \
-    .teardown = file_teardown
+    .inject = file_inject, .prove = file_prove, .heal = file_heal,             \
+    .undo = file_undo
 
 const struct fault_ops fault_file_truncate_ops = {
     .name = "file-truncate",
     .description = "the end of a durable file is cut off",
     .needs = FAULT_NEEDS_PROCESS | FAULT_NEEDS_DATA,
-    .setup = file_truncate_setup,
+    .keys = FAULT_KEYS("file", "heal", "daemon", "bytes"),
+    .variant = FILE_TRUNCATE,
     FILE_OPS,
 };
 
@@ -602,7 +556,8 @@ const struct fault_ops fault_file_flip_ops = {
     .name = "file-flip",
     .description = "bits of a durable file are flipped",
     .needs = FAULT_NEEDS_PROCESS | FAULT_NEEDS_DATA,
-    .setup = file_flip_setup,
+    .keys = FAULT_KEYS("file", "heal", "daemon", "bits"),
+    .variant = FILE_FLIP,
     FILE_OPS,
 };
 
@@ -610,6 +565,7 @@ const struct fault_ops fault_file_rollback_ops = {
     .name = "file-rollback",
     .description = "a chunk of a durable file is as it was some time ago",
     .needs = FAULT_NEEDS_PROCESS | FAULT_NEEDS_DATA,
-    .setup = file_rollback_setup,
+    .keys = FAULT_KEYS("file", "heal", "daemon", "bytes", "age"),
+    .variant = FILE_ROLLBACK,
     FILE_OPS,
 };

@@ -12,7 +12,6 @@
 #include <string.h>
 
 #include "harness/base/json-get.h"
-#include "harness/base/params.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
@@ -21,20 +20,6 @@
 
 #define FREEZE_PATH_MAX 256
 #define FREEZE_POLL_NS (200 * NS_PER_MS)
-
-static int
-freeze_setup(struct fault *f, struct error *err)
-{
-    static const char *const keys[] = {NULL};
-
-    return params_check_keys(f->params, keys, err);
-}
-
-static void
-freeze_teardown(struct fault *f)
-{
-    (void)f;
-}
 
 static bool
 freeze_available(const struct fault_world *w)
@@ -119,19 +104,13 @@ freeze_look_thawed(struct fault *f, unsigned node, enum proof *ret,
 }
 
 static int
-freeze_look_all(struct fault *f, enum proof *ret, struct error *err)
-{
-    return fault_look_each(f, freeze_look_thawed, ret, err);
-}
-
-static int
 freeze_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
              struct error *err)
 {
     if (phase == FAULT_EFFECT)
         return fault_look_each(f, freeze_look_frozen, ret, err);
-    return fault_prove_until(f, phase, FAULT_HEAL_TIMEOUT_NS, FREEZE_POLL_NS,
-                             freeze_look_all, ret, err);
+    return fault_prove_each(f, FAULT_HEAL_TIMEOUT_NS, FREEZE_POLL_NS,
+                            freeze_look_thawed, ret, err);
 }
 
 const struct fault_ops fault_fs_freeze_ops = {
@@ -140,14 +119,11 @@ const struct fault_ops fault_fs_freeze_ops = {
     .hides = FAULT_HIDES_SERVICE | FAULT_HIDES_DISK,
     .needs = FAULT_NEEDS_DATA,
     .takes_nodes_down = true,
-    .setup = freeze_setup,
     .nodes = NODE_KERNEL,
     .available = freeze_available,
-    .undo_record = held_undo_record,
     .inject = freeze_inject,
     .renew = held_renew,
     .prove = freeze_prove,
     .heal = freeze_heal,
     .undo = held_undo,
-    .teardown = freeze_teardown,
 };

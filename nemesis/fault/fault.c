@@ -77,8 +77,7 @@ fault_release(struct fault *f)
     if (f->ops == NULL)
         return;
     fault_list(f, false);
-    if (f->stage != FAULT_NEW && f->ops->teardown != NULL)
-        f->ops->teardown(f);
+    free(f->state);
     json_decref(f->params);
     json_decref(f->evidence);
     *f = (struct fault){0};
@@ -129,15 +128,21 @@ fault_check_provider(const struct fault_ops *ops,
 int
 fault_setup(struct fault *f, struct error *err)
 {
+    static const char *const none[] = {NULL};
+    const struct fault_ops *ops = f->ops;
+    const char *service;
+
     assert(f->stage == FAULT_NEW);
     if (!json_is_object(f->params))
         return error_set(err, ERROR_CONFIG,
                          "fault '%s': params is not an object", f->ops->name);
-    if (f->ops->setup(f, err) < 0) {
-        /* What it had made before it failed. */
-        if (f->state != NULL && f->ops->teardown != NULL)
-            f->ops->teardown(f);
-        return error_wrap(err, "fault '%s'", f->ops->name);
+    if (ops->state_size > 0)
+        f->state = xcalloc(1, ops->state_size);
+    if (params_check_keys(f->params, ops->keys ? ops->keys : none, err) < 0 ||
+        params_string(f->params, FAULT_SERVICE, &service, err) < 0 ||
+        (ops->setup != NULL && ops->setup(f, err) < 0)) {
+        free(TAKE(f->state));
+        return error_wrap(err, "fault '%s'", ops->name);
     }
     f->stage = FAULT_READY;
     return 0;
@@ -159,18 +164,12 @@ fault_check_params(const struct fault_ops *ops, json_t *params,
 void
 fault_parameters(const struct fault_ops *ops, char *buf, size_t size)
 {
-    json_t *params = json_pack("{s:b}", "?", 1);
-    struct error err = {0};
-    const char *keys;
+    size_t len = 0;
 
-    snprintf(buf, size, "%s", "");
-    if (fault_check_params(ops, params, &err) < 0 &&
-        (keys = strstr(err.text, PARAMS_KEYS)) != NULL) {
-        snprintf(buf, size, "%s", keys + strlen(PARAMS_KEYS));
-        if (strchr(buf, ')') != NULL)
-            *strchr(buf, ')') = '\0';
-    }
-    json_decref(params);
+    buf[0] = '\0';
+    for (size_t i = 0; ops->keys && ops->keys[i] != NULL && len < size; i++)
+        len += (size_t)snprintf(buf + len, size - len, "%s%s",
+                                i == 0 ? "" : ", ", ops->keys[i]);
 }
 
 json_t *
@@ -180,8 +179,10 @@ fault_undo_record(const struct fault *f)
 
     assert(f->stage == FAULT_READY);
     assert(f->targets != 0);
-    record = f->ops->undo_record(f);
-    assert(json_is_string(json_object_get(record, "fault")));
+    record = f->ops->undo_record != NULL
+                 ? f->ops->undo_record(f)
+                 : json_pack("{s:s, s:o}", "fault", f->ops->name, "nodes",
+                             node_set_to_json(f->world->cluster, f->targets));
     assert(json_get_is(record, "fault", f->ops->name));
     assert(json_is_array(json_object_get(record, "nodes")));
     json_object_set(record, "params", f->params);
@@ -202,6 +203,7 @@ fault_inject(struct fault *f, struct error *err)
     assert(f->stage == FAULT_JOURNALLED);
     assert(f->targets != 0 && f->world != NULL);
     f->stage = FAULT_INJECTED;
+    f->phase = FAULT_EFFECT;
     fault_list(f, true);
     if (f->ops->inject(f, err) < 0)
         return error_wrap(err, "%s: inject", f->ops->name);
@@ -231,6 +233,7 @@ fault_prove(struct fault *f, enum fault_phase phase)
     json_t *others = others_to_json(f);
 
     assert(f->stage == FAULT_INJECTED);
+    f->phase = phase;
     json_decref(f->evidence);
     f->evidence = json_object();
     if (f->ops->prove(f, phase, &proof, &err) < 0) {
@@ -246,7 +249,7 @@ fault_prove(struct fault *f, enum fault_phase phase)
 
 struct fault_wait {
     struct fault *fault;
-    enum fault_phase phase;
+    fault_node_proof *each; /* instead of 'once' */
     int (*once)(struct fault *f, enum proof *ret, struct error *err);
     int result;
     enum proof proof;
@@ -258,21 +261,19 @@ fault_look(void *ctx)
 {
     struct fault_wait *w = ctx;
 
-    w->result = w->once(w->fault, &w->proof, &w->err);
+    w->result = w->each != NULL
+                    ? fault_look_each(w->fault, w->each, &w->proof, &w->err)
+                    : w->once(w->fault, &w->proof, &w->err);
     if (w->result < 0)
-        return w->phase == FAULT_EFFECT;
+        return w->fault->phase == FAULT_EFFECT;
     return w->proof == PROOF_CONFIRMED;
 }
 
-int
-fault_prove_until(struct fault *f, enum fault_phase phase, int64_t timeout_ns,
-                  int64_t interval_ns,
-                  int (*once)(struct fault *f, enum proof *ret,
-                              struct error *err),
-                  enum proof *ret, struct error *err)
+static int
+fault_wait(struct fault_wait w, int64_t timeout_ns, int64_t interval_ns,
+           enum proof *ret, struct error *err)
 {
-    struct fault_wait w = {.fault = f, .phase = phase, .once = once};
-    struct clock *clock = f->world->clock;
+    struct clock *clock = w.fault->world->clock;
 
     clock_poll(clock, clock_now_ns(clock) + timeout_ns, interval_ns, fault_look,
                &w);
@@ -285,10 +286,26 @@ fault_prove_until(struct fault *f, enum fault_phase phase, int64_t timeout_ns,
 }
 
 int
-fault_look_each(struct fault *f,
-                int (*look)(struct fault *f, unsigned node, enum proof *ret,
-                            struct error *err),
-                enum proof *ret, struct error *err)
+fault_prove_until(struct fault *f, int64_t timeout_ns, int64_t interval_ns,
+                  int (*once)(struct fault *f, enum proof *ret,
+                              struct error *err),
+                  enum proof *ret, struct error *err)
+{
+    return fault_wait((struct fault_wait){.fault = f, .once = once}, timeout_ns,
+                      interval_ns, ret, err);
+}
+
+int
+fault_prove_each(struct fault *f, int64_t timeout_ns, int64_t interval_ns,
+                 fault_node_proof *look, enum proof *ret, struct error *err)
+{
+    return fault_wait((struct fault_wait){.fault = f, .each = look}, timeout_ns,
+                      interval_ns, ret, err);
+}
+
+int
+fault_look_each(struct fault *f, fault_node_proof *look, enum proof *ret,
+                struct error *err)
 {
     enum proof proof = PROOF_CONFIRMED;
 
@@ -309,6 +326,7 @@ int
 fault_heal(struct fault *f, struct error *err)
 {
     assert(f->stage == FAULT_JOURNALLED || f->stage == FAULT_INJECTED);
+    f->phase = FAULT_HEALED;
     if (f->ops->heal(f, err) < 0)
         return error_wrap(err, "%s: heal", f->ops->name);
     return 0;
@@ -336,10 +354,13 @@ int
 fault_undo(const struct fault_world *w, const json_t *record, struct error *err)
 {
     const struct fault_ops *ops = fault_of_record(record, err);
+    node_set nodes;
 
     if (ops == NULL)
         return -1;
-    if (ops->undo(w, record, err) < 0)
+    if (node_set_from_json(w->cluster, json_object_get(record, "nodes"), &nodes,
+                           err) < 0 ||
+        (ops->undo != NULL && ops->undo(w, record, nodes, err) < 0))
         return error_wrap(err, "%s: undo", ops->name);
     return 0;
 }

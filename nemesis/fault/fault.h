@@ -3,7 +3,7 @@
  * A fault is one kind of harm with inject, heal and proof of both.
  *
  *   available -> setup -> journal(undo) -> inject -> prove(EFFECT)
- *        ... window ... -> prove(EFFECT) -> heal -> prove(HEALED) -> teardown
+ *        ... window ... -> prove(EFFECT) -> heal -> prove(HEALED) -> release
  *
  * The undo is in the journal, on disk, before inject runs.  heal is idempotent
  * and may be called without a successful inject.  Proof is independent of the
@@ -77,7 +77,7 @@ struct fault {
     json_t *params;   /* one JSON object; unknown keys are an error */
     node_set targets; /* resolved when injected */
     json_t *evidence; /* object filled by prove; what it saw */
-    void *state;
+    void *state;      /* ops->state_size bytes, zeroed before setup */
     /* Time from arming, or the last renewal, to the guest's own heal. */
     int64_t lease_ns;
     /* The guest's own timer had run out and healed there: seen by renew, heal
@@ -90,8 +90,9 @@ struct fault {
      * harm. */
     uint64_t seed;
     enum fault_stage stage;
-    bool from_record; /* the state before its inject is unknown */
-    bool listed;      /* among world->others, by this object */
+    enum fault_phase phase; /* of the current inject, prove or heal */
+    bool from_record;       /* the state before its inject is unknown */
+    bool listed;            /* among world->others, by this object */
 };
 
 /* The parameter that chooses services; system_select() reads its value. */
@@ -144,6 +145,10 @@ enum fault_takes {
     FAULT_TAKES_POWER = 8,
 };
 
+/* A NULL-terminated list for fault_ops.keys. */
+#define FAULT_KEYS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+/* The name, the description, inject, prove and heal are required. */
 struct fault_ops {
     const char *name, *description;
     unsigned hides; /* enum fault_hides */
@@ -165,12 +170,20 @@ struct fault_ops {
     bool on_data_disk;
     /* Its targets start anew: what other faults did inside them is gone. */
     bool reboots;
-    int (*setup)(struct fault *f, struct error *err); /* checks params */
+    /* The keys of its params; the dispatcher refuses others. NULL: none. */
+    const char *const *keys;
+    /* The dispatcher allocates and frees f->state, so the state must own no
+     * other resources. */
+    size_t state_size;
+    /* Distinguishes faults that share their functions. */
+    unsigned variant;
+    /* Checks the values of the params and fills f->state. NULL: no values. */
+    int (*setup)(struct fault *f, struct error *err);
     bool (*available)(const struct fault_world *w);
     /*
      * A JSON object {"fault":..., "nodes":[...], ...} from which undo() can
      * heal without this process's memory; written before inject.  The
-     * dispatcher adds "params" and "seed".
+     * dispatcher adds "params" and "seed". NULL: the name and the targets.
      */
     json_t *(*undo_record)(const struct fault *f);
     int (*inject)(struct fault *f, struct error *err);
@@ -185,10 +198,10 @@ struct fault_ops {
     /* Whether it cuts or bends what station 'from' sends to station 'to'
      * (nemesis/node/probe.h); once injected.  NULL: it lies on no link. */
     bool (*touches)(const struct fault *f, unsigned from, unsigned to);
-    /* heal for 'recover', from the record alone. */
+    /* heal for 'recover', from the record alone; 'nodes' are the record's.
+     * NULL: the fault ends with the driver, so there is nothing to undo. */
     int (*undo)(const struct fault_world *w, const json_t *record,
-                struct error *err);
-    void (*teardown)(struct fault *f);
+                node_set nodes, struct error *err);
 };
 
 const struct fault_ops *fault_find(const char *name); /* NULL: none */
@@ -200,7 +213,7 @@ const struct fault_ops *const *fault_all(void);       /* NULL-terminated */
  */
 void fault_init(struct fault *f, const struct fault_ops *ops,
                 const struct fault_world *w, json_t *params);
-/* Teardown and release, from any stage.  Heals nothing. */
+/* Works from any stage.  Heals nothing. */
 void fault_release(struct fault *f);
 
 bool fault_available(const struct fault_ops *ops, const struct fault_world *w);
@@ -218,7 +231,7 @@ int fault_setup(struct fault *f, struct error *err);
 int fault_check_params(const struct fault_ops *ops, json_t *params,
                        struct error *err);
 
-/* The keys it takes, "shape, direction"; "" for none.  As setup tells them. */
+/* The keys it takes, "shape, direction"; "" for none. */
 void fault_parameters(const struct fault_ops *ops, char *buf, size_t size);
 
 /* New reference.  The targets are set, and are not changed afterwards. */
@@ -239,18 +252,24 @@ int fault_heal(struct fault *f, struct error *err);
 /*
  * For prove(): looks with 'once' until it confirms or the time is over; the
  * last look counts.  A look that fails ends a proof of effect at once, and is
- * tried again in a proof of heal.
+ * tried again in a proof of heal (f->phase).
  */
-int fault_prove_until(struct fault *f, enum fault_phase phase,
-                      int64_t timeout_ns, int64_t interval_ns,
+int fault_prove_until(struct fault *f, int64_t timeout_ns, int64_t interval_ns,
                       int (*once)(struct fault *f, enum proof *ret,
                                   struct error *err),
                       enum proof *ret, struct error *err);
+
+typedef int fault_node_proof(struct fault *f, unsigned node, enum proof *ret,
+                             struct error *err);
+
 /* For prove(): one look at each target, merged.  A look that fails ends it. */
-int fault_look_each(struct fault *f,
-                    int (*look)(struct fault *f, unsigned node, enum proof *ret,
-                                struct error *err),
-                    enum proof *ret, struct error *err);
+int fault_look_each(struct fault *f, fault_node_proof *look, enum proof *ret,
+                    struct error *err);
+/* For prove(): fault_prove_until() of fault_look_each(). */
+int fault_prove_each(struct fault *f, int64_t timeout_ns, int64_t interval_ns,
+                     fault_node_proof *look, enum proof *ret,
+                     struct error *err);
+
 int fault_undo(const struct fault_world *w, const json_t *record,
                struct error *err);
 

@@ -46,36 +46,24 @@ struct power_cut {
 static int
 power_cut_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {"policy", "percent", "unit",
-                                       "flush_latency", NULL};
-    struct power_cut *c;
+    struct power_cut *c = f->state;
     unsigned policy = 0;
     double percent = 50, unit = 512;
 
-    if (boot_setup(f, sizeof(*c), keys, err) < 0)
-        return -1;
-    c = f->state;
     if (params_choice(f->params, "policy", cut_policies, &policy, err) < 0 ||
         params_number(f->params, "percent", 0, 100, &percent, err) < 0 ||
         params_number(f->params, "unit", 512, 4096, &unit, err) < 0 ||
         params_duration(f->params, "flush_latency", &c->flush_latency_ns, err) <
             0)
-        goto failed;
-    if (unit != 512 && unit != 4096) {
-        error_set(err, ERROR_CONFIG, "unit: 512 or 4096");
-        goto failed;
-    }
-    if (c->flush_latency_ns > CUT_LATENCY_NS_MAX) {
-        error_set(err, ERROR_CONFIG, "flush_latency: at most 2s");
-        goto failed;
-    }
+        return -1;
+    if (unit != 512 && unit != 4096)
+        return error_set(err, ERROR_CONFIG, "unit: 512 or 4096");
+    if (c->flush_latency_ns > CUT_LATENCY_NS_MAX)
+        return error_set(err, ERROR_CONFIG, "flush_latency: at most 2s");
     cut_policy_parse(cut_policies[policy], &c->spec.policy);
     c->spec.percent = (unsigned)percent;
     c->spec.unit_bytes = (unsigned)unit;
     return 0;
-failed:
-    daemon_teardown(f);
-    return -1;
 }
 
 static bool
@@ -280,13 +268,12 @@ const struct fault_ops fault_power_cut_ops = {
     .needs = FAULT_NEEDS_PROCESS,
     .takes_nodes_down = true,
     .reboots = true,
+    .keys = FAULT_KEYS("policy", "percent", "unit", "flush_latency"),
+    .state_size = sizeof(struct power_cut),
     .setup = power_cut_setup,
     .nodes = NODE_LOSES,
     .available = power_cut_available,
-    .undo_record = daemon_undo_record,
     .inject = power_cut_inject,
     .prove = power_cut_prove,
     .heal = power_cut_heal,
-    .undo = boot_undo,
-    .teardown = daemon_teardown,
 };

@@ -28,14 +28,6 @@ struct move {
     bool ended[NODE_COUNT_MAX];
 };
 
-static int
-move_setup(struct fault *f, struct error *err)
-{
-    static const char *const keys[] = {NULL};
-
-    return boot_setup(f, sizeof(struct move), keys, err);
-}
-
 static bool
 move_available(const struct fault_world *w, enum machine_act act)
 {
@@ -94,8 +86,8 @@ move_look(struct fault *f, unsigned node, enum proof *ret, struct error *err)
 static int
 move_prove_healed(struct fault *f, enum proof *ret, struct error *err)
 {
-    return fault_prove_until(f, FAULT_HEALED, FAULT_HEAL_TIMEOUT_NS,
-                             MOVE_POLL_NS, probe_look_open, ret, err);
+    return fault_prove_until(f, FAULT_HEAL_TIMEOUT_NS, MOVE_POLL_NS,
+                             probe_look_open, ret, err);
 }
 
 /* ---- vm-migrate ---- */
@@ -148,14 +140,11 @@ const struct fault_ops fault_vm_migrate_ops = {
     .takes = FAULT_TAKES_POWER,
     .needs = FAULT_NEEDS_PROCESS,
     .nodes = NODE_MACHINE,
-    .setup = move_setup,
+    .state_size = sizeof(struct move),
     .available = migrate_available,
-    .undo_record = daemon_undo_record,
     .inject = migrate_inject,
     .prove = migrate_prove,
     .heal = migrate_heal,
-    .undo = boot_undo,
-    .teardown = daemon_teardown,
 };
 
 /* ---- vm-evict ---- */
@@ -237,12 +226,9 @@ const struct fault_ops fault_vm_evict_ops = {
     .takes_nodes_down = true,
     .reboots = true,
     .nodes = NODE_MACHINE,
-    .setup = move_setup,
+    .state_size = sizeof(struct move),
     .available = evict_available,
-    .undo_record = daemon_undo_record,
     .inject = evict_inject,
     .prove = evict_prove,
     .heal = evict_heal,
-    .undo = boot_undo,
-    .teardown = daemon_teardown,
 };

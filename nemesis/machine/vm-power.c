@@ -28,14 +28,6 @@
 #define POWER_COPY_NS (60 * NS_PER_S)
 #define POWER_ARCHIVE "/data/installed.tar"
 
-static int
-power_setup(struct fault *f, struct error *err)
-{
-    static const char *const keys[] = {NULL};
-
-    return boot_setup(f, sizeof(struct boot_fault), keys, err);
-}
-
 static bool
 power_available(const struct fault_world *w)
 {
@@ -126,9 +118,8 @@ power_heal(struct fault *f, struct error *err)
 
 #define POWER_OPS                                                              \
     .takes_nodes_down = true, .reboots = true, .needs = FAULT_NEEDS_PROCESS,   \
-    .nodes = NODE_MACHINE, .setup = power_setup,                               \
-    .undo_record = daemon_undo_record, .heal = power_heal, .undo = boot_undo,  \
-    .teardown = daemon_teardown
+    .nodes = NODE_MACHINE, .state_size = sizeof(struct boot_fault),            \
+    .heal = power_heal
 
 const struct fault_ops fault_vm_stop_ops = {
     .name = "vm-stop",

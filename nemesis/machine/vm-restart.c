@@ -32,14 +32,6 @@ struct restart {
     size_t console_len[NODE_COUNT_MAX];
 };
 
-static int
-restart_setup(struct fault *f, struct error *err)
-{
-    static const char *const keys[] = {NULL};
-
-    return boot_setup(f, sizeof(struct restart), keys, err);
-}
-
 /* ---- heal, of both ---- */
 
 static int
@@ -112,15 +104,12 @@ const struct fault_ops fault_vm_reset_ops = {
     .needs = FAULT_NEEDS_PROCESS,
     .takes_nodes_down = true,
     .reboots = true,
-    .setup = restart_setup,
+    .state_size = sizeof(struct restart),
     .nodes = NODE_MACHINE,
     .available = reset_available,
-    .undo_record = daemon_undo_record,
     .inject = reset_inject,
     .prove = reset_prove,
     .heal = restart_heal,
-    .undo = boot_undo,
-    .teardown = daemon_teardown,
 };
 
 /* ---- vm-nmi ---- */
@@ -206,19 +195,13 @@ nmi_look_at(struct fault *f, unsigned node, enum proof *ret, struct error *err)
 }
 
 static int
-nmi_look(struct fault *f, enum proof *ret, struct error *err)
-{
-    return fault_look_each(f, nmi_look_at, ret, err);
-}
-
-static int
 nmi_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
           struct error *err)
 {
     if (phase == FAULT_HEALED)
         return boot_prove_up(f, ret, err);
-    return fault_prove_until(f, phase, RESTART_PANIC_NS, RESTART_POLL_NS,
-                             nmi_look, ret, err);
+    return fault_prove_each(f, RESTART_PANIC_NS, RESTART_POLL_NS, nmi_look_at,
+                            ret, err);
 }
 
 const struct fault_ops fault_vm_nmi_ops = {
@@ -229,13 +212,10 @@ const struct fault_ops fault_vm_nmi_ops = {
     .needs = FAULT_NEEDS_PROCESS,
     .takes_nodes_down = true,
     .reboots = true,
-    .setup = restart_setup,
+    .state_size = sizeof(struct restart),
     .nodes = NODE_MACHINE,
     .available = nmi_available,
-    .undo_record = daemon_undo_record,
     .inject = nmi_inject,
     .prove = nmi_prove,
     .heal = restart_heal,
-    .undo = boot_undo,
-    .teardown = daemon_teardown,
 };

@@ -49,19 +49,14 @@ struct rollback {
 static int
 rollback_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {"age", NULL};
-    struct rollback *r;
+    struct rollback *r = f->state;
 
-    if (boot_setup(f, sizeof(*r), keys, err) < 0)
-        return -1;
-    r = f->state;
     r->age_ns = 2 * NS_PER_S;
-    if (params_duration(f->params, "age", &r->age_ns, err) == 0 &&
-        (r->age_ns <= ROLLBACK_AGE_NS_MAX ||
-         error_set(err, ERROR_CONFIG, "age: at most 20s") == 0))
-        return 0;
-    daemon_teardown(f);
-    return -1;
+    if (params_duration(f->params, "age", &r->age_ns, err) < 0)
+        return -1;
+    if (r->age_ns > ROLLBACK_AGE_NS_MAX)
+        return error_set(err, ERROR_CONFIG, "age: at most 20s");
+    return 0;
 }
 
 static bool
@@ -305,13 +300,12 @@ const struct fault_ops fault_vm_rollback_ops = {
     .breaks_durability = true,
     .may_exit = FAULT_EXIT_DAMAGED,
     .reboots = true,
+    .keys = FAULT_KEYS("age"),
+    .state_size = sizeof(struct rollback),
     .setup = rollback_setup,
     .nodes = NODE_MACHINE,
     .available = rollback_available,
-    .undo_record = daemon_undo_record,
     .inject = rollback_inject,
     .prove = rollback_prove,
     .heal = rollback_heal,
-    .undo = boot_undo,
-    .teardown = daemon_teardown,
 };

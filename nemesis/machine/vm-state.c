@@ -62,36 +62,7 @@ vm_look_all(struct fault *f, vm_look_fn *look, bool healed, enum proof *ret,
     return 0;
 }
 
-static int
-vm_setup(struct fault *f, const char *const keys[], struct error *err)
-{
-    if (params_check_keys(f->params, keys, err) < 0)
-        return -1;
-    f->state = xcalloc(1, sizeof(struct vm_state));
-    return 0;
-}
-
-/* The guest's own machines are gone with the driver: 'recover' ends them. */
-static int
-vm_undo(const struct fault_world *w, const json_t *record, struct error *err)
-{
-    node_set nodes;
-
-    return node_set_from_json(w->cluster, json_object_get(record, "nodes"),
-                              &nodes, err);
-}
-
-#define VM_OPS .undo_record = daemon_undo_record, .teardown = daemon_teardown
-
 /* ---- vm-pause ---- */
-
-static int
-vm_pause_setup(struct fault *f, struct error *err)
-{
-    static const char *const keys[] = {NULL};
-
-    return vm_setup(f, keys, err);
-}
 
 static bool
 vm_pause_available(const struct fault_world *w)
@@ -162,7 +133,7 @@ vm_pause_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 {
     if (phase == FAULT_EFFECT)
         return vm_pause_look_effect(f, ret, err);
-    return fault_prove_until(f, phase, FAULT_HEAL_TIMEOUT_NS, VM_POLL_NS,
+    return fault_prove_until(f, FAULT_HEAL_TIMEOUT_NS, VM_POLL_NS,
                              vm_pause_look_healed, ret, err);
 }
 
@@ -172,14 +143,12 @@ const struct fault_ops fault_vm_pause_ops = {
     .hides = FAULT_HIDES_GUEST,
     .takes = FAULT_TAKES_POWER,
     .takes_nodes_down = true,
-    .setup = vm_pause_setup,
+    .state_size = sizeof(struct vm_state),
     .nodes = NODE_MACHINE,
     .available = vm_pause_available,
     .inject = vm_pause_inject,
     .prove = vm_pause_prove,
     .heal = vm_pause_heal,
-    .undo = vm_undo,
-    VM_OPS,
 };
 
 /* ---- vm-balloon ---- */
@@ -187,12 +156,10 @@ const struct fault_ops fault_vm_pause_ops = {
 static int
 balloon_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {"memory", NULL};
     double mib = 128;
 
     if (params_number(f->params, "memory", VM_BALLOON_MIB_MIN, 1 << 20, &mib,
-                      err) < 0 ||
-        vm_setup(f, keys, err) < 0)
+                      err) < 0)
         return -1;
     ((struct vm_state *)f->state)->mib = (unsigned)mib;
     return 0;
@@ -307,7 +274,7 @@ static int
 balloon_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
               struct error *err)
 {
-    return fault_prove_until(f, phase, VM_BALLOON_NS, VM_POLL_NS,
+    return fault_prove_until(f, VM_BALLOON_NS, VM_POLL_NS,
                              phase == FAULT_EFFECT ? balloon_look_effect
                                                    : balloon_look_healed,
                              ret, err);
@@ -317,14 +284,14 @@ const struct fault_ops fault_vm_balloon_ops = {
     .name = "vm-balloon",
     .description = "a balloon takes memory from a guest",
     .hides = FAULT_HIDES_SERVICE | FAULT_HIDES_PACE,
+    .keys = FAULT_KEYS("memory"),
+    .state_size = sizeof(struct vm_state),
     .setup = balloon_setup,
     .nodes = NODE_MACHINE,
     .available = balloon_available,
     .inject = balloon_inject,
     .prove = balloon_prove,
     .heal = balloon_heal,
-    .undo = vm_undo,
-    VM_OPS,
 };
 
 /* ---- vm-link-down ---- */
@@ -434,7 +401,7 @@ link_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
            struct error *err)
 {
     return fault_prove_until(
-        f, phase, phase == FAULT_EFFECT ? VM_STATE_NS : FAULT_HEAL_TIMEOUT_NS,
+        f, phase == FAULT_EFFECT ? VM_STATE_NS : FAULT_HEAL_TIMEOUT_NS,
         VM_POLL_NS, phase == FAULT_EFFECT ? link_look_effect : link_look_healed,
         ret, err);
 }
@@ -450,13 +417,11 @@ const struct fault_ops fault_vm_link_down_ops = {
     .description = "the cable of a machine's cluster NIC is pulled",
     .hides = FAULT_HIDES_NETWORK,
     .takes_nodes_down = true,
-    .setup = vm_pause_setup,
+    .state_size = sizeof(struct vm_state),
     .nodes = NODE_MACHINE,
     .available = link_available,
     .inject = link_inject,
     .prove = link_prove,
     .heal = link_heal,
     .touches = link_touches,
-    .undo = vm_undo,
-    VM_OPS,
 };

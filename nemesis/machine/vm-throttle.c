@@ -49,17 +49,13 @@ struct throttle_state {
 static int
 throttle_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {"percent", NULL};
     double percent = 20;
-    struct throttle_state *s;
+    struct throttle_state *s = f->state;
 
     if (params_number(f->params, "percent", 1, THROTTLE_PERCENT_MAX, &percent,
-                      err) < 0 ||
-        params_check_keys(f->params, keys, err) < 0)
+                      err) < 0)
         return -1;
-    s = xcalloc(1, sizeof(*s));
     s->percent = (unsigned)percent;
-    f->state = s;
     return 0;
 }
 
@@ -267,50 +263,26 @@ throttle_look_healed(struct fault *f, unsigned node, enum proof *ret,
 }
 
 static int
-throttle_all_effect(struct fault *f, enum proof *ret, struct error *err)
-{
-    return fault_look_each(f, throttle_look_effect, ret, err);
-}
-
-static int
-throttle_all_healed(struct fault *f, enum proof *ret, struct error *err)
-{
-    return fault_look_each(f, throttle_look_healed, ret, err);
-}
-
-static int
 throttle_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
                struct error *err)
 {
     if (phase == FAULT_EFFECT)
-        return fault_prove_until(f, phase, THROTTLE_EFFECT_NS, THROTTLE_POLL_NS,
-                                 throttle_all_effect, ret, err);
-    return fault_prove_until(f, phase, FAULT_HEAL_TIMEOUT_NS, THROTTLE_POLL_NS,
-                             throttle_all_healed, ret, err);
-}
-
-/* It ends with the driver that slices; provider_wake() ends the last slice. */
-static int
-throttle_undo(const struct fault_world *w, const json_t *record,
-              struct error *err)
-{
-    node_set nodes;
-
-    return node_set_from_json(w->cluster, json_object_get(record, "nodes"),
-                              &nodes, err);
+        return fault_prove_each(f, THROTTLE_EFFECT_NS, THROTTLE_POLL_NS,
+                                throttle_look_effect, ret, err);
+    return fault_prove_each(f, FAULT_HEAL_TIMEOUT_NS, THROTTLE_POLL_NS,
+                            throttle_look_healed, ret, err);
 }
 
 const struct fault_ops fault_vm_throttle_ops = {
     .name = "vm-throttle",
     .description = "a machine gets a share of its time, in slices",
     .hides = FAULT_HIDES_NETWORK | FAULT_HIDES_PACE,
+    .keys = FAULT_KEYS("percent"),
+    .state_size = sizeof(struct throttle_state),
     .setup = throttle_setup,
     .nodes = NODE_MACHINE,
     .available = throttle_available,
-    .undo_record = daemon_undo_record,
     .inject = throttle_inject,
     .prove = throttle_prove,
     .heal = throttle_heal,
-    .undo = throttle_undo,
-    .teardown = daemon_teardown,
 };

@@ -35,29 +35,18 @@
 #define NET_LOOKS_BESIDE_OTHERS 8
 
 static int
-net_setup(struct fault *f, enum net_kind kind, struct error *err)
+net_setup(struct fault *f, struct error *err)
 {
-    struct net_fault *n = xcalloc(1, sizeof(*n));
-    int rc;
+    struct net_fault *n = f->state;
 
-    n->kind = kind;
-    rc = net_read(f, n, err);
-    if (rc == 0 && n->links_of != NET_LINKS_NODES && f->world != NULL &&
+    n->kind = f->ops->variant;
+    if (net_read(f, n, err) < 0)
+        return -1;
+    if (n->links_of != NET_LINKS_NODES && f->world != NULL &&
         f->world->cluster->client_host_count == 0 && !f->world->network_gone)
-        rc = error_set(err, ERROR_ENVIRONMENT,
-                       "links: clients have no hosts in this network");
-    if (rc < 0)
-        free(n);
-    else
-        f->state = n;
-    return rc;
-}
-
-static void
-net_teardown(struct fault *f)
-{
-    free(f->state);
-    f->state = NULL;
+        return error_set(err, ERROR_ENVIRONMENT,
+                         "links: clients have no hosts in this network");
+    return 0;
 }
 
 /* Port i of the switch is station i. */
@@ -67,13 +56,6 @@ net_available(const struct fault_world *w)
     return w->fabric != NULL &&
            switch_port_count(w->fabric) >= probe_station_count(w->cluster) &&
            w->system->peer_port != 0;
-}
-
-static json_t *
-net_undo_record(const struct fault *f)
-{
-    return json_pack("{s:s, s:o}", "fault", f->ops->name, "nodes",
-                     node_set_to_json(f->world->cluster, f->targets));
 }
 
 /* ---- the rule is put on, and taken off ---- */
@@ -116,16 +98,6 @@ net_heal(struct fault *f, struct error *err)
         switch_rule_remove(f->world->fabric, n->id,
                            n->waiting == 1 ? SWITCH_PURGE : SWITCH_CLEAR);
     return 0;
-}
-
-/* The switch was in the driver that died: the record is only checked. */
-static int
-net_undo(const struct fault_world *w, const json_t *record, struct error *err)
-{
-    node_set nodes;
-
-    return node_set_from_json(w->cluster, json_object_get(record, "nodes"),
-                              &nodes, err);
 }
 
 /* ---- counters ---- */
@@ -298,66 +270,26 @@ net_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 {
     if (phase == FAULT_EFFECT)
         return net_prove_effect(f, ret, err);
-    return fault_prove_until(f, phase, FAULT_HEAL_TIMEOUT_NS, NET_POLL_NS,
+    return fault_prove_until(f, FAULT_HEAL_TIMEOUT_NS, NET_POLL_NS,
                              net_look_healed, ret, err);
 }
 
 /* ---- the faults ---- */
 
-static int
-net_setup_drop(struct fault *f, struct error *err)
-{
-    return net_setup(f, NET_DROP, err);
-}
-
-static int
-net_setup_delay(struct fault *f, struct error *err)
-{
-    return net_setup(f, NET_DELAY, err);
-}
-
-static int
-net_setup_loss(struct fault *f, struct error *err)
-{
-    return net_setup(f, NET_LOSS, err);
-}
-
-static int
-net_setup_duplicate(struct fault *f, struct error *err)
-{
-    return net_setup(f, NET_DUPLICATE, err);
-}
-
-static int
-net_setup_corrupt(struct fault *f, struct error *err)
-{
-    return net_setup(f, NET_CORRUPT, err);
-}
-
-static int
-net_setup_reorder(struct fault *f, struct error *err)
-{
-    return net_setup(f, NET_REORDER, err);
-}
-
-static int
-net_setup_rate(struct fault *f, struct error *err)
-{
-    return net_setup(f, NET_RATE, err);
-}
-
+#define NET_KEYS(...) FAULT_KEYS("links", "direction", "peers", __VA_ARGS__)
 #define NET_OPS                                                                \
+    .state_size = sizeof(struct net_fault), .setup = net_setup,                \
     .hides = FAULT_HIDES_NETWORK, .nodes = NODE_SWITCHED,                      \
-    .available = net_available, .undo_record = net_undo_record,                \
-    .inject = net_inject, .prove = net_prove, .heal = net_heal,                \
-    .touches = net_drops, .undo = net_undo, .teardown = net_teardown
+    .available = net_available, .inject = net_inject, .prove = net_prove,      \
+    .heal = net_heal, .touches = net_drops
 
 const struct fault_ops fault_net_drop_ops = {
     .name = "net-drop",
     .description = "the switch drops what goes between nodes or to clients, or "
                    "one TCP port of it",
     .takes_nodes_down = true,
-    .setup = net_setup_drop,
+    .keys = NET_KEYS("shape", "traffic"),
+    .variant = NET_DROP,
     NET_OPS,
 };
 
@@ -365,7 +297,8 @@ const struct fault_ops fault_net_delay_ops = {
     .name = "net-delay",
     .description = "the switch delays what goes between nodes or to clients",
 
-    .setup = net_setup_delay,
+    .keys = NET_KEYS("delay", "jitter", "distribution", "waiting"),
+    .variant = NET_DELAY,
     NET_OPS,
 };
 
@@ -374,7 +307,8 @@ const struct fault_ops fault_net_loss_ops = {
     .description =
         "the switch loses a share of what goes between nodes or to clients",
 
-    .setup = net_setup_loss,
+    .keys = NET_KEYS("loss", "burst"),
+    .variant = NET_LOSS,
     NET_OPS,
 };
 
@@ -382,7 +316,8 @@ const struct fault_ops fault_net_duplicate_ops = {
     .name = "net-duplicate",
     .description = "the switch sends a share of frames twice",
 
-    .setup = net_setup_duplicate,
+    .keys = NET_KEYS("duplicate"),
+    .variant = NET_DUPLICATE,
     NET_OPS,
 };
 
@@ -390,7 +325,8 @@ const struct fault_ops fault_net_corrupt_ops = {
     .name = "net-corrupt",
     .description = "the switch flips a bit in a share of frames",
 
-    .setup = net_setup_corrupt,
+    .keys = NET_KEYS("corrupt", "fix_checksums"),
+    .variant = NET_CORRUPT,
     NET_OPS,
 };
 
@@ -398,7 +334,8 @@ const struct fault_ops fault_net_reorder_ops = {
     .name = "net-reorder",
     .description = "the switch holds a share of frames while others pass",
 
-    .setup = net_setup_reorder,
+    .keys = NET_KEYS("reorder", "hold"),
+    .variant = NET_REORDER,
     NET_OPS,
 };
 
@@ -406,6 +343,7 @@ const struct fault_ops fault_net_rate_ops = {
     .name = "net-rate",
     .description = "the switch lets frames pass at a bounded rate",
 
-    .setup = net_setup_rate,
+    .keys = NET_KEYS("rate", "queue"),
+    .variant = NET_RATE,
     NET_OPS,
 };

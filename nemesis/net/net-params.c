@@ -28,7 +28,6 @@
 /* Rarer than that, a look of a few seconds would often see none. */
 #define NET_SHARE_MIN 0.05
 #define NET_SHARE_MAX 0.9
-#define NET_KEYS_MAX 12
 
 static const char *const net_links_names[] = {"nodes", "clients", "all", NULL};
 static const char *const net_directions[] = {"both", "in", "out", NULL};
@@ -180,33 +179,10 @@ net_read_kind(const struct fault *f, struct net_fault *n, struct error *err)
     return error_set(err, ERROR_BUG, "no such fault");
 }
 
-static int
-net_check_keys(const struct fault *f, const struct net_fault *n,
-               struct error *err)
-{
-    static const char *const own[][5] = {
-        [NET_DROP] = {"shape", "traffic", NULL},
-        [NET_DELAY] = {"delay", "jitter", "distribution", "waiting", NULL},
-        [NET_LOSS] = {"loss", "burst", NULL},
-        [NET_DUPLICATE] = {"duplicate", NULL},
-        [NET_CORRUPT] = {"corrupt", "fix_checksums", NULL},
-        [NET_REORDER] = {"reorder", "hold", NULL},
-        [NET_RATE] = {"rate", "queue", NULL},
-    };
-    const char *keys[NET_KEYS_MAX] = {"links", "direction", "peers"};
-    size_t count = 3;
-
-    for (const char *const *key = own[n->kind]; *key != NULL; key++)
-        keys[count++] = *key;
-    keys[count] = NULL;
-    return params_check_keys(f->params, keys, err);
-}
-
 int
 net_read(const struct fault *f, struct net_fault *n, struct error *err)
 {
-    if (net_check_keys(f, n, err) < 0 ||
-        params_choice(f->params, "links", net_links_names, &n->links_of, err) <
+    if (params_choice(f->params, "links", net_links_names, &n->links_of, err) <
             0 ||
         params_choice(f->params, "direction", net_directions, &n->direction,
                       err) < 0 ||

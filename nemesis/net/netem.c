@@ -74,31 +74,20 @@ struct netem {
 static int
 netem_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {"delay", "jitter", "loss", NULL};
-    struct netem n = {.loss = 0.0};
+    struct netem *n = f->state;
 
-    if (params_check_keys(f->params, keys, err) < 0 ||
-        params_duration(f->params, "delay", &n.delay_ns, err) < 0 ||
-        params_duration(f->params, "jitter", &n.jitter_ns, err) < 0 ||
-        params_number(f->params, "loss", 0.1, 0.9, &n.loss, err) < 0)
+    if (params_duration(f->params, "delay", &n->delay_ns, err) < 0 ||
+        params_duration(f->params, "jitter", &n->jitter_ns, err) < 0 ||
+        params_number(f->params, "loss", 0.1, 0.9, &n->loss, err) < 0)
         return -1;
-    if (n.delay_ns == 0 && n.loss == 0.0)
-        n.delay_ns = 100 * NS_PER_MS;
-    if (n.delay_ns != 0 &&
-        (n.delay_ns < NETEM_DELAY_MIN_NS || n.delay_ns > NETEM_DELAY_MAX_NS))
+    if (n->delay_ns == 0 && n->loss == 0.0)
+        n->delay_ns = 100 * NS_PER_MS;
+    if (n->delay_ns != 0 &&
+        (n->delay_ns < NETEM_DELAY_MIN_NS || n->delay_ns > NETEM_DELAY_MAX_NS))
         return error_set(err, ERROR_CONFIG, "delay: not 50ms to 2s");
-    if (n.jitter_ns > n.delay_ns)
+    if (n->jitter_ns > n->delay_ns)
         return error_set(err, ERROR_CONFIG, "jitter must not exceed the delay");
-    f->state = xcalloc(1, sizeof(n));
-    memcpy(f->state, &n, sizeof(n));
     return 0;
-}
-
-static void
-netem_teardown(struct fault *f)
-{
-    free(f->state);
-    f->state = NULL;
 }
 
 static bool
@@ -287,14 +276,11 @@ netem_heal(struct fault *f, struct error *err)
 }
 
 static int
-netem_undo(const struct fault_world *w, const json_t *record, struct error *err)
+netem_undo(const struct fault_world *w, const json_t *record, node_set nodes,
+           struct error *err)
 {
     struct netem_healing h = {.world = w};
-    node_set nodes;
 
-    if (node_set_from_json(w->cluster, json_object_get(record, "nodes"), &nodes,
-                           err) < 0)
-        return -1;
     return fanout(nodes, netem_heal_node, &h, err);
 }
 
@@ -391,26 +377,14 @@ netem_look_healed_node(struct fault *f, unsigned node, enum proof *ret,
 }
 
 static int
-netem_look_effect(struct fault *f, enum proof *ret, struct error *err)
-{
-    return fault_look_each(f, netem_look_effect_node, ret, err);
-}
-
-static int
-netem_look_healed(struct fault *f, enum proof *ret, struct error *err)
-{
-    return fault_look_each(f, netem_look_healed_node, ret, err);
-}
-
-static int
 netem_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
             struct error *err)
 {
     if (phase == FAULT_EFFECT)
-        return fault_prove_until(f, phase, NETEM_EFFECT_TIMEOUT_NS,
-                                 NETEM_POLL_NS, netem_look_effect, ret, err);
-    return fault_prove_until(f, phase, FAULT_HEAL_TIMEOUT_NS, NETEM_POLL_NS,
-                             netem_look_healed, ret, err);
+        return fault_prove_each(f, NETEM_EFFECT_TIMEOUT_NS, NETEM_POLL_NS,
+                                netem_look_effect_node, ret, err);
+    return fault_prove_each(f, FAULT_HEAL_TIMEOUT_NS, NETEM_POLL_NS,
+                            netem_look_healed_node, ret, err);
 }
 
 static bool
@@ -423,15 +397,15 @@ const struct fault_ops fault_netem_ops = {
     .name = "netem",
     .description = "what the targets send is late or lost (tc, sch_netem)",
     .hides = FAULT_HIDES_NETWORK,
+    .keys = FAULT_KEYS("delay", "jitter", "loss"),
+    .state_size = sizeof(struct netem),
     .setup = netem_setup,
     .nodes = NODE_KERNEL,
     .available = netem_available,
-    .undo_record = held_undo_record,
     .inject = netem_inject,
     .renew = netem_renew,
     .prove = netem_prove,
     .heal = netem_heal,
     .touches = netem_touches,
     .undo = netem_undo,
-    .teardown = netem_teardown,
 };

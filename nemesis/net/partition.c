@@ -91,41 +91,32 @@ struct partition {
 static int
 partition_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {"shape", "direction", "peers", NULL};
-    struct partition p = {.shape = PARTITION_ISOLATE,
-                          .direction = DIRECTION_IN,
-                          .peers = ~(node_set)0};
+    struct partition *p = f->state;
 
-    if (params_check_keys(f->params, keys, err) < 0 ||
-        params_choice(f->params, "shape", partition_shapes, &p.shape, err) <
+    *p = (struct partition){.shape = PARTITION_ISOLATE,
+                            .direction = DIRECTION_IN,
+                            .peers = ~(node_set)0};
+    if (params_choice(f->params, "shape", partition_shapes, &p->shape, err) <
             0 ||
         params_choice(f->params, "direction", partition_directions,
-                      &p.direction, err) < 0 ||
-        target_peers(f->params, &p.peers, err) < 0)
+                      &p->direction, err) < 0 ||
+        target_peers(f->params, &p->peers, err) < 0)
         return -1;
-    if (p.shape >= PARTITION_DRAWN &&
+    if (p->shape >= PARTITION_DRAWN &&
         json_object_get(f->params, "peers") != NULL)
         return error_set(err, ERROR_CONFIG, "peers: shape %s has none",
-                         partition_shapes[p.shape]);
+                         partition_shapes[p->shape]);
     if (json_object_get(f->params, "direction") == NULL)
-        p.drawn_direction = SHAPE_FROM_SEED;
+        p->drawn_direction = SHAPE_FROM_SEED;
     else
-        p.drawn_direction = p.direction == DIRECTION_IN ? SHAPE_IN : SHAPE_OUT;
-    if (p.shape != PARTITION_ONE_WAY &&
-        strcmp(partition_shapes[p.shape], "one-way") != 0 &&
+        p->drawn_direction =
+            p->direction == DIRECTION_IN ? SHAPE_IN : SHAPE_OUT;
+    if (p->shape != PARTITION_ONE_WAY &&
+        strcmp(partition_shapes[p->shape], "one-way") != 0 &&
         json_object_get(f->params, "direction") != NULL)
         return error_set(err, ERROR_CONFIG,
                          "direction: only the shape one_way takes it");
-    f->state = xcalloc(1, sizeof(p));
-    memcpy(f->state, &p, sizeof(p));
     return 0;
-}
-
-static void
-partition_teardown(struct fault *f)
-{
-    free(f->state);
-    f->state = NULL;
 }
 
 /* Run ids are [a-z0-9-]; whatever else there is becomes '_' as well. */
@@ -471,20 +462,16 @@ partition_heal(struct fault *f, struct error *err)
 
 static int
 partition_undo(const struct fault_world *w, const json_t *record,
-               struct error *err)
+               node_set nodes, struct error *err)
 {
     const char *table = json_get_string(record, "table");
     struct partition_undo undo = {.world = w, .table = table};
-    node_set nodes;
 
     if (table == NULL || strncmp(table, "ordeal_", 7) != 0 ||
         strlen(table) >= PARTITION_TABLE_MAX ||
         table[strspn(table, "abcdefghijklmnopqrstuvwxyz0123456789_")] != '\0')
         return error_set(err, ERROR_ENVIRONMENT,
                          "undo record without a table 'ordeal_...'");
-    if (node_set_from_json(w->cluster, json_object_get(record, "nodes"), &nodes,
-                           err) < 0)
-        return -1;
     return fanout(nodes, partition_unload_node, &undo, err);
 }
 
@@ -684,7 +671,7 @@ partition_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 {
     if (phase == FAULT_EFFECT)
         return partition_prove_effect(f, ret, err);
-    return fault_prove_until(f, phase, FAULT_HEAL_TIMEOUT_NS, PARTITION_POLL_NS,
+    return fault_prove_until(f, FAULT_HEAL_TIMEOUT_NS, PARTITION_POLL_NS,
                              partition_look_healed, ret, err);
 }
 
@@ -694,6 +681,8 @@ const struct fault_ops fault_partition_ops = {
     .hides = FAULT_HIDES_NETWORK,
     .takes_nodes_down = true,
     .cuts_nodes_apart = true,
+    .keys = FAULT_KEYS("shape", "direction", "peers"),
+    .state_size = sizeof(struct partition),
     .setup = partition_setup,
     .available = partition_available,
     .undo_record = partition_undo_record,
@@ -703,5 +692,4 @@ const struct fault_ops fault_partition_ops = {
     .heal = partition_heal,
     .touches = partition_drops,
     .undo = partition_undo,
-    .teardown = partition_teardown,
 };

@@ -36,15 +36,10 @@ struct policy {
 static int
 policy_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {"shape", NULL};
-    unsigned shape = POLICY_ISOLATE;
+    struct policy *p = f->state;
 
-    if (params_check_keys(f->params, keys, err) < 0 ||
-        params_choice(f->params, "shape", policy_shapes, &shape, err) < 0)
-        return -1;
-    f->state = xcalloc(1, sizeof(struct policy));
-    ((struct policy *)f->state)->shape = shape;
-    return 0;
+    p->shape = POLICY_ISOLATE;
+    return params_choice(f->params, "shape", policy_shapes, &p->shape, err);
 }
 
 static bool
@@ -107,7 +102,7 @@ policy_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 {
     if (phase == FAULT_EFFECT)
         return probe_prove_cut(f, policy_drops, ret, err);
-    return fault_prove_until(f, phase, FAULT_HEAL_TIMEOUT_NS, POLICY_POLL_NS,
+    return fault_prove_until(f, FAULT_HEAL_TIMEOUT_NS, POLICY_POLL_NS,
                              probe_look_open, ret, err);
 }
 
@@ -124,8 +119,8 @@ policy_inject(struct fault *f, struct error *err)
                          "shape halves with 'target: all' cuts nothing");
     if (fanout(all, policy_node, f, err) < 0)
         return -1;
-    if (fault_prove_until(f, FAULT_EFFECT, POLICY_TIMEOUT_NS, POLICY_POLL_NS,
-                          policy_look, &proof, err) < 0)
+    if (fault_prove_until(f, POLICY_TIMEOUT_NS, POLICY_POLL_NS, policy_look,
+                          &proof, err) < 0)
         return -1;
     if (proof == PROOF_CONFIRMED)
         return 0;
@@ -140,29 +135,18 @@ policy_heal(struct fault *f, struct error *err)
                   f, err);
 }
 
-static int
-policy_undo(const struct fault_world *w, const json_t *record,
-            struct error *err)
-{
-    node_set nodes;
-
-    return node_set_from_json(w->cluster, json_object_get(record, "nodes"),
-                              &nodes, err);
-}
-
 const struct fault_ops fault_vm_partition_ops = {
     .name = "vm-partition",
     .description = "network policies of the hosts keep nodes apart",
     .hides = FAULT_HIDES_NETWORK,
     .takes_nodes_down = true,
     .nodes = NODE_MACHINE,
+    .keys = FAULT_KEYS("shape"),
+    .state_size = sizeof(struct policy),
     .setup = policy_setup,
     .available = policy_available,
-    .undo_record = daemon_undo_record,
     .inject = policy_inject,
     .prove = policy_prove,
     .heal = policy_heal,
     .touches = policy_drops,
-    .undo = policy_undo,
-    .teardown = daemon_teardown,
 };

@@ -21,14 +21,6 @@
 #define UNPLUG_TIMEOUT_NS (10 * NS_PER_S)
 #define UNPLUG_POLL_NS (200 * NS_PER_MS)
 
-static int
-unplug_setup(struct fault *f, struct error *err)
-{
-    static const char *const keys[] = {NULL};
-
-    return boot_setup(f, sizeof(struct boot_fault), keys, err);
-}
-
 static bool
 unplug_available(const struct fault_world *w)
 {
@@ -136,8 +128,7 @@ unplug_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
              struct error *err)
 {
     return fault_prove_until(
-        f, phase,
-        phase == FAULT_EFFECT ? UNPLUG_TIMEOUT_NS : FAULT_HEAL_TIMEOUT_NS,
+        f, phase == FAULT_EFFECT ? UNPLUG_TIMEOUT_NS : FAULT_HEAL_TIMEOUT_NS,
         UNPLUG_POLL_NS, phase == FAULT_EFFECT ? unplug_look : probe_look_open,
         ret, err);
 }
@@ -148,13 +139,10 @@ const struct fault_ops fault_vm_unplug_ops = {
     .hides = FAULT_HIDES_GUEST,
     .takes_nodes_down = true,
     .nodes = NODE_MACHINE,
-    .setup = unplug_setup,
+    .state_size = sizeof(struct boot_fault),
     .available = unplug_available,
-    .undo_record = daemon_undo_record,
     .inject = unplug_inject,
     .prove = unplug_prove,
     .heal = unplug_heal,
     .touches = unplug_drops,
-    .undo = boot_undo,
-    .teardown = daemon_teardown,
 };

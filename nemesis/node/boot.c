@@ -12,22 +12,11 @@
 #include <string.h>
 
 #include "harness/base/arena.h"
-#include "harness/base/params.h"
 #include "nemesis/node/boot.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/guest.h"
 
 #define BOOT_POLL_NS (200 * NS_PER_MS)
-
-int
-boot_setup(struct fault *f, size_t size, const char *const keys[],
-           struct error *err)
-{
-    if (params_check_keys(f->params, keys, err) < 0)
-        return -1;
-    f->state = xcalloc(1, size);
-    return 0;
-}
 
 int
 boot_id(const struct fault_world *w, unsigned node,
@@ -177,13 +166,4 @@ boot_prove_up(struct fault *f, enum proof *ret, struct error *err)
         return -1;
     *ret = all_new ? proof : PROOF_MISMATCH;
     return 0;
-}
-
-int
-boot_undo(const struct fault_world *w, const json_t *record, struct error *err)
-{
-    node_set nodes;
-
-    return node_set_from_json(w->cluster, json_object_get(record, "nodes"),
-                              &nodes, err);
 }

@@ -24,10 +24,6 @@ struct boot_fault {
     char before[NODE_COUNT_MAX][BOOT_ID_SIZE]; /* boot ids; "": not known */
 };
 
-/* Allocates f->state of 'size' bytes; the fault takes the parameters 'keys'. */
-int boot_setup(struct fault *f, size_t size, const char *const keys[],
-               struct error *err);
-
 /* Notes boot and daemon of each target; a daemon need not run. */
 int boot_remember(struct fault *f, struct error *err);
 
@@ -50,9 +46,5 @@ int boot_prove_restarted(struct fault *f, enum proof *ret, struct error *err);
  * daemon runs and answers, as daemon_prove_up() has it.
  */
 int boot_prove_up(struct fault *f, enum proof *ret, struct error *err);
-
-/* Checks the record only. */
-int boot_undo(const struct fault_world *w, const json_t *record,
-              struct error *err);
 
 #endif

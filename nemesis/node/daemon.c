@@ -15,7 +15,6 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/json-get.h"
-#include "harness/base/params.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/node/daemon.h"
 #include "nemesis/node/fanout.h"
@@ -25,36 +24,10 @@
 /* A killed process is gone when its memory is: a moment, not a second. */
 #define DAEMON_END_TIMEOUT_NS (2 * NS_PER_S)
 
-int
-daemon_setup(struct fault *f, const char *const keys[], struct error *err)
-{
-    const char *service;
-
-    if (params_check_keys(f->params, keys, err) < 0 ||
-        params_string(f->params, FAULT_SERVICE, &service, err) < 0)
-        return -1;
-    f->state = xcalloc(1, sizeof(struct daemon_fault));
-    return 0;
-}
-
-void
-daemon_teardown(struct fault *f)
-{
-    free(f->state);
-    f->state = NULL;
-}
-
 bool
 daemon_available(const struct fault_world *w)
 {
     return w->system->process != NULL;
-}
-
-json_t *
-daemon_undo_record(const struct fault *f)
-{
-    return json_pack("{s:s, s:o}", "fault", f->ops->name, "nodes",
-                     node_set_to_json(f->world->cluster, f->targets));
 }
 
 struct system_node
@@ -248,8 +221,8 @@ daemon_look_down(struct fault *f, enum proof *ret, struct error *err)
 int
 daemon_prove_down(struct fault *f, enum proof *ret, struct error *err)
 {
-    return fault_prove_until(f, FAULT_EFFECT, DAEMON_END_TIMEOUT_NS,
-                             DAEMON_POLL_NS, daemon_look_down, ret, err);
+    return fault_prove_until(f, DAEMON_END_TIMEOUT_NS, DAEMON_POLL_NS,
+                             daemon_look_down, ret, err);
 }
 
 static const char *
@@ -377,8 +350,8 @@ daemon_prove_up(struct fault *f, enum proof *ret, struct error *err)
 {
     enum proof proof = PROOF_INCONCLUSIVE;
 
-    if (fault_prove_until(f, FAULT_HEALED, FAULT_HEAL_TIMEOUT_NS,
-                          DAEMON_POLL_NS, daemon_look_up, &proof, err) < 0)
+    if (fault_prove_until(f, FAULT_HEAL_TIMEOUT_NS, DAEMON_POLL_NS,
+                          daemon_look_up, &proof, err) < 0)
         return -1;
     if (proof == PROOF_MISMATCH &&
         daemon_look_each(f, daemon_look_restored, &proof, err) < 0)
@@ -412,12 +385,7 @@ daemon_bring_back(const struct fault *f, node_set nodes, struct error *err)
 
 int
 daemon_undo_restart(const struct fault_world *w, const json_t *record,
-                    struct error *err)
+                    node_set nodes, struct error *err)
 {
-    node_set nodes;
-
-    if (node_set_from_json(w->cluster, json_object_get(record, "nodes"), &nodes,
-                           err) < 0)
-        return -1;
     return daemon_restart(w, nodes, err);
 }

@@ -26,12 +26,8 @@ struct daemon {
     char label[64];  /* "n1" for the main service, else "n1/sentinel" */
 };
 
-/* Allocates f->state; the fault takes no parameters but 'keys'. */
-int daemon_setup(struct fault *f, const char *const keys[], struct error *err);
-void daemon_teardown(struct fault *f);
 /* Every node's system can be asked for its process. */
 bool daemon_available(const struct fault_world *w);
-json_t *daemon_undo_record(const struct fault *f);
 
 struct system_node world_node(const struct fault_world *w, unsigned index);
 
@@ -84,6 +80,6 @@ int daemon_restart(const struct fault_world *w, node_set nodes,
 int daemon_bring_back(const struct fault *f, node_set nodes, struct error *err);
 /* The same from an undo record. */
 int daemon_undo_restart(const struct fault_world *w, const json_t *record,
-                        struct error *err);
+                        node_set nodes, struct error *err);
 
 #endif

@@ -146,24 +146,14 @@ held_stop(struct fault *f, node_set nodes, struct error *err)
     return fanout(nodes, held_act_node, &act, err);
 }
 
-json_t *
-held_undo_record(const struct fault *f)
-{
-    return json_pack("{s:s, s:o}", "fault", f->ops->name, "nodes",
-                     node_set_to_json(f->world->cluster, f->targets));
-}
-
 int
-held_undo(const struct fault_world *w, const json_t *record, struct error *err)
+held_undo(const struct fault_world *w, const json_t *record, node_set nodes,
+          struct error *err)
 {
     const char *name = json_get_string(record, "fault");
     const char *const words[] = {"stop", name, NULL};
     struct held_act act = {.world = w, .words = words};
-    node_set nodes;
 
-    if (node_set_from_json(w->cluster, json_object_get(record, "nodes"), &nodes,
-                           err) < 0)
-        return -1;
     return fanout(nodes, held_act_node, &act, err);
 }
 

@@ -38,9 +38,7 @@ int held_renew(struct fault *f, struct error *err);
 /* Ends it on every node of the set; fills f->self_healed. */
 int held_stop(struct fault *f, node_set nodes, struct error *err);
 
-/* For fault_ops: nodes of the record, under the name of its fault. */
-json_t *held_undo_record(const struct fault *f);
-int held_undo(const struct fault_world *w, const json_t *record,
+int held_undo(const struct fault_world *w, const json_t *record, node_set nodes,
               struct error *err);
 
 /* Whether a holder runs and acts now. */

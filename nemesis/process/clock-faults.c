@@ -78,25 +78,6 @@ struct clock_fault {
 
 /* ---- parameters ---- */
 
-static int
-clock_alloc(struct fault *f, const struct clock_fault *c, struct error *err)
-{
-    const char *service;
-
-    if (params_string(f->params, FAULT_SERVICE, &service, err) < 0)
-        return -1;
-    f->state = xcalloc(1, sizeof(*c));
-    memcpy(f->state, c, sizeof(*c));
-    return 0;
-}
-
-static void
-clock_teardown(struct fault *f)
-{
-    free(f->state);
-    f->state = NULL;
-}
-
 /* 'step' in ms; without one, sign and 1 s * 2^(0 to doublings) by the seed. */
 static int
 clock_step(struct fault *f, unsigned doublings, int64_t *ret_ns,
@@ -122,67 +103,60 @@ clock_step(struct fault *f, unsigned doublings, int64_t *ret_ns,
 static int
 clock_bump_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {"step", FAULT_SERVICE, NULL};
-    struct clock_fault c = {0};
+    struct clock_fault *c = f->state;
 
-    if (params_check_keys(f->params, keys, err) < 0 ||
-        clock_step(f, 8, &c.step_ns, err) < 0)
+    if (clock_step(f, 8, &c->step_ns, err) < 0)
         return -1;
-    c.args[0] = c.step_ns;
-    return clock_alloc(f, &c, err);
+    c->args[0] = c->step_ns;
+    return 0;
 }
 
 static int
 clock_strobe_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {"step", "half_period", FAULT_SERVICE,
-                                       NULL};
-    struct clock_fault c = {.args = {0, 250 * NS_PER_MS}};
+    struct clock_fault *c = f->state;
 
-    if (params_check_keys(f->params, keys, err) < 0 ||
-        clock_step(f, 4, &c.step_ns, err) < 0 ||
-        params_duration(f->params, "half_period", &c.args[1], err) < 0)
+    *c = (struct clock_fault){.args = {0, 250 * NS_PER_MS}};
+    if (clock_step(f, 4, &c->step_ns, err) < 0 ||
+        params_duration(f->params, "half_period", &c->args[1], err) < 0)
         return -1;
-    if (c.args[1] < 10 * NS_PER_MS || c.args[1] > 5 * NS_PER_S)
+    if (c->args[1] < 10 * NS_PER_MS || c->args[1] > 5 * NS_PER_S)
         return error_set(err, ERROR_CONFIG,
                          "half_period must be from 10ms to 5s");
-    c.args[0] = c.step_ns;
-    return clock_alloc(f, &c, err);
+    c->args[0] = c->step_ns;
+    return 0;
 }
 
 static int
 clock_drift_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {"ppm", FAULT_SERVICE, NULL};
-    struct clock_fault c = {0};
+    struct clock_fault *c = f->state;
     struct rng rng;
 
     rng_init(&rng, f->seed);
-    if (params_check_keys(f->params, keys, err) < 0 ||
-        params_number(f->params, "ppm", -CLOCK_PPM_MAX, CLOCK_PPM_MAX, &c.ppm,
+    if (params_number(f->params, "ppm", -CLOCK_PPM_MAX, CLOCK_PPM_MAX, &c->ppm,
                       err) < 0)
         return -1;
     if (json_object_get(f->params, "ppm") == NULL)
-        c.ppm = (rng_chance(&rng, 0.5) ? 1.0 : -1.0) *
-                (50000.0 + (double)rng_below(&rng, 50001));
-    if (fabs(c.ppm) < CLOCK_PPM_MIN)
+        c->ppm = (rng_chance(&rng, 0.5) ? 1.0 : -1.0) *
+                 (50000.0 + (double)rng_below(&rng, 50001));
+    if (fabs(c->ppm) < CLOCK_PPM_MIN)
         return error_set(err, ERROR_CONFIG, "ppm: less than 10000");
-    c.args[0] = (int64_t)c.ppm;
-    return clock_alloc(f, &c, err);
+    c->args[0] = (int64_t)c->ppm;
+    return 0;
 }
 
 static int
 clock_freeze_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {"grain", FAULT_SERVICE, NULL};
-    struct clock_fault c = {.args = {10 * NS_PER_MS}};
+    struct clock_fault *c = f->state;
 
-    if (params_check_keys(f->params, keys, err) < 0 ||
-        params_duration(f->params, "grain", &c.args[0], err) < 0)
+    *c = (struct clock_fault){.args = {10 * NS_PER_MS}};
+    if (params_duration(f->params, "grain", &c->args[0], err) < 0)
         return -1;
-    if (c.args[0] < NS_PER_MS || c.args[0] > 200 * NS_PER_MS)
+    if (c->args[0] < NS_PER_MS || c->args[0] > 200 * NS_PER_MS)
         return error_set(err, ERROR_CONFIG, "grain: not 1ms to 200ms");
-    return clock_alloc(f, &c, err);
+    return 0;
 }
 
 /* ---- readings ---- */
@@ -432,12 +406,6 @@ clock_look_bump_node(struct fault *f, unsigned node, enum proof *ret,
     return 0;
 }
 
-static int
-clock_look_bump(struct fault *f, enum proof *ret, struct error *err)
-{
-    return fault_look_each(f, clock_look_bump_node, ret, err);
-}
-
 /* One instant is on one side or the other; both must have been seen. */
 static int
 clock_look_strobe_node(struct fault *f, unsigned node, enum proof *ret,
@@ -467,12 +435,6 @@ clock_look_strobe_node(struct fault *f, unsigned node, enum proof *ret,
     *ret =
         c->seen[node][0] && c->seen[node][1] ? PROOF_CONFIRMED : PROOF_MISMATCH;
     return 0;
-}
-
-static int
-clock_look_strobe(struct fault *f, enum proof *ret, struct error *err)
-{
-    return fault_look_each(f, clock_look_strobe_node, ret, err);
 }
 
 /* It has gained what it should by now: at least half, at most half more. */
@@ -506,12 +468,6 @@ clock_look_drift_node(struct fault *f, unsigned node, enum proof *ret,
     return 0;
 }
 
-static int
-clock_look_drift(struct fault *f, enum proof *ret, struct error *err)
-{
-    return fault_look_each(f, clock_look_drift_node, ret, err);
-}
-
 /* While the host's went on, the guest's went on by less than a quarter. */
 static int
 clock_look_freeze_node(struct fault *f, unsigned node, enum proof *ret,
@@ -534,12 +490,6 @@ clock_look_freeze_node(struct fault *f, unsigned node, enum proof *ret,
     *ret = guest_ns < host_ns / 4 && guest_ns > -host_ns / 4 ? PROOF_CONFIRMED
                                                              : PROOF_MISMATCH;
     return 0;
-}
-
-static int
-clock_look_freeze(struct fault *f, enum proof *ret, struct error *err)
-{
-    return fault_look_each(f, clock_look_freeze_node, ret, err);
 }
 
 /* ---- heal ---- */
@@ -621,30 +571,24 @@ clock_look_healed_node(struct fault *f, unsigned node, enum proof *ret,
 }
 
 static int
-clock_look_healed(struct fault *f, enum proof *ret, struct error *err)
-{
-    return fault_look_each(f, clock_look_healed_node, ret, err);
-}
-
-static int
 clock_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
             struct error *err)
 {
     static const struct {
         const char *name;
-        int (*look)(struct fault *f, enum proof *ret, struct error *err);
+        fault_node_proof *look;
     } looks[] = {
-        {"clock-bump", clock_look_bump},
-        {"clock-strobe", clock_look_strobe},
-        {"clock-drift", clock_look_drift},
-        {"clock-freeze", clock_look_freeze},
+        {"clock-bump", clock_look_bump_node},
+        {"clock-strobe", clock_look_strobe_node},
+        {"clock-drift", clock_look_drift_node},
+        {"clock-freeze", clock_look_freeze_node},
     };
     struct clock_fault *c = f->state;
     size_t i = 0;
 
     if (phase == FAULT_HEALED)
-        return fault_prove_until(f, phase, FAULT_HEAL_TIMEOUT_NS, CLOCK_POLL_NS,
-                                 clock_look_healed, ret, err);
+        return fault_prove_each(f, FAULT_HEAL_TIMEOUT_NS, CLOCK_POLL_NS,
+                                clock_look_healed_node, ret, err);
     for (unsigned node = 0; node < f->world->cluster->node_count; node++)
         if ((f->targets >> node & 1) && !c->known[node])
             return error_set(
@@ -656,19 +600,20 @@ clock_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
         i++;
         assert(i < ARRAY_LEN(looks));
     }
-    return fault_prove_until(f, phase, CLOCK_EFFECT_TIMEOUT_NS, CLOCK_POLL_NS,
-                             looks[i].look, ret, err);
+    return fault_prove_each(f, CLOCK_EFFECT_TIMEOUT_NS, CLOCK_POLL_NS,
+                            looks[i].look, ret, err);
 }
 
 #define CLOCK_OPS                                                              \
-    .takes = FAULT_TAKES_CLOCK, .nodes = NODE_CLOCK,                           \
-    .available = held_available, .undo_record = held_undo_record,              \
-    .inject = clock_inject, .renew = held_renew, .prove = clock_prove,         \
-    .heal = clock_heal, .undo = held_undo, .teardown = clock_teardown
+    .state_size = sizeof(struct clock_fault), .takes = FAULT_TAKES_CLOCK,      \
+    .nodes = NODE_CLOCK, .available = held_available, .inject = clock_inject,  \
+    .renew = held_renew, .prove = clock_prove, .heal = clock_heal,             \
+    .undo = held_undo
 
 const struct fault_ops fault_clock_bump_ops = {
     .name = "clock-bump",
     .description = "the wall clock jumps, and goes on from there",
+    .keys = FAULT_KEYS("step", FAULT_SERVICE),
     .setup = clock_bump_setup,
     CLOCK_OPS,
 };
@@ -676,6 +621,7 @@ const struct fault_ops fault_clock_bump_ops = {
 const struct fault_ops fault_clock_strobe_ops = {
     .name = "clock-strobe",
     .description = "the wall clock jumps there and back, again and again",
+    .keys = FAULT_KEYS("step", "half_period", FAULT_SERVICE),
     .setup = clock_strobe_setup,
     CLOCK_OPS,
 };
@@ -683,6 +629,7 @@ const struct fault_ops fault_clock_strobe_ops = {
 const struct fault_ops fault_clock_drift_ops = {
     .name = "clock-drift",
     .description = "the clocks go too fast or too slow (adjtimex)",
+    .keys = FAULT_KEYS("ppm", FAULT_SERVICE),
     .setup = clock_drift_setup,
     CLOCK_OPS,
 };
@@ -690,6 +637,7 @@ const struct fault_ops fault_clock_drift_ops = {
 const struct fault_ops fault_clock_freeze_ops = {
     .name = "clock-freeze",
     .description = "the wall clock is set back to the same moment all the time",
+    .keys = FAULT_KEYS("grain", FAULT_SERVICE),
     .setup = clock_freeze_setup,
     CLOCK_OPS,
 };

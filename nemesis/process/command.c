@@ -77,29 +77,7 @@ command_read(const json_t *params, struct command_fault *ret, struct error *err)
 static int
 command_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {"act", "proof", "heal", "timeout", NULL};
-    struct command_fault c;
-
-    if (params_check_keys(f->params, keys, err) < 0 ||
-        command_read(f->params, &c, err) < 0)
-        return -1;
-    f->state = xcalloc(1, sizeof(c));
-    memcpy(f->state, &c, sizeof(c));
-    return 0;
-}
-
-static void
-command_teardown(struct fault *f)
-{
-    free(f->state);
-    f->state = NULL;
-}
-
-static json_t *
-command_undo_record(const struct fault *f)
-{
-    return json_pack("{s:s, s:o}", "fault", "command", "nodes",
-                     node_set_to_json(f->world->cluster, f->targets));
+    return command_read(f->params, f->state, err);
 }
 
 /* ---- on a node ---- */
@@ -249,16 +227,13 @@ command_heal(struct fault *f, struct error *err)
 }
 
 static int
-command_undo(const struct fault_world *w, const json_t *record,
+command_undo(const struct fault_world *w, const json_t *record, node_set nodes,
              struct error *err)
 {
     struct command_fault c;
     struct command_heal h = {.world = w, .command = &c};
-    node_set nodes;
 
-    if (command_read(json_object_get(record, "params"), &c, err) < 0 ||
-        node_set_from_json(w->cluster, json_object_get(record, "nodes"), &nodes,
-                           err) < 0)
+    if (command_read(json_object_get(record, "params"), &c, err) < 0)
         return -1;
     return fanout(nodes, command_heal_node, &h, err);
 }
@@ -292,32 +267,20 @@ command_look_healed(struct fault *f, unsigned node, enum proof *ret,
 }
 
 static int
-command_look_effect(struct fault *f, enum proof *ret, struct error *err)
-{
-    return fault_look_each(f, command_look_acts, ret, err);
-}
-
-static int
-command_look_heal(struct fault *f, enum proof *ret, struct error *err)
-{
-    return fault_look_each(f, command_look_healed, ret, err);
-}
-
-static int
 command_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
               struct error *err)
 {
     const struct command_fault *c = f->state;
 
     if (phase == FAULT_EFFECT)
-        return fault_prove_until(f, phase, COMMAND_EFFECT_NS, COMMAND_POLL_NS,
-                                 command_look_effect, ret, err);
+        return fault_prove_each(f, COMMAND_EFFECT_NS, COMMAND_POLL_NS,
+                                command_look_acts, ret, err);
     if (!c->acted && !f->from_record) {
         *ret = PROOF_CONFIRMED;
         return 0;
     }
-    return fault_prove_until(f, phase, FAULT_HEAL_TIMEOUT_NS, COMMAND_POLL_NS,
-                             command_look_heal, ret, err);
+    return fault_prove_each(f, FAULT_HEAL_TIMEOUT_NS, COMMAND_POLL_NS,
+                            command_look_healed, ret, err);
 }
 
 const struct fault_ops fault_command_ops = {
@@ -327,12 +290,12 @@ const struct fault_ops fault_command_ops = {
     .hides = FAULT_HIDES_SERVICE | FAULT_HIDES_NETWORK | FAULT_HIDES_DISK |
              FAULT_HIDES_ROOM | FAULT_HIDES_PACE,
     .takes_nodes_down = true,
+    .keys = FAULT_KEYS("act", "proof", "heal", "timeout"),
+    .state_size = sizeof(struct command_fault),
     .setup = command_setup,
-    .undo_record = command_undo_record,
     .inject = command_inject,
     .renew = command_renew,
     .prove = command_prove,
     .heal = command_heal,
     .undo = command_undo,
-    .teardown = command_teardown,
 };

@@ -62,17 +62,15 @@ crash_point_is_known(const struct system *system, const char *point)
 static int
 crash_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {"point", "nth", "within", NULL};
     struct crash c;
 
-    if (params_check_keys(f->params, keys, err) < 0 ||
-        crash_params(f, &c, err) < 0)
+    if (crash_params(f, &c, err) < 0)
         return -1;
     if (f->world != NULL && !crash_point_is_known(f->world->system, c.point))
         return error_set(err, ERROR_CONFIG,
                          "point: system '%s' has no crash point '%s'",
                          f->world->system->name, c.point);
-    return daemon_setup(f, keys, err);
+    return 0;
 }
 
 static bool
@@ -167,15 +165,11 @@ crash_heal(struct fault *f, struct error *err)
 }
 
 static int
-crash_undo(const struct fault_world *w, const json_t *record, struct error *err)
+crash_undo(const struct fault_world *w, const json_t *record, node_set nodes,
+           struct error *err)
 {
-    node_set nodes;
-
-    if (node_set_from_json(w->cluster, json_object_get(record, "nodes"), &nodes,
-                           err) < 0)
-        return -1;
     crash_take_back(w, nodes);
-    return daemon_undo_restart(w, record, err);
+    return daemon_undo_restart(w, record, nodes, err);
 }
 
 const struct fault_ops fault_crash_point_ops = {
@@ -187,12 +181,12 @@ const struct fault_ops fault_crash_point_ops = {
     .needs = FAULT_NEEDS_PROCESS | FAULT_NEEDS_CRASH_POINTS,
     .takes_nodes_down = true,
     .may_exit = FAULT_EXIT_AT_POINT,
+    .keys = FAULT_KEYS("point", "nth", "within"),
+    .state_size = sizeof(struct daemon_fault),
     .setup = crash_setup,
     .available = crash_available,
-    .undo_record = daemon_undo_record,
     .inject = crash_inject,
     .prove = crash_prove,
     .heal = crash_heal,
     .undo = crash_undo,
-    .teardown = daemon_teardown,
 };

@@ -20,14 +20,6 @@
 #include "nemesis/node/daemon.h"
 
 static int
-kill_setup(struct fault *f, struct error *err)
-{
-    static const char *const keys[] = {FAULT_SERVICE, NULL};
-
-    return daemon_setup(f, keys, err);
-}
-
-static int
 kill_inject(struct fault *f, struct error *err)
 {
     if (daemon_remember(f, err) < 0)
@@ -56,12 +48,11 @@ const struct fault_ops fault_kill_ops = {
     .takes = FAULT_TAKES_PROCESS,
     .needs = FAULT_NEEDS_PROCESS,
     .takes_nodes_down = true,
-    .setup = kill_setup,
+    .keys = FAULT_KEYS(FAULT_SERVICE),
+    .state_size = sizeof(struct daemon_fault),
     .available = daemon_available,
-    .undo_record = daemon_undo_record,
     .inject = kill_inject,
     .prove = kill_prove,
     .heal = kill_heal,
     .undo = daemon_undo_restart,
-    .teardown = daemon_teardown,
 };

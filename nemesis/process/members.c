@@ -17,20 +17,11 @@
 
 #include <stddef.h>
 
-#include "harness/base/params.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 
 #define MEMBERS_CHANGE_NS (20 * NS_PER_S)
 #define MEMBERS_AGAIN_NS (500 * NS_PER_MS)
-
-static int
-members_setup(struct fault *f, struct error *err)
-{
-    static const char *const keys[] = {NULL};
-
-    return daemon_setup(f, keys, err);
-}
 
 static bool
 members_available(const struct fault_world *w)
@@ -165,14 +156,9 @@ members_heal(struct fault *f, struct error *err)
 }
 
 static int
-members_undo(const struct fault_world *w, const json_t *record,
+members_undo(const struct fault_world *w, const json_t *record, node_set nodes,
              struct error *err)
 {
-    node_set nodes;
-
-    if (node_set_from_json(w->cluster, json_object_get(record, "nodes"), &nodes,
-                           err) < 0)
-        return -1;
     return members_bring_all_back(w, nodes, err);
 }
 
@@ -211,12 +197,10 @@ const struct fault_ops fault_member_replace_ops = {
     .needs = FAULT_NEEDS_PROCESS | FAULT_NEEDS_MEMBERS,
     .takes_nodes_down = true,
     .may_exit = FAULT_EXIT_REMOVED,
-    .setup = members_setup,
+    .state_size = sizeof(struct daemon_fault),
     .available = members_available,
-    .undo_record = daemon_undo_record,
     .inject = members_inject,
     .prove = members_prove,
     .heal = members_heal,
     .undo = members_undo,
-    .teardown = daemon_teardown,
 };

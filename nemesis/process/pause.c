@@ -40,14 +40,6 @@ static const char pause_timer[] = GUEST_TIMER_WAIT
     "exit $status\n";
 
 static int
-pause_setup(struct fault *f, struct error *err)
-{
-    static const char *const keys[] = {FAULT_SERVICE, NULL};
-
-    return daemon_setup(f, keys, err);
-}
-
-static int
 pause_arm(void *ctx, unsigned i, struct error *err)
 {
     struct fault *f = ctx;
@@ -167,7 +159,7 @@ static int
 pause_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
             struct error *err)
 {
-    return fault_prove_until(f, phase, NS_PER_S, PAUSE_POLL_NS,
+    return fault_prove_until(f, NS_PER_S, PAUSE_POLL_NS,
                              phase == FAULT_EFFECT ? pause_look_stopped
                                                    : pause_look_going,
                              ret, err);
@@ -223,17 +215,14 @@ pause_heal(struct fault *f, struct error *err)
 }
 
 static int
-pause_undo(const struct fault_world *w, const json_t *record, struct error *err)
+pause_undo(const struct fault_world *w, const json_t *record, node_set nodes,
+           struct error *err)
 {
     const char *word =
         json_get_string(json_object_get(record, "params"), FAULT_SERVICE);
     struct pause_heal heal = {.world = w,
                               .services = system_select(w->system, word)};
-    node_set nodes;
 
-    if (node_set_from_json(w->cluster, json_object_get(record, "nodes"), &nodes,
-                           err) < 0)
-        return -1;
     return fanout(nodes, pause_heal_node, &heal, err);
 }
 
@@ -244,13 +233,12 @@ const struct fault_ops fault_pause_ops = {
     .takes = FAULT_TAKES_PROCESS,
     .needs = FAULT_NEEDS_PROCESS,
     .takes_nodes_down = true,
-    .setup = pause_setup,
+    .keys = FAULT_KEYS(FAULT_SERVICE),
+    .state_size = sizeof(struct daemon_fault),
     .available = daemon_available,
-    .undo_record = daemon_undo_record,
     .inject = pause_inject,
     .renew = pause_renew,
     .prove = pause_prove,
     .heal = pause_heal,
     .undo = pause_undo,
-    .teardown = daemon_teardown,
 };

@@ -51,44 +51,21 @@ pressure_is_cpu(const struct fault *f)
 }
 
 static int
-pressure_alloc(struct fault *f, double amount)
-{
-    struct pressure *p = xcalloc(1, sizeof(*p));
-
-    p->amount = amount;
-    f->state = p;
-    return 0;
-}
-
-static int
 pressure_cpu_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {"burners", NULL};
-    double burners = 4.0;
+    struct pressure *p = f->state;
 
-    if (params_check_keys(f->params, keys, err) < 0 ||
-        params_number(f->params, "burners", 1.0, 64.0, &burners, err) < 0)
-        return -1;
-    return pressure_alloc(f, burners);
+    p->amount = 4.0;
+    return params_number(f->params, "burners", 1.0, 64.0, &p->amount, err);
 }
 
 static int
 pressure_memory_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {"leave", NULL};
-    double leave_mib = 24.0;
+    struct pressure *p = f->state;
 
-    if (params_check_keys(f->params, keys, err) < 0 ||
-        params_number(f->params, "leave", 4.0, 1048576.0, &leave_mib, err) < 0)
-        return -1;
-    return pressure_alloc(f, leave_mib);
-}
-
-static void
-pressure_teardown(struct fault *f)
-{
-    free(f->state);
-    f->state = NULL;
+    p->amount = 24.0;
+    return params_number(f->params, "leave", 4.0, 1048576.0, &p->amount, err);
 }
 
 static int
@@ -235,42 +212,29 @@ pressure_look_healed_node(struct fault *f, unsigned node, enum proof *ret,
 }
 
 static int
-pressure_look_effect(struct fault *f, enum proof *ret, struct error *err)
-{
-    return fault_look_each(f,
-                           pressure_is_cpu(f) ? pressure_look_cpu_node
-                                              : pressure_look_memory_node,
-                           ret, err);
-}
-
-static int
-pressure_look_healed(struct fault *f, enum proof *ret, struct error *err)
-{
-    return fault_look_each(f, pressure_look_healed_node, ret, err);
-}
-
-static int
 pressure_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
                struct error *err)
 {
     if (phase == FAULT_EFFECT)
-        return fault_prove_until(f, phase, PRESSURE_EFFECT_TIMEOUT_NS,
-                                 PRESSURE_POLL_NS, pressure_look_effect, ret,
-                                 err);
-    return fault_prove_until(f, phase, FAULT_HEAL_TIMEOUT_NS, PRESSURE_POLL_NS,
-                             pressure_look_healed, ret, err);
+        return fault_prove_each(f, PRESSURE_EFFECT_TIMEOUT_NS, PRESSURE_POLL_NS,
+                                pressure_is_cpu(f) ? pressure_look_cpu_node
+                                                   : pressure_look_memory_node,
+                                ret, err);
+    return fault_prove_each(f, FAULT_HEAL_TIMEOUT_NS, PRESSURE_POLL_NS,
+                            pressure_look_healed_node, ret, err);
 }
 
 #define PRESSURE_OPS                                                           \
     .nodes = NODE_KERNEL, .available = held_available,                         \
-    .undo_record = held_undo_record, .inject = pressure_inject,                \
-    .renew = held_renew, .prove = pressure_prove, .heal = pressure_heal,       \
-    .undo = held_undo, .teardown = pressure_teardown
+    .inject = pressure_inject, .renew = held_renew, .prove = pressure_prove,   \
+    .heal = pressure_heal, .undo = held_undo
 
 const struct fault_ops fault_cpu_pressure_ops = {
     .name = "cpu-pressure",
     .description = "processes that never sleep, beside the daemon",
     .hides = FAULT_HIDES_NETWORK | FAULT_HIDES_PACE,
+    .keys = FAULT_KEYS("burners"),
+    .state_size = sizeof(struct pressure),
     .setup = pressure_cpu_setup,
     PRESSURE_OPS,
 };
@@ -279,6 +243,8 @@ const struct fault_ops fault_memory_pressure_ops = {
     .name = "memory-pressure",
     .description = "a process beside the daemon takes the memory",
     .hides = FAULT_HIDES_SERVICE | FAULT_HIDES_PACE,
+    .keys = FAULT_KEYS("leave"),
+    .state_size = sizeof(struct pressure),
     .setup = pressure_memory_setup,
     PRESSURE_OPS,
 };

@@ -32,12 +32,9 @@ stop_timeout(const struct fault *f, int64_t *ret_ns, struct error *err)
 static int
 stop_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {"timeout", FAULT_SERVICE, NULL};
     int64_t timeout_ns;
 
-    if (stop_timeout(f, &timeout_ns, err) < 0)
-        return -1;
-    return daemon_setup(f, keys, err);
+    return stop_timeout(f, &timeout_ns, err);
 }
 
 struct stop_act {
@@ -91,12 +88,12 @@ const struct fault_ops fault_stop_ops = {
     .takes = FAULT_TAKES_PROCESS,
     .needs = FAULT_NEEDS_PROCESS,
     .takes_nodes_down = true,
+    .keys = FAULT_KEYS("timeout", FAULT_SERVICE),
+    .state_size = sizeof(struct daemon_fault),
     .setup = stop_setup,
     .available = daemon_available,
-    .undo_record = daemon_undo_record,
     .inject = stop_inject,
     .prove = stop_prove,
     .heal = stop_heal,
     .undo = daemon_undo_restart,
-    .teardown = daemon_teardown,
 };

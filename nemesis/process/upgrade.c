@@ -36,17 +36,12 @@ struct upgrade_state {
 static int
 upgrade_setup(struct fault *f, struct error *err)
 {
-    static const char *const keys[] = {"step", NULL};
-    struct upgrade_state *s;
-    int64_t step_ns = 0;
+    struct upgrade_state *s = f->state;
 
-    if (params_check_keys(f->params, keys, err) < 0 ||
-        params_duration(f->params, "step", &step_ns, err) < 0)
+    if (params_duration(f->params, "step", &s->step_ns, err) < 0)
         return -1;
-    if (step_ns > UPGRADE_STEP_MAX_NS)
+    if (s->step_ns > UPGRADE_STEP_MAX_NS)
         return error_set(err, ERROR_CONFIG, "step must be at most 10s");
-    f->state = s = xcalloc(1, sizeof(*s));
-    s->step_ns = step_ns;
     return 0;
 }
 
@@ -182,12 +177,6 @@ upgrade_look_node(struct fault *f, unsigned node, enum proof *ret,
     return 0;
 }
 
-static int
-upgrade_look_all(struct fault *f, enum proof *ret, struct error *err)
-{
-    return fault_look_each(f, upgrade_look_node, ret, err);
-}
-
 /* Its own program runs again, wherever one runs. */
 static int
 upgrade_look_back(struct fault *f, unsigned node, enum proof *ret,
@@ -205,22 +194,16 @@ upgrade_look_back(struct fault *f, unsigned node, enum proof *ret,
 }
 
 static int
-upgrade_look_all_back(struct fault *f, enum proof *ret, struct error *err)
-{
-    return fault_look_each(f, upgrade_look_back, ret, err);
-}
-
-static int
 upgrade_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
               struct error *err)
 {
     enum proof up = PROOF_INCONCLUSIVE;
 
     if (phase == FAULT_EFFECT)
-        return fault_prove_until(f, phase, FAULT_HEAL_TIMEOUT_NS,
-                                 UPGRADE_POLL_NS, upgrade_look_all, ret, err);
-    if (fault_prove_until(f, phase, FAULT_HEAL_TIMEOUT_NS, UPGRADE_POLL_NS,
-                          upgrade_look_all_back, ret, err) < 0 ||
+        return fault_prove_each(f, FAULT_HEAL_TIMEOUT_NS, UPGRADE_POLL_NS,
+                                upgrade_look_node, ret, err);
+    if (fault_prove_each(f, FAULT_HEAL_TIMEOUT_NS, UPGRADE_POLL_NS,
+                         upgrade_look_back, ret, err) < 0 ||
         daemon_prove_up(f, &up, err) < 0)
         return -1;
     *ret = proof_merge(*ret, up);
@@ -257,14 +240,9 @@ upgrade_undo_node(void *ctx, unsigned node, struct error *err)
 }
 
 static int
-upgrade_undo(const struct fault_world *w, const json_t *record,
+upgrade_undo(const struct fault_world *w, const json_t *record, node_set nodes,
              struct error *err)
 {
-    node_set nodes;
-
-    if (node_set_from_json(w->cluster, json_object_get(record, "nodes"), &nodes,
-                           err) < 0)
-        return -1;
     return fanout(nodes, upgrade_undo_node, (void *)w, err);
 }
 
@@ -273,12 +251,12 @@ const struct fault_ops fault_upgrade_ops = {
     .description = "another program of the system runs, on the same data",
     .takes = FAULT_TAKES_PROCESS,
     .needs = FAULT_NEEDS_PROCESS | FAULT_NEEDS_OTHER_PROGRAM,
+    .keys = FAULT_KEYS("step"),
+    .state_size = sizeof(struct upgrade_state),
     .setup = upgrade_setup,
     .available = upgrade_available,
-    .undo_record = daemon_undo_record,
     .inject = upgrade_inject,
     .prove = upgrade_prove,
     .heal = upgrade_heal,
     .undo = upgrade_undo,
-    .teardown = daemon_teardown,
 };

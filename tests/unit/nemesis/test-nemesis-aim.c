@@ -84,12 +84,6 @@ check_line(struct nemesis_fixture *f, int id, const char *stage,
 
 /* ---- faults made for the test ---- */
 
-static int
-made_setup(struct fault *f, struct error *err)
-{
-    return 0;
-}
-
 static json_t *
 made_undo_record(const struct fault *f)
 {
@@ -145,14 +139,12 @@ made_heal(struct fault *f, struct error *err)
 
 static const struct fault_ops reset_ops = {.name = "reset",
                                            .reboots = true,
-                                           .setup = made_setup,
                                            .undo_record = made_undo_record,
                                            .inject = reset_inject,
                                            .prove = made_prove,
                                            .heal = made_heal};
 static const struct fault_ops rot_ops = {.name = "rot",
                                          .breaks_durability = true,
-                                         .setup = made_setup,
                                          .undo_record = made_undo_record,
                                          .inject = made_inject,
                                          .prove = made_prove,
@@ -168,7 +160,6 @@ mend_heal(struct fault *f, struct error *err)
 }
 
 static const struct fault_ops mend_ops = {.name = "mend",
-                                          .setup = made_setup,
                                           .undo_record = made_undo_record,
                                           .inject = made_inject,
                                           .prove = made_prove,
