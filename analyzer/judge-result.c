@@ -15,6 +15,7 @@
 #include "analyzer/judge-result.h"
 #include "analyzer/models/registry.h"
 #include "analyzer/models/txn.h"
+#include "harness/base/json-get.h"
 
 #define JUDGE_TEXT_MAX (64u << 10)
 #define JUDGE_CORE_SHOWN_MAX 64
@@ -338,19 +339,17 @@ judge_result(const struct judgement *j)
 void
 judge_model_print_how(const json_t *result, FILE *out)
 {
-    const char *engine = json_string_value(json_object_get(result, "engine"));
-    const char *second =
-        json_string_value(json_object_get(result, "confirmed_by"));
-    const char *why = json_string_value(json_object_get(result, "explanation"));
-    const char *remark = json_string_value(json_object_get(result, "remark"));
-    const char *fields =
-        json_string_value(json_object_get(result, "unjudged_fields"));
+    const char *engine = json_get_string(result, "engine");
+    const char *second = json_get_string(result, "confirmed_by");
+    const char *why = json_get_string(result, "explanation");
+    const char *remark = json_get_string(result, "remark");
+    const char *fields = json_get_string(result, "unjudged_fields");
 
     if (remark != NULL)
         fprintf(out, "  %s\n", remark);
     if (fields != NULL)
         fprintf(out, "  unknown fields, not judged: %s\n", fields);
-    if (json_is_true(json_object_get(result, "core_unfinished")))
+    if (json_get_bool(result, "core_unfinished"))
         fprintf(out, "  the core may be larger than it need be: making it "
                      "smaller took too long\n");
     if (engine != NULL)
@@ -372,15 +371,13 @@ judge_model_print(const json_t *result, const char *path, FILE *out)
     const json_t *checker;
     size_t i;
 
-    fprintf(out, "%s: %s\n",
-            json_string_value(json_object_get(result, "verdict")), path);
+    fprintf(out, "%s: %s\n", json_get_string(result, "verdict"), path);
     json_array_foreach (json_object_get(result, "checkers"), i, checker) {
-        const char *text = json_string_value(
-            json_object_get(json_object_get(checker, "witness"), "text"));
+        const char *text =
+            json_get_string(json_object_get(checker, "witness"), "text");
 
-        fprintf(out, "  %-8s %s\n",
-                json_string_value(json_object_get(checker, "verdict")),
-                json_string_value(json_object_get(checker, "checker")));
+        fprintf(out, "  %-8s %s\n", json_get_string(checker, "verdict"),
+                json_get_string(checker, "checker"));
         if (text != NULL && json_object_get(result, "explanation") == NULL)
             fprintf(out, "           %s\n", text);
     }
@@ -389,11 +386,10 @@ judge_model_print(const json_t *result, const char *path, FILE *out)
         "  %s, meaning of fail: %s, read as %s\n"
         "  operations: %lld (%lld of unknown outcome); read %.3f s, checked "
         "%.3f s\n",
-        json_string_value(json_object_get(result, "model")),
-        json_string_value(json_object_get(result, "semantics")),
-        json_string_value(json_object_get(result, "format")),
-        (long long)json_integer_value(json_object_get(operations, "total")),
-        (long long)json_integer_value(json_object_get(operations, "unknown")),
+        json_get_string(result, "model"), json_get_string(result, "semantics"),
+        json_get_string(result, "format"),
+        (long long)json_get_int(operations, "total"),
+        (long long)json_get_int(operations, "unknown"),
         json_real_value(json_object_get(timings, "read_seconds")),
         json_real_value(json_object_get(timings, "check_seconds")));
     judge_model_print_how(result, out);

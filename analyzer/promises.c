@@ -6,14 +6,7 @@
 
 #include "analyzer/promises.h"
 #include "harness/base/cleanup.h"
-
-static bool
-promises_is(const json_t *meta, const char *key, const char *text)
-{
-    const char *value = json_string_value(json_object_get(meta, key));
-
-    return value != NULL && strcmp(value, text) == 0;
-}
+#include "harness/base/json-get.h"
 
 static bool
 promises_said(const json_t *meta, const char *key, bool otherwise)
@@ -31,7 +24,7 @@ promises_modeled(const json_t *meta)
         "allocator", "quota", "pool", "block", "register", "cas-register"};
 
     for (size_t i = 0; i < ARRAY_LEN(known); i++)
-        if (promises_is(meta, "model", known[i]))
+        if (json_get_is(meta, "model", known[i]))
             return false;
     return json_is_string(json_object_get(meta, "model"));
 }
@@ -41,16 +34,16 @@ promises_of(const json_t *meta)
 {
     bool run = json_is_string(json_object_get(meta, "scenario"));
     bool otherwise = !run || json_object_get(meta, "system") == NULL ||
-                     promises_is(meta, "system", "replica") ||
-                     promises_is(meta, "system", "custom");
+                     json_get_is(meta, "system", "replica") ||
+                     json_get_is(meta, "system", "custom");
 
     return (struct promises){
         .remembers = promises_said(meta, "remembers", otherwise),
-        .positions = promises_is(meta, "positions", "total"),
+        .positions = json_get_is(meta, "positions", "total"),
         .primary = promises_said(meta, "primary", otherwise),
         .run = run,
-        .registers = promises_is(meta, "model", "register") ||
-                     promises_is(meta, "model", "cas-register"),
+        .registers = json_get_is(meta, "model", "register") ||
+                     json_get_is(meta, "model", "cas-register"),
         .modeled = run && promises_modeled(meta),
     };
 }

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "harness/base/json-get.h"
 #include "replica/bytes.h"
 #include "replica/command-plain.h"
 #include "replica/json.h"
@@ -73,7 +74,7 @@ int
 plain_command_parse(const struct plain_shape *shapes, const json_t *request,
                     struct buf *out, struct error *err)
 {
-    const char *name = json_string_value(json_object_get(request, "command"));
+    const char *name = json_get_string(request, "command");
     struct plain_command c = {0};
 
     if (name == NULL)

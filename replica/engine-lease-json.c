@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "harness/base/json-get.h"
 #include "replica/engine-lease.h"
 #include "replica/json.h"
 
@@ -112,7 +113,7 @@ parse_fields(const json_t *request, struct command *c, struct error *err)
 int
 lease_json_parse(const json_t *request, struct buf *out, struct error *err)
 {
-    const char *name = json_string_value(json_object_get(request, "command"));
+    const char *name = json_get_string(request, "command");
     struct command c;
 
     memset(&c, 0, offsetof(struct command, resources));

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "systems/service.h"
 
 const struct node *
@@ -222,12 +223,11 @@ service_parse_process(const char *line, struct process_id *ret,
             result = error_set(err, ERROR_ENVIRONMENT,
                                "svc status answered '%.100s'", line);
         ret->stopped = strcmp(state, "stopped") == 0;
-        ret->processes =
-            (uint32_t)json_integer_value(json_object_get(json, "processes"));
-        ret->processes_stopped = (uint32_t)json_integer_value(
-            json_object_get(json, "processes_stopped"));
+        ret->processes = (uint32_t)json_get_int(json, "processes");
+        ret->processes_stopped =
+            (uint32_t)json_get_int(json, "processes_stopped");
     }
-    starts = json_integer_value(json_object_get(json, "starts"));
+    starts = json_get_int(json, "starts");
     if (result == 0 && starts > 0 && starts < UINT32_MAX)
         ret->starts = (uint32_t)starts;
     if (result == 0 && boot_id != NULL) {

@@ -34,6 +34,7 @@
 #include "analyzer/models/decode.h"
 #include "analyzer/models/txn-level.h"
 #include "analyzer/models/txn.h"
+#include "harness/base/array.h"
 #include "harness/base/compare.h"
 #include "harness/base/map.h"
 
@@ -324,10 +325,7 @@ slot_take(struct building *b)
         b->slot_free = s->next_free;
         return s;
     }
-    if (b->slot_count == b->slot_cap) {
-        b->slot_cap = b->slot_cap == 0 ? 16 : b->slot_cap * 2;
-        b->slots = xrealloc(b->slots, b->slot_cap * sizeof(*b->slots));
-    }
+    ARRAY_GROW(b->slots, b->slot_count, b->slot_cap, 16);
     b->slots[b->slot_count] = (struct slot){0};
     return &b->slots[b->slot_count++];
 }
@@ -827,10 +825,7 @@ failed_add(struct calls *c, uint32_t key, uint32_t value, uint32_t line)
 {
     if (value == VALUE_ABSENT || c->failed_count == FAILED_MAX)
         return;
-    if (c->failed_count == c->failed_cap) {
-        c->failed_cap = c->failed_cap == 0 ? 64 : c->failed_cap * 2;
-        c->failed = xrealloc(c->failed, c->failed_cap * sizeof(*c->failed));
-    }
+    ARRAY_GROW(c->failed, c->failed_count, c->failed_cap, 64);
     c->failed[c->failed_count++] = (struct failed_call){key, value, line};
 }
 

@@ -14,6 +14,7 @@
 #include "analyzer/calls/calls.h"
 #include "analyzer/calls/values.h"
 #include "analyzer/formats/parse.h"
+#include "harness/base/array.h"
 
 enum value_kind {
     ENTRY_FALSE,
@@ -247,10 +248,7 @@ values_intern(struct values *v, struct value_entry *e, uint64_t hash)
     }
     /* 2^31 entries are 64 GiB: memory ends before the numbers do. */
     assert(v->count < VALUES_MAX);
-    if (v->count == v->cap) {
-        v->cap = v->cap == 0 ? 32 : v->cap * 2;
-        v->entries = xrealloc(v->entries, v->cap * sizeof(*v->entries));
-    }
+    ARRAY_GROW(v->entries, v->count, v->cap, 32);
     entry_own(v, e);
     v->entries[v->count++] = *e;
     v->cells[at] = (uint64_t)e->hash << 32 | v->count;
@@ -320,10 +318,7 @@ values_items(struct values *v, const struct tree *t)
     assert(t->count <= ENTRY_COUNT_MAX / 2);
     for (uint32_t i = 0; i < items; i++) {
         number = values_number(v, &t->items[i]);
-        if (v->stack_count == v->stack_cap) {
-            v->stack_cap = v->stack_cap == 0 ? 64 : v->stack_cap * 2;
-            v->stack = xrealloc(v->stack, v->stack_cap * sizeof(v->stack[0]));
-        }
+        ARRAY_GROW(v->stack, v->stack_count, v->stack_cap, 64);
         v->stack[v->stack_count++] = number;
     }
     if (t->kind == TREE_MAP && t->count > 1)

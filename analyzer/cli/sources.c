@@ -20,6 +20,7 @@
 #include "analyzer/cli/sources.h"
 #include "analyzer/formats/archive.h"
 #include "analyzer/formats/sessions.h"
+#include "harness/base/array.h"
 #include "harness/base/cleanup.h"
 #include "harness/base/file.h"
 #include "harness/base/history.h"
@@ -51,10 +52,7 @@ struct list {
 static void
 list_add(struct list *l, const char *path, unsigned rank)
 {
-    if (l->count == l->cap) {
-        l->cap = l->cap == 0 ? 16 : l->cap * 2;
-        l->items = xrealloc(l->items, l->cap * sizeof(*l->items));
-    }
+    ARRAY_GROW(l->items, l->count, l->cap, 16);
     l->items[l->count++] = (struct found){xstrdup(path), rank};
 }
 

@@ -24,6 +24,7 @@
 #include <string.h>
 
 #include "analyzer/formats/formats.h"
+#include "harness/base/array.h"
 
 #define ALLOCDB_TOKENS_MAX 48
 #define ALLOCDB_MEMBERS_MAX 4096
@@ -201,10 +202,7 @@ allocdb_granted(struct allocdb *a, const char *lease, struct error *err)
 
     if (a->any_may_expire)
         return allocdb_expire(a, t, NULL, err);
-    if (a->lease_count == a->lease_cap) {
-        a->lease_cap = a->lease_cap == 0 ? 64 : a->lease_cap * 2;
-        a->leases = xrealloc(a->leases, a->lease_cap * sizeof(*a->leases));
-    }
+    ARRAY_GROW(a->leases, a->lease_count, a->lease_cap, 64);
     if (t.kind != TREE_INT)
         t.text = arena_strdup(&a->arena, t.text);
     a->leases[a->lease_count++] = t;

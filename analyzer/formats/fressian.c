@@ -15,6 +15,7 @@
 
 #include "analyzer/formats/encoding.h"
 #include "analyzer/formats/fressian.h"
+#include "harness/base/array.h"
 
 enum code {
     CODE_VALUE_PACKED = 0x80,  /* 32 of them */
@@ -445,10 +446,7 @@ put_value(struct fressian *f, struct tree *ret, int depth)
     uint32_t i = f->value_count++;
     enum parsed status;
 
-    if (i == f->value_cap) {
-        f->value_cap = f->value_cap == 0 ? 64 : f->value_cap * 2;
-        f->values = xrealloc(f->values, f->value_cap * sizeof(*f->values));
-    }
+    ARRAY_GROW(f->values, i, f->value_cap, 64);
     f->values[i] = (struct tree){0};
     status = fressian_any(f, ret, depth);
     if (status == PARSED)

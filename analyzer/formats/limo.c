@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "analyzer/formats/formats.h"
+#include "harness/base/array.h"
 
 #define LIMO_OBJECT "@object"
 
@@ -120,10 +121,7 @@ limo_take(struct limo *l, struct limo_cell *cell, int64_t thread)
     if (i != LIMO_NONE) {
         l->free = l->calls[i].next_free;
     } else {
-        if (l->count == l->cap) {
-            l->cap = l->cap == 0 ? 16 : l->cap * 2;
-            l->calls = xrealloc(l->calls, l->cap * sizeof(*l->calls));
-        }
+        ARRAY_GROW(l->calls, l->count, l->cap, 16);
         i = l->count++;
     }
     *cell = (struct limo_cell){.thread = thread, .call = i};

@@ -33,6 +33,7 @@
 
 #include "analyzer/formats/formats.h"
 #include "analyzer/formats/names.h"
+#include "harness/base/array.h"
 #include "harness/base/cleanup.h"
 #include "harness/base/compare.h"
 
@@ -80,10 +81,7 @@ is_nil(const struct tree *t)
 static struct operation *
 operation_add(struct operations *all, uint64_t line)
 {
-    if (all->count == all->cap) {
-        all->cap = all->cap == 0 ? 256 : all->cap * 2;
-        all->items = xrealloc(all->items, all->cap * sizeof(*all->items));
-    }
+    ARRAY_GROW(all->items, all->count, all->cap, 256);
     all->items[all->count] = (struct operation){.line = line, .open = true};
     return &all->items[all->count++];
 }

@@ -7,6 +7,7 @@
 #include "analyzer/formats/print.h"
 #include "analyzer/formats/typed.h"
 #include "analyzer/models/model.h"
+#include "harness/base/json-get.h"
 
 /* Room for the fields that stand for something else. */
 #define TYPED_FIELDS_MAX (FIELDS_MAX - 8)
@@ -21,7 +22,7 @@ typed_meta(const json_t *meta, struct typed *t, struct record_file *ret)
     model = json_is_string(name) ? model_find(json_string_value(name)) : NULL;
     ret->model = model == NULL ? NULL : model->name;
     ret->from_empty = json_object_get(meta, "scenario") != NULL ||
-                      json_is_true(json_object_get(meta, "from_empty"));
+                      json_get_bool(meta, "from_empty");
     t->promises = promises_of(meta);
 }
 

@@ -12,6 +12,7 @@
 #include "analyzer/formats/formats.h"
 #include "analyzer/formats/typed.h"
 #include "analyzer/table/load.h"
+#include "harness/base/json-get.h"
 
 #define BUNDLE_HISTORY "history.ordeal"
 
@@ -42,10 +43,9 @@ load_open(struct load *l, const char *path, bool run, struct error *err)
     if (l->reader == NULL)
         return 0;
     l->table = table_new(history_reader_meta(l->reader));
-    model = json_string_value(json_object_get(l->table->meta, "model"));
+    model = json_get_string(l->table->meta, "model");
     by = model != NULL ? model
-                       : json_string_value(
-                             json_object_get(l->table->meta, FORMAT_JUDGE_BY));
+                       : json_get_string(l->table->meta, FORMAT_JUDGE_BY);
     l->sure = run || model != NULL;
     if (!run && by != NULL && strcmp(by, "allocator") != 0 &&
         !l->table->promises.run)

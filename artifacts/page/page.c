@@ -17,25 +17,12 @@
 
 /* Made from page.css, page.js and uPlot's files by the build. */
 #include "artifacts/page/parts.h"
+#include "harness/base/json-get.h"
 
 const struct page_parts page_parts = {part_uplot_css, part_uplot_js,
                                       part_page_css};
 
 /* ---- helpers ---- */
-
-const char *
-page_string(const json_t *object, const char *key, const char *otherwise)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-
-    return text == NULL ? otherwise : text;
-}
-
-bool
-page_is(const json_t *object, const char *key, const char *text)
-{
-    return strcmp(page_string(object, key, ""), text) == 0;
-}
 
 void
 page_time(struct buf *out, int64_t time_ns)
@@ -79,7 +66,8 @@ put_policy(struct page *p, const char *script)
 static void
 put_head(struct page *p, const char *script)
 {
-    const char *status = page_string(p->manifest, "status", "unfinished");
+    const char *status =
+        json_get_string_or(p->manifest, "status", "unfinished");
 
     buf_puts(p->out, "<!DOCTYPE html>\n<html lang=\"en\"><head><meta "
                      "charset=\"utf-8\">\n");
@@ -89,7 +77,7 @@ put_head(struct page *p, const char *script)
                      "<title>");
     text_xml(p->out, status);
     buf_puts(p->out, ": ");
-    text_xml(p->out, page_string(p->manifest, "scenario", "?"));
+    text_xml(p->out, json_get_string_or(p->manifest, "scenario", "?"));
     buf_puts(p->out, "</title>\n<style>\n");
     buf_puts(p->out, part_uplot_css);
     buf_puts(p->out, part_page_css);
@@ -113,10 +101,10 @@ put_found(struct page *p)
     size_t i;
 
     json_array_foreach ((json_t *)checkers, i, checker) {
-        if (!page_is(checker, "verdict", "invalid"))
+        if (!json_get_is(checker, "verdict", "invalid"))
             continue;
         buf_puts(p->out, separator);
-        text_xml(p->out, page_string(checker, "checker", "?"));
+        text_xml(p->out, json_get_string_or(checker, "checker", "?"));
         separator = ", ";
     }
 }
@@ -125,7 +113,7 @@ static void
 put_verdict(struct page *p)
 {
     const json_t *m = p->manifest, *reasons = json_object_get(m, "reasons");
-    const char *status = page_string(m, "status", "unfinished");
+    const char *status = json_get_string_or(m, "status", "unfinished");
     const json_t *reason;
     size_t i;
 
@@ -137,27 +125,27 @@ put_verdict(struct page *p)
     buf_puts(p->out, "</span>");
     put_found(p);
     buf_puts(p->out, "</h1>\n<p class=\"dim\">");
-    text_xml(p->out, page_string(m, "scenario", "?"));
+    text_xml(p->out, json_get_string_or(m, "scenario", "?"));
     buf_puts(p->out, " \xc2\xb7 ");
-    text_xml(p->out, page_string(m, "system", "?"));
-    if (page_string(m, "bug", NULL) != NULL) {
+    text_xml(p->out, json_get_string_or(m, "system", "?"));
+    if (json_get_string(m, "bug") != NULL) {
         buf_puts(p->out, " with the planted bug ");
-        text_xml(p->out, page_string(m, "bug", ""));
+        text_xml(p->out, json_get_text(m, "bug"));
     }
     buf_puts(p->out, " \xc2\xb7 run ");
-    text_xml(p->out, page_string(m, "run", "?"));
+    text_xml(p->out, json_get_string_or(m, "run", "?"));
     buf_puts(p->out, "</p></header>\n");
-    if (page_is(m, "status", "passed"))
+    if (json_get_is(m, "status", "passed"))
         buf_puts(p->out, "<p>Every checker is satisfied, every heal is proven, "
                          "and the evidence is enough.</p>\n");
     /* What a checker found stands below, with its picture. */
     json_array_foreach ((json_t *)reasons, i, reason) {
-        if (page_is(reason, "status", "violation"))
+        if (json_get_is(reason, "status", "violation"))
             continue;
         buf_puts(p->out, "<p><strong>");
-        text_xml(p->out, page_string(reason, "status", "?"));
+        text_xml(p->out, json_get_string_or(reason, "status", "?"));
         buf_puts(p->out, "</strong> ");
-        text_xml(p->out, page_string(reason, "text", ""));
+        text_xml(p->out, json_get_text(reason, "text"));
         buf_puts(p->out, "</p>\n");
     }
 }
@@ -187,16 +175,15 @@ put_fault_row(struct page *p, const json_t *fault)
     size_t i;
 
     buf_printf(p->out, "<tr><td class=\"n\">%" JSON_INTEGER_FORMAT "</td><td>",
-               json_integer_value(json_object_get(fault, "id")));
-    text_xml(p->out, page_string(fault, "fault", "?"));
+               (long long)json_get_int(fault, "id"));
+    text_xml(p->out, json_get_string_or(fault, "fault", "?"));
     buf_puts(p->out, "</td><td>");
     json_array_foreach ((json_t *)nodes, i, node) {
         buf_puts(p->out, i > 0 ? " " : "");
         text_xml(p->out, json_is_string(node) ? json_string_value(node) : "?");
     }
-    buf_puts(p->out, json_is_true(json_object_get(fault, "primary"))
-                         ? " (primary)</td>"
-                         : "</td>");
+    buf_puts(p->out,
+             json_get_bool(fault, "primary") ? " (primary)</td>" : "</td>");
     for (i = 0; i < ARRAY_LEN(times); i++) {
         const json_t *time = json_object_get(fault, times[i]);
 
@@ -206,9 +193,9 @@ put_fault_row(struct page *p, const json_t *fault)
         buf_puts(p->out, "</td>");
     }
     buf_puts(p->out, "<td>");
-    text_xml(p->out, page_string(fault, "effect", "not proven"));
+    text_xml(p->out, json_get_string_or(fault, "effect", "not proven"));
     buf_puts(p->out, "</td><td>");
-    text_xml(p->out, page_string(fault, "heal", "not proven"));
+    text_xml(p->out, json_get_string_or(fault, "heal", "not proven"));
     buf_puts(p->out, "</td></tr>\n");
 }
 
@@ -254,16 +241,15 @@ put_evidence(struct page *p)
              "</thead><tbody>\n");
     json_array_foreach ((json_t *)all, i, item) {
         buf_puts(p->out, "<tr><td>");
-        text_xml(p->out, page_string(item, "name", "?"));
+        text_xml(p->out, json_get_string_or(item, "name", "?"));
         buf_printf(p->out,
                    "</td><td class=\"n\">%" JSON_INTEGER_FORMAT
                    "</td><td class=\"n\">%" JSON_INTEGER_FORMAT
                    "</td><td>%s</td></tr>\n",
-                   json_integer_value(json_object_get(item, "value")),
-                   json_integer_value(json_object_get(item, "minimum")),
-                   json_is_true(json_object_get(item, "ok"))
-                       ? "\xe2\x9c\x93 enough"
-                       : "<strong>! too little</strong>");
+                   (long long)json_get_int(item, "value"),
+                   (long long)json_get_int(item, "minimum"),
+                   json_get_bool(item, "ok") ? "\xe2\x9c\x93 enough"
+                                             : "<strong>! too little</strong>");
     }
     buf_puts(p->out, "</tbody></table>\n");
 }
@@ -271,10 +257,10 @@ put_evidence(struct page *p)
 static const char *
 verdict_words(const json_t *checker)
 {
-    return page_is(checker, "verdict", "valid")     ? "\xe2\x9c\x93 valid"
-           : page_is(checker, "verdict", "invalid") ? "\xe2\x9c\x97 invalid"
-           : page_is(checker, "verdict", "unknown") ? "? unknown"
-                                                    : "does not apply";
+    return json_get_is(checker, "verdict", "valid")     ? "\xe2\x9c\x93 valid"
+           : json_get_is(checker, "verdict", "invalid") ? "\xe2\x9c\x97 invalid"
+           : json_get_is(checker, "verdict", "unknown") ? "? unknown"
+                                                        : "does not apply";
 }
 
 static void
@@ -290,13 +276,13 @@ put_checkers(struct page *p)
                      "</thead><tbody>\n");
     json_array_foreach ((json_t *)all, i, checker) {
         buf_puts(p->out, "<tr><td class=\"n\">");
-        text_xml(p->out, page_string(checker, "checker", "?"));
+        text_xml(p->out, json_get_string_or(checker, "checker", "?"));
         buf_printf(p->out, "</td><td class=\"n\">%s</td><td>",
                    verdict_words(checker));
-        text_xml(p->out,
-                 page_string(checker, "reason",
-                             page_string(json_object_get(checker, "witness"),
-                                         "text", "")));
+        text_xml(p->out, json_get_string_or(
+                             checker, "reason",
+                             json_get_text(json_object_get(checker, "witness"),
+                                           "text")));
         buf_puts(p->out, "</td></tr>\n");
     }
     buf_puts(p->out, "</tbody></table>\n");
@@ -316,14 +302,14 @@ put_claims(struct page *p)
                      "<tbody>\n");
     json_array_foreach ((json_t *)all, i, claim) {
         buf_puts(p->out, "<tr><td>");
-        text_xml(p->out, page_string(claim, "claim", "?"));
+        text_xml(p->out, json_get_string_or(claim, "claim", "?"));
         buf_printf(p->out, "</td><td class=\"n\">%s ",
-                   page_is(claim, "shown", "held")       ? "\xe2\x9c\x93"
-                   : page_is(claim, "shown", "violated") ? "\xe2\x9c\x97"
-                                                         : "?");
-        text_xml(p->out, page_string(claim, "shown", "?"));
+                   json_get_is(claim, "shown", "held")       ? "\xe2\x9c\x93"
+                   : json_get_is(claim, "shown", "violated") ? "\xe2\x9c\x97"
+                                                             : "?");
+        text_xml(p->out, json_get_string_or(claim, "shown", "?"));
         buf_puts(p->out, "</td><td>");
-        text_xml(p->out, page_string(claim, "text", ""));
+        text_xml(p->out, json_get_text(claim, "text"));
         buf_puts(p->out, "</td></tr>\n");
     }
     buf_puts(p->out, "</tbody></table>\n<p class=\"dim\">One run proves no "
@@ -352,8 +338,8 @@ gaps_of_faults(struct page *p)
     size_t i;
 
     json_array_foreach ((json_t *)faults, i, fault) {
-        effects += !page_is(fault, "effect", "confirmed");
-        heals += !page_is(fault, "heal", "confirmed");
+        effects += !json_get_is(fault, "effect", "confirmed");
+        heals += !json_get_is(fault, "heal", "confirmed");
     }
     if (i == 0)
         gap_item(p, "that the system survives any fault: none was injected",
@@ -370,19 +356,20 @@ static void
 put_not_proven(struct page *p)
 {
     const json_t *m = p->manifest, *item;
-    json_int_t left = json_integer_value(json_object_get(m, "ambiguous")) -
-                      json_integer_value(json_object_get(m, "resolved"));
+    json_int_t left =
+        json_get_int(m, "ambiguous") - json_get_int(m, "resolved");
     size_t i;
 
     buf_puts(p->out, "<h2 id=\"not-proven\">What was not proven</h2>\n<ul>\n");
     json_array_foreach (json_object_get(m, "checkers"), i, item) {
-        if (page_is(item, "verdict", "unknown"))
-            gap_item(p, page_string(item, "checker", "?"),
-                     page_string(item, "reason", "not decided"));
+        if (json_get_is(item, "verdict", "unknown"))
+            gap_item(p, json_get_string_or(item, "checker", "?"),
+                     json_get_string_or(item, "reason", "not decided"));
     }
     json_array_foreach (json_object_get(m, "evidence"), i, item) {
-        if (!json_is_true(json_object_get(item, "ok")))
-            gap_item(p, page_string(item, "name", "?"), "too little evidence");
+        if (!json_get_bool(item, "ok"))
+            gap_item(p, json_get_string_or(item, "name", "?"),
+                     "too little evidence");
     }
     gaps_of_faults(p);
     if (left > 0)
@@ -407,12 +394,12 @@ put_environment(struct page *p)
     size_t i;
 
     buf_puts(p->out, "<h2 id=\"environment\">Environment</h2>\n<dl>\n");
-    put_row(p, "ordeal", page_string(m, "ordeal", NULL));
-    put_row(p, "system", page_string(m, "system", NULL));
-    put_row(p, "workload", page_string(m, "workload", NULL));
-    put_row(p, "provider", page_string(m, "provider", NULL));
-    put_row(p, "started", page_string(m, "started_at", NULL));
-    put_row(p, "ended", page_string(m, "ended_at", NULL));
+    put_row(p, "ordeal", json_get_string(m, "ordeal"));
+    put_row(p, "system", json_get_string(m, "system"));
+    put_row(p, "workload", json_get_string(m, "workload"));
+    put_row(p, "provider", json_get_string(m, "provider"));
+    put_row(p, "started", json_get_string(m, "started_at"));
+    put_row(p, "ended", json_get_string(m, "ended_at"));
     json_object_foreach ((json_t *)host, key, value) {
         CLEANUP_FREE char *text =
             json_is_string(value)
@@ -439,8 +426,8 @@ put_again(struct page *p)
 
     buf_init(&line, 1u << 16);
     buf_printf(&line, "ordeal run %s --seed %s",
-               page_string(p->manifest, "scenario", "?"),
-               page_string(p->manifest, "seed", "?"));
+               json_get_string_or(p->manifest, "scenario", "?"),
+               json_get_string_or(p->manifest, "seed", "?"));
     json_array_foreach ((json_t *)options, i, word) {
         const char *text = json_string_value(word);
 
@@ -480,11 +467,9 @@ page_zero(const struct page *p)
     if (r == NULL)
         return 0;
     if (json_is_integer(json_object_get(history_reader_meta(r), "zero_ns")))
-        ret = json_integer_value(
-            json_object_get(history_reader_meta(r), "zero_ns"));
+        ret = json_get_int(history_reader_meta(r), "zero_ns");
     else if (history_next(r, &first, &ignored) > 0)
-        ret = first.time_ns -
-              json_integer_value(json_object_get(phase, "start_ns"));
+        ret = first.time_ns - json_get_int(phase, "start_ns");
     history_reader_free(r);
     return ret;
 }

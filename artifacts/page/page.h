@@ -53,9 +53,6 @@ struct page_finding {
     unsigned subject; /* the operation that is wrong: index in the ladder */
 };
 
-const char *page_string(const json_t *object, const char *key,
-                        const char *otherwise);
-bool page_is(const json_t *object, const char *key, const char *text);
 /* "4.217 s" */
 void page_time(struct buf *out, int64_t time_ns);
 

@@ -16,6 +16,7 @@
 #include "artifacts/page/page.h"
 #include "artifacts/text.h"
 #include "harness/base/compare.h"
+#include "harness/base/json-get.h"
 
 #define PICTURE_PLACES_MAX 512u
 /* Of an operation with more attempts the first and the last are drawn. */
@@ -205,7 +206,7 @@ picture_faults(struct picture *p)
 
         if (from > last || to < first || end <= x)
             continue;
-        words = xasprintf("%s %s", page_string(fault, "fault", "?"),
+        words = xasprintf("%s %s", json_get_string_or(fault, "fault", "?"),
                           json_array_size(nodes) == 1
                               ? json_string_value(json_array_get(nodes, 0))
                               : "");

@@ -18,6 +18,7 @@
 #include "artifacts/page/page.h"
 #include "harness/base/clock.h"
 #include "harness/base/compare.h"
+#include "harness/base/json-get.h"
 
 #define POINTS_MAX 24000u
 #define POINT_COLUMNS 1200u
@@ -315,7 +316,7 @@ faults_json(const struct page *p)
                     "{s:o, s:o, s:s, s:O?}", "from",
                     seconds_json(json_object_get(fault, "injected_ns")), "to",
                     seconds_json(json_object_get(fault, "healed_ns")), "fault",
-                    page_string(fault, "fault", "?"), "nodes", nodes));
+                    json_get_string_or(fault, "fault", "?"), "nodes", nodes));
     }
     return ret;
 }

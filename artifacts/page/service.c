@@ -13,6 +13,7 @@
 #include "artifacts/text.h"
 #include "harness/base/clock.h"
 #include "harness/base/compare.h"
+#include "harness/base/json-get.h"
 
 /* A gap is longer than this, and than so many times the usual one. */
 #define GAP_LEAST_NS (250 * NS_PER_MS)
@@ -47,11 +48,10 @@ service_load(const struct page *p, struct service *s)
 
     s->to_ns = p->recall->end_ns;
     json_array_foreach ((json_t *)phases, i, phase) {
-        if (!page_is(phase, "phase", "load"))
+        if (!json_get_is(phase, "phase", "load"))
             continue;
-        s->from_ns = json_integer_value(json_object_get(phase, "start_ns"));
-        s->to_ns = s->from_ns +
-                   json_integer_value(json_object_get(phase, "duration_ns"));
+        s->from_ns = json_get_int(phase, "start_ns");
+        s->to_ns = s->from_ns + json_get_int(phase, "duration_ns");
     }
 }
 
@@ -113,8 +113,8 @@ service_gap(struct page *p, const struct gap *g)
         if (!page_fault_covers(fault, g->from_ns, g->to_ns))
             continue;
         buf_printf(p->out, "%s%" JSON_INTEGER_FORMAT " ", separator,
-                   json_integer_value(json_object_get(fault, "id")));
-        text_xml(p->out, page_string(fault, "fault", "?"));
+                   (long long)json_get_int(fault, "id"));
+        text_xml(p->out, json_get_string_or(fault, "fault", "?"));
         separator = ", ";
     }
     buf_puts(p->out, "</td></tr>\n");
@@ -159,12 +159,12 @@ service_gaps(struct page *p, const struct service *s)
 static void
 service_heal(struct page *p, const struct service *s, const json_t *fault)
 {
-    int64_t healed = json_integer_value(json_object_get(fault, "healed_ns"));
+    int64_t healed = json_get_int(fault, "healed_ns");
     int64_t next = service_next(s, healed);
 
     buf_printf(p->out, "<tr><td>%" JSON_INTEGER_FORMAT " ",
-               json_integer_value(json_object_get(fault, "id")));
-    text_xml(p->out, page_string(fault, "fault", "?"));
+               (long long)json_get_int(fault, "id"));
+    text_xml(p->out, json_get_string_or(fault, "fault", "?"));
     buf_puts(p->out, "</td><td class=\"n\">");
     page_time(p->out, healed);
     buf_puts(p->out, "</td>");

@@ -15,6 +15,7 @@
 #include "artifacts/page/page.h"
 #include "artifacts/text.h"
 #include "harness/base/clock.h"
+#include "harness/base/json-get.h"
 
 #define FINDINGS_MAX 8u
 #define FINDING_EVENTS_MAX 256u
@@ -29,7 +30,7 @@ page_core_entry(const struct page_finding *f, const struct ladder_operation *o)
     size_t i;
 
     json_array_foreach ((json_t *)f->core, i, entry) {
-        json_int_t line = json_integer_value(json_object_get(entry, "line"));
+        json_int_t line = json_get_int(entry, "line");
 
         for (unsigned k = 0; k < o->count; k++)
             if ((json_int_t)o->attempts[k].from == line)
@@ -46,7 +47,7 @@ page_operation_words(struct buf *out, const struct page_finding *f,
     const struct ladder_attempt *last = &o->attempts[o->count - 1];
 
     if (entry != NULL) {
-        buf_puts(out, page_string(entry, "text", o->function));
+        buf_puts(out, json_get_string_or(entry, "text", o->function));
         return;
     }
     buf_printf(out, "%s %s", o->function, o->asked);
@@ -79,8 +80,7 @@ finding_events(const struct page *p, const struct page_finding *f,
 
         if (count + 2 > FINDING_EVENTS_MAX)
             break;
-        events[count++] =
-            (uint64_t)json_integer_value(json_object_get(item, "line"));
+        events[count++] = (uint64_t)json_get_int(item, "line");
         if (end != NULL)
             events[count++] = (uint64_t)json_integer_value(end);
     }
@@ -118,18 +118,17 @@ static void
 finding_make(struct page *p, const json_t *checker, struct page_finding *ret)
 {
     const json_t *core = json_object_get(p->analysis, "core");
-    bool whole =
-        json_array_size(core) > 0 &&
-        json_array_size(core) <= LADDER_OPERATIONS_MAX &&
-        (json_int_t)json_array_size(core) ==
-            json_integer_value(json_object_get(p->analysis, "core_size"));
-    const char *name = page_string(checker, "checker", "");
+    bool whole = json_array_size(core) > 0 &&
+                 json_array_size(core) <= LADDER_OPERATIONS_MAX &&
+                 (json_int_t)json_array_size(core) ==
+                     json_get_int(p->analysis, "core_size");
+    const char *name = json_get_text(checker, "checker");
     uint64_t events[FINDING_EVENTS_MAX];
     size_t count;
 
     *ret = (struct page_finding){.checker = checker};
     if (whole && (strcmp(name, "linearizable") == 0 ||
-                  page_is(p->analysis, "model", name)))
+                  json_get_is(p->analysis, "model", name)))
         ret->core = core;
     count = finding_events(p, ret, events);
     ret->ladder = ladder_new(p->recall, p->history, p->zero_ns, events, count);
@@ -187,10 +186,11 @@ static void
 violation_words(struct page *p, const json_t *checker)
 {
     buf_puts(p->out, "<span class=\"dim\">");
-    text_xml(p->out, page_string(checker, "checker", "?"));
+    text_xml(p->out, json_get_string_or(checker, "checker", "?"));
     buf_puts(p->out, ": ");
-    text_xml(p->out, page_string(json_object_get(checker, "witness"), "text",
-                                 page_string(checker, "reason", "")));
+    text_xml(p->out,
+             json_get_string_or(json_object_get(checker, "witness"), "text",
+                                json_get_text(checker, "reason")));
     buf_puts(p->out, "</span>");
 }
 
@@ -201,11 +201,9 @@ violation_names(const json_t *checker, const struct ladder_attempt *a)
     const json_t *event;
     size_t i;
 
-    if (!page_is(checker, "verdict", "invalid"))
+    if (!json_get_is(checker, "verdict", "invalid"))
         return false;
-    json_array_foreach (
-        json_object_get(json_object_get(checker, "witness"), "events"), i,
-        event) {
+    json_array_foreach (json_get_path(checker, "witness", "events"), i, event) {
         if ((uint64_t)json_integer_value(event) == a->from)
             return true;
     }
@@ -219,7 +217,7 @@ violation_due(struct page *p, const struct page_finding *f,
               const struct ladder_attempt *a)
 {
     const char *due =
-        f->core == NULL ? NULL : page_string(p->analysis, "due", NULL);
+        f->core == NULL ? NULL : json_get_string(p->analysis, "due");
     const json_t *checker;
     size_t i;
 
@@ -235,8 +233,8 @@ violation_due(struct page *p, const struct page_finding *f,
         violation_words(p, f->checker);
     json_array_foreach (json_object_get(p->manifest, "checkers"), i, checker) {
         if (violation_names(checker, a) &&
-            !page_is(checker, "checker",
-                     page_string(f->checker, "checker", ""))) {
+            !json_get_is(checker, "checker",
+                         json_get_text(f->checker, "checker"))) {
             buf_puts(p->out, due == NULL ? "<br>" : "");
             violation_words(p, checker);
         }
@@ -252,23 +250,22 @@ violation_fault_words(struct page *p, const json_t *fault)
     size_t i;
 
     buf_puts(p->out, "<strong>");
-    text_xml(p->out, page_string(fault, "fault", "?"));
+    text_xml(p->out, json_get_string_or(fault, "fault", "?"));
     buf_puts(p->out, "</strong> on");
     json_array_foreach ((json_t *)nodes, i, node) {
         buf_puts(p->out, i == 0 ? " " : ", ");
         text_xml(p->out, json_is_string(node) ? json_string_value(node) : "?");
     }
-    if (json_is_true(json_object_get(fault, "primary")))
+    if (json_get_bool(fault, "primary"))
         buf_puts(p->out, ", the primary then");
     buf_puts(p->out, ", from ");
-    page_time(p->out,
-              json_integer_value(json_object_get(fault, "injected_ns")));
+    page_time(p->out, json_get_int(fault, "injected_ns"));
     if (json_is_integer(healed)) {
         buf_puts(p->out, " to ");
         page_time(p->out, json_integer_value(healed));
     }
     buf_puts(p->out, " (effect ");
-    text_xml(p->out, page_string(fault, "effect", "not proven"));
+    text_xml(p->out, json_get_string_or(fault, "effect", "not proven"));
     buf_puts(p->out, ")");
 }
 
@@ -408,7 +405,7 @@ because_table(struct page *p, const struct page_finding *f)
     buf_puts(p->out, "<details><summary>Why this order</summary><ul>\n");
     json_array_foreach ((json_t *)edges, i, edge) {
         buf_puts(p->out, "<li>");
-        text_xml(p->out, page_string(edge, "text", ""));
+        text_xml(p->out, json_get_text(edge, "text"));
         buf_puts(p->out, "</li>\n");
     }
     buf_puts(p->out, "</ul></details>\n");
@@ -430,11 +427,12 @@ static void
 finding_other(struct page *p, const struct page_finding *f)
 {
     buf_puts(p->out, "<details class=\"finding\"><summary><code>");
-    text_xml(p->out, page_string(f->checker, "checker", "?"));
+    text_xml(p->out, json_get_string_or(f->checker, "checker", "?"));
     buf_printf(p->out, "</code>, %" JSON_INTEGER_FORMAT " found: ",
-               json_integer_value(json_object_get(f->checker, "count")));
-    text_xml(p->out, page_string(json_object_get(f->checker, "witness"), "text",
-                                 page_string(f->checker, "reason", "")));
+               (long long)json_get_int(f->checker, "count"));
+    text_xml(p->out,
+             json_get_string_or(json_object_get(f->checker, "witness"), "text",
+                                json_get_text(f->checker, "reason")));
     buf_puts(p->out, "</summary>\n");
     finding_body(p, f);
     buf_puts(p->out, "</details>\n");
@@ -449,7 +447,7 @@ page_violation(struct page *p)
     size_t i;
 
     json_array_foreach ((json_t *)checkers, i, checker) {
-        if (count < FINDINGS_MAX && page_is(checker, "verdict", "invalid"))
+        if (count < FINDINGS_MAX && json_get_is(checker, "verdict", "invalid"))
             finding_make(p, checker, &findings[count++]);
     }
     if (count == 0)

@@ -39,7 +39,7 @@ detail_files(struct view *v, const char *path, const json_t *files)
     buf_puts(v->out, "<h2>Files</h2>\n<table><thead><tr><th>file</th><th>size"
                      "</th></tr></thead><tbody>\n");
     json_array_foreach ((json_t *)files, i, file) {
-        const char *name = page_string(file, "path", "?");
+        const char *name = json_get_string_or(file, "path", "?");
 
         buf_puts(v->out, "<tr><td><a href=\"/runs/");
         view_link(v->out, path);
@@ -63,8 +63,8 @@ detail_links(struct view *v, const char *path, const char *scenario,
     size_t i;
 
     json_array_foreach ((json_t *)files, i, file) {
-        page = page || page_is(file, "path", PAGE_FILE);
-        finished = finished || page_is(file, "path", BUNDLE_MANIFEST);
+        page = page || json_get_is(file, "path", PAGE_FILE);
+        finished = finished || json_get_is(file, "path", BUNDLE_MANIFEST);
     }
     buf_puts(v->out, "<p>");
     if (page) {

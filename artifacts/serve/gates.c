@@ -14,6 +14,7 @@
 #include "artifacts/serve/view.h"
 #include "artifacts/text.h"
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 
 #define GATES_SHOWN_MAX 30u
 #define GATES_MAX 100000u
@@ -73,7 +74,7 @@ gates_count(const json_t *list, const char *key, const char *value)
     size_t i;
 
     json_array_foreach ((json_t *)list, i, item) {
-        ret += page_is(item, key, value);
+        ret += json_get_is(item, key, value);
     }
     return ret;
 }
@@ -89,12 +90,12 @@ gates_row(struct view *v, const char *name, const json_t *gate)
     buf_puts(v->out, "<tr><td><a href=\"/gates/");
     view_link(v->out, name);
     buf_puts(v->out, "/\">");
-    text_xml(v->out, page_string(gate, "suite", name));
+    text_xml(v->out, json_get_string_or(gate, "suite", name));
     buf_puts(v->out, "</a></td><td>");
-    view_status(v,
-                page_string(gate, "status", page_string(gate, "state", "?")));
+    view_status(v, json_get_string_or(gate, "status",
+                                      json_get_string_or(gate, "state", "?")));
     buf_puts(v->out, "</td><td class=\"n\">");
-    view_time(v->out, page_string(gate, "started_at", ""));
+    view_time(v->out, json_get_text(gate, "started_at"));
     buf_printf(v->out, "</td><td>%u of %zu</td><td>",
                gates_count(rows, "status", "passed"), json_array_size(rows));
     if (json_array_size(claims) > 0)
@@ -141,7 +142,7 @@ view_gates(struct view *v)
 static void
 gate_link_run(struct view *v, const json_t *attempt, const char *scenario)
 {
-    const char *bundle = page_string(attempt, "bundle", "");
+    const char *bundle = json_get_text(attempt, "bundle");
     const char *tail = bundle + strlen(bundle);
     sqlite3_stmt *row;
 
@@ -175,18 +176,20 @@ gate_row(struct view *v, const json_t *row)
         json_array_get(json_object_get(attempt, "reasons"), 0);
 
     buf_puts(v->out, "<tr><td>");
-    view_status(v, page_string(row, "status", page_string(row, "state", "?")));
+    view_status(v, json_get_string_or(row, "status",
+                                      json_get_string_or(row, "state", "?")));
     buf_puts(v->out, "</td><td>");
-    gate_link_run(v, attempt, page_string(row, "scenario", "?"));
-    if (page_string(row, "bug", NULL) != NULL) {
+    gate_link_run(v, attempt, json_get_string_or(row, "scenario", "?"));
+    if (json_get_string(row, "bug") != NULL) {
         buf_puts(v->out, " <span class=\"dim\">with the bug ");
-        text_xml(v->out, page_string(row, "bug", ""));
+        text_xml(v->out, json_get_text(row, "bug"));
         buf_puts(v->out, "</span>");
     }
     buf_puts(v->out, "</td><td>");
-    text_xml(v->out, page_string(row, "blocked",
-                                 page_string(attempt, "text",
-                                             page_string(reason, "text", ""))));
+    text_xml(v->out, json_get_string_or(
+                         row, "blocked",
+                         json_get_string_or(attempt, "text",
+                                            json_get_text(reason, "text"))));
     buf_puts(v->out, "</td></tr>\n");
 }
 
@@ -202,7 +205,7 @@ gate_rows(struct view *v, const json_t *gate)
                      "<tbody>\n");
     for (int passed = 0; passed < 2; passed++) {
         json_array_foreach (json_object_get(gate, "rows"), i, row) {
-            if (page_is(row, "status", "passed") == passed)
+            if (json_get_is(row, "status", "passed") == passed)
                 gate_row(v, row);
         }
     }
@@ -222,11 +225,11 @@ gate_claims(struct view *v, const json_t *gate)
                      "</thead><tbody>\n");
     json_array_foreach ((json_t *)claims, i, claim) {
         buf_puts(v->out, "<tr><td>");
-        text_xml(v->out, page_string(claim, "claim", "?"));
+        text_xml(v->out, json_get_string_or(claim, "claim", "?"));
         buf_puts(v->out, "</td><td class=\"word\">");
-        text_xml(v->out, page_string(claim, "state", "?"));
+        text_xml(v->out, json_get_string_or(claim, "state", "?"));
         buf_puts(v->out, "</td><td>");
-        text_xml(v->out, page_string(claim, "missing", ""));
+        text_xml(v->out, json_get_text(claim, "missing"));
         buf_puts(v->out, "</td></tr>\n");
     }
     buf_puts(v->out, "</tbody></table>\n");
@@ -239,12 +242,12 @@ view_gate(struct view *v, const char *name)
 
     if (gate == NULL)
         return false;
-    view_head(v, page_string(gate, "suite", name));
+    view_head(v, json_get_string_or(gate, "suite", name));
     buf_puts(v->out, "<section id=\"gate\" data-live>\n<p>");
-    view_status(v,
-                page_string(gate, "status", page_string(gate, "state", "?")));
+    view_status(v, json_get_string_or(gate, "status",
+                                      json_get_string_or(gate, "state", "?")));
     buf_puts(v->out, " <span class=\"dim\">began ");
-    view_time(v->out, page_string(gate, "started_at", ""));
+    view_time(v->out, json_get_text(gate, "started_at"));
     buf_puts(v->out, "</span></p>\n");
     gate_rows(v, gate);
     gate_claims(v, gate);

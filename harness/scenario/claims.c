@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "harness/base/paths.h"
 #include "harness/base/yaml.h"
 #include "harness/scenario/claims.h"
@@ -31,8 +32,8 @@ claims_checker_missing(const json_t *checkers, const json_t *attempt,
     json_t *name;
 
     json_array_foreach ((json_t *)checkers, i, name) {
-        const char *verdict = json_string_value(json_object_get(
-            json_object_get(attempt, "checkers"), json_string_value(name)));
+        const char *verdict = json_get_string(
+            json_object_get(attempt, "checkers"), json_string_value(name));
 
         *ret_verdict = verdict;
         if (verdict == NULL || strcmp(verdict, "valid") != 0)
@@ -63,8 +64,7 @@ claims_verdicts(const json_t *checkers)
     size_t i;
 
     json_array_foreach ((json_t *)checkers, i, checker) {
-        const char *name =
-            json_string_value(json_object_get(checker, "checker"));
+        const char *name = json_get_string(checker, "checker");
 
         if (name != NULL)
             json_object_set(verdicts, name,
@@ -82,8 +82,7 @@ claims_of_run(const json_t *claims, const char *scenario,
     size_t i;
 
     json_array_foreach ((json_t *)claims, i, claim) {
-        const json_t *level =
-            json_object_get(json_object_get(claim, "levels"), "L3");
+        const json_t *level = json_get_path(claim, "levels", "L3");
         const char *verdict = NULL, *shown, *missing;
 
         if (!claims_name_scenario(level, scenario))

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "harness/base/paths.h"
 #include "harness/base/yaml.h"
 #include "harness/scenario/expectation.h"
@@ -41,8 +42,7 @@ int
 expectation_check(const json_t *expectation, const char *bug,
                   const char *system, const char *capability, struct error *err)
 {
-    const char *needed =
-        json_string_value(json_object_get(expectation, "capability"));
+    const char *needed = json_get_string(expectation, "capability");
 
     if (!expectation_is_of(expectation, system))
         return error_set(err, ERROR_CONFIG,
@@ -54,7 +54,7 @@ expectation_check(const json_t *expectation, const char *bug,
     return error_set(
         err, ERROR_CONFIG,
         "bug '%s' shows only where clients ask for '%s': %s shows it", bug,
-        needed, json_string_value(json_object_get(expectation, "scenario")));
+        needed, json_get_string(expectation, "scenario"));
 }
 
 /* "list-append" also stands for it at every level: "list-append:serializable".
@@ -93,10 +93,7 @@ expectation_names(const json_t *expectation, const char *list,
 static bool
 expectation_is_invalid(const json_t *checker)
 {
-    const char *verdict =
-        json_string_value(json_object_get(checker, "verdict"));
-
-    return verdict != NULL && strcmp(verdict, "invalid") == 0;
+    return json_get_is(checker, "verdict", "invalid");
 }
 
 bool
@@ -106,7 +103,7 @@ expectation_fired(const json_t *checkers, const char *checker)
     json_t *one;
 
     json_array_foreach ((json_t *)checkers, i, one) {
-        const char *name = json_string_value(json_object_get(one, "checker"));
+        const char *name = json_get_string(one, "checker");
 
         if (name != NULL && expectation_means(checker, name) &&
             expectation_is_invalid(one))
@@ -150,8 +147,7 @@ expectation_false_alarm(const json_t *expectation, const json_t *checkers)
     json_t *checker;
 
     json_array_foreach ((json_t *)checkers, i, checker) {
-        const char *name =
-            json_string_value(json_object_get(checker, "checker"));
+        const char *name = json_get_string(checker, "checker");
 
         if (name != NULL && expectation_is_invalid(checker) &&
             !expectation_names(expectation, "must", name) &&

@@ -11,6 +11,7 @@
 #include "harness/base/arena.h"
 #include "harness/base/clock.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/paths.h"
 #include "harness/base/yaml.h"
 #include "harness/scenario/scenario-compose.h"
@@ -114,10 +115,8 @@ static json_t *
 compose_join(const char *id, json_t *family, const json_t *nemesis)
 {
     json_t *schedule = compose_schedule(nemesis), *evidence = json_object();
-    const char *first =
-        json_string_value(json_object_get(family, "description"));
-    const char *then =
-        json_string_value(json_object_get(nemesis, "description"));
+    const char *first = json_get_string(family, "description");
+    const char *then = json_get_string(nemesis, "description");
     json_t *window = json_object_get(nemesis, "window");
 
     if (window == NULL)
@@ -126,10 +125,9 @@ compose_join(const char *id, json_t *family, const json_t *nemesis)
                      compose_minutes(window));
     compose_evidence(evidence, json_object_get(nemesis, "evidence"),
                      compose_minutes(window));
-    compose_evidence(evidence,
-                     json_object_get(json_object_get(family, "evidence_under"),
-                                     strchr(id, '-') + 1),
-                     compose_minutes(window));
+    compose_evidence(
+        evidence, json_get_path(family, "evidence_under", strchr(id, '-') + 1),
+        compose_minutes(window));
     json_object_set_new(family, "id", json_string(id));
     json_object_set_new(family, "description",
                         json_sprintf("%s %s", first == NULL ? "" : first,

@@ -14,6 +14,7 @@
 #include "harness/base/arena.h"
 #include "harness/base/clock.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/limits.h"
 #include "harness/base/paths.h"
 #include "harness/base/yaml.h"
@@ -155,7 +156,7 @@ scenario_take_named(struct scenario_reader *r, const char *key,
         name = xstrdup(json_string_value(value));
     } else if (json_is_object(value) &&
                json_is_string(json_object_get(value, "name"))) {
-        name = xstrdup(json_string_value(json_object_get(value, "name")));
+        name = xstrdup(json_get_string(value, "name"));
         json_object_update(*ret_params, value);
         json_object_del(*ret_params, "name");
     } else {
@@ -345,7 +346,7 @@ scenario_system_file(const char *name)
 static int
 scenario_read_program(json_t *params, const char *file, struct error *err)
 {
-    const char *name = json_string_value(json_object_get(params, "name"));
+    const char *name = json_get_string(params, "name");
     CLEANUP_FREE char *path = realpath(file, NULL);
 
     if (name == NULL || name[0] == '\0' || strlen(name) > 32 ||
@@ -395,7 +396,7 @@ scenario_change_system(json_t *params, json_t *own)
     CLEANUP_FREE char *here = get_current_dir_name();
 
     for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
-        const char *path = json_string_value(json_object_get(own, keys[i]));
+        const char *path = json_get_string(own, keys[i]);
 
         if (path != NULL && path[0] != '/')
             json_object_set_new(own, keys[i],
@@ -411,7 +412,7 @@ static json_t *
 scenario_load_changed(const char *file, struct error *err)
 {
     json_t *own = scenario_load_system(file, err);
-    const char *name = json_string_value(json_object_get(own, "name"));
+    const char *name = json_get_string(own, "name");
     CLEANUP_FREE char *ships = NULL;
     json_t *params;
 
@@ -439,7 +440,7 @@ scenario_use_system(struct scenario *s, const char *name, struct error *err)
         params = scenario_load_changed(file, err);
         if (params == NULL)
             return -1;
-        own = json_string_value(json_object_get(params, "name"));
+        own = json_get_string(params, "name");
     } else {
         params = json_object();
     }

@@ -172,8 +172,8 @@ clock_read_once(const struct fault_world *w, unsigned node,
     if (answer == NULL)
         return -1;
     r.got_ns = clock_now_ns(w->clock);
-    r.raw_ns = json_integer_value(json_object_get(answer, "raw_ns"));
-    r.realtime_ns = json_integer_value(json_object_get(answer, "realtime_ns"));
+    r.raw_ns = json_get_int(answer, "raw_ns");
+    r.realtime_ns = json_get_int(answer, "realtime_ns");
     json_decref(answer);
     if (r.raw_ns <= 0)
         return error_set(err, ERROR_ENVIRONMENT,

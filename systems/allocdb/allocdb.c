@@ -13,6 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "harness/base/json-get.h"
 #include "systems/allocdb/allocdb.h"
 #include "systems/replica/replica.h"
 
@@ -45,8 +46,7 @@ static const struct allocdb_setting {
 static int64_t
 allocdb_setting(const json_t *params, const struct allocdb_setting *s)
 {
-    const json_t *given =
-        json_object_get(json_object_get(params, "layout"), s->key);
+    const json_t *given = json_get_path(params, "layout", s->key);
 
     return given == NULL ? s->value : json_integer_value(given);
 }
@@ -119,11 +119,9 @@ allocdb_limits(const json_t *params, const char *capability)
             json_object_set_new(limits, s->limit,
                                 json_integer(allocdb_setting(params, s)));
     }
-    json_object_set_new(
-        limits, "members",
-        json_integer(
-            json_integer_value(json_object_get(limits, "reservations")) *
-            json_integer_value(json_object_get(limits, "bundle"))));
+    json_object_set_new(limits, "members",
+                        json_integer(json_get_int(limits, "reservations") *
+                                     json_get_int(limits, "bundle")));
     return limits;
 }
 
@@ -175,8 +173,7 @@ allocdb_install(const struct system_node *n, const struct system_options *o,
 {
     static const char *const dirs[] = {"/data/opt", "/data/log", ALLOCDB_DATA,
                                        NULL};
-    const char *binary =
-        json_string_value(json_object_get(n->system->params, "binary"));
+    const char *binary = json_get_string(n->system->params, "binary");
     bool apart =
         json_is_false(json_object_get(n->system->params, "common_clock"));
     CLEANUP(buf_release) struct buf words;

@@ -22,6 +22,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "harness/base/json-get.h"
 #include "systems/allocdb/allocdb.h"
 #include "systems/allocdb/codec.h"
 
@@ -77,7 +78,7 @@ client_slot_of(struct allocdb_client *ac, struct id128 id, bool cached,
     id128_format(id, name);
     if (!cached || json_object_get(ac->slots, name) == NULL)
         json_object_set_new(ac->slots, name, json_integer((json_int_t)now));
-    return (uint64_t)json_integer_value(json_object_get(ac->slots, name));
+    return (uint64_t)json_get_int(ac->slots, name);
 }
 
 /* ---- requests ---- */

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "systems/replica/replica.h"
 #include "systems/service.h"
 #include "systems/words.h"
@@ -140,8 +141,7 @@ custom_install(const struct system_node *n, const struct system_options *o,
                                        NULL};
     struct words_place place =
         custom_place(n->cluster, n->index, o->capability);
-    const char *binary =
-        json_string_value(json_object_get(n->system->params, "binary"));
+    const char *binary = json_get_string(n->system->params, "binary");
     CLEANUP(buf_release) struct buf words;
     CLEANUP(buf_release) struct buf first;
 

@@ -27,6 +27,7 @@
 #include <string.h>
 
 #include "harness/base/clock.h"
+#include "harness/base/json-get.h"
 #include "systems/etcd/client.h"
 
 struct etcd_client {
@@ -92,7 +93,7 @@ etcd_decode(struct arena *a, const char *base64, int64_t *ret)
 uint64_t
 etcd_number(const json_t *object, const char *key)
 {
-    const char *text = json_string_value(json_object_get(object, key));
+    const char *text = json_get_string(object, key);
 
     return text == NULL ? 0 : strtoull(text, NULL, 10);
 }
@@ -142,7 +143,7 @@ static bool
 etcd_take_value(struct arena *a, const json_t *range, struct fields *f)
 {
     const json_t *kv = json_array_get(json_object_get(range, "kvs"), 0);
-    const char *base64 = json_string_value(json_object_get(kv, "value"));
+    const char *base64 = json_get_string(kv, "value");
     int64_t value;
 
     if (kv == NULL)
@@ -179,11 +180,9 @@ etcd_take_answer(const struct operation *op, const json_t *json,
         return false;
     if (cas)
         fields_set_string(a, &ret->fields, "code",
-                          json_is_true(json_object_get(json, "succeeded"))
-                              ? "ok"
-                              : "value_mismatch");
-    if (op->mutation &&
-        (!cas || json_is_true(json_object_get(json, "succeeded")))) {
+                          json_get_bool(json, "succeeded") ? "ok"
+                                                           : "value_mismatch");
+    if (op->mutation && (!cas || json_get_bool(json, "succeeded"))) {
         ret->position = (struct position){.known = true, .index = revision};
         return true;
     }
@@ -209,7 +208,7 @@ static const struct etcd_refusal {
 static void
 etcd_take_error(const json_t *json, long status, struct attempt_result *ret)
 {
-    const char *text = json_string_value(json_object_get(json, "error"));
+    const char *text = json_get_string(json, "error");
 
     ret->error = status == 503 ? "unavailable" : "server_error";
     for (size_t i = 0; text != NULL && i < ARRAY_LEN(etcd_refusals); i++) {
@@ -319,7 +318,7 @@ etcd_commit(struct etcd_call *c, json_t *compare, json_t *changes)
 
     if (revision == 0)
         return false;
-    if (json_is_true(json_object_get(json, "succeeded"))) {
+    if (json_get_bool(json, "succeeded")) {
         c->ret->position = (struct position){.known = true, .index = revision};
         return true;
     }

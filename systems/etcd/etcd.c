@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "harness/base/json-get.h"
 #include "systems/etcd/client.h"
 #include "systems/service.h"
 
@@ -117,10 +118,9 @@ etcd_install(const struct system_node *n, const struct system_options *o,
 {
     static const char *const dirs[] = {"/data/opt", "/data/log", ETCD_DATA,
                                        NULL};
-    const char *binary =
-        json_string_value(json_object_get(n->system->params, "binary"));
-    const char *other = json_string_value(
-        json_object_get(n->system->params, SYSTEM_OTHER_PROGRAM));
+    const char *binary = json_get_string(n->system->params, "binary");
+    const char *other =
+        json_get_string(n->system->params, SYSTEM_OTHER_PROGRAM);
     CLEANUP(buf_release) struct buf words;
     CLEANUP(buf_release) struct buf first;
 
@@ -202,9 +202,8 @@ etcd_ready(const struct system *system, const struct cluster *c,
     for (unsigned i = 0; i < c->node_count; i++) {
         struct error err = {0};
         json_auto_t *json = etcd_ask(c, i, "/health", NULL, timeout_ns, &err);
-        const char *health = json_string_value(json_object_get(json, "health"));
 
-        if (health != NULL && strcmp(health, "true") == 0)
+        if (json_get_is(json, "health", "true"))
             continue;
         snprintf(missing, SYSTEM_MISSING_MAX, "%s is not healthy%s%.150s",
                  c->nodes[i].name, err.text[0] == '\0' ? "" : ": ", err.text);

@@ -15,6 +15,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "harness/base/json-get.h"
 #include "systems/etcd/client.h"
 
 static json_t *
@@ -65,7 +66,7 @@ store_read(struct etcd_call *c, const struct operation *op, const char *prefix,
     json = etcd_post(c, "/v3/kv/range",
                      json_pack("{s:o}", "key", etcd_base64(ret->name)), NULL,
                      NULL);
-    value = json_string_value(json_object_get(store_first(json), "value"));
+    value = json_get_string(store_first(json), "value");
     ret->base64 = value == NULL ? NULL : arena_printf(c->arena, "%s", value);
     ret->revision = etcd_number(store_first(json), "mod_revision");
     return json != NULL && etcd_answered(json, c->ret) != 0;
@@ -131,9 +132,7 @@ store_allocate(struct etcd_call *c)
         return;
     }
     json_array_foreach (json_object_get(json, "kvs"), i, kv) {
-        if (etcd_decode(c->arena,
-                        json_string_value(json_object_get(kv, "value")),
-                        &slot) &&
+        if (etcd_decode(c->arena, json_get_string(kv, "value"), &slot) &&
             slot >= 0 && slot < STORE_SLOTS)
             taken |= UINT64_C(1) << slot;
     }
@@ -194,8 +193,7 @@ store_dequeue(struct etcd_call *c, int64_t queue)
     kv = store_first(json);
     if (kv == NULL)
         return; /* it was empty */
-    if (!etcd_decode(c->arena, json_string_value(json_object_get(kv, "value")),
-                     &value)) {
+    if (!etcd_decode(c->arena, json_get_string(kv, "value"), &value)) {
         etcd_not_begun(c);
         return;
     }
@@ -225,8 +223,7 @@ store_drain(struct etcd_call *c, int64_t queue)
     items = arena_alloc(c->arena, (count + 1) * sizeof(*items));
     json_array_foreach ((json_t *)gone, i, kv) {
         items[i].type = VALUE_INT;
-        if (!etcd_decode(c->arena,
-                         json_string_value(json_object_get(kv, "value")),
+        if (!etcd_decode(c->arena, json_get_string(kv, "value"),
                          &items[i].integer))
             return;
     }
@@ -273,12 +270,10 @@ static bool
 store_account(struct arena *a, const json_t *kv, int64_t *ret_account,
               int64_t *ret_balance)
 {
-    const char *key =
-        etcd_plain(a, json_string_value(json_object_get(kv, "key")));
+    const char *key = etcd_plain(a, json_get_string(kv, "key"));
 
     return key != NULL && sscanf(key, "b/%" SCNd64, ret_account) == 1 &&
-           etcd_decode(a, json_string_value(json_object_get(kv, "value")),
-                       ret_balance);
+           etcd_decode(a, json_get_string(kv, "value"), ret_balance);
 }
 
 static void

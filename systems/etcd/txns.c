@@ -18,6 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "harness/base/json-get.h"
 #include "systems/etcd/client.h"
 
 /* Keys of one transaction, elements of one list: beyond, the answer is none of
@@ -125,13 +126,12 @@ txn_read_keys(struct etcd_call *c, struct txn *t)
     json = etcd_post(c, "/v3/kv/txn", json_pack("{s:o}", "success", ranges),
                      NULL, NULL);
     json_array_foreach (json_object_get(json, "responses"), i, answer) {
-        const json_t *kv = json_array_get(
-            json_object_get(json_object_get(answer, "response_range"), "kvs"),
-            0);
+        const json_t *kv =
+            json_array_get(json_get_path(answer, "response_range", "kvs"), 0);
 
         if (i < t->count && kv != NULL) {
-            const char *text = etcd_plain(
-                c->arena, json_string_value(json_object_get(kv, "value")));
+            const char *text =
+                etcd_plain(c->arena, json_get_string(kv, "value"));
 
             t->keys[i].revision = etcd_number(kv, "mod_revision");
             if (text == NULL || !txn_parse_list(c->arena, text, &t->keys[i]))
@@ -266,8 +266,7 @@ etcd_set_read(struct etcd_call *c, int64_t key)
 
     json_array_foreach ((json_t *)kvs, i, kv) {
         items[i].type = VALUE_INT;
-        if (!etcd_decode(c->arena,
-                         json_string_value(json_object_get(kv, "value")),
+        if (!etcd_decode(c->arena, json_get_string(kv, "value"),
                          &items[i].integer))
             return;
     }
@@ -324,13 +323,13 @@ watch_take_line(struct arena *a, const json_t *line, struct value *items,
     const json_t *result = json_object_get(line, "result"), *event;
     size_t i;
 
-    if (result == NULL || json_is_true(json_object_get(result, "canceled")))
+    if (result == NULL || json_get_bool(result, "canceled"))
         return false;
     json_array_foreach (json_object_get(result, "events"), i, event) {
         const json_t *kv = json_object_get(event, "kv");
 
         if (*count == VALUE_LIST_MAX ||
-            !etcd_decode(a, json_string_value(json_object_get(kv, "value")),
+            !etcd_decode(a, json_get_string(kv, "value"),
                          &items[*count].integer))
             return false;
         items[(*count)++].type = VALUE_INT;

@@ -18,6 +18,7 @@
 #include <string.h>
 
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/params.h"
 #include "systems/program/program.h"
 #include "systems/program/talk.h"
@@ -116,8 +117,7 @@ program_greet(struct program_client *pc, unsigned node, struct error *err)
     char what[200];
 
     pc->greeted = outcome == TALK_ANSWERED &&
-                  json_integer_value(json_object_get(json, "protocol")) ==
-                      PROGRAM_PROTOCOL;
+                  json_get_int(json, "protocol") == PROGRAM_PROTOCOL;
     if (pc->greeted)
         return 0;
     program_complaint(pc, outcome, what);
@@ -135,10 +135,8 @@ program_greet(struct program_client *pc, unsigned node, struct error *err)
 static int
 program_launch(struct program_client *pc, unsigned node, struct error *err)
 {
-    const char *command =
-        json_string_value(json_object_get(pc->params, "client"));
-    const char *directory =
-        json_string_value(json_object_get(pc->params, "directory"));
+    const char *command = json_get_string(pc->params, "client");
+    const char *directory = json_get_string(pc->params, "directory");
     const char *const argv[] = {"sh", "-c", command, NULL};
 
     if (pc->talk.pid != 0)
@@ -210,7 +208,7 @@ program_take_position(const json_t *json, struct position *ret)
 static bool
 program_take_outcome(const json_t *json, enum event_kind *ret)
 {
-    const char *outcome = json_string_value(json_object_get(json, "outcome"));
+    const char *outcome = json_get_string(json, "outcome");
 
     return outcome != NULL && event_kind_parse(outcome, ret) &&
            (*ret == EVENT_OK || *ret == EVENT_FAIL || *ret == EVENT_UNKNOWN);
@@ -226,14 +224,14 @@ program_take_answer(const struct program_client *pc, const json_t *json,
                                         "position", "term",    NULL};
     const json_t *result = json_object_get(json, "result");
     const json_t *again = json_object_get(json, "again");
-    const char *error = json_string_value(json_object_get(json, "error"));
+    const char *error = json_get_string(json, "error");
     struct error err = {0};
 
     if (!json_is_object(json))
         return "it is not a JSON object";
     if (params_check_keys(json, known, &err) < 0)
         return arena_strdup(a, err.text);
-    if ((uint64_t)json_integer_value(json_object_get(json, "id")) != pc->asked)
+    if ((uint64_t)json_get_int(json, "id") != pc->asked)
         return "its 'id' differs from the question's";
     if (!program_take_outcome(json, &ret->kind))
         return "its 'outcome' must be 'ok', 'fail' or 'unknown'";
@@ -244,9 +242,8 @@ program_take_answer(const struct program_client *pc, const json_t *json,
     if (!program_take_position(json_object_get(json, "position"),
                                &ret->position))
         return "its 'position' must be a number, or [term, number]";
-    ret->term = (uint64_t)json_integer_value(json_object_get(json, "term"));
-    ret->redirect = program_redirect(
-        pc, json_string_value(json_object_get(json, "redirect")));
+    ret->term = (uint64_t)json_get_int(json, "term");
+    ret->redirect = program_redirect(pc, json_get_string(json, "redirect"));
     if (ret->kind == EVENT_OK)
         return NULL;
     ret->again = again == NULL || json_is_true(again);

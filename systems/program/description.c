@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "harness/base/json-get.h"
 #include "harness/base/params.h"
 #include "systems/program/program.h"
 
@@ -176,9 +177,7 @@ program_check_service(const json_t *keys, bool is_main, struct error *err)
 bool
 program_names_no_primary(const json_t *params)
 {
-    const char *status = json_string_value(json_object_get(params, "status"));
-
-    return status != NULL && strcmp(status, PROGRAM_SERVES) == 0;
+    return json_get_is(params, "status", PROGRAM_SERVES);
 }
 
 static int

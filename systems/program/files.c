@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/process.h"
 #include "systems/program/program.h"
 #include "systems/service.h"
@@ -33,8 +34,7 @@
 static char *
 program_file(const json_t *params, const char *path)
 {
-    const char *directory =
-        json_string_value(json_object_get(params, "directory"));
+    const char *directory = json_get_string(params, "directory");
 
     return path[0] == '/' || directory == NULL
                ? xstrdup(path)
@@ -237,7 +237,7 @@ program_put_version(const struct system_node *n, const json_t *params,
 {
     CLEANUP_FREE char *shared = xasprintf(NODE_SHARED_DIR "/%s", key);
     const char *const link[] = {"ln", "-sfn", shared, to, NULL};
-    const char *binary = json_string_value(json_object_get(params, key));
+    const char *binary = json_get_string(params, key);
     CLEANUP_FREE char *from =
         binary == NULL ? NULL : program_file(params, binary);
 

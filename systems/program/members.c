@@ -8,6 +8,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "harness/base/json-get.h"
 #include "harness/base/params.h"
 #include "systems/program/program.h"
 #include "systems/service.h"
@@ -16,12 +17,6 @@
 #define MEMBERS_COMMAND_NS (30 * NS_PER_S)
 
 static const char *const members_commands[] = {"list", "remove", "add", "join"};
-
-static bool
-members_flag(const json_t *members, const char *key)
-{
-    return json_is_true(json_object_get(members, key));
-}
 
 static int
 members_check_exits(const json_t *exits, struct error *err)
@@ -60,7 +55,7 @@ program_check_members(const json_t *params, struct error *err)
     if (json_object_get(members, "list") == NULL ||
         json_object_get(members, "remove") == NULL ||
         (json_object_get(members, "add") == NULL &&
-         !members_flag(members, "start_first")))
+         !json_get_bool(members, "start_first")))
         return error_set(err, ERROR_CONFIG,
                          "'members' must be a map with the commands 'list', "
                          "'remove' and 'add'");
@@ -77,8 +72,7 @@ members_exec(const struct system_node *n, const char *key, unsigned member,
 {
     const struct exec_options options = {.timeout_ns = MEMBERS_COMMAND_NS};
     const json_t *params = n->system->params;
-    const json_t *command =
-        json_object_get(json_object_get(params, "members"), key);
+    const json_t *command = json_get_path(params, "members", key);
     struct words_place place = program_place(n->cluster, n->index, params);
     CLEANUP(buf_release) struct buf text = {.max = WORDS_COMMAND_MAX};
     const char *argv[] = {"sh", "-ec", NULL, NULL};
@@ -184,8 +178,8 @@ program_describe_members(struct system *s, struct system_exits *exits)
     ops = arena_alloc(&s->arena, sizeof(*ops));
     *ops = (struct system_member_ops){
         .dir = PROGRAM_DATA,
-        .stop_first = members_flag(members, "stop_first"),
-        .start_first = members_flag(members, "start_first"),
+        .stop_first = json_get_bool(members, "stop_first"),
+        .start_first = json_get_bool(members, "start_first"),
         .look = members_look,
         .remove = members_remove,
         .prepare = members_prepare,

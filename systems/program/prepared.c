@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/log.h"
 #include "harness/base/process.h"
 #include "systems/program/program.h"
@@ -56,7 +57,7 @@ prepared_name(const struct system_node *n, const json_t *params,
         "    shift 2\n"
         "done; } | sha256sum";
     const json_t *files = json_object_get(params, "files");
-    const char *binary = json_string_value(json_object_get(params, "binary"));
+    const char *binary = json_get_string(params, "binary");
     CLEANUP(arena_release) struct arena a = {0};
     const char **argv =
         arena_alloc(&a, (2 * json_object_size(files) + 7) * sizeof(*argv));
@@ -82,7 +83,7 @@ prepared_name(const struct system_node *n, const json_t *params,
     argv[count] = NULL;
     if (prepared_describe_node(n, &node, err) < 0)
         return NULL;
-    o.directory = json_string_value(json_object_get(params, "directory"));
+    o.directory = json_get_string(params, "directory");
     o.input = node.out.data;
     o.input_len = node.out.len;
     if (process_run(argv, &o,

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/wallclock/wallclock.h"
 #include "systems/program/program.h"
 #include "systems/service.h"
@@ -434,7 +435,7 @@ program_list(struct system *s, const json_t *list)
 static unsigned
 program_number(const json_t *params, const char *key)
 {
-    return (unsigned)json_integer_value(json_object_get(params, key));
+    return (unsigned)json_get_int(params, key);
 }
 
 static bool
@@ -484,7 +485,7 @@ program_describe(struct system *s, const char *name)
         s->promises.isolation =
             json_is_string(isolation) ? json_string_value(isolation) : "";
     s->process = &service_process_ops;
-    if (json_is_true(json_object_get(params, "status")))
+    if (json_get_bool(params, "status"))
         s->status = &program_status_ops;
     if (json_object_get(params, SYSTEM_OTHER_PROGRAM) != NULL) {
         s->choose_program = program_choose;

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "harness/base/json-get.h"
 #include "harness/base/params.h"
 #include "systems/program/program.h"
 
@@ -24,8 +25,7 @@ program_service_keys(const struct system *s, const struct service *service)
 {
     return service == &s->services[0]
                ? s->params
-               : json_object_get(json_object_get(s->params, "services"),
-                                 service->name);
+               : json_get_path(s->params, "services", service->name);
 }
 
 /* Returns the index of the node "nN", or -1. */
@@ -75,7 +75,7 @@ services_describe_further(struct system *s, const char *name,
 
     *ret = (struct service){
         .name = name,
-        .hit_by_default = json_is_true(json_object_get(keys, "hit_by_default")),
+        .hit_by_default = json_get_bool(keys, "hit_by_default"),
         .log = arena_printf(a, PROGRAM_LOGS "/%s.log", name),
         .words = arena_printf(a, "/data/opt/%s.start.words", name),
         .new_file = arena_printf(a, "/data/opt/%s.start.new", name)};

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "systems/http.h"
 #include "systems/replica/replica.h"
 
@@ -278,7 +279,7 @@ replica_digest(const struct cluster *c, unsigned node, uint64_t index,
     http_call(http, &request, &reply);
     if (reply.outcome == HTTP_ANSWERED && reply.status == 200) {
         answer = json_loadb(reply.body, reply.body_len, 0, NULL);
-        digest = json_string_value(json_object_get(answer, "digest"));
+        digest = json_get_string(answer, "digest");
     }
     if (digest != NULL)
         snprintf(ret, SYSTEM_DIGEST_SIZE, "%s", digest);

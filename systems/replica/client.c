@@ -18,6 +18,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "harness/base/json-get.h"
 #include "systems/http.h"
 #include "systems/replica/replica.h"
 
@@ -347,7 +348,7 @@ replica_parse_command(struct arena *a, const struct operation *op,
                       const json_t *json, struct attempt_result *ret)
 {
     const struct replica_code *code =
-        replica_code_find(json_string_value(json_object_get(json, "code")));
+        replica_code_find(json_get_string(json, "code"));
     bool recorded, cached;
 
     if (code == NULL || !replica_get_bool(json, "recorded", &recorded) ||
@@ -401,7 +402,7 @@ static bool
 replica_parse_tick(struct arena *a, const json_t *json,
                    struct attempt_result *ret)
 {
-    const char *code = json_string_value(json_object_get(json, "code"));
+    const char *code = json_get_string(json, "code");
     const json_t *list = json_object_get(json, "expired");
     size_t count = json_array_size(list);
     struct value *items;
@@ -427,7 +428,7 @@ static bool
 replica_copy_state(struct arena *a, const json_t *json,
                    const char *const *states, struct fields *f)
 {
-    const char *state = json_string_value(json_object_get(json, "state"));
+    const char *state = json_get_string(json, "state");
 
     for (; state != NULL && *states != NULL; states++) {
         if (strcmp(*states, state) == 0) {
@@ -519,9 +520,9 @@ static bool
 replica_parse_refusal(const struct cluster *c, const json_t *json, long status,
                       struct attempt_result *ret)
 {
-    const char *error = json_string_value(json_object_get(json, "error"));
-    const char *word = json_string_value(json_object_get(json, "certainty"));
-    const char *primary = json_string_value(json_object_get(json, "primary"));
+    const char *error = json_get_string(json, "error");
+    const char *word = json_get_string(json, "certainty");
+    const char *primary = json_get_string(json, "primary");
 
     if (error == NULL || word == NULL)
         return false;

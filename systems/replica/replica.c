@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "systems/replica/replica.h"
 #include "systems/service.h"
 
@@ -150,7 +151,7 @@ replica_limits(const json_t *params, const char *capability)
 static const char *
 replica_preload(const struct system_node *n)
 {
-    return json_string_value(json_object_get(n->system->params, "preload"));
+    return json_get_string(n->system->params, "preload");
 }
 
 /* The whole command, a word a line. */
