@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The command 'ordeal check': options in, one judgement per operand out, the
- * worst verdict as exit status.  It has its own small option loop because the
- * analyzer links nothing of the driver.
+ * worst verdict as exit status.
  */
 #include "config.h"
 
@@ -21,81 +20,47 @@
 #include "analyzer/judge-model.h"
 #include "analyzer/report.h"
 #include "harness/base/file.h"
+#include "harness/base/options.h"
 #include "harness/base/print.h"
 
 #define CLI_EXIT_UNKNOWN 2
 #define CLI_EXIT_USAGE 64
 #define CLI_EXIT_DIFFERS 65
-#define CLI_CHECKERS_MAX 32
 #define CLI_JOBS_MAX 256
-#define CLI_IGNORED_MAX 64
 
 struct cli {
     struct analyzer_options options;
-    const char *checkers[CLI_CHECKERS_MAX + 1];
-    unsigned checker_count;
-    const char *ignored[CLI_IGNORED_MAX + 1];
-    unsigned ignored_count;
+    struct option_list checkers, ignored;
+    const char *semantics, *memory, *jobs;
     bool json, list, list_models, list_formats;
-    const char **paths;
-    unsigned path_count;
 };
 
-static const char cli_help[] =
-    "usage: ordeal check HISTORY|BUNDLE... [options]\n"
-    "\n"
-    "Judge histories offline: of our runs, Jepsen, Maelstrom, Knossos, Elle,\n"
-    "Porcupine, LiMo or AllocDB.  Each operand is a file, the directory of a\n"
-    "run, a whole store of runs, or a tar or zip archive of these; gzip and\n"
-    "zstd are unpacked, '-' is standard input.  A model judges every history;\n"
-    "those of the allocator go through domain checkers as well.\n"
-    "\n"
-    "options:\n"
-    "  -c, --checker NAME       only this checker (may be repeated)\n"
-    "      --from FORMAT        format of the file (default: detected)\n"
-    "  -m, --model MODEL        data type to judge by (default: detected)\n"
-    "      --semantics WHICH    meaning of 'fail': strict (a refused\n"
-    "                           compare-and-set was observed; default) or "
-    "knossos\n"
-    "                           (it tells nothing)\n"
-    "      --initial VALUE      what the state begins with (default: the "
-    "model's)\n"
-    "      --negative-balances  a bank whose accounts may be overdrawn\n"
-    "      --ignore FIELD       a field of operations that tells nothing of "
-    "them, or\n"
-    "                           an unused key, value or answer (may be "
-    "repeated)\n"
-    "  -d, --deadline DURATION  how long the check may take (default 120s);\n"
-    "                           what is not decided by then is unknown\n"
-    "      --memory BYTES       cap of the engines, with K, M or G (default "
-    "4G)\n"
-    "  -j, --jobs N             threads (default: one per processor)\n"
-    "      --certificate FILE   write what proves the verdict (ordeal-verify)\n"
-    "      --core FILE          write the contradiction alone as a history\n"
-    "                           (.jsonl, .edn or .json)\n"
-    "      --html FILE          write the explanation as one HTML file\n"
-    "      --format text|json   how to print the result (default text)\n"
-    "  -l, --list               list the checkers\n"
-    "      --list-models, --list-formats\n"
-    "  -h, --help               this text\n"
-    "\n"
-    "examples:\n"
-    "  ordeal check runs/latest\n"
-    "  ordeal check store/latest --model list-append       (Jepsen's)\n"
-    "  ordeal check etcd.log --certificate c.json && ordeal-verify c.json "
-    "etcd.log\n"
-    "\n"
-    "exit status: 0 valid, 1 invalid, 2 unknown, 64 bad usage, 65 a bundle\n"
-    "whose files are not those that the run wrote; of several histories the\n"
-    "worst (invalid, then 65, 64, unknown)\n";
-
-static int
-cli_usage(const char *what, const char *text)
-{
-    fprintf(stderr, "ordeal check: %s%s; see 'ordeal check --help'\n", what,
-            text);
-    return -1;
-}
+static const struct command cli_command = {
+    .name = "check",
+    .synopsis = "HISTORY|BUNDLE... [options]",
+    .summary = "judge a history or a bundle offline",
+    .details =
+        "Reads histories of our runs, Jepsen, Maelstrom, Knossos, Elle,\n"
+        "Porcupine, LiMo or AllocDB.  Each operand is a file, the directory "
+        "of a\n"
+        "run, a whole store of runs, or a tar or zip archive of these; gzip "
+        "and\n"
+        "zstd are unpacked, '-' is standard input.  A model judges every "
+        "history;\n"
+        "those of the allocator go through domain checkers as well.\n"
+        "\n"
+        "examples:\n"
+        "  ordeal check runs/latest\n"
+        "  ordeal check store/latest --model list-append       (Jepsen's)\n"
+        "  ordeal check etcd.log --certificate c.json && ordeal-verify c.json "
+        "etcd.log\n"
+        "\n"
+        "exit status: 0 valid, 1 invalid, 2 unknown, 64 bad usage, 65 a "
+        "bundle\n"
+        "whose files are not those that the run wrote; of several histories "
+        "the\n"
+        "worst (invalid, then 65, 64, unknown)",
+};
 
 static void
 cli_list(bool json)
@@ -147,36 +112,8 @@ cli_list_registry(const struct cli *cli)
     json_decref(all);
 }
 
-static int
-cli_add_checker(struct cli *cli, const char *value)
-{
-    if (cli->checker_count == CLI_CHECKERS_MAX)
-        return cli_usage("too many checkers", "");
-    if (checker_find(value) == NULL) {
-        fprintf(stderr,
-                "ordeal check: there is no checker '%s'; 'ordeal check "
-                "--list' shows all\n",
-                value);
-        return -1;
-    }
-    cli->checkers[cli->checker_count++] = value;
-    cli->options.checkers = cli->checkers;
-    return 0;
-}
-
-static int
-cli_add_ignored(struct cli *cli, const char *value)
-{
-    if (cli->ignored_count == CLI_IGNORED_MAX)
-        return cli_usage("too many fields to ignore", "");
-    /* Copied from an error or from a history it may have its colon. */
-    cli->ignored[cli->ignored_count++] = value + (*value == ':');
-    cli->options.ignore = cli->ignored;
-    return 0;
-}
-
 /* "4G", "512M", "65536". */
-static int
+static bool
 cli_bytes(const char *value, size_t *ret)
 {
     static const char units[] = "KMG";
@@ -189,160 +126,93 @@ cli_bytes(const char *value, size_t *ret)
     n = strtoull(value, &end, 10);
     unit = *end == '\0' ? NULL : strchr(units, *end);
     shift = unit == NULL ? 0 : 10 * (unsigned)(unit - units + 1);
-    if (end == value || value[0] == '-' || errno != 0 || n == 0 ||
-        (*end != '\0' && (unit == NULL || end[1] != '\0')) ||
-        n > SIZE_MAX >> shift)
-        return cli_usage("invalid size: ", value);
     *ret = (size_t)n << shift;
-    return 0;
+    return value[0] != '-' && errno == 0 && n > 0 && n <= SIZE_MAX >> shift &&
+           (*end == '\0' || (unit != NULL && end[1] == '\0'));
 }
 
+/* Checks the values that the option parser takes as text; 0 or 64. */
 static int
-cli_jobs(const char *value, unsigned *ret)
-{
-    char *end;
-    unsigned long n = strtoul(value, &end, 10);
-
-    if (end == value || *end != '\0' || value[0] == '-' || n == 0 ||
-        n > CLI_JOBS_MAX)
-        return cli_usage("no number of threads: ", value);
-    *ret = (unsigned)n;
-    return 0;
-}
-
-/* One of two words. */
-static int
-cli_either(const char *value, const char *no, const char *yes, bool *ret)
-{
-    if (strcmp(value, no) != 0 && strcmp(value, yes) != 0) {
-        fprintf(stderr, "ordeal check: it is %s or %s, not '%s'\n", no, yes,
-                value);
-        return -1;
-    }
-    *ret = strcmp(value, yes) == 0;
-    return 0;
-}
-
-/* The option takes its value as it is, or by a function of its own. */
-static const char **
-cli_string(struct cli *cli, const char *name)
+cli_apply(struct cli *cli)
 {
     struct analyzer_options *o = &cli->options;
-    const struct {
-        const char *name, **target;
-    } strings[] = {
-        {"--from", &o->from},       {"--model", &o->model},
-        {"--initial", &o->initial}, {"--certificate", &o->certificate},
-        {"--core", &o->core},       {"--html", &o->html},
-    };
+    size_t jobs = 0;
 
-    for (size_t i = 0; i < ARRAY_LEN(strings); i++)
-        if (strcmp(strings[i].name, name) == 0)
-            return strings[i].target;
-    return NULL;
-}
-
-static int
-cli_option(struct cli *cli, const char *name, const char *value)
-{
-    const char **string = cli_string(cli, name);
-
-    if (string != NULL) {
-        *string = value;
-        return 0;
-    }
-    if (strcmp(name, "--checker") == 0)
-        return cli_add_checker(cli, value);
-    if (strcmp(name, "--ignore") == 0)
-        return cli_add_ignored(cli, value);
-    if (strcmp(name, "--memory") == 0)
-        return cli_bytes(value, &cli->options.memory_bytes);
-    if (strcmp(name, "--jobs") == 0)
-        return cli_jobs(value, &cli->options.jobs);
-    if (strcmp(name, "--semantics") == 0)
-        return cli_either(value, "strict", "knossos", &cli->options.knossos);
-    if (strcmp(name, "--format") == 0)
-        return cli_either(value, "text", "json", &cli->json);
-    if (!duration_parse(value, &cli->options.deadline_ns) ||
-        cli->options.deadline_ns <= 0)
-        return cli_usage("no duration above zero: ", value);
+    for (const char **name = cli->checkers.items; *name != NULL; name++)
+        if (checker_find(*name) == NULL)
+            return usage_error(&cli_command,
+                               "there is no checker '%s' (--list shows all)",
+                               *name);
+    /* Copied from an error or from a history it may have its colon. */
+    for (const char **name = cli->ignored.items; *name != NULL; name++)
+        *name += **name == ':';
+    o->checkers = cli->checkers.count > 0 ? cli->checkers.items : NULL;
+    o->ignore = cli->ignored.count > 0 ? cli->ignored.items : NULL;
+    o->knossos = strcmp(cli->semantics, "knossos") == 0;
+    if (!o->knossos && strcmp(cli->semantics, "strict") != 0)
+        return usage_error(&cli_command,
+                           "--semantics is strict or knossos, not '%s'",
+                           cli->semantics);
+    if (cli->memory != NULL && !cli_bytes(cli->memory, &o->memory_bytes))
+        return usage_error(&cli_command, "invalid size: %s", cli->memory);
+    if (cli->jobs != NULL &&
+        (!cli_bytes(cli->jobs, &jobs) || jobs > CLI_JOBS_MAX))
+        return usage_error(&cli_command, "--jobs is from 1 to %d, not '%s'",
+                           CLI_JOBS_MAX, cli->jobs);
+    o->jobs = (unsigned)jobs;
+    if (o->deadline_ns == 0)
+        return usage_error(&cli_command, "--deadline must be above zero");
+    if (o->deadline_ns < 0)
+        o->deadline_ns = 0; /* it was not given */
     return 0;
 }
 
-/* The option's long name; NULL: none of those that take a value.  *ret_value is
- * what stands in the same word ("--jobs=4", "-j4"), or NULL. */
-static const char *
-cli_value_option(const char *arg, const char **ret_value)
+/* As options_parse. */
+static enum options_outcome
+cli_parse(struct cli *cli, int argc, char **argv, int *ret_count,
+          int *ret_status)
 {
-    static const struct {
-        const char *name;
-        char letter;
-    } names[] = {
-        {"--checker", 'c'},  {"--deadline", 'd'}, {"--format", '\0'},
-        {"--from", '\0'},    {"--model", 'm'},    {"--semantics", '\0'},
-        {"--initial", '\0'}, {"--memory", '\0'},  {"--jobs", 'j'},
-        {"--core", '\0'},    {"--html", '\0'},    {"--certificate", '\0'},
-        {"--ignore", '\0'},
+    struct analyzer_options *o = &cli->options;
+    const struct option_spec specs[] = {
+        {"checker", 'c', OPTION_LIST, &cli->checkers, "NAME",
+         "only this checker (may be repeated)"},
+        {"from", 0, OPTION_STRING, &o->from, "FORMAT",
+         "format of the file (default: detected)"},
+        {"model", 'm', OPTION_STRING, &o->model, "MODEL",
+         "data type to judge by (default: detected)"},
+        {"semantics", 0, OPTION_STRING, &cli->semantics, "WHICH",
+         "meaning of 'fail': strict (a refused compare-and-set was observed; "
+         "default) or knossos (it tells nothing)"},
+        {"initial", 0, OPTION_STRING, &o->initial, "VALUE",
+         "what the state begins with (default: the model's)"},
+        {"negative-balances", 0, OPTION_FLAG, &o->overdrafts, NULL,
+         "a bank whose accounts may be overdrawn"},
+        {"ignore", 0, OPTION_LIST, &cli->ignored, "FIELD",
+         "a field, or an unused key, value or answer, that does not matter "
+         "(may be repeated)"},
+        {"deadline", 'd', OPTION_DURATION, &o->deadline_ns, "DURATION",
+         "what is not decided by then is unknown (default 120s)"},
+        {"memory", 0, OPTION_STRING, &cli->memory, "BYTES",
+         "cap of the engines, with K, M or G (default 4G)"},
+        {"jobs", 'j', OPTION_STRING, &cli->jobs, "N",
+         "threads (default: one per processor)"},
+        {"certificate", 0, OPTION_STRING, &o->certificate, "FILE",
+         "write what proves the verdict (ordeal-verify)"},
+        {"core", 0, OPTION_STRING, &o->core, "FILE",
+         "write the contradiction alone as a history (.jsonl, .edn or .json)"},
+        {"html", 0, OPTION_STRING, &o->html, "FILE",
+         "write the explanation as one HTML file"},
+        {"format", 0, OPTION_FORMAT, &cli->json, "text|json",
+         "how to print the result (default text)"},
+        {"list", 'l', OPTION_FLAG, &cli->list, NULL, "list the checkers"},
+        {"list-models", 0, OPTION_FLAG, &cli->list_models, NULL,
+         "list the models"},
+        {"list-formats", 0, OPTION_FLAG, &cli->list_formats, NULL,
+         "list the formats"},
     };
-    size_t len = strcspn(arg, "=");
 
-    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        if (arg[1] == names[i].letter) {
-            *ret_value = arg[2] == '\0' ? NULL : arg + 2 + (arg[2] == '=');
-            return names[i].name;
-        }
-        if (strlen(names[i].name) == len &&
-            strncmp(names[i].name, arg, len) == 0) {
-            *ret_value = arg[len] == '=' ? arg + len + 1 : NULL;
-            return names[i].name;
-        }
-    }
-    return NULL;
-}
-
-/* Options that stand alone. */
-static bool
-cli_flag(struct cli *cli, const char *arg)
-{
-    cli->list |= strcmp(arg, "--list") == 0 || strcmp(arg, "-l") == 0;
-    cli->list_models |= strcmp(arg, "--list-models") == 0;
-    cli->list_formats |= strcmp(arg, "--list-formats") == 0;
-    cli->options.overdrafts |= strcmp(arg, "--negative-balances") == 0;
-    return strcmp(arg, "-l") == 0 || strncmp(arg, "--list", 6) == 0 ||
-           strcmp(arg, "--negative-balances") == 0;
-}
-
-/* 1: help was printed; 0: go on; -1: bad usage. */
-static int
-cli_parse(struct cli *cli, int argc, char **argv)
-{
-    bool operands = false;
-
-    for (int i = 1; i < argc; i++) {
-        const char *arg = argv[i], *name, *value;
-
-        if (operands || arg[0] != '-' || arg[1] == '\0') {
-            cli->paths[cli->path_count++] = arg;
-        } else if (strcmp(arg, "--") == 0) {
-            operands = true;
-        } else if (strcmp(arg, "--help") == 0 || strcmp(arg, "-h") == 0) {
-            fputs(cli_help, stdout);
-            return 1;
-        } else if (cli_flag(cli, arg)) {
-            continue;
-        } else if ((name = cli_value_option(arg, &value)) != NULL) {
-            if (value == NULL && i + 1 == argc)
-                return cli_usage("a value is missing after ", arg);
-            if (cli_option(cli, name, value != NULL ? value : argv[++i]) < 0)
-                return -1;
-        } else {
-            return cli_usage("unknown option ", arg);
-        }
-    }
-    if (!cli->list && !cli->list_models && !cli->list_formats &&
-        cli->path_count == 0)
-        return cli_usage("which history?", "");
-    return 0;
+    return options_parse(&cli_command, specs, ARRAY_LEN(specs), false, argc,
+                         argv, ret_count, ret_status);
 }
 
 /* The descriptor that a path stands for, as those of '<(command)' do; -1:
@@ -512,22 +382,22 @@ cli_catch_signals(struct cli *cli)
 int
 analyzer_cli(int argc, char **argv)
 {
-    struct cli cli = {0};
-    CLEANUP_FREE const char **paths = xcalloc((size_t)argc + 1, sizeof(*paths));
-    int status = 0, parsed;
+    struct cli cli = {.semantics = "strict", .options.deadline_ns = -1};
+    int status = 0, count;
 
-    cli.paths = paths;
-    parsed = cli_parse(&cli, argc, argv);
-    if (parsed != 0)
-        return parsed < 0 ? CLI_EXIT_USAGE : 0;
+    if (cli_parse(&cli, argc, argv, &count, &status) != OPTIONS_OK ||
+        (status = cli_apply(&cli)) != 0)
+        return status;
     if (cli.list)
         cli_list(cli.json);
     if (cli.list_models || cli.list_formats)
         cli_list_registry(&cli);
     if (cli.list || cli.list_models || cli.list_formats)
         return 0;
+    if (count == 0)
+        return usage_error(&cli_command, "which history?");
     cli_catch_signals(&cli);
-    for (unsigned i = 0; i < cli.path_count; i++)
-        status = cli_worst(status, cli_check(&cli, cli.paths[i]));
+    for (int i = 0; i < count; i++)
+        status = cli_worst(status, cli_check(&cli, argv[i]));
     return status;
 }

@@ -54,6 +54,7 @@ options_help(const struct command *command, const struct option_spec *specs,
 static bool
 options_store(const struct option_spec *spec, const char *text)
 {
+    struct option_list *list = spec->target;
     char *end;
 
     switch (spec->type) {
@@ -69,6 +70,9 @@ options_store(const struct option_spec *spec, const char *text)
         return text[0] >= '0' && text[0] <= '9' && *end == '\0' && errno == 0;
     case OPTION_DURATION:
         return duration_parse(text, spec->target);
+    case OPTION_LIST:
+        list->items[list->count++] = text;
+        return true;
     case OPTION_FORMAT:
         *(bool *)spec->target = strcmp(text, "json") == 0;
         return *(bool *)spec->target || strcmp(text, "text") == 0;
@@ -96,12 +100,14 @@ options_take(const struct command *command, const struct option_spec *specs,
              unsigned spec_count, int argc, char **argv, int *i)
 {
     const char *arg = argv[*i];
-    size_t len = strcspn(arg, "=");
+    /* The value of a letter may follow it at once: -j4. */
+    size_t len = arg[1] == '-' ? strcspn(arg, "=") : 2;
     const struct option_spec *spec = options_find(specs, spec_count, arg, len);
-    const char *text = arg[len] == '=' ? arg + len + 1 : NULL;
+    const char *text = arg[len] == '\0' ? NULL : arg + len + (arg[len] == '=');
 
     if (spec == NULL) {
-        usage_error(command, "unknown option '%.*s'", (int)len, arg);
+        usage_error(command, "unknown option '%.*s'", (int)strcspn(arg, "="),
+                    arg);
         return false;
     }
     if (spec->type == OPTION_FLAG && text != NULL) {
@@ -115,6 +121,12 @@ options_take(const struct command *command, const struct option_spec *specs,
             return false;
         }
         text = argv[++*i];
+    }
+    if (spec->type == OPTION_LIST &&
+        ((struct option_list *)spec->target)->count == OPTION_LIST_MAX) {
+        usage_error(command, "--%s is given more than %d times", spec->name,
+                    OPTION_LIST_MAX);
+        return false;
     }
     if (!options_store(spec, text)) {
         usage_error(command, "--%s: '%s' is no %s", spec->name, text,

@@ -20,7 +20,15 @@ enum option_type {
     OPTION_STRING,   /* const char *, borrowed from argv */
     OPTION_UINT,     /* uint64_t */
     OPTION_DURATION, /* int64_t nanoseconds */
+    OPTION_LIST,     /* struct option_list: the option may be repeated */
     OPTION_FORMAT,   /* bool: true for json; --format text|json */
+};
+
+#define OPTION_LIST_MAX 64
+
+struct option_list {
+    const char *items[OPTION_LIST_MAX + 1]; /* from argv; NULL ends them */
+    unsigned count;
 };
 
 struct option_spec {

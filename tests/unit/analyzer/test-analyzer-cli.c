@@ -447,6 +447,14 @@ test_usage(void)
     buf_release(&out);
     CHECK_INT(CHECK_RUN(&out, in_dir("good"), "--format", "xml"), 64);
     buf_release(&out);
+    CHECK_INT(CHECK_RUN(&out, in_dir("good"), "--deadline=0s"), 64);
+    buf_release(&out);
+    CHECK_INT(CHECK_RUN(&out, "--listing", in_dir("good")), 64);
+    buf_release(&out);
+    CHECK_INT(
+        CHECK_RUN(&out, "-j2", "-d=9s", "--memory=1G", "--", in_dir("good")),
+        0);
+    buf_release(&out);
     CHECK_INT(CHECK_RUN(&out, "--help"), 0);
     CHECK(strstr(buf_text(&out), "exit status") != NULL);
     buf_release(&out);
