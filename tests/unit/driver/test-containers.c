@@ -41,7 +41,7 @@ test_map_matches_a_list(void)
 {
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
         struct id128 keys[STEPS];
-        uint32_t values[STEPS], count = 0;
+        uint32_t values[STEPS] = {0}, count = 0;
         struct map m = {0}, interned = {0};
         struct rng rng;
 
@@ -73,7 +73,7 @@ static void
 test_heap_matches_a_list(void)
 {
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
-        uint64_t list[STEPS];
+        uint64_t list[STEPS] = {0};
         uint32_t count = 0;
         struct heap h = {0};
         struct rng rng;
