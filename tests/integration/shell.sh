@@ -105,7 +105,7 @@ screen() {
 sees() {
     tries=0
     until screen | grep -q -- "$1"; do
-        [ $((tries += 1)) -le 150 ] || { screen && return 1; }
+        [ $((tries += 1)) -le 150 ] || { screen; return 1; }
         sleep 0.2
     done
 }
@@ -117,7 +117,7 @@ types() {
     $terminal send-keys -t shell "$@"
 }
 
-$terminal new-session -d -s shell -x 150 -y 50 "$ordeal shell; echo left with \$?; sleep 60"
+$terminal new-session -d -s shell -x 150 -y 50 "trap : INT; $ordeal shell; echo left with \$?; sleep 60"
 check 'a cluster comes up' types '^ordeal> $' 'up' Enter
 check 'a shell on a node' types '^default> $' 'ssh n1' Enter
 check 'gives the terminal back' types '^root@n1.*# $' 'exit' Enter

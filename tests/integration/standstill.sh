@@ -44,11 +44,11 @@ if have 'a shell on a terminal' tmux; then
     sees() {
         tries=0
         until $terminal capture-pane -p -J -S -2000 -t run | grep -q -- "$1"; do
-            [ $((tries += 1)) -le 300 ] || { $terminal capture-pane -p -t run && return 1; }
+            [ $((tries += 1)) -le 300 ] || { $terminal capture-pane -p -t run; return 1; }
             sleep 0.2
         done
     }
-    $terminal new-session -d -s run -x 150 -y 50 "HOME=$work $ordeal $bad --keep; echo left with \$?; sleep 60"
+    $terminal new-session -d -s run -x 150 -y 50 "trap : INT; HOME=$work $ordeal $bad --keep; echo left with \$?; sleep 60"
     check 'on a terminal a shell opens' sees '(stands still)> $'
     $terminal send-keys -t run status Enter
     check 'which knows the nodes' sees '^n3  *stands still'
