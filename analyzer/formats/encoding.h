@@ -45,7 +45,4 @@ bool encoding_open(enum encoding encoding, iconv_t *ret);
 bool encoding_decode(iconv_t converter, unsigned char *from, size_t len,
                      char *to, size_t size, size_t *ret_used, size_t *ret_made);
 
-/* Writes the character as UTF-8, at most 4 bytes; returns how many. */
-size_t utf8_put(unsigned character, char *to);
-
 #endif

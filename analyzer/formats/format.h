@@ -18,10 +18,10 @@
 
 #include <stdio.h>
 
-#include "analyzer/formats/tree.h"
 #include "analyzer/formats/unjudged.h"
 #include "harness/base/error.h"
 #include "harness/base/id128.h"
+#include "harness/base/tree.h"
 
 enum record_type { RECORD_INVOKE, RECORD_OK, RECORD_FAIL, RECORD_INFO };
 

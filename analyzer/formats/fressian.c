@@ -13,9 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analyzer/formats/encoding.h"
 #include "analyzer/formats/fressian.h"
 #include "harness/base/array.h"
+#include "harness/base/parse.h"
 
 enum code {
     CODE_VALUE_PACKED = 0x80,  /* 32 of them */

@@ -12,7 +12,6 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/jepsen-edn.c \
 	%D%/jepsen-file.c \
 	%D%/jepsen-json.c \
-	%D%/json.c \
 	%D%/limo.c \
 	%D%/names.c %D%/names.h \
 	%D%/ordeal.c \
@@ -31,7 +30,6 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/columns.c \
 	%D%/registry.c \
 	%D%/unjudged.c %D%/unjudged.h \
-	%D%/tree.c %D%/tree.h \
 	%D%/typed.c %D%/typed.h \
 	%D%/words.c \
 	%D%/writer.c

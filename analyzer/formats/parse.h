@@ -1,13 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Text to trees, one value at a time, from a window of bytes that may end in
- * the middle of it.  Then the parser says PARSED_MORE, and the caller tries
- * again with a wider window; so parsers keep no state between bytes.
- *
- *   parse_begin -> edn_value or json_value -> use the tree -> parse_begin ...
- *
- * parse_stream (below) does that over an input, for files that are one big
- * vector or array, or one value after the other.
+ * The syntaxes beside JSON (harness/base/parse.h), and the values of an input
+ * that is one big vector or array, or one value after the other.
  *
  * Threads: one parser, one thread.
  */
@@ -15,50 +9,7 @@
 #define ORDEAL_ANALYZER_FORMATS_PARSE_H
 
 #include "analyzer/formats/input.h"
-#include "analyzer/formats/tree.h"
-#include "harness/base/arena.h"
-
-enum parsed {
-    PARSED,       /* *ret is a value, 'p' stands behind it */
-    PARSED_CLOSE, /* a closing bracket stands at 'p' instead */
-    PARSED_END,   /* nothing but space was left */
-    PARSED_MORE,  /* the window ends in the middle */
-    PARSED_ERROR, /* 'what' says why, 'p' where */
-};
-
-/* Small values live here, so that most records need no allocation. */
-#define PARSE_BLOCK_BYTES ((size_t)32 << 10)
-
-struct parse {
-    const char *p, *end; /* *end is a NUL */
-    bool complete;       /* nothing follows 'end' */
-    bool text_keys;      /* JSON: keys that are integers stay text */
-    char what[128];
-    /* Trees of the value; gone with the next parse_begin. */
-    char *block;
-    size_t block_used;
-    struct arena arena; /* what has no room in the block */
-    /* Items of the lists that are open. */
-    struct tree *stack;
-    uint32_t stack_count, stack_cap;
-};
-
-void parse_init(struct parse *ps);
-void parse_release(struct parse *ps);
-/* Forgets the trees so far. */
-void parse_begin(struct parse *ps, const char *text, size_t len, bool complete);
-
-/* Whether there is anything to forget. */
-static inline bool
-parse_is_used(const struct parse *ps)
-{
-    return ps->block_used > 0 || ps->stack_count > 0 ||
-           ps->arena.used_bytes > 0;
-}
-
-/* Memory that lives as long as the trees; aligned to 8, not zeroed. */
-void *parse_alloc(struct parse *ps, size_t size);
-const char *parse_text(struct parse *ps, const char *text, size_t len);
+#include "harness/base/parse.h"
 
 /*
  * The next value.  EDN: https://github.com/edn-format/edn, with what Clojure
@@ -67,33 +18,12 @@ const char *parse_text(struct parse *ps, const char *text, size_t len);
  * beyond 64 bits are keywords of their text.
  */
 enum parsed edn_value(struct parse *ps, struct tree *ret);
-/* JSON: RFC 8259, strictly.  Integers beyond 64 bits are keywords of their
- * text; keys that are integers (Jepsen writes maps so) are integers. */
-enum parsed json_value(struct parse *ps, struct tree *ret);
+/* Skips spaces, commas and comments. */
+void edn_space(struct parse *ps);
 
 /* The next record that a program printed (printed.c), and where it begins. */
 enum parsed printed_value(struct parse *ps, const char **ret_start,
                           struct tree *ret);
-
-/* Skips spaces (JSON) or spaces, commas and comments (EDN). */
-void json_space(struct parse *ps);
-void edn_space(struct parse *ps);
-
-/* Both share these. */
-enum parsed parse_fail(struct parse *ps, const char *what);
-enum parsed parse_short(struct parse *ps, const char *what); /* MORE or ERROR */
-void parse_push(struct parse *ps, const struct tree *t);
-/* Makes a list or map of what is on the stack from 'base' on. */
-enum parsed parse_close(struct parse *ps, enum tree_kind kind, uint32_t base,
-                        struct tree *ret);
-/* An integer of digits with an optional sign; false: beyond 64 bits. */
-bool parse_integer(const char *text, size_t len, int64_t *ret);
-bool parse_real(struct parse *ps, const char *text, size_t len, double *ret);
-bool utf8_valid(const char *text, size_t len);
-/* \uXXXX at 'p' (behind the u), perhaps a pair; appends up to 4 bytes.  NULL:
- * not four hex digits, or half of a pair. */
-const char *parse_unicode(const char *p, const char *end, char *to,
-                          size_t *ret_len);
 
 /* ---- a stream of values ---- */
 

@@ -100,6 +100,13 @@ int history_append_as_is(struct history_writer *w, struct event *event,
 /* ---- JSONL, in history-json.c, behind history_reader_open ---- */
 
 struct history_text;
+struct parse;
+struct tree;
+
+/* The event that a line's object describes; it lives as long as the trees of
+ * 'ps'.  Returns NULL, or what is wrong. */
+const char *event_from_tree(struct parse *ps, const struct tree *line,
+                            struct event *ret);
 
 /* Takes 'file'.  Reads the first line; *ret_meta is borrowed. */
 struct history_text *history_text_new(const char *path, FILE *file,

@@ -8,6 +8,10 @@
  * A line that cannot be understood is an error with file and line number; keys
  * nobody knows are passed over.  Numbers above 2^63 - 1, which JSON readers
  * spoil, are written as strings.
+ *
+ * Events are parsed with parse.h, which is several times faster than jansson.
+ * The reader also takes what jq makes of the file: objects over several lines,
+ * or in an array.
  */
 #include "config.h"
 
@@ -17,20 +21,24 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/history-format.h"
+#include "harness/base/parse.h"
 #include "harness/base/print.h"
 
 #define TEXT_KEY "ordeal-history"
 #define TEXT_SEAL_KEY "ordeal-history-seal"
 #define TEXT_VERSION 1
+#define TEXT_WINDOW_BYTES ((size_t)64 << 10)
 
 struct history_text {
     char *path;
     FILE *file;
-    char *line;
+    char *window; /* parse.p to parse.end is what is left of it */
     size_t cap;
+    struct parse parse;
+    const char *start; /* of the current object */
     uint64_t line_number, event_count;
-    struct arena arena;
-    json_t *first, *current;
+    json_t *first;
+    bool array;
     bool ended, sealed;
     struct error failure;
 };
@@ -49,19 +57,18 @@ json_u64(uint64_t v)
 }
 
 static bool
-json_u64_parse(const json_t *json, uint64_t *ret)
+tree_u64(const struct tree *t, uint64_t *ret)
 {
-    const char *text = json_string_value(json);
     char *end;
 
-    if (json_is_integer(json)) {
-        *ret = (uint64_t)json_integer_value(json);
-        return json_integer_value(json) >= 0;
+    if (t != NULL && t->kind == TREE_INT) {
+        *ret = (uint64_t)t->integer;
+        return t->integer >= 0;
     }
-    if (text == NULL || text[0] < '0' || text[0] > '9')
+    if (t == NULL || !tree_is_text(t) || t->text[0] < '0' || t->text[0] > '9')
         return false;
     errno = 0;
-    *ret = strtoull(text, &end, 10);
+    *ret = strtoull(t->text, &end, 10);
     return errno == 0 && *end == '\0';
 }
 
@@ -98,103 +105,145 @@ event_to_json(const struct event *e)
     return o;
 }
 
-/* Absent and null leave *ret alone. */
-static int
-event_u32(const json_t *json, const char *key, uint32_t *ret, struct error *err)
+static bool
+event_u32(const struct tree *t, uint32_t *ret)
 {
-    const json_t *v = json_object_get(json, key);
-
-    if (v == NULL || json_is_null(v))
-        return 0;
-    if (!json_is_integer(v) || json_integer_value(v) < 0 ||
-        json_integer_value(v) > UINT32_MAX)
-        return error_set(err, ERROR_CONFIG,
-                         "'%s' must be an integer from 0 to 4294967295", key);
-    *ret = (uint32_t)json_integer_value(v);
-    return 0;
+    *ret = (uint32_t)t->integer;
+    return t->kind == TREE_INT && t->integer >= 0 && t->integer <= UINT32_MAX;
 }
 
-static int
-event_text(struct arena *a, const json_t *json, const char *key,
-           const char **ret, struct error *err)
+static bool
+event_text(const struct tree *t, const char **ret)
 {
-    const json_t *v = json_object_get(json, key);
-
-    if (v == NULL || json_is_null(v))
-        return 0;
-    if (!json_is_string(v) || json_string_length(v) > VALUE_STRING_MAX)
-        return error_set(err, ERROR_CONFIG, "'%s' must be a string", key);
-    *ret = arena_strndup(a, json_string_value(v), json_string_length(v));
-    return 0;
+    *ret = t->text;
+    return t->kind == TREE_STRING && t->count <= VALUE_STRING_MAX &&
+           strlen(t->text) == t->count;
 }
 
-static int
-event_position(const json_t *json, struct position *ret, struct error *err)
+/* Strings stand for ids, too. */
+static const char *
+event_string(struct tree t, struct value *ret)
 {
-    const json_t *v = json_object_get(json, "pos");
-
-    if (v == NULL || json_is_null(v))
-        return 0;
-    if (json_array_size(v) != 2 ||
-        !json_u64_parse(json_array_get(v, 0), &ret->term) ||
-        !json_u64_parse(json_array_get(v, 1), &ret->index))
-        return error_set(err, ERROR_CONFIG,
-                         "'pos' must be [term, index], each from 0 to 2^64-1");
-    ret->known = true;
-    return 0;
+    if (t.text[0] == '#') {
+        ret->type = VALUE_ID;
+        return id128_parse(t.text + 1, &ret->id)
+                   ? NULL
+                   : "a value that begins with '#' is not 32 hex digits";
+    }
+    if (t.text[0] == '\\') {
+        t.text++;
+        t.count--;
+    }
+    ret->type = VALUE_STRING;
+    ret->string.len = t.count;
+    return event_text(&t, &ret->string.text)
+               ? NULL
+               : "a string is too long or has a NUL inside";
 }
 
-static int
-event_required(struct arena *a, const json_t *json, struct event *ret,
-               struct error *err)
+static const char *
+event_value(struct parse *ps, const struct tree *t, int depth,
+            struct value *ret)
 {
-    const json_t *time = json_object_get(json, "time");
-    const char *type = NULL;
+    const char *what = NULL;
+    struct value *items;
 
-    if (!json_is_object(json))
-        return error_set(err, ERROR_CONFIG, "an event is a JSON object");
-    if (!json_is_integer(time))
-        return error_set(err, ERROR_CONFIG,
-                         "'time' must be an integer (nanoseconds)");
-    ret->time_ns = json_integer_value(time);
-    if (event_text(a, json, "type", &type, err) < 0 ||
-        event_text(a, json, "f", &ret->function, err) < 0)
-        return -1;
-    if (type == NULL || !event_kind_parse(type, &ret->kind))
-        return error_set(err, ERROR_CONFIG,
-                         "'type' must be one of invoke, ok, fail, unknown, "
-                         "fault, note");
-    if (ret->function == NULL)
-        return error_set(err, ERROR_CONFIG, "'f' (the function) is missing");
-    return 0;
+    switch (t->kind) {
+    case TREE_NIL:
+        *ret = (struct value){.type = VALUE_NULL};
+        return NULL;
+    case TREE_BOOL:
+        *ret = (struct value){.type = VALUE_BOOL, .boolean = t->truth};
+        return NULL;
+    case TREE_INT:
+        *ret = (struct value){.type = VALUE_INT, .integer = t->integer};
+        return NULL;
+    case TREE_STRING:
+        return event_string(*t, ret);
+    case TREE_LIST:
+        if (depth >= VALUE_DEPTH_MAX || t->count > VALUE_LIST_MAX)
+            return "a list is too long or too deep";
+        items = parse_alloc(ps, (t->count + 1) * sizeof(*items));
+        for (uint32_t i = 0; i < t->count && what == NULL; i++)
+            what = event_value(ps, &t->items[i], depth + 1, &items[i]);
+        *ret = (struct value){.type = VALUE_LIST, .list = {items, t->count}};
+        return what;
+    default:
+        return "values are null, true, false, integers, strings or lists";
+    }
 }
 
-int
-event_from_json(struct arena *a, const json_t *json, struct event *ret,
-                struct error *err)
+static const char *
+event_fields(struct parse *ps, const struct tree *t, struct fields *ret)
 {
-    struct event e = {.process = HISTORY_PROCESS_NONE};
-    const json_t *fields = json_object_get(json, "fields");
-    const json_t *index = json_object_get(json, "index");
-    const char *id = NULL;
+    const char *what = NULL;
 
-    if (event_required(a, json, &e, err) < 0 ||
-        event_u32(json, "process", &e.process, err) < 0 ||
-        event_u32(json, "attempt", &e.attempt, err) < 0 ||
-        event_text(a, json, "op", &id, err) < 0 ||
-        event_text(a, json, "node", &e.node, err) < 0 ||
-        event_text(a, json, "error", &e.error, err) < 0 ||
-        event_position(json, &e.position, err) < 0)
-        return -1;
-    if (id != NULL && !id128_parse(id, &e.operation))
-        return error_set(err, ERROR_CONFIG, "'op' must be 32 hex digits");
-    if (index != NULL && !json_u64_parse(index, &e.index))
-        return error_set(err, ERROR_CONFIG, "'index' must be an integer");
-    if (fields != NULL && !json_is_null(fields) &&
-        fields_from_json(a, fields, &e.fields, err) < 0)
-        return -1;
-    *ret = e;
-    return 0;
+    if (t->kind != TREE_MAP || t->count > FIELDS_MAX)
+        return "'fields' must be an object of at most 32 values";
+    ret->items = parse_alloc(ps, (t->count + 1) * sizeof(*ret->items));
+    ret->count = ret->cap = t->count;
+    for (uint32_t i = 0; i < t->count && what == NULL; i++) {
+        ret->items[i].key = t->items[2 * i].text;
+        what = event_value(ps, &t->items[2 * i + 1], 0, &ret->items[i].value);
+        if (what != NULL)
+            snprintf(ps->what, sizeof(ps->what), "field '%.40s': %s",
+                     ret->items[i].key, what);
+    }
+    return what != NULL ? ps->what : NULL;
+}
+
+/* The keys that an event may leave out. */
+static const char *
+event_optional(struct parse *ps, const struct tree *key, struct event *e)
+{
+    const struct tree *t = key + 1;
+    const char *id;
+
+    if (tree_is(key, "fields"))
+        return event_fields(ps, t, &e->fields);
+    if (tree_is(key, "index") && !tree_u64(t, &e->index))
+        return "'index' must be an integer";
+    if (tree_is(key, "process") && !event_u32(t, &e->process))
+        return "'process' must be an integer from 0 to 4294967295";
+    if (tree_is(key, "attempt") && !event_u32(t, &e->attempt))
+        return "'attempt' must be an integer from 0 to 4294967295";
+    if (tree_is(key, "op") &&
+        (!event_text(t, &id) || !id128_parse(id, &e->operation)))
+        return "'op' must be 32 hex digits";
+    if (tree_is(key, "node") && !event_text(t, &e->node))
+        return "'node' must be a string";
+    if (tree_is(key, "error") && !event_text(t, &e->error))
+        return "'error' must be a string";
+    if (!tree_is(key, "pos"))
+        return NULL;
+    e->position.known = t->kind == TREE_LIST && t->count == 2 &&
+                        tree_u64(&t->items[0], &e->position.term) &&
+                        tree_u64(&t->items[1], &e->position.index);
+    return e->position.known
+               ? NULL
+               : "'pos' must be [term, index], each from 0 to 2^64-1";
+}
+
+const char *
+event_from_tree(struct parse *ps, const struct tree *line, struct event *ret)
+{
+    const struct tree *time = tree_get(line, "time"), *f = tree_get(line, "f");
+    const struct tree *type = tree_get(line, "type");
+    const char *what = NULL, *kind;
+
+    *ret = (struct event){.process = HISTORY_PROCESS_NONE};
+    if (time == NULL || time->kind != TREE_INT)
+        return "'time' must be an integer (nanoseconds)";
+    ret->time_ns = time->integer;
+    if (type == NULL || !event_text(type, &kind) ||
+        !event_kind_parse(kind, &ret->kind))
+        return "'type' must be one of invoke, ok, fail, unknown, fault, note";
+    if (f == NULL || !event_text(f, &ret->function))
+        return "'f' (the function) must be a string";
+    for (uint32_t i = 0; i < line->count && what == NULL; i++)
+        if (line->items[2 * i + 1].kind != TREE_NIL)
+            what = event_optional(ps, &line->items[2 * i], ret);
+    return what;
 }
 
 /* ---- reading lines ---- */
@@ -208,87 +257,117 @@ text_wrap(struct history_text *t, struct error *err)
     return -1;
 }
 
-/* 1: t->line holds the next line that is not blank, *ret_len long; 0: end. */
 static int
-text_line(struct history_text *t, size_t *ret_len, struct error *err)
+text_wrong(struct history_text *t, const char *what, struct error *err)
 {
-    for (;;) {
-        size_t len = 0;
-        int c;
+    error_set(err, ERROR_CONFIG, "%s", what);
+    return text_wrap(t, err);
+}
 
+/* Leaves the window's bytes up to 'to' behind, counting lines. */
+static void
+text_skip(struct history_text *t, const char *to)
+{
+    for (const char *p = t->start;
+         (p = memchr(p, '\n', (size_t)(to - p))) != NULL; p++)
         t->line_number++;
-        while ((c = getc_unlocked(t->file)) != EOF && c != '\n') {
-            if (len == HISTORY_LINE_BYTES_MAX) {
-                error_set(err, ERROR_CONFIG, "line longer than %u bytes",
-                          HISTORY_LINE_BYTES_MAX);
-                return text_wrap(t, err);
-            }
-            if (len + 1 >= t->cap) {
-                t->cap = t->cap == 0 ? 4096 : t->cap * 2;
-                t->line = xrealloc(t->line, t->cap);
-            }
-            t->line[len++] = (char)c;
-        }
-        if (c == EOF && ferror(t->file)) {
-            error_errno(err, ERROR_ENVIRONMENT, errno, "read");
-            return text_wrap(t, err);
-        }
-        while (len > 0 && strchr(" \t\r", t->line[len - 1]) != NULL)
-            len--;
-        *ret_len = len;
-        if (len > 0)
-            return 1;
-        if (c == EOF)
-            return 0;
+    t->start = to;
+}
+
+/* Reads more of the file behind what is left from t->start on. */
+static int
+text_more(struct history_text *t, struct error *err)
+{
+    size_t len = (size_t)(t->parse.end - t->start);
+
+    if (len > HISTORY_LINE_BYTES_MAX) {
+        error_set(err, ERROR_CONFIG, "line longer than %u bytes",
+                  HISTORY_LINE_BYTES_MAX);
+        return text_wrap(t, err);
+    }
+    memmove(t->window, t->start, len);
+    if (len >= t->cap / 2) {
+        t->cap = 2 * t->cap + TEXT_WINDOW_BYTES;
+        t->window = xrealloc(t->window, t->cap + 1);
+    }
+    len += fread(t->window + len, 1, t->cap - len, t->file);
+    t->window[len] = '\0';
+    t->start = t->window;
+    parse_begin(&t->parse, t->window, len, feof(t->file));
+    if (!ferror(t->file))
+        return 0;
+    error_errno(err, ERROR_ENVIRONMENT, errno, "read");
+    return text_wrap(t, err);
+}
+
+/* Skips spaces, comments and the punctuation of an array around the objects. */
+static void
+text_between(struct history_text *t)
+{
+    struct parse *ps = &t->parse;
+
+    for (;; ps->p++) {
+        json_space(ps);
+        text_skip(t, ps->p);
+        t->array |= t->first == NULL && *ps->p == '[';
+        if (*ps->p == '#' && strchr(ps->p, '\n') != NULL)
+            ps->p = strchr(ps->p, '\n');
+        else if (!t->array || *ps->p == '\0' || strchr("[,]", *ps->p) == NULL)
+            return;
     }
 }
 
-/* 1 and t->current, 0 at the end. */
+/* 1 and the next object, whose text is from t->start to parse.p; 0: the end. */
 static int
-text_object(struct history_text *t, struct error *err)
+text_object(struct history_text *t, struct tree *ret, struct error *err)
 {
-    json_error_t why;
-    size_t len;
-    int status = text_line(t, &len, err);
+    struct parse *ps = &t->parse;
+    enum parsed status;
 
-    if (status <= 0)
-        return status;
-    json_decref(t->current);
-    t->current = json_loadb(t->line, len, JSON_REJECT_DUPLICATES, &why);
-    if (!json_is_object(t->current)) {
-        error_set(err, ERROR_CONFIG, "column %d: %s",
-                  t->current == NULL ? why.column : 1,
-                  t->current == NULL ? why.text : "not a JSON object");
-        return text_wrap(t, err);
+    for (;;) {
+        parse_begin(ps, ps->p, (size_t)(ps->end - ps->p), ps->complete);
+        text_between(t);
+        status = *ps->p == '#' ? PARSED_END : json_value(ps, ret);
+        if (ps->complete || (status != PARSED_MORE && status != PARSED_END))
+            break;
+        if (text_more(t, err) < 0)
+            return -1;
     }
-    return 1;
+    if (status == PARSED_END || (status == PARSED && ret->kind == TREE_MAP))
+        return status == PARSED;
+    if (status != PARSED_ERROR)
+        return text_wrong(t, "column 1: not a JSON object", err);
+    /* The object begins in this line, and may be broken only in a later one. */
+    error_set(err, ERROR_CONFIG, "column %td: %s",
+              1 + (memchr(t->start, '\n', (size_t)(ps->p - t->start)) != NULL
+                       ? 0
+                       : ps->p - t->start),
+              ps->what);
+    return text_wrap(t, err);
 }
 
 static int
 text_first(struct history_text *t, struct error *err)
 {
-    int status = text_object(t, err);
-    const json_t *version;
+    struct tree line = {.kind = TREE_NIL};
+    const struct tree *version;
+    json_error_t why;
 
-    if (status < 0)
+    if (text_object(t, &line, err) < 0)
         return -1;
-    version = status == 0 ? NULL : json_object_get(t->current, TEXT_KEY);
-    if (version == NULL) {
-        error_set(err, ERROR_CONFIG,
-                  "the first line must be {\"" TEXT_KEY "\":1,\"meta\":{...}}");
-        return text_wrap(t, err);
-    }
-    if (!json_is_integer(version) ||
-        json_integer_value(version) != TEXT_VERSION) {
-        error_set(err, ERROR_CONFIG, "only version %d is supported",
-                  TEXT_VERSION);
-        return text_wrap(t, err);
-    }
-    t->first = TAKE(t->current);
-    if (!json_is_object(json_object_get(t->first, "meta"))) {
-        error_set(err, ERROR_CONFIG, "'meta' must be an object");
-        return text_wrap(t, err);
-    }
+    version = tree_get(&line, TEXT_KEY);
+    if (version == NULL)
+        return text_wrong(
+            t, "the first line must be {\"" TEXT_KEY "\":1,\"meta\":{...}}",
+            err);
+    if (version->kind != TREE_INT || version->integer != TEXT_VERSION)
+        return text_wrong(t, "only version 1 is supported", err);
+    t->first = json_loadb(t->start, (size_t)(t->parse.p - t->start),
+                          JSON_REJECT_DUPLICATES, &why);
+    if (t->first == NULL)
+        return text_wrong(t, why.text, err);
+    if (!json_is_object(json_object_get(t->first, "meta")))
+        return text_wrong(t, "'meta' must be an object", err);
     return 0;
 }
 
@@ -300,7 +379,11 @@ history_text_new(const char *path, FILE *file, const json_t **ret_meta,
 
     t->path = xstrdup(path);
     t->file = file;
-    arena_init(&t->arena);
+    t->start = t->window = xcalloc(1, 1);
+    t->line_number = 1;
+    parse_init(&t->parse);
+    t->parse.text_keys = true;
+    parse_begin(&t->parse, t->window, 0, false);
     if (text_first(t, err) < 0) {
         history_text_free(t);
         return NULL;
@@ -316,32 +399,30 @@ history_text_free(struct history_text *t)
         return;
     fclose(t->file);
     json_decref(t->first);
-    json_decref(t->current);
-    arena_release(&t->arena);
-    free(t->line);
+    parse_release(&t->parse);
+    free(t->window);
     free(t->path);
     free(t);
 }
 
 static int
-text_take_seal(struct history_text *t, const json_t *seal, struct error *err)
+text_take_seal(struct history_text *t, const struct tree *seal,
+               struct error *err)
 {
     uint64_t count;
-    size_t len;
+    struct tree after;
     int status;
 
-    if (!json_u64_parse(json_object_get(seal, "events"), &count) ||
+    if (!tree_u64(tree_get(seal, "events"), &count) ||
         count != t->event_count) {
         error_set(err, ERROR_CONFIG,
                   "the seal does not match the %llu events before it",
                   (unsigned long long)t->event_count);
         return text_wrap(t, err);
     }
-    status = text_line(t, &len, err);
-    if (status > 0) {
-        error_set(err, ERROR_CONFIG, "unexpected data after the seal");
-        return text_wrap(t, err);
-    }
+    status = text_object(t, &after, err);
+    if (status > 0)
+        return text_wrong(t, "unexpected data after the seal", err);
     t->ended = t->sealed = status == 0;
     return status;
 }
@@ -349,24 +430,26 @@ text_take_seal(struct history_text *t, const json_t *seal, struct error *err)
 int
 history_text_next(struct history_text *t, struct event *ret, struct error *err)
 {
-    const json_t *seal;
+    const struct tree *seal;
+    struct tree line;
+    const char *what;
     int status;
 
     if (t->failure.kind != ERROR_NONE) {
         *err = t->failure;
         return -1;
     }
-    status = t->ended ? 0 : text_object(t, err);
+    status = t->ended ? 0 : text_object(t, &line, err);
     if (status <= 0) {
         t->ended = true;
         return status;
     }
-    seal = json_object_get(t->current, TEXT_SEAL_KEY);
+    seal = tree_get(&line, TEXT_SEAL_KEY);
     if (seal != NULL)
         return text_take_seal(t, seal, err);
-    arena_reset(&t->arena);
-    if (event_from_json(&t->arena, t->current, ret, err) < 0)
-        return text_wrap(t, err);
+    what = event_from_tree(&t->parse, &line, ret);
+    if (what != NULL)
+        return text_wrong(t, what, err);
     ret->index = t->event_count++;
     return 1;
 }

@@ -914,7 +914,7 @@ reader_is_text(int fd)
         return false;
     if (strcmp(first, "\xef\xbb\xbf") == 0)
         return lseek(fd, 3, SEEK_SET) == 3;
-    return strspn(first, "{ \t\r\n") > 0;
+    return strspn(first, "[{ \t\r\n") > 0;
 }
 
 static int

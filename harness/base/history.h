@@ -160,7 +160,5 @@ int history_export_jsonl(const char *path, FILE *out, struct error *err);
 int history_import_jsonl(const char *jsonl_path, const char *path,
                          struct error *err);
 json_t *event_to_json(const struct event *e); /* new reference */
-int event_from_json(struct arena *a, const json_t *json, struct event *ret,
-                    struct error *err);
 
 #endif

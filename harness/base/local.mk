@@ -28,11 +28,13 @@ libordeal_base_a_SOURCES = \
 	%D%/orphans.c %D%/orphans.h \
 	%D%/output.c %D%/output.h \
 	%D%/params.c %D%/params.h \
+	%D%/parse.c %D%/parse.h %D%/parse-json.c \
 	%D%/print.c %D%/print.h \
 	%D%/process.c %D%/process.h \
 	%D%/rng.c %D%/rng.h \
 	%D%/self.c %D%/self.h \
 	%D%/signals.c %D%/signals.h \
+	%D%/tree.c %D%/tree.h \
 	%D%/value.c %D%/value.h \
 	%D%/value-text.c %D%/value-text.h
 libordeal_base_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(ZSTD_CFLAGS) \

@@ -18,6 +18,7 @@
 #include "harness/base/crc32c.h"
 #include "harness/base/file.h"
 #include "harness/base/history-format.h"
+#include "harness/base/parse.h"
 #include "tests/lib/random-event.h"
 
 #define FUZZ_REPAIR 'R' /* the rest is a file whose checksums are made good */
@@ -64,16 +65,21 @@ fuzz_repair(unsigned char *bytes, size_t len)
 static void
 fuzz_event(const struct event *e, uint64_t index)
 {
-    struct error err;
-    struct arena a;
+    struct parse ps;
+    struct tree line;
     struct event back;
     json_t *json = event_to_json(e);
+    char *text = json_dumps(json, JSON_COMPACT);
 
-    arena_init(&a);
-    if (e->index != index || event_from_json(&a, json, &back, &err) < 0 ||
+    parse_init(&ps);
+    ps.text_keys = true;
+    parse_begin(&ps, text, strlen(text), true);
+    if (e->index != index || json_value(&ps, &line) != PARSED ||
+        event_from_tree(&ps, &line, &back) != NULL ||
         !random_event_equal(e, &back))
         abort();
-    arena_release(&a);
+    parse_release(&ps);
+    free(text);
     json_decref(json);
 }
 

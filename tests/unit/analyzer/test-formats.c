@@ -676,7 +676,7 @@ test_ordeal_jsonl(void)
            "{\"ordeal-history-seal\":{\"events\":1}}\n",
            NULL,
            "error: " SCRATCH
-           ":2: the seal does not match the events before it");
+           ":2: the seal does not match the 0 events before it");
     expect("{\"ordeal-history\":1,\"meta\":{}}\n{\"time\":1,\"type\":\"ok\"}\n",
            NULL, "error: " SCRATCH ":2: 'f' (the function) must be a string");
     expect_from("ordeal-jsonl", "", NULL,

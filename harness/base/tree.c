@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "analyzer/formats/tree.h"
+#include "harness/base/tree.h"
 
 const struct tree *
 tree_get(const struct tree *map, const char *key)

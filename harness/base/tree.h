@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A value of somebody else's history, as a small tree: what EDN and JSON have
+ * A value of a history in text, as a small tree: what EDN and JSON have
  * in common.  One record's values live in the reader's arena and are gone with
  * the next record.
  *
  * Threads: immutable once made.
  */
-#ifndef ORDEAL_ANALYZER_FORMATS_TREE_H
-#define ORDEAL_ANALYZER_FORMATS_TREE_H
+#ifndef ORDEAL_BASE_TREE_H
+#define ORDEAL_BASE_TREE_H
 
 #include <stdbool.h>
 #include <stddef.h>

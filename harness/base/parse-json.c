@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "analyzer/formats/parse.h"
+#include "harness/base/parse.h"
 
 static enum parsed json_any(struct parse *ps, struct tree *ret, int depth);
 
