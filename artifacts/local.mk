@@ -5,6 +5,7 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/faults.c %D%/faults.h \
 	%D%/junit.c \
 	%D%/manifest.c %D%/manifest.h \
+	%D%/page/drawing.c %D%/page/drawing.h \
 	%D%/page/ladder.c \
 	%D%/page/logs.c \
 	%D%/page/page.c %D%/page/page.h \

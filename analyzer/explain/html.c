@@ -11,6 +11,7 @@
 #include "analyzer/explain/explain.h"
 #include "analyzer/explain/html.h"
 #include "analyzer/explain/words.h"
+#include "artifacts/text.h"
 
 #define PAGE_EDGES_MAX 64u
 
@@ -43,7 +44,7 @@ static const char style[] =
     "svg text{font:12px ui-monospace,SFMono-Regular,Menlo,Consolas,"
     "'DejaVu Sans Mono',monospace;fill:var(--fg)}"
     "svg text.who,svg text.axis{fill:var(--dim)}"
-    "svg text.tag{font-size:11px;font-weight:700}"
+    "svg text.tag{text-anchor:middle;font-size:11px;font-weight:700}"
     ".lane{fill:var(--lane)}"
     ".bar rect,.bar path{stroke-width:1.5}"
     ".firm rect,.firm path{fill:var(--badbg);stroke:var(--bad)}"
@@ -85,56 +86,6 @@ static const char style[] =
 
 /* ---- text from outside ---- */
 
-/* The length of the character that begins here; 0: it is none. */
-static size_t
-character(const unsigned char *s)
-{
-    size_t len = s[0] < 0x80                   ? 1
-                 : s[0] >= 0xc2 && s[0] < 0xe0 ? 2
-                 : s[0] >= 0xe0 && s[0] < 0xf0 ? 3
-                 : s[0] >= 0xf0 && s[0] < 0xf5 ? 4
-                                               : 0;
-
-    if (len == 1 && (s[0] == 0x7f || (s[0] < ' ' && s[0] != '\n')))
-        return 0;
-    for (size_t i = 1; i < len; i++)
-        if ((s[i] & 0xc0) != 0x80)
-            return 0;
-    /* Overlong, surrogate or beyond the last plane. */
-    if ((s[0] == 0xe0 && s[1] < 0xa0) || (s[0] == 0xed && s[1] > 0x9f) ||
-        (s[0] == 0xf0 && s[1] < 0x90) || (s[0] == 0xf4 && s[1] > 0x8f))
-        return 0;
-    return len;
-}
-
-void
-page_text(struct page *page, const char *text)
-{
-    const unsigned char *s = (const unsigned char *)text;
-
-    while (*s != '\0') {
-        size_t len = character(s);
-
-        if (len == 0) {
-            buf_puts(page->out, "\xef\xbf\xbd");
-            len = 1;
-        } else if (*s == '<') {
-            buf_puts(page->out, "&lt;");
-        } else if (*s == '>') {
-            buf_puts(page->out, "&gt;");
-        } else if (*s == '&') {
-            buf_puts(page->out, "&amp;");
-        } else if (*s == '"') {
-            buf_puts(page->out, "&quot;");
-        } else if (*s == '\'') {
-            buf_puts(page->out, "&#39;");
-        } else {
-            buf_append(page->out, s, len);
-        }
-        s += len;
-    }
-}
-
 void
 page_call_words(struct page *page, uint32_t call)
 {
@@ -142,7 +93,7 @@ page_call_words(struct page *page, uint32_t call)
 
     buf_init(&b, PAGE_WORDS_MAX);
     model_describe(page->c, call, &b);
-    page_text(page, buf_text(&b));
+    text_xml(page->out, buf_text(&b));
     if (b.truncated)
         buf_puts(page->out, " ...");
     buf_release(&b);
@@ -172,9 +123,9 @@ put_headline(struct page *page, const char *headline)
 
     if (first[0] >= 'a' && first[0] <= 'z')
         first[0] = (char)(first[0] - 'a' + 'A');
-    page_text(page, first);
+    text_xml(page->out, first);
     if (first[0] != '\0')
-        page_text(page, headline + 1);
+        text_xml(page->out, headline + 1);
 }
 
 static void
@@ -187,9 +138,9 @@ put_head(struct page *page, const char *title)
                         "charset=\"utf-8\">\n<meta name=\"viewport\" "
                         "content=\"width=device-width,initial-scale=1\">\n"
                         "<title>");
-    page_text(page, name);
+    text_xml(page->out, name);
     buf_puts(page->out, ": ");
-    page_text(page, title);
+    text_xml(page->out, title);
     buf_puts(page->out, "</title>\n<style>\n");
     buf_puts(page->out, style);
     buf_printf(page->out,
@@ -202,7 +153,7 @@ put_head(struct page *page, const char *title)
                r->verdict == VERDICT_VALID     ? "VALID"
                : r->verdict == VERDICT_INVALID ? "INVALID"
                                                : "UNKNOWN");
-    page_text(page, title);
+    text_xml(page->out, title);
     buf_puts(page->out, "</p>\n<h1>");
     if (r->verdict == VERDICT_INVALID)
         put_headline(page, r->decision.headline);
@@ -243,7 +194,7 @@ put_timeline(struct page *page)
     /* Answers that differ contradict each other, not the rest. */
     if (page->c->contradiction == NULL) {
         buf_puts(page->out, "<p class=\"lead\">");
-        page_text(page, buf_text(&size));
+        text_xml(page->out, buf_text(&size));
         buf_puts(page->out, ".</p>\n");
     }
     buf_release(&size);
@@ -319,7 +270,7 @@ put_edges(struct page *page)
                    "<tr><td class=\"n\">#%u &#8594; #%u</td><td>%s</td><td>",
                    words_number(d, e->from), words_number(d, e->to),
                    edge_kind_name(e->kind));
-        page_text(page, e->text == NULL ? "" : e->text);
+        text_xml(page->out, e->text == NULL ? "" : e->text);
         buf_puts(page->out, "</td></tr>\n");
     }
     buf_puts(page->out, "</tbody></table>\n");
@@ -384,17 +335,18 @@ put_facts(struct page *page)
     const struct check_result *r = page->r;
 
     buf_puts(page->out, "<h2>How it was decided</h2>\n<dl><dt>model</dt><dd>");
-    page_text(page, page->c->model->name);
+    text_xml(page->out, page->c->model->name);
     buf_printf(page->out,
                "</dd><dt>calls</dt><dd>%u, in %u %s; %u invalid, %u unknown"
                "</dd><dt>decided by</dt><dd>",
                page->c->count, r->parts.count,
                r->parts.count == 1 ? "part" : "parts", r->invalid_parts,
                r->unknown_parts);
-    page_text(page, r->decision.engine == NULL ? "nobody" : r->decision.engine);
+    text_xml(page->out,
+             r->decision.engine == NULL ? "nobody" : r->decision.engine);
     if (r->confirmed && r->confirmed_by != NULL) {
         buf_puts(page->out, "</dd><dt>confirmed by</dt><dd>");
-        page_text(page, r->confirmed_by);
+        text_xml(page->out, r->confirmed_by);
     }
     buf_printf(page->out, "</dd><dt>time</dt><dd>%.3f s</dd>",
                (double)r->elapsed_ns / 1e9);
@@ -407,7 +359,7 @@ put_facts(struct page *page)
         buf_printf(page->out, "<dt>lines %u and %u</dt><dd>",
                    page->c->contradiction_lines[0],
                    page->c->contradiction_lines[1]);
-        page_text(page, page->c->contradiction);
+        text_xml(page->out, page->c->contradiction);
         buf_puts(page->out, "</dd>");
     }
     buf_puts(page->out, "</dl>\n");

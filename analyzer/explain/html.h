@@ -3,7 +3,7 @@
  * What html.c and svg.c share: a page under construction.
  *
  * Everything that comes from outside (values, names, the title) goes through
- * page_text, which leaves nothing that HTML, an attribute or UTF-8 could
+ * text_xml, which leaves nothing that HTML, an attribute or UTF-8 could
  * stumble over.
  *
  * Threads: one page, one thread.
@@ -29,8 +29,6 @@ struct page {
     struct buf *out;
 };
 
-/* Escaped; bytes that are no UTF-8 become U+FFFD. */
-void page_text(struct page *page, const char *text);
 /* "write 3: ok", at most PAGE_WORDS_MAX bytes. */
 void page_call_words(struct page *page, uint32_t call);
 /* "lines 3 to 7", "line 3, never answered". */

@@ -13,12 +13,13 @@
 
 #include "analyzer/explain/html.h"
 #include "analyzer/explain/words.h"
+#include "artifacts/page/drawing.h"
+#include "artifacts/text.h"
 
 #define LANE_HEIGHT 40u
 #define BAR_HEIGHT 26u
 #define LABEL_WIDTH 116u
 #define PLACES_WIDTH 874u
-#define CHAR_WIDTH 7.3 /* of the 12 px monospace that the style sets */
 #define BAR_CHARS_MAX 30u
 /* Fewer characters than this are no words. */
 #define BAR_CHARS_CUT 12u
@@ -60,62 +61,35 @@ svg_lanes(struct page *page, double width, const uint32_t *process,
     }
 }
 
-/* The words inside a bar, as many as fit. */
-static void
-bar_label(struct page *page, const struct drawn *b, double y)
-{
-    char text[PAGE_WORDS_MAX];
-    struct buf words;
-    double room = (b->right - b->left - 12) / CHAR_WIDTH;
-    size_t fits = room < 0 ? 0 : (size_t)room;
-
-    buf_init(&words, PAGE_WORDS_MAX - 16);
-    model_describe(page->c, b->call, &words);
-    int len =
-        snprintf(text, sizeof(text), "#%u %s", b->number, buf_text(&words));
-    buf_release(&words);
-    if ((size_t)len > fits && fits >= BAR_CHARS_CUT) {
-        len = (int)fits - 1;
-        /* Not in the middle of a character. */
-        while (len > 0 && ((unsigned char)text[len] & 0xc0) == 0x80)
-            len--;
-        snprintf(text + len, sizeof(text) - (size_t)len, "\xe2\x80\xa6");
-        len = (int)fits;
-    } else if ((size_t)len > fits) {
-        len = snprintf(text, sizeof(text), "#%u", b->number);
-    }
-    if ((size_t)len > fits)
-        buf_printf(page->out,
-                   "<text class=\"tag\" text-anchor=\"middle\" x=\"%.1f\" "
-                   "y=\"%.1f\">",
-                   (b->left + b->right) / 2, y - 3);
-    else
-        buf_printf(page->out, "<text x=\"%.1f\" y=\"%.1f\">", b->left + 8,
-                   y + BAR_HEIGHT / 2.0 + 4.5);
-    page_text(page, text);
-    buf_puts(page->out, "</text>");
-}
-
-/* The outline: an open call's right end is a point. */
+/* A bar that is too short for words has its number, above it if need be. */
 static void
 bar_shape(struct page *page, const struct drawn *b, double y)
 {
-    double l = b->left, r = b->right, h = BAR_HEIGHT;
+    struct drawing_bar bar = {b->left,    b->right,        y,
+                              BAR_HEIGHT, b->firm ? 1 : 9, b->open};
+    CLEANUP(buf_release) struct buf words;
+    char number[16];
+    size_t letters,
+        len = (size_t)snprintf(number, sizeof(number), "#%u", b->number);
 
-    if (b->open)
-        buf_printf(page->out,
-                   "<path d=\"M%.1f %.1fH%.1fL%.1f %.1fL%.1f %.1fH%.1fZ\"/>", l,
-                   y, r - 10, r, y + h / 2, r - 10, y + h, l);
-    else
-        buf_printf(page->out,
-                   "<rect x=\"%.1f\" y=\"%.1f\" width=\"%.1f\" height=\"%.0f\" "
-                   "rx=\"%u\"/>",
-                   l, y, r - l, h, b->firm ? 1u : 9u);
-    if (b->number != 0 && b->firm)
+    buf_init(&words, PAGE_WORDS_MAX);
+    if (b->number != 0)
+        buf_printf(&words, "%s ", number);
+    model_describe(page->c, b->call, &words);
+    letters = drawing_bar(page->out, &bar, buf_text(&words), BAR_CHARS_CUT);
+    if (b->number == 0)
+        return;
+    if (letters < len)
+        drawing_text(page->out, (b->left + b->right) / 2, y - 3, "tag", number,
+                     len);
+    else if (letters < BAR_CHARS_CUT)
+        drawing_text(page->out, b->left + 6, y + BAR_HEIGHT / 2.0 + 4, "in",
+                     number, len);
+    if (b->firm)
         buf_printf(page->out,
                    "<rect class=\"edge\" x=\"%.1f\" y=\"%.1f\" width=\"4\" "
-                   "height=\"%.0f\"/>",
-                   l, y, h);
+                   "height=\"%u\"/>",
+                   b->left, y, BAR_HEIGHT);
 }
 
 static void
@@ -143,7 +117,6 @@ draw_bar(struct page *page, const struct drawn *b)
     page_lines(page, b->call);
     buf_puts(page->out, "</title>");
     bar_shape(page, b, y);
-    bar_label(page, b, y);
     buf_printf(page->out, "</%s>\n", b->number == 0 ? "g" : "a");
 }
 
@@ -154,7 +127,7 @@ label_width(struct page *page, uint32_t call, uint32_t chars)
 
     buf_init(&words, chars);
     model_describe(page->c, call, &words);
-    double width = (double)(words.len + 5) * CHAR_WIDTH + 24;
+    double width = (double)(words.len + 5) * DRAWING_LETTER_WIDTH + 24;
     buf_release(&words);
     return width;
 }
@@ -198,9 +171,9 @@ draw_edges(struct page *page, const struct drawn *bars, uint32_t count)
                    "d=\"M%.1f %.1fC%.1f %.1f %.1f %.1f %.1f %.1f\"><title>",
                    x1, from, x1, from + lift, x2,
                    y1 == y2 ? to + lift : to - lift, x2, to);
-        page_text(page, edge_kind_name(e->kind));
+        text_xml(page->out, edge_kind_name(e->kind));
         buf_puts(page->out, ": ");
-        page_text(page, e->text == NULL ? "" : e->text);
+        text_xml(page->out, e->text == NULL ? "" : e->text);
         buf_puts(page->out, "</title></path>\n");
     }
 }

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "artifacts/page/drawing.h"
 #include "artifacts/page/page.h"
 #include "artifacts/text.h"
 #include "harness/base/compare.h"
@@ -30,7 +31,8 @@
 #define PLACE_WIDTH_MIN 44
 #define LANE_HEIGHT 24
 #define ROW_HEIGHT 50
-#define LETTER 7 /* width of one, at most */
+#define LETTERS_MIN 2 /* the name of a node */
+#define LETTER 7      /* width of one, at most */
 
 struct picture {
     struct page *page;
@@ -124,35 +126,6 @@ picture_x(const struct picture *p, int64_t time_ns)
     return LEFT + (int)i * p->step;
 }
 
-/* The bytes of so many letters of a text, or of all. */
-static size_t
-picture_bytes(const char *text, int letters)
-{
-    size_t at = 0;
-
-    while (text[at] != '\0') {
-        if (((unsigned char)text[at] & 0xc0) != 0x80 && letters-- == 0)
-            break;
-        at++;
-    }
-    return at;
-}
-
-/* As many letters of the text as there is room for. */
-static void
-picture_words(struct buf *out, int x, int y, int room, const char *class,
-              const char *text)
-{
-    CLEANUP_FREE char *part = NULL;
-
-    if (room < 2 * LETTER)
-        return;
-    part = xasprintf("%.*s", (int)picture_bytes(text, room / LETTER), text);
-    buf_printf(out, "<text class=\"%s\" x=\"%d\" y=\"%d\">", class, x, y);
-    text_xml(out, part);
-    buf_puts(out, "</text>");
-}
-
 static void
 picture_lane_name(struct picture *p, const char *name)
 {
@@ -161,11 +134,22 @@ picture_lane_name(struct picture *p, const char *name)
                name);
 }
 
+/* A primary or a fault in the current lane. */
+static void
+picture_band(struct picture *p, const char *class, int x, int end,
+             const char *words)
+{
+    struct drawing_bar bar = {x, end, p->y + 2, LANE_HEIGHT - 6, 0, false};
+
+    buf_printf(p->page->out, "<g class=\"%s\">", class);
+    drawing_bar(p->page->out, &bar, words, LETTERS_MIN);
+    buf_puts(p->page->out, "</g>\n");
+}
+
 static void
 picture_primaries(struct picture *p)
 {
     const struct recall *r = p->page->recall;
-    struct buf *out = p->page->out;
 
     if (r->view_count == 0)
         return;
@@ -179,12 +163,7 @@ picture_primaries(struct picture *p)
 
         if (to < p->places[0] || end <= x)
             continue;
-        buf_printf(out,
-                   "<g class=\"primary\"><rect x=\"%d\" y=\"%d\" width=\"%d\" "
-                   "height=\"%d\"/>",
-                   x, p->y + 2, end - x, LANE_HEIGHT - 6);
-        picture_words(out, x + 5, p->y + 15, end - x - 8, "in", words);
-        buf_puts(out, "</g>\n");
+        picture_band(p, "primary", x, end, words);
     }
     p->y += LANE_HEIGHT;
 }
@@ -194,7 +173,6 @@ picture_faults(struct picture *p)
 {
     const json_t *faults = json_object_get(p->page->manifest, "faults"), *fault;
     int64_t first = p->places[0], last = p->places[p->count - 1];
-    struct buf *out = p->page->out;
     size_t i;
 
     json_array_foreach ((json_t *)faults, i, fault) {
@@ -211,12 +189,7 @@ picture_faults(struct picture *p)
                               ? json_string_value(json_array_get(nodes, 0))
                               : "");
         picture_lane_name(p, "fault");
-        buf_printf(out,
-                   "<g class=\"fault\"><rect x=\"%d\" y=\"%d\" width=\"%d\" "
-                   "height=\"%d\"/>",
-                   x, p->y + 2, end - x, LANE_HEIGHT - 6);
-        picture_words(out, x + 5, p->y + 15, end - x - 8, "in", words);
-        buf_puts(out, "</g>\n");
+        picture_band(p, "fault", x, end, words);
         p->y += LANE_HEIGHT;
     }
 }
@@ -232,25 +205,18 @@ picture_attempt(struct picture *p, const struct ladder_attempt *a)
     int x = picture_x(p, a->from_ns);
     int end =
         a->outcome == RECALL_OPEN ? LEFT + p->width : picture_x(p, a->to_ns);
-    int y = p->y + 20;
+    struct drawing_bar bar = {
+        x,         end > x ? end : x + 6,
+        p->y + 20, 20,
+        2,         a->outcome != RECALL_OK && a->outcome != RECALL_FAIL};
     CLEANUP_FREE char *words =
         xasprintf("%s %s %s", a->node, picture_signs[a->outcome], a->error);
 
-    if (end <= x)
-        end = x + 6;
     buf_printf(out, "<g class=\"attempt %s\"><title>",
                picture_classes[a->outcome]);
     text_xml(out, words);
-    /* What never was answered has no end: an arrow. */
-    if (a->outcome == RECALL_OK || a->outcome == RECALL_FAIL)
-        buf_printf(out,
-                   "</title><rect x=\"%d\" y=\"%d\" width=\"%d\" "
-                   "height=\"20\" rx=\"2\"/>",
-                   x, y, end - x);
-    else
-        buf_printf(out, "</title><path d=\"M%d %dH%dL%d %dL%d %dH%dZ\"/>", x, y,
-                   end - 6, end, y + 10, end - 6, y + 20, x);
-    picture_words(out, x + 5, y + 14, end - x - 8, "in", words);
+    buf_puts(out, "</title>");
+    drawing_bar(out, &bar, words, LETTERS_MIN);
     buf_puts(out, "</g>\n");
 }
 
@@ -282,8 +248,8 @@ picture_operation(struct picture *p, unsigned index)
                index + 1);
     buf_printf(out, " %s%" PRId64 "</text>", o->client < 0 ? "p" : "c",
                o->client < 0 ? (int64_t)o->process : o->client);
-    picture_words(out, x, p->y + 15, LEFT + p->width - x, "words",
-                  buf_text(&words));
+    drawing_text(out, x, p->y + 15, "words", buf_text(&words),
+                 (size_t)(LEFT + p->width - x) / LETTER);
     for (unsigned i = 0; i < o->count; i++)
         if (picture_draws(o, i))
             picture_attempt(p, &o->attempts[i]);
