@@ -212,7 +212,9 @@ ordeal_open(struct input *in, struct error *err)
     char path[64];
     FILE *spool;
 
-    if (input_is_plain_file(in) || input_is_directory(in))
+    /* Behind the first line, a title has been skipped. */
+    if ((input_is_plain_file(in) && input_line_number(in) == 1) ||
+        input_is_directory(in))
         return history_reader_open(input_path(in), err);
     spool = tmpfile();
     if (spool == NULL) {

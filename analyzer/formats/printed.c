@@ -519,6 +519,9 @@ printed_sniff(const char *bytes, size_t len, const char *path)
     bool timed;
 
     (void)path;
+    /* Read as op maps, our own JSONL would lose its values and be valid. */
+    if (bytes_contain(bytes, len, "\"ordeal-history\""))
+        return 0;
     return printed_look(bytes, len, &timed) ? 20 : 0;
 }
 
