@@ -173,16 +173,14 @@ json_t *
 shrink_state_load(const char *dir, struct error *err)
 {
     json_t *state = shrink_load_json(dir, SHRINK_FILE, err);
-    const char *version = json_get_string(state, "version");
 
-    if (state == NULL)
-        return NULL;
-    if (version != NULL && strcmp(version, PACKAGE_VERSION) == 0)
+    if (state == NULL || json_get_int(state, "ordeal-shrink") == 1)
         return state;
     error_set(err, ERROR_CONFIG,
-              "%s/" SHRINK_FILE ": of ordeal %s, this is " PACKAGE_VERSION
-              "; start again from its bundle",
-              dir, version == NULL ? "(no version)" : version);
+              "%s/" SHRINK_FILE
+              ": ordeal %s wrote it in a format that " PACKAGE_VERSION
+              " does not read; start again from its bundle",
+              dir, json_get_string_or(state, "version", "(no version)"));
     json_decref(state);
     return NULL;
 }

@@ -34,7 +34,7 @@
 json_t *shrink_state_new(const char *bundle, const char *checker,
                          int64_t wall_ns, struct error *err);
 
-/* CONFIG: none, or of another version of the program. */
+/* CONFIG: none, or of another format. */
 json_t *shrink_state_load(const char *dir, struct error *err);
 int shrink_state_save(const char *dir, const json_t *state, struct error *err);
 
