@@ -50,7 +50,7 @@ check 'each scenario keeps a pass' test \
         grep -o '/[a-z_]*-[a-z]*/' | sort -u | wc -l)"
 # A driver that was killed while it wrote the report leaves no manifest.
 report=$runs/sample/20260101T000000Z-0001
-mkdir -p "$runs/sample" && cp -r "$ORDEAL_SRCDIR"/tests/released/*/bundle-violation "$report"
+mkdir -p "$runs/sample" && cp -r "$ORDEAL_SRCDIR"/tests/released/59e6642/bundle-violation "$report"
 rm "$report/manifest.json"
 check 'a run without a manifest is not finished' says runs --scenario 'reservation*'
 check 'and its driver is gone' has '^abandoned '

@@ -11,7 +11,7 @@ runs=$work/runs
 python3 "$ORDEAL_SRCDIR/tests/lib/synthetic_runs.py" "$runs" 300 || exit 99
 real=sample/20260101T000000Z-0001
 mkdir -p "$runs/sample"
-cp -r "$ORDEAL_SRCDIR"/tests/released/*/bundle-violation "$runs/$real" || exit 99
+cp -r "$ORDEAL_SRCDIR"/tests/released/59e6642/bundle-violation "$runs/$real" || exit 99
 
 gate=tiny-20261220T130751Z-679a
 mkdir -p "$runs/gates/$gate" && cp "$ORDEAL_SRCDIR"/tests/released/59e6642/gate.json "$runs/gates/$gate/"
