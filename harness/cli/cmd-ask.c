@@ -10,6 +10,7 @@
 
 #include "artifacts/status.h"
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "harness/base/print.h"
 #include "harness/cli/commands.h"
 #include "harness/deployment/clusters.h"
@@ -31,7 +32,7 @@
 static int
 ask_status(const json_t *answer)
 {
-    const char *outcome = json_string_value(json_object_get(answer, "outcome"));
+    const char *outcome = json_get_string(answer, "outcome");
 
     return strcmp(outcome, "ok") == 0     ? 0
            : strcmp(outcome, "fail") == 0 ? ASK_EXIT_REFUSED
@@ -42,10 +43,10 @@ ask_status(const json_t *answer)
 static void
 ask_print(const struct command *self, const json_t *answer)
 {
-    const char *node = json_string_value(json_object_get(answer, "node"));
+    const char *node = json_get_string(answer, "node");
     const json_t *result = json_object_get(answer, "result");
     const json_t *value = json_object_get(result, "value");
-    double ms = json_number_value(json_object_get(answer, "ms"));
+    double ms = json_get_number(answer, "ms");
     int status = ask_status(answer);
     CLEANUP_FREE char *text =
         json_dumps(self == &command_get && value != NULL ? value : result,
@@ -54,7 +55,7 @@ ask_print(const struct command *self, const json_t *answer)
     if (status != 0)
         fprintf(stderr, "ordeal %s: %s: %s (%s, %.1f ms)\n", self->name,
                 status == ASK_EXIT_REFUSED ? "refused" : "no answer",
-                json_string_value(json_object_get(answer, "error")), node, ms);
+                json_get_string(answer, "error"), node, ms);
     else if (self == &command_get)
         printf("%s\n", value == NULL ? "null" : text);
     else

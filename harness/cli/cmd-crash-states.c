@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "artifacts/status.h"
+#include "harness/base/json-get.h"
 #include "harness/base/print.h"
 #include "harness/cli/commands.h"
 #include "harness/crash-states/crash-states.h"
@@ -24,7 +25,7 @@ static void
 crash_tell(void *ctx, const json_t *state)
 {
     const struct crash_command *c = ctx;
-    const char *why = json_string_value(json_object_get(state, "why"));
+    const char *why = json_get_string(state, "why");
 
     if (c->as_json) {
         print_json_line(stdout, state);
@@ -32,14 +33,11 @@ crash_tell(void *ctx, const json_t *state)
         printf(
             "at %.9fs, state %-3lld %s; lost: %lld changes of names and sizes, "
             "%lld sectors\n",
-            (double)json_integer_value(json_object_get(state, "at_ns")) /
-                NS_PER_S,
-            (long long)json_integer_value(json_object_get(state, "state")),
-            json_string_value(json_object_get(state, "result")),
-            (long long)json_integer_value(
-                json_object_get(state, "lost_changes")),
-            (long long)json_integer_value(
-                json_object_get(state, "lost_sectors")));
+            (double)json_get_int(state, "at_ns") / NS_PER_S,
+            (long long)json_get_int(state, "state"),
+            json_get_string(state, "result"),
+            (long long)json_get_int(state, "lost_changes"),
+            (long long)json_get_int(state, "lost_sectors"));
         if (why != NULL)
             printf("          %s\n", why);
     }

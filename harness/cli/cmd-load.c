@@ -15,6 +15,7 @@
 #include "artifacts/bundle.h"
 #include "artifacts/status.h"
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "harness/base/print.h"
 #include "harness/cli/commands.h"
 #include "harness/deployment/clusters.h"
@@ -42,38 +43,30 @@ command_params(char **words, int count, json_t *ret, struct error *err)
 
 /* ---- load ---- */
 
-static json_int_t
-load_number(const json_t *facts, const char *key)
-{
-    return json_integer_value(json_object_get(facts, key));
-}
-
 void
 command_print_load(const json_t *facts)
 {
-    double rate = json_number_value(json_object_get(facts, "rate"));
+    double rate = json_get_number(facts, "rate");
 
     if (json_is_null(facts)) {
         printf("no clients have run yet\n");
         return;
     }
-    printf("%s: %lld clients %s, ",
-           json_string_value(json_object_get(facts, "workload")),
-           (long long)load_number(facts, "clients"),
-           json_is_true(json_object_get(facts, "at_work")) ? "at work"
-                                                           : "at rest");
+    printf("%s: %lld clients %s, ", json_get_string(facts, "workload"),
+           (long long)json_get_int(facts, "clients"),
+           json_get_bool(facts, "at_work") ? "at work" : "at rest");
     if (rate > 0)
         printf("%g operations a second\n", rate);
     else
         printf("as fast as they are answered\n");
     printf("attempts: %lld ok, %lld fail, %lld unknown; half of the answers "
            "within %.1f ms, all within %.1f ms\nbundle: %s\n",
-           (long long)load_number(facts, "ok"),
-           (long long)load_number(facts, "fail"),
-           (long long)load_number(facts, "unknown"),
-           json_number_value(json_object_get(facts, "median_ms")),
-           json_number_value(json_object_get(facts, "slowest_ms")),
-           json_string_value(json_object_get(facts, "bundle")));
+           (long long)json_get_int(facts, "ok"),
+           (long long)json_get_int(facts, "fail"),
+           (long long)json_get_int(facts, "unknown"),
+           json_get_number(facts, "median_ms"),
+           json_get_number(facts, "slowest_ms"),
+           json_get_string(facts, "bundle"));
 }
 
 /* Takes the request. */
@@ -225,11 +218,10 @@ finish_main(const struct command *self, int argc, char **argv)
     if (answer == NULL)
         return command_failed(self, &err);
     /* A run says its verdict where it was started. */
-    if (json_is_true(json_object_get(answer, "run")))
+    if (json_get_bool(answer, "run"))
         exit_status = 0;
     else
-        exit_status = finish_relay(
-            fd, json_string_value(json_object_get(answer, "bundle")));
+        exit_status = finish_relay(fd, json_get_string(answer, "bundle"));
     json_decref(answer);
     close(fd);
     return exit_status;

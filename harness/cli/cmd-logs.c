@@ -13,6 +13,7 @@
 #include "artifacts/status.h"
 #include "harness/base/arena.h"
 #include "harness/base/clock.h"
+#include "harness/base/json-get.h"
 #include "harness/cli/commands.h"
 #include "harness/provider/cluster.h"
 #include "systems/system.h"
@@ -65,7 +66,7 @@ logs_merged(const char *dir, struct logs_wish *w, int64_t since_ns, bool follow,
             struct error *err)
 {
     json_auto_t *state = command_state(dir, err);
-    const char *path = json_string_value(json_object_get(state, "logs"));
+    const char *path = json_get_string(state, "logs");
     bool held = follow;
     FILE *in;
 
@@ -75,7 +76,7 @@ logs_merged(const char *dir, struct logs_wish *w, int64_t since_ns, bool follow,
     if (in == NULL)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "%s", path);
     if (since_ns > 0)
-        w->from_s = json_number_value(json_object_get(state, "seconds")) -
+        w->from_s = json_get_number(state, "seconds") -
                     (double)since_ns / (double)NS_PER_S;
     do {
         int pid;

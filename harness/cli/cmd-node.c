@@ -14,6 +14,7 @@
 #include "artifacts/status.h"
 #include "harness/base/arena.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/log.h"
 #include "harness/base/print.h"
 #include "harness/base/self.h"
@@ -100,18 +101,15 @@ status_print_fault(const json_t *fault)
     json_t *name;
     size_t i;
 
-    printf("fault %lld %s",
-           (long long)json_integer_value(json_object_get(fault, "id")),
-           json_string_value(json_object_get(fault, "fault")));
+    printf("fault %lld %s", (long long)json_get_int(fault, "id"),
+           json_get_string(fault, "fault"));
     json_array_foreach (json_object_get(fault, "nodes"), i, name) {
         printf(" %s", json_string_value(name));
     }
     if (json_is_string(json_object_get(fault, "service")))
-        printf(", service %s",
-               json_string_value(json_object_get(fault, "service")));
-    printf(", for %.1f s, effect %s",
-           json_number_value(json_object_get(fault, "seconds")),
-           json_string_value(json_object_get(fault, "effect")));
+        printf(", service %s", json_get_string(fault, "service"));
+    printf(", for %.1f s, effect %s", json_get_number(fault, "seconds"),
+           json_get_string(fault, "effect"));
     json_array_foreach (json_object_get(fault, "links"), i, name) {
         printf("%s %s", i == 0 ? "\n    on the links" : "",
                json_string_value(name));
@@ -146,7 +144,7 @@ status_print_holder(const json_t *state)
     }
     if (i == 0)
         printf("no fault is in force\n");
-    if (json_is_true(json_object_get(state, "stands_still")))
+    if (json_get_bool(state, "stands_still"))
         printf("a violation was seen, and all nodes stand still; 'ordeal "
                "finish' lets them go on\n");
     command_print_load(json_object_get(state, "load"));
@@ -206,7 +204,7 @@ status_main(const struct command *self, int argc, char **argv)
         return command_failed(self, &unknown);
     }
     state = status_ask_holder(c.provider.cluster.runtime_dir);
-    still = json_is_true(json_object_get(state, "stands_still"));
+    still = json_get_bool(state, "stands_still");
     rows = json_array();
     for (unsigned i = 0; i < c.provider.cluster.node_count; i++) {
         const struct node *node = &c.provider.cluster.nodes[i];

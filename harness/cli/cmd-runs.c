@@ -13,6 +13,7 @@
 #include "artifacts/serve/view.h"
 #include "artifacts/text.h"
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "harness/base/output.h"
 #include "harness/base/print.h"
 #include "harness/cli/commands.h"
@@ -202,9 +203,8 @@ prune_sum(const json_t *plan, int64_t bytes_left, const struct prune_options *o,
     size_t i;
 
     json_array_foreach ((json_t *)plan, i, run) {
-        bytes += json_integer_value(json_object_get(run, "bytes"));
-        failed += strcmp(json_string_value(json_object_get(run, "status")),
-                         "passed") != 0;
+        bytes += json_get_int(run, "bytes");
+        failed += !json_get_is(run, "status", "passed");
     }
     buf_init(&out, RUNS_LINE_MAX);
     buf_printf(&out, "%zu %s %s, ", i, i == 1 ? "run" : "runs",
@@ -236,13 +236,12 @@ prune_apply(struct runs_index *x, const json_t *plan, const char *dir, bool yes,
     if (yes && prune_clean(x, err) < 0)
         return -1;
     json_array_foreach ((json_t *)plan, i, run) {
-        const char *path = json_string_value(json_object_get(run, "path"));
+        const char *path = json_get_string(run, "path");
 
         if (yes && prune_remove(x, path, err) < 0)
             return -1;
-        runs_print_line(json_string_value(json_object_get(run, "status")),
-                        json_string_value(json_object_get(run, "started")), dir,
-                        path, "");
+        runs_print_line(json_get_string(run, "status"),
+                        json_get_string(run, "started"), dir, path, "");
     }
     return 0;
 }

@@ -27,6 +27,7 @@
 #include "harness/base/buf.h"
 #include "harness/base/clock.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/complete.h"
 #include "harness/deployment/clusters.h"
@@ -69,7 +70,7 @@ shell_in_force(const json_t *state, json_int_t id)
     size_t i;
 
     json_array_foreach (json_object_get(state, "faults"), i, fault) {
-        if (json_integer_value(json_object_get(fault, "id")) == id)
+        if (json_get_int(fault, "id") == id)
             return true;
     }
     return false;
@@ -80,9 +81,8 @@ shell_load(const json_t *state)
 {
     const json_t *load = json_object_get(state, "load");
 
-    return (struct shell_step){
-        .at_work = json_is_true(json_object_get(load, "at_work")),
-        .rate = json_number_value(json_object_get(load, "rate"))};
+    return (struct shell_step){.at_work = json_get_bool(load, "at_work"),
+                               .rate = json_get_number(load, "rate")};
 }
 
 static void
@@ -97,7 +97,7 @@ shell_notice(struct shell *s, const json_t *before, const json_t *after)
     if (old.at_work != new.at_work || (new.at_work &&old.rate != new.rate))
         shell_push(s, old);
     json_array_foreach (json_object_get(after, "faults"), i, fault) {
-        json_int_t id = json_integer_value(json_object_get(fault, "id"));
+        json_int_t id = json_get_int(fault, "id");
 
         if (!shell_in_force(before, id))
             shell_push(s, (struct shell_step){.fault = id});
@@ -479,15 +479,15 @@ shell_prompt(char ret[static SHELL_PROMPT_MAX])
     buf_puts(&text, name);
     json_array_foreach (json_object_get(state, "faults"), i, fault) {
         buf_printf(&text, "%s%lld %s", i == 0 ? " [" : ", ",
-                   (long long)json_integer_value(json_object_get(fault, "id")),
-                   json_string_value(json_object_get(fault, "fault")));
+                   (long long)json_get_int(fault, "id"),
+                   json_get_string(fault, "fault"));
         json_array_foreach (json_object_get(fault, "nodes"), j, node) {
             buf_printf(&text, " %s", json_string_value(node));
         }
     }
     if (i > 0)
         buf_puts(&text, "]");
-    if (json_is_true(json_object_get(state, "stands_still")))
+    if (json_get_bool(state, "stands_still"))
         buf_puts(&text, " (stands still)");
     else if (load.at_work && load.rate > 0)
         buf_printf(&text, " %g/s", load.rate);

@@ -14,6 +14,7 @@
 #include "artifacts/serve/index.h"
 #include "artifacts/watch.h"
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "harness/base/output.h"
 #include "harness/base/print.h"
 #include "harness/base/signals.h"
@@ -128,9 +129,7 @@ watching_tell(struct watched *run)
 {
     CLEANUP_FREE char *faults =
         json_dumps(json_object_get(run->look, "faults"), JSON_COMPACT);
-    char *now = xasprintf(
-        "%s %s", json_string_value(json_object_get(run->look, "phase")),
-        faults);
+    char *now = xasprintf("%s %s", json_get_string(run->look, "phase"), faults);
     int64_t now_ns = clock_now_ns(clock_monotonic());
     struct buf line;
 
@@ -180,7 +179,7 @@ watching_look(struct watching *w)
     for (unsigned i = 0; i < w->count;) {
         struct watched *run = &w->runs[i];
         json_t *look = watch_look(run->bundle, run->look);
-        const char *status = json_string_value(json_object_get(look, "status"));
+        const char *status = json_get_string(look, "status");
 
         json_decref(run->look);
         run->look = look;

@@ -13,6 +13,7 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/buf.h"
+#include "harness/base/json-get.h"
 #include "harness/base/params.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/complete.h"
@@ -116,7 +117,7 @@ complete_scenarios(struct completing *c)
     complete_ask(argv, ARRAY_LEN(argv), &text);
     rows = json_loads(buf_text(&text), 0, NULL);
     json_array_foreach (rows, i, row) {
-        complete_add(c, json_string_value(json_object_get(row, "scenario")));
+        complete_add(c, json_get_string(row, "scenario"));
     }
 }
 
@@ -172,7 +173,7 @@ static void
 complete_ask_words(struct completing *c)
 {
     json_auto_t *state = command_state_of_chosen();
-    const char *name = json_string_value(json_object_get(state, "workload"));
+    const char *name = json_get_string(state, "workload");
     const struct workload_ops *w = name == NULL ? NULL : workload_find(name);
     const char *function;
 
@@ -227,12 +228,11 @@ complete_in_force(struct completing *c)
 
     complete_add(c, "all");
     json_array_foreach (json_object_get(state, "faults"), i, fault) {
-        CLEANUP_FREE char *id = xasprintf(
-            "%lld",
-            (long long)json_integer_value(json_object_get(fault, "id")));
+        CLEANUP_FREE char *id =
+            xasprintf("%lld", (long long)json_get_int(fault, "id"));
 
         complete_add(c, id);
-        complete_add(c, json_string_value(json_object_get(fault, "fault")));
+        complete_add(c, json_get_string(fault, "fault"));
     }
 }
 
