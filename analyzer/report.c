@@ -6,6 +6,7 @@
 #include "analyzer/analyzer.h"
 #include "analyzer/judge-model.h"
 #include "analyzer/report.h"
+#include "harness/base/json-get.h"
 
 static void
 count_operations(const struct table *t, json_t *ret)
@@ -48,7 +49,7 @@ report_new(const struct table *t)
 static enum verdict
 verdict_of(const json_t *object)
 {
-    const char *name = json_string_value(json_object_get(object, "verdict"));
+    const char *name = json_get_string(object, "verdict");
 
     for (int v = VERDICT_VALID; v <= VERDICT_INVALID; v++)
         if (name != NULL && strcmp(name, verdict_name((enum verdict)v)) == 0)
@@ -78,6 +79,8 @@ report_add(json_t *result, const struct checker_ops *ops,
                       "events", events));
     else
         json_decref(events);
+    if (f->details != NULL)
+        json_object_update_missing_new(entry, f->details);
     json_array_append_new(json_object_get(result, "checkers"), entry);
     json_object_set_new(result, "verdict",
                         json_string(verdict_name(
@@ -114,11 +117,8 @@ report_add_unknown(json_t *result, const char *name, const char *reason)
 void
 report_add_entry(json_t *result, json_t *checker)
 {
-    const char *verdict =
-        json_string_value(json_object_get(checker, "verdict"));
-
     json_array_append_new(json_object_get(result, "checkers"), checker);
-    if (verdict == NULL || strcmp(verdict, "not_applicable") != 0)
+    if (!json_get_is(checker, "verdict", "not_applicable"))
         report_worsen(result, verdict_of(checker));
 }
 
@@ -137,9 +137,7 @@ report_find(const json_t *result, const char *checker)
     size_t i;
 
     json_array_foreach ((json_t *)all, i, entry) {
-        const char *name = json_string_value(json_object_get(entry, "checker"));
-
-        if (name != NULL && strcmp(name, checker) == 0)
+        if (json_get_is(entry, "checker", checker))
             return i;
     }
     return json_array_size(all);
@@ -167,7 +165,7 @@ report_is(const json_t *result, const char *checker, enum verdict verdict)
 static void
 report_name_events(json_t *witness, const json_t *judged)
 {
-    const char *format = json_string_value(json_object_get(judged, "format"));
+    const char *format = json_get_string(judged, "format");
     json_int_t before =
         format != NULL && strcmp(format, "ordeal-jsonl") == 0 ? 2 : 0;
     json_t *lines = json_object_get(witness, "lines"), *line;
@@ -189,8 +187,7 @@ report_merge_checker(json_t *result, const json_t *checker,
     static const char *const keys[] = {"engine", "confirmed_by"};
     json_t *all = json_object_get(result, "checkers");
     json_t *entry = json_deep_copy(checker);
-    size_t at = report_find(
-        result, json_string_value(json_object_get(checker, "checker")));
+    size_t at = report_find(result, json_get_string(checker, "checker"));
 
     report_name_events(json_object_get(entry, "witness"), judged);
     for (size_t i = 0; i < ARRAY_LEN(keys); i++)
@@ -224,23 +221,17 @@ report_merge(json_t *result, const json_t *judged, bool proven)
 
 /* ---- text ---- */
 
-static long long
-number(const json_t *object, const char *key)
-{
-    return json_integer_value(json_object_get(object, key));
-}
-
 static void
 print_checker(const json_t *c, FILE *out)
 {
     const json_t *witness = json_object_get(c, "witness"), *event;
     const json_t *events = json_object_get(witness, "events");
-    const char *reason = json_string_value(json_object_get(c, "reason"));
-    long long count = number(c, "count");
+    const char *reason = json_get_string(c, "reason");
+    long long count = json_get_int(c, "count");
     size_t i;
 
-    fprintf(out, "  %-8s %s", json_string_value(json_object_get(c, "verdict")),
-            json_string_value(json_object_get(c, "checker")));
+    fprintf(out, "  %-8s %s", json_get_string(c, "verdict"),
+            json_get_string(c, "checker"));
     if (count > 1)
         fprintf(out, " (%lld)", count);
     fputc('\n', out);
@@ -249,8 +240,7 @@ print_checker(const json_t *c, FILE *out)
     if (witness == NULL)
         return;
     if (reason == NULL)
-        fprintf(out, "           %s\n",
-                json_string_value(json_object_get(witness, "text")));
+        fprintf(out, "           %s\n", json_get_string(witness, "text"));
     fprintf(out, "           events:");
     json_array_foreach ((json_t *)events, i, event) {
         fprintf(out, " %lld", (long long)json_integer_value(event));
@@ -266,11 +256,11 @@ print_faults(const json_t *evidence, FILE *out)
     size_t i;
 
     json_array_foreach ((json_t *)faults, i, fault) {
-        bool sure = json_is_true(json_object_get(fault, "confirmed"));
+        bool sure = json_get_bool(fault, "confirmed");
 
         confirmed += sure;
-        covered +=
-            sure && number(json_object_get(fault, "attempts"), "total") > 0;
+        covered += sure && json_get_int(json_object_get(fault, "attempts"),
+                                        "total") > 0;
     }
     fprintf(out,
             "  faults: %zu, confirmed %lld, with attempts during it %lld\n",
@@ -283,28 +273,30 @@ report_print(const json_t *result, const char *path, FILE *out)
     const json_t *evidence = json_object_get(result, "evidence"), *checker;
     const json_t *ambiguities = json_object_get(evidence, "ambiguities");
     const json_t *operations = json_object_get(result, "operations");
-    const char *cut = json_string_value(json_object_get(evidence, "cut"));
-    const char *reason = json_string_value(json_object_get(result, "reason"));
+    const char *cut = json_get_string(evidence, "cut");
+    const char *reason = json_get_string(result, "reason");
     size_t i;
 
-    fprintf(out, "%s: %s\n",
-            json_string_value(json_object_get(result, "verdict")), path);
+    fprintf(out, "%s: %s\n", json_get_string(result, "verdict"), path);
     if (reason != NULL)
         fprintf(out, "  %s\n", reason);
     json_array_foreach (json_object_get(result, "checkers"), i, checker) {
         print_checker(checker, out);
     }
     fprintf(out, "  operations: %lld (ok %lld, fail %lld, unknown %lld)\n",
-            number(operations, "total"), number(operations, "ok"),
-            number(operations, "fail"), number(operations, "unknown"));
+            (long long)json_get_int(operations, "total"),
+            (long long)json_get_int(operations, "ok"),
+            (long long)json_get_int(operations, "fail"),
+            (long long)json_get_int(operations, "unknown"));
     fprintf(out,
             "  ambiguities: %lld, resolved %lld; leader changes seen: %lld\n",
-            number(ambiguities, "total"), number(ambiguities, "resolved"),
-            number(evidence, "leader_changes"));
+            (long long)json_get_int(ambiguities, "total"),
+            (long long)json_get_int(ambiguities, "resolved"),
+            (long long)json_get_int(evidence, "leader_changes"));
     print_faults(evidence, out);
     if (cut != NULL)
         fprintf(out, "  %s\n", cut);
-    else if (!json_is_true(json_object_get(evidence, "sealed")))
+    else if (!json_get_bool(evidence, "sealed"))
         fprintf(out, "  the history is not sealed: its writer was killed\n");
     judge_model_print_how(result, out);
 }

@@ -38,5 +38,6 @@ void report_print(const json_t *result, const char *path, FILE *out);
 
 /* What the history shows besides verdicts (evidence.c). */
 json_t *evidence_new(const struct table *t);
+json_t *evidence_faults(const struct table *t); /* its key "faults" */
 
 #endif

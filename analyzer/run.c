@@ -19,6 +19,7 @@
 #include "analyzer/judge-model.h"
 #include "analyzer/report.h"
 #include "analyzer/table/load.h"
+#include "harness/base/json-get.h"
 
 /* The checker of a model's judgement, where the table has none of its own. */
 #define RUN_LINEARIZABLE "linearizable"
@@ -100,6 +101,12 @@ choose(struct work *w, const struct analyzer_options *options,
 
         if (ops == NULL && strcmp(*names, RUN_LINEARIZABLE) == 0)
             continue; /* by the model itself */
+        if (ops == NULL && checker_find(*names) != NULL &&
+            checker_find(*names)->note != NULL)
+            return error_set(
+                err, ERROR_CONFIG,
+                "'%s' needs the note '%s', which this history lacks", *names,
+                checker_find(*names)->note);
         if (ops == NULL && checker_find(*names) != NULL)
             return error_set(err, ERROR_CONFIG,
                              "'%s' does not judge histories of model '%s'%s",
@@ -268,8 +275,7 @@ run_add_core(const char *path, const struct table *t,
 
     if (judge_model(path, &own, &judged, &ignored) < 0)
         return;
-    if (strcmp(json_string_value(json_object_get(judged, "verdict")),
-               "invalid") == 0)
+    if (json_get_is(judged, "verdict", "invalid"))
         for (unsigned i = 0; i < ARRAY_LEN(keys); i++)
             if (json_object_get(judged, keys[i]) != NULL)
                 json_object_set(result, keys[i],

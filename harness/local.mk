@@ -10,12 +10,14 @@ libordeal_driver_a_SOURCES = \
 	%D%/deployment/clusters.c %D%/deployment/clusters.h \
 	%D%/deployment/control.c %D%/deployment/control.h \
 	%D%/deployment/deploy.c %D%/deployment/deploy.h \
+	%D%/deployment/deployment.c %D%/deployment/deployment.h \
 	%D%/deployment/digests.c %D%/deployment/digests.h \
 	%D%/deployment/keeper.c %D%/deployment/keeper.h \
 	%D%/deployment/loss.c %D%/deployment/loss.h \
+	%D%/deployment/monitor.c %D%/deployment/monitor.h \
 	%D%/deployment/node-logs.c %D%/deployment/node-logs.h \
+	%D%/deployment/note.c %D%/deployment/note.h \
 	%D%/deployment/readiness.c %D%/deployment/readiness.h \
-	%D%/deployment/site.c %D%/deployment/site.h \
 	%D%/gate/build-id.c %D%/gate/build-id.h \
 	%D%/gate/claims.c %D%/gate/claims.h \
 	%D%/gate/gate.c %D%/gate/gate.h \
@@ -29,24 +31,16 @@ libordeal_driver_a_SOURCES = \
 	%D%/gate/work-dir.c %D%/gate/work-dir.h \
 	%D%/load/latency.c %D%/load/latency.h \
 	%D%/load/load.c %D%/load/load.h \
-	%D%/run/live-judge.c %D%/run/live-judge.h \
 	%D%/run/parts.c %D%/run/parts.h \
 	%D%/run/progress.c %D%/run/progress.h \
 	%D%/run/recover.c \
-	%D%/run/run-cluster.c \
-	%D%/run/run-exits.c \
-	%D%/run/run-failure.c \
 	%D%/run/run-internal.h \
-	%D%/run/run-live.c \
-	%D%/run/run-load.c \
-	%D%/run/run-network.c \
-	%D%/run/run-report.c \
+	%D%/run/run-plan.c \
 	%D%/run/run-session.c \
-	%D%/run/run-settle.c \
 	%D%/run/run-shell.c %D%/run/run-shell.h \
-	%D%/run/run-stop.c \
+	%D%/run/run-terminal.c \
 	%D%/run/run.c %D%/run/run.h \
-	%D%/run/system-judge.c %D%/run/system-judge.h \
+	%D%/run/system-test.c %D%/run/system-test.h \
 	%D%/scenario/claims.c %D%/scenario/claims.h \
 	%D%/scenario/expectation.c %D%/scenario/expectation.h \
 	%D%/scenario/failure.c %D%/scenario/failure.h \
@@ -59,6 +53,17 @@ libordeal_driver_a_SOURCES = \
 	%D%/shrink/smaller.c %D%/shrink/smaller.h \
 	%D%/shrink/state.c %D%/shrink/state.h \
 	%D%/shrink/tell.c %D%/shrink/tell.h \
+	%D%/trial/live-judge.c %D%/trial/live-judge.h \
+	%D%/trial/model.c %D%/trial/model.h \
+	%D%/trial/trial-internal.h \
+	%D%/trial/trial-load.c \
+	%D%/trial/trial-network.c \
+	%D%/trial/trial-records.c \
+	%D%/trial/trial-report.c \
+	%D%/trial/trial-settle.c \
+	%D%/trial/trial-status.c \
+	%D%/trial/trial-stop.c \
+	%D%/trial/trial.c %D%/trial/trial.h \
 	analyzer/cli/history-tool.c analyzer/cli/history-tool.h
 libordeal_driver_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(YAML_CFLAGS) \
 	-DORDEAL_DATADIR='"$(pkgdatadir)"' -DORDEAL_BINDIR='"$(bindir)"'

@@ -73,6 +73,7 @@ static const char adopt_finish[] =
     "  blkid $disk >/dev/null || mkfs.ext4 -q $disk\n"
     "  mount $disk /data\n"
     "fi\n"
+    "[ ! -e /data/reset ] || sh /data/reset\n"
     "[ ! -e /data/boot ] || timeout 10 sh /data/boot\n"
     "exec " ADOPT_DIR "/ordeal-guest\n"
     "END\n"

@@ -91,7 +91,6 @@ struct nemesis {
     atomic_bool shot_new; /* a trigger set something off */
     pthread_mutex_t lock; /* guards what follows */
     struct nemesis_summary summary;
-    bool may_exit[NODE_COUNT_MAX][NEMESIS_STATUS_COUNT];
     char current[NEMESIS_CURRENT_MAX];
     struct nemesis_trigger *triggers;
     unsigned trigger_count;
@@ -114,8 +113,6 @@ void nemesis_count(struct nemesis *n, unsigned *counter);
 /* Something of ours is broken: no more faults.  Logged the first time. */
 void nemesis_flag(struct nemesis *n, bool *flag, const struct error *err);
 void nemesis_show(struct nemesis *n);
-/* From now on: an inject that fails may have done half of its harm. */
-void nemesis_grant_exits(struct nemesis *n, const struct fault *f);
 
 /* What one line says; members that do not apply are NULL. */
 struct nemesis_step {

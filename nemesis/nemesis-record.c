@@ -7,7 +7,6 @@
  */
 #include "config.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -78,56 +77,6 @@ nemesis_summary(struct nemesis *n, struct nemesis_summary *ret)
     pthread_mutex_unlock(&n->lock);
 }
 
-static void
-nemesis_grant_exit(struct nemesis *n, node_set targets, int status)
-{
-    assert(status > 0 && status < NEMESIS_STATUS_COUNT);
-    for (unsigned node = 0; node < NODE_COUNT_MAX; node++)
-        if (targets >> node & 1)
-            n->may_exit[node][status] = true;
-}
-
-static void
-nemesis_grant_list(struct nemesis *n, node_set targets, const int *statuses)
-{
-    for (size_t i = 0; statuses != NULL && statuses[i] != 0; i++)
-        nemesis_grant_exit(n, targets, statuses[i]);
-}
-
-void
-nemesis_grant_exits(struct nemesis *n, const struct fault *f)
-{
-    const struct system *system = f->world->system;
-    const struct system_exits none = {0};
-    const struct system_exits *exits =
-        system->exits == NULL ? &none : system->exits;
-
-    pthread_mutex_lock(&n->lock);
-    if ((f->ops->may_exit & FAULT_EXIT_WRITE_FAILED) != 0)
-        nemesis_grant_list(n, f->targets, exits->write_failed);
-    if ((f->ops->may_exit & FAULT_EXIT_DAMAGED) != 0)
-        nemesis_grant_list(n, f->targets, exits->damaged);
-    if ((f->ops->may_exit & FAULT_EXIT_REMOVED) != 0)
-        nemesis_grant_list(n, f->targets, exits->removed);
-    if ((f->ops->may_exit & FAULT_EXIT_AT_POINT) != 0)
-        nemesis_grant_exit(n, f->targets, system->crash->exit_status);
-    pthread_mutex_unlock(&n->lock);
-}
-
-bool
-nemesis_may_exit(struct nemesis *n, unsigned node, int status)
-{
-    bool may;
-
-    assert(node < NODE_COUNT_MAX);
-    if (status < 0 || status >= NEMESIS_STATUS_COUNT)
-        return false;
-    pthread_mutex_lock(&n->lock);
-    may = n->may_exit[node][status];
-    pthread_mutex_unlock(&n->lock);
-    return may;
-}
-
 json_t *
 nemesis_summary_to_json(const struct nemesis_summary *s)
 {
@@ -165,6 +114,37 @@ nemesis_record_nodes(struct nemesis *n, struct arena *a, struct fields *fields,
                           plan_service(active->entry));
 }
 
+/* Records the exit statuses that the fault explains on its nodes. */
+static void
+nemesis_record_may_exit(struct arena *a, struct fields *fields,
+                        const struct fault *f)
+{
+    const struct system *system = f->world->system;
+    const struct system_exits exits =
+        system->exits == NULL ? (struct system_exits){0} : *system->exits;
+    const int at_point[] = {
+        system->crash == NULL ? 0 : system->crash->exit_status, 0};
+    const struct {
+        unsigned flag;
+        const int *statuses;
+    } kinds[] = {{FAULT_EXIT_WRITE_FAILED, exits.write_failed},
+                 {FAULT_EXIT_DAMAGED, exits.damaged},
+                 {FAULT_EXIT_REMOVED, exits.removed},
+                 {FAULT_EXIT_AT_POINT, at_point}};
+    struct value *items = arena_alloc(a, NEMESIS_STATUS_COUNT * sizeof(*items));
+    size_t count = 0;
+
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+        const int *s =
+            f->ops->may_exit & kinds[i].flag ? kinds[i].statuses : NULL;
+
+        for (; s != NULL && *s != 0 && count < NEMESIS_STATUS_COUNT; s++)
+            items[count++] = (struct value){.type = VALUE_INT, .integer = *s};
+    }
+    if (count > 0)
+        fields_set_list(a, fields, "may_exit", items, count);
+}
+
 /* *ret_time_ns: the moment on the history's clock. */
 static int
 nemesis_record_history(struct nemesis *n, const struct nemesis_step *s,
@@ -184,6 +164,8 @@ nemesis_record_history(struct nemesis *n, const struct nemesis_step *s,
     fields_set_string(&a, &event.fields, "stage", s->stage);
     if (s->active != NULL)
         nemesis_record_nodes(n, &a, &event.fields, s->active);
+    if (s->active != NULL && strcmp(s->stage, "journalled") == 0)
+        nemesis_record_may_exit(&a, &event.fields, &s->active->fault);
     if (s->result != NULL)
         fields_set_string(&a, &event.fields, "result", s->result);
     if (s->active != NULL && s->active->ending && s->result != NULL)

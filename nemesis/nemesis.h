@@ -153,12 +153,6 @@ void nemesis_hand_record_to(struct nemesis *n, struct history_writer *history,
 /* Renews leases; to be called every few seconds. */
 void nemesis_hand_tend(struct nemesis *n);
 
-/*
- * Whether a daemon of the node may have ended with this status because of a
- * fault that was injected there, as fault_ops.may_exit says.
- */
-bool nemesis_may_exit(struct nemesis *n, unsigned node, int status);
-
 /* What recovery found of a journal. */
 struct nemesis_recovery {
     unsigned pending;    /* records that were not done */

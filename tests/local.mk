@@ -62,7 +62,7 @@ check-archive: distdir
 CLEANFILES += archive-misses
 # What check has beside the unit tests: processes and their timing.
 # The longest first.
-LONG_TESTS = test-fault-fabric test-simulation tests/integration/systems.sh
+LONG_TESTS = test-fault-fabric test-trials test-simulation tests/integration/systems.sh
 check-rest: all $(check_PROGRAMS)
 	$(MAKE) $(AM_MAKEFLAGS) check-TESTS \
 		TESTS='$(LONG_TESTS) $(filter-out $(UNIT_TESTS) $(LONG_TESTS),$(TESTS))'

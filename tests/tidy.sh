@@ -106,8 +106,9 @@ workloads nemesis/fault harness/deployment
 harness/load nemesis/plan nemesis/node
 nemesis/process nemesis/net nemesis/disk nemesis/machine
 nemesis
-harness/run
-harness/gate harness/crash-states
+harness/trial
+harness/run harness/crash-states
+harness/gate
 harness/shrink
 harness/cli
 END
@@ -136,6 +137,12 @@ layers() {
     sources | grep '^nemesis/' | search -n '#include "workloads/'
 }
 
+picture() {
+    drawn=$(sed -n '/^## Layers/,/^## /p' docs/dev/ARCHITECTURE.md | sed -n '/^```/,/^```/p' |
+        sed -e '/^```/d' -e 's/   .*//' -e 's/  / /g' | tac)
+    [ "$drawn" = "$(layer_order)" ] || echo 'docs/dev/ARCHITECTURE.md draws other layers'
+}
+
 crowded() {
     sources | sed -n 's,/[^/]*\.c$,,p' | sort | uniq -c |
         awk '$1 > 35 { print $2 ": " $1 " .c files" }'
@@ -162,7 +169,7 @@ seams() {
 
 # Who stands above the providers names none of their tools.
 above_providers() {
-    sources | grep -E '^(harness/(cli|crash-states|deployment|gate|load|run|scenario|shrink)/|nemesis/|workloads/|systems/|analyzer/|artifacts/)' |
+    sources | grep -E '^(harness/(cli|crash-states|deployment|gate|load|run|scenario|shrink|trial)/|nemesis/|workloads/|systems/|analyzer/|artifacts/)' |
         search -niE 'libvirt|qemu|bwrap'
 }
 
@@ -259,6 +266,7 @@ point 'no function is longer than 70 lines' lengths
 point 'no banned function is called' banned
 point 'unfinished work is called NEEDSWORK' unfinished
 point 'no layer includes one above it' layers
+point 'the manual draws these layers' picture
 point 'no folder has more than 35 .c files' crowded
 point 'every source file is built' built
 point 'a new part touches few files' seams

@@ -45,7 +45,9 @@
 #define END_GRACE_NS (5 * NS_PER_S)
 #define END_UNMOUNT_NS (10 * NS_PER_S)
 
-#define BOOT_SCRIPT "/data/boot"
+#define RESET_SCRIPT "/data/reset" /* empties /data */
+#define RESET_SCRIPT_NS (120 * NS_PER_S)
+#define BOOT_SCRIPT "/data/boot" /* sets up the cluster network */
 #define BOOT_SCRIPT_NS (10 * NS_PER_S)
 
 #define ALIASES_MAX 16
@@ -146,6 +148,17 @@ config_apply(struct init *init, struct error *err)
     return 0;
 }
 
+/* Runs a script that the driver left on the data disk, if it is there. */
+static void
+script_run(const char *path, int64_t timeout_ns)
+{
+    const char *const argv[] = {"/bin/sh", path, NULL};
+    struct error err;
+
+    if (path_exists(path) && process_run(argv, timeout_ns, &err) < 0)
+        init_say("%s: %s, continuing", path, err.text);
+}
+
 static int
 data_prepare(struct error *err)
 {
@@ -155,22 +168,12 @@ data_prepare(struct error *err)
     if (disk_find("ordeal-data", now_ns(), disk, err) < 0 ||
         disk_mount_data(disk, "/data", err) < 0)
         return -1;
+    script_run(RESET_SCRIPT, RESET_SCRIPT_NS);
     mkdir("/data/log", 0755);
     mkdir("/data/opt", 0755);
     mkdir("/data/core", 0755);
     file_put("/proc/sys/kernel/core_pattern", pattern, sizeof(pattern) - 1, 0);
     return 0;
-}
-
-/* What a provider left for each boot, as its cluster network. */
-static void
-boot_script_run(void)
-{
-    static const char *const argv[] = {"/bin/sh", BOOT_SCRIPT, NULL};
-    struct error err;
-
-    if (path_exists(BOOT_SCRIPT) && process_run(argv, BOOT_SCRIPT_NS, &err) < 0)
-        init_say(BOOT_SCRIPT ": %s, continuing", err.text);
 }
 
 static void
@@ -367,7 +370,7 @@ root_run(struct error *err)
     if (config_apply(&init, err) < 0) {
         init_say("%s, continuing", err->text);
     } else {
-        boot_script_run();
+        script_run(BOOT_SCRIPT, BOOT_SCRIPT_NS);
         ssh_start(&init);
     }
     late_modules_load();

@@ -31,6 +31,8 @@ struct finding {
     uint32_t events[WITNESS_EVENTS_MAX];
     uint32_t event_count;
     uint64_t count; /* how many violations, or undecided things */
+    json_t
+        *details; /* further keys of the result, or NULL; report_add takes it */
 };
 
 /* One execution of a checker. */
@@ -52,6 +54,8 @@ struct checker_ops {
     /* Of which histories, by the model of their meta: NULL: the allocator's;
      * CHECKER_EVERY_MODEL: all. */
     const char *model;
+    /* It applies only to histories with a note of this name; NULL: to all. */
+    const char *note;
     /* What it takes for granted of the system (promises.h). */
     bool needs_memory, needs_primary;
     void (*check)(struct checker_run *run);
@@ -106,6 +110,10 @@ void block_values_check(struct checker_run *run, bool sweeps);
  * answered while the record of one of the two must have been there; NONE.
  */
 uint32_t answered_with_other_contents(const struct table *t, uint32_t op);
+
+/* Returns whether a service of the node refused to start on its data
+ * (unexpected-exit.c). */
+bool exits_refused(const struct table *t, const char *node);
 
 /* ---- words for witnesses (describe.c) ---- */
 

@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 libordeal_analyzer_a_SOURCES += \
+	%D%/agreement.c \
 	%D%/allocator/allocation-calls.c \
 	%D%/allocator/allocation-model.c \
 	%D%/allocator/allocation.c %D%/allocator/allocation.h \
 	%D%/allocator/allocator.c %D%/allocator/allocator.h \
 	%D%/allocator/linearizable.c \
 	%D%/allocator/rules.h \
+	%D%/availability.c \
 	%D%/block-values.c \
 	%D%/bundle-atomicity.c \
 	%D%/checker.c %D%/checker.h \
@@ -16,6 +18,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/early-expiration.c \
 	%D%/early-reuse.c \
 	%D%/facts.c %D%/facts.h \
+	%D%/failure-outcome.c %D%/failure-outcome.h \
 	%D%/hold-misuse.c \
 	%D%/holds.c %D%/holds.h \
 	%D%/judge-read.c %D%/judge-read.h \
@@ -31,5 +34,6 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/retired-vs-not-found.c \
 	%D%/stale-holder.c \
 	%D%/stale-read.c \
+	%D%/unexpected-exit.c \
 	%D%/unresolved-ambiguity.c \
 	%D%/view.c

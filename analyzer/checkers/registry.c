@@ -24,6 +24,10 @@ extern const struct checker_ops checker_hold_misuse_ops;
 extern const struct checker_ops checker_block_lost_write_ops;
 extern const struct checker_ops checker_unresolved_ambiguity_ops;
 extern const struct checker_ops checker_missing_operation_id_ops;
+extern const struct checker_ops checker_availability_ops;
+extern const struct checker_ops checker_agreement_ops;
+extern const struct checker_ops checker_unexpected_exit_ops;
+extern const struct checker_ops checker_failure_outcome_ops;
 
 const struct checker_ops *const checker_registry[] = {
     &checker_duplicate_execution_ops,
@@ -46,5 +50,9 @@ const struct checker_ops *const checker_registry[] = {
     &checker_linearizable_ops,
     &checker_unresolved_ambiguity_ops,
     &checker_missing_operation_id_ops,
+    &checker_availability_ops,
+    &checker_agreement_ops,
+    &checker_unexpected_exit_ops,
+    &checker_failure_outcome_ops,
     NULL,
 };

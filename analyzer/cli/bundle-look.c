@@ -14,6 +14,7 @@
 #include "analyzer/report.h"
 #include "artifacts/bundle.h"
 #include "harness/base/cleanup.h"
+#include "harness/base/json-get.h"
 
 #define LOOK_ANALYSIS "analysis.json"
 
@@ -85,11 +86,12 @@ bundle_look_add(const struct bundle_look *look, bool all_checkers,
     if (look->found != NULL)
         json_object_set(result, "bundle", look->found);
     json_array_foreach (look->checkers, i, checker) {
-        const char *name =
-            json_string_value(json_object_get(checker, "checker"));
+        const char *name = json_get_string(checker, "checker");
+        const struct checker_ops *ops =
+            name == NULL ? NULL : checker_find(name);
 
-        if (all_checkers && name != NULL && checker_find(name) == NULL &&
-            !report_has(result, name))
+        if (all_checkers && name != NULL &&
+            (ops == NULL || ops->note != NULL) && !report_has(result, name))
             report_add_entry(result, json_deep_copy(checker));
     }
 }
@@ -103,18 +105,15 @@ bundle_look_warn(const struct bundle_look *look, const char *path, FILE *out)
 
     json_array_foreach ((json_t *)differences, i, one) {
         fprintf(out, "ordeal check: %s: '%s' is not what the run wrote: %s\n",
-                path, json_string_value(json_object_get(one, "path")),
-                json_string_value(json_object_get(one, "what")));
+                path, json_get_string(one, "path"),
+                json_get_string(one, "what"));
     }
 }
 
 void
 bundle_look_print(const struct bundle_look *look, FILE *out)
 {
-    const char *state =
-        json_string_value(json_object_get(look->found, "state"));
-    const char *phase =
-        json_string_value(json_object_get(look->found, "phase"));
+    const char *state = json_get_string(look->found, "state");
 
     if (state == NULL || strcmp(state, "finished") == 0)
         return;
@@ -124,5 +123,5 @@ bundle_look_print(const struct bundle_look *look, FILE *out)
                   "far\n"
                 : "  the driver died in phase '%s': 'ordeal recover' finishes "
                   "the bundle\n",
-            phase == NULL ? "?" : phase);
+            json_get_string_or(look->found, "phase", "?"));
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What 'ordeal check' finds in a bundle beside its history: whether the files
- * are those that the run wrote, whether the run is over, and what the driver's
- * own checkers found, which no history tells.
+ * are those that the run wrote, whether the run is over, and the verdicts of
+ * checkers whose notes the history of an older release lacks.
  *
  * Threads: one at a time.
  */

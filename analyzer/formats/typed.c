@@ -272,6 +272,8 @@ typed_fields(struct parse *ps, const struct tree *fields, struct typed *t,
 
         if (t->promises.modeled && key->count == 6 && typed_is(key, "client"))
             continue; /* after doubt a client goes on as another process */
+        if (t->promises.run && key->count == 8 && typed_is(key, "mutation"))
+            continue; /* not an argument */
         if (name > NAME_EDN || name == NAME_KEY) {
             enum typed_status status = typed_special(ps, name, key + 1, t, r);
 

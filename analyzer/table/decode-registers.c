@@ -124,6 +124,11 @@ decode_register_answer(struct table *t, const struct event *e, enum function f,
 
     ret->slot = ret->epoch = ret->deadline = ret->version = NUMBER_NONE;
     ret->found = function_is_read(f);
+    if (f == FUNCTION_DEQUEUE) {
+        const struct value *value = fields_get(&e->fields, "value");
+
+        ret->found = value != NULL && value->type != VALUE_NULL;
+    }
     if (fields_string(&e->fields, "code", &code))
         ret->code = (uint8_t)code_find(code);
     if (!function_is_read(f) && ret->code != CODE_VALUE_MISMATCH)

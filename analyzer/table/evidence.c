@@ -17,6 +17,7 @@
 #include "analyzer/checkers/order.h"
 #include "analyzer/report.h"
 #include "harness/base/compare.h"
+#include "harness/base/json-get.h"
 
 /* Times of the attempts of one outcome, each list sorted. */
 struct times {
@@ -175,8 +176,7 @@ overlap_add(json_t *sum, json_t *more)
     json_object_foreach (more, key, value) {
         json_object_set_new(
             sum, key,
-            json_integer(json_integer_value(json_object_get(sum, key)) +
-                         json_integer_value(value)));
+            json_integer(json_get_int(sum, key) + json_integer_value(value)));
     }
     json_decref(more);
     return sum;
@@ -286,8 +286,7 @@ fault_span_add(json_t *fault, const struct fault_span *span,
                const struct acknowledgements *a)
 {
     double seconds = json_real_value(json_object_get(fault, "seconds"));
-    json_int_t before =
-        json_integer_value(json_object_get(fault, "acknowledged"));
+    json_int_t before = json_get_int(fault, "acknowledged");
     json_t *attempts = json_object_get(fault, "attempts");
 
     json_object_set_new(
@@ -303,7 +302,7 @@ fault_span_add(json_t *fault, const struct fault_span *span,
                      acknowledged_within(a, span->from_ns, span->to_ns)));
 }
 
-static json_t *
+json_t *
 evidence_faults(const struct table *t)
 {
     json_t *ret = json_array();
@@ -462,6 +461,27 @@ evidence_attempts(const struct table *t)
     return ret;
 }
 
+/* An acknowledged mutation changes nothing if it is answered with a refusal, or
+ * dequeues from an empty queue. */
+static json_t *
+evidence_mutations(const struct table *t)
+{
+    const struct operations *o = &t->operations;
+    json_int_t total = 0, changes = 0;
+
+    for (uint32_t op = 0; op < o->count; op++) {
+        const struct answer *a;
+
+        total += o->mutation[op];
+        if (!o->mutation[op] || o->outcome[op] != OUTCOME_OK)
+            continue;
+        a = &t->answers[o->answer[op]];
+        changes += a->code == CODE_OK &&
+                   (o->function[op] != FUNCTION_DEQUEUE || a->found);
+    }
+    return json_pack("{s:I, s:I}", "total", total, "changes", changes);
+}
+
 json_t *
 evidence_new(const struct table *t)
 {
@@ -479,6 +499,7 @@ evidence_new(const struct table *t)
     json_object_set_new(ret, "seconds",
                         json_real(seconds_between(t->first_ns, t->last_ns)));
     json_object_set_new(ret, "attempts", evidence_attempts(t));
+    json_object_set_new(ret, "mutations", evidence_mutations(t));
     json_object_set_new(ret, "ambiguities", evidence_ambiguities(t));
     evidence_terms(t, ret);
     json_object_set_new(ret, "faults", evidence_faults(t));

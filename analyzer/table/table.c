@@ -16,6 +16,7 @@
 
 #include "analyzer/calls/column.h"
 #include "analyzer/table/table.h"
+#include "harness/base/json-get.h"
 
 /* Node names and error classes: a handful; strangers' files may have more. */
 #define NAMES_MAX 4096u
@@ -205,6 +206,15 @@ operation_id_was_taken(const struct table *t, uint32_t op)
     return false;
 }
 
+const struct remark *
+table_last_note(const struct table *t, const char *name)
+{
+    for (uint32_t i = t->remark_count; i-- > 0;)
+        if (remark_is_note(&t->remarks[i], name))
+            return &t->remarks[i];
+    return NULL;
+}
+
 /* ---- life ---- */
 
 static int64_t
@@ -241,7 +251,7 @@ table_new(const json_t *meta)
         t->recent[i].number = TABLE_NONE;
     t->meta = json_is_object(meta) ? json_deep_copy(meta) : json_object();
     t->promises = promises_of(t->meta);
-    t->model = json_string_value(json_object_get(t->meta, "model"));
+    t->model = json_get_string(t->meta, "model");
     if (t->model == NULL)
         t->model = "allocator";
     read_limits(json_object_get(t->meta, "limits"), &t->limits);
@@ -413,6 +423,19 @@ same_contents(const struct table *t, uint32_t op, const struct invocation *in)
            span_equal(t, o->resources[op], in->resources);
 }
 
+/* A history without the field "mutation" has only the function to go by. */
+static bool
+invocation_mutates(const struct event *e, enum function function)
+{
+    for (size_t i = 0; i < e->fields.count; i++) {
+        const struct field *f = &e->fields.items[i];
+
+        if (f->value.type == VALUE_BOOL && strcmp(f->key, "mutation") == 0)
+            return f->value.boolean;
+    }
+    return function_is_mutation(function);
+}
+
 static uint32_t
 operation_make(struct table *t, const struct event *e,
                const struct invocation *in)
@@ -422,6 +445,7 @@ operation_make(struct table *t, const struct event *e,
 
     o->function[op] = (uint8_t)in->function;
     o->outcome[op] = OUTCOME_UNKNOWN;
+    o->mutation[op] = invocation_mutates(e, in->function);
     o->claim[op] = (uint8_t)in->claim;
     o->id[op] = e->operation;
     if (in->client >= 0)

@@ -29,6 +29,7 @@
 
 #include <assert.h>
 #include <jansson.h>
+#include <string.h>
 
 #include "analyzer/promises.h"
 #include "harness/base/history.h"
@@ -164,11 +165,11 @@ struct answer {
     struct number index, term;
     struct number applied;
     struct number slot, epoch, deadline, version;
-    uint32_t details;  /* row + 1; 0: none */
-    uint16_t node;     /* in table->names; 0: none */
-    uint8_t code;      /* enum code */
-    uint8_t state : 5; /* enum state, of reads */
-    bool cached : 1, found : 1, retired : 1;
+    uint32_t details;                        /* row + 1; 0: none */
+    uint16_t node;                           /* in table->names; 0: none */
+    uint8_t code;                            /* enum code */
+    uint8_t state : 5;                       /* enum state, of reads */
+    bool cached : 1, found : 1, retired : 1; /* found: also by a dequeue */
 };
 static_assert(sizeof(struct answer) == 48, "bytes an answer");
 
@@ -188,11 +189,12 @@ struct expired {
     struct span resources;
 };
 
-/* 55 bytes an operation; and where they are used, for what nobody writes takes
+/* 56 bytes an operation; and where they are used, for what nobody writes takes
  * no memory (column.h), 4 each for its client and for others with its id. */
 #define OPERATION_COLUMNS(X)                                                   \
     X(uint8_t, function)                                                       \
     X(uint8_t, outcome)                                                        \
+    X(bool, mutation) /* as its client says */                                 \
     X(uint8_t, claim)                                                          \
     X(struct id128, id)        /* zero: none */                                \
     X(uint32_t, client_after)  /* operation_client() */                        \
@@ -241,6 +243,12 @@ struct remark {
     const char *function;
     struct fields fields;
 };
+
+static inline bool
+remark_is_note(const struct remark *r, const char *name)
+{
+    return !r->fault && strcmp(r->function, name) == 0;
+}
 
 /* An id and its number in table->ids; TABLE_NONE: nothing is kept here. */
 struct recent_id {
@@ -328,6 +336,9 @@ void table_finish(struct table *t, bool sealed, uint64_t dropped_bytes,
 
 /* Cuts the table with a reason (used while building). */
 void table_cut(struct table *t, const char *fmt, ...) PRINTF_LIKE(2, 3);
+
+/* Returns the last note of this name, or NULL. */
+const struct remark *table_last_note(const struct table *t, const char *name);
 
 /* ---- what stands in numbers ---- */
 

@@ -66,7 +66,8 @@ ladder_fields(struct arena *a, const struct event *e)
     for (size_t i = 0; i < e->fields.count; i++) {
         const struct field *f = &e->fields.items[i];
 
-        if (strcmp(f->key, "client") == 0 || strcmp(f->key, "cached") == 0)
+        if (strcmp(f->key, "client") == 0 || strcmp(f->key, "cached") == 0 ||
+            strcmp(f->key, "mutation") == 0)
             continue;
         buf_printf(&text, "%s%s ", text.len > 0 ? ", " : "", f->key);
         value_text(&text, &f->value);

@@ -783,3 +783,20 @@ history_writer_abandon(struct history_writer *w)
                 &ignored); /* best effort: the caller knows or has given up */
     writer_free(w);
 }
+
+int
+history_copy(const char *path, struct history_writer *to,
+             bool (*wanted)(void *ctx, const struct event *e), void *ctx,
+             struct error *err)
+{
+    struct history_reader *reader = history_reader_open(path, err);
+    struct event event;
+    int result = reader == NULL ? -1 : 1;
+
+    while (result > 0 && (result = history_next(reader, &event, err)) > 0)
+        if ((wanted == NULL || wanted(ctx, &event)) &&
+            history_append(to, &event, HISTORY_BUFFERED, err) < 0)
+            result = -1;
+    history_reader_free(reader);
+    return result;
+}

@@ -153,6 +153,12 @@ uint64_t history_reader_line(const struct history_reader *r);
 bool history_reader_sealed(const struct history_reader *r);
 uint64_t history_reader_dropped_bytes(const struct history_reader *r);
 
+/* Appends the events of the history at 'path' that 'wanted' accepts (NULL:
+ * all), with their times. */
+int history_copy(const char *path, struct history_writer *to,
+                 bool (*wanted)(void *ctx, const struct event *e), void *ctx,
+                 struct error *err);
+
 /* ---- text ---- */
 
 /* One JSON object per line; first line {"ordeal-history":1,"meta":{...}}. */

@@ -4,7 +4,7 @@
  * nodes catches them, and then removes what it made.
  *
  * Happy path: signals_catch() before the first node; every wait asks
- * signals_came() and ends early; the command closes its site as always.
+ * signals_came() and ends early; the command closes its deployment.
  */
 #ifndef ORDEAL_HARNESS_BASE_SIGNALS_H
 #define ORDEAL_HARNESS_BASE_SIGNALS_H

@@ -120,6 +120,45 @@ fields_string(const struct fields *f, const char *key, const char **ret)
     return true;
 }
 
+const char *
+fields_text(const struct fields *f, const char *key)
+{
+    const char *text = "";
+
+    fields_string(f, key, &text);
+    return text;
+}
+
+int64_t
+fields_number(const struct fields *f, const char *key)
+{
+    int64_t number = 0;
+
+    fields_int(f, key, &number);
+    return number;
+}
+
+bool
+fields_flag(const struct fields *f, const char *key)
+{
+    bool flag = false;
+
+    fields_bool(f, key, &flag);
+    return flag;
+}
+
+bool
+fields_list_has(const struct fields *f, const char *key, struct value item)
+{
+    const struct value *v = fields_get(f, key);
+
+    for (size_t i = 0; v != NULL && v->type == VALUE_LIST && i < v->list.count;
+         i++)
+        if (value_equal(&v->list.items[i], &item))
+            return true;
+    return false;
+}
+
 bool
 value_id(const struct value *v, struct id128 *ret)
 {

@@ -85,6 +85,13 @@ const struct value *fields_get(const struct fields *f, const char *key);
 bool fields_int(const struct fields *f, const char *key, int64_t *ret);
 bool fields_bool(const struct fields *f, const char *key, bool *ret);
 bool fields_string(const struct fields *f, const char *key, const char **ret);
+/* The same with a default: "", 0, false. */
+const char *fields_text(const struct fields *f, const char *key);
+int64_t fields_number(const struct fields *f, const char *key);
+bool fields_flag(const struct fields *f, const char *key);
+/* Returns whether the field is a list that has 'item'. */
+bool fields_list_has(const struct fields *f, const char *key,
+                     struct value item);
 /* An id, or a non-negative int widened to one. */
 bool fields_id(const struct fields *f, const char *key, struct id128 *ret);
 bool value_id(const struct value *v, struct id128 *ret);

@@ -21,7 +21,7 @@
 #include "harness/base/signals.h"
 #include "harness/cli/commands.h"
 #include "harness/deployment/clusters.h"
-#include "harness/deployment/site.h"
+#include "harness/deployment/deployment.h"
 #include "harness/provider/supervise.h"
 #include "harness/run/run.h"
 #include "workloads/workload.h"
@@ -225,7 +225,7 @@ up_main(const struct command *self, int argc, char **argv)
 {
     struct up_options o = {.self = self,
                            .run.by_hand = &o.by_hand,
-                           .run.provider = site_provider_wanted(),
+                           .run.provider = deployment_provider_wanted(),
                            .run.rate = -1,
                            .run.quiet = true,
                            .by_hand = {.name = CLUSTER_NAME_DEFAULT,

@@ -13,11 +13,12 @@
 
 #include "artifacts/status.h"
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "harness/base/print.h"
 #include "harness/cli/commands.h"
 #include "harness/deployment/clusters.h"
 #include "harness/deployment/control.h"
-#include "harness/run/run-internal.h"
+#include "harness/run/run.h"
 #include "nemesis/fault/fault.h"
 
 struct fault_command {
@@ -29,18 +30,10 @@ struct fault_command {
     int count;
 };
 
-static const char *
-fault_text(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-
-    return text == NULL ? "" : text;
-}
-
 static bool
 fault_is(const json_t *object, const char *key, const char *word)
 {
-    return strcmp(fault_text(object, key), word) == 0;
+    return strcmp(json_get_text(object, key), word) == 0;
 }
 
 /* Takes the request.  NULL: refused, and err says why. */
@@ -63,14 +56,14 @@ fault_print_list(const json_t *list)
 
     json_array_foreach (list, i, fault) {
         available = json_object_get(fault, "available");
-        printf("%-16s %-11s %s\n", fault_text(fault, "fault"),
+        printf("%-16s %-11s %s\n", json_get_text(fault, "fault"),
                available == NULL         ? ""
                : json_is_true(available) ? "available"
                                          : "not here",
-               fault_text(fault, "description"));
-        if (fault_text(fault, "parameters")[0] != '\0')
+               json_get_text(fault, "description"));
+        if (json_get_text(fault, "parameters")[0] != '\0')
             printf("%-28s parameters: %s\n", "",
-                   fault_text(fault, "parameters"));
+                   json_get_text(fault, "parameters"));
     }
 }
 
@@ -118,15 +111,13 @@ fault_print(const json_t *fault, const char *what)
     json_t *node, *value;
     size_t i;
 
-    printf("fault %lld %s",
-           (long long)json_integer_value(json_object_get(fault, "id")),
-           fault_text(fault, "fault"));
+    printf("fault %lld %s", (long long)json_get_int(fault, "id"),
+           json_get_text(fault, "fault"));
     json_array_foreach (json_object_get(fault, "nodes"), i, node) {
         printf(" %s", json_string_value(node));
     }
-    printf("%s: %s %s\n",
-           json_is_true(json_object_get(fault, "primary")) ? " (primary)" : "",
-           what, fault_text(fault, "result"));
+    printf("%s: %s %s\n", json_get_bool(fault, "primary") ? " (primary)" : "",
+           what, json_get_text(fault, "result"));
     json_object_foreach (json_object_get(fault, "evidence"), key, value) {
         CLEANUP_FREE char *text =
             json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
@@ -193,12 +184,10 @@ fault_heal_one(struct fault_command *c, json_int_t id, struct error *err)
         return command_failed(c->self, err);
     if (!c->as_json) {
         fault_print(answer, "heal");
-        if (fault_text(answer, "effect")[0] != '\0')
+        if (json_get_text(answer, "effect")[0] != '\0')
             printf("    its effect was %s, proven for %.1f s\n",
-                   fault_text(answer, "effect"),
-                   (double)json_integer_value(
-                       json_object_get(answer, "proven_ms")) /
-                       1000);
+                   json_get_text(answer, "effect"),
+                   (double)json_get_int(answer, "proven_ms") / 1000);
     }
     json_decref(answer);
     return proven ? 0 : run_status_exit(STATUS_DIRTY);
@@ -235,8 +224,7 @@ fault_heal_main(struct fault_command *c, struct error *err)
         if (strcmp(which, "all") != 0 && !fault_is(fault, "fault", which))
             continue;
         healed++;
-        status = fault_heal_one(
-            c, json_integer_value(json_object_get(fault, "id")), err);
+        status = fault_heal_one(c, json_get_int(fault, "id"), err);
         worst = status > worst ? status : worst;
     }
     json_decref(faults);
@@ -260,20 +248,19 @@ fault_facts_main(struct fault_command *c, struct error *err)
         if (c->as_json)
             break;
         printf("%-4s %-11s term %-4lld commit %-8lld pid %d%s  boot %s %s\n",
-               fault_text(node, "node"), fault_text(node, "role"),
-               (long long)json_integer_value(json_object_get(node, "term")),
-               (long long)json_integer_value(json_object_get(node, "commit")),
-               (int)json_integer_value(json_object_get(node, "pid")),
-               json_is_true(json_object_get(node, "stopped")) ? " (stopped)"
-                                                              : "",
-               fault_text(node, "boot_id"), fault_text(node, "error"));
+               json_get_text(node, "node"), json_get_text(node, "role"),
+               (long long)json_get_int(node, "term"),
+               (long long)json_get_int(node, "commit"),
+               (int)json_get_int(node, "pid"),
+               json_get_bool(node, "stopped") ? " (stopped)" : "",
+               json_get_text(node, "boot_id"), json_get_text(node, "error"));
     }
     json_array_foreach (json_object_get(facts, "faults"), i, fault) {
         if (!c->as_json)
             fault_print(fault, "effect");
     }
     if (!c->as_json)
-        printf("records: %s\n", fault_text(facts, "records"));
+        printf("records: %s\n", json_get_text(facts, "records"));
     json_decref(facts);
     return 0;
 }

@@ -10,7 +10,7 @@
 #include "harness/base/rng.h"
 #include "harness/base/self.h"
 #include "harness/cli/commands.h"
-#include "harness/deployment/site.h"
+#include "harness/deployment/deployment.h"
 #include "harness/gate/claims.h"
 #include "harness/gate/gate.h"
 #include "harness/gate/matrix.h"
@@ -46,7 +46,7 @@ gate_main(const struct command *self, int argc, char **argv)
     struct gate_options o = {.lanes = 1,
                              .repeat = 1,
                              .seed = GATE_SEED_ANY,
-                             .provider = site_provider_wanted()};
+                             .provider = deployment_provider_wanted()};
     const struct option_spec specs[] = {
         {"lanes", 'l', OPTION_UINT, &o.lanes, "NUMBER",
          "clusters at the same time (default: 1)"},

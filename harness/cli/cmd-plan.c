@@ -14,7 +14,7 @@
 #include "harness/base/print.h"
 #include "harness/base/rng.h"
 #include "harness/cli/commands.h"
-#include "harness/deployment/site.h"
+#include "harness/deployment/deployment.h"
 #include "harness/gate/matrix.h"
 #include "harness/run/parts.h"
 #include "harness/scenario/scenario.h"
@@ -149,7 +149,7 @@ static int
 plan_main(const struct command *self, int argc, char **argv)
 {
     struct plan_options o = {.seed = UINT64_MAX,
-                             .provider = site_provider_wanted()};
+                             .provider = deployment_provider_wanted()};
     const struct option_spec specs[] = {
         {"format", 0, OPTION_FORMAT, &o.as_json, "text|json", "how to print"},
         {"seed", 's', OPTION_UINT, &o.seed, "NUMBER",

@@ -14,7 +14,7 @@
 #include "harness/base/output.h"
 #include "harness/base/rng.h"
 #include "harness/cli/commands.h"
-#include "harness/deployment/site.h"
+#include "harness/deployment/deployment.h"
 #include "harness/provider/supervise.h"
 #include "harness/run/run.h"
 #include "harness/shrink/repeat.h"
@@ -71,32 +71,39 @@ run_apart(const struct run_options *o, struct run_result *ret,
     return returned;
 }
 
-/* The scenario so often as the command says; false: a signal ended it. */
+static void
+run_command_count(void *ctx, const struct run_result *result)
+{
+    CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_MANIFEST, result->bundle);
+    json_auto_t *manifest = json_load_file(path, 0, NULL);
+
+    if (!result->interrupted)
+        repeat_add(ctx, manifest);
+}
+
+/* Runs the scenario as often as the command says; false: a signal ended it. */
 static bool
 run_command_repeat(struct run_command *c, enum run_status *worst,
                    struct error *err)
 {
+    bool trials = c->options.trial_count > 1;
     struct run_result result = {0};
     struct repeat repeat;
 
     repeat_init(&repeat);
+    c->options.finished = trials ? run_command_count : NULL;
+    c->options.ctx = &repeat;
     for (uint64_t i = 0; i < c->repeat && !result.interrupted; i++) {
-        CLEANUP_FREE char *path = NULL;
-        json_t *manifest;
-
         result = (struct run_result){0};
         if ((c->repeat * (uint64_t)c->scenario_count > 1
                  ? run_apart(&c->options, &result, err)
                  : run_scenario(&c->options, &result, err)) < 0)
             break;
         *worst = run_status_worst(*worst, result.status);
-        path = xasprintf("%s/" BUNDLE_MANIFEST, result.bundle);
-        manifest = json_load_file(path, 0, NULL);
-        if (!result.interrupted)
-            repeat_add(&repeat, manifest);
-        json_decref(manifest);
+        if (!trials)
+            run_command_count(&repeat, &result);
     }
-    if (c->repeat > 1)
+    if (c->repeat > 1 || trials)
         repeat_print(&repeat, c->options.scenario, c->options.as_json);
     repeat_release(&repeat);
     return !result.interrupted;
@@ -123,11 +130,34 @@ run_command_child(void *arg)
     return run_status_exit(worst);
 }
 
+/* Returns 0, or the exit status of a usage error. */
+static int
+run_command_check(const struct run_command *c)
+{
+    uint64_t trials = c->options.trial_count;
+
+    if (c->scenario_count == 0)
+        return usage_error(c->self, "which scenario? 'ordeal plan' lists them");
+    if (c->repeat < 1 || c->repeat > REPEAT_MAX)
+        return usage_error(c->self, "--repeat: from 1 to %d", REPEAT_MAX);
+    if (trials < 1 || trials > REPEAT_MAX)
+        return usage_error(c->self, "--trials: from 1 to %d", REPEAT_MAX);
+    if (trials > 1 && (c->repeat > 1 || c->scenario_count > 1))
+        return usage_error(c->self,
+                           "--trials takes one scenario, and no --repeat");
+    if (trials > 1 && c->options.record_disks)
+        return usage_error(c->self, "--record-disks needs new nodes for each "
+                                    "run: use --repeat instead of --trials");
+    return 0;
+}
+
 static int
 run_main(const struct command *self, int argc, char **argv)
 {
-    struct run_command c = {
-        .self = self, .repeat = 1, .options.provider = site_provider_wanted()};
+    struct run_command c = {.self = self,
+                            .repeat = 1,
+                            .options.trial_count = 1,
+                            .options.provider = deployment_provider_wanted()};
     struct run_options *o = &c.options;
     const char *rate = NULL;
     uint64_t seed = UINT64_MAX;
@@ -161,6 +191,8 @@ run_main(const struct command *self, int argc, char **argv)
         {"repeat", 0, OPTION_UINT, &c.repeat, "NUMBER",
          "run this many times and count each failure; with --seed the same "
          "plan each time"},
+        {"trials", 0, OPTION_UINT, &o->trial_count, "NUMBER",
+         "like --repeat, but on the same nodes, which are reset in between"},
         {"record-disks", 0, OPTION_FLAG, &o->record_disks, NULL,
          "record what local nodes write and flush, for 'ordeal crash-states'"},
         {"stop-on-violation", 0, OPTION_FLAG, &o->stop, NULL,
@@ -177,10 +209,8 @@ run_main(const struct command *self, int argc, char **argv)
     if (options_parse(self, specs, ARRAY_LEN(specs), false, argc, argv,
                       &c.scenario_count, &exit_status) != OPTIONS_OK)
         return exit_status;
-    if (c.scenario_count == 0)
-        return usage_error(self, "which scenario? 'ordeal plan' lists them");
-    if (c.repeat < 1 || c.repeat > REPEAT_MAX)
-        return usage_error(self, "--repeat: from 1 to %d", REPEAT_MAX);
+    if ((exit_status = run_command_check(&c)) != 0)
+        return exit_status;
     o->rate = rate == NULL ? -1 : strtod(rate, &end);
     if (rate != NULL && (*end != '\0' || o->rate < 0 || end == rate))
         return usage_error(self, "--rate: '%s' is not a number", rate);

@@ -13,12 +13,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analyzer/analyzer.h"
 #include "artifacts/bundle.h"
 #include "harness/base/arena.h"
-#include "harness/base/clock-since.h"
 #include "harness/base/file.h"
-#include "harness/base/paths.h"
+#include "harness/base/json-get.h"
 #include "harness/base/process.h"
 #include "harness/base/self.h"
 #include "harness/base/signals.h"
@@ -26,33 +24,28 @@
 #include "harness/crash-states/crash-states.h"
 #include "harness/deployment/deploy.h"
 #include "harness/deployment/digests.h"
-#include "harness/deployment/site.h"
 #include "harness/platter/cut.h"
 #include "harness/provider/runtime-dir.h"
-#include "harness/scenario/scenario.h"
-#include "workloads/workload.h"
+#include "harness/trial/live-judge.h"
+#include "harness/trial/trial.h"
 
 #define CRASH_READS_MAX 2000
 #define CRASH_NODES_MAX 1000 /* for seeds that differ */
 #define CRASH_REMAKE_TIMEOUT_NS (120 * NS_PER_S)
 #define CRASH_READY_TIMEOUT_NS (45 * NS_PER_S)
 #define CRASH_READ_TIMEOUT_NS (2 * NS_PER_S)
-#define CRASH_PAUSE_NS (20 * NS_PER_MS)
 
 struct crash {
     const struct crash_options *o;
     const struct provider_ops *provider; /* the run's */
     struct scenario *scenario;
     struct system *system;
-    struct system_options system_options;
-    char *bug, *binary;
     char run_id[64]; /* of the run: data know whose they are */
     int64_t at_ns;
     int64_t first_ns, last_ns; /* when writes were acknowledged */
     json_t *meta;
     uint32_t process; /* above all of the run */
-    unsigned asked;   /* the node that answered last */
-    char dir[64];     /* for disks and histories */
+    char dir[64];     /* for disks */
     struct operation reads[CRASH_READS_MAX];
     size_t read_count;
     struct arena arena; /* of the reads */
@@ -79,13 +72,10 @@ crash_find_system(struct crash *c, struct error *err)
     CLEANUP_FREE char *path = xasprintf("%s/scenario.yaml", c->o->bundle);
     json_auto_t *manifest = crash_load(c, BUNDLE_MANIFEST, err);
     json_auto_t *params = crash_load(c, "system.json", err);
-    const char *system = json_string_value(json_object_get(manifest, "system"));
-    const char *bug = json_string_value(json_object_get(manifest, "bug"));
-    const char *provider =
-        json_string_value(json_object_get(manifest, "provider"));
-    const char *id = json_string_value(json_object_get(manifest, "run"));
-    const char *workload =
-        json_string_value(json_object_get(manifest, "workload"));
+    const char *system = json_get_string(manifest, "system");
+    const char *provider = json_get_string(manifest, "provider");
+    const char *id = json_get_string(manifest, "run");
+    const char *workload = json_get_string(manifest, "workload");
 
     if (manifest == NULL || params == NULL)
         return -1;
@@ -104,12 +94,6 @@ crash_find_system(struct crash *c, struct error *err)
     for (char *p = c->run_id; *p != '\0'; p++)
         if (*p >= 'A' && *p <= 'Z')
             *p = (char)(*p - 'A' + 'a');
-    c->bug = bug == NULL ? NULL : xstrdup(bug);
-    c->binary = paths_program("ordeal-replica");
-    c->system_options = (struct system_options){
-        .bug = c->bug,
-        .binary = c->binary,
-        .capability = workload_find(workload)->capability};
     return 0;
 }
 
@@ -118,12 +102,18 @@ static void
 crash_note_read(struct crash *c, const struct event *e)
 {
     struct operation *op = &c->reads[c->read_count];
+    struct fields args = {0};
 
     if (e->kind != EVENT_INVOKE || !id128_is_zero(e->operation) ||
         strcmp(e->function, "tick") == 0 || c->read_count == CRASH_READS_MAX)
         return;
-    *op = (struct operation){.function = arena_strdup(&c->arena, e->function),
-                             .args = fields_copy(&c->arena, &e->fields)};
+    *op = (struct operation){.function = arena_strdup(&c->arena, e->function)};
+    for (size_t i = 0; i < e->fields.count; i++)
+        if (strcmp(e->fields.items[i].key, "client") != 0 &&
+            strcmp(e->fields.items[i].key, "mutation") != 0)
+            fields_set(&c->arena, &args, e->fields.items[i].key,
+                       e->fields.items[i].value);
+    op->args = fields_copy(&c->arena, &args);
     for (size_t i = 0; i < c->read_count; i++)
         if (strcmp(c->reads[i].function, op->function) == 0 &&
             fields_equal(&c->reads[i].args, &op->args))
@@ -215,190 +205,120 @@ crash_remake(struct crash *c, size_t index, const char *node, uint64_t state,
                          buf_text(&result.err));
     json_object_set_new(
         tell, "lost_changes",
-        json_integer(changes + json_integer_value(
-                                   json_object_get(tell, "lost_changes"))));
+        json_integer(changes + json_get_int(tell, "lost_changes")));
     json_object_set_new(
         tell, "lost_sectors",
-        json_integer(sectors + json_integer_value(
-                                   json_object_get(tell, "lost_sectors"))));
+        json_integer(sectors + json_get_int(tell, "lost_sectors")));
     return 0;
 }
 
-/* Up to the moment; what is read follows. */
-static struct history_writer *
-crash_begin_history(struct crash *c, const char *path, struct clock *clock,
-                    struct error *err)
+static bool
+crash_is_before(void *ctx, const struct event *e)
 {
-    struct history_reader *r = history_reader_open(c->o->bundle, err);
-    struct history_writer *w =
-        r == NULL ? NULL : history_writer_open(path, c->meta, clock, err);
-    struct event e;
-    int more = -1;
-
-    while (w != NULL && (more = history_next(r, &e, err)) == 1 &&
-           e.time_ns <= c->at_ns)
-        if (history_append(w, &e, HISTORY_BUFFERED, err) < 0) {
-            more = -1;
-            break;
-        }
-    if (r != NULL)
-        history_reader_free(r);
-    if (w != NULL && more < 0) {
-        history_writer_abandon(w);
-        return NULL;
-    }
-    return w;
+    return e->time_ns <= ((const struct crash *)ctx)->at_ns;
 }
 
-/* Until a node answers, or its time is over; 'workload' learns from it. */
+/* What stays unread is not judged. */
 static int
-crash_read(struct crash *c, struct site *site, struct client *client,
-           const struct operation *op, struct workload *workload,
-           struct history_writer *w, struct error *err)
+crash_read(struct trial *t, const struct workload_step *step, unsigned *node,
+           struct error *err)
 {
-    const struct cluster *cluster = &site->provider.cluster;
-    int64_t until_ns = clock_now_ns(site->clock) + CRASH_READY_TIMEOUT_NS / 3;
+    const struct load_request request = {.step = step,
+                                         .node = *node,
+                                         .until_ns =
+                                             clock_now_ns(clock_monotonic()) +
+                                             CRASH_READY_TIMEOUT_NS / 3,
+                                         .persistent = true};
+    struct load_answer answer;
 
-    for (unsigned i = 1; clock_now_ns(site->clock) < until_ns; i++) {
-        unsigned node = c->asked % cluster->node_count;
-        struct attempt_result result = {.redirect = -1};
-        struct event e = {.process = c->process,
-                          .kind = EVENT_INVOKE,
-                          .attempt = 1,
-                          .function = op->function,
-                          .node = cluster->nodes[node].name,
-                          .fields = op->args};
-        struct arena arena;
-        int written;
-
-        arena_init(&arena);
-        written = history_append(w, &e, HISTORY_BEFORE_SEND, err);
-        if (written == 0) {
-            client->ops->invoke(client, op, node, CRASH_READ_TIMEOUT_NS, &arena,
-                                &result);
-            e.kind = result.kind;
-            e.time_ns = 0;
-            e.error = result.error;
-            e.position = result.position;
-            e.fields = result.fields;
-            written = history_append(w, &e, HISTORY_BUFFERED, err);
-        }
-        if (result.kind == EVENT_OK)
-            workload->ops->done(workload, 0, op, &result);
-        arena_release(&arena);
-        if (written < 0 || result.kind == EVENT_OK ||
-            (result.kind == EVENT_FAIL && !result.again))
-            return written;
-        if (result.kind == EVENT_UNKNOWN)
-            c->process++;
-        c->asked++;
-        if (i % cluster->node_count == 0)
-            clock_sleep_ns(site->clock, CRASH_PAUSE_NS);
-    }
-    return 0; /* what was not read is not judged */
+    if (load_send(t->load, &request, &answer, err) < 0)
+        return -1;
+    *node = answer.node;
+    return 0;
 }
 
-/* What the run read, and what the workload finds by itself: answers may name
- * objects that no client ever heard of. */
+/* Reads what the run read, and what the workload finds by itself: answers may
+ * name objects that no client ever heard of. */
 static int
-crash_read_all(struct crash *c, struct site *site, struct history_writer *w,
-               struct error *err)
+crash_read_all(struct crash *c, struct trial *t, struct error *err)
 {
-    const struct scenario *s = c->scenario;
-    const struct workload_ops *ops = workload_find(s->workload);
-    struct client *client =
-        system_client_new(c->system, &site->provider.cluster,
-                          c->system_options.capability, 0, err);
-    struct workload *workload =
-        client == NULL
-            ? NULL
-            : ops->new_(s->workload_params, 0, (unsigned)s->client_count, err);
-    int result = workload == NULL ? -1 : 0;
+    struct load_options options = trial_load_options(t);
+    CLEANUP(arena_release) struct arena arena = {0};
+    struct workload *w = t->workload;
     struct workload_step step;
-    unsigned cursor = 0;
-    struct arena arena;
+    unsigned cursor = 0, node = 0;
+    int result;
 
-    arena_init(&arena);
+    options.client_count = 1;
+    options.first_process = c->process;
+    options.attempt_timeout_ns = CRASH_READ_TIMEOUT_NS;
+    result = trial_open_load(t, &options, err);
     for (size_t i = 0; result == 0 && i < c->read_count; i++)
-        result = crash_read(c, site, client, &c->reads[i], workload, w, err);
-    while (result == 0 && ops->sweep != NULL &&
-           ops->sweep(workload, &cursor, &arena, &step))
-        result = crash_read(c, site, client, &step.op, workload, w, err);
-    arena_release(&arena);
-    if (workload != NULL)
-        ops->free(workload);
-    if (client != NULL)
-        client->ops->free(client);
+        result = crash_read(t, &(struct workload_step){.op = c->reads[i]},
+                            &node, err);
+    while (result == 0 && w->ops->sweep != NULL &&
+           w->ops->sweep(w, &cursor, &arena, &step))
+        result = crash_read(t, &step, &node, err);
     return result;
 }
 
+/* A trial whose history is the run's up to the moment, and then the reads. */
 static int
-crash_judge(struct crash *c, struct site *site, json_t *tell, struct error *err)
+crash_judge(struct crash *c, struct deployment *d, json_t *tell,
+            struct error *err)
 {
-    CLEANUP_FREE char *path = xasprintf("%s/" HISTORY_FILE_NAME, c->dir);
-    const struct analyzer_options options = {.origin = ORIGIN_RUN};
-    struct clock_since since;
-    struct history_writer *w;
-    json_t *analysis = NULL, *checker;
-    size_t i;
-    int result;
+    const struct trial_spec spec = {.scenario = c->scenario,
+                                    .window_ns = c->scenario->window_ns,
+                                    .manual = true};
+    CLEANUP(trial_free_p) struct trial *t = trial_new(d, &spec, err);
+    const json_t *guilty;
 
-    unlink(path);
-    clock_since_init(&since, site->clock,
-                     clock_now_ns(site->clock) - c->at_ns - 1);
-    w = crash_begin_history(c, path, &since.clock, err);
-    if (w == NULL)
+    if (t == NULL)
         return -1;
-    result = crash_read_all(c, site, w, err);
-    digests_note(c->system, &site->provider.cluster, w);
-    if (result < 0)
-        history_writer_abandon(w);
-    if (result < 0 || history_seal(w, err) < 0 ||
-        analyzer_run(path, &options, &analysis, err) < 0)
+    t->since.zero_ns -= c->at_ns + 1;
+    if (trial_open_scratch(t, c->meta, err) < 0 ||
+        history_copy(c->o->bundle, t->records.history, crash_is_before, c,
+                     err) < 0 ||
+        crash_read_all(c, t, err) < 0)
         return -1;
-    json_array_foreach (json_object_get(analysis, "checkers"), i, checker) {
-        const json_t *witness = json_object_get(checker, "witness");
-
-        if (strcmp(json_string_value(json_object_get(checker, "verdict")),
-                   "invalid") != 0)
-            continue;
-        json_object_set_new(tell, "result", json_string("violation"));
-        json_object_set_new(
-            tell, "why",
-            json_sprintf("%s: %s",
-                         json_string_value(json_object_get(checker, "checker")),
-                         json_string_value(json_object_get(witness, "text"))));
-        break;
-    }
-    json_decref(analysis);
+    digests_note(c->system, trial_cluster(t), t->records.history);
+    if (trial_judge_scratch(t, err) < 0)
+        return -1;
+    guilty = live_judge_guilty(t->verdict.analysis);
+    if (guilty == NULL)
+        return 0;
+    json_object_set_new(tell, "result", json_string("violation"));
+    json_object_set_new(
+        tell, "why",
+        json_sprintf(
+            "%s: %s", json_get_text(guilty, "checker"),
+            json_get_text(json_object_get(guilty, "witness"), "text")));
     return 0;
 }
 
 static int
-crash_try(struct crash *c, struct site *site, json_t *tell, struct error *err)
+crash_try(struct crash *c, json_t *tell, struct error *err)
 {
-    CLEANUP_FREE char *disks = xasprintf("%s/disks", c->dir);
-    json_auto_t *params = json_pack("{s:s}", "data", disks);
-    const struct site_options options = {
-        .provider = c->provider,
-        .system = c->system,
-        .params = params,
-        .run_id = c->run_id,
-        .node_count =
-            (unsigned)json_array_size(json_object_get(c->meta, "nodes")),
-        .client_count = 1,
-        .given_up = signals_came};
+    json_auto_t *params = json_pack("{s:s+}", "data", c->dir, "/disks");
+    CLEANUP(deployment_close)
+    struct deployment d = {.spec = {.provider = c->provider,
+                                    .system = c->system,
+                                    .params = params,
+                                    .id = c->run_id,
+                                    .node_count = (unsigned)json_array_size(
+                                        json_object_get(c->meta, "nodes")),
+                                    .client_count = 1,
+                                    .cancelled = signals_came}};
     int64_t timeout_ns = c->system->recovery_ns > 0 ? c->system->recovery_ns
                                                     : CRASH_READY_TIMEOUT_NS;
     struct error why = {0};
 
-    if (site_open(site, &options, clock_monotonic(), err) < 0 ||
-        deploy_restart(&site->provider.cluster, c->system, &c->system_options,
-                       site->remotes, signals_came, err) < 0)
+    if (deployment_provision(&d, err) < 0 ||
+        deploy_restart(&d.provider.cluster, c->system, d.remotes, signals_came,
+                       err) < 0)
         return -1;
-    if (deploy_wait_ready(&site->provider.cluster, c->system, site->remotes,
-                          site->clock, timeout_ns, signals_came, &why) == 0)
-        return crash_judge(c, site, tell, err);
+    if (deployment_wait_ready(&d, timeout_ns, &why) == 0)
+        return crash_judge(c, &d, tell, err);
     if (signals_came())
         return error_set(err, ERROR_ENVIRONMENT, "interrupted");
     json_object_set_new(tell, "result", json_string("does not serve"));
@@ -414,7 +334,6 @@ crash_state(struct crash *c, uint64_t state, bool *ret_bad, struct error *err)
     json_auto_t *tell =
         json_pack("{s:I, s:I, s:s}", "state", (json_int_t)state, "at_ns",
                   (json_int_t)c->at_ns, "result", "recovers");
-    struct site site = {0};
     const json_t *node;
     size_t i;
     int result = 0;
@@ -425,13 +344,11 @@ crash_state(struct crash *c, uint64_t state, bool *ret_bad, struct error *err)
                 crash_remake(c, i, json_string_value(node), state, tell, err);
     }
     if (result == 0)
-        result = crash_try(c, &site, tell, err);
-    site_close(&site);
+        result = crash_try(c, tell, err);
     if (result < 0)
         return -1;
     c->o->tell(c->o->ctx, tell);
-    *ret_bad = strcmp(json_string_value(json_object_get(tell, "result")),
-                      "recovers") != 0;
+    *ret_bad = !json_get_is(tell, "result", "recovers");
     return 0;
 }
 
@@ -448,8 +365,6 @@ crash_release(struct crash *c)
     scenario_free(c->scenario);
     json_decref(c->meta);
     arena_release(&c->arena);
-    free(c->bug);
-    free(c->binary);
     free(c);
 }
 

@@ -18,6 +18,7 @@
 #include "harness/base/buf.h"
 #include "harness/base/cleanup.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/deployment/control.h"
 
 #define CONTROL_REQUEST_BYTES_MAX 65536
@@ -154,9 +155,9 @@ control_serve(struct control *c, int64_t timeout_ns, control_handler *handler,
 static json_t *
 control_unpack(json_t *reply, struct error *err)
 {
-    const char *refused = json_string_value(json_object_get(reply, "error"));
+    const char *refused = json_get_string(reply, "error");
     json_t *answer = json_incref(json_object_get(reply, "answer"));
-    int kind = (int)json_integer_value(json_object_get(reply, "kind"));
+    int kind = (int)json_get_int(reply, "kind");
 
     if (answer == NULL)
         error_set(err, kind == ERROR_CONFIG ? ERROR_CONFIG : ERROR_ENVIRONMENT,

@@ -146,10 +146,10 @@ deploy_start(const struct cluster *cluster, const struct system *system,
 
 int
 deploy_restart(const struct cluster *cluster, const struct system *system,
-               const struct system_options *options, struct remote *remotes,
-               bool (*given_up)(void), struct error *err)
+               struct remote *remotes, bool (*given_up)(void),
+               struct error *err)
 {
-    return deploy_all(cluster, system, options, remotes, given_up,
+    return deploy_all(cluster, system, NULL, remotes, given_up,
                       deploy_restart_one, err);
 }
 

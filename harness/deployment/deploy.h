@@ -19,8 +19,8 @@ int deploy_start(const struct cluster *cluster, const struct system *system,
 
 /* The same where all of it is installed: starts it, as after a power cut. */
 int deploy_restart(const struct cluster *cluster, const struct system *system,
-                   const struct system_options *options, struct remote *remotes,
-                   bool (*given_up)(void), struct error *err);
+                   struct remote *remotes, bool (*given_up)(void),
+                   struct error *err);
 
 /* A new instance of what deploy_start() installed, for any process that knows
  * the cluster.  NULL and err: it is not known. */

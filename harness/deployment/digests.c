@@ -3,6 +3,7 @@
 
 #include "harness/base/log.h"
 #include "harness/deployment/digests.h"
+#include "harness/deployment/note.h"
 
 #define DIGESTS_ASK_TIMEOUT_NS (2 * NS_PER_S)
 
@@ -37,21 +38,16 @@ digests_note(const struct system *system, const struct cluster *c,
     if (system->digest == NULL || !digests_common(system, c, &common))
         return;
     for (unsigned i = 0; i < c->node_count; i++) {
-        struct event note = {.kind = EVENT_NOTE,
-                             .process = HISTORY_PROCESS_NONE,
-                             .function = "digest",
-                             .node = c->nodes[i].name};
+        struct note note = {.name = "digest", .node = c->nodes[i].name};
         char digest[SYSTEM_DIGEST_SIZE];
-        struct arena arena;
 
-        arena_init(&arena);
-        fields_set_int(&arena, &note.fields, "index", (int64_t)common);
-        if (system->digest(c, i, common, DIGESTS_ASK_TIMEOUT_NS, digest,
-                           &err) == 0)
-            fields_set_string(&arena, &note.fields, "digest", digest);
-        if (fields_get(&note.fields, "digest") == NULL ||
-            history_append(history, &note, HISTORY_BUFFERED, &err) < 0)
+        if (system->digest(c, i, common, DIGESTS_ASK_TIMEOUT_NS, digest, &err) <
+            0) {
             log_warning("collect", "%s, continuing", err.text);
-        arena_release(&arena);
+            continue;
+        }
+        note_int(&note, "index", (int64_t)common);
+        note_text(&note, "digest", digest);
+        note_record(&note, history);
     }
 }

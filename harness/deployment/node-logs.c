@@ -31,7 +31,7 @@
  * more than a process of this host. */
 #define LOGS_PAUSE_NS (20 * NS_PER_MS)
 #define LOGS_PAUSE_MACHINE_NS (250 * NS_PER_MS)
-#define LOGS_CONSOLE_NS (200 * NS_PER_MS)
+#define LOGS_CONSOLE_COPY "/data/console"
 #define LOGS_PAUSE_FAILED_NS (500 * NS_PER_MS)
 
 struct logs_file {
@@ -55,6 +55,8 @@ struct node_logs {
     struct provider *provider;
     struct clock *clock;
     const char *program;
+    node_logs_sink *sink;
+    void *ctx;
     _Atomic bool stopping;
     pthread_mutex_t lock; /* of: */
     FILE *out;
@@ -71,8 +73,11 @@ logs_put_line(struct logs_node *n, struct logs_file *f, int64_t now_ns)
 {
     struct node_logs *all = n->all;
     const char *slash = strrchr(f->path, '/');
+    bool console = slash == NULL || strcmp(f->path, LOGS_CONSOLE_COPY) == 0;
     struct buf out;
 
+    all->sink(all->ctx, n->index, console ? NULL : slash + 1,
+              buf_text(&f->line));
     buf_init(&out, 3 * LOGS_LINE_MAX);
     buf_printf(&out, "%12.6fs  %-4s %-16s ", (double)now_ns / 1e9, n->name,
                slash == NULL ? f->path : slash + 1);
@@ -187,6 +192,14 @@ logs_ask(struct logs_node *n, const char *wait_ms)
     return result.status == 0;
 }
 
+static int64_t
+logs_pause_ns(const struct node_logs *l)
+{
+    return (l->provider->ops->traits & NODE_MACHINE) != 0
+               ? LOGS_PAUSE_MACHINE_NS
+               : LOGS_PAUSE_NS;
+}
+
 /* Consoles that the host keeps. */
 static void
 logs_look_at_console(struct logs_node *n)
@@ -199,6 +212,8 @@ logs_look_at_console(struct logs_node *n)
     said = machine_console(n->all->provider, n->index, &len, &ignored);
     if (said == NULL || f == NULL || (int64_t)len <= f->known)
         return;
+    if (f->known == 0)
+        f->known = (int64_t)provider_console_start(said, len);
     logs_take(n, f, said + f->known, len - (size_t)f->known,
               clock_now_ns(n->all->clock));
     f->known = (int64_t)len;
@@ -212,7 +227,7 @@ logs_consoles_main(void *arg)
     while (!atomic_load(&l->stopping)) {
         for (unsigned i = 0; i < l->node_count; i++)
             logs_look_at_console(&l->consoles[i]);
-        clock_sleep_ns(clock_monotonic(), LOGS_CONSOLE_NS);
+        clock_sleep_ns(clock_monotonic(), logs_pause_ns(l));
     }
     return NULL;
 }
@@ -223,10 +238,11 @@ logs_consoles_main(void *arg)
 static void
 logs_copy_console(struct logs_node *n)
 {
-    static const char *const make[] = {"sh", "-c", ": >>/data/console", NULL};
+    static const char *const make[] = {"sh", "-c", ": >>" LOGS_CONSOLE_COPY,
+                                       NULL};
     struct error ignored = {0};
 
-    if (!machine_can(n->all->provider, MACHINE_NMI))
+    if (!machine_can(n->all->provider, MACHINE_CONSOLE))
         remote_run(&n->remote, make, &ignored);
 }
 
@@ -235,9 +251,7 @@ logs_main(void *arg)
 {
     struct logs_node *n = arg;
     struct clock *clock = clock_monotonic();
-    int64_t pause_ns = (n->all->provider->ops->traits & NODE_MACHINE) != 0
-                           ? LOGS_PAUSE_MACHINE_NS
-                           : LOGS_PAUSE_NS;
+    int64_t pause_ns = logs_pause_ns(n->all);
 
     logs_copy_console(n);
     while (!atomic_load(&n->all->stopping))
@@ -256,13 +270,16 @@ logs_start_thread(pthread_t *thread, void *(*body)(void *), void *arg)
 
 struct node_logs *
 node_logs_start(struct provider *provider, const char *path,
-                const char *program, struct clock *clock)
+                const char *program, struct clock *clock, node_logs_sink *sink,
+                void *ctx)
 {
     struct node_logs *l = xcalloc(1, sizeof(*l));
 
     l->provider = provider;
     l->clock = clock;
     l->program = program;
+    l->sink = sink;
+    l->ctx = ctx;
     l->out = fopen(path, "ae");
     if (l->out == NULL) {
         log_warning("logs", "%s: %s, continuing", path, strerror(errno));
@@ -282,7 +299,7 @@ node_logs_start(struct provider *provider, const char *path,
         provider_remote(provider, i, &n->remote);
         logs_start_thread(&n->thread, logs_main, n);
     }
-    if (machine_can(provider, MACHINE_NMI))
+    if (machine_can(provider, MACHINE_CONSOLE))
         logs_start_thread(&l->consoles_thread, logs_consoles_main, l);
     return l;
 }
@@ -304,7 +321,7 @@ node_logs_stop(struct node_logs *l)
     if (l == NULL)
         return;
     atomic_store(&l->stopping, true);
-    if (machine_can(l->provider, MACHINE_NMI))
+    if (machine_can(l->provider, MACHINE_CONSOLE))
         pthread_join(l->consoles_thread, NULL);
     for (unsigned i = 0; i < l->node_count; i++) {
         pthread_join(l->nodes[i].thread, NULL);

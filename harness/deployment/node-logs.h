@@ -23,10 +23,15 @@
 
 struct node_logs;
 
+/* Gets each line, in one of the threads. 'file' is NULL for the console. */
+typedef void node_logs_sink(void *ctx, unsigned node, const char *file,
+                            const char *line);
+
 /* 'clock' tells the time of lines; 'program' is ordeal-harm on this host.
  * Borrows all.  NULL: 'path' cannot be written (a warning says so). */
 struct node_logs *node_logs_start(struct provider *provider, const char *path,
-                                  const char *program, struct clock *clock);
+                                  const char *program, struct clock *clock,
+                                  node_logs_sink *sink, void *ctx);
 void node_logs_stop(struct node_logs *l); /* NULL is fine */
 
 #endif

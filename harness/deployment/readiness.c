@@ -13,8 +13,8 @@
 #include "harness/base/paths.h"
 #include "harness/base/rng.h"
 #include "harness/base/signals.h"
+#include "harness/deployment/deployment.h"
 #include "harness/deployment/readiness.h"
-#include "harness/deployment/site.h"
 
 /* A bundle of a long run with logs and consoles. */
 #define READINESS_FREE_MIB 512
@@ -78,31 +78,28 @@ readiness_boot(struct provider *p, struct diagnosis *ret)
 {
     const char *const argv[] = {"/bin/true", NULL};
     struct error err = {0};
-    struct site site = {0};
     struct clock *clock = clock_monotonic();
     CLEANUP_FREE char *id =
         xasprintf("doctor-%04x", (unsigned)(rng_fresh_seed() & 0xffff));
     json_auto_t *params = json_pack("{s:i}", "data_disk_mib", 64);
-    struct site_options options = {
-        .provider = p->ops,
-        .system = system_find("replica"),
-        .run_id = id,
-        .node_count = 1,
-        .params = params,
-        .given_up = signals_came,
-    };
+    CLEANUP(deployment_close)
+    struct deployment d = {.spec = {.provider = p->ops,
+                                    .system = &system_replica,
+                                    .id = id,
+                                    .node_count = 1,
+                                    .params = params,
+                                    .cancelled = signals_came}};
     int64_t started = clock_now_ns(clock);
 
     signals_catch();
-    if (site_open(&site, &options, clock, &err) < 0 ||
-        remote_run(&site.remotes[0], argv, &err) < 0)
+    if (deployment_provision(&d, &err) < 0 ||
+        remote_run(&d.remotes[0], argv, &err) < 0)
         diagnosis_fail(ret, "ordeal --debug all doctor shows each step", "%s",
                        err.text);
     else
         diagnosis_ok(ret, "a node was started and answered after %.1f s",
                      (double)(clock_now_ns(clock) - started) /
                          (double)NS_PER_S);
-    site_close(&site);
 }
 
 static const struct provider_check readiness_checks[] = {

@@ -359,10 +359,11 @@ switch_init_links(struct fabric_switch *sw, void *ctx)
 {
     const uint64_t *seed = ctx;
 
-    assert(sw->rule_id_last == 0);
     for (unsigned from = 0; from < sw->port_count; from++)
-        for (unsigned to = 0; to < sw->port_count; to++)
+        for (unsigned to = 0; to < sw->port_count; to++) {
+            assert(sw->links[from][to].link.rule_count == 0);
             link_init(&sw->links[from][to].link, *seed, from, to);
+        }
 }
 
 void

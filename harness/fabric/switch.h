@@ -87,7 +87,7 @@ struct fabric_switch;
 struct fabric_switch *switch_new(const struct switch_port_config *ports,
                                  unsigned port_count, struct error *err);
 
-/* Of all chance on the links.  Before the first rule; default 0. */
+/* Of all chance on the links.  While no link has a rule; default 0. */
 void switch_set_seed(struct fabric_switch *sw, uint64_t seed);
 int switch_start(struct fabric_switch *sw, struct error *err);
 

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "analyzer/checkers/failure-outcome.h"
 #include "harness/base/arena.h"
 #include "harness/base/clock.h"
 #include "harness/base/file.h"
@@ -13,7 +14,6 @@
 #include "harness/base/rng.h"
 #include "harness/gate/state.h"
 #include "harness/scenario/expectation.h"
-#include "harness/scenario/failure.h"
 
 static json_t *
 gate_row_new(const struct matrix_row *row, size_t number)

@@ -97,6 +97,7 @@ struct delivery {
     int64_t timeout_ns; /* of an attempt; 0: the load's */
     int64_t mark;
     unsigned node;
+    bool pinned;     /* the first attempt goes to 'node' */
     bool windowed;   /* ends with the load's window */
     bool doubt;      /* some attempt was unknown */
     bool gives_back; /* struct workload_step */
@@ -292,6 +293,7 @@ load_record_invoke(struct delivery *p, uint32_t attempt)
 
     e.fields = fields_copy(&c->arena, &p->op->args);
     fields_set_int(&c->arena, &e.fields, "client", (int64_t)c->index);
+    fields_set_bool(&c->arena, &e.fields, "mutation", p->op->mutation);
     return load_append(l, &e, HISTORY_BEFORE_SEND);
 }
 
@@ -394,7 +396,8 @@ load_deliver(struct delivery *p)
 {
     struct load *l = p->by->load;
 
-    p->node = load_first_node(p->by, p->route);
+    if (!p->pinned)
+        p->node = load_first_node(p->by, p->route);
     for (unsigned round = 0; !load_halted(l); round++) {
         if (round > 0)
             atomic_fetch_add(&l->retries, 1);
@@ -714,7 +717,7 @@ load_client_init(struct load *l, unsigned i, struct error *err)
     rng_init(&root, l->o.seed);
     c->load = l;
     c->index = i;
-    c->process = i;
+    c->process = l->o.first_process + i;
     c->rng = rng_fork(&root, "load", i);
     arena_init(&c->arena);
     c->client = system_client_new(l->o.system, l->o.cluster,
@@ -744,7 +747,8 @@ load_new(const struct load_options *options, struct error *err)
     l->o.limits = NULL;
     atomic_store(&l->rate, options->rate);
     atomic_store(&l->primary, -1);
-    atomic_store(&l->process_next, options->client_count + 1);
+    atomic_store(&l->process_next,
+                 options->first_process + options->client_count + 1);
     pthread_mutex_init(&l->workload_lock, NULL);
     pthread_mutex_init(&l->lock, NULL);
     l->clients = xcalloc(options->client_count + 1, sizeof(*l->clients));
@@ -1003,23 +1007,44 @@ load_sweep(struct load *l, int64_t deadline_ns, struct load_sweep_result *ret,
     return 0;
 }
 
-/* Where clients ask.  A read is tried again as another operation. */
-static enum ending
-load_ask_any(struct delivery *p, int64_t until_ns)
+/* Delivers until p->until_ns. A read is tried again as another operation. */
+static void
+load_insist(struct delivery *p, bool after_timeouts)
 {
     struct load *l = p->by->load;
-    enum ending ending;
 
     p->route = ROUTE_PRIMARY;
-    p->until_ns = until_ns;
     for (unsigned round = 0;; round++) {
-        ending = load_deliver(p);
-        if (p->op->mutation || ending == ENDING_RECORDED || load_halted(l) ||
-            load_cannot_happen(&p->result) || load_now(l) >= until_ns)
-            return ending;
+        if (load_deliver(p) == ENDING_RECORDED || p->op->mutation ||
+            load_halted(l) || load_cannot_happen(&p->result) ||
+            load_now(l) >= p->until_ns || (p->doubt && !after_timeouts))
+            return;
         load_retire_in_doubt(p);
         clock_sleep_ns(l->o.clock, load_backoff(p->by, round));
+        p->node = load_next_node(l, p->node);
     }
+}
+
+/* Ends an operation that was delivered outside the client threads. */
+static int
+load_conclude(struct delivery *p, int64_t started_ns, struct load_answer *ret,
+              struct error *err)
+{
+    struct load *l = p->by->load;
+
+    if (load_check(l, err) < 0)
+        return -1;
+    if (p->result.kind == EVENT_OK)
+        atomic_fetch_add(&l->operations, 1);
+    else if (p->op->mutation && (p->doubt || p->result.kind == EVENT_UNKNOWN))
+        load_give_up(p);
+    else
+        load_retire_in_doubt(p);
+    load_tell_workload(l, p->by->index, p->op, &p->result);
+    *ret = (struct load_answer){.result = p->result,
+                                .node = p->node,
+                                .took_ns = load_now(l) - started_ns};
+    return 0;
 }
 
 int
@@ -1031,26 +1056,36 @@ load_ask(struct load *l, const struct operation *op, int node,
     struct delivery p = {.by = c,
                          .op = op,
                          .route = ROUTE_ANY,
+                         .until_ns = started_ns + l->o.give_up_ns,
                          .mark = memory_mark(l->memory),
                          .node = node < 0 ? 0 : (unsigned)node};
 
     arena_reset(&c->arena);
     if (node < 0)
-        load_ask_any(&p, started_ns + l->o.give_up_ns);
+        load_insist(&p, true);
     else
         load_attempt(&p);
-    if (load_check(l, err) < 0)
-        return -1;
-    if (p.result.kind == EVENT_OK)
-        atomic_fetch_add(&l->operations, 1);
-    else if (op->mutation && (p.doubt || p.result.kind == EVENT_UNKNOWN))
-        load_give_up(&p);
-    else
-        load_retire_in_doubt(&p);
-    *ret = (struct load_answer){.result = p.result,
-                                .node = p.node,
-                                .took_ns = load_now(l) - started_ns};
-    return 0;
+    return load_conclude(&p, started_ns, ret, err);
+}
+
+int
+load_send(struct load *l, const struct load_request *request,
+          struct load_answer *ret, struct error *err)
+{
+    struct load_client *c = &l->clients[0];
+    int64_t started_ns = load_now(l);
+    struct delivery p = {.by = c,
+                         .op = &request->step->op,
+                         .until_ns = request->until_ns,
+                         .mark = memory_mark(l->memory),
+                         .node = request->node % l->o.cluster->node_count,
+                         .pinned = true,
+                         .gives_back = request->step->gives_back};
+
+    assert(!c->running);
+    arena_reset(&c->arena);
+    load_insist(&p, request->persistent);
+    return load_conclude(&p, started_ns, ret, err);
 }
 
 /* One round over what is open, each a little time.  True: it ended early, for

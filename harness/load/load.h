@@ -50,6 +50,7 @@ struct load_options {
     struct clock *clock;
     uint64_t seed;
     unsigned client_count;
+    uint32_t first_process; /* above those that the history already has */
     double rate; /* operations per second over all clients; 0: unlimited */
     /* 0: the workload's wish, else the default. */
     int64_t attempt_timeout_ns, give_up_ns;
@@ -123,6 +124,21 @@ struct load_answer {
  */
 int load_ask(struct load *l, const struct operation *op, int node,
              struct load_answer *ret, struct error *err);
+
+struct load_request {
+    const struct workload_step *step;
+    unsigned node; /* of the first attempt */
+    int64_t
+        until_ns; /* refused attempts are retried at other nodes until then */
+    bool persistent; /* a read is also retried after a timeout */
+};
+
+/*
+ * Delivers one step of the workload as its client 0, while no client thread
+ * runs, and tells the workload the result. *ret is valid until the next call.
+ */
+int load_send(struct load *l, const struct load_request *request,
+              struct load_answer *ret, struct error *err);
 
 struct load_resolve_result {
     uint64_t resolved;

@@ -701,6 +701,22 @@ libvirt_power_on(struct provider *p, unsigned node, struct error *err)
     return libvirt_start_domain(l, node, err);
 }
 
+/* The reports of earlier power cuts go, too. */
+static int
+libvirt_reset(struct provider *p, bool (*cancelled)(void), struct error *err)
+{
+    CLEANUP_FREE char *cuts =
+        xasprintf("%s/n*-data-cuts/cut-*.txt", p->cluster.runtime_dir);
+    glob_t found;
+
+    if (glob(cuts, 0, NULL, &found) == 0) {
+        for (size_t i = 0; i < found.gl_pathc; i++)
+            unlink(found.gl_pathv[i]);
+        globfree(&found);
+    }
+    return provider_reset_by_reboot(p, cancelled, err);
+}
+
 static void
 libvirt_close(struct provider *p)
 {
@@ -831,6 +847,7 @@ const struct provider_ops provider_libvirt_ops = {
     .attach = libvirt_attach,
     .power_off = libvirt_power_off,
     .power_on = libvirt_power_on,
+    .reset = libvirt_reset,
     .destroy = libvirt_destroy,
     .close = libvirt_close,
     .collect = libvirt_collect,

@@ -469,6 +469,35 @@ local_power_on(struct provider *p, unsigned node, struct error *err)
     return local_start(l, node, err);
 }
 
+static int
+local_reset(struct provider *p, bool (*cancelled)(void), struct error *err)
+{
+    struct local *l = p->state;
+
+    assert(l->created);
+    for (unsigned i = 0; i < p->cluster.node_count; i++)
+        local_stop(l, i);
+    for (unsigned i = 0; i < p->cluster.node_count; i++) {
+        const char *dir = p->cluster.nodes[i].endpoint.directory;
+        CLEANUP_FREE char *data = xasprintf("%s/" DATAFS_DATA, dir);
+
+        if (dir_remove(dir, err) < 0 || dir_make(dir, 0700, err) < 0 ||
+            dir_make(data, 0755, err) < 0 || local_start(l, i, err) < 0)
+            return -1;
+    }
+    return 0;
+}
+
+static char *
+local_console(struct provider *p, unsigned node, size_t *ret_len,
+              struct error *err)
+{
+    CLEANUP_FREE char *path = xasprintf(
+        "%s/" LOCAL_NODE_CONSOLE, p->cluster.nodes[node].endpoint.directory);
+
+    return file_read(path, LOCAL_NODE_CONSOLE_BYTES_MAX, ret_len, err);
+}
+
 /* ---- power cuts ---- */
 
 static int
@@ -519,6 +548,7 @@ local_slow_flushes(struct provider *p, unsigned node, int64_t latency_ns,
 
 static const struct machine_ops local_machine_ops = {
     .look = local_look,
+    .console = local_console,
     .loses = local_loses,
     .cut = local_cut,
     .slow_flushes = local_slow_flushes,
@@ -613,12 +643,9 @@ static int
 local_collect(struct provider *p, unsigned node, const char *dir,
               struct error *err)
 {
-    CLEANUP_FREE char *from = xasprintf(
-        "%s/" LOCAL_NODE_CONSOLE, p->cluster.nodes[node].endpoint.directory);
     CLEANUP_FREE char *to = xasprintf("%s/" PROVIDER_CONSOLE, dir);
     size_t len = 0;
-    CLEANUP_FREE char *text =
-        file_read(from, LOCAL_NODE_CONSOLE_BYTES_MAX, &len, err);
+    CLEANUP_FREE char *text = local_console(p, node, &len, err);
 
     return text == NULL ? -1 : file_write_atomic(to, text, len, 0644, err);
 }
@@ -671,6 +698,7 @@ const struct provider_ops provider_local_ops = {
     .attach = local_attach,
     .power_off = local_power_off,
     .power_on = local_power_on,
+    .reset = local_reset,
     .destroy = local_destroy,
     .close = local_close,
     .collect = local_collect,

@@ -23,6 +23,7 @@ libordeal_provider_a_SOURCES = \
 	%D%/node-size.c \
 	%D%/provider.c %D%/provider.h \
 	%D%/registry.c \
+	%D%/reset.c \
 	%D%/runtime-dir.c %D%/runtime-dir.h \
 	%D%/supervise.c %D%/supervise.h
 libordeal_provider_a_CPPFLAGS = $(AM_CPPFLAGS) $(LIBVIRT_CFLAGS) \

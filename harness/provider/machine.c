@@ -43,6 +43,8 @@ machine_can(struct provider *p, enum machine_act act)
         return ops->throttle != NULL && ops->stopped != NULL;
     case MACHINE_BALLOON:
         return ops->balloon != NULL;
+    case MACHINE_CONSOLE:
+        return ops->console != NULL;
     case MACHINE_MEMORY:
         return ops->memory != NULL;
     case MACHINE_NMI:
@@ -167,7 +169,7 @@ machine_console(struct provider *p, unsigned node, size_t *ret_len,
 {
     char *text;
 
-    assert(machine_can(p, MACHINE_NMI) && node < NODE_COUNT_MAX);
+    assert(machine_can(p, MACHINE_CONSOLE) && node < NODE_COUNT_MAX);
     text = p->ops->machine->console(p, node, ret_len, err);
     if (text == NULL)
         error_wrap(err, "node n%u: console", node + 1);

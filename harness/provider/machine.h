@@ -39,6 +39,7 @@ enum machine_act {
     MACHINE_THROTTLE,
     MACHINE_BALLOON,
     MACHINE_NMI, /* and read the console, which shows what came of it */
+    MACHINE_CONSOLE,
     MACHINE_MEMORY,
     MACHINE_LINK,
     MACHINE_PLATTER, /* every node's data disk is behind one */

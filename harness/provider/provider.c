@@ -87,8 +87,11 @@ int
 provider_collect(struct provider *p, unsigned node, const char *dir,
                  struct error *err)
 {
+    int result;
+
     assert(node < p->cluster.node_count);
-    if (p->ops->collect != NULL && p->ops->collect(p, node, dir, err) < 0)
+    result = p->ops->collect == NULL ? 0 : p->ops->collect(p, node, dir, err);
+    if (provider_trim_console(dir, err) < 0 || result < 0)
         return error_wrap(err, "%s: collect", p->cluster.nodes[node].name);
     return 0;
 }

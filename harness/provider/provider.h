@@ -170,6 +170,9 @@ struct provider_ops {
     /* Hard power off, and power on again with disk and keys as they were. */
     int (*power_off)(struct provider *p, unsigned node, struct error *err);
     int (*power_on)(struct provider *p, unsigned node, struct error *err);
+    /* See provider_reset(). NULL: provider_reset_by_reboot(). */
+    int (*reset)(struct provider *p, bool (*cancelled)(void),
+                 struct error *err);
     /* Ends and removes everything; idempotent; also after half a create. */
     int (*destroy)(struct provider *p, struct error *err);
     void (*close)(struct provider *p);
@@ -237,6 +240,22 @@ char *provider_node_program(const struct provider_ops *ops, const char *name);
 
 int provider_power_off(struct provider *p, unsigned node, struct error *err);
 int provider_power_on(struct provider *p, unsigned node, struct error *err);
+
+/*
+ * Gives every node a new boot and an empty /data; addresses and keys stay.
+ * provider_collect() then has nothing from before. Remotes must be opened
+ * again. 'cancelled' may be NULL.
+ */
+int provider_reset(struct provider *p, bool (*cancelled)(void),
+                   struct error *err);
+/* Does that from inside the guests (docs/dev/GUEST.md). */
+int provider_reset_by_reboot(struct provider *p, bool (*cancelled)(void),
+                             struct error *err);
+/* Returns the offset in a console's text at which the last reset ends, or 0. */
+size_t provider_console_start(const char *text, size_t len);
+/* Removes what precedes that offset from DIR/console.log. */
+int provider_trim_console(const char *dir, struct error *err);
+
 /* Of a cluster that was created, until destroy: port i is node i, and the hosts
  * of clients follow.  May be NULL. */
 struct fabric_switch *provider_fabric(struct provider *p);

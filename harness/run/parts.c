@@ -6,7 +6,7 @@
 #include "harness/base/file.h"
 #include "harness/provider/provider.h"
 #include "harness/run/parts.h"
-#include "harness/run/system-judge.h"
+#include "harness/trial/model.h"
 #include "systems/system.h"
 #include "workloads/workload.h"
 
@@ -21,7 +21,7 @@ parts_check_workload(const struct scenario *s, const struct workload_ops *ops,
 
     if (workload == NULL)
         return error_wrap(err, "workload");
-    result = system_judge_check_level("level", workload->level, err);
+    result = trial_check_level("level", workload->level, err);
     ops->free(workload);
     return result;
 }
@@ -82,8 +82,7 @@ parts_check(const struct scenario *s, struct error *err)
                          s->system, workload->capability, s->workload);
     if (parts_check_nodes(s, system, err) < 0 ||
         system_check(system, err) < 0 ||
-        system_judge_check_level("isolation", system->promises.isolation, err) <
-            0)
+        trial_check_level("isolation", system->promises.isolation, err) < 0)
         return -1;
     return parts_check_workload(s, workload, err);
 }

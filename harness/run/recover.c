@@ -18,6 +18,7 @@
 #include "artifacts/bundle.h"
 #include "harness/base/arena.h"
 #include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/log.h"
 #include "harness/base/process.h"
 #include "harness/deployment/deploy.h"
@@ -25,7 +26,7 @@
 #include "harness/provider/machine.h"
 #include "harness/provider/runtime-dir.h"
 #include "harness/run/run.h"
-#include "nemesis/nemesis.h"
+#include "harness/trial/trial.h"
 
 #define RECOVER_OPEN_TIMEOUT_NS (5 * NS_PER_S)
 #define RECOVER_REASONS_MAX 32
@@ -46,10 +47,9 @@ recover_dead_status(const char *path)
         xasprintf("%.*s" BUNDLE_MANIFEST,
                   (int)(strlen(path) - strlen(BUNDLE_STATUS)), path);
     json_t *status = json_load_file(path, 0, NULL);
-    const char *state = json_string_value(json_object_get(status, "state"));
-    int pid = (int)json_integer_value(json_object_get(status, "pid"));
-    uint64_t then =
-        (uint64_t)json_integer_value(json_object_get(status, "start_ticks"));
+    const char *state = json_get_string(status, "state");
+    int pid = (int)json_get_int(status, "pid");
+    uint64_t then = (uint64_t)json_get_int(status, "start_ticks");
     uint64_t now = 0;
     bool alive = pid > 0 && process_start_ticks(pid, &now) && now == then;
 
@@ -62,15 +62,13 @@ recover_dead_status(const char *path)
 static const char *
 recover_word(const json_t *fault)
 {
-    const char *result = json_string_value(json_object_get(fault, "result"));
-
-    const char *ended = json_string_value(json_object_get(fault, "ended"));
+    const char *ended = json_get_string(fault, "ended");
 
     if (ended != NULL && strcmp(ended, "with its disk") == 0)
         return "not needed: it ended with its disk, which the driver served";
     if (ended != NULL)
         return "not needed: it ended with its node";
-    return result == NULL ? "can no longer be checked" : result;
+    return json_get_string_or(fault, "result", "can no longer be checked");
 }
 
 /* Says, and adds to faults.jsonl, what became of each fault. */
@@ -89,10 +87,9 @@ recover_tell(const struct recover_run *run, const struct nemesis_recovery *r)
         CLEANUP_FREE char *line = NULL;
 
         log_info("recover", "fault %lld %s: %s, heal %s%s%.400s",
-                 (long long)json_integer_value(json_object_get(fault, "id")),
-                 json_string_value(json_object_get(fault, "fault")),
-                 json_is_true(json_object_get(fault, "undone")) ? "undone"
-                                                                : "NOT undone",
+                 (long long)json_get_int(fault, "id"),
+                 json_get_string(fault, "fault"),
+                 json_get_bool(fault, "undone") ? "undone" : "NOT undone",
                  recover_word(fault), seen == NULL ? "" : ": ",
                  seen == NULL ? "" : seen);
         json_object_set_new(fault, "stage", json_string("recovered"));
@@ -174,7 +171,7 @@ static void
 recover_nodes(struct recover_run *run)
 {
     CLEANUP(system_free_p) struct system *system = NULL;
-    CLEANUP_FREE char *journal = xasprintf("%s/undo.journal", run->dir);
+    CLEANUP_FREE char *journal = xasprintf("%s/" TRIAL_JOURNAL, run->dir);
     CLEANUP_FREE char *nodes = xasprintf("%s/nodes", run->dir);
     struct error err = {0};
 
@@ -194,7 +191,7 @@ static void
 recover_hand(const char *runtime)
 {
     struct recover_run run = {.dir = xstrdup(runtime)};
-    CLEANUP_FREE char *journal = xasprintf("%s/" RUN_SESSION_JOURNAL, runtime);
+    CLEANUP_FREE char *journal = xasprintf("%s/" TRIAL_JOURNAL, runtime);
     struct error err = {0};
 
     if (path_exists(journal)) {
@@ -235,16 +232,15 @@ recover_finish(struct recover_run *run, struct bundle *bundle,
                struct error *err)
 {
     const json_t *status = run->status;
-    CLEANUP_FREE char *died =
-        xasprintf("the driver died in phase '%s'",
-                  json_string_value(json_object_get(status, "phase")));
+    CLEANUP_FREE char *died = xasprintf("the driver died in phase '%s'",
+                                        json_get_string(status, "phase"));
     json_t *analysis = recover_analyse(bundle);
     struct report_reason reasons[RECOVER_REASONS_MAX] = {{STATUS_INFRA, died}};
     struct run_report report = {
         .run_id = bundle_id(bundle),
-        .scenario = json_string_value(json_object_get(status, "scenario")),
-        .system = json_string_value(json_object_get(status, "system")),
-        .seed = (uint64_t)json_integer_value(json_object_get(status, "seed")),
+        .scenario = json_get_string(status, "scenario"),
+        .system = json_get_string(status, "system"),
+        .seed = (uint64_t)json_get_int(status, "seed"),
         .ended_wall_ns = clock_wall_ns(),
         .reasons = reasons,
         .reason_count = 1,
@@ -280,14 +276,13 @@ static void
 recover_bundle(const char *status_path, json_t *status)
 {
     struct recover_run run = {.status = status};
-    const char *runtime =
-        json_string_value(json_object_get(status, "runtime_dir"));
+    const char *runtime = json_get_string(status, "runtime_dir");
     struct error err = {0};
 
     run.dir = xstrdup(status_path);
     *strrchr(run.dir, '/') = '\0';
     log_info("recover", "%s: its driver died in phase '%s'", run.dir,
-             json_string_value(json_object_get(status, "phase")));
+             json_get_string(status, "phase"));
     if (runtime != NULL && runtime[0] != '\0' && path_exists(runtime)) {
         if (provider_attach(&run.provider, runtime, clock_monotonic(), &err) <
             0)

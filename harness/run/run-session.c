@@ -21,7 +21,6 @@
  */
 #include "config.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -29,7 +28,7 @@
 #include <unistd.h>
 
 #include "harness/base/arena.h"
-#include "harness/base/file.h"
+#include "harness/base/json-get.h"
 #include "harness/base/log.h"
 #include "harness/base/signals.h"
 #include "harness/deployment/clusters.h"
@@ -50,7 +49,8 @@
 #define SESSION_LOAD_NS (365 * 86400 * NS_PER_S)
 
 struct session {
-    struct run *r;
+    struct run *run;
+    struct trial *t;
     struct control *control;
     bool waiting;       /* a run stands still, and waits for 'finish' */
     bool judged;        /* it was before: there is no load */
@@ -76,16 +76,16 @@ session_stepped(void *ctx, const char *stage)
 
 /* By hand everything may be tried that is to be seen breaking. */
 static void
-session_plan(struct run *r)
+session_plan(struct trial *t)
 {
     const struct fault_ops *const *all = fault_all();
     json_t *names = json_array();
 
     for (size_t i = 0; all[i] != NULL; i++)
         json_array_append_new(names, json_string(all[i]->name));
-    plan_release(&r->plan);
-    r->plan = (struct plan){.seed = r->seed,
-                            .node_count = r->site.provider.cluster.node_count,
+    plan_release(&t->plan);
+    t->plan = (struct plan){.seed = t->spec.seed,
+                            .node_count = trial_cluster(t)->node_count,
                             .concurrent_max = PLAN_CONCURRENT_MAX,
                             .nodes_down_max = NODE_COUNT_MAX,
                             .durability_max = NODE_COUNT_MAX,
@@ -94,161 +94,76 @@ session_plan(struct run *r)
 }
 
 static int
-session_open_records(struct session *s, struct error *err)
-{
-    struct run *r = s->r;
-    const char *dir = r->site.runtime_dir;
-    CLEANUP_FREE char *journal = xasprintf("%s/" RUN_SESSION_JOURNAL, dir);
-    CLEANUP_FREE char *history = xasprintf("%s/" HISTORY_FILE_NAME, dir);
-    CLEANUP_FREE char *faults = xasprintf("%s/" BUNDLE_FAULTS, dir);
-    json_auto_t *meta = json_pack("{s:s, s:s, s:i}", "system", r->system->name,
-                                  "scenario", r->scenario->id, "zero_ns", 0);
-
-    r->journal = journal_open(journal, err);
-    if (r->journal == NULL)
-        return -1;
-    r->history = history_writer_open(history, meta, &r->since.clock, err);
-    if (r->history == NULL)
-        return -1;
-    r->faults_file = fopen(faults, "ae");
-    if (r->faults_file == NULL)
-        return error_errno(err, ERROR_ENVIRONMENT, errno, "%s", faults);
-    return 0;
-}
-
-static int
 session_open(struct session *s, struct error *err)
 {
-    struct run *r = s->r;
-
-    session_plan(r);
-    run_make_world(r);
-    if (session_open_records(s, err) < 0)
-        return -1;
-    r->nemesis =
-        nemesis_new(&(struct nemesis_options){.world = &r->world,
-                                              .plan = &r->plan,
-                                              .journal = r->journal,
-                                              .history = r->history,
-                                              .faults = r->faults_file,
-                                              .stepped = session_stepped,
-                                              .ctx = s});
-    s->control = control_open(r->site.runtime_dir, err);
+    session_plan(s->t);
+    trial_open_nemesis(
+        s->t, (struct nemesis_options){.stepped = session_stepped, .ctx = s});
+    s->control = control_open(s->t->deployment->runtime_dir, err);
     return s->control == NULL ? -1 : 0;
-}
-
-/* The events of a sealed history, with their times, into another. */
-static int
-session_copy_history(const char *from, struct history_writer *to,
-                     struct error *err)
-{
-    struct history_reader *reader = history_reader_open(from, err);
-    struct event event;
-    int result;
-
-    if (reader == NULL)
-        return -1;
-    while ((result = history_next(reader, &event, err)) == 1)
-        if (history_append(to, &event, HISTORY_BUFFERED, err) < 0) {
-            result = -1;
-            break;
-        }
-    history_reader_free(reader);
-    return result;
-}
-
-/* From the runtime directory into the bundle that was just made. */
-static int
-session_move_records(struct run *r, struct history_writer *before,
-                     struct error *err)
-{
-    CLEANUP_FREE char *history =
-        xasprintf("%s/" HISTORY_FILE_NAME, r->site.runtime_dir);
-    CLEANUP_FREE char *faults =
-        xasprintf("%s/" BUNDLE_FAULTS, r->site.runtime_dir);
-    CLEANUP_FREE char *path = bundle_path(r->bundle, BUNDLE_FAULTS, err);
-    CLEANUP_FREE char *text = NULL;
-    size_t len = 0;
-
-    if (history_seal(before, err) < 0 || path == NULL ||
-        session_copy_history(history, r->history, err) < 0)
-        return -1;
-    fclose(r->faults_file);
-    text = file_read(faults, COLLECT_FILE_BYTES_MAX, &len, err);
-    r->faults_file = fopen(path, "ae");
-    if (text == NULL || r->faults_file == NULL ||
-        fwrite(text, 1, len, r->faults_file) != len)
-        return error_set(err, ERROR_ENVIRONMENT, "%s: not written", path);
-    nemesis_hand_record_to(r->nemesis, r->history, r->faults_file);
-    return 0;
 }
 
 /* ---- clients ---- */
 
 static int
-session_choose_workload(struct run *r, const char *name, const json_t *params,
+session_choose_workload(struct trial *t, const char *name, const json_t *params,
                         struct error *err)
 {
     const struct workload_ops *ops =
-        name == NULL ? r->workload_ops : workload_find(name);
+        name == NULL ? t->workload->ops : workload_find(name);
     struct workload *workload;
 
     if (ops == NULL)
         return error_set(err, ERROR_CONFIG, "no workload '%s'", name);
-    if (!system_serves(r->system, ops->capability))
+    if (!system_serves(trial_system(t), ops->capability))
         return error_set(err, ERROR_CONFIG,
                          "system '%s' has no capability '%s', which workload "
                          "'%s' needs",
-                         r->system->name, ops->capability, ops->name);
-    if (r->system->one_capability &&
-        strcmp(ops->capability, r->system_options.capability) != 0)
+                         trial_system(t)->name, ops->capability, ops->name);
+    if (trial_system(t)->one_capability &&
+        strcmp(ops->capability, t->workload->ops->capability) != 0)
         return error_set(err, ERROR_CONFIG,
                          "this cluster was started to serve '%s': 'ordeal up "
                          "--workload %s' starts one for this workload",
-                         r->system_options.capability, ops->name);
-    workload =
-        ops->new_(params, r->seed, (unsigned)r->scenario->client_count, err);
+                         t->workload->ops->capability, ops->name);
+    workload = ops->new_(params, t->spec.seed,
+                         (unsigned)t->spec.scenario->client_count, err);
     if (workload == NULL)
         return error_wrap(err, "workload %s", ops->name);
-    r->workload->ops->free(r->workload);
-    r->workload = workload;
-    r->workload_ops = ops;
-    free(r->scenario->workload);
-    r->scenario->workload = xstrdup(ops->name);
-    json_decref(r->scenario->workload_params);
-    r->scenario->workload_params = json_deep_copy(params);
+    t->workload->ops->free(t->workload);
+    t->workload = workload;
+    free(t->spec.scenario->workload);
+    t->spec.scenario->workload = xstrdup(ops->name);
+    json_decref(t->spec.scenario->workload_params);
+    t->spec.scenario->workload_params = json_deep_copy(params);
     return 0;
 }
 
 static int
 session_begin_load(struct session *s, const json_t *request, struct error *err)
 {
-    struct run *r = s->r;
-    json_int_t clients =
-        json_integer_value(json_object_get(request, "clients"));
+    struct trial *t = s->t;
+    json_int_t clients = json_get_int(request, "clients");
     const json_t *rate = json_object_get(request, "rate");
     json_t *params = json_object_get(request, "params");
     json_auto_t *none = json_object();
-    struct history_writer *before = r->history;
 
     if (clients < 0 || clients > CLIENT_COUNT_MAX)
         return error_set(err, ERROR_CONFIG, "clients: 1 to %d",
                          CLIENT_COUNT_MAX);
     if (clients > 0)
-        r->scenario->client_count = (uint64_t)clients;
+        t->spec.scenario->client_count = (uint64_t)clients;
     if (rate != NULL)
-        r->scenario->rate = json_number_value(rate);
-    if (session_choose_workload(
-            r, json_string_value(json_object_get(request, "workload")),
-            params == NULL ? none : params, err) < 0 ||
-        run_open_bundle(r, err) < 0)
+        t->spec.scenario->rate = json_number_value(rate);
+    if (session_choose_workload(t, json_get_string(request, "workload"),
+                                params == NULL ? none : params, err) < 0 ||
+        trial_open_bundle(t, s->run->options->output, err) < 0)
         return -1;
-    if (session_move_records(r, before, err) < 0 ||
-        run_phase_verify(r, err) < 0) {
-        run_mark(r, STATUS_INFRA, "the load could not start: %s", err->text);
+    if (trial_verify(t, err) < 0) {
+        trial_mark(t, STATUS_INFRA, "the load could not start: %s", err->text);
         return -1;
     }
-    s->first_ns = clock_now_ns(&r->since.clock);
+    s->first_ns = clock_now_ns(&t->since.clock);
     return 0;
 }
 
@@ -259,7 +174,7 @@ session_may_load(const struct session *s, struct error *err)
         return error_set(err, ERROR_CONFIG,
                          "this cluster is kept from a run that has its "
                          "verdict; 'ordeal up' makes one to load");
-    if (s->r->load == NULL && s->r->bundle != NULL)
+    if (s->t->load == NULL && s->t->records.bundle != NULL)
         return error_set(err, ERROR_CONFIG,
                          "the load could not start; 'ordeal finish' or 'down' "
                          "ends the cluster");
@@ -269,34 +184,33 @@ session_may_load(const struct session *s, struct error *err)
 static int
 session_load(struct session *s, const json_t *request, struct error *err)
 {
-    struct run *r = s->r;
-    const char *name = json_string_value(json_object_get(request, "workload"));
+    struct trial *t = s->t;
+    const char *name = json_get_string(request, "workload");
     const json_t *rate = json_object_get(request, "rate");
 
     if (session_may_load(s, err) < 0)
         return -1;
-    if (r->load != NULL && name != NULL &&
-        strcmp(name, r->workload_ops->name) != 0)
+    if (t->load != NULL && name != NULL &&
+        strcmp(name, t->workload->ops->name) != 0)
         return error_set(err, ERROR_CONFIG,
                          "clients of '%s' have run here, and a verdict covers "
                          "one workload: 'ordeal finish' gives it",
-                         r->workload_ops->name);
-    if (r->load != NULL && json_object_get(request, "clients") != NULL)
+                         t->workload->ops->name);
+    if (t->load != NULL && json_object_get(request, "clients") != NULL)
         return error_set(err, ERROR_CONFIG,
                          "the number of clients stays; --rate can be changed");
-    if (r->load == NULL && session_begin_load(s, request, err) < 0)
+    if (t->load == NULL && session_begin_load(s, request, err) < 0)
         return -1;
     if (rate != NULL)
-        load_set_rate(r->load, json_number_value(rate));
+        load_set_rate(t->load, json_number_value(rate));
     if (s->loading)
         return 0;
-    if (json_is_true(json_object_get(request, "stop")) &&
-        run_stop_watch(r, err) < 0)
-        return -1;
-    if (load_start(r->load, clock_now_ns(r->clock) + SESSION_LOAD_NS, err) < 0)
+    if (json_get_bool(request, "stop"))
+        trial_stop_watch(t);
+    if (load_start(t->load, clock_now_ns(clock_monotonic()) + SESSION_LOAD_NS,
+                   err) < 0)
         return -1;
     s->loading = true;
-    run_live_start(r);
     return 0;
 }
 
@@ -306,25 +220,25 @@ session_rest(struct session *s, struct error *err)
     if (!s->loading)
         return 0;
     s->loading = false;
-    s->last_ns = clock_now_ns(&s->r->since.clock);
-    load_cancel(s->r->load);
-    return run_end_load(s->r, err);
+    s->last_ns = clock_now_ns(&s->t->since.clock);
+    load_cancel(s->t->load);
+    return trial_end_load(s->t, err);
 }
 
 /* Whose clients have the function, among those that the system serves; once
  * clients were at work it is theirs. */
 static const struct workload_ops *
-session_workload_for(const struct run *r, const char *function)
+session_workload_for(const struct trial *t, const char *function)
 {
     const struct workload_ops *const *w = workload_registry;
 
-    if (r->load != NULL || r->system->one_capability ||
-        by_hand_has(r->workload_ops->capability, function))
-        return r->workload_ops;
+    if (t->load != NULL || trial_system(t)->one_capability ||
+        by_hand_has(t->workload->ops->capability, function))
+        return t->workload->ops;
     while (*w != NULL && !(by_hand_has((*w)->capability, function) &&
-                           system_serves(r->system, (*w)->capability)))
+                           system_serves(trial_system(t), (*w)->capability)))
         w++;
-    return *w == NULL ? r->workload_ops : *w;
+    return *w == NULL ? t->workload->ops : *w;
 }
 
 static json_t *
@@ -333,11 +247,11 @@ session_answer(struct session *s, const struct load_answer *answer)
     const struct attempt_result *result = &answer->result;
 
     s->asked++;
-    s->last_ns = clock_now_ns(&s->r->since.clock);
+    s->last_ns = clock_now_ns(&s->t->since.clock);
     return json_pack("{s:s, s:s, s:s, s:f, s:o}", "outcome",
                      event_kind_name(result->kind), "node",
-                     s->r->site.provider.cluster.nodes[answer->node].name,
-                     "error", result->error == NULL ? "" : result->error, "ms",
+                     trial_cluster(s->t)->nodes[answer->node].name, "error",
+                     result->error == NULL ? "" : result->error, "ms",
                      (double)answer->took_ns / (double)NS_PER_MS, "result",
                      fields_to_json(&result->fields));
 }
@@ -347,8 +261,8 @@ static json_t *
 session_ask_node(struct session *s, const char *function, const json_t *args,
                  int node, struct error *err)
 {
-    struct run *r = s->r;
-    const struct workload_ops *w = session_workload_for(r, function);
+    struct trial *t = s->t;
+    const struct workload_ops *w = session_workload_for(t, function);
     json_auto_t *load = json_pack("{s:s}", "workload", w->name);
     struct load_answer answer;
     struct operation op;
@@ -356,13 +270,13 @@ session_ask_node(struct session *s, const char *function, const json_t *args,
     struct arena a;
     json_t *ret = NULL;
 
-    rng_init(&root, r->seed);
+    rng_init(&root, t->spec.seed);
     rng = rng_fork(&root, "by hand", s->asked);
     arena_init(&a);
     if (by_hand_operation(w->capability, function, args, &rng, &a, &op, err) ==
             0 &&
-        (r->load != NULL || session_begin_load(s, load, err) == 0) &&
-        load_ask(r->load, &op, node, &answer, err) == 0)
+        (t->load != NULL || session_begin_load(s, load, err) == 0) &&
+        load_ask(t->load, &op, node, &answer, err) == 0)
         ret = session_answer(s, &answer);
     arena_release(&a);
     return ret;
@@ -371,11 +285,10 @@ session_ask_node(struct session *s, const char *function, const json_t *args,
 static json_t *
 session_ask(struct session *s, const json_t *request, struct error *err)
 {
-    const char *function =
-        json_string_value(json_object_get(request, "function"));
-    const char *name = json_string_value(json_object_get(request, "node"));
+    const char *function = json_get_string(request, "function");
+    const char *name = json_get_string(request, "node");
     const struct node *node =
-        name == NULL ? NULL : cluster_node(&s->r->site.provider.cluster, name);
+        name == NULL ? NULL : cluster_node(trial_cluster(s->t), name);
 
     if (session_may_load(s, err) < 0)
         return NULL;
@@ -390,42 +303,43 @@ session_ask(struct session *s, const json_t *request, struct error *err)
 static json_t *
 session_load_facts(const struct session *s)
 {
-    const struct run *r = s->r;
+    const struct trial *t = s->t;
     struct load_stats stats = {0};
 
-    if (r->load == NULL)
+    if (t->load == NULL)
         return json_null();
-    load_stats(r->load, &stats);
+    load_stats(t->load, &stats);
     return json_pack(
         "{s:s, s:b, s:I, s:f, s:I, s:I, s:I, s:f, s:f, s:s}", "workload",
-        r->workload_ops->name, "at_work", (int)s->loading, "clients",
-        (json_int_t)r->scenario->client_count, "rate", load_rate(r->load), "ok",
-        (json_int_t)stats.attempts[EVENT_OK], "fail",
+        t->workload->ops->name, "at_work", (int)s->loading, "clients",
+        (json_int_t)t->spec.scenario->client_count, "rate", load_rate(t->load),
+        "ok", (json_int_t)stats.attempts[EVENT_OK], "fail",
         (json_int_t)stats.attempts[EVENT_FAIL], "unknown",
         (json_int_t)stats.attempts[EVENT_UNKNOWN], "median_ms",
-        (double)load_latency_ns(r->load, 50) / 1e6, "slowest_ms",
-        (double)load_latency_ns(r->load, 100) / 1e6, "bundle",
-        bundle_dir(r->bundle));
+        (double)load_latency_ns(t->load, 50) / 1e6, "slowest_ms",
+        (double)load_latency_ns(t->load, 100) / 1e6, "bundle",
+        bundle_dir(t->records.bundle));
 }
 
 /* ---- what is there ---- */
 
 /* Each call on a machine that is off or hangs would take its whole timeout. */
 static bool
-session_node_answers(struct site *site, unsigned node, struct error *err)
+session_node_answers(struct deployment *d, unsigned node, struct error *err)
 {
     struct remote probe;
     bool answers;
 
-    provider_remote(&site->provider, node, &probe);
-    answers = remote_open(&probe, clock_now_ns(site->clock) + SESSION_LOOK_NS,
-                          err) == 0;
+    provider_remote(&d->provider, node, &probe);
+    answers =
+        remote_open(&probe, clock_now_ns(clock_monotonic()) + SESSION_LOOK_NS,
+                    err) == 0;
     remote_close(&probe);
     return answers;
 }
 
 struct session_look {
-    struct run *r;
+    struct trial *t;
     json_t *nodes[NODE_COUNT_MAX];
 };
 
@@ -435,18 +349,18 @@ session_look_at(void *ctx, unsigned i, struct error *err)
     static const char *const roles[] = {"unreachable", "primary", "backup",
                                         "other"};
     struct session_look *look = ctx;
-    struct run *r = look->r;
-    const struct cluster *c = &r->site.provider.cluster;
-    struct system_node node = {c, i, &r->nemesis_remotes[i], r->system, NULL};
+    struct trial *t = look->t;
+    const struct cluster *c = trial_cluster(t);
+    struct system_node node = {c, i, &t->remotes[i], trial_system(t), NULL};
     struct system_status status = {0};
     struct process_id process = {0};
     bool known;
 
-    if (system_ask(r->system, c, i, NS_PER_S, &status, err) < 0)
+    if (system_ask(trial_system(t), c, i, NS_PER_S, &status, err) < 0)
         status.role = ROLE_UNKNOWN;
     known = (status.role != ROLE_UNKNOWN ||
-             session_node_answers(&r->site, i, err)) &&
-            r->system->process->look(&node, &process, err) == 0;
+             session_node_answers(t->deployment, i, err)) &&
+            trial_system(t)->process->look(&node, &process, err) == 0;
     look->nodes[i] = json_pack(
         "{s:s, s:s, s:I, s:I, s:i, s:b, s:s, s:s}", "node", c->nodes[i].name,
         "role", roles[status.role], "term", (json_int_t)status.term, "commit",
@@ -459,9 +373,9 @@ session_look_at(void *ctx, unsigned i, struct error *err)
 static json_t *
 session_facts(struct session *s)
 {
-    struct run *r = s->r;
-    unsigned count = r->site.provider.cluster.node_count;
-    struct session_look look = {.r = r};
+    struct trial *t = s->t;
+    unsigned count = trial_cluster(t)->node_count;
+    struct session_look look = {.t = t};
     struct error err = {0};
     json_t *nodes = json_array();
 
@@ -469,10 +383,10 @@ session_facts(struct session *s)
     for (unsigned i = 0; i < count; i++)
         json_array_append_new(nodes, look.nodes[i]);
     return json_pack("{s:o, s:o, s:o, s:s}", "nodes", nodes, "faults",
-                     nemesis_hand_facts(r->nemesis), "load",
+                     nemesis_hand_facts(t->nemesis), "load",
                      session_load_facts(s), "records",
-                     r->bundle == NULL ? r->site.runtime_dir
-                                       : bundle_dir(r->bundle));
+                     t->records.bundle == NULL ? t->deployment->runtime_dir
+                                               : bundle_dir(t->records.bundle));
 }
 
 /* 'seconds' is the time of the lines in 'logs'.  Of a run that waits for
@@ -480,19 +394,17 @@ session_facts(struct session *s)
 static json_t *
 session_state(const struct session *s)
 {
-    struct run *r = s->r;
-    const struct cluster *c = &r->site.provider.cluster;
-    bool run_logs = s->judged || s->waiting;
+    struct trial *t = s->t;
+    const struct cluster *c = trial_cluster(t);
 
     return json_pack(
         "{s:s, s:o, s:f, s:o, s:b, s:o, s:o}", "workload",
-        r->workload_ops->name, "nodes",
+        t->workload->ops->name, "nodes",
         node_set_to_json(c, node_set_all(c->node_count)), "seconds",
-        (double)clock_now_ns(&r->since.clock) / (double)NS_PER_S, "logs",
-        json_sprintf("%s/" NODE_LOGS_FILE,
-                     run_logs ? bundle_dir(r->bundle) : r->site.runtime_dir),
-        "stands_still", (int)run_stands_still(r), "faults",
-        s->waiting ? json_array() : nemesis_hand_in_force(r->nemesis), "load",
+        (double)clock_now_ns(&t->since.clock) / (double)NS_PER_S, "logs",
+        json_string(t->records.logs_path), "stands_still",
+        (int)trial_is_frozen(t), "faults",
+        s->waiting ? json_array() : nemesis_hand_in_force(t->nemesis), "load",
         session_load_facts(s));
 }
 
@@ -501,24 +413,24 @@ session_state(const struct session *s)
 static json_t *
 session_inject(struct session *s, const json_t *request, struct error *err)
 {
-    const char *fault = json_string_value(json_object_get(request, "fault"));
-    const char *target = json_string_value(json_object_get(request, "target"));
-    const char *die = json_string_value(json_object_get(request, "die_after"));
+    const char *fault = json_get_string(request, "fault");
+    const char *target = json_get_string(request, "target");
     json_t *params = json_object_get(request, "params");
 
     if (fault == NULL || target == NULL || !json_is_object(params)) {
         error_set(err, ERROR_CONFIG, "inject: fault, target or params missing");
         return NULL;
     }
-    snprintf(s->die_after, sizeof(s->die_after), "%s", die == NULL ? "" : die);
-    return nemesis_hand_inject(s->r->nemesis, fault, target, params, err);
+    snprintf(s->die_after, sizeof(s->die_after), "%s",
+             json_get_text(request, "die_after"));
+    return nemesis_hand_inject(s->t->nemesis, fault, target, params, err);
 }
 
 /* What follows is said to the command, which waits for the verdict. */
 static json_t *
 session_finish(struct session *s, int *keep_fd, struct error *err)
 {
-    if (s->judged || s->r->bundle == NULL) {
+    if (s->judged || s->t->records.bundle == NULL) {
         error_set(
             err, ERROR_CONFIG,
             s->judged
@@ -531,7 +443,7 @@ session_finish(struct session *s, int *keep_fd, struct error *err)
     fflush(NULL);
     dup2(*keep_fd, STDOUT_FILENO);
     s->finishing = true;
-    return json_pack("{s:s}", "bundle", bundle_dir(s->r->bundle));
+    return json_pack("{s:s}", "bundle", bundle_dir(s->t->records.bundle));
 }
 
 /* Of a run that stopped at a violation: it ends as it would have, here. */
@@ -539,22 +451,22 @@ static json_t *
 session_go_on(struct session *s)
 {
     s->finishing = true;
-    return json_pack("{s:s, s:b}", "bundle", bundle_dir(s->r->bundle), "run",
-                     1);
+    return json_pack("{s:s, s:b}", "bundle", bundle_dir(s->t->records.bundle),
+                     "run", 1);
 }
 
 static json_t *
 session_do(void *ctx, const json_t *request, int *keep_fd, struct error *err)
 {
     struct session *s = ctx;
-    struct nemesis *nemesis = s->r->nemesis;
-    const char *what = json_string_value(json_object_get(request, "do"));
+    struct nemesis *nemesis = s->t->nemesis;
+    const char *what = json_get_string(request, "do");
 
     if (what == NULL)
         what = "";
     if (strcmp(what, "state") == 0)
         return session_state(s);
-    if (run_stands_still(s->r) && strcmp(what, "finish") != 0) {
+    if (trial_is_frozen(s->t) && strcmp(what, "finish") != 0) {
         error_set(err, ERROR_CONFIG,
                   "a violation was seen, and all nodes stand still; 'ordeal "
                   "finish' lets them go on and gives the verdict");
@@ -563,7 +475,7 @@ session_do(void *ctx, const json_t *request, int *keep_fd, struct error *err)
     if (s->waiting)
         return session_go_on(s);
     if (strcmp(what, "list") == 0)
-        return run_fault_list(&s->r->world);
+        return run_fault_list(&s->t->world);
     if (strcmp(what, "facts") == 0)
         return session_facts(s);
     if (strcmp(what, "in force") == 0)
@@ -571,9 +483,8 @@ session_do(void *ctx, const json_t *request, int *keep_fd, struct error *err)
     if (strcmp(what, "inject") == 0)
         return session_inject(s, request, err);
     if (strcmp(what, "heal") == 0)
-        return nemesis_hand_heal(
-            nemesis,
-            (uint64_t)json_integer_value(json_object_get(request, "id")), err);
+        return nemesis_hand_heal(nemesis, (uint64_t)json_get_int(request, "id"),
+                                 err);
     if (strcmp(what, "load") == 0)
         return session_load(s, request, err) < 0 ? NULL : session_load_facts(s);
     if (strcmp(what, "ask") == 0)
@@ -625,22 +536,22 @@ session_named(const char *name, const json_t *params)
 static json_t *
 session_scenario(const struct session *s)
 {
-    const struct run *r = s->r;
-    const struct scenario *made = r->scenario;
+    const struct trial *t = s->t;
+    const struct scenario *made = t->spec.scenario;
     json_t *load = session_named(made->workload, made->workload_params);
 
     json_object_set_new(load, "clients",
                         json_integer((json_int_t)made->client_count));
-    json_object_set_new(load, "rate", json_real(load_rate(r->load)));
+    json_object_set_new(load, "rate", json_real(load_rate(t->load)));
     return json_pack(
         "{s:s, s:s, s:o, s:o, s:o, s:I, s:o, s:o, s:{s:i}}", "id", made->id,
         "description", "What was done by hand, at the same moments.",
         "provider", session_named(made->provider, made->provider_params),
         "system", session_named(made->system, made->system_params), "workload",
         load, "nodes", (json_int_t)made->node_count, "window",
-        json_sprintf("%" PRId64 "ms", r->window_ns / NS_PER_MS), "nemesis",
-        nemesis_hand_schedule(r->nemesis, r->started_ns + s->first_ns,
-                              r->started_ns + s->last_ns),
+        json_sprintf("%" PRId64 "ms", t->spec.window_ns / NS_PER_MS), "nemesis",
+        nemesis_hand_schedule(t->nemesis, t->since.zero_ns + s->first_ns,
+                              t->since.zero_ns + s->last_ns),
         "evidence", "operations", 1);
 }
 
@@ -648,20 +559,22 @@ session_scenario(const struct session *s)
 static int
 session_write_scenario(struct session *s, struct error *err)
 {
-    struct run *r = s->r;
+    struct trial *t = s->t;
     json_auto_t *scenario = session_scenario(s), *json = NULL;
     CLEANUP_FREE char *text = json_dumps(scenario, JSON_INDENT(2));
     CLEANUP_FREE char *whole = xasprintf("%s\n", text);
     struct plan plan = {0};
     int result;
 
-    if (bundle_add(r->bundle, "scenario.yaml", whole, strlen(whole), err) < 0)
+    if (bundle_add(t->records.bundle, "scenario.yaml", whole, strlen(whole),
+                   err) < 0)
         return -1;
-    if (plan_build(json_object_get(scenario, "nemesis"), r->seed, r->window_ns,
-                   (unsigned)r->scenario->node_count, &plan, err) < 0)
+    if (plan_build(json_object_get(scenario, "nemesis"), t->spec.seed,
+                   t->spec.window_ns, (unsigned)t->spec.scenario->node_count,
+                   &plan, err) < 0)
         return error_wrap(err, "what was done cannot be planned");
     json = plan_to_json(&plan);
-    result = bundle_add_json(r->bundle, "plan.json", json, err);
+    result = bundle_add_json(t->records.bundle, "plan.json", json, err);
     plan_release(&plan);
     return result;
 }
@@ -671,126 +584,130 @@ session_write_scenario(struct session *s, struct error *err)
 static void
 session_serve(struct session *s)
 {
-    struct run *r = s->r;
+    struct trial *t = s->t;
 
     while (!s->finishing && !signals_came()) {
         control_serve(s->control, SESSION_POLL_NS, session_do, s);
-        nemesis_hand_tend(r->nemesis);
+        nemesis_hand_tend(t->nemesis);
         if (s->loading)
-            run_network_look(r);
-        if (s->loading && load_failed(r->load))
+            trial_network_poll(t);
+        if (s->loading && load_failed(t->load))
             break;
-        if (run_stands_still(r))
-            run_stop_tell(r);
+        if (trial_is_frozen(t))
+            trial_stop_report(t);
     }
 }
 
 int
-run_phase_session(struct run *r, struct error *err)
+run_session(struct trial *t, struct error *err)
 {
-    struct session s = {.r = r};
+    struct session s = {.run = t->spec.ctx, .t = t};
     struct error replay = {0};
     int result;
 
     if (session_open(&s, err) < 0 ||
-        r->options->by_hand->ready(r->site.runtime_dir, err) < 0) {
+        s.run->options->by_hand->ready(t->deployment->runtime_dir, err) < 0) {
         control_close(s.control);
         return -1;
     }
     session_serve(&s);
     control_close(s.control);
-    run_stop_end(r);
+    trial_stop_end(t);
     result = session_rest(&s, err);
-    if (r->load == NULL || s.first_ns == 0)
+    if (t->load == NULL || s.first_ns == 0)
         return result;
-    r->window_ns = s.last_ns - s.first_ns + PLAN_HEAL_RESERVE_NS;
-    r->scenario->window_ns = r->window_ns;
-    r->cut_short = !s.finishing;
+    t->spec.window_ns = s.last_ns - s.first_ns + PLAN_HEAL_RESERVE_NS;
+    t->spec.scenario->window_ns = t->spec.window_ns;
+    t->verdict.cut_short = !s.finishing;
     if (s.asked > 0)
-        run_remark(r,
-                   "%u operations were sent by hand; scenario.yaml does not "
-                   "repeat them",
-                   s.asked);
-    if (r->cut_short)
-        run_mark(r, STATUS_INSUFFICIENT, "ended before 'ordeal finish'");
+        trial_remark(t,
+                     "%u operations were sent by hand; scenario.yaml does not "
+                     "repeat them",
+                     s.asked);
+    if (t->verdict.cut_short)
+        trial_mark(t, STATUS_INSUFFICIENT, "ended before 'ordeal finish'");
     if (session_write_scenario(&s, &replay) < 0)
-        run_remark(r, "scenario.yaml does not repeat it: %s", replay.text);
+        trial_remark(t, "scenario.yaml does not repeat it: %s", replay.text);
     return result;
 }
 
 /* So that commands can name it: by its scenario, or by its bundle. */
 static const char *
-session_claim_name(struct run *r, struct error *err)
+session_claim_name(struct trial *t, struct error *err)
 {
-    const char *names[] = {r->scenario->id, bundle_id(r->bundle)};
+    const char *names[] = {t->spec.scenario->id, bundle_id(t->records.bundle)};
 
     for (size_t i = 0; i < ARRAY_LEN(names); i++)
-        if (clusters_claim(r->site.runtime_dir, names[i], err) == 0)
+        if (clusters_claim(t->deployment->runtime_dir, names[i], err) == 0)
             return names[i];
     return NULL;
 }
 
-/* To the shell: the progress line rests. */
-static void
-session_lend_terminal(struct run *r, bool lent)
-{
-    pthread_mutex_lock(&r->lock);
-    r->shell_open = lent;
-    pthread_mutex_unlock(&r->lock);
-}
-
 void
-run_wait_still(struct run *r)
+run_wait_frozen(struct run *run)
 {
-    struct session s = {.r = r, .waiting = true};
+    struct trial *t = run->trial;
+    struct session s = {.run = run, .t = t, .waiting = true};
     struct run_shell shell = {0};
     struct error err = {0};
-    const char *name = session_claim_name(r, &err);
+    const char *name = session_claim_name(t, &err);
 
-    s.control = name == NULL ? NULL : control_open(r->site.runtime_dir, &err);
+    s.control =
+        name == NULL ? NULL : control_open(t->deployment->runtime_dir, &err);
     if (s.control == NULL) {
         log_warning("run", "%s, continuing", err.text);
         return;
     }
-    session_lend_terminal(r, true);
+    run->shell_open = true;
     progress_clear_line();
     fprintf(stderr,
             "all nodes stand still, to be looked at from this host; their "
             "files are in %s; 'ordeal finish --cluster %s' or Ctrl-C lets "
             "them go on to the verdict\n",
-            r->site.runtime_dir, name);
-    if (!r->options->quiet)
+            t->deployment->runtime_dir, name);
+    if (!run->options->quiet)
         run_shell_open(&shell, name);
     while (!s.finishing && !signals_came()) {
         control_serve(s.control, SESSION_POLL_NS, session_do, &s);
-        session_lend_terminal(r, run_shell_is_open(&shell));
+        run->shell_open = run_shell_is_open(&shell);
     }
-    r->looked_at = true;
+    run->inspected = true;
     control_close(s.control);
     run_shell_close(&shell);
-    session_lend_terminal(r, false);
+    run->shell_open = false;
 }
 
-/* The records of the run are in its bundle, which is whole. */
-static void
-session_forget_run(struct run *r)
+/* Replaces the finished trial by a manual one, whose times go on. */
+static int
+session_follow_trial(struct run *run, struct error *err)
 {
-    load_free(TAKE(r->load));
-    nemesis_free(TAKE(r->nemesis));
-    journal_close(TAKE(r->journal));
-    if (r->faults_file != NULL)
-        fclose(TAKE(r->faults_file));
+    CLEANUP_FREE char *logs = xstrdup(run->trial->records.logs_path);
+    struct clock_since since = run->trial->since;
+
+    trial_free(run->trial);
+    run->spec.manual = true;
+    run->trial = trial_new(&run->deployment, &run->spec, err);
+    if (run->trial == NULL)
+        return -1;
+    clock_since_init(&run->trial->since, since.of, since.zero_ns);
+    if (trial_open_scratch(run->trial, NULL, err) < 0)
+        return -1;
+    free(run->trial->records.logs_path);
+    run->trial->records.logs_path = TAKE(logs);
+    return 0;
 }
 
 void
-run_keep(struct run *r)
+run_keep(struct run *run)
 {
-    struct session s = {.r = r, .judged = true};
+    struct session s = {.run = run, .judged = true};
     struct error err = {0};
-    const char *name = session_claim_name(r, &err);
+    const char *claimed = session_claim_name(run->trial, &err);
+    CLEANUP_FREE char *name = claimed == NULL ? NULL : xstrdup(claimed);
 
-    session_forget_run(r);
-    if (name == NULL || session_open(&s, &err) < 0) {
+    if (name != NULL && session_follow_trial(run, &err) == 0)
+        s.t = run->trial;
+    if (s.t == NULL || session_open(&s, &err) < 0) {
         log_warning("run", "the cluster cannot be kept: %s", err.text);
     } else {
         fprintf(stderr,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * One execution of one scenario, from plan to bundle.
+ * What 'ordeal run' and 'ordeal up' do: trials of one scenario on one
+ * deployment, and what the terminal shows of them.
  *
  * Threads: one run per process at a time (the provider's event loop and the
  * signals belong to it).
@@ -10,9 +11,6 @@
 
 #include "artifacts/status.h"
 #include "harness/scenario/scenario.h"
-
-/* In the runtime directory of a cluster that commands break. */
-#define RUN_SESSION_JOURNAL "undo.journal"
 
 /*
  * A run without a load and a plan of its own: commands say what happens, until
@@ -26,10 +24,17 @@ struct run_by_hand {
     bool (*given_up)(void); /* while it comes up */
 };
 
+struct run_result {
+    enum run_status status;
+    char bundle[4096]; /* "" when none was made */
+    bool interrupted;  /* by a signal: start no further run */
+};
+
 /* What the command line says; 0 and NULL mean the scenario's own. */
 struct run_options {
     const char *scenario;        /* id or path */
     struct run_by_hand *by_hand; /* instead; NULL: a run as usual */
+    uint64_t trial_count;        /* on the same nodes */
     int64_t window_ns;
     bool seed_given;
     uint64_t seed;
@@ -47,18 +52,16 @@ struct run_options {
     bool record_disks;  /* for 'ordeal crash-states' */
     bool quiet;         /* no progress */
     bool as_json;       /* tell begin and end as lines of JSON */
-};
-
-struct run_result {
-    enum run_status status;
-    char bundle[4096]; /* "" when none was made */
-    bool interrupted;  /* by a signal: start no further run */
+    /* Gets the result of each trial. May be NULL. */
+    void (*finished)(void *ctx, const struct run_result *result);
+    void *ctx;
 };
 
 /*
  * Runs the scenario.  A run that could not even be planned (bad scenario, no
  * such bug) fails with ERROR_CONFIG and leaves nothing; everything later ends
- * in a bundle and a status, and returns 0.
+ * in a bundle and a status, and returns 0. *ret has the worst status of the
+ * trials, and the last bundle.
  */
 int run_scenario(const struct run_options *options, struct run_result *ret,
                  struct error *err);
@@ -70,5 +73,12 @@ int run_scenario(const struct run_options *options, struct run_result *ret,
  * is how many runs there were to finish.
  */
 int run_recover(const char *output, unsigned *ret_count, struct error *err);
+
+/*
+ * Returns name, description and parameters of each fault; with a world (NULL:
+ * none) also whether it is available there.
+ */
+struct fault_world;
+json_t *run_fault_list(const struct fault_world *w);
 
 #endif

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # On virtual machines: those of each change, and those of each night.
 E2E_TESTS = \
+	%D%/trials.sh \
 	%D%/image-packages.sh \
 	%D%/machines.sh \
 	%D%/machine-runs.sh

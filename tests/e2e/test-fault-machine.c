@@ -21,7 +21,7 @@
 #include "harness/base/orphans.h"
 #include "harness/base/paths.h"
 #include "harness/deployment/deploy.h"
-#include "harness/deployment/site.h"
+#include "harness/deployment/deployment.h"
 #include "harness/provider/runtime-dir.h"
 #include "harness/provider/supervise.h"
 #include "nemesis/fault/registry.h"
@@ -37,7 +37,7 @@ enum { LIBVIRT = 1, KUBEVIRT = 2, BOTH = 3 };
 
 static struct {
     unsigned provider; /* one of these */
-    struct site site;
+    struct deployment deployment;
     struct fault_world world;
     char *image_dir, *replica;
     const char *const *only;
@@ -50,29 +50,32 @@ static int
 cluster_make(void)
 {
     json_auto_t *params = json_pack("{s:i}", "memory_mib", 256);
-    struct site_options o = {.provider = f.provider == KUBEVIRT
-                                             ? &provider_kubevirt_ops
-                                             : &provider_libvirt_ops,
-                             .system = &system_replica,
-                             .run_id = "e2e-fault",
-                             .node_count = NODES,
-                             .params = params};
+    struct deployment_spec o = {.provider = f.provider == KUBEVIRT
+                                                ? &provider_kubevirt_ops
+                                                : &provider_libvirt_ops,
+                                .system = &system_replica,
+                                .id = "e2e-fault",
+                                .node_count = NODES,
+                                .params = params};
     struct system_options system = {.binary = f.replica, .seed = 1};
 
     if (f.provider == LIBVIRT)
         json_object_set_new(params, "image", json_string(f.image_dir));
-    if (site_open(&f.site, &o, clock_monotonic(), &f.err) < 0 ||
-        deploy_start(&f.site.provider.cluster, o.system, &system,
-                     f.site.remotes, NULL, &f.err) < 0 ||
-        deploy_wait_ready(&f.site.provider.cluster, o.system, f.site.remotes,
-                          f.site.clock, READY_NS, NULL, &f.err) < 0)
+    f.deployment.spec = o;
+    if (deployment_provision(&f.deployment, &f.err) < 0 ||
+        deploy_start(&f.deployment.provider.cluster, o.system, &system,
+                     f.deployment.remotes, NULL, &f.err) < 0 ||
+        deploy_wait_ready(&f.deployment.provider.cluster, o.system,
+                          f.deployment.remotes, clock_monotonic(), READY_NS,
+                          NULL, &f.err) < 0)
         return -1;
-    f.world = (struct fault_world){.cluster = &f.site.provider.cluster,
-                                   .system = o.system,
-                                   .remotes = f.site.remotes,
-                                   .clock = f.site.clock,
-                                   .provider = &f.site.provider,
-                                   .fabric = provider_fabric(&f.site.provider)};
+    f.world =
+        (struct fault_world){.cluster = &f.deployment.provider.cluster,
+                             .system = o.system,
+                             .remotes = f.deployment.remotes,
+                             .clock = clock_monotonic(),
+                             .provider = &f.deployment.provider,
+                             .fabric = provider_fabric(&f.deployment.provider)};
     return 0;
 }
 
@@ -80,8 +83,8 @@ cluster_make(void)
 static void
 cluster_wait(void)
 {
-    CHECK_OK(deploy_wait_ready(&f.site.provider.cluster, f.world.system, NULL,
-                               f.site.clock, READY_NS, NULL, &f.err),
+    CHECK_OK(deploy_wait_ready(&f.deployment.provider.cluster, f.world.system,
+                               NULL, clock_monotonic(), READY_NS, NULL, &f.err),
              &f.err);
 }
 
@@ -128,13 +131,14 @@ static const struct {
 static void
 row_prove(struct fault *fault, enum fault_phase phase, const char *what)
 {
-    int64_t start = clock_now_ns(f.site.clock);
+    int64_t start = clock_now_ns(clock_monotonic());
     enum proof proof = fault_prove(fault, phase);
     char *evidence = json_dumps(fault->evidence, JSON_COMPACT);
 
     printf("# %-16s %-14s %-9s %4.1f s %.1000s\n", fault->ops->name, what,
            proof_name(proof),
-           (double)(clock_now_ns(f.site.clock) - start) / NS_PER_S, evidence);
+           (double)(clock_now_ns(clock_monotonic()) - start) / NS_PER_S,
+           evidence);
     fflush(stdout);
     free(evidence);
     CHECK_STR(proof_name(proof), "confirmed");
@@ -154,7 +158,8 @@ row_write(node_set targets)
 
     for (unsigned i = 0; i < NODES; i++)
         if (targets >> i & 1)
-            CHECK_OK(remote_run(&f.site.remotes[i], argv, &f.err), &f.err);
+            CHECK_OK(remote_run(&f.deployment.remotes[i], argv, &f.err),
+                     &f.err);
 }
 
 /* Seconds since its boot, by the guest's own clock. */
@@ -165,8 +170,8 @@ row_uptime(node_set targets)
     CLEANUP(exec_result_release) struct exec_result result;
 
     exec_result_init(&result);
-    CHECK_OK(remote_exec(&f.site.remotes[__builtin_ctz(targets)], argv, NULL,
-                         &result, &f.err),
+    CHECK_OK(remote_exec(&f.deployment.remotes[__builtin_ctz(targets)], argv,
+                         NULL, &result, &f.err),
              &f.err);
     return strtod(buf_text(&result.out), NULL);
 }
@@ -174,7 +179,7 @@ row_uptime(node_set targets)
 static double
 row_since(int64_t start_ns)
 {
-    return (double)(clock_now_ns(f.site.clock) - start_ns) / NS_PER_S;
+    return (double)(clock_now_ns(clock_monotonic()) - start_ns) / NS_PER_S;
 }
 
 /* A guest that started anew is younger than the fault; one that stood still
@@ -199,7 +204,7 @@ row_run(size_t i)
     json_t *params = json_loads(matrix[i].params, 0, NULL);
     struct fault fault;
     json_t *undo;
-    int64_t start_ns = clock_now_ns(f.site.clock), held_ns;
+    int64_t start_ns = clock_now_ns(clock_monotonic()), held_ns;
     double up_s = row_uptime(matrix[i].targets), held_s;
 
     CHECK(params != NULL);
@@ -213,7 +218,7 @@ row_run(size_t i)
     if (strcmp(matrix[i].fault, "power-cut") == 0)
         row_write(matrix[i].targets);
     CHECK_OK(fault_inject(&fault, &f.err), &f.err);
-    held_ns = clock_now_ns(f.site.clock);
+    held_ns = clock_now_ns(clock_monotonic());
     row_prove(&fault, FAULT_EFFECT, "effect");
     row_prove(&fault, FAULT_EFFECT, "before heal");
     held_s = row_since(held_ns);
@@ -274,7 +279,7 @@ tests_main(void *arg)
     (void)arg;
     RUN(test_every_fault_has_a_row);
     RUN(test_matrix_of_machines_and_disks);
-    site_close(&f.site); /* also when a row has failed */
+    deployment_close(&f.deployment); /* also when a row has failed */
     return tap_done();
 }
 

@@ -54,8 +54,12 @@ EXTRA_test_replica_recovery_DEPENDENCIES = ordeal-replica
 
 TESTS += %D%/by-hand.sh %D%/shell.sh
 EXTRA_DIST += %D%/by-hand.sh %D%/shell.sh
-TESTS += %D%/standstill.sh
-EXTRA_DIST += %D%/standstill.sh
+TESTS += %D%/standstill.sh %D%/evidence-events.sh
+EXTRA_DIST += %D%/standstill.sh %D%/evidence-events.sh
+check_PROGRAMS += test-trials
+TESTS += test-trials
+test_trials_SOURCES = %D%/test-trials.c
+test_trials_LDADD = $(ordeal_LDADD)
 TESTS += %D%/crash-states.sh
 EXTRA_DIST += %D%/crash-states.sh
 TESTS += %D%/shrink.sh

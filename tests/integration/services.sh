@@ -104,6 +104,11 @@ check 'the bundle has its log' grep 'ticking on n2' runs/latest/nodes/n2/ticker.
 check 'the output of its stop' grep 'stopping the ticker' runs/latest/nodes/n2/stop.log
 check 'and its status' json_is runs/latest/nodes/n2/ticker.svc-status.json 'j["starts"] == 2'
 
+printf 'services: {side: {start: sleep 3; kill -SEGV $$}}\n' | cat kv/plain.yaml - >kv/crashes.yaml
+check_status 'the crash of a further service is a violation' 1 \
+    "$ordeal" run register-control --system kv/crashes.yaml --window 10m --stop-on-violation
+check 'which names it' grep 'unexpected_exit: n.: service side: .*signal 11' "$work/out"
+
 sed 's/service: twin/service: tween/' run.yaml >bad.yaml
 check 'a plan refuses an unknown service' says "no service 'tween'" "$ordeal" plan bad.yaml
 sed 's/fault: kill/fault: clock-bump/' run.yaml >bad.yaml

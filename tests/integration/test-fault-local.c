@@ -19,7 +19,7 @@
 #include "harness/base/arena.h"
 #include "harness/base/file.h"
 #include "harness/deployment/deploy.h"
-#include "harness/deployment/site.h"
+#include "harness/deployment/deployment.h"
 #include "nemesis/nemesis.h"
 #include "tests/lib/host.h"
 #include "tests/lib/tap.h"
@@ -64,7 +64,7 @@ static const char *const steps[] = {"journalled", "injected", "proved",
 
 static struct {
     struct system *system;
-    struct site site;
+    struct deployment deployment;
     struct fault_world world;
     char *harm, *journal;
     struct error err;
@@ -85,8 +85,8 @@ is_wanted(const char *fault)
 static void
 check_serves(void)
 {
-    CHECK_OK(deploy_wait_ready(&f.site.provider.cluster, &system_replica, NULL,
-                               f.site.clock, READY_NS, NULL, &f.err),
+    CHECK_OK(deploy_wait_ready(&f.deployment.provider.cluster, &system_replica,
+                               NULL, clock_monotonic(), READY_NS, NULL, &f.err),
              &f.err);
 }
 
@@ -95,38 +95,40 @@ setup(void)
 {
     json_auto_t *params = json_pack("{s:[s]}", "arguments", "--crash-points");
     struct system *replica = system_new("replica", params, &f.err);
-    const struct site_options o = {.provider = provider_find("local"),
-                                   .system = replica,
-                                   .run_id = "fault-local",
-                                   .node_count = NODES,
-                                   .client_count = 1,
-                                   .clocks = true};
+    const struct deployment_spec o = {.provider = provider_find("local"),
+                                      .system = replica,
+                                      .id = "fault-local",
+                                      .node_count = NODES,
+                                      .client_count = 1,
+                                      .clocks = true};
     CLEANUP_FREE char *binary =
         xasprintf("%s/ordeal-replica", getenv("ORDEAL_BUILDDIR"));
     struct system_options system = {.binary = binary};
 
     f.system = replica;
 
-    if (site_open(&f.site, &o, clock_monotonic(), &f.err) < 0 ||
-        deploy_start(&f.site.provider.cluster, o.system, &system,
-                     f.site.remotes, NULL, &f.err) < 0)
+    f.deployment.spec = o;
+    if (deployment_provision(&f.deployment, &f.err) < 0 ||
+        deploy_start(&f.deployment.provider.cluster, o.system, &system,
+                     f.deployment.remotes, NULL, &f.err) < 0)
         return -1;
     f.harm = xasprintf("%s/ordeal-harm", getenv("ORDEAL_BUILDDIR"));
-    f.journal = xasprintf("%s/test.journal", f.site.runtime_dir);
-    f.world = (struct fault_world){.cluster = &f.site.provider.cluster,
-                                   .system = o.system,
-                                   .remotes = f.site.remotes,
-                                   .clock = f.site.clock,
-                                   .provider = &f.site.provider,
-                                   .fabric = provider_fabric(&f.site.provider),
-                                   .harm_program = f.harm};
+    f.journal = xasprintf("%s/test.journal", f.deployment.runtime_dir);
+    f.world =
+        (struct fault_world){.cluster = &f.deployment.provider.cluster,
+                             .system = o.system,
+                             .remotes = f.deployment.remotes,
+                             .clock = clock_monotonic(),
+                             .provider = &f.deployment.provider,
+                             .fabric = provider_fabric(&f.deployment.provider),
+                             .harm_program = f.harm};
     return 0;
 }
 
 static void
 teardown(void)
 {
-    site_close(&f.site);
+    deployment_close(&f.deployment);
     system_free(f.system);
     free(f.harm);
     free(f.journal);
@@ -144,7 +146,7 @@ tick_thread(void *unused)
 {
     struct error err = {0};
     struct client *client = system_client_new(
-        &system_replica, &f.site.provider.cluster, "allocator", 1, &err);
+        &system_replica, &f.deployment.provider.cluster, "allocator", 1, &err);
 
     for (int64_t slot = 1; client != NULL && !atomic_load(&ticking.stopping);
          slot++) {
@@ -182,7 +184,7 @@ check_proof(struct fault *fault, enum fault_phase phase, const char *what)
 static node_set
 row_targets(const struct row *row)
 {
-    int primary = deploy_primary(&f.site.provider.cluster, f.world.system,
+    int primary = deploy_primary(&f.deployment.provider.cluster, f.world.system,
                                  NS_PER_S, NULL);
 
     CHECK(primary >= 0);
@@ -209,7 +211,7 @@ inject(struct fault *fault, const struct row *row, node_set targets,
 static void
 observe(const struct row *row)
 {
-    int64_t started_ns = clock_now_ns(f.site.clock);
+    int64_t started_ns = clock_now_ns(clock_monotonic());
     struct fault fault;
 
     inject(&fault, row, row_targets(row), FAULT_LEASE_NS);
@@ -221,7 +223,7 @@ observe(const struct row *row)
     fault_release(&fault);
     check_serves();
     printf("# %-13s %s took %.1f s\n", row->fault, row->params,
-           (double)(clock_now_ns(f.site.clock) - started_ns) /
+           (double)(clock_now_ns(clock_monotonic()) - started_ns) /
                (double)NS_PER_S);
 }
 
@@ -294,7 +296,7 @@ fall_silent(const struct row *row)
     struct fault fault;
 
     inject(&fault, row, 2, NS_PER_S);
-    clock_sleep_ns(f.site.clock, 3 * NS_PER_S);
+    clock_sleep_ns(clock_monotonic(), 3 * NS_PER_S);
     check_proof(&fault, FAULT_HEALED, "silent");
     CHECK_OK(fault_renew(&fault, &f.err), &f.err);
     CHECK(fault.self_healed[1]);
@@ -353,8 +355,8 @@ drive(const char *fault)
     struct error err = {0};
     struct plan plan;
 
-    if (provider_attach(&provider, f.site.runtime_dir, f.site.clock, &err) <
-            0 ||
+    if (provider_attach(&provider, f.deployment.runtime_dir, clock_monotonic(),
+                        &err) < 0 ||
         plan_build(schedule, 1, WINDOW_NS, NODES, &plan, &err) < 0)
         _exit(2);
     for (unsigned i = 0; i < NODES; i++)
@@ -442,7 +444,7 @@ main(int argc, char **argv)
     if (!host_has("local-nodes fuse", "faults on local nodes"))
         return tap_done();
     if (setup() < 0) {
-        site_close(&f.site);
+        deployment_close(&f.deployment);
         bail_out(f.err.text);
     }
     RUN(check_serves);

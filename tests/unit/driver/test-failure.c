@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "analyzer/checkers/failure-outcome.h"
 #include "harness/gate/matrix.h"
 #include "harness/scenario/failure.h"
 #include "harness/scenario/scenario.h"
@@ -108,37 +109,6 @@ test_nodes(void)
     check_nodes("['n2','n2']", "recovers_by_suffix");
 }
 
-static void
-test_verdict(void)
-{
-    static const char *const expected[] = {"continues", "fails_closed"};
-    static const char *const verdicts[] = {"valid", "invalid"};
-    json_t *faults = json_pack("[{s:s, s:b, s:b, s:i}]", "fault", "kill",
-                               "confirmed", 1, "healed", 1, "acknowledged", 4);
-    struct failure_seen seen = {.faults = faults, .serves = true};
-    json_t *row, *result;
-
-    for (size_t i = 0; i < ARRAY_LEN(expected); i++) {
-        row = json_pack("{s:s, s:s, s:s}", "about", "service", "fault", "kill",
-                        "expected", expected[i]);
-        result = failure_judge("x", row, &seen);
-        CHECK_STR(json_string_value(json_object_get(result, "verdict")),
-                  verdicts[i]);
-        CHECK_STR(json_string_value(json_object_get(result, "observed")),
-                  "continues");
-        json_decref(result);
-        json_decref(row);
-    }
-    row = json_pack("{s:s, s:s, s:s}", "about", "service", "fault", "stop",
-                    "expected", "continues");
-    result = failure_judge("x", row, &seen);
-    CHECK_STR(json_string_value(json_object_get(result, "verdict")), "unknown");
-    CHECK(json_is_null(json_object_get(result, "observed")));
-    json_decref(result);
-    json_decref(row);
-    json_decref(faults);
-}
-
 /* Every row has a scenario in the suite, and every scenario a row. */
 static void
 test_matrix_is_whole(void)
@@ -172,7 +142,6 @@ main(void)
 {
     RUN(test_service);
     RUN(test_nodes);
-    RUN(test_verdict);
     RUN(test_matrix_is_whole);
     return tap_done();
 }

@@ -11,7 +11,7 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/file.h"
-#include "harness/run/live-judge.h"
+#include "harness/trial/live-judge.h"
 #include "tests/lib/tap.h"
 
 #define RECORDED "tests/released/59e6642"

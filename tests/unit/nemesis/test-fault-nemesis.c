@@ -360,6 +360,27 @@ test_effect_that_ends_early_is_a_mismatch(void)
     fixture_teardown(&f);
 }
 
+/* Returns whether the history so far explains this exit status on the node. */
+static bool
+may_exit(struct nemesis_fixture *f, const char *node, int status)
+{
+    const struct value name = {.type = VALUE_STRING,
+                               .string = {node, strlen(node)}};
+    const struct value number = {.type = VALUE_INT, .integer = status};
+    struct history_reader *reader;
+    struct event e;
+    bool may = false;
+
+    CHECK_OK(history_sync(f->history, &f->err), &f->err);
+    reader = history_reader_open(f->history_path, &f->err);
+    CHECK(reader != NULL);
+    while (history_next(reader, &e, &f->err) == 1)
+        may |= fields_list_has(&e.fields, "nodes", name) &&
+               fields_list_has(&e.fields, "may_exit", number);
+    history_reader_free(reader);
+    return may;
+}
+
 /* What a fault gives leave for counts on the nodes it hit, and there alone. */
 static void
 test_exits_that_a_fault_gives_leave_for(void)
@@ -371,13 +392,13 @@ test_exits_that_a_fault_gives_leave_for(void)
                   "\"duration\":\"2s\"}]}",
                   3, 10 * NS_PER_S);
     fixture_open(&f);
-    CHECK(!nemesis_may_exit(f.nemesis, 1, 76));
+    CHECK(!may_exit(&f, "n2", 76));
     nemesis_run(f.nemesis);
     CHECK_INT(summary(&f).confirmed, 1);
-    CHECK(nemesis_may_exit(f.nemesis, 1, 76));
-    CHECK(!nemesis_may_exit(f.nemesis, 0, 76));
-    CHECK(!nemesis_may_exit(f.nemesis, 1, 74));
-    CHECK(!nemesis_may_exit(f.nemesis, 1, 1000));
+    CHECK(may_exit(&f, "n2", 76));
+    CHECK(!may_exit(&f, "n1", 76));
+    CHECK(!may_exit(&f, "n2", 74));
+    CHECK(!may_exit(&f, "n2", 1000));
     CHECK(fake_is_clean(f.fake));
     fixture_teardown(&f);
 }
@@ -393,12 +414,12 @@ test_the_exit_at_a_crash_point(void)
                   "\"point\":\"soon\",\"duration\":\"2s\"}]}",
                   3, 10 * NS_PER_S);
     fixture_open(&f);
-    CHECK(!nemesis_may_exit(f.nemesis, 1, 86));
+    CHECK(!may_exit(&f, "n2", 86));
     nemesis_run(f.nemesis);
     CHECK_INT(summary(&f).confirmed, 1);
-    CHECK(nemesis_may_exit(f.nemesis, 1, 86));
-    CHECK(!nemesis_may_exit(f.nemesis, 0, 86));
-    CHECK(!nemesis_may_exit(f.nemesis, 1, 76));
+    CHECK(may_exit(&f, "n2", 86));
+    CHECK(!may_exit(&f, "n1", 86));
+    CHECK(!may_exit(&f, "n2", 76));
     fixture_teardown(&f);
 }
 

@@ -12,64 +12,71 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "artifacts/faults.h"
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "harness/base/log.h"
+#include "harness/deployment/loss.h"
 #include "harness/fabric/switch.h"
-#include "harness/run/run-internal.h"
+#include "harness/trial/trial-internal.h"
 
 /* One in so many: the kernel's table of sockets is read each time. */
-#define RUN_LOSS_LOOK_NS NS_PER_S
+#define TRIAL_LOSS_LOOK_NS NS_PER_S
 
-static struct fabric_switch *
-run_fabric(struct run *r)
-{
-    return r->site.cluster_made ? provider_fabric(&r->site.provider) : NULL;
-}
+struct trial_network {
+    struct fabric_switch *fabric;
+    struct loss *loss;
+    int64_t poll_ns; /* when the next sample is due */
+    unsigned rule;   /* of the scenario's 'links'; 0: none */
+    json_t *before;  /* the switch's counters when the trial began */
+};
+
+static json_t *trial_counters_json(struct trial *t, struct fabric_switch *sw);
 
 static unsigned
-run_stations(struct run *r)
+trial_stations(struct trial *t)
 {
-    return r->site.provider.cluster.node_count + r->client_hosts;
+    return trial_cluster(t)->node_count + trial_cluster(t)->client_host_count;
 }
 
 /* ---- before the load ---- */
 
 /* On every link, as the scenario says; faults put theirs behind. */
 static int
-run_put_links(struct run *r, struct fabric_switch *sw, struct error *err)
+trial_put_links(struct trial *t, struct fabric_switch *sw, struct error *err)
 {
-    const struct scenario_links *l = &r->scenario->links;
+    const struct scenario_links *l = &t->spec.scenario->links;
     const struct link_rule rule = {
         .delay_ns = l->delay_ns,
         .jitter_ns = l->jitter_ns,
         .distribution = l->jitter_ns > 0 ? LINK_UNIFORM : LINK_CONSTANT,
         .rate_bits = l->rate_bits,
         .queue_ns = l->queue_ns};
-    struct link_set links = link_set_all(run_stations(r));
-    unsigned id;
+    struct link_set links = link_set_all(trial_stations(t));
 
     if (l->rate_bits == 0 && l->delay_ns == 0)
         return 0;
-    return switch_rule_add(sw, &links, &rule, &id, err);
+    return switch_rule_add(sw, &links, &rule, &t->network->rule, err);
 }
 
 static int
-run_start_captures(struct run *r, struct fabric_switch *sw, struct error *err)
+trial_start_captures(struct trial *t, struct fabric_switch *sw,
+                     struct error *err)
 {
-    unsigned count = r->scenario->capture == CAPTURE_NONE ? 0
-                     : r->scenario->capture == CAPTURE_NODES
-                         ? r->site.provider.cluster.node_count
-                         : run_stations(r);
+    unsigned count = t->spec.scenario->capture == CAPTURE_NONE ? 0
+                     : t->spec.scenario->capture == CAPTURE_NODES
+                         ? trial_cluster(t)->node_count
+                         : trial_stations(t);
 
     for (unsigned i = 0; i < count; i++) {
         CLEANUP_FREE char *relative = NULL, *path = NULL;
         struct pcap_options o = {.bytes_max = PCAP_BYTES_MAX,
-                                 .offset_ns = -r->started_ns};
+                                 .offset_ns = -t->since.zero_ns};
         char name[STATION_NAME_MAX];
 
-        station_name(i, r->site.provider.cluster.node_count, name);
+        station_name(i, trial_cluster(t)->node_count, name);
         relative = xasprintf("net/%s.pcap", name);
-        path = bundle_path(r->bundle, relative, err);
+        path = bundle_path(t->records.bundle, relative, err);
         o.path = path;
         if (path == NULL || switch_capture_start(sw, i, &o, err) < 0)
             return error_wrap(err, "capture of %s", name);
@@ -78,22 +85,24 @@ run_start_captures(struct run *r, struct fabric_switch *sw, struct error *err)
 }
 
 int
-run_network_ready(struct run *r, struct error *err)
+trial_network_open(struct trial *t, struct error *err)
 {
-    const struct cluster *c = &r->site.provider.cluster;
-    struct fabric_switch *sw = run_fabric(r);
+    const struct cluster *c = trial_cluster(t);
+    struct fabric_switch *sw = provider_fabric(&t->deployment->provider);
 
-    r->client_hosts = c->client_host_count;
     if (c->no_client_hosts[0] != '\0')
-        run_remark(r,
-                   "clients had no hosts in the cluster network: a connect "
-                   "proved nothing, and no fault cut their links (%s)",
-                   c->no_client_hosts);
+        trial_remark(t,
+                     "clients had no hosts in the cluster network: a connect "
+                     "proved nothing, and no fault cut their links (%s)",
+                     c->no_client_hosts);
     if (sw == NULL)
         return 0;
-    r->loss = loss_new(run_stations(r));
-    switch_set_seed(sw, r->seed);
-    if (run_put_links(r, sw, err) < 0 || run_start_captures(r, sw, err) < 0)
+    t->network = xcalloc(1, sizeof(*t->network));
+    t->network->fabric = sw;
+    t->network->loss = loss_new(trial_stations(t));
+    t->network->before = trial_counters_json(t, sw);
+    switch_set_seed(sw, t->spec.seed);
+    if (trial_put_links(t, sw, err) < 0 || trial_start_captures(t, sw, err) < 0)
         return error_wrap(err, "cluster network");
     return 0;
 }
@@ -101,10 +110,10 @@ run_network_ready(struct run *r, struct error *err)
 /* ---- what was lost ---- */
 
 static void
-run_count_loss(struct run *r, struct fabric_switch *sw,
-               struct loss_counts ret[static STATION_COUNT_MAX])
+trial_count_loss(struct trial *t, struct fabric_switch *sw,
+                 struct loss_counts ret[static STATION_COUNT_MAX])
 {
-    for (unsigned to = 0; to < run_stations(r); to++) {
+    for (unsigned to = 0; to < trial_stations(t); to++) {
         struct switch_port_stats port;
 
         switch_stats(sw, to, &port);
@@ -112,7 +121,7 @@ run_count_loss(struct run *r, struct fabric_switch *sw,
             (struct loss_counts){.frames = port.frames_in + port.frames_out,
                                  .switch_drops = port.switch_drops,
                                  .station_drops = port.station_drops};
-        for (unsigned from = 0; from < run_stations(r); from++) {
+        for (unsigned from = 0; from < trial_stations(t); from++) {
             struct switch_link_stats link;
 
             if (from == to)
@@ -125,7 +134,7 @@ run_count_loss(struct run *r, struct fabric_switch *sw,
 }
 
 static void
-run_look_at_loss(struct run *r, struct fabric_switch *sw)
+trial_look_at_loss(struct trial *t, struct fabric_switch *sw)
 {
     struct loss_counts counts[STATION_COUNT_MAX] = {0};
     struct error err;
@@ -134,28 +143,27 @@ run_look_at_loss(struct run *r, struct fabric_switch *sw)
         log_debug("run", "%s, continuing", err.text);
         return;
     }
-    run_count_loss(r, sw, counts);
-    loss_look(r->loss, clock_now_ns(&r->since.clock), counts);
+    trial_count_loss(t, sw, counts);
+    loss_look(t->network->loss, clock_now_ns(&t->since.clock), counts);
 }
 
 void
-run_network_look(struct run *r)
+trial_network_poll(struct trial *t)
 {
-    struct fabric_switch *sw = run_fabric(r);
-    int64_t now = clock_now_ns(r->clock);
+    int64_t now_ns = clock_now_ns(clock_monotonic());
 
-    if (r->loss == NULL || sw == NULL || now < r->loss_look_ns)
+    if (t->network == NULL || now_ns < t->network->poll_ns)
         return;
-    r->loss_look_ns = now + RUN_LOSS_LOOK_NS;
-    run_look_at_loss(r, sw);
+    t->network->poll_ns = now_ns + TRIAL_LOSS_LOOK_NS;
+    trial_look_at_loss(t, t->network->fabric);
 }
 
 /* Of a fault of the network, the hosts of clients as well. */
 static uint32_t
-run_fault_stations(const struct run *r, const json_t *fault)
+trial_fault_stations(const struct trial *t, const json_t *fault)
 {
-    const char *name = json_string_value(json_object_get(fault, "fault"));
-    const struct cluster *c = &r->site.provider.cluster;
+    const char *name = json_get_string(fault, "fault");
+    const struct cluster *c = trial_cluster(t);
     uint32_t stations = 0;
     size_t i;
     json_t *node;
@@ -167,16 +175,17 @@ run_fault_stations(const struct run *r, const json_t *fault)
                 stations |= UINT32_C(1) << k;
     }
     if (name != NULL && strncmp(name, "net-", 4) == 0)
-        for (unsigned k = 0; k < r->client_hosts; k++)
+        for (unsigned k = 0; k < trial_cluster(t)->client_host_count; k++)
             stations |= UINT32_C(1) << (c->node_count + k);
     return stations;
 }
 
 /* To be freed. */
 static struct loss_fault *
-run_loss_faults(struct run *r, size_t *ret_count)
+trial_loss_faults(struct trial *t, size_t *ret_count)
 {
-    json_t *faults = run_fold_faults(r), *fault;
+    json_t *faults = faults_fold(bundle_dir(t->records.bundle), NULL, NULL),
+           *fault;
     struct loss_fault *all = xcalloc(json_array_size(faults) + 1, sizeof(*all));
     size_t i;
 
@@ -184,11 +193,10 @@ run_loss_faults(struct run *r, size_t *ret_count)
         const json_t *healed = json_object_get(fault, "healed_ns");
 
         all[i] = (struct loss_fault){
-            .id = json_integer_value(json_object_get(fault, "id")),
-            .from_ns =
-                json_integer_value(json_object_get(fault, "injected_ns")),
+            .id = json_get_int(fault, "id"),
+            .from_ns = json_get_int(fault, "injected_ns"),
             .to_ns = healed == NULL ? INT64_MAX : json_integer_value(healed),
-            .stations = run_fault_stations(r, fault)};
+            .stations = trial_fault_stations(t, fault)};
     }
     *ret_count = json_array_size(faults);
     json_decref(faults);
@@ -198,7 +206,7 @@ run_loss_faults(struct run *r, size_t *ret_count)
 /* ---- into the bundle ---- */
 
 static json_t *
-run_link_json(const struct switch_link_stats *s)
+trial_link_json(const struct switch_link_stats *s)
 {
     return json_pack(
         "{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "seen",
@@ -212,7 +220,7 @@ run_link_json(const struct switch_link_stats *s)
 }
 
 static json_t *
-run_port_json(const struct switch_port_stats *s)
+trial_port_json(const struct switch_port_stats *s)
 {
     return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}",
                      "frames_in", (json_int_t)s->frames_in, "frames_out",
@@ -225,47 +233,64 @@ run_port_json(const struct switch_port_stats *s)
 }
 
 static json_t *
-run_counters_json(struct run *r, struct fabric_switch *sw)
+trial_counters_json(struct trial *t, struct fabric_switch *sw)
 {
     json_t *ports = json_object(), *links = json_object();
 
-    for (unsigned from = 0; from < run_stations(r); from++) {
+    for (unsigned from = 0; from < trial_stations(t); from++) {
         struct switch_port_stats port;
         char name[STATION_NAME_MAX];
 
         switch_stats(sw, from, &port);
-        station_name(from, r->site.provider.cluster.node_count, name);
-        json_object_set_new(ports, name, run_port_json(&port));
-        for (unsigned to = 0; to < run_stations(r); to++) {
+        station_name(from, trial_cluster(t)->node_count, name);
+        json_object_set_new(ports, name, trial_port_json(&port));
+        for (unsigned to = 0; to < trial_stations(t); to++) {
             struct switch_link_stats link;
             char other[STATION_NAME_MAX], pair[40];
 
             switch_link_stats(sw, from, to, &link);
             if (from == to || link.seen == 0)
                 continue;
-            station_name(to, r->site.provider.cluster.node_count, other);
+            station_name(to, trial_cluster(t)->node_count, other);
             snprintf(pair, sizeof(pair), "%s>%s", name, other);
-            json_object_set_new(links, pair, run_link_json(&link));
+            json_object_set_new(links, pair, trial_link_json(&link));
         }
     }
     return json_pack("{s:o, s:o}", "ports", ports, "links", links);
 }
 
+/* The switch counts on over all trials of its deployment. */
+static void
+trial_subtract(json_t *counters, const json_t *before)
+{
+    const char *key;
+    json_t *value;
+
+    json_object_foreach (counters, key, value) {
+        if (json_is_object(value))
+            trial_subtract(value, json_object_get(before, key));
+        else if (strcmp(key, "waiting") != 0)
+            json_integer_set(value, json_integer_value(value) -
+                                        json_get_int(before, key));
+    }
+}
+
 /* What the captures have, and what they had no room for. */
 static json_t *
-run_end_captures(struct run *r, struct fabric_switch *sw)
+trial_end_captures(struct trial *t, struct fabric_switch *sw)
 {
     json_t *captures = json_object();
 
     for (unsigned i = 0;
-         r->scenario->capture != CAPTURE_NONE && i < run_stations(r); i++) {
+         t->spec.scenario->capture != CAPTURE_NONE && i < trial_stations(t);
+         i++) {
         struct pcap_stats stats = {0};
         struct error err;
         char name[STATION_NAME_MAX];
 
-        station_name(i, r->site.provider.cluster.node_count, name);
+        station_name(i, trial_cluster(t)->node_count, name);
         if (switch_capture_stop(sw, i, &stats, &err) < 0)
-            run_remark(r, "capture of %s: %s", name, err.text);
+            trial_remark(t, "capture of %s: %s", name, err.text);
         if (stats.frames + stats.skipped > 0)
             json_object_set_new(captures, name,
                                 json_pack("{s:I, s:I, s:I}", "frames",
@@ -278,44 +303,60 @@ run_end_captures(struct run *r, struct fabric_switch *sw)
 
 /* One line for people whatever was lost; infra when it was too much. */
 static json_t *
-run_judge_loss(struct run *r)
+trial_judge_loss(struct trial *t)
 {
     json_t *intervals;
     uint64_t lost = 0;
     size_t count;
-    struct loss_fault *faults = run_loss_faults(r, &count);
+    struct loss_fault *faults = trial_loss_faults(t, &count);
     char worst[256] = "";
 
-    if (!loss_judge(r->loss, faults, count, r->site.provider.cluster.node_count,
-                    &lost, &intervals, worst, sizeof(worst)))
-        run_mark(r, STATUS_INFRA, "%s (net/links.json)", worst);
+    if (!loss_judge(t->network->loss, faults, count,
+                    trial_cluster(t)->node_count, &lost, &intervals, worst,
+                    sizeof(worst)))
+        trial_mark(t, STATUS_INFRA, "%s (net/links.json)", worst);
     else if (lost > 0)
-        run_remark(r,
-                   "the cluster network lost %llu frames that no fault "
-                   "explains: few enough for TCP to hide (net/links.json)",
-                   (unsigned long long)lost);
+        trial_remark(t,
+                     "the cluster network lost %llu frames that no fault "
+                     "explains: few enough for TCP to hide (net/links.json)",
+                     (unsigned long long)lost);
     free(faults);
     return intervals;
 }
 
 void
-run_network_collect(struct run *r)
+trial_network_collect(struct trial *t)
 {
-    struct dialer *dialer = r->site.provider.cluster.dialer;
-    struct fabric_switch *sw = run_fabric(r);
+    struct dialer *dialer = trial_cluster(t)->dialer;
+    struct fabric_switch *sw = t->network == NULL ? NULL : t->network->fabric;
     struct error err;
     json_t *all;
 
     if (dialer != NULL && dial_check(dialer, &err) < 0)
-        run_mark(r, STATUS_INFRA, "attempts failed on the side of Ordeal: %s",
-                 err.text);
-    if (sw == NULL || r->loss == NULL)
+        trial_mark(t, STATUS_INFRA, "attempts failed on the side of Ordeal: %s",
+                   err.text);
+    if (sw == NULL)
         return;
-    run_look_at_loss(r, sw);
-    all = run_counters_json(r, sw);
-    json_object_set_new(all, "captures", run_end_captures(r, sw));
-    json_object_set_new(all, "lost", run_judge_loss(r));
-    if (bundle_add_json(r->bundle, "net/links.json", all, &err) < 0)
+    trial_look_at_loss(t, sw);
+    all = trial_counters_json(t, sw);
+    trial_subtract(all, t->network->before);
+    json_object_set_new(all, "captures", trial_end_captures(t, sw));
+    json_object_set_new(all, "lost", trial_judge_loss(t));
+    if (bundle_add_json(t->records.bundle, "net/links.json", all, &err) < 0)
         log_warning("collect", "%s, continuing", err.text);
     json_decref(all);
+}
+
+void
+trial_network_close(struct trial *t)
+{
+    struct trial_network *n = TAKE(t->network);
+
+    if (n == NULL)
+        return;
+    if (n->rule != 0)
+        switch_rule_remove(n->fabric, n->rule, SWITCH_PURGE);
+    loss_free(n->loss);
+    json_decref(n->before);
+    free(n);
 }

@@ -9,8 +9,8 @@
  * look takes as long as 'ordeal check' of the same history, and half of the
  * time it waits, so that clients get the processors.
  */
-#ifndef ORDEAL_HARNESS_RUN_LIVE_JUDGE_H
-#define ORDEAL_HARNESS_RUN_LIVE_JUDGE_H
+#ifndef ORDEAL_HARNESS_TRIAL_LIVE_JUDGE_H
+#define ORDEAL_HARNESS_TRIAL_LIVE_JUDGE_H
 
 #include <jansson.h>
 

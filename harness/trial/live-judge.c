@@ -11,8 +11,9 @@
 
 #include "analyzer/analyzer.h"
 #include "harness/base/arena.h"
+#include "harness/base/json-get.h"
 #include "harness/base/log.h"
-#include "harness/run/live-judge.h"
+#include "harness/trial/live-judge.h"
 
 #define LIVE_POLL_NS (2 * NS_PER_MS)
 #define LIVE_LOOK_MAX_NS (10 * NS_PER_S)
@@ -34,10 +35,7 @@ live_judge_guilty(const json_t *analysis)
     size_t i;
 
     json_array_foreach (json_object_get(analysis, "checkers"), i, checker) {
-        const char *verdict =
-            json_string_value(json_object_get(checker, "verdict"));
-
-        if (verdict != NULL && strcmp(verdict, "invalid") == 0)
+        if (json_get_is(checker, "verdict", "invalid"))
             return checker;
     }
     return NULL;
@@ -63,13 +61,12 @@ live_describe(struct live_judge *j, const json_t *checker, uint64_t judged)
 {
     struct live_violation *v = &j->violation;
     const json_t *witness = json_object_get(checker, "witness");
-    const char *text = json_string_value(json_object_get(witness, "text"));
     const json_t *event;
     size_t i;
 
     snprintf(v->checker, sizeof(v->checker), "%s",
-             json_string_value(json_object_get(checker, "checker")));
-    snprintf(v->text, sizeof(v->text), "%s", text == NULL ? "" : text);
+             json_get_string(checker, "checker"));
+    snprintf(v->text, sizeof(v->text), "%s", json_get_text(witness, "text"));
     json_array_foreach (json_object_get(witness, "events"), i, event) {
         uint64_t index = (uint64_t)json_integer_value(event);
 

@@ -6,9 +6,9 @@
  */
 #include "config.h"
 
-#include "harness/base/log.h"
 #include "harness/base/signals.h"
-#include "harness/run/run-internal.h"
+#include "harness/deployment/note.h"
+#include "harness/trial/trial-internal.h"
 
 #define SETTLE_POLL_NS (250 * NS_PER_MS)
 
@@ -43,9 +43,9 @@ settle_digest(const struct fields *answer)
 
 /* False: a node answers otherwise than the first, or not, as 'ret' says. */
 static bool
-settle_agrees(struct run *r, const struct operation *op, char ret[static 160])
+settle_agrees(struct trial *t, const struct operation *op, char ret[static 160])
 {
-    const struct cluster *c = &r->site.provider.cluster;
+    const struct cluster *c = trial_cluster(t);
     uint64_t first = 0;
 
     for (unsigned i = 0; i < c->node_count; i++) {
@@ -53,7 +53,7 @@ settle_agrees(struct run *r, const struct operation *op, char ret[static 160])
         struct error err = {0};
         uint64_t digest;
 
-        if (load_ask(r->load, op, (int)i, &answer, &err) < 0 ||
+        if (load_ask(t->load, op, (int)i, &answer, &err) < 0 ||
             answer.result.kind != EVENT_OK) {
             snprintf(ret, 160, "%s does not answer", c->nodes[i].name);
             return false;
@@ -70,40 +70,36 @@ settle_agrees(struct run *r, const struct operation *op, char ret[static 160])
 }
 
 static bool
-settle_all(struct run *r, char ret[static 160])
+settle_all(struct trial *t, char ret[static 160])
 {
     CLEANUP(arena_release) struct arena a = {0};
     struct workload_step step;
     unsigned cursor = 0;
 
-    while (r->workload_ops->sweep(r->workload, &cursor, &a, &step))
-        if (!settle_agrees(r, &step.op, ret))
+    while (t->workload->ops->sweep(t->workload, &cursor, &a, &step))
+        if (!settle_agrees(t, &step.op, ret))
             return false;
     return true;
 }
 
 void
-run_settle(struct run *r, int64_t patience_ns)
+trial_settle(struct trial *t, int64_t patience_ns)
 {
-    int64_t until_ns = clock_now_ns(r->clock) + patience_ns;
+    int64_t start_ns = clock_now_ns(clock_monotonic());
+    struct note note = {.name = "converged"};
     char why[160] = "";
     bool settled;
 
-    if (!r->system->promises.eventual || r->workload_ops->sweep == NULL)
+    if (!trial_system(t)->promises.eventual || t->workload->ops->sweep == NULL)
         return;
-    while (!(settled = settle_all(r, why)) && !signals_came() &&
-           clock_now_ns(r->clock) < until_ns)
-        clock_sleep_ns(r->clock, SETTLE_POLL_NS);
+    while (!(settled = settle_all(t, why)) && !signals_came() &&
+           clock_now_ns(clock_monotonic()) < start_ns + patience_ns)
+        clock_sleep_ns(clock_monotonic(), SETTLE_POLL_NS);
     if (signals_came())
         return;
-    r->workload->settled = true;
-    json_array_append_new(
-        r->own_checkers,
-        json_pack("{s:s, s:s, s:s, s:i, s:{s:o, s:[]}}", "checker", "agreement",
-                  "verdict", settled ? "valid" : "invalid", "reason",
-                  settled ? "" : why, "count", settled ? 0 : 1, "witness",
-                  "text",
-                  json_sprintf("%.0f s after the last fault was healed, %s",
-                               (double)patience_ns / (double)NS_PER_S, why),
-                  "events"));
+    t->workload->settled = true;
+    note_int(&note, "waited_ns", clock_now_ns(clock_monotonic()) - start_ns);
+    if (!settled)
+        note_text(&note, "difference", why);
+    note_record(&note, t->records.history);
 }

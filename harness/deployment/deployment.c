@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include <stdlib.h>
+
+#include "harness/base/arena.h"
+#include "harness/base/file.h"
+#include "harness/base/log.h"
+#include "harness/deployment/clusters.h"
+#include "harness/deployment/deploy.h"
+#include "harness/deployment/deployment.h"
+#include "harness/deployment/monitor.h"
+#include "harness/provider/cluster.h"
+#include "harness/provider/runtime-dir.h"
+
+#define DEPLOYMENT_CONNECT_NS                                                  \
+    (120 * NS_PER_S) /* emulated guests, busy host                             \
+                      */
+
+static int
+deployment_connect(struct deployment *d, struct error *err)
+{
+    const struct cluster *c = &d->provider.cluster;
+
+    for (unsigned i = 0; i < c->node_count; i++)
+        provider_remote(&d->provider, i, &d->remotes[i]);
+    for (unsigned i = 0; i < c->node_count; i++)
+        if (remote_open(&d->remotes[i],
+                        clock_now_ns(d->provider.clock) + DEPLOYMENT_CONNECT_NS,
+                        err) < 0)
+            return error_wrap(err, "%s", c->nodes[i].name);
+    return 0;
+}
+
+static void
+deployment_disconnect(struct deployment *d)
+{
+    monitor_free(TAKE(d->monitor));
+    for (unsigned i = 0; d->has_nodes && i < d->provider.cluster.node_count;
+         i++)
+        remote_close(&d->remotes[i]);
+}
+
+static int
+deployment_create(struct deployment *d, struct error *err)
+{
+    const struct deployment_spec *s = &d->spec;
+    const struct cluster_spec spec = {
+        .node_count = s->node_count,
+        .run_id = s->id,
+        .runtime_dir = d->runtime_dir,
+        .packages = s->system->packages,
+        .ports = s->system->ports,
+        .port_count = s->system->port_count,
+        .client_host_count = s->client_count < CLIENT_HOST_COUNT_MAX
+                                 ? s->client_count
+                                 : CLIENT_HOST_COUNT_MAX,
+        .clocks = s->clocks,
+        .given_up = s->cancelled,
+    };
+    json_auto_t *params =
+        s->params == NULL ? json_object() : json_copy((json_t *)s->params);
+
+    provider_enlarge_nodes(params, &s->system->size);
+    d->harm_path = provider_node_program(s->provider, "ordeal-harm");
+    if (runtime_dir_create(s->id, d->runtime_dir, err) < 0 ||
+        (s->name != NULL && clusters_claim(d->runtime_dir, s->name, err) < 0) ||
+        provider_open(&d->provider, s->provider, clock_monotonic(), params,
+                      err) < 0)
+        return -1;
+    d->provider_opened = true;
+    if (provider_create(&d->provider, &spec, err) < 0)
+        return -1;
+    d->has_nodes = true;
+    return deployment_connect(d, err);
+}
+
+int
+deployment_provision(struct deployment *d, struct error *err)
+{
+    struct error why = {0};
+
+    if (deployment_is_reusable(d)) {
+        deployment_disconnect(d);
+        if (provider_reset(&d->provider, d->spec.cancelled, &why) == 0 &&
+            deployment_connect(d, &why) == 0)
+            return 0;
+        log_warning("reset", "%s, continuing with new nodes", why.text);
+    }
+    deployment_close(d);
+    if (d->spec.cancelled != NULL && d->spec.cancelled())
+        return error_set(err, ERROR_ENVIRONMENT, "interrupted");
+    return deployment_create(d, err);
+}
+
+int
+deployment_install(struct deployment *d, const char *capability,
+                   const char *bug, uint64_t seed, struct error *err)
+{
+    CLEANUP_FREE char *replica =
+        provider_node_program(d->spec.provider, "ordeal-replica");
+    const struct system_options options = {
+        .bug = bug, .binary = replica, .seed = seed, .capability = capability};
+
+    return deploy_start(&d->provider.cluster, d->spec.system, &options,
+                        d->remotes, d->spec.cancelled, err);
+}
+
+int
+deployment_wait_ready(struct deployment *d, int64_t timeout_ns,
+                      struct error *err)
+{
+    return deploy_wait_ready(&d->provider.cluster, d->spec.system, d->remotes,
+                             d->provider.clock, timeout_ns, d->spec.cancelled,
+                             err);
+}
+
+int
+deployment_primary(const struct deployment *d)
+{
+    return deploy_primary(&d->provider.cluster, d->spec.system,
+                          MONITOR_STATUS_TIMEOUT_NS, NULL);
+}
+
+int
+deployment_collect(struct deployment *d, const char *dir, struct error *err)
+{
+    const struct cluster *c = &d->provider.cluster;
+
+    if (dir_make(dir, 0755, err) < 0)
+        return -1;
+    deploy_collect(c, d->spec.system, d->remotes, dir);
+    for (unsigned i = 0; i < c->node_count; i++) {
+        CLEANUP_FREE char *own = xasprintf("%s/%s", dir, c->nodes[i].name);
+        struct error one = {0};
+
+        if (dir_make(own, 0755, &one) < 0 ||
+            provider_collect(&d->provider, i, own, &one) < 0)
+            log_warning("collect", "%s, continuing", one.text);
+    }
+    return 0;
+}
+
+void
+deployment_close(struct deployment *d)
+{
+    struct error err = {0};
+    bool ended = true;
+
+    deployment_disconnect(d);
+    if (d->provider_opened) {
+        ended = provider_destroy(&d->provider, &err) == 0;
+        if (!ended)
+            log_warning("teardown", "%s: 'ordeal recover' will try again",
+                        err.text);
+        provider_close(&d->provider);
+    }
+    /* What is left is found by its directory. */
+    if (ended && d->runtime_dir[0] != '\0' &&
+        dir_remove(d->runtime_dir, &err) < 0)
+        log_warning("teardown", "%s, continuing", err.text);
+    free(d->harm_path);
+    *d = (struct deployment){.spec = d->spec};
+}
+
+const char *
+deployment_provider_wanted(void)
+{
+    const char *name = getenv("ORDEAL_PROVIDER");
+
+    return name != NULL && name[0] != '\0' ? name : NULL;
+}

@@ -1,0 +1,272 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The node's init reports each exit on its console, which survives the daemon,
+ * its disk and its network.
+ *
+ * Failure modes: a line that is lost while a node is followed is found in the
+ * collected console. A console that cannot be collected is a note of its own.
+ */
+#include "config.h"
+
+#include <pthread.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "harness/base/file.h"
+#include "harness/base/json-get.h"
+#include "harness/deployment/digests.h"
+#include "harness/deployment/monitor.h"
+#include "harness/deployment/node-logs.h"
+#include "harness/deployment/note.h"
+
+#define MONITOR_LINE_MAX 400 /* bytes of a log line in a note */
+
+/* Log lines with which runtimes announce a crash. */
+static const struct {
+    const char *kind, *text;
+} monitor_patterns[] = {
+    {"assertion", ": Assertion `"},
+    {"sanitizer", "Sanitizer: "},
+    {"panic", "panic: "},
+    {"panic", "panicked at "},
+    {"panic", "fatal error: "},
+    {"exception", "terminate called "},
+    {"exception", "Exception in thread "},
+    {"exception", "Traceback (most recent call last)"},
+};
+
+struct monitor_node {
+    json_t *exits; /* console line: how often it was recorded */
+    unsigned log_count;
+    bool sampled;
+    struct system_status status;
+};
+
+struct monitor {
+    struct deployment *deployment;
+    struct node_logs *logs;
+    pthread_mutex_t lock; /* guards: */
+    struct history_writer *history;
+    struct monitor_node nodes[NODE_COUNT_MAX];
+};
+
+static struct note
+monitor_note(const struct monitor *m, const char *name, unsigned node)
+{
+    return (struct note){
+        .name = name, .node = m->deployment->provider.cluster.nodes[node].name};
+}
+
+/* ---- exits and log lines ---- */
+
+/* Parses "service NAME: pid N [(PROCESS)] ended, HOW" (docs/dev/GUEST.md).
+ * Returns false for other lines, and for services that are not the system's. */
+static bool
+monitor_parse_exit(const struct monitor *m, const char *line, struct note *ret)
+{
+    const char *how = strstr(line, " ended, ");
+    char service[64], process[64] = "";
+    int pid, number;
+    bool signalled;
+
+    if (how == NULL ||
+        sscanf(line, "service %63[^:]: pid %d (%63[^)])", service, &pid,
+               process) < 2 ||
+        system_service(m->deployment->spec.system, service) == NULL)
+        return false;
+    how += strlen(" ended, ");
+    signalled = sscanf(how, "signal %d", &number) == 1;
+    if (!signalled && sscanf(how, "exit status %d", &number) != 1)
+        return false;
+    note_text(ret, "service", service);
+    note_int(ret, "pid", pid);
+    if (process[0] != '\0')
+        note_text(ret, "process", process);
+    note_int(ret, signalled ? "signal" : "status", number);
+    if (strstr(how, "asked to stop") != NULL)
+        note_bool(ret, "stopping", true);
+    return true;
+}
+
+/* 'collected': the line may have been recorded while the node was followed. */
+static void
+monitor_console_line(struct monitor *m, unsigned node, const char *line,
+                     bool collected)
+{
+    struct note note = monitor_note(m, "exit", node);
+    json_t *exits = m->nodes[node].exits;
+    int64_t recorded;
+
+    line = strstr(line, "service ");
+    if (line == NULL)
+        return;
+    recorded = json_get_int(exits, line);
+    if (collected && recorded > 0) {
+        json_object_set_new_nocheck(exits, line, json_integer(recorded - 1));
+    } else if (monitor_parse_exit(m, line, &note)) {
+        note_record(&note, m->history);
+        if (!collected)
+            json_object_set_new_nocheck(exits, line,
+                                        json_integer(recorded + 1));
+    }
+}
+
+static void
+monitor_log_line(struct monitor *m, unsigned node, const char *file,
+                 const char *line)
+{
+    struct note note = monitor_note(m, "log", node);
+    char text[MONITOR_LINE_MAX];
+    size_t i = 0;
+
+    while (i < ARRAY_LEN(monitor_patterns) &&
+           strstr(line, monitor_patterns[i].text) == NULL)
+        i++;
+    if (i == ARRAY_LEN(monitor_patterns) ||
+        m->nodes[node].log_count == MONITOR_LOG_NOTES_MAX)
+        return;
+    m->nodes[node].log_count++;
+    snprintf(text, sizeof(text), "%s", line);
+    note_text(&note, "file", file);
+    note_text(&note, "kind", monitor_patterns[i].kind);
+    note_text(&note, "text", text);
+    note_record(&note, m->history);
+}
+
+static void
+monitor_line(void *ctx, unsigned node, const char *file, const char *line)
+{
+    struct monitor *m = ctx;
+
+    pthread_mutex_lock(&m->lock);
+    if (file == NULL)
+        monitor_console_line(m, node, line, false);
+    else
+        monitor_log_line(m, node, file, line);
+    pthread_mutex_unlock(&m->lock);
+}
+
+static void
+monitor_read_console(struct monitor *m, unsigned node, const char *dir)
+{
+    struct note lost = monitor_note(m, "console_lost", node);
+    struct error err = {0};
+    size_t len = 0;
+    CLEANUP_FREE char *path =
+        xasprintf("%s/%s/" PROVIDER_CONSOLE, dir, lost.node);
+    CLEANUP_FREE char *console =
+        file_read(path, COLLECT_FILE_BYTES_MAX, &len, &err);
+
+    if (console == NULL) {
+        note_record(&lost, m->history);
+        return;
+    }
+    for (size_t at = 0, end; at < len; at = end + 1) {
+        end = at + strcspn(console + at, "\r\n");
+        console[end] = '\0';
+        monitor_console_line(m, node, console + at, true);
+    }
+}
+
+/* ---- status ---- */
+
+static bool
+monitor_same_status(const struct system_status *a,
+                    const struct system_status *b)
+{
+    return a->role == b->role && a->term == b->term &&
+           a->commit_index == b->commit_index &&
+           strcmp(a->recovery, b->recovery) == 0;
+}
+
+struct system_status
+monitor_sample(struct monitor *m, unsigned node, int64_t timeout_ns)
+{
+    const struct deployment *d = m->deployment;
+    struct note note = monitor_note(m, "status", node);
+    struct monitor_node *n = &m->nodes[node];
+    struct system_status status = {0};
+    struct error ignored = {0};
+
+    if (system_ask(d->spec.system, &d->provider.cluster, node, timeout_ns,
+                   &status, &ignored) < 0 ||
+        status.role == ROLE_UNKNOWN)
+        status = (struct system_status){.role = ROLE_UNKNOWN};
+    pthread_mutex_lock(&m->lock);
+    if (!n->sampled || !monitor_same_status(&n->status, &status)) {
+        note_int(&note, "role", status.role);
+        note_int(&note, "term", (int64_t)status.term);
+        note_int(&note, "commit", (int64_t)status.commit_index);
+        note_text(&note, "recovery", status.recovery);
+        note_record(&note, m->history);
+    }
+    n->sampled = true;
+    n->status = status;
+    pthread_mutex_unlock(&m->lock);
+    return status;
+}
+
+/* ---- lifecycle ---- */
+
+struct monitor *
+monitor_new(struct deployment *d, struct history_writer *history,
+            const char *logs_path, struct clock *clock)
+{
+    const struct system_exits *exits = d->spec.system->exits;
+    struct monitor *m = xcalloc(1, sizeof(*m));
+    struct note note = {.name = "services"};
+
+    m->deployment = d;
+    m->history = history;
+    pthread_mutex_init(&m->lock, NULL);
+    for (unsigned i = 0; i < d->provider.cluster.node_count; i++)
+        m->nodes[i].exits = json_object();
+    note_ints(&note, "stopped", exits == NULL ? NULL : exits->stopped);
+    note_ints(&note, "refusals", exits == NULL ? NULL : exits->refusals);
+    note_record(&note, history);
+    m->logs = node_logs_start(&d->provider, logs_path, d->harm_path, clock,
+                              monitor_line, m);
+    return m;
+}
+
+void
+monitor_suspend(struct monitor *m)
+{
+    pthread_mutex_lock(&m->lock);
+}
+
+void
+monitor_resume(struct monitor *m, struct history_writer *history)
+{
+    m->history = history;
+    pthread_mutex_unlock(&m->lock);
+}
+
+int
+monitor_finish(struct monitor *m, const char *dir, struct error *err)
+{
+    struct deployment *d = m->deployment;
+    const struct cluster *c = &d->provider.cluster;
+    int result;
+
+    node_logs_stop(TAKE(m->logs));
+    digests_note(d->spec.system, c, m->history);
+    for (unsigned i = 0; i < c->node_count; i++)
+        monitor_sample(m, i, MONITOR_STATUS_TIMEOUT_NS);
+    result = deployment_collect(d, dir, err);
+    for (unsigned i = 0; i < c->node_count; i++)
+        monitor_read_console(m, i, dir);
+    return result;
+}
+
+void
+monitor_free(struct monitor *m)
+{
+    if (m == NULL)
+        return;
+    node_logs_stop(m->logs);
+    for (unsigned i = 0; i < NODE_COUNT_MAX; i++)
+        json_decref(m->nodes[i].exits);
+    pthread_mutex_destroy(&m->lock);
+    free(m);
+}

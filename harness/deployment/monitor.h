@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Follows the logs and consoles of a deployment, and records what happens there
+ * as notes of a history: exits of services, matched log lines, status samples.
+ * It judges nothing.
+ *
+ *   monitor_new -> (sample | suspend -> resume)* -> finish -> free
+ *
+ * Threads: monitor_sample() from any, the rest from the owner's.
+ */
+#ifndef ORDEAL_HARNESS_DEPLOYMENT_MONITOR_H
+#define ORDEAL_HARNESS_DEPLOYMENT_MONITOR_H
+
+#include "harness/base/history.h"
+#include "harness/deployment/deployment.h"
+
+/* For one status query; a healthy node answers in milliseconds. */
+#define MONITOR_STATUS_TIMEOUT_NS (2 * NS_PER_S)
+/* Per node. The logs have all lines. */
+#define MONITOR_LOG_NOTES_MAX 100
+
+struct monitor;
+
+/* Writes all log lines to 'logs_path', with the times of 'clock'. */
+struct monitor *monitor_new(struct deployment *d,
+                            struct history_writer *history,
+                            const char *logs_path, struct clock *clock);
+void monitor_free(struct monitor *m); /* NULL is fine */
+
+/* Notes wait between these two calls, so that the history can be replaced. */
+void monitor_suspend(struct monitor *m);
+void monitor_resume(struct monitor *m, struct history_writer *history);
+
+/* Queries a node's status, and records it if it changed. */
+struct system_status monitor_sample(struct monitor *m, unsigned node,
+                                    int64_t timeout_ns);
+
+/*
+ * Takes the last samples, collects the nodes' files as DIR/NODE/, and records
+ * the exits that only the collected consoles show.
+ */
+int monitor_finish(struct monitor *m, const char *dir, struct error *err);
+
+#endif

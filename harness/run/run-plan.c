@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* From the command line to the specs of trial and deployment. */
+#include "config.h"
+
+#include <string.h>
+
+#include "harness/base/file.h"
+#include "harness/base/signals.h"
+#include "harness/deployment/readiness.h"
+#include "harness/run/parts.h"
+#include "harness/run/run-internal.h"
+#include "harness/scenario/expectation.h"
+#include "harness/scenario/failure.h"
+
+/* A plan given back brings its own window, nodes and seed. */
+static int
+run_load_plan(struct run *r, struct error *err)
+{
+    const struct run_options *o = r->options;
+    CLEANUP(plan_release) struct plan plan = {0};
+    json_error_t json_error;
+
+    if (!path_exists(o->plan))
+        return error_set(err, ERROR_CONFIG, "--plan: no file '%s'", o->plan);
+    r->plan = json_load_file(o->plan, JSON_REJECT_DUPLICATES, &json_error);
+    if (r->plan == NULL)
+        return error_set(err, ERROR_CONFIG, "--plan: %s: line %d: %s", o->plan,
+                         json_error.line, json_error.text);
+    if (plan_from_json(r->plan, &plan, err) < 0)
+        return error_wrap(err, "--plan: %s", o->plan);
+    if ((o->node_count != 0 && o->node_count != plan.node_count) ||
+        (o->window_ns != 0 && o->window_ns != plan.window_ns))
+        return error_set(
+            err, ERROR_CONFIG, "--plan: %s is for %u nodes and %lld s", o->plan,
+            plan.node_count, (long long)(plan.window_ns / NS_PER_S));
+    r->scenario->node_count = plan.node_count;
+    r->spec.plan = r->plan;
+    r->spec.window_ns = plan.window_ns;
+    if (!o->seed_given)
+        r->spec.seed = plan.seed;
+    return 0;
+}
+
+/* Options win over the scenario. */
+static int
+run_apply_options(struct run *r, struct error *err)
+{
+    const struct run_options *o = r->options;
+    struct scenario *s = r->scenario;
+
+    if (o->node_count > NODE_COUNT_MAX)
+        return error_set(err, ERROR_CONFIG, "--nodes: at most %d",
+                         NODE_COUNT_MAX);
+    if (o->client_count > CLIENT_COUNT_MAX)
+        return error_set(err, ERROR_CONFIG, "--clients: at most %d",
+                         CLIENT_COUNT_MAX);
+    if (o->node_count != 0)
+        s->node_count = o->node_count;
+    if (o->client_count != 0)
+        s->client_count = o->client_count;
+    if (o->system != NULL && scenario_use_system(s, o->system, err) < 0)
+        return error_wrap(err, "--system");
+    if (o->provider != NULL)
+        scenario_use_provider(s, o->provider);
+    if (o->rate >= 0)
+        s->rate = o->rate;
+    if (o->uri != NULL)
+        json_object_set_new(s->provider_params, "uri", json_string(o->uri));
+    r->spec = (struct trial_spec){
+        .scenario = s,
+        .seed = o->seed,
+        .window_ns = o->window_ns != 0 ? o->window_ns : s->window_ns,
+        .manual = o->by_hand != NULL,
+        .bug = o->bug,
+        .record_disks = o->record_disks,
+        .stop = o->stop,
+        .keep_memory = o->keep_memory,
+        .ctx = r,
+        .system_option = o->system,
+        .provider_option = o->provider,
+        .scenario_is_file =
+            o->by_hand != NULL || strchr(o->scenario, '/') != NULL,
+    };
+    return o->plan == NULL ? 0 : run_load_plan(r, err);
+}
+
+/* A bug must do something here, before anything is started. */
+static int
+run_check_bug(struct run *r, struct error *err)
+{
+    if (r->options->bug == NULL)
+        return 0;
+    r->expectation = expectation_of_bug(r->options->bug, err);
+    if (r->expectation == NULL)
+        return -1;
+    return expectation_check(r->expectation, r->options->bug, r->system->name,
+                             workload_find(r->scenario->workload)->capability,
+                             err);
+}
+
+int
+run_prepare(struct run *r, struct error *err)
+{
+    struct run_by_hand *by_hand = r->options->by_hand;
+    json_auto_t *failure = NULL;
+    const struct scenario *s;
+
+    s = r->scenario = by_hand == NULL ? scenario_load(r->options->scenario, err)
+                                      : TAKE(by_hand->scenario);
+    if (s == NULL || run_apply_options(r, err) < 0)
+        return -1;
+    if (parts_check(s, err) < 0)
+        return error_wrap(err, "%s", s->path);
+    r->system = system_new(s->system, s->system_params, err);
+    if (r->system == NULL || run_check_bug(r, err) < 0 ||
+        (s->failure != NULL &&
+         (failure = failure_find(s->failure, err)) == NULL))
+        return -1;
+    r->deployment.spec = (struct deployment_spec){
+        .provider = provider_find(s->provider),
+        .system = r->system,
+        .params = s->provider_params,
+        .id = r->id,
+        .name = by_hand == NULL ? NULL : by_hand->name,
+        .node_count = (unsigned)s->node_count,
+        .client_count = (unsigned)s->client_count,
+        .cancelled = by_hand == NULL ? signals_came : by_hand->given_up,
+    };
+    return 0;
+}
+
+/* Whether the provider may do what the plan has in mind. */
+static int
+run_check_rights(const struct run *r, struct error *err)
+{
+    const struct plan *plan = &r->trial->plan;
+    const struct provider_ops *provider = r->deployment.spec.provider;
+    struct provider p;
+    int result = 0;
+
+    if (provider->check_fault == NULL || plan->entry_count == 0)
+        return 0;
+    if (provider_open(&p, provider, clock_monotonic(),
+                      r->scenario->provider_params, err) < 0)
+        return -1;
+    for (size_t i = 0; i < plan->entry_count && result == 0; i++) {
+        const struct fault_ops *fault = plan->entries[i].ops;
+        size_t first = 0;
+
+        while (plan->entries[first].ops != fault)
+            first++;
+        if (first == i && provider->check_fault(&p, fault->name, err) < 0)
+            result = error_wrap(err, "fault '%s'", fault->name);
+    }
+    provider_close(&p);
+    return result;
+}
+
+int
+run_check_host(const struct run *r, struct error *err)
+{
+    const struct deployment_spec *spec = &r->deployment.spec;
+    CLEANUP_FREE char *replica =
+        provider_node_program(spec->provider, "ordeal-replica");
+
+    /* It needs libraries that 'make guests-...' lacks. */
+    if (strcmp(r->system->name, system_replica.name) == 0 &&
+        !path_exists(replica))
+        return error_set(err, ERROR_ENVIRONMENT,
+                         "no '%s': the reference replica runs on nodes of this "
+                         "host's architecture only",
+                         replica);
+    if (readiness_quick(spec->provider, spec->params, err) < 0)
+        return -1;
+    return run_check_rights(r, err);
+}

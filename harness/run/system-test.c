@@ -1,0 +1,513 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "analyzer/analyzer.h"
+#include "harness/base/json-get.h"
+#include "harness/base/process.h"
+#include "harness/base/signals.h"
+#include "harness/provider/supervise.h"
+#include "harness/run/system-test.h"
+#include "harness/trial/live-judge.h"
+#include "harness/trial/model.h"
+#include "harness/trial/trial.h"
+
+#define SYSTEM_SERVE_TIMEOUT_NS (50 * NS_PER_S)
+#define SYSTEM_HINT_NS (10 * NS_PER_S) /* then it says what it waits for */
+/* Nothing is broken here: who is slow is not wrong. */
+#define SYSTEM_ATTEMPT_TIMEOUT_NS (10 * NS_PER_S)
+#define SYSTEM_NODES 3      /* as a scenario has */
+#define SYSTEM_STEPS 60     /* each function of a workload comes up */
+#define SYSTEM_FUNCTIONS 32 /* of all workloads that it serves */
+#define SYSTEM_TRIES 20     /* of what must succeed before the rest */
+#define SYSTEM_LATE_MAX 10  /* a host that is busy may cost one in so many */
+#define SYSTEM_IN_VAIN 5    /* unanswered one after the other: it is enough */
+/* Refusals are retried until this long after the last answer. */
+#define SYSTEM_PATIENCE_NS (15 * NS_PER_S)
+
+struct system_test {
+    const char *provider;
+    struct scenario *scenario;
+    struct system *system;
+    char id[16];
+    struct deployment deployment;
+    struct {
+        const char *name;
+        unsigned asked, answered, ok;
+        char last[128]; /* why the last one had no answer */
+    } functions[SYSTEM_FUNCTIONS];
+    unsigned function_count;
+    unsigned node_count, node; /* the one that is asked next */
+    int64_t answered_ns;       /* when the last answer came */
+    unsigned in_vain; /* questions without an answer since the last one */
+    int wrong;        /* points that were not as they should be */
+};
+
+static void system_point(struct system_test *t, bool good, const char *fmt, ...)
+    PRINTF_LIKE(3, 4);
+
+static void
+system_point(struct system_test *t, bool good, const char *fmt, ...)
+{
+    va_list args;
+
+    printf("%s  ", good ? "ok     " : "MISSING");
+    va_start(args, fmt);
+    vprintf(fmt, args);
+    va_end(args);
+    printf("\n");
+    fflush(stdout);
+    t->wrong += !good;
+}
+
+/* A server that only its own node reaches, or that has another port, is a
+ * common mistake. */
+static void
+system_tell_ports(struct system_test *t, const char *why)
+{
+    const char *const argv[] = {
+        "sh", "-c",
+        "busybox netstat -ltn | awk '$6 == \"LISTEN\" { print $4 }'", NULL};
+    CLEANUP(exec_result_release) struct exec_result said;
+    struct error err = {0};
+
+    exec_result_init(&said);
+    if (signals_came() ||
+        remote_exec(&t->deployment.remotes[0], argv, NULL, &said, &err) < 0)
+        return;
+    printf("waiting  %s\n         n1 listens on%s%s         (on 127.0.0.1 only "
+           "itself reaches it: use 0.0.0.0 or {address})\n",
+           why, said.out.len == 0 ? " no port\n" : ":\n", buf_text(&said.out));
+    fflush(stdout);
+}
+
+static int
+system_serve(struct system_test *t, const char *what, struct error *err)
+{
+    int64_t started = clock_now_ns(clock_monotonic());
+    struct error early = {0};
+
+    if (deployment_wait_ready(&t->deployment, SYSTEM_HINT_NS, &early) < 0) {
+        if (clock_now_ns(clock_monotonic()) - started < SYSTEM_HINT_NS) {
+            *err = early; /* it ended */
+            return -1;
+        }
+        system_tell_ports(t, early.text);
+        if (deployment_wait_ready(&t->deployment, SYSTEM_SERVE_TIMEOUT_NS,
+                                  err) < 0)
+            return -1;
+    }
+    system_point(t, true, "%s; it serves after %.1f s", what,
+                 (double)(clock_now_ns(clock_monotonic()) - started) /
+                     (double)NS_PER_S);
+    return 0;
+}
+
+static int
+system_deploy(struct system_test *t, struct error *err)
+{
+    struct deployment *d = &t->deployment;
+    CLEANUP_FREE char *what =
+        xasprintf("'install' and 'start' ran on %s",
+                  t->node_count == 1 ? "a node" : "each of the nodes");
+
+    snprintf(t->id, sizeof(t->id), "test-%06x",
+             (unsigned)(rng_fresh_seed() & 0xffffff));
+    d->spec =
+        (struct deployment_spec){.provider = provider_need(t->provider, err),
+                                 .system = t->system,
+                                 .id = t->id,
+                                 .node_count = t->node_count,
+                                 .client_count = 1,
+                                 .cancelled = signals_came};
+    if (d->spec.provider == NULL || deployment_provision(d, err) < 0 ||
+        deployment_install(d, t->system->capabilities[0], NULL, 0, err) < 0)
+        return -1;
+    return system_serve(t, what, err);
+}
+
+static void
+system_look_process(struct system_test *t)
+{
+    const struct system_node n = {&t->deployment.provider.cluster, 0,
+                                  &t->deployment.remotes[0], t->system, NULL};
+    CLEANUP(exec_result_release) struct exec_result said;
+    struct process_id id = {0};
+    struct error err = {0};
+    char path[64];
+    const char *const argv[] = {"cat", path, NULL};
+    const char *name;
+
+    exec_result_init(&said);
+    if (t->system->process->look(&n, &id, &err) < 0 || id.pid == 0) {
+        system_point(t, false,
+                     "the daemon does not run in the foreground: 'start' "
+                     "ended");
+        return;
+    }
+    snprintf(path, sizeof(path), "/proc/%d/comm", (int)id.pid);
+    remote_exec(&t->deployment.remotes[0], argv, NULL, &said, &err);
+    name = buf_text(&said.out);
+    system_point(t, true, "the daemon's main process is '%.*s', one of %u",
+                 (int)strcspn(name, "\n"), name, (unsigned)id.processes);
+}
+
+/* ---- what clients ask ---- */
+
+static void
+system_count(struct system_test *t, const char *function,
+             const struct attempt_result *r)
+{
+    unsigned i = 0;
+    bool answered;
+
+    while (i < t->function_count && strcmp(t->functions[i].name, function) != 0)
+        i++;
+    if (i == SYSTEM_FUNCTIONS)
+        return;
+    if (i == t->function_count) {
+        t->functions[i].name = function;
+        t->function_count++;
+    }
+    /* One that is refused for good, as a transfer without funds, is answered.
+     */
+    answered = r->kind == EVENT_OK || (r->kind == EVENT_FAIL && !r->again);
+    t->in_vain = answered ? 0 : t->in_vain + 1;
+    if (answered)
+        t->answered_ns = clock_now_ns(clock_monotonic());
+    t->functions[i].asked++;
+    t->functions[i].answered += answered;
+    t->functions[i].ok += r->kind == EVENT_OK;
+    if (r->kind != EVENT_OK)
+        snprintf(t->functions[i].last, sizeof(t->functions[i].last), "%s: %s",
+                 event_kind_name(r->kind), r->error);
+}
+
+/* False: it is no use to ask more. */
+static bool
+system_ask_one(struct system_test *t, struct load *load,
+               const struct workload_step *step)
+{
+    /* A node that serves may yet have to elect itself. */
+    const struct load_request request = {.step = step,
+                                         .node = t->node,
+                                         .until_ns = t->answered_ns +
+                                                     SYSTEM_PATIENCE_NS};
+    struct load_answer answer;
+    struct error err = {0};
+
+    if (load_send(load, &request, &answer, &err) < 0) {
+        system_point(t, false, "%s", err.text);
+        return false;
+    }
+    /* Eventually consistent nodes would seem to contradict each other. */
+    t->node = answer.node +
+              (!t->system->promises.eventual || answer.result.kind != EVENT_OK);
+    system_count(t, step->op.function, &answer.result);
+    return t->in_vain < SYSTEM_IN_VAIN && !signals_came();
+}
+
+/* What a run asks: before its window, in it, and at its end. */
+static void
+system_ask_steps(struct system_test *t, struct load *load, struct workload *w)
+{
+    const struct workload_ops *ops = w->ops;
+    CLEANUP(arena_release) struct arena a = {0};
+    struct workload_step step;
+    unsigned cursor = 0;
+    bool on = true;
+
+    for (unsigned i = 0; on && i < SYSTEM_TRIES && ops->setup(w, &a, &step);
+         i++)
+        on = system_ask_one(t, load, &step);
+    for (unsigned i = 0; on && i < SYSTEM_STEPS; i++) {
+        arena_reset(&a);
+        ops->next(w, 0, &a, &step);
+        on = system_ask_one(t, load, &step);
+    }
+    if (on && ops->leave != NULL && ops->leave(w, 0, &a, &step))
+        on = system_ask_one(t, load, &step);
+    while (on && ops->sweep != NULL && ops->sweep(w, &cursor, &a, &step))
+        on = system_ask_one(t, load, &step);
+}
+
+/* Registers under locks are often those without: what was written there before
+ * contradicts nothing. */
+static bool
+system_begins_anew(const struct system_test *t, const char *capability)
+{
+    if (strstr(capability, "register") == NULL)
+        return true;
+    for (const char *const *c = t->system->capabilities;
+         *c != NULL && strcmp(*c, capability) != 0; c++)
+        if (strstr(*c, "register") != NULL)
+            return false;
+    return true;
+}
+
+/* Returns the text of the first violation in an analysis, or NULL. */
+static const char *
+system_violation(const json_t *analysis)
+{
+    const json_t *guilty = live_judge_guilty(analysis);
+
+    return guilty == NULL
+               ? NULL
+               : json_get_string_or(json_object_get(guilty, "witness"), "text",
+                                    "they contradict each other");
+}
+
+static bool
+system_is_of_node(void *node, const struct event *e)
+{
+    return e->node != NULL && strcmp(e->node, node) == 0;
+}
+
+/* Returns whether the attempts at one node, taken alone, show a violation. */
+static bool
+system_node_violates(const struct trial *trial, const char *node)
+{
+    const struct analyzer_options options = {.origin = ORIGIN_RUN};
+    const char *all = trial->records.history_path;
+    CLEANUP_FREE char *path = xasprintf("%s.%s", all, node);
+    struct error err = {0};
+    json_auto_t *meta = trial_history_meta(trial), *analysis = NULL;
+    struct history_writer *w =
+        history_writer_open(path, meta, clock_monotonic(), &err);
+
+    if (w != NULL) {
+        history_copy(all, w, system_is_of_node, (void *)node, &err);
+        if (history_seal(w, &err) == 0)
+            analyzer_run(path, &options, &analysis, &err);
+    }
+    unlink(path);
+    return system_violation(analysis) != NULL;
+}
+
+static void
+system_report_violation(struct system_test *t, const struct trial *trial,
+                        const char *text)
+{
+    bool consistent = true;
+
+    system_point(t, false, "answers to '%s' contradict each other: %s",
+                 trial->workload->ops->name, text);
+    if (t->node_count == 1)
+        return;
+    for (unsigned i = 0; consistent && i < t->node_count; i++)
+        consistent =
+            !system_node_violates(trial, trial_cluster(trial)->nodes[i].name);
+    if (consistent)
+        printf(
+            "         Yet the answers of each node agree with each other: do "
+            "the nodes know their peers?\n");
+    printf("         A server without peers needs 'nodes: 1' in system.yaml, "
+           "nodes that agree only later 'promises: [eventual]'\n");
+}
+
+static int
+system_ask_workload(struct system_test *t, const struct workload_ops *ops,
+                    struct error *err)
+{
+    const struct trial_spec spec = {.scenario = t->scenario,
+                                    .seed = 1,
+                                    .window_ns = t->scenario->window_ns,
+                                    .manual = true};
+    CLEANUP(trial_free_p) struct trial *trial = NULL;
+    struct load_options options;
+    const char *violation;
+
+    free(t->scenario->workload);
+    t->scenario->workload = xstrdup(ops->name);
+    trial = trial_new(&t->deployment, &spec, err);
+    if (trial == NULL || trial_open_scratch(trial, NULL, err) < 0)
+        return -1;
+    options = trial_load_options(trial);
+    options.attempt_timeout_ns = SYSTEM_ATTEMPT_TIMEOUT_NS;
+    if (trial_open_load(trial, &options, err) < 0)
+        return -1;
+    t->in_vain = 0;
+    system_ask_steps(t, trial->load, trial->workload);
+    if (trial_judge_scratch(trial, err) < 0)
+        return -1;
+    violation = system_violation(trial->verdict.analysis);
+    if (violation != NULL && system_begins_anew(t, ops->capability))
+        system_report_violation(t, trial, violation);
+    return 0;
+}
+
+static int
+system_ask_capability(struct system_test *t, const char *capability,
+                      struct error *err)
+{
+    unsigned workloads = 0;
+
+    for (size_t i = 0; workload_registry[i] != NULL; i++) {
+        if (strcmp(workload_registry[i]->capability, capability) != 0 ||
+            signals_came())
+            continue;
+        workloads++;
+        if (system_ask_workload(t, workload_registry[i], err) < 0)
+            return -1;
+    }
+    if (workloads == 0)
+        system_point(t, false,
+                     "no workload asks for the capability '%s' "
+                     "(docs/WORKLOADS.md has them all)",
+                     capability);
+    return 0;
+}
+
+/* Registers are tested without a compare-and-set, too; what else is always
+ * refused is missing. */
+static void
+system_tell_function(struct system_test *t, unsigned i)
+{
+    const char *name = t->functions[i].name, *last = t->functions[i].last;
+    unsigned asked = t->functions[i].asked, ok = t->functions[i].ok;
+    unsigned answered = t->functions[i].answered;
+
+    if (ok == 0 && answered == asked && strcmp(name, "cas") == 0)
+        system_point(t, true, "'%s': always refused (%s), runs do without it",
+                     name, last);
+    else if (ok > 0 && (asked - answered) * SYSTEM_LATE_MAX <= asked)
+        system_point(t, true, "'%s': %u of %u were answered%s%s", name,
+                     answered, asked,
+                     answered < asked ? "; the last other: " : "",
+                     answered < asked ? last : "");
+    else
+        system_point(t, false,
+                     "'%s': %u of %u were answered; the last other: %s", name,
+                     ok == 0 ? 0 : answered, asked, last);
+}
+
+static int
+system_ask_all(struct system_test *t, struct error *err)
+{
+    for (const char *const *c = t->system->capabilities; *c != NULL; c++)
+        if (system_ask_capability(t, *c, err) < 0)
+            return -1;
+    for (unsigned i = 0; i < t->function_count; i++)
+        system_tell_function(t, i);
+    return 0;
+}
+
+static int
+system_kill(struct system_test *t, struct error *err)
+{
+    const struct system_node n = {&t->deployment.provider.cluster, 0,
+                                  &t->deployment.remotes[0], t->system, NULL};
+
+    if (t->system->process->signal(&n, SIGKILL, err) < 0)
+        return error_wrap(err, "killing the daemon");
+    /* It is gone when svc says so, within moments. */
+    for (int i = 0; i < SYSTEM_TRIES; i++) {
+        struct process_id id = {0};
+
+        if (t->system->process->look(&n, &id, err) < 0)
+            return -1;
+        if (id.pid == 0)
+            break;
+        clock_sleep_ns(clock_monotonic(), 50 * NS_PER_MS);
+    }
+    if (system_start(&n, err) < 0)
+        return error_wrap(err, "starting it again");
+    return system_serve(t, "it was killed and started again", err);
+}
+
+/* Whatever clients and daemons said, when something is missing; what another
+ * node says just as the first does, once. */
+static void
+system_show_logs(const struct system_test *t)
+{
+    CLEANUP_FREE char *command = xasprintf(
+        "cd '%s' && for f in clients/*.log n*/data/log/*.log; do\n"
+        "first=n1/data/log/${f##*/}\n"
+        "[ ! -s $f ] || { [ $f != $first ] && cmp -s $f $first; } ||\n"
+        "{ echo \"--- $f\"; tail -n 20 $f; }\n"
+        "done",
+        t->deployment.runtime_dir);
+    const char *const argv[] = {"sh", "-c", command, NULL};
+    const struct process_options o = {.output_max = 65536};
+    CLEANUP(process_result_release) struct process_result result;
+    struct error err = {0};
+
+    process_result_init(&result);
+    if (process_run(argv, &o, clock_now_ns(clock_monotonic()) + 5 * NS_PER_S,
+                    &result, &err) == 0)
+        fputs(buf_text(&result.out), stdout);
+}
+
+/* As many as a run has, where the system may do with them. */
+static unsigned
+system_nodes(const struct system *system)
+{
+    unsigned count = SYSTEM_NODES;
+
+    if (system->node_counts != 0 && !(system->node_counts >> count & 1))
+        for (count = 1; !(system->node_counts >> count & 1);)
+            count++;
+    return count;
+}
+
+static int
+system_test_main(void *arg)
+{
+    struct system_test *t = arg;
+    struct error err = {0};
+    int result;
+
+    signals_catch();
+    t->node_count = t->node_count > 0 ? t->node_count : system_nodes(t->system);
+    result = system_deploy(t, &err);
+    if (result == 0) {
+        t->answered_ns = clock_now_ns(clock_monotonic());
+        system_look_process(t);
+        result = system_ask_all(t, &err);
+    }
+    if (result == 0 && t->wrong == 0)
+        result = system_kill(t, &err);
+    if (result < 0 && !signals_came())
+        system_point(t, false, "%s", err.text);
+    if (t->wrong > 0 || signals_came())
+        system_show_logs(t);
+    deployment_close(&t->deployment);
+    if (signals_came()) {
+        printf("Interrupted: the rest was not tried.\n");
+        return EXIT_INFRA;
+    }
+    printf("%s\n", t->wrong == 0 ? "Nothing is missing."
+                                 : "Something is missing (docs/CLIENTS.md).");
+    return t->wrong == 0 ? 0 : EXIT_INFRA;
+}
+
+int
+system_test(const char *path, const char *provider, unsigned node_count,
+            struct error *err)
+{
+    json_auto_t *root = json_pack("{s:s, s:{s:s, s:i}}", "id", "system-test",
+                                  "workload", "name", "register", "clients", 1);
+    struct system_test t = {.provider = provider,
+                            .node_count = node_count,
+                            .scenario =
+                                scenario_from_json("system test", root, err)};
+    int status = -1;
+
+    if (t.scenario != NULL && scenario_use_system(t.scenario, path, err) == 0)
+        t.system =
+            system_new(t.scenario->system, t.scenario->system_params, err);
+    if (t.system != NULL && system_check(t.system, err) == 0 &&
+        trial_check_level("isolation", t.system->promises.isolation, err) ==
+            0) {
+        system_point(&t, true, "%s describes the system '%s'", path,
+                     t.system->name);
+        status = supervise_main(system_test_main, &t);
+    }
+    system_free(t.system);
+    scenario_free(t.scenario);
+    return status;
+}

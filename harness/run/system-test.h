@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * 'ordeal system test': tries a system without faults, step by step, and prints
+ * what is missing. Each workload is a trial with one client, so a violation is
+ * a mistake of the client program, or of the system at its simplest.
+ */
+#ifndef ORDEAL_HARNESS_RUN_SYSTEM_TEST_H
+#define ORDEAL_HARNESS_RUN_SYSTEM_TEST_H
+
+#include "harness/base/error.h"
+
+/* Returns the command's exit status, or -1 if 'path' describes no system.
+ * 'node_count' 0: as many as a run has. */
+int system_test(const char *path, const char *provider, unsigned node_count,
+                struct error *err);
+
+#endif

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include "analyzer/models/model.h"
+#include "harness/trial/model.h"
+
+/* NULL: there is no such level. */
+static const char *
+trial_model_at(const char *model, const char *level)
+{
+    CLEANUP_FREE char *name = xasprintf("%s:%s", model, level);
+    const struct model_ops *found = model_find(name);
+
+    return found == NULL ? NULL : found->name;
+}
+
+int
+trial_check_level(const char *key, const char *level, struct error *err)
+{
+    if (level == NULL || trial_model_at(workload_rw_ops.model, level) != NULL)
+        return 0;
+    return error_set(err, ERROR_CONFIG,
+                     "'%s': there is no level '%s'; docs/TRANSACTIONS.md names "
+                     "all, for example snapshot-isolation",
+                     key, level);
+}
+
+const char *
+trial_model(const struct system *system, const struct workload *w)
+{
+    const char *level =
+        w->level != NULL ? w->level : system->promises.isolation;
+
+    if (w->ops->transactions && level != NULL)
+        return trial_model_at(w->ops->model, level);
+    if (system->promises.at_least_once && w->ops->model_at_least_once != NULL)
+        return w->ops->model_at_least_once;
+    if (system->promises.eventual && w->ops->model_eventual != NULL)
+        return w->ops->model_eventual;
+    return w->ops->model;
+}

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The model that judges a workload on a system. */
+#ifndef ORDEAL_HARNESS_TRIAL_MODEL_H
+#define ORDEAL_HARNESS_TRIAL_MODEL_H
+
+#include "workloads/workload.h"
+
+/* CONFIG unless 'level', the value of 'key', is NULL or one of isolation. */
+int trial_check_level(const char *key, const char *level, struct error *err);
+
+/* What judges the workload on a system with these promises; the levels of both
+ * were checked. */
+const char *trial_model(const struct system *system, const struct workload *w);
+
+#endif

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the files of harness/trial share. */
+#ifndef ORDEAL_HARNESS_TRIAL_TRIAL_INTERNAL_H
+#define ORDEAL_HARNESS_TRIAL_TRIAL_INTERNAL_H
+
+#include "harness/trial/trial.h"
+
+void trial_close_records(struct trial_records *records);
+
+void trial_write_status(struct trial *t, const char *state);
+void trial_status_stop(struct trial *t);
+
+/* The cluster network before and after the load. */
+int trial_network_open(struct trial *t, struct error *err);
+void trial_network_collect(struct trial *t);
+void trial_network_close(struct trial *t);
+
+/* Waits until all nodes of an eventually consistent system answer alike. */
+void trial_settle(struct trial *t, int64_t patience_ns);
+
+/* Ends the threads that query or operate the nodes. */
+void trial_end_observers(struct trial *t);
+
+int trial_phase_load(struct trial *t, struct error *err);
+int trial_phase_heal(struct trial *t, struct error *err);
+int trial_phase_sweep(struct trial *t, struct error *err);
+int trial_phase_resolve(struct trial *t, struct error *err);
+int trial_phase_sweep_again(struct trial *t, struct error *err);
+int trial_phase_collect(struct trial *t, struct error *err);
+int trial_phase_seal(struct trial *t, struct error *err);
+int trial_phase_analyse(struct trial *t, struct error *err);
+int trial_phase_report(struct trial *t, struct error *err);
+
+#endif

@@ -1,0 +1,366 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The phases in which clients are at work: the load beside the nemesis, then
+ * heal with proof, then the sweeps around the resolver.
+ */
+#include "config.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "harness/base/log.h"
+#include "harness/base/signals.h"
+#include "harness/deployment/deploy.h"
+#include "harness/deployment/note.h"
+#include "harness/trial/trial-internal.h"
+#include "systems/keeper.h"
+
+#define TRIAL_SETUP_TIMEOUT_NS (30 * NS_PER_S)
+#define TRIAL_POLL_NS (100 * NS_PER_MS)
+/* How long after proven heals the system may take to serve again. */
+#define TRIAL_AVAILABLE_TIMEOUT_NS (45 * NS_PER_S)
+#define TRIAL_HEAL_TIMEOUT_NS (180 * NS_PER_S) /* machines boot in it */
+#define TRIAL_SWEEP_TIMEOUT_NS (60 * NS_PER_S)
+#define TRIAL_RESOLVE_TIMEOUT_NS (60 * NS_PER_S)
+
+/*
+ * How long this system may take over what others do in 'ns': where an operator
+ * has work to do, it comes on top, and is no fault of the system's.
+ */
+static int64_t
+trial_patience(const struct trial *t, int64_t ns)
+{
+    const struct system_keeper_ops *keeper = trial_system(t)->keeper;
+
+    return keeper == NULL ? ns : ns + keeper->give_up_ns;
+}
+
+/* Some systems need more time than any workload expects. */
+struct load_options
+trial_load_options(struct trial *t)
+{
+    const struct system_keeper_ops *keeper = trial_system(t)->keeper;
+    struct load_options o = {
+        .system = trial_system(t),
+        .cluster = trial_cluster(t),
+        .workload = t->workload,
+        .history = t->records.history,
+        .clock = clock_monotonic(),
+        .seed = t->spec.seed,
+        .client_count = (unsigned)t->spec.scenario->client_count,
+        .rate = t->spec.scenario->rate,
+    };
+
+    if (keeper != NULL &&
+        keeper->attempt_timeout_ns > t->workload->attempt_timeout_ns)
+        o.attempt_timeout_ns = keeper->attempt_timeout_ns;
+    if (keeper != NULL && keeper->give_up_ns > t->workload->give_up_ns)
+        o.give_up_ns = keeper->give_up_ns;
+    return o;
+}
+
+int
+trial_open_load(struct trial *t, const struct load_options *options,
+                struct error *err)
+{
+    json_auto_t *limits =
+        system_limits(trial_system(t), t->workload->ops->capability);
+    struct load_options o = *options;
+    struct load *load;
+
+    o.limits = limits;
+    load = load_new(&o, err);
+    pthread_mutex_lock(&t->progress.lock);
+    t->load = load;
+    pthread_mutex_unlock(&t->progress.lock);
+    return load == NULL ? -1 : 0;
+}
+
+/* A system that needs an operator is not asked for more than it can do. */
+static void
+trial_lower_minimum(struct trial *t)
+{
+    const struct system_keeper_ops *keeper = trial_system(t)->keeper;
+    uint64_t enough;
+
+    if (keeper == NULL)
+        return;
+    enough = keeper->operations_a_minute *
+             (uint64_t)(t->spec.window_ns / NS_PER_S) / 60;
+    if (t->verdict.minimum.operations > enough)
+        t->verdict.minimum.operations = enough;
+}
+
+/* Of what cannot be read nothing can be swept. */
+static bool
+trial_has_objects(const struct trial *t)
+{
+    return t->workload->ops->sweep != NULL;
+}
+
+/* Each node answers (deploy saw to that); one real write and fenced read. */
+int
+trial_verify(struct trial *t, struct error *err)
+{
+    const struct load_options options = trial_load_options(t);
+    struct load_sweep_result sweep = {0};
+    int64_t each_ns = trial_patience(t, TRIAL_SETUP_TIMEOUT_NS);
+
+    trial_status_start(t);
+    trial_lower_minimum(t);
+    if (trial_open_load(t, &options, err) < 0 ||
+        load_setup(t->load, clock_now_ns(clock_monotonic()) + each_ns, err) <
+            0 ||
+        load_sweep(t->load, clock_now_ns(clock_monotonic()) + each_ns, &sweep,
+                   err) < 0)
+        return -1;
+    if (trial_has_objects(t) && (sweep.read == 0 || sweep.missed > 0))
+        return error_set(
+            err, ERROR_ENVIRONMENT,
+            "%" PRIu64
+            " objects could not be read after setup: the system or the "
+            "programs of its clients are too slow, or refuse",
+            sweep.missed);
+    return 0;
+}
+
+/* Events of the history may set off faults. */
+static void
+trial_tap(void *ctx, const struct event *event)
+{
+    nemesis_note_history(ctx, event);
+}
+
+/* The plan, marked as it happens. */
+static void
+trial_marked(void *ctx, const char *text)
+{
+    (void)ctx;
+    log_info("fault", "%s", text);
+}
+
+void
+trial_open_nemesis(struct trial *t, struct nemesis_options options)
+{
+    struct deployment *d = t->deployment;
+    struct nemesis *nemesis;
+
+    for (unsigned i = 0; i < trial_cluster(t)->node_count; i++)
+        provider_remote(&d->provider, i, &t->remotes[i]);
+    t->world = (struct fault_world){.cluster = trial_cluster(t),
+                                    .system = trial_system(t),
+                                    .remotes = t->remotes,
+                                    .clock = clock_monotonic(),
+                                    .harm_program = d->harm_path,
+                                    .provider = &d->provider,
+                                    .fabric = provider_fabric(&d->provider)};
+    options.world = &t->world;
+    options.plan = &t->plan;
+    options.journal = t->records.journal;
+    options.history = t->records.history;
+    options.faults = t->records.faults_file;
+    nemesis = nemesis_new(&options);
+    pthread_mutex_lock(&t->progress.lock);
+    t->nemesis = nemesis;
+    pthread_mutex_unlock(&t->progress.lock);
+}
+
+static int
+trial_start_nemesis(struct trial *t, struct error *err)
+{
+    trial_open_nemesis(t, (struct nemesis_options){.marked = trial_marked});
+    if (nemesis_check(&t->world, &t->plan, err) < 0)
+        return -1;
+    if (t->plan.trigger_count > 0)
+        history_writer_tap(t->records.history, trial_tap, t->nemesis);
+    return nemesis_start(t->nemesis, err);
+}
+
+/* status.json follows the plan. */
+static void
+trial_show_fault(struct trial *t, char shown[static NEMESIS_CURRENT_MAX])
+{
+    char current[NEMESIS_CURRENT_MAX];
+
+    if (t->nemesis == NULL)
+        return;
+    nemesis_current(t->nemesis, current);
+    if (strcmp(current, shown) == 0)
+        return;
+    memcpy(shown, current, sizeof(current));
+    trial_write_status(t, "running");
+}
+
+static double
+trial_ms(int64_t ns)
+{
+    return (double)ns / (double)NS_PER_MS;
+}
+
+int
+trial_end_load(struct trial *t, struct error *err)
+{
+    if (load_join(t->load, err) < 0)
+        return -1;
+    trial_remark(t,
+                 "from when an operation was due to its answer: half within "
+                 "%.1f ms, 99 %% within %.1f ms, all within %.1f ms",
+                 trial_ms(load_latency_ns(t->load, 50)),
+                 trial_ms(load_latency_ns(t->load, 99)),
+                 trial_ms(load_latency_ns(t->load, 100)));
+    return 0;
+}
+
+/* A violation came, and there is nothing more to wait for. */
+static void
+trial_end_still(struct trial *t)
+{
+    load_cancel(t->load);
+    if (t->nemesis != NULL)
+        nemesis_hold(t->nemesis);
+    trial_stop_report(t);
+    trial_stop_end(t);
+    if (t->nemesis != NULL)
+        nemesis_stop(t->nemesis);
+    t->verdict.cut_short = true;
+    t->verdict.minimum = (struct scenario_evidence){0};
+}
+
+int
+trial_phase_load(struct trial *t, struct error *err)
+{
+    char shown[NEMESIS_CURRENT_MAX] = "";
+    int64_t deadline;
+
+    trial_network_poll(t);
+    if (t->plan.entry_count > 0 && trial_start_nemesis(t, err) < 0)
+        return -1;
+    /* Only now: to ask all nodes which faults they allow can take long. */
+    deadline = clock_now_ns(clock_monotonic()) + t->spec.window_ns;
+    pthread_mutex_lock(&t->progress.lock);
+    t->progress.phase_deadline_ns = deadline;
+    pthread_mutex_unlock(&t->progress.lock);
+    if (t->spec.stop)
+        trial_stop_watch(t);
+    if (load_start(t->load, deadline, err) < 0)
+        return -1;
+    while (clock_now_ns(clock_monotonic()) < deadline && !signals_came() &&
+           !load_failed(t->load) && !trial_is_frozen(t)) {
+        trial_show_fault(t, shown);
+        clock_sleep_ns(clock_monotonic(), TRIAL_POLL_NS);
+        trial_network_poll(t);
+    }
+    if (signals_came()) {
+        trial_mark(t, STATUS_INSUFFICIENT,
+                   "interrupted by a signal: the window was cut short");
+        load_cancel(t->load);
+    }
+    if (trial_is_frozen(t))
+        trial_end_still(t);
+    trial_stop_end(t);
+    return trial_end_load(t, err);
+}
+
+/* Returns how long the system may take to serve again after the last heal. */
+static int64_t
+trial_recovery_ns(const struct trial *t)
+{
+    int64_t ns = trial_system(t)->recovery_ns;
+
+    return ns > 0 ? ns : TRIAL_AVAILABLE_TIMEOUT_NS;
+}
+
+/* Records whether all nodes serve again, for the checker availability. */
+static void
+trial_await_recovery(struct trial *t)
+{
+    struct note note = {.name = "ready"};
+    struct error err = {0};
+    int64_t waited_ns = -clock_now_ns(clock_monotonic());
+    bool all = deploy_wait_ready(
+                   trial_cluster(t), trial_system(t), NULL, clock_monotonic(),
+                   trial_patience(t, trial_recovery_ns(t)), NULL, &err) == 0;
+
+    /* A cluster that lacks a node still answers the sweeps; one that reports no
+     * primary is asked by them. */
+    t->verdict.serves = all || trial_system(t)->status == NULL ||
+                        deployment_primary(t->deployment) >= 0;
+    waited_ns += clock_now_ns(clock_monotonic());
+    if (all)
+        log_info("run", "healed; all nodes serve after %.1f s",
+                 (double)waited_ns / (double)NS_PER_S);
+    else
+        note_text(&note, "missing", err.text);
+    note_int(&note, "waited_ns", waited_ns);
+    note_bool(&note, "serves", t->verdict.serves);
+    note_record(&note, t->records.history);
+}
+
+int
+trial_phase_heal(struct trial *t, struct error *err)
+{
+    int64_t deadline = clock_now_ns(clock_monotonic()) + TRIAL_HEAL_TIMEOUT_NS;
+    struct error heal_err = {0};
+
+    if (!t->deployment->has_nodes || t->load == NULL)
+        return 0;
+    if (t->nemesis != NULL) {
+        struct nemesis_summary faults;
+        int healed;
+
+        nemesis_stop(t->nemesis);
+        healed = nemesis_heal_all(t->nemesis, deadline, &heal_err);
+        nemesis_summary(t->nemesis, &faults);
+        if (faults.record_failed || faults.journal_failed)
+            trial_mark(t, STATUS_INFRA, "faults could not be recorded");
+        if (healed < 0) {
+            trial_mark(t, STATUS_DIRTY, "%s", heal_err.text);
+            return 0;
+        }
+    }
+    trial_await_recovery(t);
+    return 0;
+}
+
+/* Clients can ask only when the system serves. */
+static bool
+trial_serves(const struct trial *t)
+{
+    return t->load != NULL && t->verdict.serves;
+}
+
+int
+trial_phase_sweep(struct trial *t, struct error *err)
+{
+    struct load_sweep_result sweep = {0};
+    int64_t deadline_ns =
+        clock_now_ns(clock_monotonic()) + TRIAL_SWEEP_TIMEOUT_NS;
+
+    if (!trial_serves(t))
+        return 0;
+    if (load_sweep(t->load, deadline_ns, &sweep, err) < 0)
+        return -1;
+    t->verdict.complete_sweeps +=
+        (sweep.read > 0 || !trial_has_objects(t)) && sweep.missed == 0;
+    return 0;
+}
+
+int
+trial_phase_resolve(struct trial *t, struct error *err)
+{
+    struct load_resolve_result resolved;
+
+    if (!trial_serves(t))
+        return 0;
+    return load_resolve(
+        t->load, clock_now_ns(clock_monotonic()) + TRIAL_RESOLVE_TIMEOUT_NS,
+        &resolved, err);
+}
+
+int
+trial_phase_sweep_again(struct trial *t, struct error *err)
+{
+    if (trial_serves(t))
+        trial_settle(t, trial_recovery_ns(t));
+    return trial_phase_sweep(t, err);
+}

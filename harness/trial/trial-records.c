@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Where a trial writes: history, faults.jsonl, undo journal and logs. A manual
+ * trial begins in the runtime directory, because its first load decides how the
+ * history is judged; then history and faults move to the bundle.
+ */
+#include "config.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "analyzer/analyzer.h"
+#include "harness/base/file.h"
+#include "harness/deployment/monitor.h"
+#include "harness/trial/model.h"
+#include "harness/trial/trial-internal.h"
+
+json_t *
+trial_history_meta(const struct trial *t)
+{
+    json_t *nodes = json_array(), *checkers = json_array();
+    json_t *meta, *limits;
+    char started[21];
+
+    for (unsigned i = 0; i < t->deployment->spec.node_count; i++)
+        json_array_append_new(nodes, json_sprintf("n%u", i + 1));
+    for (const char *const *c = t->workload->ops->checkers; *c != NULL; c++)
+        json_array_append_new(checkers, json_string(*c));
+    clock_format_utc(t->started_wall_ns, started);
+    meta = json_pack(
+        "{s:s, s:s, s:s, s:s, s:s, s:I, s:I, s:s, s:o, s:o, s:b}", "system",
+        trial_system(t)->name, "workload", t->workload->ops->name, "model",
+        trial_model(trial_system(t), t->workload), "positions",
+        trial_system(t)->promises.positions ? "total" : "none", "scenario",
+        t->spec.scenario->id, "seed", (json_int_t)t->spec.seed, "clients",
+        (json_int_t)t->spec.scenario->client_count, "started_at", started,
+        "nodes", nodes, "checkers", checkers, "run", true);
+    /* Where the run began on the history's clock. */
+    json_object_set_new(meta, "zero_ns", json_integer(0));
+    json_object_set_new(meta, "remembers",
+                        json_boolean(trial_system(t)->promises.remembers));
+    json_object_set_new(meta, "primary",
+                        json_boolean(trial_system(t)->promises.one_primary));
+    limits = system_limits(trial_system(t), t->workload->ops->capability);
+    if (json_object_size(limits) > 0)
+        json_object_set(meta, "limits", limits);
+    json_decref(limits);
+    return meta;
+}
+
+void
+trial_close_records(struct trial_records *r)
+{
+    history_writer_abandon(r->history);
+    journal_close(r->journal);
+    if (r->faults_file != NULL)
+        fclose(r->faults_file);
+    bundle_free(r->bundle);
+    free(r->history_path);
+    free(r->faults_path);
+    free(r->logs_path);
+    *r = (struct trial_records){0};
+}
+
+/* Opens history and faults.jsonl in 'dir'. */
+static int
+trial_open_files(struct trial *t, struct trial_records *r, const char *dir,
+                 json_t *meta, struct error *err)
+{
+    json_auto_t *own = meta == NULL ? trial_history_meta(t) : json_incref(meta);
+
+    r->history_path = xasprintf("%s/" BUNDLE_HISTORY, dir);
+    r->faults_path = xasprintf("%s/" BUNDLE_FAULTS, dir);
+    r->logs_path = xasprintf("%s/" BUNDLE_LOGS, dir);
+    unlink(r->history_path);
+    r->history =
+        history_writer_open(r->history_path, own, &t->since.clock, err);
+    if (r->history == NULL)
+        return -1;
+    if (!t->spec.manual && t->plan.entry_count == 0)
+        return 0;
+    r->faults_file = fopen(r->faults_path, "we");
+    return r->faults_file != NULL ? 0
+                                  : error_errno(err, ERROR_ENVIRONMENT, errno,
+                                                "%s", r->faults_path);
+}
+
+static int
+trial_open_journal(struct trial *t, const char *dir, struct error *err)
+{
+    CLEANUP_FREE char *path = xasprintf("%s/" TRIAL_JOURNAL, dir);
+
+    t->records.journal = journal_open(path, err);
+    return t->records.journal == NULL ? -1 : 0;
+}
+
+int
+trial_open_scratch(struct trial *t, json_t *meta, struct error *err)
+{
+    const char *dir = t->deployment->runtime_dir;
+
+    trial_close_records(&t->records);
+    if (trial_open_files(t, &t->records, dir, meta, err) < 0)
+        return -1;
+    return trial_open_journal(t, dir, err);
+}
+
+/* Copies what was recorded so far. The journal and the logs stay where they
+ * are. */
+static int
+trial_move_records(struct trial *t, struct trial_records *to, struct error *err)
+{
+    struct trial_records *from = &t->records;
+    size_t len = 0;
+    CLEANUP_FREE char *faults =
+        file_read(from->faults_path, COLLECT_FILE_BYTES_MAX, &len, err);
+
+    if (faults == NULL || history_sync(from->history, err) < 0 ||
+        history_copy(from->history_path, to->history, NULL, NULL, err) < 0)
+        return -1;
+    if (fwrite(faults, 1, len, to->faults_file) != len ||
+        fflush(to->faults_file) != 0)
+        return error_errno(err, ERROR_ENVIRONMENT, errno, "%s",
+                           to->faults_path);
+    to->journal = TAKE(from->journal);
+    free(to->logs_path);
+    to->logs_path = TAKE(from->logs_path);
+    nemesis_hand_record_to(t->nemesis, to->history, to->faults_file);
+    return 0;
+}
+
+static int
+trial_add_inputs(struct trial *t, struct bundle *bundle, struct error *err)
+{
+    const struct scenario *s = t->spec.scenario;
+    json_auto_t *plan = plan_to_json(&t->plan);
+
+    if (bundle_add_json(bundle, "plan.json", plan, err) < 0 ||
+        bundle_add(bundle, "scenario.yaml", s->text, strlen(s->text), err) < 0)
+        return -1;
+    return bundle_add_json(bundle, "system.json", s->system_params, err);
+}
+
+int
+trial_open_bundle(struct trial *t, const char *output, struct error *err)
+{
+    struct monitor *monitor = t->deployment->monitor;
+    CLEANUP(trial_close_records)
+    struct trial_records next = {
+        .bundle =
+            bundle_new(output, t->spec.scenario->id, t->started_wall_ns, err)};
+    bool moves = t->records.history != NULL;
+    int result = 0;
+
+    if (next.bundle == NULL || trial_add_inputs(t, next.bundle, err) < 0 ||
+        trial_open_files(t, &next, bundle_dir(next.bundle), NULL, err) < 0)
+        return -1;
+    if (moves) {
+        monitor_suspend(monitor);
+        result = trial_move_records(t, &next, err);
+        monitor_resume(monitor,
+                       result == 0 ? next.history : t->records.history);
+    }
+    if (result < 0)
+        return -1;
+    trial_close_records(&t->records);
+    t->records = next;
+    next = (struct trial_records){0};
+    return moves ? 0
+                 : trial_open_journal(t, bundle_dir(t->records.bundle), err);
+}
+
+int
+trial_judge_scratch(struct trial *t, struct error *err)
+{
+    const struct analyzer_options options = {.origin = ORIGIN_RUN};
+
+    if (trial_phase_seal(t, err) < 0)
+        return -1;
+    return analyzer_run(t->records.history_path, &options, &t->verdict.analysis,
+                        err);
+}

@@ -1,0 +1,383 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The phases that turn what happened into evidence: collect from the nodes,
+ * seal the history, analyse it, write the bundle.  They work on whatever
+ * exists; none of them can hide what another found.
+ */
+#include "config.h"
+
+#include <dirent.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/utsname.h>
+
+#include "analyzer/analyzer.h"
+#include "analyzer/checkers/failure-outcome.h"
+#include "artifacts/faults.h"
+#include "harness/base/arena.h"
+#include "harness/base/file.h"
+#include "harness/base/json-get.h"
+#include "harness/base/log.h"
+#include "harness/deployment/monitor.h"
+#include "harness/deployment/note.h"
+#include "harness/scenario/claims.h"
+#include "harness/scenario/failure.h"
+#include "harness/trial/trial-internal.h"
+
+#define TRIAL_ANALYSE_DEADLINE_NS (240 * NS_PER_S)
+#define TRIAL_OPTION_WORDS_MAX 16
+
+/* A file of this host, where it is there and says anything. */
+static int
+trial_collect_file(struct trial *t, const char *from, const char *to,
+                   struct error *err)
+{
+    CLEANUP_FREE char *text = NULL;
+    size_t len = 0;
+
+    if (!path_exists(from))
+        return 0;
+    text = file_read(from, COLLECT_FILE_BYTES_MAX, &len, err);
+    if (text == NULL)
+        return -1;
+    return len == 0 ? 0 : bundle_add(t->records.bundle, to, text, len, err);
+}
+
+/* What programs of clients said, where there are any. */
+static int
+trial_collect_clients(struct trial *t, struct error *err)
+{
+    CLEANUP_FREE char *from =
+        xasprintf("%s/" SYSTEM_CLIENTS_DIR, t->deployment->runtime_dir);
+    struct dirent **entries;
+    int count = scandir(from, &entries, NULL, alphasort), result = 0;
+
+    for (int i = 0; i < count; i++) {
+        CLEANUP_FREE char *path = xasprintf("%s/%s", from, entries[i]->d_name);
+        CLEANUP_FREE char *to =
+            xasprintf(SYSTEM_CLIENTS_DIR "/%s", entries[i]->d_name);
+
+        if (result == 0 && entries[i]->d_name[0] != '.')
+            result = trial_collect_file(t, path, to, err);
+        free(entries[i]);
+    }
+    if (count >= 0)
+        free(entries);
+    return result;
+}
+
+static void
+trial_remark_suspension(struct trial *t)
+{
+    int64_t ns = clock_suspended_ns() - t->suspended_ns;
+
+    if (ns > NS_PER_S)
+        trial_remark(
+            t,
+            "this host was suspended for %lld s during the run: clocks "
+            "of guests jumped, and what was waited for came late",
+            (long long)(ns / NS_PER_S));
+}
+
+/* Records the row of the failure matrix, for the checker failure_outcome. */
+static int
+trial_note_failure(struct trial *t, struct error *err)
+{
+    static const char *const keys[] = {"about", "fault", "expected"};
+    const char *id = t->spec.scenario->failure;
+    json_auto_t *row = id == NULL ? NULL : failure_find(id, err);
+    struct note note = {.name = "failure"};
+
+    if (row == NULL)
+        return id == NULL ? 0 : -1;
+    note_text(&note, "id", id);
+    for (size_t i = 0; i < ARRAY_LEN(keys); i++)
+        note_text(&note, keys[i], json_get_text(row, keys[i]));
+    note_record(&note, t->records.history);
+    return 0;
+}
+
+int
+trial_phase_collect(struct trial *t, struct error *err)
+{
+    struct deployment *d = t->deployment;
+    CLEANUP_FREE char *nodes =
+        xasprintf("%s/nodes", bundle_dir(t->records.bundle));
+    struct error ignored = {0};
+    int result;
+
+    trial_end_observers(t);
+    trial_remark_suspension(t);
+    if (!d->has_nodes)
+        return 0;
+    result = d->monitor == NULL ? deployment_collect(d, nodes, err)
+                                : monitor_finish(d->monitor, nodes, err);
+    monitor_free(TAKE(d->monitor));
+    trial_network_collect(t);
+    /* The logs of a manual trial are older than its bundle. */
+    if ((t->spec.manual && trial_collect_file(t, t->records.logs_path,
+                                              BUNDLE_LOGS, &ignored) < 0) ||
+        trial_collect_clients(t, &ignored) < 0)
+        log_warning("collect", "%s, continuing", ignored.text);
+    return result < 0 ? -1 : trial_note_failure(t, err);
+}
+
+int
+trial_phase_seal(struct trial *t, struct error *err)
+{
+    struct history_writer *history = t->records.history;
+
+    t->records.history = NULL;
+    return history == NULL ? 0 : history_seal(history, err);
+}
+
+int
+trial_phase_analyse(struct trial *t, struct error *err)
+{
+    const struct analyzer_options options = {
+        .deadline_ns = TRIAL_ANALYSE_DEADLINE_NS,
+        .origin = ORIGIN_RUN,
+        .core_wanted = true,
+    };
+    json_t **analysis = &t->verdict.analysis, *checker;
+    size_t i;
+
+    if (analyzer_run(t->records.history_path, &options, analysis, err) < 0)
+        return -1;
+    json_array_foreach (json_object_get(*analysis, "checkers"), i, checker) {
+        if (json_get_is(checker, "checker", FAILURE_CHECKER) &&
+            json_get_string(checker, "observed") == NULL)
+            trial_mark(t, STATUS_INTERNAL,
+                       "the failure '%s' ended in a way that its row does not "
+                       "list: %s",
+                       t->spec.scenario->failure,
+                       json_get_text(checker, "reason"));
+    }
+    return bundle_add_json(t->records.bundle, "analysis.json", *analysis, err);
+}
+
+struct trial_evidence {
+    struct report_evidence items[16];
+    size_t count;
+};
+
+static void
+trial_evidence_add(struct trial_evidence *e, const char *name, uint64_t value,
+                   uint64_t minimum)
+{
+    e->items[e->count++] = (struct report_evidence){.name = name,
+                                                    .value = (int64_t)value,
+                                                    .minimum = (int64_t)minimum,
+                                                    .ok = value >= minimum};
+}
+
+/* Everything is read from the history, the only record of the run. */
+static void
+trial_weigh_evidence(const struct trial *t, struct trial_evidence *e)
+{
+    const struct scenario_evidence *m = &t->verdict.minimum;
+    const json_t *found = json_object_get(t->verdict.analysis, "evidence");
+    const json_t *ambiguities = json_object_get(found, "ambiguities");
+    const json_t *faults = json_object_get(found, "faults");
+    const json_t *mutations = json_object_get(found, "mutations");
+    uint64_t confirmed = 0, primary_hits = 0;
+    size_t i;
+    json_t *fault;
+
+    json_array_foreach ((json_t *)faults, i, fault) {
+        bool counts =
+            json_get_bool(fault, "confirmed") && json_get_bool(fault, "healed");
+
+        confirmed += counts;
+        primary_hits += counts && json_get_bool(fault, "primary");
+    }
+    trial_evidence_add(
+        e, "operations",
+        (uint64_t)json_get_int(
+            json_object_get(t->verdict.analysis, "operations"), "ok"),
+        m->operations);
+    trial_evidence_add(
+        e, "unknown_attempts",
+        (uint64_t)json_get_int(json_object_get(found, "attempts"), "unknown"),
+        m->unknown_attempts);
+    if (trial_system(t)->promises.remembers)
+        trial_evidence_add(e, "ambiguities_resolved",
+                           (uint64_t)json_get_int(ambiguities, "resolved"),
+                           t->verdict.cut_short
+                               ? 0
+                               : (uint64_t)json_get_int(ambiguities, "total"));
+    /* A system that tells of no terms cannot show that leaders change. */
+    if (trial_system(t)->status != NULL &&
+        json_get_int(found, "terms_seen") > 0)
+        trial_evidence_add(e, "leader_changes",
+                           (uint64_t)json_get_int(found, "leader_changes"),
+                           m->leader_changes);
+    trial_evidence_add(e, "faults_confirmed", confirmed, m->faults);
+    trial_evidence_add(e, "primary_hits", primary_hits, m->primary_hits);
+    trial_evidence_add(e, "history_sealed", json_get_bool(found, "sealed"), 1);
+    trial_evidence_add(e, "objects_swept", t->verdict.complete_sweeps == 2,
+                       !t->verdict.cut_short);
+    /* A system that refuses all writes answers every read alike, which proves
+     * nothing. */
+    if (json_get_int(mutations, "total") > 0)
+        trial_evidence_add(e, "changes",
+                           (uint64_t)json_get_int(mutations, "changes"),
+                           !t->verdict.cut_short);
+}
+
+static size_t
+trial_fill_functions(const struct trial *t, struct report_function *functions,
+                     size_t max)
+{
+    json_t *attempts =
+        json_get_path(t->verdict.analysis, "evidence", "attempts");
+    json_t *by_function = json_object_get(attempts, "by_function"), *counts;
+    const char *name;
+    size_t count = 0;
+
+    json_object_foreach (by_function, name, counts) {
+        if (count < max && json_is_object(counts))
+            functions[count++] = (struct report_function){
+                .name = name,
+                .ok = (uint64_t)json_get_int(counts, "ok"),
+                .fail = (uint64_t)json_get_int(counts, "fail"),
+                .unknown = (uint64_t)json_get_int(counts, "unknown"),
+            };
+    }
+    return count;
+}
+
+static json_t *
+trial_host_facts(struct trial *t)
+{
+    json_auto_t *more = provider_facts(&t->deployment->provider);
+    struct utsname uts;
+    json_t *facts;
+
+    uname(&uts);
+    facts = json_pack(
+        "{s:s, s:s, s:s}", "kernel", uts.release, "machine", uts.machine,
+        "clients",
+        trial_cluster(t)->client_host_count > 0 ? "cluster network" : "driver");
+    json_object_update(facts, more);
+    return facts;
+}
+
+/* The words of the command line that a repetition needs. */
+static size_t
+trial_repeat_options(const struct trial *t, struct arena *a, const char **words)
+{
+    const struct trial_spec *o = &t->spec;
+    size_t count = 0;
+
+    words[count++] = "--window";
+    words[count++] =
+        arena_printf(a, "%lldms", (long long)(t->spec.window_ns / NS_PER_MS));
+    words[count++] = "--nodes";
+    words[count++] = arena_printf(a, "%" PRIu64, t->spec.scenario->node_count);
+    words[count++] = "--clients";
+    words[count++] =
+        arena_printf(a, "%" PRIu64, t->spec.scenario->client_count);
+    words[count++] = "--rate";
+    words[count++] = arena_printf(a, "%g", t->spec.scenario->rate);
+    if (o->system_option != NULL) {
+        CLEANUP_FREE char *file = strchr(o->system_option, '/') == NULL
+                                      ? NULL
+                                      : realpath(o->system_option, NULL);
+
+        words[count++] = "--system";
+        words[count++] =
+            arena_strdup(a, file == NULL ? o->system_option : file);
+    }
+    if (o->provider_option != NULL) {
+        words[count++] = "--provider";
+        words[count++] = o->provider_option;
+    }
+    if (o->bug != NULL) {
+        words[count++] = "--bug";
+        words[count++] = o->bug;
+    }
+    return count;
+}
+
+/* Of the reference replica, or a daemon in its place. */
+static json_t *
+trial_claims(const struct trial *t, const struct run_report *report)
+{
+    struct error err = {0};
+    const char *problem = NULL;
+    json_t *claims, *ret;
+
+    if (strcmp(trial_system(t)->name, system_replica.name) != 0 &&
+        strcmp(trial_system(t)->name, system_custom.name) != 0)
+        return NULL;
+    if (t->spec.bug != NULL)
+        problem = "the run has a planted bug";
+    else if (report_status(report) != STATUS_PASSED)
+        problem = "the run did not pass";
+    else if (t->spec.window_ns < t->spec.scenario->window_ns)
+        problem = "the run has a shortened window";
+    claims = claims_load(&err);
+    if (claims == NULL)
+        log_warning("report", "%s, continuing", err.text);
+    ret =
+        claims_of_run(claims, t->spec.scenario->id, report->checkers, problem);
+    json_decref(claims);
+    return ret;
+}
+
+int
+trial_phase_report(struct trial *t, struct error *err)
+{
+    struct trial_verdict *v = &t->verdict;
+    const json_t *ambiguities =
+        json_get_path(v->analysis, "evidence", "ambiguities");
+    json_auto_t *host = trial_host_facts(t), *claims = NULL;
+    json_auto_t *faults =
+        faults_fold(bundle_dir(t->records.bundle), NULL, NULL);
+    struct trial_evidence evidence = {.count = 0};
+    const char *options[TRIAL_OPTION_WORDS_MAX];
+    struct report_function functions[32];
+    struct run_report report;
+
+    trial_weigh_evidence(t, &evidence);
+    report = (struct run_report){
+        .run_id = bundle_id(t->records.bundle),
+        .scenario = t->spec.scenario->id,
+        .scenario_is_file = t->spec.scenario_is_file,
+        .system = trial_system(t)->name,
+        .workload = t->workload->ops->name,
+        .provider = t->deployment->spec.provider->name,
+        .bug = t->spec.bug,
+        .seed = t->spec.seed,
+        .options = options,
+        .option_count = trial_repeat_options(t, &v->arena, options),
+        .started_wall_ns = t->started_wall_ns,
+        .ended_wall_ns = clock_wall_ns(),
+        .reasons = v->reasons,
+        .phases = v->phases,
+        .phase_count = v->phase_count,
+        .functions = functions,
+        .function_count =
+            trial_fill_functions(t, functions, ARRAY_LEN(functions)),
+        .ambiguous_count = (uint64_t)json_get_int(ambiguities, "total"),
+        .resolved_count = (uint64_t)json_get_int(ambiguities, "resolved"),
+        .notes = v->remarks,
+        .note_count = v->remark_count,
+        .evidence = evidence.items,
+        .evidence_count = evidence.count,
+        .checkers = json_object_get(v->analysis, "checkers"),
+        .faults = faults,
+        .host = host,
+        .analysis = v->analysis,
+    };
+    v->reason_count +=
+        report_judge(&report, &v->arena, v->reasons + v->reason_count,
+                     TRIAL_REASONS_MAX - v->reason_count);
+    report.reason_count = v->reason_count;
+    report.claims = claims = trial_claims(t, &report);
+    v->manifest = report_to_json(&report);
+    trial_write_status(t, "finished");
+    return bundle_finish(t->records.bundle, &report, err);
+}

@@ -1,0 +1,178 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Keeps status.json fresh while the nodes are up: once a second each node is
+ * asked who it is, and what clients got so far is counted.  Who watches a run
+ * reads that file and asks nothing.
+ */
+#include "config.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "harness/base/log.h"
+#include "harness/base/process.h"
+#include "harness/deployment/monitor.h"
+#include "harness/trial/trial-internal.h"
+#include "nemesis/node/fanout.h"
+
+#define LIVE_INTERVAL_NS NS_PER_S
+#define LIVE_ASK_NS (NS_PER_S / 2)
+#define LIVE_POLL_NS (100 * NS_PER_MS)
+
+struct trial_status {
+    struct trial *trial;
+    pthread_t thread;
+    _Atomic bool stopping;
+    json_t *nodes[NODE_COUNT_MAX]; /* of one look */
+};
+
+/* Where in the plan it is: the numbers are those of plan.json. */
+static void
+trial_status_faults(struct trial *t, json_t *status)
+{
+    struct nemesis_summary summary;
+    char current[NEMESIS_CURRENT_MAX];
+    json_t *faults;
+
+    if (t->nemesis == NULL)
+        return;
+    nemesis_summary(t->nemesis, &summary);
+    nemesis_current(t->nemesis, current);
+    faults = nemesis_summary_to_json(&summary);
+    json_object_set_new(faults, "current", json_string(current));
+    json_object_set_new(status, "faults", faults);
+}
+
+/* What clients got so far, and how long they go on. */
+static void
+trial_status_load(struct trial *t, json_t *status)
+{
+    int64_t left =
+        t->progress.phase_deadline_ns - clock_now_ns(clock_monotonic());
+    struct load_stats stats;
+
+    if (t->load == NULL)
+        return;
+    load_stats(t->load, &stats);
+    json_object_set_new(
+        status, "attempts",
+        json_pack("{s:I, s:I, s:I}", "ok", (json_int_t)stats.attempts[EVENT_OK],
+                  "fail", (json_int_t)stats.attempts[EVENT_FAIL], "unknown",
+                  (json_int_t)stats.attempts[EVENT_UNKNOWN]));
+    if (strcmp(t->progress.phase, "load") == 0)
+        json_object_set_new(status, "left_ns",
+                            json_integer(left > 0 ? left : 0));
+}
+
+void
+trial_write_status(struct trial *t, const char *state)
+{
+    struct error err = {0};
+    uint64_t ticks = 0;
+    json_t *status;
+
+    if (t->records.bundle == NULL)
+        return;
+    process_start_ticks(getpid(), &ticks);
+    pthread_mutex_lock(&t->progress.lock);
+    status = json_pack(
+        "{s:s, s:s, s:i, s:I, s:s, s:s, s:s, s:I, s:I, s:i, s:I, s:I}", "state",
+        state, "phase", t->progress.phase, "pid", (int)getpid(), "start_ticks",
+        (json_int_t)ticks, "system", trial_system(t)->name, "scenario",
+        t->spec.scenario->id, "runtime_dir", t->deployment->runtime_dir, "seed",
+        (json_int_t)t->spec.seed, "updated_at_ns", (json_int_t)clock_wall_ns(),
+        "client_hosts", (int)trial_cluster(t)->client_host_count, "time_ns",
+        (json_int_t)clock_now_ns(&t->since.clock), "window_ns",
+        (json_int_t)t->spec.window_ns);
+    if (t->progress.nodes != NULL)
+        json_object_set(status, "nodes", t->progress.nodes);
+    trial_status_load(t, status);
+    trial_status_faults(t, status);
+    pthread_mutex_unlock(&t->progress.lock);
+    if (bundle_set_status(t->records.bundle, status, &err) < 0 &&
+        !atomic_exchange(&t->progress.unwritten, true))
+        log_warning("run", "%s, continuing", err.text);
+    json_decref(status);
+}
+
+static int
+live_ask(void *ctx, unsigned i, struct error *err)
+{
+    static const char *const roles[] = {"unreachable", "primary", "backup",
+                                        "other"};
+    struct trial_status *live = ctx;
+    const struct cluster *c = trial_cluster(live->trial);
+    struct system_status status =
+        monitor_sample(live->trial->deployment->monitor, i, LIVE_ASK_NS);
+
+    (void)err;
+    live->nodes[i] =
+        json_pack("{s:s, s:s, s:I, s:I}", "node", c->nodes[i].name, "role",
+                  roles[status.role], "term", (json_int_t)status.term, "commit",
+                  (json_int_t)status.commit_index);
+    return 0;
+}
+
+static void
+live_look(struct trial_status *live)
+{
+    struct trial *t = live->trial;
+    unsigned count = trial_cluster(t)->node_count;
+    json_t *nodes = json_array(), *old;
+    struct error ignored = {0};
+
+    if (trial_system(t)->status != NULL) {
+        fanout(((node_set)1 << count) - 1, live_ask, live, &ignored);
+        for (unsigned i = 0; i < count; i++)
+            json_array_append_new(nodes, live->nodes[i]);
+    }
+    pthread_mutex_lock(&t->progress.lock);
+    old = t->progress.nodes;
+    t->progress.nodes = nodes;
+    pthread_mutex_unlock(&t->progress.lock);
+    json_decref(old);
+    trial_write_status(t, "running");
+}
+
+static void *
+live_main(void *arg)
+{
+    struct trial_status *live = arg;
+    struct clock *clock = clock_monotonic();
+    int64_t due = 0;
+
+    while (!atomic_load(&live->stopping)) {
+        if (clock_now_ns(clock) >= due) {
+            due = clock_now_ns(clock) + LIVE_INTERVAL_NS;
+            live_look(live);
+        }
+        clock_sleep_ns(clock, LIVE_POLL_NS);
+    }
+    return NULL;
+}
+
+void
+trial_status_start(struct trial *t)
+{
+    struct trial_status *live;
+
+    if (t->status != NULL)
+        return;
+    live = xcalloc(1, sizeof(*live));
+    live->trial = t;
+    if (pthread_create(&live->thread, NULL, live_main, live) != 0)
+        assert(!"cannot start a thread");
+    t->status = live;
+}
+
+void
+trial_status_stop(struct trial *t)
+{
+    struct trial_status *live = TAKE(t->status);
+
+    if (live == NULL)
+        return;
+    atomic_store(&live->stopping, true);
+    pthread_join(live->thread, NULL);
+    free(live);
+}

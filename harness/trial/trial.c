@@ -1,0 +1,337 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The life of a trial, and its phases in their order. */
+#include "config.h"
+
+#include <assert.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "harness/base/file.h"
+#include "harness/base/log.h"
+#include "harness/base/signals.h"
+#include "harness/deployment/keeper.h"
+#include "harness/deployment/monitor.h"
+#include "harness/deployment/note.h"
+#include "harness/trial/trial-internal.h"
+
+#define TRIAL_READY_TIMEOUT_NS (120 * NS_PER_S) /* emulated machines */
+
+/* ---- lifecycle ---- */
+
+static int
+trial_plan(struct trial *t, struct error *err)
+{
+    const struct trial_spec *s = &t->spec;
+
+    if (s->plan != NULL && plan_from_json(s->plan, &t->plan, err) < 0)
+        return -1;
+    if (s->plan == NULL &&
+        plan_build(s->scenario->schedule, s->seed, s->window_ns,
+                   t->deployment->spec.node_count, &t->plan, err) < 0)
+        return error_wrap(err, "%s: nemesis", s->scenario->path);
+    if (plan_check_system(&t->plan, trial_system(t), err) < 0)
+        return -1;
+    return plan_check_provider(&t->plan, t->deployment->spec.provider, err);
+}
+
+struct trial *
+trial_new(struct deployment *d, const struct trial_spec *spec,
+          struct error *err)
+{
+    CLEANUP(trial_free_p) struct trial *t = xcalloc(1, sizeof(*t));
+    const struct scenario *s = spec->scenario;
+
+    t->spec = *spec;
+    t->deployment = d;
+    t->started_wall_ns = clock_wall_ns();
+    t->suspended_ns = clock_suspended_ns();
+    t->verdict.minimum = scenario_evidence_for(s, spec->window_ns);
+    clock_since_init(&t->since, clock_monotonic(),
+                     clock_now_ns(clock_monotonic()));
+    pthread_mutex_init(&t->progress.lock, NULL);
+    t->workload = workload_find(s->workload)
+                      ->new_(s->workload_params, spec->seed,
+                             (unsigned)s->client_count, err);
+    if (t->workload == NULL) {
+        error_wrap(err, "%s: workload", s->path);
+        return NULL;
+    }
+    return !spec->manual && trial_plan(t, err) < 0 ? NULL : TAKE(t);
+}
+
+void
+trial_end_observers(struct trial *t)
+{
+    unsigned acts;
+
+    trial_status_stop(t);
+    acts = keeper_stop(TAKE(t->keeper));
+    if (acts > 0)
+        trial_remark(t, "the operator of %s intervened %u times",
+                     trial_system(t)->name, acts);
+}
+
+void
+trial_free(struct trial *t)
+{
+    struct nemesis_summary faults = {0};
+
+    if (t == NULL)
+        return;
+    trial_stop_end(t);
+    trial_end_observers(t);
+    load_free(t->load);
+    monitor_free(TAKE(t->deployment->monitor));
+    if (t->records.history != NULL)
+        history_writer_tap(t->records.history, NULL, NULL);
+    if (t->nemesis != NULL) {
+        nemesis_summary(t->nemesis, &faults);
+        nemesis_free(t->nemesis);
+        for (unsigned i = 0; i < trial_cluster(t)->node_count; i++)
+            remote_close(&t->remotes[i]);
+    }
+    t->deployment->dirty |= faults.under_way > 0;
+    trial_network_close(t);
+    trial_close_records(&t->records);
+    if (t->workload != NULL)
+        t->workload->ops->free(t->workload);
+    plan_release(&t->plan);
+    arena_release(&t->verdict.arena);
+    json_decref(t->verdict.analysis);
+    json_decref(t->verdict.manifest);
+    json_decref(t->progress.nodes);
+    pthread_mutex_destroy(&t->progress.lock);
+    free(t);
+}
+
+/* ---- reasons and remarks ---- */
+
+static const char *
+trial_format(struct trial *t, const char *fmt, va_list ap)
+{
+    CLEANUP_FREE char *text = NULL;
+
+    if (vasprintf(&text, fmt, ap) < 0)
+        text = xstrdup(fmt);
+    return arena_strdup(&t->verdict.arena, text);
+}
+
+/* Half of the reasons are left to the checkers. */
+void
+trial_mark(struct trial *t, enum run_status status, const char *fmt, ...)
+{
+    struct trial_verdict *v = &t->verdict;
+    const char *text;
+    va_list ap;
+
+    va_start(ap, fmt);
+    text = trial_format(t, fmt, ap);
+    va_end(ap);
+    if (v->reason_count < TRIAL_REASONS_MAX / 2)
+        v->reasons[v->reason_count++] = (struct report_reason){status, text};
+    log_error("run", "%s", text);
+}
+
+void
+trial_remark(struct trial *t, const char *fmt, ...)
+{
+    struct trial_verdict *v = &t->verdict;
+    const char *text;
+    va_list ap;
+
+    va_start(ap, fmt);
+    text = trial_format(t, fmt, ap);
+    va_end(ap);
+    if (v->remark_count < TRIAL_REMARKS_MAX)
+        v->remarks[v->remark_count++] = text;
+    log_info("run", "%s", text);
+}
+
+enum run_status
+trial_worst(const struct trial *t)
+{
+    return report_status(
+        &(struct run_report){.reasons = t->verdict.reasons,
+                             .reason_count = t->verdict.reason_count});
+}
+
+/* ---- one phase ---- */
+
+/* Names the phase in the display, the history and status.json. */
+static void
+trial_enter(struct trial *t, const struct trial_phase *phase)
+{
+    struct note note = {.name = "phase"};
+
+    pthread_mutex_lock(&t->progress.lock);
+    snprintf(t->progress.phase, sizeof(t->progress.phase), "%s", phase->name);
+    t->progress.phase_deadline_ns =
+        clock_now_ns(clock_monotonic()) + phase->limit_ns;
+    pthread_mutex_unlock(&t->progress.lock);
+    if (t->records.history != NULL) {
+        note_text(&note, "name", phase->name);
+        note_record(&note, t->records.history);
+    }
+    trial_write_status(t, "running");
+    log_debug("run", "phase %s", phase->name);
+}
+
+/* A full disk is the host's fault in every phase, not a bug of Ordeal. */
+static enum run_status
+trial_blame(const struct trial_phase *phase, const struct error *err)
+{
+    if (err->kind == ERROR_BUG)
+        return STATUS_INTERNAL;
+    return err->kind == ERROR_ENVIRONMENT &&
+                   phase->on_failure == STATUS_INTERNAL
+               ? STATUS_INFRA
+               : phase->on_failure;
+}
+
+void
+trial_run_phase(struct trial *t, const struct trial_phase *phase)
+{
+    struct trial_verdict *v = &t->verdict;
+    int64_t start_ns = clock_now_ns(&t->since.clock);
+    struct error err = {0};
+    bool ok;
+
+    if (!phase->always && (v->failed || v->cut_short || signals_count() > 1))
+        return;
+    if (!phase->always && signals_came() && t->load == NULL) {
+        trial_mark(t, STATUS_INSUFFICIENT,
+                   "interrupted by a signal before the load began");
+        v->failed = true;
+        return;
+    }
+    trial_enter(t, phase);
+    ok = phase->run(t, &err) == 0;
+    assert(v->phase_count < TRIAL_PHASES_MAX);
+    v->phases[v->phase_count++] = (struct report_phase){
+        phase->name, start_ns, clock_now_ns(&t->since.clock) - start_ns,
+        ok ? NULL : "failed"};
+    v->failed |= !ok;
+    if (!ok && signals_came() && t->load == NULL && err.kind != ERROR_BUG)
+        trial_mark(t, STATUS_INSUFFICIENT, "interrupted by a signal: %s: %s",
+                   phase->name, err.text);
+    else if (!ok)
+        trial_mark(t, trial_blame(phase, &err), "%s: %s", phase->name,
+                   err.text);
+}
+
+/* ---- the phases ---- */
+
+/* Straight into the bundle. */
+static int
+trial_record_disks(struct trial *t, struct error *err)
+{
+    CLEANUP_FREE char *nodes = NULL;
+    const struct provider_ops *provider = t->deployment->spec.provider;
+    struct error missing = {0};
+
+    if (!t->spec.record_disks)
+        return 0;
+    /* Machines keep no such log. */
+    if ((provider->traits & (NODE_LOSES | NODE_MACHINE)) != NODE_LOSES)
+        return error_set(err, ERROR_CONFIG,
+                         "--record-disks works with local nodes: --provider "
+                         "local");
+    if (provider->check_trait(NODE_LOSES, &missing) < 0)
+        return error_set(err, ERROR_ENVIRONMENT, "--record-disks: %s",
+                         missing.text);
+    nodes = xasprintf("%s/nodes", bundle_dir(t->records.bundle));
+    for (unsigned i = 0; i < t->spec.scenario->node_count; i++) {
+        CLEANUP_FREE char *node = xasprintf("%s/n%u", nodes, i + 1);
+
+        if (dir_make(node, 0755, err) < 0)
+            return -1;
+    }
+    json_object_set_new(t->spec.scenario->provider_params, "disk_logs",
+                        json_string(nodes));
+    json_object_set_new(t->spec.scenario->provider_params, "disk_zero_ns",
+                        json_integer(t->since.zero_ns));
+    return 0;
+}
+
+static int
+trial_phase_provision(struct trial *t, struct error *err)
+{
+    if (trial_record_disks(t, err) < 0 ||
+        deployment_provision(t->deployment, err) < 0 ||
+        (t->records.history == NULL && trial_open_scratch(t, NULL, err) < 0))
+        return -1;
+    return trial_network_open(t, err);
+}
+
+static int
+trial_phase_deploy(struct trial *t, struct error *err)
+{
+    struct deployment *d = t->deployment;
+    int primary;
+
+    d->monitor = monitor_new(d, t->records.history, t->records.logs_path,
+                             &t->since.clock);
+    if (deployment_install(d, t->workload->ops->capability, t->spec.bug,
+                           t->spec.seed, err) < 0 ||
+        deployment_wait_ready(d, TRIAL_READY_TIMEOUT_NS, err) < 0)
+        return -1;
+    primary = deployment_primary(d);
+    log_info("run", "%s serves%s%s", trial_system(t)->name,
+             primary < 0 ? "" : "; primary: ",
+             primary < 0 ? "" : trial_cluster(t)->nodes[primary].name);
+    t->keeper = keeper_start(&d->provider, trial_system(t), clock_monotonic());
+    return 0;
+}
+
+static void
+trial_run_phases(struct trial *t, const struct trial_phase *phases,
+                 size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        trial_run_phase(t, &phases[i]);
+}
+
+void
+trial_deploy(struct trial *t)
+{
+    const struct trial_phase phases[] = {
+        {deployment_is_reusable(t->deployment) ? "reset" : "provision",
+         trial_phase_provision, 180 * NS_PER_S, false, STATUS_INFRA},
+        {"deploy", trial_phase_deploy, 120 * NS_PER_S, false, STATUS_INFRA},
+    };
+
+    trial_run_phases(t, phases, ARRAY_LEN(phases));
+}
+
+void
+trial_exercise(struct trial *t)
+{
+    static const struct trial_phase phases[] = {
+        {"verify", trial_verify, 60 * NS_PER_S, false, STATUS_INFRA},
+        {"load", trial_phase_load, 0, false, STATUS_INFRA},
+    };
+
+    trial_run_phases(t, phases, ARRAY_LEN(phases));
+}
+
+void
+trial_finish(struct trial *t)
+{
+    static const struct trial_phase heal = {"heal", trial_phase_heal,
+                                            240 * NS_PER_S, true, STATUS_INFRA};
+    static const struct trial_phase phases[] = {
+        {"sweep", trial_phase_sweep, 60 * NS_PER_S, false, STATUS_INFRA},
+        {"resolve", trial_phase_resolve, 60 * NS_PER_S, false, STATUS_INFRA},
+        {"sweep2", trial_phase_sweep_again, 60 * NS_PER_S, false, STATUS_INFRA},
+        {"collect", trial_phase_collect, 120 * NS_PER_S, true, STATUS_INFRA},
+        {"seal", trial_phase_seal, 10 * NS_PER_S, true, STATUS_INFRA},
+        {"analyse", trial_phase_analyse, 300 * NS_PER_S, true, STATUS_INTERNAL},
+        {"report", trial_phase_report, 60 * NS_PER_S, true, STATUS_INTERNAL},
+    };
+
+    assert(t->records.bundle != NULL);
+    if (!t->verdict.cut_short)
+        trial_run_phase(t, &heal);
+    trial_run_phases(t, phases, ARRAY_LEN(phases));
+}

@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A trial is a fault plan, a load, a history and a verdict. It runs on a
+ * deployment (harness/deployment/deployment.h), which outlives it.
+ *
+ *   trial_new -> open_bundle -> deploy -> exercise -> finish -> trial_free
+ *
+ *   deploy    provision (or reset), deploy
+ *   exercise  verify, load
+ *   finish    heal, sweep, resolve, sweep2, collect, seal, analyse, report
+ *
+ * A phase that fails is marked and skips those that need it. Heal, collect,
+ * seal, analyse and report always run on what exists. A trial writes no verdict
+ * of its own: it records evidence, and the analyzer's checkers judge that.
+ *
+ * A trial without a bundle keeps its records in the deployment's runtime
+ * directory: trial_open_scratch().
+ *
+ * Threads: the owner's; other threads read 'progress' under its lock.
+ */
+#ifndef ORDEAL_HARNESS_TRIAL_TRIAL_H
+#define ORDEAL_HARNESS_TRIAL_TRIAL_H
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+#include "artifacts/bundle.h"
+#include "harness/base/clock-since.h"
+#include "harness/deployment/deployment.h"
+#include "harness/load/load.h"
+#include "harness/scenario/scenario.h"
+#include "nemesis/nemesis.h"
+
+#define TRIAL_JOURNAL "undo.journal" /* beside the history */
+#define TRIAL_REASONS_MAX 64
+#define TRIAL_REMARKS_MAX 32
+#define TRIAL_PHASES_MAX 16
+
+struct trial;
+
+/* Everything is borrowed until trial_free(). */
+struct trial_spec {
+    struct scenario *scenario; /* checked; the deployment has its system */
+    uint64_t seed;
+    int64_t window_ns;
+    const json_t *plan; /* a plan.json to replay; NULL: from the seed */
+    bool manual;        /* no plan: the owner injects faults and sends steps */
+    const char *bug;    /* planted in the reference replica, or NULL */
+    bool record_disks;  /* for 'ordeal crash-states'; needs new nodes */
+    bool stop;          /* all nodes freeze at the first violation */
+    bool keep_memory;   /* of frozen machines, in the bundle */
+    /* Called while the nodes are frozen; 'event' shows the violation. May be
+     * NULL. */
+    void (*frozen)(struct trial *t, uint64_t event);
+    void *ctx; /* the owner's */
+    /* For repro.sh: options of the command line, NULL where none was given. */
+    const char *system_option, *provider_option;
+    bool scenario_is_file;
+};
+
+struct trial_records {
+    struct bundle *bundle; /* NULL: they are in the runtime directory */
+    char *history_path, *faults_path, *logs_path;
+    struct history_writer *history;
+    struct journal *journal;
+    FILE *faults_file;
+};
+
+struct trial_verdict {
+    struct scenario_evidence minimum;
+    unsigned complete_sweeps; /* of the two after the last heal */
+    bool serves;              /* clients could be served after the last heal */
+    bool failed;              /* a phase did */
+    bool cut_short;           /* the rest of the evidence is not needed */
+    struct arena arena;
+    struct report_reason reasons[TRIAL_REASONS_MAX];
+    const char *remarks[TRIAL_REMARKS_MAX];
+    struct report_phase phases[TRIAL_PHASES_MAX];
+    size_t reason_count, remark_count, phase_count;
+    json_t *analysis; /* the analyzer's result */
+    json_t *manifest; /* without its files; NULL before the report */
+};
+
+struct trial_progress {
+    pthread_mutex_t lock; /* also guards the pointers 'load' and 'nemesis' */
+    char phase[32];
+    int64_t phase_deadline_ns;
+    json_t *nodes;         /* the last status of each: an array, or NULL */
+    atomic_bool unwritten; /* status.json could not be written: logged once */
+};
+
+struct trial {
+    struct trial_spec spec;
+    struct deployment *deployment;
+    struct clock_since since; /* all recorded times count from its start */
+    int64_t started_wall_ns, suspended_ns;
+
+    struct plan plan;
+    struct fault_world world;
+    struct remote remotes[NODE_COUNT_MAX]; /* the nemesis thread's */
+    struct nemesis *nemesis;
+    struct workload *workload;
+    struct load *load;
+
+    struct trial_records records;
+    struct trial_verdict verdict;
+    struct trial_progress progress;
+
+    /* Parts that run beside the phases; NULL: not running. */
+    struct keeper *keeper;
+    struct trial_network *network;
+    struct trial_status *status;
+    struct trial_stop *stop;
+};
+
+struct trial_phase {
+    const char *name;
+    int (*run)(struct trial *t, struct error *err);
+    int64_t limit_ns; /* for the display; each wait inside has a deadline */
+    bool always;      /* also after a failure or a second signal */
+    enum run_status on_failure;
+};
+
+/* Makes workload and plan, and starts nothing. CONFIG errors. */
+struct trial *trial_new(struct deployment *d, const struct trial_spec *spec,
+                        struct error *err);
+void trial_free(struct trial *t); /* NULL is fine */
+
+static inline void
+trial_free_p(struct trial **t)
+{
+    trial_free(*t);
+}
+
+static inline const struct cluster *
+trial_cluster(const struct trial *t)
+{
+    return &t->deployment->provider.cluster;
+}
+
+static inline const struct system *
+trial_system(const struct trial *t)
+{
+    return t->deployment->spec.system;
+}
+
+void trial_deploy(struct trial *t);
+void trial_exercise(struct trial *t);
+void trial_finish(struct trial *t); /* needs a bundle */
+
+/* Runs one phase, unless the trial is past the point at which it can. */
+void trial_run_phase(struct trial *t, const struct trial_phase *phase);
+
+/* Adds a status that applies, with its reason for the report. */
+void trial_mark(struct trial *t, enum run_status status, const char *fmt, ...)
+    PRINTF_LIKE(3, 4);
+/* Adds a note for the report that touches no status. */
+void trial_remark(struct trial *t, const char *fmt, ...) PRINTF_LIKE(2, 3);
+/* Returns the worst status that applies so far. */
+enum run_status trial_worst(const struct trial *t);
+
+/* ---- trial-records.c ---- */
+
+json_t *trial_history_meta(const struct trial *t); /* new reference */
+/* Makes a bundle below 'output', and moves scratch records into it. */
+int trial_open_bundle(struct trial *t, const char *output, struct error *err);
+/* Replaces the scratch records. 'meta' is borrowed; NULL: the trial's own. */
+int trial_open_scratch(struct trial *t, json_t *meta, struct error *err);
+/* Seals the history and sets verdict.analysis. */
+int trial_judge_scratch(struct trial *t, struct error *err);
+
+/* ---- steps of the phases, for the owner of a manual trial ---- */
+
+struct load_options trial_load_options(struct trial *t);
+int trial_open_load(struct trial *t, const struct load_options *options,
+                    struct error *err);
+/* Opens the load, runs the workload's setup and reads all objects once. */
+int trial_verify(struct trial *t, struct error *err);
+/* Waits for the client threads after their window. */
+int trial_end_load(struct trial *t, struct error *err);
+/* The trial sets world, plan and records in 'options'. */
+void trial_open_nemesis(struct trial *t, struct nemesis_options options);
+
+/* Keeps status.json fresh, and samples the nodes' status once a second. */
+void trial_status_start(struct trial *t);
+/* Samples the loss of the cluster network, if that is due. */
+void trial_network_poll(struct trial *t);
+
+/* Checks the history from now on, and freezes all nodes at the first violation.
+ */
+void trial_stop_watch(struct trial *t);
+bool trial_is_frozen(const struct trial *t);
+/* Reports the violation, saves the disks and calls spec.frozen, once. */
+void trial_stop_report(struct trial *t);
+/* Ends the checking; frozen nodes go on. */
+void trial_stop_end(struct trial *t);
+
+#endif

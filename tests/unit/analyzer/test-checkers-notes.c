@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The checkers that judge a run's notes, on histories written here. */
+#include "config.h"
+
+#include <string.h>
+
+#include "analyzer/analyzer.h"
+#include "analyzer/table/table.h"
+#include "harness/base/json-get.h"
+#include "tests/lib/tap.h"
+
+/* Events of JSONL without their times, with ' for ". */
+#define NOTE(name, fields)                                                     \
+    "{'type':'note','f':'" name "','fields':{" fields "}},"
+#define AT(node, name, fields)                                                 \
+    "{'type':'note','f':'" name "','node':'" node "','fields':{" fields "}},"
+#define EXIT(node, how) AT(node, "exit", "'service':'db','pid':7," how)
+#define FAULT(stage, more)                                                     \
+    "{'type':'fault','f':'kill','fields':{'id':1,'nodes':['n2'],'stage':"      \
+    "'" stage "'" more "}},"
+#define PROOF(stage) FAULT(stage, ",'result':'confirmed'")
+#define CALL(f, arguments, answer)                                             \
+    "{'type':'invoke','process':0,'f':'" f "','fields':{" arguments "}},"      \
+    "{'type':'ok','process':0,'f':'" f "','fields':{" answer "}},"
+#define WRITE CALL("enqueue", "'value':1,'mutation':true", "")
+#define SERVICES NOTE("services", "'stopped':[143],'refusals':[76]")
+#define READY NOTE("ready", "'waited_ns':1500000000,'serves':true")
+
+static json_t *result;
+
+/* Returns the checker's entry in 'result', or NULL if it does not apply. */
+static const json_t *
+check(const char *checker, const char *events)
+{
+    CLEANUP_FREE char *text =
+        xasprintf("[%.*s]", (int)strlen(events) - 1, events);
+    json_auto_t *meta = json_pack("{s:s, s:s, s:b}", "scenario", "s", "model",
+                                  "total-queue", "remembers", false);
+    CLEANUP(table_free_p) struct table *t = table_new(meta);
+    CLEANUP(arena_release) struct arena a = {0};
+    json_auto_t *list = NULL;
+    struct error err = {0};
+    json_t *item;
+    size_t i;
+
+    for (char *c = strchr(text, '\''); c != NULL; c = strchr(c, '\''))
+        *c = '"';
+    list = json_loads(text, 0, NULL);
+    CHECK(list != NULL);
+    json_array_foreach (list, i, item) {
+        struct event e;
+
+        json_object_set_new(item, "time",
+                            json_integer((json_int_t)(i + 1) * NS_PER_S));
+        CHECK_OK(event_from_json(&a, item, &e, &err), &err);
+        e.index = i;
+        table_add(t, &e);
+    }
+    table_finish(t, true, 0, NULL);
+    CHECK(t->cut == NULL);
+    json_decref(TAKE(result));
+    CHECK_OK(analyzer_judge(t, &(struct analyzer_options){0}, &result, &err),
+             &err);
+    json_array_foreach (json_object_get(result, "checkers"), i, item) {
+        if (json_get_is(item, "checker", checker))
+            return item;
+    }
+    return NULL;
+}
+
+static const char *
+verdict(const char *checker, const char *events)
+{
+    return json_get_string_or(check(checker, events), "verdict", "absent");
+}
+
+static const char *
+witness(const char *checker, const char *events)
+{
+    return json_get_text(json_object_get(check(checker, events), "witness"),
+                         "text");
+}
+
+static void
+test_exits(void)
+{
+    static const char *const cases[][2] = {
+        {"absent", WRITE},
+        {"valid", SERVICES WRITE},
+        {"valid",
+         SERVICES WRITE EXIT("n1", "'signal':9") EXIT("n1", "'signal':15")},
+        {"valid", SERVICES WRITE EXIT("n1", "'status':0")},
+        {"invalid", SERVICES WRITE EXIT("n1", "'signal':6")},
+        {"invalid", SERVICES WRITE EXIT("n1", "'status':143")},
+        {"valid", SERVICES WRITE EXIT("n1", "'status':143,'stopping':true")},
+        {"invalid", SERVICES WRITE EXIT("n1", "'status':2,'stopping':true")},
+        /* Without clients only a crash counts. */
+        {"valid", SERVICES EXIT("n1", "'status':1")},
+        {"invalid", SERVICES EXIT("n1", "'signal':11")},
+        /* A fault explains its statuses, on its nodes, from then on. */
+        {"valid", SERVICES WRITE FAULT("journalled", ",'may_exit':[74]")
+                      EXIT("n2", "'status':74")},
+        {"invalid", SERVICES WRITE FAULT("journalled", ",'may_exit':[74]")
+                        EXIT("n1", "'status':74")},
+        {"invalid", SERVICES WRITE FAULT("journalled", ",'may_exit':[74]")
+                        EXIT("n2", "'status':75")},
+        {"invalid", SERVICES WRITE EXIT("n2", "'status':74")
+                        FAULT("journalled", ",'may_exit':[74]")},
+        {"unknown", SERVICES WRITE AT("n1", "console_lost", "")},
+        {"invalid",
+         SERVICES WRITE AT("n1", "console_lost", "") EXIT("n2", "'signal':6")},
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        printf("# case %zu\n", i);
+        CHECK_STR(verdict("unexpected_exit", cases[i][1]), cases[i][0]);
+    }
+}
+
+static void
+test_a_crash_quotes_the_log_of_its_node(void)
+{
+    const char *text =
+        witness("unexpected_exit",
+                SERVICES WRITE AT("n1", "log", "'text':'panic: elsewhere'")
+                    EXIT("n2", "'signal':6,'process':'worker'")
+                        AT("n2", "log", "'text':'panic: here'"));
+
+    CHECK(strstr(text, "n2: service db: pid 7 (worker) ended, signal 6") !=
+          NULL);
+    CHECK(strstr(text, "panic: here") != NULL);
+    CHECK(strstr(text, "elsewhere") == NULL);
+}
+
+static void
+test_availability(void)
+{
+    const char *text;
+
+    CHECK_STR(verdict("availability", WRITE), "absent");
+    CHECK_STR(verdict("availability", WRITE READY), "valid");
+    CHECK(json_get_number(check("availability", READY), "recovery_seconds") ==
+          1.5);
+    text = witness("availability",
+                   WRITE NOTE("ready", "'missing':'n2 is down','serves':true"));
+    CHECK(strstr(text, "n2 is down") != NULL &&
+          strstr(text, "final reads") == NULL);
+    text = witness("availability",
+                   SERVICES WRITE EXIT("n2", "'status':76")
+                       NOTE("ready", "'missing':'no primary','serves':false"));
+    CHECK(strstr(text, "; n2 refused to start") != NULL);
+    CHECK(strstr(text, "; 1 operations were acknowledged") != NULL);
+}
+
+static void
+test_agreement(void)
+{
+    CHECK_STR(verdict("agreement", WRITE), "absent");
+    CHECK_STR(verdict("agreement", NOTE("converged", "'waited_ns':5")),
+              "valid");
+    CHECK_STR(witness("agreement",
+                      NOTE("converged",
+                           "'waited_ns':2000000000,'difference':'n1 differs'")),
+              "2 s after the last fault was healed, n1 differs");
+}
+
+#define KILL(during)                                                           \
+    FAULT("injected", "")                                                      \
+    PROOF("proved")                                                            \
+    during PROOF("proved_before_heal") PROOF("proved_healed") READY
+#define ROW(about, expected)                                                   \
+    NOTE("failure", "'id':'x','fault':'kill','about':'" about                  \
+                    "','expected':'" expected "'")
+
+static void
+test_failure_outcome(void)
+{
+    static const char *const cases[][3] = {
+        {"valid", "continues", KILL(WRITE) ROW("service", "continues")},
+        {"invalid", "continues", KILL(WRITE) ROW("service", "fails_closed")},
+        {"invalid", "fails_closed", KILL("") ROW("service", "continues")},
+        {"unknown", "", WRITE READY ROW("service", "continues")},
+        {"valid", "recovers_by_suffix",
+         AT("n2", "status", "'recovery':'log'") KILL("")
+             AT("n2", "status", "'recovery':'suffix'")
+                 ROW("node", "recovers_by_suffix")},
+        {"invalid", "refuses_to_start",
+         SERVICES KILL(EXIT("n2", "'status':76")) AT(
+             "n2", "status", "'recovery':''") ROW("node", "recovers_by_log")},
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        const json_t *entry = check("failure_outcome", cases[i][2]);
+
+        CHECK_STR(json_get_text(entry, "verdict"), cases[i][0]);
+        CHECK_STR(json_get_text(entry, "observed"), cases[i][1]);
+    }
+}
+
+/* The client's flag decides, not the function's name. */
+static void
+test_mutations(void)
+{
+    const json_t *mutations;
+
+    check("", WRITE CALL("dequeue", "'mutation':true", "'value':1")
+                  CALL("dequeue", "'mutation':true", "")
+                      CALL("drain", "'mutation':false", "'value':[]"));
+    mutations = json_get_path(result, "evidence", "mutations");
+    CHECK_INT(json_get_int(mutations, "total"), 3);
+    CHECK_INT(json_get_int(mutations, "changes"), 2);
+}
+
+int
+main(void)
+{
+    RUN(test_exits);
+    RUN(test_a_crash_quotes_the_log_of_its_node);
+    RUN(test_availability);
+    RUN(test_agreement);
+    RUN(test_failure_outcome);
+    RUN(test_mutations);
+    json_decref(result);
+    return tap_done();
+}
