@@ -197,8 +197,10 @@ service_signal(const struct system_node *n, const struct service *s, int signo,
 {
     CLEANUP_FREE char *number = xasprintf("%d", signo);
     const char *argv[] = {"svc", "signal", s->name, number, NULL};
+    const char *branch[] = {"svc",      "branch", n->system->name,
+                            s->process, number,   NULL};
 
-    if (remote_run(n->remote, argv, err) < 0)
+    if (remote_run(n->remote, s->process == NULL ? argv : branch, err) < 0)
         return error_wrap(err, "%s: signal %d", s->name, signo);
     return 0;
 }
@@ -244,14 +246,18 @@ service_process(const struct system_node *n, const struct service *s,
                 struct process_id *ret, struct error *err)
 {
     const char *const argv[] = {"svc", "status", s->name, NULL};
+    const char *const branch[] = {"svc", "branch", n->system->name, s->process,
+                                  NULL};
     CLEANUP(exec_result_release) struct exec_result result;
     struct process_id id;
 
     exec_result_init(&result);
-    if (service_exec(n, argv, 0, &result, err) < 0 ||
+    if (service_exec(n, s->process == NULL ? argv : branch, 0, &result, err) <
+            0 ||
         service_parse_process(buf_text(&result.out), &id, err) < 0)
         return error_wrap(err, "%s: process", s->name);
-    snprintf(id.service, sizeof(id.service), "%s", s->name);
+    snprintf(id.service, sizeof(id.service), "%s",
+             s->process == NULL ? s->name : n->system->name);
     *ret = id;
     return 0;
 }

@@ -29,7 +29,8 @@ system_select(const struct system *s, const char *word)
     for (unsigned i = 0; i < s->service_count; i++)
         if (word == NULL ? i == 0 || s->services[i].hit_by_default
                          : strcmp(word, s->services[i].name) == 0 ||
-                               strcmp(word, SERVICE_ALL) == 0 ||
+                               (strcmp(word, SERVICE_ALL) == 0 &&
+                                s->services[i].process == NULL) ||
                                (i == 0 && strcmp(word, SERVICE_MAIN) == 0))
             set |= 1u << i;
     return set;
@@ -84,14 +85,16 @@ system_install(const struct system_node *n, const struct system_options *o,
     return n->system->ops->install(n, o, err);
 }
 
-/* Points *ret at service i; false: it does not run on this node. */
+/* Points *ret at service i; false: it does not run on this node, or the main
+ * service starts it. */
 static bool
 system_node_service(const struct system_node *n, unsigned i,
                     struct system_node *ret)
 {
     *ret = *n;
     ret->service = &n->system->services[i];
-    return service_runs_on(ret->service, n->index);
+    return service_runs_on(ret->service, n->index) &&
+           ret->service->process == NULL;
 }
 
 /* The main service comes last: its setup may need the others. */

@@ -182,6 +182,9 @@ struct service {
     const struct system_data *data; /* NULL: not known */
     /* A fault that names no service hits it, as it hits the main service. */
     bool hit_by_default;
+    /* Not NULL: it is the process of this name that the main service starts,
+     * with its descendants. Only a fault that names it treats it apart. */
+    const char *process;
     const char *log;      /* files on the node: its output, ... */
     const char *words;    /* ... its command line, ... */
     const char *new_file; /* ... the marker of the first start */

@@ -19,6 +19,9 @@
 
 #include "harness/base/error.h"
 
+/* A branch that still forks after so many passes fails its proof. */
+#define TREE_BRANCH_PASSES 3
+
 /* Fields of /proc/PID/stat, numbered as in proc(5). */
 enum {
     STAT_STATE = 3,
@@ -270,4 +273,44 @@ tree_kill(pid_t root)
 {
     tree_stop(root);
     tree_signal_upwards(root, SIGKILL);
+}
+
+bool
+tree_find(pid_t root, const char *name, struct tree_process *ret)
+{
+    CLEANUP(tree_release) struct tree t;
+
+    tree_read(root, &t);
+    for (size_t i = 0; i < t.count; i++) {
+        if (!t.processes[i].ended && strcmp(t.processes[i].name, name) == 0) {
+            *ret = t.processes[i];
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Process groups are not signalled: they may reach beyond the branch. */
+static void
+tree_signal_descendants(pid_t top, int signo)
+{
+    CLEANUP(tree_release) struct tree t;
+
+    tree_read(top, &t);
+    for (size_t i = 0; i < t.count; i++)
+        tree_process_signal(
+            &t.processes[signo == SIGSTOP ? i : t.count - 1 - i], signo);
+}
+
+void
+tree_signal_branch(const struct tree_process *top, int signo)
+{
+    if (signo == SIGSTOP || signo == SIGKILL) {
+        tree_process_signal(top, SIGSTOP);
+        for (int i = 0; i < TREE_BRANCH_PASSES; i++)
+            tree_signal_descendants(top->pid, SIGSTOP);
+    }
+    if (signo == SIGCONT || signo == SIGKILL)
+        tree_signal_descendants(top->pid, signo);
+    tree_process_signal(top, signo);
 }

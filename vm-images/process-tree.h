@@ -57,4 +57,11 @@ bool tree_stop(pid_t root);
 void tree_continue(pid_t root);
 void tree_kill(pid_t root);
 
+/* Finds the live descendant of that name that is nearest to the root. */
+bool tree_find(pid_t root, const char *name, struct tree_process *ret);
+
+/* Sends SIGSTOP, SIGCONT or SIGKILL to 'top' and its descendants, and any other
+ * signal to 'top' alone. */
+void tree_signal_branch(const struct tree_process *top, int signo);
+
 #endif

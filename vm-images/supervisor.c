@@ -550,6 +550,59 @@ request_signal(struct supervisor *s, struct client *c, const struct request *r,
 }
 
 static void
+branch_describe(const struct supervisor *s, const struct tree_process *top,
+                struct buf *out)
+{
+    CLEANUP(tree_release) struct tree t;
+    bool top_stopped = tree_process_is_stopped(top);
+    unsigned processes = 1, stopped = top_stopped;
+
+    tree_read(top->pid, &t);
+    for (size_t i = 0; i < t.count; i++) {
+        processes += !t.processes[i].ended;
+        stopped +=
+            !t.processes[i].ended && tree_process_is_stopped(&t.processes[i]);
+    }
+    buf_printf(
+        out,
+        "{\"state\":\"%s\",\"pid\":%d,\"start_ticks\":%" PRIu64
+        ",\"boot_id\":\"%s\",\"processes\":%u,\"processes_stopped\":%u}\n",
+        top_stopped ? "stopped" : "running", (int)top->pid, top->start_ticks,
+        s->boot_id, processes, stopped);
+}
+
+/* "branch NAME PROCESS [SIGNAL]": one process of a service and its descendants.
+ */
+static void
+request_branch(struct supervisor *s, struct client *c, const struct request *r)
+{
+    const struct service *service = service_find(s, r->argv[1]);
+    int number = r->argc == 4 ? signal_parse(r->argv[3]) : 0;
+    CLEANUP(buf_release) struct buf out = {.max = SVC_REPLY_BYTES_MAX - 2};
+    struct tree_process top;
+    bool found;
+
+    if (r->argc != 3 && number == 0) {
+        client_fail(c, SVC_USAGE, "branch: expected PROCESS [SIGNAL]");
+        return;
+    }
+    found = service != NULL && service->running &&
+            tree_find(service->shim, r->argv[2], &top);
+    if (!found && number != 0) {
+        client_fail(c, SVC_FAILED, "'%s' has no process '%.64s'", r->argv[1],
+                    r->argv[2]);
+        return;
+    }
+    if (number != 0)
+        tree_signal_branch(&top, number);
+    else if (found)
+        branch_describe(s, &top, &out);
+    else
+        buf_puts(&out, "{\"state\":\"none\"}\n");
+    client_reply(c, SVC_OK, buf_text(&out));
+}
+
+static void
 request_serve(struct supervisor *s, struct client *c, const struct request *r,
               int64_t now_ns)
 {
@@ -571,6 +624,8 @@ request_serve(struct supervisor *s, struct client *c, const struct request *r,
         request_stop(s, c, r, now_ns);
     else if (strcmp(command, "signal") == 0)
         request_signal(s, c, r, now_ns);
+    else if (strcmp(command, "branch") == 0)
+        request_branch(s, c, r);
     else
         client_fail(c, SVC_USAGE, "'%.64s': no such command", command);
 }

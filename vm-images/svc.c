@@ -22,6 +22,7 @@ static const char usage[] =
     "       svc stop NAME [--timeout SECONDS]\n"
     "       svc kill NAME [--timeout SECONDS]\n"
     "       svc signal NAME SIGNAL\n"
+    "       svc branch NAME PROCESS [SIGNAL]\n"
     "       svc status [NAME]\n";
 
 static void

@@ -66,7 +66,8 @@ daemon_list(const struct fault_world *w, unsigned node, service_set set,
         const struct service *s = &w->system->services[i];
         struct daemon *d = &ret[count];
 
-        if (!(set >> i & 1) || !service_runs_on(s, node))
+        if (!(set >> i & 1) || !service_runs_on(s, node) ||
+            (s->process != NULL && set != 1u << i))
             continue;
         *d = (struct daemon){.n = world_node(w, node), .number = i};
         d->n.service = s;
@@ -207,8 +208,11 @@ daemon_prove_node_down(struct fault *f, const struct daemon *d, enum proof *ret,
                   (json_int_t)before->start_ticks, "alive", alive, "rebooted",
                   rebooted, "pid_now", (int)now.pid, "processes_before",
                   (int)before->processes, "processes", (int)now.processes));
-    /* svc reports a pid until the last process of the service is gone. */
-    *ret = alive || now.pid != 0 ? PROOF_MISMATCH : PROOF_CONFIRMED;
+    /* svc reports a pid until the last process of the service is gone. The main
+     * service may start a process of its own again at once. */
+    *ret = alive || (now.pid != 0 && d->n.service->process == NULL)
+               ? PROOF_MISMATCH
+               : PROOF_CONFIRMED;
     return 0;
 }
 
@@ -283,10 +287,23 @@ daemon_start_late(struct fault *f, unsigned i, struct error *err)
     return daemon_restart(f->world, (node_set)1 << i, err);
 }
 
+/* A heal does not start what the main service starts: it restores that one. */
+static const struct daemon *
+daemon_to_restore(const struct daemon *d, struct daemon *main_service)
+{
+    if (d->n.service->process == NULL)
+        return d;
+    *main_service = *d;
+    main_service->n.service = &d->n.system->services[0];
+    main_service->number = 0;
+    return main_service;
+}
+
 static int
-daemon_prove_node_up(struct fault *f, const struct daemon *d, enum proof *ret,
+daemon_prove_node_up(struct fault *f, const struct daemon *hit, enum proof *ret,
                      struct error *err)
 {
+    const struct daemon *d = daemon_to_restore(hit, &(struct daemon){0});
     unsigned i = d->n.index;
     struct system_status status = {.role = ROLE_UNKNOWN};
     struct process_id now = {0};
@@ -327,9 +344,10 @@ daemon_look_up(struct fault *f, enum proof *ret, struct error *err)
  * hangs or ends is the system's doing, and judged as such.
  */
 static int
-daemon_look_restored(struct fault *f, const struct daemon *d, enum proof *ret,
+daemon_look_restored(struct fault *f, const struct daemon *hit, enum proof *ret,
                      struct error *err)
 {
+    const struct daemon *d = daemon_to_restore(hit, &(struct daemon){0});
     struct process_id now = {0};
     bool runs, again;
 

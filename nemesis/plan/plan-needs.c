@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "harness/base/json-get.h"
+#include "nemesis/fault/registry.h"
 #include "nemesis/fault/watch.h"
 #include "nemesis/plan/schedule.h"
 
@@ -67,6 +68,13 @@ plan_check_service(const struct plan_entry *e, const struct system *s,
                          "fault '%s': system '%s' has no service '%.40s' "
                          "(there are: %s" SERVICE_MAIN ", " SERVICE_ALL ")",
                          e->ops->name, s->name, word, buf_text(&names));
+    if (system_service(s, word) != NULL &&
+        system_service(s, word)->process != NULL && e->ops != &fault_kill_ops &&
+        e->ops != &fault_pause_ops)
+        return error_set(err, ERROR_CONFIG,
+                         "fault '%s': service '%s' is a process of the main "
+                         "service; only 'kill' and 'pause' can hit it alone",
+                         e->ops->name, word);
     if (e->spec.kind == TARGET_NODES && absent != 0)
         return error_set(err, ERROR_CONFIG,
                          "fault '%s': service '%s' does not run on n%d",

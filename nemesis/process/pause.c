@@ -138,8 +138,10 @@ static int
 pause_look_one_going(struct fault *f, const struct daemon *d, enum proof *ret,
                      struct error *err)
 {
-    return daemon_before(f, d)->pid == 0 ? pause_look_unknown(f, d, ret, err)
-                                         : pause_look(f, d, false, ret, err);
+    /* The main service may have replaced a process of its own meanwhile. */
+    return daemon_before(f, d)->pid == 0 || d->n.service->process != NULL
+               ? pause_look_unknown(f, d, ret, err)
+               : pause_look(f, d, false, ret, err);
 }
 
 static int

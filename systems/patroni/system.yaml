@@ -20,6 +20,8 @@ services:
       - exec /usr/bin/python3 /data/opt/node.py member {data} {node}
       - each: '{node}={address}'
     hit_by_default: true
+  agent: {process: patroni} # without PostgreSQL, which leaves its parent
+  postgresql: {process: postgres}
 setup: >- # until this node is the primary, or follows it
   until psql -qAth {data} -U postgres -c 'SELECT 1 WHERE NOT pg_is_in_recovery()
   OR EXISTS (SELECT FROM pg_stat_wal_receiver)' | grep -q 1; do sleep 1; done 2>/dev/null

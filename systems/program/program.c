@@ -147,6 +147,7 @@ program_install(const struct system_node *n, const struct system_options *o,
     for (unsigned i = 0; i < n->system->service_count; i++) {
         one.service = &n->system->services[i];
         if (service_runs_on(one.service, n->index) &&
+            one.service->process == NULL &&
             program_install_service(&one, err) < 0)
             return -1;
     }
@@ -278,7 +279,7 @@ program_collect(const struct system_node *n, const char *dir, struct error *err)
     for (unsigned i = 0; i < n->system->service_count; i++) {
         const struct service *s = &n->system->services[i];
 
-        if (service_runs_on(s, n->index) &&
+        if (service_runs_on(s, n->index) && s->process == NULL &&
             service_collect(n, s, dir, result == 0 ? err : &later) < 0)
             result = -1;
     }

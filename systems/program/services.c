@@ -13,7 +13,8 @@
 #include "harness/base/params.h"
 #include "systems/program/program.h"
 
-#define SERVICES_NAME_MAX 32 /* svc's limit */
+#define SERVICES_NAME_MAX 32    /* svc's limit */
+#define SERVICES_PROCESS_MAX 15 /* the kernel's */
 
 /* Words of the "service" parameter, and logs that the node has already. */
 static const char *const services_reserved[] = {
@@ -76,6 +77,7 @@ services_describe_further(struct system *s, const char *name,
     *ret = (struct service){
         .name = name,
         .hit_by_default = json_get_bool(keys, "hit_by_default"),
+        .process = json_get_string(keys, "process"),
         .log = arena_printf(a, PROGRAM_LOGS "/%s.log", name),
         .words = arena_printf(a, "/data/opt/%s.start.words", name),
         .new_file = arena_printf(a, "/data/opt/%s.start.new", name)};
@@ -197,6 +199,24 @@ services_check_nodes(const json_t *nodes, struct error *err)
                             NODE_COUNT_MAX);
 }
 
+/* A service that the main service starts has no commands. */
+static int
+services_check_process(const json_t *keys, struct error *err)
+{
+    static const char *const known[] = {"process", "nodes", NULL};
+    size_t len = json_string_length(json_object_get(keys, "process"));
+
+    if (len == 0 || len > SERVICES_PROCESS_MAX)
+        return error_set(
+            err, ERROR_CONFIG,
+            "'process' must be a name as 'ps -o comm' shows it, at "
+            "most %d characters",
+            SERVICES_PROCESS_MAX);
+    if (params_check_keys(keys, known, err) < 0)
+        return error_wrap(err, "beside 'process'");
+    return services_check_nodes(json_object_get(keys, "nodes"), err);
+}
+
 static int
 services_check_one(const json_t *keys, struct error *err)
 {
@@ -206,6 +226,8 @@ services_check_one(const json_t *keys, struct error *err)
     if (!json_is_object(keys))
         return error_set(err, ERROR_CONFIG,
                          "it must be a map with the command 'start'");
+    if (json_object_get(keys, "process") != NULL)
+        return services_check_process(keys, err);
     if (params_check_keys(keys, known, err) < 0 ||
         program_check_flag(keys, "hit_by_default", err) < 0 ||
         services_check_nodes(json_object_get(keys, "nodes"), err) < 0)

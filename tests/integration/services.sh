@@ -86,6 +86,44 @@ check 'and the timer resumes all' states_are n1 'running3 running4 running4'
 check 'the logs name the service' sh -c '"$1" logs | grep "n2 *ticker.log *ticking on n2"' sh "$ordeal"
 check 'the cluster ends' "$ordeal" down
 
+# ---- a process that the main service starts and restarts ----
+
+cp /bin/sleep kv/worker
+cat >kv/supervised.yaml <<'END'
+name: kv
+client: python3 client.py
+capabilities: [register]
+files: {/data/opt/server.py: server.py, /data/opt/worker: worker}
+ports: [7000]
+start:
+  - while :; do /data/opt/worker 600; done &
+  - exec python3 /data/opt/server.py {address} {client_port} {data}/log {address}
+services: {child: {process: worker}}
+END
+# has KEY VALUE SVC_WORD...: svc's answer on n1 has the value.
+has() {
+    key=$1 value=$2
+    shift 2
+    "$ordeal" exec n1 -- svc "$@" | grep "\"$key\":${value}[,}]"
+}
+pid_of() {
+    "$ordeal" exec n1 -- svc "$@" | sed 's/.*"pid":\([0-9]*\).*/\1/'
+}
+check 'a supervising daemon starts' "$ordeal" up --system kv/supervised.yaml --nodes 1
+main=$(pid_of status kv) worker=$(pid_of branch kv worker)
+check 'pause names its child' "$ordeal" fault inject pause service=child --target n1
+check 'which is stopped' has state '"stopped"' branch kv worker
+check 'alone' has processes_stopped 1 status kv
+check 'and resumed' sh -c '"$1" fault heal all | grep confirmed' sh "$ordeal"
+check 'kill names its child' sh -c '"$1" fault inject kill service=child --target n1 | grep confirmed' sh "$ordeal"
+check 'which is gone' "$ordeal" exec n1 -- test ! -e "/proc/$worker"
+check 'while the daemon runs on' has pid "$main" status kv
+check 'the heal leaves the restart to it' sh -c '"$1" fault heal all | grep confirmed' sh "$ordeal"
+check 'stop cannot name it' says "only 'kill' and 'pause'" "$ordeal" fault inject stop service=child
+check 'kill of all services includes it' "$ordeal" fault inject kill service=all --target n1
+check 'as a part of the main service' has state '"none"' branch kv worker
+check 'that cluster ends' "$ordeal" down
+
 cat >run.yaml <<'END'
 id: services
 system: ./kv
@@ -125,6 +163,7 @@ check 'a service that exits at the start is quoted' \
 check 'also where a setup waits for it' \
     described "service 'a' exited; its log ends: no config" 'services: {a: {start: echo no config}}\nsetup: sleep 400'
 check 'an unknown key' described "service 'a': unknown key 'prots'" 'services: {a: {start: x, prots: [1]}}'
+check 'a process with a command' described "unknown key 'start'" 'services: {a: {process: x, start: x}}'
 check 'no start' described "service 'a': 'start' must be" 'services: {a: {stop: x}}'
 check 'a name that is a path' described 'a name begins with a letter' 'services: {../a: {start: x}}'
 check 'a reserved name' described 'reserved' 'services: {all: {start: x}}'
