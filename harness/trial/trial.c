@@ -107,6 +107,7 @@ trial_free(struct trial *t)
 
 /* ---- reasons and remarks ---- */
 
+PRINTF_LIKE(2, 0)
 static const char *
 trial_format(struct trial *t, const char *fmt, va_list ap)
 {

@@ -156,7 +156,7 @@ test_replica_log_LDADD = $(ORDEAL_REPLICA_LIBS)
 UNIT_TESTS += test-load
 test_load_SOURCES = %D%/driver/test-load.c tests/lib/fake-system.h
 test_load_LDADD = $(ORDEAL_DRIVER_LIBS) $(ORDEAL_WORKLOADS_LIBS) $(ORDEAL_SYSTEMS_LIBS) \
-	$(ORDEAL_BASE_LIBS)
+	$(ORDEAL_PROVIDER_LIBS)
 
 UNIT_TESTS += test-checkers-others
 test_checkers_others_SOURCES = %D%/analyzer/test-checkers-others.c \

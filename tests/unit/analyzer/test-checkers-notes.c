@@ -28,18 +28,18 @@
 
 static json_t *result;
 
-/* Returns the checker's entry in 'result', or NULL if it does not apply. */
-static const json_t *
-check(const char *checker, const char *events)
+/* Reads the events as JSONL, one second apart. */
+static void
+fill(struct table *t, const char *events)
 {
     CLEANUP_FREE char *text =
         xasprintf("[%.*s]", (int)strlen(events) - 1, events);
-    json_auto_t *meta = json_pack("{s:s, s:s, s:b}", "scenario", "s", "model",
-                                  "total-queue", "remembers", false);
-    CLEANUP(table_free_p) struct table *t = table_new(meta);
-    CLEANUP(arena_release) struct arena a = {0};
+    FILE *file = tmpfile();
+    CLEANUP_FREE char *path = xasprintf("/proc/self/fd/%d", fileno(file));
+    struct history_reader *reader;
     json_auto_t *list = NULL;
     struct error err = {0};
+    struct event e;
     json_t *item;
     size_t i;
 
@@ -47,16 +47,36 @@ check(const char *checker, const char *events)
         *c = '"';
     list = json_loads(text, 0, NULL);
     CHECK(list != NULL);
+    fputs("{\"ordeal-history\":1,\"meta\":{}}\n", file);
     json_array_foreach (list, i, item) {
-        struct event e;
-
         json_object_set_new(item, "time",
                             json_integer((json_int_t)(i + 1) * NS_PER_S));
-        CHECK_OK(event_from_json(&a, item, &e, &err), &err);
-        e.index = i;
-        table_add(t, &e);
+        json_dumpf(item, file, JSON_COMPACT);
+        fputc('\n', file);
     }
+    fflush(file);
+    reader = history_reader_open(path, &err);
+    CHECK(reader != NULL);
+    while (history_next(reader, &e, &err) == 1)
+        table_add(t, &e);
     table_finish(t, true, 0, NULL);
+    CHECK_INT(t->event_count, json_array_size(list));
+    history_reader_free(reader);
+    fclose(file);
+}
+
+/* Returns the checker's entry in 'result', or NULL if it does not apply. */
+static const json_t *
+check(const char *checker, const char *events)
+{
+    json_auto_t *meta = json_pack("{s:s, s:s, s:b}", "scenario", "s", "model",
+                                  "total-queue", "remembers", false);
+    CLEANUP(table_free_p) struct table *t = table_new(meta);
+    struct error err = {0};
+    json_t *item;
+    size_t i;
+
+    fill(t, events);
     CHECK(t->cut == NULL);
     json_decref(TAKE(result));
     CHECK_OK(analyzer_judge(t, &(struct analyzer_options){0}, &result, &err),

@@ -35,7 +35,7 @@ setup(struct fixture *f, uint64_t seed)
 
     fake_reset();
     fake_cluster(&cluster, 1);
-    f->client = fake_client_new(&cluster, "allocator", 1, &err);
+    f->client = fake_client_new(&fake_system, &cluster, "allocator", 1, &err);
     f->w = make("{}", seed, &err);
     CHECK(f->w != NULL);
     arena_init(&f->arena);
