@@ -73,10 +73,12 @@ check 'as an event' [ "$(events '"f": *"exit".*"signal": *6' | wc -l)" = 1 ]
 # ---- trials ----
 
 check_status 'trials share their nodes' 0 \
-    "$ordeal" run register-control --system etcd --window 1s --trials 2
+    "$ordeal" run set-control --system etcd --window 1s --trials 2
 check 'and are counted' grep '^repeat .* 0 of 2 runs' "$work/out"
 check 'the second begins with a reset' json_is "$bundle/manifest.json" \
     'j["phases"][0]["phase"] == "reset"'
+check 'its certificate is written' "$ordeal" check "$bundle" --certificate "$work/c.json"
+check 'and verified' "$ORDEAL_SRCDIR/analyzer/explain/ordeal-verify" "$work/c.json" "$bundle/history.ordeal"
 check_status 'disks are recorded on new nodes only' 64 \
     "$ordeal" run register-control --trials 2 --record-disks
 check 'nothing is left' [ ! -e "$work/ordeal-$(id -u)" ]
