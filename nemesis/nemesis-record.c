@@ -120,8 +120,9 @@ nemesis_record_may_exit(struct arena *a, struct fields *fields,
                         const struct fault *f)
 {
     const struct system *system = f->world->system;
+    const struct system_exits none = {0};
     const struct system_exits exits =
-        system->exits == NULL ? (struct system_exits){0} : *system->exits;
+        system->exits == NULL ? none : *system->exits;
     const int at_point[] = {
         system->crash == NULL ? 0 : system->crash->exit_status, 0};
     const struct {
