@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # On virtual machines: those of each change, and those of each night.
 E2E_TESTS = \
-	%D%/trials.sh \
 	%D%/image-packages.sh \
 	%D%/machines.sh \
 	%D%/machine-runs.sh
@@ -30,6 +29,7 @@ NIGHTLY_E2E_TESTS = $(ONE_LANE_DRIVER_TESTS) \
 	%D%/provider-vm.sh \
 	%D%/run-mixes.sh \
 	%D%/run-plan.sh \
+	%D%/trials.sh \
 	%D%/run-planted-bug.sh \
 	%D%/run-power-cut.sh
 EXTRA_DIST += $(E2E_TESTS) $(NIGHTLY_E2E_TESTS) $(NIGHTLY_LANE_TESTS) \
