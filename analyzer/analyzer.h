@@ -64,6 +64,12 @@ struct analyzer_options {
     bool joined; /* the file is the logs of several clients in a row */
     /* Adds the minimal core (docs/CHECKERS.md) to whatever is invalid. */
     bool core_wanted;
+    /* A checker program (analyzer/own/own.h): a command for sh, or NULL. The
+     * directory and the file for its standard error may be NULL. */
+    const char *program, *program_directory, *program_log;
+    int64_t program_timeout_ns; /* 0: ANALYZER_DEADLINE_DEFAULT_NS */
+    /* Without a program: the "checkers" of the run's own result, or NULL. */
+    const json_t *recorded;
 };
 
 /*

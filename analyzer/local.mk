@@ -13,6 +13,8 @@ libordeal_analyzer_a_SOURCES = \
 	%D%/judge-result.c %D%/judge-result.h \
 	%D%/judge-run.c \
 	%D%/calls/keying.c %D%/calls/keying.h \
+	%D%/own/command.c %D%/own/feed.c %D%/own/own.c %D%/own/own.h \
+	%D%/own/program.c \
 	%D%/promises.c %D%/promises.h \
 	%D%/report.c %D%/report.h \
 	%D%/run.c \

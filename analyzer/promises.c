@@ -33,6 +33,7 @@ struct promises
 promises_of(const json_t *meta)
 {
     bool run = json_is_string(json_object_get(meta, "scenario"));
+    bool own = run && json_object_get(meta, "own") != NULL;
     bool otherwise = !run || json_object_get(meta, "system") == NULL ||
                      json_get_is(meta, "system", "replica") ||
                      json_get_is(meta, "system", "custom");
@@ -45,5 +46,7 @@ promises_of(const json_t *meta)
         .registers = json_get_is(meta, "model", "register") ||
                      json_get_is(meta, "model", "cas-register"),
         .modeled = run && promises_modeled(meta),
+        .own = own,
+        .no_model = own && json_get_is(meta, "model", "none"),
     };
 }

@@ -20,6 +20,8 @@ struct promises {
     bool registers; /* its events are those of a register for each key */
     /* Only a model judges it: of its events the table needs no contents. */
     bool modeled;
+    bool own;      /* a user has named its functions */
+    bool no_model; /* and no model reads them */
 };
 
 /* 'meta' is an object, or NULL. */

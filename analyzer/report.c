@@ -19,7 +19,13 @@ count_operations(const struct table *t, json_t *ret)
 
     for (uint32_t op = 0; op < t->operations.count; op++) {
         outcomes[t->operations.outcome[op]]++;
-        functions[t->operations.function[op]]++;
+        if (t->promises.own)
+            json_object_set_new(
+                by_function, operation_name(t, op),
+                json_integer(json_get_int(by_function, operation_name(t, op)) +
+                             1));
+        else
+            functions[t->operations.function[op]]++;
     }
     json_object_set_new(ret, "total", json_integer(t->operations.count));
     for (unsigned i = 0; i < 3; i++)
@@ -261,6 +267,8 @@ print_checker(const json_t *c, FILE *out)
             json_get_string(c, "checker"));
     if (count > 1)
         fprintf(out, " (%lld)", count);
+    if (json_get_bool(c, "recorded"))
+        fputs(", as the run recorded it (--program checks again)", out);
     fputc('\n', out);
     if (reason != NULL && *reason != '\0')
         fprintf(out, "           %s\n", reason);

@@ -18,6 +18,7 @@
 #include "analyzer/checkers/runtime/runtime.h"
 #include "analyzer/formats/formats.h"
 #include "analyzer/judge-model.h"
+#include "analyzer/own/own.h"
 #include "analyzer/report.h"
 #include "analyzer/table/load.h"
 #include "harness/base/json-get.h"
@@ -215,7 +216,7 @@ run_needs_model(const struct table *t, const struct analyzer_options *options)
 {
     const char *const *names = options->checkers;
 
-    if (choose_by_name(RUN_LINEARIZABLE, t) != NULL)
+    if (t->promises.no_model || choose_by_name(RUN_LINEARIZABLE, t) != NULL)
         return false;
     for (; names != NULL && *names != NULL; names++)
         if (strcmp(*names, RUN_LINEARIZABLE) == 0)
@@ -349,7 +350,8 @@ analyzer_run(const char *path, const struct analyzer_options *options,
     if (load_open(&l, path, options->origin == ORIGIN_RUN, err) < 0)
         return -1;
     by_model = l.table != NULL && (asked || run_needs_model(l.table, options));
-    if (by_model || (l.table != NULL && l.table->promises.modeled)) {
+    if (by_model || (l.table != NULL && l.table->promises.modeled &&
+                     !l.table->promises.no_model)) {
         struct analyzer_options own = run_model_options(l.table, options);
 
         l.calls = judge_calls_new(&own);
@@ -357,6 +359,10 @@ analyzer_run(const char *path, const struct analyzer_options *options,
     if (l.table != NULL)
         load_events(&l, asked);
     t = l.table;
+    if (t == NULL && options->program != NULL)
+        return error_set(err, ERROR_CONFIG,
+                         "%s: --program needs the history of an Ordeal run",
+                         path);
     if (t == NULL)
         return judge_model(history, options, ret, err);
     if (run_checkers(t, &l, options, &result, err) < 0)
@@ -365,12 +371,14 @@ analyzer_run(const char *path, const struct analyzer_options *options,
         json_decref(result);
         return -1;
     }
+    own_check(history, t, options, result);
     host_review_final_reads(t, result);
     run_expect_checker(result);
     if (options->origin == ORIGIN_RUN ||
         (options->origin == ORIGIN_FROM_META && t->promises.run))
         run_expect_success(t, result);
-    if (options->core_wanted && analyzer_exit_status(result) == 1 &&
+    if (options->core_wanted && !t->promises.no_model &&
+        analyzer_exit_status(result) == 1 &&
         json_object_get(result, "core") == NULL)
         run_add_core(history, t, options, result);
     *ret = result;

@@ -98,6 +98,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/trial/trial-final-reads.c \
 	%D%/trial/trial-load.c \
 	%D%/trial/trial-network.c \
+	%D%/trial/trial-own.c \
 	%D%/trial/trial-primaries.c \
 	%D%/trial/trial-progress.c \
 	%D%/trial/trial-records.c \

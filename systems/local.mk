@@ -20,6 +20,7 @@ libordeal_systems_a_SOURCES = \
 	%D%/keeper.h \
 	%D%/knobs.c %D%/knobs.h \
 	%D%/memory.h \
+	%D%/own.h \
 	%D%/program/actions.c \
 	%D%/program/answers.c \
 	%D%/program/client.c \
@@ -31,7 +32,6 @@ libordeal_systems_a_SOURCES = \
 	%D%/program/program.c %D%/program/program.h \
 	%D%/program/services.c \
 	%D%/program/status.c \
-	%D%/program/talk.c %D%/program/talk.h \
 	%D%/registry.c %D%/registry.h \
 	%D%/replica/api.c \
 	%D%/replica/client.c \
@@ -44,6 +44,3 @@ libordeal_systems_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) \
 	$(CRYPTO_CFLAGS)
 # Of the providers only the size of nodes.
 ORDEAL_SYSTEMS_LIBS = libordeal-systems.a libordeal-provider.a libordeal-datafs.a
-
-pkglibexec_PROGRAMS += ordeal-leash
-ordeal_leash_SOURCES = %D%/program/leash.c %D%/program/talk.h

@@ -98,6 +98,7 @@ NIGHTLY_SCHEDULES = 100000
 NIGHTLY_LOCAL_TESTS = tests/integration/oracles.sh \
 	tests/integration/command-line.sh \
 	tests/integration/gate-hunt.sh \
+	tests/integration/own-workloads.sh \
 	test-provider-kubevirt \
 	tests/raft/aimed.sh \
 	test-fault-fabric tests/integration/mongodb.sh \

@@ -10,12 +10,15 @@ libordeal_workloads_a_SOURCES = \
 	%D%/bank.c %D%/kv.c %D%/txn.c \
 	%D%/block-register.c \
 	%D%/by-hand.c %D%/by-hand.h \
+	%D%/catalog.c %D%/catalog.h \
 	%D%/expiration-and-recovery.c \
 	%D%/failover-read-fences.c \
 	%D%/generator.c \
 	%D%/generator.h \
 	%D%/lease-safety.c \
 	%D%/lock.c \
+	%D%/own/arguments.c %D%/own/check.c %D%/own/command.c \
+	%D%/own/declared.c %D%/own/generated.c %D%/own/own.c %D%/own/own.h \
 	%D%/plain.c %D%/plain.h \
 	%D%/pool-holds.c \
 	%D%/queue.c %D%/quota.c \

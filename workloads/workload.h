@@ -11,6 +11,8 @@
 #ifndef ORDEAL_WORKLOADS_WORKLOAD_H
 #define ORDEAL_WORKLOADS_WORKLOAD_H
 
+#include <stdatomic.h>
+
 #include "harness/base/rng.h"
 #include "systems/system.h"
 
@@ -81,6 +83,9 @@ struct workload_ops {
      * is not called for it. NULL: the mutations of 'next' are such writes. */
     void (*probe)(struct workload *w, struct arena *a,
                   struct workload_step *ret);
+    /* Makes a client that replaces the system's. NULL: the system's. */
+    struct client *(*client_new)(struct workload *w, const struct system *s,
+                                 uint64_t client_id, struct error *err);
     void (*free)(struct workload *w);
 };
 
@@ -106,6 +111,16 @@ struct workload {
     bool settled;
     /* The isolation that transactions are judged at; NULL: the system's. */
     const char *level;
+
+    /* The user's declaration (workloads/catalog.h); NULL: a stock workload. */
+    const json_t *own;
+    unsigned clients_max; /* 0: any number */
+    /* Set by the runner: the nodes, and that attempts under way may end. */
+    const struct cluster *cluster;
+    atomic_bool aborted;
+    /* Not NULL: why a program of the user's has failed. From then on no step of
+     * 'next' may be sent. */
+    char *_Atomic broken;
 };
 
 /* Readers are the last clients, and never client 0. Impatient clients come

@@ -59,10 +59,9 @@ describe_with(const struct table *t, uint32_t op, uint32_t answer)
                  t->answers[answer].event);
     else
         snprintf(end.s, sizeof(end.s), "event %u, no answer", o->invoke[op]);
-    snprintf(ret.s, sizeof(ret.s), "%s%s%.40s (%.32s%.64s%s%.40s)",
-             function_name((enum function)o->function[op]), has_id ? " " : "",
-             has_id ? id.s : "", client.s, t->names[node],
-             node != 0 ? ", " : "", end.s);
+    snprintf(ret.s, sizeof(ret.s), "%.32s%s%.40s (%.32s%.32s%s%.40s)",
+             operation_name(t, op), has_id ? " " : "", has_id ? id.s : "",
+             client.s, t->names[node], node != 0 ? ", " : "", end.s);
     return ret;
 }
 

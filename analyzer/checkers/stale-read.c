@@ -194,6 +194,8 @@ stale_read_check(struct checker_run *run)
         block_values_check(run, false);
     if (stale_values_check(run)) {
         run->finding.not_applicable &= !checked;
+    } else if (!checked && t->promises.no_model) {
+        checker_not_applicable(run, "no read has a position");
     } else if (!checked) {
         checker_not_applicable(run,
                                "no read has both a claim and a position; the "

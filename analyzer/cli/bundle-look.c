@@ -11,7 +11,7 @@
 
 #include "analyzer/checkers/checker.h"
 #include "analyzer/cli/bundle-look.h"
-#include "analyzer/report.h"
+#include "analyzer/own/own.h"
 #include "artifacts/bundle.h"
 #include "harness/base/cleanup.h"
 #include "harness/base/json-get.h"
@@ -90,7 +90,9 @@ bundle_look_add(const struct bundle_look *look, bool all_checkers,
         const struct checker_ops *ops =
             name == NULL ? NULL : checker_find(name);
 
+        /* The analyzer repeats a checker program's entries, or runs one. */
         if (all_checkers && name != NULL &&
+            strncmp(name, OWN_CHECKER, strlen(OWN_CHECKER)) != 0 &&
             (ops == NULL || ops->note != NULL) && !report_has(result, name))
             report_add_entry(result, json_deep_copy(checker));
     }

@@ -173,6 +173,7 @@ cli_apply(struct cli *cli)
         return usage_error(&cli_command, "--deadline must be above zero");
     if (o->deadline_ns < 0)
         o->deadline_ns = ANALYZER_DEADLINE_DEFAULT_NS; /* it was not given */
+    o->program_timeout_ns = o->deadline_ns;
     cli->limit = (struct read_limit){.duration_ns = o->deadline_ns,
                                      .memory_bytes = o->memory_bytes > 0
                                                          ? o->memory_bytes
@@ -191,6 +192,9 @@ cli_parse(struct cli *cli, int argc, char **argv, int *ret_count,
     const struct option_spec specs[] = {
         {"checker", 'c', OPTION_LIST, &cli->checkers, "NAME",
          "only this checker (may be repeated)"},
+        {"program", 0, OPTION_STRING, &o->program, "COMMAND",
+         "also run this checker program on the history of a run; without it "
+         "no program runs"},
         {"from", 0, OPTION_STRING, &o->from, "FORMAT",
          "format of the file (default: detected)"},
         {"model", 'm', OPTION_STRING, &o->model, "MODEL",
@@ -395,6 +399,7 @@ cli_check_source(void *arg, const struct source *s)
         options.from = format_jepsen_edn.name;
     bundle_look_init(&look, s->path);
     bundle_look_warn(&look, s->name, stderr);
+    options.recorded = look.checkers;
     if (analyzer_run(s->path, &options, &result, &err) < 0) {
         cli_fail(cli, s, &err);
     } else {

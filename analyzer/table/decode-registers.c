@@ -8,7 +8,8 @@
  * A read, and a compare-and-set that found another value, wrote nothing: their
  * position is that of the state which they saw.
  *
- * Failure modes: an unknown function cuts the table.
+ * Failure modes: an unknown function cuts the table, except in a user's own
+ * workload, where it is a write or a read.
  */
 #include "config.h"
 
@@ -99,12 +100,16 @@ decode_register_invocation(struct table *t, const struct event *e,
     while (i < ARRAY_LEN(register_functions) &&
            strcmp(register_functions[i].name, e->function) != 0)
         i++;
-    if (i == ARRAY_LEN(register_functions)) {
+    if (i == ARRAY_LEN(register_functions) && !t->promises.own) {
         table_cut(t, "event %u: unknown function '%.40s'", (uint32_t)e->index,
                   e->function);
         return -1;
     }
-    ret->function = register_functions[i].function;
+    if (i == ARRAY_LEN(register_functions) || t->promises.no_model)
+        ret->function = fields_flag(&e->fields, "mutation") ? FUNCTION_WRITE
+                                                            : FUNCTION_READ;
+    else
+        ret->function = register_functions[i].function;
     ret->claim = register_claim(e);
     if (function_is_read(ret->function))
         ret->amount = (int64_t)INDEX_NONE; /* no fence */

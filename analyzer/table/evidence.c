@@ -440,21 +440,27 @@ outcomes_json(const json_int_t counts[OUTCOMES])
 static json_t *
 evidence_attempts(const struct table *t)
 {
-    json_int_t all[OUTCOMES] = {0}, each[FUNCTION_COUNT][OUTCOMES] = {{0}};
     const struct operations *o = &t->operations;
+    bool own = t->promises.own;
+    uint32_t count = own ? t->name_count : FUNCTION_COUNT;
+    CLEANUP_FREE json_int_t(*each)[OUTCOMES] = xcalloc(count, sizeof(*each));
+    json_int_t all[OUTCOMES] = {0};
     json_t *by_function = json_object(), *ret;
 
     for (uint32_t op = 0; op < o->count; op++)
         for (uint32_t at = attempt_first(t, op); at != TABLE_NONE;
              at = attempt_next(t, at)) {
             all[t->attempts.outcome[at]]++;
-            each[o->function[op]][t->attempts.outcome[at]]++;
+            each[own ? o->name[op] : o->function[op]]
+                [t->attempts.outcome[at]]++;
         }
-    for (unsigned f = 0; f < FUNCTION_COUNT; f++)
+    for (unsigned f = 0; f < count; f++)
         if (each[f][OUTCOME_OK] + each[f][OUTCOME_FAIL] +
                 each[f][OUTCOME_UNKNOWN] >
             0)
-            json_object_set_new(by_function, function_name((enum function)f),
+            json_object_set_new(by_function,
+                                own ? t->names[f]
+                                    : function_name((enum function)f),
                                 outcomes_json(each[f]));
     ret = outcomes_json(all);
     json_object_set_new(ret, "total", json_integer(t->attempts.count));

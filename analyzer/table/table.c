@@ -468,6 +468,8 @@ operation_make(struct table *t, const struct event *e,
     uint32_t op = operations_add(o);
 
     o->function[op] = (uint8_t)in->function;
+    if (t->promises.own)
+        o->name[op] = table_name(t, e->function);
     o->outcome[op] = OUTCOME_UNKNOWN;
     o->mutation[op] = invocation_mutates(e, in->function);
     o->claim[op] = (uint8_t)in->claim;

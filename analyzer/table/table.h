@@ -193,6 +193,7 @@ struct expired {
  * no memory (column.h), 4 each for its client and for others with its id. */
 #define OPERATION_COLUMNS(X)                                                   \
     X(uint8_t, function)                                                       \
+    X(uint16_t, name) /* operation_name() */                                   \
     X(uint8_t, outcome)                                                        \
     X(bool, mutation) /* as its client says */                                 \
     X(uint8_t, claim)                                                          \
@@ -533,6 +534,16 @@ function_is_read(enum function f)
 }
 
 const char *function_name(enum function f);
+
+/* Returns the name of its function, also of one that a user has named. */
+static inline const char *
+operation_name(const struct table *t, uint32_t op)
+{
+    return t->promises.own
+               ? t->names[t->operations.name[op]]
+               : function_name((enum function)t->operations.function[op]);
+}
+
 /* Of short words, most of which differ in their first letters: a call of
  * strcmp() takes longer. */
 static inline bool

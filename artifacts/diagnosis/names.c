@@ -96,6 +96,14 @@ diagnosis_name(struct inquiry *q, struct diagnosis *d)
     char *name;
 
     d->rank = RANK_CAUSE;
+    if (names_starts(checker, "own_checker") ||
+        strcmp(checker, "test_command") == 0) {
+        d->anomaly = name =
+            arena_strdup(&q->arena, json_get_text(d->checker, "anomaly"));
+        while ((name = strchr(name, '-')) != NULL)
+            *name = ' ';
+        return;
+    }
     if (diagnosis_has_core(q->analysis, d->checker) &&
         names_is_lost_update(json_object_get(q->analysis, "core"))) {
         d->anomaly = "lost update";

@@ -33,6 +33,8 @@ libordeal_base_a_SOURCES = \
 	%D%/parse.c %D%/parse.h %D%/parse-json.c \
 	%D%/print.c %D%/print.h \
 	%D%/process.c %D%/process.h \
+	%D%/program/any-json.c %D%/program/any-json.h \
+	%D%/program/talk.c %D%/program/talk.h \
 	%D%/rng.c %D%/rng.h \
 	%D%/self.c %D%/self.h \
 	%D%/signals.c %D%/signals.h \
@@ -49,3 +51,6 @@ ORDEAL_BASE_LIBS = libordeal-base.a $(JANSSON_LIBS) $(ZSTD_LIBS) $(NETTLE_LIBS) 
 	$(CRYPTO_LIBS)
 
 EXTRA_DIST += docs/HISTORY-FORMAT.md
+
+pkglibexec_PROGRAMS += ordeal-leash
+ordeal_leash_SOURCES = %D%/program/leash.c %D%/program/talk.h

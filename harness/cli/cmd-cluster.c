@@ -24,7 +24,7 @@
 #include "harness/deployment/clusters.h"
 #include "harness/provider/supervise.h"
 #include "harness/run/run.h"
-#include "workloads/workload.h"
+#include "workloads/catalog.h"
 
 /* It may have clients, whose history is sealed and judged. */
 #define DOWN_TIMEOUT_NS (180 * NS_PER_S)
@@ -176,18 +176,17 @@ up_start(struct up_options *o)
                                                          : EXIT_INFRA;
 }
 
-/* The first that the system serves. */
-static const char *
+/* The first that the system serves. The caller frees. */
+static char *
 up_find_workload(const struct scenario *s)
 {
     struct error ignored = {0};
     CLEANUP(system_free_p)
     struct system *system = system_new(s->system, s->system_params, &ignored);
+    json_auto_t *all = system == NULL ? NULL : workloads_of(system);
+    const char *first = json_object_iter_key(json_object_iter(all));
 
-    for (size_t i = 0; system != NULL && workload_registry[i] != NULL; i++)
-        if (system_serves(system, workload_registry[i]->capability))
-            return workload_registry[i]->name;
-    return "register";
+    return xstrdup(first == NULL ? "register" : first);
 }
 
 /* By hand everything may be tried, also crashes at a given point. */
@@ -217,7 +216,7 @@ up_scenario(struct up_options *o, struct error *err)
     }
     if (o->workload == NULL) {
         free(s->workload);
-        s->workload = xstrdup(up_find_workload(s));
+        s->workload = up_find_workload(s);
     }
     up_allow_crash_points(s);
     return s;

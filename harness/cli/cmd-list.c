@@ -20,7 +20,7 @@
 #include "harness/scenario/catalog.h"
 #include "nemesis/plan/schedule.h"
 #include "systems/registry.h"
-#include "workloads/workload.h"
+#include "workloads/catalog.h"
 
 #define LIST_DESCRIPTION_MIN 30 /* columns, on a narrow terminal */
 
@@ -68,10 +68,15 @@ list_systems(struct listing *l)
 static void
 list_workloads(struct listing *l)
 {
-    for (const struct workload_ops *const *w = workload_registry; *w != NULL;
-         w++)
-        if (l->system == NULL || system_serves(l->system, (*w)->capability))
-            list_add(l, (*w)->name, (*w)->description);
+    json_auto_t *served = l->system == NULL ? NULL : workloads_of(l->system);
+    const char *name;
+    json_t *description;
+
+    json_object_foreach (served, name, description)
+        list_add(l, name, json_string_value(description));
+    for (const struct workload_ops *const *w = workload_registry;
+         served == NULL && *w != NULL; w++)
+        list_add(l, (*w)->name, (*w)->description);
 }
 
 static void

@@ -89,8 +89,7 @@ crash_find_system(struct crash *c, struct error *err)
     c->disk_model = c->o->disk_model < 0 ? c->scenario->disk_model
                                          : (enum disk_model)c->o->disk_model;
     c->provider = provider == NULL ? NULL : provider_find(provider);
-    if (system == NULL || id == NULL || c->provider == NULL ||
-        workload_find(workload) == NULL)
+    if (system == NULL || id == NULL || c->provider == NULL || workload == NULL)
         return error_set(err, ERROR_CONFIG, "%s: not the bundle of a run",
                          c->o->bundle);
     c->system = system_new(system, params, err);
@@ -279,6 +278,7 @@ crash_read_all(struct crash *c, struct trial *t, struct error *err)
     options.first_process = c->process;
     options.attempt_timeout_ns = CRASH_READ_TIMEOUT_NS;
     result = trial_open_load(t, &options, err);
+    trial_note_final_reads(t);
     for (size_t i = 0; result == 0 && i < c->read_count; i++)
         result = crash_read(t, &(struct workload_step){.op = c->reads[i]},
                             &node, err);

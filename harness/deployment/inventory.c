@@ -36,10 +36,26 @@ inventory_add_path(struct buf *list, const char *path)
         buf_printf(list, "%s%s\n", path[0] == '/' ? "" : "./", path);
 }
 
+/* Returns the commands of the client and of the system's own workloads. */
+static char *
+inventory_commands(const json_t *params)
+{
+    CLEANUP(buf_release) struct buf all = {.max = 65536};
+    const char *name;
+    json_t *one;
+
+    buf_puts(&all, json_get_text(params, "client"));
+    json_object_foreach (json_object_get(params, "workloads"), name, one)
+        buf_printf(&all, " %s %s %s", json_get_text(one, "generator"),
+                   json_get_text(one, "checker"),
+                   json_get_text(one, "command"));
+    return xstrdup(buf_text(&all));
+}
+
 void
 inventory_hash(const json_t *params, const char *bundle)
 {
-    /* $1 is the client command: its words may name files. */
+    /* $1 has the commands of programs: their words may name files. */
     static const char script[] =
         "set -f\n"
         "{ while IFS= read -r path; do\n"
@@ -50,8 +66,8 @@ inventory_hash(const json_t *params, const char *bundle)
         "      [ ! -f \"$word\" ] || printf './%s\\0' \"${word#./}\"\n"
         "  done\n"
         "} | LC_ALL=C sort -zu | xargs -0r sha256sum";
-    const char *const argv[] = {
-        "sh", "-c", script, "hash", json_get_text(params, "client"), NULL};
+    CLEANUP_FREE char *commands = inventory_commands(params);
+    const char *const argv[] = {"sh", "-c", script, "hash", commands, NULL};
     CLEANUP(buf_release) struct buf list = {.max = INVENTORY_BYTES_MAX};
     CLEANUP(process_result_release) struct process_result result;
     struct error err = {0};

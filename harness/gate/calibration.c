@@ -216,6 +216,11 @@ calibration_measure(const struct subject *s, const char *dir,
     int result = -1;
 
     *ret_violation = NULL;
+    /* The runs of a test command are too coarse to measure a failover. */
+    if (subject_is_command(s, subject_first_family(s))) {
+        *ret = calibration_assumed(s);
+        return 0;
+    }
     if (dir_make(own, 0755, err) < 0)
         return -1;
     for (int i = 0; i < 2 && result < 0 && why.kind != ERROR_TRANSIENT; i++) {

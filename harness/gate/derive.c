@@ -109,10 +109,13 @@ derive_add(struct derive *d, const char *family, const char *name,
     derive_rate(d, json_object_get(scenario, "workload"));
     json_object_set_new(scenario, "window",
                         derive_duration(derive_whole_seconds(window_ns)));
-    json_object_set_new(scenario, "evidence",
-                        json_pack("{s:I, s:I}", "operations",
-                                  (json_int_t)(window_ns / NS_PER_S / 2),
-                                  "faults", (json_int_t)(fault_count + 1) / 2));
+    json_object_set_new(
+        scenario, "evidence",
+        json_pack("{s:I, s:I}", "operations",
+                  (json_int_t)(subject_is_command(d->subject, family)
+                                   ? 1
+                                   : window_ns / NS_PER_S / 2),
+                  "faults", (json_int_t)(fault_count + 1) / 2));
     json_array_append_new(d->runs, row);
     return row;
 }
@@ -313,14 +316,15 @@ derive_rows(struct derive *d)
     json_t *item;
     size_t i;
 
-    derive_canary(d, first);
+    if (subject_has_canary(d->subject, first))
+        derive_canary(d, first);
     json_object_foreach (d->subject->classes, name, item) {
         if (json_object_get(item, "untested") == NULL)
             json_array_append_new(classes, json_string(name));
         derive_class(d, first, name);
     }
     json_object_foreach (d->subject->families, name, item) {
-        if (name != first)
+        if (name != first && subject_has_canary(d->subject, name))
             derive_canary(d, name);
         if ((!derive_combined(d, name) || !sparse) && name != first)
             json_array_append_new(later, json_string(name));

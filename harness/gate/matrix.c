@@ -15,7 +15,7 @@
 #include "harness/scenario/scenario.h"
 #include "harness/scenario/yaml-line.h"
 #include "nemesis/plan/schedule.h"
-#include "workloads/workload.h"
+#include "workloads/catalog.h"
 
 static const char *const matrix_row_keys[] = {"scenario", "window",     "bug",
                                               "blocking", "min_window", "class",
@@ -62,13 +62,19 @@ matrix_blocked_plan(const struct scenario *s, int64_t window_ns)
 
 /* Only a checker of what clients saw proves that they are not blind. */
 static json_t *
-matrix_canary_checkers(const struct workload_ops *w)
+matrix_canary_checkers(const struct scenario *s)
 {
+    const struct workload_ops own = {
+        .model = own_model(own_declaration(s->system_params, s->workload))};
+    const struct workload_ops *stock = workload_find(s->workload);
+    const struct workload_ops *w = stock == NULL ? &own : stock;
     const char *const models[] = {w->model, w->model_at_least_once,
                                   w->model_eventual};
     json_t *any =
         json_pack("[s, s, s]", "linearizable", "lost_write", "stale_read");
 
+    if (stock == NULL)
+        json_array_append_new(any, json_string("own_checker"));
     for (size_t i = 0; i < ARRAY_LEN(models); i++)
         if (models[i] != NULL)
             json_array_append_new(any, json_string(models[i]));
@@ -86,8 +92,8 @@ matrix_expect(struct matrix_row *row, const struct scenario *s,
     int result = 0;
 
     if (row->bug == NULL) {
-        if (row->canary != NULL && workload != NULL)
-            row->must = matrix_canary_checkers(workload);
+        if (row->canary != NULL)
+            row->must = matrix_canary_checkers(s);
         else if (s->expect != NULL)
             row->must = json_pack("[s]", s->expect);
         return 0;

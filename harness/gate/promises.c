@@ -27,8 +27,9 @@ promises_begin(json_t *state, const struct subject *s)
         json_object_set_new(cells, CLASS_COMBINED, json_object());
         json_array_append_new(
             promises,
-            json_pack("{s:s, s:s, s:o}", "workload", name, "promise",
-                      json_get_text(family, "promise"), "cells", cells));
+            json_pack("{s:s, s:s, s:o, s:s*}", "workload", name, "promise",
+                      json_get_text(family, "promise"), "cells", cells,
+                      "canary", subject_has_canary(s, name) ? NULL : "none"));
     }
     json_object_set_new(state, "promises", promises);
 }
@@ -77,7 +78,8 @@ promises_weigh_cell(const json_t *state, const json_t *promise,
                     json_get_is(row, "status", "violation");
         known &= !json_get_is(row, "status", "violation");
     }
-    if (passed && !json_get_is(promise, "canary", "detected")) {
+    if (passed && !json_get_is(promise, "canary", "detected") &&
+        !json_get_is(promise, "canary", "none")) {
         passed = false;
         why = "the workload's canary was not detected";
     }
@@ -99,9 +101,11 @@ promises_weigh(const json_t *state)
     size_t i;
 
     json_array_foreach (json_object_get(state, "promises"), i, promise) {
-        json_object_set_new(promise, "canary",
-                            json_string(promises_canary(
-                                state, json_get_text(promise, "workload"))));
+        if (!json_get_is(promise, "canary", "none"))
+            json_object_set_new(
+                promise, "canary",
+                json_string(promises_canary(
+                    state, json_get_text(promise, "workload"))));
         json_object_foreach (json_object_get(promise, "cells"), class, cell)
             promises_weigh_cell(state, promise, class, cell);
     }

@@ -53,6 +53,12 @@ signature_put(struct buf *out, const json_t *manifest, const json_t *checker)
     const char *own = json_get_string_or(checker, "anomaly", name);
     const char *level = strstr(text, ", so not ");
 
+    /* Whether the name has the anomaly depends on the order of witnesses. */
+    if (strncmp(name, "own_checker", strlen("own_checker")) == 0) {
+        buf_printf(out, "own_checker: %s, %s",
+                   json_get_text(manifest, "workload"), own);
+        return;
+    }
     buf_puts(out, name);
     if (strcmp(name, "linearizable") == 0)
         buf_printf(out, ": %s%s%s", json_get_text(manifest, "workload"),

@@ -8,7 +8,7 @@
 #include "harness/gate/subject.h"
 #include "harness/run/parts.h"
 #include "nemesis/plan/schedule.h"
-#include "workloads/workload.h"
+#include "workloads/catalog.h"
 
 static json_t *
 subject_table(const char *name, struct error *err)
@@ -46,10 +46,31 @@ subject_add_family(struct subject *s, const struct workload_ops *ops,
     return json_object_set_new(s->families, ops->name, family);
 }
 
+/* A test command has no canary: its failures are its own evidence. */
+static void
+subject_add_own(struct subject *s, const char *name, json_t *promise)
+{
+    const json_t *own = workload_own(s->system, name);
+    json_t *canary = json_object_get(own, "canary");
+    json_t *family = json_pack("{s:O, s:{s:s, s:i}}", "promise", promise,
+                               "workload", "name", name, "rate", 40);
+
+    if (json_is_object(canary))
+        json_object_set_new(family, "canary",
+                            json_pack("{s:s+, s:O}", "does", "tampered with ",
+                                      json_get_text(canary, "function"),
+                                      "tamper", canary));
+    else if (canary != NULL || (json_object_get(own, "checker") == NULL &&
+                                own_model(own) == NULL))
+        json_object_set_new(family, "canary", json_false());
+    json_object_set_new(s->families, name, family);
+}
+
 static int
 subject_find_families(struct subject *s, struct error *err)
 {
     json_auto_t *table = subject_table("derived/workloads", err);
+    json_auto_t *served = workloads_of(s->system);
     const char *name;
     json_t *row;
 
@@ -64,6 +85,10 @@ subject_find_families(struct subject *s, struct error *err)
 
         if (ops != NULL && subject_add_family(s, ops, row, err) < 0)
             return -1;
+    }
+    json_object_foreach (served, name, row) {
+        if (workload_own(s->system, name) != NULL)
+            subject_add_own(s, name, row);
     }
     if (json_object_size(s->families) == 0)
         return error_set(err, ERROR_CONFIG,
@@ -189,6 +214,7 @@ subject_resolve(struct subject *s, struct scenario *probe, struct error *err)
     s->target.node_count = probe->node_count;
     s->system = system_new(probe->system, probe->system_params, err);
     if (s->system == NULL || system_check(s->system, err) < 0 ||
+        parts_check_own(s->system, err) < 0 ||
         subject_find_families(s, err) < 0)
         return -1;
     free(probe->workload);
@@ -222,6 +248,18 @@ const char *
 subject_first_family(const struct subject *s)
 {
     return json_object_iter_key(json_object_iter(s->families));
+}
+
+bool
+subject_is_command(const struct subject *s, const char *family)
+{
+    return own_is_command(workload_own(s->system, family));
+}
+
+bool
+subject_has_canary(const struct subject *s, const char *family)
+{
+    return !json_is_false(json_get_path(s->families, family, "canary"));
 }
 
 const char *

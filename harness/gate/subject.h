@@ -55,4 +55,8 @@ const char *subject_untested(const struct subject *s, const char *family,
 json_t *subject_scenario(const struct subject *s, const char *family,
                          const char *id);
 
+/* Whether the workload is a test command; whether it has a canary. */
+bool subject_is_command(const struct subject *s, const char *family);
+bool subject_has_canary(const struct subject *s, const char *family);
+
 #endif

@@ -237,10 +237,13 @@ swarm_find_families(struct swarm *s, const json_t *options, struct error *err)
         return -1;
     error_set(&why, ERROR_CONFIG, "--workload: name at least one");
     json_object_foreach (s->subject->families, name, family) {
+        const struct workload_ops *stock = workload_find(name);
+
         if ((wanted == NULL || swarm_lists(wanted, name)) &&
             (bug == NULL ||
              expectation_check(expected, bug, s->subject->system->name,
-                               workload_find(name)->capability, &why) == 0))
+                               stock == NULL ? NULL : stock->capability,
+                               &why) == 0))
             json_object_set(s->families, name, family);
     }
     if (json_object_size(s->families) > 0)

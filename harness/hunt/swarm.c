@@ -10,7 +10,7 @@
 #include "harness/hunt/swarm-internal.h"
 #include "nemesis/plan/schedule.h"
 #include "systems/knobs.h"
-#include "workloads/workload.h"
+#include "workloads/catalog.h"
 
 #define SWARM_TRIES 50
 /* Of a draw. Aimed faults and mutations add to them, up to the second limit. */
@@ -337,10 +337,8 @@ swarm_add_faults(const struct swarm *s, json_t *draft, int64_t end_ms,
 /* ---- the rest of a trial ---- */
 
 static bool
-swarm_workload_takes(const json_t *workload)
+swarm_workload_takes(const struct swarm *s, const json_t *workload)
 {
-    const struct workload_ops *ops =
-        workload_find(json_get_text(workload, "name"));
     json_auto_t *params = json_copy((json_t *)workload);
     struct error ignored = {0};
     struct workload *w;
@@ -348,9 +346,10 @@ swarm_workload_takes(const json_t *workload)
     json_object_del(params, "name");
     json_object_del(params, "clients");
     json_object_del(params, "rate");
-    w = ops->new_(params, 0, 8, &ignored);
+    w = workload_new(s->subject->system, json_get_text(workload, "name"),
+                     params, 0, 8, &ignored);
     if (w != NULL)
-        ops->free(w);
+        w->ops->free(w);
     return w != NULL;
 }
 
@@ -373,7 +372,7 @@ swarm_draw_workload(const struct swarm *s, json_t *scenario, bool heavy,
         json_auto_t *changed = json_copy(workload);
 
         json_object_update(changed, change);
-        if (rng_chance(rng, 0.5) && swarm_workload_takes(changed))
+        if (rng_chance(rng, 0.5) && swarm_workload_takes(s, changed))
             json_object_update(workload, change);
     }
 }

@@ -24,6 +24,7 @@
 #include "harness/load/load.h"
 #include "harness/load/spread.h"
 #include "harness/load/tamper.h"
+#include "systems/own.h"
 
 /* Past the deadline and one attempt: the history's last writes. */
 #define LOAD_JOIN_MARGIN_NS (30 * NS_PER_S)
@@ -153,7 +154,7 @@ static bool
 load_over(struct load *l)
 {
     return load_halted(l) || atomic_load(&l->cancelled) ||
-           load_now(l) >= l->deadline_ns;
+           l->o.workload->broken != NULL || load_now(l) >= l->deadline_ns;
 }
 
 static void
@@ -381,7 +382,8 @@ load_short_timeout_ns(struct load *l)
 /* Returns whether the response proves a write. A refusal, an empty queue or a
  * cached response needs no more than a read. */
 static bool
-load_wrote(const struct operation *op, const struct attempt_result *r)
+load_wrote(const struct load *l, const struct operation *op,
+           const struct attempt_result *r)
 {
     const struct value *value = fields_get(&r->fields, "value");
     const struct value *from = fields_get(&op->args, "from");
@@ -389,6 +391,9 @@ load_wrote(const struct operation *op, const struct attempt_result *r)
     const char *code = "ok";
 
     fields_string(&r->fields, "code", &code);
+    /* The names of a user's functions and arguments mean nothing here. */
+    if (l->o.workload->own != NULL && own_model(l->o.workload->own) == NULL)
+        return r->kind == EVENT_OK && strcmp(code, "ok") == 0;
     if (r->kind != EVENT_OK || fields_flag(&r->fields, "cached") ||
         (from != NULL && to != NULL && value_equal(from, to)))
         return false;
@@ -406,15 +411,18 @@ load_track_spread(struct load *l, const struct delivery *p)
     const struct attempt_result *r = &p->result;
     struct spread *s = p->op->mutation ? &l->writers : &l->readers;
 
-    if (p->op->mutation && !atomic_load(&l->wrote) && load_wrote(p->op, r))
+    if (p->op->mutation && !atomic_load(&l->wrote) && load_wrote(l, p->op, r))
         atomic_store(&l->wrote, true);
-    if (p->op->mutation
-            ? l->o.system->promises.one_primary
-            : strcmp(fields_text(&p->op->args, "claim"), "linearizable") != 0)
+    if (own_is_command(l->o.workload->own)) /* it asks any node */
+        return;
+    if (p->op->mutation ? l->o.system->promises.one_primary
+                        : l->o.workload->own == NULL &&
+                              strcmp(fields_text(&p->op->args, "claim"),
+                                     "linearizable") != 0)
         return;
     if (r->kind == EVENT_UNKNOWN || (r->kind == EVENT_FAIL && r->again))
         spread_refused(s);
-    else if (p->op->mutation ? load_wrote(p->op, r) : r->kind == EVENT_OK)
+    else if (p->op->mutation ? load_wrote(l, p->op, r) : r->kind == EVENT_OK)
         spread_served(s, p->node);
 }
 
@@ -827,6 +835,7 @@ static int
 load_client_init(struct load *l, unsigned i, struct error *err)
 {
     struct load_client *c = &l->clients[i];
+    struct workload *w = l->o.workload;
     struct rng root;
 
     rng_init(&root, l->o.seed);
@@ -835,8 +844,10 @@ load_client_init(struct load *l, unsigned i, struct error *err)
     c->process = l->o.first_process + i;
     c->rng = rng_fork(&root, "load", i);
     arena_init(&c->arena);
-    c->client = system_client_new(l->o.system, l->o.cluster,
-                                  l->o.workload->ops->capability, i, err);
+    c->client = w->ops->client_new != NULL
+                    ? w->ops->client_new(w, l->o.system, i, err)
+                    : system_client_new(l->o.system, l->o.cluster,
+                                        w->ops->capability, i, err);
     if (c->client == NULL)
         return -1;
     c->client->usual_timeout_ns = l->o.attempt_timeout_ns;
@@ -877,6 +888,8 @@ load_new(const struct load_options *options, struct error *err)
     l = xcalloc(1, sizeof(*l));
     l->o = *options;
     l->o.workload->deletes = l->o.system->deletes;
+    l->o.workload->cluster = l->o.cluster;
+    l->o.workload->aborted = false;
     if (l->o.attempt_timeout_ns == 0)
         l->o.attempt_timeout_ns = l->o.workload->attempt_timeout_ns;
     if (l->o.give_up_ns == 0)
@@ -929,6 +942,7 @@ void
 load_abort(struct load *l)
 {
     atomic_store(&l->aborted, true);
+    l->o.workload->aborted = true;
     load_wake_clients(l);
 }
 
@@ -1275,6 +1289,8 @@ load_draw_write(struct load *l, struct arena *a, struct workload_step *ret)
     for (unsigned i = 0; i < LOAD_PROBE_DRAWS; i++) {
         arena_reset(a);
         w->ops->next(w, 0, a, ret);
+        if (w->broken != NULL)
+            return false;
         if (ret->op.mutation)
             return true;
     }
@@ -1302,8 +1318,11 @@ load_probe(struct load *l, unsigned node, enum load_probed *ret,
     if (l->o.workload->ops->probe == NULL)
         load_tell_workload(l, 0, &step.op, r);
     if (r->kind == EVENT_OK)
-        *ret = load_wrote(&step.op, r) ? PROBE_WROTE : PROBE_DECLINED;
+        *ret = load_wrote(l, &step.op, r) ? PROBE_WROTE : PROBE_DECLINED;
+    else if (l->o.workload->broken != NULL)
+        *ret = PROBE_NO_WRITES;
     else if (r->memory_full ||
+             (l->o.workload->own != NULL && load_cannot_happen(r)) ||
              (r->error != NULL && strcmp(r->error, LOAD_NO_SPACE) == 0))
         *ret = PROBE_DECLINED;
     else

@@ -8,7 +8,7 @@
 #include "harness/run/parts.h"
 #include "harness/scenario/scenario-compose.h"
 #include "nemesis/plan/schedule.h"
-#include "workloads/workload.h"
+#include "workloads/catalog.h"
 
 #define ADHOC_WINDOW_NS (60 * NS_PER_S)
 #define ADHOC_RATE 40
@@ -23,7 +23,7 @@ adhoc_first_workload(const struct system *system)
         for (size_t i = 0; workload_registry[i] != NULL; i++)
             if (strcmp(workload_registry[i]->capability, *c) == 0)
                 return workload_registry[i]->name;
-    return workload_registry[0]->name; /* parts_check() refuses it */
+    return workload_first_own(system); /* parts_system() saw to one */
 }
 
 /* Returns the system that the workload's family is made for, with parameters.
@@ -122,6 +122,10 @@ adhoc_complete(json_t *root, const struct adhoc *a, const struct target *t,
         return -1;
     json_object_set_new(root, "id",
                         json_sprintf("%s-%s", s->system, a->workload));
+    /* One run of a test command may take the whole window. */
+    if (own_is_command(workload_own(system, a->workload)))
+        json_object_set_new(json_object_get(root, "evidence"), "operations",
+                            json_integer(1));
     json_object_set_new(root, "nodes", json_integer((json_int_t)s->node_count));
     if (adhoc_add_nemesis(root, a, system, provider, (unsigned)s->node_count,
                           err) < 0)
@@ -137,15 +141,22 @@ adhoc_complete(json_t *root, const struct adhoc *a, const struct target *t,
     return 0;
 }
 
-static const char *
-adhoc_default_workload(const struct target *t, struct error *err)
+/* Returns the workload's name, checked, or the default. The caller frees. */
+static char *
+adhoc_workload(const char *name, const struct target *t, struct error *err)
 {
+    struct error unknown = {0};
     json_auto_t *root = adhoc_root("", t->system, ADHOC_WINDOW_NS);
     CLEANUP(scenario_free_p) struct scenario *s = NULL;
-    CLEANUP(system_free_p)
-    struct system *system = adhoc_resolve(root, t, &s, err);
+    CLEANUP(system_free_p) struct system *system = NULL;
 
-    return system == NULL ? NULL : adhoc_first_workload(system);
+    if (name != NULL && parts_check_workload_name(name, &unknown) == 0)
+        return xstrdup(name);
+    system = adhoc_resolve(root, t, &s, err);
+    if (system == NULL ||
+        (name != NULL && parts_check_served(system, name, err) < 0))
+        return NULL;
+    return xstrdup(name != NULL ? name : adhoc_first_workload(system));
 }
 
 struct scenario *
@@ -153,14 +164,14 @@ adhoc_scenario(const struct adhoc *given, const struct target *t,
                struct error *err)
 {
     struct adhoc a = *given;
+    CLEANUP_FREE char *workload = adhoc_workload(a.workload, t, err);
     json_auto_t *root = NULL;
 
     if (a.window_ns == 0)
         a.window_ns = ADHOC_WINDOW_NS;
-    if (a.workload == NULL)
-        a.workload = adhoc_default_workload(t, err);
-    if (a.workload == NULL || parts_check_workload_name(a.workload, err) < 0)
+    if (workload == NULL)
         return NULL;
+    a.workload = workload;
     root = adhoc_root(a.workload, t->system, a.window_ns);
     return adhoc_complete(root, &a, t, err) < 0
                ? NULL

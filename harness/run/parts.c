@@ -14,7 +14,7 @@
 #include "harness/scenario/yaml-line.h"
 #include "harness/trial/model.h"
 #include "systems/registry.h"
-#include "workloads/workload.h"
+#include "workloads/catalog.h"
 
 /* ---- names ---- */
 
@@ -63,11 +63,16 @@ parts_check_system_name(const char *name, struct error *err)
                      "no system '%s' ('ordeal list systems')%s", name, s.text);
 }
 
-int
-parts_refuse_workload(const char *name, struct error *err)
+/* 'own' is the key "workloads" of a system, or NULL. */
+static int
+parts_refuse_workload(json_t *own, const char *name, struct error *err)
 {
     struct suggestion s = {.word = name};
+    const char *key;
+    json_t *one;
 
+    json_object_foreach (own, key, one)
+        suggest_consider(&s, key);
     for (size_t i = 0; workload_registry[i] != NULL; i++) {
         const struct workload_ops *w = workload_registry[i];
 
@@ -88,24 +93,25 @@ parts_check_workload_name(const char *name, struct error *err)
     return workload_find(name) != NULL ||
                    parts_is_among(name, catalog_families())
                ? 0
-               : parts_refuse_workload(name, err);
+               : parts_refuse_workload(NULL, name, err);
 }
 
 /* ---- how they fit together ---- */
 
 /* Its parameters are known by making one. */
 static int
-parts_check_workload(const struct scenario *s, const struct workload_ops *ops,
+parts_check_workload(const struct scenario *s, const struct system *system,
                      struct error *err)
 {
     struct workload *workload =
-        ops->new_(s->workload_params, 0, (unsigned)s->client_count, err);
+        workload_new(system, s->workload, s->workload_params, 0,
+                     (unsigned)s->client_count, err);
     int result;
 
     if (workload == NULL)
         return error_wrap(err, "workload");
     result = trial_check_level("level", workload->level, err);
-    ops->free(workload);
+    workload->ops->free(workload);
     return result;
 }
 
@@ -138,18 +144,24 @@ parts_check_nodes(const struct scenario *s, const struct system *system,
                      buf_text(&counts), (unsigned)s->node_count);
 }
 
-static int
-parts_check_capability(const struct system *system,
-                       const struct workload_ops *workload, struct error *err)
+int
+parts_check_served(const struct system *system, const char *name,
+                   struct error *err)
 {
+    const struct workload_ops *workload = workload_find(name);
     CLEANUP(buf_release) struct buf served = {.max = 256};
+    json_auto_t *all = workloads_of(system);
+    const char *key;
+    json_t *one;
 
-    if (system_serves(system, workload->capability))
+    if (json_object_get(all, name) != NULL)
         return 0;
-    for (size_t i = 0; workload_registry[i] != NULL; i++)
-        if (system_serves(system, workload_registry[i]->capability))
-            buf_printf(&served, "%s%s", served.len == 0 ? "; it serves " : ", ",
-                       workload_registry[i]->name);
+    if (workload == NULL)
+        return parts_refuse_workload(json_object_get(system->params, OWN_KEY),
+                                     name, err);
+    json_object_foreach (all, key, one)
+        buf_printf(&served, "%s%s", served.len == 0 ? "; it serves " : ", ",
+                   key);
     return error_set(err, ERROR_CONFIG,
                      "system '%s' has no capability '%s', which workload '%s' "
                      "needs%s",
@@ -163,6 +175,12 @@ parts_check_typos(const struct system *system, struct error *err)
 {
     struct suggestion s = {.word = system->capabilities[0]};
 
+    if (workload_first_own(system) != NULL)
+        return 0;
+    if (s.word == NULL)
+        return error_set(
+            err, ERROR_CONFIG,
+            "the system has no 'capabilities' and no workload of its own");
     for (size_t i = 0; workload_registry[i] != NULL; i++) {
         if (system_serves(system, workload_registry[i]->capability))
             return 0;
@@ -172,6 +190,24 @@ parts_check_typos(const struct system *system, struct error *err)
                      "capabilities: no workload asks for the capability '%s' "
                      "(docs/WORKLOADS.md has them all)%s",
                      s.word, s.text);
+}
+
+int
+parts_check_own(const struct system *system, struct error *err)
+{
+    const char *name;
+    json_t *one;
+
+    if (workloads_check(system, err) < 0)
+        return -1;
+    json_object_foreach (json_object_get(system->params, OWN_KEY), name, one) {
+        const json_t *canary = json_object_get(one, "canary");
+
+        if (!json_is_false(canary) && tamper_check(canary, err) < 0)
+            return error_wrap(
+                err, OWN_KEY ": %s: 'canary' is false or a tamper", name);
+    }
+    return trial_check_own_models(system, err);
 }
 
 static int
@@ -184,7 +220,8 @@ parts_check_description(const struct system *system, struct error *err)
                          "'%s' is a system of Ordeal's own: yours needs "
                          "another name",
                          system->name);
-    if (system_check(system, err) < 0 || parts_check_typos(system, err) < 0)
+    if (system_check(system, err) < 0 || parts_check_own(system, err) < 0 ||
+        parts_check_typos(system, err) < 0)
         return -1;
     return trial_check_level("isolation", system->promises.isolation, err);
 }
@@ -216,18 +253,15 @@ int
 parts_check(const struct scenario *s, struct error *err)
 {
     const struct provider_ops *provider = provider_need(s->provider, err);
-    const struct workload_ops *workload = workload_find(s->workload);
     CLEANUP(system_free_p) struct system *system = NULL;
 
     if (provider == NULL || parts_check_provider(s, provider, err) < 0 ||
         (system = parts_system(s, err)) == NULL)
         return -1;
-    if (workload == NULL)
-        return parts_refuse_workload(s->workload, err);
-    if (parts_check_capability(system, workload, err) < 0 ||
+    if (parts_check_served(system, s->workload, err) < 0 ||
         parts_check_nodes(s, system, err) < 0)
         return -1;
     if (tamper_check(s->tamper, err) < 0)
         return -1;
-    return parts_check_workload(s, workload, err);
+    return parts_check_workload(s, system, err);
 }

@@ -24,7 +24,11 @@ bool parts_has_system(const char *name);
  * workload. */
 int parts_check_system_name(const char *name, struct error *err);
 int parts_check_workload_name(const char *name, struct error *err);
-/* Sets the error for a name that no workload has. Returns -1. */
-int parts_refuse_workload(const char *name, struct error *err);
+/* Checks that the system serves the workload, which is its own or a stock one.
+ */
+int parts_check_served(const struct system *system, const char *name,
+                       struct error *err);
+/* Checks the system's key "workloads". */
+int parts_check_own(const struct system *system, struct error *err);
 
 #endif

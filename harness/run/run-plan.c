@@ -94,14 +94,15 @@ run_apply_options(struct run *r, struct error *err)
 static int
 run_check_bug(struct run *r, struct error *err)
 {
+    const struct workload_ops *stock = workload_find(r->scenario->workload);
+
     if (r->options->bug == NULL)
         return 0;
     r->expectation = expectation_of_bug(r->options->bug, err);
     if (r->expectation == NULL)
         return -1;
     return expectation_check(r->expectation, r->options->bug, r->system->name,
-                             workload_find(r->scenario->workload)->capability,
-                             err);
+                             stock == NULL ? NULL : stock->capability, err);
 }
 
 static struct scenario *

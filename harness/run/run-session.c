@@ -41,6 +41,7 @@
 #include "nemesis/fault/target.h"
 #include "nemesis/node/fanout.h"
 #include "workloads/by-hand.h"
+#include "workloads/catalog.h"
 
 #define SESSION_POLL_NS (50 * NS_PER_MS)
 /* For a connection to a node; emulated ones take a second when they are busy.
@@ -110,31 +111,26 @@ static int
 session_choose_workload(struct trial *t, const char *name, const json_t *params,
                         struct error *err)
 {
-    const struct workload_ops *ops =
-        name == NULL ? t->workload->ops : workload_find(name);
+    const char *chosen = name == NULL ? t->workload->ops->name : name;
+    const struct workload_ops *ops = workload_find(chosen);
     struct workload *workload;
 
-    if (ops == NULL)
-        return parts_refuse_workload(name, err);
-    if (!system_serves(trial_system(t), ops->capability))
-        return error_set(err, ERROR_CONFIG,
-                         "system '%s' has no capability '%s', which workload "
-                         "'%s' needs",
-                         trial_system(t)->name, ops->capability, ops->name);
-    if (trial_system(t)->one_capability &&
+    if (parts_check_served(trial_system(t), chosen, err) < 0)
+        return -1;
+    if (ops != NULL && trial_system(t)->one_capability &&
         strcmp(ops->capability, t->workload->ops->capability) != 0)
         return error_set(err, ERROR_CONFIG,
                          "this cluster was started to serve '%s': 'ordeal up "
                          "--workload %s' starts one for this workload",
                          t->workload->ops->capability, ops->name);
-    workload = ops->new_(params, t->spec.seed,
-                         (unsigned)t->spec.scenario->client_count, err);
+    workload = workload_new(trial_system(t), chosen, params, t->spec.seed,
+                            (unsigned)t->spec.scenario->client_count, err);
     if (workload == NULL)
-        return error_wrap(err, "workload %s", ops->name);
+        return error_wrap(err, "workload %s", chosen);
     t->workload->ops->free(t->workload);
     t->workload = workload;
     free(t->spec.scenario->workload);
-    t->spec.scenario->workload = xstrdup(ops->name);
+    t->spec.scenario->workload = xstrdup(workload->ops->name);
     json_decref(t->spec.scenario->workload_params);
     t->spec.scenario->workload_params = json_deep_copy(params);
     return 0;
@@ -234,6 +230,7 @@ session_workload_for(const struct trial *t, const char *function)
     const struct workload_ops *const *w = workload_registry;
 
     if (t->load != NULL || trial_system(t)->one_capability ||
+        json_get_path(t->workload->own, "operations", function) != NULL ||
         by_hand_has(t->workload->ops->capability, function))
         return t->workload->ops;
     while (*w != NULL && !(by_hand_has((*w)->capability, function) &&
@@ -265,6 +262,7 @@ session_ask_node(struct session *s, const char *function, const json_t *args,
     struct trial *t = s->t;
     const struct workload_ops *w = session_workload_for(t, function);
     json_auto_t *load = json_pack("{s:s}", "workload", w->name);
+    const json_t *own = workload_own(trial_system(t), w->name);
     struct load_answer answer;
     struct operation op;
     struct rng root, rng;
@@ -274,8 +272,10 @@ session_ask_node(struct session *s, const char *function, const json_t *args,
     rng_init(&root, t->spec.seed);
     rng = rng_fork(&root, "by hand", s->asked);
     arena_init(&a);
-    if (by_hand_operation(w->capability, function, args, &rng, &a, &op, err) ==
-            0 &&
+    if ((own != NULL
+             ? workload_own_operation(own, function, args, &rng, &a, &op, err)
+             : by_hand_operation(w->capability, function, args, &rng, &a, &op,
+                                 err)) == 0 &&
         (t->load != NULL || session_begin_load(s, load, err) == 0) &&
         load_ask(t->load, &op, node, &answer, err) == 0)
         ret = session_answer(s, &answer);

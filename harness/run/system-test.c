@@ -16,16 +16,17 @@
 #include "harness/run/target.h"
 #include "harness/trial/live-judge.h"
 #include "harness/trial/trial.h"
+#include "workloads/catalog.h"
 
 #define SYSTEM_SERVE_TIMEOUT_NS (50 * NS_PER_S)
 #define SYSTEM_HINT_NS (10 * NS_PER_S) /* then it says what it waits for */
 /* Nothing is broken here: who is slow is not wrong. */
 #define SYSTEM_ATTEMPT_TIMEOUT_NS (10 * NS_PER_S)
-#define SYSTEM_STEPS 60     /* each function of a workload comes up */
-#define SYSTEM_FUNCTIONS 32 /* of all workloads that it serves */
-#define SYSTEM_TRIES 20     /* of what must succeed before the rest */
-#define SYSTEM_LATE_MAX 10  /* a host that is busy may cost one in so many */
-#define SYSTEM_IN_VAIN 5    /* unanswered one after the other: it is enough */
+#define SYSTEM_STEPS 60      /* each function of a workload comes up */
+#define SYSTEM_FUNCTIONS 128 /* of all workloads that it serves */
+#define SYSTEM_TRIES 20      /* of what must succeed before the rest */
+#define SYSTEM_LATE_MAX 10   /* a host that is busy may cost one in so many */
+#define SYSTEM_IN_VAIN 5     /* unanswered one after the other: it is enough */
 /* Refusals are retried until this long after the last answer. */
 #define SYSTEM_PATIENCE_NS (15 * NS_PER_S)
 
@@ -36,7 +37,7 @@ struct system_test {
     char id[16];
     struct deployment deployment;
     struct {
-        const char *name;
+        char name[40];
         unsigned asked, answered, ok;
         char last[128]; /* why the last one had no answer */
     } functions[SYSTEM_FUNCTIONS];
@@ -172,7 +173,8 @@ system_count(struct system_test *t, const char *function,
     if (i == SYSTEM_FUNCTIONS)
         return;
     if (i == t->function_count) {
-        t->functions[i].name = function;
+        snprintf(t->functions[i].name, sizeof(t->functions[i].name), "%s",
+                 function);
         t->function_count++;
     }
     /* One that is refused for good, as a transfer without funds, is answered.
@@ -216,24 +218,29 @@ system_ask_one(struct system_test *t, struct load *load,
 
 /* What a run asks: before its window, in it, and at its end. */
 static void
-system_ask_steps(struct system_test *t, struct load *load, struct workload *w)
+system_ask_steps(struct system_test *t, struct trial *trial)
 {
+    struct load *load = trial->load;
+    struct workload *w = trial->workload;
+    unsigned steps = own_is_command(w->own) ? 1 : SYSTEM_STEPS;
     const struct workload_ops *ops = w->ops;
     CLEANUP(arena_release) struct arena a = {0};
     struct workload_step step;
     unsigned cursor = 0;
     bool on = true;
 
-    for (unsigned i = 0; on && i < SYSTEM_TRIES && ops->setup(w, &a, &step);
+    for (unsigned i = 0;
+         on && (i < SYSTEM_TRIES || w->own != NULL) && ops->setup(w, &a, &step);
          i++)
         on = system_ask_one(t, load, &step);
-    for (unsigned i = 0; on && i < SYSTEM_STEPS; i++) {
+    for (unsigned i = 0; on && i < steps; i++) {
         arena_reset(&a);
         ops->next(w, 0, &a, &step);
-        on = system_ask_one(t, load, &step);
+        on = w->broken == NULL && system_ask_one(t, load, &step);
     }
     if (on && ops->leave != NULL && ops->leave(w, 0, &a, &step))
         on = system_ask_one(t, load, &step);
+    trial_note_final_reads(trial);
     while (on && ops->sweep != NULL && ops->sweep(w, &cursor, &a, &step))
         on = system_ask_one(t, load, &step);
 }
@@ -298,9 +305,41 @@ system_report_violation(struct system_test *t, const struct trial *trial,
            "nodes that agree only later 'promises: [eventual]'\n");
 }
 
+/* Reports the verdicts of the user's programs, and a model that cannot read
+ * the operations. Returns whether the violation is among them. */
+static bool
+system_report_own(struct system_test *t, const struct trial *trial)
+{
+    const char *workload = trial->workload->ops->name;
+    bool reported = false;
+    json_t *c;
+    size_t i;
+
+    json_array_foreach (json_object_get(trial->verdict.analysis, "checkers"), i,
+                        c) {
+        const char *name = json_get_text(c, "checker");
+        bool invalid = json_get_is(c, "verdict", "invalid");
+        const char *why = json_get_string_or(
+            json_object_get(c, "witness"), "text", json_get_text(c, "reason"));
+
+        if (strncmp(name, "own_", 4) != 0 &&
+            strcmp(name, "test_command") != 0 &&
+            (trial->workload->own == NULL ||
+             !json_get_is(c, "verdict", "unknown")))
+            continue;
+        reported |= invalid;
+        t->troubled |= !json_get_is(c, "verdict", "valid");
+        if (!t->used || !t->troubled)
+            system_point(t, json_get_is(c, "verdict", "valid"),
+                         "workload '%s': %s: %s%s%s", workload, name,
+                         json_get_text(c, "verdict"),
+                         why[0] == '\0' ? "" : ": ", why);
+    }
+    return reported;
+}
+
 static int
-system_ask_workload(struct system_test *t, const struct workload_ops *ops,
-                    struct error *err)
+system_ask_workload(struct system_test *t, const char *name, struct error *err)
 {
     const struct trial_spec spec = {.scenario = t->scenario,
                                     .seed = 1,
@@ -311,7 +350,7 @@ system_ask_workload(struct system_test *t, const struct workload_ops *ops,
     const char *violation;
 
     free(t->scenario->workload);
-    t->scenario->workload = xstrdup(ops->name);
+    t->scenario->workload = xstrdup(name);
     trial = trial_new(&t->deployment, &spec, err);
     if (trial == NULL || trial_open_scratch(trial, NULL, err) < 0)
         return -1;
@@ -320,12 +359,13 @@ system_ask_workload(struct system_test *t, const struct workload_ops *ops,
     if (trial_open_load(trial, &options, err) < 0)
         return -1;
     t->in_vain = 0;
-    system_ask_steps(t, trial->load, trial->workload);
+    t->answered_ns = clock_now_ns(clock_monotonic());
+    system_ask_steps(t, trial);
     if (trial_judge_scratch(trial, err) < 0)
         return -1;
     violation = system_violation(trial->verdict.analysis);
     t->troubled |= violation != NULL;
-    if (violation != NULL && !t->used)
+    if (!system_report_own(t, trial) && violation != NULL && !t->used)
         system_report_violation(t, trial, violation);
     return 0;
 }
@@ -333,14 +373,14 @@ system_ask_workload(struct system_test *t, const struct workload_ops *ops,
 /* Workloads share keys, and a store may have one key space for all of them. So
  * one that has trouble on used nodes runs again on empty ones. */
 static int
-system_try_workload(struct system_test *t, const struct workload_ops *ops,
-                    struct error *err)
+system_try_workload(struct system_test *t, const char *name,
+                    const char *capability, struct error *err)
 {
     CLEANUP_FREE struct system_test *before = xcalloc(1, sizeof(*before));
 
     *before = *t;
     t->troubled = false;
-    if (system_ask_workload(t, ops, err) < 0)
+    if (system_ask_workload(t, name, err) < 0)
         return -1;
     for (unsigned i = 0; i < t->function_count; i++)
         t->troubled |= t->functions[i].asked > before->functions[i].asked &&
@@ -350,13 +390,11 @@ system_try_workload(struct system_test *t, const struct workload_ops *ops,
         t->function_count = before->function_count;
         t->used = false;
         if (deployment_provision(&t->deployment, err) < 0 ||
-            deployment_install(&t->deployment, ops->capability, NULL, 0, err) <
-                0 ||
+            deployment_install(&t->deployment, capability, NULL, 0, err) < 0 ||
             deployment_wait_ready(&t->deployment, SYSTEM_SERVE_TIMEOUT_NS,
                                   err) < 0)
             return -1;
-        t->answered_ns = clock_now_ns(clock_monotonic());
-        if (system_ask_workload(t, ops, err) < 0)
+        if (system_ask_workload(t, name, err) < 0)
             return -1;
     }
     t->used = true;
@@ -374,10 +412,11 @@ system_ask_capability(struct system_test *t, const char *capability,
             signals_came())
             continue;
         workloads++;
-        if (system_try_workload(t, workload_registry[i], err) < 0)
+        if (system_try_workload(t, workload_registry[i]->name, capability,
+                                err) < 0)
             return -1;
     }
-    if (workloads == 0)
+    if (workloads == 0 && workload_own(t->system, capability) == NULL)
         system_point(t, false,
                      "no workload asks for the capability '%s' "
                      "(docs/WORKLOADS.md has them all)",
@@ -411,9 +450,18 @@ system_tell_function(struct system_test *t, unsigned i)
 static int
 system_ask_all(struct system_test *t, struct error *err)
 {
+    json_auto_t *all = workloads_of(t->system);
+    const char *name;
+    json_t *description;
+
     for (const char *const *c = t->system->capabilities; *c != NULL; c++)
         if (system_ask_capability(t, *c, err) < 0)
             return -1;
+    json_object_foreach (all, name, description) {
+        if (workload_own(t->system, name) != NULL && !signals_came() &&
+            system_try_workload(t, name, name, err) < 0)
+            return -1;
+    }
     for (unsigned i = 0; i < t->function_count; i++)
         system_tell_function(t, i);
     return 0;
@@ -475,7 +523,6 @@ system_test_main(void *arg)
     signals_catch();
     result = system_deploy(t, &err);
     if (result == 0) {
-        t->answered_ns = clock_now_ns(clock_monotonic());
         system_look_process(t);
         result = system_ask_all(t, &err);
     }

@@ -424,6 +424,21 @@ scenario_load_system(const char *file, struct error *err)
     return NULL;
 }
 
+/* The user's workloads join those of the system, and their programs run where
+ * ordeal does. */
+static void
+scenario_add_workloads(json_t *params, json_t *own, const char *here)
+{
+    json_t *added = json_object_get(own, "workloads"), *one;
+    const char *name;
+
+    json_object_foreach (added, name, one) {
+        if (json_object_get(one, "directory") == NULL)
+            json_object_set_new(one, "directory", json_string(here));
+    }
+    json_object_update_missing(added, json_object_get(params, "workloads"));
+}
+
 /*
  * The user's keys over those of a system that ships.  A "binary" of theirs
  * stands for its packages, and is found from where ordeal runs.
@@ -443,10 +458,27 @@ scenario_change_system(json_t *params, json_t *own)
     }
     if (json_object_get(own, "binary") != NULL)
         json_object_del(params, "packages");
+    scenario_add_workloads(params, own, here);
     /* Knobs that the user leaves out keep their values. */
     json_object_update_missing(json_object_get(own, "knobs"),
                                json_object_get(params, "knobs"));
     json_object_update(params, own);
+}
+
+/* A description needs no client program if test commands are its workloads.
+ * Takes 'params'. */
+static json_t *
+scenario_without_client(json_t *params, const char *file, struct error *err)
+{
+    if (json_object_get(params, "workloads") == NULL ||
+        (json_object_get(params, "ports") == NULL &&
+         json_object_get(params, "roles") == NULL))
+        return params;
+    json_object_set_new(params, "client", json_string(""));
+    if (scenario_read_program(params, file, err) == 0)
+        return params;
+    json_decref(params);
+    return NULL;
 }
 
 /* A file may give another system other parameters: "name: nats", or
@@ -463,7 +495,7 @@ scenario_load_changed(const char *file, struct error *err)
         return own;
     ships = scenario_system_file(name);
     if (ships == NULL)
-        return own;
+        return scenario_without_client(own, file, err);
     params = scenario_load_system(ships, err);
     json_object_del(own, "name");
     if (params != NULL)
@@ -555,6 +587,7 @@ scenario_read(struct scenario *s, json_t *root, struct error *err)
     s->node_count = scenario_take_uint(&r, "nodes", 3, 1, NODE_COUNT_MAX);
     s->window_ns = scenario_take_duration(&r, "window", 60 * NS_PER_S);
     s->tamper = scenario_take(&r, "tamper");
+    s->checker = scenario_take_string(&r, "checker", NULL);
     s->expect = scenario_take_string(&r, "expect", NULL);
     s->failure = scenario_take_string(&r, "failure", NULL);
     s->quorum_liveness = scenario_take_liveness(&r);
@@ -694,6 +727,7 @@ scenario_free(struct scenario *s)
     free(s->system_path);
     free(s->provider);
     free(s->workload);
+    free(s->checker);
     free(s->expect);
     free(s->failure);
     json_decref(s->system_params);

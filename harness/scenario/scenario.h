@@ -52,6 +52,7 @@ struct scenario {
     enum disk_model disk_model; /* of local nodes */
     struct scenario_evidence evidence;
     json_t *tamper; /* for a canary (harness/load/tamper.h), or NULL */
+    char *checker;  /* command of a checker program, or NULL */
     char *expect;   /* checker that must find a violation, or NULL */
     char *failure;  /* row of the failure matrix that it shows, or NULL */
 };

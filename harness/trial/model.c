@@ -2,8 +2,11 @@
 #include "config.h"
 
 #include "analyzer/models/model.h"
+#include "analyzer/models/registry.h"
 #include "analyzer/models/txn-level.h"
+#include "harness/base/suggest.h"
 #include "harness/trial/model.h"
+#include "systems/own.h"
 
 /* NULL: there is no such level. */
 static const char *
@@ -50,4 +53,25 @@ trial_model(const struct system *system, const struct workload *w)
     if (system->promises.eventual && w->ops->model_eventual != NULL)
         return w->ops->model_eventual;
     return w->ops->model;
+}
+
+int
+trial_check_own_models(const struct system *system, struct error *err)
+{
+    const char *name;
+    json_t *one;
+
+    json_object_foreach (json_object_get(system->params, OWN_KEY), name, one) {
+        struct suggestion s = {.word = own_model(one)};
+
+        if (s.word == NULL || model_find(s.word) != NULL)
+            continue;
+        for (size_t i = 0; model_registry[i] != NULL; i++)
+            suggest_consider(&s, model_registry[i]->name);
+        return error_set(err, ERROR_CONFIG,
+                         OWN_KEY ": %s: no model '%.60s' ('ordeal check "
+                                 "--list-models')%s",
+                         name, s.word, s.text);
+    }
+    return 0;
 }

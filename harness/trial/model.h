@@ -16,4 +16,7 @@ const char *trial_model(const struct system *system, const struct workload *w);
  * level without real-time order. */
 bool trial_allows_stale_reads(const struct system *system);
 
+/* Checks the models that the system's own workloads name. CONFIG errors. */
+int trial_check_own_models(const struct system *system, struct error *err);
+
 #endif

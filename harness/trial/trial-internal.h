@@ -3,6 +3,7 @@
 #ifndef ORDEAL_HARNESS_TRIAL_TRIAL_INTERNAL_H
 #define ORDEAL_HARNESS_TRIAL_TRIAL_INTERNAL_H
 
+#include "analyzer/analyzer.h"
 #include "harness/trial/trial.h"
 
 void trial_close_records(struct trial_records *records);
@@ -60,6 +61,14 @@ int trial_read_objects(struct trial *t, node_set nodes, int64_t patience_ns,
 
 /* Marks the run insufficient if the analysis says why final reads failed. */
 void trial_explain_unread(struct trial *t);
+
+/* Users' own workloads and checkers (trial-own.c). */
+void trial_add_own_meta(const struct trial *t, json_t *meta);
+void trial_note_broken_workload(struct trial *t);
+/* Checks the sealed history, also by the checker program, and sets
+ * verdict.analysis. */
+int trial_analyse(struct trial *t, struct analyzer_options options,
+                  struct error *err);
 
 /* Ends the threads that query or operate the nodes. */
 void trial_end_observers(struct trial *t);

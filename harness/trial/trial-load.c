@@ -51,6 +51,9 @@ trial_load_options(struct trial *t)
         .tamper = t->spec.scenario->tamper,
     };
 
+    if (t->workload->clients_max > 0 &&
+        o.client_count > t->workload->clients_max)
+        o.client_count = t->workload->clients_max;
     if (keeper != NULL &&
         keeper->attempt_timeout_ns > t->workload->attempt_timeout_ns)
         o.attempt_timeout_ns = keeper->attempt_timeout_ns;
@@ -108,8 +111,7 @@ trial_verify(struct trial *t, struct error *err)
         load_sweep(t->load, clock_now_ns(clock_monotonic()) + each_ns, &sweep,
                    err) < 0)
         return -1;
-    if (t->workload->ops->sweep != NULL &&
-        (sweep.read == 0 || sweep.missed > 0))
+    if (sweep.missed > 0)
         return error_set(
             err, ERROR_ENVIRONMENT,
             "%" PRIu64
@@ -252,7 +254,8 @@ trial_phase_load(struct trial *t, struct error *err)
     if (load_start(t->load, deadline, err) < 0)
         return -1;
     while (clock_now_ns(clock_monotonic()) < deadline && !signals_came() &&
-           !load_failed(t->load) && !trial_is_frozen(t)) {
+           !load_failed(t->load) && !trial_is_frozen(t) &&
+           t->workload->broken == NULL) {
         int64_t left_ns = deadline - clock_now_ns(clock_monotonic());
 
         trial_show_fault(t, shown);
@@ -376,7 +379,7 @@ trial_phase_resolve(struct trial *t, struct error *err)
 {
     struct load_resolve_result resolved;
 
-    if (!t->verdict.serves)
+    if (!t->verdict.serves || t->workload->broken != NULL)
         return 0;
     return load_resolve(
         t->load, clock_now_ns(clock_monotonic()) + TRIAL_RESOLVE_TIMEOUT_NS,

@@ -52,6 +52,7 @@ trial_history_meta(const struct trial *t)
     if (json_object_size(limits) > 0)
         json_object_set(meta, "limits", limits);
     json_decref(limits);
+    trial_add_own_meta(t, meta);
     return meta;
 }
 
@@ -217,6 +218,5 @@ trial_judge_scratch(struct trial *t, struct error *err)
 
     if (trial_phase_seal(t, err) < 0)
         return -1;
-    return analyzer_run(t->records.history_path, &options, &t->verdict.analysis,
-                        err);
+    return trial_analyse(t, options, err);
 }

@@ -16,7 +16,7 @@
 #define REMARK_UNMET_MAX 10
 #define REMARK_STARVED_S 2
 #define CLIENTS_BROKEN_PERCENT_MAX 5
-/* How systems/program/talk.c begins a remark in a program's log. */
+/* How harness/base/program/talk.c begins a remark in a program's log. */
 #define CLIENTS_REMARK "ordeal: "
 
 /* Appends the first remark in the logs of the client programs. */

@@ -136,6 +136,7 @@ trial_phase_seal(struct trial *t, struct error *err)
 {
     struct history_writer *history = t->records.history;
 
+    trial_note_broken_workload(t);
     t->records.history = NULL;
     return history == NULL ? 0 : history_seal(history, err);
 }
@@ -152,7 +153,7 @@ trial_phase_analyse(struct trial *t, struct error *err)
     bool infra = false;
     size_t i;
 
-    if (analyzer_run(t->records.history_path, &options, analysis, err) < 0)
+    if (trial_analyse(t, options, err) < 0)
         return -1;
     json_array_foreach (json_object_get(*analysis, "checkers"), i, checker) {
         infra |= json_get_bool(checker, "infra");

@@ -15,6 +15,7 @@
 #include "harness/deployment/monitor.h"
 #include "harness/deployment/note.h"
 #include "harness/trial/trial-internal.h"
+#include "workloads/catalog.h"
 
 #define TRIAL_READY_TIMEOUT_NS (120 * NS_PER_S) /* emulated machines */
 
@@ -71,9 +72,8 @@ trial_new(struct deployment *d, const struct trial_spec *spec,
     clock_since_init(&t->since, clock_monotonic(),
                      clock_now_ns(clock_monotonic()));
     pthread_mutex_init(&t->progress.lock, NULL);
-    t->workload = workload_find(s->workload)
-                      ->new_(s->workload_params, spec->seed,
-                             (unsigned)s->client_count, err);
+    t->workload = workload_new(d->spec.system, s->workload, s->workload_params,
+                               spec->seed, (unsigned)s->client_count, err);
     if (t->workload == NULL) {
         error_wrap(err, "workload");
         return NULL;

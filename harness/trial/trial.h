@@ -183,6 +183,9 @@ int trial_open_scratch(struct trial *t, json_t *meta, struct error *err);
 /* Seals the history and sets verdict.analysis. */
 int trial_judge_scratch(struct trial *t, struct error *err);
 
+/* Records that only final reads follow, for a checker program. */
+void trial_note_final_reads(struct trial *t);
+
 /* ---- steps of the phases, for the owner of a manual trial ---- */
 
 struct load_options trial_load_options(struct trial *t);

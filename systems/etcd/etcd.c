@@ -18,6 +18,7 @@
 #include "systems/crash-rules.h"
 #include "systems/etcd/client.h"
 #include "systems/knobs.h"
+#include "systems/own.h"
 #include "systems/service.h"
 
 #define ETCD_PROGRAM "/usr/bin/etcd" /* of Debian's package */
@@ -44,7 +45,8 @@ etcd_check(const struct system *s, struct error *err)
         size_t i;
         json_t *word;
 
-        if (strcmp(key, KNOBS_KEY) == 0 || crash_rules_has_key(key))
+        if (strcmp(key, KNOBS_KEY) == 0 || strcmp(key, OWN_KEY) == 0 ||
+            crash_rules_has_key(key))
             continue;
         if ((strcmp(key, "binary") == 0 ||
              strcmp(key, SYSTEM_OTHER_PROGRAM) == 0) &&

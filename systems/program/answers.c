@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "systems/own.h"
 #include "systems/program/program.h"
 
 /* As JSON writes it: no sign, no zero, no blank too much. */
@@ -131,4 +132,14 @@ program_take_value(const char *capability, const struct operation *op,
     if (value == NULL && answers_reads(capability, op, "set"))
         fields_set(a, result, "value", (struct value){.type = VALUE_LIST});
     return NULL;
+}
+
+const char *
+program_check_own_value(const json_t *declaration, const struct operation *op,
+                        const struct fields *result)
+{
+    return own_model(declaration) != NULL && !op->mutation &&
+                   fields_get(result, "value") == NULL
+               ? "its 'result' must have the key 'value', which the model reads"
+               : NULL;
 }

@@ -20,10 +20,12 @@
 #include "harness/base/file.h"
 #include "harness/base/json-get.h"
 #include "harness/base/params.h"
+#include "harness/base/program/any-json.h"
+#include "harness/base/program/talk.h"
 #include "harness/base/text/redact.h"
+#include "systems/own.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
-#include "systems/program/talk.h"
 
 /* An interpreter on a busy host takes its time. */
 #define PROGRAM_START_TIMEOUT_NS (20 * NS_PER_S)
@@ -37,6 +39,7 @@ struct program_client {
     const struct cluster *cluster;
     json_t *params;
     const char *capability;
+    const json_t *own; /* the workload, if the user has named its functions */
     uint64_t client_id;
     int from; /* dial()'s */
     struct talk talk;
@@ -138,7 +141,8 @@ program_greet(struct program_client *pc, unsigned node, struct error *err)
 static int
 program_launch(struct program_client *pc, unsigned node, struct error *err)
 {
-    CLEANUP_FREE char *command = environment_client_command(pc->params);
+    CLEANUP_FREE char *command =
+        environment_command(pc->params, json_get_text(pc->params, "client"));
     const char *directory = json_get_string(pc->params, "directory");
     /* Some SDKs truncate the file, so each program gets its own. */
     static const char script[] =
@@ -174,8 +178,10 @@ program_question(struct program_client *pc, const struct operation *op,
 {
     json_t *question = json_pack(
         "{s:I, s:s, s:o, s:s, s:s, s:i, s:I}", "id", (json_int_t)++pc->asked,
-        "function", op->function, "args", fields_to_json(&op->args), "node",
-        pc->cluster->nodes[node].name, "host", way->address, "port",
+        "function", op->function, "args",
+        pc->own == NULL ? fields_to_json(&op->args)
+                        : any_json_from_fields(&op->args),
+        "node", pc->cluster->nodes[node].name, "host", way->address, "port",
         (int)way->port, "timeout_ms", (json_int_t)(timeout_ns / NS_PER_MS));
     char id[ID128_TEXT_SIZE];
 
@@ -243,8 +249,12 @@ program_take_answer(const struct program_client *pc, const json_t *json,
         return "its 'id' differs from the question's";
     if (!program_take_outcome(json, &ret->kind))
         return "its 'outcome' must be 'ok', 'fail' or 'unknown'";
-    if (result != NULL && (!json_is_object(result) ||
-                           fields_from_json(a, result, &ret->fields, &err) < 0))
+    if (pc->own != NULL &&
+        any_json_to_fields(a, result, &ret->fields, &err) < 0)
+        return arena_printf(a, "its 'result': %s", err.text);
+    if (pc->own == NULL && result != NULL &&
+        (!json_is_object(result) ||
+         fields_from_json(a, result, &ret->fields, &err) < 0))
         return err.text[0] == '\0' ? "its 'result' is not an object"
                                    : arena_strdup(a, err.text);
     if (!program_take_position(json_object_get(json, "position"),
@@ -322,7 +332,9 @@ program_invoke(struct client *c, const struct operation *op, unsigned node,
 
         why = program_take_answer(pc, json, a, ret);
         if (why == NULL && ret->kind == EVENT_OK)
-            why = program_take_value(pc->capability, op, a, &ret->fields);
+            why = pc->own != NULL
+                      ? program_check_own_value(pc->own, op, &ret->fields)
+                      : program_take_value(pc->capability, op, a, &ret->fields);
         if (why == NULL) {
             program_take_request(json_get_string(json, "request"), a,
                                  &ret->fields);
@@ -375,6 +387,8 @@ program_open(const struct system *s, const struct cluster *c,
     pc->base.ops = &program_client_ops;
     pc->cluster = c;
     pc->capability = capability;
+    if (own_has_functions(own_declaration(s->params, capability)))
+        pc->own = own_declaration(s->params, capability);
     pc->client_id = id;
     pc->from = from;
     buf_init(&pc->answer, TALK_LINE_BYTES_MAX);

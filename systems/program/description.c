@@ -10,28 +10,45 @@
 #include "harness/base/params.h"
 #include "systems/crash-rules.h"
 #include "systems/knobs.h"
+#include "systems/own.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
 
 #define PROGRAM_SERVES "serves"
 
-static const char *const program_keys[] = {
-    "client",         "description",
-    "packages",       "files",
-    "prepare",        "install",
-    "start",          "stop",
-    "status",         "ports",
-    "peer_port",      "capabilities",
-    "promises",       "data",
-    "directory",      "setup",
-    "recovery_s",     "binary",
-    "nodes",          "isolation",
-    "members",        SYSTEM_OTHER_PROGRAM,
-    "services",       NODE_SIZE_KEYS,
-    "tolerates",      KNOBS_KEY,
-    ACTIONS_KEY,      "deletes",
-    CRASH_RULES_KEYS, "env",
-    "version",        NULL};
+static const char *const program_keys[] = {"client",
+                                           "description",
+                                           "packages",
+                                           "files",
+                                           "prepare",
+                                           "install",
+                                           "start",
+                                           "stop",
+                                           "status",
+                                           "ports",
+                                           "peer_port",
+                                           "capabilities",
+                                           "promises",
+                                           "data",
+                                           "directory",
+                                           "setup",
+                                           "recovery_s",
+                                           "binary",
+                                           "nodes",
+                                           "isolation",
+                                           "members",
+                                           SYSTEM_OTHER_PROGRAM,
+                                           "services",
+                                           NODE_SIZE_KEYS,
+                                           "tolerates",
+                                           KNOBS_KEY,
+                                           ACTIONS_KEY,
+                                           "deletes",
+                                           CRASH_RULES_KEYS,
+                                           "env",
+                                           "version",
+                                           OWN_KEY,
+                                           NULL};
 
 static const char *const program_promises[] = {
     "remembers", "positions", "one_primary", "at_least_once", "eventual", NULL};
@@ -202,7 +219,8 @@ program_check_all(const json_t *params, struct error *err)
         params_whole(params, "nodes", 1, NODE_COUNT_MAX, &nodes, err) < 0 ||
         provider_node_size(params, &size, err) < 0)
         return -1;
-    if (json_string_length(json_object_get(params, "client")) == 0)
+    if (json_string_length(json_object_get(params, "client")) == 0 &&
+        !own_replaces_client(params))
         return error_set(err, ERROR_CONFIG,
                          "'client' must be the command that runs the clients' "
                          "program, for example: python3 client.py");
@@ -211,7 +229,8 @@ program_check_all(const json_t *params, struct error *err)
         return error_set(err, ERROR_CONFIG,
                          "'status' must be true, false, or '" PROGRAM_SERVES
                          "' if it names no primary");
-    if (json_array_size(json_object_get(params, "capabilities")) == 0)
+    if (json_array_size(json_object_get(params, "capabilities")) == 0 &&
+        json_object_get(params, OWN_KEY) == NULL)
         return error_set(err, ERROR_CONFIG,
                          "'capabilities' must be a list of what clients may "
                          "ask, for example [register]");

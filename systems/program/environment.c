@@ -255,7 +255,7 @@ environment_begin(struct buf *out, const json_t *params,
 }
 
 char *
-environment_client_command(const json_t *params)
+environment_command(const json_t *params, const char *command)
 {
     struct buf out = {.max = SIZE_MAX / 2};
     const char *name;
@@ -266,6 +266,6 @@ environment_client_command(const json_t *params)
             buf_printf(&out, "export %s=\"$%s\"\n", name,
                        json_get_string(value, "secret"));
     }
-    buf_puts(&out, json_get_text(params, "client"));
+    buf_puts(&out, command);
     return buf_take(&out);
 }

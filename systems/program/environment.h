@@ -29,7 +29,7 @@ int environment_put(const struct system_node *n, bool install,
 int environment_begin(struct buf *out, const json_t *params,
                       const struct words_place *place, struct error *err);
 
-/* Returns the command of the client program, which gets the secrets. */
-char *environment_client_command(const json_t *params);
+/* Returns the script for a program on this host, which gets the secrets. */
+char *environment_command(const json_t *params, const char *command);
 
 #endif

@@ -99,6 +99,11 @@ const char *program_take_value(const char *capability,
                                const struct operation *op, struct arena *a,
                                struct fields *result);
 
+/* The same for a workload of the user's, whose values stay as they are. */
+const char *program_check_own_value(const json_t *declaration,
+                                    const struct operation *op,
+                                    const struct fields *result);
+
 /* A client that asks as the clients of a workload do. */
 struct client *program_client_new(const struct system *s,
                                   const struct cluster *c,

@@ -14,6 +14,7 @@
 #include "harness/base/file.h"
 #include "harness/base/json-get.h"
 #include "systems/knobs.h"
+#include "systems/own.h"
 #include "systems/replica/replica.h"
 #include "systems/service.h"
 
@@ -35,7 +36,7 @@ replica_append_params(struct buf *out, const json_t *params, struct error *err)
     size_t i;
 
     json_object_foreach ((json_t *)params, key, v) {
-        if (strcmp(key, KNOBS_KEY) == 0)
+        if (strcmp(key, KNOBS_KEY) == 0 || strcmp(key, OWN_KEY) == 0)
             continue;
         if (strcmp(key, "preload") == 0) {
             if (json_is_string(v) && json_string_value(v)[0] == '/')

@@ -61,6 +61,9 @@ EXTRA_DIST += %D%/diagnosis.sh
 
 TESTS += %D%/by-hand.sh %D%/shell.sh
 EXTRA_DIST += %D%/by-hand.sh %D%/shell.sh
+TESTS += %D%/own-workloads.sh
+EXTRA_DIST += %D%/own-workloads.sh
+
 TESTS += %D%/oracles.sh
 EXTRA_DIST += %D%/oracles.sh %D%/oracles-client.py
 TESTS += %D%/standstill.sh %D%/evidence-events.sh

@@ -198,6 +198,12 @@ test_workloads_SOURCES = %D%/driver/test-workloads.c tests/lib/fake-system.h
 test_workloads_LDADD = $(ORDEAL_WORKLOADS_LIBS) $(ORDEAL_SYSTEMS_LIBS) \
 	$(ORDEAL_REMOTE_LIBS) $(ORDEAL_ANALYZER_LIBS) $(ORDEAL_BASE_LIBS)
 
+UNIT_TESTS += test-own-workloads
+test_own_workloads_SOURCES = %D%/driver/test-own-workloads.c
+test_own_workloads_LDADD = $(test_workloads_LDADD) $(ORDEAL_PROVIDER_LIBS) \
+	$(ORDEAL_YAML_LIBS) $(ORDEAL_BASE_LIBS)
+EXTRA_test_own_workloads_DEPENDENCIES = ordeal-leash
+
 UNIT_TESTS += test-plain-workloads
 test_plain_workloads_SOURCES = %D%/driver/test-plain-workloads.c
 test_plain_workloads_LDADD = $(test_workloads_LDADD)

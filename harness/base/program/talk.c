@@ -22,11 +22,13 @@
 #include "harness/base/arena.h"
 #include "harness/base/file.h"
 #include "harness/base/process.h"
+#include "harness/base/program/talk.h"
 #include "harness/base/self.h"
-#include "systems/program/talk.h"
+#include "harness/base/signals.h"
 
 #define TALK_WORDS_MAX 64
 #define TALK_END_TIMEOUT_MS 5000
+#define TALK_WAIT_POLL_MS 100
 /* Above all descriptors that the program is given. */
 #define TALK_FD_MIN 10
 
@@ -35,7 +37,8 @@ talk_init(struct talk *t, const char *log, struct error *err)
 {
     off_t before;
 
-    *t = (struct talk){.in = -1, .out = -1, .err = -1, .leash = -1, .log = -1};
+    *t = (struct talk){
+        .in = -1, .out = -1, .err = -1, .leash = -1, .input = -1, .log = -1};
     buf_init(&t->read, TALK_LINE_BYTES_MAX);
     if (log == NULL)
         return 0;
@@ -198,7 +201,8 @@ talk_start(struct talk *t, const char *const argv[], const char *directory,
         rc = errno;
     if (rc == 0)
         rc = talk_launch(t, words, directory,
-                         (int[4]){in[0], out[1], error[1], leash[0]});
+                         (int[4]){t->input < 0 ? in[0] : t->input, out[1],
+                                  error[1], leash[0]});
     talk_close(&in[0]);
     talk_close(&out[1]);
     talk_close(&error[1]);
@@ -325,4 +329,74 @@ talk_ask(struct talk *t, const char *line, int64_t deadline_ns, struct buf *ret)
             return TALK_ENDED;
     }
     return TALK_ANSWERED;
+}
+
+/* ---- a program that runs to its end ---- */
+
+/* Returns whether there was any output. Old output makes way for it. */
+static bool
+talk_take_tail(struct talk *t)
+{
+    size_t kept = TALK_LINE_BYTES_MAX / 2, before;
+
+    if (t->read.len > kept + kept / 2) {
+        memmove(t->read.data, t->read.data + t->read.len - kept, kept + 1);
+        t->read.len = kept;
+    }
+    before = t->read.len;
+    if (t->out >= 0 && !talk_take_output(t))
+        talk_close(&t->out);
+    return t->read.len > before;
+}
+
+int
+talk_wait(struct talk *t, int64_t timeout_ns, const atomic_bool *stop)
+{
+    int64_t deadline_ns = clock_now_ns(clock_monotonic()) + timeout_ns;
+    CLEANUP_CLOSE int ended = (int)syscall(SYS_pidfd_open, t->pid, 0);
+    int signals = signals_count(), result = TALK_TIMED_OUT, status;
+
+    talk_close(&t->in);
+    do {
+        struct pollfd fds[3] = {{.fd = t->out, .events = POLLIN},
+                                {.fd = t->err, .events = POLLIN},
+                                {.fd = ended, .events = POLLIN}};
+
+        poll(fds, 3, TALK_WAIT_POLL_MS);
+        talk_take_tail(t);
+        if (fds[1].revents != 0)
+            talk_take_words(t);
+        if (waitpid(t->pid, &status, WNOHANG) == t->pid) {
+            t->pid = 0;
+            result = WIFEXITED(status) ? WEXITSTATUS(status)
+                                       : 128 + WTERMSIG(status);
+        } else if (signals_count() > signals || (stop != NULL && *stop)) {
+            result = TALK_CANCELLED;
+        }
+    } while (result == TALK_TIMED_OUT &&
+             clock_now_ns(clock_monotonic()) < deadline_ns);
+    /* A pipe holds at most 1 MiB. */
+    for (int i = 0; i < 64 && talk_take_tail(t); i++)
+        ;
+    talk_end(t);
+    return result;
+}
+
+bool
+talk_ended_badly(int status, int64_t timeout_ns,
+                 char ret[static TALK_ENDING_MAX])
+{
+    if (status == TALK_TIMED_OUT)
+        snprintf(ret, TALK_ENDING_MAX, "did not end within its timeout of %g s",
+                 (double)timeout_ns / (double)NS_PER_S);
+    else if (status == TALK_CANCELLED)
+        snprintf(ret, TALK_ENDING_MAX, "was interrupted");
+    else if (status == 126 || status == 127)
+        snprintf(ret, TALK_ENDING_MAX, "could not be executed (exit status %d)",
+                 status);
+    else if (status > 128 && status < 128 + NSIG)
+        snprintf(ret, TALK_ENDING_MAX, "was killed by signal %d", status - 128);
+    else
+        return false;
+    return true;
 }

@@ -6,14 +6,17 @@
  *   talk_init -> talk_start -> talk_ask ... -> talk_end -> talk_start ...
  *             -> talk_release
  *
+ * talk_wait() takes the place of talk_ask() for a program that runs to its end.
+ *
  * It ends with us, however we end (ordeal-leash).  What it says on standard
  * error is read while it is asked, and kept in a file up to a limit.
  *
  * Threads: one at a time.
  */
-#ifndef ORDEAL_SYSTEMS_PROGRAM_TALK_H
-#define ORDEAL_SYSTEMS_PROGRAM_TALK_H
+#ifndef ORDEAL_HARNESS_BASE_PROGRAM_TALK_H
+#define ORDEAL_HARNESS_BASE_PROGRAM_TALK_H
 
+#include <stdatomic.h>
 #include <sys/types.h>
 
 #include "harness/base/buf.h"
@@ -38,7 +41,8 @@ enum talk_outcome {
 struct talk {
     pid_t pid; /* of its leash; 0: none runs */
     int in, out, err, leash;
-    int log; /* -1: what it says is dropped */
+    int input; /* borrowed; standard input of the next start. -1: a pipe */
+    int log;   /* -1: what it says is dropped */
     size_t logged;
     struct buf read; /* from its output, not yet asked for */
     char said[256];  /* the end of what it says */
@@ -60,6 +64,23 @@ int talk_start(struct talk *t, const char *const argv[], const char *directory,
  * replaces what is in 'ret'. */
 enum talk_outcome talk_ask(struct talk *t, const char *line,
                            int64_t deadline_ns, struct buf *ret);
+
+#define TALK_TIMED_OUT (-1)
+#define TALK_CANCELLED (-2) /* by *stop, or by a new signal (signals.h) */
+
+/*
+ * Waits for its end, and then ends all that it started. Returns its exit status
+ * as a shell reports it, or one of the above. t->read has its output, or at
+ * least the last TALK_LINE_BYTES_MAX / 2 of it. 'stop' may be NULL.
+ */
+int talk_wait(struct talk *t, int64_t timeout_ns, const atomic_bool *stop);
+
+#define TALK_ENDING_MAX 80
+
+/* Returns whether the status of talk_wait() is not one that the program chose,
+ * and then describes it: "was killed by signal 9". */
+bool talk_ended_badly(int status, int64_t timeout_ns,
+                      char ret[static TALK_ENDING_MAX]);
 
 /* Kills it and all that it started.  None runs: fine. */
 void talk_end(struct talk *t);

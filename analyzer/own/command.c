@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * test_command: every run of a test command that came to its end passed. Each
+ * failure is one of the entry's "crashes", so reports quote its output, and
+ * gates group failures by the line that names the test.
+ */
+#include "config.h"
+
+#include <inttypes.h>
+
+#include "analyzer/own/own.h"
+#include "harness/base/json-get.h"
+#include "harness/base/log-template.h"
+
+#define COMMAND_FAILURES_MAX 16
+#define COMMAND_QUOTE_LINES 20
+#define COMMAND_LINE_MAX 300
+
+/* How Go, pytest, unittest, cargo and TAP name a failed test. */
+static bool
+command_names_test(const char *line)
+{
+    return strstr(line, "FAIL: ") != NULL || strstr(line, "... FAILED") ||
+           strncmp(line, "FAILED ", 7) == 0 || strncmp(line, "not ok ", 7) == 0;
+}
+
+/* Returns the first line that names a failed test, else the last one. */
+static char *
+command_quote(const char *output, json_t *quote)
+{
+    CLEANUP_FREE char *copy = xstrdup(output);
+    const char *best = "";
+    char *save = NULL;
+
+    for (char *line = strtok_r(copy, "\n", &save); line != NULL;
+         line = strtok_r(NULL, "\n", &save)) {
+        CLEANUP_FREE char *plain = own_line(line, COMMAND_LINE_MAX);
+
+        best = command_names_test(best) ? best : line;
+        json_array_append_new(quote, json_string(plain));
+        if (json_array_size(quote) > COMMAND_QUOTE_LINES)
+            json_array_remove(quote, 0);
+    }
+    return own_line(best, COMMAND_LINE_MAX);
+}
+
+static void
+command_add_failure(json_t *entry, const json_t *invoke, const struct event *e)
+{
+    json_t *failures = json_object_get(entry, "crashes"), *other;
+    json_auto_t *quote = json_array();
+    CLEANUP_FREE char *line =
+        command_quote(fields_text(&e->fields, "output"), quote);
+    CLEANUP_FREE char *text = xasprintf(
+        "run %" PRId64 " ended with exit status %" PRId64 "%s%s",
+        json_get_int(invoke, "run"), fields_number(&e->fields, "exit"),
+        line[0] == '\0' ? "" : ": ", line);
+    char masked[LOG_TEMPLATE_MAX];
+    size_t i;
+
+    json_object_set_new(entry, "count",
+                        json_integer(json_get_int(entry, "count") + 1));
+    if (json_object_get(entry, "witness") == NULL)
+        json_object_set_new(entry, "witness",
+                            json_pack("{s:s, s:[I, I]}", "text", text, "events",
+                                      (json_int_t)json_get_int(invoke, "index"),
+                                      (json_int_t)e->index));
+    log_template(line, strlen(line), masked);
+    json_array_foreach (failures, i, other) {
+        if (json_get_is(other, "line", masked))
+            return;
+    }
+    if (json_array_size(failures) < COMMAND_FAILURES_MAX)
+        json_array_append_new(
+            failures, json_pack("{s:s, s:s, s:s, s:O}", "line", masked, "frame",
+                                "", "text", text, "quote", quote));
+}
+
+/* Returns the number of runs that passed. */
+static uint64_t
+command_read(struct history_reader *reader, uint32_t event_count, json_t *entry)
+{
+    json_auto_t *invokes = json_object();
+    struct error ignored = {0}; /* the table is cut at the same place */
+    uint64_t passed = 0;
+    struct event e;
+
+    for (uint32_t i = 0;
+         i < event_count && history_next(reader, &e, &ignored) > 0; i++) {
+        char process[16];
+        int64_t status;
+
+        snprintf(process, sizeof(process), "%u", e.process);
+        if (e.kind == EVENT_INVOKE)
+            json_object_set_new(
+                invokes, process,
+                json_pack("{s:I, s:I}", "index", (json_int_t)e.index, "run",
+                          (json_int_t)fields_number(&e.fields, "run")));
+        if (e.kind != EVENT_OK || !fields_int(&e.fields, "exit", &status))
+            continue;
+        passed += status == 0;
+        if (status != 0)
+            command_add_failure(entry, json_object_get(invokes, process), &e);
+    }
+    return passed;
+}
+
+void
+own_check_command(const char *history, const struct table *t, json_t *result)
+{
+    const struct remark *broken = table_last_note(t, "workload_broken");
+    json_auto_t *entry = json_pack("{s:s, s:s, s:i, s:s, s:[]}", "checker",
+                                   OWN_COMMAND, "verdict", "invalid", "count",
+                                   0, "anomaly", "failed-test", "crashes");
+    struct error err = {0};
+    struct history_reader *reader = history_reader_open(history, &err);
+    const char *doubt = reader == NULL ? err.text : NULL;
+
+    if (reader != NULL && command_read(reader, t->event_count, entry) == 0)
+        doubt = "no run of the test command passed";
+    history_reader_free(reader);
+    if (broken != NULL)
+        doubt = fields_text(&broken->fields, "text");
+    if (json_get_int(entry, "count") > 0)
+        report_add_entry(result, TAKE(entry));
+    else
+        own_conclude(t, OWN_COMMAND, doubt, result);
+}

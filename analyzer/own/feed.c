@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The history for a checker program: the lines of 'ordeal history export',
+ * without the meta. A completion repeats the arguments of its invocation, so
+ * that a program need not pair them.
+ */
+#include "config.h"
+
+#include <errno.h>
+
+#include "analyzer/own/own.h"
+#include "harness/base/json-get.h"
+#include "harness/base/program/any-json.h"
+
+/* Returns the event after which only final reads begin, or UINT64_MAX. The
+ * first sweep is not final: the test of progress and retries follow it. */
+static uint64_t
+feed_final_event(const struct table *t)
+{
+    uint64_t event = UINT64_MAX;
+
+    for (const struct remark *r = t->remarks; r < t->remarks + t->remark_count;
+         r++) {
+        const char *phase = fields_text(&r->fields, "name");
+
+        if (remark_is_note(r, "converged") ||
+            (remark_is_note(r, "phase") &&
+             (strcmp(phase, "sweep2") == 0 || strcmp(phase, "final") == 0)))
+            event = r->event;
+    }
+    return event;
+}
+
+/* Returns the keys that both lines of an attempt have. */
+static json_t *
+feed_attempt(const struct event *e, bool final)
+{
+    json_t *args = any_json_from_fields(&e->fields);
+    json_t *shared = json_pack(
+        "{s:I, s:O?, s:b, s:b, s:o}", "invoke", (json_int_t)e->index, "client",
+        json_object_get(args, "client"), "mutation",
+        json_get_bool(args, "mutation"), "final", final, "args", args);
+
+    json_object_del(args, "client");
+    json_object_del(args, "mutation");
+    return shared;
+}
+
+/* 'open' maps each process to the keys of its attempt. */
+static json_t *
+feed_line(const struct event *e, uint64_t final_event, json_t *open)
+{
+    json_t *line = event_to_json(e);
+    char process[16];
+
+    if (e->kind == EVENT_FAULT || e->kind == EVENT_NOTE)
+        return line;
+    snprintf(process, sizeof(process), "%u", e->process);
+    if (e->kind == EVENT_INVOKE)
+        json_object_set_new(open, process,
+                            feed_attempt(e, e->index > final_event));
+    json_object_del(line, "fields");
+    json_object_update(line, json_object_get(open, process));
+    if (e->kind != EVENT_INVOKE) {
+        json_object_set_new(line, "result", any_json_from_fields(&e->fields));
+        json_object_del(open, process);
+    }
+    return line;
+}
+
+int
+own_feed(const char *history, const struct table *t, FILE *out,
+         struct error *err)
+{
+    struct history_reader *reader = history_reader_open(history, err);
+    uint64_t final_event = feed_final_event(t);
+    json_auto_t *open = json_object();
+    struct event e;
+    int got = 1;
+
+    if (reader == NULL)
+        return -1;
+    for (uint32_t i = 0;
+         i < t->event_count && (got = history_next(reader, &e, err)) > 0; i++) {
+        json_auto_t *line = feed_line(&e, final_event, open);
+
+        json_dumpf(line, out, JSON_COMPACT);
+        fputc('\n', out);
+    }
+    history_reader_free(reader);
+    if (got < 0)
+        return -1;
+    if (fflush(out) != 0 || ferror(out) || fseek(out, 0, SEEK_SET) < 0)
+        return error_errno(err, ERROR_ENVIRONMENT, errno,
+                           "writing its input to a temporary file");
+    return 0;
+}

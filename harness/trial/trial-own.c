@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a trial adds for users' own workloads and checkers. */
+#include "config.h"
+
+#include "analyzer/analyzer.h"
+#include "harness/base/params.h"
+#include "harness/deployment/note.h"
+#include "harness/trial/trial-internal.h"
+#include "systems/own.h"
+#include "systems/program/environment.h"
+
+static const json_t *
+trial_declaration(const struct trial *t)
+{
+    return own_declaration(trial_system(t)->params, t->workload->ops->name);
+}
+
+/* A scenario's checker replaces that of the workload. */
+static const char *
+trial_checker(const struct trial *t)
+{
+    return t->spec.scenario->checker != NULL
+               ? t->spec.scenario->checker
+               : json_get_string(trial_declaration(t), "checker");
+}
+
+void
+trial_add_own_meta(const struct trial *t, json_t *meta)
+{
+    const json_t *own = t->workload->own;
+
+    if (own != NULL)
+        json_object_set_new(
+            meta, "own",
+            json_string(own_is_command(own) ? "command" : "operations"));
+    if (trial_checker(t) != NULL)
+        json_object_set_new(meta, "checker_program",
+                            json_string(trial_checker(t)));
+}
+
+void
+trial_note_final_reads(struct trial *t)
+{
+    struct note note = {.name = "phase"};
+
+    note_text(&note, "name", "final");
+    note_record(&note, t->records.history);
+}
+
+void
+trial_note_broken_workload(struct trial *t)
+{
+    struct note note = {.name = "workload_broken"};
+
+    if (t->workload->broken == NULL || t->records.history == NULL)
+        return;
+    note_text(&note, "text", t->workload->broken);
+    note_record(&note, t->records.history);
+}
+
+int
+trial_analyse(struct trial *t, struct analyzer_options options,
+              struct error *err)
+{
+    const json_t *params = trial_system(t)->params, *own = trial_declaration(t);
+    CLEANUP_FREE char *command = NULL, *log = NULL;
+
+    if (trial_checker(t) != NULL) {
+        options.program = command =
+            environment_command(params, trial_checker(t));
+        if (t->records.bundle != NULL)
+            options.program_log = log =
+                xasprintf("%s/checker.log", bundle_dir(t->records.bundle));
+        if (t->spec.scenario->checker == NULL)
+            options.program_directory = json_get_string_or(
+                own, "directory", json_get_string(params, "directory"));
+        if (params_duration(own, "timeout", &options.program_timeout_ns, err) <
+            0)
+            return -1;
+    }
+    return analyzer_run(t->records.history_path, &options, &t->verdict.analysis,
+                        err);
+}

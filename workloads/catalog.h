@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The workloads of one system: the stock workloads of its capabilities, and
+ * those that it declares itself (docs/OWN-WORKLOADS.md).
+ */
+#ifndef ORDEAL_WORKLOADS_CATALOG_H
+#define ORDEAL_WORKLOADS_CATALOG_H
+
+#include "systems/own.h"
+#include "workloads/workload.h"
+
+/* Checks the system's key "workloads", except the names of models. CONFIG
+ * errors. */
+int workloads_check(const struct system *s, struct error *err);
+
+/* Returns a new object that maps the name of each workload that the system
+ * serves to its description: stock workloads first, test commands last. */
+json_t *workloads_of(const struct system *s);
+
+/* Returns the declaration of a workload that is no stock workload, or NULL. */
+const json_t *workload_own(const struct system *s, const char *name);
+
+/* Returns the first workload that the system declares, test commands last, or
+ * NULL. The name is borrowed from the system. */
+const char *workload_first_own(const struct system *s);
+
+/* Makes a stock or a declared workload, and starts no program. CONFIG errors.
+ */
+struct workload *workload_new(const struct system *s, const char *name,
+                              const json_t *params, uint64_t seed,
+                              unsigned client_count, struct error *err);
+
+/* Makes an operation of a declared workload from a user's words. *ret lives in
+ * the arena. CONFIG errors. */
+int workload_own_operation(const json_t *declaration, const char *function,
+                           const json_t *args, struct rng *rng, struct arena *a,
+                           struct operation *ret, struct error *err);
+
+#endif

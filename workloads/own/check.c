@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The key "workloads" of a system, checked before anything starts. */
+#include "config.h"
+
+#include "harness/base/params.h"
+#include "workloads/catalog.h"
+#include "workloads/own/own.h"
+
+#define CHECK_WORKLOADS_MAX 64
+#define CHECK_TIMEOUT_MAX_NS (86400 * NS_PER_S)
+
+/* "directory" is set where a file changes another system. */
+static const char *const check_stock_keys[] = {"checker", "timeout",
+                                               "directory", NULL};
+static const char *const check_declared_keys[] = {
+    "operations", "setup",  "final",   "description", "checker", "model",
+    "params",     "canary", "timeout", "directory",   NULL};
+static const char *const check_generated_keys[] = {
+    "generator", "description", "checker",   "model", "params",
+    "canary",    "timeout",     "directory", NULL};
+static const char *const check_command_keys[] = {
+    "command", "description", "parallel", "inconclusive",
+    "timeout", "directory",   NULL};
+
+static int
+check_values(const json_t *one, struct error *err)
+{
+    static const char *const texts[] = {"description", "checker", "generator",
+                                        "model", "directory"};
+    const json_t *params = json_object_get(one, "params");
+    int64_t timeout_ns = 1;
+
+    for (size_t i = 0; i < ARRAY_LEN(texts); i++)
+        if (json_object_get(one, texts[i]) != NULL &&
+            json_get_text(one, texts[i])[0] == '\0')
+            return error_set(err, ERROR_CONFIG, "'%s' must be text", texts[i]);
+    if (params != NULL && !json_is_object(params))
+        return error_set(err, ERROR_CONFIG, "'params' must be a map");
+    if (params_duration(one, "timeout", &timeout_ns, err) < 0)
+        return -1;
+    if (timeout_ns <= 0 || timeout_ns > CHECK_TIMEOUT_MAX_NS)
+        return error_set(err, ERROR_CONFIG,
+                         "'timeout' must be above 0, and at most 24h");
+    return 0;
+}
+
+static int
+check_stock(const struct system *s, const struct workload_ops *stock,
+            const json_t *one, struct error *err)
+{
+    if (own_has_functions(one) || own_is_command(one))
+        return error_set(err, ERROR_CONFIG,
+                         "'%s' is a stock workload, which takes only a "
+                         "checker; give yours another name",
+                         stock->name);
+    if (params_check_keys(one, check_stock_keys, err) < 0)
+        return -1;
+    if (json_object_get(one, "checker") == NULL)
+        return error_set(err, ERROR_CONFIG, "'checker' is missing");
+    return system_serves(s, stock->capability)
+               ? 0
+               : error_set(err, ERROR_CONFIG,
+                           "the capabilities of the system lack '%s'",
+                           stock->capability);
+}
+
+/* Parameters and operations are checked by making the workload. */
+static int
+check_functions(const struct system *s, const char *name, const json_t *one,
+                struct error *err)
+{
+    struct workload *w;
+
+    if (json_object_get(s->params, "client") == NULL)
+        return error_set(err, ERROR_CONFIG,
+                         "own operations need a system with a client program; "
+                         "%s takes only a checker or a command",
+                         s->name);
+    w = workload_new(s, name, NULL, 0, 1, err);
+    if (w == NULL)
+        return -1;
+    w->ops->free(w);
+    if (json_object_get(one, "checker") == NULL &&
+        json_object_get(one, "model") == NULL)
+        return error_set(err, ERROR_CONFIG,
+                         "it needs a checker or a model; with model: none "
+                         "only crashes and outages are found");
+    return 0;
+}
+
+static int
+check_one(const struct system *s, const char *name, const json_t *one,
+          struct error *err)
+{
+    const struct workload_ops *stock = workload_find(name);
+    bool generates = json_object_get(one, "generator") != NULL;
+    bool declares = json_object_get(one, "operations") != NULL;
+    size_t len = strlen(name);
+
+    if (len == 0 || len > OWN_NAME_MAX ||
+        strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_-") != len)
+        return error_set(err, ERROR_CONFIG,
+                         "a name has at most %d small letters, digits, _ and -",
+                         OWN_NAME_MAX);
+    if (check_values(one, err) < 0)
+        return -1;
+    if (stock != NULL && json_is_object(one))
+        return check_stock(s, stock, one, err);
+    if (json_is_object(one) && generates + declares + own_is_command(one) < 2 &&
+        params_check_keys(one,
+                          own_is_command(one) ? check_command_keys
+                          : generates         ? check_generated_keys
+                                              : check_declared_keys,
+                          err) < 0)
+        return -1;
+    if (generates + declares + own_is_command(one) != 1)
+        return error_set(err, ERROR_CONFIG,
+                         "it must be a map with exactly one of operations, "
+                         "generator and command");
+    return own_is_command(one) ? own_command_check(s, one, err)
+                               : check_functions(s, name, one, err);
+}
+
+int
+workloads_check(const struct system *s, struct error *err)
+{
+    json_t *all = json_object_get(s->params, OWN_KEY), *one;
+    const char *name;
+
+    if (all != NULL &&
+        (!json_is_object(all) || json_object_size(all) > CHECK_WORKLOADS_MAX))
+        return error_set(err, ERROR_CONFIG,
+                         "'" OWN_KEY "' must map at most %d names to workloads",
+                         CHECK_WORKLOADS_MAX);
+    json_object_foreach (all, name, one) {
+        if (check_one(s, name, one, err) < 0)
+            return error_wrap(err, OWN_KEY ": %.40s", name);
+    }
+    return 0;
+}
