@@ -11,6 +11,7 @@ include tests/corpora/local.mk
 include tests/raft/local.mk
 include tests/released/local.mk
 include tests/schemas/local.mk
+include tests/ssh/local.mk
 include tests/kubevirt/local.mk
 EXTRA_DIST += %D%/lib/tap.h %D%/lib/host.h %D%/lib/host.py %D%/lib/probe
 EXTRA_DIST += %D%/tidy.sh %D%/timed %D%/allowed-skips %D%/older-python
@@ -101,6 +102,7 @@ NIGHTLY_LOCAL_TESTS = tests/integration/oracles.sh \
 	tests/integration/own-workloads.sh \
 	test-provider-kubevirt \
 	tests/raft/aimed.sh \
+	tests/ssh/hosts.sh \
 	test-fault-fabric tests/integration/mongodb.sh \
 	tests/e2e/shrink.sh \
 	tests/integration/diagnosis.sh \

@@ -162,7 +162,7 @@ data_make(const char *path, struct error *err)
                           path,
                           NULL};
 
-    return process_run(argv, MKE2FS_TIMEOUT_NS, err);
+    return process_await(argv, MKE2FS_TIMEOUT_NS, err);
 }
 
 static int
@@ -190,7 +190,7 @@ disk_mount_data(const char *path, const char *target, struct error *err)
         return 0;
     init_say("%s, trying e2fsck", ignored.text);
     /* Its status says "repaired" as well as "failed": the mount decides. */
-    if (process_run(fsck, E2FSCK_TIMEOUT_NS, &ignored) < 0)
+    if (process_await(fsck, E2FSCK_TIMEOUT_NS, &ignored) < 0)
         init_say("%s, continuing", ignored.text);
     return data_mount_once(path, target, err);
 }

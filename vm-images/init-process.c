@@ -104,7 +104,7 @@ pidfd_ended(int pidfd, int timeout_ms)
 }
 
 int
-process_run(const char *const argv[], int64_t timeout_ns, struct error *err)
+process_await(const char *const argv[], int64_t timeout_ns, struct error *err)
 {
     CLEANUP_CLOSE int pidfd = -1;
     pid_t pid = process_spawn(argv, NULL, err);

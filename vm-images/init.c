@@ -155,7 +155,7 @@ script_run(const char *path, int64_t timeout_ns)
     const char *const argv[] = {"/bin/sh", path, NULL};
     struct error err;
 
-    if (path_exists(path) && process_run(argv, timeout_ns, &err) < 0)
+    if (path_exists(path) && process_await(argv, timeout_ns, &err) < 0)
         init_say("%s: %s, continuing", path, err.text);
 }
 
@@ -278,9 +278,9 @@ end(struct init *init, int how)
     kill(-1, SIGKILL);
     wait_for_children(init, now_ns() + END_GRACE_NS);
     /* In case something holds /data. */
-    if (process_run(sync_all, END_UNMOUNT_NS, &err) < 0)
+    if (process_await(sync_all, END_UNMOUNT_NS, &err) < 0)
         init_say("%s, continuing", err.text);
-    if (process_run(root_unmount_command(), END_UNMOUNT_NS, &err) < 0)
+    if (process_await(root_unmount_command(), END_UNMOUNT_NS, &err) < 0)
         init_say("%s, continuing", err.text);
     reboot(how);
     init_say("reboot: %s", strerror(errno));

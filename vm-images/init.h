@@ -78,8 +78,8 @@ void process_child_prepare(void);
  * Runs argv[0] and waits, at most until the deadline, then kills it.  Returns
  * 0 when it exited with 0.
  */
-int process_run(const char *const argv[], int64_t timeout_ns,
-                struct error *err);
+int process_await(const char *const argv[], int64_t timeout_ns,
+                  struct error *err);
 
 /* Starts argv[0] and does not wait.  Returns its pid or -1. */
 pid_t process_spawn(const char *const argv[], const char *log,

@@ -14,7 +14,7 @@ SUPERVISOR = \
 	%D%/supervisor.c %D%/supervisor.h
 
 pkglibexec_PROGRAMS += %D%/ordeal-init %D%/ordeal-svc %D%/ordeal-node \
-	%D%/ordeal-guest
+	%D%/ordeal-guest %D%/ordeal-host
 %C%_ordeal_init_SOURCES = \
 	%D%/guest-config.c %D%/guest-config.h \
 	%D%/init.c %D%/init.h \
@@ -39,11 +39,12 @@ pkglibexec_PROGRAMS += %D%/ordeal-init %D%/ordeal-svc %D%/ordeal-node \
 GUEST_CC_amd64 = x86_64-linux-gnu-gcc
 GUEST_CC_arm64 = aarch64-linux-gnu-gcc
 GUESTS_AMD64 = %D%/amd64/ordeal-init %D%/amd64/ordeal-svc \
-	%D%/amd64/ordeal-guest %D%/amd64/ordeal-harm
+	%D%/amd64/ordeal-guest %D%/amd64/ordeal-host %D%/amd64/ordeal-harm
 GUESTS_ARM64 = $(GUESTS_AMD64:%D%/amd64/%=%D%/arm64/%)
 %D%/amd64/ordeal-init %D%/arm64/ordeal-init: $(%C%_ordeal_init_SOURCES)
 %D%/amd64/ordeal-svc %D%/arm64/ordeal-svc: $(%C%_ordeal_svc_SOURCES)
 %D%/amd64/ordeal-guest %D%/arm64/ordeal-guest: $(%C%_ordeal_guest_SOURCES)
+%D%/amd64/ordeal-host %D%/arm64/ordeal-host: $(%C%_ordeal_host_SOURCES)
 %D%/amd64/ordeal-harm %D%/arm64/ordeal-harm: $(ordeal_harm_SOURCES)
 $(GUESTS_AMD64) $(GUESTS_ARM64): config.h
 	$(AM_V_CCLD)$(MKDIR_P) $(@D) && $(GUEST_CC_$(notdir $(@D))) \
@@ -63,6 +64,19 @@ CLEANFILES += $(GUESTS_AMD64) $(GUESTS_ARM64)
 	$(GUEST_BASE)
 %C%_ordeal_guest_CFLAGS = $(GUEST_COMPILE)
 %C%_ordeal_guest_LDFLAGS = $(GUEST_LINK)
+
+# On the machines of the provider ssh.
+%C%_ordeal_host_SOURCES = \
+	%D%/host.c %D%/host.h %D%/host-wire.h \
+	%D%/host-link.c %D%/host-node.c %D%/host-root.c \
+	%D%/init.h %D%/init-process.c \
+	%D%/serve.c %D%/serve.h \
+	$(SUPERVISOR) \
+	%D%/svc-wire.h \
+	harness/base/process.c harness/remote/mux.c \
+	$(GUEST_BASE)
+%C%_ordeal_host_CFLAGS = $(GUEST_COMPILE)
+%C%_ordeal_host_LDFLAGS = $(GUEST_LINK)
 
 # The first process of a local node: it runs beside this host's libraries.
 %C%_ordeal_node_SOURCES = \

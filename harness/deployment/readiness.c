@@ -74,6 +74,7 @@ readiness_output(struct provider *p, struct diagnosis *ret)
 
 /* Everything together: one node, reached and asked.  Machines on a network that
  * is not our switch come as two, and their provider tests the way between them.
+ * Given hosts are all tested.
  */
 static void
 readiness_boot(struct provider *p, struct diagnosis *ret)
@@ -86,11 +87,13 @@ readiness_boot(struct provider *p, struct diagnosis *ret)
     json_auto_t *params = json_pack("{s:i}", "data_disk_mib", 64);
     bool pair =
         (p->ops->traits & (NODE_MACHINE | NODE_SWITCHED)) == NODE_MACHINE;
+    unsigned count =
+        p->ops->host_count != NULL ? p->ops->host_count(p) : 1u + pair;
     CLEANUP(deployment_close)
     struct deployment d = {.spec = {.provider = p->ops,
                                     .system = &system_replica,
                                     .id = id,
-                                    .node_count = pair ? 2 : 1,
+                                    .node_count = count,
                                     .params = params,
                                     .cancelled = signals_came}};
     int64_t started = clock_now_ns(clock);
@@ -101,11 +104,12 @@ readiness_boot(struct provider *p, struct diagnosis *ret)
         diagnosis_fail(ret, "ordeal --debug all doctor shows each step", "%s",
                        err.text);
     else
-        diagnosis_ok(ret, "%s after %.1f s",
-                     pair ? "two nodes were started and reached each other"
-                          : "a node was started and answered",
-                     (double)(clock_now_ns(clock) - started) /
-                         (double)NS_PER_S);
+        diagnosis_ok(
+            ret, "%s after %.1f s",
+            count == 1   ? "a node was started and answered"
+            : count == 2 ? "two nodes were started and reached each other"
+                         : "all nodes were started and reached each other",
+            (double)(clock_now_ns(clock) - started) / (double)NS_PER_S);
 }
 
 static const struct provider_check readiness_checks[] = {

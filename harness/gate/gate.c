@@ -239,6 +239,8 @@ gate_lane_count(const struct gate *g)
     const struct provider_ops *provider =
         provider_find(json_get_text(g->state, "provider"));
 
+    if (provider != NULL && provider->host_count != NULL)
+        return 1;
     if (g->options->lanes != GATE_LANES_DEFAULT)
         return g->options->lanes;
     return json_object_get(g->state, "promises") != NULL && provider != NULL &&

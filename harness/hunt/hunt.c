@@ -52,6 +52,13 @@ hunt_next_draft(struct hunt *h)
 
 /* ---- lanes ---- */
 
+/* Then a lane must have exited before the next one, or a shrink, starts. */
+static bool
+hunt_has_one_cluster(const struct hunt *h)
+{
+    return h->subject.provider->host_count != NULL;
+}
+
 static int
 hunt_start_lane(struct hunt *h, struct hunt_lane *lane, const char *stem)
 {
@@ -64,7 +71,8 @@ hunt_start_lane(struct hunt *h, struct hunt_lane *lane, const char *stem)
     child_add_option(words, "bug", hunt_option(h, "bug"));
     if (child_start(&lane->child, words, stem, &h->failure) < 0)
         return -1;
-    lane->trials_left = (h->subject.provider->traits & NODE_MACHINE) != 0
+    lane->trials_left = (h->subject.provider->traits & NODE_MACHINE) != 0 &&
+                                !hunt_has_one_cluster(h)
                             ? HUNT_MACHINE_TRIALS
                             : 1;
     hunt_save(h, false);
@@ -166,7 +174,8 @@ hunt_step(struct hunt *h, bool *more)
     for (unsigned i = 0; i < LANES_MAX; i++) {
         if (h->lanes[i].child.pid != 0)
             hunt_poll_lane(h, &h->lanes[i]);
-        running += h->lanes[i].draft != NULL;
+        running += h->lanes[i].draft != NULL ||
+                   (h->lanes[i].child.pid != 0 && hunt_has_one_cluster(h));
     }
     if (hunt_must_stop(h) &&
         (!h->stopping || signals_count() > h->signals_seen))
@@ -176,6 +185,8 @@ hunt_step(struct hunt *h, bool *more)
     lanes_auto_tick(&h->governor, running);
     allowed = h->options->lanes == LANES_AUTO ? h->governor.allowed
                                               : h->options->lanes;
+    if (hunt_has_one_cluster(h))
+        allowed = 1;
     if (hunt_has_suspect(h))
         allowed = (allowed + 1) / 2;
     hunt_step_shrink(h, allowed, *more && running < allowed);

@@ -25,7 +25,15 @@ libordeal_provider_a_SOURCES = \
 	%D%/registry.c \
 	%D%/reset.c \
 	%D%/runtime-dir.c %D%/runtime-dir.h \
+	%D%/ssh/create.c \
+	%D%/ssh/host.c %D%/ssh/host.h \
+	%D%/ssh/link.c %D%/ssh/link.h \
+	%D%/ssh/power.c \
+	%D%/ssh/provider.c %D%/ssh/provider.h \
+	%D%/ssh/remote.c \
+	%D%/ssh/settings.c %D%/ssh/settings.h \
 	%D%/supervise.c %D%/supervise.h
+EXTRA_DIST += docs/SSH.md
 libordeal_provider_a_CPPFLAGS = $(AM_CPPFLAGS) $(LIBVIRT_CFLAGS) \
 	$(JANSSON_CFLAGS) -DORDEAL_LIBEXECDIR='"$(pkglibexecdir)"' \
 	-DORDEAL_PKGLIBDIR='"$(pkglibdir)"'

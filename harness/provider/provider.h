@@ -149,6 +149,12 @@ struct provider_ops {
     /* Where a trait needs more than every host has: the error says what is
      * missing here, and the fix.  NULL: all traits are had everywhere. */
     int (*check_trait)(enum node_trait trait, struct error *err);
+    /* Refuses a fault that its traits would allow; 'traits' are those that the
+     * fault needs.  Asks no node.  NULL: it refuses none. */
+    int (*permit_fault)(const char *fault, unsigned traits, struct error *err);
+    /* After open: how many machines it was given.  They carry one cluster at a
+     * time.  NULL: it makes nodes on demand. */
+    unsigned (*host_count)(struct provider *p);
     /* After open: whether a fault by this name lacks a right.  NULL: none
      * needs one. */
     int (*check_fault)(struct provider *p, const char *fault,
@@ -216,6 +222,7 @@ struct provider {
 extern const struct provider_ops provider_kubevirt_ops;
 extern const struct provider_ops provider_libvirt_ops;
 extern const struct provider_ops provider_local_ops; /* processes, for tests */
+extern const struct provider_ops provider_ssh_ops;
 
 /* 'params' NULL: the defaults. */
 int provider_open(struct provider *p, const struct provider_ops *ops,

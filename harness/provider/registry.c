@@ -13,6 +13,7 @@ static const struct provider_ops *const providers[] = {
     &provider_kubevirt_ops,
     &provider_libvirt_ops,
     &provider_local_ops,
+    &provider_ssh_ops,
 };
 
 const struct provider_ops *

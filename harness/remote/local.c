@@ -23,6 +23,7 @@
 #include "harness/base/arena.h"
 #include "harness/base/file.h"
 #include "harness/base/process.h"
+#include "harness/remote/copy.h"
 #include "harness/remote/local.h"
 #include "harness/remote/remote.h"
 
@@ -30,7 +31,6 @@
 #define LOCAL_PID_BYTES_MAX 64
 #define LOCAL_END_NS (200 * NS_PER_MS)
 #define LOCAL_END_POLL_NS (5 * NS_PER_MS)
-#define LOCAL_FILE_TIMEOUT_NS (60 * NS_PER_S)
 
 /* What init gives a login in a guest, and what this host has beside Debian's;
  * svc is in the first directory. */
@@ -210,64 +210,6 @@ local_become(struct remote *r, const char *command, struct error *err)
 
 /* ---- files ---- */
 
-/*
- * By programs in the node: what it has mounted may be closed to this process,
- * and its links lead to its own files.
- */
-static int
-local_run_shell(struct remote *r, const char *const argv[],
-                const struct exec_options *o, struct exec_result *ret,
-                struct error *err)
-{
-    if (local_exec(r, argv, o, ret, err) < 0)
-        return -1;
-    return ret->status == 0
-               ? 0
-               : error_set(err, ERROR_ENVIRONMENT, "%s", buf_text(&ret->err));
-}
-
-static int
-local_put(struct remote *r, const char *local, const char *path, mode_t mode,
-          struct error *err)
-{
-    static const char script[] = "new=\"$1.tmp.$$\"\n"
-                                 "cat >\"$new\" && chmod \"$2\" \"$new\" &&\n"
-                                 "sync \"$new\" && mv -fT \"$new\" \"$1\" ||\n"
-                                 "{ rm -f \"$new\"; exit 1; }\n";
-    CLEANUP(exec_result_release) struct exec_result result;
-    CLEANUP_FREE char *octal = xasprintf("%o", mode);
-    const char *const argv[] = {"sh", "-c", script, "put", path, octal, NULL};
-    struct exec_options o = {.timeout_ns = LOCAL_FILE_TIMEOUT_NS,
-                             .output_max = 1024};
-    CLEANUP_FREE char *data =
-        file_read(local, REMOTE_PUT_BYTES_MAX, &o.input_len, err);
-
-    exec_result_init(&result);
-    o.input = data;
-    return data == NULL ? -1 : local_run_shell(r, argv, &o, &result, err);
-}
-
-static int
-local_get_inside(struct remote *r, const char *path, size_t max_bytes,
-                 struct buf *ret, struct error *err)
-{
-    static const char script[] = "[ ! -e \"$1\" ] || [ -f \"$1\" ] ||\n"
-                                 "{ echo 'not a file' >&2; exit 1; }\n"
-                                 "exec head -c \"$2\" -- \"$1\"\n";
-    CLEANUP(exec_result_release) struct exec_result result;
-    CLEANUP_FREE char *count = xasprintf("%zu", max_bytes + 1);
-    const char *const argv[] = {"sh", "-c", script, "get", path, count, NULL};
-    const struct exec_options o = {.timeout_ns = LOCAL_FILE_TIMEOUT_NS,
-                                   .output_max = max_bytes};
-
-    exec_result_init(&result);
-    if (local_run_shell(r, argv, &o, &result, err) < 0)
-        return -1;
-    *ret = result.out;
-    exec_result_init(&result);
-    return 0;
-}
-
 /* Of a node that is off: what its disk holds, through links inside it. */
 static int
 local_get_off(struct remote *r, const char *path, struct buf *ret,
@@ -298,13 +240,12 @@ local_get(struct remote *r, const char *path, const char *local,
     struct buf data = {.max = max_bytes};
     pid_t ignored;
 
-    if ((local_find_process(r->endpoint.directory, &ignored)
-             ? local_get_inside(r, path, max_bytes, &data, err)
-             : local_get_off(r, path, &data, err)) < 0)
-        return -1;
-    if (data.truncated)
-        return error_set(err, ERROR_CONFIG, "larger than %zu bytes", max_bytes);
-    return file_write_atomic(local, buf_text(&data), data.len, 0600, err);
+    /* What the node has mounted may be closed to this process. */
+    if (local_find_process(r->endpoint.directory, &ignored))
+        return copy_get(r, path, local, max_bytes, err);
+    return local_get_off(r, path, &data, err) < 0
+               ? -1
+               : copy_save(&data, local, err);
 }
 
 static void
@@ -317,7 +258,7 @@ const struct remote_ops remote_local_ops = {
     .name = "local",
     .open = local_open,
     .exec = local_exec,
-    .put = local_put,
+    .put = copy_put,
     .get = local_get,
     .close = local_close,
     .become = local_become,

@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 noinst_LIBRARIES += libordeal-remote.a
 libordeal_remote_a_SOURCES = \
+	%D%/copy.c %D%/copy.h \
 	%D%/keys.c %D%/keys.h \
 	%D%/local.c %D%/local.h %D%/local-direct.c \
+	%D%/mux.c %D%/mux.h \
 	%D%/remote.c %D%/remote.h \
 	%D%/ssh.c
 libordeal_remote_a_CPPFLAGS = $(AM_CPPFLAGS) $(SSH2_CFLAGS) $(CRYPTO_CFLAGS) \

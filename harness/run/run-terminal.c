@@ -49,8 +49,9 @@ run_print_summary(const struct run *r)
             minutes ? seconds / 60 : seconds, minutes ? "min" : "s", s->system,
             s->node_count);
     fprintf(stderr,
-            (provider->traits & NODE_KERNEL) == 0 ? "%s node%s"
-                                                  : "%s virtual machine%s",
+            provider->host_count != NULL            ? "%s host%s"
+            : (provider->traits & NODE_KERNEL) == 0 ? "%s node%s"
+                                                    : "%s virtual machine%s",
             provider->name, s->node_count == 1 ? "" : "s");
     fprintf(stderr, ", %" PRIu64 " clients, seed %" PRIu64 "%s%s%s\n",
             s->client_count, r->spec.seed, bug == NULL ? "" : ", planted bug ",

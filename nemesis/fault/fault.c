@@ -127,7 +127,9 @@ fault_check_provider(const struct fault_ops *ops,
             return error_wrap(err, "fault '%s' needs %s", ops->name,
                               traits[i].text);
     }
-    return 0;
+    return provider->permit_fault == NULL
+               ? 0
+               : provider->permit_fault(ops->name, ops->nodes, err);
 }
 
 int

@@ -33,6 +33,7 @@ NIGHTLY_E2E_TESTS = $(ONE_LANE_DRIVER_TESTS) \
 	%D%/run-mixes.sh \
 	%D%/run-plan.sh \
 	%D%/trials.sh \
+	tests/ssh/machines.sh \
 	%D%/run-planted-bug.sh \
 	%D%/run-power-cut.sh
 EXTRA_DIST += $(E2E_TESTS) $(NIGHTLY_E2E_TESTS) $(NIGHTLY_LANE_TESTS) \

@@ -1,0 +1,6 @@
+# SPDX-License-Identifier: Apache-2.0
+UNIT_TESTS += test-mux
+test_mux_SOURCES = %D%/test-mux.c
+test_mux_LDADD = $(ORDEAL_REMOTE_LIBS)
+TESTS += %D%/hosts.sh
+EXTRA_DIST += %D%/host %D%/hosts.sh
