@@ -6,6 +6,7 @@
 #include "artifacts/bundle.h"
 #include "artifacts/faults.h"
 #include "harness/base/arena.h"
+#include "harness/base/buf.h"
 #include "harness/base/json-get.h"
 
 static json_t *
@@ -24,6 +25,23 @@ faults_by_id(json_t *faults, json_t *id)
     return fault;
 }
 
+static const char *const faults_place_keys[] = {"service", "role", "shard"};
+
+char *
+faults_place(const json_t *fault)
+{
+    CLEANUP(buf_release) struct buf text = {.max = 1024};
+
+    for (size_t i = 0; i < ARRAY_LEN(faults_place_keys); i++) {
+        const char *key = faults_place_keys[i];
+
+        if (json_get_string(fault, key) != NULL)
+            buf_printf(&text, "%s%s %.200s", text.len == 0 ? " (" : ", ", key,
+                       json_get_string(fault, key));
+    }
+    return xasprintf("%s%s", buf_text(&text), text.len == 0 ? "" : ")");
+}
+
 static json_t *
 faults_fold_line(json_t *faults, const json_t *line)
 {
@@ -38,6 +56,9 @@ faults_fold_line(json_t *faults, const json_t *line)
     json_object_set(fault, "fault", json_object_get(line, "fault"));
     json_object_set(fault, "nodes", json_object_get(line, "nodes"));
     json_object_set(fault, "primary", json_object_get(line, "primary"));
+    for (size_t i = 0; i < ARRAY_LEN(faults_place_keys); i++)
+        json_object_set(fault, faults_place_keys[i],
+                        json_object_get(line, faults_place_keys[i]));
     if (strcmp(stage, "injected") == 0)
         json_object_set_new(fault, "injected_ns", json_integer(at));
     else if (strcmp(stage, "healed") == 0)

@@ -13,12 +13,16 @@ typedef void faults_visitor(void *arg, const json_t *line, json_t *fault);
  * lists them. A key is absent until its stage is recorded:
  *
  *   {"id", "fault", "nodes", "primary", "injected_ns", "effect", "healed_ns",
- *    "heal"}
+ *    "heal", "service", "role", "shard"}
  *
  * "effect" is "confirmed" only if the proofs after the injection and before the
  * heal both are. A missing file gives an empty array, and lines that are not
  * JSON are skipped. 'visit' may be NULL; it is called after each line.
  */
 json_t *faults_fold(const char *bundle_dir, faults_visitor *visit, void *arg);
+
+/* Returns " (service x, role y, shard z)" with what the fault has of these, or
+ * "". The caller frees it, and escapes it. */
+char *faults_place(const json_t *fault);
 
 #endif

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "artifacts/diagnosis/diagnosis.h"
+#include "artifacts/faults.h"
 #include "artifacts/report.h"
 #include "artifacts/text.h"
 #include "harness/base/arena.h"
@@ -330,6 +331,7 @@ summary_fault_time(const json_t *fault, const char *key, struct buf *out)
 static void
 summary_fault(const json_t *fault, struct buf *out)
 {
+    CLEANUP_FREE char *place = faults_place(fault);
     const json_t *nodes = json_object_get(fault, "nodes");
     const json_t *node;
     size_t i;
@@ -344,6 +346,7 @@ summary_fault(const json_t *fault, struct buf *out)
         buf_puts(out, " ");
         text_markdown(out, name == NULL ? "?" : name);
     }
+    text_markdown(out, place);
     if (json_get_bool(fault, "primary"))
         buf_puts(out, " (primary)");
     buf_puts(out, " |");

@@ -25,6 +25,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/deployment/monitor.c %D%/deployment/monitor.h \
 	%D%/deployment/node-logs.c %D%/deployment/node-logs.h \
 	%D%/deployment/note.c %D%/deployment/note.h \
+	%D%/deployment/order.c %D%/deployment/order.h \
 	%D%/deployment/readiness.c %D%/deployment/readiness.h \
 	%D%/deployment/restarter.c %D%/deployment/restarter.h \
 	%D%/deployment/run-delay.c %D%/deployment/run-delay.h \

@@ -32,8 +32,10 @@ libordeal_nemesis_a_SOURCES = \
 	%D%/nemesis-record.c %D%/nemesis-recover.c \
 	%D%/nemesis-due.c %D%/nemesis-end.c %D%/nemesis-steps.c \
 	%D%/nemesis-triggers.c \
+	%D%/fault/scope.c %D%/fault/scope.h \
 	%D%/fault/source.h %D%/fault/sources.c \
 	%D%/fault/view.c %D%/fault/view.h \
+	%D%/plan/budget.c %D%/plan/budget.h \
 	%D%/plan/overlap.c \
 	%D%/net/netem.c \
 	%D%/fault/null.c \

@@ -11,7 +11,9 @@
 #include <string.h>
 
 #include "harness/base/log.h"
+#include "nemesis/fault/scope.h"
 #include "nemesis/nemesis-internal.h"
+#include "nemesis/plan/budget.h"
 
 /* ---- durability ---- */
 
@@ -28,20 +30,22 @@ nemesis_aim_broken(struct nemesis *n, const struct nemesis_active *a)
 void
 nemesis_aim_mended(struct nemesis *n, const struct nemesis_active *a)
 {
+    unsigned count = n->options.plan->node_count;
     struct target_view view;
-    uint64_t commit = 0;
 
     if (!a->entry->ops->breaks_durability)
         return;
     pthread_mutex_unlock(&n->state);
     target_look(&n->world, &view);
     pthread_mutex_lock(&n->state);
-    for (unsigned i = 0; i < n->options.plan->node_count; i++)
-        if (view.commit[i] > commit)
-            commit = view.commit[i];
-    for (unsigned i = 0; i < n->options.plan->node_count; i++)
-        if (a->fault.targets >> i & 1)
-            n->floor[i] = commit;
+    for (unsigned i = 0; i < count; i++) {
+        if (!node_set_has(a->fault.targets, i))
+            continue;
+        n->floor[i] = 0;
+        for (unsigned k = 0; k < count; k++)
+            if (node_set_has(view.shards[i], k) && view.commit[k] > n->floor[i])
+                n->floor[i] = view.commit[k];
+    }
     n->healed |= a->fault.targets;
 }
 
@@ -51,7 +55,7 @@ aim_trust(struct nemesis *n, const struct target_view *view)
 {
     for (unsigned i = 0; i < n->options.plan->node_count; i++) {
         node_set node = UINT32_C(1) << i;
-        bool serves = (view->backups & node) || view->primary == (int)i;
+        bool serves = ((view->backups | view->primaries) & node) != 0;
 
         if (!(n->suspect & n->healed & node) || !serves || n->floor[i] == 0 ||
             view->commit[i] < n->floor[i])
@@ -70,7 +74,17 @@ struct aim_room {
     node_set busy;    /* no target of this fault */
     node_set healing; /* the same, but only until a heal is proven */
     node_set down;    /* count as down */
+    struct nemesis *nemesis;
+    const struct fault_ops *ops;
+    const struct target_view *view;
 };
+
+/* Whether the system has roles, or has reported shards. */
+static bool
+aim_has_parts(const struct aim_room *room)
+{
+    return room->nemesis->world.system->parts != NULL || room->view->named != 0;
+}
 
 static unsigned
 aim_left(unsigned max, node_set used)
@@ -81,9 +95,10 @@ aim_left(unsigned max, node_set used)
 /* Why these targets cannot be had; NULL: they can.  What is down or broken
  * already does not count twice. */
 static const char *
-aim_over_budget(const struct nemesis *n, const struct fault_ops *ops,
-                const struct aim_room *room, node_set targets)
+aim_over_budget(const struct aim_room *room, node_set targets)
 {
+    struct nemesis *n = room->nemesis;
+    const struct fault_ops *ops = room->ops;
     const struct plan *plan = n->options.plan;
 
     if (ops->takes_nodes_down &&
@@ -94,20 +109,46 @@ aim_over_budget(const struct nemesis *n, const struct fault_ops *ops,
             aim_left(plan->durability_max, n->suspect))
         return "the budget of nodes whose durable state is broken, and not "
                "proven whole again, is used up";
+    if (!aim_has_parts(room))
+        return NULL;
+    if ((ops->takes_nodes_down &&
+         !budget_allows(plan, BUDGET_NODES_DOWN, room->view->shards, room->down,
+                        targets, n->why)) ||
+        (ops->breaks_durability &&
+         !budget_allows(plan, BUDGET_DURABILITY, room->view->shards, n->suspect,
+                        targets & ~n->suspect, n->why)))
+        return n->why;
     return NULL;
+}
+
+static bool
+aim_fits(const void *room, node_set targets)
+{
+    return aim_over_budget(room, targets) == NULL;
 }
 
 /* What keeps the targets from the fault. */
 static const char *
 aim_not_found(struct nemesis *n, const struct fault_ops *ops,
-              enum target_kind kind, const struct target_view *view)
+              const struct target_spec *spec, const struct target_view *view)
 {
+    node_set scope = target_scope(spec, n->options.plan->node_count);
+    enum target_kind kind = spec->kind;
+
+    for (unsigned i = 0; spec->shards == SHARDS_NAMED && i < NODE_COUNT_MAX;
+         i++)
+        if (strcmp(view->shard_names[i], spec->shard) != 0)
+            scope &= ~((node_set)1 << i);
+    if (scope == 0)
+        return "no node reports that shard";
+    if (kind == TARGET_EVENT && (spec->nodes & ~scope) != 0)
+        return "it cannot hit the node of its event";
     if (n->options.world->system->status == NULL && target_needs_roles(kind))
         return "this system does not tell which node is primary: aim at "
                "'one', or at nodes by name";
-    if (kind == TARGET_PRIMARY && view->primary < 0)
+    if (kind == TARGET_PRIMARY && (view->primaries & scope) == 0)
         return "no node says that it is primary";
-    if (kind == TARGET_FORMER_PRIMARY && view->former_primary == 0)
+    if (kind == TARGET_FORMER_PRIMARY && (view->former_primary & scope) == 0)
         return "the primary has not changed yet";
     if (kind == TARGET_LAST_RETURNED && view->last_returned == 0)
         return "no node has returned from an outage yet";
@@ -131,8 +172,9 @@ aim_not_found(struct nemesis *n, const struct fault_ops *ops,
  * alone, so that a plan with fewer faults strikes the same nodes.
  */
 static node_set
-aim_turn(const struct nemesis *n, uint64_t id, unsigned node_count)
+aim_turn(const struct nemesis *n, uint64_t id, node_set nodes)
 {
+    unsigned node_count = node_set_count(nodes);
     uint64_t place = id + node_count - 1; /* ids begin with 1 */
     struct rng rng = rng_fork(&n->rng, "turns", place / node_count);
     unsigned turns[NODE_COUNT_MAX] = {0};
@@ -143,7 +185,7 @@ aim_turn(const struct nemesis *n, uint64_t id, unsigned node_count)
         turns[i] = turns[at];
         turns[at] = i;
     }
-    return UINT32_C(1) << turns[place % node_count];
+    return UINT32_C(1) << node_set_at(nodes, turns[place % node_count]);
 }
 
 /* Leaves out the nodes on which the fault's service does not run.  False: no
@@ -156,11 +198,20 @@ aim_at_service(const struct nemesis *n, const struct plan_entry *e,
     const struct system *s = n->options.world->system;
     node_set all = node_set_all(n->options.plan->node_count), hosts;
 
+    if (s->parts != NULL) {
+        spec->scope =
+            plan_hosts(e, s) & target_scope(spec, s->layout.node_count);
+        return spec->scope != 0;
+    }
     if (plan_service(e) == NULL)
         return true;
     hosts = all & system_service_nodes(s, system_select(s, plan_service(e)));
     room->busy |= all & ~hosts;
     view->backups &= hosts;
+    if (view->named != 0 || spec->shards != SHARDS_ALL) {
+        spec->scope = hosts;
+        return hosts != 0;
+    }
     if (spec->kind == TARGET_ALL)
         *spec = (struct target_spec){.kind = TARGET_NODES, .nodes = hosts};
     if (spec->kind == TARGET_PRIMARY)
@@ -194,24 +245,33 @@ aim_survey(struct nemesis *n, const struct fault_ops *ops,
 }
 
 static bool
-aim_resolve(const struct nemesis *n, const struct plan_entry *e,
-            struct target_spec spec, const struct target_view *view,
-            node_set down, node_set exclude, node_set *ret)
+aim_resolve(const struct aim_room *room, const struct plan_entry *e,
+            struct target_spec spec, node_set exclude, node_set *ret)
 {
+    const struct nemesis *n = room->nemesis;
     const struct plan *plan = n->options.plan;
     struct rng rng = rng_fork(&n->rng, "target", e->id);
-    node_set turn = aim_turn(n, e->id, plan->node_count);
-    unsigned limit = plan->node_count;
+    struct scope_choice c = {
+        .view = room->view,
+        .node_count = plan->node_count,
+        .exclude = exclude,
+        .limit = plan->node_count,
+        .turn = aim_turn(n, e->id, target_scope(&spec, plan->node_count)),
+        .fits = aim_fits,
+        .ctx = room,
+        .rng = &rng};
 
     if (e->ops->takes_nodes_down)
-        limit = aim_left(plan->nodes_down_max, down);
+        c.limit = aim_left(plan->nodes_down_max, room->down);
     if (e->ops->breaks_durability &&
-        aim_left(plan->durability_max, n->suspect) < limit)
-        limit = aim_left(plan->durability_max, n->suspect);
-    if (spec.kind == TARGET_ONE && (turn & exclude) == 0)
-        spec = (struct target_spec){.kind = TARGET_NODES, .nodes = turn};
-    return target_resolve(&spec, plan->node_count, view, exclude, limit, &rng,
-                          ret);
+        aim_left(plan->durability_max, n->suspect) < c.limit)
+        c.limit = aim_left(plan->durability_max, n->suspect);
+    if (aim_has_parts(room) || spec.shards != SHARDS_ALL)
+        return scope_resolve(&spec, &c, ret);
+    if (spec.kind == TARGET_ONE && (c.turn & exclude) == 0)
+        spec = (struct target_spec){.kind = TARGET_NODES, .nodes = c.turn};
+    return target_resolve(&spec, plan->node_count, room->view, exclude, c.limit,
+                          &rng, ret);
 }
 
 static void
@@ -228,9 +288,9 @@ nemesis_aim(struct nemesis *n, const struct nemesis_pending *p, bool hurry,
 {
     const struct plan_entry *e = p->entry;
     struct target_spec spec = e->spec;
-    struct aim_room room = {0};
-    const char *reason = aim_survey(n, e->ops, &room);
     struct target_view view;
+    struct aim_room room = {.nemesis = n, .ops = e->ops, .view = &view};
+    const char *reason = aim_survey(n, e->ops, &room);
     node_set taken, silent;
 
     if (reason != NULL)
@@ -244,18 +304,20 @@ nemesis_aim(struct nemesis *n, const struct nemesis_pending *p, bool hurry,
         return "its service does not run on the nodes it needs";
     /* In the first start no node responds yet, and none is down. */
     silent = e->ops->takes_nodes_down && n->start_ns != NEMESIS_NOT_OPEN_NS
-                 ? view.silent
+                 ? view.silent & layout_targets(&n->world.system->layout,
+                                                n->options.plan->node_count)
                  : 0;
     room.down |= silent;
     taken = room.busy | room.healing;
     /* Nodes that serve come first; but one that recovers can be hit, too. */
-    if (aim_resolve(n, e, spec, &view, room.down, taken | silent, ret) ||
-        aim_resolve(n, e, spec, &view, room.down, taken, ret)) {
-        *ret_primary = view.primary >= 0 && (*ret >> view.primary & 1);
-        return aim_over_budget(n, e->ops, &room, *ret);
+    if ((aim_resolve(&room, e, spec, taken | silent, ret) &&
+         (!aim_has_parts(&room) || aim_fits(&room, *ret))) ||
+        aim_resolve(&room, e, spec, taken, ret)) {
+        *ret_primary = (*ret & view.primaries) != 0;
+        return aim_over_budget(&room, *ret);
     }
-    if (hurry && aim_resolve(n, e, spec, &view, room.down, room.busy, ret) &&
-        aim_over_budget(n, e->ops, &room, *ret) == NULL)
+    if (hurry && aim_resolve(&room, e, spec, room.busy, ret) &&
+        aim_fits(&room, *ret))
         aim_hurry(n, *ret);
-    return aim_not_found(n, e->ops, spec.kind, &view);
+    return aim_not_found(n, e->ops, &spec, &view);
 }

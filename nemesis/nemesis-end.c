@@ -12,6 +12,9 @@
 #include "nemesis/nemesis-internal.h"
 #include "nemesis/node/probe.h"
 
+/* Up to here all subsets of the nodes can be tried. */
+#define END_SEARCH_NODES_MAX 12
+
 void
 nemesis_end_forced(struct nemesis *n)
 {
@@ -39,7 +42,7 @@ end_harms(const struct nemesis *n, const struct nemesis_active *a,
 {
     const struct cluster *c = n->world.cluster;
     const struct fault *f = &a->fault;
-    uint32_t stations = nodes | ~node_set_all(c->node_count);
+    uint64_t stations = nodes | ~(uint64_t)node_set_all(c->node_count);
 
     if (a->ending || nodes == node_set_all(c->node_count))
         return true;
@@ -106,25 +109,68 @@ nemesis_heal_all(struct nemesis *n, int64_t deadline_ns, struct error *err)
                     err);
 }
 
-int
-nemesis_heal_majority(struct nemesis *n, int64_t deadline_ns, node_set *ret,
-                      struct error *err)
+/* Whether the nodes have a majority of each shard, and all helpers. */
+static bool
+end_is_quorum(const struct nemesis *n, const struct target_view *view,
+              node_set nodes)
 {
-    unsigned node_count = n->world.cluster->node_count, fewest = UINT32_MAX;
-    node_set all = node_set_all(node_count), best = all;
-    const struct plan_entry *ignored;
+    unsigned count = n->world.cluster->node_count;
 
-    /* The fewest heals win, and among those the most nodes. */
+    for (unsigned i = 0; i < count; i++)
+        if (2 * node_set_count(nodes & view->shards[i]) <=
+            node_set_count(view->shards[i]))
+            return false;
+    return (nodes | layout_targets(&n->world.system->layout, count)) ==
+           node_set_all(count);
+}
+
+/* The fewest heals win, and among those the most nodes. */
+static node_set
+end_search_quorum(const struct nemesis *n, const struct target_view *view)
+{
+    node_set all = node_set_all(n->world.cluster->node_count), best = all;
+    const struct plan_entry *ignored;
+    unsigned fewest = UINT32_MAX;
+
     for (node_set nodes = 1; nodes <= all; nodes++) {
         unsigned count = end_count(n, nodes, &ignored);
 
-        if (node_set_count(nodes) > node_count / 2 &&
+        if (end_is_quorum(n, view, nodes) &&
             (count < fewest || (count == fewest && node_set_count(nodes) >
                                                        node_set_count(best)))) {
             fewest = count;
             best = nodes;
         }
     }
+    return best;
+}
+
+/* Each fault in turn keeps its targets, if a quorum remains. */
+static node_set
+end_guess_quorum(const struct nemesis *n, const struct target_view *view)
+{
+    node_set nodes = node_set_all(n->world.cluster->node_count);
+
+    for (unsigned i = 0; i < n->active_count; i++) {
+        node_set rest = nodes & ~n->active[i]->fault.targets;
+
+        if (end_is_quorum(n, view, rest) && !end_harms(n, n->active[i], rest))
+            nodes = rest;
+    }
+    return nodes;
+}
+
+int
+nemesis_heal_majority(struct nemesis *n, int64_t deadline_ns, node_set *ret,
+                      struct error *err)
+{
+    struct target_view view;
+    node_set best;
+
+    view_get(n->world.view, &view);
+    best = n->world.cluster->node_count <= END_SEARCH_NODES_MAX
+               ? end_search_quorum(n, &view)
+               : end_guess_quorum(n, &view);
     if (end_heal(n, best, deadline_ns, err) < 0)
         return -1;
     *ret = best;

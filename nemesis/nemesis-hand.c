@@ -14,6 +14,7 @@
 
 #include "harness/base/arena.h"
 #include "harness/base/json-get.h"
+#include "nemesis/fault/scope.h"
 #include "nemesis/nemesis-internal.h"
 #include "nemesis/node/probe.h"
 
@@ -69,7 +70,9 @@ hand_entry(struct nemesis *n, const char *fault, const char *target,
     if (!fault_available(e.ops, w))
         return error_set(err, ERROR_ENVIRONMENT,
                          "fault '%s' does not work on these nodes", fault);
-    if (target_parse(target, n->options.plan->node_count, &e.spec, err) < 0 ||
+    snprintf(e.target, sizeof(e.target), "%s", target);
+    if (scope_parse(target, &w->system->layout, n->options.plan->node_count,
+                    &e.spec, err) < 0 ||
         fault_check_params(e.ops, params, err) < 0 ||
         plan_check_service(&e, w->system, err) < 0 ||
         (w->provider != NULL &&
@@ -78,7 +81,6 @@ hand_entry(struct nemesis *n, const char *fault, const char *target,
     if (e.spec.kind == TARGET_EVENT)
         return error_set(err, ERROR_CONFIG,
                          "target 'event': there is no event");
-    snprintf(e.target, sizeof(e.target), "%s", target);
     json_incref(params);
     *ret = e;
     return 0;

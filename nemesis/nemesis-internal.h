@@ -74,7 +74,9 @@ struct nemesis_active {
     node_set hosts; /* the nodes inside which it acts */
     struct nemesis_hold *hold;
     bool primary; /* the primary was hit */
-    bool busy;    /* a step runs, and owns 'fault' */
+    /* Of its targets when it began, joined by ", "; "": none. */
+    char roles[NEMESIS_CAUSE_MAX], shards[NEMESIS_CAUSE_MAX];
+    bool busy; /* a step runs, and owns 'fault' */
 
     bool begun;    /* its undo is in the journal */
     bool injected; /* inject said so */
@@ -270,6 +272,8 @@ void nemesis_count(struct nemesis *n, unsigned *counter);
 /* Something of ours is broken: no more faults.  Logged the first time. */
 void nemesis_flag(struct nemesis *n, bool *flag, const struct error *err);
 void nemesis_show(struct nemesis *n);
+/* Fills a->roles and a->shards. */
+void nemesis_name_parts(struct nemesis *n, struct nemesis_active *a);
 
 /* What one line says; members that do not apply are NULL. */
 struct nemesis_step {

@@ -129,6 +129,40 @@ nemesis_summary_to_json(const struct nemesis_summary *s)
 
 /* ---- the record ---- */
 
+/* Appends a name to a list, if it is new and fits. */
+static void
+nemesis_list_name(char list[static NEMESIS_CAUSE_MAX], json_t *seen,
+                  const char *name)
+{
+    size_t len = strlen(list);
+
+    if (name[0] == '\0' || json_object_get(seen, name) != NULL ||
+        len + 2 + strlen(name) >= NEMESIS_CAUSE_MAX)
+        return;
+    json_object_set_new(seen, name, json_null());
+    if (len > 0) {
+        list[len++] = ',';
+        list[len++] = ' ';
+    }
+    memcpy(list + len, name, strlen(name) + 1);
+}
+
+void
+nemesis_name_parts(struct nemesis *n, struct nemesis_active *a)
+{
+    json_auto_t *roles = json_object(), *shards = json_object();
+    struct target_view view;
+
+    view_get(n->world.view, &view);
+    for (node_set left = a->fault.targets; left != 0; left &= left - 1) {
+        unsigned i = node_set_at(left, 0);
+        const struct role *r = layout_role(&n->world.system->layout, i);
+
+        nemesis_list_name(a->roles, roles, r == NULL ? "" : r->name);
+        nemesis_list_name(a->shards, shards, view.shard_names[i]);
+    }
+}
+
 static void
 nemesis_record_nodes(struct nemesis *n, struct arena *a, struct fields *fields,
                      const struct nemesis_active *active)
@@ -146,6 +180,10 @@ nemesis_record_nodes(struct nemesis *n, struct arena *a, struct fields *fields,
     }
     fields_set_list(a, fields, "nodes", names, count);
     fields_set_bool(a, fields, "primary", active->primary);
+    if (active->roles[0] != '\0')
+        fields_set_string(a, fields, "role", active->roles);
+    if (active->shards[0] != '\0')
+        fields_set_string(a, fields, "shard", active->shards);
     if (plan_service(active->entry) != NULL)
         fields_set_string(a, fields, FAULT_SERVICE,
                           plan_service(active->entry));
@@ -240,6 +278,10 @@ nemesis_record_line(struct nemesis *n, const struct nemesis_step *s,
             line, "nodes",
             node_set_to_json(n->options.world->cluster, a->fault.targets));
         json_object_set_new(line, "primary", json_boolean(a->primary));
+        if (a->roles[0] != '\0')
+            json_object_set_new(line, "role", json_string(a->roles));
+        if (a->shards[0] != '\0')
+            json_object_set_new(line, "shard", json_string(a->shards));
         if (plan_service(s->entry) != NULL)
             json_object_set_new(line, FAULT_SERVICE,
                                 json_string(plan_service(s->entry)));
@@ -351,6 +393,10 @@ nemesis_mark(struct nemesis *n, const struct plan_entry *e,
             buf_printf(&text, " %s", c->nodes[i].name);
     if (a == NULL)
         buf_printf(&text, " %s", e->target);
+    if (a != NULL && a->roles[0] != '\0')
+        buf_printf(&text, " of %s", a->roles);
+    if (a != NULL && a->shards[0] != '\0')
+        buf_printf(&text, " in shard %s", a->shards);
     buf_printf(&text, "%s: %s%s%s", a != NULL && a->primary ? " (primary)" : "",
                what, reason == NULL ? "" : ": ", reason == NULL ? "" : reason);
     n->options.marked(n->options.ctx, buf_text(&text));

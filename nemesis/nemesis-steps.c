@@ -126,6 +126,7 @@ nemesis_admit(struct nemesis *n, struct nemesis_pending *p, node_set targets,
                                  .due_ns = INT64_MAX,
                                  .renew_ns = INT64_MAX};
     step_init_fault(n, a, targets);
+    nemesis_name_parts(n, a);
     if (fault_setup(&a->fault, &err) < 0) {
         fault_release(&a->fault);
         free(a);
@@ -175,7 +176,9 @@ step_killed_caller(const struct nemesis *n, const struct nemesis_active *a,
 {
     return a->injected && (a->entry->ops->hides & FAULT_HOLDS_DAEMON) &&
            (a->fault.targets >> node & 1) &&
-           (system_select(n->world.system, plan_service(a->entry)) & 1);
+           (system_select(system_at(n->world.system, node),
+                          plan_service(a->entry)) &
+            1);
 }
 
 static void

@@ -52,7 +52,7 @@ cursor_nodes(struct nemesis *n, const struct nemesis_cursor *c,
     view_get(n->world.view, &view);
     if (l->where == TRIGGER_AT_BACKUPS)
         return view.backups;
-    return view.primary < 0 ? 0 : (node_set)1 << view.primary;
+    return view.primaries;
 }
 
 /* Returns the last link if the event completes the chain, else NULL. */

@@ -11,6 +11,8 @@
 #include "harness/base/arena.h"
 #include "harness/base/history.h"
 
+struct node; /* harness/provider/provider.h */
+
 /* One logical command, the same over all its attempts. */
 struct operation {
     struct id128 id; /* zero: none (reads, ticks) */
@@ -37,6 +39,9 @@ struct attempt_result {
      * known. */
     uint64_t term;
     int redirect; /* node the system points to, -1: none */
+    /* The node that served, where the client followed a redirect or routed the
+     * request itself; NULL: the node that was asked. */
+    const struct node *served_by;
 };
 
 struct client;

@@ -41,6 +41,8 @@ system_actions(const struct system *s)
                             json_object_get(action, "run") != NULL
                                 ? json_incref(action)
                                 : json_pack("{s:O}", "run", action));
+    for (unsigned i = 0; s->parts != NULL && i < s->layout.role_count; i++)
+        json_object_update_new(actions, system_actions(&s->parts[i]));
     return actions;
 }
 

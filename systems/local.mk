@@ -19,6 +19,7 @@ libordeal_systems_a_SOURCES = \
 	%D%/http-parser.c %D%/http-parser.h \
 	%D%/keeper.h \
 	%D%/knobs.c %D%/knobs.h \
+	%D%/layout.c %D%/layout.h \
 	%D%/memory.h \
 	%D%/own.h \
 	%D%/program/actions.c \
@@ -30,7 +31,9 @@ libordeal_systems_a_SOURCES = \
 	%D%/program/members.c \
 	%D%/program/prepared.c \
 	%D%/program/program.c %D%/program/program.h \
+	%D%/program/roles.c \
 	%D%/program/services.c \
+	%D%/program/serving.c \
 	%D%/program/status.c \
 	%D%/registry.c %D%/registry.h \
 	%D%/replica/api.c \

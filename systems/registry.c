@@ -52,6 +52,11 @@ system_free(struct system *s)
 {
     if (s == NULL)
         return;
+    for (unsigned i = 0; s->parts != NULL && i < s->layout.role_count; i++) {
+        json_decref(s->parts[i].params);
+        arena_release(&s->parts[i].arena);
+    }
+    free(s->parts);
     json_decref(s->params);
     arena_release(&s->arena);
     free(s);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "harness/base/json-get.h"
 #include "harness/datafs/board.h"
 #include "systems/crash-rules.h"
 #include "systems/system.h"
@@ -17,6 +18,37 @@ system_check(const struct system *s, struct error *err)
         return error_wrap(err, "system %s", s->name);
     crash_rules_free(rules);
     return s->ops->check(s, err);
+}
+
+node_set
+system_shard(const struct system *s, const struct system_status *statuses,
+             unsigned count, unsigned node)
+{
+    node_set nodes = layout_group(&s->layout, count, node);
+
+    for (unsigned i = 0; i < count; i++)
+        if (strcmp(statuses[i].shard, statuses[node].shard) != 0)
+            nodes &= ~((node_set)1 << i);
+    return nodes;
+}
+
+node_set
+system_primaries(const struct system *s, const struct system_status *statuses,
+                 unsigned count)
+{
+    node_set primaries = 0;
+
+    for (unsigned i = 0; i < count; i++) {
+        node_set rival;
+
+        if (statuses[i].role != ROLE_PRIMARY)
+            continue;
+        rival = primaries & system_shard(s, statuses, count, i);
+        if (rival == 0 ||
+            statuses[i].term > statuses[node_set_at(rival, 0)].term)
+            primaries = (primaries & ~rival) | (node_set)1 << i;
+    }
+    return primaries;
 }
 
 const struct service *
@@ -130,6 +162,22 @@ system_start(const struct system_node *n, struct error *err)
                : system_start_down(n, err);
 }
 
+bool
+system_has_init(const struct system *s, bool of_cluster)
+{
+    if (of_cluster)
+        return s->ops->init != NULL &&
+               json_object_get(s->params, "init") != NULL;
+    return s->role != NULL &&
+           json_get_path(s->params, ROLES_KEY, s->role->name, "init") != NULL;
+}
+
+int
+system_init(const struct system_node *n, bool of_cluster, struct error *err)
+{
+    return n->system->ops->init(n, of_cluster, err);
+}
+
 int
 system_resume_setup(const struct system_node *n, struct error *err)
 {
@@ -177,7 +225,7 @@ system_quote_log(const struct system_node *n,
                                 "sh",
                                 alone ? SYSTEM_LOGS : n->service->log,
                                 NULL};
-    CLEANUP_FREE char *what = alone
+    CLEANUP_FREE char *what = alone && n->system->role == NULL
                                   ? xstrdup("the daemon")
                                   : xasprintf("service '%s'", n->service->name);
     CLEANUP(exec_result_release) struct exec_result said;
@@ -228,6 +276,18 @@ system_ready(const struct system *s, const struct cluster *c,
     return ready;
 }
 
+bool
+system_nodes_serve(const struct system *s, const struct cluster *c,
+                   node_set nodes, enum system_readiness wanted,
+                   int64_t timeout_ns, char missing[static SYSTEM_MISSING_MAX])
+{
+    for (unsigned i = 0; i < c->node_count; i++)
+        if (node_set_has(nodes, i) &&
+            !s->ops->serves(system_at(s, i), c, i, wanted, timeout_ns, missing))
+            return false;
+    return true;
+}
+
 struct client *
 system_client_new(const struct system *s, const struct cluster *c,
                   const char *capability, uint64_t client_id, struct error *err)
@@ -243,6 +303,8 @@ system_listens(const struct system *s, const struct cluster *c, unsigned node,
     struct dial_answer answer = {.fd = -1};
     struct error ignored = {0};
 
+    if (s->role != NULL && s->port_count == 0)
+        return true;
     if (s->port_count == 0 ||
         dial(c->dialer, node, s->ports[0], DIAL_FROM_DRIVER, timeout_ns,
              &answer, &ignored) < 0 ||
@@ -259,6 +321,7 @@ system_ask(const struct system *s, const struct cluster *c, unsigned node,
     const char *dir = c->nodes[node].endpoint.directory;
     bool starting = board_is_starting(dir);
 
+    s = system_at(s, node);
     if (s->status == NULL)
         *ret = (struct system_status){.role = ROLE_OTHER};
     else if (s->status->ask(s, c, node, system_patience_ns(c, timeout_ns), ret,

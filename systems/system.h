@@ -10,6 +10,9 @@
  * An instance belongs to no cluster.  It can be installed any number of times,
  * with other options each time, on nodes whose /data is empty.
  *
+ * A system with roles has a part for each, which is a system itself.  What
+ * belongs to one node (services, data, commands) is its part's: system_at().
+ *
  * Threads: an instance does not change after system_new(), and each caller
  * brings its own remotes (struct system_node), so any thread may use it.
  */
@@ -18,6 +21,7 @@
 
 #include "harness/provider/provider.h"
 #include "systems/client.h"
+#include "systems/layout.h"
 #include "systems/memory.h"
 
 struct service;
@@ -28,7 +32,7 @@ struct system_node {
     const struct cluster *cluster;
     unsigned index;
     struct remote *remote;
-    const struct system *system;
+    const struct system *system; /* system_at() of this node */
     /* NULL: start, stop and collect apply to all services of the node, look and
      * signal to the main service. */
     const struct service *service;
@@ -96,8 +100,12 @@ struct system_digest {
     char text[SYSTEM_DIGEST_SIZE];
 };
 
+#define SYSTEM_SHARD_SIZE 48 /* text and NUL */
+
 struct system_status {
     enum node_role role;
+    /* The last that the node reported, also if it does not answer; "": none. */
+    char shard[SYSTEM_SHARD_SIZE];
     uint64_t term, commit_index;
     char recovery[32]; /* how it came back: "fresh", "log", ...; "" unknown */
     bool term_unique;  /* a correct system has no other primary in 'term' */
@@ -215,6 +223,11 @@ service_runs_on(const struct service *s, unsigned node)
     return s->nodes == 0 || (s->nodes >> node & 1) != 0;
 }
 
+enum system_readiness {
+    SYSTEM_LISTENS, /* its ports accept connections */
+    SYSTEM_SERVES,  /* and its status is good */
+};
+
 /* The wrappers below have the contracts.  start and stop handle one service:
  * the one that n names, else the main one. */
 struct system_ops {
@@ -237,6 +250,12 @@ struct system_ops {
     int (*reset)(const struct cluster *c, struct error *err);
     int (*resume_setup)(const struct system_node *n, struct error *err);
     json_t *(*limits)(const json_t *params, const char *capability);
+    /* For systems with roles or an "init". */
+    int (*init)(const struct system_node *n, bool of_cluster,
+                struct error *err);
+    bool (*serves)(const struct system *s, const struct cluster *c,
+                   unsigned node, enum system_readiness wanted,
+                   int64_t timeout_ns, char missing[static SYSTEM_MISSING_MAX]);
 };
 
 struct system_keeper_ops; /* systems/keeper.h */
@@ -246,6 +265,10 @@ struct system {
     const char *name;
     json_t *params;     /* a private copy; read-only */
     struct arena arena; /* holds what the parameters describe */
+
+    struct layout layout;    /* a part has that of the whole */
+    struct system *parts;    /* by role; NULL: no roles, or it is a part */
+    const struct role *role; /* NULL: it is no part */
 
     /* The first is the main service, and has the name of the system. */
     const struct service *services;
@@ -262,7 +285,7 @@ struct system {
     const uint16_t *ports;
     unsigned port_count;
     uint16_t peer_port;    /* between nodes, for probes of the network */
-    unsigned node_counts;  /* bit N: it runs on N nodes; 0: on any number */
+    uint64_t node_counts;  /* bit N: it runs on N nodes; 0: on any number */
     struct node_size size; /* the least that it needs; 0: what nodes have */
     int64_t recovery_ns; /* to serve again after the last heal; 0: the run's */
 
@@ -324,6 +347,43 @@ system_free_p(struct system **s)
 /* Checks the parameters before anything exists.  CONFIG errors. */
 int system_check(const struct system *s, struct error *err);
 
+/* Returns the part that runs on the node; without roles, the system itself. */
+static inline const struct system *
+system_at(const struct system *s, unsigned node)
+{
+    const struct role *r = layout_role(&s->layout, node);
+
+    return s->parts == NULL || r == NULL ? s : &s->parts[r - s->layout.roles];
+}
+
+/* remotes[i] is the caller's way to node i. */
+static inline struct system_node
+system_node(const struct system *s, const struct cluster *c, unsigned node,
+            struct remote *remotes)
+{
+    return (struct system_node){c, node, &remotes[node], system_at(s, node),
+                                NULL};
+}
+
+/* Returns the group of the node's role, or NULL. */
+static inline const char *
+system_group(const struct system *s, unsigned node)
+{
+    const struct role *r = layout_role(&s->layout, node);
+
+    return r == NULL ? NULL : r->group;
+}
+
+/* Returns the nodes that replicate one another with 'node': those of its group
+ * that report the same shard. */
+node_set system_shard(const struct system *s,
+                      const struct system_status *statuses, unsigned count,
+                      unsigned node);
+
+/* Returns the node of each shard that is primary in the highest term. */
+node_set system_primaries(const struct system *s,
+                          const struct system_status *statuses, unsigned count);
+
 /* NULL: it has no such service. */
 const struct service *system_service(const struct system *s, const char *name);
 
@@ -356,7 +416,13 @@ int system_install(const struct system_node *n, const struct system_options *o,
                    struct error *err);
 /* The further services start first, then the main service. */
 int system_start(const struct system_node *n, struct error *err);
-/* Repeats the setup that follows the first start, if it did not succeed. */
+/* The "init" of the cluster, or of a part's role. It runs until it has
+ * succeeded once. */
+bool system_has_init(const struct system *s, bool of_cluster);
+int system_init(const struct system_node *n, bool of_cluster,
+                struct error *err);
+/* Repeats the setup that follows the first start, if it did not succeed.  A
+ * role that has never been started is started. */
 int system_resume_setup(const struct system_node *n, struct error *err);
 /* Graceful, in the opposite order; waits for the end of each. */
 int system_stop(const struct system_node *n, int64_t timeout_ns,
@@ -379,6 +445,12 @@ int system_collect(const struct system_node *n, const char *dir,
  */
 bool system_ready(const struct system *s, const struct cluster *c,
                   int64_t timeout_ns, char missing[static SYSTEM_MISSING_MAX]);
+
+/* The same for some nodes of a system with roles or an "init". */
+bool system_nodes_serve(const struct system *s, const struct cluster *c,
+                        node_set nodes, enum system_readiness wanted,
+                        int64_t timeout_ns,
+                        char missing[static SYSTEM_MISSING_MAX]);
 
 /* The client borrows the cluster. */
 struct client *system_client_new(const struct system *s,

@@ -40,11 +40,79 @@ words_other_address(const struct words_place *p, const char *name)
 }
 
 static const char *
+words_number(unsigned value, char ret[static KNOB_VALUE_MAX + 1])
+{
+    snprintf(ret, KNOB_VALUE_MAX + 1, "%u", value);
+    return ret;
+}
+
+static bool
+words_is(const char *name, size_t len, const char *word)
+{
+    return strlen(word) == len && strncmp(name, word, len) == 0;
+}
+
+/* "db.count", "db.address", "db.2.address" and their like. */
+static const char *
+words_of_role(const struct words_place *p, const char *name, size_t len,
+              char text[static KNOB_VALUE_MAX + 1])
+{
+    const char *end = name + len, *dot = memchr(name, '.', len);
+    const struct role *r =
+        dot == NULL ? NULL
+                    : layout_find(&p->layout, name, (size_t)(dot - name));
+    unsigned long number = 1;
+    const struct node *n;
+
+    if (r == NULL)
+        return NULL;
+    if (words_is(dot, (size_t)(end - dot), ".count"))
+        return words_number(node_set_count(r->nodes), text);
+    if (words_is(dot, (size_t)(end - dot), ".port") && r->port != 0)
+        return words_number(r->port, text);
+    if (words_is(dot, (size_t)(end - dot), ".peer_port") && r->peer_port != 0)
+        return words_number(r->peer_port, text);
+    if (isdigit((unsigned char)dot[1]))
+        number = strtoul(dot + 1, (char **)&dot, 10);
+    if (number < 1 || number > node_set_count(r->nodes))
+        return NULL;
+    n = &p->cluster->nodes[node_set_at(r->nodes, number - 1)];
+    if (words_is(dot, (size_t)(end - dot), ".address"))
+        return n->cluster_address;
+    return words_is(dot, (size_t)(end - dot), ".node") ? n->name : NULL;
+}
+
+static const char *
+words_of_own_role(const struct words_place *p, const char *name, size_t len,
+                  char text[static KNOB_VALUE_MAX + 1])
+{
+    const struct role *r = layout_role(&p->layout, p->node);
+
+    if (r == NULL)
+        return NULL;
+    if (words_is(name, len, "role"))
+        return r->name;
+    if (words_is(name, len, "role_number"))
+        return words_number(role_number(r, p->node), text);
+    if (words_is(name, len, "role_index"))
+        return words_number(role_number(r, p->node) - 1, text);
+    if (words_is(name, len, "role_count"))
+        return words_number(node_set_count(r->nodes), text);
+    if (!words_is(name, len, "host"))
+        return words_of_role(p, name, len, text);
+    snprintf(text, KNOB_VALUE_MAX + 1, "%.32s-%u", r->name,
+             role_number(r, p->node));
+    return text;
+}
+
+static const char *
 words_value(const struct words_place *p, const char *name, size_t len,
             char number[static KNOB_VALUE_MAX + 1])
 {
     const struct node *n = &p->cluster->nodes[p->node];
     const struct node *member = p->member == NULL ? n : p->member;
+    const struct role *role = layout_role(&p->layout, p->node);
+    const char *of_role;
     const struct {
         const char *name, *value;
         uint16_t number;
@@ -56,8 +124,8 @@ words_value(const struct words_place *p, const char *name, size_t len,
         {"cluster", p->cluster->run_id, 0},
         {"data", p->data, 0},
         {"capability", p->capability == NULL ? "" : p->capability, 0},
-        {"client_port", NULL, p->client_port},
-        {"peer_port", NULL, p->peer_port},
+        {"client_port", NULL, role == NULL ? p->client_port : role->port},
+        {"peer_port", NULL, role == NULL ? p->peer_port : role->peer_port},
         {"node_number", NULL, (uint16_t)(p->node + 1)},
         {"node_index", NULL, (uint16_t)p->node},
         {"node_count", NULL, (uint16_t)p->cluster->node_count},
@@ -65,11 +133,13 @@ words_value(const struct words_place *p, const char *name, size_t len,
 
     if (knob_value(p->knobs, name, len, number))
         return number;
+    of_role = words_of_own_role(p, name, len, number);
+    if (of_role != NULL)
+        return of_role;
     if (p->member == NULL && strncmp(name, "member", 6) == 0)
         return NULL;
     for (size_t i = 0; i < ARRAY_LEN(values); i++) {
-        if (strlen(values[i].name) != len ||
-            strncmp(values[i].name, name, len) != 0)
+        if (!words_is(name, len, values[i].name))
             continue;
         snprintf(number, 8, "%" PRIu16, values[i].number);
         return values[i].value == NULL ? number : values[i].value;
@@ -159,23 +229,47 @@ words_fill_list(struct buf *out, const json_t *list,
     return 0;
 }
 
+/* The nodes that "role" of an "each" names: one role, or a list. */
+static int
+words_each_nodes(const struct words_place *p, const json_t *role, node_set *ret,
+                 struct error *err)
+{
+    size_t count = json_array_size(role) > 0 ? json_array_size(role) : 1;
+
+    *ret = role == NULL ? node_set_all(p->cluster->node_count) : 0;
+    for (size_t i = 0; role != NULL && i < count; i++) {
+        const char *name = json_string_value(
+            json_is_array(role) ? json_array_get(role, i) : role);
+        node_set nodes = name == NULL ? 0 : layout_named(&p->layout, name);
+
+        if (nodes == 0)
+            return error_set(err, ERROR_CONFIG,
+                             "each: there is no role '%.40s'",
+                             name == NULL ? "" : name);
+        *ret |= nodes;
+    }
+    return 0;
+}
+
 /* {each: '{node}={address}', by: ','} */
 static int
 words_fill_each(struct buf *out, const json_t *map, const struct words_place *p,
                 const char *where, struct error *err)
 {
-    static const char *const keys[] = {"each", "by", NULL};
+    static const char *const keys[] = {"each", "by", "role", NULL};
     const json_t *each = json_object_get(map, "each");
     const char *by = " ";
+    node_set nodes;
 
     if (params_check_keys(map, keys, err) < 0 ||
-        params_string(map, "by", &by, err) < 0)
+        params_string(map, "by", &by, err) < 0 ||
+        words_each_nodes(p, json_object_get(map, "role"), &nodes, err) < 0)
         return error_wrap(err, "%s", where);
-    for (unsigned node = 0; node < p->cluster->node_count; node++) {
+    for (unsigned i = 0; i < node_set_count(nodes); i++) {
         struct words_place there = *p;
 
-        there.node = node;
-        if (node > 0)
+        there.node = node_set_at(nodes, i);
+        if (i > 0)
             buf_puts(out, by);
         if (words_fill_command(out, each, &there, where, err) < 0)
             return -1;

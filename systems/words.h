@@ -3,8 +3,10 @@
  * Words of users' system files, in which {NAME} stands for what only a run
  * knows: {node} {address} {cluster} {data} {client_port} {peer_port}
  * {capability} {node_count} {node_number} {node_index} {n2.address};
- * "{{" is a "{".  An element {each: [...]} of a list
- * stands for its words once per node, with that node's {node} and {address}.
+ * with roles also {role} {host} {role_number} {role_index} {role_count} and
+ * {db.2.address} and its like; "{{" is a "{".  An element {each: [...]} of a
+ * list stands for its words once per node, with that node's {node} and
+ * {address}.
  */
 #ifndef ORDEAL_SYSTEMS_WORDS_H
 #define ORDEAL_SYSTEMS_WORDS_H
@@ -13,6 +15,7 @@
 
 #include "harness/base/buf.h"
 #include "harness/provider/provider.h"
+#include "systems/layout.h"
 
 /* Of one word, with everything filled in. */
 #define WORDS_WORD_MAX 1024
@@ -24,8 +27,9 @@ struct words_place {
     unsigned node;
     const struct node *member; /* {member} {member_address}; NULL: none */
     const char *data, *capability;
-    const json_t *knobs; /* each is a {NAME}, too; NULL: none */
-    uint16_t client_port, peer_port;
+    const json_t *knobs;             /* each is a {NAME}, too; NULL: none */
+    uint16_t client_port, peer_port; /* where there are no roles */
+    struct layout layout;
 };
 
 /* One node, for who checks words before there is a cluster. */
@@ -39,7 +43,7 @@ int words_fill_list(struct buf *out, const json_t *list,
 /*
  * Adds a command for a shell: a text, or a list of texts, joined by blanks.  A
  * "{" that no letter follows is the shell's, and so is "${".  What "each" makes
- * is joined by what "by" says, blanks otherwise.
+ * is joined by what "by" says, blanks otherwise; "role" limits its nodes.
  */
 int words_fill_command(struct buf *out, const json_t *command,
                        const struct words_place *p, const char *where,

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * dual_primary: a term has one primary. A node is the primary of a term if its
- * status says so (notes "primary"), or if it committed a write in that term.
- * Only answers count that the answering node must have committed itself: not
- * cached, to an operation of which no other attempt can have been under way;
- * and whose term is told.
+ * dual_primary: a term of a shard has one primary. A node is the primary of a
+ * term if its status says so (notes "primary"), or if it committed a write in
+ * that term. Only answers count that the answering node must have committed
+ * itself: not cached, to an operation of which no other attempt can have been
+ * under way; and whose term is told.
  */
 #include "config.h"
 
@@ -12,6 +12,7 @@
 
 #include "analyzer/checkers/checker.h"
 #include "analyzer/checkers/order.h"
+#include "analyzer/checkers/shard.h"
 #include "harness/base/compare.h"
 
 struct commit {
@@ -120,17 +121,18 @@ check_statuses(struct checker_run *run)
         if (!remark_is_note(r, "primary") ||
             !fields_int(&r->fields, "term", &term))
             continue;
-        at = map_put(&first, (struct id128){0, (uint64_t)term});
+        at = map_put(&first, (struct id128){remark_shard(r), (uint64_t)term});
         if (*at == MAP_NONE)
             *at = i;
         other = &t->remarks[*at];
         if (other->node != r->node &&
-            checker_violation(run,
-                              "split brain: term %lld has two primaries, %s at "
-                              "%.1f s and %s at %.1f s, by their own status",
-                              (long long)term, t->names[other->node],
-                              (double)other->time_ns / 1e9, t->names[r->node],
-                              (double)r->time_ns / 1e9)) {
+            checker_violation(
+                run,
+                "split brain: term %lld%s has two primaries, %s at "
+                "%.1f s and %s at %.1f s, by their own status",
+                (long long)term, describe_shard(r).s, t->names[other->node],
+                (double)other->time_ns / 1e9, t->names[r->node],
+                (double)r->time_ns / 1e9)) {
             witness_event(run, other->event);
             witness_event(run, r->event);
         }

@@ -11,6 +11,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/block-values.c \
 	%D%/bundle-atomicity.c \
 	%D%/checker.c %D%/checker.h \
+	%D%/shard.h \
 	%D%/describe.c \
 	%D%/double-allocation.c \
 	%D%/dual-primary.c \

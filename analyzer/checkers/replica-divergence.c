@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * replica_divergence: the digests that nodes give of their state at one
- * position (notes "digest") are equal.
+ * position (notes "digest") are equal within a shard.
  */
 #include "config.h"
 
 #include <string.h>
 
 #include "analyzer/checkers/checker.h"
+#include "analyzer/checkers/shard.h"
 
 static void
 compare(struct checker_run *run, const struct remark *a, const struct remark *b,
@@ -21,11 +22,12 @@ compare(struct checker_run *run, const struct remark *a, const struct remark *b,
         return;
     if (checker_violation(
             run,
-            "%s and %s have different states at position %lld: "
+            "%s and %s%s have different states at position %lld: "
             "digest %s at %.1f s, %s at %.1f s",
-            t->names[a->node], t->names[b->node], (long long)index,
-            fields_text(&a->fields, "digest"), (double)a->time_ns / 1e9,
-            fields_text(&b->fields, "digest"), (double)b->time_ns / 1e9)) {
+            t->names[a->node], t->names[b->node], describe_shard(a).s,
+            (long long)index, fields_text(&a->fields, "digest"),
+            (double)a->time_ns / 1e9, fields_text(&b->fields, "digest"),
+            (double)b->time_ns / 1e9)) {
         witness_event(run, a->event);
         witness_event(run, b->event);
     }
@@ -47,7 +49,7 @@ replica_divergence_check(struct checker_run *run)
             !fields_int(&r->fields, "index", &index) ||
             fields_get(&r->fields, "digest") == NULL)
             continue;
-        at = map_put(&first, map_key((uint64_t)index));
+        at = map_put(&first, (struct id128){remark_shard(r), (uint64_t)index});
         if (*at == MAP_NONE)
             *at = i;
         compared |= t->remarks[*at].node != r->node;

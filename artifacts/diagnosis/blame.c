@@ -5,7 +5,10 @@
  */
 #include "config.h"
 
+#include <string.h>
+
 #include "artifacts/diagnosis/inquiry.h"
+#include "artifacts/faults.h"
 #include "harness/base/json-get.h"
 
 /* A deposed primary can serve for this long after its fault was healed. */
@@ -70,6 +73,28 @@ blame(const struct inquiry *q, const char *node, int64_t from_ns, int64_t to_ns)
     return f != NULL ? f : blame_ended(q, NULL, INT64_MIN, from_ns);
 }
 
+const struct fault_span *
+blame_in_shard(const struct inquiry *q, const char *node, const char *shard,
+               int64_t from_ns, int64_t to_ns)
+{
+    const struct fault_span *best = blame(q, node, from_ns, to_ns);
+    CLEANUP_FREE char *wanted = NULL;
+
+    if (shard == NULL || best == NULL || blame_hits(best, node))
+        return best;
+    wanted = xasprintf(", %s, ", shard);
+    for (size_t i = 0; i < q->fault_count; i++) {
+        const struct fault_span *f = &q->faults[i];
+        CLEANUP_FREE char *shards =
+            xasprintf(", %s, ", json_get_text(f->json, "shard"));
+
+        if (f->from_ns <= to_ns && f->to_ns >= from_ns &&
+            strstr(shards, wanted) != NULL)
+            return f;
+    }
+    return best;
+}
+
 const char *
 blame_relation(const struct fault_span *f, int64_t time_ns)
 {
@@ -84,6 +109,7 @@ blame_put_fault(const struct fault_span *f, const char *node, struct buf *out)
     json_t *nodes = json_object_get(f->json, "nodes"), *name;
     bool own =
         node != NULL && json_array_size(nodes) == 1 && blame_hits(f, node);
+    CLEANUP_FREE char *place = faults_place(f->json);
     size_t i;
 
     buf_printf(out, "%s %s", own ? "its" : "the",
@@ -93,6 +119,7 @@ blame_put_fault(const struct fault_span *f, const char *node, struct buf *out)
             buf_printf(out, "%s%s", i == 0 ? " of " : ", ",
                        json_string_value(name));
     }
+    buf_puts(out, place);
 }
 
 void

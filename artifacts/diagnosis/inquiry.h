@@ -73,6 +73,12 @@ const struct fault_span *blame_active(const struct inquiry *q, const char *node,
 const struct fault_span *blame(const struct inquiry *q, const char *node,
                                int64_t from_ns, int64_t to_ns);
 
+/* The same for a node of a shard (or NULL): faults on the node come first, then
+ * those on its shard. */
+const struct fault_span *blame_in_shard(const struct inquiry *q,
+                                        const char *node, const char *shard,
+                                        int64_t from_ns, int64_t to_ns);
+
 /* Returns "before", "during" or "after". */
 const char *blame_relation(const struct fault_span *f, int64_t time_ns);
 

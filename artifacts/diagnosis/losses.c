@@ -11,19 +11,22 @@
 #include "harness/base/json-get.h"
 
 #define LOSSES_FAULT_STEPS_MAX 4
+#define LOSSES_SHARDS_MAX 4 /* named in a headline */
 
 static const struct fault_span *
 losses_blame(const struct inquiry *q, const struct loss *l)
 {
     const struct recall_attempt *all = q->recall->attempts, *w = &all[l->write];
     const char *node = inquiry_node(q, w);
+    const char *shard =
+        w->shard == 0 ? NULL : q->recall->shards.names[w->shard - 1];
     const struct fault_span *f = blame_active(q, node, w->end_ns, w->end_ns);
     int64_t from_ns = l->seen == MAP_NONE ? w->start_ns : all[l->seen].start_ns;
     int64_t to_ns = all[l->missed].end_ns;
 
-    return f != NULL
-               ? f
-               : blame(q, node, from_ns, to_ns > from_ns ? to_ns : from_ns);
+    return f != NULL ? f
+                     : blame_in_shard(q, node, shard, from_ns,
+                                      to_ns > from_ns ? to_ns : from_ns);
 }
 
 static bool
@@ -139,6 +142,34 @@ losses_steps(const struct inquiry *q, const struct diagnosis *d,
     return steps;
 }
 
+/* Appends " in shard 2", if the shards of all lost writes are known. */
+static void
+losses_put_shards(const struct inquiry *q, const struct losses *all,
+                  struct buf *out)
+{
+    bool lost[RECALL_NAMES_MAX + 1] = {false};
+    unsigned count = 0, named = 0;
+
+    for (size_t i = 0; i < all->count; i++) {
+        unsigned shard = q->recall->attempts[all->items[i].write].shard;
+
+        count += !lost[shard];
+        lost[shard] = true;
+    }
+    if (lost[0])
+        return;
+    if (count > LOSSES_SHARDS_MAX)
+        buf_printf(out, " in %u shards", count);
+    for (unsigned i = 1; i <= RECALL_NAMES_MAX && count <= LOSSES_SHARDS_MAX;
+         i++)
+        if (lost[i])
+            buf_printf(out, "%s%s",
+                       named++ > 0  ? ", "
+                       : count == 1 ? " in shard "
+                                    : " in shards ",
+                       q->recall->shards.names[i - 1]);
+}
+
 static void
 losses_explain(const struct inquiry *q, const struct losses *all,
                struct diagnosis *d)
@@ -162,9 +193,11 @@ losses_explain(const struct inquiry *q, const struct losses *all,
              (d->fault == NULL ||
               blame_active(q, d->node, d->fault->from_ns, w->end_ns) == NULL);
     d->anomaly = update ? "lost update" : "lost write";
-    buf_printf(&d->headline, "%s%s%zu acknowledged write%s lost; ",
+    buf_printf(&d->headline, "%s%s%zu acknowledged write%s lost",
                update ? "lost update: " : "", all->exact ? "" : "at least ",
                all->count, all->count == 1 ? "" : "s");
+    losses_put_shards(q, all, &d->headline);
+    buf_puts(&d->headline, "; ");
     if (d->fault == NULL || size == 1) {
         buf_printf(&d->headline, "%s was acknowledged by %s at %.1f s, ",
                    all->count == 1 ? "it" : "one", d->node,

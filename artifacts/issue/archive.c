@@ -260,23 +260,33 @@ pack_yaml(struct pack *p, const char *name, const json_t *json)
     pack_entry(p, name, S_IFREG | 0644, text, strlen(text));
 }
 
+/* 'keys' are those of the system, or of a role. */
+static void
+pack_relocate_files(struct pack *p, json_t *keys)
+{
+    const char *name;
+    json_t *value;
+
+    pack_relocate_value(p, json_object_get(keys, "binary"));
+    pack_relocate_value(p, json_object_get(keys, "other_binary"));
+    json_object_foreach (json_object_get(keys, "files"), name, value)
+        pack_relocate_value(p, value);
+    json_object_foreach (json_object_get(keys, "roles"), name, value)
+        pack_relocate_files(p, value);
+}
+
 /* Adds the system, and returns the value of "system" in the scenario. */
 static json_t *
 pack_system(struct pack *p)
 {
     json_auto_t *params = json_deep_copy(p->issue.params);
-    const char *to;
-    json_t *from;
 
     json_object_set(params, "name",
                     json_object_get(p->issue.manifest, "system"));
     json_object_del(params, "directory");
     if (p->directory != NULL)
         pack_tree(p, p->directory, "system");
-    pack_relocate_value(p, json_object_get(params, "binary"));
-    pack_relocate_value(p, json_object_get(params, "other_binary"));
-    json_object_foreach (json_object_get(params, "files"), to, from)
-        pack_relocate_value(p, from);
+    pack_relocate_files(p, params);
     if (p->directory == NULL || json_get_string(params, "client") == NULL)
         return json_incref(params);
     pack_relocate_client(p, json_object_get(params, "client"));
@@ -310,12 +320,14 @@ pack_repro(struct pack *p)
 }
 
 static void
-pack_learn_secrets(struct pack *p)
+pack_learn_secrets(struct pack *p, const json_t *keys)
 {
     const char *name;
     json_t *value;
 
-    json_object_foreach (json_object_get(p->issue.params, "env"), name, value) {
+    json_object_foreach (json_object_get(keys, "roles"), name, value)
+        pack_learn_secrets(p, value);
+    json_object_foreach (json_object_get(keys, "env"), name, value) {
         const char *variable = json_get_string(value, "secret");
         const char *secret = variable == NULL ? NULL : getenv(variable);
 
@@ -354,7 +366,7 @@ pack_compare_hashes(struct pack *p)
 static void
 pack_all(struct pack *p, json_t *scenario, struct buf *markdown)
 {
-    pack_learn_secrets(p);
+    pack_learn_secrets(p, p->issue.params);
     if (p->err->kind != ERROR_NONE)
         return;
     pack_compare_hashes(p);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "artifacts/bundle.h"
+#include "artifacts/faults.h"
 #include "artifacts/issue/issue.h"
 #include "artifacts/text.h"
 #include "harness/base/file.h"
@@ -107,6 +108,8 @@ markdown_faults(const json_t *faults, struct buf *out)
                        json_array_size(faults) - i);
             return;
         }
+        CLEANUP_FREE char *place = faults_place(fault);
+
         if (json_get_int(fault, "injected_ns") <= 0)
             continue;
         buf_printf(out, "* %.2f s: ",
@@ -115,6 +118,7 @@ markdown_faults(const json_t *faults, struct buf *out)
         json_array_foreach (json_object_get(fault, "nodes"), n, node)
             if (json_is_string(node))
                 markdown_put(out, " ", json_string_value(node), "");
+        markdown_put(out, "", place, "");
         if (json_get_bool(fault, "primary"))
             buf_puts(out, " (the primary)");
         if (json_get_int(fault, "healed_ns") > 0)
@@ -124,22 +128,32 @@ markdown_faults(const json_t *faults, struct buf *out)
     }
 }
 
+/* 'keys' are those of the system, or of a role. */
+static void
+markdown_secrets(const json_t *keys, struct buf *out)
+{
+    const char *name;
+    json_t *value;
+
+    json_object_foreach (json_object_get(keys, "env"), name, value)
+        if (json_get_string(value, "secret") != NULL)
+            markdown_put(out, "First set the secret ",
+                         json_get_string(value, "secret"),
+                         " in the environment.\n\n");
+    json_object_foreach (json_object_get(keys, "roles"), name, value)
+        markdown_secrets(value, out);
+}
+
 static void
 markdown_steps(const struct issue *issue, struct buf *out)
 {
     const json_t *faults = json_object_get(issue->manifest, "faults");
-    const char *name;
-    json_t *value;
 
     buf_puts(out, "\n## Steps to reproduce\n\nWith `ordeal` in PATH and the "
                   "attached archive:\n\n");
     buf_printf(out, "    tar xf %s.tar.gz\n    ./%s/repro.sh\n\n", issue->name,
                issue->name);
-    json_object_foreach (json_object_get(issue->params, "env"), name, value)
-        if (json_get_string(value, "secret") != NULL)
-            markdown_put(out, "First set the secret ",
-                         json_get_string(value, "secret"),
-                         " in the environment.\n\n");
+    markdown_secrets(issue->params, out);
     markdown_put(out, "This starts a cluster and runs the workload ",
                  json_get_text(issue->manifest, "workload"),
                  json_array_size(faults) == 0 ? " without faults.\n"

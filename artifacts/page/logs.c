@@ -206,7 +206,7 @@ logs_untimed(struct page *p, const char *node)
     struct dirent **entries;
     int count = strchr(node, '/') != NULL
                     ? -1
-                    : scandir(dir, &entries, logs_is_log, alphasort);
+                    : scandir(dir, &entries, logs_is_log, versionsort);
 
     if (count <= 0)
         buf_puts(p->out, "no log of it is in the bundle");

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "artifacts/diagnosis/diagnosis.h"
+#include "artifacts/faults.h"
 #include "artifacts/page/page.h"
 #include "artifacts/text.h"
 #include "harness/base/file.h"
@@ -165,6 +166,7 @@ put_over_time(struct page *p)
 static void
 put_fault_row(struct page *p, const json_t *fault)
 {
+    CLEANUP_FREE char *place = faults_place(fault);
     const json_t *nodes = json_object_get(fault, "nodes"), *node;
     static const char *const times[] = {"injected_ns", "healed_ns"};
     size_t i;
@@ -177,6 +179,7 @@ put_fault_row(struct page *p, const json_t *fault)
         buf_puts(p->out, i > 0 ? " " : "");
         text_xml(p->out, json_is_string(node) ? json_string_value(node) : "?");
     }
+    text_xml(p->out, place);
     buf_puts(p->out,
              json_get_bool(fault, "primary") ? " (primary)</td>" : "</td>");
     for (i = 0; i < ARRAY_LEN(times); i++) {

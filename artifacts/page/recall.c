@@ -61,6 +61,7 @@ recall_complete(struct recall *r, struct map *open, const struct event *e,
 {
     uint32_t *attempt = map_put(open, map_key(e->process));
     const char *code = fields_text(&e->fields, "code");
+    const char *shard = fields_text(&e->fields, "shard");
     struct recall_attempt *a;
 
     if (*attempt == MAP_NONE)
@@ -69,6 +70,10 @@ recall_complete(struct recall *r, struct map *open, const struct event *e,
     *attempt = MAP_NONE;
     a->end_ns = time_ns;
     a->to = (uint32_t)e->index;
+    if (e->node != NULL) /* the client may name another node that served */
+        a->node = names_number(r, &r->nodes, e->node);
+    if (shard[0] != '\0')
+        a->shard = (uint8_t)(names_number(r, &r->shards, shard) + 1);
     a->outcome = (uint8_t)recall_outcome_of(e->kind);
     a->wrote &= code[0] == '\0' || strcmp(code, "ok") == 0;
     a->cached = fields_flag(&e->fields, "cached");

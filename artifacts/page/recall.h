@@ -28,6 +28,7 @@ struct recall_attempt {
     int64_t start_ns, end_ns; /* of an open one the end is the start */
     uint32_t from, to;        /* events; of an open one both are the same */
     uint8_t function, node;   /* numbers of names */
+    uint8_t shard;            /* the number of its name plus 1; 0: not known */
     uint8_t outcome;          /* enum recall_outcome */
     bool wrote;  /* a mutation that was acknowledged, not refused */
     bool cached; /* the response repeats that of an earlier attempt */
@@ -61,7 +62,7 @@ struct recall_host {
 struct recall {
     struct recall_attempt *attempts; /* in the order of invocation */
     size_t count, cap;
-    struct recall_names functions, nodes;
+    struct recall_names functions, nodes, shards;
     /* From responses with terms, or else from the roles: "n1+n3", term 0. */
     struct recall_view *views;
     size_t view_count, view_cap;

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "artifacts/diagnosis/diagnosis.h"
+#include "artifacts/faults.h"
 #include "artifacts/page/page.h"
 #include "artifacts/report.h"
 #include "artifacts/text.h"
@@ -208,6 +209,7 @@ violation_why(struct page *p, const struct page_finding *f)
 static void
 violation_fault_words(struct page *p, const json_t *fault)
 {
+    CLEANUP_FREE char *place = faults_place(fault);
     const json_t *nodes = json_object_get(fault, "nodes"), *node;
     const json_t *healed = json_object_get(fault, "healed_ns");
     size_t i;
@@ -219,6 +221,7 @@ violation_fault_words(struct page *p, const json_t *fault)
         buf_puts(p->out, i == 0 ? " " : ", ");
         text_xml(p->out, json_is_string(node) ? json_string_value(node) : "?");
     }
+    text_xml(p->out, place);
     if (json_get_bool(fault, "primary"))
         buf_puts(p->out, ", the primary then");
     buf_puts(p->out, ", from ");

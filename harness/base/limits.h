@@ -3,8 +3,8 @@
 #ifndef ORDEAL_BASE_LIMITS_H
 #define ORDEAL_BASE_LIMITS_H
 
-/* 9 tolerates four failures; more nodes only slow a run on one host. */
-#define NODE_COUNT_MAX 9
+/* Several roles or shards of a few nodes each; a set of nodes is 32 bits. */
+#define NODE_COUNT_MAX 32
 #define NODE_NAME_MAX 64
 
 /* Each is a thread, a connection to each node, and often a program. */

@@ -209,7 +209,10 @@ status_main(const struct command *self, int argc, char **argv)
     for (unsigned i = 0; i < c.provider.cluster.node_count; i++) {
         const struct node *node = &c.provider.cluster.nodes[i];
         struct dialer *dialer = c.provider.cluster.dialer;
-        unsigned client_port = dial_host_port(dialer, i, system->ports[0]);
+        const struct system *part = system_at(system, i);
+        unsigned client_port = part->port_count == 0
+                                   ? 0
+                                   : dial_host_port(dialer, i, part->ports[0]);
         unsigned ssh_port = dial_host_port(dialer, i, node->endpoint.port);
         struct system_status s = {0};
         const char *role;
@@ -217,12 +220,14 @@ status_main(const struct command *self, int argc, char **argv)
         status_ask(system, &c.provider.cluster, i, still, &s);
         role = still ? "stands still" : status_role(s.role);
         json_array_append_new(
-            rows, json_pack("{s:s, s:s, s:I, s:I, s:s, s:s, s:i, s:i}", "node",
-                            node->name, "role", role, "term",
-                            (json_int_t)s.term, "commit",
-                            (json_int_t)s.commit_index, "recovery", s.recovery,
-                            "address", node->cluster_address, "client_port",
-                            (int)client_port, "ssh_port", (int)ssh_port));
+            rows,
+            json_pack("{s:s, s:s, s:I, s:I, s:s, s:s, s:i, s:i, s:s*, s:s*}",
+                      "node", node->name, "role", role, "term",
+                      (json_int_t)s.term, "commit", (json_int_t)s.commit_index,
+                      "recovery", s.recovery, "address", node->cluster_address,
+                      "client_port", (int)client_port, "ssh_port",
+                      (int)ssh_port, "group", system_group(system, i), "shard",
+                      s.shard[0] == '\0' ? NULL : s.shard));
         if (as_json)
             continue;
         printf("%-4s %-12s term %-4" PRIu64 " commit %-8" PRIu64
@@ -231,7 +236,9 @@ status_main(const struct command *self, int argc, char **argv)
         if (client_port != 0)
             printf(" clients 127.0.0.1:%-5u ssh port %u", client_port,
                    ssh_port);
-        printf("\n");
+        if (part->role != NULL)
+            printf(" %s-%u", part->name, role_number(part->role, i));
+        printf("%s%s\n", s.shard[0] == '\0' ? "" : " shard ", s.shard);
     }
     if (as_json)
         print_json(stdout, rows);

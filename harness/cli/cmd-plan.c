@@ -67,10 +67,10 @@ plan_scenario(const char *name, const struct plan_options *o, struct error *err)
         scenario_free(s);
         return -1;
     }
-    result = plan_build(s->schedule,
-                        o->seed == UINT64_MAX ? rng_fresh_seed() : o->seed,
-                        o->window_ns != 0 ? o->window_ns : s->window_ns,
-                        (unsigned)s->node_count, &plan, err);
+    result = plan_build_for(system, s->schedule,
+                            o->seed == UINT64_MAX ? rng_fresh_seed() : o->seed,
+                            o->window_ns != 0 ? o->window_ns : s->window_ns,
+                            (unsigned)s->node_count, &plan, err);
     if (result == 0)
         result = plan_check_system(&plan, system, err);
     if (result == 0)

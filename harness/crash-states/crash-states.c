@@ -339,12 +339,18 @@ crash_try(struct crash *c, json_t *tell, struct error *err)
                                                     : CRASH_READY_TIMEOUT_NS;
     struct error why = {0};
 
-    if (deployment_provision(&d, err) < 0 ||
-        deploy_restart(&d.provider.cluster, c->system, d.remotes, signals_came,
-                       err) < 0)
+    if (deployment_provision(&d, err) < 0)
         return -1;
-    if (deployment_wait_ready(&d, timeout_ns, &why) == 0)
+    if (deploy_restart(&d.provider.cluster, c->system, d.remotes, signals_came,
+                       &why) < 0) {
+        /* Only a start in order waits for nodes to serve. */
+        if (c->system->parts == NULL && !system_has_init(c->system, true)) {
+            *err = why;
+            return -1;
+        }
+    } else if (deployment_wait_ready(&d, timeout_ns, &why) == 0) {
         return crash_judge(c, &d, tell, err);
+    }
     if (signals_came())
         return error_set(err, ERROR_ENVIRONMENT, "interrupted");
     json_object_set_new(tell, "result", json_string("does not serve"));

@@ -12,6 +12,7 @@
 #include "harness/base/log.h"
 #include "harness/deployment/deploy.h"
 #include "harness/deployment/inventory.h"
+#include "harness/deployment/order.h"
 #include "systems/program/environment.h"
 
 #define DEPLOY_STATUS_TIMEOUT_NS (2 * NS_PER_S)
@@ -19,6 +20,8 @@
 #define DEPLOY_POLL_LOCAL_NS (40 * NS_PER_MS)
 /* A program on each node costs more than a question over the network. */
 #define DEPLOY_PROCESS_POLL_NS NS_PER_S
+/* For the roles that a role starts after; machines may be emulated. */
+#define DEPLOY_ORDER_TIMEOUT_NS (120 * NS_PER_S)
 
 struct deploy_job {
     struct system_node node;
@@ -68,6 +71,24 @@ deploy_restart_one(void *arg)
 }
 
 static void *
+deploy_init_role_one(void *arg)
+{
+    struct deploy_job *job = arg;
+
+    job->result = system_init(&job->node, false, &job->err);
+    return NULL;
+}
+
+static void *
+deploy_init_cluster_one(void *arg)
+{
+    struct deploy_job *job = arg;
+
+    job->result = system_init(&job->node, true, &job->err);
+    return NULL;
+}
+
+static void *
 deploy_collect_one(void *arg)
 {
     struct deploy_job *job = arg;
@@ -82,20 +103,21 @@ deploy_collect_one(void *arg)
     return NULL;
 }
 
-/* Runs 'work' for all nodes at once; the jobs hold the results. */
+/* Runs 'work' for the nodes at once; the jobs hold the results. */
 static void
 deploy_each(struct deploy_job *jobs, const struct cluster *cluster,
-            const struct system *system, struct remote *remotes,
+            const struct system *system, struct remote *remotes, node_set nodes,
             void *(*work)(void *))
 {
     for (unsigned i = 0; i < cluster->node_count; i++) {
-        jobs[i].node =
-            (struct system_node){cluster, i, &remotes[i], system, NULL};
-        if (pthread_create(&jobs[i].thread, NULL, work, &jobs[i]) != 0)
+        jobs[i].node = system_node(system, cluster, i, remotes);
+        if (node_set_has(nodes, i) &&
+            pthread_create(&jobs[i].thread, NULL, work, &jobs[i]) != 0)
             assert(!"cannot start a thread");
     }
     for (unsigned i = 0; i < cluster->node_count; i++)
-        pthread_join(jobs[i].thread, NULL);
+        if (node_set_has(nodes, i))
+            pthread_join(jobs[i].thread, NULL);
 }
 
 /* For other processes, which know of the cluster by its directory alone. */
@@ -131,116 +153,16 @@ deploy_system(const struct cluster *cluster, struct error *err)
     return name == NULL ? NULL : system_new(name, params, err);
 }
 
-static int
-deploy_all(const struct cluster *cluster, const struct system *system,
-           const struct system_options *options, struct remote *remotes,
-           bool (*given_up)(void), void *(*work)(void *), struct error *err)
-{
-    struct deploy_job jobs[NODE_COUNT_MAX] = {0};
-
-    if (deploy_name_system(cluster, system, err) < 0)
-        return -1;
-    for (unsigned i = 0; i < cluster->node_count; i++) {
-        jobs[i].options = options;
-        remotes[i].given_up = given_up;
-    }
-    deploy_each(jobs, cluster, system, remotes, work);
-    for (unsigned i = 0; i < cluster->node_count; i++)
-        remotes[i].given_up = NULL; /* what follows clears up */
-    for (unsigned i = 0; i < cluster->node_count; i++) {
-        if (jobs[i].result < 0) {
-            *err = jobs[i].err;
-            return error_wrap(err, "%s: %s", cluster->nodes[i].name,
-                              system->name);
-        }
-    }
-    return 0;
-}
-
-int
-deploy_start(const struct cluster *cluster, const struct system *system,
-             const struct system_options *options, struct remote *remotes,
-             bool (*given_up)(void), struct error *err)
-{
-    if (system_reset(system, cluster, err) < 0)
-        return -1;
-    return deploy_all(cluster, system, options, remotes, given_up,
-                      deploy_start_one, err);
-}
-
-int
-deploy_install(const struct cluster *cluster, const struct system *system,
-               const struct system_options *options, struct remote *remotes,
-               bool (*given_up)(void), struct error *err)
-{
-    if (system_reset(system, cluster, err) < 0)
-        return -1;
-    return deploy_all(cluster, system, options, remotes, given_up,
-                      deploy_install_one, err);
-}
-
-int
-deploy_resume_setup(const struct cluster *cluster, const struct system *system,
-                    struct remote *remotes, bool (*given_up)(void),
-                    struct error *err)
-{
-    return deploy_all(cluster, system, NULL, remotes, given_up,
-                      deploy_resume_one, err);
-}
-
-int
-deploy_restart(const struct cluster *cluster, const struct system *system,
-               struct remote *remotes, bool (*given_up)(void),
-               struct error *err)
-{
-    return deploy_all(cluster, system, NULL, remotes, given_up,
-                      deploy_restart_one, err);
-}
-
-void
-deploy_collect(const struct cluster *cluster, const struct system *system,
-               struct remote *remotes, const char *dir)
-{
-    struct deploy_job jobs[NODE_COUNT_MAX] = {0};
-
-    for (unsigned i = 0; i < cluster->node_count; i++)
-        jobs[i].dir = dir;
-    deploy_each(jobs, cluster, system, remotes, deploy_collect_one);
-    for (unsigned i = 0; i < cluster->node_count; i++)
-        if (jobs[i].result < 0)
-            log_warning("collect", "%s: %s, continuing", cluster->nodes[i].name,
-                        jobs[i].err.text);
-}
-
-int
-deploy_primary(const struct cluster *cluster, const struct system *system,
-               int64_t timeout_ns, uint64_t *ret_term)
-{
-    int primary = -1;
-    uint64_t term = 0;
-
-    for (unsigned i = 0; system->status != NULL && i < cluster->node_count;
-         i++) {
-        struct system_status status = {0};
-        struct error err = {0};
-
-        if (system_ask(system, cluster, i, timeout_ns, &status, &err) == 0 &&
-            status.role == ROLE_PRIMARY &&
-            (primary < 0 || status.term > term)) {
-            primary = (int)i;
-            term = status.term;
-        }
-    }
-    if (primary >= 0 && ret_term != NULL)
-        *ret_term = term;
-    return primary;
-}
+/* ---- waiting ---- */
 
 struct deploy_wait {
     const struct cluster *cluster;
     const struct system *system;
     struct remote *remotes; /* NULL: processes are not looked at */
     bool (*given_up)(void);
+    /* Not NULL: it waits for the next step, not for all nodes to serve. */
+    const struct order *order;
+    struct order_step step;
     unsigned looks;
     bool stopped;
     bool ended;                       /* a daemon did; 'missing' says whose */
@@ -251,10 +173,11 @@ struct deploy_wait {
 static bool
 deploy_has_ended(struct deploy_wait *w, unsigned i)
 {
-    struct system_node node = {w->cluster, i, &w->remotes[i], w->system, NULL};
+    struct system_node node = system_node(w->system, w->cluster, i, w->remotes);
     char what[SYSTEM_MISSING_MAX];
 
-    if (!system_find_exited(&node, what))
+    if ((w->order != NULL && !node_set_has(w->order->started, i)) ||
+        !system_find_exited(&node, what))
         return false;
     snprintf(w->missing, sizeof(w->missing), "%.8s: %.240s",
              w->cluster->nodes[i].name, what);
@@ -267,7 +190,8 @@ deploy_poll_ns(const struct cluster *c)
     return c->shared_dir[0] != '\0' ? DEPLOY_POLL_LOCAL_NS : DEPLOY_POLL_NS;
 }
 
-/* A system may serve although one of its further services has exited. */
+/* A system may serve although a further service, or a role without ports, has
+ * exited. */
 static bool
 deploy_is_over(void *ctx)
 {
@@ -277,10 +201,14 @@ deploy_is_over(void *ctx)
     w->stopped = w->given_up != NULL && w->given_up();
     if (w->stopped)
         return true;
-    ready = system_ready(w->system, w->cluster, DEPLOY_STATUS_TIMEOUT_NS,
-                         w->missing);
+    ready = w->order != NULL
+                ? order_next(w->order, DEPLOY_STATUS_TIMEOUT_NS, &w->step,
+                             w->missing)
+                : system_ready(w->system, w->cluster, DEPLOY_STATUS_TIMEOUT_NS,
+                               w->missing);
     if (w->remotes == NULL ||
-        (ready ? w->system->service_count == 1
+        (ready ? w->order != NULL ||
+                     (w->system->service_count == 1 && w->system->parts == NULL)
                : ++w->looks % (DEPLOY_PROCESS_POLL_NS /
                                deploy_poll_ns(w->cluster)) !=
                      0))
@@ -288,6 +216,25 @@ deploy_is_over(void *ctx)
     for (unsigned i = 0; !w->ended && i < w->cluster->node_count; i++)
         w->ended = deploy_has_ended(w, i);
     return ready || w->ended;
+}
+
+static int
+deploy_await(struct deploy_wait *w, struct clock *clock, int64_t timeout_ns,
+             struct error *err)
+{
+    const char *name = w->system->name;
+
+    if (!clock_poll(clock, clock_now_ns(clock) + timeout_ns,
+                    deploy_poll_ns(w->cluster), deploy_is_over, w))
+        return error_set(err, ERROR_ENVIRONMENT,
+                         "%s does not serve after %lld s: %s", name,
+                         (long long)(timeout_ns / NS_PER_S), w->missing);
+    if (w->stopped)
+        return error_set(err, ERROR_ENVIRONMENT,
+                         "interrupted while waiting for %s", name);
+    if (w->ended)
+        return error_set(err, ERROR_ENVIRONMENT, "%s: %s", name, w->missing);
+    return 0;
 }
 
 int
@@ -300,16 +247,146 @@ deploy_wait_ready(const struct cluster *cluster, const struct system *system,
                                .remotes = remotes,
                                .given_up = given_up};
 
-    if (!clock_poll(clock, clock_now_ns(clock) + timeout_ns,
-                    deploy_poll_ns(cluster), deploy_is_over, &wait))
-        return error_set(err, ERROR_ENVIRONMENT,
-                         "%s does not serve after %lld s: %s", system->name,
-                         (long long)(timeout_ns / NS_PER_S), wait.missing);
-    if (wait.stopped)
-        return error_set(err, ERROR_ENVIRONMENT,
-                         "interrupted while waiting for %s", system->name);
-    if (wait.ended)
-        return error_set(err, ERROR_ENVIRONMENT, "%s: %s", system->name,
-                         wait.missing);
+    return deploy_await(&wait, clock, timeout_ns, err);
+}
+
+/* ---- installing and starting ---- */
+
+static int
+deploy_some(const struct cluster *cluster, const struct system *system,
+            const struct system_options *options, struct remote *remotes,
+            bool (*given_up)(void), node_set nodes, void *(*work)(void *),
+            struct error *err)
+{
+    struct deploy_job jobs[NODE_COUNT_MAX] = {0};
+
+    if (deploy_name_system(cluster, system, err) < 0)
+        return -1;
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        jobs[i].options = options;
+        remotes[i].given_up = given_up;
+    }
+    deploy_each(jobs, cluster, system, remotes, nodes, work);
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        remotes[i].given_up = NULL; /* what follows clears up */
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        if (jobs[i].result < 0) {
+            *err = jobs[i].err;
+            return error_wrap(err, "%s: %s", cluster->nodes[i].name,
+                              jobs[i].node.system->name);
+        }
+    }
     return 0;
+}
+
+/* Runs 'start' for role after role, and the "init" commands between them. */
+static int
+deploy_in_order(const struct cluster *cluster, const struct system *system,
+                struct remote *remotes, bool (*given_up)(void),
+                void *(*start)(void *), struct error *err)
+{
+    void *(*const works[])(void *) = {[ORDER_START] = start,
+                                      [ORDER_INIT_ROLE] = deploy_init_role_one,
+                                      [ORDER_INIT_CLUSTER] =
+                                          deploy_init_cluster_one};
+    struct order order = {.system = system, .cluster = cluster};
+
+    while (!order.finished) {
+        struct deploy_wait w = {.cluster = cluster,
+                                .system = system,
+                                .remotes = remotes,
+                                .given_up = given_up,
+                                .order = &order};
+
+        if (deploy_await(&w, clock_monotonic(), DEPLOY_ORDER_TIMEOUT_NS, err) <
+                0 ||
+            deploy_some(cluster, system, NULL, remotes, given_up,
+                        w.step.act == ORDER_START
+                            ? w.step.nodes
+                            : (node_set)1 << node_set_at(w.step.nodes, 0),
+                        works[w.step.act], err) < 0)
+            return -1;
+        order_done(&order, &w.step);
+    }
+    return 0;
+}
+
+int
+deploy_install(const struct cluster *cluster, const struct system *system,
+               const struct system_options *options, struct remote *remotes,
+               bool (*given_up)(void), struct error *err)
+{
+    if (system_reset(system, cluster, err) < 0)
+        return -1;
+    return deploy_some(cluster, system, options, remotes, given_up,
+                       node_set_all(cluster->node_count), deploy_install_one,
+                       err);
+}
+
+int
+deploy_start(const struct cluster *cluster, const struct system *system,
+             const struct system_options *options, struct remote *remotes,
+             bool (*given_up)(void), struct error *err)
+{
+    if (system->parts != NULL || system_has_init(system, true))
+        return deploy_install(cluster, system, options, remotes, given_up,
+                              err) < 0
+                   ? -1
+                   : deploy_restart(cluster, system, remotes, given_up, err);
+    if (system_reset(system, cluster, err) < 0)
+        return -1;
+    return deploy_some(cluster, system, options, remotes, given_up,
+                       node_set_all(cluster->node_count), deploy_start_one,
+                       err);
+}
+
+int
+deploy_resume_setup(const struct cluster *cluster, const struct system *system,
+                    struct remote *remotes, bool (*given_up)(void),
+                    struct error *err)
+{
+    return deploy_in_order(cluster, system, remotes, given_up,
+                           deploy_resume_one, err);
+}
+
+int
+deploy_restart(const struct cluster *cluster, const struct system *system,
+               struct remote *remotes, bool (*given_up)(void),
+               struct error *err)
+{
+    return deploy_in_order(cluster, system, remotes, given_up,
+                           deploy_restart_one, err);
+}
+
+void
+deploy_collect(const struct cluster *cluster, const struct system *system,
+               struct remote *remotes, const char *dir)
+{
+    struct deploy_job jobs[NODE_COUNT_MAX] = {0};
+
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        jobs[i].dir = dir;
+    deploy_each(jobs, cluster, system, remotes,
+                node_set_all(cluster->node_count), deploy_collect_one);
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        if (jobs[i].result < 0)
+            log_warning("collect", "%s: %s, continuing", cluster->nodes[i].name,
+                        jobs[i].err.text);
+}
+
+node_set
+deploy_primaries(const struct cluster *cluster, const struct system *system,
+                 int64_t timeout_ns)
+{
+    struct system_status statuses[NODE_COUNT_MAX] = {0};
+
+    for (unsigned i = 0; system->status != NULL && i < cluster->node_count;
+         i++) {
+        struct error ignored = {0};
+
+        if (system_ask(system, cluster, i, timeout_ns, &statuses[i], &ignored) <
+            0)
+            statuses[i].role = ROLE_UNKNOWN;
+    }
+    return system_primaries(system, statuses, cluster->node_count);
 }

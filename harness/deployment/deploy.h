@@ -10,9 +10,9 @@
 
 #include "systems/system.h"
 
-/* Installs and starts the system on every node, also after an earlier
- * installation was stopped and /data emptied.  'given_up' (NULL: never) is
- * asked meanwhile: true ends it with an error. */
+/* Installs the system on every node and starts it in the order of its roles,
+ * also after an earlier installation was stopped and /data emptied.  'given_up'
+ * (NULL: never) is asked meanwhile: true ends it with an error. */
 int deploy_start(const struct cluster *cluster, const struct system *system,
                  const struct system_options *options, struct remote *remotes,
                  bool (*given_up)(void), struct error *err);
@@ -22,7 +22,8 @@ int deploy_install(const struct cluster *cluster, const struct system *system,
                    const struct system_options *options, struct remote *remotes,
                    bool (*given_up)(void), struct error *err);
 
-/* Calls system_resume_setup() on every node. */
+/* Calls system_resume_setup() on every node, and repeats an "init" that has not
+ * succeeded. */
 int deploy_resume_setup(const struct cluster *cluster,
                         const struct system *system, struct remote *remotes,
                         bool (*given_up)(void), struct error *err);
@@ -51,9 +52,8 @@ int deploy_wait_ready(const struct cluster *cluster,
 void deploy_collect(const struct cluster *cluster, const struct system *system,
                     struct remote *remotes, const char *dir);
 
-/* The node that says it is primary with the highest term, or -1: none does, or
- * the system does not tell. */
-int deploy_primary(const struct cluster *cluster, const struct system *system,
-                   int64_t timeout_ns, uint64_t *ret_term);
+/* Asks all nodes, and returns system_primaries(). */
+node_set deploy_primaries(const struct cluster *cluster,
+                          const struct system *system, int64_t timeout_ns);
 
 #endif

@@ -130,11 +130,11 @@ deployment_wait_ready(struct deployment *d, int64_t timeout_ns,
                              err);
 }
 
-int
-deployment_primary(const struct deployment *d)
+node_set
+deployment_primaries(const struct deployment *d)
 {
-    return deploy_primary(&d->provider.cluster, d->spec.system,
-                          MONITOR_STATUS_TIMEOUT_NS, NULL);
+    return deploy_primaries(&d->provider.cluster, d->spec.system,
+                            MONITOR_STATUS_TIMEOUT_NS);
 }
 
 int

@@ -61,8 +61,8 @@ int deployment_install_only(struct deployment *d, const char *capability,
 int deployment_wait_ready(struct deployment *d, int64_t timeout_ns,
                           struct error *err);
 
-/* Returns the node that reports itself primary in the highest term, or -1. */
-int deployment_primary(const struct deployment *d);
+/* Returns the node of each shard that is primary in the highest term. */
+node_set deployment_primaries(const struct deployment *d);
 
 /* Saves the logs and consoles of the nodes as DIR/NODE/. */
 int deployment_collect(struct deployment *d, const char *dir,

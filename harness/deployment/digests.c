@@ -37,16 +37,16 @@ digests_record(const struct system *system, const struct cluster *c,
             continue;
         note_int(&note, "index", (int64_t)digest.index);
         note_text(&note, "digest", digest.text);
+        note_shard(&note, system_group(system, i), statuses[i].shard);
         note_record(&note, history);
     }
 }
 
-/* Returns whether all digests in the statuses have the same position. */
+/* Returns whether the digests of each shard have the same position. */
 static bool
 digests_ask_statuses(const struct system *system, const struct cluster *c,
                      struct system_status *ret)
 {
-    uint64_t index = 0;
     bool level = true;
 
     for (unsigned i = 0; i < c->node_count; i++) {
@@ -55,10 +55,13 @@ digests_ask_statuses(const struct system *system, const struct cluster *c,
         if (system_ask(system, c, i, DIGESTS_ASK_TIMEOUT_NS, &ret[i],
                        &ignored) < 0)
             ret[i] = (struct system_status){0};
-        if (ret[i].digest.text[0] == '\0')
-            continue;
-        level &= index == 0 || index == ret[i].digest.index;
-        index = ret[i].digest.index;
+    }
+    for (unsigned i = 0; i < c->node_count; i++) {
+        node_set shard = system_shard(system, ret, c->node_count, i);
+
+        for (unsigned k = 0; k < i && ret[i].digest.text[0] != '\0'; k++)
+            level &= !node_set_has(shard, k) || ret[k].digest.text[0] == '\0' ||
+                     ret[k].digest.index == ret[i].digest.index;
     }
     return level;
 }

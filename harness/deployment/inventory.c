@@ -52,6 +52,20 @@ inventory_commands(const json_t *params)
     return xstrdup(buf_text(&all));
 }
 
+static void
+inventory_add_paths(struct buf *list, const json_t *keys)
+{
+    const char *name;
+    json_t *value;
+
+    inventory_add_path(list, json_get_string(keys, "binary"));
+    inventory_add_path(list, json_get_string(keys, SYSTEM_OTHER_PROGRAM));
+    json_object_foreach (json_object_get(keys, "files"), name, value)
+        inventory_add_path(list, json_string_value(value));
+    json_object_foreach (json_object_get(keys, ROLES_KEY), name, value)
+        inventory_add_paths(list, value);
+}
+
 void
 inventory_hash(const json_t *params, const char *bundle)
 {
@@ -71,14 +85,9 @@ inventory_hash(const json_t *params, const char *bundle)
     CLEANUP(buf_release) struct buf list = {.max = INVENTORY_BYTES_MAX};
     CLEANUP(process_result_release) struct process_result result;
     struct error err = {0};
-    const char *to;
-    json_t *from;
 
     process_result_init(&result);
-    inventory_add_path(&list, json_get_string(params, "binary"));
-    inventory_add_path(&list, json_get_string(params, SYSTEM_OTHER_PROGRAM));
-    json_object_foreach (json_object_get(params, "files"), to, from)
-        inventory_add_path(&list, json_string_value(from));
+    inventory_add_paths(&list, params);
     if (list.len == 0 && argv[4][0] == '\0')
         return;
     if (process_run(argv,
@@ -139,9 +148,11 @@ inventory_collect(const struct system_node *n, const char *dir)
                   described || s->service_count == 0 ? ""
                                                      : s->services[0].words,
                   dir, "configuration.txt");
-    for (const char *const *p = s->packages; p != NULL && *p != NULL; p++)
+    for (const char *const *p = s->packages;
+         n->index == 0 && p != NULL && *p != NULL; p++)
         buf_printf(&packages, " %s", *p);
-    if (n->index == 0 &&
+    if ((s->role == NULL ? n->index : role_number(s->role, n->index) - 1) ==
+            0 &&
         (packages.len > 0 || json_object_get(s->params, "version") != NULL))
         inventory_ask(n, version, buf_text(&packages), dir, "version.txt");
 }
@@ -149,15 +160,21 @@ inventory_collect(const struct system_node *n, const char *dir)
 void
 inventory_facts(const char *bundle, json_t *facts)
 {
-    CLEANUP_FREE char *version = issue_read(bundle, "nodes/n1/version.txt");
     CLEANUP_FREE char *hashes = issue_read(bundle, ISSUE_HASHES);
     CLEANUP(buf_release) struct buf line = {.max = INVENTORY_VERSION_MAX};
     unsigned char digest[SHA256_DIGEST_LENGTH];
-    char *save = NULL;
 
-    for (char *part = strtok_r(version, "\r\n", &save); part != NULL;
-         part = strtok_r(NULL, "\r\n", &save))
-        buf_printf(&line, "%s%s", line.len > 0 ? "; " : "", part);
+    /* The first node of each role has one. */
+    for (unsigned i = 1; i <= NODE_COUNT_MAX; i++) {
+        CLEANUP_FREE char *path = xasprintf("nodes/n%u/version.txt", i);
+        CLEANUP_FREE char *version = issue_read(bundle, path);
+        char *save = NULL;
+
+        for (char *part = strtok_r(version, "\r\n", &save); part != NULL;
+             part = strtok_r(NULL, "\r\n", &save))
+            if (i == 1 || strstr(buf_text(&line), part) == NULL)
+                buf_printf(&line, "%s%s", line.len > 0 ? "; " : "", part);
+    }
     if (line.len > 0)
         json_object_set_new(facts, "system_version",
                             json_string(buf_text(&line)));

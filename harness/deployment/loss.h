@@ -55,7 +55,7 @@ void loss_look(struct loss *l, int64_t time_ns,
 struct loss_fault {
     json_int_t id;
     int64_t from_ns, to_ns;
-    uint32_t stations; /* a bit set */
+    uint64_t stations; /* a bit set */
 };
 
 /*

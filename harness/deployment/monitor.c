@@ -56,7 +56,8 @@ monitor_note(const struct monitor *m, const char *name, unsigned node)
 /* Parses "service NAME: pid N [(PROCESS)] ended, HOW" (docs/dev/GUEST.md).
  * Returns false for other lines, and for services that are not the system's. */
 static bool
-monitor_parse_exit(const struct monitor *m, const char *line, struct note *ret)
+monitor_parse_exit(const struct monitor *m, unsigned node, const char *line,
+                   struct note *ret)
 {
     const char *how = strstr(line, " ended, ");
     char service[64], process[64] = "";
@@ -66,7 +67,8 @@ monitor_parse_exit(const struct monitor *m, const char *line, struct note *ret)
     if (how == NULL ||
         sscanf(line, "service %63[^:]: pid %d (%63[^)])", service, &pid,
                process) < 2 ||
-        system_service(m->deployment->spec.system, service) == NULL)
+        system_service(system_at(m->deployment->spec.system, node), service) ==
+            NULL)
         return false;
     how += strlen(" ended, ");
     signalled = sscanf(how, "signal %d", &number) == 1;
@@ -89,10 +91,11 @@ monitor_restart(struct monitor *m, unsigned node, const struct fields *ended)
 {
     if (m->restarter != NULL && fields_flag(ended, "by_design") &&
         !fields_flag(ended, "stopping") && fields_get(ended, "process") == NULL)
-        restarter_wake(m->restarter, node,
-                       system_service(m->deployment->spec.system,
-                                      fields_text(ended, "service")),
-                       (int)fields_number(ended, "pid"));
+        restarter_wake(
+            m->restarter, node,
+            system_service(system_at(m->deployment->spec.system, node),
+                           fields_text(ended, "service")),
+            (int)fields_number(ended, "pid"));
 }
 
 /* 'collected': the line may have been recorded while the node was followed. */
@@ -110,7 +113,7 @@ monitor_console_line(struct monitor *m, unsigned node, const char *line,
     recorded = json_get_int(exits, line);
     if (collected && recorded > 0) {
         json_object_set_new_nocheck(exits, line, json_integer(recorded - 1));
-    } else if (monitor_parse_exit(m, line, &note)) {
+    } else if (monitor_parse_exit(m, node, line, &note)) {
         monitor_restart(m, node, &note.fields);
         note_record(&note, m->history);
         if (!collected)
@@ -170,7 +173,8 @@ monitor_same_status(const struct system_status *a,
 {
     return a->role == b->role && a->term == b->term &&
            a->commit_index == b->commit_index &&
-           strcmp(a->recovery, b->recovery) == 0;
+           strcmp(a->recovery, b->recovery) == 0 &&
+           strcmp(a->shard, b->shard) == 0;
 }
 
 struct system_status
@@ -187,11 +191,14 @@ monitor_sample(struct monitor *m, unsigned node, int64_t timeout_ns)
         status.role == ROLE_UNKNOWN)
         status = (struct system_status){.role = ROLE_UNKNOWN};
     pthread_mutex_lock(&m->lock);
+    if (status.role == ROLE_UNKNOWN)
+        memcpy(status.shard, n->status.shard, sizeof(status.shard));
     if (!n->sampled || !monitor_same_status(&n->status, &status)) {
         note_int(&note, "role", status.role);
         note_int(&note, "term", (int64_t)status.term);
         note_int(&note, "commit", (int64_t)status.commit_index);
         note_text(&note, "recovery", status.recovery);
+        note_shard(&note, system_group(d->spec.system, node), status.shard);
         note_record(&note, m->history);
     }
     n->sampled = true;

@@ -29,6 +29,15 @@ note_text(struct note *n, const char *key, const char *text)
 }
 
 void
+note_shard(struct note *n, const char *group, const char *shard)
+{
+    if (group != NULL)
+        note_text(n, "group", group);
+    if (shard[0] != '\0')
+        note_text(n, "shard", shard);
+}
+
+void
 note_ints(struct note *n, const char *key, const int *values)
 {
     size_t count = 0;

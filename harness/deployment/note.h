@@ -19,6 +19,8 @@ void note_int(struct note *n, const char *key, int64_t value);
 void note_bool(struct note *n, const char *key, bool value);
 /* Replaces control characters and invalid UTF-8. */
 void note_text(struct note *n, const char *key, const char *text);
+/* Adds those of the two that a node has: 'group' NULL, 'shard' "" if not. */
+void note_shard(struct note *n, const char *group, const char *shard);
 /* 'values' ends with 0, or is NULL. */
 void note_ints(struct note *n, const char *key, const int *values);
 

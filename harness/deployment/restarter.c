@@ -56,14 +56,12 @@ restarter_try(const struct system_node *n, int pid)
 static void
 restarter_visit(struct restarter *r, unsigned node)
 {
-    for (unsigned i = 0; i < r->system->service_count; i++) {
-        const struct system_node n = {.cluster = r->cluster,
-                                      .index = node,
-                                      .remote = &r->remotes[node],
-                                      .system = r->system,
-                                      .service = &r->system->services[i]};
+    struct system_node n = system_node(r->system, r->cluster, node, r->remotes);
+
+    for (unsigned i = 0; i < n.system->service_count; i++) {
         int pid = atomic_load(&r->exited[node][i]);
 
+        n.service = &n.system->services[i];
         if (pid != 0 && restarter_try(&n, pid))
             atomic_compare_exchange_strong(&r->exited[node][i], &pid, 0);
     }
@@ -86,7 +84,8 @@ void
 restarter_wake(struct restarter *r, unsigned node,
                const struct service *service, int pid)
 {
-    atomic_store(&r->exited[node][service - r->system->services], pid);
+    atomic_store(
+        &r->exited[node][service - system_at(r->system, node)->services], pid);
 }
 
 struct restarter *

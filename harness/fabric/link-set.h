@@ -10,11 +10,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define SWITCH_PORT_COUNT_MAX 16 /* NODE_COUNT_MAX and room for clients */
+#define SWITCH_PORT_COUNT_MAX 36 /* NODE_COUNT_MAX and room for clients */
 
 /* Bit 'to' of to[from].  All zero is the empty set. */
 struct link_set {
-    uint32_t to[SWITCH_PORT_COUNT_MAX];
+    uint64_t to[SWITCH_PORT_COUNT_MAX];
 };
 
 static inline void
@@ -22,7 +22,7 @@ link_set_add(struct link_set *s, unsigned from, unsigned to)
 {
     assert(from < SWITCH_PORT_COUNT_MAX && to < SWITCH_PORT_COUNT_MAX);
     if (from != to)
-        s->to[from] |= UINT32_C(1) << to;
+        s->to[from] |= UINT64_C(1) << to;
 }
 
 static inline void
@@ -45,7 +45,7 @@ link_set_count(const struct link_set *s)
     unsigned count = 0;
 
     for (unsigned from = 0; from < SWITCH_PORT_COUNT_MAX; from++)
-        count += (unsigned)__builtin_popcount(s->to[from]);
+        count += (unsigned)__builtin_popcountll(s->to[from]);
     return count;
 }
 

@@ -174,7 +174,7 @@ shape_cut_random(struct shape_draft *d)
         }
     /* One link that is cut, and one that is not: its way back. */
     link_set_add(&d->links, d->order[0], d->order[1]);
-    d->links.to[d->order[1]] &= ~(UINT32_C(1) << d->order[0]);
+    d->links.to[d->order[1]] &= ~(UINT64_C(1) << d->order[0]);
 }
 
 static void

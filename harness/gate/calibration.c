@@ -93,7 +93,7 @@ calibration_row(const struct subject *s, bool impatient)
     json_t *scenario =
         subject_scenario(s, subject_first_family(s), "calibration");
     json_t *workload = json_object_get(scenario, "workload");
-    bool pauses = s->target.node_count > 1 && s->system->process != NULL;
+    bool pauses = subject_node_count(s) > 1 && s->system->process != NULL;
 
     json_object_set_new(workload, "rate", json_integer(0));
     if (impatient)
@@ -249,7 +249,7 @@ calibration_assumed(const struct subject *s)
                             .overhead_ns = (machines ? 30 : 4) * NS_PER_S,
                             .throughput = 400};
 
-    if (s->target.node_count > 1)
+    if (subject_node_count(s) > 1)
         c.failover_ns = CALIBRATION_SCALE_UNSURE_NS;
     calibration_set_scale(s, &c);
     return c;

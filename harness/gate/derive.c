@@ -185,7 +185,7 @@ derive_class(struct derive *d, const char *family, const char *name)
     json_array_foreach (json_object_get(class, "faults"), i, entry)
         json_array_append_new(faults, derive_entry(d, entry));
     schedule = derive_track(faults, d->period_ns);
-    if (!json_get_bool(class, "alone") || d->subject->target.node_count < 3)
+    if (!json_get_bool(class, "alone") || subject_node_count(d->subject) < 3)
         json_object_set_new(schedule, "budget",
                             json_pack("{s:s}", "nodes_down", "all"));
     derive_add_faults(d, family, name, schedule, json_array_size(faults),

@@ -52,8 +52,8 @@ matrix_blocked_plan(const struct scenario *s, int64_t window_ns)
     struct system *system = system_new(s->system, s->system_params, &err);
 
     if (system != NULL &&
-        plan_build(s->schedule, 0, window_ns, (unsigned)s->node_count, &plan,
-                   &err) == 0 &&
+        plan_build_for(system, s->schedule, 0, window_ns,
+                       (unsigned)s->node_count, &plan, &err) == 0 &&
         plan_check_system(&plan, system, &err) == 0)
         plan_check_provider(&plan, provider_find(s->provider), &err);
     plan_release(&plan);

@@ -100,6 +100,13 @@ subject_find_families(struct subject *s, struct error *err)
 
 /* ---- faults ---- */
 
+unsigned
+subject_node_count(const struct subject *s)
+{
+    return node_set_count(
+        layout_targets(&s->system->layout, (unsigned)s->target.node_count));
+}
+
 static int
 subject_check_entry(const struct subject *s, json_t *entry, struct error *err)
 {
@@ -108,7 +115,7 @@ subject_check_entry(const struct subject *s, json_t *entry, struct error *err)
     CLEANUP(plan_release) struct plan plan = {0};
     int64_t node_count_min = json_get_int(entry, "min_nodes");
 
-    if ((int64_t)s->target.node_count < node_count_min)
+    if (subject_node_count(s) < node_count_min)
         return error_set(err, ERROR_CONFIG, "it needs at least %d nodes",
                          (int)node_count_min);
     if (json_get_is(entry, "not_on", s->provider->name))
@@ -116,8 +123,8 @@ subject_check_entry(const struct subject *s, json_t *entry, struct error *err)
                          s->provider->name);
     json_object_del(entry, "min_nodes");
     json_object_del(entry, "not_on");
-    if (plan_build(schedule, 0, 20 * NS_PER_S, (unsigned)s->target.node_count,
-                   &plan, err) < 0 ||
+    if (plan_build_for(s->system, schedule, 0, 20 * NS_PER_S,
+                       (unsigned)s->target.node_count, &plan, err) < 0 ||
         plan_check_provider(&plan, s->provider, err) < 0)
         return -1;
     return plan_check_system(&plan, s->system, err);

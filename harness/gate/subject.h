@@ -59,4 +59,7 @@ json_t *subject_scenario(const struct subject *s, const char *family,
 bool subject_is_command(const struct subject *s, const char *family);
 bool subject_has_canary(const struct subject *s, const char *family);
 
+/* Returns the number of nodes that faults may hit. */
+unsigned subject_node_count(const struct subject *s);
+
 #endif

@@ -24,7 +24,8 @@ swarm_check_schedule(const struct swarm *s, const json_t *schedule,
 {
     CLEANUP(plan_release) struct plan plan = {0};
 
-    if (plan_build(schedule, 0, window_ns, node_count, &plan, err) < 0 ||
+    if (plan_build_for(s->subject->system, schedule, 0, window_ns, node_count,
+                       &plan, err) < 0 ||
         plan_check_provider(&plan, s->subject->provider, err) < 0)
         return -1;
     return plan_check_system(&plan, s->subject->system, err);
@@ -252,12 +253,34 @@ swarm_find_families(struct swarm *s, const json_t *options, struct error *err)
     return -1;
 }
 
+/* Outages of one role's quorum, which targets of the whole cluster rarely mean.
+ */
+static void
+swarm_add_role_targets(const struct swarm *s, json_t *targets)
+{
+    const struct layout *l = &s->subject->system->layout;
+    node_set all = layout_targets(l, l->node_count);
+
+    for (const struct role *r = l->roles; r < l->roles + l->role_count; r++) {
+        node_set group = layout_named(l, r->group);
+
+        if (r->helper || group == all || node_set_count(group) < 2 ||
+            !node_set_has(r->nodes, node_set_at(group, 0)))
+            continue;
+        json_array_append_new(targets, json_sprintf("all of %s", r->group));
+        if (node_set_count(group) > 2)
+            json_array_append_new(targets,
+                                  json_sprintf("majority of %s", r->group));
+    }
+}
+
 static void
 swarm_find_targets(struct swarm *s)
 {
     json_t *target;
     size_t i;
 
+    swarm_add_role_targets(s, json_object_get(s->table, "targets"));
     json_array_foreach (json_object_get(s->table, "targets"), i, target) {
         json_auto_t *entry =
             json_pack("{s:s, s:O}", "fault", "null", "target", target);

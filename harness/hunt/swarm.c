@@ -400,7 +400,7 @@ static unsigned
 swarm_draw_nodes(const struct swarm *s, struct rng *rng)
 {
     unsigned usual = (unsigned)s->subject->target.node_count;
-    unsigned allowed = s->subject->system->node_counts;
+    uint64_t allowed = s->subject->system->node_counts;
     unsigned other = usual + 2;
 
     return s->vary_nodes && usual == 3 &&

@@ -78,6 +78,7 @@ struct load_open {
 
 struct load {
     struct load_options o;
+    node_set nodes; /* that get operations */
     int64_t deadline_ns;
     _Atomic double rate;
     _Atomic bool cancelled, aborted, failed;
@@ -283,11 +284,12 @@ static void
 load_believe(struct load *l, unsigned node, const struct attempt_result *r)
 {
     int expected = (int)node;
-    int next = (int)((node + 1) % l->o.cluster->node_count);
+    int next = (int)node_set_from(l->nodes, node + 1);
 
     if (r->kind == EVENT_OK || r->memory_full) /* only a primary knows */
         atomic_store(&l->primary, (int)node);
-    else if (r->redirect >= 0 && r->redirect != (int)node)
+    else if (r->redirect >= 0 && r->redirect != (int)node &&
+             node_set_has(l->nodes, (unsigned)r->redirect))
         atomic_store(&l->primary, r->redirect);
     else
         atomic_compare_exchange_strong(&l->primary, &expected, next);
@@ -300,9 +302,10 @@ load_first_node(struct load_client *c, enum route route)
     int primary = atomic_load(&l->primary); /* none where any node serves */
 
     if (route == ROUTE_PRIMARY && primary < 0 && l->o.workload->stay)
-        return c->index % l->o.cluster->node_count;
+        return node_set_at(l->nodes, c->index);
     if (route == ROUTE_ANY || primary < 0)
-        return (unsigned)rng_below(&c->rng, l->o.cluster->node_count);
+        return node_set_at(l->nodes,
+                           rng_below(&c->rng, node_set_count(l->nodes)));
     return (unsigned)primary;
 }
 
@@ -314,7 +317,7 @@ load_next_node(struct load *l, unsigned node)
 
     if (primary >= 0 && primary != (int)node)
         return (unsigned)primary;
-    return (node + 1) % l->o.cluster->node_count;
+    return node_set_from(l->nodes, node + 1);
 }
 
 /* ---- one attempt ---- */
@@ -337,6 +340,13 @@ load_record_invoke(struct delivery *p, uint32_t attempt)
     return load_append(l, &e, HISTORY_BEFORE_SEND);
 }
 
+/* Returns the node that answered the attempt. */
+static unsigned
+load_server(const struct delivery *p)
+{
+    return p->result.served_by == NULL ? p->node : p->result.served_by->index;
+}
+
 static int
 load_record_completion(struct delivery *p, uint32_t attempt,
                        enum event_kind kind)
@@ -348,7 +358,7 @@ load_record_completion(struct delivery *p, uint32_t attempt,
                       .operation = p->op->id,
                       .attempt = attempt,
                       .function = p->op->function,
-                      .node = l->o.cluster->nodes[p->node].name,
+                      .node = l->o.cluster->nodes[load_server(p)].name,
                       .error = p->result.error,
                       .position = p->result.position,
                       .fields = p->result.fields};
@@ -456,7 +466,7 @@ load_attempt(struct delivery *p)
     load_track_spread(l, p);
     if (p->result.kind == EVENT_OK) {
         load_track_median(l, load_now(l) - started_ns);
-        load_see_term(l, p->node, &p->result);
+        load_see_term(l, load_server(p), &p->result);
     }
     if (p->route == ROUTE_PRIMARY && l->o.system->promises.one_primary)
         load_believe(l, p->node, &p->result);
@@ -705,7 +715,7 @@ load_run_step(struct load_client *c, const struct workload_step *step)
     if (role == WORKLOAD_READER) {
         p.route = ROUTE_ANY;
         p.pinned = true;
-        p.node = c->turn++ % l->o.cluster->node_count;
+        p.node = node_set_at(l->nodes, c->turn++);
     }
     ending = load_deliver(&p);
     if (atomic_load(&l->failed))
@@ -887,6 +897,7 @@ load_new(const struct load_options *options, struct error *err)
         return NULL;
     l = xcalloc(1, sizeof(*l));
     l->o = *options;
+    l->nodes = layout_clients(&l->o.system->layout, l->o.cluster->node_count);
     l->o.workload->deletes = l->o.system->deletes;
     l->o.workload->cluster = l->o.cluster;
     l->o.workload->aborted = false;
@@ -1213,7 +1224,8 @@ load_ask(struct load *l, const struct operation *op, int node,
                          .route = ROUTE_ANY,
                          .until_ns = started_ns + l->o.give_up_ns,
                          .mark = memory_mark(l->memory),
-                         .node = node < 0 ? 0 : (unsigned)node};
+                         .node = node < 0 ? node_set_at(l->nodes, 0)
+                                          : (unsigned)node};
 
     arena_reset(&c->arena);
     if (node < 0)
@@ -1229,13 +1241,15 @@ load_send(struct load *l, const struct load_request *request,
 {
     struct load_client *c = &l->clients[0];
     int64_t started_ns = load_now(l);
-    struct delivery p = {.by = c,
-                         .op = &request->step->op,
-                         .until_ns = request->until_ns,
-                         .mark = memory_mark(l->memory),
-                         .node = request->node % l->o.cluster->node_count,
-                         .pinned = true,
-                         .gives_back = request->step->gives_back};
+    struct delivery p = {
+        .by = c,
+        .op = &request->step->op,
+        .until_ns = request->until_ns,
+        .mark = memory_mark(l->memory),
+        .node =
+            node_set_from(l->nodes, request->node % l->o.cluster->node_count),
+        .pinned = true,
+        .gives_back = request->step->gives_back};
 
     assert(!c->running);
     arena_reset(&c->arena);

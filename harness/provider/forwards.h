@@ -15,7 +15,7 @@
 #include "harness/base/limits.h"
 
 /* SSH, and the ports of a system: clients, peers, metrics. */
-#define NODE_FORWARD_COUNT_MAX 8
+#define NODE_FORWARD_COUNT_MAX 32
 
 struct forward {
     uint16_t port;      /* of the node */

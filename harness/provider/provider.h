@@ -34,7 +34,7 @@
 #include "harness/remote/remote.h"
 
 /* Ports of a node, besides that of its remote, that are dialed. */
-#define NODE_PORT_COUNT_MAX 7
+#define NODE_PORT_COUNT_MAX 31
 
 struct node {
     char name[NODE_NAME_MAX];   /* "n1".. */

@@ -146,7 +146,8 @@ adhoc_add_supported(struct adhoc_schedule *s, bool all)
 
         if ((all || adhoc_usual[i].standard) &&
             adhoc_tolerates(s->system, adhoc_usual[i].class) &&
-            plan_build(one, 0, 60 * NS_PER_S, s->node_count, &p, &why) == 0 &&
+            plan_build_for(s->system, one, 0, 60 * NS_PER_S, s->node_count, &p,
+                           &why) == 0 &&
             plan_check_system(&p, s->system, &why) == 0 &&
             plan_check_provider(&p, s->provider, &why) == 0)
             adhoc_add_kind(s, adhoc_usual[i].kind, NULL, &why);

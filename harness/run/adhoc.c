@@ -96,14 +96,15 @@ adhoc_resolve(const json_t *root, const struct target *t, struct scenario **ret,
 /* Returns whether a planned fault needs nodes that the provider cannot make. */
 static bool
 adhoc_needs_more(const json_t *root, const struct scenario *s,
+                 const struct system *system,
                  const struct provider_ops *provider)
 {
     CLEANUP(plan_release) struct plan plan = {0};
     struct error reported_later = {0};
     unsigned traits = 0;
 
-    plan_build(json_object_get(root, "nemesis"), 0, s->window_ns,
-               (unsigned)s->node_count, &plan, &reported_later);
+    plan_build_for(system, json_object_get(root, "nemesis"), 0, s->window_ns,
+                   (unsigned)s->node_count, &plan, &reported_later);
     for (size_t i = 0; i < plan.entry_count; i++)
         traits |= plan.entries[i].ops->nodes;
     return (traits & ~provider->traits) != 0;
@@ -135,7 +136,8 @@ adhoc_complete(json_t *root, const struct adhoc *a, const struct target *t,
         json_sprintf("%.*s", ADHOC_ID_MAX, json_get_string(root, "id")));
     json_object_set_new(
         root, "provider",
-        json_string(t->provider == NULL && adhoc_needs_more(root, s, provider)
+        json_string(t->provider == NULL &&
+                            adhoc_needs_more(root, s, system, provider)
                         ? PROVIDER_DEFAULT
                         : provider->name));
     return 0;

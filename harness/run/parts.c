@@ -136,9 +136,16 @@ parts_check_nodes(const struct scenario *s, const struct system *system,
 
     if (system->node_counts == 0 || system->node_counts >> s->node_count & 1)
         return 0;
-    for (unsigned i = 1; i <= NODE_COUNT_MAX; i++)
-        if (system->node_counts >> i & 1)
-            buf_printf(&counts, "%s%u", counts.len == 0 ? "" : " or ", i);
+    for (unsigned i = 1; i <= NODE_COUNT_MAX; i++) {
+        if ((system->node_counts >> i & 1) == 0)
+            continue;
+        buf_printf(&counts, "%s%u", counts.len == 0 ? "" : " or ", i);
+        if (i < NODE_COUNT_MAX && system->node_counts >> i ==
+                                      UINT64_MAX >> (63 - NODE_COUNT_MAX + i)) {
+            buf_puts(&counts, " or more");
+            break;
+        }
+    }
     return error_set(err, ERROR_CONFIG,
                      "system '%s' runs on %s nodes, not on %u", s->system,
                      buf_text(&counts), (unsigned)s->node_count);

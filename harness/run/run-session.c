@@ -88,6 +88,7 @@ session_plan(struct trial *t)
     plan_release(&t->plan);
     t->plan = (struct plan){.seed = t->spec.seed,
                             .node_count = trial_cluster(t)->node_count,
+                            .layout = trial_system(t)->layout,
                             .concurrent_max = PLAN_CONCURRENT_MAX,
                             .nodes_down_max = NODE_COUNT_MAX,
                             .durability_max = NODE_COUNT_MAX,
@@ -352,7 +353,7 @@ session_look_at(void *ctx, unsigned i, struct error *err)
     struct session_look *look = ctx;
     struct trial *t = look->t;
     const struct cluster *c = trial_cluster(t);
-    struct system_node node = {c, i, &t->remotes[i], trial_system(t), NULL};
+    struct system_node node = system_node(trial_system(t), c, i, t->remotes);
     struct system_status status = {0};
     struct process_id process = {0};
     bool known;
@@ -380,7 +381,7 @@ session_facts(struct session *s)
     struct error err = {0};
     json_t *nodes = json_array();
 
-    fanout(((node_set)1 << count) - 1, session_look_at, &look, &err);
+    fanout(node_set_all(count), session_look_at, &look, &err);
     for (unsigned i = 0; i < count; i++)
         json_array_append_new(nodes, look.nodes[i]);
     return json_pack("{s:o, s:o, s:o, s:s}", "nodes", nodes, "faults",
@@ -570,9 +571,9 @@ session_write_scenario(struct session *s, struct error *err)
     if (bundle_add(t->records.bundle, "scenario.yaml", whole, strlen(whole),
                    err) < 0)
         return -1;
-    if (plan_build(json_object_get(scenario, "nemesis"), t->spec.seed,
-                   t->spec.window_ns, (unsigned)t->spec.scenario->node_count,
-                   &plan, err) < 0)
+    if (plan_build_for(trial_system(t), json_object_get(scenario, "nemesis"),
+                       t->spec.seed, t->spec.window_ns,
+                       (unsigned)t->spec.scenario->node_count, &plan, err) < 0)
         return error_wrap(err, "what was done cannot be planned");
     json = plan_to_json(&plan);
     result = bundle_add_json(t->records.bundle, "plan.json", json, err);

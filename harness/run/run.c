@@ -62,8 +62,8 @@ run_open_trial(struct run *r, bool first, struct error *err)
                      "beyond budget: the schedule may break the durable state "
                      "of %u of %u nodes at once; a majority system promises to "
                      "survive %u",
-                     plan->durability_max, plan->node_count,
-                     (plan->node_count - 1) / 2);
+                     plan->durability_max, plan_target_count(plan),
+                     (plan_target_count(plan) - 1) / 2);
     if (o->by_hand == NULL)
         run_print_start(r);
     return 0;

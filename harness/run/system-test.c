@@ -72,6 +72,9 @@ system_point(struct system_test *t, bool good, const char *fmt, ...)
 static void
 system_tell_ports(struct system_test *t, const char *why)
 {
+    const struct cluster *c = &t->deployment.provider.cluster;
+    char missing[SYSTEM_MISSING_MAX];
+    unsigned node = 0;
     const char *const argv[] = {
         "sh", "-c",
         "busybox netstat -ltn | awk '$6 == \"LISTEN\" { print $4 }'", NULL};
@@ -79,12 +82,17 @@ system_tell_ports(struct system_test *t, const char *why)
     struct error err = {0};
 
     exec_result_init(&said);
+    while (t->system->parts != NULL && node + 1 < c->node_count &&
+           system_nodes_serve(t->system, c, (node_set)1 << node, SYSTEM_SERVES,
+                              NS_PER_S, missing))
+        node++;
     if (signals_came() ||
-        remote_exec(&t->deployment.remotes[0], argv, NULL, &said, &err) < 0)
+        remote_exec(&t->deployment.remotes[node], argv, NULL, &said, &err) < 0)
         return;
-    printf("waiting  %s\n         n1 listens on%s%s         (on 127.0.0.1 only "
+    printf("waiting  %s\n         %s listens on%s%s         (on 127.0.0.1 only "
            "itself reaches it: use 0.0.0.0 or {address})\n",
-           why, said.out.len == 0 ? " no port\n" : ":\n", buf_text(&said.out));
+           why, c->nodes[node].name, said.out.len == 0 ? " no port\n" : ":\n",
+           buf_text(&said.out));
     fflush(stdout);
 }
 
@@ -133,11 +141,30 @@ system_deploy(struct system_test *t, struct error *err)
     return system_serve(t, what, err);
 }
 
-static void
-system_look_process(struct system_test *t)
+/* Returns the first node of a role; without roles, n1. */
+static struct system_node
+system_first_of(struct system_test *t, unsigned role)
 {
-    const struct system_node n = {&t->deployment.provider.cluster, 0,
-                                  &t->deployment.remotes[0], t->system, NULL};
+    const struct role *r = &t->system->layout.roles[role];
+
+    return system_node(t->system, &t->deployment.provider.cluster,
+                       r->nodes == 0 ? 0 : node_set_at(r->nodes, 0),
+                       t->deployment.remotes);
+}
+
+/* Returns what the points about that node begin with. The caller frees. */
+static char *
+system_role_prefix(const struct system_node *n)
+{
+    return n->system->role == NULL ? xstrdup("")
+                                   : xasprintf("%s: ", n->system->name);
+}
+
+static void
+system_look_process(struct system_test *t, unsigned role)
+{
+    const struct system_node n = system_first_of(t, role);
+    CLEANUP_FREE char *prefix = system_role_prefix(&n);
     CLEANUP(exec_result_release) struct exec_result said;
     struct process_id id = {0};
     struct error err = {0};
@@ -148,15 +175,17 @@ system_look_process(struct system_test *t)
     exec_result_init(&said);
     if (t->system->process->look(&n, &id, &err) < 0 || id.pid == 0) {
         system_point(t, false,
-                     "the daemon does not run in the foreground: 'start' "
-                     "ended");
+                     "%sthe daemon does not run in the foreground: 'start' "
+                     "ended",
+                     prefix);
         return;
     }
     snprintf(path, sizeof(path), "/proc/%d/comm", (int)id.pid);
-    remote_exec(&t->deployment.remotes[0], argv, NULL, &said, &err);
+    remote_exec(n.remote, argv, NULL, &said, &err);
     name = buf_text(&said.out);
-    system_point(t, true, "the daemon's main process is '%.*s', one of %u",
-                 (int)strcspn(name, "\n"), name, (unsigned)id.processes);
+    system_point(t, true, "%sthe daemon's main process is '%.*s', one of %u",
+                 prefix, (int)strcspn(name, "\n"), name,
+                 (unsigned)id.processes);
 }
 
 /* ---- what clients ask ---- */
@@ -257,10 +286,20 @@ system_violation(const json_t *analysis)
                                     "they contradict each other");
 }
 
+struct system_node_filter {
+    const char *node;
+    bool taken; /* the last invoke */
+};
+
+/* There is one client. Its completion may name another node than its invoke. */
 static bool
-system_is_of_node(void *node, const struct event *e)
+system_is_of_node(void *ctx, const struct event *e)
 {
-    return e->node != NULL && strcmp(e->node, node) == 0;
+    struct system_node_filter *f = ctx;
+
+    if (e->kind == EVENT_INVOKE)
+        f->taken = e->node != NULL && strcmp(e->node, f->node) == 0;
+    return e->kind != EVENT_NOTE && f->taken;
 }
 
 /* Returns whether the attempts at one node, taken alone, show a violation. */
@@ -276,7 +315,8 @@ system_node_violates(const struct trial *trial, const char *node)
         history_writer_open(path, meta, clock_monotonic(), &err);
 
     if (w != NULL) {
-        history_copy(all, w, system_is_of_node, (void *)node, &err);
+        history_copy(all, w, system_is_of_node,
+                     &(struct system_node_filter){.node = node}, &err);
         if (history_seal(w, &err) == 0)
             analyzer_run(path, &options, &analysis, &err);
     }
@@ -468,11 +508,15 @@ system_ask_all(struct system_test *t, struct error *err)
 }
 
 static int
-system_kill(struct system_test *t, struct error *err)
+system_kill(struct system_test *t, unsigned role, struct error *err)
 {
-    const struct system_node n = {&t->deployment.provider.cluster, 0,
-                                  &t->deployment.remotes[0], t->system, NULL};
+    const struct system_node n = system_first_of(t, role);
+    CLEANUP_FREE char *prefix = system_role_prefix(&n);
+    CLEANUP_FREE char *what =
+        xasprintf("%sit was killed and started again", prefix);
 
+    if (t->system->layout.roles[role].helper)
+        return 0;
     if (t->system->process->signal(&n, SIGKILL, err) < 0)
         return error_wrap(err, "killing the daemon");
     /* It is gone when svc says so, within moments. */
@@ -487,7 +531,7 @@ system_kill(struct system_test *t, struct error *err)
     }
     if (system_start(&n, err) < 0)
         return error_wrap(err, "starting it again");
-    return system_serve(t, "it was killed and started again", err);
+    return system_serve(t, what, err);
 }
 
 /* Whatever clients and daemons said, when something is missing; what another
@@ -517,17 +561,20 @@ static int
 system_test_main(void *arg)
 {
     struct system_test *t = arg;
+    unsigned roles =
+        t->system->parts == NULL ? 1 : t->system->layout.role_count;
     struct error err = {0};
     int result;
 
     signals_catch();
     result = system_deploy(t, &err);
     if (result == 0) {
-        system_look_process(t);
+        for (unsigned i = 0; i < roles; i++)
+            system_look_process(t, i);
         result = system_ask_all(t, &err);
     }
-    if (result == 0 && t->wrong == 0)
-        result = system_kill(t, &err);
+    for (unsigned i = 0; i < roles && result == 0 && t->wrong == 0; i++)
+        result = system_kill(t, i, &err);
     if (result < 0 && !signals_came())
         system_point(t, false, "%s", err.text);
     if (t->wrong > 0 || signals_came())

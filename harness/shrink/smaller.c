@@ -253,6 +253,8 @@ smaller_schedule(const json_t *plan)
                          "nodes_down", json_object_get(plan, "nodes_down_max"),
                          "durability", json_object_get(plan, "durability_max"),
                          "faults", entries);
+    json_object_update(json_object_get(schedule, "budget"),
+                       json_object_get(plan, "budget"));
     json_object_set_new(schedule, "optional", json_true());
     if (listen_ms >= 0)
         json_object_set_new(schedule, "start_after",

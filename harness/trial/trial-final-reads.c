@@ -233,7 +233,7 @@ trial_read_objects(struct trial *t, node_set nodes, int64_t patience_ns,
 {
     CLEANUP(reads_release) struct reads r = {0};
 
-    reads_init(&r, t, nodes);
+    reads_init(&r, t, nodes & trial_client_nodes(t));
     r.patience_ns = patience_ns;
     return reads_drain(&r) ? 0 : reads_run(&r, err);
 }
@@ -242,7 +242,7 @@ int
 trial_phase_sweep(struct trial *t, struct error *err)
 {
     CLEANUP(reads_release) struct reads r = {0};
-    node_set all = node_set_all(trial_cluster(t)->node_count);
+    node_set all = trial_client_nodes(t);
 
     if (t->ending.healed_ns != 0 && !t->verdict.serves)
         reads_note_unread(t, "no node serves", t->ending.healed_ns);
@@ -269,7 +269,7 @@ trial_phase_sweep_again(struct trial *t, struct error *err)
     if (!t->verdict.serves)
         return 0;
     trial_settle(t, trial_recovery_ns(t));
-    reads_init(&r, t, node_set_all(trial_cluster(t)->node_count));
+    reads_init(&r, t, trial_client_nodes(t));
     if (!t->ending.troubled)
         r.required = reads_drain(&r) ? t->ending.writers : t->ending.readers;
     r.optional = t->ending.fully_read;

@@ -53,8 +53,8 @@ first_start_has_exit(struct trial *t)
     char what[SYSTEM_MISSING_MAX];
 
     for (unsigned i = 0; i < trial_cluster(t)->node_count; i++) {
-        const struct system_node n = {trial_cluster(t), i, &d->remotes[i],
-                                      trial_system(t), NULL};
+        const struct system_node n =
+            system_node(trial_system(t), trial_cluster(t), i, d->remotes);
 
         if (system_find_exited(&n, what))
             return true;

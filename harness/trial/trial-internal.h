@@ -85,4 +85,12 @@ int trial_phase_seal(struct trial *t, struct error *err);
 int trial_phase_analyse(struct trial *t, struct error *err);
 int trial_phase_report(struct trial *t, struct error *err);
 
+/* Returns the nodes that get operations. */
+static inline node_set
+trial_client_nodes(const struct trial *t)
+{
+    return layout_clients(&trial_system(t)->layout,
+                          trial_cluster(t)->node_count);
+}
+
 #endif

@@ -289,10 +289,8 @@ trial_note_missing(struct trial *t, struct note *note, const char *missing)
     const struct cluster *c = trial_cluster(t);
 
     for (unsigned i = 0; i < c->node_count; i++) {
-        const struct system_node n = {.cluster = c,
-                                      .index = i,
-                                      .remote = &t->deployment->remotes[i],
-                                      .system = trial_system(t)};
+        const struct system_node n =
+            system_node(trial_system(t), c, i, t->deployment->remotes);
         char exited[SYSTEM_MISSING_MAX];
 
         if (system_find_exited(&n, exited)) {
@@ -318,7 +316,7 @@ trial_await_recovery(struct trial *t)
     /* A cluster that lacks a node still answers the sweeps; one that reports no
      * primary is asked by them. */
     t->verdict.serves = all || trial_system(t)->status == NULL ||
-                        deployment_primary(t->deployment) >= 0;
+                        deployment_primaries(t->deployment) != 0;
     t->ending = (struct trial_ending){
         .healed_ns = -waited_ns,
         .readers = all ? load_serving_nodes(t->load, false) : 0,

@@ -159,12 +159,12 @@ trial_network_poll(struct trial *t)
 }
 
 /* Of a fault of the network, the hosts of clients as well. */
-static uint32_t
+static uint64_t
 trial_fault_stations(const struct trial *t, const json_t *fault)
 {
     const char *name = json_get_string(fault, "fault");
     const struct cluster *c = trial_cluster(t);
-    uint32_t stations = 0;
+    uint64_t stations = 0;
     size_t i;
     json_t *node;
 
@@ -172,11 +172,11 @@ trial_fault_stations(const struct trial *t, const json_t *fault)
         for (unsigned k = 0; k < c->node_count; k++)
             if (json_is_string(node) &&
                 strcmp(json_string_value(node), c->nodes[k].name) == 0)
-                stations |= UINT32_C(1) << k;
+                stations |= UINT64_C(1) << k;
     }
     if (name != NULL && strncmp(name, "net-", 4) == 0)
         for (unsigned k = 0; k < trial_cluster(t)->client_host_count; k++)
-            stations |= UINT32_C(1) << (c->node_count + k);
+            stations |= UINT64_C(1) << (c->node_count + k);
     return stations;
 }
 

@@ -17,6 +17,7 @@
 #include "config.h"
 
 #include <assert.h>
+#include <string.h>
 
 #include "harness/deployment/note.h"
 #include "harness/trial/trial-internal.h"
@@ -37,16 +38,40 @@ struct primaries_node {
     uint64_t recorded; /* the term of its last note, plus 1 */
     uint64_t claimed;  /* the term of its current claim, plus 1 */
     int64_t claimed_ns;
-    bool primary; /* in its last response */
+    bool primary;     /* in its last response */
+    uint64_t highest; /* of its notes, plus 1 */
+    atomic_bool idle; /* its shard has no terms, so it is not polled */
 };
 
 struct trial_primaries {
     struct trial *trial;
     atomic_bool stopping;
     pthread_mutex_t lock; /* guards: */
-    uint64_t highest;     /* of all notes, plus 1 */
+    struct system_status last[NODE_COUNT_MAX];
     struct primaries_node nodes[NODE_COUNT_MAX];
 };
+
+static node_set
+primaries_shard(const struct primaries_node *n)
+{
+    const struct trial *t = n->all->trial;
+
+    return system_shard(trial_system(t), n->all->last,
+                        trial_cluster(t)->node_count, n->index);
+}
+
+/* Returns the highest term, plus 1, of all notes of the node's shard. */
+static uint64_t
+primaries_highest(const struct primaries_node *n)
+{
+    node_set shard = primaries_shard(n);
+    uint64_t highest = 0;
+
+    for (unsigned i = 0; i < NODE_COUNT_MAX; i++)
+        if (node_set_has(shard, i) && n->all->nodes[i].highest > highest)
+            highest = n->all->nodes[i].highest;
+    return highest;
+}
 
 /* Returns whether the status is a new claim that can be trusted. */
 static bool
@@ -60,7 +85,7 @@ primaries_confirms(struct primaries_node *n, const struct system_status *s)
     n->claimed = n->primary ? term : 0;
     if (!repeated)
         n->claimed_ns = now_ns;
-    if (s->role == ROLE_BACKUP && term <= n->all->highest)
+    if (s->role == ROLE_BACKUP && term <= primaries_highest(n))
         n->followed = term;
     if (!n->primary || !s->term_unique || term == n->recorded)
         return false;
@@ -76,20 +101,26 @@ trial_primaries_see(void *trial, unsigned node, const struct system_status *s)
     struct trial_primaries *all = t->primaries;
     struct note note = {.name = "primary",
                         .node = trial_cluster(t)->nodes[node].name};
+    struct primaries_node *n;
 
     if (all == NULL || s->role == ROLE_UNKNOWN)
         return;
+    n = &all->nodes[node];
     pthread_mutex_lock(&all->lock);
-    if (primaries_confirms(&all->nodes[node], s)) {
-        all->nodes[node].recorded = s->term + 1;
-        if (s->term >= all->highest)
-            all->highest = s->term + 1;
+    if (strcmp(all->last[node].shard, s->shard) != 0)
+        n->followed = n->recorded = n->claimed = n->highest = 0;
+    all->last[node] = *s;
+    if (primaries_confirms(n, s)) {
+        n->recorded = s->term + 1;
+        if (s->term >= n->highest)
+            n->highest = s->term + 1;
         note_int(&note, "term", (int64_t)s->term);
+        note_shard(&note, system_group(trial_system(t), node), s->shard);
         note_record(&note, t->records.history);
     }
-    /* A system without terms need not be polled. */
-    if (s->role == ROLE_PRIMARY && !s->term_unique && all->highest == 0)
-        atomic_store(&all->stopping, true);
+    if (s->role == ROLE_PRIMARY && !s->term_unique && primaries_highest(n) == 0)
+        for (node_set left = primaries_shard(n); left != 0; left &= left - 1)
+            atomic_store(&all->nodes[node_set_at(left, 0)].idle, true);
     pthread_mutex_unlock(&all->lock);
 }
 
@@ -113,7 +144,7 @@ primaries_main(void *arg)
     struct clock *clock = clock_monotonic();
     int64_t fast_until_ns = 0, fast_ns = 0, slow_ns = 0;
 
-    while (!atomic_load(&n->all->stopping)) {
+    while (!atomic_load(&n->all->stopping) && !atomic_load(&n->idle)) {
         int64_t now_ns = clock_now_ns(clock), took_ns;
         struct system_status status = {0};
         struct error ignored = {0};
@@ -148,7 +179,10 @@ trial_primaries_start(struct trial *t)
     for (unsigned i = 0; i < trial_cluster(t)->node_count; i++) {
         struct primaries_node *n = &t->primaries->nodes[i];
 
-        *n = (struct primaries_node){.all = t->primaries, .index = i};
+        n->all = t->primaries;
+        n->index = i;
+        if (system_at(trial_system(t), i)->status == NULL)
+            atomic_store(&n->idle, true);
         if (pthread_create(&n->thread, NULL, primaries_main, n) != 0)
             assert(!"cannot start a thread");
     }

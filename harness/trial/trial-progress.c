@@ -116,7 +116,7 @@ static int
 progress_test(struct trial *t, node_set nodes, struct note *note,
               struct error *err)
 {
-    struct progress p = {.asked = nodes,
+    struct progress p = {.asked = nodes & trial_client_nodes(t),
                          .waiting = t->ending.writers & nodes,
                          .renew_ns = t->ending.all_serve ? INT64_MAX : 0};
     int64_t recovery_ns = trial_recovery_ns(t);

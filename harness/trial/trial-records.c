@@ -39,6 +39,9 @@ trial_history_meta(const struct trial *t)
         t->spec.scenario->id, "seed", (json_int_t)t->spec.seed, "clients",
         (json_int_t)t->spec.scenario->client_count, "started_at", started,
         "nodes", nodes, "checkers", checkers, "run", true);
+    if (trial_system(t)->parts != NULL)
+        json_object_set_new(meta, ROLES_KEY,
+                            layout_to_json(&trial_system(t)->layout));
     /* Where the run began on the history's clock. */
     json_object_set_new(meta, "zero_ns", json_integer(0));
     json_object_set_new(meta, "remembers",

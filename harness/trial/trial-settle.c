@@ -50,7 +50,7 @@ settle_nodes(const struct trial *t)
     node_set nodes = t->ending.fully_read | t->ending.readers;
 
     if (trial_system(t)->promises.eventual)
-        return node_set_all(trial_cluster(t)->node_count);
+        return trial_client_nodes(t);
     return trial_allows_stale_reads(trial_system(t)) &&
                    __builtin_popcount(nodes) > 1
                ? nodes

@@ -113,9 +113,11 @@ live_ask(void *ctx, unsigned i, struct error *err)
     (void)err;
     live->statuses[i] = status;
     live->nodes[i] =
-        json_pack("{s:s, s:s, s:I, s:I}", "node", c->nodes[i].name, "role",
-                  roles[status.role], "term", (json_int_t)status.term, "commit",
-                  (json_int_t)status.commit_index);
+        json_pack("{s:s, s:s, s:I, s:I, s:s*, s:s*}", "node", c->nodes[i].name,
+                  "role", roles[status.role], "term", (json_int_t)status.term,
+                  "commit", (json_int_t)status.commit_index, "group",
+                  system_group(trial_system(live->trial), i), "shard",
+                  status.shard[0] == '\0' ? NULL : status.shard);
     return 0;
 }
 
@@ -143,7 +145,7 @@ live_look(struct trial_status *live)
     struct error ignored = {0};
 
     if (trial_system(t)->status != NULL) {
-        fanout(((node_set)1 << count) - 1, live_ask, live, &ignored);
+        fanout(node_set_all(count), live_ask, live, &ignored);
         for (unsigned i = 0; i < count; i++)
             json_array_append_new(nodes, live->nodes[i]);
         live_digests(live);

@@ -45,8 +45,9 @@ trial_plan(struct trial *t, struct error *err)
     if (s->plan != NULL && plan_from_json(s->plan, &t->plan, err) < 0)
         return -1;
     if (s->plan == NULL &&
-        plan_build(s->scenario->schedule, s->seed, s->window_ns,
-                   t->deployment->spec.node_count, &t->plan, err) < 0) {
+        plan_build_for(trial_system(t), s->scenario->schedule, s->seed,
+                       s->window_ns, t->deployment->spec.node_count, &t->plan,
+                       err) < 0) {
         error_wrap(err, "nemesis");
         return scenario_locate_error(s->scenario, err);
     }
@@ -314,7 +315,8 @@ static int
 trial_phase_deploy(struct trial *t, struct error *err)
 {
     struct deployment *d = t->deployment;
-    int primary;
+    CLEANUP_FREE char *names = NULL;
+    node_set primaries;
 
     d->monitor = monitor_new(d, t->records.history, t->records.logs_path,
                              &t->since.clock);
@@ -322,10 +324,13 @@ trial_phase_deploy(struct trial *t, struct error *err)
         return -1;
     if (t->verdict.cut_short)
         return 0;
-    primary = deployment_primary(d);
+    primaries = deployment_primaries(d);
+    names = trial_node_names(t, primaries);
     log_info("run", "%s serves%s%s", trial_system(t)->name,
-             primary < 0 ? "" : "; primary: ",
-             primary < 0 ? "" : trial_cluster(t)->nodes[primary].name);
+             primaries == 0                   ? ""
+             : node_set_count(primaries) == 1 ? "; primary: "
+                                              : "; primaries: ",
+             names);
     t->keeper = keeper_start(&d->provider, trial_system(t), clock_monotonic());
     return 0;
 }

@@ -179,17 +179,17 @@ static const struct guest_script file_changed_script = {
 
 /* Adds what names the system's durable files, and the end, to the arguments. */
 static void
-file_patterns(const struct fault *f, const char *args[static FILE_LIST_MAX],
-              size_t at)
+file_patterns(const struct fault *f, unsigned node,
+              const char *args[static FILE_LIST_MAX], size_t at)
 {
+    const struct system_data *data = system_at(f->world->system, node)->data;
     const struct file_fault *s = f->state;
 
     if (s->pattern != NULL)
         args[at++] = s->pattern;
-    for (size_t i = 0;
-         s->pattern == NULL && f->world->system->data->files[i] != NULL; i++) {
+    for (size_t i = 0; s->pattern == NULL && data->files[i] != NULL; i++) {
         assert(at + 1 < FILE_LIST_MAX);
-        args[at++] = f->world->system->data->files[i];
+        args[at++] = data->files[i];
     }
     args[at] = NULL;
 }
@@ -207,7 +207,7 @@ file_choose(struct fault *f, unsigned node, struct rng *rng, struct error *err)
     unsigned count = 0;
 
     file_old(f->world, f->ops->name, old);
-    file_patterns(f, args, changed ? 2 : 1);
+    file_patterns(f, node, args, changed ? 2 : 1);
     exec_result_init(&result);
     if (file_script(&f->world->remotes[node],
                     changed ? &file_changed_script : &file_list_script, args,
@@ -312,10 +312,10 @@ static int
 file_stop(const struct fault_world *w, unsigned node, struct error *err)
 {
     struct system_node n = world_node(w, node);
-    service_set set = system_select(w->system, NULL);
+    service_set set = system_select(n.system, NULL);
 
-    for (unsigned i = 0; i < w->system->service_count; i++)
-        if (w->system->services[i].data != NULL)
+    for (unsigned i = 0; i < n.system->service_count; i++)
+        if (n.system->services[i].data != NULL)
             set |= 1u << i;
     return system_stop_set(&n, set, FILE_STOP_TIMEOUT_NS, err);
 }
@@ -337,7 +337,7 @@ file_inject_node(void *ctx, unsigned node, struct error *err)
     rng = rng_fork(&all, "file", node);
     file_mark(f->world, f->ops->name, mark);
     if (s->kind == FILE_ROLLBACK)
-        file_patterns(f, kept, 2);
+        file_patterns(f, node, kept, 2);
     if (file_run(sn.remote, &file_mark_script, kept, err) < 0)
         return -1;
     if (s->kind == FILE_ROLLBACK)

@@ -33,9 +33,6 @@ enum proof proof_merge(enum proof a, enum proof b);
 
 enum fault_phase { FAULT_EFFECT, FAULT_HEALED };
 
-/* Nodes as a bit set: bit i is node index i. */
-typedef uint32_t node_set;
-
 struct fabric_switch; /* harness/fabric/switch.h */
 struct others;        /* nemesis/fault/others.h */
 struct trigger_call;  /* nemesis/fault/source.h */

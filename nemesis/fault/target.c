@@ -33,20 +33,6 @@ static const struct {
     {"furthest-behind", TARGET_FURTHEST_BEHIND},
 };
 
-unsigned
-node_set_count(node_set s)
-{
-    return (unsigned)__builtin_popcount(s);
-}
-
-node_set
-node_set_all(unsigned node_count)
-{
-    static_assert(NODE_COUNT_MAX < 32, "a node_set holds every node");
-    assert(node_count <= NODE_COUNT_MAX);
-    return (UINT32_C(1) << node_count) - 1;
-}
-
 json_t *
 node_set_to_json(const struct cluster *c, node_set s)
 {
@@ -198,6 +184,9 @@ unsigned
 target_count_max(const struct target_spec *spec, unsigned node_count,
                  unsigned limit)
 {
+    if (spec->shards != SHARDS_ALL)
+        return 1;
+    node_count = node_set_count(target_scope(spec, node_count));
     switch (spec->kind) {
     case TARGET_ONE:
     case TARGET_PRIMARY:
@@ -236,31 +225,43 @@ target_ask(const struct fault_world *w, unsigned node)
 }
 
 void
-target_view_add(struct target_view *view, unsigned node,
-                const struct system_status *status)
+target_view_fill(const struct fault_world *w,
+                 const struct system_status statuses[], struct target_view *ret)
 {
-    if (status->role == ROLE_UNKNOWN)
-        view->silent |= UINT32_C(1) << node;
-    else
-        view->commit[node] = status->commit_index;
-    if (status->role == ROLE_BACKUP)
-        view->backups |= UINT32_C(1) << node;
-    if (status->role == ROLE_PRIMARY &&
-        (view->primary < 0 || status->term > view->term)) {
-        view->primary = (int)node;
-        view->term = status->term;
+    unsigned count = w->cluster->node_count;
+
+    *ret = (struct target_view){
+        .primaries = system_primaries(w->system, statuses, count),
+        .primary = -1};
+    if (ret->primaries != 0) {
+        ret->primary = (int)node_set_at(ret->primaries, 0);
+        ret->term = statuses[ret->primary].term;
+    }
+    for (unsigned i = 0; i < count; i++) {
+        const struct system_status *s = &statuses[i];
+        node_set node = (node_set)1 << i;
+
+        if (s->role == ROLE_UNKNOWN)
+            ret->silent |= node;
+        else
+            ret->commit[i] = s->commit_index;
+        if (s->role == ROLE_BACKUP)
+            ret->backups |= node;
+        if (s->shard[0] != '\0')
+            ret->named |= node;
+        ret->shards[i] = system_shard(w->system, statuses, count, i);
+        memcpy(ret->shard_names[i], s->shard, sizeof(s->shard));
     }
 }
 
 void
 target_look(const struct fault_world *w, struct target_view *ret)
 {
-    *ret = (struct target_view){.primary = -1};
-    for (unsigned i = 0; i < w->cluster->node_count; i++) {
-        const struct system_status status = target_ask(w, i);
+    struct system_status statuses[NODE_COUNT_MAX] = {0};
 
-        target_view_add(ret, i, &status);
-    }
+    for (unsigned i = 0; i < w->cluster->node_count; i++)
+        statuses[i] = target_ask(w, i);
+    target_view_fill(w, statuses, ret);
 }
 
 /* Returns the responding nodes, except the primary, with the lowest commit. */
@@ -317,7 +318,7 @@ target_resolve(const struct target_spec *spec, unsigned node_count,
                const struct target_view *view, node_set exclude, unsigned limit,
                struct rng *rng, node_set *ret)
 {
-    node_set all = node_set_all(node_count), allowed = all & ~exclude;
+    node_set all = target_scope(spec, node_count), allowed = all & ~exclude;
     unsigned most = node_set_count(allowed);
 
     if (limit < most)

@@ -12,6 +12,8 @@
  *   event          the node of the event that set the fault off
  *   former-primary, last-returned, furthest-behind       docs/FAULTS.md
  *
+ * nemesis/fault/scope.h limits them to a role or a shard.
+ *
  * Threads: target_look() asks the nodes one after the other; the rest is pure.
  */
 #ifndef ORDEAL_NEMESIS_FAULT_TARGET_H
@@ -19,7 +21,7 @@
 
 #include "nemesis/fault/fault.h"
 
-#define TARGET_SPEC_MAX 128
+#define TARGET_SPEC_MAX 256
 /* One node's status: a live one answers in milliseconds, a stopped one never.
  */
 #define TARGET_STATUS_TIMEOUT_NS (500 * NS_PER_MS)
@@ -40,24 +42,36 @@ enum target_kind {
     TARGET_FURTHEST_BEHIND,
 };
 
+enum target_shards { SHARDS_ALL, SHARDS_ANY, SHARDS_EACH, SHARDS_NAMED };
+
 struct target_spec {
     enum target_kind kind;
     node_set nodes; /* TARGET_NODES only */
+    node_set scope; /* the nodes that it counts and draws from; 0: all */
+    enum target_shards shards;
+    char shard[SYSTEM_SHARD_SIZE]; /* SHARDS_NAMED only */
 };
 
 /* What the system says of itself right now. */
 struct target_view {
-    int primary; /* -1: unknown */
-    uint64_t term;
+    node_set primaries; /* one for each shard that has one */
+    int primary;        /* the first of them; -1: unknown */
+    uint64_t term;      /* its term */
     node_set backups;
     node_set silent;                 /* do not answer */
     uint64_t commit[NODE_COUNT_MAX]; /* of those that answer */
+    node_set shards[NODE_COUNT_MAX]; /* system_shard() of each node */
+    char shard_names[NODE_COUNT_MAX][SYSTEM_SHARD_SIZE];
+    node_set named; /* have reported a shard */
     /* From the run's past, which target_look() does not know; 0: none. */
     node_set former_primary, last_returned;
 };
 
-unsigned node_set_count(node_set s);
-node_set node_set_all(unsigned node_count);
+static inline node_set
+target_scope(const struct target_spec *spec, unsigned node_count)
+{
+    return spec->scope != 0 ? spec->scope : node_set_all(node_count);
+}
 
 /* Names of the nodes, a new array. */
 json_t *node_set_to_json(const struct cluster *c, node_set s);
@@ -80,14 +94,16 @@ bool target_needs_roles(enum target_kind kind);
  * these nodes.  Left as it is when absent. */
 int target_peers(const json_t *params, node_set *ret, struct error *err);
 
-/* The most nodes it can mean; 'limit' is the budget (random-subset). */
+/* The most nodes it can mean; 'limit' is the budget (random-subset). A target
+ * of shards counts as one: their sizes are not known before it is due. */
 unsigned target_count_max(const struct target_spec *spec, unsigned node_count,
                           unsigned limit);
 
 /* One node's status; ROLE_UNKNOWN if it does not respond in time. */
 struct system_status target_ask(const struct fault_world *w, unsigned node);
-void target_view_add(struct target_view *view, unsigned node,
-                     const struct system_status *status);
+void target_view_fill(const struct fault_world *w,
+                      const struct system_status statuses[],
+                      struct target_view *ret);
 void target_look(const struct fault_world *w, struct target_view *ret);
 
 /*

@@ -8,6 +8,7 @@
 #include <assert.h>
 #include <pthread.h>
 #include <stdatomic.h>
+#include <string.h>
 
 #include "harness/base/arena.h"
 #include "nemesis/fault/view.h"
@@ -42,6 +43,7 @@ struct view_node {
     struct system_status last, response; /* the latest that was a response */
     int64_t asked_ns, took_ns;           /* of 'last'; of 'response' */
     int64_t forgotten_ns;
+    uint64_t term; /* in which it became the latest primary */
 };
 
 struct view {
@@ -52,9 +54,22 @@ struct view {
     atomic_bool polls;
     pthread_mutex_t lock; /* guards: */
     struct view_node nodes[NODE_COUNT_MAX];
-    node_set primary, former; /* the latest primary, and the one before it */
-    uint64_t term;            /* of the latest */
+    /* Of each shard the latest primary, and the one before it. */
+    node_set primary, former;
 };
+
+/* Returns the shard of a node whose new status is 's'. */
+static node_set
+view_shard(const struct view *v, unsigned node, const struct system_status *s)
+{
+    node_set shard = layout_group(&v->world->system->layout,
+                                  v->world->cluster->node_count, node);
+
+    for (unsigned i = 0; i < v->world->cluster->node_count; i++)
+        if (i != node && strcmp(v->nodes[i].response.shard, s->shard) != 0)
+            shard &= ~((node_set)1 << i);
+    return shard;
+}
 
 /* A deposed primary that still claims its old term is no new one. */
 static bool
@@ -62,15 +77,17 @@ view_elect(struct view *v, const struct view_node *n,
            const struct system_status *s)
 {
     node_set node = (node_set)1 << n->index;
+    node_set shard = view_shard(v, n->index, s), latest = v->primary & shard;
+    uint64_t term = latest == 0 ? 0 : v->nodes[node_set_at(latest, 0)].term;
 
-    if (s->role != ROLE_PRIMARY || (v->primary != 0 && s->term <= v->term &&
-                                    (s->term < v->term || v->primary == node ||
+    if (s->role != ROLE_PRIMARY || (latest != 0 && s->term <= term &&
+                                    (s->term < term || latest == node ||
                                      n->response.role == ROLE_PRIMARY)))
         return false;
-    if (v->primary != node)
-        v->former = v->primary;
-    v->primary = node;
-    v->term = s->term;
+    if (latest != node)
+        v->former = (v->former & ~shard) | latest;
+    v->primary = (v->primary & ~shard) | node;
+    v->nodes[n->index].term = s->term;
     return true;
 }
 
@@ -261,15 +278,20 @@ view_forget(struct view *v, node_set nodes)
 void
 view_get(struct view *v, struct target_view *ret)
 {
-    const struct system_status silent = {.role = ROLE_UNKNOWN};
+    struct system_status statuses[NODE_COUNT_MAX] = {0};
+    unsigned count = v->world->cluster->node_count;
 
-    *ret = (struct target_view){.primary = -1};
     pthread_mutex_lock(&v->lock);
-    for (unsigned i = 0; i < v->world->cluster->node_count; i++)
-        target_view_add(
-            ret, i, view_is_silent(&v->nodes[i]) ? &silent : &v->nodes[i].last);
-    ret->former_primary = ret->primary >= 0 && (v->primary >> ret->primary & 1)
-                              ? v->former
-                              : v->primary;
+    for (unsigned i = 0; i < count; i++) {
+        statuses[i] = v->nodes[i].response;
+        if (view_is_silent(&v->nodes[i]))
+            statuses[i].role = ROLE_UNKNOWN;
+    }
+    target_view_fill(v->world, statuses, ret);
+    for (unsigned i = 0; i < count; i++)
+        ret->former_primary |=
+            ret->shards[i] &
+            ((ret->primaries & v->primary & ret->shards[i]) != 0 ? v->former
+                                                                 : v->primary);
     pthread_mutex_unlock(&v->lock);
 }

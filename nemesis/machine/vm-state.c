@@ -409,7 +409,7 @@ link_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 static bool
 link_touches(const struct fault *f, unsigned from, unsigned to)
 {
-    return ((f->targets >> from | f->targets >> to) & 1) != 0;
+    return node_set_has(f->targets, from) || node_set_has(f->targets, to);
 }
 
 const struct fault_ops fault_vm_link_down_ops = {

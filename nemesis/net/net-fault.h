@@ -112,4 +112,10 @@ unsigned net_rate_pings(uint64_t rate_bits);
 int net_echo_all(struct fault *f, struct error *err);
 enum proof net_judge_echoes(struct fault *f, bool healed);
 
+/* Draws the shape among the fault's targets, which must be all nodes, or those
+ * of a role or a shard. The nodes and the primary of 'in' are filled here. */
+int net_draw_shape(const struct fault *f, enum shape shape,
+                   struct shape_input in, struct link_set *ret,
+                   struct error *err);
+
 #endif

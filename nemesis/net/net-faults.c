@@ -68,16 +68,13 @@ static int
 net_inject(struct fault *f, struct error *err)
 {
     struct net_fault *n = f->state;
-    const struct system *system = f->world->system;
 
     assert(n->id == 0);
     if (net_choose_links(f, n, err) < 0)
         return -1;
     if (n->traffic != NET_ALL) {
         n->rule.match = LINK_MATCH_TCP;
-        n->rule.port = n->traffic == NET_PEER_PORT
-                           ? system->peer_port
-                           : probe_client_port(f->world);
+        n->rule.port = probe_target_port(f, n->traffic == NET_PEER_PORT);
     }
     n->rule.seed = f->seed;
     if (net_is_slower(n) && !f->quick && net_measure_usual(f, err) < 0)

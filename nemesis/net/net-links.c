@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "nemesis/fault/target.h"
+#include "nemesis/fault/view.h"
 #include "nemesis/net/net-fault.h"
 
 /* Whether a link is one of those that were asked for. */
@@ -16,9 +16,12 @@ net_is_link(const struct fault *f, const struct net_fault *n, unsigned from,
             unsigned to)
 {
     unsigned nodes = f->world->cluster->node_count;
+    node_set helpers =
+        node_set_all(nodes) & ~layout_targets(&f->world->system->layout, nodes);
     bool client = from >= nodes || to >= nodes;
 
     return probe_is_pair(f->world->cluster, from, to) &&
+           !node_set_has(helpers, from) && !node_set_has(helpers, to) &&
            (n->links_of == NET_LINKS_ALL ||
             client == (n->links_of == NET_LINKS_CLIENTS));
 }
@@ -44,7 +47,52 @@ net_add_targets(const struct fault *f, struct net_fault *n)
         }
 }
 
+/* Returns the station at a place among the targets and the clients. */
+static unsigned
+net_station_at(const struct fault *f, unsigned place)
+{
+    unsigned count = node_set_count(f->targets);
+
+    return place < count ? node_set_at(f->targets, place)
+                         : f->world->cluster->node_count + place - count;
+}
+
 /* Who is primary is asked when the shape wants to know. */
+int
+net_draw_shape(const struct fault *f, enum shape shape, struct shape_input in,
+               struct link_set *ret, struct error *err)
+{
+    const struct fault_world *w = f->world;
+    struct target_view view = {.primary = -1};
+    struct link_set drawn;
+    node_set primaries;
+
+    if (w->view != NULL)
+        view_get(w->view, &view);
+    if (f->targets != node_set_all(w->cluster->node_count) &&
+        w->system->parts == NULL && view.named == 0)
+        return error_set(err, ERROR_CONFIG, "shape %s needs 'target: all'",
+                         shape_name(shape));
+    if (shape == SHAPE_ISOLATE_PRIMARY)
+        target_look(w, &view);
+    primaries =
+        shape == SHAPE_ISOLATE_PRIMARY ? view.primaries & f->targets : 0;
+    in.node_count = node_set_count(f->targets);
+    in.primary =
+        primaries == 0
+            ? SHAPE_NO_PRIMARY
+            : (int)node_set_count(
+                  f->targets & node_set_all(node_set_at(primaries, f->seed)));
+    if (shape_links(shape, &in, &drawn, err) < 0)
+        return -1;
+    *ret = (struct link_set){{0}};
+    for (unsigned a = 0; a < in.node_count + in.client_count; a++)
+        for (unsigned b = 0; b < in.node_count + in.client_count; b++)
+            if (link_set_has(&drawn, a, b))
+                link_set_add(ret, net_station_at(f, a), net_station_at(f, b));
+    return 0;
+}
+
 static int
 net_add_shape(const struct fault *f, struct net_fault *n, struct error *err)
 {
@@ -52,25 +100,14 @@ net_add_shape(const struct fault *f, struct net_fault *n, struct error *err)
     const struct cluster *c = f->world->cluster;
     struct shape_input in = {
         .seed = f->seed,
-        .node_count = c->node_count,
         .client_count = probe_station_count(c) - c->node_count,
-        .primary = SHAPE_NO_PRIMARY,
         .with_clients = n->links_of != NET_LINKS_NODES,
         .direction = n->direction == NET_IN    ? SHAPE_IN
                      : n->direction == NET_OUT ? SHAPE_OUT
                                                : SHAPE_FROM_SEED};
     struct link_set all;
 
-    if (f->targets != node_set_all(c->node_count))
-        return error_set(err, ERROR_CONFIG, "shape %s needs 'target: all'",
-                         shape_name(shape));
-    if (shape == SHAPE_ISOLATE_PRIMARY) {
-        struct target_view view;
-
-        target_look(f->world, &view);
-        in.primary = view.primary < 0 ? SHAPE_NO_PRIMARY : view.primary;
-    }
-    if (shape_links(shape, &in, &all, err) < 0)
+    if (net_draw_shape(f, shape, in, &all, err) < 0)
         return -1;
     for (unsigned from = 0; from < probe_station_count(c); from++)
         for (unsigned to = 0; to < probe_station_count(c); to++)

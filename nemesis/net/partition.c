@@ -41,6 +41,7 @@
 #include "harness/fabric/shape.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/target.h"
+#include "nemesis/net/net-fault.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/guest.h"
 #include "nemesis/node/probe.h"
@@ -170,6 +171,10 @@ partition_plan_pair(const struct fault *f, struct partition *p, unsigned a,
     bool target_a = f->targets >> a & 1, target_b = f->targets >> b & 1;
     unsigned target = target_a ? a : b, peer = target_a ? b : a, owner;
 
+    if (!node_set_has(layout_targets(&f->world->system->layout,
+                                     f->world->cluster->node_count),
+                      peer))
+        return;
     if (!((target_a && (p->peers >> b & 1)) ||
           (target_b && (p->peers >> a & 1))))
         return;
@@ -198,8 +203,8 @@ partition_plan_links(struct partition *p, unsigned a, unsigned b)
     bool ab = link_set_has(&p->links, a, b), ba = link_set_has(&p->links, b, a);
     unsigned to = ab ? b : a, from = ab ? a : b;
     /* The one that is cut off from more: few nodes get rules. */
-    bool a_owns = __builtin_popcount(p->links.to[a]) >=
-                  __builtin_popcount(p->links.to[b]);
+    bool a_owns = __builtin_popcountll(p->links.to[a]) >=
+                  __builtin_popcountll(p->links.to[b]);
     unsigned owner = a_owns ? a : b, peer = a_owns ? b : a;
 
     if (ab && ba) {
@@ -216,24 +221,15 @@ static int
 partition_draw(struct fault *f, struct error *err)
 {
     struct partition *p = f->state;
-    struct shape_input in = {.seed = f->seed,
-                             .node_count = f->world->cluster->node_count,
-                             .direction = p->drawn_direction};
-    struct target_view view = {.primary = -1};
+    struct shape_input in = {.seed = f->seed, .direction = p->drawn_direction};
     enum shape shape;
 
     if (p->shape < PARTITION_DRAWN)
         return 0;
-    if (f->targets != node_set_all(in.node_count))
-        return error_set(err, ERROR_CONFIG, "shape %s needs 'target: all'",
-                         partition_shapes[p->shape]);
     if (!shape_find(partition_shapes[p->shape], &shape))
         return error_set(err, ERROR_BUG, "unknown shape '%s'",
                          partition_shapes[p->shape]);
-    if (shape == SHAPE_ISOLATE_PRIMARY)
-        target_look(f->world, &view);
-    in.primary = view.primary >= 0 ? view.primary : SHAPE_NO_PRIMARY;
-    return shape_links(shape, &in, &p->links, err);
+    return net_draw_shape(f, shape, in, &p->links, err);
 }
 
 /* Pure: the rules follow from targets, parameters and what was drawn. */

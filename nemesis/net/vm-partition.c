@@ -53,17 +53,22 @@ static node_set
 policy_peers(const struct fault *f, unsigned node)
 {
     const struct policy *p = f->state;
-    node_set all = node_set_all(f->world->cluster->node_count);
+    unsigned count = f->world->cluster->node_count;
+    node_set all = node_set_all(count);
+    node_set helpers = all & ~layout_targets(&f->world->system->layout, count);
 
-    if (!(f->targets >> node & 1))
+    if (node_set_has(helpers, node))
+        return all;
+    if (!node_set_has(f->targets, node))
         return all & ~f->targets;
-    return p->shape == POLICY_HALVES ? f->targets : (node_set)1 << node;
+    return helpers |
+           (p->shape == POLICY_HALVES ? f->targets : (node_set)1 << node);
 }
 
 static bool
 policy_drops(const struct fault *f, unsigned from, unsigned to)
 {
-    return !(policy_peers(f, to) >> from & 1);
+    return !node_set_has(policy_peers(f, to), from);
 }
 
 static int

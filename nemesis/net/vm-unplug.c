@@ -81,7 +81,7 @@ unplug_look_node(struct fault *f, unsigned node, enum proof *ret,
 static bool
 unplug_drops(const struct fault *f, unsigned from, unsigned to)
 {
-    return (f->targets >> from & 1) || (f->targets >> to & 1);
+    return node_set_has(f->targets, from) || node_set_has(f->targets, to);
 }
 
 /* Of those that can be asked: what they reach, and what they do not. */

@@ -24,6 +24,8 @@
 #define DAEMON_POLL_NS (100 * NS_PER_MS)
 /* A killed process is gone when its memory is: a moment, not a second. */
 #define DAEMON_END_TIMEOUT_NS (2 * NS_PER_S)
+/* For an earlier role to serve again; another fault may keep it from that. */
+#define DAEMON_ORDER_TIMEOUT_NS (10 * NS_PER_S)
 
 bool
 daemon_available(const struct fault_world *w)
@@ -35,10 +37,7 @@ struct system_node
 world_node(const struct fault_world *w, unsigned index)
 {
     assert(index < w->cluster->node_count);
-    return (struct system_node){.cluster = w->cluster,
-                                .index = index,
-                                .remote = &w->remotes[index],
-                                .system = w->system};
+    return system_node(w->system, w->cluster, index, w->remotes);
 }
 
 static bool
@@ -49,11 +48,11 @@ process_same(const struct process_id *a, const struct process_id *b)
 }
 
 service_set
-daemon_services(const struct fault *f)
+daemon_services(const struct fault *f, unsigned node)
 {
     return ((const struct daemon_fault *)f->state)->whole_node
                ? SERVICE_SET_ALL
-               : system_select(f->world->system,
+               : system_select(system_at(f->world->system, node),
                                json_get_string(f->params, FAULT_SERVICE));
 }
 
@@ -61,10 +60,11 @@ unsigned
 daemon_list(const struct fault_world *w, unsigned node, service_set set,
             struct daemon ret[static SYSTEM_SERVICES_MAX])
 {
+    const struct system *system = system_at(w->system, node);
     unsigned count = 0;
 
-    for (unsigned i = 0; i < w->system->service_count; i++) {
-        const struct service *s = &w->system->services[i];
+    for (unsigned i = 0; i < system->service_count; i++) {
+        const struct service *s = &system->services[i];
         struct daemon *d = &ret[count];
 
         if (!(set >> i & 1) || !service_runs_on(s, node) ||
@@ -90,7 +90,8 @@ daemon_look_each(struct fault *f,
 
     for (unsigned node = 0; node < f->world->cluster->node_count; node++) {
         struct daemon list[SYSTEM_SERVICES_MAX];
-        unsigned count = daemon_list(f->world, node, daemon_services(f), list);
+        unsigned count =
+            daemon_list(f->world, node, daemon_services(f, node), list);
 
         for (unsigned i = 0; (f->targets >> node & 1) && i < count; i++) {
             enum proof one = PROOF_INCONCLUSIVE;
@@ -164,7 +165,7 @@ daemon_signal_node(void *ctx, unsigned i, struct error *err)
     const struct daemon_act *act = ctx;
     struct fault *f = act->fault;
     struct daemon list[SYSTEM_SERVICES_MAX];
-    unsigned count = daemon_list(f->world, i, daemon_services(f), list);
+    unsigned count = daemon_list(f->world, i, daemon_services(f, i), list);
 
     for (const struct daemon *d = list; d < list + count; d++) {
         if (f->world->system->process->signal(&d->n, act->signo, err) < 0)
@@ -314,7 +315,7 @@ daemon_role(const struct fault *f, unsigned node)
         view_refresh(f->world->view, (node_set)1 << node);
         return ROLE_UNKNOWN;
     }
-    if (view.primary == (int)node)
+    if (node_set_has(view.primaries, node))
         return ROLE_PRIMARY;
     return view.backups >> node & 1 ? ROLE_BACKUP : ROLE_OTHER;
 }
@@ -396,25 +397,52 @@ daemon_prove_up(struct fault *f, enum proof *ret, struct error *err)
 
 /* ---- healing ---- */
 
+struct daemon_start {
+    const struct fault_world *world;
+    node_set returning; /* the nodes that this heal starts */
+};
+
+static bool
+daemon_all_serve(void *ctx)
+{
+    const struct daemon_start *s = ctx;
+    const struct fault_world *w = s->world;
+    char missing[SYSTEM_MISSING_MAX];
+
+    return system_nodes_serve(
+        w->system, w->cluster, s->returning, SYSTEM_SERVES,
+        system_patience_ns(w->cluster, TARGET_STATUS_TIMEOUT_NS), missing);
+}
+
 static int
 daemon_restart_node(void *ctx, unsigned i, struct error *err)
 {
-    struct system_node n = world_node(ctx, i);
+    struct daemon_start earlier = *(struct daemon_start *)ctx;
+    const struct fault_world *w = earlier.world;
+    struct system_node n = world_node(w, i);
 
+    earlier.returning &= n.system->role == NULL ? 0 : n.system->role->after;
+    if (earlier.returning != 0 && !w->network_gone)
+        clock_poll(w->clock, clock_now_ns(w->clock) + DAEMON_ORDER_TIMEOUT_NS,
+                   DAEMON_POLL_NS, daemon_all_serve, &earlier);
     return system_start_down(&n, err);
 }
 
 int
 daemon_restart(const struct fault_world *w, node_set nodes, struct error *err)
 {
-    return fanout(nodes, daemon_restart_node, (void *)w, err);
+    return fanout(nodes, daemon_restart_node, &(struct daemon_start){w, nodes},
+                  err);
 }
 
+/* Some heals call this for each of their targets, side by side. */
 int
 daemon_bring_back(const struct fault *f, node_set nodes, struct error *err)
 {
-    return daemon_restart(f->world, nodes & ~others_hide(f, FAULT_HOLDS_DAEMON),
-                          err);
+    node_set held = others_hide(f, FAULT_HOLDS_DAEMON);
+
+    return fanout(nodes & ~held, daemon_restart_node,
+                  &(struct daemon_start){f->world, f->targets & ~held}, err);
 }
 
 int

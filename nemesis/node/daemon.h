@@ -31,8 +31,8 @@ bool daemon_available(const struct fault_world *w);
 
 struct system_node world_node(const struct fault_world *w, unsigned index);
 
-/* Returns the services that the fault hits. */
-service_set daemon_services(const struct fault *f);
+/* Returns the services that the fault hits on the node. */
+service_set daemon_services(const struct fault *f, unsigned node);
 
 /* Fills 'ret' with those of the set that run on the node, the main service
  * first, and returns their count. */
@@ -74,7 +74,8 @@ int daemon_prove_down(struct fault *f, enum proof *ret, struct error *err);
  */
 int daemon_prove_up(struct fault *f, enum proof *ret, struct error *err);
 
-/* Starts each service that does not run, on all nodes at once; for undos. */
+/* Starts each service that does not run, on all nodes at once but in the order
+ * of their roles; for undos. */
 int daemon_restart(const struct fault_world *w, node_set nodes,
                    struct error *err);
 /* The same for heals: where another fault keeps it down, that one starts it. */

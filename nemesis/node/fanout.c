@@ -38,7 +38,6 @@ fanout(node_set nodes, int (*work)(void *ctx, unsigned node, struct error *err),
     bool single = (nodes & (nodes - 1)) == 0;
     int result = 0;
 
-    assert(nodes >> NODE_COUNT_MAX == 0);
     for (unsigned i = 0; i < NODE_COUNT_MAX; i++) {
         struct fanout_job *job = &jobs[i];
 

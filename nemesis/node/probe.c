@@ -87,14 +87,29 @@ probe_name(enum probe_result result)
 
 struct probe_round {
     const struct fault_world *world;
+    uint16_t peer_port, client_port;
     struct probe_matrix matrix;
 };
 
-uint16_t
+static uint16_t
 probe_client_port(const struct fault_world *w)
 {
     return w->system->port_count > 0 ? w->system->ports[0]
                                      : w->system->peer_port;
+}
+
+uint16_t
+probe_target_port(const struct fault *f, bool peer)
+{
+    const struct system *s = f->world->system;
+
+    for (node_set left = f->targets; left != 0; left &= left - 1) {
+        const struct role *r = layout_role(&s->layout, node_set_at(left, 0));
+
+        if (r != NULL && (peer ? r->peer_port : r->port) != 0)
+            return peer ? r->peer_port : r->port;
+    }
+    return peer ? s->peer_port : probe_client_port(f->world);
 }
 
 static void
@@ -151,14 +166,14 @@ probe_from(void *ctx, unsigned from, struct error *err)
     char clients[CLIENT_HOST_COUNT_MAX][80], port[8];
     size_t n = 0;
 
-    snprintf(port, sizeof(port), "%" PRIu16, p->world->system->peer_port);
+    snprintf(port, sizeof(port), "%" PRIu16, p->peer_port);
     args[n++] = port;
     for (unsigned to = 0; to < c->node_count; to++)
         if (to != from)
             args[n++] = c->nodes[to].cluster_address;
     for (unsigned i = 0; i < c->client_host_count; i++) {
         snprintf(clients[i], sizeof(clients[i]), "%s/%" PRIu16,
-                 c->client_addresses[i], probe_client_port(p->world));
+                 c->client_addresses[i], p->client_port);
         args[n++] = clients[i];
     }
     args[n] = NULL;
@@ -181,7 +196,7 @@ probe_dial(void *ctx, unsigned host, struct error *err)
     const struct fault_world *w = p->round->world;
     struct dial_answer answer;
 
-    if (dial(w->cluster->dialer, p->to, probe_client_port(w), (int)host,
+    if (dial(w->cluster->dialer, p->to, p->round->client_port, (int)host,
              PROBE_TIMEOUT_NS, &answer, err) < 0)
         return -1;
     if (answer.outcome == DIAL_CONNECTED)
@@ -209,8 +224,7 @@ probe_is_hidden(const struct fault *f, unsigned from, unsigned to)
 {
     node_set hidden = others_hide(f, FAULT_HIDES_NETWORK);
 
-    return (from < NODE_COUNT_MAX && (hidden >> from & 1)) ||
-           (to < NODE_COUNT_MAX && (hidden >> to & 1));
+    return node_set_has(hidden, from) || node_set_has(hidden, to);
 }
 
 node_set
@@ -224,7 +238,9 @@ int
 probe_pairs_from(const struct fault *f, node_set nodes,
                  struct probe_matrix *ret, struct error *err)
 {
-    struct probe_round round = {.world = f->world};
+    struct probe_round round = {.world = f->world,
+                                .peer_port = probe_target_port(f, true),
+                                .client_port = probe_target_port(f, false)};
 
     if (fanout(nodes, probe_from, &round, err) < 0 ||
         fanout(nodes, probe_to, &round, err) < 0)
@@ -322,7 +338,7 @@ probe_stir_from(struct fault *f, unsigned from)
     CLEANUP(exec_result_release) struct exec_result result;
     CLEANUP(arena_release) struct arena a = {0};
     const char *args[STATION_COUNT_MAX + 2] = {
-        arena_printf(&a, "%" PRIu16, f->world->system->peer_port)};
+        arena_printf(&a, "%" PRIu16, probe_target_port(f, true))};
     struct error ignored = {0}; /* the counters will show no hit */
     size_t count = 1;
 
@@ -334,7 +350,7 @@ probe_stir_from(struct fault *f, unsigned from)
                 to < c->node_count
                     ? probe_address(c, to)
                     : arena_printf(&a, "%s/%" PRIu16, probe_address(c, to),
-                                   probe_client_port(f->world));
+                                   probe_target_port(f, false));
     if (count > 1)
         guest_script(&f->world->remotes[from], &probe_stir_script, args,
                      &result, &ignored);

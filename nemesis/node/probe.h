@@ -52,8 +52,8 @@ int probe_ask(const struct fault_world *w, unsigned from,
               int64_t timeout_ns, probe_take take, void *ctx,
               struct error *err);
 
-/* The TCP port on which nodes answer clients. */
-uint16_t probe_client_port(const struct fault_world *w);
+/* The peer port or the client port of the fault's first target that has one. */
+uint16_t probe_target_port(const struct fault *f, bool peer);
 
 /*
  * Whether another fault in force may make what goes between two stations late

@@ -38,7 +38,7 @@ tally_count(const struct tally *t, const struct plan *p)
 {
     unsigned count = node_set_count(t->named) + t->drawn;
 
-    return count < p->node_count ? count : p->node_count;
+    return count < plan_target_count(p) ? count : plan_target_count(p);
 }
 
 /* Whether 'e' cannot have nodes that are apart from these. */
@@ -49,7 +49,7 @@ tally_excludes(struct tally t, const struct plan *p, const struct plan_entry *e)
 
     tally_add(&t, p, e, 1);
     return (e->spec.nodes & named) != 0 ||
-           node_set_count(t.named) + t.drawn > p->node_count;
+           node_set_count(t.named) + t.drawn > plan_target_count(p);
 }
 
 static void

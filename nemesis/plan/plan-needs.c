@@ -41,7 +41,7 @@ plan_system_has(const struct system *s, enum fault_need need)
         return s->act != NULL;
     case FAULT_NEEDS_OTHER_PROGRAM:
         return s->choose_program != NULL &&
-               (s->params == NULL ||
+               (s->params == NULL || s->parts != NULL ||
                 json_object_get(s->params, SYSTEM_OTHER_PROGRAM) != NULL);
     }
     return false;
@@ -53,6 +53,86 @@ plan_service(const struct plan_entry *e)
     return json_get_string(e->params, FAULT_SERVICE);
 }
 
+static bool
+plan_part_has(const struct plan_entry *e, const struct system *part)
+{
+    json_auto_t *actions =
+        e->ops == &fault_action_ops ? system_actions(part) : NULL;
+
+    for (size_t n = 0; n < ARRAY_LEN(plan_needs); n++)
+        if ((e->ops->needs & plan_needs[n].need) != 0 &&
+            !plan_system_has(part, plan_needs[n].need))
+            return false;
+    return !part->role->helper &&
+           (part->status != NULL || !target_needs_roles(e->spec.kind)) &&
+           (actions == NULL ||
+            json_object_get(actions, json_get_text(e->params, "name")) != NULL);
+}
+
+node_set
+plan_hosts(const struct plan_entry *e, const struct system *s)
+{
+    node_set hosts = 0;
+
+    for (unsigned i = 0; i < s->layout.role_count; i++) {
+        const struct system *part = &s->parts[i];
+
+        if (plan_part_has(e, part))
+            hosts |= part->role->nodes &
+                     system_service_nodes(part,
+                                          system_select(part, plan_service(e)));
+    }
+    return hosts;
+}
+
+static int
+plan_check_process(const struct plan_entry *e, const struct system *s,
+                   struct error *err)
+{
+    const struct service *service = system_service(s, plan_service(e));
+
+    if (service == NULL || service->process == NULL ||
+        e->ops == &fault_kill_ops || e->ops == &fault_pause_ops)
+        return 0;
+    return error_set(err, ERROR_CONFIG,
+                     "fault '%s': service '%s' is a process of the main "
+                     "service; only 'kill' and 'pause' can hit it alone",
+                     e->ops->name, service->name);
+}
+
+/* Whether the roles leave the target any node. */
+static int
+plan_check_hosts(const struct plan_entry *e, const struct system *s,
+                 struct error *err)
+{
+    CLEANUP(buf_release) struct buf names = {.max = ERROR_TEXT_MAX / 2};
+    unsigned count = s->layout.node_count;
+    node_set hosts = plan_hosts(e, s);
+    struct target_spec spec = e->spec;
+
+    for (unsigned i = 0; i < s->layout.role_count; i++) {
+        if (plan_service(e) != NULL &&
+            plan_check_process(e, &s->parts[i], err) < 0)
+            return -1;
+        if ((hosts & s->layout.roles[i].nodes) != 0)
+            buf_printf(&names, "%s%s", names.len == 0 ? "" : ", ",
+                       s->layout.roles[i].name);
+    }
+    spec.scope = hosts & target_scope(&spec, count);
+    if (spec.scope != 0 && (spec.nodes & ~hosts) == 0 &&
+        target_count_max(&spec, count, count) > 0)
+        return 0;
+    return error_set(
+        err, ERROR_CONFIG,
+        "fault '%s': target '%s' means no node that has %s%.40s%s%s (%s%s)",
+        e->ops->name, e->target,
+        plan_service(e) != NULL ? "the service '" : "what the fault needs",
+        plan_service(e) != NULL ? plan_service(e) : "",
+        plan_service(e) != NULL ? "'" : "",
+        target_needs_roles(spec.kind) ? " and 'status: true'" : "",
+        hosts == 0 ? "no role has" : "roles that have: ", buf_text(&names));
+}
+
 int
 plan_check_service(const struct plan_entry *e, const struct system *s,
                    struct error *err)
@@ -62,6 +142,8 @@ plan_check_service(const struct plan_entry *e, const struct system *s,
     service_set set = system_select(s, word);
     node_set absent = e->spec.nodes & ~system_service_nodes(s, set);
 
+    if (s->parts != NULL)
+        return plan_check_hosts(e, s, err);
     if (word == NULL)
         return 0;
     for (unsigned i = 0; i < s->service_count; i++)
@@ -71,13 +153,8 @@ plan_check_service(const struct plan_entry *e, const struct system *s,
                          "fault '%s': system '%s' has no service '%.40s' "
                          "(there are: %s" SERVICE_MAIN ", " SERVICE_ALL ")",
                          e->ops->name, s->name, word, buf_text(&names));
-    if (system_service(s, word) != NULL &&
-        system_service(s, word)->process != NULL && e->ops != &fault_kill_ops &&
-        e->ops != &fault_pause_ops)
-        return error_set(err, ERROR_CONFIG,
-                         "fault '%s': service '%s' is a process of the main "
-                         "service; only 'kill' and 'pause' can hit it alone",
-                         e->ops->name, word);
+    if (plan_check_process(e, s, err) < 0)
+        return -1;
     if (e->spec.kind == TARGET_NODES && absent != 0)
         return error_set(err, ERROR_CONFIG,
                          "fault '%s': service '%s' does not run on n%d",
@@ -168,8 +245,7 @@ plan_check_system(const struct plan *p, const struct system *s,
                                  "fault '%s' needs %s, which system '%s' does "
                                  "not have",
                                  e->ops->name, plan_needs[n].what, s->name);
-        if (plan_check_service(e, s, err) < 0 ||
-            (e->ops == &fault_action_ops && plan_check_action(e, s, err) < 0))
+        if (e->ops == &fault_action_ops && plan_check_action(e, s, err) < 0)
             return -1;
         if (target_needs_roles(e->spec.kind) && s->status == NULL)
             return error_set(err, ERROR_CONFIG,
@@ -177,7 +253,13 @@ plan_check_system(const struct plan *p, const struct system *s,
                              "not tell which node is primary: aim it at 'one', "
                              "as nemeses do whose names begin with 'node-'",
                              e->ops->name, e->target, s->name);
-        if (plan_check_triggers(e, s, NULL, err) < 0)
+        if (e->spec.shards != SHARDS_ALL && s->status == NULL)
+            return error_set(err, ERROR_CONFIG,
+                             "fault '%s' targets '%s', but shards need "
+                             "'status: true' in system '%s'",
+                             e->ops->name, e->target, s->name);
+        if (plan_check_service(e, s, err) < 0 ||
+            plan_check_triggers(e, s, NULL, err) < 0)
             return -1;
     }
     return 0;

@@ -18,6 +18,8 @@
 #include "harness/base/params.h"
 #include "harness/base/suggest.h"
 #include "nemesis/fault/registry.h"
+#include "nemesis/fault/scope.h"
+#include "nemesis/plan/budget.h"
 #include "nemesis/plan/schedule.h"
 
 /* Names, times and a trigger; longer targets are cut. */
@@ -72,6 +74,10 @@ plan_to_json(const struct plan *p)
     assert(plan != NULL);
     if (p->share_nodes != NULL)
         json_object_set(plan, "share_nodes", p->share_nodes);
+    if (p->layout.role_count > 0)
+        json_object_set_new(plan, ROLES_KEY, layout_to_json(&p->layout));
+    if (p->part_budgets != NULL)
+        json_object_set(plan, "budget", p->part_budgets);
     return plan;
 }
 
@@ -105,7 +111,7 @@ plan_entry_read_trigger(const json_t *json, const char *key,
 }
 
 int
-plan_entry_read(const json_t *json, unsigned node_count, struct plan_entry *e,
+plan_entry_read(const json_t *json, const struct plan *p, struct plan_entry *e,
                 struct error *err)
 {
     const char *name = "", *label = "";
@@ -132,10 +138,11 @@ plan_entry_read(const json_t *json, unsigned node_count, struct plan_entry *e,
                          PLAN_LABEL_MAX - 1);
     snprintf(e->label, sizeof(e->label), "%s", label);
     if (target_read(json, "target", e->target, err) < 0 ||
-        target_parse(e->target, node_count, &e->spec, err) < 0 ||
-        plan_entry_read_trigger(json, "on", node_count, &e->on, err) < 0)
+        scope_parse(e->target, &p->layout, p->node_count, &e->spec, err) < 0 ||
+        plan_entry_read_trigger(json, "on", p->node_count, &e->on, err) < 0)
         return -1;
-    return plan_entry_read_trigger(json, "until", node_count, &e->until, err);
+    return plan_entry_read_trigger(json, "until", p->node_count, &e->until,
+                                   err);
 }
 
 void
@@ -170,7 +177,7 @@ plan_check_names(const struct plan_entry *e, const json_t *labels,
 
 /* *e must be released also on failure. */
 static int
-plan_entry_from_json(const json_t *json, unsigned node_count,
+plan_entry_from_json(const json_t *json, const struct plan *p,
                      struct plan_entry *e, struct error *err)
 {
     static const char *const keys[] = {
@@ -187,7 +194,7 @@ plan_entry_from_json(const json_t *json, unsigned node_count,
         plan_int(json, "at_ms", 0, max_ms, &at, err) < 0 ||
         plan_int(json, "duration_ms", 1, max_ms, &duration, err) < 0 ||
         (e->has_wait && plan_int(json, "wait_ms", 0, max_ms, &wait, err) < 0) ||
-        plan_entry_read(json, node_count, e, err) < 0)
+        plan_entry_read(json, p, e, err) < 0)
         return -1;
     if (e->on != NULL &&
         (plan_int(json, "until_ms", 0, max_ms, &until, err) < 0 ||
@@ -264,7 +271,7 @@ plan_read_faults(struct plan *p, const json_t *faults, struct error *err)
         struct plan_entry *e = &p->entries[index];
 
         p->entry_count++;
-        if (plan_entry_from_json(entry, p->node_count, e, err) < 0)
+        if (plan_entry_from_json(entry, p, e, err) < 0)
             return error_wrap(err, "fault %zu", index + 1);
         if (e->trigger > p->trigger_count)
             p->trigger_count = e->trigger;
@@ -281,7 +288,7 @@ plan_read_budgets(struct plan *p, const json_t *json, struct error *err)
 {
     const json_t *share = json_object_get(json, "share_nodes");
     const json_t *beyond = json_object_get(json, "beyond_budget");
-    unsigned f = (p->node_count - 1) / 2;
+    unsigned f = (plan_target_count(p) - 1) / 2;
     json_int_t down, durability = f;
 
     if (plan_int(json, "nodes_down_max", 0, NODE_COUNT_MAX, &down, err) < 0 ||
@@ -301,8 +308,8 @@ plan_read_budgets(struct plan *p, const json_t *json, struct error *err)
         return error_set(err, ERROR_CONFIG,
                          "durability_max: more than %u of %u nodes needs "
                          "'beyond_budget: true'",
-                         f, p->node_count);
-    return 0;
+                         f, plan_target_count(p));
+    return budget_read_parts(p, json_object_get(json, "budget"), err);
 }
 
 /* Before all else: a later version may have keys that are unknown here. */
@@ -330,6 +337,8 @@ plan_from_json(const json_t *json, struct plan *ret, struct error *err)
                                        "durability_max",
                                        "beyond_budget",
                                        "share_nodes",
+                                       "budget",
+                                       ROLES_KEY,
                                        "faults",
                                        NULL};
     CLEANUP(plan_release) struct plan p = {0};
@@ -348,7 +357,13 @@ plan_from_json(const json_t *json, struct plan *ret, struct error *err)
     p.window_ns = window * NS_PER_MS;
     p.node_count = (unsigned)nodes;
     p.concurrent_max = (unsigned)concurrent;
-    if (plan_read_budgets(&p, json, err) < 0 ||
+    if (json_object_get(json, ROLES_KEY) != NULL &&
+        !layout_from_json(json_object_get(json, ROLES_KEY), &p.layout))
+        return error_set(err, ERROR_CONFIG,
+                         "plan: " ROLES_KEY
+                         " must be a list of names and counts");
+    if (plan_check_layout(&p, err) < 0 ||
+        plan_read_budgets(&p, json, err) < 0 ||
         plan_read_faults(&p, json_object_get(json, "faults"), err) < 0)
         return error_wrap(err, "plan");
     *ret = p;

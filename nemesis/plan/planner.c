@@ -22,6 +22,7 @@
 
 #include "harness/base/compare.h"
 #include "harness/base/params.h"
+#include "nemesis/plan/budget.h"
 #include "nemesis/plan/schedule-internal.h"
 
 static int64_t
@@ -51,6 +52,17 @@ entry_count_max(const struct plan *p, const struct plan_entry *e)
 }
 
 int
+plan_check_layout(const struct plan *p, struct error *err)
+{
+    if (p->layout.role_count > 0 && p->layout.node_count != p->node_count)
+        return error_set(err, ERROR_CONFIG, "the roles have %u nodes, not %u",
+                         p->layout.node_count, p->node_count);
+    return plan_target_count(p) > 0
+               ? 0
+               : error_set(err, ERROR_CONFIG, "every role is a helper");
+}
+
+int
 plan_check_fit(const struct plan *p, const struct plan_entry *e,
                struct error *err)
 {
@@ -61,7 +73,8 @@ plan_check_fit(const struct plan *p, const struct plan_entry *e,
                          "target 'event' is for faults with 'on' only");
     if (count == 0)
         return error_set(err, ERROR_CONFIG, "target '%s' means no node of %u%s",
-                         e->target, p->node_count,
+                         e->target,
+                         node_set_count(target_scope(&e->spec, p->node_count)),
                          limit == 0 ? " in this budget" : "");
     if (e->ops->takes_nodes_down && count > p->nodes_down_max)
         return error_set(err, ERROR_CONFIG,
@@ -75,7 +88,7 @@ plan_check_fit(const struct plan *p, const struct plan_entry *e,
                          "nodes; the budget 'durability' allows %u",
                          e->ops->name, e->target, count, p->node_count,
                          p->durability_max);
-    return 0;
+    return budget_check_entry(p, e, err);
 }
 
 int
@@ -458,6 +471,15 @@ int
 plan_build(const json_t *schedule, uint64_t seed, int64_t window_ns,
            unsigned node_count, struct plan *ret, struct error *err)
 {
+    return plan_build_for(NULL, schedule, seed, window_ns, node_count, ret,
+                          err);
+}
+
+int
+plan_build_for(const struct system *s, const json_t *schedule, uint64_t seed,
+               int64_t window_ns, unsigned node_count, struct plan *ret,
+               struct error *err)
+{
     CLEANUP(planner_release) struct planner p = {0};
     struct track *t;
 
@@ -466,6 +488,10 @@ plan_build(const json_t *schedule, uint64_t seed, int64_t window_ns,
     p.plan.window_ns = window_ns;
     p.plan.node_count = node_count;
     p.plan.concurrent_max = 1;
+    if (s != NULL)
+        p.plan.layout = s->layout;
+    if (plan_check_layout(&p.plan, err) < 0)
+        return -1;
     if (schedule != NULL && schedule_read(&p, schedule, err) < 0)
         return error_wrap(err, "schedule");
     rng_init(&p.root, seed);
@@ -488,5 +514,6 @@ plan_release(struct plan *p)
         plan_entry_release(&p->entries[i]);
     free(p->entries);
     json_decref(p->share_nodes);
+    json_decref(p->part_budgets);
     *p = (struct plan){0};
 }

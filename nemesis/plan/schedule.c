@@ -16,6 +16,8 @@
 
 #include "harness/base/json-get.h"
 #include "harness/base/params.h"
+#include "nemesis/fault/scope.h"
+#include "nemesis/plan/budget.h"
 #include "nemesis/plan/schedule-internal.h"
 
 /* What a block hands down. */
@@ -25,73 +27,6 @@ struct block {
     double jitter;
     unsigned depth;
 };
-
-/* ---- budgets ---- */
-
-static int
-budget_parse(const json_t *budget, const char *key, unsigned node_count,
-             unsigned *ret, struct error *err)
-{
-    const struct {
-        const char *word;
-        unsigned count;
-    } words[] = {{"none", 0},
-                 {"one", 1},
-                 {"minority", (node_count - 1) / 2},
-                 {"majority", node_count / 2 + 1},
-                 {"all", node_count}};
-    const json_t *value = json_object_get(budget, key);
-
-    if (value == NULL)
-        return 0;
-    if (json_is_integer(value) && json_integer_value(value) >= 0 &&
-        json_integer_value(value) <= NODE_COUNT_MAX) {
-        *ret = (unsigned)json_integer_value(value);
-        return 0;
-    }
-    for (size_t i = 0; json_is_string(value) && i < ARRAY_LEN(words); i++) {
-        if (strcmp(json_string_value(value), words[i].word) == 0) {
-            *ret = words[i].count;
-            return 0;
-        }
-    }
-    return error_set(err, ERROR_CONFIG,
-                     "budget: %s must be none, one, minority, majority, all or "
-                     "a number up to %d",
-                     key, NODE_COUNT_MAX);
-}
-
-static int
-schedule_read_budget(struct plan *plan, const json_t *schedule,
-                     struct error *err)
-{
-    static const char *const keys[] = {"nodes_down", "durability", NULL};
-    const json_t *budget = json_object_get(schedule, "budget");
-    const json_t *beyond = json_object_get(schedule, "beyond_budget");
-    unsigned f = (plan->node_count - 1) / 2;
-
-    if (beyond != NULL && !json_is_boolean(beyond))
-        return error_set(err, ERROR_CONFIG,
-                         "beyond_budget must be true or false");
-    plan->beyond_budget = json_is_true(beyond);
-    /* All that can be asked of a server alone is that it comes back. */
-    plan->nodes_down_max = plan->node_count == 1 ? 1 : f;
-    plan->durability_max = plan->beyond_budget ? plan->node_count : f;
-    if (budget != NULL && params_check_keys(budget, keys, err) < 0)
-        return error_wrap(err, "budget");
-    if (budget_parse(budget, "nodes_down", plan->node_count,
-                     &plan->nodes_down_max, err) < 0 ||
-        budget_parse(budget, "durability", plan->node_count,
-                     &plan->durability_max, err) < 0)
-        return -1;
-    if (plan->durability_max > f && !plan->beyond_budget)
-        return error_set(err, ERROR_CONFIG,
-                         "budget: durability: %u of %u nodes is more than the "
-                         "system promises to survive (%u); 'beyond_budget: "
-                         "true' says that this is meant",
-                         plan->durability_max, plan->node_count, f);
-    return 0;
-}
 
 /* ---- one fault ---- */
 
@@ -181,7 +116,7 @@ schedule_read_entry(const struct planner *p, const json_t *entry,
     if (!json_is_object(entry))
         return error_set(err, ERROR_CONFIG, "not an object");
     fault->params = schedule_read_params(entry);
-    if (plan_entry_read(entry, p->plan.node_count, fault, err) < 0 ||
+    if (plan_entry_read(entry, &p->plan, fault, err) < 0 ||
         params_number(entry, "weight", 0.001, 1e6, &e->weight, err) < 0 ||
         schedule_read_duration(e, entry, err) < 0 ||
         schedule_read_patience(p->schedule, fault, err) < 0 ||
@@ -273,7 +208,7 @@ schedule_is_void(const struct plan *plan, const json_t *entry)
     const char *name = json_get_string(entry, "fault");
     const struct fault_ops *ops = name == NULL ? NULL : fault_find(name);
 
-    return plan->node_count == 1 && ops != NULL && ops->cuts_nodes_apart;
+    return plan_target_count(plan) == 1 && ops != NULL && ops->cuts_nodes_apart;
 }
 
 static int
@@ -416,10 +351,11 @@ schedule_read_stagger(struct planner *p, const struct block *b, int64_t from_ns,
     if (params_duration(stagger, "step", &t->step_ns, err) < 0 ||
         params_choice(stagger, "order", orders, &order, err) < 0 ||
         params_string(stagger, "target", &target, err) < 0 ||
-        target_parse(target, p->plan.node_count, &spec, err) < 0)
+        scope_parse(target, &p->plan.layout, p->plan.node_count, &spec, err) <
+            0)
         return error_wrap(err, "stagger");
-    if (spec.kind == TARGET_ALL)
-        spec.nodes = node_set_all(p->plan.node_count);
+    if (spec.kind == TARGET_ALL && spec.shards == SHARDS_ALL)
+        spec.nodes = target_scope(&spec, p->plan.node_count);
     else if (spec.kind != TARGET_NODES)
         return error_set(
             err, ERROR_CONFIG,
@@ -603,7 +539,7 @@ schedule_read(struct planner *p, const json_t *schedule, struct error *err)
         return error_set(err, ERROR_CONFIG, "not an object");
     if (params_number(schedule, "max_concurrent", 1, PLAN_CONCURRENT_MAX,
                       &concurrent_max, err) < 0 ||
-        schedule_read_budget(&p->plan, schedule, err) < 0 ||
+        budget_read(&p->plan, schedule, err) < 0 ||
         schedule_read_patience(schedule, &(struct plan_entry){0}, err) < 0 ||
         (share != NULL && plan_check_share(share, err) < 0))
         return -1;

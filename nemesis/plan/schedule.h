@@ -79,9 +79,11 @@ struct plan {
     uint64_t seed;
     int64_t window_ns;
     unsigned node_count;
+    struct layout layout;
     unsigned concurrent_max, nodes_down_max, durability_max;
     bool beyond_budget;
-    json_t *share_nodes; /* lists of faults that may share a node; or NULL */
+    json_t *part_budgets; /* nemesis/plan/budget.h; or NULL */
+    json_t *share_nodes;  /* lists of faults that may share a node; or NULL */
     struct plan_entry *entries;
     size_t entry_count;
     unsigned trigger_count;
@@ -95,7 +97,18 @@ struct plan {
  */
 int plan_build(const json_t *schedule, uint64_t seed, int64_t window_ns,
                unsigned node_count, struct plan *ret, struct error *err);
+/* The same with the roles of a system. */
+int plan_build_for(const struct system *s, const json_t *schedule,
+                   uint64_t seed, int64_t window_ns, unsigned node_count,
+                   struct plan *ret, struct error *err);
 void plan_release(struct plan *p);
+
+/* Returns the number of nodes that faults may hit. */
+static inline unsigned
+plan_target_count(const struct plan *p)
+{
+    return node_set_count(layout_targets(&p->layout, p->node_count));
+}
 
 /* Whether the system has what the plan's faults need; ERROR_CONFIG names the
  * first fault and what it lacks.  Starts nothing. */
@@ -104,6 +117,10 @@ int plan_check_system(const struct plan *p, const struct system *s,
 
 /* Returns the entry's parameter FAULT_SERVICE, or NULL. */
 const char *plan_service(const struct plan_entry *e);
+
+/* Returns the nodes of a system with roles that the entry's fault can hit: they
+ * run its service, and have what it needs. */
+node_set plan_hosts(const struct plan_entry *e, const struct system *s);
 
 /* The parts of both checks that concern that parameter, for one entry. */
 int plan_check_service(const struct plan_entry *e, const struct system *s,
@@ -116,11 +133,12 @@ int plan_check_provider(const struct plan *p,
                         const struct provider_ops *provider, struct error *err);
 
 /* What PLAN says about its entries, by both ways to make one. */
+int plan_check_layout(const struct plan *p, struct error *err);
 int plan_check_fit(const struct plan *p, const struct plan_entry *e,
                    struct error *err);
 /* Reads "fault", "target", "label", "on" and "until", which schedules and plans
  * have in common.  plan_entry_release() frees *e, also after a failure. */
-int plan_entry_read(const json_t *json, unsigned node_count,
+int plan_entry_read(const json_t *json, const struct plan *p,
                     struct plan_entry *e, struct error *err);
 void plan_entry_release(struct plan_entry *e);
 /* ERROR_CONFIG if a trigger of 'e' names a fault that is neither a kind nor a

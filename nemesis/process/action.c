@@ -40,10 +40,8 @@ action_run(void *ctx, unsigned node, struct error *err)
 {
     const struct fault *f = ctx;
     const struct action_fault *a = f->state;
-    const struct system_node n = {.cluster = f->world->cluster,
-                                  .index = node,
-                                  .remote = &f->world->remotes[node],
-                                  .system = f->world->system};
+    const struct system_node n = system_node(
+        f->world->system, f->world->cluster, node, f->world->remotes);
     json_auto_t *actions = system_actions(n.system);
 
     if (json_object_get(actions, a->name) == NULL)

@@ -338,25 +338,26 @@ clock_is_library(const struct fault_world *w)
 
 /* Without a word the whole node is hit, as on a machine. */
 static service_set
-clock_services(const struct fault *f)
+clock_services(const struct fault *f, unsigned node)
 {
     const char *word = json_get_string(f->params, FAULT_SERVICE);
 
-    return word == NULL ? SERVICE_SET_ALL
-                        : system_select(f->world->system, word);
+    return word == NULL
+               ? SERVICE_SET_ALL
+               : system_select(system_at(f->world->system, node), word);
 }
 
 static int
 clock_check_daemons(struct fault *f, unsigned node, struct error *err)
 {
     struct daemon list[SYSTEM_SERVICES_MAX];
-    unsigned count = daemon_list(f->world, node, clock_services(f), list);
+    unsigned count = daemon_list(f->world, node, clock_services(f, node), list);
 
     for (unsigned i = 0; i < count; i++)
         if (clock_check_daemon(&list[i], err) < 0)
             return -1;
     ((struct clock_fault *)f->state)->checked[node] = true;
-    if (f->quick && clock_services(f) == SERVICE_SET_ALL)
+    if (f->quick && clock_services(f, node) == SERVICE_SET_ALL)
         f->world->others->clocks_checked |= (node_set)1 << node;
     return 0;
 }
@@ -368,7 +369,7 @@ static int
 clock_choose_services(struct fault *f, unsigned node, struct error *err)
 {
     CLEANUP_FREE char *spared =
-        xasprintf("%" PRIu32, (service_set)~clock_services(f));
+        xasprintf("%" PRIu32, (service_set)~clock_services(f, node));
     const char *const words[] = {"clock-spare", spared, NULL};
     json_auto_t *answer = NULL;
 
@@ -377,7 +378,7 @@ clock_choose_services(struct fault *f, unsigned node, struct error *err)
     if (!(f->quick && (f->world->others->clocks_checked >> node & 1)) &&
         clock_check_daemons(f, node, err) < 0)
         return -1;
-    if (f->world->system->service_count == 1)
+    if (system_at(f->world->system, node)->service_count == 1)
         return 0;
     answer = held_call(f->world, node, words, err);
     return answer == NULL ? -1 : 0;

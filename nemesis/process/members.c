@@ -35,12 +35,17 @@ members_look(const struct fault_world *w, node_set leaving, unsigned node,
              struct system_node *ret_asked, bool *ret, struct error *err)
 {
     const struct cluster *c = w->cluster;
+    node_set staying =
+        layout_group(&w->system->layout, c->node_count, node) & ~leaving;
 
-    if (leaving == node_set_all(c->node_count))
+    for (unsigned i = 0; i < c->node_count; i++)
+        if (system_at(w->system, i)->members == NULL)
+            staying &= ~((node_set)1 << i);
+    if (staying == 0)
         return error_set(err, ERROR_ENVIRONMENT,
                          "no other node is left to ask");
     for (unsigned i = 0; i < c->node_count; i++) {
-        if (leaving >> i & 1)
+        if (!node_set_has(staying, i))
             continue;
         *ret_asked = world_node(w, i);
         if (w->system->members->look(ret_asked, node, ret, err) == 0)
@@ -54,7 +59,7 @@ static int
 members_change(const struct fault_world *w, node_set leaving, unsigned node,
                bool in, struct error *err)
 {
-    const struct system_member_ops *ops = w->system->members;
+    const struct system_member_ops *ops = system_at(w->system, node)->members;
     int64_t deadline_ns = clock_now_ns(w->clock) + MEMBERS_CHANGE_NS;
 
     for (;;) {
@@ -96,7 +101,8 @@ members_inject(struct fault *f, struct error *err)
     for (unsigned i = 0; i < w->cluster->node_count; i++) {
         if (!(f->targets >> i & 1))
             continue;
-        if ((w->system->members->stop_first && members_stop(w, i, err) < 0) ||
+        if ((system_at(w->system, i)->members->stop_first &&
+             members_stop(w, i, err) < 0) ||
             members_change(w, f->targets, i, false, err) < 0 ||
             members_stop(w, i, err) < 0)
             return -1;
@@ -109,7 +115,7 @@ members_inject(struct fault *f, struct error *err)
 static int
 members_renew(const struct fault_world *w, unsigned node, struct error *err)
 {
-    const struct system_member_ops *ops = w->system->members;
+    const struct system_member_ops *ops = system_at(w->system, node)->members;
     const char *const wipe[] = {"rm", "-rf", ops->dir, NULL};
     const char *const make[] = {"mkdir", "-p", "-m", "0700", ops->dir, NULL};
     struct system_node n = world_node(w, node);
@@ -131,10 +137,10 @@ members_bring_back(const struct fault_world *w, node_set nodes, unsigned node,
 
     if (members_look(w, nodes, node, &asked, &is, err) < 0)
         return -1;
-    if (!is &&
-        (members_renew(w, node, err) < 0 ||
-         (w->system->members->start_first && daemon_restart(w, one, err) < 0) ||
-         members_change(w, nodes, node, true, err) < 0))
+    if (!is && (members_renew(w, node, err) < 0 ||
+                (system_at(w->system, node)->members->start_first &&
+                 daemon_restart(w, one, err) < 0) ||
+                members_change(w, nodes, node, true, err) < 0))
         return -1;
     return daemon_restart(w, one, err);
 }

@@ -44,7 +44,7 @@ pause_arm(void *ctx, unsigned i, struct error *err)
 {
     struct fault *f = ctx;
     struct daemon list[SYSTEM_SERVICES_MAX];
-    unsigned count = daemon_list(f->world, i, daemon_services(f), list);
+    unsigned count = daemon_list(f->world, i, daemon_services(f, i), list);
     const char *args[3 * SYSTEM_SERVICES_MAX + 1] = {0}, **arg = args;
     CLEANUP(arena_release) struct arena a = {0};
     bool armed;
@@ -177,7 +177,7 @@ pause_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 
 struct pause_heal {
     const struct fault_world *world;
-    service_set services;
+    const char *service; /* the parameter */
     bool no_timer;
     bool *self_healed; /* by node; NULL: nobody asks */
     bool died[NODE_COUNT_MAX];
@@ -189,7 +189,8 @@ pause_heal_node(void *ctx, unsigned i, struct error *err)
     struct pause_heal *heal = ctx;
     const struct fault_world *w = heal->world;
     struct daemon list[SYSTEM_SERVICES_MAX];
-    unsigned count = daemon_list(w, i, heal->services, list);
+    unsigned count = daemon_list(
+        w, i, system_select(system_at(w->system, i), heal->service), list);
     bool fired;
 
     /* The main service goes on last, as it starts last. */
@@ -221,7 +222,8 @@ static int
 pause_heal(struct fault *f, struct error *err)
 {
     struct pause_heal heal = {.world = f->world,
-                              .services = daemon_services(f),
+                              .service =
+                                  json_get_string(f->params, FAULT_SERVICE),
                               .no_timer = f->no_timer,
                               .self_healed = f->self_healed};
     node_set died = 0;
@@ -241,8 +243,7 @@ pause_undo(const struct fault_world *w, const json_t *record, node_set nodes,
 {
     const char *word =
         json_get_string(json_object_get(record, "params"), FAULT_SERVICE);
-    struct pause_heal heal = {.world = w,
-                              .services = system_select(w->system, word)};
+    struct pause_heal heal = {.world = w, .service = word};
 
     return fanout(nodes, pause_heal_node, &heal, err);
 }

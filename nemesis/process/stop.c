@@ -48,7 +48,7 @@ stop_node(void *ctx, unsigned i, struct error *err)
     const struct stop_act *act = ctx;
     const struct fault_world *w = act->fault->world;
     struct system_node n = world_node(w, i);
-    service_set set = daemon_services(act->fault);
+    service_set set = daemon_services(act->fault, i);
 
     if (system_stop_set(&n, set, act->timeout_ns, err) < 0)
         return -1;

@@ -87,7 +87,7 @@ upgrade_choose(const struct fault_world *w, unsigned node, bool other,
                bool start, struct error *err)
 {
     struct system_node n = world_node(w, node);
-    service_set set = system_select(w->system, NULL);
+    service_set set = system_select(n.system, NULL);
 
     if (system_stop_set(&n, set, UPGRADE_STOP_NS, err) < 0 ||
         w->system->choose_program(&n, other, err) < 0)

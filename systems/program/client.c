@@ -13,6 +13,7 @@
  */
 #include "config.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -38,6 +39,7 @@ struct program_client {
     struct client base;
     const struct cluster *cluster;
     json_t *params;
+    struct layout layout;
     const char *capability;
     const json_t *own; /* the workload, if the user has named its functions */
     uint64_t client_id;
@@ -56,9 +58,45 @@ static bool
 program_way(const struct program_client *pc, unsigned node,
             struct dial_way *ret)
 {
+    const struct role *r = layout_role(&pc->layout, node);
+    uint16_t port = r == NULL ? program_port(pc->params) : r->port;
+
     *ret = (struct dial_way){0};
-    return dial_find_way(pc->cluster->dialer, node, program_port(pc->params),
-                         pc->from, ret);
+    return port != 0 &&
+           dial_find_way(pc->cluster->dialer, node, port, pc->from, ret);
+}
+
+/* The first node to which it sends operations. */
+static unsigned
+program_first_node(const struct layout *l, const struct cluster *c)
+{
+    return node_set_at(layout_clients(l, c->node_count), 0);
+}
+
+/* Adds "role" and "ports", as the program reaches them, to a node's entry. */
+static json_t *
+program_add_role(const struct program_client *pc, unsigned node, json_t *entry)
+{
+    const struct role *r = layout_role(&pc->layout, node);
+    json_t *ports, *reached, *port;
+    size_t i;
+
+    if (r == NULL)
+        return entry;
+    ports = json_get_path(pc->params, ROLES_KEY, r->name, "ports");
+    if (ports == NULL)
+        ports = json_object_get(pc->params, "ports");
+    reached = json_array();
+    json_array_foreach (ports, i, port) {
+        struct dial_way way = {0};
+
+        dial_find_way(pc->cluster->dialer, node,
+                      (uint16_t)json_integer_value(port), pc->from, &way);
+        json_array_append_new(reached, json_integer(way.port));
+    }
+    json_object_set_new(entry, "role", json_string(r->name));
+    json_object_set_new(entry, "ports", reached);
+    return entry;
 }
 
 /* Those that it can reach; the driver's own asks about one. */
@@ -72,10 +110,12 @@ program_nodes(const struct program_client *pc, unsigned first)
 
         if ((pc->from != DIAL_FROM_DRIVER || i == first) &&
             program_way(pc, i, &way))
-            json_array_append_new(nodes, json_pack("{s:s, s:s, s:i}", "node",
-                                                   pc->cluster->nodes[i].name,
-                                                   "host", way.address, "port",
-                                                   (int)way.port));
+            json_array_append_new(
+                nodes, program_add_role(pc, i,
+                                        json_pack("{s:s, s:s, s:i}", "node",
+                                                  pc->cluster->nodes[i].name,
+                                                  "host", way.address, "port",
+                                                  (int)way.port)));
     }
     return nodes;
 }
@@ -183,8 +223,11 @@ program_question(struct program_client *pc, const struct operation *op,
                         : any_json_from_fields(&op->args),
         "node", pc->cluster->nodes[node].name, "host", way->address, "port",
         (int)way->port, "timeout_ms", (json_int_t)(timeout_ns / NS_PER_MS));
+    const struct role *r = layout_role(&pc->layout, node);
     char id[ID128_TEXT_SIZE];
 
+    if (r != NULL)
+        json_object_set_new(question, "role", json_string(r->name));
     if (!id128_is_zero(op->id)) {
         id128_format(op->id, id);
         json_object_set_new(question, "operation", json_string(id));
@@ -192,13 +235,78 @@ program_question(struct program_client *pc, const struct operation *op,
     return question;
 }
 
+/* Returns the node with that name, host name or address, or -1. A port may
+ * follow. */
 static int
-program_redirect(const struct program_client *pc, const char *name)
+program_find_node(const struct program_client *pc, const char *text)
 {
-    for (unsigned i = 0; name != NULL && i < pc->cluster->node_count; i++)
-        if (strcmp(pc->cluster->nodes[i].name, name) == 0)
+    char name[NODE_NAME_MAX];
+    const struct role *r;
+
+    if (text == NULL)
+        return -1;
+    snprintf(name, sizeof(name), "%.*s", (int)strcspn(text, ":"), text);
+    for (unsigned i = 0; i < pc->cluster->node_count; i++)
+        if (strcmp(pc->cluster->nodes[i].name, name) == 0 ||
+            strcmp(pc->cluster->nodes[i].cluster_address, name) == 0)
             return (int)i;
-    return -1;
+    r = layout_find(&pc->layout, name, strlen(name));
+    if (r != NULL)
+        return (int)node_set_at(r->nodes, 0);
+    for (unsigned i = 0; i < pc->cluster->node_count; i++) {
+        struct dial_way way;
+        char forwarded[sizeof(way.address) + 8];
+
+        if (!program_way(pc, i, &way))
+            continue;
+        snprintf(forwarded, sizeof(forwarded), "%s:%d", way.address, way.port);
+        if (strcmp(forwarded, text) == 0)
+            return (int)i;
+    }
+    return layout_host(&pc->layout, name);
+}
+
+/* Sets the field "shard" to its text. NULL, or what is wrong with it. */
+static const char *
+program_take_shard(const json_t *shard, struct arena *a, struct fields *ret)
+{
+    const char *text =
+        json_is_integer(shard)
+            ? arena_printf(a, "%lld", (long long)json_integer_value(shard))
+            : json_string_value(shard);
+    bool good = text != NULL && strlen(text) < SYSTEM_SHARD_SIZE;
+
+    if (shard == NULL || json_is_null(shard))
+        return NULL;
+    for (const char *c = text; good && *c != '\0'; c++)
+        good = !iscntrl((unsigned char)*c);
+    if (!good)
+        return "its 'shard' must be a number, or a line of at most 47 bytes";
+    fields_set_string(a, ret, "shard", arena_strdup(a, text));
+    return NULL;
+}
+
+/* Takes "served_by" and "shard". NULL, or what is wrong with them. */
+static const char *
+program_take_server(const struct program_client *pc, const json_t *json,
+                    struct arena *a, struct attempt_result *ret)
+{
+    const json_t *name = json_object_get(json, "served_by");
+    int node = program_find_node(pc, json_string_value(name));
+    char shard[SYSTEM_SHARD_SIZE];
+
+    if (pc->capability == NULL) /* a status */
+        return program_take_shard(json_get_path(json, "result", "shard"), a,
+                                  &ret->fields);
+    if (node < 0 && name != NULL && !json_is_null(name))
+        return "its 'served_by' must be the name or the address of a node";
+    if (node >= 0) {
+        ret->served_by = &pc->cluster->nodes[node];
+        program_last_shard(pc->cluster, (unsigned)node, shard);
+        if (shard[0] != '\0')
+            fields_set_string(a, &ret->fields, "shard", arena_strdup(a, shard));
+    }
+    return program_take_shard(json_object_get(json, "shard"), a, &ret->fields);
 }
 
 /* [term, index], or an index. */
@@ -234,8 +342,8 @@ program_take_answer(const struct program_client *pc, const json_t *json,
                     struct arena *a, struct attempt_result *ret)
 {
     static const char *const known[] = {
-        "id",       "outcome",  "result", "error",   "again",
-        "redirect", "position", "term",   "request", NULL};
+        "id",       "outcome", "result",  "error",     "again", "redirect",
+        "position", "term",    "request", "served_by", "shard", NULL};
     const json_t *result = json_object_get(json, "result");
     const json_t *again = json_object_get(json, "again");
     const char *error = json_get_string(json, "error");
@@ -261,7 +369,7 @@ program_take_answer(const struct program_client *pc, const json_t *json,
                                &ret->position))
         return "its 'position' must be a number, or [term, number]";
     ret->term = (uint64_t)json_get_int(json, "term");
-    ret->redirect = program_redirect(pc, json_get_string(json, "redirect"));
+    ret->redirect = program_find_node(pc, json_get_string(json, "redirect"));
     if (ret->kind == EVENT_OK)
         return NULL;
     ret->again = again == NULL || json_is_true(again);
@@ -335,6 +443,8 @@ program_invoke(struct client *c, const struct operation *op, unsigned node,
             why = pc->own != NULL
                       ? program_check_own_value(pc->own, op, &ret->fields)
                       : program_take_value(pc->capability, op, a, &ret->fields);
+        if (why == NULL)
+            why = program_take_server(pc, json, a, ret);
         if (why == NULL) {
             program_take_request(json_get_string(json, "request"), a,
                                  &ret->fields);
@@ -348,9 +458,10 @@ program_invoke(struct client *c, const struct operation *op, unsigned node,
 static void
 program_prepare(struct client *c)
 {
+    struct program_client *pc = (struct program_client *)c;
     struct error err = {0};
 
-    program_start((struct program_client *)c, 0, &err);
+    program_start(pc, program_first_node(&pc->layout, pc->cluster), &err);
 }
 
 static void
@@ -386,6 +497,7 @@ program_open(const struct system *s, const struct cluster *c,
 
     pc->base.ops = &program_client_ops;
     pc->cluster = c;
+    pc->layout = s->layout;
     pc->capability = capability;
     if (own_has_functions(own_declaration(s->params, capability)))
         pc->own = own_declaration(s->params, capability);
@@ -413,7 +525,8 @@ program_client_new(const struct system *s, const struct cluster *c,
 
     snprintf(log, sizeof(log), "client-%" PRIu64, client_id);
     return program_open(s, c, capability, client_id,
-                        cluster_client_host(c, client_id), 0, log, err);
+                        cluster_client_host(c, client_id),
+                        program_first_node(&s->layout, c), log, err);
 }
 
 struct client *

@@ -48,10 +48,22 @@ static const char *const program_keys[] = {"client",
                                            "env",
                                            "version",
                                            OWN_KEY,
+                                           ROLES_KEY,
+                                           "init",
                                            NULL};
 
 static const char *const program_promises[] = {
     "remembers", "positions", "one_primary", "at_least_once", "eventual", NULL};
+
+bool
+program_knows_key(const char *key)
+{
+    const char *const *known = program_keys;
+
+    while (*known != NULL && strcmp(*known, key) != 0)
+        known++;
+    return *known != NULL;
+}
 
 uint16_t
 program_port(const json_t *params)
@@ -73,12 +85,15 @@ program_peer_port(const json_t *params)
 struct words_place
 program_place(const struct cluster *c, unsigned node, const json_t *params)
 {
-    return (struct words_place){.cluster = c,
+    struct words_place place = {.cluster = c,
                                 .node = node,
                                 .data = PROGRAM_DATA,
                                 .knobs = json_object_get(params, KNOBS_KEY),
                                 .client_port = program_port(params),
                                 .peer_port = program_peer_port(params)};
+
+    layout_read(params, &place.layout);
+    return place;
 }
 
 static int
@@ -164,9 +179,8 @@ program_check_command(const json_t *params, const json_t *map, const char *key,
     const json_t *command = json_object_get(map, key);
     CLEANUP(buf_release) struct buf ignored = {.max = WORDS_COMMAND_MAX};
     CLEANUP_FREE char *where = xasprintf("'%s'", key);
-    struct words_place place = {.data = PROGRAM_DATA,
-                                .knobs = json_object_get(params, KNOBS_KEY)};
     struct cluster none;
+    struct words_place place = program_place(&none, 0, params);
 
     words_place_any(&place, &none);
     place.member = of_member ? none.nodes : NULL;
@@ -190,7 +204,9 @@ program_check_service(const json_t *params, const json_t *keys,
                       struct error *err)
 {
     if (program_check_strings(keys, "data", err) < 0 ||
-        program_check_ports(keys, keys == params, err) < 0 ||
+        program_check_ports(
+            keys, keys == params && json_object_get(params, ROLES_KEY) == NULL,
+            err) < 0 ||
         program_check_command(params, keys, "start", false, err) < 0 ||
         program_check_command(params, keys, "stop", false, err) < 0)
         return -1;
@@ -201,16 +217,22 @@ program_check_service(const json_t *params, const json_t *keys,
     return 0;
 }
 
-bool
+static bool
 program_names_no_primary(const json_t *params)
 {
     return json_get_is(params, "status", PROGRAM_SERVES);
 }
 
-static int
-program_check_all(const json_t *params, struct error *err)
+bool
+program_has_status(const struct system *s)
 {
-    const json_t *status = json_object_get(params, "status");
+    return s->status != NULL || program_names_no_primary(s->params);
+}
+
+/* The keys that no role can have. */
+static int
+program_check_top(const json_t *params, struct error *err)
+{
     struct node_size size;
     unsigned recovery_s = 0, nodes = 0;
 
@@ -224,11 +246,6 @@ program_check_all(const json_t *params, struct error *err)
         return error_set(err, ERROR_CONFIG,
                          "'client' must be the command that runs the clients' "
                          "program, for example: python3 client.py");
-    if (status != NULL && !json_is_boolean(status) &&
-        !program_names_no_primary(params))
-        return error_set(err, ERROR_CONFIG,
-                         "'status' must be true, false, or '" PROGRAM_SERVES
-                         "' if it names no primary");
     if (json_array_size(json_object_get(params, "capabilities")) == 0 &&
         json_object_get(params, OWN_KEY) == NULL)
         return error_set(err, ERROR_CONFIG,
@@ -237,14 +254,25 @@ program_check_all(const json_t *params, struct error *err)
     if (program_check_strings(params, "capabilities", err) < 0 ||
         program_check_strings(params, "packages", err) < 0 ||
         program_check_strings(params, "promises", err) < 0 ||
-
         program_check_promises(params, err) < 0 ||
-        program_check_flag(params, "deletes", err) < 0 ||
-
-        program_check_members(params, err) < 0 ||
-        environment_check(params, err) < 0)
+        program_check_flag(params, "deletes", err) < 0)
         return -1;
-    if (program_check_command(params, params, "prepare", false, err) < 0 ||
+    return program_check_command(params, params, "init", false, err);
+}
+
+static int
+program_check_node(const json_t *params, struct error *err)
+{
+    const json_t *status = json_object_get(params, "status");
+
+    if (status != NULL && !json_is_boolean(status) &&
+        !program_names_no_primary(params))
+        return error_set(err, ERROR_CONFIG,
+                         "'status' must be true, false, or '" PROGRAM_SERVES
+                         "' if it names no primary");
+    if (program_check_members(params, err) < 0 ||
+        environment_check(params, err) < 0 ||
+        program_check_command(params, params, "prepare", false, err) < 0 ||
         program_check_command(params, params, "install", false, err) < 0 ||
         program_check_command(params, params, "version", false, err) < 0 ||
         program_check_command(params, params, "setup", false, err) < 0)
@@ -274,9 +302,13 @@ program_check_knob_names(const json_t *params, struct error *err)
 int
 program_check(const struct system *s, struct error *err)
 {
-    if (knobs_check(s, err) == 0 &&
-        program_check_knob_names(s->params, err) == 0 &&
-        program_check_all(s->params, err) == 0 &&
+    if (knobs_check(s, err) < 0 ||
+        program_check_knob_names(s->params, err) < 0 ||
+        program_check_top(s->params, err) < 0)
+        return -1;
+    if (s->role == NULL && json_object_get(s->params, ROLES_KEY) != NULL)
+        return program_check_roles(s, err);
+    if (program_check_node(s->params, err) == 0 &&
         program_check_files(s, err) == 0 &&
         program_check_actions(s, err) == 0 &&
         program_check_services(s, err) == 0)

@@ -135,10 +135,27 @@ environment_secrets(const json_t *params)
     return secrets;
 }
 
+/* Returns {VARIABLE: SECRET} of all roles: two may give a NAME two values. */
+static json_t *
+environment_all_secrets(const json_t *params)
+{
+    json_t *secrets = json_object(), *value;
+    const char *name;
+
+    json_object_foreach (json_object_get(params, "env"), name, value) {
+        if (environment_secret(value) != NULL)
+            json_object_set_new(secrets, json_get_text(value, "secret"),
+                                json_string_nocheck(environment_secret(value)));
+    }
+    json_object_foreach (json_object_get(params, ROLES_KEY), name, value)
+        json_object_update_new(secrets, environment_all_secrets(value));
+    return secrets;
+}
+
 void
 environment_hide(const json_t *params)
 {
-    json_auto_t *secrets = environment_secrets(params);
+    json_auto_t *secrets = environment_all_secrets(params);
 
     environment_hide_all(secrets);
 }
@@ -155,13 +172,16 @@ environment_hide_saved(const struct cluster *c)
 
 /* 'ordeal recover' collects logs, and may lack the driver's environment. */
 static int
-environment_save(const struct cluster *c, const json_t *secrets,
+environment_save(const struct cluster *c, const json_t *params,
                  struct error *err)
 {
+    json_auto_t *secrets = environment_all_secrets(params);
     CLEANUP_FREE char *path =
         xasprintf("%s/" ENVIRONMENT_SAVED, c->runtime_dir);
     CLEANUP_FREE char *text = json_dumps(secrets, JSON_COMPACT);
 
+    if (json_object_size(secrets) == 0)
+        return 0;
     return text == NULL
                ? error_set(err, ERROR_CONFIG, "env: a secret is not UTF-8")
                : file_write_atomic(path, text, strlen(text), 0600, err);
@@ -175,6 +195,28 @@ environment_export(struct buf *out, const char *name, const char *value)
     buf_printf(out, "export %s=", name);
     remote_quote(out, value);
     buf_puts(out, "\n");
+}
+
+/* "10.77.0.11 n1 db-1 db postgres" */
+static const char *
+environment_hosts_line(const struct system *s, const struct node *n,
+                       struct arena *a)
+{
+    const struct role *r = layout_role(&s->layout, n->index);
+    const char *line = arena_printf(a, "%s %s", n->cluster_address, n->name);
+    json_t *alias;
+    size_t i;
+
+    if (r == NULL)
+        return line;
+    line = arena_printf(a, "%s %s-%u", line, r->name, role_number(r, n->index));
+    if (role_number(r, n->index) > 1)
+        return line;
+    line = arena_printf(a, "%s %s", line, r->name);
+    json_array_foreach (json_get_path(s->params, ROLES_KEY, r->name, "aliases"),
+                        i, alias)
+        line = arena_printf(a, "%s %s", line, json_string_value(alias));
+    return line;
 }
 
 int
@@ -204,13 +246,12 @@ environment_put(const struct system_node *n, bool install, struct error *err)
     /* A machine keeps its /etc over a reboot. */
     if (!install && !any && c->shared_dir[0] == '\0')
         return 0;
-    if (any && n->index == 0 && environment_save(c, secrets, err) < 0)
+    if (n->index == 0 && environment_save(c, n->system->params, err) < 0)
         return -1;
     json_object_foreach (secrets, name, secret)
         environment_export(&text, name, json_string_value(secret));
     for (unsigned i = 0; i < c->node_count; i++)
-        argv[4 + i] = arena_printf(&a, "%s %s", c->nodes[i].cluster_address,
-                                   c->nodes[i].name);
+        argv[4 + i] = environment_hosts_line(n->system, &c->nodes[i], &a);
     if (text.truncated)
         return error_set(err, ERROR_CONFIG, "env: the secrets exceed %u KiB",
                          ENVIRONMENT_SECRETS_BYTES_MAX >> 10);
@@ -254,18 +295,29 @@ environment_begin(struct buf *out, const json_t *params,
                           : 0;
 }
 
+static void
+environment_export_secrets(struct buf *out, const json_t *keys)
+{
+    const char *name;
+    json_t *value;
+
+    json_object_foreach (json_object_get(keys, "env"), name, value) {
+        if (json_get_string(value, "secret") != NULL)
+            buf_printf(out, "export %s=\"$%s\"\n", name,
+                       json_get_string(value, "secret"));
+    }
+}
+
 char *
 environment_command(const json_t *params, const char *command)
 {
     struct buf out = {.max = SIZE_MAX / 2};
     const char *name;
-    json_t *value;
+    json_t *role;
 
-    json_object_foreach (json_object_get(params, "env"), name, value) {
-        if (json_get_string(value, "secret") != NULL)
-            buf_printf(&out, "export %s=\"$%s\"\n", name,
-                       json_get_string(value, "secret"));
-    }
+    json_object_foreach (json_object_get(params, ROLES_KEY), name, role)
+        environment_export_secrets(&out, role);
+    environment_export_secrets(&out, params);
     buf_puts(&out, command);
     return buf_take(&out);
 }

@@ -299,7 +299,12 @@ static int
 program_put_version(const struct system_node *n, const json_t *params,
                     const char *key, const char *to, struct error *err)
 {
-    CLEANUP_FREE char *shared = xasprintf(NODE_SHARED_DIR "/%s", key);
+    const struct role *r = n->system->role;
+    CLEANUP_FREE char *name =
+        r != NULL && json_get_path(params, ROLES_KEY, r->name, key) != NULL
+            ? xasprintf("%s.%s", r->name, key)
+            : xstrdup(key);
+    CLEANUP_FREE char *shared = xasprintf(NODE_SHARED_DIR "/%s", name);
     const char *const link[] = {"ln", "-sfn", shared, to, NULL};
     const char *binary = json_get_string(params, key);
     CLEANUP_FREE char *from =
@@ -309,7 +314,7 @@ program_put_version(const struct system_node *n, const json_t *params,
         return 0;
     if (n->cluster->shared_dir[0] == '\0')
         return program_send(n, from, to, err);
-    return program_share(n->cluster, from, key, err) < 0
+    return program_share(n->cluster, from, name, err) < 0
                ? -1
                : remote_run(n->remote, link, err);
 }

@@ -3,12 +3,10 @@
  * A system that a file describes (docs/CLIENTS.md): packages, files and
  * commands for a shell on the nodes, and a program for the clients here.
  *
- * svc runs a shell with the "start" of each service.  Without "status" a node
- * serves when its first port takes connections.
+ * svc runs a shell with the "start" of each service.
  */
 #include "config.h"
 
-#include <openssl/evp.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -232,7 +230,38 @@ program_setup(const struct system_node *n, const char *from, struct error *err)
 static int
 program_resume_setup(const struct system_node *n, struct error *err)
 {
-    return program_setup(n, PROGRAM_SETUP_BEGUN, err);
+    const char *const test[] = {"test", "-e", n->system->services[0].new_file,
+                                NULL};
+    CLEANUP(exec_result_release) struct exec_result is_new;
+
+    exec_result_init(&is_new);
+    if (n->system->role == NULL)
+        return program_setup(n, PROGRAM_SETUP_BEGUN, err);
+    if (remote_exec(n->remote, test, NULL, &is_new, err) < 0)
+        return -1;
+    return is_new.status == 0 ? system_start_down(n, err)
+                              : program_setup(n, PROGRAM_SETUP_BEGUN, err);
+}
+
+/* The marker survives a power cut, so that no later start repeats the command.
+ */
+static int
+program_init(const struct system_node *n, bool of_cluster, struct error *err)
+{
+    static const char once[] = "[ ! -e \"$1.done\" ] || exit 0\n"
+                               "sh -e \"$1\" && : >\"$1.done\" &&\n"
+                               "sync \"$1.done\" " PROGRAM_SCRIPTS;
+    const json_t *params = n->system->params;
+    const char *path = of_cluster ? PROGRAM_SCRIPTS "/init.sh"
+                                  : PROGRAM_SCRIPTS "/role-init.sh";
+
+    if (program_put_command(
+            n,
+            of_cluster ? params
+                       : json_get_path(params, ROLES_KEY, n->system->name),
+            "init", path, err) < 0)
+        return -1;
+    return program_exec(n, "init", once, path, err);
 }
 
 static int
@@ -311,141 +340,6 @@ program_collect(const struct system_node *n, const char *dir, struct error *err)
     return result < 0 ? -1 : program_collect_others(n, dir, err);
 }
 
-/* ---- does it serve ---- */
-
-/* 'ret' says what is missing, "" when it serves. */
-static void
-program_look_port(const struct cluster *c, unsigned node, uint16_t port,
-                  int64_t timeout_ns, char ret[static SYSTEM_MISSING_MAX])
-{
-    static const char *const words[] = {
-        [DIAL_REFUSED] = "refuses connections",
-        [DIAL_SILENT] = "does not answer",
-    };
-    struct dial_answer answer = {.fd = -1};
-    struct error err = {0};
-
-    ret[0] = '\0';
-    if (dial(c->dialer, node, port, cluster_client_host(c, 0), timeout_ns,
-             &answer, &err) < 0)
-        snprintf(ret, SYSTEM_MISSING_MAX, "%.250s", err.text);
-    else if (answer.outcome != DIAL_CONNECTED)
-        snprintf(ret, SYSTEM_MISSING_MAX, "port %d %s", port,
-                 words[answer.outcome]);
-    else
-        close(answer.fd);
-}
-
-static void
-program_look_status(const struct system *s, const struct cluster *c,
-                    unsigned node, int64_t timeout_ns,
-                    char ret[static SYSTEM_MISSING_MAX])
-{
-    CLEANUP(arena_release) struct arena a = {0};
-    struct attempt_result result;
-    struct error err = {0};
-
-    ret[0] = '\0';
-    if (program_ask_status(s, c, node, timeout_ns, &a, &result, &err) < 0)
-        snprintf(ret, SYSTEM_MISSING_MAX, "%.250s", err.text);
-    else if (result.kind != EVENT_OK)
-        snprintf(ret, SYSTEM_MISSING_MAX, "its status is '%s'", result.error);
-}
-
-/* A further service with ports serves when the first takes connections. */
-static void
-program_look_services(const struct system *s, const struct cluster *c,
-                      unsigned node, int64_t timeout_ns,
-                      char ret[static SYSTEM_MISSING_MAX])
-{
-    for (unsigned i = 1; ret[0] == '\0' && i < s->service_count; i++)
-        if (service_runs_on(&s->services[i], node) &&
-            s->services[i].port_count > 0)
-            program_look_port(c, node, s->services[i].ports[0], timeout_ns,
-                              ret);
-}
-
-static bool
-program_ready(const struct system *s, const struct cluster *c,
-              int64_t timeout_ns, char missing[static SYSTEM_MISSING_MAX])
-{
-    bool ask = s->status != NULL || program_names_no_primary(s->params);
-
-    for (unsigned i = 0; i < c->node_count; i++) {
-        char what[SYSTEM_MISSING_MAX];
-
-        if (ask)
-            program_look_status(s, c, i, timeout_ns, what);
-        else
-            program_look_port(c, i, program_port(s->params), timeout_ns, what);
-        program_look_services(s, c, i, timeout_ns, what);
-        if (what[0] == '\0')
-            continue;
-        snprintf(missing, SYSTEM_MISSING_MAX, "%s: %.190s", c->nodes[i].name,
-                 what);
-        return false;
-    }
-    return true;
-}
-
-/* Takes "digest", the state at "applied" or else at "commit". A long digest is
- * replaced by its hash. */
-static void
-program_take_digest(const struct fields *f, struct system_digest *ret)
-{
-    const struct value *digest = fields_get(f, "digest");
-    json_auto_t *json = NULL;
-    CLEANUP_FREE char *dump = NULL;
-    unsigned char hash[EVP_MAX_MD_SIZE];
-    const char *text;
-    int64_t index;
-    unsigned len;
-
-    if (digest == NULL || digest->type == VALUE_NULL ||
-        (!fields_int(f, "applied", &index) && !fields_int(f, "commit", &index)))
-        return;
-    json = value_to_json(digest);
-    dump = json_dumps(json, JSON_ENCODE_ANY | JSON_COMPACT);
-    text = digest->type == VALUE_STRING ? digest->string.text : dump;
-    ret->index = (uint64_t)index;
-    if (strlen(text) < sizeof(ret->text))
-        snprintf(ret->text, sizeof(ret->text), "%s", text);
-    else if (EVP_Digest(text, strlen(text), hash, &len, EVP_sha256(), NULL) ==
-             1)
-        EVP_EncodeBlock((unsigned char *)ret->text, hash, (int)len);
-}
-
-/* {"role": "primary", "term": 3, "commit": 17}; one that says less is some
- * other. */
-static int
-program_status(const struct system *s, const struct cluster *c, unsigned node,
-               int64_t timeout_ns, struct system_status *ret, struct error *err)
-{
-    CLEANUP(arena_release) struct arena a = {0};
-    struct attempt_result result;
-    const char *role = "";
-    int64_t term = 0, commit = 0;
-    bool unique = true;
-
-    memset(ret, 0, sizeof(*ret));
-    if (program_ask_status(s, c, node, timeout_ns, &a, &result, err) < 0)
-        return -1;
-    if (result.kind != EVENT_OK)
-        return 0;
-    fields_string(&result.fields, "role", &role);
-    fields_int(&result.fields, "term", &term);
-    fields_int(&result.fields, "commit", &commit);
-    fields_bool(&result.fields, "term_unique", &unique);
-    program_take_digest(&result.fields, &ret->digest);
-    ret->term_unique = unique && term > 0;
-    ret->term = (uint64_t)term;
-    ret->commit_index = (uint64_t)commit;
-    ret->role = strcmp(role, "primary") == 0  ? ROLE_PRIMARY
-                : strcmp(role, "backup") == 0 ? ROLE_BACKUP
-                                              : ROLE_OTHER;
-    return 0;
-}
-
 /* ---- as a system ---- */
 
 static int
@@ -457,9 +351,6 @@ program_reset(const struct cluster *c, struct error *err)
     program_end_status(c);
     return dir_remove(logs, err);
 }
-
-static const struct system_status_ops program_status_ops = {.ask =
-                                                                program_status};
 
 /* How daemons answer SIGTERM beside 0: NATS for example, and all in Java. */
 static const int program_stopped[] = {1, 143, 0};
@@ -474,6 +365,8 @@ static const struct system_ops program_ops = {
     .collect = program_collect,
     .reset = program_reset,
     .resume_setup = program_resume_setup,
+    .init = program_init,
+    .serves = program_serves,
 };
 
 const char *const *
@@ -521,6 +414,7 @@ program_describe(struct system *s, const char *name)
     unsigned nodes = program_number(params, "nodes");
 
     environment_hide(params);
+    layout_read(params, &s->layout);
     s->ops = &program_ops;
     s->name = arena_strdup(&s->arena, name);
     s->capabilities = program_list(s, json_object_get(params, "capabilities"));
@@ -528,7 +422,7 @@ program_describe(struct system *s, const char *name)
         s->packages = program_list(s, packages);
     s->peer_port = program_peer_port(params);
     if (nodes > 0 && nodes <= NODE_COUNT_MAX)
-        s->node_counts = 1u << nodes;
+        s->node_counts = UINT64_C(1) << nodes;
     s->size = (struct node_size){
         .memory_mib = program_number(params, "memory_mib"),
         .vcpus = program_number(params, "vcpus"),
@@ -557,4 +451,6 @@ program_describe(struct system *s, const char *name)
     s->exits = exits;
     program_describe_members(s, exits);
     program_describe_services(s);
+    if (s->role == NULL && s->layout.role_count > 0)
+        program_describe_roles(s);
 }

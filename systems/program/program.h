@@ -35,7 +35,9 @@ int program_check_flag(const json_t *map, const char *key, struct error *err);
 /* The keys that all services have. */
 int program_check_service(const json_t *params, const json_t *keys,
                           struct error *err);
-bool program_names_no_primary(const json_t *params);
+bool program_knows_key(const char *key);
+/* Whether the client program answers PROGRAM_STATUS for these nodes. */
+bool program_has_status(const struct system *s);
 struct words_place program_place(const struct cluster *c, unsigned node,
                                  const json_t *params);
 
@@ -44,6 +46,22 @@ void program_describe_services(struct system *s);
 int program_check_services(const struct system *s, struct error *err);
 const json_t *program_service_keys(const struct system *s,
                                    const struct service *service);
+
+/* Of a service or a role. 'taken': the caller has a reason to refuse it. */
+int program_check_name(const char *name, bool taken, struct error *err);
+
+/* roles.c */
+void program_describe_roles(struct system *s);
+int program_check_roles(const struct system *s, struct error *err);
+
+/* serving.c: the callbacks of struct system_ops and struct system. */
+bool program_serves(const struct system *s, const struct cluster *c,
+                    unsigned node, enum system_readiness wanted,
+                    int64_t timeout_ns,
+                    char missing[static SYSTEM_MISSING_MAX]);
+bool program_ready(const struct system *s, const struct cluster *c,
+                   int64_t timeout_ns, char missing[static SYSTEM_MISSING_MAX]);
+extern const struct system_status_ops program_status_ops;
 
 /* actions.c */
 int program_check_actions(const struct system *s, struct error *err);
@@ -126,6 +144,10 @@ bool program_client_reaches(const struct client *c, unsigned node);
 int program_ask_status(const struct system *s, const struct cluster *c,
                        unsigned node, int64_t timeout_ns, struct arena *a,
                        struct attempt_result *ret, struct error *err);
+
+/* Copies the shard that the node's status reported last; "": none. */
+void program_last_shard(const struct cluster *c, unsigned node,
+                        char ret[static SYSTEM_SHARD_SIZE]);
 
 /* Ends the programs that answered; the next question starts a new one. */
 void program_end_status(const struct cluster *c);

@@ -131,7 +131,7 @@ services_nodes_needed(const struct system *s)
     unsigned count = 0;
 
     for (unsigned i = 0; i < s->service_count; i++)
-        while (s->services[i].nodes >> count != 0)
+        while ((uint64_t)s->services[i].nodes >> count != 0)
             count++;
     return count;
 }
@@ -160,15 +160,15 @@ program_describe_services(struct system *s)
     needed = services_nodes_needed(s);
     if (needed > 1 && s->node_counts == 0)
         for (unsigned count = needed; count <= NODE_COUNT_MAX; count++)
-            s->node_counts |= 1u << count;
+            s->node_counts |= UINT64_C(1) << count;
 }
 
 /* ---- check ---- */
 
-static int
-services_check_name(const struct system *s, const char *name, struct error *err)
+int
+program_check_name(const char *name, bool taken, struct error *err)
 {
-    bool reserved = strcmp(name, s->name) == 0;
+    bool reserved = taken;
     size_t len = strlen(name);
 
     if (len > SERVICES_NAME_MAX || name[0] < 'a' || name[0] > 'z' ||
@@ -252,7 +252,7 @@ program_check_services(const struct system *s, struct error *err)
                          "their keys",
                          SYSTEM_SERVICES_MAX - 1);
     json_object_foreach ((json_t *)map, name, keys) {
-        if (services_check_name(s, name, err) < 0 ||
+        if (program_check_name(name, strcmp(name, s->name) == 0, err) < 0 ||
             services_check_one(s, keys, err) < 0)
             return error_wrap(err, "service '%.40s'", name);
     }

@@ -15,6 +15,8 @@
 
 #include <pthread.h>
 #include <stdatomic.h>
+#include <stdio.h>
+#include <string.h>
 
 #include "harness/provider/cluster.h"
 #include "systems/program/program.h"
@@ -32,6 +34,9 @@ struct status_program {
 struct status_programs {
     struct status_program of[NODE_COUNT_MAX];
     atomic_bool singly; /* they answer one question each */
+    /* Not under a program's lock, which a query to a silent node holds. */
+    pthread_mutex_t shards_lock;
+    char shards[NODE_COUNT_MAX][SYSTEM_SHARD_SIZE];
 };
 
 static void *
@@ -41,6 +46,7 @@ status_make(void)
 
     for (unsigned i = 0; i < NODE_COUNT_MAX; i++)
         pthread_mutex_init(&all->of[i].lock, NULL);
+    pthread_mutex_init(&all->shards_lock, NULL);
     return all;
 }
 
@@ -61,6 +67,7 @@ status_end_all(void *programs)
         status_end(&all->of[i]);
         pthread_mutex_destroy(&all->of[i].lock);
     }
+    pthread_mutex_destroy(&all->shards_lock);
     free(all);
 }
 
@@ -112,6 +119,28 @@ status_ask_again(struct status_programs *all, struct status_program *p,
     return 0;
 }
 
+static void
+status_keep_shard(struct status_programs *all, unsigned node, const char *shard)
+{
+    pthread_mutex_lock(&all->shards_lock);
+    snprintf(all->shards[node], SYSTEM_SHARD_SIZE, "%s", shard);
+    pthread_mutex_unlock(&all->shards_lock);
+}
+
+void
+program_last_shard(const struct cluster *c, unsigned node,
+                   char ret[static SYSTEM_SHARD_SIZE])
+{
+    struct status_programs *all = cluster_keep(c, status_make, status_end_all);
+
+    ret[0] = '\0';
+    if (all == NULL)
+        return;
+    pthread_mutex_lock(&all->shards_lock);
+    memcpy(ret, all->shards[node], SYSTEM_SHARD_SIZE);
+    pthread_mutex_unlock(&all->shards_lock);
+}
+
 int
 program_ask_status(const struct system *s, const struct cluster *c,
                    unsigned node, int64_t timeout_ns, struct arena *a,
@@ -133,6 +162,8 @@ program_ask_status(const struct system *s, const struct cluster *c,
     rc = status_ask(p, &q, err);
     if (rc == 0 && p->asked > 1)
         rc = status_ask_again(all, p, &q, err);
+    if (rc == 0 && fields_text(&ret->fields, "shard")[0] != '\0')
+        status_keep_shard(all, node, fields_text(&ret->fields, "shard"));
     if (rc < 0 || atomic_load(&all->singly) || !program_client_runs(p->client))
         status_end(p);
     pthread_mutex_unlock(&p->lock);
@@ -149,6 +180,7 @@ program_end_status(const struct cluster *c)
     for (unsigned i = 0; i < NODE_COUNT_MAX; i++) {
         pthread_mutex_lock(&all->of[i].lock);
         status_end(&all->of[i]);
+        status_keep_shard(all, i, "");
         pthread_mutex_unlock(&all->of[i].lock);
     }
     atomic_store(&all->singly, false);

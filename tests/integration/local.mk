@@ -86,6 +86,10 @@ TESTS += %D%/knobs.sh %D%/hunt.sh
 EXTRA_DIST += %D%/knobs.sh %D%/hunt.sh %D%/gate-hunt.sh
 TESTS += %D%/services.sh
 EXTRA_DIST += %D%/services.sh
+
+TESTS += %D%/roles.sh
+EXTRA_DIST += %D%/roles.sh tests/roles/client.py tests/roles/server.py \
+	tests/roles/system.yaml
 TESTS += %D%/systems.sh %D%/local-clocks.sh %D%/members-versions.sh %D%/prepared.sh
 EXTRA_DIST += %D%/systems.sh %D%/local-clocks.sh %D%/members-versions.sh %D%/prepared.sh \
 	%D%/own-etcd/system.yaml %D%/own-etcd/client.py

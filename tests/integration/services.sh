@@ -169,6 +169,6 @@ check 'a name that is a path' described 'a name begins with a letter' 'services:
 check 'a reserved name' described 'reserved' 'services: {all: {start: x}}'
 check 'a node that is none' described "'nodes' must be a list" 'services: {a: {start: x, nodes: [m1]}}'
 check 'too few nodes' described 'runs on n2' 'nodes: 1\nservices: {a: {start: x, nodes: [n2]}}'
-check 'too many ports' described 'all services together' 'services: {a: {start: x, ports: [1, 2, 3, 4, 5, 6, 7]}}'
+check 'too many ports' described 'all services together' "services: {a: {start: x, ports: [$(seq -s, 31)]}}"
 check 'too many services' described 'at most 7' 'services: {a: 1, b: 1, c: 1, d: 1, e: 1, f: 1, g: 1, h: 1}'
 done_testing

@@ -187,11 +187,11 @@ check_proof(struct fault *fault, enum fault_phase phase, const char *what)
 static node_set
 row_targets(const struct row *row)
 {
-    int primary = deploy_primary(&f.deployment.provider.cluster, f.world.system,
-                                 NS_PER_S, NULL);
+    node_set primary = deploy_primaries(&f.deployment.provider.cluster,
+                                        f.world.system, NS_PER_S);
 
-    CHECK(primary >= 0);
-    return row->targets != 0 ? row->targets : UINT32_C(1) << primary;
+    CHECK(primary != 0);
+    return row->targets != 0 ? row->targets : primary;
 }
 
 static void

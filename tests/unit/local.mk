@@ -148,6 +148,9 @@ test_fault_nemesis_SOURCES = %D%/nemesis/test-fault-nemesis.c \
 	tests/lib/fake-held.c tests/lib/fake-remote.c tests/lib/fake-remote.h \
 	tests/lib/nemesis-fixture.h
 test_fault_nemesis_LDADD = $(ORDEAL_NEMESIS_LIBS) $(ORDEAL_REMOTE_LIBS)
+UNIT_TESTS += test-roles
+test_roles_SOURCES = %D%/nemesis/test-roles.c
+test_roles_LDADD = $(ORDEAL_YAML_LIBS) $(ORDEAL_NEMESIS_LIBS) $(ORDEAL_REMOTE_LIBS)
 UNIT_TESTS += test-nemesis-aim
 test_nemesis_aim_SOURCES = %D%/nemesis/test-nemesis-aim.c \
 	tests/lib/fake-held.c tests/lib/fake-remote.c tests/lib/fake-remote.h \

@@ -88,13 +88,16 @@ command_script(const struct command_client *c, const struct operation *op,
                struct error *err)
 {
     const struct cluster *cluster = c->cluster;
+    node_set nodes = layout_clients(&c->system->layout, cluster->node_count);
     const char *comma = "";
 
     buf_puts(out, "exec 2>&1 </dev/null\nexport ORDEAL_ENDPOINTS=");
     for (unsigned i = 0; i < cluster->node_count; i++) {
         struct dial_way way = {0};
 
-        if (!dial_find_way(cluster->dialer, i, c->system->ports[0],
+        if (!node_set_has(nodes, i) ||
+            !dial_find_way(cluster->dialer, i,
+                           system_at(c->system, i)->ports[0],
                            cluster_client_host(cluster, c->id), &way))
             continue;
         buf_printf(out, "%s%s:%d", comma, way.address, way.port);

@@ -228,7 +228,7 @@ test_bad_scenarios_are_refused(void)
     check_refused("id: x\nworkload: w\nwindwo: 3s\n", "'windwo'");
     check_refused("workload: w\n", "'id'");
     check_refused("id: x\n", "'workload'");
-    check_refused("id: x\nworkload: w\nnodes: 99\n", "from 1 to 9");
+    check_refused("id: x\nworkload: w\nnodes: 99\n", "from 1 to 32");
     check_refused("id: x\nworkload: w\nwindow: soon\n", "duration");
     check_refused("id: x\nid: y\nworkload: w\n", "yaml:2: key 'id'");
     check_refused("id: x\nworkload: [\n", "yaml:");

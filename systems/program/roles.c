@@ -1,0 +1,318 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * "roles" of a description (docs/ROLES.md). Each role becomes a system of its
+ * own, a part: the top-level keys with the role's keys over them. Whatever runs
+ * on a node uses the part, so no other file handles a key twice. The whole has
+ * the union of what its parts offer.
+ */
+#include "config.h"
+
+#include <string.h>
+
+#include "harness/base/json-get.h"
+#include "harness/base/params.h"
+#include "harness/base/suggest.h"
+#include "systems/crash-rules.h"
+#include "systems/knobs.h"
+#include "systems/own.h"
+#include "systems/program/program.h"
+
+#define ROLES_HOST_MAX 253 /* RFC 1035 */
+
+/* Keys that place a role in the cluster; its part does not get them. */
+static const char *const roles_own[] = {"count",   "after", "clients", "helper",
+                                        "aliases", "group", "init",    NULL};
+static const char *const roles_merged[] = {"env", "files", ACTIONS_KEY, NULL};
+static const char *const roles_top_only[] = {
+    "client",    "description", "packages",       "capabilities", "promises",
+    "directory", "recovery_s",  "nodes",          "isolation",    "tolerates",
+    "deletes",   KNOBS_KEY,     CRASH_RULES_KEYS, NODE_SIZE_KEYS, OWN_KEY,
+    ROLES_KEY,   NULL};
+
+static bool
+roles_lists(const char *const words[], const char *word)
+{
+    while (*words != NULL && strcmp(*words, word) != 0)
+        words++;
+    return *words != NULL;
+}
+
+/* ---- describe ---- */
+
+static json_t *
+roles_params(const struct system *whole, const struct role *r)
+{
+    json_t *params = json_deep_copy(whole->params), *value;
+    const char *key;
+
+    json_object_foreach (json_get_path(whole->params, ROLES_KEY, r->name), key,
+                         value) {
+        if (roles_lists(roles_own, key) ||
+            (roles_lists(roles_merged, key) &&
+             json_object_update(json_object_get(params, key), value) == 0))
+            continue;
+        json_object_set(params, key, value);
+    }
+    json_object_set_new(params, "nodes",
+                        json_integer(whole->layout.node_count));
+    return params;
+}
+
+/* One port too many is kept, for program_check_roles() to refuse. */
+static void
+roles_add_ports(struct system *whole, uint16_t *ports,
+                const struct system *part)
+{
+    for (unsigned p = 0; p < part->port_count; p++) {
+        unsigned at = 0;
+
+        while (at < whole->port_count && ports[at] != part->ports[p])
+            at++;
+        if (at == whole->port_count && at <= NODE_PORT_COUNT_MAX)
+            ports[whole->port_count++] = part->ports[p];
+    }
+}
+
+static void
+roles_add_interfaces(struct system *whole, const struct system *part)
+{
+    if (part->status != NULL)
+        whole->status = part->status;
+    if (part->data != NULL)
+        whole->data = part->data;
+    if (part->act != NULL)
+        whole->act = part->act;
+    if (part->members != NULL) {
+        whole->members = part->members;
+        whole->exits = part->exits;
+    }
+    if (part->choose_program != NULL) {
+        whole->choose_program = part->choose_program;
+        whole->which_program = part->which_program;
+    }
+}
+
+void
+program_describe_roles(struct system *s)
+{
+    const struct layout *l = &s->layout;
+    uint16_t *ports =
+        arena_alloc(&s->arena, (NODE_PORT_COUNT_MAX + 1) * sizeof(*ports));
+    node_set clients = layout_clients(l, 0);
+
+    s->parts = xcalloc(l->role_count, sizeof(*s->parts));
+    s->node_counts = UINT64_C(1) << l->node_count;
+    s->ports = ports;
+    s->port_count = 0;
+    s->status = NULL;
+    for (unsigned i = 0; i < l->role_count; i++) {
+        struct system *part = &s->parts[i];
+
+        part->params = roles_params(s, &l->roles[i]);
+        part->role = &l->roles[i];
+        program_describe(part, part->role->name);
+        if (!part->role->helper)
+            roles_add_interfaces(s, part);
+    }
+    if (clients != 0) {
+        const struct system *first = system_at(s, node_set_at(clients, 0));
+
+        roles_add_ports(s, ports, first);
+        s->peer_port = first->peer_port;
+    }
+    for (unsigned i = 0; i < l->role_count; i++)
+        roles_add_ports(s, ports, &s->parts[i]);
+}
+
+/* ---- check ---- */
+
+static int
+roles_check_after(const json_t *map, const struct layout *l,
+                  const json_t *after, struct error *err)
+{
+    json_t *item, *unused;
+    const char *name;
+    size_t i;
+
+    if (after != NULL && !json_is_array(after))
+        return error_set(err, ERROR_CONFIG, "'after' must be a list of roles");
+    json_array_foreach ((json_t *)after, i, item) {
+        struct suggestion close = {
+            .word = json_is_string(item) ? json_string_value(item) : ""};
+
+        if (json_object_get(map, close.word) != NULL ||
+            layout_named(l, close.word) != 0)
+            continue;
+        json_object_foreach ((json_t *)map, name, unused)
+            suggest_consider(&close, name);
+        return error_set(err, ERROR_CONFIG,
+                         "'after': there is no role '%.40s'%s", close.word,
+                         close.text);
+    }
+    return 0;
+}
+
+static bool
+roles_is_node_name(const char *name)
+{
+    return name[0] == 'n' && name[1] != '\0' &&
+           name[1 + strspn(name + 1, "0123456789")] == '\0';
+}
+
+/* 'taken' has the host names so far. */
+static int
+roles_claim_host(const struct layout *l, json_t *taken, const char *name,
+                 struct error *err)
+{
+    if (roles_is_node_name(name) || layout_host(l, name) >= 0 ||
+        json_object_get(taken, name) != NULL)
+        return error_set(err, ERROR_CONFIG,
+                         "another node has the host name '%s'", name);
+    return json_object_set_new(taken, name, json_true());
+}
+
+static int
+roles_check_aliases(const struct layout *l, json_t *taken, const char *role,
+                    const json_t *aliases, struct error *err)
+{
+    static const char letters[] = "abcdefghijklmnopqrstuvwxyz0123456789._-"
+                                  "ABCDEFGHIJKLMNOPQRSTUVWXYZ";
+    bool good =
+        aliases == NULL ||
+        (json_is_array(aliases) && json_array_size(aliases) <= SYSTEM_LIST_MAX);
+    json_t *alias;
+    size_t i;
+
+    json_array_foreach ((json_t *)aliases, i, alias) {
+        const char *name = json_string_value(alias);
+        size_t len = json_string_length(alias);
+        const struct role *r = layout_find(l, role, strlen(role));
+
+        good = good && len > 0 && len <= ROLES_HOST_MAX &&
+               strspn(name, letters) == len;
+        /* It may repeat a name that the node has anyway. */
+        if (good && strcmp(name, role) != 0 &&
+            (r == NULL ||
+             layout_host(l, name) != (int)node_set_at(r->nodes, 0)) &&
+            roles_claim_host(l, taken, name, err) < 0)
+            return error_wrap(err, "'aliases'");
+    }
+    return good ? 0
+                : error_set(err, ERROR_CONFIG,
+                            "'aliases' must be a list of at most %d host names",
+                            SYSTEM_LIST_MAX);
+}
+
+static int
+roles_check_keys(const struct system *s, const char *name, const json_t *keys,
+                 unsigned *count, struct error *err)
+{
+    const char *group = NULL, *key;
+    json_t *unused;
+
+    if (!json_is_object(keys))
+        return error_set(err, ERROR_CONFIG,
+                         "it must be a map with the command 'start'");
+    json_object_foreach ((json_t *)keys, key, unused) {
+        if (roles_lists(roles_top_only, key))
+            return error_set(err, ERROR_CONFIG,
+                             "'%s' belongs at the top level%s", key,
+                             strcmp(key, "nodes") == 0 ? "; use 'count'" : "");
+        if (!roles_lists(roles_own, key) && !program_knows_key(key)) {
+            struct suggestion close = suggest(key, roles_own);
+
+            if (close.text[0] != '\0')
+                return error_set(err, ERROR_CONFIG, "unknown key '%.40s'%s",
+                                 key, close.text);
+        }
+    }
+    if (program_check_name(name, strcmp(name, "init") == 0, err) < 0 ||
+        params_whole(keys, "count", 1, NODE_COUNT_MAX, count, err) < 0 ||
+        program_check_flag(keys, "clients", err) < 0 ||
+        program_check_flag(keys, "helper", err) < 0 ||
+        params_string(keys, "group", &group, err) < 0 ||
+        roles_check_after(json_object_get(s->params, ROLES_KEY), &s->layout,
+                          json_object_get(keys, "after"), err) < 0)
+        return -1;
+    return group != NULL && program_check_name(group, false, err) < 0
+               ? error_wrap(err, "'group'")
+               : 0;
+}
+
+static int
+roles_check_map(const struct system *s, struct error *err)
+{
+    json_t *map = json_object_get(s->params, ROLES_KEY), *keys;
+    json_auto_t *hosts = json_object();
+    const char *name;
+    uint64_t total = 0;
+
+    if (json_object_size(map) == 0)
+        return error_set(err, ERROR_CONFIG,
+                         "'" ROLES_KEY
+                         "' must be a map of names to their keys");
+    json_object_foreach (map, name, keys) {
+        unsigned count = 1;
+
+        if (roles_check_keys(s, name, keys, &count, err) < 0 ||
+            roles_claim_host(&s->layout, hosts, name, err) < 0 ||
+            roles_check_aliases(&s->layout, hosts, name,
+                                json_object_get(keys, "aliases"), err) < 0)
+            return error_wrap(err, ROLES_KEY ": %.40s", name);
+        total += count;
+    }
+    if (total > NODE_COUNT_MAX)
+        return error_set(err, ERROR_CONFIG,
+                         "the roles have %llu nodes; the limit is %d",
+                         (unsigned long long)total, NODE_COUNT_MAX);
+    if (json_object_get(s->params, "nodes") != NULL &&
+        json_get_int(s->params, "nodes") != (json_int_t)total)
+        return error_set(err, ERROR_CONFIG,
+                         "'nodes' differs from the %u nodes of the roles; "
+                         "leave it out",
+                         (unsigned)total);
+    return 0;
+}
+
+static int
+roles_check_part(const struct system *part, struct error *err)
+{
+    const struct role *r = part->role;
+
+    if (program_check(part, err) < 0 ||
+        program_check_command(part->params,
+                              json_get_path(part->params, ROLES_KEY, r->name),
+                              "init", false, err) < 0)
+        return -1;
+    if ((r->after & r->nodes) != 0)
+        return error_set(err, ERROR_CONFIG,
+                         "'after' has a cycle: the role waits for itself");
+    if (r->port == 0 && (r->clients || program_has_status(part)))
+        return error_set(err, ERROR_CONFIG, "'%s' needs 'ports'",
+                         r->clients ? "clients" : "status");
+    return 0;
+}
+
+int
+program_check_roles(const struct system *s, struct error *err)
+{
+    const struct layout *l = &s->layout;
+
+    if (roles_check_map(s, err) < 0)
+        return -1;
+    for (unsigned i = 0; i < l->role_count; i++)
+        if (roles_check_part(&s->parts[i], err) < 0)
+            return error_wrap(err, ROLES_KEY ": %s", l->roles[i].name);
+    if (layout_clients(l, 0) == 0)
+        return error_set(err, ERROR_CONFIG,
+                         "no role gets operations; give one 'ports' and "
+                         "'clients: true'");
+    if (layout_targets(l, l->node_count) == 0)
+        return error_set(err, ERROR_CONFIG,
+                         "every role is a helper, so no fault has a target");
+    if (s->port_count > NODE_PORT_COUNT_MAX)
+        return error_set(err, ERROR_CONFIG,
+                         "all roles together may have %d different 'ports'",
+                         NODE_PORT_COUNT_MAX);
+    return 0;
+}

@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Whether the nodes of a described system serve, and what their "status" says.
+ * Without "status" a node serves when its first port takes connections.
+ */
+#include "config.h"
+
+#include <openssl/evp.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "systems/program/program.h"
+
+/* 'ret' says what is missing, "" when it serves. */
+static void
+program_look_port(const struct cluster *c, unsigned node, uint16_t port,
+                  int64_t timeout_ns, char ret[static SYSTEM_MISSING_MAX])
+{
+    static const char *const words[] = {
+        [DIAL_REFUSED] = "refuses connections",
+        [DIAL_SILENT] = "does not answer",
+    };
+    struct dial_answer answer = {.fd = -1};
+    struct error err = {0};
+
+    ret[0] = '\0';
+    if (dial(c->dialer, node, port, cluster_client_host(c, 0), timeout_ns,
+             &answer, &err) < 0)
+        snprintf(ret, SYSTEM_MISSING_MAX, "%.250s", err.text);
+    else if (answer.outcome != DIAL_CONNECTED)
+        snprintf(ret, SYSTEM_MISSING_MAX, "port %d %s", port,
+                 words[answer.outcome]);
+    else
+        close(answer.fd);
+}
+
+static void
+program_look_status(const struct system *s, const struct cluster *c,
+                    unsigned node, int64_t timeout_ns,
+                    char ret[static SYSTEM_MISSING_MAX])
+{
+    CLEANUP(arena_release) struct arena a = {0};
+    struct attempt_result result;
+    struct error err = {0};
+
+    ret[0] = '\0';
+    if (program_ask_status(s, c, node, timeout_ns, &a, &result, &err) < 0)
+        snprintf(ret, SYSTEM_MISSING_MAX, "%.250s", err.text);
+    else if (result.kind != EVENT_OK)
+        snprintf(ret, SYSTEM_MISSING_MAX, "its status is '%s'", result.error);
+}
+
+/* A further service with ports serves when the first takes connections. */
+static void
+program_look_services(const struct system *s, const struct cluster *c,
+                      unsigned node, int64_t timeout_ns,
+                      char ret[static SYSTEM_MISSING_MAX])
+{
+    for (unsigned i = 1; ret[0] == '\0' && i < s->service_count; i++)
+        if (service_runs_on(&s->services[i], node) &&
+            s->services[i].port_count > 0)
+            program_look_port(c, node, s->services[i].ports[0], timeout_ns,
+                              ret);
+}
+
+bool
+program_serves(const struct system *s, const struct cluster *c, unsigned node,
+               enum system_readiness wanted, int64_t timeout_ns,
+               char missing[static SYSTEM_MISSING_MAX])
+{
+    char what[SYSTEM_MISSING_MAX] = "";
+
+    if (wanted == SYSTEM_SERVES && program_has_status(s))
+        program_look_status(s, c, node, timeout_ns, what);
+    else if (program_port(s->params) != 0)
+        program_look_port(c, node, program_port(s->params), timeout_ns, what);
+    program_look_services(s, c, node, timeout_ns, what);
+    if (what[0] == '\0')
+        return true;
+    if (s->role == NULL)
+        snprintf(missing, SYSTEM_MISSING_MAX, "%s: %.190s", c->nodes[node].name,
+                 what);
+    else
+        snprintf(missing, SYSTEM_MISSING_MAX, "%.8s (%.32s): %.190s",
+                 c->nodes[node].name, s->role->name, what);
+    return false;
+}
+
+bool
+program_ready(const struct system *s, const struct cluster *c,
+              int64_t timeout_ns, char missing[static SYSTEM_MISSING_MAX])
+{
+    return system_nodes_serve(s, c, node_set_all(c->node_count), SYSTEM_SERVES,
+                              timeout_ns, missing);
+}
+
+/* Takes "digest", the state at "applied" or else at "commit". A long digest is
+ * replaced by its hash. */
+static void
+program_take_digest(const struct fields *f, struct system_digest *ret)
+{
+    const struct value *digest = fields_get(f, "digest");
+    json_auto_t *json = NULL;
+    CLEANUP_FREE char *dump = NULL;
+    unsigned char hash[EVP_MAX_MD_SIZE];
+    const char *text;
+    int64_t index;
+    unsigned len;
+
+    if (digest == NULL || digest->type == VALUE_NULL ||
+        (!fields_int(f, "applied", &index) && !fields_int(f, "commit", &index)))
+        return;
+    json = value_to_json(digest);
+    dump = json_dumps(json, JSON_ENCODE_ANY | JSON_COMPACT);
+    text = digest->type == VALUE_STRING ? digest->string.text : dump;
+    ret->index = (uint64_t)index;
+    if (strlen(text) < sizeof(ret->text))
+        snprintf(ret->text, sizeof(ret->text), "%s", text);
+    else if (EVP_Digest(text, strlen(text), hash, &len, EVP_sha256(), NULL) ==
+             1)
+        EVP_EncodeBlock((unsigned char *)ret->text, hash, (int)len);
+}
+
+/* {"role": "primary", "term": 3, "commit": 17}; one that says less is some
+ * other. */
+static int
+program_status(const struct system *s, const struct cluster *c, unsigned node,
+               int64_t timeout_ns, struct system_status *ret, struct error *err)
+{
+    CLEANUP(arena_release) struct arena a = {0};
+    struct attempt_result result;
+    const char *role = "";
+    int64_t term = 0, commit = 0;
+    bool unique = true;
+
+    memset(ret, 0, sizeof(*ret));
+    if (program_ask_status(s, c, node, timeout_ns, &a, &result, err) < 0)
+        return -1;
+    program_last_shard(c, node, ret->shard);
+    if (result.kind != EVENT_OK)
+        return 0;
+    fields_string(&result.fields, "role", &role);
+    fields_int(&result.fields, "term", &term);
+    fields_int(&result.fields, "commit", &commit);
+    fields_bool(&result.fields, "term_unique", &unique);
+    program_take_digest(&result.fields, &ret->digest);
+    ret->term_unique = unique && term > 0;
+    ret->term = (uint64_t)term;
+    ret->commit_index = (uint64_t)commit;
+    ret->role = strcmp(role, "primary") == 0  ? ROLE_PRIMARY
+                : strcmp(role, "backup") == 0 ? ROLE_BACKUP
+                                              : ROLE_OTHER;
+    return 0;
+}
+
+const struct system_status_ops program_status_ops = {.ask = program_status};
