@@ -28,7 +28,9 @@ END
     exit
 fi
 
-jars=/usr/share/java
+# The jars of a release that 'binary' names hide those of Debian.
+own=/data/opt/binary jars=/usr/share/java
+own="$own/lib/*:$own/zookeeper-jute.jar:$own/zookeeper.jar"
 exec java -Xmx64m -Xss256k -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
-    -cp $jars/zookeeper.jar:$jars/slf4j-simple.jar \
+    -cp "$own:$jars/zookeeper.jar:$jars/slf4j-simple.jar" \
     org.apache.zookeeper.server.quorum.QuorumPeerMain "$data/zoo.cfg"
