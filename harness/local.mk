@@ -58,6 +58,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/hunt/findings.c \
 	%D%/hunt/hunt.c %D%/hunt/hunt.h %D%/hunt/hunt-internal.h \
 	%D%/hunt/results.c \
+	%D%/hunt/sequences.c \
 	%D%/hunt/state.c \
 	%D%/hunt/swarm.c %D%/hunt/swarm.h \
 	%D%/hunt/swarm-space.c %D%/hunt/swarm-internal.h \
@@ -283,7 +284,7 @@ dist_nemeses_DATA = \
 	scenarios/nemesis/power-cut.yaml
 deriveddir = $(pkgdatadir)/scenarios/derived
 dist_derived_DATA = scenarios/derived/fault-classes.yaml \
-	scenarios/derived/hunt.yaml \
+	scenarios/derived/hunt.yaml scenarios/derived/sequences.yaml \
 	scenarios/derived/suites.yaml scenarios/derived/workloads.yaml
 suitesdir = $(pkgdatadir)/scenarios/suites
 dist_suites_DATA = scenarios/suites/ci.yaml scenarios/suites/machines.yaml \

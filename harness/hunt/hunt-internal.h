@@ -26,6 +26,7 @@ struct hunt {
     struct subject subject;
     struct swarm swarm;
     struct rng rng;
+    unsigned turn; /* drafts so far */
 
     struct hunt_lane lanes[LANES_MAX];
     struct lanes_auto governor;

@@ -21,15 +21,18 @@
 /* The host or the system is broken: more trials would not help. */
 #define HUNT_VOID_STREAK_MAX 20
 /* Trials that are drawn blind before the catalogue is used. */
-#define HUNT_BLIND_TRIALS 3
+#define HUNT_BLIND_TRIALS 2
+/* Sequences, independent faults, aimed faults and mutations take these turns.
+ */
+#define HUNT_TURNS "sisaasamasa"
 
 static json_t *
 hunt_next_draft(struct hunt *h)
 {
     const char *strategy =
         json_get_text(json_object_get(h->state, "options"), "strategy");
-    double choice = rng_unit(&h->rng);
     json_t *draft = NULL;
+    char turn;
 
     while (draft == NULL && json_array_size(h->retries) > 0) {
         draft = swarm_adopt(&h->swarm, json_array_get(h->retries, 0));
@@ -40,12 +43,15 @@ hunt_next_draft(struct hunt *h)
     }
     if (draft != NULL)
         return draft;
-    if (strcmp(strategy, "swarm") == 0 ||
-        json_get_int(h->catalogue, "trials") < HUNT_BLIND_TRIALS)
-        choice = 1;
-    if (choice < 0.6)
+    turn = strcmp(strategy, "swarm") == 0
+               ? 'i'
+               : HUNT_TURNS[h->turn++ % (sizeof(HUNT_TURNS) - 1)];
+    if (turn == 's')
+        return swarm_draw_sequences(&h->swarm, &h->rng, &h->failure);
+    if (turn == 'a' &&
+        json_get_int(h->catalogue, "trials") >= HUNT_BLIND_TRIALS)
         draft = catalogue_aim(h->catalogue, &h->swarm, &h->rng);
-    else if (choice < 0.8 && strcmp(strategy, "corpus") == 0)
+    if (turn == 'm' && strcmp(strategy, "corpus") == 0)
         draft = catalogue_mutate(h->catalogue, &h->swarm, &h->rng);
     return draft != NULL ? draft : swarm_draw(&h->swarm, &h->rng, &h->failure);
 }

@@ -295,6 +295,7 @@ swarm_open(struct swarm *s, const struct subject *subject,
            const json_t *options, struct error *err)
 {
     CLEANUP_FREE char *path = paths_data("scenarios/derived/hunt.yaml");
+    CLEANUP_FREE char *other = paths_data("scenarios/derived/sequences.yaml");
 
     *s = (struct swarm){.subject = subject,
                         .calibration = calibration_assumed(subject),
@@ -305,7 +306,8 @@ swarm_open(struct swarm *s, const struct subject *subject,
                         .extra = json_incref(json_object_get(options, "extra")),
                         .features = json_object(),
                         .vary_nodes = json_get_int(options, "nodes") == 0};
-    if (s->table == NULL || swarm_find_families(s, options, err) < 0)
+    s->sequences = s->table == NULL ? NULL : yaml_load_file(other, err);
+    if (s->sequences == NULL || swarm_find_families(s, options, err) < 0)
         return -1;
     swarm_find_targets(s);
     return swarm_find_kinds(
@@ -315,8 +317,8 @@ swarm_open(struct swarm *s, const struct subject *subject,
 void
 swarm_release(struct swarm *s)
 {
-    json_t *all[] = {s->table,   s->kinds, s->families,
-                     s->targets, s->extra, s->features};
+    json_t *all[] = {s->table,   s->sequences, s->kinds,   s->families,
+                     s->targets, s->extra,     s->features};
 
     for (size_t i = 0; i < ARRAY_LEN(all); i++)
         json_decref(all[i]);

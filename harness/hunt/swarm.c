@@ -13,11 +13,11 @@
 #include "workloads/catalog.h"
 
 #define SWARM_TRIES 50
-/* Of a draw. Aimed faults and mutations add to them, up to the second limit. */
-#define SWARM_DRAWN_MAX 24
 #define SWARM_FAULTS_MAX 40
 #define SWARM_ACTIVE_MIN_MS 3000
 #define SWARM_ACTIVE_MAX_MS 150000
+/* Holds any sequence while it is added. */
+#define SWARM_SEQUENCES_MAX_MS 3600000
 #define SWARM_RESERVE_MS (PLAN_HEAL_RESERVE_NS / NS_PER_MS)
 #define SWARM_RATE_MIN 10.0
 #define SWARM_RATE_MAX 2000.0
@@ -215,6 +215,19 @@ struct swarm_style {
     double until_share;       /* of faults, ended by the next election */
 };
 
+bool
+swarm_has_target(const struct swarm *s, const json_t *target)
+{
+    json_t *own;
+    size_t i;
+
+    json_array_foreach (s->targets, i, own) {
+        if (json_equal(own, target))
+            return true;
+    }
+    return false;
+}
+
 /* Mostly one of the kind's own targets, if the system has it. */
 static json_t *
 swarm_draw_target(const struct swarm *s, const json_t *kind, struct rng *rng)
@@ -222,14 +235,8 @@ swarm_draw_target(const struct swarm *s, const json_t *kind, struct rng *rng)
     const json_t *own = json_object_get(kind, "targets");
     json_t *wanted =
         own != NULL && rng_chance(rng, 0.7) ? swarm_pick(own, rng) : NULL;
-    json_t *target;
-    size_t i;
 
-    json_array_foreach (s->targets, i, target) {
-        if (json_equal(target, wanted))
-            return target;
-    }
-    return swarm_pick(s->targets, rng);
+    return swarm_has_target(s, wanted) ? wanted : swarm_pick(s->targets, rng);
 }
 
 static void
@@ -353,6 +360,24 @@ swarm_workload_takes(const struct swarm *s, const json_t *workload)
     return w != NULL;
 }
 
+/* Applies each of the table's changes of a workload with this chance. */
+static void
+swarm_vary_workload(const struct swarm *s, json_t *workload,
+                    const json_t *table, double chance, struct rng *rng)
+{
+    json_t *template;
+    size_t i;
+
+    json_array_foreach (json_object_get(table, "workload"), i, template) {
+        json_auto_t *change = swarm_fill(s, template, rng);
+        json_auto_t *changed = json_copy(workload);
+
+        json_object_update(changed, change);
+        if (rng_chance(rng, chance) && swarm_workload_takes(s, changed))
+            json_object_update(workload, change);
+    }
+}
+
 /* Load can hide a bug, and it costs trials: most rates are low. */
 static void
 swarm_draw_workload(const struct swarm *s, json_t *scenario, bool heavy,
@@ -362,19 +387,11 @@ swarm_draw_workload(const struct swarm *s, json_t *scenario, bool heavy,
         heavy ? swarm_between(rng, 0.18, 0.5) : swarm_between(rng, 0.05, 0.18);
     double rate = fmin(fmax(share * s->calibration.throughput, SWARM_RATE_MIN),
                        SWARM_RATE_MAX);
-    json_t *workload = json_object_get(scenario, "workload"), *template;
-    size_t i;
+    json_t *workload = json_object_get(scenario, "workload");
 
     if (json_object_get(workload, "rate") != NULL)
         json_object_set_new(workload, "rate", json_integer((json_int_t)rate));
-    json_array_foreach (json_object_get(s->table, "workload"), i, template) {
-        json_auto_t *change = swarm_fill(s, template, rng);
-        json_auto_t *changed = json_copy(workload);
-
-        json_object_update(changed, change);
-        if (rng_chance(rng, 0.5) && swarm_workload_takes(s, changed))
-            json_object_update(workload, change);
-    }
+    swarm_vary_workload(s, workload, s->table, 0.5, rng);
 }
 
 static void
@@ -411,23 +428,34 @@ swarm_draw_nodes(const struct swarm *s, struct rng *rng)
                : usual;
 }
 
+static int64_t
+swarm_draw_active_ms(const struct swarm *s, double low, double high,
+                     struct rng *rng)
+{
+    int64_t ms =
+        swarm_time_ms(s, rng, low, high) + s->calibration.start_ns / NS_PER_MS;
+
+    return ms < SWARM_ACTIVE_MIN_MS   ? SWARM_ACTIVE_MIN_MS
+           : ms > SWARM_ACTIVE_MAX_MS ? SWARM_ACTIVE_MAX_MS
+                                      : ms;
+}
+
+static void
+swarm_set_window(json_t *draft, int64_t active_ms)
+{
+    json_object_set_new(json_object_get(draft, "scenario"), "window",
+                        swarm_duration(active_ms + SWARM_RESERVE_MS));
+}
+
+/* Draws everything but the faults. */
 static json_t *
-swarm_draw_once(const struct swarm *s, struct rng *rng)
+swarm_draw_setting(const struct swarm *s, bool heavy, struct rng *rng)
 {
     const char *family = swarm_choose(s, s->families, "workload", rng);
     json_t *draft = swarm_empty_draft(s, family, swarm_draw_nodes(s, rng));
     json_t *scenario = json_object_get(draft, "scenario");
-    /* Some bugs need contention, and faults would only thin it out. */
-    bool calm = json_object_size(s->kinds) == 0 || rng_chance(rng, 0.07);
-    int64_t active_ms =
-        swarm_time_ms(s, rng, 5, 12) + s->calibration.start_ns / NS_PER_MS;
 
-    active_ms = active_ms < SWARM_ACTIVE_MIN_MS   ? SWARM_ACTIVE_MIN_MS
-                : active_ms > SWARM_ACTIVE_MAX_MS ? SWARM_ACTIVE_MAX_MS
-                                                  : active_ms;
-    json_object_set_new(scenario, "window",
-                        swarm_duration(active_ms + SWARM_RESERVE_MS));
-    swarm_draw_workload(s, scenario, calm || rng_chance(rng, 0.2), rng);
+    swarm_draw_workload(s, scenario, heavy, rng);
     swarm_draw_knobs(s, scenario, rng);
     if ((s->subject->provider->traits & NODE_SWITCHED) != 0 &&
         rng_chance(rng, 0.33))
@@ -440,6 +468,18 @@ swarm_draw_once(const struct swarm *s, struct rng *rng)
                   "max_concurrent", PLAN_CONCURRENT_MAX, "budget", "nodes_down",
                   "all", "optional", 1, "wait",
                   swarm_duration(swarm_time_ms(s, rng, 0.5, 1)), "faults"));
+    return draft;
+}
+
+static json_t *
+swarm_draw_independent(const struct swarm *s, struct rng *rng)
+{
+    /* Some bugs need contention, and faults would only thin it out. */
+    bool calm = json_object_size(s->kinds) == 0 || rng_chance(rng, 0.12);
+    json_t *draft = swarm_draw_setting(s, calm || rng_chance(rng, 0.2), rng);
+    int64_t active_ms = swarm_draw_active_ms(s, 5, 12, rng);
+
+    swarm_set_window(draft, active_ms);
     if (!calm && rng_chance(rng, 0.2)) {
         json_t *keys =
             swarm_fill(s, json_object_get(s->table, "slow_links"), rng);
@@ -452,13 +492,29 @@ swarm_draw_once(const struct swarm *s, struct rng *rng)
     return draft;
 }
 
-json_t *
-swarm_draw(const struct swarm *s, struct rng *rng, struct error *err)
+static json_t *
+swarm_draw_sequential(const struct swarm *s, struct rng *rng)
+{
+    json_t *draft = swarm_draw_setting(s, rng_chance(rng, 0.15), rng);
+
+    swarm_vary_workload(s, json_get_path(draft, "scenario", "workload"),
+                        s->sequences, 0.8, rng);
+    swarm_set_window(draft, SWARM_SEQUENCES_MAX_MS);
+    swarm_set_window(
+        draft,
+        sequences_add(s, draft, swarm_draw_active_ms(s, 5, 16, rng), rng));
+    return draft;
+}
+
+static json_t *
+swarm_draw_valid(const struct swarm *s,
+                 json_t *(*draw)(const struct swarm *, struct rng *),
+                 struct rng *rng, struct error *err)
 {
     struct error why = {0};
 
     for (unsigned i = 0; i < SWARM_TRIES; i++) {
-        json_auto_t *draft = swarm_draw_once(s, rng);
+        json_auto_t *draft = draw(s, rng);
 
         why = (struct error){0};
         if (swarm_check(s, draft, &why) == 0)
@@ -466,6 +522,24 @@ swarm_draw(const struct swarm *s, struct rng *rng, struct error *err)
     }
     error_set(err, ERROR_CONFIG, "no trial can be planned: %s", why.text);
     return NULL;
+}
+
+json_t *
+swarm_draw(const struct swarm *s, struct rng *rng, struct error *err)
+{
+    return swarm_draw_valid(s, swarm_draw_independent, rng, err);
+}
+
+json_t *
+swarm_draw_sequences(const struct swarm *s, struct rng *rng, struct error *err)
+{
+    json_t *draft = swarm_draw_valid(s, swarm_draw_sequential, rng, err);
+
+    if (draft == NULL || json_array_size(json_get_path(
+                             draft, "scenario", "nemesis", "faults")) > 0)
+        return draft;
+    json_decref(draft); /* no sequence has the kinds of this hunt */
+    return swarm_draw(s, rng, err);
 }
 
 void

@@ -22,7 +22,7 @@
 struct swarm {
     const struct subject *subject;
     struct calibration calibration;
-    json_t *table;
+    json_t *table, *sequences;
     json_t *kinds, *families; /* those that are enabled and possible, by name */
     json_t *targets;          /* the possible ones */
     json_t *extra;            /* keys that every scenario gets */
@@ -41,6 +41,9 @@ void swarm_release(struct swarm *s); /* also after a failure */
 
 /* Returns a draft that swarm_check() accepts, or NULL and the last reason. */
 json_t *swarm_draw(const struct swarm *s, struct rng *rng, struct error *err);
+/* The same, with the next fault sequences in place of independent faults. */
+json_t *swarm_draw_sequences(const struct swarm *s, struct rng *rng,
+                             struct error *err);
 
 /* Returns a copy of an earlier draft, for this hunt's system and provider; NULL
  * if it has something that this hunt does not allow. */

@@ -152,6 +152,63 @@ test_what_causes_findings_is_drawn_less(void)
     teardown(&f);
 }
 
+/* A step that cannot be planned is left out, so a typo would go unnoticed. */
+static void
+test_every_step_of_a_sequence_is_planned(void)
+{
+    json_auto_t *table = NULL;
+    struct fixture f;
+    const char *name;
+    json_t *row, *step;
+    size_t i;
+
+    setup(&f, "nats", "libvirt", NULL);
+    table = json_incref(json_object_get(f.swarm.sequences, "sequences"));
+    json_object_foreach (table, name, row) {
+        json_object_set_new(f.swarm.sequences, "sequences",
+                            json_pack("{s:O}", name, row));
+        for (unsigned k = 0; k < 8; k++) {
+            json_auto_t *draft = swarm_draw_sequences(&f.swarm, &f.rng, &f.err);
+            const json_t *steps = json_object_get(row, "steps");
+
+            CHECK_INT(json_array_size(faults_of(draft)),
+                      json_array_size(steps));
+            json_array_foreach (steps, i, step)
+                CHECK((json_object_get(step, "until") == NULL) ==
+                      (json_object_get(json_array_get(faults_of(draft), i),
+                                       "until") == NULL));
+        }
+    }
+    teardown(&f);
+}
+
+static void
+test_sequences_take_turns_without_a_primary_too(void)
+{
+    static const char *const systems[] = {"etcd", "rabbitmq"};
+
+    for (size_t i = 0; i < ARRAY_LEN(systems); i++) {
+        struct fixture f;
+        const char *name;
+        json_t *table, *row;
+
+        setup(&f, systems[i], "local", NULL);
+        table = json_object_get(f.swarm.sequences, "sequences");
+        for (size_t k = 0; k < 3 * json_object_size(table) / 2; k++) {
+            json_auto_t *draft = swarm_draw_sequences(&f.swarm, &f.rng, &f.err);
+
+            CHECK(json_array_size(faults_of(draft)) > 0);
+            swarm_record(&f.swarm, draft, false);
+        }
+        json_object_foreach (table, name, row) {
+            CLEANUP_FREE char *feature = xasprintf("sequence %s", name);
+
+            CHECK(json_object_get(f.swarm.features, feature) != NULL);
+        }
+        teardown(&f);
+    }
+}
+
 /* Learns a trial whose window is 1 s to 9 s, with these lines of nodes.log. */
 static unsigned
 learn(struct fixture *f, json_t *catalogue, json_t *draft, const char *lines)
@@ -220,6 +277,8 @@ main(void)
     RUN(test_nemesis_selects_classes_and_kinds);
     RUN(test_times_follow_the_failover);
     RUN(test_what_causes_findings_is_drawn_less);
+    RUN(test_every_step_of_a_sequence_is_planned);
+    RUN(test_sequences_take_turns_without_a_primary_too);
     RUN(test_rare_events_come_first_with_their_plan);
     dir_remove(dir, &ignored);
     return tap_done();

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Fault sequences: the orders of faults that replication protocols must
+ * survive, and that independent draws rarely produce. The table is
+ * scenarios/derived/sequences.yaml.
+ */
+#include "config.h"
+
+#include <math.h>
+
+#include "harness/base/json-get.h"
+#include "harness/hunt/swarm-internal.h"
+#include "harness/hunt/tally.h"
+
+#define SEQUENCE_STEPS_MAX 8
+/* Lanes that draw at the same time must not all take the same turn. */
+#define SEQUENCE_JITTER 1.5
+
+/* Returns the sequence that ran least often, counting those in 'used'. */
+static const char *
+sequence_next(const struct swarm *s, const json_t *used, struct rng *rng)
+{
+    const char *name, *best = NULL;
+    double best_cost = INFINITY;
+    json_t *row;
+
+    json_object_foreach (json_object_get(s->sequences, "sequences"), name,
+                         row) {
+        CLEANUP_FREE char *feature = xasprintf("sequence %s", name);
+        double trials = json_number_value(
+            json_array_get(json_object_get(s->features, feature), 0));
+        double cost = (trials + SEQUENCE_JITTER * (json_get_number(used, name) +
+                                                   rng_unit(rng))) /
+                      swarm_damping(s, feature);
+
+        if (cost < best_cost) {
+            best = name;
+            best_cost = cost;
+        }
+    }
+    return best;
+}
+
+/* Draws one of the step's kinds that this hunt may use; NULL if none. */
+static const char *
+sequence_draw_kind(const struct swarm *s, const json_t *step, struct rng *rng)
+{
+    const char *chosen = NULL;
+    unsigned count = 0;
+    json_t *kind;
+    size_t i;
+
+    json_array_foreach (json_object_get(step, "kinds"), i, kind) {
+        if (json_object_get(s->kinds, json_string_value(kind)) != NULL &&
+            rng_below(rng, ++count) == 0)
+            chosen = json_string_value(kind);
+    }
+    return chosen;
+}
+
+/* Labels are local to one use of a sequence, which starts at 'at_ms'. */
+static void
+sequence_rename(json_t *object, const char *key, int64_t at_ms)
+{
+    if (json_get_string(object, key) != NULL)
+        json_object_set_new(object, key,
+                            json_sprintf("%s-%lld", json_get_text(object, key),
+                                         (long long)at_ms));
+}
+
+/* Returns the schedule's keys for a step; its 'until' goes to *ret_until. */
+static json_t *
+sequence_fill_step(const struct swarm *s, const json_t *step, int64_t at_ms,
+                   json_t **ret_until, struct rng *rng)
+{
+    json_t *keys = swarm_fill(s, step, rng), *on = json_object_get(keys, "on");
+    json_t *target = json_object_get(keys, "target");
+
+    sequence_rename(keys, "label", at_ms);
+    sequence_rename(on, "fault", at_ms);
+    sequence_rename(json_object_get(keys, "until"), "fault", at_ms);
+    *ret_until = json_incref(json_object_get(keys, "until"));
+    if (on == NULL)
+        json_object_set_new(keys, "at", swarm_duration(at_ms));
+    else if (json_object_get(keys, "then") != NULL)
+        json_object_set_new(
+            keys, "on", json_pack("[O, O]", on, json_object_get(keys, "then")));
+    if (!json_string_is(target, "event") && !swarm_has_target(s, target))
+        json_object_set_new(keys, "target", json_string("one"));
+    json_object_del(keys, "kinds");
+    json_object_del(keys, "then");
+    json_object_del(keys, "until");
+    return keys;
+}
+
+/* Leaves out the steps and ends that are not possible; false if no step is. */
+static bool
+sequence_add(const struct swarm *s, json_t *draft, const json_t *steps,
+             int64_t at_ms, struct rng *rng)
+{
+    json_t *faults = json_get_path(draft, "scenario", "nemesis", "faults");
+    json_auto_t *ends = json_array(); /* of the entries that were added */
+    size_t first = json_array_size(faults), i;
+    json_t *step, *until;
+
+    json_array_foreach (steps, i, step) {
+        const char *kind = sequence_draw_kind(s, step, rng);
+
+        if (kind == NULL)
+            continue;
+        if (swarm_add_fault(s, draft, kind,
+                            sequence_fill_step(s, step, at_ms, &until, rng),
+                            rng))
+            json_array_append(ends, until == NULL ? json_null() : until);
+        json_decref(until);
+    }
+    /* An 'until' may name a later step. */
+    json_array_foreach (ends, i, until) {
+        json_t *entry = json_array_get(faults, first + i);
+        struct error ignored = {0};
+
+        if (!json_is_null(until) &&
+            json_object_set(entry, "until", until) == 0 &&
+            swarm_check(s, draft, &ignored) < 0)
+            json_object_del(entry, "until");
+    }
+    return json_array_size(ends) > 0;
+}
+
+int64_t
+sequences_add(const struct swarm *s, json_t *draft, int64_t active_ms,
+              struct rng *rng)
+{
+    json_t *faults = json_get_path(draft, "scenario", "nemesis", "faults");
+    json_t *table = json_object_get(s->sequences, "sequences");
+    int64_t at_ms = swarm_time_ms(s, rng, 0.5, 1.5);
+    json_auto_t *used = json_object();
+
+    for (size_t i = 0;
+         i < json_object_size(table) && at_ms < active_ms &&
+         json_array_size(faults) + SEQUENCE_STEPS_MAX <= SWARM_DRAWN_MAX;
+         i++) {
+        const char *name = sequence_next(s, used, rng);
+        const json_t *row = json_object_get(table, name);
+        CLEANUP_FREE char *feature = xasprintf("sequence %s", name);
+        double length = json_get_number(row, "length");
+
+        tally_add(used, name, 1);
+        /* One that is impossible here has had its turn, too. */
+        json_object_set_new(json_object_get(draft, "features"), feature,
+                            json_true());
+        if (sequence_add(s, draft, json_object_get(row, "steps"), at_ms, rng))
+            at_ms += swarm_time_ms(s, rng, length, length) +
+                     json_get_int(row, "restarts") * s->calibration.start_ns /
+                         2 / NS_PER_MS;
+    }
+    return at_ms;
+}
