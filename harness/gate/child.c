@@ -24,26 +24,37 @@ child_add_option(json_t *words, const char *name, const char *value)
     json_array_append_new(words, json_string(value));
 }
 
+int
+child_launch(const char *const argv[], int input, const char *out_path,
+             const char *log_path, pid_t *ret_pid)
+{
+    const int flags = O_WRONLY | O_CREAT | O_TRUNC;
+    posix_spawn_file_actions_t actions;
+    int code;
+
+    posix_spawn_file_actions_init(&actions);
+    if (input < 0)
+        posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0);
+    else
+        posix_spawn_file_actions_adddup2(&actions, input, 0);
+    posix_spawn_file_actions_addopen(&actions, 1, out_path, flags, 0644);
+    posix_spawn_file_actions_addopen(&actions, 2, log_path, flags, 0644);
+    code = process_launch(argv, NULL, &actions, ret_pid);
+    posix_spawn_file_actions_destroy(&actions);
+    return code;
+}
+
 static int
 child_spawn(struct child *c, const json_t *words, int input)
 {
-    const int flags = O_WRONLY | O_CREAT | O_TRUNC;
     CLEANUP_FREE char *program = self_program();
     CLEANUP_FREE const char **argv =
         xcalloc(json_array_size(words) + 2, sizeof(*argv));
-    posix_spawn_file_actions_t actions;
-    int code;
 
     argv[0] = program;
     for (size_t i = 0; i < json_array_size(words); i++)
         argv[i + 1] = json_string_value(json_array_get(words, i));
-    posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_adddup2(&actions, input, 0);
-    posix_spawn_file_actions_addopen(&actions, 1, c->out_path, flags, 0644);
-    posix_spawn_file_actions_addopen(&actions, 2, c->log_path, flags, 0644);
-    code = process_launch(argv, NULL, &actions, &c->pid);
-    posix_spawn_file_actions_destroy(&actions);
-    return code;
+    return child_launch(argv, input, c->out_path, c->log_path, &c->pid);
 }
 
 static void
@@ -121,20 +132,28 @@ child_has_ended(const struct child *c)
 }
 
 char *
-child_reap(struct child *c)
+child_last_line(const char *log_path)
 {
     struct error ignored = {0};
     size_t len = 0;
     CLEANUP_FREE char *text =
-        file_read(c->log_path, CHILD_OUTPUT_BYTES_MAX, &len, &ignored);
+        file_read(log_path, CHILD_OUTPUT_BYTES_MAX, &len, &ignored);
     const char *last;
 
-    waitpid(c->pid, NULL, WNOHANG);
-    child_release(c);
     while (len > 0 && text[len - 1] == '\n')
         text[--len] = '\0';
     if (len == 0)
-        return xstrdup("its process ended without a message");
+        return xstrdup("the process wrote no message");
     last = strrchr(text, '\n');
     return xasprintf("%.400s", last == NULL ? text : last + 1);
+}
+
+char *
+child_reap(struct child *c)
+{
+    char *last = child_last_line(c->log_path);
+
+    waitpid(c->pid, NULL, WNOHANG);
+    child_release(c);
+    return last;
 }

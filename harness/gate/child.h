@@ -25,6 +25,14 @@ struct child {
     size_t out_read; /* bytes */
 };
 
+/* Starts a program with its output in these files, and its input from a
+ * descriptor or, with -1, empty. Returns 0 or an errno. */
+int child_launch(const char *const argv[], int input, const char *out_path,
+                 const char *log_path, pid_t *ret_pid);
+
+/* Returns the last line of such a log. The caller frees it. */
+char *child_last_line(const char *log_path);
+
 /* Appends "--NAME" and the value, unless that is NULL. */
 void child_add_option(json_t *words, const char *name, const char *value);
 

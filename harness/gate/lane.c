@@ -2,7 +2,6 @@
 #include "config.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -16,10 +15,10 @@
 #include "harness/base/file.h"
 #include "harness/base/json-get.h"
 #include "harness/base/process.h"
+#include "harness/gate/child.h"
 #include "harness/gate/lane.h"
 
 #define LANE_OUTPUT_BYTES_MAX (1u << 20)
-#define LANE_ERROR_TAIL_BYTES 200
 #define LANE_ARGS_MAX 32
 
 struct lane_words {
@@ -39,16 +38,9 @@ lane_add(struct lane_words *w, const char *option, const char *value)
 static int
 lane_spawn(struct lane *lane, const char *const argv[], struct error *err)
 {
-    const int flags = O_WRONLY | O_CREAT | O_TRUNC;
-    posix_spawn_file_actions_t actions;
-    int result;
+    int result =
+        child_launch(argv, -1, lane->out_path, lane->err_path, &lane->pid);
 
-    posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0);
-    posix_spawn_file_actions_addopen(&actions, 1, lane->out_path, flags, 0644);
-    posix_spawn_file_actions_addopen(&actions, 2, lane->err_path, flags, 0644);
-    result = process_launch(argv, NULL, &actions, &lane->pid);
-    posix_spawn_file_actions_destroy(&actions);
     if (result != 0)
         return error_errno(err, ERROR_ENVIRONMENT, result, "%s", argv[0]);
     if (!process_start_ticks(lane->pid, &lane->start_ticks))
@@ -160,27 +152,6 @@ lane_look(struct lane *lane)
     json_decref(status);
 }
 
-/* The last of what the run said on standard error. */
-static char *
-lane_last_words(const struct lane *lane)
-{
-    struct error ignored = {0};
-    size_t len = 0;
-    CLEANUP_FREE char *text =
-        file_read(lane->err_path, LANE_OUTPUT_BYTES_MAX, &len, &ignored);
-    size_t from;
-
-    if (text == NULL || len == 0)
-        return xstrdup("it said nothing");
-    while (len > 0 && text[len - 1] == '\n')
-        text[--len] = '\0';
-    from = len > LANE_ERROR_TAIL_BYTES ? len - LANE_ERROR_TAIL_BYTES : 0;
-    for (size_t i = len; i > from; i--)
-        if (text[i - 1] == '\n')
-            return xstrdup(text + i);
-    return xstrdup(text + from);
-}
-
 /* Whether 'ordeal run' ends like this with a bundle and a status. */
 static bool
 lane_status_is_verdict(int status)
@@ -202,7 +173,7 @@ lane_ended(struct lane *lane, char **ret_problem)
         return false;
     *ret_problem = NULL;
     lane_look(lane);
-    words = lane_last_words(lane);
+    words = child_last_line(lane->err_path);
     if (pid < 0)
         *ret_problem =
             xasprintf("its process cannot be waited for: %s", strerror(errno));

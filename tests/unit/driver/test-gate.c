@@ -564,7 +564,8 @@ test_lane_tells_what_went_wrong(void)
     lane_fixture("#!/bin/sh\nkill -9 $$\n", &lane, gate_state_next(state),
                  dir2);
     problem = lane_wait(&lane);
-    CHECK_STR(problem, "its driver was ended by signal 9: it said nothing");
+    CHECK_STR(problem,
+              "its driver was ended by signal 9: the process wrote no message");
     free(problem);
     lane_clean(&lane, state, dir2);
 }
