@@ -212,6 +212,7 @@ struct swarm_style {
     enum { SWARM_APART, SWARM_BACK_TO_BACK, SWARM_OVERLAP } pace;
     double shortest, longest; /* durations, in failover times */
     double follow_share;      /* of faults, followed by one on the same node */
+    bool alone;               /* no fault may overlap another */
     double until_share;       /* of faults, ended by the next election */
 };
 
@@ -260,6 +261,7 @@ swarm_draw_style(const struct swarm *s, struct swarm_style *style,
         if (json_get_bool(kind, "alone")) {
             json_array_clear(style->moves);
             style->pace = SWARM_APART;
+            style->alone = true;
             style->follow_share = move_count = 0;
         }
         json_array_append_new(style->moves,
@@ -321,6 +323,17 @@ swarm_add_timed(const struct swarm *s, json_t *draft,
     return ms;
 }
 
+/* Each fault then waits until the previous heal is proven. Overlapping changes
+ * of membership can leave no quorum, which no system promises to survive. */
+static void
+swarm_forbid_overlap(json_t *schedule)
+{
+    json_array_clear(json_object_get(schedule, "faults"));
+    json_object_set_new(schedule, "max_concurrent", json_integer(1));
+    json_object_del(schedule, "wait");
+    json_object_del(schedule, "budget");
+}
+
 static void
 swarm_add_faults(const struct swarm *s, json_t *draft, int64_t end_ms,
                  struct rng *rng)
@@ -329,6 +342,8 @@ swarm_add_faults(const struct swarm *s, json_t *draft, int64_t end_ms,
     struct swarm_style style;
 
     swarm_draw_style(s, &style, rng);
+    if (style.alone)
+        swarm_forbid_overlap(json_get_path(draft, "scenario", "nemesis"));
     for (unsigned i = 0; i < SWARM_DRAWN_MAX && at_ms < end_ms; i++) {
         int64_t ms =
             swarm_add_timed(s, draft, &style, at_ms, end_ms - at_ms, rng);

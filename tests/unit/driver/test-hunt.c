@@ -69,6 +69,9 @@ draw_many(struct fixture *f)
 
             json_object_set_new(counts, name,
                                 json_integer(json_get_int(counts, name) + 1));
+            CHECK(strcmp(name, "member-replace") != 0 ||
+                  json_get_int(json_get_path(draft, "scenario", "nemesis"),
+                               "max_concurrent") == 1);
             CHECK(!json_get_is(entry, "name", "compact") ||
                   !json_get_is(draft, "family", "watch"));
         }
@@ -112,6 +115,18 @@ test_nemesis_selects_classes_and_kinds(void)
           json_get_int(counts, "action") > 0);
     CHECK(json_get_int(counts, "file-flip") > 0);
     CHECK_INT(json_object_size(counts), 4);
+    teardown(&f);
+}
+
+static void
+test_changes_of_membership_never_overlap(void)
+{
+    json_auto_t *counts = NULL;
+    struct fixture f;
+
+    setup(&f, "etcd", "local", "membership,delay,power");
+    counts = draw_many(&f);
+    CHECK(json_get_int(counts, "member-replace") > 0);
     teardown(&f);
 }
 
@@ -275,6 +290,7 @@ main(void)
         return 99;
     RUN(test_draws_stay_within_the_promises);
     RUN(test_nemesis_selects_classes_and_kinds);
+    RUN(test_changes_of_membership_never_overlap);
     RUN(test_times_follow_the_failover);
     RUN(test_what_causes_findings_is_drawn_less);
     RUN(test_every_step_of_a_sequence_is_planned);
