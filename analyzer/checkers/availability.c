@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * availability: all nodes serve again in time after the last heal (note
- * "ready"), and writes succeed (note "progress"). The driver writes both notes
- * only after every heal is proven, so a failure is the system's.
+ * "ready"), and writes succeed (note "progress"), and no replica is stuck (note
+ * "stuck"). The driver writes these notes only after every heal is proven, so a
+ * failure is the system's.
  *
  * quorum_liveness: writes succeed on a connected majority while the faults on
  * the other nodes stay active (note "quorum").
@@ -74,10 +75,26 @@ availability_check_progress(struct checker_run *run, const struct remark *note,
 }
 
 static void
+availability_check_catch_up(struct checker_run *run, const struct remark *note)
+{
+    checker_violation(run,
+                      "stuck replica: %s stayed at commit position %lld for "
+                      "%.0f s after the last heal, while others reached %lld",
+                      run->table->names[note->node],
+                      (long long)fields_number(&note->fields, "commit"),
+                      (double)fields_number(&note->fields, "waited_ns") / 1e9,
+                      (long long)fields_number(&note->fields, "highest"));
+    run->finding.anomaly = "stuck-replica";
+    checker_timed(run, remark_began_ns(note), note->time_ns);
+    witness_event(run, note->event);
+}
+
+static void
 availability_check(struct checker_run *run)
 {
     const struct remark *note = table_last_note(run->table, "ready");
     const struct remark *progress = table_last_note(run->table, "progress");
+    const struct remark *stuck = table_last_note(run->table, "stuck");
     const char *missing = fields_text(&note->fields, "missing");
     CLEANUP(buf_release) struct buf unread = {.max = WITNESS_TEXT_MAX};
 
@@ -85,7 +102,9 @@ availability_check(struct checker_run *run)
         json_pack("{s:s, s:f}", "reason", missing, "recovery_seconds",
                   (double)fields_number(&note->fields, "waited_ns") / 1e9);
     if (fields_get(&note->fields, "missing") == NULL) {
-        if (progress != NULL)
+        if (stuck != NULL)
+            availability_check_catch_up(run, stuck);
+        else if (progress != NULL)
             availability_check_progress(run, progress, "after the last heal");
         if (run->finding.verdict == VERDICT_INVALID)
             json_object_set_new(run->finding.details, "reason",

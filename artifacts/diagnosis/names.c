@@ -25,6 +25,7 @@ static const struct name {
     {"position_conflict", "", "log position conflict", RANK_UNSPECIFIC},
     {"agreement", "", "no convergence", RANK_SYMPTOM},
     {"availability", "every fault was healed", "no recovery", RANK_OUTAGE},
+    {"availability", "stuck replica", "stuck replica", RANK_OUTAGE},
     {"availability", "", "no progress", RANK_OUTAGE},
     {"quorum_liveness", "", "no progress", RANK_OUTAGE},
     {"failure_outcome", "", "unexpected failure outcome", RANK_OUTAGE},

@@ -59,6 +59,9 @@ int trial_plan_quorum(struct trial *t, struct error *err);
 int trial_read_objects(struct trial *t, node_set nodes, int64_t patience_ns,
                        struct error *err);
 
+/* Waits for replicas that are behind, and notes one that does not move. */
+int trial_await_catch_up(struct trial *t, struct error *err);
+
 /* Marks the run insufficient if the analysis says why final reads failed. */
 void trial_explain_unread(struct trial *t);
 

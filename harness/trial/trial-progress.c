@@ -148,8 +148,10 @@ trial_phase_progress(struct trial *t, struct error *err)
 
     if (!t->ending.all_serve)
         return 0;
-    return progress_test(t, node_set_all(trial_cluster(t)->node_count), &note,
-                         err);
+    if (progress_test(t, node_set_all(trial_cluster(t)->node_count), &note,
+                      err) < 0)
+        return -1;
+    return t->ending.troubled ? 0 : trial_await_catch_up(t, err);
 }
 
 /* ---- liveness of a quorum ---- */

@@ -29,6 +29,13 @@ def status(node: str, late: bool) -> Json:
     return {"role": "primary" if node == "n1" else "backup", "term": 1}
 
 
+def position(node: str, count: int) -> Json:
+    """A lazy n3 hears of a commit with the next one; a lagging n3 stops at 20."""
+    if node == "n3":
+        count = min(count, 20) if "lagging" in DEFECTS else max(count - 1, 0)
+    return {"commit": count, "digest": count} if {"lazy", "lagging"} & set(DEFECTS) else {}
+
+
 def refusal(node: str, writes: bool, late: bool) -> Json | None:
     if "leader-only" in DEFECTS and status(node, late)["role"] == "backup":
         return fail("not_leader")
@@ -50,7 +57,7 @@ def attempt(question: Json) -> Json:
         state = [json.loads(line) for line in file]
         late = len(state) >= 40
         if function == "status":
-            return {"outcome": "ok", "result": status(node, late)}
+            return {"outcome": "ok", "result": status(node, late) | position(node, len(state))}
         writes = function == "add" or (
             function == "txn" and any(step[0] != "r" for step in args["value"]))
         if refused := refusal(node, writes, late):

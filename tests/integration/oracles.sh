@@ -65,6 +65,8 @@ store replicas 'hole two-primaries stuck-node' 'name: set, weights: {read: 0}'
 store stuck 'stuck no-terms' 'name: set'
 store read-only read-only 'name: append'
 store leader-only leader-only 'name: set'
+store lagging lagging 'name: set'
+store lazy lazy 'name: set'
 raft diverge
 cat >diverge/run.yaml <<'END'
 id: quorum
@@ -93,6 +95,9 @@ done
 check 'read-only transactions are no changes' ends read-only 4 'changes: 0, at least 1 needed'
 check 'backups may refuse everything, also a former leader' ends leader-only 0 '^passed'
 check 'its terms were compared' entry leader-only dual_primary "c['verdict'] == 'valid'"
+check 'a replica that never catches up' ends lagging 1 'stuck replica: n3 stayed at commit position 20 '
+check 'is named in the headline' grep -i 'stuck replica on n3' lagging/out
+check 'one that is always a write behind is not stuck' ends lazy 0 '^passed'
 check 'a Raft follower that applies differently' \
     ends diverge 1 '^why  *violation: replica_divergence: .*n3'
 check 'Raft makes progress without a node' entry diverge quorum_liveness "c['verdict'] == 'valid'"
@@ -127,6 +132,6 @@ for _ in 1 2 3 4 5; do
     wait
     [ "$(cat wedge/status)" = 0 ] || break
 done
-check 'a Raft leader that never frees its window' ends wedge 1 '^why  *violation: availability: no progress'
+check 'a Raft leader that never frees its window' ends wedge 1 '^why  *violation: availability: \(no progress\|stuck replica\)'
 check 'nothing is left' nothing_left
 done_testing
