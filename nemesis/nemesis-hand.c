@@ -67,6 +67,12 @@ hand_entry(struct nemesis *n, const char *fault, const char *target,
         return error_set(err, ERROR_CONFIG,
                          "%u faults are in force; heal some first",
                          n->active_count);
+    if (w->provider != NULL &&
+        fault_check_provider(e.ops, w->provider->ops, err) < 0) {
+        err->kind = ERROR_ENVIRONMENT;
+        return error_wrap(err, "fault '%s' does not work on these nodes",
+                          fault);
+    }
     if (!fault_available(e.ops, w))
         return error_set(err, ERROR_ENVIRONMENT,
                          "fault '%s' does not work on these nodes", fault);

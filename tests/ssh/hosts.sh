@@ -234,12 +234,24 @@ check_status 'exec passes the exit status on' 7 "$ordeal" exec n3 sh -c 'hostnam
 check 'and runs in the node' says n3
 check_status 'status' 0 "$ordeal" status
 check 'finds a primary' says primary
+settings 'allow: [pressure]'
+check_status 'an edit of the settings does not reach a cluster that is up' 3 \
+    "$ordeal" fault inject cpu-pressure
+check 'and the refusal has its reason' says 'allow: [pressure]'
+settings
+check 'a session is killed' on h1 sh -c \
+    'kill $(ps -eo pid=,args= | awk "/ordeal-host [l]ink/ { print \$1 }")'
+check 'the driver logs in again after it lost a session' "$ordeal" fault inject kill --target n1
 check_status 'down' 0 "$ordeal" down
 
 check_status 'a system with a client program passes two trials' 0 "$ordeal" run \
     "$ORDEAL_SRCDIR/tests/raft" --workload register --nemesis pause,partition --time 15s \
     --rate 30 --trials 2
 check 'on nodes that were reset' not says 'new nodes'
+
+check_status 'a planted bug stops the run at its violation' 1 "$ordeal" run \
+    reservation_contention-control --window 10m --bug double-allocation --stop-on-violation
+check 'and the hosts are as before' as_before
 
 settings "power_off: $switch off $work \$ORDEAL_HOST" "power_on: $switch on $work \$ORDEAL_HOST"
 scenario power '{fault: vm-stop, target: n2, at: 1s, duration: 2s}'

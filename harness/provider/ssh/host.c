@@ -20,7 +20,6 @@
 #include "vm-images/host-wire.h"
 
 #define SSH_SCRIPT_NS (300 * NS_PER_S)
-#define SSH_ANSWER_NS (5 * NS_PER_S)
 #define SSH_TEXT_MAX (64u << 10)
 #define SSH_PROGRAM_BYTES_MAX (16u << 20)
 #define SSH_WORDS_MAX 48
@@ -249,7 +248,7 @@ ssh_host_command(struct arena *a, const struct ssh_hosts *h, unsigned node,
 }
 
 bool
-ssh_host_answers(const struct ssh_hosts *h, unsigned node)
+ssh_host_answers(const struct ssh_hosts *h, unsigned node, int64_t timeout_ns)
 {
     const struct process_options o = {.output_max = SSH_TEXT_MAX};
     CLEANUP(process_result_release) struct process_result result;
@@ -259,7 +258,7 @@ ssh_host_answers(const struct ssh_hosts *h, unsigned node)
 
     process_result_init(&result);
     return process_run(ssh_words(&a, h, node, &nothing, false), &o,
-                       clock_now_ns(clock_monotonic()) + SSH_ANSWER_NS, &result,
+                       clock_now_ns(clock_monotonic()) + timeout_ns, &result,
                        &timeout) == 0 &&
            result.status != SSH_FAILED;
 }

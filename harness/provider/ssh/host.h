@@ -55,7 +55,8 @@ int ssh_host_resume(const struct ssh_hosts *h, unsigned node,
 int ssh_host_remove(const struct ssh_hosts *h, unsigned node,
                     struct error *err);
 
-bool ssh_host_answers(const struct ssh_hosts *h, unsigned node);
+bool ssh_host_answers(const struct ssh_hosts *h, unsigned node,
+                      int64_t timeout_ns);
 
 /* Returns the command line that runs 'ordeal-host VERB ARGUMENT' there. */
 const char **ssh_host_command(struct arena *a, const struct ssh_hosts *h,

@@ -20,6 +20,7 @@
 #include <sys/wait.h>
 
 #include "harness/base/file.h"
+#include "harness/base/log.h"
 #include "harness/base/process.h"
 #include "harness/provider/ssh/link.h"
 #include "vm-images/host-wire.h"
@@ -108,8 +109,11 @@ link_main(void *arg)
             mux_ping(&loop.mux);
             ping_ns = now_ns + LINK_PING_MS * NS_PER_MS;
         }
-        if (!mux_step(&loop.mux, loop.fds, loop.count, LINK_PING_MS))
+        if (!mux_step(&loop.mux, loop.fds, loop.count, LINK_PING_MS)) {
+            log_warning("ssh", "n%u: the SSH session was lost, continuing",
+                        l->node + 1);
             link_replace_session(l, &loop.mux, -1);
+        }
         for (size_t i = 1; i < loop.count; i++) {
             int fd = loop.fds[i].revents == 0
                          ? -1

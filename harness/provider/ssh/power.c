@@ -12,7 +12,8 @@
 #include "harness/provider/ssh/provider.h"
 
 #define SSH_POWER_NS (120 * NS_PER_S)
-#define SSH_BOOT_NS (600 * NS_PER_S) /* a server's firmware takes minutes */
+#define SSH_BOOT_NS (600 * NS_PER_S)  /* a server's firmware takes minutes */
+#define SSH_SILENCE_NS (5 * NS_PER_S) /* then a host counts as off */
 #define SSH_POWER_POLL_NS (500 * NS_PER_MS)
 
 /* ---- power ---- */
@@ -55,7 +56,7 @@ ssh_power_off(struct provider *p, unsigned node, struct error *err)
     if (file_write_atomic(path, "", 0, 0600, err) < 0 ||
         ssh_switch(s, node, "power_off", err) < 0)
         return -1;
-    while (ssh_host_answers(&s->way.hosts, node)) {
+    while (ssh_host_answers(&s->way.hosts, node, SSH_SILENCE_NS)) {
         if (clock_now_ns(p->clock) >= deadline_ns)
             return error_set(err, ERROR_ENVIRONMENT,
                              "the host still answers after 'power_off'");
@@ -74,10 +75,10 @@ ssh_switch_on(struct ssh *s, unsigned node, struct error *err)
 
     if (!path_exists(path))
         return 0;
-    if (!ssh_host_answers(&s->way.hosts, node) &&
+    if (!ssh_host_answers(&s->way.hosts, node, SSH_SILENCE_NS) &&
         ssh_switch(s, node, "power_on", err) < 0)
         return -1;
-    while (!ssh_host_answers(&s->way.hosts, node)) {
+    while (!ssh_host_answers(&s->way.hosts, node, SSH_LOGIN_NS)) {
         if (clock_now_ns(clock) >= deadline_ns)
             return error_set(err, ERROR_ENVIRONMENT,
                              "the host does not answer after 'power_on'");
@@ -101,7 +102,8 @@ static int
 ssh_look(struct provider *p, unsigned node, struct machine_view *ret,
          struct error *err)
 {
-    bool on = ssh_host_answers(&((struct ssh *)p->state)->way.hosts, node);
+    bool on = ssh_host_answers(&((struct ssh *)p->state)->way.hosts, node,
+                               SSH_SILENCE_NS);
 
     *ret = (struct machine_view){.state = on ? MACHINE_RUNNING : MACHINE_OFF};
     snprintf(ret->status, sizeof(ret->status), "%s",

@@ -5,6 +5,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <libgen.h>
+#include <pthread.h>
 #include <string.h>
 
 #include "harness/base/arena.h"
@@ -181,8 +182,8 @@ ssh_resolve(json_t *json, const char *key, const char *file, struct error *err)
                : error_set(err, ERROR_CONFIG, "%s: the path is not UTF-8", key);
 }
 
-int
-ssh_settings_load(struct ssh_settings *ret, struct error *err)
+static int
+ssh_read_file(struct ssh_settings *ret, struct error *err)
 {
     const char *file = getenv("ORDEAL_SSH");
     json_auto_t *json = NULL;
@@ -199,6 +200,26 @@ ssh_settings_load(struct ssh_settings *ret, struct error *err)
         ssh_settings_parse(ret, json, err) < 0)
         return error_wrap(err, "%s", file);
     return 0;
+}
+
+/* A process reads the file once.  Else an edit could permit a fault on nodes
+ * that were not made for it, such as disk-fill on the host's own disk. */
+int
+ssh_settings_load(struct ssh_settings *ret, struct error *err)
+{
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    static struct ssh_settings first;
+    int result = 0;
+
+    pthread_mutex_lock(&lock);
+    if (first.json == NULL)
+        result = ssh_read_file(&first, err);
+    if (result == 0) {
+        *ret = first;
+        json_incref(ret->json);
+    }
+    pthread_mutex_unlock(&lock);
+    return result;
 }
 
 void
