@@ -79,6 +79,10 @@ trial_new(struct deployment *d, const struct trial_spec *spec,
         error_wrap(err, "workload");
         return NULL;
     }
+    /* A manual trial may still get another workload. */
+    if (!spec->manual && t->workload->clients_max > 0 &&
+        s->client_count > t->workload->clients_max)
+        spec->scenario->client_count = t->workload->clients_max;
     if (s->disk_model != DISK_EXT4 &&
         (d->spec.provider->traits & NODE_FILES) == 0) {
         error_set(err, ERROR_CONFIG,

@@ -47,6 +47,7 @@ workloads:
     command: >
       busybox nc -w 1 {address} {client_port} || { echo 'FAIL: TestConnect'; echo bye; exit 1; };
       sleep 0.1
+  waits: {command: 'echo $$ >pid; exec sleep 100'}
   hangs: {command: sleep 100, timeout: 500ms}
 END
 
@@ -70,8 +71,15 @@ ended() {
 for name in register generated dies; do start kv $name --nemesis none --time 1s; done
 start suite hangs --nemesis none --time 1s
 for name in tolerant strict; do start suite $name --nemesis kill --time 6s; done
+"$ordeal" run ./suite --workload waits --nemesis none -o waits >waits.out 2>&1 &
+waits=$!
+until [ -s suite/pid ] || ! kill -0 $waits; do sleep 0.2; done
+kill $waits
 wait
 
+check 'a signal ends the test command, and starts no other' \
+    json_is waits/latest/analysis.json 'j["operations"]["unknown"] == 1'
+check 'its process is gone' [ ! -e "/proc/$(cat suite/pid)" ]
 check 'a generator with a stock model passes' ended generated 0 passed
 check 'a generator that dies gives unknown' ended dies 2 'the generator ended'
 check 'a test that tolerates outages passes' ended tolerant 0 passed
@@ -88,6 +96,7 @@ check_status '--program replaces the recorded verdict' 0 "$ordeal" check registe
 check_status 'check needs no program for a failed test' 1 "$ordeal" check strict/latest/history.ordeal
 
 if [ -n "${ORDEAL_NIGHTLY:-}" ]; then
+    sed -i '/^  waits/d' suite/system.yaml
     check_status 'system test runs each workload' 3 "$ordeal" system test ./suite
     check 'and names the one that hangs' sh -c "'$ordeal' system test ./suite | grep -q 'MISSING.*hangs'"
     printf '%s\n' 'up ./kv --provider local' 'put 1 2' finish >session

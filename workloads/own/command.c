@@ -14,6 +14,7 @@
 #include "harness/base/file.h"
 #include "harness/base/params.h"
 #include "harness/base/program/talk.h"
+#include "harness/base/signals.h"
 #include "harness/base/text/redact.h"
 #include "harness/base/text/terminal.h"
 #include "systems/program/environment.h"
@@ -233,6 +234,12 @@ command_invoke(struct client *base, const struct operation *op, unsigned node,
     (void)load_timeout_ns; /* other phases ask for shorter ones */
     *ret = (struct attempt_result){.kind = EVENT_UNKNOWN, .redirect = -1};
     talk_init(&talk, NULL, &err);
+    /* A run may take long, and the user wants the end. */
+    if (signals_came()) {
+        ret->kind = EVENT_FAIL;
+        ret->error = "interrupted";
+        return;
+    }
     if (command_script(c, op, node, &script, &way, &err) == 0)
         text = environment_command(o->system_params, buf_text(&script));
     if (text == NULL ||

@@ -172,6 +172,69 @@ test_declared_operations(void)
     w->ops->free(w);
 }
 
+static json_t *
+random_template(struct rng *rng, unsigned depth)
+{
+    static const char *const keys[] = {"range", "unique", "choice",
+                                       "from",  "map",    "prefix"};
+    static const json_int_t ends[] = {INT64_MIN, -1, 0, 2, INT64_MAX};
+    uint64_t kind = rng_below(rng, depth > 3 ? 3 : 7);
+
+    if (kind == 0)
+        return rng_chance(rng, 0.5) ? json_true() : json_string("a.k");
+    if (kind < 3)
+        return json_pack("[I, I]", ends[rng_below(rng, 5)],
+                         ends[rng_below(rng, 5)]);
+    if (kind == 3)
+        return json_pack("[o, o]", random_template(rng, depth + 1),
+                         random_template(rng, depth + 1));
+    return json_pack("{s:o}", keys[rng_below(rng, 6)],
+                     random_template(rng, depth + 1));
+}
+
+/* A template is refused, or gives operations that can be sent. */
+static void
+test_random_templates(void)
+{
+    CLEANUP(system_free_p)
+    struct system *s =
+        system_with("{model: none, operations: {a: {args: {k: 1}}, b: {args: "
+                    "{}}}, final: [{function: r, args: {}}]}");
+    const json_t *own = own_declaration(s->params, "w");
+    json_t *places[] = {
+        json_get_path(own, "operations", "b", "args"),
+        json_object_get(json_array_get(json_object_get(own, "final"), 0),
+                        "args")};
+    const struct attempt_result ok = {.kind = EVENT_OK};
+    unsigned accepted = 0;
+    struct rng rng;
+
+    rng_init(&rng, 2);
+    for (unsigned i = 0; i < 2000; i++) {
+        CLEANUP(arena_release) struct arena a = {0};
+        struct workload_step step;
+        struct error err = {0};
+        struct workload *w;
+        unsigned cursor = 0;
+
+        json_object_clear(places[i % 2]);
+        json_object_set_new(places[1 - i % 2], "x", random_template(&rng, 0));
+        w = workload_new(s, "w", NULL, i, 1, &err);
+        if (w == NULL)
+            continue;
+        for (int k = 0; k < 8; k++) {
+            w->ops->next(w, 0, &a, &step);
+            w->ops->done(w, 0, &step.op, &ok);
+        }
+        while (w->ops->sweep(w, &cursor, &a, &step))
+            ;
+        CHECK(w->broken == NULL && cursor > 0);
+        w->ops->free(w);
+        accepted++;
+    }
+    CHECK(accepted > 500 && accepted < 1900);
+}
+
 /* ---- generators ---- */
 
 static void
@@ -321,6 +384,7 @@ main(void)
     RUN(test_any_json_comes_back);
     RUN(test_mistakes_are_named);
     RUN(test_declared_operations);
+    RUN(test_random_templates);
     RUN(test_generators);
     RUN(test_checker_verdicts);
     RUN(test_broken_checkers_never_pass);
