@@ -19,8 +19,25 @@
 
 #define SYSTEM_FILE_BYTES_MAX (1u << 20)
 
-static const char *const system_files[] = {"system.yaml", "server.py",
-                                           "client.py"};
+#define SYSTEM_EXAMPLE_FILES_MAX 5
+
+static const struct system_example {
+    const char *name;
+    struct {
+        const char *path, *about; /* below systems/example */
+    } files[SYSTEM_EXAMPLE_FILES_MAX];
+} system_examples[] = {
+    {"kv",
+     {{"system.yaml", "how it is installed and started"},
+      {"server.py", "the system itself"},
+      {"client.py", "how clients ask it (docs/CLIENTS.md)"}}},
+    {"payments",
+     {{"payments/system.yaml", "its roles and its workload"},
+      {"payments/api.py", "the service"},
+      {"payments/db.py", "its database"},
+      {"payments/client.py", "how clients ask it (docs/CLIENTS.md)"},
+      {"payments/checker.py", "its invariant (docs/OWN-WORKLOADS.md)"}}},
+};
 
 /* ---- new ---- */
 
@@ -32,7 +49,7 @@ system_write_file(const char *dir, const char *name, const char *file,
     static const char mark[] = "\nname: example\n";
     CLEANUP_FREE char *relative = xasprintf("systems/example/%s", file);
     CLEANUP_FREE char *from = paths_data(relative);
-    CLEANUP_FREE char *to = xasprintf("%s/%s", dir, file);
+    CLEANUP_FREE char *to = xasprintf("%s%s", dir, strrchr(relative, '/'));
     CLEANUP_FREE char *text = file_read(from, SYSTEM_FILE_BYTES_MAX, NULL, err);
     CLEANUP_FREE char *renamed = NULL;
     const char *at = text == NULL ? NULL : strstr(text, mark);
@@ -48,13 +65,18 @@ system_write_file(const char *dir, const char *name, const char *file,
 }
 
 static int
-system_create(const struct command *self, const char *path)
+system_create(const struct command *self, const char *path, const char *example)
 {
+    const struct system_example *e = system_examples;
     CLEANUP_FREE char *dir = xstrdup(path);
     const char *name;
     struct error err = {0};
-    int result = 0;
+    size_t count = 0;
 
+    while (strcmp(e->name, example) != 0)
+        if (++e == system_examples + ARRAY_LEN(system_examples))
+            return usage_error(self, "--example is kv or payments, not '%s'",
+                               example);
     while (strlen(dir) > 1 && dir[strlen(dir) - 1] == '/')
         dir[strlen(dir) - 1] = '\0';
     name = strrchr(dir, '/') == NULL ? dir : strrchr(dir, '/') + 1;
@@ -68,17 +90,19 @@ system_create(const struct command *self, const char *path)
         error_errno(&err, ERROR_CONFIG, errno, "%s", dir);
         return command_failed(self, &err);
     }
-    for (size_t i = 0; result == 0 && i < ARRAY_LEN(system_files); i++)
-        result = system_write_file(dir, name, system_files[i], &err);
-    if (result < 0)
-        return command_failed(self, &err);
-    printf("%s is a system that runs; now make it yours:\n"
-           "  system.yaml   how it is installed and started\n"
-           "  server.py     the system itself\n"
-           "  client.py     how clients ask it (docs/CLIENTS.md)\n"
-           "Try it:    ordeal system test %s%s\n"
+    for (; count < ARRAY_LEN(e->files) && e->files[count].path != NULL; count++)
+        if (system_write_file(dir, name, e->files[count].path, &err) < 0)
+            return command_failed(self, &err);
+    printf("%s is a system that runs; now make it yours:\n", dir);
+    for (size_t i = 0; i < count; i++) {
+        const char *slash = strchr(e->files[i].path, '/');
+
+        printf("  %-13s %s\n", slash == NULL ? e->files[i].path : slash + 1,
+               e->files[i].about);
+    }
+    printf("Try it:    ordeal system test %s%s\n"
            "Break it:  ordeal run %s%s\n",
-           dir, strchr(dir, '/') == NULL ? "./" : "", dir,
+           strchr(dir, '/') == NULL ? "./" : "", dir,
            strchr(dir, '/') == NULL ? "./" : "", dir);
     return 0;
 }
@@ -103,9 +127,13 @@ static int
 system_main(const struct command *self, int argc, char **argv)
 {
     const char *provider = deployment_provider_wanted();
+    const char *example = system_examples[0].name;
     char systems[] = "systems";
     uint64_t node_count = 0;
     const struct option_spec specs[] = {
+        {"example", 0, OPTION_STRING, &example, "NAME",
+         "what 'new' writes: kv (default), or payments, which has roles and "
+         "its own workload"},
         {"nodes", 0, OPTION_UINT, &node_count, "N",
          "how many nodes 'test' makes (default: 3, or what the system says)"},
         {"provider", 0, OPTION_STRING, &provider, "NAME",
@@ -119,7 +147,7 @@ system_main(const struct command *self, int argc, char **argv)
     if (node_count > NODE_COUNT_MAX)
         return usage_error(self, "--nodes: at most %d", NODE_COUNT_MAX);
     if (count == 2 && strcmp(argv[0], "new") == 0)
-        return system_create(self, argv[1]);
+        return system_create(self, argv[1], example);
     if (count == 2 && strcmp(argv[0], "test") == 0)
         return system_try(self, argv[1], provider == NULL ? "local" : provider,
                           node_count);

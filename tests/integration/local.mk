@@ -62,7 +62,7 @@ EXTRA_DIST += %D%/diagnosis.sh
 TESTS += %D%/by-hand.sh %D%/shell.sh
 EXTRA_DIST += %D%/by-hand.sh %D%/shell.sh
 TESTS += %D%/own-workloads.sh
-EXTRA_DIST += %D%/own-workloads.sh
+EXTRA_DIST += %D%/own-workloads.sh tests/lib/page.sh
 
 TESTS += %D%/oracles.sh
 EXTRA_DIST += %D%/oracles.sh %D%/oracles-client.py

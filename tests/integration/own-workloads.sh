@@ -1,7 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# Users' own workloads in whole runs: test commands, a generator, a stock model,
-# and a checker on a stock workload. At night also through shell, gate and hunt.
+# Users' own workloads in whole runs: the manual's example, test commands, a
+# generator, a stock model, and a checker on a stock workload.
+# At night also through shell, gate and hunt.
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
@@ -75,6 +76,10 @@ for name in tolerant strict; do start suite $name --nemesis kill --time 6s; done
 waits=$!
 until [ -s suite/pid ] || ! kill -0 $waits; do sleep 0.2; done
 kill $waits
+# shellcheck source=tests/lib/page.sh disable=SC1091
+. "$ORDEAL_SRCDIR/tests/lib/page.sh"
+follow OWN-WORKLOADS
+cd "$work" || exit
 wait
 
 check 'a signal ends the test command, and starts no other' \

@@ -1,0 +1,32 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=sh
+# 'follow PAGE' runs the commands of a page of the manual in $work/PAGE, and stays
+# there. Source it after tap.sh.
+work=${work:?}
+
+# A file for each command of a page; a here-document belongs to its command.
+split_commands() {
+    awk '
+        /^```/ { on = $0 == "```sh"; next }
+        !on { next }
+        end == "" { n++ }
+        { print > sprintf("command-%02d", n) }
+        end != "" { if ($0 == end) end = ""; next }
+        match($0, /<<\047[A-Z]+/) {
+            end = substr($0, RSTART + 3, RLENGTH - 3)
+        }' "$1"
+}
+
+follow() {
+    mkdir "$work/$1" && cd "$work/$1" || exit 99
+    split_commands "$ORDEAL_SRCDIR/docs/$1.md"
+    check "$1 has its commands" [ -e command-08 ]
+    for command in command-*; do
+        expected=$(sed -n 's/.*# exit status \([0-9]*\)$/\1/p' "$command")
+        check_status "$(head -n 1 "$command")" "${expected:-0}" \
+            sh "$command" </dev/null
+    done
+}
+
+unset ORDEAL_OUTPUT ORDEAL_PROVIDER # the pages must work without them
+PATH=$ORDEAL_BUILDDIR:$PATH
