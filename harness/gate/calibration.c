@@ -87,13 +87,26 @@ calibration_read_history(const char *path, struct calibration *c)
 
 /* ---- the run ---- */
 
+/* No node takes over in a system whose roles are all single nodes. */
+static bool
+calibration_can_fail_over(const struct subject *s)
+{
+    const struct layout *l = &s->system->layout;
+
+    for (unsigned i = 0; i < l->role_count; i++)
+        if (!l->roles[i].helper &&
+            node_set_count(layout_named(l, l->roles[i].group)) > 1)
+            return true;
+    return l->role_count == 0 && subject_node_count(s) > 1;
+}
+
 static json_t *
 calibration_row(const struct subject *s, bool impatient)
 {
     json_t *scenario =
         subject_scenario(s, subject_first_family(s), "calibration");
     json_t *workload = json_object_get(scenario, "workload");
-    bool pauses = subject_node_count(s) > 1 && s->system->process != NULL;
+    bool pauses = calibration_can_fail_over(s) && s->system->process != NULL;
 
     json_object_set_new(workload, "rate", json_integer(0));
     if (impatient)
