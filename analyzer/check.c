@@ -56,6 +56,7 @@ struct check {
     _Atomic uint64_t steps; /* of the engines, for the verdict */
     pthread_mutex_t lock;   /* of what follows, and of *ret */
     uint32_t worst;         /* part of ret->decision, or none */
+    uint32_t worst_rank;    /* check_shown_at() of that decision */
     bool has_worst;
 };
 
@@ -198,15 +199,34 @@ part_decide(struct check *k, const struct problem *p, struct decision *ret)
 
 /* ---- all parts ---- */
 
-/* Whether a part is to be shown instead of the one so far: the worst, and of
- * those the first. */
+/* Returns the rank of the response that completes a violation, or 0. */
+static uint32_t
+check_shown_at(const struct calls *c, const struct decision *d)
+{
+    uint32_t last = 0;
+
+    if (d->culprit != 0) {
+        return c->complete[d->culprit - 1];
+    }
+    for (uint32_t i = 0; i < d->core_count; i++) {
+        uint32_t rank = c->complete[d->core[i]];
+
+        last = rank != CALL_OPEN && rank > last ? rank : last;
+    }
+    return last;
+}
+
+/* Whether a part is to be shown instead of the one so far: the worst, of those
+ * the earliest, and then the first. */
 static bool
-check_worse(const struct check *k, uint32_t part, enum verdict verdict)
+check_worse(const struct check *k, uint32_t part, enum verdict verdict,
+            uint32_t rank)
 {
     enum verdict so_far = k->ret->decision.verdict;
 
     if (!k->has_worst || so_far == verdict) {
-        return !k->has_worst || part < k->worst;
+        return !k->has_worst || rank < k->worst_rank ||
+               (rank == k->worst_rank && part < k->worst);
     }
     return verdict_worst(so_far, verdict) == verdict;
 }
@@ -216,6 +236,7 @@ check_note(struct check *k, uint32_t part, struct decision *d)
 {
     struct check_result *r = k->ret;
     struct judged *j = &k->judged[part];
+    uint32_t rank = check_shown_at(k->c, d);
 
     j->verdict = d->verdict;
     j->ordered = d->verdict == VERDICT_VALID && d->order != NULL;
@@ -229,10 +250,11 @@ check_note(struct check *k, uint32_t part, struct decision *d)
     if (d->peak_bytes * k->jobs > r->peak_bytes) {
         r->peak_bytes = d->peak_bytes * k->jobs;
     }
-    if (check_worse(k, part, d->verdict)) {
+    if (check_worse(k, part, d->verdict, rank)) {
         decision_release(&r->decision);
         r->decision = *d;
         k->worst = part;
+        k->worst_rank = rank;
         k->has_worst = true;
         *d = (struct decision){.verdict = VERDICT_UNKNOWN};
     }

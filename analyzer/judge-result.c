@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/resource.h>
 
+#include "analyzer/engines/txn/txn-catalog.h"
 #include "analyzer/explain/explain.h"
 #include "analyzer/explain/words.h"
 #include "analyzer/judge-result.h"
@@ -89,7 +90,8 @@ judge_core(const struct calls *c, const struct decision *d)
         buf_init(&text, JUDGE_TEXT_MAX);
         model_describe(c, call, &text);
         entry = json_pack(
-            "{s:I, s:I, s:I}", "process", (json_int_t)c->process[call], "line",
+            "{s:I, s:I, s:I, s:I}", "process", (json_int_t)c->process[call],
+            "client", (json_int_t)call_client(c, call), "line",
             (json_int_t)c->line[call], "number", (json_int_t)i + 1);
         if (c->end_line[call] != 0)
             json_object_set_new(entry, "end_line",
@@ -179,6 +181,26 @@ judge_peak_rss(void)
     return (size_t)usage.ru_maxrss * 1024;
 }
 
+/* The catalog gets the time that the verdict has left. */
+static void
+judge_anomalies(const struct judgement *j, json_t *ret)
+{
+    const struct analyzer_options *o = j->options;
+    struct budget b = {
+        .clock = clock_monotonic(),
+        .deadline_ns =
+            clock_now_ns(clock_monotonic()) - j->check_ns +
+            (o->deadline_ns > 0 ? o->deadline_ns : CHECK_DEADLINE_DEFAULT_NS),
+        .memory_bytes =
+            o->memory_bytes > 0 ? o->memory_bytes : CHECK_MEMORY_DEFAULT,
+        .cancel = (atomic_bool *)o->stop};
+
+    if (model_has_transactions(j->calls->model) && !j->no_shrink)
+        json_object_set_new(
+            ret, "anomalies",
+            txn_catalog(j->calls, j->result.decision.headline, &b));
+}
+
 static void
 judge_describe_decision(const struct judgement *j, json_t *ret)
 {
@@ -196,6 +218,7 @@ judge_describe_decision(const struct judgement *j, json_t *ret)
         json_object_set_new(ret, "core", judge_core(j->calls, d));
         json_object_set_new(ret, "because", judge_edges(d));
         judge_due(j, ret);
+        judge_anomalies(j, ret);
     }
     if (r->verdict == VERDICT_UNKNOWN) {
         json_object_set_new(ret, "decided_prefix",
@@ -366,6 +389,20 @@ judge_result(const struct judgement *j)
 
 /* ---- text ---- */
 
+static void
+judge_print_anomalies(const json_t *anomalies, FILE *out)
+{
+    const json_t *anomaly;
+    size_t i;
+
+    if (json_array_size(anomalies) < 2)
+        return;
+    fputs("\nAnomaly types found, each with one example\n", out);
+    json_array_foreach ((json_t *)anomalies, i, anomaly)
+        fprintf(out, "  %s: %s\n", json_get_text(anomaly, "type"),
+                json_get_text(anomaly, "text"));
+}
+
 void
 judge_model_print_how(const json_t *result, FILE *out)
 {
@@ -394,6 +431,7 @@ judge_model_print_how(const json_t *result, FILE *out)
                 second != NULL ? second : "");
     if (why != NULL)
         fprintf(out, "\n%s", why);
+    judge_print_anomalies(json_object_get(result, "anomalies"), out);
 }
 
 void

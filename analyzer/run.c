@@ -319,7 +319,8 @@ run_add_core(const char *path, const struct table *t,
              const struct analyzer_options *options, json_t *result)
 {
     static const char *const keys[] = {
-        "model", "core", "core_size", "core_unfinished", "because", "due"};
+        "model",   "core", "core_size", "core_unfinished",
+        "because", "due",  "anomalies"};
     struct analyzer_options own = {.deadline_ns = CORE_DEADLINE_NS,
                                    .memory_bytes = options->memory_bytes,
                                    .stop = options->stop,

@@ -218,6 +218,14 @@ value_print(const struct calls *c, uint32_t number, char *buf, size_t size)
     return values_print(c->values, number, buf, size);
 }
 
+uint32_t
+call_client(const struct calls *c, uint32_t call)
+{
+    uint32_t client = map_get(&c->clients, map_key(c->process[call]));
+
+    return client == MAP_NONE ? c->process[call] : client;
+}
+
 /* ---- life ---- */
 
 struct calls *
@@ -294,6 +302,7 @@ calls_free(struct calls *c)
         COLUMN_FREE(c->position, c->cap);
     free(c->lists);
     free(c->failed);
+    map_release(&c->clients);
     values_free(c->values);
     building_free(c->building);
     free(c);
@@ -809,6 +818,8 @@ add_invoke(struct calls *c, const struct record *r, struct error *err)
     slot_keep(s, r, building_name(b, r));
     *cell = (uint32_t)(s - b->slots);
     s->row = row_begin(c, (uint32_t)r->process, calls_line(r->line));
+    if (r->client != 0 && r->client - 1 != r->process)
+        *map_put(&c->clients, map_key((uint64_t)r->process)) = r->client - 1;
     if (has_operation(r))
         operation_note(c, s->row, r);
     return 0;

@@ -26,6 +26,7 @@
 
 #include "analyzer/formats/format.h"
 #include "harness/base/arena.h"
+#include "harness/base/map.h"
 
 #define CALL_OPEN UINT32_MAX
 /* Numbers of function names that are remembered: no model has as many. */
@@ -107,6 +108,7 @@ struct calls {
      * operation id.  Two ranks' lines and words; NULL: none. */
     const char *contradiction;
     uint32_t contradiction_lines[2];
+    struct map clients;        /* of processes that have another number */
     struct values *values;     /* values.c */
     struct building *building; /* calls.c; NULL once finished */
 };
@@ -169,6 +171,10 @@ struct calls *calls_read(const struct calls_options *options, const char *path,
 /* The line of a call that would have put 'value' there, and failed; 0: none is
  * known. */
 uint32_t calls_failed(const struct calls *c, uint32_t key, uint32_t value);
+
+/* Returns the number that reports give the call's client. A client of a run
+ * keeps it when it continues as a new process. */
+uint32_t call_client(const struct calls *c, uint32_t call);
 
 /* For generators and tests: a finished table straight from columns.
  * calls_append returns the index; ranks are given by the caller, invoke rising.

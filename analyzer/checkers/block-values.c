@@ -108,8 +108,8 @@ block_report(struct checker_run *run, uint32_t read, uint32_t change,
     struct text by = describe_answer(t, change);
     struct text block = describe_id(t, change_block(t, a->operation));
 
-    if (!checker_violation(
-            run,
+    if (!checker_violation_at(
+            run, a->event, c->event,
             "%s of block %s shows value %lld in version %lld, but %s was "
             "answered with version %lld %s",
             who.s, block.s,
@@ -173,10 +173,11 @@ block_check_versions(struct checker_run *run, const struct changes *changes)
         one = describe_answer(t, a->answer);
         other = describe_answer(t, b->answer);
         block = describe_id(t, a->block);
-        if (checker_violation(run,
-                              "%s and %s were both answered with version %lld "
-                              "of block %s: one of them is lost",
-                              one.s, other.s, (long long)a->version, block.s)) {
+        if (checker_violation_at(
+                run, t->operations.end[first], t->operations.end[second],
+                "%s and %s were both answered with version %lld "
+                "of block %s: one of them is lost",
+                one.s, other.s, (long long)a->version, block.s)) {
             witness_operation(run, first);
             witness_operation(run, second);
         }

@@ -197,8 +197,8 @@ bundle_report(struct checker_run *run, const struct answer *a, uint32_t lease,
     struct text by_a = describe_operation(t, a->operation);
     struct text by_b = describe_operation(t, b->operation);
 
-    if (!checker_violation(
-            run,
+    if (!checker_violation_at(
+            run, a->event, b->event,
             "lease %s has resources %s and %s, but %s shows %s %s%s, and %s "
             "shows %s %s under that lease%s",
             id.s, r.s, s.s, by_a.s, r.s,

@@ -56,23 +56,49 @@ checker_expired_now(struct checker_run *run)
     return true;
 }
 
+PRINTF_LIKE(3, 0)
+static bool
+checker_record(struct finding *f, uint32_t event, const char *fmt, va_list ap)
+{
+    bool first = f->verdict != VERDICT_INVALID;
+
+    f->count = first ? 1 : f->count + 1;
+    if (!first && event >= f->shown_at)
+        return false;
+    f->verdict = VERDICT_INVALID;
+    f->shown_at = event;
+    f->reason[0] = '\0';
+    vsnprintf(f->text, sizeof(f->text), fmt, ap);
+    return true;
+}
+
 bool
 checker_violation(struct checker_run *run, const char *fmt, ...)
 {
-    struct finding *f = &run->finding;
     va_list ap;
+    bool kept;
 
-    if (f->verdict == VERDICT_INVALID) {
-        f->count++;
-        return false;
-    }
-    f->verdict = VERDICT_INVALID;
-    f->count = 1;
-    f->reason[0] = '\0';
     va_start(ap, fmt);
-    vsnprintf(f->text, sizeof(f->text), fmt, ap);
+    kept = checker_record(&run->finding, TABLE_NONE, fmt, ap);
     va_end(ap);
-    return true;
+    return kept;
+}
+
+bool
+checker_violation_at(struct checker_run *run, uint32_t event, uint32_t other,
+                     const char *fmt, ...)
+{
+    va_list ap;
+    bool kept;
+
+    if (event == TABLE_NONE || (other != TABLE_NONE && other > event))
+        event = other;
+    va_start(ap, fmt);
+    kept = checker_record(&run->finding, event, fmt, ap);
+    va_end(ap);
+    if (kept)
+        run->finding.event_count = 0;
+    return kept;
 }
 
 void

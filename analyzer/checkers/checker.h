@@ -32,6 +32,7 @@ struct finding {
     char text[WITNESS_TEXT_MAX];  /* the first witness of INVALID */
     uint32_t events[WITNESS_EVENTS_MAX];
     uint32_t event_count;
+    uint32_t shown_at;   /* the event that completes the witness */
     uint64_t count;      /* how many violations, or undecided things */
     bool not_applicable; /* VALID for lack of data; 'reason' says which */
     const char *anomaly; /* of INVALID; NULL: the checker's */
@@ -108,6 +109,13 @@ checker_expired(struct checker_run *run)
  */
 bool checker_violation(struct checker_run *run, const char *fmt, ...)
     PRINTF_LIKE(2, 3);
+
+/* Records a violation that the later of two events completes; one may be
+ * TABLE_NONE. The earliest violation is the witness. Returns true if this one
+ * is so far, so that the caller adds the events. */
+bool checker_violation_at(struct checker_run *run, uint32_t event,
+                          uint32_t other, const char *fmt, ...)
+    PRINTF_LIKE(4, 5);
 
 /* Records that something is undecided; the first reason stays. */
 void checker_unknown(struct checker_run *run, const char *fmt, ...)

@@ -20,8 +20,8 @@ report(struct checker_run *run, const struct grant *a, const struct grant *b)
     struct text at_a = describe_position(t, a->index);
     struct text at_b = describe_position(t, b->index);
 
-    if (!checker_violation(
-            run,
+    if (!checker_violation_at(
+            run, a->end, b->end,
             "resource %s was reserved by %s%s and again by %s%s; no release, "
             "expiry or reclaim of lease %s lies between",
             resource.s, first.s, at_a.s, second.s, at_b.s, lease.s))
@@ -32,13 +32,10 @@ report(struct checker_run *run, const struct grant *a, const struct grant *b)
     witness_event(run, b->end);
 }
 
-/* The grants are sorted by resource; the witness is the earliest violation. */
 static void
 double_allocation_check(struct checker_run *run)
 {
     const struct facts *f = run->facts;
-    const struct grant *earliest = NULL;
-    uint64_t count = 0;
 
     for (uint32_t i = 1; i < f->grant_count && !checker_expired(run); i++) {
         const struct grant *a = &f->grants[i - 1], *b = &f->grants[i];
@@ -47,13 +44,8 @@ double_allocation_check(struct checker_run *run)
         if (!grant_precedes(a, b) || !grant_still_held(f, a, b, &view) ||
             view.revoked == WHEN_BEFORE)
             continue;
-        if (count++ == 0 || b->end < earliest->end)
-            earliest = b;
+        report(run, a, b);
     }
-    if (earliest == NULL)
-        return;
-    report(run, earliest - 1, earliest);
-    run->finding.count = count;
 }
 
 const struct checker_ops checker_double_allocation_ops = {

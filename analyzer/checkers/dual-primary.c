@@ -93,12 +93,12 @@ check_commits(struct checker_run *run)
             continue;
         first = describe_answer(t, c[i - 1].answer);
         second = describe_answer(t, c[i].answer);
-        if (checker_violation(run,
-                              "in term %llu both %s and %s committed: %s and "
-                              "%s",
-                              (unsigned long long)answer_term(t, a),
-                              t->names[a->node], t->names[b->node], first.s,
-                              second.s)) {
+        if (checker_violation_at(
+                run, a->event, b->event,
+                "in term %llu both %s and %s committed: %s and "
+                "%s",
+                (unsigned long long)answer_term(t, a), t->names[a->node],
+                t->names[b->node], first.s, second.s)) {
             witness_operation(run, a->operation);
             witness_operation(run, b->operation);
         }
@@ -126,8 +126,8 @@ check_statuses(struct checker_run *run)
             *at = i;
         other = &t->remarks[*at];
         if (other->node != r->node &&
-            checker_violation(
-                run,
+            checker_violation_at(
+                run, r->event, TABLE_NONE,
                 "split brain: term %lld%s has two primaries, %s at "
                 "%.1f s and %s at %.1f s, by their own status",
                 (long long)term, describe_shard(r).s, t->names[other->node],

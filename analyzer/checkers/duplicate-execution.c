@@ -33,8 +33,8 @@ report(struct checker_run *run, uint32_t first, uint32_t second)
     struct text at_a = describe_position(t, answer_index(t, a));
     struct text at_b = describe_position(t, answer_index(t, b));
 
-    if (!checker_violation(
-            run,
+    if (!checker_violation_at(
+            run, a->event, b->event,
             "%s was executed twice: one attempt was answered '%s'%s (event "
             "%u), another '%s'%s (event %u); one id with one content has one "
             "execution and one answer within %lld slots",
@@ -107,8 +107,8 @@ check_reuse(struct checker_run *run, uint32_t op)
         return;
     first = describe_operation(t, other);
     second = describe_operation(t, op);
-    if (!checker_violation(
-            run,
+    if (!checker_violation_at(
+            run, t->operations.end[op], t->operations.end[other],
             "%s and %s have one id and other contents, and both "
             "were executed: the later is due 'operation_conflict'",
             first.s, second.s))

@@ -17,10 +17,11 @@ report(struct checker_run *run, uint32_t op, uint32_t lease, int64_t slot,
     struct text id = describe_id(t, f->leases[lease].id);
     struct text who = describe_operation(t, op);
 
-    if (!checker_violation(run,
-                           "lease %s had expired in slot %lld, as %s shows, "
-                           "but its deadline is slot %lld",
-                           id.s, (long long)slot, who.s, (long long)deadline))
+    if (!checker_violation_at(run, t->operations.end[op], TABLE_NONE,
+                              "lease %s had expired in slot %lld, as %s shows, "
+                              "but its deadline is slot %lld",
+                              id.s, (long long)slot, who.s,
+                              (long long)deadline))
         return;
     witness_operation(run, op);
     if (creator != TABLE_NONE)
@@ -63,10 +64,10 @@ check_confirmed(struct checker_run *run, uint32_t row)
     id = describe_id(t, e->lease);
     tick = describe_operation(t, e->operation);
     confirm = describe_operation(t, view.confirmed_by);
-    if (!checker_violation(run,
-                           "%s expired lease %s, which %s had confirmed: a "
-                           "confirmed lease never expires",
-                           tick.s, id.s, confirm.s))
+    if (!checker_violation_at(run, t->operations.end[e->operation], TABLE_NONE,
+                              "%s expired lease %s, which %s had confirmed: a "
+                              "confirmed lease never expires",
+                              tick.s, id.s, confirm.s))
         return;
     witness_operation(run, view.confirmed_by);
     witness_operation(run, e->operation);

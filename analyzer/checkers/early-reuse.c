@@ -20,8 +20,8 @@ early_reuse_report(struct checker_run *run, const struct grant *a,
     struct text again = describe_answer(t, b->answer);
     struct text at = describe_position(t, b->index);
 
-    if (!checker_violation(
-            run,
+    if (!checker_violation_at(
+            run, a->end, b->end,
             "resource %s was reserved again by %s%s; its lease %s had been "
             "revoked by %s, and no reclaim of it lies between",
             resource.s, again.s, at.s, lease.s, revoked.s))

@@ -19,8 +19,10 @@ hold_report(struct checker_run *run, uint32_t hold, uint32_t first,
     struct text one = describe_operation(t, first);
     struct text other = describe_operation(t, second);
 
-    if (!checker_violation(run, "hold %s: %s and %s were both answered ok: %s",
-                           id.s, one.s, other.s, rule))
+    if (!checker_violation_at(run, t->operations.end[first],
+                              t->operations.end[second],
+                              "hold %s: %s and %s were both answered ok: %s",
+                              id.s, one.s, other.s, rule))
         return;
     witness_operation(run, first);
     witness_operation(run, second);
@@ -55,11 +57,11 @@ hold_check_time(struct checker_run *run, const struct hold_fact *h)
         return;
     id = describe_id(t, h->id);
     who = describe_operation(t, h->ended);
-    if (checker_violation(run,
-                          "hold %s was held until slot %lld and %s, in slot "
-                          "%lld, by %s",
-                          id.s, (long long)deadline, what, (long long)slot,
-                          who.s)) {
+    if (checker_violation_at(run, t->operations.end[h->ended], TABLE_NONE,
+                             "hold %s was held until slot %lld and %s, in slot "
+                             "%lld, by %s",
+                             id.s, (long long)deadline, what, (long long)slot,
+                             who.s)) {
         witness_operation(run, h->placed);
         witness_operation(run, h->ended);
     }

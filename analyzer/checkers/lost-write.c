@@ -121,8 +121,8 @@ check_version(struct checker_run *run, const struct changes *c, uint32_t answer)
     what = describe_id(t, id);
     read = describe_answer(t, answer);
     last = describe_operation(t, c->items[end - 1].operation);
-    if (!checker_violation(
-            run,
+    if (!checker_violation_at(
+            run, a->event, TABLE_NONE,
             "resource %s has changed %lld times at position %llu, as %s "
             "shows, but %zu acknowledged operations changed it by then (the "
             "last is %s): at least one was lost",
@@ -154,9 +154,9 @@ check_sweep(struct checker_run *run, const struct changes *c, uint32_t answer)
     id = describe_id(
         t, resource ? t->lists[t->operations.resources[a->operation].first]
                     : t->operations.lease[a->operation]);
-    if (checker_violation(run, "after the heal %s of %s %s%s %s", read.s,
-                          resource ? "resource" : "lease", id.s, at.s,
-                          why.text)) {
+    if (checker_violation_at(
+            run, a->event, TABLE_NONE, "after the heal %s of %s %s%s %s",
+            read.s, resource ? "resource" : "lease", id.s, at.s, why.text)) {
         witness_operation(run, why.by);
         witness_operation(run, a->operation);
     }
@@ -175,11 +175,11 @@ report_gone(struct checker_run *run, uint32_t op, uint32_t made,
     struct text at = describe_position(t, answer_index(t, a));
     struct text name = describe_id(t, id);
 
-    if (!checker_violation(run,
-                           "%s was answered '%s'%s, but %s had made %s %s, "
-                           "and by then it cannot have been retired",
-                           who.s, code_name(a->code), at.s, maker.s, what,
-                           name.s))
+    if (!checker_violation_at(run, a->event, TABLE_NONE,
+                              "%s was answered '%s'%s, but %s had made %s %s, "
+                              "and by then it cannot have been retired",
+                              who.s, code_name(a->code), at.s, maker.s, what,
+                              name.s))
         return;
     witness_operation(run, made);
     witness_operation(run, op);

@@ -13,10 +13,10 @@ report(struct checker_run *run, uint32_t op, const char *what, uint32_t id)
     const struct table *t = run->table;
     struct text who = describe_operation(t, op), name = describe_id(t, id);
 
-    if (checker_violation(run,
-                          "%s shows %s %s, but no operation that can have "
-                          "made it was sent by then",
-                          who.s, what, name.s))
+    if (checker_violation_at(run, t->operations.end[op], TABLE_NONE,
+                             "%s shows %s %s, but no operation that can have "
+                             "made it was sent by then",
+                             who.s, what, name.s))
         witness_operation(run, op);
 }
 

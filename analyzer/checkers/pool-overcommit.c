@@ -59,11 +59,12 @@ pool_report(struct checker_run *run, const struct hold_facts *holds,
 
     for (size_t i = 0; i < count; i++)
         sum += operation_amount(t, holds->items[active[i]].placed);
-    if (!checker_violation(run,
-                           "pool %s has %lld, but with %s at position %llu "
-                           "%zu holds take %lld of it",
-                           pool.s, (long long)total, who.s,
-                           (unsigned long long)p->index, count, (long long)sum))
+    if (!checker_violation_at(
+            run, o->end[holds->items[p->hold].placed], TABLE_NONE,
+            "pool %s has %lld, but with %s at position %llu "
+            "%zu holds take %lld of it",
+            pool.s, (long long)total, who.s, (unsigned long long)p->index,
+            count, (long long)sum))
         return;
     for (size_t i = count; i-- > 0;)
         witness_event(run, o->end[holds->items[active[i]].placed]);
@@ -164,9 +165,10 @@ pool_check_reads(struct checker_run *run)
             !a->found || held <= total - consumed)
             continue;
         who = describe_answer(t, i);
-        if (checker_violation(
-                run, "%s shows %lld held and %lld consumed of %lld", who.s,
-                (long long)held, (long long)consumed, (long long)total))
+        if (checker_violation_at(run, a->event, TABLE_NONE,
+                                 "%s shows %lld held and %lld consumed of %lld",
+                                 who.s, (long long)held, (long long)consumed,
+                                 (long long)total))
             witness_operation(run, a->operation);
     }
 }

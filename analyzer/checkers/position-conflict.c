@@ -96,13 +96,13 @@ report(struct checker_run *run, const struct entry *a, const struct entry *b,
     struct text first = describe_operation(t, a->operation);
     struct text second = describe_operation(t, b->operation);
 
-    if (!checker_violation(run,
-                           "%s%s stands at position %llu and %s%s at "
-                           "position %llu: %s",
-                           a->lease == TABLE_NONE ? "" : "an expiry of ",
-                           first.s, (unsigned long long)a->index,
-                           b->lease == TABLE_NONE ? "" : "an expiry of ",
-                           second.s, (unsigned long long)b->index, why))
+    if (!checker_violation_at(run, a->end, b->end,
+                              "%s%s stands at position %llu and %s%s at "
+                              "position %llu: %s",
+                              a->lease == TABLE_NONE ? "" : "an expiry of ",
+                              first.s, (unsigned long long)a->index,
+                              b->lease == TABLE_NONE ? "" : "an expiry of ",
+                              second.s, (unsigned long long)b->index, why))
         return;
     witness_event(run, a->invoke);
     witness_event(run, a->end);
@@ -177,11 +177,11 @@ check_read(struct checker_run *run, struct entries *e, uint32_t answer)
         return;
     read = describe_answer(t, answer);
     who = describe_operation(t, last.operation);
-    if (!checker_violation(run,
-                           "%s shows the state of position %llu, but %s at "
-                           "position %llu was invoked only after that",
-                           read.s, (unsigned long long)answer_applied(t, a),
-                           who.s, (unsigned long long)last.index))
+    if (!checker_violation_at(run, a->event, TABLE_NONE,
+                              "%s shows the state of position %llu, but %s at "
+                              "position %llu was invoked only after that",
+                              read.s, (unsigned long long)answer_applied(t, a),
+                              who.s, (unsigned long long)last.index))
         return;
     witness_operation(run, a->operation);
     witness_event(run, last.invoke);

@@ -81,8 +81,8 @@ quota_report(struct checker_run *run, const struct debit *debits, size_t full,
 
     for (size_t i = full; i <= last; i++)
         sum += operation_amount(t, debits[i].operation);
-    if (!checker_violation(
-            run,
+    if (!checker_violation_at(
+            run, t->operations.end[debits[last].operation], TABLE_NONE,
             "bucket %s (limit %lld, refill %lld a slot, created with %lld) "
             "gave "
             "%lld in %zu debits from slot %lld to slot %lld, which is more "

@@ -20,8 +20,8 @@ compare(struct checker_run *run, const struct remark *a, const struct remark *b,
 
     if (value_equal(x, y))
         return;
-    if (checker_violation(
-            run,
+    if (checker_violation_at(
+            run, a->event, b->event,
             "%s and %s%s have different states at position %lld: "
             "digest %s at %.1f s, %s at %.1f s",
             t->names[a->node], t->names[b->node], describe_shard(a).s,

@@ -23,7 +23,8 @@ retired_report(struct checker_run *run, uint32_t answer, uint32_t lease,
                                               ? answer_applied(t, a)
                                               : answer_index(t, a));
 
-    if (!checker_violation(run, "%s of lease %s%s %s", who.s, id.s, at.s, what))
+    if (!checker_violation_at(run, a->event, TABLE_NONE, "%s of lease %s%s %s",
+                              who.s, id.s, at.s, what))
         return;
     if (creator != TABLE_NONE)
         witness_operation(run, t->answers[creator].operation);

@@ -22,8 +22,9 @@ report(struct checker_run *run, uint32_t op, uint32_t other, const char *why)
         by_at = describe_position(
             t, answer_index(t, &t->answers[t->operations.answer[other]]));
     }
-    if (!checker_violation(
-            run, "%s of lease %s with epoch %lld was answered '%s'%s, %s%s%s%s",
+    if (!checker_violation_at(
+            run, t->operations.end[op], TABLE_NONE,
+            "%s of lease %s with epoch %lld was answered '%s'%s, %s%s%s%s",
             who.s, lease.s, (long long)operation_amount(t, op),
             code_name(a->code), at.s, why, other == TABLE_NONE ? "" : " by ",
             by.s, by_at.s))

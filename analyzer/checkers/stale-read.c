@@ -98,8 +98,8 @@ behind(struct checker_run *run, struct knowledge *knowledge, uint32_t answer)
         return false;
     read = describe_answer(t, answer);
     who = describe_answer(t, known);
-    if (checker_violation(
-            run,
+    if (checker_violation_at(
+            run, a->event, TABLE_NONE,
             "linearizable %s shows the state of position %llu, but %s was "
             "acknowledged at position %llu before the read began",
             read.s, (unsigned long long)answer_applied(t, a), who.s,
@@ -124,11 +124,11 @@ before_fence(struct checker_run *run, uint32_t answer)
         answer_applied(t, a) >= required)
         return false;
     read = describe_answer(t, answer);
-    if (checker_violation(run,
-                          "fenced %s asked for a state at or after position "
-                          "%llu and got that of position %llu",
-                          read.s, (unsigned long long)required,
-                          (unsigned long long)answer_applied(t, a)))
+    if (checker_violation_at(run, a->event, TABLE_NONE,
+                             "fenced %s asked for a state at or after position "
+                             "%llu and got that of position %llu",
+                             read.s, (unsigned long long)required,
+                             (unsigned long long)answer_applied(t, a)))
         witness_operation(run, a->operation);
     return true;
 }
@@ -150,9 +150,9 @@ by_value(struct checker_run *run, uint32_t answer)
     id = describe_id(
         t, resource ? t->lists[t->operations.resources[a->operation].first]
                     : t->operations.lease[a->operation]);
-    if (checker_violation(run, "%s of %s %s%s %s", read.s,
-                          resource ? "resource" : "lease", id.s, at.s,
-                          c.text)) {
+    if (checker_violation_at(run, a->event, TABLE_NONE, "%s of %s %s%s %s",
+                             read.s, resource ? "resource" : "lease", id.s,
+                             at.s, c.text)) {
         witness_operation(run, a->operation);
         witness_operation(run, c.by);
     }

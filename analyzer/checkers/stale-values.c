@@ -78,8 +78,9 @@ stale_report(struct checker_run *run, const struct answer *read,
                  t->operations.mutation[a->operation] ? "acknowledged"
                                                       : "returned",
                  (double)table_time(t, a->event) / 1e9);
-    if (!checker_violation(
-            run, "a linearizable %s on %s at %.3f s %s%s",
+    if (!checker_violation_at(
+            run, read->event, TABLE_NONE,
+            "a linearizable %s on %s at %.3f s %s%s",
             function_name(
                 (enum function)t->operations.function[read->operation]),
             t->names[read->node],

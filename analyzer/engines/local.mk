@@ -36,6 +36,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/exact/toggle.c %D%/exact/toggle.h \
 	%D%/exact/total-queue.c \
 	%D%/txn/txn-case.c %D%/txn/txn-case.h \
+	%D%/txn/txn-catalog.c %D%/txn/txn-catalog.h \
 	%D%/txn/txn-clauses.c \
 	%D%/txn/txn-events.c %D%/txn/txn-events.h \
 	%D%/txn/txn-graph.c %D%/txn/txn-graph.h \

@@ -245,7 +245,7 @@ put_calls(struct page *page)
         buf_printf(page->out,
                    "<tr id=\"call-%u\"><td class=\"n\">#%u</td><td>%u</td>"
                    "<td class=\"w\">",
-                   b->number, b->number, c->process[call]);
+                   b->number, b->number, call_client(c, call));
         page_call_words(page, call);
         buf_puts(page->out, "</td><td>");
         page_lines(page, call);
@@ -305,7 +305,7 @@ put_choices(struct page *page)
                    " <span class=\"note\">line %u</span></td><td>%u</td>"
                    "<td>&#10007; refuted</td><td>&#10007; refuted</td>"
                    "</tr>\n",
-                   page->c->line[call], page->c->process[call]);
+                   page->c->line[call], call_client(page->c, call));
     }
     buf_puts(page->out, "</tbody></table>\n");
     if (total > n)

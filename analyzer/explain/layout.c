@@ -52,7 +52,7 @@ layout_columns(const struct calls *c, struct layout *l)
 static uint32_t
 lane_for(struct layout *l, const struct calls *c, uint32_t i, uint32_t *busy)
 {
-    uint32_t process = c->process[l->bars[i].call];
+    uint32_t process = call_client(c, l->bars[i].call);
 
     for (uint32_t lane = 0; lane < l->lane_count; lane++)
         if (l->lane_process[lane] == process && busy[lane] <= l->bars[i].from)

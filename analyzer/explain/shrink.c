@@ -29,6 +29,7 @@
 #include "analyzer/explain/explain.h"
 #include "analyzer/explain/relevant.h"
 #include "analyzer/explain/suppose.h"
+#include "analyzer/formats/names.h"
 #include "analyzer/models/lease-kernel.h"
 #include "harness/base/compare.h"
 
@@ -578,6 +579,38 @@ shrink_store(struct shrink *sh, const struct context *x, struct decision *d)
     d->edge_count = kept;
 }
 
+/*
+ * The core with its context may be contradictory before its last response,
+ * which is then correct: a fresh read after a stale one. Replaces such a core
+ * by the earlier one. Only for models whose headline is made from the core.
+ */
+static bool
+shrink_earlier(struct shrink *sh, struct context *x, struct decision *d)
+{
+    const struct calls *c = sh->p->calls;
+    uint32_t count = sh->out_count + x->count, last = 0;
+    CLEANUP_FREE uint32_t *from = xcalloc(count + 1, sizeof(*from));
+
+    if (x->count == 0 ||
+        !names_have("register cas-register kv mutex", c->model->name))
+        return false;
+    for (uint32_t i = 0; i < sh->out_count; i++) {
+        uint32_t rank = c->complete[problem_call(sh->p, sh->out[i])];
+
+        last = rank > last ? rank : last;
+        from[i] = sh->out[i];
+    }
+    memcpy(from + sh->out_count, x->calls, x->count * sizeof(*from));
+    x->count = 0;
+    if (!shrink_among(sh, from, count, last - 1) || sh->unsure ||
+        !shrink_prove(sh, x))
+        return false;
+    shrink_store(sh, x, d);
+    d->headline[0] = '\0';
+    d->culprit = 0;
+    return true;
+}
+
 bool
 explain_shrink(const struct problem *p, struct decision *d, struct budget *b)
 {
@@ -607,6 +640,8 @@ explain_shrink(const struct problem *p, struct decision *d, struct budget *b)
         minimal = shrink_prove(&sh, &x);
         context_leases(&sh, &x);
         shrink_store(&sh, &x, d);
+        while (minimal && shrink_earlier(&sh, &x, d)) {
+        }
     }
     suppose_release(&sh.s);
     free(sh.role);

@@ -107,13 +107,13 @@ draw_bar(struct page *page, const struct drawn *b)
                    b->firm ? "firm" : "context", b->open ? " open" : "",
                    b->number, b->number);
         page_call_words(page, b->call);
-        buf_printf(page->out, ", client %u, ", page->c->process[b->call]);
+        buf_printf(page->out, ", client %u, ", call_client(page->c, b->call));
         page_lines(page, b->call);
         buf_printf(page->out, ", %s\"><title>#%u ",
                    b->firm ? "contradicts" : "context", b->number);
     }
     page_call_words(page, b->call);
-    buf_printf(page->out, "\nclient %u, ", page->c->process[b->call]);
+    buf_printf(page->out, "\nclient %u, ", call_client(page->c, b->call));
     page_lines(page, b->call);
     buf_puts(page->out, "</title>");
     bar_shape(page, b, y);
@@ -343,11 +343,12 @@ around_add(struct page *page, struct around *a, uint32_t call)
     uint32_t lane = 0, number = around_number(page, call);
     bool open = c->complete[call] == CALL_OPEN;
 
-    while (lane < a->lane_count && (a->lane_process[lane] != c->process[call] ||
-                                    a->busy[lane] > c->invoke[call]))
+    while (lane < a->lane_count &&
+           (a->lane_process[lane] != call_client(c, call) ||
+            a->busy[lane] > c->invoke[call]))
         lane++;
     if (lane == a->lane_count)
-        a->lane_process[a->lane_count++] = c->process[call];
+        a->lane_process[a->lane_count++] = call_client(c, call);
     a->busy[lane] = c->complete[call];
     a->bars[a->count++] = (struct drawn){
         .call = call,

@@ -165,7 +165,7 @@ draw_stairs(const struct drawing *dr)
         memset(line + from, b->firm ? '=' : '-', to - from + 1);
         line[from] = '[';
         line[to] = b->open ? '>' : ']';
-        snprintf(name, sizeof(name), "client %u", dr->c->process[b->call]);
+        snprintf(name, sizeof(name), "client %u", call_client(dr->c, b->call));
         buf_printf(dr->out, "  #%-4u %-*s %.*s\n", b->number, (int)dr->margin,
                    name, (int)to + 1, line);
     }
@@ -227,7 +227,7 @@ put_calls(const struct drawing *dr)
         else
             snprintf(lines, sizeof(lines), "line %u", c->line[call]);
         snprintf(first, sizeof(first), "  #%-3u %-18s client %-6u ", b->number,
-                 lines, c->process[call]);
+                 lines, call_client(c, call));
         call_words(c, call, words, sizeof(words));
         if (!b->firm) {
             size_t len = strlen(words);
@@ -283,7 +283,7 @@ put_choices(const struct drawing *dr)
         else
             snprintf(first, sizeof(first),
                      "  line %u, client %u, %s: ", dr->c->line[call],
-                     dr->c->process[call], words);
+                     call_client(dr->c, call), words);
         put_wrapped(dr->out, first, 4, "refuted whether or not it took effect");
     }
     if (total > n)

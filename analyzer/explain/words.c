@@ -77,7 +77,7 @@ subject(struct story *s, const char *noun)
 unsigned
 story_client(const struct story *s, uint32_t call)
 {
-    return s->c->process[call];
+    return call_client(s->c, call);
 }
 
 bool
@@ -89,9 +89,7 @@ story_before(const struct story *s, uint32_t call)
 void
 story_unordered(struct story *s)
 {
-    buf_printf(&s->out,
-               ", which no order of it and the %u other %s below "
-               "allows",
+    buf_printf(&s->out, ", which no order of it and the %u other %s allows",
                s->firm_count - 1, s->firm_count == 2 ? "call" : "calls");
 }
 
@@ -160,6 +158,41 @@ register_saw(struct story *s, uint32_t call)
                    story_client(s, call));
 }
 
+/* Two compare-and-sets replaced a value that was written only once. */
+static bool
+register_lost_update(struct story *s)
+{
+    const struct calls *c = s->c;
+    const uint32_t *core = s->d->core;
+
+    for (uint32_t i = 0; i < s->d->core_count && i < STORY_MAX; i++) {
+        uint32_t old = c->a[core[i]], winners[2], count = 0, writes = 0;
+
+        for (uint32_t k = i; k < s->d->core_count && count < 2; k++)
+            if (c->function[core[k]] == REGISTER_CAS && c->a[core[k]] == old &&
+                c->key[core[k]] == c->key[s->last] &&
+                c->complete[core[k]] != CALL_OPEN && c->result[core[k]] != 0)
+                winners[count++] = core[k];
+        for (uint32_t k = 0; count == 2 && k < s->p->count; k++) {
+            uint32_t call = problem_call(s->p, k);
+
+            writes += register_puts(c, call, old) ||
+                      c->function[call] == REGISTER_APPEND;
+        }
+        if (writes != 1 || old == c->initial || old == VALUE_NIL)
+            continue;
+        subject(s, "register");
+        for (unsigned k = 0; k < 2; k++) {
+            buf_puts(&s->out, k == 0 ? "" : " and");
+            register_saw(s, winners[k]);
+        }
+        buf_printf(&s->out, ", though %s was written only once: a lost update",
+                   story_value(s, old));
+        return true;
+    }
+    return false;
+}
+
 static bool
 register_headline(struct story *s)
 {
@@ -169,6 +202,8 @@ register_headline(struct story *s)
     uint32_t seen = f == REGISTER_READ ? c->result[s->last] : c->a[s->last];
     uint32_t failed;
 
+    if (register_lost_update(s))
+        return true;
     if (f != REGISTER_READ && f != REGISTER_CAS)
         return false;
     if (refused) {

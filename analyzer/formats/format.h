@@ -32,6 +32,7 @@ enum record_type { RECORD_INVOKE, RECORD_OK, RECORD_FAIL, RECORD_INFO };
 struct record {
     enum record_type type;
     int64_t process;
+    uint32_t client;          /* 1 + the client that runs it; 0: the process */
     const char *function;     /* "read"; "" when the format has none */
     uint32_t function_number; /* records of one file that have the same, not 0,
                                  have the same function; 0: nobody numbers */

@@ -158,6 +158,7 @@ ordeal_record(struct parse *ps, const struct event *e, struct typed *t,
     /* Field by field: to zero the whole first takes 6 % of a check's time. */
     r->type = types[e->kind];
     r->process = e->process;
+    r->client = 0;
     r->function = record_function(e->function);
     r->function_number = e->function_number;
     r->value = r->key = r->error = NULL;

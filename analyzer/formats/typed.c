@@ -277,10 +277,17 @@ typed_fields(struct parse *ps, const struct tree *fields, struct typed *t,
         const struct tree *key = &fields->items[2 * i];
         enum typed_name name = typed_name(key);
 
-        if (t->promises.modeled && key->count == 6 && typed_is(key, "client"))
-            continue; /* after doubt a client goes on as another process */
+        if (key->count == 6 && typed_is(key, "client")) {
+            if (t->promises.run && key[1].kind == TREE_INT)
+                r->client = (uint32_t)key[1].integer + 1;
+            if (t->promises.modeled)
+                continue; /* after doubt a client goes on as another process */
+        }
         if (t->promises.run && key->count == 8 && typed_is(key, "mutation"))
             continue; /* not an argument */
+        if (t->promises.run && r->type != RECORD_INVOKE && key->count == 7 &&
+            typed_is(key, "request"))
+            continue; /* what the client sent is no result */
         if (name > NAME_EDN || name == NAME_KEY) {
             enum typed_status status = typed_special(ps, name, key + 1, t, r);
 

@@ -196,6 +196,7 @@ static void
 txn_describe_op(const struct calls *c, const struct txn_op *op, struct buf *out)
 {
     static const char *const names[] = {"append ", "read ", "write "};
+    bool list = strncmp(c->model->name, "list-append", 11) == 0;
 
     buf_puts(out, names[op->kind]);
     model_words_value(c, op->key, out);
@@ -208,14 +209,12 @@ txn_describe_op(const struct calls *c, const struct txn_op *op, struct buf *out)
         return;
     }
     buf_puts(out, " -> ");
-    if (op->count == 0) {
-        buf_puts(out, "nil");
-        return;
-    }
+    buf_puts(out, list ? "[" : op->count == 0 ? "nil" : "");
     for (uint32_t i = 0; i < op->count; i++) {
         buf_puts(out, i == 0 ? "" : " ");
         model_words_value(c, op->elements[i], out);
     }
+    buf_puts(out, list ? "]" : "");
 }
 
 void

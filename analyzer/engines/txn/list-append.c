@@ -50,6 +50,7 @@ struct lists {
     uint32_t *before;  /* the last known write before it */
     uint32_t *updater; /* who read up to here and appended, or TXN_NONE */
     uint32_t places;
+    struct map broken_updaters; /* the same by key and hash of the list */
     struct lists_end {
         uint32_t txn, next;
     } * ends;
@@ -672,7 +673,8 @@ lists_lost_update(struct lists *l, uint32_t first, uint32_t second,
     if (!txn_case_found(t, ANOMALY_LOST_UPDATE)) {
         return;
     }
-    buf_printf(text, "%s and %s both read ", txn_case_long_name(t, first, name),
+    txn_case_long_name(t, first, name);
+    buf_printf(text, "%s and %s both read ", name,
                txn_case_long_name(t, second, other));
     txn_case_key_words(t, key, text);
     buf_printf(text, " with %u element%s and then appended to it", count,
@@ -681,12 +683,39 @@ lists_lost_update(struct lists *l, uint32_t first, uint32_t second,
     txn_case_edge(t, second, first, EDGE_ANTI, buf_text(text));
 }
 
+/* A key without a chain still shows who read the same list and appended. Only
+ * the catalog needs that: the key has a worse anomaly. */
+static void
+lists_append_broken(struct lists *l, const struct txn_cursor *o)
+{
+    const struct lists_key *k = &l->keys[o->key];
+    struct id128 list = {.hi = (uint64_t)o->key << 32 | k->seen_count};
+    uint32_t *updater;
+
+    if (txn_case_wrote(l->t, o->txn, o->key, o->op_index)) {
+        return;
+    }
+    for (uint32_t i = 0; i < k->seen_count; i++) {
+        list.lo = (list.lo + k->seen[i] + 1) * UINT64_C(0x9e3779b97f4a7c15);
+        list.lo ^= list.lo >> 32;
+    }
+    updater = map_put(&l->broken_updaters, list);
+    if (*updater == MAP_NONE) {
+        *updater = o->txn;
+    } else {
+        lists_lost_update(l, *updater, o->txn, o->key, k->seen_count);
+    }
+}
+
 static void
 lists_append(struct lists *l, const struct txn_cursor *o)
 {
     struct lists_key *k = &l->keys[o->key];
     uint32_t place = l->place[o->write_index];
 
+    if (k->broken && k->seen_count != TXN_NONE && l->t->catalog != NULL) {
+        lists_append_broken(l, o);
+    }
     if (!k->broken && k->seen_count != TXN_NONE) {
         if (place != TXN_NONE && place < k->most) {
             lists_future(l, o);
@@ -1019,7 +1048,7 @@ lists_judge(struct lists *l, struct decision *ret)
     }
     /* Without a guess only what is known of all others counts, and that does
      * not say which version an old read is of. */
-    if (old && t->ambiguous != TXN_NONE && !l->guessing &&
+    if (old && t->ambiguous != TXN_NONE && !l->guessing && t->catalog == NULL &&
         t->witness.anomaly == ANOMALY_NONE) {
         ret->verdict = VERDICT_UNKNOWN;
         return true;
@@ -1094,14 +1123,15 @@ lists_guess(struct txn_case *t, struct decision *ret)
     return true;
 }
 
-static bool
+bool
 list_append_judge(struct txn_case *t, struct decision *ret)
 {
     struct lists l = {.t = t}; /* cppcheck-suppress autoVariables */
+    bool whole = lists_judge(&l, ret);
 
-    return lists_judge(&l, ret) &&
-           (t->ambiguous == TXN_NONE || ret->verdict != VERDICT_UNKNOWN ||
-            lists_guess(t, ret));
+    map_release(&l.broken_updaters);
+    return whole && (t->ambiguous == TXN_NONE ||
+                     ret->verdict != VERDICT_UNKNOWN || lists_guess(t, ret));
 }
 
 static void

@@ -197,7 +197,8 @@ registers_lost_update(struct registers *r, uint32_t first, uint32_t second,
     if (!txn_case_found(t, ANOMALY_LOST_UPDATE)) {
         return;
     }
-    buf_printf(text, "%s and %s both read ", txn_case_long_name(t, first, name),
+    txn_case_long_name(t, first, name);
+    buf_printf(text, "%s and %s both read ", name,
                txn_case_long_name(t, second, other));
     txn_case_key_words(t, key, text);
     buf_printf(text, " as %s and then wrote to it",
@@ -545,7 +546,7 @@ registers_alloc(struct registers *r)
     return true;
 }
 
-static bool
+bool
 rw_register_judge(struct txn_case *t, struct decision *ret)
 {
     struct registers r = {

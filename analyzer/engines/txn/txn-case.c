@@ -276,7 +276,7 @@ txn_case_init(struct txn_case *t, const struct problem *p, struct budget *b,
     return !t->pool.failed && txn_case_read(t);
 }
 
-static void
+void
 txn_case_clear(struct txn_case *t)
 {
     struct txn_witness *w = &t->witness;
@@ -355,6 +355,9 @@ txn_case_wrote(const struct txn_case *t, uint32_t txn, uint32_t key,
 bool
 txn_case_found(struct txn_case *t, enum txn_anomaly a)
 {
+    if (t->catalog != NULL) {
+        return txn_catalog_found(t, a);
+    }
     if (a >= t->witness.anomaly || !txn_level_excludes(t->level, a)) {
         return false;
     }
@@ -465,10 +468,13 @@ txn_case_edge(struct txn_case *t, uint32_t from, uint32_t to,
 
 /* ---- cycles ---- */
 
-static const char *const txn_order_suffixes[] = {[ORDER_NONE] = "",
-                                                 [ORDER_SESSION] = "-process",
-                                                 [ORDER_REAL_TIME] =
-                                                     "-realtime"};
+const char *
+txn_order_suffix(enum txn_order order)
+{
+    return order == ORDER_REAL_TIME ? "-realtime"
+           : order == ORDER_SESSION ? "-process"
+                                    : "";
+}
 
 static enum edge_kind
 txn_edge_kind(enum txn_edge kind)
@@ -535,8 +541,9 @@ txn_case_hop(struct txn_case *t, const struct txn_hop *hop)
     txn_case_name(t, hop->from, from);
     txn_case_name(t, hop->to, to);
     if (hop->kind == TXN_SESSION) {
-        buf_printf(&clause, "process %u ran %s before %s",
-                   t->calls->process[txn_case_call(t, hop->from)], from, to);
+        buf_printf(&clause, "client %u ran %s before %s",
+                   call_client(t->calls, txn_case_call(t, hop->from)), from,
+                   to);
     } else if (hop->kind == TXN_REAL_TIME) {
         buf_printf(&clause, "%s was answered before %s was invoked", from, to);
     } else if (hop->kind == TXN_INFERRED_WW || hop->kind == TXN_INFERRED_RW) {
@@ -554,7 +561,7 @@ txn_case_hop(struct txn_case *t, const struct txn_hop *hop)
 }
 
 /* From the one that was invoked first. */
-static void
+void
 txn_case_describe(struct txn_case *t, const struct txn_cycle *cycle)
 {
     const char *separator = "";
@@ -597,8 +604,8 @@ txn_cycle_antis(const struct txn_cycle *cycle)
     return count;
 }
 
-/* The edges that count at a level; an order contains those before it. */
-static unsigned
+/* An order contains those before it. */
+unsigned
 txn_case_kinds(enum txn_level level, enum txn_order order)
 {
     enum txn_base base = txn_level_info(level)->base;
@@ -611,13 +618,9 @@ txn_case_kinds(enum txn_level level, enum txn_order order)
            (order == ORDER_REAL_TIME ? TXN_BIT(TXN_REAL_TIME) : 0);
 }
 
-/*
- * Looks for cycles of one kind.  Of those with anti-dependencies apart one with
- * a single one is preferred, if it can be had.  False: give up.
- */
-static bool
-txn_case_stage(struct txn_case *t, const struct txn_components *all,
-               enum txn_anomaly a, enum txn_order order, bool *ret_found)
+struct txn_search
+txn_case_search(const struct txn_case *t, const struct txn_components *all,
+                enum txn_anomaly a, enum txn_order order)
 {
     static const unsigned data[ANOMALY_COUNT] = {
         [ANOMALY_G0] = TXN_BIT(TXN_WW),
@@ -626,7 +629,8 @@ txn_case_stage(struct txn_case *t, const struct txn_components *all,
         [ANOMALY_G2_ITEM] = TXN_DATA | TXN_BIT(TXN_UPDATE),
     };
     bool prefix = txn_level_info(t->level)->base == BASE_PREFIX;
-    struct txn_search s = {
+
+    return (struct txn_search){
         .graph = &t->graph,
         .kinds = txn_case_kinds(t->level, order) &
                  (data[a] | TXN_BIT(TXN_SESSION) | TXN_BIT(TXN_REAL_TIME)),
@@ -635,6 +639,17 @@ txn_case_stage(struct txn_case *t, const struct txn_components *all,
                                            : WALK_APART,
         .within = all->of,
     };
+}
+
+/*
+ * Looks for cycles of one kind.  Of those with anti-dependencies apart one with
+ * a single one is preferred, if it can be had.  False: give up.
+ */
+static bool
+txn_case_stage(struct txn_case *t, const struct txn_components *all,
+               enum txn_anomaly a, enum txn_order order, bool *ret_found)
+{
+    struct txn_search s = txn_case_search(t, all, a, order);
     struct txn_components found = {0};
     struct txn_cycle cycle = {0}, single = {0};
     bool whole = txn_graph_scc(&s, &found);
@@ -704,7 +719,7 @@ txn_case_cycles(struct txn_case *t)
 }
 
 /* The kind of a cycle of all that is known and inferred. */
-static enum txn_anomaly
+enum txn_anomaly
 txn_case_kind(const struct txn_cycle *cycle, enum txn_order *order)
 {
     enum txn_anomaly a = ANOMALY_G_SINGLE;
@@ -784,7 +799,7 @@ txn_case_headline(const struct txn_case *t, struct decision *ret)
     const struct txn_witness *w = &t->witness;
     int n =
         snprintf(ret->headline, sizeof(ret->headline), "%s%s, so not %s: %s",
-                 txn_anomaly_name(w->anomaly), txn_order_suffixes[w->order],
+                 txn_anomaly_name(w->anomaly), txn_order_suffix(w->order),
                  txn_level_info(t->level)->name, buf_text(&w->text));
 
     if (n >= (int)sizeof(ret->headline) || w->text.truncated) {
@@ -855,6 +870,10 @@ txn_case_judge(struct txn_case *t, const struct txn_reads *reads,
 
     if (!txn_case_finish(t)) {
         return false;
+    }
+    if (t->catalog != NULL) {
+        ret->verdict = VERDICT_INVALID;
+        return txn_catalog_cycles(t);
     }
     if (orders && t->witness.anomaly == ANOMALY_NONE) {
         if (!txn_solve(t, reads, ret)) {

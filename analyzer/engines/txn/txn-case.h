@@ -87,6 +87,7 @@ struct txn_case {
     struct txn_graph graph;
     uint32_t *named; /* per transaction: its number in the witness, plus one */
     struct txn_witness witness;
+    struct txn_catalog *catalog; /* NULL: the worst anomaly is wanted */
     /* Why a hop is there: appends a clause, and names the transactions that it
      * needs for evidence (txn_case_name). */
     void (*because)(struct txn_case *t, void *engine, const struct txn_hop *hop,
@@ -184,6 +185,28 @@ bool txn_case_found(struct txn_case *t, enum txn_anomaly a);
 void txn_case_unwritten(struct txn_case *t, uint32_t reader, uint32_t key,
                         uint32_t value);
 
+/* Empties the witness. */
+void txn_case_clear(struct txn_case *t);
+
+/* Returns "" or Elle's suffix for a cycle that needs the order: "-realtime". */
+const char *txn_order_suffix(enum txn_order order);
+
+/* Returns the edges that count at a level with this order, as TXN_BIT()s. */
+unsigned txn_case_kinds(enum txn_level level, enum txn_order order);
+
+/* Returns the search for the cycles of one anomaly among the components. */
+struct txn_search txn_case_search(const struct txn_case *t,
+                                  const struct txn_components *all,
+                                  enum txn_anomaly a, enum txn_order order);
+
+/* Returns the anomaly of a cycle with an anti-dependency, and raises *order to
+ * the one that its edges need. */
+enum txn_anomaly txn_case_kind(const struct txn_cycle *cycle,
+                               enum txn_order *order);
+
+/* Adds the cycle's text, transactions and edges to the witness. */
+void txn_case_describe(struct txn_case *t, const struct txn_cycle *cycle);
+
 /* "T3"; takes the transaction into the core.  'ret' has NAME_MAX bytes. */
 #define TXN_NAME_MAX 48
 const char *txn_case_name(struct txn_case *t, uint32_t txn,
@@ -226,5 +249,10 @@ void txn_case_valid(const struct txn_case *t, const uint32_t *order,
  * read; if not, *ret_call is where they do not, or where the time was over. */
 bool txn_replay(const struct problem *p, enum txn_level level,
                 const struct decision *d, struct budget *b, uint32_t *ret_call);
+
+/* txn-catalog.c: take the place of txn_case_found() and of the decision while
+ * t->catalog is set. */
+bool txn_catalog_found(struct txn_case *t, enum txn_anomaly a);
+bool txn_catalog_cycles(struct txn_case *t);
 
 #endif

@@ -524,6 +524,9 @@ struct breadth {
     uint32_t best_goal, best_length; /* of the best round */
     uint32_t *best;                  /* its states, goal first; malloc'd */
     uint32_t best_count;
+    uint64_t steps_max;
+    void (*visit)(void *arg, const struct txn_cycle *cycle); /* or NULL */
+    void *arg;
 };
 
 /* The states from the goal back to where the round began. */
@@ -605,7 +608,7 @@ breadth_round(struct breadth *b, uint32_t start, uint32_t goal)
         b->now_count = b->next_count;
         b->next = level;
         b->next_count = 0;
-        if (budget_expired(budget) || b->steps > TXN_CYCLE_STEPS_MAX) {
+        if (budget_expired(budget) || b->steps > b->steps_max) {
             return !budget_expired(budget);
         }
     }
@@ -679,39 +682,75 @@ breadth_rounds(struct breadth *b)
         if (!breadth_round(b, start, goal)) {
             return false;
         }
-        if (b->best_length <= 2 || b->steps > TXN_CYCLE_STEPS_MAX) {
+        if (b->visit != NULL && b->best_count > 0) {
+            struct txn_cycle cycle = {0};
+
+            breadth_hops(b, &cycle);
+            b->visit(b->arg, &cycle);
+            free(cycle.hops);
+            b->best_count = 0;
+            b->best_length = UINT32_MAX;
+        }
+        if (b->best_length <= 2 || b->steps > b->steps_max) {
             break;
         }
     }
     return true;
 }
 
-bool
-txn_graph_cycle(const struct txn_search *s,
-                const struct txn_components *components, struct txn_cycle *ret)
+static bool
+breadth_run(struct breadth *b, struct txn_cycle *ret)
 {
-    struct txn_pool *pool = s->graph->pool;
-    uint32_t states = txn_search_states(s);
-    struct breadth b = {
-        .search = s, .components = components, .best_length = UINT32_MAX};
+    struct txn_pool *pool = b->search->graph->pool;
+    uint32_t states = txn_search_states(b->search);
     bool whole = false;
 
     ret->hops = NULL;
     ret->count = 0;
-    b.mark = txn_pool_alloc(pool, states, sizeof(*b.mark));
-    b.parent = txn_pool_alloc(pool, states, sizeof(*b.parent));
-    b.now = txn_pool_alloc(pool, states, sizeof(*b.now));
-    b.next = txn_pool_alloc(pool, states, sizeof(*b.next));
+    b->best_length = UINT32_MAX;
+    b->mark = txn_pool_alloc(pool, states, sizeof(*b->mark));
+    b->parent = txn_pool_alloc(pool, states, sizeof(*b->parent));
+    b->now = txn_pool_alloc(pool, states, sizeof(*b->now));
+    b->next = txn_pool_alloc(pool, states, sizeof(*b->next));
     if (!pool->failed) {
-        whole = breadth_rounds(&b);
+        whole = breadth_rounds(b);
     }
-    if (b.best_count > 0) {
-        breadth_hops(&b, ret);
+    if (b->best_count > 0) {
+        breadth_hops(b, ret);
     }
-    free(b.best);
-    txn_pool_free(pool, b.mark);
-    txn_pool_free(pool, b.parent);
-    txn_pool_free(pool, b.now);
-    txn_pool_free(pool, b.next);
+    free(b->best);
+    txn_pool_free(pool, b->mark);
+    txn_pool_free(pool, b->parent);
+    txn_pool_free(pool, b->now);
+    txn_pool_free(pool, b->next);
+    return whole;
+}
+
+bool
+txn_graph_cycle(const struct txn_search *s,
+                const struct txn_components *components, struct txn_cycle *ret)
+{
+    struct breadth b = {.search = s,
+                        .components = components,
+                        .steps_max = TXN_CYCLE_STEPS_MAX};
+
+    return breadth_run(&b, ret);
+}
+
+bool
+txn_graph_cycles(const struct txn_search *s,
+                 const struct txn_components *components, uint64_t steps_max,
+                 void (*visit)(void *arg, const struct txn_cycle *cycle),
+                 void *arg)
+{
+    struct breadth b = {.search = s,
+                        .components = components,
+                        .steps_max = steps_max,
+                        .visit = visit,
+                        .arg = arg};
+    struct txn_cycle none;
+    bool whole = breadth_run(&b, &none);
+
+    free(none.hops);
     return whole;
 }

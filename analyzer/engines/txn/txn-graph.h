@@ -174,4 +174,13 @@ bool txn_graph_cycle(const struct txn_search *s,
                      const struct txn_components *components,
                      struct txn_cycle *ret);
 
+/* Shows 'visit' the shortest cycle through each transaction, in the order of
+ * invocation, until 'steps_max' edges were followed. False: no memory or time.
+ */
+bool txn_graph_cycles(const struct txn_search *s,
+                      const struct txn_components *components,
+                      uint64_t steps_max,
+                      void (*visit)(void *arg, const struct txn_cycle *cycle),
+                      void *arg);
+
 #endif

@@ -13,6 +13,8 @@
 /* An engine: decides, or returns false when memory or time is out. */
 typedef bool txn_judge(struct txn_case *t, struct decision *ret);
 
+txn_judge list_append_judge, rw_register_judge;
+
 /* Decides at the model's level.  An INVALID has its smallest core, and says
  * which levels hold. */
 void txn_decide(txn_judge *judge, const struct problem *p, struct budget *b,

@@ -772,7 +772,7 @@ test_words(void)
     CHECK(says("list-append",
                "0 . txn [[:append 1 2] [:r 3 nil]] > "
                "[[:append 1 2] [:r 3 [4 5]]]",
-               "append 1 2, read 3 -> 4 5: ok"));
+               "append 1 2, read 3 -> [4 5]: ok"));
 }
 
 static void

@@ -1,0 +1,209 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Runs the engine once more over the whole history. Of an anomaly without a
+ * cycle, the first example is kept. Then each search for cycles gives the
+ * shortest one through every transaction, and the shortest of each type is
+ * kept. A type whose cycles are never the shortest through one of their
+ * transactions is missed.
+ */
+#include "config.h"
+
+#include <string.h>
+
+#include "analyzer/engines/txn/txn-catalog.h"
+#include "analyzer/engines/txn/txn-run.h"
+#include "harness/base/json-get.h"
+
+#define CATALOG_HOPS_MAX 12          /* longer cycles explain nothing */
+#define CATALOG_STEPS_MAX (1u << 20) /* edges that one search follows */
+#define CATALOG_TEXT_MAX 4096
+
+struct txn_catalog {
+    struct catalog_entry {
+        json_t *json;
+        uint32_t hops; /* 0: it is no cycle */
+    } entries[ORDER_REAL_TIME + 1][ANOMALY_COUNT];
+};
+
+static json_t *
+catalog_transaction(const struct calls *c, uint32_t call)
+{
+    CLEANUP(buf_release) struct buf text = {.max = CATALOG_TEXT_MAX};
+
+    model_describe(c, call, &text);
+    return json_pack("{s:I, s:I, s:o?}", "line", (json_int_t)c->line[call],
+                     "client", (json_int_t)call_client(c, call), "text",
+                     json_string(buf_text(&text)));
+}
+
+/* Returns the n of the call's name Tn. */
+static json_int_t
+catalog_number(const struct txn_case *t, uint32_t call)
+{
+    for (uint32_t i = 0; i < t->witness.txn_count; i++)
+        if (txn_case_call(t, t->witness.txns[i]) == call)
+            return (json_int_t)i + 1;
+    return 0;
+}
+
+/* Moves the witness into the catalog. */
+static void
+catalog_keep(struct txn_case *t, uint32_t hops)
+{
+    struct txn_witness *w = &t->witness;
+    struct catalog_entry *entry;
+    json_t *transactions, *edges;
+
+    if (w->anomaly == ANOMALY_NONE)
+        return;
+    transactions = json_array();
+    edges = json_array();
+    for (uint32_t i = 0; i < w->txn_count; i++)
+        json_array_append_new(
+            transactions,
+            catalog_transaction(t->calls, txn_case_call(t, w->txns[i])));
+    for (uint32_t i = 0; i < w->edge_count; i++)
+        json_array_append_new(
+            edges, json_pack("{s:I, s:I, s:s}", "from",
+                             catalog_number(t, w->edges[i].from), "to",
+                             catalog_number(t, w->edges[i].to), "kind",
+                             edge_kind_name(w->edges[i].kind)));
+    entry = &t->catalog->entries[w->order][w->anomaly];
+    json_decref(entry->json);
+    entry->hops = hops;
+    entry->json = json_pack(
+        "{s:s+, s:o?, s:o, s:o}", "type", txn_anomaly_name(w->anomaly),
+        txn_order_suffix(w->order), "text", json_string(buf_text(&w->text)),
+        "transactions", transactions, "edges", edges);
+    txn_case_clear(t);
+    w->anomaly = ANOMALY_NONE;
+    w->order = ORDER_NONE;
+}
+
+bool
+txn_catalog_found(struct txn_case *t, enum txn_anomaly a)
+{
+    catalog_keep(t, 0);
+    if (t->catalog->entries[ORDER_NONE][a].json != NULL ||
+        !txn_level_excludes(t->level, a))
+        return false;
+    t->witness.anomaly = a;
+    return true;
+}
+
+static void
+catalog_visit(void *arg, const struct txn_cycle *cycle)
+{
+    struct txn_case *t = arg;
+    enum txn_order order = ORDER_NONE;
+    enum txn_anomaly a = txn_case_kind(cycle, &order);
+    const struct catalog_entry *entry;
+    unsigned kinds = 0;
+
+    if (cycle->count > CATALOG_HOPS_MAX)
+        return;
+    for (uint32_t i = 0; i < cycle->count; i++) {
+        kinds |= TXN_BIT(cycle->hops[i].kind);
+        /* A walk with a state may pass a transaction twice. */
+        for (uint32_t k = 0; k < i; k++)
+            if (cycle->hops[k].from == cycle->hops[i].from)
+                return;
+    }
+    if ((kinds & (TXN_BIT(TXN_RW) | TXN_BIT(TXN_UPDATE))) == 0)
+        a = (kinds & TXN_BIT(TXN_WR)) != 0 ? ANOMALY_G1C : ANOMALY_G0;
+    entry = &t->catalog->entries[order][a];
+    if (entry->json != NULL && entry->hops <= cycle->count)
+        return;
+    t->witness.anomaly = a;
+    t->witness.order = order;
+    txn_case_describe(t, cycle);
+    catalog_keep(t, cycle->count);
+}
+
+static bool
+catalog_search(struct txn_case *t, const struct txn_components *all,
+               enum txn_anomaly a, enum txn_order order)
+{
+    struct txn_search s = txn_case_search(t, all, a, order);
+    struct txn_components found = {0};
+    bool whole =
+        txn_graph_scc(&s, &found) &&
+        (found.count == 0 ||
+         txn_graph_cycles(&s, &found, CATALOG_STEPS_MAX, catalog_visit, t));
+
+    txn_pool_free(&t->pool, found.of);
+    return whole;
+}
+
+bool
+txn_catalog_cycles(struct txn_case *t)
+{
+    static const enum txn_anomaly kinds[] = {
+        ANOMALY_G0, ANOMALY_G1C, ANOMALY_G_NONADJACENT, ANOMALY_G2_ITEM};
+    enum txn_order last = txn_level_info(t->level)->order;
+    struct txn_search s = {.graph = &t->graph,
+                           .kinds = txn_case_kinds(t->level, last),
+                           .walk = WALK_ANY};
+    struct txn_components all = {0};
+    bool whole = txn_graph_scc(&s, &all);
+
+    catalog_keep(t, 0);
+    for (unsigned order = ORDER_NONE; order <= last; order++)
+        for (unsigned i = 0; i < ARRAY_LEN(kinds); i++)
+            if (whole && all.count > 0 &&
+                txn_level_excludes(t->level, kinds[i]))
+                whole =
+                    catalog_search(t, &all, kinds[i], (enum txn_order)order);
+    txn_pool_free(&t->pool, all.of);
+    return whole;
+}
+
+/* The verdict may rest on inferred edges, which the searches here lack. */
+static void
+catalog_add_verdict(json_t *all, const char *headline)
+{
+    CLEANUP_FREE char *type =
+        xasprintf("%.*s", (int)strcspn(headline, ", "), headline);
+    const char *text = strstr(headline, ": ");
+    json_t *entry;
+    size_t i;
+
+    if (headline[strlen(type)] != ',' || text == NULL)
+        return;
+    json_array_foreach (all, i, entry) {
+        if (json_get_is(entry, "type", type))
+            return;
+    }
+    json_array_insert_new(all, 0,
+                          json_pack("{s:s, s:o?, s:[], s:[]}", "type", type,
+                                    "text", json_string(text + 2),
+                                    "transactions", "edges"));
+}
+
+json_t *
+txn_catalog(const struct calls *c, const char *headline, struct budget *b)
+{
+    struct problem whole = {c, NULL, c->count, VALUE_ABSENT};
+    txn_judge *judge = strncmp(c->model->name, "list-append", 11) == 0
+                           ? list_append_judge
+                           : rw_register_judge;
+    struct decision d = {.verdict = VERDICT_UNKNOWN};
+    struct txn_catalog catalog = {0};
+    json_t *ret = json_array();
+    struct txn_case t;
+
+    if (txn_case_init(&t, &whole, b, txn_level_of(c->model), true)) {
+        t.catalog = &catalog;
+        t.witness.text.max = CATALOG_TEXT_MAX;
+        judge(&t, &d);
+        catalog_keep(&t, 0);
+    }
+    txn_case_release(&t);
+    decision_release(&d);
+    for (unsigned order = ORDER_NONE; order <= ORDER_REAL_TIME; order++)
+        for (unsigned a = 0; a < ANOMALY_COUNT; a++)
+            if (catalog.entries[order][a].json != NULL)
+                json_array_append_new(ret, catalog.entries[order][a].json);
+    catalog_add_verdict(ret, headline);
+    return ret;
+}

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * All anomaly types of an invalid history of transactions, as Elle lists them.
+ * The verdict rests on the worst one alone; this list changes no verdict.
+ *
+ * Threads: calls are independent of each other.
+ */
+#ifndef ORDEAL_ANALYZER_ENGINES_TXN_TXN_CATALOG_H
+#define ORDEAL_ANALYZER_ENGINES_TXN_TXN_CATALOG_H
+
+#include <jansson.h>
+
+#include "analyzer/engines/engine.h"
+
+/*
+ * Returns a new array with one example of each type that the level excludes,
+ * the worst first (docs/TRANSACTIONS.md has the keys). 'headline' is that of
+ * the verdict, whose type is always listed. The list is shorter if the budget
+ * ends.
+ */
+json_t *txn_catalog(const struct calls *c, const char *headline,
+                    struct budget *b);
+
+#endif
