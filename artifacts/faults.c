@@ -42,13 +42,18 @@ faults_place(const json_t *fault)
     return xasprintf("%s%s", buf_text(&text), text.len == 0 ? "" : ")");
 }
 
+/* 'begun' has the time of each "journalled" stage, by id. */
 static json_t *
-faults_fold_line(json_t *faults, const json_t *line)
+faults_fold_line(json_t *faults, json_t *begun, const json_t *line)
 {
+    CLEANUP_FREE char *id =
+        xasprintf("%lld", (long long)json_get_int(line, "id"));
     const char *stage = json_get_string(line, "stage");
     json_t *result = json_object_get(line, "result"), *fault;
     json_int_t at = json_get_int(line, "time_ns");
 
+    if (json_get_is(line, "stage", "journalled"))
+        json_object_set_new(begun, id, json_integer(at));
     if (stage == NULL || strcmp(stage, "planned") == 0 ||
         strcmp(stage, "skipped") == 0 || strcmp(stage, "journalled") == 0)
         return NULL;
@@ -59,6 +64,7 @@ faults_fold_line(json_t *faults, const json_t *line)
     for (size_t i = 0; i < ARRAY_LEN(faults_place_keys); i++)
         json_object_set(fault, faults_place_keys[i],
                         json_object_get(line, faults_place_keys[i]));
+    json_object_set(fault, "begun_ns", json_object_get(begun, id));
     if (strcmp(stage, "injected") == 0)
         json_object_set_new(fault, "injected_ns", json_integer(at));
     else if (strcmp(stage, "healed") == 0)
@@ -77,6 +83,7 @@ faults_fold(const char *bundle_dir, faults_visitor *visit, void *arg)
     CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_FAULTS, bundle_dir);
     CLEANUP_FREE char *text = NULL;
     json_t *faults = json_array();
+    json_auto_t *begun = json_object();
     FILE *in = fopen(path, "re");
     size_t cap = 0;
 
@@ -84,7 +91,7 @@ faults_fold(const char *bundle_dir, faults_visitor *visit, void *arg)
         return faults;
     while (getline(&text, &cap, in) > 0) {
         json_auto_t *line = json_loads(text, 0, NULL);
-        json_t *fault = faults_fold_line(faults, line);
+        json_t *fault = faults_fold_line(faults, begun, line);
 
         if (line != NULL && visit != NULL)
             visit(arg, line, fault);

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "artifacts/bundle.h"
+#include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/report.h"
 #include "artifacts/text.h"
 #include "harness/base/arena.h"
@@ -82,10 +83,9 @@ report_judge_checker(const json_t *checker, struct arena *a,
     if (strcmp(verdict, "valid") == 0 || strcmp(verdict, "not_applicable") == 0)
         return false;
     if (strcmp(verdict, "invalid") == 0) {
-        const json_t *witness = json_object_get(checker, "witness");
-
         ret->status = STATUS_VIOLATION;
-        reason = json_get_string_or(witness, "text", reason);
+        if (json_get_path(checker, "witness", "text") != NULL)
+            reason = diagnosis_witness(a, checker);
         if (strcmp(name, "linearizable") == 0)
             name = "not linearizable";
     } else {

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * repro.sh: the same scenario, seed and options once more.  A scenario that
- * does not ship is taken from the bundle itself, so the script works from
- * wherever the bundle was moved to.
+ * does not ship and a replayed plan are taken from the bundle itself, so the
+ * script works from wherever the bundle was moved to.
  */
 #include "config.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "artifacts/report.h"
 #include "artifacts/text.h"
@@ -25,8 +26,7 @@ repro_render(const struct run_report *r, struct buf *out)
              "on PATH; further\n"
              "# options given to this script are passed on.\n"
              "set -eu\n");
-    if (r->scenario_is_file)
-        buf_puts(out, "here=$(cd \"$(dirname \"$0\")\" && pwd)\n");
+    buf_puts(out, "here=$(cd \"$(dirname \"$0\")\" && pwd)\n");
     buf_puts(out, "exec \"${ORDEAL:-ordeal}\" run ");
     if (r->scenario_is_file)
         buf_puts(out, "\"$here/scenario.yaml\"");
@@ -35,6 +35,8 @@ repro_render(const struct run_report *r, struct buf *out)
     buf_printf(out, " --seed %" PRIu64, r->seed);
     for (size_t i = 0; i < r->option_count; i++) {
         buf_puts(out, " \\\n    ");
+        if (i > 0 && strcmp(r->options[i - 1], "--plan") == 0)
+            buf_puts(out, "\"$here\"/");
         text_shell(out, r->options[i]);
     }
     buf_puts(out, " \"$@\"\n");

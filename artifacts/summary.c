@@ -148,13 +148,12 @@ summary_witness(const json_t *checker, struct buf *out)
     const json_t *witness = json_object_get(checker, "witness");
     const json_t *events = json_object_get(witness, "events");
     size_t count = json_array_size(events);
+    CLEANUP(arena_release) struct arena arena = {0};
 
     buf_puts(out, "\n### ");
     text_markdown(out, json_get_string_or(checker, "checker", "(no name)"));
     buf_puts(out, "\n\n");
-    summary_block(
-        out, json_get_string_or(witness, "text",
-                                json_get_string_or(checker, "reason", "?")));
+    summary_block(out, diagnosis_witness(&arena, checker));
     if (count == 0)
         return;
     buf_puts(out, "\nEvents of the history:");
@@ -177,7 +176,7 @@ summary_core(const struct run_report *r, struct buf *out)
     buf_puts(out, "\nNo order explains these calls:\n\n");
     json_array_foreach ((json_t *)core, i, call) {
         buf_printf(out, "%zu. client %" JSON_INTEGER_FORMAT ": ", i + 1,
-                   (long long)json_get_int(call, "process"));
+                   (long long)diagnosis_client(call));
         text_markdown(out, json_get_string_or(call, "text", "?"));
         buf_printf(out, " (event %" JSON_INTEGER_FORMAT "%s)\n",
                    (long long)json_get_int(call, "line"),
@@ -189,6 +188,23 @@ summary_core(const struct run_report *r, struct buf *out)
         buf_puts(out, "\nExpected after the others: ");
         text_markdown(out, due);
         buf_puts(out, ".\n");
+    }
+}
+
+static void
+summary_anomalies(const struct run_report *r, struct buf *out)
+{
+    CLEANUP(arena_release) struct arena arena = {0};
+    json_t *item;
+    size_t i;
+
+    json_array_foreach (json_object_get(r->analysis, "anomalies"), i, item) {
+        buf_puts(out, i == 0 ? "\n## Anomaly types\n\n- **" : "- **");
+        text_markdown(out, json_get_text(item, "type"));
+        buf_puts(out, "**: ");
+        text_markdown(out,
+                      diagnosis_events(&arena, json_get_text(item, "text")));
+        buf_puts(out, "\n");
     }
 }
 
@@ -428,6 +444,7 @@ summary_render(const struct run_report *r, struct buf *out)
     summary_head(r, out);
     summary_host(r, out);
     summary_core(r, out);
+    summary_anomalies(r, out);
     summary_not_proven(r, out);
     buf_init(&rest, REPORT_TEXT_BYTES_MAX);
     summary_witnesses(r, &rest);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "harness/base/cleanup.h"
+#include "harness/base/log.h"
 #include "replica/bugs.h"
 
 static const struct {
@@ -62,6 +63,14 @@ static const struct {
      "the log has no checksums, and is written into space that it has already",
      NULL},
 };
+
+bool
+bug_acts(bool acts)
+{
+    if (acts)
+        log_debug("bug", "the planted bug acts");
+    return acts;
+}
 
 const char *
 bug_name(enum bug bug)

@@ -56,6 +56,10 @@ enum bug {
 /* deposed-restart: entries skipped after the start; some of them open views. */
 #define BUG_DEPOSED_SKIPS 8u
 
+/* Returns 'acts'. If it is true, logs at level debug that a planted bug changes
+ * the behaviour here; tests compare the diagnosis with these lines. */
+bool bug_acts(bool acts);
+
 const char *bug_name(enum bug bug); /* NULL for BUG_NONE */
 bool bug_parse(const char *name, enum bug *ret);
 

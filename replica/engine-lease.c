@@ -165,7 +165,7 @@ do_reserve(struct engine_lease *e, const struct command *c, uint64_t index,
     id_map_put(&e->lease_map, l->id, at);
     lease_schedule(e, at);
     lease_members_set(e, l, RESOURCE_RESERVED);
-    if (e->s.bug == BUG_PARTIAL_BUNDLE && c->resource_count > 1)
+    if (bug_acts(e->s.bug == BUG_PARTIAL_BUNDLE && c->resource_count > 1))
         lease_resource_set(e, members[c->resource_count - 1], l,
                            RESOURCE_AVAILABLE);
     lease_in(e, l);
@@ -187,7 +187,8 @@ check_holder(const struct engine_lease *e, const struct command *c,
     if (!id128_equal(l->holder, c->holder))
         return RESULT_HOLDER_MISMATCH;
     if (c->epoch != l->epoch) {
-        *ret_stale = e->s.bug == BUG_IGNORE_EPOCH && c->epoch < l->epoch;
+        *ret_stale =
+            bug_acts(e->s.bug == BUG_IGNORE_EPOCH && c->epoch < l->epoch);
         if (!*ret_stale)
             return RESULT_STALE_EPOCH;
     }
@@ -246,8 +247,9 @@ do_revoke(struct engine_lease *e, struct lease *l)
     l->epoch++;
     l->state = LEASE_REVOKING;
     lease_members_set(e, l,
-                      e->s.bug == BUG_REUSE_BEFORE_RECLAIM ? RESOURCE_AVAILABLE
-                                                           : RESOURCE_REVOKING);
+                      bug_acts(e->s.bug == BUG_REUSE_BEFORE_RECLAIM)
+                          ? RESOURCE_AVAILABLE
+                          : RESOURCE_REVOKING);
     lease_in(e, l);
     return RESULT_OK;
 }
@@ -389,6 +391,7 @@ lease_engine_plan(const struct engine *engine, uint64_t slot,
                             .deadline = due[i].deadline};
         struct buf payload;
 
+        bug_acts(early > 0 && due[i].deadline > slot);
         buf_init(&payload, COMMAND_BYTES_MAX);
         command_encode(&c, &payload);
         emit(ctx, payload.data, payload.len);

@@ -128,7 +128,7 @@ bool
 engine_grants_refusal(struct engine_state *s, enum bug bug)
 {
     s->refusals++;
-    return s->bug == bug && s->refusals % BUG_BUSY_GRANT_EVERY == 0;
+    return bug_acts(s->bug == bug && s->refusals % BUG_BUSY_GRANT_EVERY == 0);
 }
 
 /* ---- snapshot ---- */
@@ -228,8 +228,8 @@ engine_load_end(struct engine_state *s, struct bytes_reader *r, bool whole,
     if (!bytes_done(r) || digest != state_digest(s))
         return error_set(err, ERROR_CONFIG,
                          "state does not match its own digest");
-    if (s->bug == BUG_FORGET_OPERATIONS ||
-        s->bug == BUG_SNAPSHOT_DROPS_OPERATIONS)
+    if (bug_acts(s->bug == BUG_FORGET_OPERATIONS ||
+                 s->bug == BUG_SNAPSHOT_DROPS_OPERATIONS))
         operations_clear(&s->operations);
     return 0;
 }

@@ -313,7 +313,7 @@ bug_wall_slots(struct server *s, uint64_t slot)
                 (int64_t)(slot - s->bug_wall_slot);
     s->bug_wall_ns = now_ns;
     s->bug_wall_slot = slot;
-    return slots > BUG_WALL_SLACK_SLOTS ? (uint64_t)slots : 0;
+    return bug_acts(slots > BUG_WALL_SLACK_SLOTS) ? (uint64_t)slots : 0;
 }
 
 static void
@@ -504,8 +504,8 @@ bug_ticks_here(struct server *s, struct http_request *r,
     struct pending *p;
 
     vsr_status(s->vsr, &s->status);
-    if (s->options->bug != BUG_TICK_ON_BACKUP ||
-        s->status.role != VSR_ROLE_BACKUP)
+    if (!bug_acts(s->options->bug == BUG_TICK_ON_BACKUP &&
+                  s->status.role == VSR_ROLE_BACKUP))
         return false;
     p = pending_take(s, r, PENDING_TICK);
     if (p == NULL)

@@ -157,15 +157,15 @@ apply(struct server *s, const struct vsr_entry *e)
     o->index = e->index;
     if (e->kind == ENTRY_KIND_COMMAND && s->status.role == VSR_ROLE_PRIMARY)
         crash_point_pass(&s->crash, CRASH_AFTER_COMMIT);
-    if (e->kind == ENTRY_KIND_COMMAND && !bug_skips_entry(s, e)) {
+    if (e->kind == ENTRY_KIND_COMMAND && !bug_acts(bug_skips_entry(s, e))) {
         struct engine_entry entry = {e->view, e->index, e->payload, e->length};
 
         s->engine->ops->apply(s->engine, &entry, &o->outcome);
         if (s->status.role == VSR_ROLE_PRIMARY)
             o->expired = s->engine->ops->expired(s->engine, e->payload,
                                                  e->length, &o->outcome);
-        if (s->options->bug == BUG_FORGET_OPERATIONS &&
-            e->index <= s->log_end_at_start)
+        if (bug_acts(s->options->bug == BUG_FORGET_OPERATIONS &&
+                     e->index <= s->log_end_at_start))
             s->engine->ops->forget_operations(s->engine);
     }
     note_digest(s);
@@ -178,6 +178,7 @@ rebuild(struct server *s, struct vsr_position position)
     struct snapshot_info info;
     struct error err;
 
+    bug_acts(true);
     engine_free(s->engine);
     s->engine = new_engine(s);
     info.chain = 0;

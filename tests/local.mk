@@ -8,6 +8,7 @@ include tests/bench/local.mk
 include tests/browser/local.mk
 include tests/ci/local.mk
 include tests/corpora/local.mk
+include tests/diagnosis/local.mk
 include tests/raft/local.mk
 include tests/released/local.mk
 include tests/schemas/local.mk

@@ -81,11 +81,11 @@ block_new(const json_t *params, uint64_t seed, unsigned client_count,
     return &w->base;
 }
 
-/* No two of them are equal: client in the high bits, below 2^53. */
+/* Unique, and short enough to compare by eye: 12003 is client 3's twelfth. */
 static int64_t
 block_value(unsigned client, int64_t number)
 {
-    return ((int64_t)client + 1) << 32 | number;
+    return number * CLIENT_COUNT_MAX + client;
 }
 
 /* Registers are there from the start; one write shows that they are served. */
@@ -100,7 +100,7 @@ block_setup(struct workload *base, struct arena *a, struct workload_step *ret)
     w->was_set_up = true;
     memset(ret, 0, sizeof(*ret));
     generator_command_add(&c, "block", 0);
-    generator_command_add(&c, "value", block_value(w->client_count, 1));
+    generator_command_add(&c, "value", 1);
     c.id = generator_fresh_id(&w->clients[0].common.rng);
     generator_command_step(&c, a, ret);
     return true;

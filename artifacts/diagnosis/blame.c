@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Chooses the fault to blame, in this order: one that was active on the node, a
- * recent one on the node, one that was active elsewhere, the last one before.
+ * Chooses the fault to blame, in this order: one that was active on the node or
+ * being injected there, a recent one on the node, one that was active
+ * elsewhere, the last one before.
  */
 #include "config.h"
 
@@ -13,6 +14,8 @@
 
 /* A deposed primary can serve for this long after its fault was healed. */
 #define BLAME_RECENT_NS (30 * NS_PER_S)
+/* After this long, a later fault of the primary is the more likely cause. */
+#define BLAME_FRESH_NS (10 * NS_PER_S)
 
 static bool
 blame_hits(const struct fault_span *f, const char *node)
@@ -61,16 +64,38 @@ blame_ended(const struct inquiry *q, const char *node, int64_t from_ns,
     return last;
 }
 
+/* A fault can act before its injection has returned. */
+static const struct fault_span *
+blame_begun(const struct inquiry *q, const char *node, int64_t time_ns)
+{
+    for (size_t i = 0; i < q->fault_count; i++) {
+        const struct fault_span *f = &q->faults[i];
+        const json_t *begun = json_object_get(f->json, "begun_ns");
+
+        if (begun != NULL && json_integer_value(begun) <= time_ns &&
+            time_ns < f->from_ns && blame_hits(f, node))
+            return f;
+    }
+    return NULL;
+}
+
 const struct fault_span *
 blame(const struct inquiry *q, const char *node, int64_t from_ns, int64_t to_ns)
 {
-    const struct fault_span *f = blame_active(q, node, from_ns, to_ns);
+    const struct fault_span *f = blame_active(q, node, from_ns, to_ns), *other;
 
     if (f == NULL)
-        f = blame_ended(q, node, from_ns - BLAME_RECENT_NS, from_ns);
-    if (f == NULL)
-        f = blame_active(q, NULL, from_ns, to_ns);
-    return f != NULL ? f : blame_ended(q, NULL, INT64_MIN, from_ns);
+        f = blame_begun(q, node, to_ns);
+    if (f != NULL)
+        return f;
+    f = blame_ended(q, node, from_ns - BLAME_RECENT_NS, from_ns);
+    other = blame_active(q, NULL, from_ns, to_ns);
+    if (other == NULL)
+        other = blame_ended(q, NULL, INT64_MIN, from_ns);
+    return f == NULL || (f->to_ns < from_ns - BLAME_FRESH_NS &&
+                         json_get_bool(other->json, "primary"))
+               ? other
+               : f;
 }
 
 const struct fault_span *
@@ -125,11 +150,18 @@ blame_put_fault(const struct fault_span *f, const char *node, struct buf *out)
 void
 blame_put(struct diagnosis *d)
 {
+    const char *relation;
+
     if (d->fault == NULL) {
         buf_puts(&d->headline, "without any fault");
         return;
     }
-    buf_printf(&d->headline, "%s ", blame_relation(d->fault, d->time_ns));
+    relation = blame_relation(d->fault, d->time_ns);
+    /* Only a lost write or an outage may precede its cause. */
+    if (strncmp(d->anomaly, "lost ", 5) != 0 && d->rank != RANK_OUTAGE &&
+        d->time_ns < d->fault->from_ns)
+        relation = "during";
+    buf_printf(&d->headline, "%s ", relation);
     blame_put_fault(d->fault, d->node, &d->headline);
     buf_printf(&d->headline, " at %.1f s", (double)d->fault->from_ns / 1e9);
 }

@@ -18,23 +18,30 @@ diagnosis_has_core(const json_t *analysis, const json_t *checker)
             json_get_is(analysis, "model", name));
 }
 
-/* A model names the lines of a file. In a bundle those are events. */
-static const char *
-diagnosis_witness(struct arena *a, const json_t *checker)
+const char *
+diagnosis_events(struct arena *a, const char *text)
 {
     CLEANUP(buf_release) struct buf out = {.max = DIAGNOSIS_WITNESS_MAX};
-    const char *text =
-        json_get_string_or(json_object_get(checker, "witness"), "text",
-                           json_get_text(checker, "reason"));
     const char *at;
 
-    while (json_object_get(checker, "engine") != NULL &&
-           (at = strstr(text, " (line ")) != NULL) {
+    while ((at = strstr(text, " (line ")) != NULL) {
         buf_printf(&out, "%.*s (event ", (int)(at - text), text);
         text = at + strlen(" (line ");
     }
     buf_puts(&out, text);
     return arena_strdup(a, buf_text(&out));
+}
+
+const char *
+diagnosis_witness(struct arena *a, const json_t *checker)
+{
+    const char *text =
+        json_get_string_or(json_object_get(checker, "witness"), "text",
+                           json_get_text(checker, "reason"));
+
+    return json_object_get(checker, "engine") == NULL
+               ? text
+               : diagnosis_events(a, text);
 }
 
 /* Text from logs may have control characters, or be cut within a character. */
@@ -153,6 +160,13 @@ diagnosis_of(const json_t *diagnosis, const char *checker)
             return other;
     }
     return json_get_is(diagnosis, "checker", checker) ? diagnosis : NULL;
+}
+
+int64_t
+diagnosis_client(const json_t *call)
+{
+    return json_get_int(
+        call, json_object_get(call, "client") != NULL ? "client" : "process");
 }
 
 void

@@ -15,6 +15,7 @@
 #include <jansson.h>
 #include <stdint.h>
 
+#include "harness/base/arena.h"
 #include "harness/base/buf.h"
 
 /* Returns a new reference, or NULL if no checker is invalid. 'analysis' and
@@ -33,6 +34,16 @@ const json_t *diagnosis_of(const json_t *diagnosis, const char *checker);
 
 /* Returns whether the analysis has the whole core of this checker. */
 bool diagnosis_has_core(const json_t *analysis, const json_t *checker);
+
+/* Returns a model's text with "(event 7)" for "(line 7)": the history of a
+ * bundle has no lines. */
+const char *diagnosis_events(struct arena *a, const char *text);
+
+/* Returns the text of the checker's witness in those terms, or "". */
+const char *diagnosis_witness(struct arena *a, const json_t *checker);
+
+/* Returns the client of a call in a core. Earlier releases name its process. */
+int64_t diagnosis_client(const json_t *call);
 
 /* Appends the "steps" as plain text, each on a line that starts with 'prefix'.
  */

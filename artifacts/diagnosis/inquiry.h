@@ -94,8 +94,9 @@ void blame_put(struct diagnosis *d);
 /* Attempts are indexes into the recall, or MAP_NONE. */
 struct loss {
     uint32_t write, seen, missed;
-    uint32_t rival;      /* a concurrent append to the key that survived */
-    const char *what;    /* "the add of 7 to key 0" */
+    uint32_t rival;   /* a concurrent append to the key that survived */
+    const char *what; /* "the add of 7 to key 0" */
+    const char *rival_what;
     const char *symptom; /* of 'missed': "served the first read without it" */
 };
 

@@ -12,6 +12,7 @@
 
 #define LOSSES_FAULT_STEPS_MAX 4
 #define LOSSES_SHARDS_MAX 4 /* named in a headline */
+#define LOSSES_FAILOVER_STEPS_MAX 2
 
 static const struct fault_span *
 losses_blame(const struct inquiry *q, const struct loss *l)
@@ -114,6 +115,27 @@ losses_fault_step(json_t *steps, const struct fault_span *f, int64_t time_ns,
                 NULL, NULL);
 }
 
+/* Adds the last failovers in the span, when a status first showed them. */
+static void
+losses_failover_steps(const struct recall *r, json_t *steps, int64_t from_ns,
+                      int64_t to_ns)
+{
+    unsigned count = 0;
+
+    for (size_t i = r->role_count;
+         i-- > 1 && count < LOSSES_FAILOVER_STEPS_MAX;) {
+        const struct recall_role *role = &r->roles[i];
+
+        if (!role->primary || role->time_ns < from_ns || role->time_ns > to_ns)
+            continue;
+        losses_step(steps, role->time_ns,
+                    json_sprintf("%s reported that it had become the primary",
+                                 r->nodes.names[role->node]),
+                    NULL, NULL);
+        count++;
+    }
+}
+
 static json_t *
 losses_steps(const struct inquiry *q, const struct diagnosis *d,
              const struct loss *l)
@@ -123,12 +145,12 @@ losses_steps(const struct inquiry *q, const struct diagnosis *d,
     unsigned others = 0;
 
     losses_attempt_step(q, steps, l->write, "acknowledged ", l->what);
-    losses_attempt_step(q, steps, l->rival, "acknowledged ",
-                        "a concurrent append to that key, which survived");
+    losses_attempt_step(q, steps, l->rival, "acknowledged ", l->rival_what);
     if (l->seen != l->write)
         losses_attempt_step(q, steps, l->seen, "served ",
                             "the last read that saw it");
     losses_attempt_step(q, steps, l->missed, "", l->symptom);
+    losses_failover_steps(q->recall, steps, d->time_ns, to_ns);
     for (size_t i = 0; i < q->fault_count; i++) {
         const struct fault_span *f = &q->faults[i];
 

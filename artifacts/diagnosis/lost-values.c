@@ -326,7 +326,7 @@ values_rival(const struct values *s, uint32_t lost)
             o->missed == MAP_NONE && s->attempts[o->attempt].wrote &&
             s->attempts[o->attempt].start_ns <= a->end_ns &&
             s->attempts[o->attempt].end_ns >= a->start_ns)
-            return o->attempt;
+            return at;
     }
     return MAP_NONE;
 }
@@ -391,11 +391,12 @@ values_loss(struct values *s, uint32_t at)
     static const char *const verbs[] = {"write", "add", "append", "enqueue"};
     const struct write *w = &s->writes[at];
     struct arena *a = &s->q->arena;
+    uint32_t rival = s->shape == SHAPE_LIST ? values_rival(s, at) : MAP_NONE;
     struct loss loss = {
         .write = w->attempt,
         .seen = w->seen,
         .missed = w->missed,
-        .rival = s->shape == SHAPE_LIST ? values_rival(s, at) : MAP_NONE,
+        .rival = rival == MAP_NONE ? MAP_NONE : s->writes[rival].attempt,
         .what = arena_printf(a, "the %s of %s to key %s", verbs[s->shape],
                              values_text(s, &w->value),
                              values_text(s, &s->keys[w->key].name)),
@@ -403,6 +404,11 @@ values_loss(struct values *s, uint32_t at)
                                            : "served the first read without it",
     };
 
+    if (rival != MAP_NONE)
+        loss.rival_what = arena_printf(
+            a, "the concurrent append of %s to key %s, which survived",
+            values_text(s, &s->writes[rival].value),
+            values_text(s, &s->keys[w->key].name));
     if (s->shape == SHAPE_REGISTER)
         loss.symptom =
             w->instead == MAP_NONE

@@ -40,6 +40,7 @@ static const struct name {
     {"", "never added", "value never written", RANK_CAUSE},
     {"", "nothing ever wrote", "value never written", RANK_CAUSE},
     {"", "was never written", "value never written", RANK_CAUSE},
+    {"", "a lost update", "lost update", RANK_CAUSE},
     {"", "lost-update", "lost update", RANK_CAUSE},
     {"", "G0,", "write cycle (G0)", RANK_CAUSE},
     {"", "G1a,", "aborted read (G1a)", RANK_CAUSE},
@@ -65,8 +66,8 @@ names_starts(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* Two successful compare-and-sets that contradict each other have replaced the
- * same version. */
+/* A compare-and-set that must not have succeeded has overwritten a value that
+ * its client never saw. */
 static bool
 names_is_lost_update(const json_t *core)
 {
@@ -79,12 +80,14 @@ names_is_lost_update(const json_t *core)
 
         if (!json_get_bool(call, "contradicts"))
             continue;
+        if (names_starts(text, "write "))
+            continue;
         if (!names_starts(text, "cas ") || strstr(text, ": refused") != NULL ||
             strstr(text, "mismatch") != NULL)
             return false;
         count++;
     }
-    return count == 2;
+    return count > 0;
 }
 
 void
@@ -105,17 +108,18 @@ diagnosis_name(struct inquiry *q, struct diagnosis *d)
             *name = ' ';
         return;
     }
-    if (diagnosis_has_core(q->analysis, d->checker) &&
-        names_is_lost_update(json_object_get(q->analysis, "core"))) {
-        d->anomaly = "lost update";
-        return;
-    }
     for (const struct name *n = names; n < names + ARRAY_LEN(names); n++)
         if (((n->of[0] != '\0' && names_starts(checker, n->of)) ||
              (by_model && names_starts(q->model, n->of))) &&
             strstr(d->witness, n->words) != NULL) {
             d->anomaly = n->anomaly;
             d->rank = n->rank;
+            if (n->rank == RANK_UNSPECIFIC &&
+                diagnosis_has_core(q->analysis, d->checker) &&
+                names_is_lost_update(json_object_get(q->analysis, "core"))) {
+                d->anomaly = "lost update";
+                d->rank = RANK_CAUSE;
+            }
             return;
         }
     if (strstr(d->witness, ", so not ") != NULL &&

@@ -7,6 +7,7 @@
 #include "config.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "artifacts/diagnosis/inquiry.h"
 #include "harness/base/json-get.h"
@@ -42,9 +43,12 @@ witness_has(const struct witness *w, uint64_t event)
 /* A core also says which calls are only context, and which attempt responded.
  */
 static void
-witness_collect(const struct inquiry *q, const json_t *checker,
+witness_collect(const struct inquiry *q, const struct diagnosis *d,
                 struct witness *w)
 {
+    const json_t *checker = d->checker;
+    /* The second writer is wrong, even if a read proves it first. */
+    bool update = strstr(d->witness, ": a lost update") != NULL;
     json_t *item;
     size_t i;
 
@@ -55,7 +59,8 @@ witness_collect(const struct inquiry *q, const json_t *checker,
         return;
     }
     json_array_foreach (json_object_get(q->analysis, "core"), i, item) {
-        if (json_is_false(json_object_get(item, "contradicts")))
+        if (update ? strncmp(json_get_text(item, "text"), "cas ", 4) != 0
+                   : json_is_false(json_object_get(item, "contradicts")))
             continue;
         witness_add(w, json_object_get(item, "line"));
         witness_add(w, json_object_get(item, "end_line"));
@@ -148,15 +153,35 @@ witness_outvoted(const json_t *digests, const char *node)
     return count;
 }
 
-/* Returns the node that the others outvote, or NULL. */
+/* A node that no fault has hit and that was the only primary so far has the
+ * state that all clients saw. */
+static bool
+witness_is_reference(const struct inquiry *q, const char *node, int64_t time_ns)
+{
+    const struct recall *r = q->recall;
+    size_t i = 0;
+
+    for (; i < r->view_count && r->views[i].time_ns <= time_ns; i++)
+        if (strcmp(r->views[i].primary, node) != 0)
+            return false;
+    return i > 0 && blame_active(q, node, INT64_MIN, time_ns) == NULL;
+}
+
+/* Returns the node that differs from such a primary, or else the one that the
+ * others outvote, or NULL. */
 static const char *
-witness_diverged(const struct witness *w)
+witness_diverged(const struct inquiry *q, const struct witness *w)
 {
     const char *a = json_get_text(json_array_get(w->notes, 0), "node");
     const char *b = json_get_text(json_array_get(w->notes, 1), "node");
     unsigned of_a = witness_outvoted(w->digests, a);
     unsigned of_b = witness_outvoted(w->digests, b);
+    int64_t time_ns = json_get_int(json_array_get(w->notes, 1), "time");
 
+    if (witness_is_reference(q, a, time_ns))
+        return b;
+    if (witness_is_reference(q, b, time_ns))
+        return a;
     return of_a > of_b || strcmp(a, b) == 0 ? a : of_b > of_a ? b : NULL;
 }
 
@@ -244,7 +269,7 @@ witness_notes(struct inquiry *q, struct witness *w, struct diagnosis *d)
         note = json_array_get(w->notes, json_array_size(w->notes) - 1);
     if (note == NULL)
         return;
-    node = json_get_is(note, "f", "digest") ? witness_diverged(w)
+    node = json_get_is(note, "f", "digest") ? witness_diverged(q, w)
                                             : json_get_string(note, "node");
     d->node = node == NULL ? NULL : arena_strdup(&q->arena, node);
     d->time_ns = json_get_int(note, "time");
@@ -256,13 +281,23 @@ witness_notes(struct inquiry *q, struct witness *w, struct diagnosis *d)
         d->fault = blame(q, d->node, d->time_ns, d->time_ns);
 }
 
+/* The last write of a busy client comes just before the fault that stalls it.
+ */
+static bool
+witness_stalls_at_fault(const struct diagnosis *d)
+{
+    return strcmp(d->anomaly, "no progress") == 0 && d->fault != NULL &&
+           d->time_ns < d->fault->from_ns &&
+           d->fault->from_ns - d->time_ns < NS_PER_S;
+}
+
 void
 diagnosis_from_witness(struct inquiry *q, struct diagnosis *d)
 {
     json_auto_t *notes = json_array(), *digests = json_array();
     struct witness w = {.first = INT64_MAX, .notes = notes, .digests = digests};
 
-    witness_collect(q, d->checker, &w);
+    witness_collect(q, d, &w);
     if (!witness_operations(q, &w, d))
         witness_notes(q, &w, d);
     if (d->node != NULL && d->node[0] == '\0')
@@ -270,7 +305,11 @@ diagnosis_from_witness(struct inquiry *q, struct diagnosis *d)
     buf_puts(&d->headline, d->anomaly);
     if (d->node != NULL)
         buf_printf(&d->headline, " on %s", d->node);
-    if (d->time_ns >= 0) {
+    if (witness_stalls_at_fault(d)) {
+        buf_puts(&d->headline, " since ");
+        blame_put_fault(d->fault, d->node, &d->headline);
+        buf_printf(&d->headline, " at %.1f s", (double)d->fault->from_ns / 1e9);
+    } else if (d->time_ns >= 0) {
         buf_printf(&d->headline, " %s %.1f s, ",
                    strcmp(d->anomaly, "no progress") == 0 ? "since" : "at",
                    (double)d->time_ns / 1e9);

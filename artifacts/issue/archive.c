@@ -310,6 +310,9 @@ pack_repro(struct pack *p)
 
         if (json_string_is(word, "--system")) {
             i++; /* the scenario names it */
+        } else if (json_string_is(word, "--plan")) {
+            buf_puts(&text, " --plan bundle/plan.json");
+            i++;
         } else if (json_is_string(word)) {
             buf_puts(&text, " ");
             text_shell(&text, json_string_value(word));

@@ -1,17 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Draws the transactions of a core on a circle, with an arrow for each
- * dependency. Arrows bend to one side, so those of a pair do not overlap. */
+/* Lists the anomaly types of transactions. Those of a cycle are drawn on a
+ * circle, with an arrow for each dependency. Arrows bend to one side, so those
+ * of a pair do not overlap. */
 #include "config.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <math.h>
 
+#include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/page/page.h"
 #include "artifacts/text.h"
 #include "harness/base/json-get.h"
 
-#define CYCLE_WIDTH 420
-#define CYCLE_HEIGHT 220
+#define CYCLE_WIDTH 280
+#define CYCLE_HEIGHT 170
 #define CYCLE_NODE_RADIUS 17
 #define CYCLE_BEND 0.2
 
@@ -19,16 +22,24 @@ struct point {
     double x, y;
 };
 
-bool
-page_has_transactions(const struct page_finding *f)
+long
+page_transaction(const struct page_finding *f, const struct ladder_operation *o)
 {
-    return f->modeled &&
-           strstr(json_get_text(f->diagnosis, "witness"), "T1 ") != NULL;
+    const char *text = json_get_text(f->diagnosis, "witness");
+    CLEANUP_FREE char *event = xasprintf(
+        " (event %" PRId64 ")", json_get_int(page_core_entry(f, o), "line"));
+    const char *at = f->modeled ? strstr(text, event) : NULL;
+
+    if (at == NULL)
+        return 0;
+    while (at > text && isdigit((unsigned char)at[-1]))
+        at--;
+    return at > text && at[-1] == 'T' ? strtol(at, NULL, 10) : 0;
 }
 
 /* 'number' counts from 1. */
 static struct point
-cycle_place(int64_t number, size_t count)
+cycle_place(size_t number, size_t count)
 {
     double angle = 2 * M_PI * (double)(number - 1) / (double)count;
 
@@ -54,8 +65,8 @@ cycle_edge(struct buf *out, struct point a, struct point b, const char *kind)
     struct point from = cycle_rim(a, bend), to = cycle_rim(b, bend);
 
     buf_printf(out,
-               "<path d=\"M%.0f %.0fQ%.0f %.0f %.0f %.0f\" "
-               "marker-end=\"url(#arrow)\"/><text x=\"%.0f\" y=\"%.0f\">",
+               "<path d=\"M%.0f %.0fQ%.0f %.0f %.0f %.0f\"/>"
+               "<text x=\"%.0f\" y=\"%.0f\">",
                from.x, from.y, bend.x, bend.y, to.x, to.y,
                (a.x + b.x) / 8 + bend.x * 3 / 4,
                (a.y + b.y) / 8 + bend.y * 3 / 4 + 4);
@@ -63,36 +74,99 @@ cycle_edge(struct buf *out, struct point a, struct point b, const char *kind)
     buf_puts(out, "</text>\n");
 }
 
-void
-page_cycle(struct page *p, const struct page_finding *f)
+/* Returns Adya's name of a dependency. */
+static const char *
+cycle_label(const json_t *edge)
 {
-    const json_t *edges = json_object_get(p->analysis, "because"), *edge;
-    size_t count = json_array_size(f->core), i;
+    return json_get_is(edge, "kind", "overwrite")      ? "ww"
+           : json_get_is(edge, "kind", "observed")     ? "wr"
+           : json_get_is(edge, "kind", "not yet seen") ? "rw"
+                                                       : "time";
+}
 
-    if (!page_has_transactions(f) || json_array_size(edges) < 2)
-        return;
-    buf_printf(p->out,
-               "<svg class=\"cycle\" width=\"%d\" height=\"%d\" role=\"img\" "
-               "aria-label=\"dependencies between the transactions\">"
-               "<marker id=\"arrow\" viewBox=\"0 0 8 8\" refX=\"8\" refY=\"4\" "
-               "markerWidth=\"7\" markerHeight=\"7\" orient=\"auto\">"
-               "<polygon points=\"0,0 8,4 0,8\"/></marker>\n",
-               CYCLE_WIDTH, CYCLE_HEIGHT);
+/* Returns the number of transactions on the cycle, which are named first, or 0
+ * if the edges form none. */
+static size_t
+cycle_length(const json_t *edges)
+{
+    size_t count = json_array_size(edges), i;
+    const json_t *edge;
+
     json_array_foreach ((json_t *)edges, i, edge) {
-        int64_t from = json_get_int(edge, "from"),
-                to = json_get_int(edge, "to");
-
-        if (from > 0 && to > 0 && from != to)
-            cycle_edge(p->out, cycle_place(from, count), cycle_place(to, count),
-                       json_get_text(edge, "kind"));
+        if (json_get_int(edge, "from") != (int64_t)i + 1 ||
+            json_get_int(edge, "to") != (int64_t)((i + 1) % count) + 1)
+            return 0;
     }
-    for (i = 1; i <= count; i++) {
-        struct point at = cycle_place((int64_t)i, count);
+    return count < 2 ? 0 : count;
+}
 
-        buf_printf(p->out,
+static void
+cycle_graph(struct buf *out, const json_t *edges, size_t count, size_t id)
+{
+    buf_printf(
+        out,
+        "<svg class=\"cycle\" width=\"%d\" height=\"%d\" role=\"img\" "
+        "aria-label=\"dependencies between the transactions\">"
+        "<marker id=\"arrow%zu\" viewBox=\"0 0 8 8\" refX=\"8\" "
+        "refY=\"4\" markerWidth=\"7\" markerHeight=\"7\" orient=\"auto\">"
+        "<polygon points=\"0,0 8,4 0,8\"/></marker>"
+        "<g marker-end=\"url(#arrow%zu)\">\n",
+        CYCLE_WIDTH, CYCLE_HEIGHT, id, id);
+    for (size_t i = 1; i <= count; i++) {
+        struct point at = cycle_place(i, count);
+
+        cycle_edge(out, at, cycle_place(i + 1, count),
+                   cycle_label(json_array_get(edges, i - 1)));
+        buf_printf(out,
                    "<circle cx=\"%.0f\" cy=\"%.0f\" r=\"%d\"/>"
                    "<text x=\"%.0f\" y=\"%.0f\">T%zu</text>\n",
                    at.x, at.y, CYCLE_NODE_RADIUS, at.x, at.y + 4, i);
     }
-    buf_puts(p->out, "</svg>\n");
+    buf_puts(out, "</g></svg>\n");
+}
+
+static void
+cycle_anomaly(struct buf *out, const json_t *anomaly, size_t id)
+{
+    const json_t *edges = json_object_get(anomaly, "edges"), *txn;
+    CLEANUP(arena_release) struct arena arena = {0};
+    size_t i;
+
+    buf_puts(out, "<h3>");
+    text_xml(out, json_get_text(anomaly, "type"));
+    buf_puts(out, "</h3><div class=\"anomaly\">");
+    if (cycle_length(edges) > 0)
+        cycle_graph(out, edges, cycle_length(edges), id);
+    buf_puts(out, "<div><p>");
+    text_xml(out, diagnosis_events(&arena, json_get_text(anomaly, "text")));
+    buf_puts(out, "</p>\n");
+    json_array_foreach (json_object_get(anomaly, "transactions"), i, txn) {
+        buf_printf(out,
+                   "<div><strong>T%zu</strong> <span class=\"dim\">client "
+                   "%" PRId64 ", event %" PRId64 "</span> <code>",
+                   i + 1, json_get_int(txn, "client"),
+                   json_get_int(txn, "line"));
+        text_xml(out, json_get_text(txn, "text"));
+        buf_puts(out, "</code></div>\n");
+    }
+    buf_puts(out, "</div></div>\n");
+}
+
+void
+page_anomalies(struct page *p)
+{
+    const json_t *anomaly;
+    size_t i;
+
+    json_array_foreach (json_object_get(p->analysis, "anomalies"), i, anomaly) {
+        if (i == 0)
+            buf_puts(
+                p->out,
+                "<h2 id=\"anomalies\">Anomaly types</h2>\n<p class=\"dim\">"
+                "One example of each. An arrow points to the transaction "
+                "that must come later: it read the other's write (wr), "
+                "overwrote it (ww), wrote what the other did not see (rw), "
+                "or began after the other ended (time).</p>\n");
+        cycle_anomaly(p->out, anomaly, i);
+    }
 }

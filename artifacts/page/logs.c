@@ -164,6 +164,9 @@ logs_timed(struct page *p, const char *node, const int64_t *moments_ns,
     FILE *in = fopen(path, "re");
     struct candidates all = {.cap = 0};
     size_t cap = 0;
+    /* The lines of the first start are all rare, and explain nothing later. */
+    int64_t load_ns =
+        p->recall->count > 0 ? p->recall->attempts[0].start_ns : INT64_MAX;
 
     if (in == NULL)
         return false;
@@ -176,6 +179,8 @@ logs_timed(struct page *p, const char *node, const int64_t *moments_ns,
             distance_s =
                 fmin(distance_s,
                      fabs((double)time_ns - (double)moments_ns[i]) / 1e9);
+        if (time_ns < load_ns && load_ns <= moments_ns[0])
+            distance_s = LOGS_NEAR_S;
         if (words != NULL)
             logs_consider(&all, line, words, time_ns, distance_s);
     }

@@ -79,10 +79,11 @@ bool page_fault_covers(const json_t *fault, int64_t from_ns, int64_t to_ns);
 void page_picture(struct page *p, const struct page_finding *f);
 /* violation.c: the first screen when there is one, and the other findings. */
 void page_violation(struct page *p);
-/* Whether the finding calls its operations T1, T2, ... */
-bool page_has_transactions(const struct page_finding *f);
-/* cycle.c: the dependency cycle of a transaction anomaly, as SVG. */
-void page_cycle(struct page *p, const struct page_finding *f);
+/* cycle.c: the n of the name Tn that the witness gives an operation, or 0. */
+long page_transaction(const struct page_finding *f,
+                      const struct ladder_operation *o);
+/* cycle.c: each anomaly type of transactions, with its graph. */
+void page_anomalies(struct page *p);
 /* logs.c: the rarest lines that a node logged around these moments. */
 void page_logs(struct page *p, const char *node, const int64_t *moments_ns,
                size_t count);

@@ -249,8 +249,8 @@ picture_operation(struct picture *p, unsigned index)
                LEFT - 4, p->y + 1, p->width + 8, ROW_HEIGHT - 4);
     buf_printf(out, "<text class=\"axis\" x=\"0\" y=\"%d\">#%u", p->y + 15,
                index + 1);
-    if (page_has_transactions(p->f))
-        buf_printf(out, " T%" PRId64 "</text>", json_get_int(entry, "number"));
+    if (page_transaction(p->f, o) > 0)
+        buf_printf(out, " T%ld</text>", page_transaction(p->f, o));
     else
         buf_printf(out, " c%" PRId64 "</text>", page_client(p->f, o));
     drawing_text(out, x, p->y + 15, "words", buf_text(&words),

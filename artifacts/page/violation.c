@@ -58,8 +58,10 @@ page_attempt(const struct page_finding *f, const struct ladder_operation *o)
 int64_t
 page_client(const struct page_finding *f, const struct ladder_operation *o)
 {
-    if (f->modeled)
-        return json_get_int(page_core_entry(f, o), "process");
+    const json_t *call = f->modeled ? page_core_entry(f, o) : NULL;
+
+    if (call != NULL)
+        return diagnosis_client(call);
     return o->client < 0 ? (int64_t)o->process : o->client;
 }
 
@@ -269,17 +271,21 @@ violation_cause(struct page *p, const json_t *diagnosis)
 }
 
 /* Shows the logs of the node to blame and of the node that showed it. An outage
- * without such a node gets those of the last primary. */
+ * without such a node gets those of the last primary, or else of a node that
+ * its fault hit. */
 static void
 violation_logs(struct page *p, const struct page_finding *f)
 {
     const char *node = json_get_text(f->diagnosis, "node"), *other = "";
     int64_t moments[MOMENTS_MAX] = {json_get_int(f->diagnosis, "time_ns")};
-    const json_t *step;
+    const json_t *healed = json_get_path(f->diagnosis, "fault", "healed_ns");
+    const json_t *hit = json_array_get(
+                     json_get_path(f->diagnosis, "fault", "nodes"), 0),
+                 *step;
     size_t count = 1, i;
 
     json_array_foreach (json_object_get(f->diagnosis, "steps"), i, step) {
-        if (count < MOMENTS_MAX && json_object_get(step, "event") != NULL)
+        if (count + 1 < MOMENTS_MAX && json_object_get(step, "event") != NULL)
             moments[count++] = json_get_int(step, "time_ns");
     }
     if (f->ladder->count > 0)
@@ -290,6 +296,10 @@ violation_logs(struct page *p, const struct page_finding *f)
         if (p->recall->roles[i].primary &&
             p->recall->roles[i].time_ns <= moments[0])
             other = p->recall->nodes.names[p->recall->roles[i].node];
+    if (f->ladder->count == 0 && json_is_integer(healed))
+        moments[count++] = json_integer_value(healed);
+    if (node[0] == '\0' && other[0] == '\0' && json_is_string(hit))
+        other = json_string_value(hit);
     if (node[0] == '\0' && other[0] == '\0')
         return;
     violation_row(p, "logged", "log");
@@ -405,7 +415,6 @@ because_table(struct page *p, const struct page_finding *f)
 static void
 finding_body(struct page *p, const struct page_finding *f)
 {
-    page_cycle(p, f);
     page_picture(p, f);
     if (f->ladder->left_out > 0)
         buf_printf(p->out, "<p class=\"dim\">The last %u of %u operations.</p>",
@@ -451,6 +460,7 @@ page_violation(struct page *p)
         buf_puts(p->out, "<section id=\"violation\">\n");
         violation_card(p, &f);
         finding_body(p, &f);
+        page_anomalies(p);
         if (f.core != NULL && !f.modeled)
             finding_other(p, checker);
         buf_puts(p->out, "</section>\n");

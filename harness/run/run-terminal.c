@@ -225,6 +225,12 @@ run_put_reasons(const struct trial *t, struct buf *out)
             buf_printf(&others, "%s%s", others.len > 0 ? ", " : "", name);
     }
     run_put_text(out, "also", buf_text(&others));
+    buf_reset(&others);
+    json_array_foreach (json_object_get(t->verdict.analysis, "anomalies"), i,
+                        item)
+        buf_printf(&others, "%s%s", i > 0 ? ", " : "",
+                   json_get_text(item, "type"));
+    run_put_text(out, "types", i > 1 ? buf_text(&others) : "");
 }
 
 /* Shrinking finds the faults that a violation needs; without any, the events

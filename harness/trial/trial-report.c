@@ -29,7 +29,7 @@
 #include "harness/trial/trial-internal.h"
 
 #define TRIAL_ANALYSE_DEADLINE_NS (240 * NS_PER_S)
-#define TRIAL_OPTION_WORDS_MAX 16
+#define TRIAL_OPTION_WORDS_MAX 18
 
 /* A file of this host, where it is there and says anything. */
 static int
@@ -306,6 +306,10 @@ trial_repeat_options(const struct trial *t, struct arena *a, const char **words)
     if (o->scenario->quorum_liveness) {
         words[count++] = "--liveness";
         words[count++] = "quorum";
+    }
+    if (o->plan != NULL) {
+        words[count++] = "--plan";
+        words[count++] = "plan.json"; /* the bundle's copy */
     }
     if (o->bug != NULL) {
         words[count++] = "--bug";

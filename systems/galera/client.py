@@ -15,6 +15,14 @@ import pymysql
 ROLLED_BACK = {1213, 1020, 1205}
 
 
+class Cursor(pymysql.cursors.Cursor):  # type: ignore[misc]
+    """Records each statement in SENT, which bug reports quote."""
+
+    def execute(self, query: str, args: Any = None) -> Any:
+        SENT.append(self.mogrify(query, args))
+        return super().execute(SENT[-1])
+
+
 def connect(question: dict[str, Any]) -> Any:
     seconds = question["timeout_ms"] / 1000
     return pymysql.connect(
@@ -92,11 +100,12 @@ def attempt(question: dict[str, Any]) -> dict[str, Any]:
     connection = None
     try:
         connection = CONNECTIONS.pop(question["node"], None) or connect(question)
-        with connection.cursor() as cursor:
+        with connection.cursor(Cursor) as cursor:
             if question["function"] == "status":
                 return status(cursor)
             result = run(cursor, question["function"], question["args"])
             committing = True
+            SENT.append("COMMIT")
             connection.commit()
             CONNECTIONS[question["node"]] = connection
             return {"outcome": "ok", "result": result}
@@ -110,8 +119,11 @@ def attempt(question: dict[str, Any]) -> dict[str, Any]:
 
 
 CONNECTIONS: dict[str, Any] = {}  # by node; kept only after a success
+SENT: list[str] = []  # the statements of this attempt
 CAPABILITY = json.loads(sys.stdin.readline())["capability"]
 print(json.dumps({"protocol": 1}), flush=True)
 for line in sys.stdin:
     asked = json.loads(line)
-    print(json.dumps({"id": asked["id"], **attempt(asked)}), flush=True)
+    SENT.clear()
+    answer = attempt(asked)
+    print(json.dumps({"id": asked["id"], **answer, "request": "; ".join(SENT)}), flush=True)

@@ -141,12 +141,14 @@ class Session:
     def ask(self, text: str, *values: Any) -> list[Any]:
         """The first column of the answer."""
         with self.connection.cursor() as cursor:
+            sent.append(cursor.mogrify(text, values).decode())
             cursor.execute(text, values)
             self.wait()
             return [row[0] for row in cursor.fetchall()] if cursor.description else []
 
 
 sessions: dict[tuple[str, int], Session] = {}
+sent: list[str] = []  # the statements of this attempt, which bug reports quote
 
 
 def session_for(question: Args) -> Session:
@@ -199,4 +201,6 @@ def attempt(capability: str, question: Args) -> Args:
 capability = json.loads(sys.stdin.readline())["capability"]
 print(json.dumps({"protocol": 1}), flush=True)
 for asked in map(json.loads, sys.stdin):
-    print(json.dumps({"id": asked["id"], **attempt(capability, asked)}), flush=True)
+    sent.clear()
+    answer = attempt(capability, asked)
+    print(json.dumps({"id": asked["id"], **answer, "request": "; ".join(sent)}), flush=True)

@@ -1,7 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 # A bundle names what it tested, and the archive of 'ordeal report --issue' repeats
-# the run without the original files and without their secrets.
+# the run without the original files and without their secrets, as another user.
+# So does repro.sh of a recovered bundle.
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
@@ -32,7 +33,26 @@ workload: {name: register, clients: 2, rate: 40}
 window: 1s
 END
 
-check_status 'the run finds a violation' 1 "$ordeal" run ./short.yaml
+# The scenario has no fault; the plan that is replayed has one.
+cat >plan.json <<'END'
+{"ordeal-plan": 1, "seed": 1, "window_ms": 1000, "nodes": 3, "max_concurrent": 1,
+ "nodes_down_max": 1, "durability_max": 1, "beyond_budget": false,
+ "faults": [{"id": 1, "at_ms": 100, "duration_ms": 100, "fault": "pause", "target": "n3", "params": {}}]}
+END
+has_plan() { json_is "$1/plan.json" '[f["fault"] for f in j["faults"]] == ["pause"]'; }
+
+"$ordeal" run ./short.yaml --plan plan.json >/dev/null 2>&1 &
+driver=$!
+status=$ORDEAL_OUTPUT/current/status.json
+while kill -0 "$driver" && [ ! -e "$status" ]; do sleep 0.05; done
+kill -KILL "$driver" "$(sed -n 's/^  "pid": \([0-9]*\),/\1/p' "$status")"
+wait "$driver" 2>/dev/null
+check 'a killed run is recovered' "$ordeal" recover
+bundle=$(readlink -f "$ORDEAL_OUTPUT/latest")
+check 'by recover, not by its driver' json_is "$bundle/status.json" 'j["state"] == "recovered"'
+rm short.yaml plan.json
+check_status 'its repro.sh finds the violation' 1 env -C / "$bundle/repro.sh"
+check 'with the plan' has_plan "$ORDEAL_OUTPUT/latest"
 bundle=$(readlink -f "$ORDEAL_OUTPUT/latest")
 check 'the manifest has version and hash' json_is "$bundle/manifest.json" \
     'j["host"]["system_version"].startswith("kv 1.2.3") and len(j["host"]["system_sha256"]) == 64'
@@ -58,6 +78,14 @@ check 'changed files do' grep -q 'have changed since the run' later.md
 rm -r "$work/mine" "$ORDEAL_OUTPUT"
 tar xf bug.tar.gz
 check 'the archive has no secret' lacks -e "$KV_SECRET" -e hidden-secret bug
-check_status 'it repeats the violation' 1 bug/repro.sh
-check 'nothing is left' [ ! -e "$work/ordeal-$(id -u)" ]
+set -- env
+if have 'the recipient is another user' root public-build; then
+    chmod 711 "$work"
+    chown -R 64321:64321 .
+    set -- setpriv --reuid=64321 --regid=64321 --clear-groups --no-new-privs env
+fi
+check_status 'it repeats the violation' 1 "$@" -i PATH=/usr/bin:/bin ORDEAL="$ordeal" \
+    KV_SECRET=their-own-secret TMPDIR="$PWD" ORDEAL_IGNORE_STARVATION=1 bug/repro.sh
+check 'with the plan' has_plan bug/runs/latest
+check 'nothing is left' [ -z "$(find "$work" -maxdepth 2 -name 'ordeal-[0-9]*')" ]
 done_testing

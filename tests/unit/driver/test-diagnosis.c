@@ -240,6 +240,12 @@ test_no_progress(void)
                        "[" FAULT("kill", "n2", 5, 6) "," FAULT("kill", "n3", 9,
                                                                10) "]"),
               "no progress since 4.0 s, before the kill of n2 at 5.0 s");
+    begin("cas-register");
+    put(4.5, "n1", "write", "1");
+    note(30, NULL, "progress", "{}");
+    CHECK_STR(headline("[" INVALID("availability", "no progress", "2") "]",
+                       "[" FAULT("kill", "n2", 5, 6) "]"),
+              "no progress since the kill of n2 at 5.0 s");
 }
 
 static void
