@@ -15,6 +15,8 @@
 /* The digests around a divergence that decide which node is wrong. */
 #define WITNESS_DIGESTS_MAX 256
 #define WITNESS_DIGESTS_BEFORE 64 /* events */
+/* An attempt that waited long, as for a lock, took effect near its end. */
+#define WITNESS_EFFECT_NS (2 * NS_PER_S)
 
 struct witness {
     struct map events;
@@ -77,6 +79,7 @@ witness_operations(const struct inquiry *q, const struct witness *w,
     const struct recall *r = q->recall;
     /* A retry that is served from memory only repeats an earlier response. */
     bool retries = json_get_is(d->checker, "checker", "duplicate_execution");
+    int64_t from_ns;
 
     for (size_t i = 0; i < r->count; i++) {
         const struct recall_attempt *a = &r->attempts[i];
@@ -97,7 +100,10 @@ witness_operations(const struct inquiry *q, const struct witness *w,
     d->event = wrong->from;
     d->time_ns = write->end_ns;
     d->node = inquiry_node(q, write);
-    d->fault = blame(q, d->node, write->start_ns, wrong->end_ns);
+    from_ns = write->end_ns - WITNESS_EFFECT_NS;
+    d->fault =
+        blame(q, d->node, write->start_ns > from_ns ? write->start_ns : from_ns,
+              wrong->end_ns);
     return true;
 }
 

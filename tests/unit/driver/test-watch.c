@@ -141,7 +141,8 @@ test_fold_and_watch_follow_the_stages(void)
     folded = faults_fold(f.dir, NULL, NULL);
     text = json_dumps(folded, JSON_COMPACT);
     CHECK_STR(text, "[{\"id\":1,\"fault\":\"kill\",\"nodes\":[\"n3\"],"
-                    "\"primary\":true,\"injected_ns\":2000000000,"
+                    "\"primary\":true,\"begun_ns\":1000000000,"
+                    "\"injected_ns\":2000000000,"
                     "\"effect\":\"mismatch\",\"healed_ns\":5000000000,"
                     "\"heal\":\"confirmed\"},"
                     "{\"id\":3,\"fault\":\"pause\",\"nodes\":[\"n3\"],"
