@@ -115,10 +115,11 @@ losses_fault_step(json_t *steps, const struct fault_span *f, int64_t time_ns,
                 NULL, NULL);
 }
 
-/* Adds the last failovers in the span, when a status first showed them. */
+/* Adds the last failovers in the span, when a status first showed them. With
+ * shards, only the reader's node is known to belong to the write's shard. */
 static void
 losses_failover_steps(const struct recall *r, json_t *steps, int64_t from_ns,
-                      int64_t to_ns)
+                      const struct recall_attempt *missed)
 {
     unsigned count = 0;
 
@@ -126,7 +127,9 @@ losses_failover_steps(const struct recall *r, json_t *steps, int64_t from_ns,
          i-- > 1 && count < LOSSES_FAILOVER_STEPS_MAX;) {
         const struct recall_role *role = &r->roles[i];
 
-        if (!role->primary || role->time_ns < from_ns || role->time_ns > to_ns)
+        if (!role->primary || role->time_ns < from_ns ||
+            role->time_ns > missed->end_ns ||
+            (r->shards.count > 0 && role->node != missed->node))
             continue;
         losses_step(steps, role->time_ns,
                     json_sprintf("%s reported that it had become the primary",
@@ -150,7 +153,8 @@ losses_steps(const struct inquiry *q, const struct diagnosis *d,
         losses_attempt_step(q, steps, l->seen, "served ",
                             "the last read that saw it");
     losses_attempt_step(q, steps, l->missed, "", l->symptom);
-    losses_failover_steps(q->recall, steps, d->time_ns, to_ns);
+    losses_failover_steps(q->recall, steps, d->time_ns,
+                          &q->recall->attempts[l->missed]);
     for (size_t i = 0; i < q->fault_count; i++) {
         const struct fault_span *f = &q->faults[i];
 
