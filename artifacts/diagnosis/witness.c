@@ -130,6 +130,15 @@ witness_read_notes(const struct inquiry *q, struct witness *w)
     history_reader_free(reader);
 }
 
+static bool
+witness_same_shard(const json_t *a, const json_t *b)
+{
+    a = json_object_get(a, "fields");
+    b = json_object_get(b, "fields");
+    return strcmp(json_get_text(a, "group"), json_get_text(b, "group")) == 0 &&
+           strcmp(json_get_text(a, "shard"), json_get_text(b, "shard")) == 0;
+}
+
 /* Counts the node's digests that another node contradicts and none confirms. */
 static unsigned
 witness_outvoted(const json_t *digests, const char *node)
@@ -148,6 +157,7 @@ witness_outvoted(const json_t *digests, const char *node)
                                    json_get_path(other, "fields", "digest"));
 
             if (json_get_is(other, "node", node) ||
+                !witness_same_shard(own, other) ||
                 !json_equal(json_get_path(own, "fields", "index"),
                             json_get_path(other, "fields", "index")))
                 continue;

@@ -179,13 +179,14 @@ net_rule_present(const struct fault *f, const struct net_fault *n)
 {
     unsigned count = probe_station_count(f->world->cluster);
     struct link_rule_stats ignored;
-    bool present = false;
 
+    /* Each query is a round trip to the switch's thread. */
     for (unsigned from = 0; n->id != 0 && from < count; from++)
         for (unsigned to = 0; to < count; to++)
-            present |=
-                switch_rule_stats(f->world->fabric, n->id, from, to, &ignored);
-    return present;
+            if (link_set_has(&n->links, from, to) &&
+                switch_rule_stats(f->world->fabric, n->id, from, to, &ignored))
+                return true;
+    return false;
 }
 
 /* ---- proofs ---- */

@@ -16,7 +16,7 @@
 
 #include "nemesis/fault/fault.h"
 
-#define GUEST_ARGS_MAX 24
+#define GUEST_ARGS_MAX 64 /* above the stations, and the patterns of "data" */
 #define GUEST_BUSYBOX "/bin/busybox"
 
 /* What the remote's shell and exec answer when a program is not there. */

@@ -48,22 +48,36 @@ check 'an action runs on its role alone' prints 'roles that have: store' \
     "$ordeal" fault inject action name=touch --target gateway
 check 'the cluster ends' "$ordeal" down
 
-# run BUG FAULTS: a run of the system with that bug.
+# run BUG WINDOW FAULTS: a run of the system with that bug.
 run() {
     cat >run.yaml <<END
 id: shop
 system: {name: ./shop, knobs: {bug: $1}}
 workload: {name: register, rate: 60, clients: 2, keys: 2, weights: {read: 80, write: 20, cas: 0, cas_old: 0}, cold_keys: 8}
-window: 5s
-nemesis: {faults: [$2]}
+window: $2
+nemesis: {max_concurrent: 2, faults: [$3]}
 END
     "$ordeal" run run.yaml --provider local --output "$1"
 }
 check 'a lost write names its shard' prints 'lost in shard west.*kill.*shard west' \
-    run amnesia '{fault: kill, target: primary of shard west, at: 2s, duration: 300ms}'
+    run amnesia 5s '{fault: kill, target: primary of shard west, at: 2s, duration: 300ms}'
 check 'primaries and digests of two shards do not conflict' python3 - amnesia/*/analysis.json <<'END'
 import json, sys
 verdicts = {c["checker"]: c["verdict"] for c in json.load(open(sys.argv[1]))["checkers"]}
 assert verdicts["dual_primary"] == verdicts["replica_divergence"] == "valid", verdicts
 END
+check 'two primaries of one shard do' prints 'term 1 of shard west of store has two primaries' run split 1s ''
+
+if [ -n "${ORDEAL_NIGHTLY:-}" ]; then
+    if have 'a fault during an init' fuse; then
+        check 'a fault during an init does not lose the later roles' run none 6s \
+            '{fault: kill, target: event, duration: 200ms, on: {file: inits, node: n3, during: first-start}}'
+    fi
+    sed -i 's/count: 4/count: 30/' shop/system.yaml
+    check 'a run has 32 nodes' prints '^passed' run none 14s '{fault: kill, target: store-30, at: 1s, duration: 500ms},
+        {fault: net-drop, target: n32, at: 3s, duration: 1s},
+        {fault: partition, target: primary of any shard, at: 6s, duration: 1s},
+        {fault: net-delay, target: all of any shard, delay: 50ms, at: 9s, duration: 1s}'
+    check 'and proves its faults' grep 'faults_confirmed  *[34] ' said
+fi
 done_testing

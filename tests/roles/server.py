@@ -8,7 +8,7 @@ import sys
 from typing import Any, Callable
 
 Message = dict[str, Any]
-SHARDS = ["east", "west"]
+SHARDS = ["east", "west", *map(str, range(2, 16))]
 
 
 def ask(place: str, request: Message) -> Message:
@@ -41,7 +41,7 @@ def serve(port: str, handle: Callable[[Message], Message]) -> None:
 
 def gateway(port: str, *stores: str) -> None:
     def handle(request: Message) -> Message:
-        primary = stores[2 * (request["args"]["key"] % len(SHARDS))]
+        primary = stores[2 * (request["args"]["key"] % (len(stores) // 2))]
         return {**ask(primary, request), "served_by": primary}
 
     # This is what the order of start is for. A response may be late on a busy host.
