@@ -8,6 +8,14 @@ libordeal_systems_a_SOURCES = \
 	%D%/allocdb/keeper.c \
 	%D%/allocdb/wire.c \
 	%D%/client.h \
+	%D%/compose/compose.h %D%/compose/import.h \
+	%D%/compose/import.c \
+	%D%/compose/load.c \
+	%D%/compose/mounts.c \
+	%D%/compose/notes.c \
+	%D%/compose/topology.c \
+	%D%/compose/variables.c \
+	%D%/compose/write.c \
 	%D%/crash-rules.c %D%/crash-rules.h \
 	%D%/custom/custom.c \
 	%D%/etcd/actions.c \
@@ -21,10 +29,18 @@ libordeal_systems_a_SOURCES = \
 	%D%/knobs.c %D%/knobs.h \
 	%D%/layout.c %D%/layout.h \
 	%D%/memory.h \
+	%D%/oci/cache.c %D%/oci/oci.h \
+	%D%/oci/in-root.h \
+	%D%/oci/layer.c \
+	%D%/oci/manifest.c \
+	%D%/oci/source.c %D%/oci/source.h \
+	%D%/oci/user.c \
 	%D%/own.h \
 	%D%/program/actions.c \
 	%D%/program/answers.c \
 	%D%/program/client.c \
+	%D%/program/container-keys.c \
+	%D%/program/containers.c %D%/program/containers.h \
 	%D%/program/description.c \
 	%D%/program/environment.c %D%/program/environment.h \
 	%D%/program/files.c \
@@ -44,6 +60,13 @@ libordeal_systems_a_SOURCES = \
 	%D%/system.c %D%/system.h \
 	%D%/words.c %D%/words.h
 libordeal_systems_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) \
-	$(CRYPTO_CFLAGS)
+	$(CRYPTO_CFLAGS) $(ARCHIVE_CFLAGS) $(YAML_CFLAGS)
 # Of the providers only the size of nodes.
-ORDEAL_SYSTEMS_LIBS = libordeal-systems.a libordeal-provider.a libordeal-datafs.a
+ORDEAL_SYSTEMS_LIBS = libordeal-systems.a libordeal-provider.a libordeal-datafs.a \
+	$(ARCHIVE_LIBS)
+
+pkglibexec_PROGRAMS += ordeal-enter
+ordeal_enter_SOURCES = %D%/oci/enter.c %D%/oci/enter.h %D%/oci/enter-user.c \
+	$(GUEST_BASE)
+ordeal_enter_CFLAGS = $(GUEST_COMPILE)
+ordeal_enter_LDFLAGS = $(GUEST_LINK)

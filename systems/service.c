@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -183,9 +184,20 @@ int
 service_stop(const struct system_node *n, const struct service *s,
              int64_t timeout_ns, struct error *err)
 {
+    return service_stop_with(n, s, SIGTERM, timeout_ns, err);
+}
+
+int
+service_stop_with(const struct system_node *n, const struct service *s,
+                  int signo, int64_t timeout_ns, struct error *err)
+{
     int64_t seconds = (timeout_ns + NS_PER_S - 1) / NS_PER_S;
     CLEANUP_FREE char *timeout = xasprintf("%" PRId64, seconds);
-    const char *argv[] = {"svc", "stop", s->name, "--timeout", timeout, NULL};
+    CLEANUP_FREE char *number = xasprintf("%d", signo);
+    const char *argv[] = {"svc",   "stop",
+                          s->name, "--timeout",
+                          timeout, signo == SIGTERM ? NULL : "--signal",
+                          number,  NULL};
     CLEANUP(exec_result_release) struct exec_result result;
 
     exec_result_init(&result);

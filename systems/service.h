@@ -56,6 +56,8 @@ int service_start(const struct system_node *n, const struct service *s,
                   struct error *err);
 int service_stop(const struct system_node *n, const struct service *s,
                  int64_t timeout_ns, struct error *err);
+int service_stop_with(const struct system_node *n, const struct service *s,
+                      int signo, int64_t timeout_ns, struct error *err);
 int service_signal(const struct system_node *n, const struct service *s,
                    int signo, struct error *err);
 int service_process(const struct system_node *n, const struct service *s,

@@ -9,6 +9,7 @@ include tests/browser/local.mk
 include tests/ci/local.mk
 include tests/corpora/local.mk
 include tests/diagnosis/local.mk
+include tests/images/local.mk
 include tests/raft/local.mk
 include tests/released/local.mk
 include tests/schemas/local.mk
@@ -106,6 +107,7 @@ NIGHTLY_LOCAL_TESTS = tests/integration/oracles.sh \
 	tests/ssh/hosts.sh \
 	test-fault-fabric tests/integration/mongodb.sh \
 	tests/e2e/shrink.sh \
+	tests/images/real.sh \
 	tests/integration/diagnosis.sh \
 	tests/integration/file-triggers.sh \
 	tests/integration/roles.sh \

@@ -505,13 +505,21 @@ request_stop(struct supervisor *s, struct client *c, const struct request *r,
 {
     struct service *service = service_find(s, r->argv[1]);
     unsigned timeout_s = SVC_STOP_TIMEOUT_S;
+    int signo = r->argc % 2 == 0 ? SIGTERM : 0;
 
-    if (r->argc == 4 && strcmp(r->argv[2], "--timeout") == 0)
-        timeout_s = number_parse(r->argv[3], SVC_STOP_TIMEOUT_MAX_S);
-    if ((r->argc != 2 && r->argc != 4) || timeout_s == 0 ||
-        (r->argc == 4 && strcmp(r->argv[2], "--timeout") != 0)) {
-        client_fail(c, SVC_USAGE, "%s: expected [--timeout SECONDS], 1..%d",
-                    r->argv[0], SVC_STOP_TIMEOUT_MAX_S);
+    for (int i = 2; signo != 0 && i < (int)r->argc; i += 2) {
+        if (strcmp(r->argv[i], "--timeout") == 0)
+            timeout_s = number_parse(r->argv[i + 1], SVC_STOP_TIMEOUT_MAX_S);
+        else if (strcmp(r->argv[i], "--signal") == 0)
+            signo = signal_parse(r->argv[i + 1]);
+        else
+            signo = 0;
+    }
+    if (signo == 0 || timeout_s == 0) {
+        client_fail(
+            c, SVC_USAGE,
+            "%s: expected [--timeout SECONDS], 1..%d, [--signal SIGNAL]",
+            r->argv[0], SVC_STOP_TIMEOUT_MAX_S);
         return;
     }
     if (service == NULL || !service->running) {
@@ -524,7 +532,7 @@ request_stop(struct supervisor *s, struct client *c, const struct request *r,
         return;
     }
     service->state->stop_deadline_ns = c->deadline_ns;
-    tree_process_signal(&service->state->main, SIGTERM);
+    tree_process_signal(&service->state->main, signo);
 }
 
 static void

@@ -19,7 +19,7 @@
 
 static const char usage[] =
     "usage: svc start NAME [--dir DIR] [--log FILE] -- PROGRAM ARG...\n"
-    "       svc stop NAME [--timeout SECONDS]\n"
+    "       svc stop NAME [--timeout SECONDS] [--signal SIGNAL]\n"
     "       svc kill NAME [--timeout SECONDS]\n"
     "       svc signal NAME SIGNAL\n"
     "       svc branch NAME PROCESS [SIGNAL]\n"

@@ -70,8 +70,11 @@ exits_clean(const struct remark *services, const struct remark *ended)
 
     if (fields_flag(&ended->fields, "by_design"))
         return true;
+    /* An image's STOPSIGNAL may come before its daemon has a handler. */
     if (fields_int(&ended->fields, "signal", &number))
-        return number == SIGKILL || number == SIGTERM;
+        return number == SIGKILL || number == SIGTERM ||
+               (fields_flag(&ended->fields, "stopping") &&
+                (number == SIGINT || number == SIGQUIT));
     if (fields_int(&ended->fields, "status", &number) && number == 0)
         return true;
     return fields_flag(&ended->fields, "stopping") &&

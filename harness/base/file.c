@@ -123,14 +123,27 @@ dir_make(const char *path, mode_t mode, struct error *err)
     }
 }
 
+/* The owner can remove what is in a directory of any mode. */
 static int
 dir_remove_entry(const char *path, const struct stat *st, int type,
                  struct FTW *ftw)
 {
-    (void)st;
-    (void)type;
-    (void)ftw;
-    return remove(path) < 0 && errno != ENOENT ? -1 : 0;
+    CLEANUP_FREE char *parent = NULL;
+    struct error err = {0};
+
+    if (remove(path) == 0 || errno == ENOENT)
+        return 0;
+    if (errno == EACCES && ftw->level > 0) {
+        parent = xasprintf("%.*s", ftw->base, path);
+        if (chmod(parent, 0700) < 0)
+            return -1;
+        if (remove(path) == 0)
+            return 0;
+    }
+    if (type != FTW_DNR || (st->st_mode & 0700) == 0700 ||
+        chmod(path, 0700) < 0)
+        return -1;
+    return dir_remove(path, &err);
 }
 
 int

@@ -19,6 +19,7 @@ struct yaml_source {
     size_t len;
     yaml_parser_t parser;
     unsigned depth, node_count;
+    json_t *anchors; /* NAME: [VALUE, ITS NODE COUNT]; NULL: no foreign file */
     struct error *err;
 };
 
@@ -105,7 +106,8 @@ yaml_scalar(struct yaml_source *s, const yaml_event_t *event)
     size_t len = event->data.scalar.length;
     json_t *json;
 
-    if (event->data.scalar.anchor != NULL || event->data.scalar.tag != NULL)
+    if (s->anchors == NULL &&
+        (event->data.scalar.anchor != NULL || event->data.scalar.tag != NULL))
         return yaml_fail(s, &event->start_mark,
                          "anchors and tags are not supported");
     if (strlen(text) != len)
@@ -114,6 +116,10 @@ yaml_scalar(struct yaml_source *s, const yaml_event_t *event)
         json = yaml_plain_scalar(text);
     else
         json = json_stringn(text, len);
+    if (s->anchors != NULL && !json_is_string(json) && !json_is_null(json)) {
+        json_decref(json);
+        json = json_stringn(text, len);
+    }
     return json != NULL ? json
                         : yaml_fail(s, &event->start_mark, "not UTF-8 text");
 }
@@ -143,9 +149,26 @@ yaml_sequence(struct yaml_source *s)
     return NULL;
 }
 
+/* "<<: *base" or "<<: [*a, *b]": the map's own keys win, then earlier ones. */
+static bool
+yaml_merge(struct yaml_source *s, const yaml_mark_t *mark, json_t *object,
+           json_t *value)
+{
+    bool ok =
+        json_is_array(value) || json_object_update_missing(object, value) == 0;
+
+    for (size_t i = 0; ok && i < json_array_size(value); i++)
+        ok = json_object_update_missing(object, json_array_get(value, i)) == 0;
+    if (!ok)
+        yaml_fail(s, mark, "'<<' needs a map, or a list of maps");
+    json_decref(value);
+    return ok;
+}
+
 /* One 'key: value' whose key event was read; false on failure. */
 static bool
-yaml_pair(struct yaml_source *s, const yaml_event_t *key_event, json_t *object)
+yaml_pair(struct yaml_source *s, const yaml_event_t *key_event, json_t *object,
+          json_t *merged)
 {
     const char *key = (const char *)key_event->data.scalar.value;
     char message[160];
@@ -167,6 +190,8 @@ yaml_pair(struct yaml_source *s, const yaml_event_t *key_event, json_t *object)
         return false;
     value = yaml_node(s, &event);
     yaml_event_delete(&event);
+    if (value != NULL && s->anchors != NULL && strcmp(key, "<<") == 0)
+        return yaml_merge(s, &key_event->start_mark, merged, value);
     return value != NULL && json_object_set_new(object, key, value) == 0;
 }
 
@@ -174,6 +199,7 @@ static json_t *
 yaml_mapping(struct yaml_source *s)
 {
     json_t *object = json_object();
+    json_auto_t *merged = json_object();
 
     for (;;) {
         yaml_event_t event;
@@ -183,9 +209,10 @@ yaml_mapping(struct yaml_source *s)
             break;
         if (event.type == YAML_MAPPING_END_EVENT) {
             yaml_event_delete(&event);
+            json_object_update_missing(object, merged);
             return object;
         }
-        ok = yaml_pair(s, &event, object);
+        ok = yaml_pair(s, &event, object, merged);
         yaml_event_delete(&event);
         if (!ok)
             break;
@@ -194,9 +221,48 @@ yaml_mapping(struct yaml_source *s)
     return NULL;
 }
 
+/* An alias counts as all that it stands for, so aliases cannot multiply. */
+static json_t *
+yaml_alias(struct yaml_source *s, const yaml_event_t *event)
+{
+    const json_t *known =
+        json_object_get(s->anchors, (const char *)event->data.alias.anchor);
+
+    if (known == NULL)
+        return yaml_fail(s, &event->start_mark,
+                         s->anchors == NULL
+                             ? "expected a value (aliases are not supported)"
+                             : "this alias has no anchor before it");
+    s->node_count += (unsigned)json_integer_value(json_array_get(known, 1));
+    return s->node_count > YAML_NODES_MAX
+               ? yaml_fail(s, &event->start_mark, "too large or too deep")
+               : json_deep_copy(json_array_get(known, 0));
+}
+
+/* Takes the value of a foreign file that began with 'event', and returns it. */
+static json_t *
+yaml_note_anchor(struct yaml_source *s, const yaml_event_t *event, json_t *json,
+                 unsigned node_count)
+{
+    /* The events of scalars, sequences and maps all begin with these two. */
+    const char *anchor = (const char *)event->data.scalar.anchor;
+    const char *tag = (const char *)event->data.scalar.tag;
+
+    if (tag != NULL && tag[0] == '!' && tag[1] != '\0') {
+        json_decref(json);
+        return yaml_fail(s, &event->start_mark,
+                         "tags such as !reset are not supported");
+    }
+    if (anchor != NULL)
+        json_object_set_new(s->anchors, anchor,
+                            json_pack("[O, i]", json, (int)node_count));
+    return json;
+}
+
 static json_t *
 yaml_node(struct yaml_source *s, yaml_event_t *first)
 {
+    unsigned before = s->node_count;
     json_t *json;
 
     if (++s->node_count > YAML_NODES_MAX || s->depth >= YAML_DEPTH_MAX)
@@ -212,13 +278,17 @@ yaml_node(struct yaml_source *s, yaml_event_t *first)
     case YAML_MAPPING_START_EVENT:
         json = yaml_mapping(s);
         break;
+    case YAML_ALIAS_EVENT:
+        json = yaml_alias(s, first);
+        break;
     default:
-        json = yaml_fail(s, &first->start_mark,
-                         "expected a value (aliases are not supported)");
+        json = yaml_fail(s, &first->start_mark, "expected a value");
         break;
     }
     s->depth--;
-    return json;
+    return json == NULL || s->anchors == NULL || first->type == YAML_ALIAS_EVENT
+               ? json
+               : yaml_note_anchor(s, first, json, s->node_count - before);
 }
 
 static json_t *
@@ -251,13 +321,16 @@ yaml_document(struct yaml_source *s)
     return NULL;
 }
 
-json_t *
-yaml_load_text(const char *name, const char *text, size_t len,
-               struct error *err)
+static json_t *
+yaml_load(const char *name, const char *text, size_t len, json_t *anchors,
+          struct error *err)
 {
     struct error inner = {0};
-    struct yaml_source s = {
-        .name = name, .text = text, .len = len, .err = &inner};
+    struct yaml_source s = {.name = name,
+                            .text = text,
+                            .len = len,
+                            .anchors = anchors,
+                            .err = &inner};
     json_t *root;
 
     if (!yaml_parser_initialize(&s.parser)) {
@@ -270,6 +343,23 @@ yaml_load_text(const char *name, const char *text, size_t len,
     if (root == NULL)
         *err = inner;
     return root;
+}
+
+json_t *
+yaml_load_text(const char *name, const char *text, size_t len,
+               struct error *err)
+{
+    return yaml_load(name, text, len, NULL, err);
+}
+
+json_t *
+yaml_load_foreign(const char *path, struct error *err)
+{
+    size_t len;
+    CLEANUP_FREE char *text = file_read(path, SCENARIO_BYTES_MAX, &len, err);
+    json_auto_t *anchors = json_object();
+
+    return text == NULL ? NULL : yaml_load(path, text, len, anchors, err);
 }
 
 json_t *

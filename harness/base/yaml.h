@@ -20,4 +20,8 @@ json_t *yaml_load_file(const char *path, struct error *err);
 json_t *yaml_load_text(const char *name, const char *text, size_t len,
                        struct error *err);
 
+/* A file of another tool. It may have anchors, aliases and merge keys, and each
+ * scalar but null is the string that was written: 1.10 stays "1.10". */
+json_t *yaml_load_foreign(const char *path, struct error *err);
+
 #endif

@@ -1,21 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * 'ordeal system': a system of the user's own (docs/CLIENTS.md).  'new' writes
- * one that runs; 'test' tries one without faults, step by step, and says in
- * words what is missing.
+ * one that runs, and 'import' one from compose files; 'test' tries one without
+ * faults, step by step, and says in words what is missing.
  */
 #include "config.h"
 
 #include <errno.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "harness/base/file.h"
 #include "harness/base/paths.h"
+#include "harness/base/signals.h"
 #include "harness/cli/commands.h"
 #include "harness/deployment/deployment.h"
+#include "harness/run/parts.h"
 #include "harness/run/system-test.h"
+#include "systems/compose/compose.h"
+#include "systems/program/containers.h"
 
 #define SYSTEM_FILE_BYTES_MAX (1u << 20)
 
@@ -107,6 +112,98 @@ system_create(const struct command *self, const char *path, const char *example)
     return 0;
 }
 
+/* ---- import and pull ---- */
+
+/* Returns the system in the directory, with its description checked. */
+static struct system *
+system_load(const char *dir, struct error *err)
+{
+    CLEANUP_FREE char *path = xasprintf("%s%s", dir[0] == '/' ? "" : "./", dir);
+    json_auto_t *root = json_pack("{s:s, s:s}", "id", "x", "workload", "x");
+    struct scenario *probe = scenario_from_json(NULL, root, err);
+    struct system *system = NULL;
+
+    if (probe != NULL && scenario_use_system(probe, path, err) == 0)
+        system = parts_system(probe, err);
+    scenario_free(probe);
+    return system;
+}
+
+/* The notes stay with the file, as comments. */
+static int
+system_write_import(const char *dir, const struct compose_result *r,
+                    struct error *err)
+{
+    CLEANUP_FREE char *path = xasprintf("%s/system.yaml", dir);
+    CLEANUP_FREE char *client = xasprintf("%s/client.py", dir);
+    CLEANUP(buf_release) struct buf text = {.max = SIZE_MAX / 2};
+
+    if (path_exists(path))
+        return error_set(err, ERROR_CONFIG,
+                         "'%s' exists; remove it, or name another directory "
+                         "with --output",
+                         path);
+    buf_puts(&text, "# Imported from a compose file. docs/IMAGES.md and "
+                    "docs/ROLES.md explain the keys.\n");
+    for (const char *line = buf_text(&r->notes); *line != '\0';) {
+        size_t len = strcspn(line, "\n");
+
+        buf_printf(&text, "# %.*s\n", (int)len, line);
+        line += len + (line[len] != '\0');
+    }
+    buf_puts(&text, buf_text(&r->yaml));
+    if (!path_exists(client) &&
+        system_write_file(dir, "", "client.py", err) < 0)
+        return -1;
+    return file_write_atomic(path, text.data, text.len, 0644, err);
+}
+
+static int
+system_import(const struct command *self, struct compose_options *o)
+{
+    CLEANUP(compose_result_release) struct compose_result r = {0};
+    CLEANUP(system_free_p) struct system *system = NULL;
+    CLEANUP_FREE char *first = xstrdup(o->files[0]);
+    struct error err = {0};
+    int result = 0;
+
+    if (o->output == NULL)
+        o->output = dirname(first);
+    else if (o->output[0] != '\0')
+        result = dir_make(o->output, 0777, &err);
+    if (result == 0 && compose_import(o, &r, &err) < 0)
+        err.kind = ERROR_CONFIG;
+    if (err.kind != ERROR_NONE || system_write_import(o->output, &r, &err) < 0)
+        return command_failed(self, &err);
+    printf("%sWrote %s/system.yaml.\n", buf_text(&r.notes), o->output);
+    fflush(stdout);
+    if (r.refused_count > 0)
+        error_set(&err, ERROR_CONFIG,
+                  "the system may not work without what was refused");
+    else if ((system = system_load(o->output, &err)) == NULL)
+        error_wrap(&err, "edit the result before it can run");
+    if (system == NULL)
+        return command_failed(self, &err);
+    printf("Make client.py send your system's requests (docs/CLIENTS.md), "
+           "then:\n  ordeal system test %s\n",
+           o->output);
+    return 0;
+}
+
+static int
+system_pull(const struct command *self, const char *dir)
+{
+    struct error err = {0};
+    CLEANUP(system_free_p) struct system *system = system_load(dir, &err);
+    unsigned mib;
+
+    signals_catch();
+    return system == NULL ||
+                   containers_fetch(system, true, signals_came, &mib, &err) < 0
+               ? command_failed(self, &err)
+               : 0;
+}
+
 /* ---- test ---- */
 
 static int
@@ -130,6 +227,8 @@ system_main(const struct command *self, int argc, char **argv)
     const char *example = system_examples[0].name;
     char systems[] = "systems";
     uint64_t node_count = 0;
+    struct compose_options compose = {0};
+    struct option_list profiles = {0};
     const struct option_spec specs[] = {
         {"example", 0, OPTION_STRING, &example, "NAME",
          "what 'new' writes: kv (default), or payments, which has roles and "
@@ -138,6 +237,12 @@ system_main(const struct command *self, int argc, char **argv)
          "how many nodes 'test' makes (default: 3, or what the system says)"},
         {"provider", 0, OPTION_STRING, &provider, "NAME",
          "who makes the nodes of 'test' (default: local)"},
+        {"output", 'o', OPTION_STRING, &compose.output, "DIR",
+         "where 'import' writes (default: beside the compose file)"},
+        {"profile", 0, OPTION_LIST, &profiles, "NAME",
+         "'import' also takes the services of this profile; repeatable"},
+        {"env-file", 0, OPTION_STRING, &compose.env_file, "FILE",
+         "the variables for 'import' (default: .env beside the compose file)"},
     };
     int count, exit_status;
 
@@ -151,20 +256,33 @@ system_main(const struct command *self, int argc, char **argv)
     if (count == 2 && strcmp(argv[0], "test") == 0)
         return system_try(self, argv[1], provider == NULL ? "local" : provider,
                           node_count);
+    if (count >= 2 && strcmp(argv[0], "import") == 0) {
+        argv[count] = NULL;
+        compose.files = (const char *const *)argv + 1;
+        compose.profiles = profiles.items;
+        return system_import(self, &compose);
+    }
+    if (count == 2 && strcmp(argv[0], "pull") == 0)
+        return system_pull(self, argv[1]);
     if (count == 1 && strcmp(argv[0], "list") == 0)
         return command_list.run(&command_list, 2,
                                 (char *[]){argv[0], systems, NULL});
-    return usage_error(self, "'new NAME', 'test DIR' or 'list'");
+    return usage_error(
+        self, "'new NAME', 'import FILE', 'pull DIR', 'test DIR' or 'list'");
 }
 
 const struct command command_system = {
     .name = "system",
-    .synopsis = "new NAME | test DIR [--nodes N] [--provider NAME] | list",
+    .synopsis = "new NAME | import FILE... | pull DIR | test DIR | list",
     .summary =
         "create a system of your own from a template, or test what you have",
-    .details = "'new' makes the directory NAME with a small key-value server "
-               "in Python and its\nclient, to be changed.  'test' installs and "
-               "starts what DIR describes, asks each\nnode all that workloads "
-               "ask, kills one and starts it, and says what is missing.",
+    .details =
+        "'new' makes the directory NAME with a small key-value server "
+        "in Python and its\nclient, to be changed.  'test' installs and "
+        "starts what DIR describes, asks each\nnode all that workloads "
+        "ask, kills one and starts it, and says what is missing.\n"
+        "'import' writes a system.yaml for compose files, and names each "
+        "key that it\ndrops or refuses.  'pull' gets the current "
+        "versions of a system's images.",
     .run = system_main,
 };

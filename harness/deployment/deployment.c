@@ -12,6 +12,7 @@
 #include "harness/deployment/monitor.h"
 #include "harness/provider/cluster.h"
 #include "harness/provider/runtime-dir.h"
+#include "systems/program/containers.h"
 
 #define DEPLOYMENT_CONNECT_NS                                                  \
     (120 * NS_PER_S) /* emulated guests, busy host                             \
@@ -41,6 +42,25 @@ deployment_disconnect(struct deployment *d)
         remote_close(&d->remotes[i]);
 }
 
+/* A machine has the system's images on its data disk. */
+static int
+deployment_fetch_images(const struct deployment_spec *s, json_t *params,
+                        struct error *err)
+{
+    struct node_size size;
+    unsigned mib;
+
+    if (containers_fetch(s->system, false, s->cancelled, &mib, err) < 0)
+        return -1;
+    if (mib == 0 || (s->provider->traits & NODE_KERNEL) == 0)
+        return 0;
+    if (provider_node_size(params, &size, err) < 0)
+        return -1;
+    size.data_disk_mib += mib;
+    provider_enlarge_nodes(params, &size);
+    return 0;
+}
+
 static int
 deployment_create(struct deployment *d, struct error *err)
 {
@@ -63,7 +83,8 @@ deployment_create(struct deployment *d, struct error *err)
 
     provider_enlarge_nodes(params, &s->system->size);
     d->harm_path = provider_node_program(s->provider, "ordeal-harm");
-    if (runtime_dir_create(s->id, d->runtime_dir, err) < 0 ||
+    if (deployment_fetch_images(s, params, err) < 0 ||
+        runtime_dir_create(s->id, d->runtime_dir, err) < 0 ||
         (s->name != NULL && clusters_claim(d->runtime_dir, s->name, err) < 0) ||
         provider_open(&d->provider, s->provider, clock_monotonic(), params,
                       err) < 0)

@@ -11,6 +11,7 @@
 #include "harness/base/log.h"
 #include "harness/base/process.h"
 #include "harness/deployment/inventory.h"
+#include "systems/program/containers.h"
 #include "systems/program/program.h"
 
 #define INVENTORY_HASH_TIMEOUT_NS (120 * NS_PER_S)
@@ -157,6 +158,29 @@ inventory_collect(const struct system_node *n, const char *dir)
         inventory_ask(n, version, buf_text(&packages), dir, "version.txt");
 }
 
+/* The images also stand for a version that no command reports. */
+static void
+inventory_add_images(const char *bundle, json_t *facts)
+{
+    json_auto_t *records = containers_read_records(bundle);
+    CLEANUP(buf_release) struct buf all = {.max = INVENTORY_BYTES_MAX};
+    json_t *record;
+    size_t i;
+
+    json_array_foreach (records, i, record) {
+        CLEANUP_FREE char *one =
+            xasprintf("%s %s", json_get_text(record, "image"),
+                      json_get_text(record, "id"));
+
+        if (strstr(buf_text(&all), one) == NULL)
+            buf_printf(&all, "%s%s", all.len > 0 ? "; " : "", one);
+    }
+    if (all.len == 0)
+        return;
+    json_object_set_new(facts, "system_images", json_string(all.data));
+    json_object_set_new(facts, "system_version", json_string(all.data));
+}
+
 void
 inventory_facts(const char *bundle, json_t *facts)
 {
@@ -164,6 +188,7 @@ inventory_facts(const char *bundle, json_t *facts)
     CLEANUP(buf_release) struct buf line = {.max = INVENTORY_VERSION_MAX};
     unsigned char digest[SHA256_DIGEST_LENGTH];
 
+    inventory_add_images(bundle, facts);
     /* The first node of each role has one. */
     for (unsigned i = 1; i <= NODE_COUNT_MAX; i++) {
         CLEANUP_FREE char *path = xasprintf("nodes/n%u/version.txt", i);

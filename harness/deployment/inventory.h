@@ -14,7 +14,8 @@ void inventory_hash(const json_t *params, const char *bundle);
 /* Writes configuration.txt into 'dir', and for the first node version.txt. */
 void inventory_collect(const struct system_node *n, const char *dir);
 
-/* Adds "system_version" and "system_sha256" to 'facts', if they are known. */
+/* Adds "system_version", "system_images" and "system_sha256" to 'facts', if
+ * they are known. */
 void inventory_facts(const char *bundle, json_t *facts);
 
 #endif

@@ -38,6 +38,7 @@
 #define LOCAL_NODE_MTU 1500
 #define LOCAL_NODE_HOSTS_BYTES_MAX (16 << 20)
 #define LOCAL_NODE_PROGRAMS "/run/ordeal/bin"
+#define LOCAL_NODE_KEPT_DIR "/run/ordeal/kept"
 
 /* ---- the command line ---- */
 
@@ -210,6 +211,9 @@ local_node_words(struct sandbox *s, const struct local_node_config *c,
           "--tmpfs", "/tmp", "--tmpfs", "/root");
     local_node_share(s, "--bind",
                      arena_printf(&outer->arena, "%s/data", c->dir), "/data");
+    local_node_share(s, "--bind",
+                     arena_printf(&outer->arena, "%s/kept", c->dir),
+                     LOCAL_NODE_KEPT_DIR);
     if (c->data_socket != 0)
         WORDS(inner, "--dev-bind", "/dev/fuse", "/dev/fuse");
     if (local_node_add_hosts(s, c, err) < 0 ||
@@ -313,6 +317,7 @@ local_node_start(const struct local_node_config *c, struct error *err)
 {
     CLEANUP_FREE char *console = xasprintf("%s/" LOCAL_NODE_CONSOLE, c->dir);
     CLEANUP_FREE char *data = xasprintf("%s/data", c->dir);
+    CLEANUP_FREE char *kept = xasprintf("%s/kept", c->dir);
     struct sandbox *s = xcalloc(1, sizeof(*s));
     struct namespace_port_config p = {.command = s->outer.list,
                                       .log = console,
@@ -330,7 +335,8 @@ local_node_start(const struct local_node_config *c, struct error *err)
     guest_address(c->index, address);
     inet_pton(AF_INET, address, &p.addresses[0]);
     local_node_add_neighbours(&p, c);
-    if (dir_make(data, 0755, err) == 0 && local_node_words(s, c, err) == 0) {
+    if (dir_make(data, 0755, err) == 0 && dir_make(kept, 0755, err) == 0 &&
+        local_node_words(s, c, err) == 0) {
         node = namespace_port_new(&p, err);
         if (node == NULL)
             local_node_explain(console, (size_t)st.st_size, err);

@@ -12,6 +12,7 @@
  *
  * Its /data is DIR/data, which outlives it, itself or served by datafs.h; /run,
  * /tmp and /root are new at each start; the rest is this host's, read-only.
+ * /run/ordeal/kept is DIR/kept, which also outlives it and which no fault hits.
  * What its first process prints is added to DIR/console.log, as a machine's
  * console would be.
  *

@@ -456,6 +456,10 @@ scenario_change_system(json_t *params, json_t *own)
             json_object_set_new(own, keys[i],
                                 json_sprintf("%s/%s", here, path));
     }
+    if (json_get_text(own, "image")[0] == '.')
+        json_object_set_new(
+            own, "image",
+            json_sprintf("%s/%s", here, json_get_text(own, "image")));
     if (json_object_get(own, "binary") != NULL)
         json_object_del(params, "packages");
     scenario_add_workloads(params, own, here);

@@ -12,8 +12,10 @@
 #include "harness/base/file.h"
 #include "harness/base/json-get.h"
 #include "harness/trial/trial-internal.h"
+#include "systems/program/containers.h"
 
 #define REMARK_UNMET_MAX 10
+#define REMARK_FILES_MAX 3
 #define REMARK_STARVED_S 2
 #define CLIENTS_BROKEN_PERCENT_MAX 5
 /* How harness/base/program/talk.c begins a remark in a program's log. */
@@ -93,6 +95,41 @@ remark_host(struct trial *t)
                      t->deployment->runtime_dir);
 }
 
+/* One remark for each service that wrote outside its volumes. */
+static void
+remark_containers(struct trial *t)
+{
+    json_auto_t *records =
+        containers_read_records(bundle_dir(t->records.bundle));
+    json_auto_t *seen = json_object();
+    json_t *record;
+    size_t i;
+
+    json_array_foreach (records, i, record) {
+        const json_t *files = json_object_get(record, "outside");
+        const char *service = json_get_text(record, "service");
+        CLEANUP(buf_release) struct buf names = {.max = REPORT_TEXT_BYTES_MAX};
+        size_t count = json_array_size(files);
+
+        if (count == 0 || json_object_get(seen, service) != NULL)
+            continue;
+        json_object_set_new(seen, service, json_true());
+        for (size_t f = 0; f < count && f < REMARK_FILES_MAX; f++) {
+            const json_t *name = json_array_get(files, f);
+
+            buf_puts(&names, f == 0 ? "" : ", ");
+            text_plain(&names, json_string_value(name),
+                       json_string_length(name));
+        }
+        trial_remark(t,
+                     "%s on %s wrote outside its volumes, where durability is "
+                     "not tested: %s%s; if these are data, add their "
+                     "directory to 'volumes'",
+                     service, json_get_text(record, "node"), buf_text(&names),
+                     count > REMARK_FILES_MAX ? ", ..." : "");
+    }
+}
+
 static void
 remark_sometimes(struct trial *t, json_t *sometimes)
 {
@@ -123,6 +160,7 @@ trial_remark_analysis(struct trial *t)
         trial_remark(t, "%s", json_string_value(text));
     remark_clients(t);
     remark_host(t);
+    remark_containers(t);
     json_array_foreach (json_object_get(t->verdict.analysis, "checkers"), i,
                         checker)
         remark_sometimes(t, json_object_get(checker, "sometimes"));

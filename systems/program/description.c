@@ -11,46 +11,31 @@
 #include "systems/crash-rules.h"
 #include "systems/knobs.h"
 #include "systems/own.h"
+#include "systems/program/containers.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
 
 #define PROGRAM_SERVES "serves"
 
-static const char *const program_keys[] = {"client",
-                                           "description",
-                                           "packages",
-                                           "files",
-                                           "prepare",
-                                           "install",
-                                           "start",
-                                           "stop",
-                                           "status",
-                                           "ports",
-                                           "peer_port",
-                                           "capabilities",
-                                           "promises",
-                                           "data",
-                                           "directory",
-                                           "setup",
-                                           "recovery_s",
-                                           "binary",
-                                           "nodes",
-                                           "isolation",
-                                           "members",
-                                           SYSTEM_OTHER_PROGRAM,
-                                           "services",
-                                           NODE_SIZE_KEYS,
-                                           "tolerates",
-                                           KNOBS_KEY,
-                                           ACTIONS_KEY,
-                                           "deletes",
-                                           CRASH_RULES_KEYS,
-                                           "env",
-                                           "version",
-                                           OWN_KEY,
-                                           ROLES_KEY,
-                                           "init",
-                                           NULL};
+static const char *const program_keys[] = {
+    "client",         "description",
+    "packages",       "files",
+    "prepare",        "install",
+    "start",          "stop",
+    "status",         "ports",
+    "peer_port",      "capabilities",
+    "promises",       "data",
+    "directory",      "setup",
+    "recovery_s",     "binary",
+    "nodes",          "isolation",
+    "members",        SYSTEM_OTHER_PROGRAM,
+    "services",       NODE_SIZE_KEYS,
+    "tolerates",      KNOBS_KEY,
+    ACTIONS_KEY,      "deletes",
+    CRASH_RULES_KEYS, "env",
+    "version",        OWN_KEY,
+    ROLES_KEY,        "init",
+    CONTAINER_KEYS,   NULL};
 
 static const char *const program_promises[] = {
     "remembers", "positions", "one_primary", "at_least_once", "eventual", NULL};
@@ -208,9 +193,10 @@ program_check_service(const json_t *params, const json_t *keys,
             keys, keys == params && json_object_get(params, ROLES_KEY) == NULL,
             err) < 0 ||
         program_check_command(params, keys, "start", false, err) < 0 ||
-        program_check_command(params, keys, "stop", false, err) < 0)
+        program_check_command(params, keys, "stop", false, err) < 0 ||
+        container_check(params, keys, err) < 0)
         return -1;
-    if (json_object_get(keys, "start") == NULL)
+    if (json_object_get(keys, "start") == NULL && !container_is(keys))
         return error_set(err, ERROR_CONFIG,
                          "'start' must be the command that runs the daemon "
                          "in the foreground");

@@ -8,6 +8,7 @@
 #include "harness/base/json-get.h"
 #include "harness/base/params.h"
 #include "harness/base/text/redact.h"
+#include "systems/program/containers.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
 #include "systems/service.h"
@@ -87,7 +88,10 @@ environment_check(const json_t *params, struct error *err)
         return error_set(err, ERROR_CONFIG,
                          "'env' must be a map of names to values");
     json_object_foreach (json_object_get(params, "env"), name, value) {
-        if (!environment_is_name(name))
+        /* No shell stands between Ordeal and a container: "discovery.type". */
+        if (!environment_is_name(name) &&
+            (!containers_exist(params) || name[0] == '\0' ||
+             strchr(name, '=') != NULL || json_object_get(value, "secret")))
             return error_set(err, ERROR_CONFIG,
                              "env: '%.80s' is no name of a variable", name);
         if (json_is_array(value) || json_is_real(value))
@@ -198,7 +202,7 @@ environment_export(struct buf *out, const char *name, const char *value)
 }
 
 /* "10.77.0.11 n1 db-1 db postgres" */
-static const char *
+const char *
 environment_hosts_line(const struct system *s, const struct node *n,
                        struct arena *a)
 {
@@ -266,6 +270,30 @@ environment_put(const struct system_node *n, bool install, struct error *err)
 }
 
 int
+environment_fill(struct buf *out, const char *name, const json_t *value,
+                 const struct words_place *place, struct error *err)
+{
+    CLEANUP_FREE char *where = xasprintf("env: '%s'", name);
+
+    if (json_is_integer(value))
+        buf_printf(out, "%" JSON_INTEGER_FORMAT, json_integer_value(value));
+    else if (json_is_boolean(value))
+        buf_puts(out, json_is_true(value) ? "true" : "false");
+    else if (!json_is_null(value))
+        return words_fill_command(out, value, place, where, err);
+    return 0;
+}
+
+/* An image's search paths would break the node's own programs. */
+static bool
+environment_is_for_shell(const json_t *params, const char *name)
+{
+    return environment_is_name(name) &&
+           (!container_is(params) ||
+            (strcmp(name, "PATH") != 0 && strncmp(name, "LD_", 3) != 0));
+}
+
+int
 environment_begin(struct buf *out, const json_t *params,
                   const struct words_place *place, struct error *err)
 {
@@ -274,20 +302,16 @@ environment_begin(struct buf *out, const json_t *params,
 
     json_object_foreach (json_object_get(params, "env"), name, value) {
         CLEANUP(buf_release) struct buf text = {.max = WORDS_COMMAND_MAX};
-        CLEANUP_FREE char *where = xasprintf("env: '%s'", name);
 
         if (json_object_get(value, "secret") != NULL)
             continue;
-        if (json_is_integer(value))
-            buf_printf(&text, "%" JSON_INTEGER_FORMAT,
-                       json_integer_value(value));
-        else if (json_is_boolean(value))
-            buf_puts(&text, json_is_true(value) ? "true" : "false");
-        else if (!json_is_null(value) &&
-                 words_fill_command(&text, value, place, where, err) < 0)
+        if (environment_fill(&text, name, value, place, err) < 0)
             return -1;
-        environment_export(out, name, buf_text(&text));
+        if (environment_is_for_shell(params, name))
+            environment_export(out, name, buf_text(&text));
     }
+    if (containers_exist(params))
+        buf_puts(out, "PATH=$PATH:" PROGRAM_SCRIPTS "\n");
     if (environment_has_secrets(params))
         buf_puts(out, ". " ENVIRONMENT_SECRETS_FILE "\n");
     buf_puts(out, program_find_binary(params));

@@ -25,6 +25,14 @@ void environment_hide_saved(const struct cluster *c);
 int environment_put(const struct system_node *n, bool install,
                     struct error *err);
 
+/* Returns the node's line of /etc/hosts. */
+const char *environment_hosts_line(const struct system *s, const struct node *n,
+                                   struct arena *a);
+
+/* Adds the value of a variable that is no secret. */
+int environment_fill(struct buf *out, const char *name, const json_t *value,
+                     const struct words_place *place, struct error *err);
+
 /* Adds the lines with which each command on a node begins. */
 int environment_begin(struct buf *out, const json_t *params,
                       const struct words_place *place, struct error *err);

@@ -31,6 +31,7 @@
 #define PROGRAM_OTHER "/data/opt/other_binary"
 #define PROGRAM_KEY_FILE_BYTES_MAX (1u << 20)
 #define PROGRAM_COPY_TIMEOUT_NS (300 * NS_PER_S)
+#define PROGRAM_COPY_MIB_NS (3 * NS_PER_S) /* emulated machines, busy host */
 
 /* Where a file of the user's is: beside the description. */
 static char *
@@ -181,6 +182,7 @@ program_unpack(const struct system_node *n, int archive, const char *options,
     data = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, archive, 0);
     if (data == MAP_FAILED)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "its archive");
+    o.timeout_ns += (st.st_size >> 20) * PROGRAM_COPY_MIB_NS;
     o.input = data;
     o.input_len = (size_t)st.st_size;
     rc = remote_exec(n->remote, argv, &o, &result, err);
@@ -191,7 +193,7 @@ program_unpack(const struct system_node *n, int archive, const char *options,
 }
 
 /* All that is in the directory, or the one file, into the directory 'to'. */
-static int
+int
 program_send(const struct system_node *n, const char *from, const char *to,
              struct error *err)
 {
@@ -272,7 +274,7 @@ program_put_files(const struct system_node *n, const json_t *params,
  * One copy for all nodes, which ask for it at once.  Its files are those of the
  * original where that is on the same file system: a release may be large.
  */
-static int
+int
 program_share(const struct cluster *c, const char *from, const char *key,
               struct error *err)
 {

@@ -41,6 +41,8 @@ prepared_describe_node(const struct system_node *n, struct exec_result *ret,
 {
     static const char script[] =
         "cat " PREPARED_COMMAND_FILE " " ENVIRONMENT_SECRETS_FILE "; uname -m\n"
+        "grep -shoE 'image-[0-9a-f]{64}|--volume .*' " PROGRAM_SCRIPTS
+        "/*.image.sh\n"
         "md5sum /var/lib/dpkg/status; ls -lL /usr/local/bin";
     static const char *const argv[] = {"sh", "-c", script, NULL};
 

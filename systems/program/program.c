@@ -14,6 +14,7 @@
 #include "harness/base/json-get.h"
 #include "harness/wallclock/wallclock.h"
 #include "systems/knobs.h"
+#include "systems/program/containers.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
 #include "systems/service.h"
@@ -117,13 +118,17 @@ program_install_service(const struct system_node *n, struct error *err)
     CLEANUP_FREE char *stop = program_command_file(n, "stop");
     CLEANUP(buf_release) struct buf words = {.max = SERVICE_WORDS_BYTES_MAX};
     const struct buf none = {0};
+    json_auto_t *image = json_pack(
+        "{s:s+}", "start", "exec " PROGRAM_SCRIPTS "/in-", n->service->name);
 
     /* A shell that is given its command as a word becomes the last one. */
     buf_printf(&words,
                "sh\n-c\nexport " WALLCLOCK_SERVICE
                "=%d; exec sh -c \"$(cat %s)\"\n",
                (int)(n->service - n->system->services), start);
-    if (program_put_command(n, keys, "start", start, err) < 0 ||
+    if (container_install(n, err) < 0 ||
+        program_put_command(n, json_object_get(keys, "start") ? keys : image,
+                            "start", start, err) < 0 ||
         program_put_command(n, keys, "stop", stop, err) < 0)
         return -1;
     return service_install(n, n->service, &words, &none, err);
@@ -270,7 +275,7 @@ program_start(const struct system_node *n, struct error *err)
     /* The node may have begun with the data of another cluster. */
     if ((n->cluster->shared_dir[0] != '\0' &&
          program_put_binary(n, n->system->params, err) < 0) ||
-        environment_put(n, false, err) < 0 ||
+        container_restore(n, err) < 0 || environment_put(n, false, err) < 0 ||
         service_start_selected(n, err) < 0)
         return -1;
     /* Only the first start finds the file, so no fault waits for it. */
@@ -286,7 +291,8 @@ program_stop(const struct system_node *n, int64_t timeout_ns, struct error *err)
     if (json_object_get(keys, "stop") != NULL &&
         program_run(n, "stop", path, err) < 0)
         return -1;
-    return service_stop(n, service_selected(n), timeout_ns, err);
+    return service_stop_with(n, service_selected(n), container_stop_signal(n),
+                             timeout_ns, err);
 }
 
 static bool
@@ -329,6 +335,7 @@ program_collect(const struct system_node *n, const char *dir, struct error *err)
     struct error later = {0};
     int result = 0;
 
+    containers_collect(n, dir);
     /* A service that never started has no log; the others' logs say why. */
     for (unsigned i = 0; i < n->system->service_count; i++) {
         const struct service *s = &n->system->services[i];
@@ -352,8 +359,9 @@ program_reset(const struct cluster *c, struct error *err)
     return dir_remove(logs, err);
 }
 
-/* How daemons answer SIGTERM beside 0: NATS for example, and all in Java. */
-static const int program_stopped[] = {1, 143, 0};
+/* How daemons answer SIGTERM beside 0: NATS for example, and all in Java. 130
+ * is the same after an image's STOPSIGNAL SIGINT. */
+static const int program_stopped[] = {1, 130, 143, 0};
 
 static const struct system_ops program_ops = {
     .check = program_check,

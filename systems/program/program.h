@@ -94,6 +94,13 @@ int program_put_prepared(const struct system_node *n, const json_t *params,
 int program_unpack(const struct system_node *n, int archive,
                    const char *options, const char *to, struct error *err);
 
+/* Copies a file or a directory of this host: into the node's directory 'to', or
+ * for all local nodes to NODE_SHARED_DIR/KEY. */
+int program_send(const struct system_node *n, const char *from, const char *to,
+                 struct error *err);
+int program_share(const struct cluster *c, const char *from, const char *key,
+                  struct error *err);
+
 /* "files" and "binary": whether they are there; onto the node, again is fine;
  * and what a command for a shell begins with to find the second one. */
 int program_check_files(const struct system *s, struct error *err);

@@ -11,6 +11,7 @@
 
 #include "harness/base/json-get.h"
 #include "harness/base/params.h"
+#include "systems/program/containers.h"
 #include "systems/program/program.h"
 
 #define SERVICES_NAME_MAX 32    /* svc's limit */
@@ -222,7 +223,8 @@ services_check_one(const struct system *s, const json_t *keys,
                    struct error *err)
 {
     static const char *const known[] = {
-        "start", "stop", "ports", "data", "nodes", "hit_by_default", NULL};
+        "start",          "stop", "ports",        "data", "nodes",
+        "hit_by_default", "env",  CONTAINER_KEYS, NULL};
 
     if (!json_is_object(keys))
         return error_set(err, ERROR_CONFIG,

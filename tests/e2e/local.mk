@@ -16,6 +16,7 @@ ONE_LANE_DRIVER_TESTS = \
 NIGHTLY_LANE_TESTS = %D%/gate.sh tests/integration/own-gate.sh \
 	tests/integration/ci-jobs.sh
 NIGHTLY_E2E_TESTS = $(ONE_LANE_DRIVER_TESTS) \
+	tests/images/machines.sh \
 	%D%/bare-debian.sh \
 	%D%/cluster-by-hand.sh \
 	%D%/disk-error.sh \

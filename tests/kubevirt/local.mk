@@ -6,12 +6,13 @@ TESTS += %D%/test-fake %D%/real-api.sh %D%/operation.sh \
 	%D%/registry.sh %D%/driver-root.sh
 E2E_TESTS += %D%/runs.sh
 NIGHTLY_KUBEVIRT_TESTS = %D%/cloud.sh %D%/by-hand.sh %D%/faults.sh \
-	%D%/operation.sh %D%/simulator.sh %D%/survival.sh %D%/first-run.sh
+	%D%/operation.sh %D%/simulator.sh %D%/survival.sh %D%/first-run.sh \
+	%D%/containers.sh
 NIGHTLY_LANE_TESTS += %D%/runs.sh
 KUBEVIRT_TESTS = %D%/test-fake %D%/real-api.sh %D%/operation.sh \
 	%D%/registry.sh %D%/simulator.sh %D%/runs.sh %D%/survival.sh \
 	%D%/faults.sh %D%/cloud.sh %D%/by-hand.sh %D%/driver-root.sh \
-	%D%/first-run.sh
+	%D%/first-run.sh %D%/containers.sh
 EXTRA_DIST += $(KUBEVIRT_TESTS) %D%/with-cluster.sh %D%/try-machine \
 	%D%/operate %D%/survive %D%/try-registry %D%/account.py %D%/tap.py \
 	%D%/fake %D%/kinds.py %D%/store.py %D%/machines.py %D%/tunnel.py \

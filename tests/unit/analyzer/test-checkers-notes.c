@@ -114,6 +114,8 @@ test_exits(void)
         {"invalid", SERVICES WRITE EXIT("n1", "'status':143")},
         {"valid", SERVICES WRITE EXIT("n1", "'status':143,'stopping':true")},
         {"invalid", SERVICES WRITE EXIT("n1", "'status':2,'stopping':true")},
+        {"valid", SERVICES WRITE EXIT("n1", "'signal':2,'stopping':true")},
+        {"invalid", SERVICES WRITE EXIT("n1", "'signal':2")},
         /* Without clients only a crash counts. */
         {"valid", SERVICES EXIT("n1", "'status':1")},
         {"invalid", SERVICES EXIT("n1", "'signal':11")},

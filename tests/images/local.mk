@@ -1,0 +1,16 @@
+# SPDX-License-Identifier: Apache-2.0
+TESTS += %D%/containers.sh
+EXTRA_DIST += %D%/client.py %D%/compose.yaml %D%/containers.sh %D%/lib.sh \
+	%D%/machines.sh %D%/real.sh
+
+check_PROGRAMS += test-compose
+UNIT_TESTS += test-compose
+test_compose_SOURCES = %D%/test-compose.c
+test_compose_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
+test_compose_LDADD = $(ORDEAL_SYSTEMS_LIBS) $(ORDEAL_PROVIDER_LIBS)
+
+check_PROGRAMS += test-oci
+UNIT_TESTS += test-oci
+test_oci_SOURCES = %D%/test-oci.c
+test_oci_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(ARCHIVE_CFLAGS)
+test_oci_LDADD = $(ORDEAL_SYSTEMS_LIBS) $(ORDEAL_BASE_LIBS)
