@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "harness/base/program/any-json.h"
 #include "harness/base/value-text.h"
 
 static bool
@@ -34,6 +35,8 @@ value_text(struct buf *out, const struct value *v)
         buf_printf(out, "#%s", id);
         return;
     case VALUE_LIST:
+        if (any_json_text(v, out))
+            return;
         buf_puts(out, "[");
         for (size_t i = 0; i < v->list.count; i++) {
             if (i > 0)

@@ -30,6 +30,7 @@
 #include "harness/base/arena.h"
 #include "harness/base/json-get.h"
 #include "harness/base/log.h"
+#include "harness/base/program/any-json.h"
 #include "harness/base/signals.h"
 #include "harness/deployment/clusters.h"
 #include "harness/deployment/control.h"
@@ -247,12 +248,13 @@ session_answer(struct session *s, const struct load_answer *answer)
 
     s->asked++;
     s->last_ns = clock_now_ns(&s->t->since.clock);
-    return json_pack("{s:s, s:s, s:s, s:f, s:o}", "outcome",
-                     event_kind_name(result->kind), "node",
-                     trial_cluster(s->t)->nodes[answer->node].name, "error",
-                     result->error == NULL ? "" : result->error, "ms",
-                     (double)answer->took_ns / (double)NS_PER_MS, "result",
-                     fields_to_json(&result->fields));
+    return json_pack(
+        "{s:s, s:s, s:s, s:f, s:o}", "outcome", event_kind_name(result->kind),
+        "node", trial_cluster(s->t)->nodes[answer->node].name, "error",
+        result->error == NULL ? "" : result->error, "ms",
+        (double)answer->took_ns / (double)NS_PER_MS, "result",
+        s->t->workload->own != NULL ? any_json_from_fields(&result->fields)
+                                    : fields_to_json(&result->fields));
 }
 
 /* One operation, which counts for the verdict like those of the load. */

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "harness/base/buf.h"
 #include "harness/base/json-get.h"
 #include "harness/base/program/any-json.h"
 
@@ -86,34 +85,33 @@ any_json_to_fields(struct arena *a, const json_t *object, struct fields *ret,
     return 0;
 }
 
-/* Returns NULL if the list was not made by any_json_wrap(). */
-static json_t *
-any_json_unwrap(const struct value *list)
+bool
+any_json_text(const struct value *v, struct buf *out)
 {
-    CLEANUP(buf_release) struct buf text = {.max = 2 * ANY_JSON_BYTES_MAX};
-
-    for (size_t i = 0; i < list->list.count; i++) {
-        const struct value *item = &list->list.items[i];
-
-        if (item->type != VALUE_STRING ||
-            (i == 0 && strcmp(item->string.text, ANY_JSON_MARK) != 0))
-            return NULL;
-        if (i > 0)
-            buf_append(&text, item->string.text, item->string.len);
-    }
-    return json_loads(buf_text(&text), JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
+    if (v->type != VALUE_LIST || v->list.count < 2)
+        return false;
+    for (size_t i = 0; i < v->list.count; i++)
+        if (v->list.items[i].type != VALUE_STRING ||
+            strcmp(v->list.items[0].string.text, ANY_JSON_MARK) != 0)
+            return false;
+    for (size_t i = 1; i < v->list.count; i++)
+        buf_puts(out, v->list.items[i].string.text);
+    return true;
 }
 
 static json_t *
 any_json_from_value(const struct value *v)
 {
-    json_t *json;
+    CLEANUP(buf_release) struct buf text = {.max = 2 * ANY_JSON_BYTES_MAX};
+    json_t *json = NULL;
 
     if (v->type == VALUE_STRING)
         return json_stringn(v->string.text, v->string.len);
     if (v->type != VALUE_LIST)
         return value_to_json(v);
-    json = any_json_unwrap(v);
+    if (any_json_text(v, &text))
+        json =
+            json_loads(buf_text(&text), JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
     if (json != NULL)
         return json;
     json = json_array();

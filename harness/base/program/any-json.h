@@ -9,6 +9,7 @@
 #ifndef ORDEAL_HARNESS_BASE_PROGRAM_ANY_JSON_H
 #define ORDEAL_HARNESS_BASE_PROGRAM_ANY_JSON_H
 
+#include "harness/base/buf.h"
 #include "harness/base/value.h"
 
 /* The history adds up to four fields, and an event has at most 512 KiB. */
@@ -19,5 +20,8 @@
 int any_json_to_fields(struct arena *a, const json_t *object,
                        struct fields *ret, struct error *err);
 json_t *any_json_from_fields(const struct fields *f); /* new reference */
+
+/* Returns whether the value is such a list, and then appends its JSON. */
+bool any_json_text(const struct value *v, struct buf *out);
 
 #endif

@@ -8,6 +8,7 @@
 #include "analyzer/analyzer.h"
 #include "harness/base/file.h"
 #include "harness/base/program/any-json.h"
+#include "harness/base/value-text.h"
 #include "harness/base/yaml.h"
 #include "tests/lib/tap.h"
 #include "workloads/catalog.h"
@@ -88,6 +89,20 @@ test_any_json_comes_back(void)
     }
     json_object_set_new(object, "v", json_pack("[O, O, O]", big, big, big));
     CHECK(any_json_to_fields(&a, object, &f, &err) < 0);
+}
+
+static void
+test_any_json_is_shown_as_json(void)
+{
+    json_auto_t *object = json_pack("{s:{s:f}}", "v", "r", 0.5);
+    CLEANUP(buf_release) struct buf text = {.max = 100};
+    CLEANUP(arena_release) struct arena a = {0};
+    struct error err = {0};
+    struct fields f;
+
+    CHECK_OK(any_json_to_fields(&a, object, &f, &err), &err);
+    value_text(&text, fields_get(&f, "v"));
+    CHECK_STR(buf_text(&text), "{\"r\":0.5}");
 }
 
 /* ---- declarations ---- */
@@ -382,6 +397,7 @@ main(void)
 {
     signal(SIGPIPE, SIG_IGN);
     RUN(test_any_json_comes_back);
+    RUN(test_any_json_is_shown_as_json);
     RUN(test_mistakes_are_named);
     RUN(test_declared_operations);
     RUN(test_random_templates);
