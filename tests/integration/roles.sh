@@ -69,9 +69,9 @@ END
 check 'two primaries of one shard do' prints 'term 1 of shard west of store has two primaries' run split 1s ''
 
 if [ -n "${ORDEAL_NIGHTLY:-}" ]; then
-    if have 'a fault during an init' fuse; then
-        check 'a fault during an init does not lose the later roles' run none 6s \
-            '{fault: kill, target: event, duration: 200ms, on: {file: inits, node: n3, during: first-start}}'
+    if have 'a fault in the first start' fuse; then
+        check 'a fault in the first start does not lose the later roles' run none 6s \
+            '{fault: kill, target: event, duration: 200ms, on: {file: log, operation: create, node: n3, during: first-start}}'
     fi
     sed -i 's/count: 4/count: 30/' shop/system.yaml
     check 'a run has 32 nodes' prints '^passed' run none 14s '{fault: kill, target: store-30, at: 1s, duration: 500ms},

@@ -181,7 +181,8 @@ test_one_way_is_one_way(void)
             l = cut(SHAPE_ONE_WAY, in);
             in_count += l.to[in.primary] == 0;
         }
-    CHECK(in_count > 8 * SEEDS / 3 && in_count < 8 * SEEDS * 2 / 3);
+    CHECK(in_count > (NODE_COUNT_MAX - 1) * SEEDS / 3 &&
+          in_count < (NODE_COUNT_MAX - 1) * SEEDS * 2 / 3);
 }
 
 static void
