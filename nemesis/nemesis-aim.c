@@ -144,7 +144,7 @@ aim_not_found(struct nemesis *n, const struct fault_ops *ops,
     if (kind == TARGET_EVENT && (spec->nodes & ~scope) != 0)
         return "it cannot hit the node of its event";
     if (n->options.world->system->status == NULL && target_needs_roles(kind))
-        return "this system does not tell which node is primary: aim at "
+        return "this system does not report its primary: aim at "
                "'one', or at nodes by name";
     if (kind == TARGET_PRIMARY && (view->primaries & scope) == 0)
         return "no node says that it is primary";

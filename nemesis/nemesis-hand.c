@@ -65,7 +65,7 @@ hand_entry(struct nemesis *n, const char *fault, const char *target,
     if (n->hand_count == HAND_FAULTS_MAX ||
         n->active_count == n->options.plan->concurrent_max)
         return error_set(err, ERROR_CONFIG,
-                         "%u faults are in force; heal some first",
+                         "%u faults are active; heal some first",
                          n->active_count);
     if (w->provider != NULL &&
         fault_check_provider(e.ops, w->provider->ops, err) < 0) {
@@ -192,7 +192,7 @@ hand_heal_again(struct nemesis *n, uint64_t id, struct error *err)
             continue;
         error_set(err, ERROR_CONFIG,
                   "fault %" PRIu64 " is healed; fault %" PRIu64
-                  ", another %s, is in force",
+                  ", another %s, is active",
                   id, n->active[i]->entry->id, e->ops->name);
         return NULL;
     }

@@ -49,8 +49,8 @@ ambiguous_new(const json_t *params, uint64_t seed, unsigned client_count,
 
 const struct workload_ops workload_ambiguous_write_retry_ops = {
     .name = "ambiguous_write_retry",
-    .description = "impatient clients retry mutations whose outcome they do "
-                   "not know, and repeat those they do",
+    .description = "clients with short timeouts retry indeterminate mutations, "
+                   "and repeat acknowledged ones",
     .new_ = ambiguous_new,
     ALLOCATOR_WORKLOAD_OPS,
 };

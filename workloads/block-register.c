@@ -260,8 +260,8 @@ static const char *const block_checkers[] = {"stale_read", "lost_write",
 
 const struct workload_ops workload_block_register_ops = {
     .name = "block_register",
-    .description = "a small array of registers, read, written, compared and "
-                   "set; every value is unique",
+    .description = "reads, writes and compare-and-sets on a small array of "
+                   "registers; every value is unique",
     .capability = "block",
     .model = "block",
     .checkers = block_checkers,

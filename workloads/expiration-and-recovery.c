@@ -69,7 +69,7 @@ expiration_new(const json_t *params, uint64_t seed, unsigned client_count,
 
 const struct workload_ops workload_expiration_and_recovery_ops = {
     .name = "expiration_and_recovery",
-    .description = "short leases that come due while primaries come and go",
+    .description = "short leases that expire during failovers",
     .new_ = expiration_new,
     ALLOCATOR_WORKLOAD_OPS,
 };

@@ -50,7 +50,7 @@ fences_new(const json_t *params, uint64_t seed, unsigned client_count,
 
 const struct workload_ops workload_failover_read_fences_ops = {
     .name = "failover_read_fences",
-    .description = "reads of every claim at every node, behind fences and "
+    .description = "linearizable, fenced and stale reads at every node, also "
                    "after own writes",
     .new_ = fences_new,
     ALLOCATOR_WORKLOAD_OPS,

@@ -75,7 +75,7 @@ static const char *const kv_checkers[] = {"linearizable", NULL};
 
 const struct workload_ops workload_kv_ops = {
     .name = "kv",
-    .description = "texts by key that are put, appended to and read",
+    .description = "put, append and get on strings by key",
     .capability = "kv",
     .model = "kv",
     .checkers = kv_checkers,

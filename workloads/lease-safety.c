@@ -47,8 +47,8 @@ safety_new(const json_t *params, uint64_t seed, unsigned client_count,
 
 const struct workload_ops workload_lease_safety_ops = {
     .name = "lease_safety",
-    .description = "bundles are revoked and reclaimed under holders that go "
-                   "on with stale epochs",
+    .description = "bundles are revoked and reclaimed under holders that keep "
+                   "using stale epochs",
     .new_ = safety_new,
     ALLOCATOR_WORKLOAD_OPS,
 };

@@ -315,8 +315,8 @@ static const char *const lock_checkers[] = {"linearizable", NULL};
 
 const struct workload_ops workload_lock_ops = {
     .name = "lock",
-    .description = "locks that clients wait for, hold for a while and release; "
-                   "one holds each at a time",
+    .description =
+        "locks that clients acquire, hold and release; checks mutual exclusion",
     .capability = "lock",
     .model = "mutex",
     .checkers = lock_checkers,
@@ -331,8 +331,7 @@ const struct workload_ops workload_lock_ops = {
 
 const struct workload_ops workload_lease_ops = {
     .name = "lease",
-    .description = "locks that are lent for a time and renewed; none is taken "
-                   "from an owner before its time",
+    .description = "locks with a TTL and renewals; none expires early",
     .capability = "lease",
     .model = "lease",
     .checkers = lock_checkers,
@@ -347,8 +346,8 @@ const struct workload_ops workload_lease_ops = {
 
 const struct workload_ops workload_locked_register_ops = {
     .name = "locked_register",
-    .description = "registers that are read and written by who holds their "
-                   "lock; no write is lost",
+    .description = "registers that only the holder of a lock reads and writes; "
+                   "checks fencing",
     .capability = "locked_register",
     .model = "cas-register",
     .checkers = lock_checkers,

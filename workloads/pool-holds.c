@@ -378,8 +378,8 @@ static const char *const pool_checkers[] = {"pool_overcommit", "hold_misuse",
 
 const struct workload_ops workload_pool_holds_ops = {
     .name = "pool_holds",
-    .description = "parts of pools are held, confirmed, released and left to "
-                   "expire, in time and too late",
+    .description = "holds on pools are placed, confirmed, released and "
+                   "expired, before and after their deadlines",
     .capability = "pool",
     .model = "pool",
     .checkers = pool_checkers,

@@ -57,7 +57,7 @@ static const char *const queue_checkers[] = {"total-queue", NULL};
 
 const struct workload_ops workload_queue_ops = {
     .name = "queue",
-    .description = "queues; what is put in comes out, once",
+    .description = "queues; each enqueued message is dequeued once",
     .capability = "queue",
     .model = "total-queue",
     .model_at_least_once = "total-queue:at-least-once",

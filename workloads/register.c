@@ -162,8 +162,8 @@ static const char *const register_checkers[] = {"linearizable", NULL};
 
 const struct workload_ops workload_register_ops = {
     .name = "register",
-    .description = "registers, one for each key, read, written, compared and "
-                   "set; every value is unique",
+    .description = "reads, writes and compare-and-sets on one register for "
+                   "each key; every value is unique",
     .capability = "register",
     .model = "cas-register",
     .checkers = register_checkers,

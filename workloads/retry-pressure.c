@@ -76,7 +76,7 @@ pressure_new(const json_t *params, uint64_t seed, unsigned client_count,
 const struct workload_ops workload_retry_pressure_ops = {
     .name = "retry_pressure",
     .description = "a small dedupe table is filled; clients repeat operations "
-                   "while it remembers them, and after",
+                   "within the dedupe window, and after it",
     .new_ = pressure_new,
     ALLOCATOR_WORKLOAD_OPS,
 };

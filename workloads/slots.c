@@ -117,8 +117,8 @@ static const char *const slots_checkers[] = {"linearizable", NULL};
 
 const struct workload_ops workload_slots_ops = {
     .name = "slots",
-    .description = "slots that the system chooses, and that clients keep for a "
-                   "while; one has each at a time",
+    .description = "slots that the system allocates and clients free; none is "
+                   "allocated twice",
     .capability = "slots",
     .model = "slots",
     .checkers = slots_checkers,

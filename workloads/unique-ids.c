@@ -35,7 +35,7 @@ static const char *const unique_ids_checkers[] = {"unique-ids", NULL};
 
 const struct workload_ops workload_unique_ids_ops = {
     .name = "unique_ids",
-    .description = "ids that are never given twice",
+    .description = "generated ids; checks that they are unique",
     .capability = "unique_ids",
     .model = "unique-ids",
     .checkers = unique_ids_checkers,

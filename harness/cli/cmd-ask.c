@@ -26,8 +26,8 @@
 
 #define ASK_DETAILS                                                            \
     "The history has it like any other, and the verdict of 'ordeal finish' "   \
-    "counts it. Exit\nstatus: 0 answered, 1 it certainly did not happen, 2 "   \
-    "it may have happened or not."
+    "counts it. Exit\nstatus: 0 ok, 1 failed (it did not happen), 2 "          \
+    "indeterminate."
 
 static int
 ask_status(const json_t *answer)
@@ -98,7 +98,7 @@ ask_main(const struct command *self, int argc, char **argv)
     bool as_json = false;
     const struct option_spec specs[] = {
         {"node", 'n', OPTION_STRING, &node, "NODE",
-         "ask this node, once (default: where clients ask, until it answers)"},
+         "send one request to this node (default: retry as clients do)"},
         COMMAND_CLUSTER_OPTION(&cluster),
         {"format", 0, OPTION_FORMAT, &as_json, "text|json", "how to print"},
     };
@@ -136,16 +136,15 @@ const struct command command_get = {
     .name = "get",
     .synopsis = "KEY [claim=any] [options]",
     .summary = "read a value, as a client of the cluster of 'up'",
-    .details =
-        ASK_KEYS ASK_DETAILS "\nWith claim=any a node says what it has, where "
-                             "the system offers that.",
+    .details = ASK_KEYS ASK_DETAILS "\nWith claim=any a node may return a "
+                                    "stale value, if the system offers that.",
     .run = ask_main,
 };
 
 const struct command command_ask = {
     .name = "ask",
     .synopsis = "FUNCTION [KEY=VALUE...] [options]",
-    .summary = "any other operation of such a client",
+    .summary = "send any other operation, as such a client",
     .details = "The functions are those of the cluster's workload "
                "(docs/WORKLOADS.md): 'ordeal ask\nreserve resource=3 holder=7 "
                "ttl=20'. For an unknown one the command prints the "

@@ -141,12 +141,12 @@ crash_main(const struct command *self, int argc, char **argv)
 const struct command command_crash_states = {
     .name = "crash-states",
     .synopsis = "BUNDLE [options]",
-    .summary = "start a system on every disk that a power cut may leave",
+    .summary = "restart a system on the disk states that a power cut may leave",
     .details =
         "For runs with --record-disks. Between two flushes a disk may have "
         "any part of what was\nwritten; state 1 has none of it, state 2 all, "
         "the others are drawn by their number.\nThe cluster is started on "
-        "each, read, and judged by what clients had been told. Ends\nwith the "
-        "first that does not recover: exit status 1.",
+        "each, read, and checked against the acknowledged writes. The\nfirst "
+        "state that does not recover ends the command with exit status 1.",
     .run = crash_main,
 };

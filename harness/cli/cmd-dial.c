@@ -88,7 +88,7 @@ dial_main(const struct command *self, int argc, char **argv)
     const char *dir = NULL;
     const struct option_spec specs[] = {
         {"cluster", 0, OPTION_STRING, &dir, "DIR",
-         "another one than that of 'up': a runtime directory"},
+         "a cluster's runtime directory (default: that of 'up')"},
     };
     struct provider p = {0};
     struct error err = {0};
@@ -114,7 +114,7 @@ dial_main(const struct command *self, int argc, char **argv)
 const struct command command_dial = {
     .name = "dial",
     .synopsis = "NODE PORT",
-    .summary = "standard input and output to a TCP port of a node",
+    .summary = "connect standard input and output to a TCP port of a node",
     .details = "The port is one that the cluster's system listens on, or 22 "
                "for SSH:\nssh -o ProxyCommand='ordeal dial n1 22' root@n1",
     .run = dial_main,

@@ -61,7 +61,7 @@ doctor_main(const struct command *self, int argc, char **argv)
     struct doctor_options o = {.self = self, .provider = PROVIDER_DEFAULT};
     const struct option_spec specs[] = {
         {"provider", 0, OPTION_STRING, &o.provider, "NAME",
-         "what makes the nodes (default: " PROVIDER_DEFAULT ")"},
+         "the provider to check (default: " PROVIDER_DEFAULT ")"},
         {"quick", 'q', OPTION_FLAG, &o.quick, NULL, "start no machine"},
         {"format", 0, OPTION_FORMAT, &o.json, "text|json", "how to print"},
     };
@@ -80,7 +80,7 @@ doctor_main(const struct command *self, int argc, char **argv)
 const struct command command_doctor = {
     .name = "doctor",
     .synopsis = "[options]",
-    .summary = "test every hop that this machine needs, with the fix for each",
+    .summary = "check this host's prerequisites, and print the fix for each",
     .details =
         "Makes one node and runs a program on it; on KubeVirt two, which must "
         "reach each\n"

@@ -229,8 +229,7 @@ fault_heal_main(struct fault_command *c, struct error *err)
     }
     json_decref(faults);
     if (healed == 0)
-        printf("no fault%s%s is in force\n",
-               strcmp(which, "all") == 0 ? "" : " ",
+        printf("no fault%s%s is active\n", strcmp(which, "all") == 0 ? "" : " ",
                strcmp(which, "all") == 0 ? "" : which);
     return worst;
 }

@@ -30,7 +30,7 @@ gate_check(const struct command *self, const struct gate_options *o, int count,
         return usage_error(
             self, "--write-tests needs --tests, the tree that was tested");
     if (o->only != NULL && o->resume != NULL)
-        return usage_error(self, "--resume goes on with its own rows: leave "
+        return usage_error(self, "--resume continues with its own rows: leave "
                                  "out the suite and --only");
     if (o->repeat < 1 || o->repeat > MATRIX_ROWS_MAX)
         return usage_error(self, "--repeat: from 1 to %d", MATRIX_ROWS_MAX);
@@ -59,7 +59,8 @@ gate_main(const struct command *self, int argc, char **argv)
         {"seed", 's', OPTION_UINT, &o.seed, "NUMBER",
          "fixes the seeds of all runs (default: the suite's, or fresh)"},
         {"repeat", 0, OPTION_UINT, &o.repeat, "NUMBER",
-         "the whole suite so often, with other seeds each time (default: 1)"},
+         "run the whole suite this many times, with other seeds each time "
+         "(default: 1)"},
         {"only", 0, OPTION_STRING, &o.only, "PATTERN",
          "only runs of such scenarios ('*-clock'); counts for no release"},
         {"resume", 0, OPTION_STRING, &o.resume, "DIR|last",
@@ -112,7 +113,7 @@ gate_main(const struct command *self, int argc, char **argv)
 const struct command command_gate = {
     .name = "gate",
     .synopsis = "[SUITE] [--system NAME|DIR] [--budget DURATION] [options]",
-    .summary = "run a whole suite over lanes: table, claims, one exit status",
+    .summary = "run a suite of tests in parallel, with one exit status",
     .details =
         "SUITE is ci, smoke, nightly, " GATE_SUITE " (the default), another "
         "that ships, or a file.\nWith --system these four are derived from "

@@ -189,7 +189,7 @@ history_main(const struct command *self, int argc, char **argv)
 const struct command command_history = {
     .name = "history",
     .synopsis = "cat|stat|convert FILE [options]",
-    .summary = "look into a history, or convert it",
+    .summary = "inspect a history, or convert it",
     .details = "FILE is a history (binary or JSONL) or a bundle. 'cat' prints "
                "one line an event,\n'stat' counts, 'convert' writes JSONL to "
                "standard output, or with --to reads JSONL\nand writes the "

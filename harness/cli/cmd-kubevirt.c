@@ -74,7 +74,7 @@ kubevirt_main(const struct command *self, int argc, char **argv)
 const struct command command_kubevirt = {
     .name = "kubevirt",
     .synopsis = "capture [MACHINE...] --key FILE [options]",
-    .summary = "describe machines of KubeVirt that run already, for runs",
+    .summary = "describe existing KubeVirt VMs, to use them as nodes",
     .details = "Logs in to each and prints what '--provider kubevirt' needs to "
                "use them\n(docs/KUBEVIRT.md). Nothing is changed.",
     .run = kubevirt_main,

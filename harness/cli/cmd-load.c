@@ -105,8 +105,7 @@ load_main(const struct command *self, int argc, char **argv)
         {"stop", 0, OPTION_FLAG, &stop, NULL,
          "stop the clients until the next 'load'"},
         {"stop-on-violation", 0, OPTION_FLAG, &watch, NULL,
-         "check while they work; at the first violation all nodes stand "
-         "still"},
+         "check while clients run, and pause all nodes at the first violation"},
         COMMAND_CLUSTER_OPTION(&cluster),
         {"format", 0, OPTION_FORMAT, &as_json, "text|json", "how to print"},
     };
@@ -150,8 +149,8 @@ const struct command command_load = {
     .synopsis = "[WORKLOAD [KEY=VALUE...]] [options]",
     .summary = "start clients on the cluster of 'up'",
     .details = "Returns at once; clients run until --stop, 'ordeal finish' or "
-               "'ordeal down'. A\nsecond 'load' changes --rate and prints how "
-               "many answers they got. KEY=VALUE are parameters of "
+               "'ordeal down'. A\nsecond 'load' changes --rate and prints the "
+               "number of responses. KEY=VALUE are parameters of "
                "the\nworkload (docs/WORKLOADS.md).",
     .run = load_main,
 };
@@ -233,8 +232,9 @@ const struct command command_finish = {
     .summary = "heal the cluster of 'up' and check its history",
     .details =
         "The same steps as at the end of 'ordeal run': every fault is healed, "
-        "with proof,\nunanswered operations are asked for again, everything is "
-        "read once more, checked and\nbundled. The bundle's scenario.yaml does "
+        "with proof,\nindeterminate operations are retried, final reads "
+        "follow, and the history is checked and\nbundled. The bundle's "
+        "scenario.yaml does "
         "the same again. Then the cluster ends. The\nexit status is that of "
         "'run'.",
     .run = finish_main,

@@ -123,7 +123,7 @@ logs_main(const struct command *self, int argc, char **argv)
     bool follow = false;
     const struct option_spec specs[] = {
         {"follow", 'f', OPTION_FLAG, &follow, NULL,
-         "go on, until the cluster ends"},
+         "follow the logs until the cluster ends"},
         {"since", 's', OPTION_DURATION, &since_ns, "DURATION",
          "only what came within this time, as 30s"},
         COMMAND_CLUSTER_OPTION(&name),

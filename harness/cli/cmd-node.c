@@ -143,10 +143,10 @@ status_print_holder(const json_t *state)
         status_print_fault(fault);
     }
     if (i == 0)
-        printf("no fault is in force\n");
+        printf("no fault is active\n");
     if (json_get_bool(state, "stands_still"))
-        printf("a violation was seen, and all nodes stand still; 'ordeal "
-               "finish' lets them go on\n");
+        printf("a violation was seen, and all nodes are paused; 'ordeal "
+               "finish' resumes them\n");
     command_print_load(json_object_get(state, "load"));
 }
 
@@ -232,7 +232,8 @@ status_main(const struct command *self, int argc, char **argv)
             continue;
         printf("%-4s %-12s term %-4" PRIu64 " commit %-8" PRIu64
                " came back: %-8s",
-               node->name, role, s.term, s.commit_index, s.recovery);
+               node->name, still ? "paused" : role, s.term, s.commit_index,
+               s.recovery);
         if (client_port != 0)
             printf(" clients 127.0.0.1:%-5u ssh port %u", client_port,
                    ssh_port);

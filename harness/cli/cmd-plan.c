@@ -134,7 +134,7 @@ plan_main(const struct command *self, int argc, char **argv)
         {"budget", 0, OPTION_DURATION, &suite.budget_ns, "DURATION",
          "fit a suite's rows into this time, as a gate would"},
         {"lanes", 'l', OPTION_STRING, &suite.lanes, "NUMBER",
-         "that the budget is for (default: 1)"},
+         "parallel jobs that the budget assumes (default: 1)"},
         {"measure", 0, OPTION_FLAG, &suite.measure, NULL,
          "measure the failover time for a derived suite, by a short run"},
         {"write", 0, OPTION_STRING, &suite.write, "FILE",
@@ -169,8 +169,8 @@ const struct command command_plan = {
     .synopsis = "[SUITE | SCENARIO [--seed N] | SYSTEM] [options]",
     .summary = "print a suite's runs, or the numbered faults of a scenario",
     .details = "Without SUITE: every scenario that ships.  A row is RUNNABLE, "
-               "or BLOCKED with\nthe reason; 'ordeal doctor' prints how to "
-               "mend it. With --system, the suites ci, smoke, nightly "
+               "or BLOCKED with\nthe reason; 'ordeal doctor' prints the fix. "
+               "With --system, the suites ci, smoke, nightly "
                "and\nrelease-gate are derived for that system.\nWith SCENARIO: "
                "the faults that a seed plans; as JSON "
                "the plan.json that\n'ordeal run --plan' replays.",

@@ -40,7 +40,7 @@ recover_main(const struct command *self, int argc, char **argv)
 const struct command command_recover = {
     .name = "recover",
     .synopsis = "[DIR] [options]",
-    .summary = "finish what a killed driver left: heal, collect, tear down",
+    .summary = "clean up after a killed driver: heal, collect, tear down",
     .details =
         "Looks at the bundles in DIR and at this user's private runtime "
         "directories.\nWhat a living driver owns is left alone. Harmless when "

@@ -128,10 +128,11 @@ runs_main(const struct command *self, int argc, char **argv)
                       .count = FILTER_TEXTS};
     const struct option_spec specs[] = {
         {"scenario", 0, OPTION_STRING, &q.items[0].value, "PATTERN",
-         "only of such scenarios ('*-clock')"},
+         "only runs of matching scenarios ('*-clock')"},
         {"status", 0, OPTION_STRING, &q.items[1].value, "STATUS",
          "only with this status; 'failed': all that did not pass"},
-        {"system", 0, OPTION_STRING, &q.items[2].value, "NAME", "only on it"},
+        {"system", 0, OPTION_STRING, &q.items[2].value, "NAME",
+         "only runs of this system"},
         {"checker", 0, OPTION_STRING, &q.items[3].value, "NAME",
          "only where this checker found something"},
         {"night", 0, OPTION_STRING, &q.items[4].value, "YYYY-MM-DD",
@@ -293,7 +294,7 @@ prune_main(const struct command *self, int argc, char **argv)
 const struct command command_prune = {
     .name = "prune",
     .synopsis = "[DIR] [options]",
-    .summary = "thin out runs that passed",
+    .summary = "remove old runs that passed",
     .details =
         "Lists the runs that it would remove; --yes removes them. Runs that "
         "did not pass stay,\nunless --failures and --size ask for them. "

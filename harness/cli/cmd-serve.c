@@ -24,7 +24,7 @@ serve_main(const struct command *self, int argc, char **argv)
         {"address", 0, OPTION_STRING, &o.address, "ADDRESS",
          "of an interface (default: 127.0.0.1, for this machine only)"},
         {"name", 0, OPTION_STRING, &o.name, "HOST",
-         "what browsers may call it, beside addresses and localhost"},
+         "a host name to accept, besides addresses and localhost"},
     };
     struct error err = {0};
     struct serve *s;

@@ -544,7 +544,7 @@ shell_prompt(char ret[static SHELL_PROMPT_MAX])
     if (i > 0)
         buf_puts(&text, "]");
     if (json_get_bool(state, "stands_still"))
-        buf_puts(&text, " (stands still)");
+        buf_puts(&text, " (paused)");
     else if (load.at_work && load.rate > 0)
         buf_printf(&text, " %g/s", load.rate);
     else if (load.at_work)
@@ -642,7 +642,7 @@ shell_main(const struct command *self, int argc, char **argv)
         {"until-finish", 0, OPTION_FLAG, &until_finish, NULL,
          "leave it after 'finish'"},
         {"complete", 0, OPTION_FLAG, &completing, NULL,
-         "print what may stand for the last of the words behind '--'"},
+         "print the completions of the last word after '--'"},
     };
     json_auto_t *started = json_array();
     struct shell s = {.self = self, .started = started};
@@ -667,11 +667,13 @@ shell_main(const struct command *self, int argc, char **argv)
 const struct command command_shell = {
     .name = "shell",
     .synopsis = "[SCRIPT] [options]",
-    .summary = "these commands line by line, with completion and undo",
+    .summary =
+        "an interactive shell for these commands, with completion and undo",
     .details =
         "A line is a command without 'ordeal'; besides there are undo, use, "
-        "sleep, help and\nexit. The prompt shows the cluster, the faults in "
-        "force and the load. A SCRIPT, or\nstandard input, has such lines; the "
+        "sleep, help and\nexit. The prompt shows the cluster, the active "
+        "faults and the load. A SCRIPT, or\nstandard input, has such lines; "
+        "the "
         "first that fails ends it, with its exit status,\nand ends the "
         "clusters that it started.",
     .run = shell_main,

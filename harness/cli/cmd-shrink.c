@@ -61,8 +61,8 @@ const struct command command_shrink = {
     .details =
         "Runs the scenario of BUNDLE again and again with fewer and shorter "
         "faults, less time\nbetween them, fewer nodes and clients, and ends "
-        "with a scenario that shows the\nviolation by itself, and how often. A "
-        "failure is a chance: a smaller plan is given up\nonly after several "
+        "with a scenario that shows the\nviolation by itself, and how often. "
+        "Failures are random: a smaller plan is discarded\nonly after several "
         "runs without it (docs/SHRINK.md). The exit status is 0 when the\n"
         "violation is shrunk, 2 when it did not come back, 4 when time ran "
         "out.",

@@ -236,7 +236,7 @@ system_main(const struct command *self, int argc, char **argv)
         {"nodes", 0, OPTION_UINT, &node_count, "N",
          "how many nodes 'test' makes (default: 3, or what the system says)"},
         {"provider", 0, OPTION_STRING, &provider, "NAME",
-         "who makes the nodes of 'test' (default: local)"},
+         "the provider for 'test' (default: local)"},
         {"output", 'o', OPTION_STRING, &compose.output, "DIR",
          "where 'import' writes (default: beside the compose file)"},
         {"profile", 0, OPTION_LIST, &profiles, "NAME",

@@ -274,7 +274,7 @@ watch_main(const struct command *self, int argc, char **argv)
         {"follow", 'f', OPTION_FLAG, &follow, NULL,
          "wait for new runs when all have ended"},
         {"format", 0, OPTION_FORMAT, &w.as_json, "text|json",
-         "how to print; json: a line for each look at each run"},
+         "how to print; json: a line for each sample of each run"},
     };
     struct error err = {0};
     int count, status;
@@ -305,7 +305,8 @@ watch_main(const struct command *self, int argc, char **argv)
 const struct command command_watch = {
     .name = "watch",
     .synopsis = "[DIR|BUNDLE] [options]",
-    .summary = "show what runs: phase, responses, nodes, faults, last events",
+    .summary =
+        "show running tests: phase, responses, nodes, faults, last events",
     .details = "One run in full, several with a line each: those of a gate, "
                "too. It reads the bundles below\nDIR (default: runs, or "
                "$ORDEAL_OUTPUT) as they grow and asks nothing of the runs.",

@@ -39,7 +39,7 @@ target_options_parse(const struct command *command,
         {"system", 0, OPTION_STRING, &target->system, "NAME|FILE",
          "the system under test: one that ships, or the path of yours"},
         {"provider", 0, OPTION_STRING, &target->provider, "NAME",
-         "what makes the nodes; local: processes of this host; also "
+         "the provider of the nodes; local: processes of this host; also "
          "$ORDEAL_PROVIDER"},
         {"nodes", 'n', OPTION_UINT, &target->node_count, "NUMBER",
          "cluster size (default: 3, or what scenario or system require)"},

@@ -440,7 +440,7 @@ session_finish(struct session *s, int *keep_fd, struct error *err)
             s->judged
                 ? "the run that left this cluster has its verdict; "
                   "'ordeal down' ends it"
-                : "no clients have run, so there is nothing to judge: 'ordeal "
+                : "no clients have run, so there is nothing to check: 'ordeal "
                   "load' starts some, 'ordeal down' ends the cluster");
         return NULL;
     }
@@ -472,8 +472,8 @@ session_do(void *ctx, const json_t *request, int *keep_fd, struct error *err)
         return session_state(s);
     if (trial_is_frozen(s->t) && strcmp(what, "finish") != 0) {
         error_set(err, ERROR_CONFIG,
-                  "a violation was seen, and all nodes stand still; 'ordeal "
-                  "finish' lets them go on and gives the verdict");
+                  "a violation was seen, and all nodes are paused; 'ordeal "
+                  "finish' resumes them and gives the verdict");
         return NULL;
     }
     if (s->waiting)
@@ -549,10 +549,11 @@ session_scenario(const struct session *s)
     json_object_set_new(load, "rate", json_real(load_rate(t->load)));
     return json_pack(
         "{s:s, s:s, s:o, s:o, s:o, s:I, s:o, s:o, s:{s:i}}", "id", made->id,
-        "description", "What was done by hand, at the same moments.",
-        "provider", session_named(made->provider, made->provider_params),
-        "system", session_named(made->system, made->system_params), "workload",
-        load, "nodes", (json_int_t)made->node_count, "window",
+        "description",
+        "The faults of an interactive session, at the same times.", "provider",
+        session_named(made->provider, made->provider_params), "system",
+        session_named(made->system, made->system_params), "workload", load,
+        "nodes", (json_int_t)made->node_count, "window",
         json_sprintf("%" PRId64 "ms", t->spec.window_ns / NS_PER_MS), "nemesis",
         nemesis_hand_schedule(t->nemesis, t->since.zero_ns + s->first_ns,
                               t->since.zero_ns + s->last_ns),
@@ -625,7 +626,7 @@ run_session(struct trial *t, struct error *err)
     t->verdict.cut_short = !s.finishing;
     if (s.asked > 0)
         trial_remark(t,
-                     "%u operations were sent by hand; scenario.yaml does not "
+                     "%u operations were sent manually; scenario.yaml does not "
                      "repeat them",
                      s.asked);
     if (t->verdict.cut_short)
@@ -665,9 +666,9 @@ run_wait_frozen(struct run *run)
     run->shell_open = true;
     progress_clear_line();
     fprintf(stderr,
-            "all nodes stand still, to be looked at from this host; their "
-            "files are in %s; 'ordeal finish --cluster %s' or Ctrl-C lets "
-            "them go on to the verdict\n",
+            "all nodes are paused for inspection from this host; their "
+            "files are in %s; 'ordeal finish --cluster %s' or Ctrl-C resumes "
+            "them and gives the verdict\n",
             t->deployment->runtime_dir, name);
     if (!run->options->quiet)
         run_shell_open(&shell, name);

@@ -330,7 +330,7 @@ system_report_violation(struct system_test *t, const struct trial *trial,
 {
     bool consistent = true;
 
-    system_point(t, false, "answers to '%s' contradict each other: %s",
+    system_point(t, false, "responses to '%s' contradict each other: %s",
                  trial->workload->ops->name, text);
     if (t->node_count == 1)
         return;
@@ -338,9 +338,8 @@ system_report_violation(struct system_test *t, const struct trial *trial,
         consistent =
             !system_node_violates(trial, trial_cluster(trial)->nodes[i].name);
     if (consistent)
-        printf(
-            "         Yet the answers of each node agree with each other: do "
-            "the nodes know their peers?\n");
+        printf("         Each node alone is consistent: do "
+               "the nodes know their peers?\n");
     printf("         A server without peers needs 'nodes: 1' in system.yaml, "
            "nodes that agree only later 'promises: [eventual]'\n");
 }

@@ -213,7 +213,7 @@ tell_report(const struct search *s, const json_t *state)
     const json_t *plan = json_object_get(state, "plan");
     const char *ended = search_stage(s) == SEARCH_LOST ? "did not come back"
                         : search_stage(s) < SEARCH_DONE
-                            ? "not finished; --resume goes on"
+                            ? "not finished; --resume continues"
                         : search_hurried(s) ? "smaller; time ran out before "
                                               "all was tried"
                                             : "shrunk";

@@ -135,8 +135,8 @@ trial_stop_report(struct trial *t)
                      s->violation.checker, s->failure.text);
     else
         trial_remark(t,
-                     "%s was violated, and all nodes stood still %.1f ms after "
-                     "the answer that shows it (event %" PRIu64 "): %s",
+                     "%s was violated, and all nodes were paused %.1f ms after "
+                     "the response that shows it (event %" PRIu64 "): %s",
                      s->violation.checker, (double)late_ns / 1e6,
                      s->violation.event, s->violation.text);
     for (unsigned i = 0;

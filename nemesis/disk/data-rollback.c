@@ -219,7 +219,7 @@ backup_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 
 const struct fault_ops fault_data_rollback_ops = {
     .name = "data-rollback",
-    .description = "the heal restores the data as they were at the inject",
+    .description = "the heal restores a backup taken at the injection",
     .hides = FAULT_HIDES_SERVICE,
     .takes = FAULT_TAKES_PROCESS | FAULT_TAKES_FILES,
     .needs = FAULT_NEEDS_PROCESS,

@@ -441,14 +441,14 @@ contents_heal(struct fault *f, struct error *err)
 
 const struct fault_ops fault_disk_corrupt_ops = {
     .name = "disk-corrupt",
-    .description = "one bit of a file on the data disk is turned",
+    .description = "one bit of a file on the data disk is flipped",
     .needs = FAULT_NEEDS_PROCESS,
     CONTENTS_OPS,
 };
 
 const struct fault_ops fault_disk_stale_ops = {
     .name = "disk-stale",
-    .description = "a block of a file on the data disk reads as it was",
+    .description = "a block of a file on the data disk returns stale data",
     .needs = FAULT_NEEDS_PROCESS,
     .variant = CONTENTS_STALE,
     CONTENTS_OPS,

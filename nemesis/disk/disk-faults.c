@@ -337,7 +337,7 @@ const struct fault_ops fault_disk_stall_ops = {
 
 const struct fault_ops fault_disk_lying_flush_ops = {
     .name = "disk-lying-flush",
-    .description = "the data disk says that it has flushed, and has not",
+    .description = "the data disk acknowledges flushes without doing them",
     .hides = FAULT_HIDES_SERVICE,
     .needs = FAULT_NEEDS_PROCESS,
     .breaks_durability = true,

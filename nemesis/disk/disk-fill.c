@@ -184,7 +184,7 @@ fill_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 
 const struct fault_ops fault_disk_fill_ops = {
     .name = "disk-fill",
-    .description = "no room on the data file system",
+    .description = "the data file system is full",
     .hides = FAULT_HIDES_SERVICE | FAULT_HIDES_ROOM,
     .needs = FAULT_NEEDS_PROCESS | FAULT_NEEDS_DATA,
     .takes_nodes_down = true,

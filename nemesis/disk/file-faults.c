@@ -563,7 +563,7 @@ const struct fault_ops fault_file_flip_ops = {
 
 const struct fault_ops fault_file_rollback_ops = {
     .name = "file-rollback",
-    .description = "a chunk of a durable file is as it was some time ago",
+    .description = "a chunk of a durable file reverts to earlier contents",
     .needs = FAULT_NEEDS_PROCESS | FAULT_NEEDS_DATA,
     .keys = FAULT_KEYS("file", "heal", "daemon", "bytes", "age"),
     .variant = FILE_ROLLBACK,

@@ -277,7 +277,7 @@ power_cut_heal(struct fault *f, struct error *err)
 
 const struct fault_ops fault_power_cut_ops = {
     .name = "power-cut",
-    .description = "the power goes, and with it what disks had not flushed",
+    .description = "power loss: unflushed writes are lost",
     .hides = FAULT_HIDES_GUEST | FAULT_HOLDS_DAEMON,
     .takes = FAULT_TAKES_POWER,
     .needs = FAULT_NEEDS_PROCESS,

@@ -135,7 +135,7 @@ migrate_heal(struct fault *f, struct error *err)
 
 const struct fault_ops fault_vm_migrate_ops = {
     .name = "vm-migrate",
-    .description = "a machine goes on on another host, at another address",
+    .description = "a VM migrates to another host and address",
     .hides = FAULT_HIDES_NETWORK | FAULT_HIDES_PACE,
     .takes = FAULT_TAKES_POWER,
     .needs = FAULT_NEEDS_PROCESS,
@@ -219,7 +219,7 @@ evict_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 
 const struct fault_ops fault_vm_evict_ops = {
     .name = "vm-evict",
-    .description = "a machine's host is emptied: it moves, or ends",
+    .description = "a VM is evicted from its host: it migrates or stops",
     .hides = FAULT_HIDES_GUEST | FAULT_HOLDS_DAEMON,
     .takes = FAULT_TAKES_POWER,
     .needs = FAULT_NEEDS_PROCESS,

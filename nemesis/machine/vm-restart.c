@@ -98,7 +98,7 @@ reset_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 
 const struct fault_ops fault_vm_reset_ops = {
     .name = "vm-reset",
-    .description = "the reset button of a machine; the daemon stays down",
+    .description = "hard reset of a VM; the daemon stays down",
     .hides = FAULT_HIDES_SERVICE | FAULT_HOLDS_DAEMON,
     .takes = FAULT_TAKES_POWER,
     .needs = FAULT_NEEDS_PROCESS,
@@ -206,7 +206,7 @@ nmi_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 
 const struct fault_ops fault_vm_nmi_ops = {
     .name = "vm-nmi",
-    .description = "an NMI at which the guest's kernel panics and stays so",
+    .description = "an NMI panics the guest's kernel, which does not reboot",
     .hides = FAULT_HIDES_GUEST | FAULT_HOLDS_DAEMON,
     .takes = FAULT_TAKES_POWER,
     .needs = FAULT_NEEDS_PROCESS,

@@ -292,7 +292,7 @@ rollback_heal(struct fault *f, struct error *err)
 
 const struct fault_ops fault_vm_rollback_ops = {
     .name = "vm-rollback",
-    .description = "the data disk of a machine is set back to a snapshot",
+    .description = "the data disk of a machine is rolled back to a snapshot",
     .hides = FAULT_HIDES_SERVICE | FAULT_HOLDS_DAEMON,
     .takes = FAULT_TAKES_POWER | FAULT_TAKES_FILES,
     .needs = FAULT_NEEDS_PROCESS,

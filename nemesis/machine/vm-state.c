@@ -139,7 +139,7 @@ vm_pause_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 
 const struct fault_ops fault_vm_pause_ops = {
     .name = "vm-pause",
-    .description = "all CPUs of a machine stand still",
+    .description = "all CPUs of a VM are paused",
     .hides = FAULT_HIDES_GUEST,
     .takes = FAULT_TAKES_POWER,
     .takes_nodes_down = true,

@@ -275,7 +275,7 @@ throttle_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 
 const struct fault_ops fault_vm_throttle_ops = {
     .name = "vm-throttle",
-    .description = "a machine gets a share of its time, in slices",
+    .description = "a VM gets only a share of its CPU time",
     .hides = FAULT_HIDES_NETWORK | FAULT_HIDES_PACE,
     .keys = FAULT_KEYS("percent"),
     .state_size = sizeof(struct throttle_state),

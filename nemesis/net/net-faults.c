@@ -319,8 +319,8 @@ net_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 
 const struct fault_ops fault_net_drop_ops = {
     .name = "net-drop",
-    .description = "the switch drops what goes between nodes or to clients, or "
-                   "one TCP port of it",
+    .description = "the switch drops traffic between nodes or to clients, or "
+                   "that of one TCP port",
     .takes_nodes_down = true,
     .keys = NET_KEYS("shape", "traffic"),
     .variant = NET_DROP,
@@ -329,7 +329,7 @@ const struct fault_ops fault_net_drop_ops = {
 
 const struct fault_ops fault_net_delay_ops = {
     .name = "net-delay",
-    .description = "the switch delays what goes between nodes or to clients",
+    .description = "the switch delays traffic between nodes or to clients",
 
     .keys = NET_KEYS("delay", "jitter", "distribution", "waiting"),
     .variant = NET_DELAY,
@@ -339,7 +339,7 @@ const struct fault_ops fault_net_delay_ops = {
 const struct fault_ops fault_net_loss_ops = {
     .name = "net-loss",
     .description =
-        "the switch loses a share of what goes between nodes or to clients",
+        "the switch loses a share of the traffic between nodes or to clients",
 
     .keys = NET_KEYS("loss", "burst"),
     .variant = NET_LOSS,
@@ -375,7 +375,7 @@ const struct fault_ops fault_net_reorder_ops = {
 
 const struct fault_ops fault_net_rate_ops = {
     .name = "net-rate",
-    .description = "the switch lets frames pass at a bounded rate",
+    .description = "the switch limits the bandwidth",
 
     .keys = NET_KEYS("rate", "queue"),
     .variant = NET_RATE,

@@ -395,7 +395,7 @@ netem_touches(const struct fault *f, unsigned from, unsigned to)
 
 const struct fault_ops fault_netem_ops = {
     .name = "netem",
-    .description = "what the targets send is late or lost (tc, sch_netem)",
+    .description = "outgoing packets are delayed or lost (tc, sch_netem)",
     .hides = FAULT_HIDES_NETWORK,
     .keys = FAULT_KEYS("delay", "jitter", "loss"),
     .state_size = sizeof(struct netem),

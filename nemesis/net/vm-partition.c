@@ -142,7 +142,7 @@ policy_heal(struct fault *f, struct error *err)
 
 const struct fault_ops fault_vm_partition_ops = {
     .name = "vm-partition",
-    .description = "network policies of the hosts keep nodes apart",
+    .description = "NetworkPolicies partition the nodes",
     .hides = FAULT_HIDES_NETWORK,
     .takes_nodes_down = true,
     .nodes = NODE_MACHINE,

@@ -250,7 +250,7 @@ plan_check_system(const struct plan *p, const struct system *s,
         if (target_needs_roles(e->spec.kind) && s->status == NULL)
             return error_set(err, ERROR_CONFIG,
                              "fault '%s' targets '%s', but system '%s' does "
-                             "not tell which node is primary: aim it at 'one', "
+                             "not report its primary: aim it at 'one', "
                              "as nemeses do whose names begin with 'node-'",
                              e->ops->name, e->target, s->name);
         if (e->spec.shards != SHARDS_ALL && s->status == NULL)

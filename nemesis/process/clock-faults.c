@@ -701,7 +701,7 @@ clock_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 
 const struct fault_ops fault_clock_bump_ops = {
     .name = "clock-bump",
-    .description = "the wall clock jumps, and goes on from there",
+    .description = "the wall clock jumps by an offset",
     .keys = FAULT_KEYS("step", FAULT_SERVICE),
     .setup = clock_bump_setup,
     CLOCK_OPS,
@@ -709,7 +709,7 @@ const struct fault_ops fault_clock_bump_ops = {
 
 const struct fault_ops fault_clock_strobe_ops = {
     .name = "clock-strobe",
-    .description = "the wall clock jumps there and back, again and again",
+    .description = "the wall clock jumps back and forth",
     .keys = FAULT_KEYS("step", "half_period", FAULT_SERVICE),
     .setup = clock_strobe_setup,
     CLOCK_OPS,
@@ -717,7 +717,7 @@ const struct fault_ops fault_clock_strobe_ops = {
 
 const struct fault_ops fault_clock_drift_ops = {
     .name = "clock-drift",
-    .description = "the clocks go too fast or too slow (adjtimex)",
+    .description = "the clocks run too fast or too slow (adjtimex)",
     .keys = FAULT_KEYS("ppm", FAULT_SERVICE),
     .setup = clock_drift_setup,
     CLOCK_OPS,
@@ -725,7 +725,7 @@ const struct fault_ops fault_clock_drift_ops = {
 
 const struct fault_ops fault_clock_freeze_ops = {
     .name = "clock-freeze",
-    .description = "the wall clock is set back to the same moment all the time",
+    .description = "the wall clock is held at one time",
     .keys = FAULT_KEYS("grain", FAULT_SERVICE),
     .setup = clock_freeze_setup,
     CLOCK_OPS,

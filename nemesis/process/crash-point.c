@@ -174,8 +174,9 @@ crash_undo(const struct fault_world *w, const json_t *record, node_set nodes,
 
 const struct fault_ops fault_crash_point_ops = {
     .name = "crash-point",
-    .description = "the daemon ends at a point of its own, restarted when "
-                   "healed",
+    .description =
+        "the daemon exits at one of its crash points, restarted when "
+        "healed",
     .hides = FAULT_HIDES_SERVICE | FAULT_HOLDS_DAEMON,
     .takes = FAULT_TAKES_PROCESS,
     .needs = FAULT_NEEDS_PROCESS | FAULT_NEEDS_CRASH_POINTS,

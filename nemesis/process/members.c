@@ -197,7 +197,7 @@ members_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 
 const struct fault_ops fault_member_replace_ops = {
     .name = "member-replace",
-    .description = "a member leaves for good, a new one takes its place",
+    .description = "a member is removed, and a new one replaces it",
     .hides = FAULT_HIDES_SERVICE | FAULT_HOLDS_DAEMON,
     .takes = FAULT_TAKES_PROCESS | FAULT_TAKES_FILES,
     .needs = FAULT_NEEDS_PROCESS | FAULT_NEEDS_MEMBERS,

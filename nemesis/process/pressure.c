@@ -231,7 +231,7 @@ pressure_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 
 const struct fault_ops fault_cpu_pressure_ops = {
     .name = "cpu-pressure",
-    .description = "processes that never sleep, beside the daemon",
+    .description = "busy loops compete with the daemon for the CPU",
     .hides = FAULT_HIDES_NETWORK | FAULT_HIDES_PACE,
     .keys = FAULT_KEYS("burners"),
     .state_size = sizeof(struct pressure),

@@ -248,7 +248,7 @@ upgrade_undo(const struct fault_world *w, const json_t *record, node_set nodes,
 
 const struct fault_ops fault_upgrade_ops = {
     .name = "upgrade",
-    .description = "another program of the system runs, on the same data",
+    .description = "another version of the system runs on the same data",
     .takes = FAULT_TAKES_PROCESS,
     .needs = FAULT_NEEDS_PROCESS | FAULT_NEEDS_OTHER_PROGRAM,
     .keys = FAULT_KEYS("step"),

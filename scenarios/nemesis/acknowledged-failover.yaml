@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 description: >-
-  The primary ends right after an answer, before its backups know that what it
-  acknowledged is committed: they find out under the next primary.
+  The primary crashes right after a response, before its backups know that the
+  write is committed. They learn it under the next primary.
 window: 1800s
 start_after: 3s
 interval: 8s

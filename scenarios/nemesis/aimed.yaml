@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 description: >-
-  Faults aimed at what happens: a replica that fetches a snapshot is paused, the
-  machine of one that was just elected stands still, one that was just sent a
-  reserve is paused; another has no processor left when that machine goes on.
-  Around them a few faults with moments of their own, which make these things
-  happen.
+  Faults with triggers: a replica is paused while it fetches a snapshot or after
+  it gets a reserve, and the VM of a new primary is paused. Another node is
+  starved of CPU when that VM resumes. A few scheduled faults cause these
+  events.
 window: 85s
 max_concurrent: 2
 budget:

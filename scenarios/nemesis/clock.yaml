@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 description: >-
-  Wall clocks, mostly the primary's, jump, jump there and back, go too fast or
-  too slow, or stand still.  Nothing that the system promises may depend on one.
+  Wall clocks, mostly the primary's, jump, strobe, drift or freeze. No promise
+  of the system may depend on them.
 window: 1800s
 start_after: 3s
 interval: 7s

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 description: >-
-  Bits of what the replicas send each other are wrong though every checksum of
-  the network is right: only the replicas' own checksums can tell.
+  Bits flip in traffic between replicas, with valid network checksums. Only the
+  replicas' own checksums can detect it.
 window: 1800s
 start_after: 3s
 interval: 60s

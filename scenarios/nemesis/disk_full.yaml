@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-description: The primary's disk has no room left.
+description: The primary's disk is full.
 window: 30s
 failure: disk_full
 faults:

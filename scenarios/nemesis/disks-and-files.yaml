@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 description: >-
-  What holds the data goes wrong at one replica after the other: no room, files
-  cut short, changed or set back, a disk that fails, is full, slow or silent;
-  and there is too little memory or processor.
+  Storage faults on one replica at a time: a full file system; truncated,
+  corrupted or rolled back files; a failing, full, slow or stalled disk. Also
+  memory and CPU pressure.
 window: 1800s
 start_after: 3s
 flip_flop:

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 description: >-
-  A crash, a partition, a pause, a wrong clock and a power cut of all nodes, one
-  after the other in an order of the seed's.
+  A crash, a partition, a pause, a clock fault and a power cut of all nodes, in
+  random order.
 window: 120s
 start_after: 4s
 interval: 20s

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 description: >-
-  The network is cut by the switch, and nothing is done in a guest: the primary
-  from its backups, with its clients still on it, in both directions or in one;
-  from everybody; from its clients only; or a backup from the rest.
+  Partitions in the switch, with no change in a guest. The primary is cut off
+  from its backups (in one direction or both), from its clients, or from both;
+  or a backup is isolated.
 window: 1800s
 start_after: 2s
 interval: 9s

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 description: >-
-  The primary is killed, stands still, or is cut off from the other nodes but not
-  from its clients, for so long that another takes its place.
+  The primary is killed, paused, or cut off from the other nodes but not from
+  its clients, for long enough to cause a failover.
 window: 1800s
 start_after: 5s
 interval: 60s

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-description: A backup that needs a snapshot loses its giver in the middle.
+description: A backup loses the sender of its snapshot during the transfer.
 window: 30s
 failure: interrupted_snapshot_transfer
 max_concurrent: 2

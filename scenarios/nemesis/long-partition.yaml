@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 description: >-
-  The primary is cut off from the other nodes until they have another one, while
-  clients still reach it.
+  The primary is cut off from the other nodes until they elect a new one.
+  Clients still reach it.
 window: 1800s
 start_after: 3s
 interval: 45s

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 description: >-
-  The primary stands still for so long that another takes its place and leases
-  end, and then goes on with what it had in mind.
+  The primary is paused until another replaces it and leases expire. Then it
+  resumes with its stale state.
 window: 1800s
 start_after: 5s
 interval: 21s

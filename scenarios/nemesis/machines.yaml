@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 description: >-
-  One machine after the other stands still, gets little of the processor or of
-  its memory, loses its cable, is reset, or its kernel panics.
+  One VM at a time is paused, throttled, short of memory, unplugged or reset, or
+  its kernel panics.
 window: 1800s
 start_after: 3s
 flip_flop:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-description: Two of three replicas are cut off, each for itself.
+description: Two of three replicas are isolated, also from each other.
 window: 30s
 failure: majority_partition
 budget:

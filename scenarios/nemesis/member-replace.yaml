@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 description: >-
-  Members, also the primary, leave the cluster for good; a new one with an empty
-  disk takes each one's place.
+  Members, also the primary, are removed from the cluster. A new one with an
+  empty disk replaces each.
 window: 1800s
 start_after: 6s
 interval: 14s

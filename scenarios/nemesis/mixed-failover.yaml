@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 description: >-
-  Crashes while the network is cut: a replica dies while another is alone, so
-  that writes hang in doubt until one of the two is back; now and then the
-  primary dies three milliseconds after a client sent something, about when it
-  commits.
+  Crashes during partitions: a replica dies while another is isolated, so writes
+  are indeterminate until one of them is back. Sometimes the primary dies 3 ms
+  after a request, about when it commits.
 window: 1800s
 max_concurrent: 2
 budget:

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 description: >-
-  Wall clocks of one node or several, whichever, jump, jump there and back, go
-  too fast or too slow, or stand still: for systems that do not tell which node
-  is the primary, too.
+  Wall clocks of random nodes jump, strobe, drift or freeze. The system need not
+  report its primary.
 window: 1800s
 start_after: 3s
 interval: 7s

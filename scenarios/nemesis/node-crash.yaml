@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 description: >-
-  One node after the other, whichever, is killed and started again: for systems
-  that do not tell which node is the primary, too.
+  One random node at a time is killed and restarted. The system need not report
+  its primary.
 window: 1800s
 start_after: 2s
 interval: 4s

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 description: >-
-  One node after the other, whichever, is cut off from the other nodes, while
-  clients still reach it: for systems that do not tell which node is the
-  primary, too.
+  One random node at a time is cut off from the other nodes, while clients still
+  reach it. The system need not report its primary.
 window: 1800s
 start_after: 2s
 interval: 6s

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 description: >-
-  One node after the other, whichever, is killed, cut off from the other nodes or
-  paused, and all of them lose their power at once: for systems that do not tell
-  which node is the primary, too.
+  One random node at a time is killed, isolated or paused, and all nodes lose
+  power at once. The system need not report its primary.
 window: 60s
 start_after: 3s
 interval: 7s

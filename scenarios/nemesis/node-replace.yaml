@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 description: >-
-  One member after the other leaves the cluster for good, and a new one with an
-  empty disk takes its place: for systems that name no primary, too.
+  One member at a time is removed, and a new one with an empty disk replaces it.
+  The system need not report its primary.
 window: 1800s
 start_after: 6s
 interval: 14s

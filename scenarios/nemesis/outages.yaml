@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 description: >-
   A crash, a partition and a pause of the primary, and a power cut of all nodes,
-  one after the other in an order of the seed's.
+  in random order.
 window: 45s
 start_after: 4s
 interval: 9s

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 description: >-
-  The network between the replicas is cut and healed: the primary alone with its
-  clients, a backup alone, every backup alone (no majority anywhere), or the
-  primary in one direction only; now and then it is paused.
+  Partitions between the replicas: the primary is isolated with its clients, or
+  in one direction only; or one backup is isolated, or each (no quorum
+  anywhere). Sometimes the primary is paused.
 window: 1800s
 start_after: 2s
 interval: 9s

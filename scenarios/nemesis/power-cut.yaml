@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 description: >-
-  All replicas, or a majority, lose their power at one moment, and their disks
-  what was not flushed.
+  All replicas, or a majority, lose power at once, and with it their unflushed
+  writes.
 window: 1800s
 start_after: 6s
 interval: 16s

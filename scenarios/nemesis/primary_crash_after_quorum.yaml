@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-description: The primary ends when a command is committed, before it is executed.
+description: >-
+  The primary crashes after it commits a command, before it executes it.
 window: 30s
 failure: primary_crash_after_quorum
 faults:

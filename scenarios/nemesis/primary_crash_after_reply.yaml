@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-description: The primary ends right after an answer.
+description: The primary crashes right after a response.
 window: 30s
 failure: primary_crash_after_reply
 faults:

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-description: The primary ends when its entries are durable with itself only.
+description: >-
+  The primary crashes when its entries are durable only on its own disk.
 window: 30s
 failure: primary_crash_before_quorum
 faults:

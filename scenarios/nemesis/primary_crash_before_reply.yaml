@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-description: The primary ends when a command is executed, before its answer.
+description: >-
+  The primary crashes after it executes a command, before the response.
 window: 30s
 failure: primary_crash_before_reply
 faults:

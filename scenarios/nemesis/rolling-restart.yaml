@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 description: >-
-  Node after node is stopped in order and started again, as for a new
+  One node at a time is stopped gracefully and restarted, as for a new
   configuration.
 window: 1800s
 start_after: 3s

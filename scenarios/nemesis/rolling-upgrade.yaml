@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 description: >-
-  Node after node goes to another version of the system (its parameter
-  other_binary), until all run it; then node after node goes back.
+  A rolling upgrade to another version of the system (its parameter
+  other_binary), then a rolling downgrade.
 window: 1800s
 start_after: 3s
 interval: 50s

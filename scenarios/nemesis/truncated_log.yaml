@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-description: A backup's log is cut short.
+description: A backup's log is truncated.
 window: 30s
 failure: truncated_log
 faults:

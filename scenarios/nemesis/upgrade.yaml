@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 description: >-
-  Nodes run another version of the system (its parameter other_binary) on the
-  data of their own one, and go back: mixed versions, upgrades, downgrades.
+  Nodes switch to another version of the system (its parameter other_binary) on
+  the same data, and back. This tests mixed versions, upgrades and downgrades.
 window: 1800s
 start_after: 3s
 interval: 14s

@@ -31,7 +31,7 @@ END
 check_status 'a script' 0 "$ordeal" shell "$work/script"
 check 'undo heals' grep -q '^fault heal 1$' "$work/out"
 check 'and brings back the rate' grep -q '^load --rate 100$' "$work/out"
-check 'which is so then' grep -A 3 '^no fault is in force$' "$work/out"
+check 'which is so then' grep -A 3 '^no fault is active$' "$work/out"
 check 'and ends the load' grep -q '8 clients at rest' "$work/out"
 check 'until nothing is left' grep -q '^nothing is left to undo$' "$work/out"
 check_status 'the first line that fails ends it' 64 \

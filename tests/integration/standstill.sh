@@ -15,7 +15,7 @@ check_status 'a run ends at its violation' 1 "$ordeal" $bad
 check 'long before its window does' json_is "$bundle/manifest.json" \
     'sum(p["duration_ns"] for p in j["phases"]) < 300e9'
 check 'it shows the moment' grep '^> .* ok ' "$work/err"
-note "$(grep -o 'all nodes stood still [0-9.]* ms' "$work/err")"
+note "$(grep -o 'all nodes were paused [0-9.]* ms' "$work/err")"
 check 'the bundle tells how late that was' \
     "$ordeal" history cat "$bundle" --function standstill
 check 'and has the disks' sh -c 'tar -tzf "$1/nodes/n3/disk.tar.gz" | grep log' sh "$bundle"
@@ -27,12 +27,12 @@ check 'an honest system is not stopped' \
 # shellcheck disable=SC2086
 "$ordeal" $bad --keep --quiet >"$work/kept" 2>&1 &
 i=0
-until grep -q 'all nodes stand still' "$work/kept" || [ $((i += 1)) -gt 200 ]; do
+until grep -q 'all nodes are paused' "$work/kept" || [ $((i += 1)) -gt 200 ]; do
     sleep 0.3
 done
-check 'with --keep the nodes wait' grep 'all nodes stand still' "$work/kept"
+check 'with --keep the nodes wait' grep 'all nodes are paused' "$work/kept"
 check_status 'commands that need them say so' 64 "$ordeal" fault facts
-check 'why' grep 'stand still' "$work/err"
+check 'why' grep 'are paused' "$work/err"
 check 'they go on' "$ordeal" finish
 wait
 check 'to the verdict' grep '^violation' "$work/kept"
@@ -49,9 +49,9 @@ if have 'a shell on a terminal' tmux; then
         done
     }
     $terminal new-session -d -s run -x 150 -y 50 "trap : INT; HOME=$work $ordeal $bad --keep; echo left with \$?; sleep 60"
-    check 'on a terminal a shell opens' sees '(stands still)> $'
+    check 'on a terminal a shell opens' sees '(paused)> $'
     $terminal send-keys -t run status Enter
-    check 'which knows the nodes' sees '^n3  *stands still'
+    check 'which knows the nodes' sees '^n3  *paused'
     $terminal send-keys -t run C-c
     sleep 0.5 # what is typed before the terminal has seen it is lost
     $terminal send-keys -t run finish Enter
@@ -64,7 +64,7 @@ fi
 "$ordeal" up --bug double-allocation >/dev/null 2>&1
 check 'clients that are judged' "$ordeal" load --rate 200 --stop-on-violation
 i=0
-until "$ordeal" load 2>&1 | grep -q 'stand still' || [ $((i += 1)) -gt 200 ]; do
+until "$ordeal" load 2>&1 | grep -q 'are paused' || [ $((i += 1)) -gt 200 ]; do
     sleep 0.3
 done
 check_status 'find the same' 1 "$ordeal" finish

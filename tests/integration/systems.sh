@@ -40,7 +40,7 @@ without() { # without WORDS SED: the report names what the change took away
 }
 check 'no client' without 'no-such-program' 's/^client: .*/client: no-such-program/'
 check 'a function' without "'cas': 0 of" 's/^\( *\)if function == "cas"/\1assert function != "cas"\n&/'
-check 'an answer that cannot be' without "answers to 'register' contradict each other: key" \
+check 'an answer that cannot be' without "responses to 'register' contradict each other: key" \
     's/^\( *\)found = .*/&\n\1found = found and 7/'
 check 'peers' without "A server without peers needs 'nodes: 1'" "s/^  - each: '{address}'/  - '{address}'/"
 check 'answers, and soon' without "'write': 0 of 5 were" \
@@ -88,9 +88,9 @@ check 'with all that it started' [ ! -e "$work/ordeal-$(id -u)" ]
 
 check 'it has a plan' "$ordeal" plan register-node-cut --system ./kv --window 20s
 check 'faults for a primary need one' \
-    sh -c '"$1" plan register-crash-restart --system ./kv 2>&1 | grep "which node is primary"' sh "$ordeal"
+    sh -c '"$1" plan register-crash-restart --system ./kv 2>&1 | grep "does not report its primary"' sh "$ordeal"
 check 'of a system that tells some' \
-    sh -c '"$1" plan queue-crash-restart --system rabbitmq 2>&1 | grep "which node is primary"' sh "$ordeal"
+    sh -c '"$1" plan queue-crash-restart --system rabbitmq 2>&1 | grep "does not report its primary"' sh "$ordeal"
 check 'nor do wrong clocks need one' env ORDEAL_PROVIDER=libvirt "$ordeal" plan queue-node-clock --system rabbitmq
 cp -r kv alone
 echo 'nodes: 1' >>alone/system.yaml

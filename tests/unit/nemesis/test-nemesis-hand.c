@@ -179,7 +179,7 @@ test_what_cannot_be_is_refused(void)
     check_result(inject(&h, "kill", "n2", "{}"), "confirmed");
     CHECK(nemesis_hand_heal(h.f.nemesis, 1, &h.f.err) == NULL);
     CHECK_STR(h.f.err.text,
-              "fault 1 is healed; fault 3, another kill, is in force");
+              "fault 1 is healed; fault 3, another kill, is active");
     check_result(nemesis_hand_heal(h.f.nemesis, 3, &h.f.err), "confirmed");
     /* What only this cluster lacks is known when the fault is set up. */
     check_refused(&h, "crash-point", "n1", "{\"point\":\"nowhere\"}",
