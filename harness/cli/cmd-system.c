@@ -35,12 +35,12 @@ static const struct system_example {
     {"kv",
      {{"system.yaml", "how it is installed and started"},
       {"server.py", "the system itself"},
-      {"client.py", "how clients ask it (docs/CLIENTS.md)"}}},
+      {"client.py", "how clients send requests (docs/CLIENTS.md)"}}},
     {"payments",
      {{"payments/system.yaml", "its roles and its workload"},
       {"payments/api.py", "the service"},
       {"payments/db.py", "its database"},
-      {"payments/client.py", "how clients ask it (docs/CLIENTS.md)"},
+      {"payments/client.py", "how clients send requests (docs/CLIENTS.md)"},
       {"payments/checker.py", "its invariant (docs/OWN-WORKLOADS.md)"}}},
 };
 

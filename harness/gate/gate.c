@@ -161,8 +161,9 @@ gate_pass_on_signals(struct gate *g)
     if (count <= g->signals_passed_on)
         return;
     g->signals_passed_on = count;
-    log_info("gate", "interrupted: ending the runs that are under way; "
-                     "continue with --resume");
+    log_info(
+        "gate",
+        "interrupted: ending the runs in progress; continue with --resume");
     for (unsigned i = 0; i < g->lanes_used; i++)
         lane_signal(&g->lanes[i], SIGTERM);
 }

@@ -62,7 +62,7 @@ known_check(const json_t *entry, struct error *err)
                          "finding, such as \"set-full: lost\"");
     if (json_get_text(entry, "link")[0] == '\0')
         return error_set(err, ERROR_CONFIG,
-                         "'link' must be a text that says where the finding "
+                         "'link' must be a string that says where the finding "
                          "is tracked, such as the URL of an issue");
     if (json_object_get(entry, "expires") != NULL &&
         !known_is_date(json_get_string(entry, "expires")))

@@ -330,7 +330,7 @@ matrix_seed(const json_t *suite, struct matrix *m, struct error *err)
         return 0;
     if (!json_is_integer(seed) || json_integer_value(seed) < 0)
         return error_set(err, ERROR_CONFIG,
-                         "'seed' of the suite must be a whole number");
+                         "'seed' of the suite must be an integer");
     m->seeded = true;
     m->seed = (uint64_t)json_integer_value(seed);
     return 0;

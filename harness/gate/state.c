@@ -264,10 +264,9 @@ gate_outcome(const json_t *row, const json_t *manifest, struct arena *a,
     name = expectation_missed(row, checkers);
     if (name != NULL && status == STATUS_INSUFFICIENT &&
         !gate_only_missed_bug(manifest)) {
-        *ret_text = arena_printf(a,
-                                 "%s found no violation, in a run with too "
-                                 "little evidence to tell why",
-                                 name);
+        *ret_text = arena_printf(
+            a, "%s found no violation, in a run with too little evidence",
+            name);
         return status;
     }
     if (name != NULL) {

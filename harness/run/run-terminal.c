@@ -134,7 +134,7 @@ run_compare_expectation(const struct run *r, struct buf *out)
     json_array_foreach ((json_t *)must, i, item) {
         size_t count = json_is_array(item) ? json_array_size(item) : 1;
 
-        buf_printf(out, "bug     %s must set off ", r->options->bug);
+        buf_printf(out, "bug     %s must trigger ", r->options->bug);
         for (size_t k = 0; k < count; k++)
             buf_printf(out, "%s%s", k == 0 ? "" : " or ",
                        json_string_value(json_is_array(item)

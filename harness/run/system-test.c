@@ -341,7 +341,7 @@ system_report_violation(struct system_test *t, const struct trial *trial,
         printf("         Each node alone is consistent: do "
                "the nodes know their peers?\n");
     printf("         A server without peers needs 'nodes: 1' in system.yaml, "
-           "nodes that agree only later 'promises: [eventual]'\n");
+           "an eventually consistent one 'promises: [eventual]'\n");
 }
 
 /* Reports the verdicts of the user's programs, and a model that cannot read

@@ -83,7 +83,7 @@ trial_remark_suspension(struct trial *t)
         trial_remark(
             t,
             "this host was suspended for %lld s during the run: clocks "
-            "of guests jumped, and what was waited for came late",
+            "of guests jumped, and responses were delayed",
             (long long)(ns / NS_PER_S));
 }
 
