@@ -260,6 +260,22 @@ pack_yaml(struct pack *p, const char *name, const json_t *json)
     pack_entry(p, name, S_IFREG | 0644, text, strlen(text));
 }
 
+/* "PATH[:NAME]". An image in a registry stays there. */
+static void
+pack_relocate_image(struct pack *p, json_t *image)
+{
+    const char *text = json_is_string(image) ? json_string_value(image) : "";
+    size_t len = strcspn(text, ":");
+    CLEANUP_FREE char *path = xasprintf("%.*s", (int)len, text);
+    CLEANUP_FREE char *moved = NULL, *whole = NULL;
+
+    if (text[0] != '/' && strncmp(text, "../", 3) != 0)
+        return;
+    moved = pack_relocate(p, path);
+    whole = xasprintf("./%s%s", moved, text + len);
+    json_string_set(image, whole);
+}
+
 /* 'keys' are those of the system, or of a role. */
 static void
 pack_relocate_files(struct pack *p, json_t *keys)
@@ -271,6 +287,9 @@ pack_relocate_files(struct pack *p, json_t *keys)
     pack_relocate_value(p, json_object_get(keys, "other_binary"));
     json_object_foreach (json_object_get(keys, "files"), name, value)
         pack_relocate_value(p, value);
+    pack_relocate_image(p, json_object_get(keys, "image"));
+    json_object_foreach (json_object_get(keys, "services"), name, value)
+        pack_relocate_files(p, value);
     json_object_foreach (json_object_get(keys, "roles"), name, value)
         pack_relocate_files(p, value);
 }
@@ -328,6 +347,9 @@ pack_learn_secrets(struct pack *p, const json_t *keys)
     const char *name;
     json_t *value;
 
+    pack_relocate_image(p, json_object_get(keys, "image"));
+    json_object_foreach (json_object_get(keys, "services"), name, value)
+        pack_relocate_files(p, value);
     json_object_foreach (json_object_get(keys, "roles"), name, value)
         pack_learn_secrets(p, value);
     json_object_foreach (json_object_get(keys, "env"), name, value) {

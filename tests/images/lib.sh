@@ -54,7 +54,7 @@ etcd_project() {
     cp "$ORDEAL_SRCDIR/tests/images/compose.yaml" "$ORDEAL_SRCDIR/tests/images/client.py" "$1"
 }
 
-# etcd_power_cut PROVIDER: imports that project, and cuts the power of all machines.
+# etcd_power_cut PROVIDER FAULT: imports that project, and turns all machines off.
 etcd_power_cut() {
     etcd_project "$work/cluster3"
     check_status 'the compose file is imported' 0 "${ordeal:?}" system import "$work/cluster3/compose.yaml"
@@ -66,7 +66,7 @@ workload: {name: register, clients: 2, rate: 5}
 window: 30s
 nemesis:
   budget: {nodes_down: all}
-  faults: [{fault: power-cut, target: all, policy: drop, at: 15s, duration: 1s}]
+  faults: [{fault: $2, target: all, at: 15s, duration: 1s}]
 evidence: {operations: 10, faults: 1}
 END
     check_status 'etcd from an image keeps its writes over a power cut' 0 \

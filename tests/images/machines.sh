@@ -8,5 +8,5 @@ set -u
 . "$ORDEAL_SRCDIR/tests/images/lib.sh"
 need_vm
 need etcd
-etcd_power_cut "${ORDEAL_PROVIDER:-libvirt}"
+etcd_power_cut "${ORDEAL_PROVIDER:-libvirt}" 'power-cut, policy: drop'
 done_testing

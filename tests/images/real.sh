@@ -54,6 +54,25 @@ check_status 'the pulled image runs without its registry' 0 \
 check "the bundle has the registry's digest" json_is runs/latest/nodes/n1/one.image.json \
     "j['digest'] == '$(cat digest)'"
 
+# ---- power cuts hit volumes ----
+mkdir synced unsynced
+one ../cluster3/etcd.tar | sed s,cluster3/client,../cluster3/client, >synced/system.yaml
+sed 's/^command:/& --unsafe-no-fsync/' synced/system.yaml >unsynced/system.yaml
+cat >cut.yaml <<'END'
+id: cut
+workload: {name: register, clients: 2, rate: 20}
+window: 6s
+nemesis:
+  budget: {nodes_down: all}
+  faults: [{fault: power-cut, target: all, policy: drop, at: 2s, duration: 100ms}]
+END
+check_status 'etcd keeps its writes over a power cut' 0 "$ordeal" run cut.yaml --system ./synced --record-disks --quiet
+check_status '... and in the states that a crash can leave' 0 "$ordeal" crash-states runs/latest --states 2
+"$ordeal" run cut.yaml --system ./unsynced --quiet >out 2>&1
+check 'without fsync it loses them' json_is runs/latest/manifest.json 'j["status"] == "violation"'
+"$ordeal" report runs/latest --issue >out 2>&1
+check 'the bug report has the image' sh -c 'tar -tf issue-*.tar.gz | grep "system/outside/.*/etcd.tar"'
+
 # ---- as an ordinary user ----
 as_user() {
     if [ "$(id -u)" != 0 ]; then

@@ -1,6 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# Three etcd services of a compose file in KubeVirt machines, with a power cut.
+# Three etcd services of a compose file in KubeVirt machines. The provider has no
+# power-cut: vm-kill loses the guests' unflushed pages instead.
 set -u
 # shellcheck source=tests/lib/tap.sh
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
@@ -13,5 +14,5 @@ start_kubevirt
 unset ORDEAL_PROVIDER
 printf 'image: registry.example/ordeal:1\n' >"$work/kubevirt.yaml"
 export ORDEAL_KUBEVIRT="$work/kubevirt.yaml"
-etcd_power_cut kubevirt
+etcd_power_cut kubevirt vm-kill
 done_testing
