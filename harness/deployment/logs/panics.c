@@ -134,6 +134,12 @@ native_take_frame(struct log_draft *d, const char *frame)
 static bool
 native_next(struct log_draft *d, const char *line)
 {
+    /* Redis and Valkey name the assertion on the line after their heading. */
+    if (strstr(d->report.text, "=== ASSERTION FAILED ===") != NULL &&
+        strstr(line, "==> ") != NULL) {
+        log_copy(d->report.text, strstr(line, "==> ") + strlen("==> "));
+        return true;
+    }
     if (!panic_is_indented(line))
         return panic_in_preamble(d, line);
     if (log_starts(log_trim(line), "what():")) {
