@@ -213,18 +213,20 @@ system_stop(const struct system_node *n, int64_t timeout_ns, struct error *err)
                : system_stop_set(n, SERVICE_SET_ALL, timeout_ns, err);
 }
 
-/* A system's only daemon may write to a log of its own choice. */
+/* A system's only daemon may write to a log of its own choice, but not to those
+ * of commands. */
 static void
 system_quote_log(const struct system_node *n,
                  char ret[static SYSTEM_MISSING_MAX])
 {
+    static const char script[] =
+        "for log in $1; do case ${log##*/} in\n"
+        "prepare.log | install.log | setup.log | init.log | stop.log) ;;\n"
+        "*) cat \"$log\" ;;\n"
+        "esac; done | tail -n 1";
     bool alone = n->system->service_count == 1;
-    const char *const argv[] = {"sh",
-                                "-c",
-                                "cat $1 | tail -n 1",
-                                "sh",
-                                alone ? SYSTEM_LOGS : n->service->log,
-                                NULL};
+    const char *const argv[] = {
+        "sh", "-c", script, "sh", alone ? SYSTEM_LOGS : n->service->log, NULL};
     CLEANUP_FREE char *what = alone && n->system->role == NULL
                                   ? xstrdup("the daemon")
                                   : xasprintf("service '%s'", n->service->name);

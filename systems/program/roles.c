@@ -226,7 +226,7 @@ roles_check_keys(const struct system *s, const char *name, const json_t *keys,
                                  key, close.text);
         }
     }
-    if (program_check_name(name, strcmp(name, "init") == 0, err) < 0 ||
+    if (program_check_name(name, false, err) < 0 ||
         params_whole(keys, "count", 1, NODE_COUNT_MAX, count, err) < 0 ||
         program_check_flag(keys, "clients", err) < 0 ||
         program_check_flag(keys, "helper", err) < 0 ||

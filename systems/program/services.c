@@ -19,7 +19,7 @@
 
 /* Words of the "service" parameter, and logs that the node has already. */
 static const char *const services_reserved[] = {
-    SERVICE_ALL, SERVICE_MAIN, "console", "daemon",
+    SERVICE_ALL, SERVICE_MAIN, "console", "daemon", "init",
     "install",   "prepare",    "setup",   "stop"};
 
 const json_t *

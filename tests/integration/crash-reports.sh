@@ -51,6 +51,7 @@ END
 sed -i '/^REGISTERS = /r insert.py' kv/server.py
 echo 'sdk("reachability", "the client gave up", True, must_hit=False)' | cat sdk.py - broken/client.py >kv/client.py
 printf 'fatal: ["^BUG: "]\nignore: [known]\nexits: [3]\n' >>kv/system.yaml
+echo 'init: "echo BUG: no daemon wrote this"' >>kv/system.yaml
 
 check_status 'a daemon that lives on has a violation' 1 run kv 2s
 cp out told
@@ -67,6 +68,10 @@ j["sometimes"] == {"a snapshot is sent": False, "a restart": True} and
 [c["verdict"] for c in j["checkers"] if c["checker"] in ("unexpected_exit", "availability")] == ["valid"] * 2'
 check 'an unmet assertion is listed' grep "1 of 2 sometimes assertions were not met: 'a snapshot is sent'" err
 check 'the host is measured' json_is runs/latest/analysis.json 'j["evidence"]["host"]["disk_min_mib"] > 0'
+
+printf 'name: ./broken\ninstall: echo installed\nstart: echo no config; exit 3\n' >exits.yaml
+"$ordeal" system test ./exits.yaml --nodes 1 >out 2>&1
+check 'the log of a command does not hide that of the daemon' grep 'its log ends: no config' out
 
 # The first twelve reads of a written key have the wrong key.
 sed -i 's/return {"value": found}/return {"val" if found and next(COUNT) < 12 else "value": found}/

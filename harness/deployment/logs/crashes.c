@@ -81,7 +81,7 @@ static bool
 crashes_is_command(const char *file)
 {
     static const char *const logs[] = {"prepare.log", "install.log",
-                                       "setup.log", "stop.log"};
+                                       "setup.log", "init.log", "stop.log"};
 
     for (size_t i = 0; i < ARRAY_LEN(logs); i++)
         if (strcmp(file, logs[i]) == 0)
