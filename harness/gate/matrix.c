@@ -17,9 +17,9 @@
 #include "nemesis/plan/schedule.h"
 #include "workloads/catalog.h"
 
-static const char *const matrix_row_keys[] = {"scenario", "window",     "bug",
-                                              "blocking", "min_window", "class",
-                                              "canary",   "needs",      NULL};
+static const char *const matrix_row_keys[] = {
+    "scenario", "window", "bug",   "blocking", "min_window",
+    "class",    "canary", "needs", "may",      NULL};
 
 /* What a budget leaves of a row without a 'min_window'. */
 #define MATRIX_MIN_WINDOW_NS (60 * NS_PER_S)
@@ -209,6 +209,27 @@ matrix_copy(const char *text)
     return text == NULL ? NULL : xstrdup(text);
 }
 
+/* The consequences of an expected violation, such as an outage after a crash.
+ */
+static int
+matrix_row_may(struct matrix_row *row, json_t *may, struct error *err)
+{
+    bool good = json_array_size(may) > 0;
+    json_t *name;
+    size_t i;
+
+    if (may == NULL)
+        return 0;
+    json_array_foreach (may, i, name)
+        good = good && json_is_string(name);
+    if (!good || row->must == NULL || row->may != NULL)
+        return error_set(err, ERROR_CONFIG,
+                         "'may' must be a list of checkers, in a row whose "
+                         "scenario has 'expect'");
+    row->may = json_incref(may);
+    return 0;
+}
+
 static int
 matrix_row_fill(const json_t *run, const struct scenario *s, int64_t window_ns,
                 struct matrix_row *ret, struct error *err)
@@ -237,7 +258,8 @@ matrix_row_fill(const json_t *run, const struct scenario *s, int64_t window_ns,
         .blocked = matrix_blocked(s),
         .unavailable = matrix_unavailable(needs, s),
     };
-    return matrix_expect(ret, s, err) < 0
+    return matrix_expect(ret, s, err) < 0 ||
+                   matrix_row_may(ret, json_object_get(run, "may"), err) < 0
                ? -1
                : matrix_row_windows(ret, run, s, window_ns, err);
 }

@@ -372,6 +372,25 @@ test_a_missing_program_fails_no_gate(void)
     CHECK_INT(gate_state_status(state), STATUS_PASSED);
 }
 
+static void
+test_a_row_allows_consequences_of_its_violation(void)
+{
+    json_auto_t *suite = json_pack("{s:[{s:s, s:[s]}]}", "runs", "scenario",
+                                   "mongodb-failover", "may", "availability");
+    const struct matrix_options options = {.derived = suite};
+    CLEANUP(matrix_release) struct matrix m = {0};
+    CLEANUP(matrix_release) struct matrix refused = {0};
+    struct error err = {0};
+
+    CHECK_OK(matrix_load(&options, &m, &err), &err);
+    CHECK_STR(json_string_value(json_array_get(m.rows[0].may, 0)),
+              "availability");
+    json_object_set_new(json_array_get(json_object_get(suite, "runs"), 0),
+                        "scenario", json_string("register-control"));
+    CHECK_INT(matrix_load(&options, &refused, &err), -1);
+    CHECK(strstr(err.text, "'may'") != NULL);
+}
+
 int
 main(void)
 {
@@ -391,6 +410,7 @@ main(void)
     RUN(test_promises_and_known_findings);
     RUN(test_a_row_shows_its_worst_reason);
     RUN(test_a_missing_program_fails_no_gate);
+    RUN(test_a_row_allows_consequences_of_its_violation);
     dir_remove(dir, &err);
     return tap_done();
 }
