@@ -170,6 +170,8 @@ dist_scenarios_DATA = scenarios/bugs.yaml scenarios/claims.yaml \
 	scenarios/mongodb-failover.yaml scenarios/nats-synced.yaml \
 	scenarios/nats-clock.yaml scenarios/patroni-clock.yaml \
 	scenarios/rabbitmq-clock.yaml scenarios/zookeeper-clock.yaml \
+	scenarios/seaweedfs-failover.yaml scenarios/seaweedfs-outages.yaml \
+	scenarios/valkey-failover.yaml scenarios/valkey-slot-migration.yaml \
 	scenarios/failure-matrix.yaml
 familiesdir = $(pkgdatadir)/scenarios/families
 dist_families_DATA = \
@@ -237,6 +239,13 @@ dist_rabbitmqmirrored_DATA = systems/rabbitmq-mirrored/system.yaml
 redisdir = $(pkgdatadir)/systems/redis
 dist_redis_DATA = systems/redis/system.yaml systems/redis/client.sh \
 	systems/redis/start.sh
+redisclusterdir = $(pkgdatadir)/systems/redis-cluster
+dist_rediscluster_DATA = systems/redis-cluster/system.yaml
+seaweedfsdir = $(pkgdatadir)/systems/seaweedfs
+dist_seaweedfs_DATA = systems/seaweedfs/system.yaml systems/seaweedfs/client.py
+valkeyclusterdir = $(pkgdatadir)/systems/valkey-cluster
+dist_valkeycluster_DATA = systems/valkey-cluster/system.yaml \
+	systems/valkey-cluster/client.py systems/valkey-cluster/migrate-slots.sh
 zookeeperdir = $(pkgdatadir)/systems/zookeeper
 dist_zookeeper_DATA = systems/zookeeper/system.yaml \
 	systems/zookeeper/client.py systems/zookeeper/start.sh

@@ -111,6 +111,7 @@ NIGHTLY_LOCAL_TESTS = tests/integration/oracles.sh \
 	tests/integration/diagnosis.sh \
 	tests/integration/file-triggers.sh \
 	tests/integration/roles.sh \
+	tests/integration/seaweedfs.sh tests/integration/valkey-cluster.sh \
 	tests/integration/false-verdicts.sh
 NIGHTLY_TESTS = test-engines test-exact-register test-exact-queue \
 	test-exact-set test-exact-screens test-exact-logs test-txn \

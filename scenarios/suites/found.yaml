@@ -26,3 +26,10 @@ runs:
   - scenario: mongodb-failover
     needs: mongod # Debian has no MongoDB
     blocking: false
+  - scenario: valkey-failover
+    needs: valkey-server # Debian 12 has no Valkey
+    blocking: false
+  - scenario: valkey-slot-migration # no public report found
+    needs: valkey-server # 9.1.0, which Debian does not have
+    may: [availability, set-full] # the server stays down, and its replica takes over
+    blocking: false

@@ -97,7 +97,8 @@ EXTRA_DIST += %D%/systems.sh %D%/local-clocks.sh %D%/members-versions.sh %D%/pre
 TESTS += %D%/bug-report.sh %D%/manual.sh %D%/manual-tables
 EXTRA_DIST += %D%/bug-report.sh %D%/manual.sh %D%/manual-tables
 TESTS += %D%/allocdb.sh
-EXTRA_DIST += %D%/allocdb.sh %D%/mongodb.sh
+EXTRA_DIST += %D%/allocdb.sh %D%/mongodb.sh %D%/seaweedfs.sh \
+	%D%/valkey-cluster.sh
 
 TESTS += %D%/bad-input.sh %D%/command-line.sh
 EXTRA_DIST += %D%/bad-input.sh %D%/command-line.sh

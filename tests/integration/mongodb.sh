@@ -7,21 +7,10 @@ set -u
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 work=${work:?}
 
-mongo=${ORDEAL_CACHE_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/ordeal}/mongodb
-fetch() {
-    export CONDA_PKGS_DIRS="$work/packages"
-    mkdir -p "${mongo%/*}"
-    rm -rf "$mongo.new"
-    timeout 300 micromamba create -y -q -p "$mongo.new" -c conda-forge --override-channels mongodb &&
-        mv "$mongo.new" "$mongo"
-}
-
 need package:python3-pymongo
 need_local_nodes
-if [ ! -x "$mongo/bin/mongod" ]; then
-    need micromamba
-    fetch >"$work/fetch" 2>&1 || bail_out "micromamba: $(tail -n 1 "$work/fetch")"
-fi
+need_release mongodb
+mongo=${release:?}
 
 printf 'name: mongodb\nbinary: "%s"\n' "$mongo" >"$work/safe.yaml"
 printf 'name: mongodb-w1\nbinary: "%s"\n' "$mongo" >"$work/w1.yaml"

@@ -17,7 +17,8 @@ needs_of() {
 
 for file in "$ORDEAL_SRCDIR"/systems/*/system.yaml; do
     dir=${file%/*}
-    if grep -q '^client: .* \.\./' "$file"; then # another one's programs
+    # These have another one's programs, or need several nodes and have their own test.
+    if grep -qE '^client: .* \.\./|^roles:' "$file"; then
         workload=$(sed -n 's/^capabilities: \[\([a-z_]*\).*/\1/p' "$file")
         check "${dir##*/} has a plan" "$ordeal" plan "$workload-control" \
             --system "${dir##*/}"

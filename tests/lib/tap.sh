@@ -137,6 +137,21 @@ need_local_nodes() {
         bail_out "ordeal up and down: $(tail -n 1 "$work/up")"
 }
 
+# need_release PACKAGE[=VERSION]: sets $release to the directory of that package
+# of conda-forge, which stays in Ordeal's cache.
+need_release() {
+    release=${ORDEAL_CACHE_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/ordeal}/$(echo "$1" | tr = -)
+    [ ! -d "$release/bin" ] || return 0
+    need micromamba
+    mkdir -p "${release%/*}"
+    rm -rf "$release.new"
+    {
+        CONDA_PKGS_DIRS=$work/packages timeout 300 micromamba create -y -q \
+            -p "$release.new" -c conda-forge --override-channels "$1" &&
+            mv "$release.new" "$release"
+    } >"$work/fetch" 2>&1 || bail_out "micromamba: $(tail -n 1 "$work/fetch")"
+}
+
 done_testing() {
     echo "1..$tap_count"
     [ "$tap_failures" = 0 ]
