@@ -77,7 +77,7 @@ judge_read(struct judgement *j, const struct model_ops *model,
     return error_set(err, ERROR_CONFIG,
                      "%s: files of %s have no times, which this level is "
                      "about; --model rw-register:session-ser, or another level "
-                     "without 'strong' and 'strict', can be judged",
+                     "without 'strong' and 'strict', can be checked",
                      j->path, j->format->name);
 }
 
@@ -367,7 +367,7 @@ judge_names(const char *path, const struct analyzer_options *o,
         if (strcmp(*names, "linearizable") != 0)
             return error_set(err, ERROR_CONFIG,
                              "%s: the checker '%s' is for runs of allocators "
-                             "recorded by Ordeal; a model judges this history: "
+                             "recorded by Ordeal; a model checks this history: "
                              "use --checker linearizable",
                              path, *names);
     return 0;

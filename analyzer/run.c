@@ -137,7 +137,7 @@ choose(struct work *w, const struct analyzer_options *options,
                 checker_find(*names)->note);
         if (ops == NULL && checker_find(*names) != NULL)
             return error_set(err, ERROR_CONFIG,
-                             "'%s' does not judge histories of model '%s'%s",
+                             "'%s' does not check histories of model '%s'%s",
                              *names, t->model,
                              t->promises.remembers
                                  ? ""

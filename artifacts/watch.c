@@ -382,8 +382,8 @@ put_faults(const json_t *look, unsigned width, unsigned max, struct buf *out)
     size_t i;
 
     put_line(out, width,
-             json_array_size(faults) == 0 ? "no fault is in force"
-                                          : "faults in force");
+             json_array_size(faults) == 0 ? "no fault is active"
+                                          : "active faults");
     json_array_foreach ((json_t *)faults, i, fault) {
         double since = json_get_number(fault, "since");
 

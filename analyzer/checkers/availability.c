@@ -28,7 +28,7 @@ availability_explain_unread(const struct table *t, struct buf *text)
         acknowledged += t->operations.outcome[op] == OUTCOME_OK;
     buf_printf(text,
                "; %u operations were acknowledged, and no node serves to read "
-               "them back: without final reads lost_write could judge only by "
+               "them back: without final reads lost_write could use only "
                "earlier ones",
                acknowledged);
 }

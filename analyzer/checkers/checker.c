@@ -51,7 +51,7 @@ checker_expired_now(struct checker_run *run)
 {
     if (clock_now_ns(run->clock) < run->deadline_ns)
         return false;
-    checker_unknown(run, "the deadline passed before all was judged");
+    checker_unknown(run, "the deadline passed before the check was complete");
     run->polls--; /* stays expired */
     return true;
 }

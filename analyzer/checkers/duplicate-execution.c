@@ -64,7 +64,7 @@ compare(struct checker_run *run, uint32_t first, uint32_t second)
 
         checker_unknown(run,
                         "%s was answered in two ways, but without slots the "
-                        "dedupe window cannot be judged",
+                        "dedupe window cannot be checked",
                         who.s);
         return;
     }

@@ -44,7 +44,7 @@ failure_service(const json_t *fault, const struct failure_seen *seen, char *why,
     json_int_t acknowledged = json_get_int(fault, "acknowledged");
 
     snprintf(why, size,
-             "%" PRId64 " mutations acknowledged while it was in force; %s",
+             "%" PRId64 " mutations acknowledged while it was active; %s",
              (int64_t)acknowledged,
              seen->serves ? "it served after the heal"
                           : "it did not serve after the heal in time");
@@ -106,7 +106,7 @@ failure_observe(const json_t *row, const struct failure_seen *seen, char *why,
     const json_t *fault = failure_fault(row, seen);
 
     if (fault == NULL) {
-        snprintf(why, size, "no %s was in force and healed, by its proofs",
+        snprintf(why, size, "no %s was proven active and healed",
                  json_get_text(row, "fault"));
         return NULL;
     }

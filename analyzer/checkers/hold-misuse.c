@@ -21,8 +21,8 @@ hold_report(struct checker_run *run, uint32_t hold, uint32_t first,
 
     if (!checker_violation_at(run, t->operations.end[first],
                               t->operations.end[second],
-                              "hold %s: %s and %s were both answered ok: %s",
-                              id.s, one.s, other.s, rule))
+                              "hold %s: %s and %s both succeeded: %s", id.s,
+                              one.s, other.s, rule))
         return;
     witness_operation(run, first);
     witness_operation(run, second);

@@ -75,7 +75,7 @@ check_accepted(struct checker_run *run, uint32_t op,
                answer_epoch(t, a) - (release ? 1 : 0) !=
                    operation_amount(t, op)) {
         report(run, op, TABLE_NONE,
-               "though the epoch in force was another, as the epoch in the "
+               "though the current epoch was another, as the epoch in the "
                "answer shows");
     } else if (creator != TABLE_NONE &&
                o->holder[t->answers[creator].operation] != o->holder[op]) {

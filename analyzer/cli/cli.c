@@ -46,7 +46,7 @@ struct cli {
 static const struct command cli_command = {
     .name = "check",
     .synopsis = "HISTORY|BUNDLE... [options]",
-    .summary = "judge a history or a bundle offline",
+    .summary = "check a history or a bundle offline",
     .details =
         "Reads histories of our runs, Jepsen, Maelstrom, Knossos, Elle,\n"
         "Porcupine, etcd's robustness tests, LiMo or AllocDB.  Each operand "
@@ -54,7 +54,7 @@ static const struct command cli_command = {
         "file, the directory of a "
         "run, a whole store of runs, or a tar or zip\n"
         "archive of these; gzip and zstd are unpacked, '-' is standard input.\n"
-        "A model judges every history; those of the allocator go through "
+        "A model checks every history; those of the allocator go through "
         "domain\n"
         "checkers as well.\n"
         "\n"
@@ -198,7 +198,7 @@ cli_parse(struct cli *cli, int argc, char **argv, int *ret_count,
         {"from", 0, OPTION_STRING, &o->from, "FORMAT",
          "format of the file (default: detected)"},
         {"model", 'm', OPTION_STRING, &o->model, "MODEL",
-         "data type to judge by (default: detected)"},
+         "data type to check against (default: detected)"},
         {"semantics", 0, OPTION_STRING, &cli->semantics, "WHICH",
          "meaning of 'fail': strict (a refused compare-and-set was observed; "
          "default) or knossos (it tells nothing)"},

@@ -120,7 +120,7 @@ bank_prepare(struct calls *c)
         if (c->a[i] != VALUE_ABSENT && c->a[i] > 0 && c->a[i] < count) {
             unjudged_doubt(&c->unjudged, DOUBT_HISTORY, c->line[i],
                            "this read asks for %u of %u accounts; model 'bank' "
-                           "judges reads of all accounts",
+                           "checks reads of all accounts",
                            c->a[i], count);
         }
     }

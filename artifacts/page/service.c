@@ -147,7 +147,7 @@ service_gaps(struct page *p, const struct service *s)
         return;
     qsort(gaps, count, sizeof(*gaps), gap_compare);
     buf_puts(p->out, "<table><thead><tr><th>from</th><th>long</th><th>faults "
-                     "in force</th></tr></thead><tbody>\n");
+                     "active</th></tr></thead><tbody>\n");
     for (size_t i = 0; i < count && i < GAPS_SHOWN_MAX; i++)
         service_gap(p, &gaps[i]);
     buf_puts(p->out, "</tbody></table>\n");

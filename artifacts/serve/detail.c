@@ -106,8 +106,8 @@ void
 view_run(struct view *v, const char *path, const json_t *files)
 {
     static const char *const names[] = {
-        "run",   "system", "bug",   "workload",       "provider", "seed",
-        "began", "ended",  "phase", "fault in force", "why",
+        "run",   "system", "bug",   "workload",     "provider", "seed",
+        "began", "ended",  "phase", "active fault", "why",
     };
     sqlite3_stmt *row = runs_index_prepare(
         v->index,
@@ -218,7 +218,7 @@ compare_lines(struct compare *c)
         {"seed", "seed"},
         {"began", "started"},
         {"seconds", "unixepoch(ended) - unixepoch(started)"},
-        {"answered ok", "ok"},
+        {"successes", "ok"},
         {"certainly failed", "failed"},
         {"unknown", "unknown"},
         {"ok per second", "round(rate, 1)"},

@@ -33,7 +33,7 @@ list_running(struct view *v)
                      "<h2>Running</h2>\n<div class=\"scroll\" tabindex=\"0\" "
                      "role=\"region\" aria-label=\"running\"><table><thead><tr>"
                      "<th>scenario</th><th>system</th><th>since</th><th>phase"
-                     "</th><th>answered ok</th><th>fault in force</th></tr>"
+                     "</th><th>successes</th><th>active fault</th></tr>"
                      "</thead><tbody>\n");
         buf_puts(v->out, "<tr><td><a href=\"/runs/");
         view_link(v->out, runs_index_text(row, 0));

@@ -114,7 +114,7 @@
 
   place.append(Object.assign(document.createElement("h2"),
                              { textContent: "Over time" }));
-  plot("Answered ok per second", 2);
+  plot("Successes per second", 2);
   plot("Operations in doubt", 3);
   plot("Seconds to recover after the last heal", 4);
   place.append(Object.assign(document.createElement("p"), { className: "dim",

@@ -105,7 +105,7 @@ reader_damage(struct history_reader *r, struct error *err, const char *what)
     return error_set(
         err, ERROR_CONFIG,
         "%s: block %llu at byte %llu: %s; the %llu events before it are whole: "
-        "take another copy of the file, or judge them alone after "
+        "take another copy of the file, or check them alone after "
         "'truncate -s %llu' on a copy",
         r->path, (unsigned long long)r->block_number,
         (unsigned long long)r->block_offset, what,

@@ -460,7 +460,7 @@ test_judging(void)
     r.checkers = NULL;
     CHECK_INT(report_judge(&r, &a, reasons, ARRAY_LEN(reasons)), 1);
     CHECK_INT(reasons[0].status, STATUS_UNKNOWN);
-    CHECK_STR(reasons[0].text, "no checker judged this run");
+    CHECK_STR(reasons[0].text, "no checker has a verdict on this run");
     CHECK_INT(report_status(&(struct run_report){0}), STATUS_PASSED);
     CHECK(report_applies(&(struct run_report){0}, STATUS_PASSED));
     arena_release(&a);
