@@ -118,6 +118,11 @@ aim_add(json_t *c, const char *key, const struct swarm *s, json_t *draft,
     /* The first reaction gets a second try if it missed. */
     if (tally_add(event, "tries", 1) == 2 && json_get_int(event, "hits") == 0)
         json_object_del(event, "turn");
+    /* Of hundreds of log templates each gets one try: not all with a kill. */
+    if (json_get_path(event, "on", "log") != NULL &&
+        json_object_get(event, "turn") == NULL && rng_chance(rng, 0.6))
+        tally_add(event, "turn",
+                  (int64_t)rng_below(rng, json_array_size(reactions)));
     for (size_t i = 0; i < json_array_size(reactions); i++) {
         size_t turn = (size_t)tally_add(event, "turn", 1) - 1;
         const json_t *reaction =

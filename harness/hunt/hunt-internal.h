@@ -26,7 +26,8 @@ struct hunt {
     struct subject subject;
     struct swarm swarm;
     struct rng rng;
-    unsigned turn; /* drafts so far */
+    unsigned controls; /* workloads that have had their control trial */
+    unsigned turn;     /* drafts since then */
 
     struct hunt_lane lanes[LANES_MAX];
     struct lanes_auto governor;

@@ -26,6 +26,25 @@
  */
 #define HUNT_TURNS "sisaasamasa"
 
+/* Many bugs need no fault, so each workload first runs without any. */
+static json_t *
+hunt_next_control(struct hunt *h)
+{
+    unsigned index = 0;
+    const char *family;
+    json_t *row;
+
+    json_object_foreach (h->swarm.families, family, row) {
+        CLEANUP_FREE char *feature = xasprintf("workload %s", family);
+
+        if (++index > h->controls && swarm_trials(&h->swarm, feature) == 0) {
+            h->controls = index;
+            return swarm_draw_control(&h->swarm, family, &h->rng);
+        }
+    }
+    return NULL;
+}
+
 static json_t *
 hunt_next_draft(struct hunt *h)
 {
@@ -41,7 +60,7 @@ hunt_next_draft(struct hunt *h)
             json_object_get(json_array_get(h->retries, 0), "suspect"));
         json_array_remove(h->retries, 0);
     }
-    if (draft != NULL)
+    if (draft != NULL || (draft = hunt_next_control(h)) != NULL)
         return draft;
     turn = strcmp(strategy, "swarm") == 0
                ? 'i'

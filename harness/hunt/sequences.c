@@ -27,8 +27,7 @@ sequence_next(const struct swarm *s, const json_t *used, struct rng *rng)
     json_object_foreach (json_object_get(s->sequences, "sequences"), name,
                          row) {
         CLEANUP_FREE char *feature = xasprintf("sequence %s", name);
-        double trials = json_number_value(
-            json_array_get(json_object_get(s->features, feature), 0));
+        double trials = swarm_trials(s, feature);
         double cost = (trials + SEQUENCE_JITTER * (json_get_number(used, name) +
                                                    rng_unit(rng))) /
                       swarm_damping(s, feature);

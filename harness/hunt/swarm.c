@@ -18,6 +18,7 @@
 #define SWARM_ACTIVE_MAX_MS 150000
 /* Holds any sequence while it is added. */
 #define SWARM_SEQUENCES_MAX_MS 3600000
+#define SWARM_CONTROL_MAX_MS 20000
 #define SWARM_RESERVE_MS (PLAN_HEAL_RESERVE_NS / NS_PER_MS)
 #define SWARM_RATE_MIN 10.0
 #define SWARM_RATE_MAX 2000.0
@@ -121,10 +122,18 @@ swarm_damping(const struct swarm *s, const char *feature)
     return fmax(pow(clean, 3), 0.02);
 }
 
-/* Draws a key of the map by its "weight"; NULL if the map is empty. */
+double
+swarm_trials(const struct swarm *s, const char *feature)
+{
+    return json_number_value(
+        json_array_get(json_object_get(s->features, feature), 0));
+}
+
+/* Draws a key of the map by its "weight"; NULL if the map is empty. 'in_turn'
+ * prefers those that have had less than their share of the trials. */
 static const char *
 swarm_choose(const struct swarm *s, const json_t *map, const char *sort,
-             struct rng *rng)
+             bool in_turn, struct rng *rng)
 {
     const char *name, *chosen = NULL;
     double sum = 0;
@@ -132,9 +141,11 @@ swarm_choose(const struct swarm *s, const json_t *map, const char *sort,
 
     json_object_foreach ((json_t *)map, name, row) {
         CLEANUP_FREE char *feature = xasprintf("%s %s", sort, name);
-        double weight =
-            fmax(json_get_number(row, "weight"), 1) * swarm_damping(s, feature);
+        double weight = fmax(json_get_number(row, "weight"), 1);
 
+        if (in_turn)
+            weight /= pow(1 + swarm_trials(s, feature) / weight, 3);
+        weight *= swarm_damping(s, feature);
         sum += weight;
         if (rng_chance(rng, weight / sum))
             chosen = name;
@@ -255,7 +266,7 @@ swarm_draw_style(const struct swarm *s, struct swarm_style *style,
     style->follow_share = rng_chance(rng, 0.5) ? 0.6 : 0;
     style->until_share = rng_chance(rng, 0.3) ? 0.7 : 0;
     while (move_count-- > 0) {
-        const char *name = swarm_choose(s, s->kinds, "kind", rng);
+        const char *name = swarm_choose(s, s->kinds, "kind", false, rng);
         const json_t *kind = json_object_get(s->kinds, name);
 
         if (json_get_bool(kind, "alone")) {
@@ -395,18 +406,16 @@ swarm_vary_workload(const struct swarm *s, json_t *workload,
 
 /* Load can hide a bug, and it costs trials: most rates are low. */
 static void
-swarm_draw_workload(const struct swarm *s, json_t *scenario, bool heavy,
-                    struct rng *rng)
+swarm_draw_rate(const struct swarm *s, json_t *workload, bool heavy,
+                struct rng *rng)
 {
     double share =
         heavy ? swarm_between(rng, 0.18, 0.5) : swarm_between(rng, 0.05, 0.18);
     double rate = fmin(fmax(share * s->calibration.throughput, SWARM_RATE_MIN),
                        SWARM_RATE_MAX);
-    json_t *workload = json_object_get(scenario, "workload");
 
     if (json_object_get(workload, "rate") != NULL)
         json_object_set_new(workload, "rate", json_integer((json_int_t)rate));
-    swarm_vary_workload(s, workload, s->table, 0.5, rng);
 }
 
 static void
@@ -462,27 +471,35 @@ swarm_set_window(json_t *draft, int64_t active_ms)
                         swarm_duration(active_ms + SWARM_RESERVE_MS));
 }
 
-/* Draws everything but the faults. */
-static json_t *
-swarm_draw_setting(const struct swarm *s, bool heavy, struct rng *rng)
+static void
+swarm_start_schedule(const struct swarm *s, json_t *scenario, struct rng *rng)
 {
-    const char *family = swarm_choose(s, s->families, "workload", rng);
-    json_t *draft = swarm_empty_draft(s, family, swarm_draw_nodes(s, rng));
-    json_t *scenario = json_object_get(draft, "scenario");
-
-    swarm_draw_workload(s, scenario, heavy, rng);
-    swarm_draw_knobs(s, scenario, rng);
-    if ((s->subject->provider->traits & NODE_SWITCHED) != 0 &&
-        rng_chance(rng, 0.33))
-        json_object_set_new(
-            scenario, "links",
-            swarm_fill(s, json_object_get(s->table, "links"), rng));
     json_object_set_new(
         scenario, "nemesis",
         json_pack("{s:s, s:i, s:{s:s}, s:b, s:o, s:[]}", "start_after", "0s",
                   "max_concurrent", PLAN_CONCURRENT_MAX, "budget", "nodes_down",
                   "all", "optional", 1, "wait",
                   swarm_duration(swarm_time_ms(s, rng, 0.5, 1)), "faults"));
+}
+
+/* Draws everything but the faults. */
+static json_t *
+swarm_draw_setting(const struct swarm *s, bool heavy, struct rng *rng)
+{
+    const char *family = swarm_choose(s, s->families, "workload", true, rng);
+    json_t *draft = swarm_empty_draft(s, family, swarm_draw_nodes(s, rng));
+    json_t *scenario = json_object_get(draft, "scenario");
+    json_t *workload = json_object_get(scenario, "workload");
+
+    swarm_draw_rate(s, workload, heavy, rng);
+    swarm_vary_workload(s, workload, s->table, 0.5, rng);
+    swarm_draw_knobs(s, scenario, rng);
+    if ((s->subject->provider->traits & NODE_SWITCHED) != 0 &&
+        rng_chance(rng, 0.33))
+        json_object_set_new(
+            scenario, "links",
+            swarm_fill(s, json_object_get(s->table, "links"), rng));
+    swarm_start_schedule(s, scenario, rng);
     return draft;
 }
 
@@ -490,7 +507,7 @@ static json_t *
 swarm_draw_independent(const struct swarm *s, struct rng *rng)
 {
     /* Some bugs need contention, and faults would only thin it out. */
-    bool calm = json_object_size(s->kinds) == 0 || rng_chance(rng, 0.12);
+    bool calm = json_object_size(s->kinds) == 0 || rng_chance(rng, 0.07);
     json_t *draft = swarm_draw_setting(s, calm || rng_chance(rng, 0.2), rng);
     int64_t active_ms = swarm_draw_active_ms(s, 5, 12, rng);
 
@@ -518,6 +535,21 @@ swarm_draw_sequential(const struct swarm *s, struct rng *rng)
     swarm_set_window(
         draft,
         sequences_add(s, draft, swarm_draw_active_ms(s, 5, 16, rng), rng));
+    return draft;
+}
+
+json_t *
+swarm_draw_control(const struct swarm *s, const char *family, struct rng *rng)
+{
+    json_t *draft =
+        swarm_empty_draft(s, family, (unsigned)s->subject->target.node_count);
+    json_t *scenario = json_object_get(draft, "scenario");
+    int64_t ms = swarm_draw_active_ms(s, 5, 5, rng);
+
+    swarm_draw_rate(s, json_object_get(scenario, "workload"), true, rng);
+    swarm_start_schedule(s, scenario, rng);
+    swarm_set_window(draft,
+                     ms < SWARM_CONTROL_MAX_MS ? ms : SWARM_CONTROL_MAX_MS);
     return draft;
 }
 

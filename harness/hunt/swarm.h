@@ -44,6 +44,9 @@ json_t *swarm_draw(const struct swarm *s, struct rng *rng, struct error *err);
 /* The same, with the next fault sequences in place of independent faults. */
 json_t *swarm_draw_sequences(const struct swarm *s, struct rng *rng,
                              struct error *err);
+/* Returns a draft of this workload under heavy load, without faults. */
+json_t *swarm_draw_control(const struct swarm *s, const char *family,
+                           struct rng *rng);
 
 /* Returns a copy of an earlier draft, for this hunt's system and provider; NULL
  * if it has something that this hunt does not allow. */
@@ -73,6 +76,8 @@ int64_t swarm_ms(const json_t *object, const char *key); /* and back */
 
 /* Counts the draft's features. */
 void swarm_record(struct swarm *s, const json_t *draft, bool found);
+/* Returns how many counted drafts had the feature. */
+double swarm_trials(const struct swarm *s, const char *feature);
 /* Returns 1, or less for a feature whose trials had findings. */
 double swarm_damping(const struct swarm *s, const char *feature);
 

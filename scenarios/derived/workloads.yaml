@@ -5,18 +5,19 @@
 # The canary of a workload rolls all nodes back. Where that need not break the
 # promise, 'canary' has a 'tamper' (docs/SCENARIOS.md) and says what it 'does'.
 # Its 'workload' overrides parameters. 'weak_canary' replaces it for a system
-# that names its isolation level.
+# that names its isolation level. A hunt shares its trials by 'weight' (1).
 register:
+  weight: 3
   promise: linearizable reads, writes and CAS
   canary: {workload: {weights: {read: 60, write: 40}}} # a CAS would excuse blind reads
-append: {promise: isolation of transactions on lists}
-set: {promise: no acknowledged element is lost}
-kv: {promise: "linearizable get, put and append"}
+append: {promise: isolation of transactions on lists, weight: 3}
+set: {promise: no acknowledged element is lost, weight: 3}
+kv: {promise: "linearizable get, put and append", weight: 3}
 queue:
   promise: no message is lost or invented
   canary: {workload: {weights: {enqueue: 80, dequeue: 20}}}
 counter: {promise: no increment is lost or repeated}
-watch: {promise: watchers see every write in order}
+watch: {promise: watchers see every write in order, weight: 2}
 rw:
   promise: isolation of transactions on registers
   weak_canary:

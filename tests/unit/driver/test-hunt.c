@@ -131,6 +131,31 @@ test_changes_of_membership_never_overlap(void)
 }
 
 static void
+test_every_workload_gets_its_share(void)
+{
+    struct fixture f;
+    const char *name;
+    json_t *row;
+
+    setup(&f, "etcd", "local", "kill");
+    for (unsigned i = 0; i < 100; i++) {
+        json_auto_t *draft = swarm_draw(&f.swarm, &f.rng, &f.err);
+
+        swarm_record(&f.swarm, draft, false);
+    }
+    json_object_foreach (f.swarm.families, name, row) {
+        CLEANUP_FREE char *feature = xasprintf("workload %s", name);
+        json_auto_t *control = swarm_draw_control(&f.swarm, name, &f.rng);
+
+        CHECK(swarm_trials(&f.swarm, feature) >= 2);
+        CHECK_OK(swarm_check(&f.swarm, control, &f.err), &f.err);
+    }
+    CHECK(swarm_trials(&f.swarm, "workload set") >
+          swarm_trials(&f.swarm, "workload unique_ids"));
+    teardown(&f);
+}
+
+static void
 test_times_follow_the_failover(void)
 {
     int64_t sums[2] = {0, 0};
@@ -291,6 +316,7 @@ main(void)
     RUN(test_draws_stay_within_the_promises);
     RUN(test_nemesis_selects_classes_and_kinds);
     RUN(test_changes_of_membership_never_overlap);
+    RUN(test_every_workload_gets_its_share);
     RUN(test_times_follow_the_failover);
     RUN(test_what_causes_findings_is_drawn_less);
     RUN(test_every_step_of_a_sequence_is_planned);
