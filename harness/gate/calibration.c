@@ -32,7 +32,18 @@ struct calibration_scan {
     bool loading;
     uint64_t calm_count;
     json_t *writers; /* processes whose open attempt is a write in the pause */
+    char shard[SYSTEM_SHARD_SIZE]; /* of the paused node, or "" */
 };
+
+/* Other shards take writes without a failover. */
+static bool
+calibration_in_shard(const struct calibration_scan *s, const struct event *e)
+{
+    const char *shard = fields_text(&e->fields, "shard");
+
+    return s->shard[0] == '\0' || shard[0] == '\0' ||
+           strcmp(shard, s->shard) == 0;
+}
 
 static void
 calibration_scan_event(struct calibration_scan *s, const struct event *e)
@@ -45,8 +56,11 @@ calibration_scan_event(struct calibration_scan *s, const struct event *e)
     if (e->kind == EVENT_INVOKE && s->loading && s->load_ns == 0)
         s->load_ns = e->time_ns;
     if (e->kind == EVENT_FAULT &&
-        strcmp(fields_text(&e->fields, "stage"), "injected") == 0)
+        strcmp(fields_text(&e->fields, "stage"), "injected") == 0) {
         s->paused_ns = e->time_ns;
+        snprintf(s->shard, sizeof(s->shard), "%s",
+                 fields_text(&e->fields, "shard"));
+    }
     if (e->kind == EVENT_OK && s->load_ns != 0 && s->paused_ns == 0) {
         s->calm_count++;
         s->calm_end_ns = e->time_ns;
@@ -57,7 +71,8 @@ calibration_scan_event(struct calibration_scan *s, const struct event *e)
     if (e->kind == EVENT_INVOKE)
         json_object_set_new(s->writers, process,
                             json_boolean(fields_flag(&e->fields, "mutation")));
-    else if (e->kind == EVENT_OK && json_get_bool(s->writers, process))
+    else if (e->kind == EVENT_OK && json_get_bool(s->writers, process) &&
+             calibration_in_shard(s, e))
         s->served_ns = e->time_ns;
 }
 

@@ -3,6 +3,7 @@
 #include "config.h"
 
 #include "harness/base/file.h"
+#include "harness/base/history.h"
 #include "harness/base/json-get.h"
 #include "harness/base/yaml.h"
 #include "harness/gate/budget.h"
@@ -391,6 +392,42 @@ test_a_row_allows_consequences_of_its_violation(void)
     CHECK(strstr(err.text, "'may'") != NULL);
 }
 
+static void
+test_a_failover_ends_with_a_write_of_the_paused_shard(void)
+{
+    static const struct {
+        enum event_kind kind;
+        const char *fields;
+    } events[] = {
+        {EVENT_FAULT, "{\"stage\":\"injected\",\"shard\":\"west\"}"},
+        {EVENT_INVOKE, "{\"mutation\":true}"},
+        {EVENT_OK, "{\"shard\":\"east\"}"},
+        {EVENT_INVOKE, "{\"mutation\":true}"},
+        {EVENT_OK, "{\"shard\":\"west\"}"},
+    };
+    CLEANUP_FREE char *path = xasprintf("%s/history.ordeal", dir);
+    CLEANUP(arena_release) struct arena a = {0};
+    json_auto_t *meta = json_object();
+    struct calibration c = {0};
+    struct error err = {0};
+    struct history_writer *w =
+        history_writer_open(path, meta, clock_monotonic(), &err);
+
+    for (size_t i = 0; i < ARRAY_LEN(events); i++) {
+        json_auto_t *fields = json_loads(events[i].fields, 0, NULL);
+        struct event e = {.kind = events[i].kind,
+                          .time_ns = (int64_t)(i + 1) * NS_PER_S,
+                          .process = i == 0 ? HISTORY_PROCESS_NONE : 0,
+                          .function = i == 0 ? "pause" : "write"};
+
+        CHECK_OK(fields_from_json(&a, fields, &e.fields, &err), &err);
+        CHECK_OK(history_append(w, &e, HISTORY_BUFFERED, &err), &err);
+    }
+    CHECK_OK(history_seal(w, &err), &err);
+    CHECK(calibration_read_history(path, &c));
+    CHECK_INT(c.failover_ns, 4 * NS_PER_S);
+}
+
 int
 main(void)
 {
@@ -411,6 +448,7 @@ main(void)
     RUN(test_a_row_shows_its_worst_reason);
     RUN(test_a_missing_program_fails_no_gate);
     RUN(test_a_row_allows_consequences_of_its_violation);
+    RUN(test_a_failover_ends_with_a_write_of_the_paused_shard);
     dir_remove(dir, &err);
     return tap_done();
 }
