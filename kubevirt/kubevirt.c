@@ -27,6 +27,7 @@
 #include "harness/provider/runtime-dir.h"
 #include "kubevirt/container.h"
 #include "kubevirt/kubevirt.h"
+#include "kubevirt/relay.h"
 
 #define KUBEVIRT_START_NS (300 * NS_PER_S) /* images are pulled */
 #define KUBEVIRT_SSH_NS (300 * NS_PER_S)   /* guests may be emulated */
@@ -47,6 +48,7 @@ kubevirt_new(struct provider *p)
 
     k->dialer.dial = ways_dial;
     k->dialer.way = ways_way;
+    k->relay = relay_new(&k->dialer);
     k->provider = p;
     k->cluster = &p->cluster;
     pthread_mutex_init(&k->lock, NULL);
@@ -576,6 +578,7 @@ kubevirt_close(struct provider *p)
     struct kubevirt *k = p->state;
     struct error err = {0};
 
+    relay_free(k->relay);
     if (kubevirt_destroy(p, &err) < 0)
         log_warning("provider", "%s, continuing", err.text);
     tunnels_free(k->tunnels);

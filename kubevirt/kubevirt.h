@@ -11,6 +11,7 @@
  *   follow.c     where machines are, when they move by themselves
  *   wire.c       the cluster network between guests behind masquerade
  *   ways.c       ports of a machine: the dialer
+ *   relay.c      ports of this host that lead there, for client programs
  *   adopt.c      what machines with an init of their own get
  *   captured.c   machines that were there before
  */
@@ -52,6 +53,7 @@ struct kubevirt {
     struct kube *kube;       /* from the first create, attach or check on */
     json_t *place;           /* of a cluster that was attached to: its server */
     struct tunnels *tunnels;
+    struct relay *relay;
     char *space;
     char *anchor_uid; /* of the object that owns all others of the run */
     bool created;

@@ -30,6 +30,7 @@ libordeal_kubevirt_a_SOURCES = \
 	%D%/registry.c %D%/registry.h \
 	%D%/registry-login.c %D%/registry-login.h \
 	%D%/settings.c %D%/settings.h \
+	%D%/relay.c %D%/relay.h \
 	%D%/ways.c \
 	%D%/wire.c
 libordeal_kubevirt_a_CPPFLAGS = $(libordeal_kube_a_CPPFLAGS) $(ZLIB_CFLAGS)

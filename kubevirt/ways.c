@@ -18,6 +18,7 @@
 #include "harness/base/json-get.h"
 #include "harness/base/process.h"
 #include "kubevirt/kubevirt.h"
+#include "kubevirt/relay.h"
 
 static const struct dial_answer ways_silence = {
     .outcome = DIAL_SILENT, .trusted = true, .fd = -1};
@@ -153,7 +154,7 @@ ways_find_service(struct kubevirt *k, unsigned node, uint16_t port,
     return found && ret->sin_port != 0;
 }
 
-/* For programs that connect by themselves: where there is an address. */
+/* For programs that connect by themselves: an address, or else a relay. */
 bool
 ways_way(struct dialer *d, unsigned node, uint16_t port, int from,
          struct dial_way *ret)
@@ -168,13 +169,17 @@ ways_way(struct dialer *d, unsigned node, uint16_t port, int from,
     if (k->settings.way == WAY_DIRECT) {
         if (ways_find(k, node, address, &ignored) < 0 || address[0] == '\0')
             return false;
-    } else {
-        if (k->settings.way != WAY_SERVICE ||
-            (!ways_find_service(k, node, port, &to) &&
-             (ways_ask_service(k, node, &ignored) < 0 ||
-              !ways_find_service(k, node, port, &to))))
+    } else if (k->settings.way == WAY_SERVICE) {
+        if (!ways_find_service(k, node, port, &to) &&
+            (ways_ask_service(k, node, &ignored) < 0 ||
+             !ways_find_service(k, node, port, &to)))
             return false;
         inet_ntop(AF_INET, &to.sin_addr, address, sizeof(address));
+    } else {
+        to.sin_port = htons(relay_port(k->relay, node, port));
+        if (to.sin_port == 0)
+            return false;
+        snprintf(address, sizeof(address), "127.0.0.1");
     }
     *ret = (struct dial_way){.port = ntohs(to.sin_port)};
     snprintf(ret->address, sizeof(ret->address), "%s", address);

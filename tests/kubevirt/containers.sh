@@ -12,7 +12,7 @@ set -u
 need etcd
 start_kubevirt
 unset ORDEAL_PROVIDER
-printf 'image: registry.example/ordeal:1\ntransport: service\n' >"$work/kubevirt.yaml"
+printf 'image: registry.example/ordeal:1\n' >"$work/kubevirt.yaml"
 export ORDEAL_KUBEVIRT="$work/kubevirt.yaml"
 etcd_power_cut kubevirt vm-kill
 done_testing
