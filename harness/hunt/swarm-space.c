@@ -172,6 +172,20 @@ swarm_can_draw(const struct swarm *s, const json_t *template)
     return possible;
 }
 
+/* With roles there may be shards, whose maintenance may run at the same time.
+ */
+static json_t *
+swarm_action_targets(const struct swarm *s, const json_t *action)
+{
+    const char *target = json_get_string_or(action, "target", "one");
+
+    if (s->subject->system->layout.role_count == 0 ||
+        strcmp(target, "all") == 0)
+        return json_string(target);
+    return json_pack("[s, o]", target,
+                     json_sprintf("%s of each shard", target));
+}
+
 /* Each action of the system is a kind of its own. */
 static void
 swarm_add_actions(const struct swarm *s, json_t *kinds)
@@ -185,12 +199,11 @@ swarm_add_actions(const struct swarm *s, json_t *kinds)
 
         json_object_set_new(
             kinds, kind,
-            json_pack("{s:s, s:i, s:O*, s:{s:s, s:s, s:s, s:s}}", "class",
+            json_pack("{s:s, s:i, s:O*, s:{s:s, s:s, s:o, s:s}}", "class",
                       "actions", "weight", SWARM_ACTION_WEIGHT, "except",
                       json_object_get(action, "except"), "entry", "fault",
                       "action", "name", name, "target",
-                      json_get_string_or(action, "target", "one"), "duration",
-                      "1ms"));
+                      swarm_action_targets(s, action), "duration", "1ms"));
     }
 }
 
