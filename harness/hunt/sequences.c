@@ -12,13 +12,15 @@
 #include "harness/hunt/swarm-internal.h"
 #include "harness/hunt/tally.h"
 
-#define SEQUENCE_STEPS_MAX 8
+#define SEQUENCE_STEPS_MAX 4
 /* Lanes that draw at the same time must not all take the same turn. */
 #define SEQUENCE_JITTER 1.5
+#define SEQUENCE_LAST_SHARE 0.6
 
 /* Returns the sequence that ran least often, counting those in 'used'. */
 static const char *
-sequence_next(const struct swarm *s, const json_t *used, struct rng *rng)
+sequence_next(const struct swarm *s, const json_t *used, bool last,
+              struct rng *rng)
 {
     const char *name, *best = NULL;
     double best_cost = INFINITY;
@@ -32,7 +34,7 @@ sequence_next(const struct swarm *s, const json_t *used, struct rng *rng)
                                                    rng_unit(rng))) /
                       swarm_damping(s, feature);
 
-        if (cost < best_cost) {
+        if (cost < best_cost && json_get_bool(row, "last") == last) {
             best = name;
             best_cost = cost;
         }
@@ -126,32 +128,45 @@ sequence_add(const struct swarm *s, json_t *draft, const json_t *steps,
     return json_array_size(ends) > 0;
 }
 
+/* Adds the sequence whose turn it is, and returns its length. */
+static int64_t
+sequence_add_next(const struct swarm *s, json_t *draft, json_t *used, bool last,
+                  int64_t at_ms, struct rng *rng)
+{
+    const char *name = sequence_next(s, used, last, rng);
+    CLEANUP_FREE char *feature = NULL;
+    const json_t *row;
+    double length;
+
+    if (name == NULL)
+        return 0;
+    row = json_get_path(s->sequences, "sequences", name);
+    length = json_get_number(row, "length");
+    tally_add(used, name, 1);
+    /* One that is impossible here has had its turn, too. */
+    feature = xasprintf("sequence %s", name);
+    json_object_set_new(json_object_get(draft, "features"), feature,
+                        json_true());
+    if (!sequence_add(s, draft, json_object_get(row, "steps"), at_ms, rng))
+        return 0;
+    return swarm_time_ms(s, rng, length, length) +
+           json_get_int(row, "restarts") * s->calibration.start_ns / 2 /
+               NS_PER_MS;
+}
+
 int64_t
 sequences_add(const struct swarm *s, json_t *draft, int64_t active_ms,
               struct rng *rng)
 {
     json_t *faults = json_get_path(draft, "scenario", "nemesis", "faults");
-    json_t *table = json_object_get(s->sequences, "sequences");
+    size_t count = json_object_size(json_object_get(s->sequences, "sequences"));
     int64_t at_ms = swarm_time_ms(s, rng, 0.5, 1.5);
     json_auto_t *used = json_object();
 
-    for (size_t i = 0;
-         i < json_object_size(table) && at_ms < active_ms &&
-         json_array_size(faults) + SEQUENCE_STEPS_MAX <= SWARM_DRAWN_MAX;
-         i++) {
-        const char *name = sequence_next(s, used, rng);
-        const json_t *row = json_object_get(table, name);
-        CLEANUP_FREE char *feature = xasprintf("sequence %s", name);
-        double length = json_get_number(row, "length");
-
-        tally_add(used, name, 1);
-        /* One that is impossible here has had its turn, too. */
-        json_object_set_new(json_object_get(draft, "features"), feature,
-                            json_true());
-        if (sequence_add(s, draft, json_object_get(row, "steps"), at_ms, rng))
-            at_ms += swarm_time_ms(s, rng, length, length) +
-                     json_get_int(row, "restarts") * s->calibration.start_ns /
-                         2 / NS_PER_MS;
-    }
+    while (count-- > 0 && at_ms < active_ms &&
+           json_array_size(faults) + 2 * SEQUENCE_STEPS_MAX <= SWARM_DRAWN_MAX)
+        at_ms += sequence_add_next(s, draft, used, false, at_ms, rng);
+    if (rng_chance(rng, SEQUENCE_LAST_SHARE))
+        at_ms += sequence_add_next(s, draft, used, true, at_ms, rng);
     return at_ms;
 }

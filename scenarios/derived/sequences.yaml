@@ -4,7 +4,8 @@
 #
 # A step is an entry of a schedule, written as in hunt.yaml. It is one of its
 # 'kinds'; 'then' is a second trigger after 'on'. The next sequence starts
-# after 'length' failover times, plus the time for 'restarts' in a row.
+# after 'length' failover times, plus the time for 'restarts' in a row. One
+# with 'last' ends a trial, because later faults or writes would hide its harm.
 
 # Clients that go on asking every node while writes are stuck. Each line is
 # applied to most trials.
@@ -84,12 +85,14 @@ sequences:
       - {kinds: [power-cut, power-cut, kill], label: c, target: all, on: {fault: b}, duration: {T: [0.02, 0.2]}}
   # Replication must resume by itself: no election resets it.
   backups-in-turn:
+    last: true
     length: 6
     restarts: 1
     steps:
-      - {kinds: [kill], label: a, target: one-backup, duration: {T: [1, 3]}}
-      - {kinds: [kill], target: one-backup, on: {fault: a, step: healed}, duration: {T: [1, 3]}}
+      - {kinds: [kill], label: a, target: one-backup, duration: {T: [1.5, 3]}}
+      - {kinds: [kill], target: one-backup, on: {fault: a, step: healed}, duration: {T: [1.5, 3]}}
   lost-appends:
+    last: true
     length: 2.5
     restarts: 1
     steps:
@@ -141,6 +144,7 @@ sequences:
       - {kinds: [isolate, pause], target: primary, on: {fault: b, step: healed, after: {T: [0.2, 0.8]}}, duration: {T: [1.5, 2]}}
   # A crash during recovery from a crash.
   double-crash:
+    last: true
     length: 3.5
     restarts: 2
     steps:

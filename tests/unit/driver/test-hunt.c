@@ -207,6 +207,7 @@ test_every_step_of_a_sequence_is_planned(void)
     json_object_foreach (table, name, row) {
         json_object_set_new(f.swarm.sequences, "sequences",
                             json_pack("{s:O}", name, row));
+        json_object_del(row, "last");
         for (unsigned k = 0; k < 8; k++) {
             json_auto_t *draft = swarm_draw_sequences(&f.swarm, &f.rng, &f.err);
             const json_t *steps = json_object_get(row, "steps");
@@ -234,7 +235,7 @@ test_sequences_take_turns_without_a_primary_too(void)
 
         setup(&f, systems[i], "local", NULL);
         table = json_object_get(f.swarm.sequences, "sequences");
-        for (size_t k = 0; k < 3 * json_object_size(table) / 2; k++) {
+        for (size_t k = 0; k < 2 * json_object_size(table); k++) {
             json_auto_t *draft = swarm_draw_sequences(&f.swarm, &f.rng, &f.err);
 
             CHECK(json_array_size(faults_of(draft)) > 0);
