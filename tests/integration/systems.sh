@@ -54,7 +54,7 @@ forgets() { # forgets CAPABILITY WORDS: a client that says 'ok', and nothing els
 }
 check 'what a transaction read' forgets rw 'must repeat each micro-operation'
 check 'balances' forgets bank 'must be a list of [account, balance]'
-check 'what a counter has' forgets counter "answers to 'counter' contradict"
+check 'what a counter has' forgets counter "responses to 'counter' contradict"
 check 'a server that does not start' without 'no-such-server' 's/^  - exec python3.*/  - exec no-such-server/'
 check 'a setup that would wait for it for ever' without 'the daemon has ended' \
     's/^  - exec python3.*/  - exec false/; $a setup: sleep 400'
@@ -181,6 +181,6 @@ rm -f twice/inside
 check_status 'else that is a violation' 1 "$ordeal" run twice.yaml
 check 'and is named' grep 'total-queue: duplicated' "$work/out"
 check 'and is told of before a run' sh -c 'rm twice/inside
-    "$1" system test ./twice | grep "answers to .queue. contradict"' sh "$ordeal"
+    "$1" system test ./twice | grep "responses to .queue. contradict"' sh "$ordeal"
 check 'nothing is left' [ ! -e "$work/ordeal-$(id -u)" ]
 done_testing
