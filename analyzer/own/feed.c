@@ -19,8 +19,8 @@ feed_final_event(const struct table *t)
 {
     uint64_t event = UINT64_MAX;
 
-    for (const struct remark *r = t->remarks; r < t->remarks + t->remark_count;
-         r++) {
+    for (uint32_t i = 0; i < t->remark_count; i++) {
+        const struct remark *r = &t->remarks[i];
         const char *phase = fields_text(&r->fields, "name");
 
         if (remark_is_note(r, "converged") ||
