@@ -31,7 +31,7 @@ EXTRA_DIST += %D%/histories/answers.txt %D%/histories/runs \
 # need virtual machines are check-e2e.  tests/check-all runs all of it, the unit
 # tests under sanitizers (check-light) but for these, which compute for long.
 HEAVY_TESTS = test-certificate test-checkers-random test-engines \
-	test-exact-queue test-exact-screens test-fault-torture \
+	test-exact-queue test-exact-screens test-fault-torture test-hunt \
 	test-platter-model test-txn
 LIGHT_TESTS = $(filter-out $(HEAVY_TESTS),$(UNIT_TESTS))
 TIDY_TESTS = %D%/tidy.sh
