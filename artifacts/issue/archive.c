@@ -347,9 +347,6 @@ pack_learn_secrets(struct pack *p, const json_t *keys)
     const char *name;
     json_t *value;
 
-    pack_relocate_image(p, json_object_get(keys, "image"));
-    json_object_foreach (json_object_get(keys, "services"), name, value)
-        pack_relocate_files(p, value);
     json_object_foreach (json_object_get(keys, "roles"), name, value)
         pack_learn_secrets(p, value);
     json_object_foreach (json_object_get(keys, "env"), name, value) {

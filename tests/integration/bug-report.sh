@@ -75,6 +75,16 @@ echo >>"$work/mine/server.py"
 "$ordeal" report "$bundle" --issue --output later >/dev/null 2>&1
 check 'changed files do' grep -q 'have changed since the run' later.md
 
+# The files of an image beside the directory are searched for secrets, too.
+mkdir "$work/mine/layout" && cp -R "$bundle" "$work/mine/imaged"
+echo "$KV_SECRET" >"$work/mine/layout/index.json"
+echo '{}' >"$work/mine/layout/oci-layout"
+sed -i '1s|{|{"image": "../layout", |' "$work/mine/imaged/system.json"
+"$ordeal" report "$work/mine/imaged" --issue --output imaged >/dev/null 2>&1
+tar xf imaged.tar.gz
+check 'an outside image is packed' [ -n "$(find imaged/system/outside -name oci-layout)" ]
+check 'without its secrets' lacks "$KV_SECRET" imaged
+
 rm -r "$work/mine" "$ORDEAL_OUTPUT"
 tar xf bug.tar.gz
 check 'the archive has no secret' lacks -e "$KV_SECRET" -e hidden-secret bug
