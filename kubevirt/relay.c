@@ -2,7 +2,6 @@
 #include "config.h"
 
 #include <errno.h>
-#include <netinet/tcp.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -162,26 +161,16 @@ relay_accept(void *arg)
 static uint16_t
 relay_listen(struct relay *r, unsigned node, uint16_t port)
 {
-    struct sockaddr_in at = {.sin_family = AF_INET,
-                             .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    socklen_t len = sizeof(at);
+    uint16_t local = 0;
+    int fd;
 
-    if (fd < 0)
-        return 0;
     if (r->stop_fd < 0)
         r->stop_fd = eventfd(0, EFD_CLOEXEC);
-    /* Accepted sockets inherit it. */
-    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
-    if (r->stop_fd < 0 || bind(fd, (struct sockaddr *)&at, len) < 0 ||
-        listen(fd, SOMAXCONN) < 0 ||
-        getsockname(fd, (struct sockaddr *)&at, &len) < 0) {
-        close(fd);
+    fd = r->stop_fd < 0 ? -1 : dial_listen(&local);
+    if (fd < 0 ||
+        !relay_start((struct relay_job){r, fd, node, port}, relay_accept))
         return 0;
-    }
-    return relay_start((struct relay_job){r, fd, node, port}, relay_accept)
-               ? ntohs(at.sin_port)
-               : 0;
+    return local;
 }
 
 struct relay *

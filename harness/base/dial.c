@@ -129,3 +129,24 @@ dial_connect(int fd, const struct sockaddr_in *to, int64_t timeout_ns,
         return error_errno(err, ERROR_ENVIRONMENT, code, "connect");
     }
 }
+
+int
+dial_listen(uint16_t *ret_port)
+{
+    struct sockaddr_in at = {.sin_family = AF_INET,
+                             .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    socklen_t len = sizeof(at);
+
+    if (fd < 0)
+        return -1;
+    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
+    if (bind(fd, (struct sockaddr *)&at, len) < 0 ||
+        listen(fd, SOMAXCONN) < 0 ||
+        getsockname(fd, (struct sockaddr *)&at, &len) < 0) {
+        close(fd);
+        return -1;
+    }
+    *ret_port = ntohs(at.sin_port);
+    return fd;
+}

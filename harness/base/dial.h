@@ -98,4 +98,8 @@ int dial_check(struct dialer *d, struct error *err);
 int dial_connect(int fd, const struct sockaddr_in *to, int64_t timeout_ns,
                  struct dial_answer *ret, struct error *err);
 
+/* For implementations of way(): returns a non-blocking socket that listens on a
+ * free port of 127.0.0.1, or -1. Accepted sockets inherit TCP_NODELAY. */
+int dial_listen(uint16_t *ret_port);
+
 #endif

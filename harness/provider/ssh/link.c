@@ -10,7 +10,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <netinet/tcp.h>
 #include <pthread.h>
 #include <signal.h>
 #include <string.h>
@@ -315,27 +314,17 @@ ssh_link_open(struct ssh_link *l, uint16_t port, struct error *err)
     return pair[0];
 }
 
-/* Accepted sockets inherit TCP_NODELAY. */
 static uint16_t
 link_listen(struct ssh_link *l, uint16_t port)
 {
-    struct sockaddr_in at = {.sin_family = AF_INET,
-                             .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    socklen_t len = sizeof(at);
+    uint16_t local_port;
+    int fd = dial_listen(&local_port);
 
     if (fd < 0)
         return 0;
-    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
-    if (bind(fd, (struct sockaddr *)&at, len) < 0 ||
-        listen(fd, SOMAXCONN) < 0 ||
-        getsockname(fd, (struct sockaddr *)&at, &len) < 0) {
-        close(fd);
-        return 0;
-    }
     link_order(l, LINK_LISTENER, fd, port);
     l->forwards[l->forward_count].port = port;
-    return l->forwards[l->forward_count++].local_port = ntohs(at.sin_port);
+    return l->forwards[l->forward_count++].local_port = local_port;
 }
 
 uint16_t
