@@ -334,3 +334,15 @@ system_ask(const struct system *s, const struct cluster *c, unsigned node,
         board_note_serving(dir);
     return 0;
 }
+
+void
+system_ask_nodes(const struct system *s, const struct cluster *c,
+                 int64_t timeout_ns, struct system_status ret[])
+{
+    for (unsigned i = 0; i < c->node_count; i++) {
+        struct error ignored = {0};
+
+        if (system_ask(s, c, i, timeout_ns, &ret[i], &ignored) < 0)
+            ret[i] = (struct system_status){0};
+    }
+}

@@ -469,5 +469,8 @@ system_patience_ns(const struct cluster *c, int64_t timeout_ns)
 int system_ask(const struct system *s, const struct cluster *c, unsigned node,
                int64_t timeout_ns, struct system_status *ret,
                struct error *err);
+/* Asks the nodes in turn. The status of one that cannot be asked is zeroed. */
+void system_ask_nodes(const struct system *s, const struct cluster *c,
+                      int64_t timeout_ns, struct system_status ret[]);
 
 #endif

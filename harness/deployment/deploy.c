@@ -380,13 +380,7 @@ deploy_primaries(const struct cluster *cluster, const struct system *system,
 {
     struct system_status statuses[NODE_COUNT_MAX] = {0};
 
-    for (unsigned i = 0; system->status != NULL && i < cluster->node_count;
-         i++) {
-        struct error ignored = {0};
-
-        if (system_ask(system, cluster, i, timeout_ns, &statuses[i], &ignored) <
-            0)
-            statuses[i].role = ROLE_UNKNOWN;
-    }
+    if (system->status != NULL)
+        system_ask_nodes(system, cluster, timeout_ns, statuses);
     return system_primaries(system, statuses, cluster->node_count);
 }

@@ -49,13 +49,7 @@ digests_ask_statuses(const struct system *system, const struct cluster *c,
 {
     bool level = true;
 
-    for (unsigned i = 0; i < c->node_count; i++) {
-        struct error ignored = {0};
-
-        if (system_ask(system, c, i, DIGESTS_ASK_TIMEOUT_NS, &ret[i],
-                       &ignored) < 0)
-            ret[i] = (struct system_status){0};
-    }
+    system_ask_nodes(system, c, DIGESTS_ASK_TIMEOUT_NS, ret);
     for (unsigned i = 0; i < c->node_count; i++) {
         node_set shard = system_shard(system, ret, c->node_count, i);
 

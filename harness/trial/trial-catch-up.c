@@ -25,15 +25,11 @@ catch_up_ask(struct trial *t, struct system_status *ret)
 {
     node_set nodes = 0;
 
-    for (unsigned i = 0; i < trial_cluster(t)->node_count; i++) {
-        struct error ignored = {0};
-
-        if (system_ask(trial_system(t), trial_cluster(t), i,
-                       CATCH_UP_ASK_TIMEOUT_NS, &ret[i], &ignored) < 0)
-            ret[i] = (struct system_status){0};
+    system_ask_nodes(trial_system(t), trial_cluster(t), CATCH_UP_ASK_TIMEOUT_NS,
+                     ret);
+    for (unsigned i = 0; i < trial_cluster(t)->node_count; i++)
         if (ret[i].digest.index > 0 && ret[i].commit_index > 0)
             nodes |= (node_set)1 << i;
-    }
     return nodes;
 }
 
