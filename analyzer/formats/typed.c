@@ -287,7 +287,7 @@ typed_fields(struct parse *ps, const struct tree *fields, struct typed *t,
             continue; /* not an argument */
         if (t->promises.run && r->type != RECORD_INVOKE && key->count == 7 &&
             typed_is(key, "request"))
-            continue; /* what the client sent is no result */
+            continue; /* the request text is not part of the result */
         if (name > NAME_EDN || name == NAME_KEY) {
             enum typed_status status = typed_special(ps, name, key + 1, t, r);
 

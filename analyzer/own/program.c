@@ -110,7 +110,7 @@ program_add_invalid(const struct table *t, json_t *output, json_t *result)
                           result);
 }
 
-/* Returns why the output is no verdict "valid", or NULL. The caller frees. */
+/* Returns why the verdict is unknown; NULL if valid. The caller frees. */
 static char *
 program_doubt(const json_t *output)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Runs the engine once more over the whole history. Of an anomaly without a
- * cycle, the first example is kept. Then each search for cycles gives the
+ * Runs the engine once more over the whole history. It keeps the first example
+ * of each anomaly that has no cycle. Then each search for cycles gives the
  * shortest one through every transaction, and the shortest of each type is
  * kept. A type whose cycles are never the shortest through one of their
  * transactions is missed.
@@ -21,7 +21,7 @@
 struct txn_catalog {
     struct catalog_entry {
         json_t *json;
-        uint32_t hops; /* 0: it is no cycle */
+        uint32_t hops; /* 0: the anomaly has no cycle */
     } entries[ORDER_REAL_TIME + 1][ANOMALY_COUNT];
 };
 
