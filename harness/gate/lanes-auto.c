@@ -14,6 +14,9 @@
 /* Restarts and analyses come in bursts, for which the rest stays free. */
 #define LANES_BUSY_TARGET 0.75
 #define LANES_BUSY_MAX 0.92
+/* A greedy estimate may exceed the host: bursts of lanes rarely coincide. */
+#define LANES_GREEDY_TARGET 1.1
+#define LANES_GREEDY_MAX 0.98
 #define LANES_IO_PRESSURE_MAX 0.3
 #define LANES_MEMORY_RESERVE_BYTES (INT64_C(512) << 20)
 #define LANES_DISK_RESERVE_BYTES (INT64_C(2) << 30)
@@ -57,11 +60,13 @@ lanes_auto_decide(const struct lanes_auto *l, const struct host_load *load,
                   double running)
 {
     double busy = 1 - load->idle, lanes = running;
+    double target = l->greedy ? LANES_GREEDY_TARGET : LANES_BUSY_TARGET;
+    double max = l->greedy ? LANES_GREEDY_MAX : LANES_BUSY_MAX;
     int64_t used_bytes = l->idle_memory_bytes - load->memory_available_bytes;
 
     if (load->idle < 0)
         return 1; /* nothing can be measured */
-    if (busy > LANES_BUSY_MAX || host_load_starved(load) ||
+    if (busy > max || host_load_starved(load) ||
         lanes_below(load->memory_available_bytes, LANES_MEMORY_RESERVE_BYTES))
         return l->allowed > 1 && running < l->allowed + 0.5 ? l->allowed - 1
                                                             : l->allowed;
@@ -72,7 +77,7 @@ lanes_auto_decide(const struct lanes_auto *l, const struct host_load *load,
     /* As many as fit, but at most twice as many. */
     while (lanes + 1 <= 2 * running + 0.5 && lanes + 0.5 < LANES_MAX &&
            lanes + 0.5 < load->cpus * LANES_PER_CPU_MAX &&
-           busy * (lanes + 1) / running <= LANES_BUSY_TARGET &&
+           busy * (lanes + 1) / running <= target &&
            !lanes_below(load->memory_available_bytes,
                         LANES_MEMORY_RESERVE_BYTES +
                             (int64_t)(1.5 * (double)used_bytes / running *

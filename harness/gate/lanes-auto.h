@@ -22,6 +22,8 @@ struct lanes_auto {
     struct host_meter meter;
     int64_t settle_ns, since_ns;
     int64_t idle_memory_bytes; /* available before the first lane */
+    /* Fill the CPUs: many runs matter more than the evidence of each one. */
+    bool greedy;
     unsigned allowed;
     unsigned running_sum, tick_count; /* of this interval */
 };

@@ -254,6 +254,8 @@ hunt_search(struct hunt *h)
     bool more = true;
 
     lanes_auto_init(&h->governor, h->dir, h->swarm.calibration.overhead_ns);
+    /* Emulated machines that share a CPU miss their own timeouts. */
+    h->governor.greedy = (h->subject.provider->traits & NODE_MACHINE) == 0;
     while (hunt_step(h, &more) > 0 || more) {
         clock_sleep_ns(clock_monotonic(), HUNT_POLL_NS);
         if (hunt_spent_ns(h) - h->reported_ns < HUNT_REPORT_NS)

@@ -263,6 +263,12 @@ test_lanes_follow_the_load(void)
     load.idle = 0.01;
     CHECK_INT(lanes_auto_decide(&l, &load, 2), 1);
     CHECK_INT(lanes_auto_decide(&l, &load, 3), 2); /* one has yet to end */
+    l.greedy = true;
+    CHECK_INT(lanes_auto_decide(&l, &load, 2), 1);
+    load.idle = 0.05;
+    CHECK_INT(lanes_auto_decide(&l, &load, 2), 2);
+    load.idle = 0.3;
+    CHECK_INT(lanes_auto_decide(&l, &load, 2), 3);
     load.idle = 0.9;
     load.memory_available_bytes = 4 * gib;
     CHECK_INT(lanes_auto_decide(&l, &load, 2), 2);
