@@ -19,9 +19,10 @@
 
 /* Returns the sequence that ran least often, counting those in 'used'. */
 static const char *
-sequence_next(const struct swarm *s, const json_t *used, bool last,
-              struct rng *rng)
+sequence_next(const struct swarm *s, const json_t *draft, const json_t *used,
+              bool last, struct rng *rng)
 {
+    int64_t nodes = json_get_int(json_object_get(draft, "scenario"), "nodes");
     const char *name, *best = NULL;
     double best_cost = INFINITY;
     json_t *row;
@@ -34,7 +35,8 @@ sequence_next(const struct swarm *s, const json_t *used, bool last,
                                                    rng_unit(rng))) /
                       swarm_damping(s, feature);
 
-        if (cost < best_cost && json_get_bool(row, "last") == last) {
+        if (cost < best_cost && json_get_bool(row, "last") == last &&
+            json_get_int(row, "min_nodes") <= nodes) {
             best = name;
             best_cost = cost;
         }
@@ -133,7 +135,7 @@ static int64_t
 sequence_add_next(const struct swarm *s, json_t *draft, json_t *used, bool last,
                   int64_t at_ms, struct rng *rng)
 {
-    const char *name = sequence_next(s, used, last, rng);
+    const char *name = sequence_next(s, draft, used, last, rng);
     CLEANUP_FREE char *feature = NULL;
     const json_t *row;
     double length;

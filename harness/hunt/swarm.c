@@ -528,13 +528,14 @@ static json_t *
 swarm_draw_sequential(const struct swarm *s, struct rng *rng)
 {
     json_t *draft = swarm_draw_setting(s, rng_chance(rng, 0.15), rng);
+    /* The sequences should outlast what a trial costs without them. */
+    int64_t active_ms = swarm_draw_active_ms(s, 5, 16, rng) +
+                        s->calibration.overhead_ns / NS_PER_MS;
 
     swarm_vary_workload(s, json_get_path(draft, "scenario", "workload"),
                         s->sequences, 0.8, rng);
     swarm_set_window(draft, SWARM_SEQUENCES_MAX_MS);
-    swarm_set_window(
-        draft,
-        sequences_add(s, draft, swarm_draw_active_ms(s, 5, 16, rng), rng));
+    swarm_set_window(draft, sequences_add(s, draft, active_ms, rng));
     return draft;
 }
 

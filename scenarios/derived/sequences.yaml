@@ -6,6 +6,7 @@
 # 'kinds'; 'then' is a second trigger after 'on'. The next sequence starts
 # after 'length' failover times, plus the time for 'restarts' in a row. One
 # with 'last' ends a trial, because later faults or writes would hide its harm.
+# One with 'min_nodes' waits for a trial with so many.
 
 # Clients that go on asking every node while writes are stuck. Each line is
 # applied to most trials.
@@ -75,6 +76,15 @@ sequences:
     steps:
       - {kinds: [kill, isolate, isolate], label: a, target: one-backup, duration: {T: [2, 4]}}
       - {kinds: [kill, power-cut], target: event, on: {fault: a, step: healed, after: {T: [0.05, 1.5]}}, duration: {T: [0.02, 0.3]}}
+  # A backup catches up, may be elected, and then serves one that is further behind.
+  relayed-catch-up:
+    min_nodes: 5
+    length: 12
+    restarts: 2
+    steps:
+      - {kinds: [kill, stop], label: a, target: one-backup, duration: {T: [13, 13]}, until: {fault: c, step: healed, after: {T: [0.5, 1]}}}
+      - {kinds: [kill], label: b, target: one-backup, on: {fault: a, after: {T: [0.3, 1]}}, duration: {T: [1, 2]}}
+      - {kinds: [kill], label: c, target: primary, on: {fault: b, step: healed, after: {T: [2, 4]}}, duration: {T: [1.5, 2.5]}}
   # Only a restarted backup has the last commits: did its acknowledgements last?
   bare-quorum:
     length: 6
@@ -115,9 +125,9 @@ sequences:
     length: 6.5
     restarts: 1
     steps:
-      - {kinds: [delay], target: all, direction: out, delay: {T: [0.08, 0.15], min: 50, max: 2000}, duration: {T: [4, 4]}}
+      - {kinds: [delay], target: one-backup, direction: out, delay: {T: [0.05, 0.1], min: 50, max: 2000}, duration: {T: [3, 3]}}
       - {kinds: [kill], label: a, target: primary, duration: {T: [3, 4]}, until: {fault: b}}
-      - {kinds: [kill, power-cut], label: b, target: event, on: {fault: a}, then: {status: term, node: backups}, duration: {T: [0.15, 0.5]}}
+      - {kinds: [kill, power-cut], label: b, target: event, on: {fault: a}, then: {status: term, node: backups}, duration: {T: [0.2, 0.4]}}
       - kinds: [isolate]
         target: event
         on: {fault: a}

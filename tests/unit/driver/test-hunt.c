@@ -208,6 +208,7 @@ test_every_step_of_a_sequence_is_planned(void)
         json_object_set_new(f.swarm.sequences, "sequences",
                             json_pack("{s:O}", name, row));
         json_object_del(row, "last");
+        json_object_del(row, "min_nodes");
         for (unsigned k = 0; k < 8; k++) {
             json_auto_t *draft = swarm_draw_sequences(&f.swarm, &f.rng, &f.err);
             const json_t *steps = json_object_get(row, "steps");
