@@ -152,6 +152,19 @@ sequences:
       - {kinds: [hold], label: a, target: one-backup, direction: out, connections: open, duration: {T: [5, 7]}}
       - {kinds: [isolate], label: b, target: primary, on: {fault: a, after: {T: [0.1, 0.5]}}, duration: {T: [3, 3]}, until: {status: primary, after: {T: [0.1, 0.5]}}}
       - {kinds: [isolate, pause], target: primary, on: {fault: b, step: healed, after: {T: [0.2, 0.8]}}, duration: {T: [1.5, 2]}}
+  # Torn writes, in a row: only some tears leave bytes that look like a record.
+  torn-writes:
+    length: 6
+    restarts: 4
+    steps:
+      - {kinds: [pause], label: a, target: one-backup, duration: {T: [0.2, 0.4]}}
+      - kinds: [power-cut]
+        label: a
+        policy: [torn-tail, torn-tail, tear]
+        target: event
+        on: {fault: a, step: healed}
+        then: {file: '*', operation: fsync, multi_sector: true, limit: 8}
+        duration: {T: [0.02, 0.1]}
   # A crash during recovery from a crash.
   double-crash:
     last: true

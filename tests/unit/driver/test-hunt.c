@@ -202,7 +202,7 @@ test_every_step_of_a_sequence_is_planned(void)
     json_t *row, *step;
     size_t i;
 
-    setup(&f, "nats", "libvirt", NULL);
+    setup(&f, "nats", "local", NULL);
     table = json_incref(json_object_get(f.swarm.sequences, "sequences"));
     json_object_foreach (table, name, row) {
         json_object_set_new(f.swarm.sequences, "sequences",
