@@ -103,6 +103,7 @@ NIGHTLY_LOCAL_TESTS = tests/integration/oracles.sh \
 	tests/integration/gate-hunt.sh \
 	tests/integration/own-workloads.sh \
 	test-provider-kubevirt \
+	tests/corpora/corpora.sh \
 	tests/raft/aimed.sh \
 	tests/ssh/hosts.sh \
 	test-fault-fabric tests/integration/mongodb.sh \

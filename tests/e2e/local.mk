@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # On virtual machines: those of each change, and those of each night.
 E2E_TESTS = \
-	%D%/image-packages.sh \
 	%D%/machines.sh \
 	%D%/machine-runs.sh
 # The driver's own behaviour, which local nodes show in seconds; by night it is
@@ -27,6 +26,7 @@ NIGHTLY_E2E_TESTS = $(ONE_LANE_DRIVER_TESTS) \
 	%D%/guests-arm64.sh \
 	%D%/hunt.sh \
 	%D%/image-boot.sh \
+	%D%/image-packages.sh \
 	%D%/image-programs.sh \
 	%D%/image-reproducible.sh \
 	%D%/machine-runs.sh \
