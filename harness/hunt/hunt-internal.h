@@ -27,7 +27,8 @@ struct hunt {
     struct swarm swarm;
     struct rng rng;
     unsigned controls; /* workloads that have had their control trial */
-    unsigned turn;     /* drafts since then */
+    unsigned drafts;   /* all but retries */
+    unsigned turn;     /* those that were no control */
 
     struct hunt_lane lanes[LANES_MAX];
     struct lanes_auto governor;

@@ -26,7 +26,7 @@
  */
 #define HUNT_TURNS "sisaasamasa"
 
-/* Many bugs need no fault, so each workload first runs without any. */
+/* Many bugs need no fault, so each workload runs once without any. */
 static json_t *
 hunt_next_control(struct hunt *h)
 {
@@ -35,12 +35,16 @@ hunt_next_control(struct hunt *h)
     json_t *row;
 
     json_object_foreach (h->swarm.families, family, row) {
-        CLEANUP_FREE char *feature = xasprintf("workload %s", family);
+        CLEANUP_FREE char *feature = xasprintf("control %s", family);
+        json_t *draft;
 
-        if (++index > h->controls && swarm_trials(&h->swarm, feature) == 0) {
-            h->controls = index;
-            return swarm_draw_control(&h->swarm, family, &h->rng);
-        }
+        if (++index <= h->controls || swarm_trials(&h->swarm, feature) > 0)
+            continue;
+        h->controls = index;
+        draft = swarm_draw_control(&h->swarm, family, &h->rng);
+        json_object_set(json_object_get(draft, "features"), feature,
+                        json_true());
+        return draft;
     }
     return NULL;
 }
@@ -60,7 +64,10 @@ hunt_next_draft(struct hunt *h)
             json_object_get(json_array_get(h->retries, 0), "suspect"));
         json_array_remove(h->retries, 0);
     }
-    if (draft != NULL || (draft = hunt_next_control(h)) != NULL)
+    /* Controls get every other turn: in a row they can take a whole budget. */
+    if (draft == NULL && h->drafts++ % 2 == 0)
+        draft = hunt_next_control(h);
+    if (draft != NULL)
         return draft;
     turn = strcmp(strategy, "swarm") == 0
                ? 'i'
