@@ -162,6 +162,7 @@ dist_scenarios_DATA = scenarios/bugs.yaml scenarios/claims.yaml \
 	scenarios/patroni-failover.yaml scenarios/patroni-pause.yaml \
 	scenarios/patroni-synchronous.yaml scenarios/rabbitmq-quorum.yaml \
 	scenarios/zookeeper-deposed-leader.yaml scenarios/zookeeper-synced.yaml \
+	scenarios/zookeeper-dirty-snapshot.yaml \
 	scenarios/rabbitmq-mirrored-partition.yaml \
 	scenarios/redis-failover.yaml scenarios/zookeeper-plain-reads.yaml \
 	scenarios/etcd-fenced-lock.yaml scenarios/etcd-kv.yaml \

@@ -16,6 +16,8 @@ runs:
     window: 50s
   - scenario: zookeeper-plain-reads
   - scenario: zookeeper-deposed-leader
+  - scenario: zookeeper-dirty-snapshot
+    may: [stale_read, set-full, fatal_log] # clients see it, too; ZOOKEEPER-4409
   - scenario: rabbitmq-mirrored-partition
   - scenario: patroni-failover
   - scenario: patroni-pause
