@@ -20,6 +20,8 @@
 #define HUNT_MACHINE_TRIALS 16
 /* The host or the system is broken: more trials would not help. */
 #define HUNT_VOID_STREAK_MAX 20
+/* Drafts in a row that are too long for the rest of the budget end a hunt. */
+#define HUNT_FIT_TRIES 12
 /* Trials that are drawn blind before the catalogue is used. */
 #define HUNT_BLIND_TRIALS 2
 /* Sequences, independent faults, aimed faults and mutations take these turns.
@@ -82,6 +84,21 @@ hunt_next_draft(struct hunt *h)
     return draft != NULL ? draft : swarm_draw(&h->swarm, &h->rng, &h->failure);
 }
 
+static json_t *
+hunt_next_fitting_draft(struct hunt *h, bool first)
+{
+    for (unsigned i = 0; i < HUNT_FIT_TRIES; i++) {
+        json_auto_t *draft = hunt_next_draft(h);
+        int64_t ms = swarm_ms(json_object_get(draft, "scenario"), "window");
+
+        if (draft == NULL || first ||
+            ms * NS_PER_MS + h->swarm.calibration.overhead_ns <=
+                hunt_left_ns(h))
+            return TAKE(draft);
+    }
+    return NULL;
+}
+
 /* ---- lanes ---- */
 
 /* Then a lane must have exited before the next one, or a shrink, starts. */
@@ -111,19 +128,17 @@ hunt_start_lane(struct hunt *h, struct hunt_lane *lane, const char *stem)
     return 0;
 }
 
-/* Returns false if the trial would not end within the budget. */
+/* Returns false if no trial would end within the budget. */
 static bool
 hunt_start_trial(struct hunt *h, struct hunt_lane *lane, bool first)
 {
     CLEANUP_FREE char *stem =
         xasprintf("%s/lane-%td", h->dir, lane - h->lanes + 1);
     CLEANUP_FREE char *path = xasprintf("%s.yaml", stem);
-    json_auto_t *draft = hunt_next_draft(h);
+    json_auto_t *draft = hunt_next_fitting_draft(h, first);
     const json_t *scenario = json_object_get(draft, "scenario");
 
-    if (draft == NULL || (!first && swarm_ms(scenario, "window") * NS_PER_MS +
-                                            h->swarm.calibration.overhead_ns >
-                                        hunt_left_ns(h)))
+    if (draft == NULL)
         return false;
     if (json_dump_file(scenario, path, JSON_INDENT(2)) < 0)
         return error_set(&h->failure, ERROR_ENVIRONMENT, "cannot write %s",
@@ -299,7 +314,8 @@ hunt_calibrate(struct hunt *h, struct error *err)
     return 0;
 }
 
-/* Without a finding, most trials must have a verdict. */
+/* Without a finding, most trials must have a verdict, and if faults were
+ * asked for, one must be confirmed. */
 static enum run_status
 hunt_status(const struct hunt *h)
 {
@@ -318,7 +334,11 @@ hunt_status(const struct hunt *h)
         return STATUS_INSUFFICIENT;
     if (2 * verdicts > json_get_int(h->state, "trial_count") &&
         h->void_streak < HUNT_VOID_STREAK_MAX)
-        return STATUS_PASSED;
+        return json_object_size(h->swarm.kinds) > 0 &&
+                       json_object_size(json_object_get(h->state, "faults")) ==
+                           0
+                   ? STATUS_INSUFFICIENT
+                   : STATUS_PASSED;
     json_object_foreach (trials, name, count) {
         if (strcmp(name, "passed") != 0 && strcmp(name, "violation") != 0 &&
             json_integer_value(count) > most && run_status_parse(name, &status))

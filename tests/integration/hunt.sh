@@ -79,5 +79,8 @@ check 'the next hunt repeats the plan, and keeps a known finding quiet' json_is 
     'any("known" in f and "bundle" not in f for f in j["findings"])'
 check 'it continues from the last' json_is next.json "j['continues'] == '${dir##*/}'"
 check 'links stay text' grep -F 'example.org/&lt;1&gt;' "$(json next.json 'j["directory"]')/report.html"
+check_status 'a hunt that ends before its first fault is insufficient' 4 \
+    "$ordeal" hunt replica --budget 1s --lanes 1 --workload quota
+check 'and says so' grep '^faults  *none confirmed' "$work/out"
 check 'nothing is left' nothing_left
 done_testing
