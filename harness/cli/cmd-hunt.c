@@ -80,7 +80,7 @@ hunt_main(const struct command *self, int argc, char **argv)
         {"fresh", 0, OPTION_FLAG, &o.fresh, NULL,
          "ignore what earlier hunts of the system learned"},
         {"strategy", 0, OPTION_STRING, &strategy, "NAME",
-         "swarm, aimed (default) or corpus"},
+         "aimed (default), or swarm: independent faults only"},
         {"seed", 's', OPTION_UINT, &o.seed, "NUMBER",
          "of the draws (default: fresh)"},
         {"bug", 'b', OPTION_STRING, &o.bug, "NAME",

@@ -180,28 +180,3 @@ catalogue_aim(json_t *c, const struct swarm *s, struct rng *rng)
     return added > 0 && swarm_check(s, draft, &ignored) == 0 ? TAKE(draft)
                                                              : NULL;
 }
-
-json_t *
-catalogue_mutate(const json_t *c, const struct swarm *s, struct rng *rng)
-{
-    const char *key, *plan = "";
-    struct error ignored = {0};
-    json_auto_t *draft = NULL;
-    double sum = 0;
-    json_t *event;
-
-    json_object_foreach (json_object_get(c, "events"), key, event) {
-        double frequency = aim_frequency(c, event);
-        double weight =
-            frequency > 0 && frequency < AIM_COMMON ? 1 / frequency : 0;
-
-        sum += weight;
-        if (weight > 0 && rng_chance(rng, weight / sum))
-            plan = json_get_text(event, "plan");
-    }
-    draft = swarm_adopt(s, json_get_path(c, "plans", plan));
-    if (draft == NULL)
-        return NULL;
-    swarm_mutate(s, draft, rng);
-    return swarm_check(s, draft, &ignored) == 0 ? TAKE(draft) : NULL;
-}

@@ -28,11 +28,9 @@ json_t *catalogue_open(json_t *old, const struct swarm *s);
 unsigned catalogue_learn(json_t *catalogue, json_t *draft, const char *bundle,
                          const json_t *manifest, struct rng *rng);
 
-/* Each returns a checked draft, or NULL if the catalogue offers none now. */
+/* Returns a checked draft, or NULL if the catalogue offers none now. */
 json_t *catalogue_aim(json_t *catalogue, const struct swarm *s,
                       struct rng *rng);
-json_t *catalogue_mutate(const json_t *catalogue, const struct swarm *s,
-                         struct rng *rng);
 
 /* Sets "seen", "hit" and "never_hit" of the report. */
 void catalogue_summarize(const json_t *catalogue, json_t *report);

@@ -24,9 +24,8 @@
 #define HUNT_FIT_TRIES 12
 /* Trials that are drawn blind before the catalogue is used. */
 #define HUNT_BLIND_TRIALS 2
-/* Sequences, independent faults, aimed faults and mutations take these turns.
- */
-#define HUNT_TURNS "sisaasamasa"
+/* Sequences, independent faults and aimed faults take these turns. */
+#define HUNT_TURNS "sisaasaiasa"
 
 /* Many bugs need no fault, so each workload runs once without any. */
 static json_t *
@@ -79,8 +78,6 @@ hunt_next_draft(struct hunt *h)
     if (turn == 'a' &&
         json_get_int(h->catalogue, "trials") >= HUNT_BLIND_TRIALS)
         draft = catalogue_aim(h->catalogue, &h->swarm, &h->rng);
-    if (turn == 'm' && strcmp(strategy, "corpus") == 0)
-        draft = catalogue_mutate(h->catalogue, &h->swarm, &h->rng);
     return draft != NULL ? draft : swarm_draw(&h->swarm, &h->rng, &h->failure);
 }
 

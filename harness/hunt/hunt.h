@@ -19,8 +19,8 @@
 #include "harness/run/target.h"
 
 /* Each stage includes those before it. */
-#define HUNT_STRATEGIES "swarm", "aimed", "corpus"
-enum hunt_strategy { HUNT_SWARM, HUNT_AIMED, HUNT_CORPUS };
+#define HUNT_STRATEGIES "swarm", "aimed"
+enum hunt_strategy { HUNT_SWARM, HUNT_AIMED };
 
 struct hunt_options {
     struct target target;

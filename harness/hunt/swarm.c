@@ -589,30 +589,3 @@ swarm_draw_sequences(const struct swarm *s, struct rng *rng, struct error *err)
     json_decref(draft); /* no sequence has the kinds of this hunt */
     return swarm_draw(s, rng, err);
 }
-
-void
-swarm_mutate(const struct swarm *s, json_t *draft, struct rng *rng)
-{
-    json_t *scenario = json_object_get(draft, "scenario");
-    json_t *faults = json_get_path(scenario, "nemesis", "faults");
-    int64_t end_ms = swarm_ms(scenario, "window") - SWARM_RESERVE_MS;
-
-    for (size_t i = json_array_size(faults); i-- > 0;) {
-        json_t *entry = json_array_get(faults, i);
-        int64_t at_ms =
-            swarm_ms(entry, "at") + swarm_time_ms(s, rng, 0.01, 0.5);
-        int64_t ms = (int64_t)((double)swarm_ms(entry, "duration") *
-                               swarm_between(rng, 0.5, 2));
-
-        /* Other faults may wait for one that has a label. */
-        if (json_object_get(entry, "label") == NULL && rng_chance(rng, 0.2)) {
-            json_array_remove(faults, i);
-        } else if (json_object_get(entry, "at") != NULL &&
-                   at_ms + ms < end_ms && rng_chance(rng, 0.4)) {
-            json_object_set_new(entry, "at", swarm_duration(at_ms));
-            json_object_set_new(entry, "duration", swarm_duration(ms));
-        }
-    }
-    if (json_object_size(s->kinds) > 0 && rng_chance(rng, 0.6))
-        swarm_add_faults(s, draft, end_ms, rng);
-}

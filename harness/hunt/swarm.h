@@ -52,9 +52,6 @@ json_t *swarm_draw_control(const struct swarm *s, const char *family,
  * if it has something that this hunt does not allow. */
 json_t *swarm_adopt(const struct swarm *s, const json_t *draft);
 
-/* Drops, moves and stretches some faults, and adds those of a new draw. */
-void swarm_mutate(const struct swarm *s, json_t *draft, struct rng *rng);
-
 /* Whether 'ordeal run' would accept the draft. CONFIG errors. */
 int swarm_check(const struct swarm *s, const json_t *draft, struct error *err);
 
