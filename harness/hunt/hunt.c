@@ -320,6 +320,9 @@ hunt_status(const struct hunt *h)
     int64_t verdicts = json_get_int(trials, "passed") +
                        json_get_int(trials, "violation"),
             most = 0;
+    bool lacks_faults =
+        json_object_size(h->swarm.kinds) > 0 &&
+        json_object_size(json_object_get(h->state, "faults")) == 0;
     enum run_status status = STATUS_INSUFFICIENT;
     const char *name;
 
@@ -331,11 +334,7 @@ hunt_status(const struct hunt *h)
         return STATUS_INSUFFICIENT;
     if (2 * verdicts > json_get_int(h->state, "trial_count") &&
         h->void_streak < HUNT_VOID_STREAK_MAX)
-        return json_object_size(h->swarm.kinds) > 0 &&
-                       json_object_size(json_object_get(h->state, "faults")) ==
-                           0
-                   ? STATUS_INSUFFICIENT
-                   : STATUS_PASSED;
+        return lacks_faults ? STATUS_INSUFFICIENT : STATUS_PASSED;
     json_object_foreach (trials, name, count) {
         if (strcmp(name, "passed") != 0 && strcmp(name, "violation") != 0 &&
             json_integer_value(count) > most && run_status_parse(name, &status))
