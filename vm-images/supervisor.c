@@ -301,7 +301,11 @@ child_become(void *ctx)
     int in, out, report_fd = start->report_fd;
 
     process_child_prepare();
+    /* Also those that nohup, or a shell's '&', made the driver ignore. */
     signal(SIGPIPE, SIG_DFL);
+    signal(SIGHUP, SIG_DFL);
+    signal(SIGINT, SIG_DFL);
+    signal(SIGQUIT, SIG_DFL);
     if (setrlimit(RLIMIT_CORE, &core) < 0)
         child_fail(report_fd, "core limit");
     if (chdir(start->dir) < 0)

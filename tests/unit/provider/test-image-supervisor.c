@@ -666,6 +666,7 @@ SUPERVISED(no_growth)
 int
 main(void)
 {
+    signal(SIGHUP, SIG_IGN); /* as under nohup: no service may inherit it */
     RUN(test_life);
     RUN(test_stop);
     RUN(test_logs_and_directory);
