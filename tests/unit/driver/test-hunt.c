@@ -194,7 +194,7 @@ test_what_causes_findings_is_drawn_less(void)
 
 /* A step that cannot be planned is left out, so a typo would go unnoticed. */
 static void
-test_every_step_of_a_sequence_is_planned(void)
+check_steps_are_planned(const char *provider, const char *except)
 {
     json_auto_t *table = NULL;
     struct fixture f;
@@ -202,8 +202,9 @@ test_every_step_of_a_sequence_is_planned(void)
     json_t *row, *step;
     size_t i;
 
-    setup(&f, "nats", "local", NULL);
+    setup(&f, "nats", provider, NULL);
     table = json_incref(json_object_get(f.swarm.sequences, "sequences"));
+    json_object_del(table, except);
     json_object_foreach (table, name, row) {
         json_object_set_new(f.swarm.sequences, "sequences",
                             json_pack("{s:O}", name, row));
@@ -222,6 +223,13 @@ test_every_step_of_a_sequence_is_planned(void)
         }
     }
     teardown(&f);
+}
+
+static void
+test_every_step_of_a_sequence_is_planned(void)
+{
+    check_steps_are_planned("local", "");
+    check_steps_are_planned("libvirt", "torn-writes"); /* no file triggers */
 }
 
 static void
