@@ -127,9 +127,10 @@ calibration_row(const struct subject *s, bool impatient)
     if (impatient)
         json_object_set_new(workload, "attempt_timeout_ms",
                             json_integer(CALIBRATION_TIMEOUT_MS));
-    json_object_set_new(scenario, "window",
-                        json_integer(CALIBRATION_CALM_S +
-                                     (pauses ? CALIBRATION_PAUSE_S + 3 : 0)));
+    json_object_set_new(
+        scenario, "window",
+        json_sprintf("%ds", CALIBRATION_CALM_S +
+                                (pauses ? CALIBRATION_PAUSE_S + 3 : 0)));
     if (pauses)
         json_object_set_new(
             scenario, "nemesis",
