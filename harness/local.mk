@@ -63,6 +63,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/hunt/swarm.c %D%/hunt/swarm.h \
 	%D%/hunt/swarm-space.c %D%/hunt/swarm-internal.h \
 	%D%/hunt/tally.h \
+	%D%/hunt/turns.c \
 	%D%/load/latency.c %D%/load/latency.h \
 	%D%/load/load.c %D%/load/load.h %D%/load/spread.h \
 	%D%/load/tamper.c %D%/load/tamper.h \

@@ -58,6 +58,11 @@ int64_t hunt_left_ns(const struct hunt *h);
 /* Returns an option as the first start had it, or NULL. */
 const char *hunt_option(const struct hunt *h, const char *name);
 
+/* ---- turns.c ---- */
+
+/* Returns the next trial that would end within 'left_ns', or NULL. */
+json_t *hunt_next_fitting_draft(struct hunt *h, int64_t left_ns);
+
 /* ---- results.c ---- */
 
 /* Counts a finished bundle, then moves or removes it. 'draft' may be NULL. */

@@ -20,81 +20,6 @@
 #define HUNT_MACHINE_TRIALS 16
 /* The host or the system is broken: more trials would not help. */
 #define HUNT_VOID_STREAK_MAX 20
-/* Drafts in a row that are too long for the rest of the budget end a hunt. */
-#define HUNT_FIT_TRIES 12
-/* Trials that are drawn blind before the catalogue is used. */
-#define HUNT_BLIND_TRIALS 2
-/* Sequences, independent faults and aimed faults take these turns. */
-#define HUNT_TURNS "sisaasaiasa"
-
-/* Many bugs need no fault, so each workload runs once without any. */
-static json_t *
-hunt_next_control(struct hunt *h)
-{
-    unsigned index = 0;
-    const char *family;
-    json_t *row;
-
-    json_object_foreach (h->swarm.families, family, row) {
-        CLEANUP_FREE char *feature = xasprintf("control %s", family);
-        json_t *draft;
-
-        if (++index <= h->controls || swarm_trials(&h->swarm, feature) > 0)
-            continue;
-        h->controls = index;
-        draft = swarm_draw_control(&h->swarm, family, &h->rng);
-        json_object_set(json_object_get(draft, "features"), feature,
-                        json_true());
-        return draft;
-    }
-    return NULL;
-}
-
-static json_t *
-hunt_next_draft(struct hunt *h)
-{
-    const char *strategy =
-        json_get_text(json_object_get(h->state, "options"), "strategy");
-    json_t *draft = NULL;
-    char turn;
-
-    while (draft == NULL && json_array_size(h->retries) > 0) {
-        draft = swarm_adopt(&h->swarm, json_array_get(h->retries, 0));
-        json_object_set(
-            draft, "suspect",
-            json_object_get(json_array_get(h->retries, 0), "suspect"));
-        json_array_remove(h->retries, 0);
-    }
-    /* Controls get every other turn: in a row they can take a whole budget. */
-    if (draft == NULL && h->drafts++ % 2 == 0)
-        draft = hunt_next_control(h);
-    if (draft != NULL)
-        return draft;
-    turn = strcmp(strategy, "swarm") == 0
-               ? 'i'
-               : HUNT_TURNS[h->turn++ % (sizeof(HUNT_TURNS) - 1)];
-    if (turn == 's')
-        return swarm_draw_sequences(&h->swarm, &h->rng, &h->failure);
-    if (turn == 'a' &&
-        json_get_int(h->catalogue, "trials") >= HUNT_BLIND_TRIALS)
-        draft = catalogue_aim(h->catalogue, &h->swarm, &h->rng);
-    return draft != NULL ? draft : swarm_draw(&h->swarm, &h->rng, &h->failure);
-}
-
-static json_t *
-hunt_next_fitting_draft(struct hunt *h, bool first)
-{
-    for (unsigned i = 0; i < HUNT_FIT_TRIES; i++) {
-        json_auto_t *draft = hunt_next_draft(h);
-        int64_t ms = swarm_ms(json_object_get(draft, "scenario"), "window");
-
-        if (draft == NULL || first ||
-            ms * NS_PER_MS + h->swarm.calibration.overhead_ns <=
-                hunt_left_ns(h))
-            return TAKE(draft);
-    }
-    return NULL;
-}
 
 /* ---- lanes ---- */
 
@@ -132,7 +57,8 @@ hunt_start_trial(struct hunt *h, struct hunt_lane *lane, bool first)
     CLEANUP_FREE char *stem =
         xasprintf("%s/lane-%td", h->dir, lane - h->lanes + 1);
     CLEANUP_FREE char *path = xasprintf("%s.yaml", stem);
-    json_auto_t *draft = hunt_next_fitting_draft(h, first);
+    json_auto_t *draft =
+        hunt_next_fitting_draft(h, first ? INT64_MAX : hunt_left_ns(h));
     const json_t *scenario = json_object_get(draft, "scenario");
 
     if (draft == NULL)

@@ -5,7 +5,7 @@
 #include "harness/base/arena.h"
 #include "harness/base/file.h"
 #include "harness/base/json-get.h"
-#include "harness/hunt/catalogue.h"
+#include "harness/hunt/hunt-internal.h"
 #include "harness/run/parts.h"
 #include "nemesis/fault/fault.h"
 #include "tests/lib/tap.h"
@@ -259,6 +259,44 @@ test_sequences_take_turns_without_a_primary_too(void)
     }
 }
 
+static void
+test_controls_get_every_other_turn(void)
+{
+    struct fixture f;
+    struct hunt h;
+
+    setup(&f, "etcd", "local", "kill");
+    h = (struct hunt){.swarm = f.swarm, .rng = f.rng};
+    CHECK(json_object_size(f.swarm.families) >= 4);
+    for (unsigned i = 0; i < 8; i++) {
+        json_auto_t *draft = hunt_next_fitting_draft(&h, INT64_MAX);
+
+        CHECK_INT(json_array_size(faults_of(draft)) > 0, i % 2);
+    }
+    teardown(&f);
+}
+
+static void
+test_a_long_draft_does_not_end_the_hunt(void)
+{
+    json_auto_t *retries = json_array(), *fits = NULL;
+    json_t *retry;
+    struct fixture f;
+    struct hunt h;
+
+    setup(&f, "etcd", "local", "kill");
+    retry = swarm_draw(&f.swarm, &f.rng, &f.err);
+    json_object_set_new(json_object_get(retry, "scenario"), "window",
+                        json_string("1000s"));
+    json_array_append_new(retries, retry);
+    h = (struct hunt){.swarm = f.swarm, .rng = f.rng, .retries = retries};
+    fits = hunt_next_fitting_draft(&h, 500 * NS_PER_S);
+    CHECK(fits != NULL);
+    CHECK(swarm_ms(json_object_get(fits, "scenario"), "window") < 500000);
+    CHECK(hunt_next_fitting_draft(&h, NS_PER_S) == NULL);
+    teardown(&f);
+}
+
 /* Learns a trial whose window is 1 s to 9 s, with these lines of nodes.log. */
 static unsigned
 learn(struct fixture *f, json_t *catalogue, json_t *draft, const char *lines)
@@ -331,6 +369,8 @@ main(void)
     RUN(test_what_causes_findings_is_drawn_less);
     RUN(test_every_step_of_a_sequence_is_planned);
     RUN(test_sequences_take_turns_without_a_primary_too);
+    RUN(test_controls_get_every_other_turn);
+    RUN(test_a_long_draft_does_not_end_the_hunt);
     RUN(test_rare_events_come_first_with_their_plan);
     dir_remove(dir, &ignored);
     return tap_done();
