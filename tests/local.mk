@@ -35,6 +35,10 @@ HEAVY_TESTS = test-certificate test-checkers-random test-engines \
 	test-platter-model test-txn
 LIGHT_TESTS = $(filter-out $(HEAVY_TESTS),$(UNIT_TESTS))
 TIDY_TESTS = %D%/tidy.sh
+# check-TESTS builds all check_PROGRAMS, whichever tests it runs. The parts of
+# tests/check-all need the light tests only with sanitizers, and no others with them.
+PLAIN_BINARIES = $(filter-out $(LIGHT_TESTS),$(check_PROGRAMS))
+CHECK_PLAIN = check-TESTS check_PROGRAMS='$(PLAIN_BINARIES)'
 # What claims rest on, for a gate with these programs that has no build tree
 # (docs/GATE.md).
 tests-results: all
@@ -50,12 +54,15 @@ check-unit: $(check_PROGRAMS)
 	$(MAKE) $(AM_MAKEFLAGS) check-TESTS TESTS='$(UNIT_TESTS)'
 .PHONY: check-heavy check-light check-archive build-light
 check-heavy: all $(HEAVY_TESTS)
-	$(MAKE) $(AM_MAKEFLAGS) check-TESTS TESTS='$(HEAVY_TESTS)'
+	$(MAKE) $(AM_MAKEFLAGS) $(CHECK_PLAIN) TESTS='$(HEAVY_TESTS)'
 # 'all' runs a make of its own, which must not build a library beside this one.
 build-light: all
 	$(MAKE) $(AM_MAKEFLAGS) $(LIGHT_TESTS)
 check-light: build-light
-	$(MAKE) $(AM_MAKEFLAGS) check-TESTS TESTS='$(LIGHT_TESTS)'
+	$(MAKE) $(AM_MAKEFLAGS) check-TESTS check_PROGRAMS= TESTS='$(LIGHT_TESTS)'
+# Optimizing takes two thirds of a build with sanitizers: only what computes gets it.
+analyzer/%.o harness/base/%.o replica/%.o tests/unit/analyzer/%.o: \
+	CFLAGS += $(HOT_CFLAGS)
 # The source archive has every file of the tree.
 check-archive: distdir
 	cd $(srcdir) && git ls-files | grep -v '^\.gitignore$$' | while read -r f; \
@@ -67,28 +74,28 @@ CLEANFILES += archive-misses
 # What check has beside the unit tests: processes and their timing.
 # The longest first.
 LONG_TESTS = test-fault-fabric test-trials test-simulation tests/integration/systems.sh
-check-rest: all $(check_PROGRAMS)
-	$(MAKE) $(AM_MAKEFLAGS) check-TESTS \
+check-rest: all
+	$(MAKE) $(AM_MAKEFLAGS) $(CHECK_PLAIN) \
 		TESTS='$(LONG_TESTS) $(filter-out $(UNIT_TESTS) $(LONG_TESTS),$(TESTS))'
 	$(MAKE) $(AM_MAKEFLAGS) tests-results
 # The driver's own behaviour, over nodes that are there at once.
 .PHONY: check-driver
 check-driver: all
-	ORDEAL_PROVIDER=local $(MAKE) $(AM_MAKEFLAGS) check-TESTS \
+	ORDEAL_PROVIDER=local $(MAKE) $(AM_MAKEFLAGS) $(CHECK_PLAIN) \
 		TESTS='$(DRIVER_TESTS)'
 # Those that failed, again (tests/check-all).
 .PHONY: check-again check-night-again
 check-again:
-	ORDEAL_PROVIDER=local $(MAKE) $(AM_MAKEFLAGS) check-TESTS \
+	ORDEAL_PROVIDER=local $(MAKE) $(AM_MAKEFLAGS) $(CHECK_PLAIN) \
 		TESTS='$(filter $(DRIVER_TESTS),$(AGAIN))'
-	$(MAKE) $(AM_MAKEFLAGS) check-TESTS \
+	$(MAKE) $(AM_MAKEFLAGS) $(CHECK_PLAIN) \
 		TESTS='$(filter-out $(DRIVER_TESTS),$(AGAIN))'
 check-tidy:
-	$(MAKE) $(AM_MAKEFLAGS) check-TESTS TESTS='$(TIDY_TESTS)'
+	$(MAKE) $(AM_MAKEFLAGS) check-TESTS check_PROGRAMS= TESTS='$(TIDY_TESTS)'
 check-fast: $(check_PROGRAMS)
 	$(MAKE) $(AM_MAKEFLAGS) check-TESTS TESTS='$(UNIT_TESTS) $(TIDY_TESTS)'
-check-e2e: all $(check_PROGRAMS)
-	$(MAKE) $(AM_MAKEFLAGS) check-TESTS TESTS='$(E2E_TESTS)'
+check-e2e: all
+	$(MAKE) $(AM_MAKEFLAGS) $(CHECK_PLAIN) TESTS='$(E2E_TESTS)'
 
 # check-nightly: what a change does not wait for.  On virtual machines each fault,
 # the driver killed at each of its steps, runs over whole families of faults; beside
