@@ -4,7 +4,9 @@
  * the history while it grows, and ends the run as soon as it has the figures.
  *
  * Short client timeouts make the failover time precise. A system that cannot
- * answer within them gets a second run with the workload's own.
+ * answer within them gets a second run with the workload's own. So does one
+ * that did not fail over: just after its start, a cluster may have no eligible
+ * standby yet. The second run pauses the primary later.
  */
 #include "config.h"
 
@@ -20,6 +22,7 @@
 
 #define CALIBRATION_POLL_NS (250 * NS_PER_MS)
 #define CALIBRATION_CALM_S 2
+#define CALIBRATION_CALM_AGAIN_S 15
 #define CALIBRATION_PAUSE_S 60
 #define CALIBRATION_TIMEOUT_MS 300
 #define CALIBRATION_SCALE_MIN_NS (500 * NS_PER_MS)
@@ -115,13 +118,22 @@ calibration_can_fail_over(const struct subject *s)
     return l->role_count == 0 && subject_node_count(s) > 1;
 }
 
-static json_t *
-calibration_row(const struct subject *s, bool impatient)
+static bool
+calibration_pauses(const struct subject *s)
 {
+    return calibration_can_fail_over(s) && s->system->process != NULL;
+}
+
+static json_t *
+calibration_row(const struct subject *s, bool again)
+{
+    /* Machines may be emulated, and too slow for short timeouts. */
+    bool impatient = !again && (s->provider->traits & NODE_MACHINE) == 0;
+    int calm_s = again ? CALIBRATION_CALM_AGAIN_S : CALIBRATION_CALM_S;
     json_t *scenario =
         subject_scenario(s, subject_first_family(s), "calibration");
     json_t *workload = json_object_get(scenario, "workload");
-    bool pauses = calibration_can_fail_over(s) && s->system->process != NULL;
+    bool pauses = calibration_pauses(s);
 
     json_object_set_new(workload, "rate", json_integer(0));
     if (impatient)
@@ -129,17 +141,16 @@ calibration_row(const struct subject *s, bool impatient)
                             json_integer(CALIBRATION_TIMEOUT_MS));
     json_object_set_new(
         scenario, "window",
-        json_sprintf("%ds", CALIBRATION_CALM_S +
-                                (pauses ? CALIBRATION_PAUSE_S + 3 : 0)));
+        json_sprintf("%ds", calm_s + (pauses ? CALIBRATION_PAUSE_S + 3 : 0)));
     if (pauses)
         json_object_set_new(
             scenario, "nemesis",
             json_pack("{s:{s:s}, s:[{s:s, s:s, s:o, s:o}]}", "budget",
                       "nodes_down", "all", "faults", "fault", "pause", "target",
                       s->system->status == NULL ? "one" : "primary", "at",
-                      json_sprintf("%ds", CALIBRATION_CALM_S), "duration",
+                      json_sprintf("%ds", calm_s), "duration",
                       json_sprintf("%ds", CALIBRATION_PAUSE_S)));
-    return json_pack("{s:i, s:s, s:o}", "number", impatient ? 1 : 2, "scenario",
+    return json_pack("{s:i, s:s, s:o}", "number", again ? 2 : 1, "scenario",
                      "calibration", "definition", scenario);
 }
 
@@ -238,8 +249,6 @@ calibration_measure(const struct subject *s, const char *dir,
                                          .target.uri = s->target.uri,
                                          .dir = own,
                                          .seed = rng_fresh_seed()};
-    /* Machines may be emulated, and too slow for short timeouts. */
-    bool impatient = (s->provider->traits & NODE_MACHINE) == 0;
     struct error why = {0};
     struct calibration c;
     int result = -1;
@@ -252,12 +261,16 @@ calibration_measure(const struct subject *s, const char *dir,
     }
     if (dir_make(own, 0755, err) < 0)
         return -1;
-    for (int i = 0; i < 2 && result < 0 && why.kind != ERROR_TRANSIENT; i++) {
-        json_auto_t *row = calibration_row(s, impatient && i == 0);
+    for (int i = 0; i < 2 && why.kind != ERROR_TRANSIENT; i++) {
+        json_auto_t *row = calibration_row(s, i > 0);
 
         why = (struct error){0};
         result =
             calibration_run(&command, row, cancelled, &c, ret_violation, &why);
+        if (result == 0 &&
+            (c.failover_ns > 0 || *ret_violation != NULL ||
+             !calibration_pauses(s) || s->system->status == NULL))
+            break;
     }
     if (result < 0)
         return error_set(err, why.kind, "calibration: %s", why.text);
