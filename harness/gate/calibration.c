@@ -250,8 +250,7 @@ calibration_measure(const struct subject *s, const char *dir,
                                          .dir = own,
                                          .seed = rng_fresh_seed()};
     struct error why = {0};
-    struct calibration c;
-    int result = -1;
+    struct calibration c = {0};
 
     *ret_violation = NULL;
     /* The runs of a test command are too coarse to measure a failover. */
@@ -263,16 +262,18 @@ calibration_measure(const struct subject *s, const char *dir,
         return -1;
     for (int i = 0; i < 2 && why.kind != ERROR_TRANSIENT; i++) {
         json_auto_t *row = calibration_row(s, i > 0);
+        struct calibration got;
 
         why = (struct error){0};
-        result =
-            calibration_run(&command, row, cancelled, &c, ret_violation, &why);
-        if (result == 0 &&
-            (c.failover_ns > 0 || *ret_violation != NULL ||
-             !calibration_pauses(s) || s->system->status == NULL))
+        if (calibration_run(&command, row, cancelled, &got, ret_violation,
+                            &why) < 0)
+            continue;
+        c = got;
+        if (c.failover_ns > 0 || *ret_violation != NULL ||
+            !calibration_pauses(s) || s->system->status == NULL)
             break;
     }
-    if (result < 0)
+    if (!c.measured || why.kind == ERROR_TRANSIENT)
         return error_set(err, why.kind, "calibration: %s", why.text);
     calibration_set_scale(s, &c);
     *ret = c;

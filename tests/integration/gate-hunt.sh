@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # A derived nightly spends its spare budget on a hunt, and fails with its finding.
 # The calibration measures a system that cannot fail over just after its start.
-# Its calibration measures a system that cannot fail over just after its start.
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
