@@ -448,7 +448,7 @@ file_evidence(struct fault *f, unsigned node, bool runs)
 {
     const struct file_node *n = &((struct file_fault *)f->state)->nodes[node];
 
-    return json_pack("{s:s, s:s%, s:s%, s:s}", "file", n->file, "before",
+    return json_pack("{s:s, s:s#, s:s#, s:s}", "file", n->file, "before",
                      n->before, strlen(n->before) < 12 ? 0 : 12, "harmed",
                      n->harmed, strlen(n->harmed) < 12 ? 0 : 12, "daemon",
                      runs ? "runs" : "down");
