@@ -23,7 +23,7 @@ EXTRA_DIST =
 TESTS =
 pkgdatadir = $(datadir)/ordeal
 
-include harness/base/local.mk
+include base/local.mk
 include harness/local.mk
 include harness/remote/local.mk
 include harness/provider/local.mk

@@ -2,7 +2,7 @@ dnl SPDX-License-Identifier: Apache-2.0
 AC_PREREQ([2.71])
 AC_INIT([ordeal], [0.1.0], [], [ordeal])
 AC_CONFIG_AUX_DIR([build-aux])
-AC_CONFIG_SRCDIR([harness/base/history.h])
+AC_CONFIG_SRCDIR([base/history.h])
 AC_CONFIG_HEADERS([config.h])
 AC_REQUIRE_AUX_FILE([tap-driver.sh])
 AM_INIT_AUTOMAKE([1.16 foreign subdir-objects tar-pax no-dist-gzip dist-xz

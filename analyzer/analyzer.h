@@ -20,8 +20,8 @@
 #include <jansson.h>
 #include <stdatomic.h>
 
-#include "harness/base/clock.h"
-#include "harness/base/error.h"
+#include "base/clock.h"
+#include "base/error.h"
 
 struct read_limit;
 struct run_settings;

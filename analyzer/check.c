@@ -26,7 +26,7 @@
 
 #include "analyzer/check.h"
 #include "analyzer/explain/explain.h"
-#include "harness/base/heap.h"
+#include "base/heap.h"
 
 /* Parts with fewer calls altogether than this are not worth a thread. */
 #define CALLS_PER_THREAD 4096

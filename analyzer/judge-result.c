@@ -16,7 +16,7 @@
 #include "analyzer/judge-result.h"
 #include "analyzer/models/registry.h"
 #include "analyzer/models/txn.h"
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 
 #define JUDGE_TEXT_MAX (64u << 10)
 #define JUDGE_CORE_SHOWN_MAX 64

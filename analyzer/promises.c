@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "analyzer/promises.h"
-#include "harness/base/cleanup.h"
-#include "harness/base/json-get.h"
+#include "base/cleanup.h"
+#include "base/json-get.h"
 
 static bool
 promises_said(const json_t *meta, const char *key, bool otherwise)

@@ -6,7 +6,7 @@
 #include "analyzer/analyzer.h"
 #include "analyzer/judge-model.h"
 #include "analyzer/report.h"
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 
 static void
 count_operations(const struct table *t, json_t *ret)

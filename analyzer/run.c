@@ -21,7 +21,7 @@
 #include "analyzer/own/own.h"
 #include "analyzer/report.h"
 #include "analyzer/table/load.h"
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 
 /* The checker of a model's judgement, where the table has none of its own. */
 #define RUN_LINEARIZABLE "linearizable"

@@ -25,13 +25,13 @@
 #include "artifacts/page/page.h"
 #include "artifacts/scrub.h"
 #include "artifacts/secrets.h"
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/process.h"
-#include "harness/base/rng.h"
-#include "harness/base/text/redact.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/process.h"
+#include "base/rng.h"
+#include "base/text/redact.h"
 
 /* Collisions of 16 random bits within one second of one scenario. */
 #define BUNDLE_NAME_TRIES 64

@@ -26,8 +26,8 @@
 #define ORDEAL_ARTIFACTS_BUNDLE_H
 
 #include "artifacts/report.h"
-#include "harness/base/error.h"
-#include "harness/base/history.h"
+#include "base/error.h"
+#include "base/history.h"
 
 #define BUNDLE_SCHEMA_VERSION 1
 #define BUNDLE_MANIFEST "manifest.json"

@@ -5,9 +5,9 @@
 
 #include "artifacts/bundle.h"
 #include "artifacts/faults.h"
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/json-get.h"
 
 static json_t *
 faults_by_id(json_t *faults, json_t *id)

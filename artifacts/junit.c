@@ -15,8 +15,8 @@
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/report.h"
 #include "artifacts/text.h"
-#include "harness/base/clock.h"
-#include "harness/base/json-get.h"
+#include "base/clock.h"
+#include "base/json-get.h"
 
 struct junit {
     const struct run_report *report;

@@ -20,8 +20,8 @@
 #include "artifacts/bundle.h"
 #include "artifacts/manifest.h"
 #include "artifacts/secrets.h"
-#include "harness/base/arena.h"
-#include "harness/base/array.h"
+#include "base/arena.h"
+#include "base/array.h"
 
 #define MANIFEST_DEPTH_MAX 16
 #define MANIFEST_READ_BYTES (128u << 10)

@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 /*
  * Every regular file below 'dir' but the manifest, in byte order of the paths:

@@ -16,9 +16,9 @@
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/report.h"
 #include "artifacts/text.h"
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/json-get.h"
 
 enum run_status
 report_status(const struct run_report *r)

@@ -30,7 +30,7 @@
 #include <stdint.h>
 
 #include "artifacts/status.h"
-#include "harness/base/buf.h"
+#include "base/buf.h"
 
 /* A rendered text; a witness is small, so this is never reached. */
 #define REPORT_TEXT_BYTES_MAX (16u << 20)

@@ -15,10 +15,10 @@
 #include "artifacts/bundle.h"
 #include "artifacts/scrub.h"
 #include "artifacts/secrets.h"
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/process.h"
-#include "harness/base/text/redact.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/process.h"
+#include "base/text/redact.h"
 
 #define SCRUB_READ_BYTES (128u << 10)
 

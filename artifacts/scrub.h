@@ -5,9 +5,9 @@
 
 #include <jansson.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
-/* Learns the private keys in the files (harness/base/text/redact.h). */
+/* Learns the private keys in the files (base/text/redact.h). */
 int scrub_learn(const char *dir, struct error *err);
 
 /*

@@ -13,9 +13,9 @@
 #include "artifacts/faults.h"
 #include "artifacts/report.h"
 #include "artifacts/text.h"
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/json-get.h"
 
 /* Longer lists of events are cut: the witness itself is in analysis.json. */
 #define SUMMARY_EVENTS_MAX 32

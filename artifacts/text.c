@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "artifacts/text.h"
-#include "harness/base/arena.h"
+#include "base/arena.h"
 
 #define TEXT_REPLACEMENT UINT32_C(0xfffd)
 #define TEXT_REPLACEMENT_BYTES "\xef\xbf\xbd"

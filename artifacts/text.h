@@ -6,7 +6,7 @@
 #ifndef ORDEAL_ARTIFACTS_TEXT_H
 #define ORDEAL_ARTIFACTS_TEXT_H
 
-#include "harness/base/buf.h"
+#include "base/buf.h"
 
 /* XML 1.0 character data or attribute value (in double quotes). */
 void text_xml(struct buf *out, const char *text);

@@ -14,9 +14,9 @@
 #include "artifacts/faults.h"
 #include "artifacts/text.h"
 #include "artifacts/watch.h"
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/json-get.h"
 
 #define LOG_TAIL_BYTES (16u << 10)
 

@@ -12,7 +12,7 @@
 
 #include <jansson.h>
 
-#include "harness/base/buf.h"
+#include "base/buf.h"
 
 #define WATCH_BYTES_MAX (1u << 20)
 /* Last events that a look keeps. */

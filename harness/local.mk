@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 noinst_LIBRARIES += libordeal-driver.a libordeal-yaml.a
-libordeal_yaml_a_SOURCES = %D%/base/yaml.c %D%/base/yaml.h
+libordeal_yaml_a_SOURCES = base/yaml.c base/yaml.h
 libordeal_yaml_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(YAML_CFLAGS)
 ORDEAL_YAML_LIBS = libordeal-yaml.a $(YAML_LIBS)
 libordeal_driver_a_SOURCES = \
-	%D%/base/paths.c %D%/base/paths.h \
+	base/paths.c base/paths.h \
 	%D%/crash-states/crash-moments.c %D%/crash-states/crash-moments.h \
 	%D%/crash-states/crash-states.c %D%/crash-states/crash-states.h \
 	%D%/deployment/clusters.c %D%/deployment/clusters.h \

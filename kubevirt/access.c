@@ -11,8 +11,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/json-get.h"
 #include "kubevirt/container.h"
 #include "kubevirt/kubevirt.h"
 

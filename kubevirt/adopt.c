@@ -15,8 +15,8 @@
 
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/file.h"
 #include "kubevirt/kubevirt.h"
 
 #define ADOPT_DIR "/usr/local/lib/ordeal"

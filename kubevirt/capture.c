@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "kubevirt/capture.h"
 #include "kubevirt/kubevirt.h"
 

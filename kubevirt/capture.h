@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 struct capture {
     const char *context, *name_space; /* NULL: as kubectl chooses */

@@ -12,7 +12,7 @@
 
 #include <string.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "kubevirt/kubevirt.h"
 
 #define CAPTURED_SSH_NS (300 * NS_PER_S) /* guests may be emulated */

@@ -14,9 +14,9 @@
 #include <pthread.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log.h"
+#include "base/arena.h"
+#include "base/json-get.h"
+#include "base/log.h"
 #include "kubevirt/client.h"
 
 #define KUBE_IDLE_MAX 16

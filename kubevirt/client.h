@@ -17,8 +17,8 @@
 
 #include <stdint.h>
 
-#include "harness/base/buf.h"
-#include "harness/base/clock.h"
+#include "base/buf.h"
+#include "base/clock.h"
 #include "kubevirt/transport.h"
 
 /* The manager of the fields that we apply. */

@@ -19,9 +19,9 @@
 #include <sys/stat.h>
 #include <zlib.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/log.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/log.h"
 #include "harness/provider/guest-files.h"
 #include "kubevirt/container.h"
 #include "kubevirt/registry.h"

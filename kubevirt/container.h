@@ -9,7 +9,7 @@
 
 #include <stdbool.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 struct container_push {
     const char *dir;       /* of the guest image */

@@ -8,8 +8,8 @@
  */
 #include "config.h"
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/json-get.h"
 #include "kubevirt/kubevirt.h"
 
 #define CORDON_HOSTS "/api/v1/nodes"

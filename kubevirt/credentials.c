@@ -14,10 +14,10 @@
 #include <string.h>
 #include <time.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/process.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/process.h"
 #include "kubevirt/credentials.h"
 
 #define CREDENTIALS_TOKEN_BYTES_MAX (64u << 10)

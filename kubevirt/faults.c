@@ -14,8 +14,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/json-get.h"
 #include "kubevirt/kubevirt.h"
 
 #define FAULTS_MOVE_NS (120 * NS_PER_S)

@@ -12,8 +12,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/log.h"
+#include "base/arena.h"
+#include "base/log.h"
 #include "kubevirt/kubevirt.h"
 
 #define FOLLOW_WATCH_NS (300 * NS_PER_S)

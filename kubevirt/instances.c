@@ -12,9 +12,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log.h"
+#include "base/arena.h"
+#include "base/json-get.h"
+#include "base/log.h"
 #include "kubevirt/kubevirt.h"
 
 #define INSTANCES_BUSY_NS (30 * NS_PER_S)

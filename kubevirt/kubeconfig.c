@@ -14,11 +14,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/yaml.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/yaml.h"
 #include "kubevirt/kubeconfig.h"
 
 #define KUBECONFIG_FILE_BYTES_MAX (8u << 20)

@@ -16,7 +16,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 #define KUBECONFIG_FILES_MAX 64 /* of one $KUBECONFIG */
 

@@ -18,10 +18,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/log.h"
 #include "harness/provider/cluster.h"
 #include "harness/provider/guest-files.h"
 #include "harness/provider/runtime-dir.h"

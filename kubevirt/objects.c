@@ -9,8 +9,8 @@
 #include <openssl/evp.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/json-get.h"
 #include "harness/provider/guest-files.h"
 #include "kubevirt/objects.h"
 

@@ -5,11 +5,11 @@
 #include <openssl/evp.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log.h"
-#include "harness/base/process.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/log.h"
+#include "base/process.h"
 #include "kubevirt/registry-login.h"
 
 #define LOGIN_FILE_BYTES_MAX (1u << 20)

@@ -13,9 +13,9 @@
 #include <jansson.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/json-get.h"
 #include "kubevirt/registry-login.h"
 #include "kubevirt/registry.h"
 

@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 #define REGISTRY_DIGEST_SIZE 72 /* "sha256:", 64 digits and NUL */
 

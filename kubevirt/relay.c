@@ -9,9 +9,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/map.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/map.h"
 #include "kubevirt/relay.h"
 
 #define RELAY_DIAL_TIMEOUT_NS (10 * NS_PER_S)

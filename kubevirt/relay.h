@@ -9,7 +9,7 @@
 #ifndef ORDEAL_KUBEVIRT_RELAY_H
 #define ORDEAL_KUBEVIRT_RELAY_H
 
-#include "harness/base/dial.h"
+#include "base/dial.h"
 
 struct relay;
 

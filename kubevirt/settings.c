@@ -3,10 +3,10 @@
 
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
-#include "harness/base/yaml.h"
+#include "base/arena.h"
+#include "base/json-get.h"
+#include "base/params.h"
+#include "base/yaml.h"
 #include "kubevirt/settings.h"
 
 static int

@@ -11,8 +11,8 @@
 #include <pthread.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
+#include "base/arena.h"
+#include "base/clock.h"
 #include "kubevirt/transport.h"
 
 #define TRANSPORT_CONNECT_MS 10000L

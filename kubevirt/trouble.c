@@ -8,9 +8,9 @@
 
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log.h"
+#include "base/arena.h"
+#include "base/json-get.h"
+#include "base/log.h"
 #include "kubevirt/kubevirt.h"
 
 #define TROUBLE_CHECKS 2

@@ -18,9 +18,9 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/log.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/log.h"
+#include "base/rng.h"
 #include "kubevirt/tunnel.h"
 #include "kubevirt/websocket.h"
 

@@ -14,7 +14,7 @@
 #ifndef ORDEAL_KUBEVIRT_TUNNEL_H
 #define ORDEAL_KUBEVIRT_TUNNEL_H
 
-#include "harness/base/dial.h"
+#include "base/dial.h"
 #include "kubevirt/client.h"
 
 /* What all tunnels of a client share.  Ended after the last dial. */

@@ -17,10 +17,10 @@
 #include <assert.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/json-get.h"
+#include "base/log.h"
+#include "base/rng.h"
 #include "kubevirt/client.h"
 
 #define WATCH_PAGE 250

@@ -14,9 +14,9 @@
 #include <sys/socket.h>
 #include <sys/wait.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
-#include "harness/base/process.h"
+#include "base/arena.h"
+#include "base/json-get.h"
+#include "base/process.h"
 #include "kubevirt/kubevirt.h"
 #include "kubevirt/relay.h"
 

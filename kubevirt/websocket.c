@@ -15,7 +15,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "kubevirt/websocket.h"
 
 #define WEBSOCKET_GUID "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"

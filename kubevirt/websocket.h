@@ -9,8 +9,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "harness/base/buf.h"
-#include "harness/base/error.h"
+#include "base/buf.h"
+#include "base/error.h"
 
 #define WEBSOCKET_KEY_SIZE 25 /* 16 bytes in base64, and NUL */
 

@@ -18,8 +18,8 @@
 
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/log.h"
+#include "base/arena.h"
+#include "base/log.h"
 #include "harness/provider/guest-files.h"
 #include "kubevirt/kubevirt.h"
 

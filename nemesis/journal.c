@@ -20,10 +20,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/crc32c.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/crc32c.h"
+#include "base/file.h"
+#include "base/json-get.h"
 #include "nemesis/journal.h"
 
 /* {"crc":"1a2b3c4d","entry": */

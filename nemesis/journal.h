@@ -25,7 +25,7 @@
 #include <jansson.h>
 #include <stdint.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 /* An undo record is small; a longer line is damage. */
 #define JOURNAL_LINE_BYTES_MAX 65536

@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/log.h"
+#include "base/log.h"
 #include "nemesis/fault/scope.h"
 #include "nemesis/nemesis-internal.h"
 #include "nemesis/plan/budget.h"

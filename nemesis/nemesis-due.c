@@ -10,7 +10,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "harness/base/log.h"
+#include "base/log.h"
 #include "nemesis/nemesis-internal.h"
 
 /* Between two looks at the nodes for a fault that waits: by the scheduler

@@ -11,8 +11,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/log.h"
+#include "base/arena.h"
+#include "base/log.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/nemesis-internal.h"
 

@@ -14,8 +14,8 @@
  */
 #include "config.h"
 
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
+#include "base/file.h"
+#include "base/json-get.h"
 #include "nemesis/disk/disk.h"
 #include "nemesis/fault/target.h"
 #include "nemesis/nemesis.h"

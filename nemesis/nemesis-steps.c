@@ -17,9 +17,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log.h"
+#include "base/arena.h"
+#include "base/json-get.h"
+#include "base/log.h"
 #include "nemesis/nemesis-internal.h"
 
 /* A duration counts from the effect, but a slower inject uses up part of it.  A

@@ -13,8 +13,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/json-get.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/nemesis-internal.h"
 

@@ -34,7 +34,7 @@
 #ifndef ORDEAL_NEMESIS_NEMESIS_H
 #define ORDEAL_NEMESIS_NEMESIS_H
 
-#include "harness/base/history.h"
+#include "base/history.h"
 #include "nemesis/journal.h"
 #include "nemesis/plan/schedule.h"
 

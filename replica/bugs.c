@@ -7,8 +7,8 @@
 
 #include <string.h>
 
-#include "harness/base/cleanup.h"
-#include "harness/base/log.h"
+#include "base/cleanup.h"
+#include "base/log.h"
 #include "replica/bugs.h"
 
 static const struct {

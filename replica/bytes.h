@@ -12,8 +12,8 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "harness/base/buf.h"
-#include "harness/base/id128.h"
+#include "base/buf.h"
+#include "base/id128.h"
 
 static inline void
 put_u32(uint8_t *p, uint32_t v)

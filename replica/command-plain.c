@@ -6,7 +6,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 #include "replica/bytes.h"
 #include "replica/command-plain.h"
 #include "replica/json.h"

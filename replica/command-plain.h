@@ -14,9 +14,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "harness/base/buf.h"
-#include "harness/base/error.h"
-#include "harness/base/id128.h"
+#include "base/buf.h"
+#include "base/error.h"
+#include "base/id128.h"
 
 #define PLAIN_FIELDS_MAX 4u
 

@@ -22,9 +22,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "harness/base/buf.h"
-#include "harness/base/error.h"
-#include "harness/base/id128.h"
+#include "base/buf.h"
+#include "base/error.h"
+#include "base/id128.h"
 
 enum command_tag {
     COMMAND_CREATE_RESOURCE = 1,

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "harness/base/cleanup.h"
-#include "harness/base/log.h"
+#include "base/cleanup.h"
+#include "base/log.h"
 #include "replica/crash-point.h"
 #include "replica/json.h"
 #include "replica/options.h"

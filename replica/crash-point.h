@@ -14,7 +14,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 enum crash_point {
     CRASH_NOWHERE = 0,

@@ -22,9 +22,9 @@
 #include <sys/file.h>
 #include <sys/statvfs.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/log.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/log.h"
 #include "replica/disk.h"
 #include "replica/log.h"
 

@@ -5,7 +5,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "replica/due-heap.h"
 
 void

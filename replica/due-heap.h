@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "harness/base/id128.h"
+#include "base/id128.h"
 
 struct due {
     uint64_t deadline;

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "replica/engine-plain.h"
 #include "replica/json.h"
 

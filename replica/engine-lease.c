@@ -12,7 +12,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "replica/engine-lease-internal.h"
 
 static const struct engine_lease *

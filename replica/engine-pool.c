@@ -15,7 +15,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "replica/due-heap.h"
 #include "replica/engine-plain.h"
 #include "replica/json.h"

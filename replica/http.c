@@ -18,8 +18,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
+#include "base/arena.h"
+#include "base/buf.h"
 #include "replica/http.h"
 
 #define IDLE_TIMEOUT_S 120u

@@ -7,7 +7,7 @@
 
 #include <assert.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "replica/id-map.h"
 
 void

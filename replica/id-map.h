@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "harness/base/id128.h"
+#include "base/id128.h"
 
 #define ID_MAP_NONE UINT32_MAX
 

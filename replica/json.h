@@ -7,8 +7,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "harness/base/error.h"
-#include "harness/base/id128.h"
+#include "base/error.h"
+#include "base/id128.h"
 
 #define JSON_ID_EXPECTED                                                       \
     "an id is an integer from 0 to 2^63-1 or a string of 32 hex digits"

@@ -24,10 +24,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/compare.h"
-#include "harness/base/crc32c.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/compare.h"
+#include "base/crc32c.h"
+#include "base/file.h"
 #include "replica/bytes.h"
 #include "replica/log.h"
 

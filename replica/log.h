@@ -29,8 +29,8 @@
 
 #include <stdint.h>
 
-#include "harness/base/buf.h"
-#include "harness/base/error.h"
+#include "base/buf.h"
+#include "base/error.h"
 #include "replica/vsr.h"
 
 /* A segment is closed when it is this long; prefixes go by whole segments. */

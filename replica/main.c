@@ -2,7 +2,7 @@
 /* ordeal-replica: options, then the server until it ends. */
 #include "config.h"
 
-#include "harness/base/log.h"
+#include "base/log.h"
 #include "replica/server.h"
 
 int

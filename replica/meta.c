@@ -5,9 +5,9 @@
 #include <assert.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/crc32c.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/crc32c.h"
+#include "base/file.h"
 #include "replica/bytes.h"
 #include "replica/meta.h"
 

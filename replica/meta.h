@@ -7,7 +7,7 @@
 #ifndef ORDEAL_REPLICA_META_H
 #define ORDEAL_REPLICA_META_H
 
-#include "harness/base/error.h"
+#include "base/error.h"
 #include "replica/vsr.h"
 
 struct meta {

@@ -4,7 +4,7 @@
 
 #include <assert.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "replica/engine-state.h"
 #include "replica/operations.h"
 

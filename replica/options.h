@@ -7,8 +7,8 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
-#include "harness/base/error.h"
-#include "harness/base/log.h"
+#include "base/error.h"
+#include "base/log.h"
 #include "replica/bugs.h"
 #include "replica/crash-point.h"
 #include "replica/engine.h"

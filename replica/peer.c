@@ -17,10 +17,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/crc32c.h"
-#include "harness/base/log.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/crc32c.h"
+#include "base/log.h"
 #include "replica/bytes.h"
 #include "replica/peer.h"
 

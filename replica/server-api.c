@@ -18,8 +18,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
+#include "base/arena.h"
+#include "base/clock.h"
 #include "replica/command.h"
 #include "replica/json.h"
 #include "replica/server.h"

@@ -21,12 +21,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/crc32c.h"
-#include "harness/base/file.h"
-#include "harness/base/log.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/crc32c.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/rng.h"
 #include "replica/bytes.h"
 #include "replica/server.h"
 

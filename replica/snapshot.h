@@ -14,8 +14,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "harness/base/buf.h"
-#include "harness/base/error.h"
+#include "base/buf.h"
+#include "base/error.h"
 #include "replica/vsr.h"
 
 /* Full tables of the default limits take 12 MiB, of the greatest 190 MiB. */

@@ -13,8 +13,8 @@
 #include <assert.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/rng.h"
 #include "replica/vsr.h"
 
 /* Entries that the messages of one step can refer to: the batches of a flush

@@ -86,7 +86,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 /* 7 tolerates three failures; more only slows. */
 #define VSR_REPLICAS_MAX 7

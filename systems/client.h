@@ -8,8 +8,8 @@
 #ifndef ORDEAL_SYSTEMS_CLIENT_H
 #define ORDEAL_SYSTEMS_CLIENT_H
 
-#include "harness/base/arena.h"
-#include "harness/base/history.h"
+#include "base/arena.h"
+#include "base/history.h"
 
 struct node; /* harness/provider/provider.h */
 

@@ -6,8 +6,8 @@
 #include <signal.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/cleanup.h"
+#include "base/arena.h"
+#include "base/cleanup.h"
 #include "systems/crash-rules.h"
 
 #define RULES_PATTERN_BYTES_MAX 1000

@@ -12,7 +12,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 #define CRASH_RULES_KEYS "fatal", "ignore", "exits"
 #define CRASH_RULES_PATTERNS_MAX 64

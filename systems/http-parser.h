@@ -8,7 +8,7 @@
 
 #include <stdint.h>
 
-#include "harness/base/buf.h"
+#include "base/buf.h"
 
 /* All header lines of a response together, interim (1xx) ones included. */
 #define HTTP_HEADER_BYTES_MAX (16u << 10)

@@ -15,8 +15,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
+#include "base/arena.h"
+#include "base/clock.h"
 #include "systems/http.h"
 
 /* Below the idle timeouts of servers: a request that crosses the server's close

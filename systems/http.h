@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * One HTTP/1.1 request to a port of a node (harness/base/dial.h), and what is
+ * One HTTP/1.1 request to a port of a node (base/dial.h), and what is
  * certain about it.
  *
  * A call puts at most one request on the wire. HTTP libraries resend a request

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 #include "systems/layout.h"
 
 /* Returns a key of the role, or its default from the top level. */

@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "harness/base/limits.h"
+#include "base/limits.h"
 
 /* Nodes as a bit set: bit i is node index i. */
 typedef uint32_t node_set;

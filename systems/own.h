@@ -6,7 +6,7 @@
 #ifndef ORDEAL_SYSTEMS_OWN_H
 #define ORDEAL_SYSTEMS_OWN_H
 
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 
 #define OWN_KEY "workloads"
 

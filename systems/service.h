@@ -18,7 +18,7 @@
 #ifndef ORDEAL_SYSTEMS_SERVICE_H
 #define ORDEAL_SYSTEMS_SERVICE_H
 
-#include "harness/base/buf.h"
+#include "base/buf.h"
 #include "systems/system.h"
 
 /* Program, its words, and those around them. */

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 #include "harness/datafs/board.h"
 #include "systems/crash-rules.h"
 #include "systems/system.h"

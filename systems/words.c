@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/params.h"
+#include "base/params.h"
 #include "systems/knobs.h"
 #include "systems/service.h"
 #include "systems/words.h"

@@ -13,7 +13,7 @@
 
 #include <jansson.h>
 
-#include "harness/base/buf.h"
+#include "base/buf.h"
 #include "harness/provider/provider.h"
 #include "systems/layout.h"
 

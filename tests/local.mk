@@ -61,7 +61,7 @@ build-light: all
 check-light: build-light
 	$(MAKE) $(AM_MAKEFLAGS) check-TESTS check_PROGRAMS= TESTS='$(LIGHT_TESTS)'
 # Optimizing takes two thirds of a build with sanitizers: only what computes gets it.
-analyzer/%.o harness/base/%.o replica/%.o tests/unit/analyzer/%.o: \
+analyzer/%.o base/%.o replica/%.o tests/unit/analyzer/%.o: \
 	CFLAGS += $(HOT_CFLAGS)
 # The source archive has every file of the tree.
 check-archive: distdir

@@ -96,7 +96,7 @@ unfinished() {
 # includes itself and folders of lower lines, never those beside it.
 layer_order() {
     cat <<'END'
-harness/base
+base
 harness/remote harness/fabric harness/platter harness/wallclock artifacts replica
 harness/datafs analyzer nemesis/harm
 vm-images analyzer/cli

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/self.h"
+#include "base/arena.h"
+#include "base/self.h"
 
 /* The one that this program is built for. */
 #if defined(__x86_64__)

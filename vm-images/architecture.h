@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 #define ARCHITECTURE_ROM_BYTES 65536
 #define ARCHITECTURE_PROBE_BYTES 32

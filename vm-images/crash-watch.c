@@ -22,7 +22,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 /* struct pidfd_info of Linux 6.15, which older headers lack. */
 struct crash_watch_pidfd_info {

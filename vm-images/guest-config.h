@@ -15,7 +15,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 /* Three small files; 1 MiB is far above any of them. */
 #define GUEST_CONFIG_BYTES_MAX (1u << 20)

@@ -15,9 +15,9 @@
 #include <sys/pidfd.h>
 #include <sys/socket.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/process.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/process.h"
 #include "harness/remote/mux.h"
 #include "vm-images/host-wire.h"
 #include "vm-images/host.h"

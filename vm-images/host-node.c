@@ -18,8 +18,8 @@
 #include <sys/un.h>
 #include <sys/wait.h>
 
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
+#include "base/clock.h"
+#include "base/file.h"
 #include "vm-images/host-wire.h"
 #include "vm-images/host.h"
 #include "vm-images/init.h"

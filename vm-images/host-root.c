@@ -17,9 +17,9 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/process.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/process.h"
 #include "vm-images/host.h"
 #include "vm-images/init.h"
 

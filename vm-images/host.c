@@ -14,7 +14,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
-#include "harness/base/file.h"
+#include "base/file.h"
 #include "harness/remote/local.h"
 #include "vm-images/host.h"
 

@@ -24,13 +24,13 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log.h"
-#include "harness/base/self.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/log.h"
+#include "base/self.h"
 #include "vm-images/architecture.h"
 
 /* A slow mirror may take minutes; the work itself takes seconds. */

@@ -15,7 +15,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 /* Images are of one program's versions: nobody keeps more. */
 #define IMAGE_COUNT_MAX 1000

@@ -18,8 +18,8 @@
 #include <string.h>
 #include <sys/mount.h>
 
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
+#include "base/clock.h"
+#include "base/file.h"
 #include "vm-images/init.h"
 
 /* Where ext4 keeps everything that tells it from nothing, and some more. */

@@ -14,7 +14,7 @@
 #include <string.h>
 #include <sys/syscall.h>
 
-#include "harness/base/file.h"
+#include "base/file.h"
 #include "vm-images/init.h"
 
 #define MODULE_LIST_BYTES_MAX 16384

@@ -22,7 +22,7 @@
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
-#include "harness/base/file.h"
+#include "base/file.h"
 #include "vm-images/init.h"
 
 static void

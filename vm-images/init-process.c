@@ -16,7 +16,7 @@
 #include <sys/pidfd.h>
 #include <sys/wait.h>
 
-#include "harness/base/clock.h"
+#include "base/clock.h"
 #include "vm-images/init.h"
 
 /* SIGKILL works at once or waits for a device: then nobody waits with it. */

@@ -18,7 +18,7 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 
-#include "harness/base/file.h"
+#include "base/file.h"
 #include "vm-images/init.h"
 
 /* Only a root with Debian packages has it (vm-images/with-packages.sh). */

@@ -33,8 +33,8 @@
 #include <sys/sysmacros.h>
 #include <sys/wait.h>
 
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
+#include "base/clock.h"
+#include "base/file.h"
 #include "vm-images/supervisor.h"
 #include "vm-images/svc-wire.h"
 

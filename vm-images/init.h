@@ -18,7 +18,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 #include "vm-images/guest-config.h"
 
 #define INIT_RUN_DIR "/run/ordeal"

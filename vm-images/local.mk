@@ -5,8 +5,8 @@ GUEST_COMPILE = $(AM_CFLAGS) -fno-sanitize=all \
 	-ffile-prefix-map=$(top_srcdir)/=
 GUEST_LINK = -static -s -Wl,--build-id=none
 GUEST_BASE = \
-	harness/base/arena.c harness/base/buf.c harness/base/clock.c \
-	harness/base/error.c harness/base/file.c
+	base/arena.c base/buf.c base/clock.c \
+	base/error.c base/file.c
 SUPERVISOR = \
 	%D%/crash-watch.c %D%/crash-watch.h \
 	%D%/process-tree.c %D%/process-tree.h \
@@ -30,7 +30,7 @@ pkglibexec_PROGRAMS += %D%/ordeal-init %D%/ordeal-svc %D%/ordeal-node \
 %C%_ordeal_init_LDFLAGS = $(GUEST_LINK)
 %C%_ordeal_svc_SOURCES = \
 	%D%/svc.c %D%/svc-wire.c %D%/svc-wire.h \
-	harness/base/error.c
+	base/error.c
 %C%_ordeal_svc_CFLAGS = $(GUEST_COMPILE)
 %C%_ordeal_svc_LDFLAGS = $(GUEST_LINK)
 
@@ -73,7 +73,7 @@ CLEANFILES += $(GUESTS_AMD64) $(GUESTS_ARM64)
 	%D%/serve.c %D%/serve.h \
 	$(SUPERVISOR) \
 	%D%/svc-wire.h \
-	harness/base/process.c harness/remote/mux.c \
+	base/process.c harness/remote/mux.c \
 	$(GUEST_BASE)
 %C%_ordeal_host_CFLAGS = $(GUEST_COMPILE)
 %C%_ordeal_host_LDFLAGS = $(GUEST_LINK)

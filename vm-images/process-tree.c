@@ -17,7 +17,7 @@
 #include <string.h>
 #include <sys/pidfd.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 /* A branch that still forks after so many passes fails its proof. */
 #define TREE_BRANCH_PASSES 3

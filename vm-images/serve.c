@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
-#include "harness/base/clock.h"
+#include "base/clock.h"
 #include "vm-images/serve.h"
 
 int

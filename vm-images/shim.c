@@ -21,7 +21,7 @@
 #include <sys/resource.h>
 #include <sys/wait.h>
 
-#include "harness/base/clock.h"
+#include "base/clock.h"
 #include "vm-images/crash-watch.h"
 
 #define SHIM_INTERVAL_NS (200 * NS_PER_MS)

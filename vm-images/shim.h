@@ -14,7 +14,7 @@
 #ifndef ORDEAL_VM_IMAGES_SHIM_H
 #define ORDEAL_VM_IMAGES_SHIM_H
 
-#include "harness/base/error.h"
+#include "base/error.h"
 #include "vm-images/process-tree.h"
 
 /* The supervisor and the shim share this memory. */

@@ -28,9 +28,9 @@
 #include <sys/un.h>
 #include <sys/wait.h>
 
-#include "harness/base/buf.h"
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
+#include "base/buf.h"
+#include "base/clock.h"
+#include "base/file.h"
 #include "vm-images/init.h"
 #include "vm-images/svc-wire.h"
 

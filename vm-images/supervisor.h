@@ -27,7 +27,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 #include "vm-images/shim.h"
 
 /* A node runs a daemon or two, and a person may add some. */

@@ -8,7 +8,7 @@
 #ifndef ORDEAL_VM_IMAGES_SVC_WIRE_H
 #define ORDEAL_VM_IMAGES_SVC_WIRE_H
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 #define SVC_SOCKET "/run/ordeal/init.sock"
 /* Output of the Antithesis SDKs; not on the data disk, which faults hit. */

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "harness/base/buf.h"
-#include "harness/base/json-get.h"
+#include "base/buf.h"
+#include "base/json-get.h"
 #include "workloads/by-hand.h"
 #include "workloads/generator.h"
 

@@ -8,7 +8,7 @@
 #ifndef ORDEAL_WORKLOADS_BY_HAND_H
 #define ORDEAL_WORKLOADS_BY_HAND_H
 
-#include "harness/base/rng.h"
+#include "base/rng.h"
 #include "systems/client.h"
 
 /* Besides their own names "put" and "get" are, where there are keys, what

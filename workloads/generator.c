@@ -5,7 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "harness/base/suggest.h"
+#include "base/suggest.h"
 #include "workloads/generator.h"
 
 /* ---- mixes ---- */

@@ -13,7 +13,7 @@
 
 #include <stdatomic.h>
 
-#include "harness/base/rng.h"
+#include "base/rng.h"
 #include "systems/system.h"
 
 /* How the runner routes an operation's first attempt. */

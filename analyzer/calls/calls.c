@@ -34,9 +34,9 @@
 #include "analyzer/models/decode.h"
 #include "analyzer/models/txn-level.h"
 #include "analyzer/models/txn.h"
-#include "harness/base/array.h"
-#include "harness/base/compare.h"
-#include "harness/base/map.h"
+#include "base/array.h"
+#include "base/compare.h"
+#include "base/map.h"
 
 /* No function of any model. */
 #define FUNCTION_NONE UINT8_MAX

@@ -25,8 +25,8 @@
 #define ORDEAL_ANALYZER_CALLS_CALLS_H
 
 #include "analyzer/formats/format.h"
-#include "harness/base/arena.h"
-#include "harness/base/map.h"
+#include "base/arena.h"
+#include "base/map.h"
 
 #define CALL_OPEN UINT32_MAX
 /* Numbers of function names that are remembered: no model has as many. */

@@ -8,7 +8,7 @@
 #include <sys/mman.h>
 
 #include "analyzer/calls/column.h"
-#include "harness/base/arena.h"
+#include "base/arena.h"
 
 #define PAGE_BYTES ((size_t)4096)
 

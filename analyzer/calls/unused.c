@@ -18,7 +18,7 @@
 #include "analyzer/calls/values.h"
 #include "analyzer/formats/names.h"
 #include "analyzer/models/decode.h"
-#include "harness/base/compare.h"
+#include "base/compare.h"
 
 /* Parts that must all be the same. */
 struct series {

@@ -14,7 +14,7 @@
 #include "analyzer/calls/calls.h"
 #include "analyzer/calls/values.h"
 #include "analyzer/formats/parse.h"
-#include "harness/base/array.h"
+#include "base/array.h"
 
 enum value_kind {
     ENTRY_FALSE,

@@ -19,8 +19,8 @@
 #ifndef ORDEAL_ANALYZER_CALLS_VALUES_H
 #define ORDEAL_ANALYZER_CALLS_VALUES_H
 
-#include "harness/base/arena.h"
-#include "harness/base/tree.h"
+#include "base/arena.h"
+#include "base/tree.h"
 
 /* More values than this do not get numbers; the top ones have a meaning. */
 #define VALUES_MAX 0x7ffffff0u

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 #include "analyzer/checkers/checker.h"
-#include "harness/base/compare.h"
+#include "base/compare.h"
 
 /* A change that was answered ok, by the answer. */
 struct change {

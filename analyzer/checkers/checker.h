@@ -18,7 +18,7 @@
 
 #include "analyzer/checkers/facts.h"
 #include "analyzer/verdict.h"
-#include "harness/base/buf.h"
+#include "base/buf.h"
 
 struct calls;
 

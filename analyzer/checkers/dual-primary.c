@@ -13,7 +13,7 @@
 #include "analyzer/checkers/checker.h"
 #include "analyzer/checkers/order.h"
 #include "analyzer/checkers/shard.h"
-#include "harness/base/compare.h"
+#include "base/compare.h"
 
 struct commit {
     uint64_t term;

@@ -10,8 +10,8 @@
 
 #include "analyzer/checkers/facts.h"
 #include "analyzer/checkers/order.h"
-#include "harness/base/array.h"
-#include "harness/base/compare.h"
+#include "base/array.h"
+#include "base/compare.h"
 
 static uint32_t *
 numbers(size_t count)

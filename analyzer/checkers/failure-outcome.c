@@ -6,8 +6,8 @@
 
 #include "analyzer/checkers/failure-outcome.h"
 #include "analyzer/report.h"
-#include "harness/base/json-get.h"
-#include "harness/base/limits.h"
+#include "base/json-get.h"
+#include "base/limits.h"
 
 static const struct {
     const char *recovery, *class_name;

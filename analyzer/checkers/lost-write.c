@@ -11,8 +11,8 @@
 
 #include "analyzer/checkers/judge-read.h"
 #include "analyzer/checkers/order.h"
-#include "harness/base/array.h"
-#include "harness/base/compare.h"
+#include "base/array.h"
+#include "base/compare.h"
 
 /* ---- sweeps ---- */
 

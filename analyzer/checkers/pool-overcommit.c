@@ -14,7 +14,7 @@
 
 #include "analyzer/checkers/checker.h"
 #include "analyzer/checkers/holds.h"
-#include "harness/base/compare.h"
+#include "base/compare.h"
 
 /* A hold that was placed. */
 struct placing {

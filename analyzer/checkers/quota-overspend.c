@@ -11,7 +11,7 @@
 #include <stdlib.h>
 
 #include "analyzer/checkers/checker.h"
-#include "harness/base/compare.h"
+#include "base/compare.h"
 
 struct debit {
     uint32_t bucket; /* in ids */

@@ -13,8 +13,8 @@
 #include "analyzer/cli/bundle-look.h"
 #include "analyzer/own/own.h"
 #include "artifacts/bundle.h"
-#include "harness/base/cleanup.h"
-#include "harness/base/json-get.h"
+#include "base/cleanup.h"
+#include "base/json-get.h"
 
 #define LOOK_ANALYSIS "analysis.json"
 

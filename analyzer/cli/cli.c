@@ -21,10 +21,10 @@
 #include "analyzer/formats/formats.h"
 #include "analyzer/judge-model.h"
 #include "analyzer/report.h"
-#include "harness/base/json-get.h"
-#include "harness/base/map.h"
-#include "harness/base/options.h"
-#include "harness/base/print.h"
+#include "base/json-get.h"
+#include "base/map.h"
+#include "base/options.h"
+#include "base/print.h"
 
 #define CLI_EXIT_UNKNOWN 2
 #define CLI_EXIT_USAGE 64

@@ -16,12 +16,12 @@
 
 #include "analyzer/cli/history-tool.h"
 #include "analyzer/promises.h"
-#include "harness/base/arena.h"
-#include "harness/base/array.h"
-#include "harness/base/buf.h"
-#include "harness/base/map.h"
-#include "harness/base/print.h"
-#include "harness/base/value-text.h"
+#include "base/arena.h"
+#include "base/array.h"
+#include "base/buf.h"
+#include "base/map.h"
+#include "base/print.h"
+#include "base/value-text.h"
 
 #define TOOL_LINE_BYTES_MAX (1u << 20)
 /* More functions or errors than this are counted under "(others)". */

@@ -9,7 +9,7 @@
 #ifndef ORDEAL_ANALYZER_CLI_HISTORY_TOOL_H
 #define ORDEAL_ANALYZER_CLI_HISTORY_TOOL_H
 
-#include "harness/base/history.h"
+#include "base/history.h"
 
 /* What cat prints: everything that agrees with all that is set. */
 struct history_filter {

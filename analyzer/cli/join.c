@@ -7,7 +7,7 @@
 
 #include "analyzer/cli/join.h"
 #include "analyzer/formats/input.h"
-#include "harness/base/arena.h"
+#include "base/arena.h"
 
 #define JOIN_LINES_BYTES_MAX ((size_t)1 << 20)
 

@@ -11,7 +11,7 @@
 #include <stdio.h>
 
 #include "analyzer/formats/limit.h"
-#include "harness/base/buf.h"
+#include "base/buf.h"
 
 struct join { /* begins zeroed */
     FILE *file;

@@ -3,7 +3,7 @@
 #include "config.h"
 
 #include "analyzer/analyzer.h"
-#include "harness/base/text/terminal.h"
+#include "base/text/terminal.h"
 
 int
 main(int argc, char **argv)

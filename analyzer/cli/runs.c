@@ -7,9 +7,9 @@
 #include "analyzer/calls/values.h"
 #include "analyzer/cli/runs.h"
 #include "analyzer/formats/jepsen-run.h"
-#include "harness/base/array.h"
-#include "harness/base/history.h"
-#include "harness/base/map.h"
+#include "base/array.h"
+#include "base/history.h"
+#include "base/map.h"
 
 /* "[]" and a line end. */
 #define RUNS_EMPTY_BYTES 4

@@ -23,9 +23,9 @@
 #include "analyzer/formats/archive.h"
 #include "analyzer/formats/jepsen-run.h"
 #include "analyzer/formats/sessions.h"
-#include "harness/base/cleanup.h"
-#include "harness/base/file.h"
-#include "harness/base/history.h"
+#include "base/cleanup.h"
+#include "base/file.h"
+#include "base/history.h"
 
 #define DEPTH_MAX 16
 /* The beginning of a member tells its format, even if the member is packed. */

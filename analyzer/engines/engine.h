@@ -24,7 +24,7 @@
 
 #include "analyzer/models/model.h"
 #include "analyzer/verdict.h"
-#include "harness/base/clock.h"
+#include "base/clock.h"
 
 /* Some of the calls, rising (so in the order of invoke); NULL: all. */
 struct problem {

@@ -23,8 +23,8 @@
 #include <string.h>
 
 #include "analyzer/engines/engine.h"
-#include "harness/base/array.h"
-#include "harness/base/map.h"
+#include "base/array.h"
+#include "base/map.h"
 
 #define TOUCHES_MAX 1024 /* more than that: everything is one part */
 #define NONE UINT32_MAX

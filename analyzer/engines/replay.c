@@ -14,9 +14,9 @@
 #include <string.h>
 
 #include "analyzer/engines/engine.h"
-#include "harness/base/array.h"
-#include "harness/base/buf.h"
-#include "harness/base/map.h"
+#include "base/array.h"
+#include "base/buf.h"
+#include "base/map.h"
 
 /* The state of each key, at its place in an open-addressed table. */
 struct replay_keys {

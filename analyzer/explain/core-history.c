@@ -16,7 +16,7 @@
 #include "analyzer/explain/explain.h"
 #include "analyzer/models/functions.h"
 #include "analyzer/models/registry.h"
-#include "harness/base/map.h"
+#include "base/map.h"
 
 struct picking {
     const struct calls *calls;

@@ -13,7 +13,7 @@
 #include <stdio.h>
 
 #include "analyzer/check.h"
-#include "harness/base/buf.h"
+#include "base/buf.h"
 
 /*
  * Makes the core of an INVALID decision 1-minimal: of the calls that contradict

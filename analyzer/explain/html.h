@@ -13,7 +13,7 @@
 
 #include "analyzer/check.h"
 #include "analyzer/explain/layout.h"
-#include "harness/base/buf.h"
+#include "base/buf.h"
 
 /* Bars of the core in one drawing, and calls drawn around them: what keeps the
  * page below EXPLAIN_HTML_MAX. */

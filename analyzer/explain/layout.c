@@ -5,7 +5,7 @@
 
 #include "analyzer/explain/layout.h"
 #include "analyzer/explain/words.h"
-#include "harness/base/compare.h"
+#include "base/compare.h"
 
 static uint32_t
 column_of(const struct layout *l, uint32_t rank)

@@ -11,7 +11,7 @@
 #define ORDEAL_ANALYZER_EXPLAIN_LAYOUT_H
 
 #include "analyzer/engines/engine.h"
-#include "harness/base/arena.h"
+#include "base/arena.h"
 
 struct bar {
     uint32_t call;

@@ -14,8 +14,8 @@
 #include "analyzer/models/functions.h"
 #include "analyzer/models/registry.h"
 #include "analyzer/models/txn.h"
-#include "harness/base/buf.h"
-#include "harness/base/map.h"
+#include "base/buf.h"
+#include "base/map.h"
 
 enum family {
     FAMILY_NONE,

@@ -31,7 +31,7 @@
 #include "analyzer/explain/suppose.h"
 #include "analyzer/formats/names.h"
 #include "analyzer/models/lease-kernel.h"
-#include "harness/base/compare.h"
+#include "base/compare.h"
 
 /* The window of last answers that is looked at behind the very last one, and
  * doubled. */

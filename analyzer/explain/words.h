@@ -12,7 +12,7 @@
 #define ORDEAL_ANALYZER_EXPLAIN_WORDS_H
 
 #include "analyzer/engines/engine.h"
-#include "harness/base/buf.h"
+#include "base/buf.h"
 
 /* The call's number in the core; 0: it is not there. */
 uint32_t words_number(const struct decision *d, uint32_t call);

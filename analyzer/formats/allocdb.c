@@ -24,7 +24,7 @@
 #include <string.h>
 
 #include "analyzer/formats/formats.h"
-#include "harness/base/array.h"
+#include "base/array.h"
 
 #define ALLOCDB_TOKENS_MAX 48
 #define ALLOCDB_MEMBERS_MAX 4096

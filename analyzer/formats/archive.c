@@ -16,8 +16,8 @@
 #include <string.h>
 
 #include "analyzer/formats/archive.h"
-#include "harness/base/arena.h"
-#include "harness/base/cleanup.h"
+#include "base/arena.h"
+#include "base/cleanup.h"
 
 #define LIBARCHIVE "libarchive.so.13"
 #define TAR_BLOCK ((size_t)512)

@@ -15,7 +15,7 @@
 #include <string.h>
 
 #include "analyzer/formats/sessions.h"
-#include "harness/base/cleanup.h"
+#include "base/cleanup.h"
 
 #define COBRA_NUMBER 8
 #define COBRA_SESSIONS_MAX 100000

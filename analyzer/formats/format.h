@@ -20,9 +20,9 @@
 
 #include "analyzer/formats/limit.h"
 #include "analyzer/formats/unjudged.h"
-#include "harness/base/error.h"
-#include "harness/base/id128.h"
-#include "harness/base/tree.h"
+#include "base/error.h"
+#include "base/id128.h"
+#include "base/tree.h"
 
 enum record_type { RECORD_INVOKE, RECORD_OK, RECORD_FAIL, RECORD_INFO };
 

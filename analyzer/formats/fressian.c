@@ -14,8 +14,8 @@
 #include <string.h>
 
 #include "analyzer/formats/fressian.h"
-#include "harness/base/array.h"
-#include "harness/base/parse.h"
+#include "base/array.h"
+#include "base/parse.h"
 
 enum code {
     CODE_VALUE_PACKED = 0x80,  /* 32 of them */

@@ -23,9 +23,9 @@
 
 #include "analyzer/formats/encoding.h"
 #include "analyzer/formats/input.h"
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/history.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/history.h"
 
 #define INPUT_FIRST_BYTES ((size_t)128 << 10)
 #define INPUT_RAW_BYTES ((size_t)64 << 10)

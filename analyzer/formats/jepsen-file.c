@@ -31,7 +31,7 @@
 #include "analyzer/formats/formats.h"
 #include "analyzer/formats/fressian.h"
 #include "analyzer/formats/jepsen-run.h"
-#include "harness/base/cleanup.h"
+#include "base/cleanup.h"
 
 #define FILE_MAGIC "JEPSEN"
 #define FILE_HEADER_BYTES 18

@@ -19,7 +19,7 @@
 
 #include "analyzer/formats/formats.h"
 #include "analyzer/formats/jepsen-run.h"
-#include "harness/base/cleanup.h"
+#include "base/cleanup.h"
 
 #define SETTING(name, flag, field)                                             \
     {                                                                          \

@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "analyzer/formats/limit.h"
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
+#include "base/clock.h"
+#include "base/file.h"
 
 /* A small cap is meant for the engines: reading may always use this much. */
 #define LIMIT_MEMORY_MIN ((size_t)32 << 20)

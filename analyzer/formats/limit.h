@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 /* Readers check the limit after this much work, so small files always pass. */
 #define LIMIT_POLL_BYTES ((size_t)2 << 20)

@@ -16,7 +16,7 @@
 #include <string.h>
 
 #include "analyzer/formats/formats.h"
-#include "harness/base/array.h"
+#include "base/array.h"
 
 #define LIMO_OBJECT "@object"
 

@@ -7,7 +7,7 @@
 #ifndef ORDEAL_ANALYZER_FORMATS_NAMES_H
 #define ORDEAL_ANALYZER_FORMATS_NAMES_H
 
-#include "harness/base/tree.h"
+#include "base/tree.h"
 
 /* Whether two names are one but for case, '-', '_' and '?': "addAndGet" is
  * "add-and-get". */

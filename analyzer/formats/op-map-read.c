@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "analyzer/formats/formats.h"
-#include "harness/base/compare.h"
+#include "base/compare.h"
 
 /* Processes whose times are known at once; of two in one place the later. */
 #define OP_MAP_CLOCKS 4096

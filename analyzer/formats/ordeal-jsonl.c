@@ -6,7 +6,7 @@
 
 #include "analyzer/formats/formats.h"
 #include "analyzer/formats/typed.h"
-#include "harness/base/history-format.h"
+#include "base/history-format.h"
 
 #define JSONL_KEY "ordeal-history"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Our own binary history (docs/HISTORY-FORMAT.md), or the bundle it is in.  It
- * is read by harness/base/history.h, which needs a file: what is compressed, or
+ * is read by base/history.h, which needs a file: what is compressed, or
  * comes through a pipe, goes to a temporary file first.
  */
 #include "config.h"
@@ -13,7 +13,7 @@
 #include "analyzer/formats/formats.h"
 #include "analyzer/formats/typed.h"
 #include "analyzer/promises.h"
-#include "harness/base/history-format.h"
+#include "base/history-format.h"
 
 static unsigned
 ordeal_sniff(const char *bytes, size_t len, const char *path)

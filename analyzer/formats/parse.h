@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The syntaxes beside JSON (harness/base/parse.h), and the values of an input
+ * The syntaxes beside JSON (base/parse.h), and the values of an input
  * that is one big vector or array, or one value after the other.
  *
  * Threads: one parser, one thread.
@@ -9,7 +9,7 @@
 #define ORDEAL_ANALYZER_FORMATS_PARSE_H
 
 #include "analyzer/formats/input.h"
-#include "harness/base/parse.h"
+#include "base/parse.h"
 
 /*
  * The next value.  EDN: https://github.com/edn-format/edn, with what Clojure

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "analyzer/formats/sessions.h"
-#include "harness/base/map.h"
+#include "base/map.h"
 
 struct plume_line {
     bool write;

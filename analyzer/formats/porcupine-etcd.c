@@ -21,8 +21,8 @@
 
 #include "analyzer/formats/formats.h"
 #include "analyzer/formats/jepsen-run.h"
-#include "harness/base/buf.h"
-#include "harness/base/cleanup.h"
+#include "base/buf.h"
+#include "base/cleanup.h"
 
 static const char log_form[] = "expected 'PROCESS :TYPE :F VALUE'";
 

@@ -36,9 +36,9 @@
 
 #include "analyzer/formats/formats.h"
 #include "analyzer/formats/names.h"
-#include "harness/base/array.h"
-#include "harness/base/cleanup.h"
-#include "harness/base/compare.h"
+#include "base/array.h"
+#include "base/cleanup.h"
+#include "base/compare.h"
 
 /* Times are numbers of any size, in seconds with a fraction too. */
 struct operation {

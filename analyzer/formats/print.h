@@ -7,8 +7,8 @@
 #ifndef ORDEAL_ANALYZER_FORMATS_PRINT_H
 #define ORDEAL_ANALYZER_FORMATS_PRINT_H
 
-#include "harness/base/buf.h"
-#include "harness/base/tree.h"
+#include "base/buf.h"
+#include "base/tree.h"
 
 /* Appends.  What edn_value reads back is the same tree, except that a keyword
  * whose text is none (a space in it) becomes a string. */

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "analyzer/formats/formats.h"
-#include "harness/base/buf.h"
+#include "base/buf.h"
 
 #define FORMAT_TITLE_LINES_MAX 8
 

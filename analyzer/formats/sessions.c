@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "analyzer/formats/sessions.h"
-#include "harness/base/cleanup.h"
+#include "base/cleanup.h"
 
 void
 session_release(struct session_txn *t)

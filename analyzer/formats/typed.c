@@ -8,7 +8,7 @@
 #include "analyzer/formats/print.h"
 #include "analyzer/formats/typed.h"
 #include "analyzer/models/model.h"
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 
 /* Room for the fields that stand for something else. */
 #define TYPED_FIELDS_MAX (FIELDS_MAX - 8)

@@ -38,7 +38,7 @@
 #include "analyzer/formats/format.h"
 #include "analyzer/formats/parse.h"
 #include "analyzer/promises.h"
-#include "harness/base/history.h"
+#include "base/history.h"
 
 /* What a record takes from the fields; trees live in 'ps'. */
 struct typed {

@@ -12,7 +12,7 @@
 #define ORDEAL_ANALYZER_FORMATS_UNJUDGED_H
 
 #include "analyzer/formats/names.h"
-#include "harness/base/error.h"
+#include "base/error.h"
 
 enum doubt {
     DOUBT_OBJECT,  /* a field may name the object of each call */

@@ -13,7 +13,7 @@
 #include "analyzer/formats/jepsen-run.h"
 #include "analyzer/formats/print.h"
 #include "analyzer/formats/typed.h"
-#include "harness/base/print.h"
+#include "base/print.h"
 
 enum writing { WRITING_JSONL, WRITING_EDN, WRITING_JSON };
 

@@ -13,8 +13,8 @@
 #include "analyzer/engines/engine.h"
 #include "analyzer/models/lease-kernel.h"
 #include "analyzer/models/registry.h"
-#include "harness/base/arena.h"
-#include "harness/base/cleanup.h"
+#include "base/arena.h"
+#include "base/cleanup.h"
 
 /* The highest slot of all ticks that were invoked up to a rank. */
 struct allocator_tick {

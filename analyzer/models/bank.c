@@ -9,7 +9,7 @@
 #include "analyzer/engines/engine.h"
 #include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
-#include "harness/base/map.h"
+#include "base/map.h"
 
 static enum decoded
 bank_decode_transfer(struct calls *c, const struct record *invoke,

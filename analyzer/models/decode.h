@@ -10,7 +10,7 @@
 
 #include "analyzer/models/functions.h"
 #include "analyzer/models/model.h"
-#include "harness/base/buf.h"
+#include "base/buf.h"
 
 /* ---- records ---- */
 

@@ -26,7 +26,7 @@
 
 #include "analyzer/engines/engine.h"
 #include "analyzer/models/lease-kernel.h"
-#include "harness/base/compare.h"
+#include "base/compare.h"
 
 /* A lease that was answered, or that only gets show. */
 struct kernel_mark {

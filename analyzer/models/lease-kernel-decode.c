@@ -11,9 +11,9 @@
 
 #include "analyzer/models/lease-kernel.h"
 #include "analyzer/models/registry.h"
-#include "harness/base/arena.h"
-#include "harness/base/cleanup.h"
-#include "harness/base/compare.h"
+#include "base/arena.h"
+#include "base/cleanup.h"
+#include "base/compare.h"
 
 static const struct {
     const char *name;

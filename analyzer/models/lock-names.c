@@ -13,8 +13,8 @@
 
 #include "analyzer/formats/names.h"
 #include "analyzer/models/decode.h"
-#include "harness/base/arena.h"
-#include "harness/base/map.h"
+#include "base/arena.h"
+#include "base/map.h"
 
 /* One in so many acquisitions is often. */
 #define LOCK_OFTEN 4u

@@ -13,9 +13,9 @@
 #include "analyzer/formats/names.h"
 #include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
-#include "harness/base/compare.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/compare.h"
 
 void
 model_state_release(struct model_state *s)

@@ -12,7 +12,7 @@
 #include "analyzer/formats/names.h"
 #include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
-#include "harness/base/map.h"
+#include "base/map.h"
 
 /* Jepsen's tests of etcd have values [version value], of which a call does not
  * know the version yet.  *ret: the value alone. */

@@ -15,7 +15,7 @@
 #include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
 #include "analyzer/models/txn.h"
-#include "harness/base/map.h"
+#include "base/map.h"
 
 static enum decoded
 rw_register_decode(struct calls *c, const struct record *invoke,

@@ -19,7 +19,7 @@
 #include "analyzer/formats/names.h"
 #include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
-#include "harness/base/map.h"
+#include "base/map.h"
 
 /* Whether the map has more than its id and what any message has.  A node or a
  * time, which mean nothing to other models, may be part of an id. */

@@ -9,8 +9,8 @@
 #include <inttypes.h>
 
 #include "analyzer/own/own.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log-template.h"
+#include "base/json-get.h"
+#include "base/log-template.h"
 
 #define COMMAND_FAILURES_MAX 16
 #define COMMAND_QUOTE_LINES 20

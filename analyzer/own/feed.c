@@ -9,8 +9,8 @@
 #include <errno.h>
 
 #include "analyzer/own/own.h"
-#include "harness/base/json-get.h"
-#include "harness/base/program/any-json.h"
+#include "base/json-get.h"
+#include "base/program/any-json.h"
 
 /* Returns the event after which only final reads begin, or UINT64_MAX. The
  * first sweep is not final: the test of progress and retries follow it. */

@@ -3,8 +3,8 @@
 
 #include "analyzer/own/own.h"
 #include "artifacts/text.h"
-#include "harness/base/json-get.h"
-#include "harness/base/text/redact.h"
+#include "base/json-get.h"
+#include "base/text/redact.h"
 
 char *
 own_line(const char *text, size_t max)

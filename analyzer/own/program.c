@@ -11,9 +11,9 @@
 #include <errno.h>
 
 #include "analyzer/own/own.h"
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
-#include "harness/base/program/talk.h"
+#include "base/json-get.h"
+#include "base/params.h"
+#include "base/program/talk.h"
 
 #define PROGRAM_ANOMALIES_MAX 16
 #define PROGRAM_ANOMALY_MAX 60

@@ -16,7 +16,7 @@
 #include <string.h>
 
 #include "analyzer/table/table.h"
-#include "harness/base/cleanup.h"
+#include "base/cleanup.h"
 
 static const struct register_function {
     const char *name;

@@ -3,7 +3,7 @@
 #include "config.h"
 
 #include "analyzer/report.h"
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 
 #define ERRORS_LISTED_MAX 5
 

@@ -17,8 +17,8 @@
 #include "analyzer/checkers/order.h"
 #include "analyzer/checkers/runtime/runtime.h"
 #include "analyzer/report.h"
-#include "harness/base/compare.h"
-#include "harness/base/json-get.h"
+#include "base/compare.h"
+#include "base/json-get.h"
 
 /* Times of the attempts of one outcome, each list sorted. */
 struct times {

@@ -12,7 +12,7 @@
 #include "analyzer/formats/formats.h"
 #include "analyzer/formats/typed.h"
 #include "analyzer/table/load.h"
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 
 #define BUNDLE_HISTORY "history.ordeal"
 

@@ -16,8 +16,8 @@
 
 #include "analyzer/calls/column.h"
 #include "analyzer/table/table.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log-template.h"
+#include "base/json-get.h"
+#include "base/log-template.h"
 
 /* Node names and error classes: a handful; strangers' files may have more. */
 #define NAMES_MAX 4096u

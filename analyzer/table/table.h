@@ -32,8 +32,8 @@
 #include <string.h>
 
 #include "analyzer/promises.h"
-#include "harness/base/history.h"
-#include "harness/base/map.h"
+#include "base/history.h"
+#include "base/map.h"
 
 #define TABLE_NONE UINT32_MAX
 #define TABLE_EVENTS_MAX (UINT32_MAX - 1u)

@@ -10,7 +10,7 @@
 
 #include "artifacts/diagnosis/inquiry.h"
 #include "artifacts/faults.h"
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 
 /* A deposed primary can serve for this long after its fault was healed. */
 #define BLAME_RECENT_NS (30 * NS_PER_S)

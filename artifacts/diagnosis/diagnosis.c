@@ -3,7 +3,7 @@
 
 #include "artifacts/diagnosis/inquiry.h"
 #include "artifacts/text.h"
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 
 #define DIAGNOSIS_WITNESS_MAX 8192
 

@@ -15,8 +15,8 @@
 #include <jansson.h>
 #include <stdint.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
+#include "base/arena.h"
+#include "base/buf.h"
 
 /* Returns a new reference, or NULL if no checker is invalid. 'analysis' and
  * 'faults' may be NULL. A damaged history gives fewer keys. */

@@ -5,7 +5,7 @@
 
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/page/recall.h"
-#include "harness/base/map.h"
+#include "base/map.h"
 
 #define HEADLINE_BYTES_MAX 2048
 

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 #include "artifacts/diagnosis/inquiry.h"
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 
 #define LOSSES_FAULT_STEPS_MAX 4
 #define LOSSES_SHARDS_MAX 4 /* named in a headline */

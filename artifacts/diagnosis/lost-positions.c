@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "artifacts/diagnosis/inquiry.h"
-#include "harness/base/array.h"
+#include "base/array.h"
 
 struct slot {
     struct id128 operation;

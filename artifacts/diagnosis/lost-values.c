@@ -14,8 +14,8 @@
 #include <string.h>
 
 #include "artifacts/diagnosis/inquiry.h"
-#include "harness/base/array.h"
-#include "harness/base/value-text.h"
+#include "base/array.h"
+#include "base/value-text.h"
 
 #define VALUES_TEXT_MAX 64
 /* Bounds the work for one read or one loss. */

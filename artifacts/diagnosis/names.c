@@ -3,7 +3,7 @@
 #include "config.h"
 
 #include "artifacts/diagnosis/inquiry.h"
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 
 /* A row matches if the checker, or the model that it checks, starts with 'of',
  * and the witness contains 'words'. The first match wins. */

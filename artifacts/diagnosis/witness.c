@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "artifacts/diagnosis/inquiry.h"
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 
 /* The digests around a divergence that decide which node is wrong. */
 #define WITNESS_DIGESTS_MAX 256

@@ -9,7 +9,7 @@
 #include "artifacts/hunt/report.h"
 #include "artifacts/page/page.h"
 #include "artifacts/text.h"
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 
 #define HUNT_PATH_BYTES                                                        \
     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_/"

@@ -10,7 +10,7 @@
 
 #include <jansson.h>
 
-#include "harness/base/buf.h"
+#include "base/buf.h"
 
 #define HUNT_KIND "hunts" /* below the output directory */
 #define HUNT_FILE "hunt.json"

@@ -8,8 +8,8 @@
 
 #include "artifacts/hunt/report.h"
 #include "artifacts/text.h"
-#include "harness/base/json-get.h"
-#include "harness/base/process.h"
+#include "base/json-get.h"
+#include "base/process.h"
 
 #define HUNT_FACT_MAX 4096
 /* Fewer trials than this without a new event say nothing. */

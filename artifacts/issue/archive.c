@@ -26,11 +26,11 @@
 #include "artifacts/issue/issue.h"
 #include "artifacts/secrets.h"
 #include "artifacts/text.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/process.h"
-#include "harness/base/text/redact.h"
-#include "harness/base/yaml.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/process.h"
+#include "base/text/redact.h"
+#include "base/yaml.h"
 
 #define PACK_BYTES_MAX (4ull << 30)
 #define PACK_CHECK_TIMEOUT_NS (120 * NS_PER_S)

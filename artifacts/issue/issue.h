@@ -8,8 +8,8 @@
 
 #include <jansson.h>
 
-#include "harness/base/buf.h"
-#include "harness/base/error.h"
+#include "base/buf.h"
+#include "base/error.h"
 
 /* In a bundle: the output of sha256sum for the system's files. */
 #define ISSUE_HASHES "system.sha256"

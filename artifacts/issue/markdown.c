@@ -10,8 +10,8 @@
 #include "artifacts/faults.h"
 #include "artifacts/issue/issue.h"
 #include "artifacts/text.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
+#include "base/file.h"
+#include "base/json-get.h"
 
 /* Trackers limit the size of an issue; the archive has the rest. */
 #define MARKDOWN_ROWS_MAX 20

@@ -11,7 +11,7 @@
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/page/page.h"
 #include "artifacts/text.h"
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 
 #define CYCLE_WIDTH 280
 #define CYCLE_HEIGHT 170

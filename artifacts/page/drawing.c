@@ -3,8 +3,8 @@
 
 #include "artifacts/page/drawing.h"
 #include "artifacts/text.h"
-#include "harness/base/arena.h"
-#include "harness/base/cleanup.h"
+#include "base/arena.h"
+#include "base/cleanup.h"
 
 #define DRAWING_PADDING 6
 /* Fewer letters have none to spare for an ellipsis. */

@@ -8,7 +8,7 @@
 #ifndef ORDEAL_ARTIFACTS_PAGE_DRAWING_H
 #define ORDEAL_ARTIFACTS_PAGE_DRAWING_H
 
-#include "harness/base/buf.h"
+#include "base/buf.h"
 
 /* Of both pages' monospace font, at most. */
 #define DRAWING_LETTER_WIDTH 7.3

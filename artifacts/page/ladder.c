@@ -12,9 +12,9 @@
 #include <string.h>
 
 #include "artifacts/page/recall.h"
-#include "harness/base/buf.h"
-#include "harness/base/compare.h"
-#include "harness/base/value-text.h"
+#include "base/buf.h"
+#include "base/compare.h"
+#include "base/value-text.h"
 
 #define LADDER_TEXT_MAX 400u
 

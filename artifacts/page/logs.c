@@ -15,11 +15,11 @@
 #include "artifacts/bundle.h"
 #include "artifacts/page/page.h"
 #include "artifacts/text.h"
-#include "harness/base/array.h"
-#include "harness/base/compare.h"
-#include "harness/base/file.h"
-#include "harness/base/log-template.h"
-#include "harness/base/map.h"
+#include "base/array.h"
+#include "base/compare.h"
+#include "base/file.h"
+#include "base/log-template.h"
+#include "base/map.h"
 
 #define LOGS_LINES_MAX 8u
 #define LOGS_NEAR_S 5.0

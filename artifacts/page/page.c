@@ -15,11 +15,11 @@
 #include "artifacts/faults.h"
 #include "artifacts/page/page.h"
 #include "artifacts/text.h"
-#include "harness/base/file.h"
+#include "base/file.h"
 
 /* Made from page.css, page.js and uPlot's files by the build. */
 #include "artifacts/page/parts.h"
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 
 const struct page_parts page_parts = {part_uplot_css, part_uplot_js,
                                       part_page_css};

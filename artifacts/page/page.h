@@ -18,7 +18,7 @@
 #include <jansson.h>
 
 #include "artifacts/page/recall.h"
-#include "harness/base/buf.h"
+#include "base/buf.h"
 
 #define PAGE_FILE "report.html"
 #define PAGE_BYTES_MAX (5u << 20)

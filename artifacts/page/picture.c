@@ -16,8 +16,8 @@
 #include "artifacts/page/drawing.h"
 #include "artifacts/page/page.h"
 #include "artifacts/text.h"
-#include "harness/base/compare.h"
-#include "harness/base/json-get.h"
+#include "base/compare.h"
+#include "base/json-get.h"
 
 #define PICTURE_PLACES_MAX 512u
 /* Of an operation with more attempts the first and the last are drawn. */

@@ -16,9 +16,9 @@
 #include <string.h>
 
 #include "artifacts/page/page.h"
-#include "harness/base/clock.h"
-#include "harness/base/compare.h"
-#include "harness/base/json-get.h"
+#include "base/clock.h"
+#include "base/compare.h"
+#include "base/json-get.h"
 
 #define POINTS_MAX 24000u
 #define POINT_COLUMNS 1200u

@@ -10,10 +10,10 @@
 #include <string.h>
 
 #include "artifacts/page/recall.h"
-#include "harness/base/array.h"
-#include "harness/base/buf.h"
-#include "harness/base/json-get.h"
-#include "harness/base/map.h"
+#include "base/array.h"
+#include "base/buf.h"
+#include "base/json-get.h"
+#include "base/map.h"
 
 static uint8_t
 names_number(struct recall *r, struct recall_names *names, const char *name)

@@ -15,8 +15,8 @@
 #ifndef ORDEAL_ARTIFACTS_PAGE_RECALL_H
 #define ORDEAL_ARTIFACTS_PAGE_RECALL_H
 
-#include "harness/base/arena.h"
-#include "harness/base/history.h"
+#include "base/arena.h"
+#include "base/history.h"
 
 #define RECALL_NONE UINT64_MAX
 /* More names than this become the last one: they only label points. */

@@ -11,9 +11,9 @@
 
 #include "artifacts/page/page.h"
 #include "artifacts/text.h"
-#include "harness/base/clock.h"
-#include "harness/base/compare.h"
-#include "harness/base/json-get.h"
+#include "base/clock.h"
+#include "base/compare.h"
+#include "base/json-get.h"
 
 /* A gap is longer than this, and than so many times the usual one. */
 #define GAP_LEAST_NS (250 * NS_PER_MS)

@@ -14,8 +14,8 @@
 #include "artifacts/page/page.h"
 #include "artifacts/report.h"
 #include "artifacts/text.h"
-#include "harness/base/clock.h"
-#include "harness/base/json-get.h"
+#include "base/clock.h"
+#include "base/json-get.h"
 
 #define FINDINGS_MAX 8u
 #define FINDING_EVENTS_MAX 256u

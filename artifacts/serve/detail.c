@@ -9,8 +9,8 @@
 #include "artifacts/serve/view.h"
 #include "artifacts/text.h"
 #include "artifacts/watch.h"
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/json-get.h"
 
 #define COMPARE_MAX 8u
 #define LIVE_COLUMNS 120u

@@ -10,9 +10,9 @@
 
 #include "artifacts/bundle.h"
 #include "artifacts/serve/files.h"
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/json-get.h"
 
 #define ARCHIVE_STEP (64u << 10)
 #define ARCHIVE_WAITING_MAX (16u << 20) /* of one step, with its headers */

@@ -13,8 +13,8 @@
 #include "artifacts/serve/files.h"
 #include "artifacts/serve/view.h"
 #include "artifacts/text.h"
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/json-get.h"
 
 #define GATES_SHOWN_MAX 30u
 #define GATES_MAX 100000u

@@ -7,7 +7,7 @@
 #include "artifacts/hunt/report.h"
 #include "artifacts/serve/view.h"
 #include "artifacts/text.h"
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 
 #define HUNTS_SHOWN_MAX 30u
 

@@ -22,10 +22,10 @@
 
 #include "artifacts/bundle.h"
 #include "artifacts/serve/index.h"
-#include "harness/base/arena.h"
-#include "harness/base/array.h"
-#include "harness/base/file.h"
-#include "harness/base/log.h"
+#include "base/arena.h"
+#include "base/array.h"
+#include "base/file.h"
+#include "base/log.h"
 
 #define INDEX_VERSION 1 /* of the tables; part of the file's name */
 #define INDEX_BUSY_MS 30000

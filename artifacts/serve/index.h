@@ -15,7 +15,7 @@
 
 #include <sqlite3.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 /*
  * Table 'run', one row for each bundle:

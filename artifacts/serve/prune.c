@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "artifacts/serve/prune.h"
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/file.h"
 
 /* Names with a dot are no runs. */
 #define PRUNE_REMOVED ".removed"

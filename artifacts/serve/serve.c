@@ -22,9 +22,9 @@
 #include "artifacts/serve/files.h"
 #include "artifacts/serve/serve.h"
 #include "artifacts/serve/view.h"
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/log.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/log.h"
 
 /* Made from serve.css and serve.js by the build. */
 #include "artifacts/serve/parts.h"

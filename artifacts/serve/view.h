@@ -12,7 +12,7 @@
 #include <jansson.h>
 
 #include "artifacts/serve/index.h"
-#include "harness/base/buf.h"
+#include "base/buf.h"
 
 #define QUERY_ITEMS_MAX 64u
 #define VIEW_BYTES_MAX (64u << 20)

@@ -4,8 +4,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "harness/base/suggest.h"
-#include "harness/base/yaml.h"
+#include "base/suggest.h"
+#include "base/yaml.h"
 #include "harness/cli/adhoc-options.h"
 #include "harness/cli/target-options.h"
 #include "harness/run/parts.h"

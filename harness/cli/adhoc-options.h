@@ -4,7 +4,7 @@
 #ifndef ORDEAL_HARNESS_CLI_ADHOC_OPTIONS_H
 #define ORDEAL_HARNESS_CLI_ADHOC_OPTIONS_H
 
-#include "harness/base/options.h"
+#include "base/options.h"
 #include "harness/run/adhoc.h"
 
 /* clang-format off */

@@ -15,10 +15,10 @@
 #include <string.h>
 #include <sys/wait.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/output.h"
-#include "harness/base/signals.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/output.h"
+#include "base/signals.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
 #include "harness/deployment/clusters.h"

@@ -6,8 +6,8 @@
 #include <stdio.h>
 
 #include "artifacts/status.h"
-#include "harness/base/json-get.h"
-#include "harness/base/print.h"
+#include "base/json-get.h"
+#include "base/print.h"
 #include "harness/cli/commands.h"
 #include "harness/crash-states/crash-states.h"
 #include "harness/datafs/disk-model.h"

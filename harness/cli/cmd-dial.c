@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <sys/socket.h>
 
-#include "harness/base/file.h"
+#include "base/file.h"
 #include "harness/cli/commands.h"
 #include "harness/provider/cluster.h"
 

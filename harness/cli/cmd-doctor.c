@@ -6,8 +6,8 @@
 #include <stdio.h>
 
 #include "artifacts/status.h"
-#include "harness/base/cleanup.h"
-#include "harness/base/print.h"
+#include "base/cleanup.h"
+#include "base/print.h"
 #include "harness/cli/commands.h"
 #include "harness/deployment/readiness.h"
 #include "harness/provider/supervise.h"

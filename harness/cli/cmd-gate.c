@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/output.h"
-#include "harness/base/rng.h"
-#include "harness/base/self.h"
+#include "base/arena.h"
+#include "base/output.h"
+#include "base/rng.h"
+#include "base/self.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
 #include "harness/gate/claims.h"

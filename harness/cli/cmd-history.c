@@ -14,8 +14,8 @@
 #include "analyzer/formats/input.h"
 #include "analyzer/judge-model.h"
 #include "artifacts/status.h"
-#include "harness/base/cleanup.h"
-#include "harness/base/text/terminal.h"
+#include "base/cleanup.h"
+#include "base/text/terminal.h"
 #include "harness/cli/commands.h"
 
 struct history_command {

@@ -4,10 +4,10 @@
 
 #include <string.h>
 
-#include "harness/base/clock.h"
-#include "harness/base/output.h"
-#include "harness/base/params.h"
-#include "harness/base/rng.h"
+#include "base/clock.h"
+#include "base/output.h"
+#include "base/params.h"
+#include "base/rng.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
 #include "harness/gate/lanes-auto.h"

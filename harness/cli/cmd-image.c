@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "artifacts/status.h"
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "harness/cli/commands.h"
 #include "kubevirt/container.h"
 #include "vm-images/image.h"

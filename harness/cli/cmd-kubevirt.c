@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "harness/cli/commands.h"
 #include "kubevirt/capture.h"
 

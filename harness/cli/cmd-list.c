@@ -9,11 +9,11 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "harness/base/json-get.h"
-#include "harness/base/paths.h"
-#include "harness/base/print.h"
-#include "harness/base/suggest.h"
-#include "harness/base/yaml.h"
+#include "base/json-get.h"
+#include "base/paths.h"
+#include "base/print.h"
+#include "base/suggest.h"
+#include "base/yaml.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
 #include "harness/run/parts.h"

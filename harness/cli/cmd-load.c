@@ -14,9 +14,9 @@
 
 #include "artifacts/bundle.h"
 #include "artifacts/status.h"
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
-#include "harness/base/print.h"
+#include "base/arena.h"
+#include "base/json-get.h"
+#include "base/print.h"
 #include "harness/cli/commands.h"
 #include "harness/deployment/clusters.h"
 #include "harness/deployment/control.h"

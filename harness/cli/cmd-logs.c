@@ -11,10 +11,10 @@
 #include <string.h>
 
 #include "artifacts/status.h"
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/json-get.h"
-#include "harness/base/text/redact.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/json-get.h"
+#include "base/text/redact.h"
 #include "harness/cli/commands.h"
 #include "harness/provider/cluster.h"
 #include "systems/program/environment.h"

@@ -12,12 +12,12 @@
 #include <string.h>
 
 #include "artifacts/status.h"
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log.h"
-#include "harness/base/print.h"
-#include "harness/base/self.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/log.h"
+#include "base/print.h"
+#include "base/self.h"
 #include "harness/cli/commands.h"
 #include "harness/deployment/clusters.h"
 #include "harness/deployment/control.h"

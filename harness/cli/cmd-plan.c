@@ -8,12 +8,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
-#include "harness/base/log.h"
-#include "harness/base/print.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/print.h"
+#include "base/rng.h"
 #include "harness/cli/adhoc-options.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/plan-suite.h"

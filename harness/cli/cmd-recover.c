@@ -4,8 +4,8 @@
 
 #include <stdio.h>
 
-#include "harness/base/cleanup.h"
-#include "harness/base/output.h"
+#include "base/cleanup.h"
+#include "base/output.h"
 #include "harness/cli/commands.h"
 #include "harness/run/run.h"
 

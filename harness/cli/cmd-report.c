@@ -13,9 +13,9 @@
 #include "artifacts/bundle.h"
 #include "artifacts/issue/issue.h"
 #include "artifacts/page/page.h"
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/json-get.h"
 #include "harness/cli/commands.h"
 
 /* What is known of a run without a manifest. */

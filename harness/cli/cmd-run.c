@@ -11,10 +11,10 @@
 #include <unistd.h>
 
 #include "artifacts/bundle.h"
-#include "harness/base/arena.h"
-#include "harness/base/log.h"
-#include "harness/base/output.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/log.h"
+#include "base/output.h"
+#include "base/rng.h"
 #include "harness/cli/adhoc-options.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"

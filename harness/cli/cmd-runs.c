@@ -12,10 +12,10 @@
 #include "artifacts/serve/prune.h"
 #include "artifacts/serve/view.h"
 #include "artifacts/text.h"
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
-#include "harness/base/output.h"
-#include "harness/base/print.h"
+#include "base/arena.h"
+#include "base/json-get.h"
+#include "base/output.h"
+#include "base/print.h"
 #include "harness/cli/commands.h"
 
 #define RUNS_LINE_MAX (1u << 20)

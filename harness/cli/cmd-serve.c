@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "artifacts/serve/serve.h"
-#include "harness/base/output.h"
-#include "harness/base/signals.h"
+#include "base/output.h"
+#include "base/signals.h"
 #include "harness/cli/commands.h"
 
 #define SERVE_PORT 7420

@@ -24,12 +24,12 @@
 #include <editline/readline.h>
 
 #include "artifacts/status.h"
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/text/terminal.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/text/terminal.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/complete.h"
 #include "harness/deployment/clusters.h"

@@ -2,8 +2,8 @@
 /* 'ordeal shrink': what of a failing run's faults its failure needs. */
 #include "config.h"
 
-#include "harness/base/clock.h"
-#include "harness/base/output.h"
+#include "base/clock.h"
+#include "base/output.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
 #include "harness/shrink/shrink.h"

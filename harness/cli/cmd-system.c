@@ -12,9 +12,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "harness/base/file.h"
-#include "harness/base/paths.h"
-#include "harness/base/signals.h"
+#include "base/file.h"
+#include "base/paths.h"
+#include "base/signals.h"
 #include "harness/cli/commands.h"
 #include "harness/deployment/deployment.h"
 #include "harness/run/parts.h"

@@ -3,8 +3,8 @@
 #ifndef ORDEAL_HARNESS_CLI_COMMANDS_H
 #define ORDEAL_HARNESS_CLI_COMMANDS_H
 
-#include "harness/base/error.h"
-#include "harness/base/options.h"
+#include "base/error.h"
+#include "base/options.h"
 #include "harness/provider/provider.h"
 #include "harness/provider/runtime-dir.h"
 

@@ -11,10 +11,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/json-get.h"
+#include "base/params.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/complete.h"
 #include "harness/deployment/clusters.h"

@@ -11,10 +11,10 @@
 #include <string.h>
 
 #include "artifacts/status.h"
-#include "harness/base/log.h"
-#include "harness/base/print.h"
-#include "harness/base/suggest.h"
-#include "harness/base/text/terminal.h"
+#include "base/log.h"
+#include "base/print.h"
+#include "base/suggest.h"
+#include "base/text/terminal.h"
 #include "harness/cli/commands.h"
 
 #define MAIN_ADDRESS(name) &command_##name,

@@ -2,11 +2,11 @@
 /* The rows go through a gate's state, so a budget fits them as a gate would. */
 #include "config.h"
 
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/output.h"
-#include "harness/base/print.h"
-#include "harness/base/signals.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/output.h"
+#include "base/print.h"
+#include "base/signals.h"
 #include "harness/cli/plan-suite.h"
 #include "harness/gate/budget.h"
 #include "harness/gate/derive.h"

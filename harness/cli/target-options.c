@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/file.h"
 #include "harness/cli/target-options.h"
 #include "harness/deployment/deployment.h"
 #include "harness/run/parts.h"

@@ -4,7 +4,7 @@
 #ifndef ORDEAL_HARNESS_CLI_TARGET_OPTIONS_H
 #define ORDEAL_HARNESS_CLI_TARGET_OPTIONS_H
 
-#include "harness/base/options.h"
+#include "base/options.h"
 #include "harness/run/target.h"
 
 /* Returns the target of a command line without options: $ORDEAL_PROVIDER. */

@@ -8,9 +8,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/compare.h"
-#include "harness/base/log.h"
+#include "base/arena.h"
+#include "base/compare.h"
+#include "base/log.h"
 #include "harness/crash-states/crash-moments.h"
 #include "harness/datafs/disk-log.h"
 #include "harness/datafs/operation.h"

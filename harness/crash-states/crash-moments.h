@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 /*
  * Returns a new array of at most 'count' moments of 'nodes' between the two

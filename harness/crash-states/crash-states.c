@@ -14,12 +14,12 @@
 #include <string.h>
 
 #include "artifacts/bundle.h"
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/process.h"
-#include "harness/base/self.h"
-#include "harness/base/signals.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/process.h"
+#include "base/self.h"
+#include "base/signals.h"
 #include "harness/crash-states/crash-moments.h"
 #include "harness/crash-states/crash-states.h"
 #include "harness/deployment/deploy.h"

@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "harness/datafs/board.h"
 
 #define BOARD_FILE "board"

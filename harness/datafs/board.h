@@ -16,8 +16,8 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "harness/base/clock.h"
-#include "harness/base/error.h"
+#include "base/clock.h"
+#include "base/error.h"
 #include "harness/datafs/disk-model.h"
 #include "harness/datafs/operation.h"
 

@@ -19,9 +19,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/file.h"
 #include "harness/datafs/changes.h"
 
 #define COMMIT_CHANGES_NS (5 * NS_PER_S)

@@ -12,7 +12,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "harness/base/rng.h"
+#include "base/rng.h"
 #include "harness/datafs/changes.h"
 #include "harness/datafs/operation.h"
 

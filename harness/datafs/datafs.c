@@ -18,10 +18,10 @@
 #include <sys/time.h>
 #include <sys/wait.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/process.h"
-#include "harness/base/self.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/process.h"
+#include "base/self.h"
 #include "harness/datafs/board.h"
 #include "harness/datafs/datafs.h"
 #include "harness/datafs/wire.h"

@@ -17,7 +17,7 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 #include "harness/platter/cut.h"
 
 #define DATAFS_DATA "data" /* in DIR */

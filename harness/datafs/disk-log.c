@@ -11,8 +11,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
+#include "base/arena.h"
+#include "base/clock.h"
 #include "harness/datafs/disk-log.h"
 
 #define DISK_LOG_MAGIC "ORDDISK\n"

@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/log-template.h"
+#include "base/arena.h"
+#include "base/log-template.h"
 #include "harness/datafs/intercept.h"
 
 #define INTERCEPT_POLL_NS                                                      \

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/buf.h"
+#include "base/buf.h"
 #include "harness/datafs/operation.h"
 
 #define MASK_DIGITS "0123456789"

@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "harness/datafs/ranges.h"
 
 /* The first that ends at 'start' or later. */

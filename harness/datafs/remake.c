@@ -7,10 +7,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/compare.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/compare.h"
+#include "base/file.h"
 #include "harness/datafs/disk-log.h"
 #include "harness/datafs/remake.h"
 #include "harness/datafs/tree.h"

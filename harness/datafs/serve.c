@@ -26,9 +26,9 @@
 #include <sys/socket.h>
 #include <sys/statvfs.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/file.h"
 #include "harness/datafs/disk-log.h"
 #include "harness/datafs/intercept.h"
 #include "harness/datafs/mount.h"

@@ -15,8 +15,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
+#include "base/arena.h"
+#include "base/clock.h"
 #include "harness/datafs/changes.h"
 
 /* ---- files ---- */

@@ -12,10 +12,10 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
-#include "harness/base/cleanup.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/cleanup.h"
+#include "base/file.h"
 #include "harness/deployment/clusters.h"
 
 #define CLUSTERS_NAME_FILE "name"

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 #include "harness/provider/runtime-dir.h"
 
 #define CLUSTER_NAME_MAX 64

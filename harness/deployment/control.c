@@ -14,11 +14,11 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
-#include "harness/base/cleanup.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/cleanup.h"
+#include "base/file.h"
+#include "base/json-get.h"
 #include "harness/deployment/control.h"
 
 #define CONTROL_REQUEST_BYTES_MAX 65536

@@ -18,8 +18,8 @@
 
 #include <jansson.h>
 
-#include "harness/base/clock.h"
-#include "harness/base/error.h"
+#include "base/clock.h"
+#include "base/error.h"
 
 #define CONTROL_SOCKET "control.sock"
 /* Longer than any one fault takes to inject, heal and prove: an emulated

@@ -7,9 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/log.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/log.h"
 #include "harness/deployment/deploy.h"
 #include "harness/deployment/inventory.h"
 #include "harness/deployment/order.h"

@@ -3,9 +3,9 @@
 
 #include <stdlib.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/log.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/log.h"
 #include "harness/deployment/clusters.h"
 #include "harness/deployment/deploy.h"
 #include "harness/deployment/deployment.h"

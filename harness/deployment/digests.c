@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include "harness/base/log.h"
+#include "base/log.h"
 #include "harness/deployment/digests.h"
 #include "harness/deployment/note.h"
 

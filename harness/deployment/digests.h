@@ -7,7 +7,7 @@
 #ifndef ORDEAL_HARNESS_DEPLOYMENT_DIGESTS_H
 #define ORDEAL_HARNESS_DEPLOYMENT_DIGESTS_H
 
-#include "harness/base/history.h"
+#include "base/history.h"
 #include "systems/system.h"
 
 /* Records the digests in a status of each node. If the system has to be asked

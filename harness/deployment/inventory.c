@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "artifacts/issue/issue.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log.h"
-#include "harness/base/process.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/log.h"
+#include "base/process.h"
 #include "harness/deployment/inventory.h"
 #include "systems/program/containers.h"
 #include "systems/program/program.h"

@@ -7,7 +7,7 @@
 #include <stdatomic.h>
 #include <string.h>
 
-#include "harness/base/log.h"
+#include "base/log.h"
 #include "harness/deployment/keeper.h"
 
 struct keeper {

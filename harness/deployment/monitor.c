@@ -12,8 +12,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
+#include "base/file.h"
+#include "base/json-get.h"
 #include "harness/deployment/digests.h"
 #include "harness/deployment/host-watch.h"
 #include "harness/deployment/logs/assertions.h"

@@ -11,7 +11,7 @@
 #ifndef ORDEAL_HARNESS_DEPLOYMENT_MONITOR_H
 #define ORDEAL_HARNESS_DEPLOYMENT_MONITOR_H
 
-#include "harness/base/history.h"
+#include "base/history.h"
 #include "harness/deployment/deployment.h"
 
 /* For one status query; a healthy node answers in milliseconds. */

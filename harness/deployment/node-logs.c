@@ -13,10 +13,10 @@
 #include <sys/param.h>
 
 #include "artifacts/text.h"
-#include "harness/base/arena.h"
-#include "harness/base/log.h"
-#include "harness/base/text/redact.h"
-#include "harness/base/text/terminal.h"
+#include "base/arena.h"
+#include "base/log.h"
+#include "base/text/redact.h"
+#include "base/text/terminal.h"
 #include "harness/deployment/node-logs.h"
 #include "harness/provider/machine.h"
 #include "harness/remote/remote.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "artifacts/text.h"
-#include "harness/base/log.h"
+#include "base/log.h"
 #include "harness/deployment/note.h"
 
 void

@@ -7,7 +7,7 @@
 #ifndef ORDEAL_HARNESS_DEPLOYMENT_NOTE_H
 #define ORDEAL_HARNESS_DEPLOYMENT_NOTE_H
 
-#include "harness/base/history.h"
+#include "base/history.h"
 
 struct note {
     const char *name, *node; /* node: NULL for none */

@@ -7,12 +7,12 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/output.h"
-#include "harness/base/paths.h"
-#include "harness/base/rng.h"
-#include "harness/base/signals.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/output.h"
+#include "base/paths.h"
+#include "base/rng.h"
+#include "base/signals.h"
 #include "harness/deployment/deployment.h"
 #include "harness/deployment/readiness.h"
 

@@ -9,8 +9,8 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "harness/base/json-get.h"
-#include "harness/base/log.h"
+#include "base/json-get.h"
+#include "base/log.h"
 #include "harness/deployment/restarter.h"
 
 /* Also the shortest time between the starts of a crash loop. */

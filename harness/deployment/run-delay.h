@@ -9,7 +9,7 @@
 #ifndef ORDEAL_HARNESS_DEPLOYMENT_RUN_DELAY_H
 #define ORDEAL_HARNESS_DEPLOYMENT_RUN_DELAY_H
 
-#include "harness/base/map.h"
+#include "base/map.h"
 
 struct run_delay {
     struct map waited_ms; /* by thread, at the last call; zeroed at first */

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/cleanup.h"
+#include "base/cleanup.h"
 #include "harness/fabric/drops.h"
 
 #define DROPS_LINE_MAX 256 /* the kernel writes 128 */

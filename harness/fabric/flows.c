@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "harness/fabric/flows.h"
 
 #define FLOWS_WAYS 8

@@ -12,7 +12,7 @@
 #ifndef ORDEAL_FABRIC_FLOWS_H
 #define ORDEAL_FABRIC_FLOWS_H
 
-#include "harness/base/clock.h"
+#include "base/clock.h"
 #include "harness/fabric/frame.h"
 #include "harness/fabric/link-set.h"
 

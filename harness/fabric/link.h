@@ -20,9 +20,9 @@
 #ifndef ORDEAL_FABRIC_LINK_H
 #define ORDEAL_FABRIC_LINK_H
 
-#include "harness/base/clock.h"
-#include "harness/base/error.h"
-#include "harness/base/rng.h"
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/rng.h"
 #include "harness/fabric/frame.h"
 
 /* Faults that overlap on one link; more would hide each other. */

@@ -21,9 +21,9 @@
 #include <sys/time.h>
 #include <sys/wait.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/process.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/process.h"
 #include "harness/fabric/namespace-wire.h"
 
 /* Making all of it takes 20 ms; a busy machine takes longer. */

@@ -32,7 +32,7 @@
 #include <netinet/in.h>
 #include <sys/types.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 #include "harness/fabric/frame.h"
 
 #define NAMESPACE_ADDRESS_COUNT_MAX 32

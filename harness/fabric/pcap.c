@@ -11,9 +11,9 @@
 #include <fcntl.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/file.h"
 #include "harness/fabric/pcap.h"
 
 #define PCAP_MAGIC_NS UINT32_C(0xa1b23c4d)

@@ -19,7 +19,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 /* A bundle takes no larger file: COLLECT_FILE_BYTES_MAX. */
 #define PCAP_BYTES_MAX (UINT64_C(64) << 20)

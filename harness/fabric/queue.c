@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "harness/base/heap.h"
+#include "base/heap.h"
 #include "harness/fabric/queue.h"
 
 #define QUEUE_CAPACITY_FIRST 256

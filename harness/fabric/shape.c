@@ -8,8 +8,8 @@
 #include <assert.h>
 #include <string.h>
 
-#include "harness/base/cleanup.h"
-#include "harness/base/rng.h"
+#include "base/cleanup.h"
+#include "base/rng.h"
 #include "harness/fabric/shape.h"
 
 static const char *const shape_names[SHAPE_COUNT] = {

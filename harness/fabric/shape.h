@@ -26,7 +26,7 @@
 #ifndef ORDEAL_FABRIC_SHAPE_H
 #define ORDEAL_FABRIC_SHAPE_H
 
-#include "harness/base/error.h"
+#include "base/error.h"
 #include "harness/fabric/link-set.h"
 
 enum shape {

@@ -26,8 +26,8 @@
 #include <sys/prctl.h>
 #include <time.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/file.h"
 #include "harness/fabric/flows.h"
 #include "harness/fabric/port.h"
 #include "harness/fabric/queue.h"

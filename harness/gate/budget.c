@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include "harness/base/clock.h"
-#include "harness/base/json-get.h"
+#include "base/clock.h"
+#include "base/json-get.h"
 #include "harness/gate/budget.h"
 #include "harness/gate/lanes-auto.h"
 #include "harness/gate/state.h"

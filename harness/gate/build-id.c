@@ -14,9 +14,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
-#include "harness/base/cleanup.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/cleanup.h"
 #include "harness/gate/build-id.h"
 
 /* More than headers and notes of any program take. */

@@ -7,7 +7,7 @@
 #ifndef ORDEAL_HARNESS_GATE_BUILD_ID_H
 #define ORDEAL_HARNESS_GATE_BUILD_ID_H
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 /* In hex; the caller frees.  ENVIRONMENT: no program, or one without it. */
 char *build_id_of(const char *path, struct error *err);

@@ -13,10 +13,10 @@
 #include <signal.h>
 
 #include "artifacts/status.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/rng.h"
-#include "harness/base/self.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/rng.h"
+#include "base/self.h"
 #include "harness/gate/calibration.h"
 #include "harness/gate/lane.h"
 

@@ -7,10 +7,10 @@
 #include <sys/socket.h>
 #include <sys/wait.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/process.h"
-#include "harness/base/self.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/process.h"
+#include "base/self.h"
 #include "harness/gate/child.h"
 
 #define CHILD_OUTPUT_BYTES_MAX (4u << 20)

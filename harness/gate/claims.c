@@ -7,9 +7,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/json-get.h"
 #include "harness/gate/claims.h"
 #include "harness/gate/state.h"
 #include "harness/gate/test-results.h"

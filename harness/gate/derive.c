@@ -5,10 +5,10 @@
  */
 #include "config.h"
 
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
-#include "harness/base/paths.h"
-#include "harness/base/yaml.h"
+#include "base/json-get.h"
+#include "base/params.h"
+#include "base/paths.h"
+#include "base/yaml.h"
 #include "harness/gate/derive.h"
 #include "nemesis/plan/schedule.h"
 

@@ -2,7 +2,7 @@
 #include "config.h"
 
 #include "artifacts/text.h"
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 #include "harness/gate/findings.h"
 #include "harness/gate/known.h"
 #include "harness/gate/state.h"

@@ -11,7 +11,7 @@
 #include <jansson.h>
 #include <stdint.h>
 
-#include "harness/base/buf.h"
+#include "base/buf.h"
 
 /*
  * Sets the state's "findings": [{"signature", "state": "new|expired|known|not

@@ -12,10 +12,10 @@
 #include <string.h>
 
 #include "artifacts/hunt/report.h"
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/json-get.h"
+#include "base/log.h"
 #include "harness/gate/budget.h"
 #include "harness/gate/child.h"
 #include "harness/gate/gate-internal.h"

@@ -7,10 +7,10 @@
 
 #include <inttypes.h>
 
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log.h"
-#include "harness/base/rng.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/log.h"
+#include "base/rng.h"
 #include "harness/gate/budget.h"
 #include "harness/gate/derive.h"
 #include "harness/gate/gate-internal.h"

@@ -23,7 +23,7 @@
 #include <jansson.h>
 
 #include "artifacts/status.h"
-#include "harness/base/error.h"
+#include "base/error.h"
 #include "harness/gate/lanes-auto.h"
 #include "harness/run/target.h"
 

@@ -5,14 +5,14 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/limits.h"
-#include "harness/base/params.h"
-#include "harness/base/yaml.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/limits.h"
+#include "base/params.h"
+#include "base/yaml.h"
 #include "harness/gate/known.h"
 
 char *

@@ -10,11 +10,11 @@
 
 #include "artifacts/bundle.h"
 #include "artifacts/status.h"
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/process.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/process.h"
 #include "harness/gate/child.h"
 #include "harness/gate/lane.h"
 

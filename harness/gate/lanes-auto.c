@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "harness/base/clock.h"
+#include "base/clock.h"
 #include "harness/gate/lanes-auto.h"
 
 #define LANES_SETTLE_MIN_NS (3 * NS_PER_S)

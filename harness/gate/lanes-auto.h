@@ -11,8 +11,8 @@
 #ifndef ORDEAL_HARNESS_GATE_LANES_AUTO_H
 #define ORDEAL_HARNESS_GATE_LANES_AUTO_H
 
-#include "harness/base/error.h"
-#include "harness/base/host-load.h"
+#include "base/error.h"
+#include "base/host-load.h"
 
 /* Three machines each: a large host. */
 #define LANES_MAX 64

@@ -3,11 +3,11 @@
 
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
-#include "harness/base/process.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/json-get.h"
+#include "base/params.h"
+#include "base/process.h"
 #include "harness/deployment/readiness.h"
 #include "harness/gate/matrix.h"
 #include "harness/run/parts.h"

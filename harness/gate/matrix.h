@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 #include "harness/run/target.h"
 
 /* A night of one-minute runs in four lanes. */

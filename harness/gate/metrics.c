@@ -11,7 +11,7 @@
 #include <time.h>
 
 #include "artifacts/status.h"
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 #include "harness/gate/metrics.h"
 #include "harness/gate/state.h"
 

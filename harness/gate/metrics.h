@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "harness/base/buf.h"
+#include "base/buf.h"
 
 #define GATE_METRICS_FILE "metrics.prom"
 

@@ -11,7 +11,7 @@
 #ifndef ORDEAL_HARNESS_GATE_PROMISES_H
 #define ORDEAL_HARNESS_GATE_PROMISES_H
 
-#include "harness/base/buf.h"
+#include "base/buf.h"
 #include "harness/gate/subject.h"
 
 /* Adds the empty cells, with the reason for each that cannot be tested. */

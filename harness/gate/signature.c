@@ -7,8 +7,8 @@
 #include "config.h"
 
 #include "analyzer/formats/names.h"
-#include "harness/base/buf.h"
-#include "harness/base/json-get.h"
+#include "base/buf.h"
+#include "base/json-get.h"
 #include "harness/gate/signature.h"
 
 #define SIGNATURE_MAX 512

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/paths.h"
-#include "harness/base/yaml.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/paths.h"
+#include "base/yaml.h"
 #include "harness/gate/subject.h"
 #include "harness/run/parts.h"
 #include "nemesis/plan/schedule.h"

@@ -4,9 +4,9 @@
 
 #include <string.h>
 
-#include "harness/base/buf.h"
-#include "harness/base/file.h"
-#include "harness/base/yaml.h"
+#include "base/buf.h"
+#include "base/file.h"
+#include "base/yaml.h"
 #include "harness/gate/suite-file.h"
 
 #define SUITE_FILE_BYTES_MAX (8u << 20)

@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 /* 'comment' is one line. CONFIG: the file exists, and may have been edited. */
 int suite_file_write(const char *path, const json_t *suite, const char *comment,

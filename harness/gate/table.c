@@ -7,12 +7,12 @@
 #include <unistd.h>
 
 #include "artifacts/text.h"
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/text/terminal.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/text/terminal.h"
 #include "harness/gate/findings.h"
 #include "harness/gate/lanes-auto.h"
 #include "harness/gate/metrics.h"

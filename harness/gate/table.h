@@ -10,7 +10,7 @@
 
 #include <jansson.h>
 
-#include "harness/base/buf.h"
+#include "base/buf.h"
 #include "harness/gate/lane.h"
 
 /*

@@ -4,11 +4,11 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/paths.h"
-#include "harness/base/self.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/paths.h"
+#include "base/self.h"
 #include "harness/gate/build-id.h"
 #include "harness/gate/test-results.h"
 

@@ -15,7 +15,7 @@
 
 #include <jansson.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 #define TEST_RESULTS_FILE "tests-results.json"
 

@@ -7,9 +7,9 @@
 
 #include "artifacts/page/page.h"
 #include "artifacts/status.h"
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/json-get.h"
 #include "harness/gate/findings.h"
 #include "harness/gate/promises.h"
 #include "harness/gate/state.h"

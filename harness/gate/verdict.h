@@ -10,7 +10,7 @@
 
 #include <jansson.h>
 
-#include "harness/base/buf.h"
+#include "base/buf.h"
 
 /* Lines of a terminal that has not been made larger. */
 #define GATE_SCREEN_LINES 24u

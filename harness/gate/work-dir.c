@@ -10,10 +10,10 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/json-get.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/json-get.h"
+#include "base/rng.h"
 #include "harness/gate/work-dir.h"
 
 int

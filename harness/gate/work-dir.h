@@ -14,7 +14,7 @@
 
 #include <stdint.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 /* Its path; makes nothing.  The caller frees. */
 char *work_dir_new(const char *output, const char *kind, const char *name,

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "artifacts/bundle.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log-template.h"
+#include "base/json-get.h"
+#include "base/log-template.h"
 #include "harness/hunt/catalogue.h"
 #include "harness/hunt/tally.h"
 

@@ -12,8 +12,8 @@
 
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/text.h"
-#include "harness/base/file.h"
-#include "harness/base/yaml.h"
+#include "base/file.h"
+#include "base/yaml.h"
 #include "harness/gate/known.h"
 #include "harness/gate/signature.h"
 #include "harness/gate/work-dir.h"

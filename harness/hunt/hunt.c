@@ -7,10 +7,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "harness/base/file.h"
-#include "harness/base/log.h"
-#include "harness/base/print.h"
-#include "harness/base/signals.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/print.h"
+#include "base/signals.h"
 #include "harness/hunt/hunt-internal.h"
 
 #define HUNT_POLL_NS (50 * NS_PER_MS)

@@ -11,9 +11,9 @@
 #include <string.h>
 
 #include "artifacts/bundle.h"
-#include "harness/base/file.h"
-#include "harness/base/log-template.h"
-#include "harness/base/log.h"
+#include "base/file.h"
+#include "base/log-template.h"
+#include "base/log.h"
 #include "harness/hunt/hunt-internal.h"
 #include "harness/run/run.h"
 #include "harness/scenario/expectation.h"

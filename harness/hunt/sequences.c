@@ -8,7 +8,7 @@
 
 #include <math.h>
 
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 #include "harness/hunt/swarm-internal.h"
 #include "harness/hunt/tally.h"
 

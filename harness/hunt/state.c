@@ -8,8 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "harness/base/file.h"
-#include "harness/base/process.h"
+#include "base/file.h"
+#include "base/process.h"
 #include "harness/gate/known.h"
 #include "harness/gate/lane.h"
 #include "harness/gate/work-dir.h"

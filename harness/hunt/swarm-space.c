@@ -4,9 +4,9 @@
 
 #include <string.h>
 
-#include "harness/base/json-get.h"
-#include "harness/base/paths.h"
-#include "harness/base/yaml.h"
+#include "base/json-get.h"
+#include "base/paths.h"
+#include "base/yaml.h"
 #include "harness/hunt/swarm-internal.h"
 #include "harness/scenario/expectation.h"
 #include "nemesis/plan/schedule.h"

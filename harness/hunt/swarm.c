@@ -6,7 +6,7 @@
 #include <math.h>
 #include <string.h>
 
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 #include "harness/hunt/swarm-internal.h"
 #include "nemesis/plan/schedule.h"
 #include "systems/knobs.h"

@@ -14,7 +14,7 @@
 #ifndef ORDEAL_HARNESS_HUNT_SWARM_H
 #define ORDEAL_HARNESS_HUNT_SWARM_H
 
-#include "harness/base/rng.h"
+#include "base/rng.h"
 #include "harness/gate/calibration.h"
 
 #define SWARM_SCENARIO_ID "trial"

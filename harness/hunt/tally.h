@@ -3,7 +3,7 @@
 #ifndef ORDEAL_HARNESS_HUNT_TALLY_H
 #define ORDEAL_HARNESS_HUNT_TALLY_H
 
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 
 /* Returns the new value, at least 'count'. An absent key counts as 0. */
 static inline int64_t

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
+#include "base/json-get.h"
+#include "base/params.h"
 #include "harness/load/tamper.h"
 
 struct tamper_client {

@@ -11,7 +11,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "harness/platter/server.h"
 
 #define CONTROL_WORDS_MAX 12

@@ -15,10 +15,10 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/array.h"
-#include "harness/base/crc32c.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/array.h"
+#include "base/crc32c.h"
+#include "base/rng.h"
 #include "harness/platter/cut.h"
 #include "harness/platter/stable.h"
 

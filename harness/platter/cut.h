@@ -23,7 +23,7 @@
 
 #include <stdio.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 #include "harness/platter/store.h"
 
 enum cut_policy {

@@ -8,7 +8,7 @@
 
 #include <assert.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "harness/platter/extents.h"
 
 /* splitmix64 of a counter: priorities need spread, not secrecy. */

@@ -22,8 +22,8 @@ platter_PROGRAMS = ordeal-platter.so
 ordeal_platter_so_SOURCES = \
 	$(PLATTER_DISK_SOURCES) \
 	%D%/plugin.c %D%/socket.c \
-	harness/base/arena.c harness/base/buf.c harness/base/crc32c.c \
-	harness/base/error.c harness/base/rng.c
+	base/arena.c base/buf.c base/crc32c.c \
+	base/error.c base/rng.c
 ordeal_platter_so_CPPFLAGS = $(AM_CPPFLAGS) $(NBDKIT_CFLAGS)
 ordeal_platter_so_CFLAGS = $(ORDEAL_PLAIN_CFLAGS) -fPIC -fvisibility=hidden
 ordeal_platter_so_LDFLAGS = -shared

@@ -26,13 +26,13 @@
 #include <sys/un.h>
 #include <sys/wait.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/orphans.h"
-#include "harness/base/process.h"
-#include "harness/base/self.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/orphans.h"
+#include "base/process.h"
+#include "base/self.h"
 #include "harness/platter/platter.h"
 #include "harness/platter/server.h"
 

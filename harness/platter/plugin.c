@@ -28,7 +28,7 @@
 #define NBDKIT_API_VERSION 2
 #include <nbdkit-plugin.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "harness/platter/server.h"
 
 #define THREAD_MODEL NBDKIT_THREAD_MODEL_PARALLEL

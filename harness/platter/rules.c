@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "harness/base/cleanup.h"
+#include "base/cleanup.h"
 #include "harness/platter/rules.h"
 
 static const char *const request_names[REQUEST_COUNT] = {

@@ -21,7 +21,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "harness/base/rng.h"
+#include "base/rng.h"
 
 enum request {
     REQUEST_READ,

@@ -13,7 +13,7 @@
 
 #include <pthread.h>
 
-#include "harness/base/buf.h"
+#include "base/buf.h"
 #include "harness/platter/cut.h"
 #include "harness/platter/rules.h"
 

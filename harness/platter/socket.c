@@ -19,7 +19,7 @@
 #include <sys/stat.h>
 #include <sys/un.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "harness/platter/server.h"
 
 #define CONTROL_CLIENTS_MAX 8 /* the driver, a person, and room */

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "harness/platter/stable.h"
 
 #define STABLE_CHUNK_BYTES 65536u

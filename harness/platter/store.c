@@ -19,7 +19,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "harness/platter/stable.h"
 #include "harness/platter/store.h"
 

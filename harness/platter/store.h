@@ -27,7 +27,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 #include "harness/platter/extents.h"
 
 #define STORE_SECTOR_BYTES 512u

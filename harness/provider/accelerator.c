@@ -19,9 +19,9 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/process.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/process.h"
 #include "harness/provider/accelerator.h"
 #include "vm-images/architecture.h"
 

@@ -9,7 +9,7 @@
 
 #include <stddef.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 #include "vm-images/architecture.h"
 
 enum accelerator { ACCELERATOR_TCG, ACCELERATOR_KVM };

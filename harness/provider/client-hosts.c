@@ -12,7 +12,7 @@
 #include <assert.h>
 #include <sys/socket.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "harness/fabric/namespace-port.h"
 #include "harness/provider/client-hosts.h"
 #include "harness/provider/guest-files.h"

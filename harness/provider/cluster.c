@@ -11,9 +11,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/json-get.h"
 #include "harness/provider/cluster.h"
 
 #define CLUSTER_VERSION 2

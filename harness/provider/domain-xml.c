@@ -10,7 +10,7 @@
  */
 #include "config.h"
 
-#include "harness/base/buf.h"
+#include "base/buf.h"
 #include "harness/provider/domain-xml.h"
 #include "harness/provider/guest-files.h"
 

@@ -11,8 +11,8 @@
 
 #include <jansson.h>
 
-#include "harness/base/dial.h"
-#include "harness/base/limits.h"
+#include "base/dial.h"
+#include "base/limits.h"
 
 /* SSH, and the ports of a system: clients, peers, metrics. */
 #define NODE_FORWARD_COUNT_MAX 32

@@ -11,10 +11,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
-#include "harness/base/file.h"
-#include "harness/base/limits.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/file.h"
+#include "base/limits.h"
 #include "harness/provider/guest-files.h"
 
 #define TAR_BYTES_MAX (1 << 20)

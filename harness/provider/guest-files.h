@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 #define GUEST_MAC_TEXT_SIZE 18
 #define GUEST_ADDRESS_SIZE 16

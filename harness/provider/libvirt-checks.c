@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/process.h"
-#include "harness/base/self.h"
+#include "base/arena.h"
+#include "base/process.h"
+#include "base/self.h"
 #include "harness/fabric/namespace-port.h"
 #include "harness/platter/platter.h"
 #include "harness/provider/accelerator.h"

@@ -23,10 +23,10 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
-#include "harness/base/file.h"
-#include "harness/base/log.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/file.h"
+#include "base/log.h"
 #include "harness/provider/libvirt-connection.h"
 
 #define LIBVIRT_DIRECTORY_COUNT_MAX 64

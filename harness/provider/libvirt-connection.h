@@ -18,7 +18,7 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 #include "harness/provider/runtime-dir.h"
 
 struct libvirt_connection {

@@ -25,10 +25,10 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/orphans.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/orphans.h"
 #include "harness/provider/libvirt-connection.h"
 #include "harness/provider/libvirt-machine.h"
 

@@ -31,13 +31,13 @@
 #include <sys/socket.h>
 #include <sys/syscall.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log.h"
-#include "harness/base/orphans.h"
-#include "harness/base/params.h"
-#include "harness/base/self.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/log.h"
+#include "base/orphans.h"
+#include "base/params.h"
+#include "base/self.h"
 #include "harness/fabric/namespace-port.h"
 #include "harness/fabric/switch.h"
 #include "harness/platter/platter.h"

@@ -23,10 +23,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/process.h"
-#include "harness/base/self.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/process.h"
+#include "base/self.h"
 #include "harness/provider/guest-files.h"
 #include "harness/provider/local-node.h"
 #include "harness/provider/provider.h"

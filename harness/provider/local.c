@@ -24,12 +24,12 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
-#include "harness/base/process.h"
-#include "harness/base/self.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/params.h"
+#include "base/process.h"
+#include "base/self.h"
 #include "harness/datafs/datafs.h"
 #include "harness/provider/client-hosts.h"
 #include "harness/provider/cluster.h"

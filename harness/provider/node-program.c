@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include "harness/base/self.h"
+#include "base/self.h"
 #include "harness/provider/provider.h"
 #include "vm-images/architecture.h"
 

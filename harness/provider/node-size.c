@@ -2,7 +2,7 @@
 /* How large a node is: the parameters that every provider takes. */
 #include "config.h"
 
-#include "harness/base/params.h"
+#include "base/params.h"
 #include "harness/provider/provider.h"
 
 int

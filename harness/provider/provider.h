@@ -26,11 +26,11 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "harness/base/clock.h"
-#include "harness/base/diagnosis.h"
-#include "harness/base/dial.h"
-#include "harness/base/error.h"
-#include "harness/base/limits.h"
+#include "base/clock.h"
+#include "base/diagnosis.h"
+#include "base/dial.h"
+#include "base/error.h"
+#include "base/limits.h"
 #include "harness/remote/remote.h"
 
 /* Ports of a node, besides that of its remote, that are dialed. */

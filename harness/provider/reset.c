@@ -9,8 +9,8 @@
 
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/file.h"
 #include "harness/provider/provider.h"
 
 #define RESET_TIMEOUT_NS (180 * NS_PER_S) /* emulated guests, busy host */

@@ -19,11 +19,11 @@
 #include <sys/random.h>
 #include <sys/stat.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
-#include "harness/base/limits.h"
-#include "harness/base/process.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/limits.h"
+#include "base/process.h"
 #include "harness/provider/runtime-dir.h"
 
 /* "/var/tmp/ordeal-1000" fits; socket paths below it stay under 108. */

@@ -14,7 +14,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 #define RUNTIME_DIR_SIZE 64
 #define RUNTIME_DIR_COUNT_MAX 256

@@ -11,8 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/log.h"
+#include "base/arena.h"
+#include "base/log.h"
 #include "harness/provider/machine.h"
 #include "harness/provider/standstill.h"
 #include "harness/remote/local.h"

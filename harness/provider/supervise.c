@@ -16,7 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "harness/base/log.h"
+#include "base/log.h"
 #include "harness/provider/supervise.h"
 
 #define SUPERVISE_EXIT_INTERNAL 70

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/file.h"
 #include "harness/remote/copy.h"
 
 static int

@@ -14,8 +14,8 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
+#include "base/arena.h"
+#include "base/buf.h"
 #include "harness/remote/keys.h"
 
 #define KEY_TYPE "ssh-ed25519"

@@ -9,7 +9,7 @@
 #ifndef ORDEAL_REMOTE_KEYS_H
 #define ORDEAL_REMOTE_KEYS_H
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 struct ssh_key {
     char *private_text; /* "-----BEGIN OPENSSH PRIVATE KEY-----..." */

@@ -13,7 +13,7 @@
 #include <sys/param.h>
 #include <sys/socket.h>
 
-#include "harness/base/array.h"
+#include "base/array.h"
 #include "harness/remote/mux.h"
 
 #define MUX_CHUNK_BYTES 32768u

@@ -15,7 +15,7 @@
 #include <poll.h>
 #include <stdint.h>
 
-#include "harness/base/buf.h"
+#include "base/buf.h"
 
 /* The first byte that an announced stream delivers. */
 enum mux_answer { MUX_CONNECTED = 1, MUX_REFUSED, MUX_FAILED };

@@ -10,8 +10,8 @@
 #include <assert.h>
 #include <string.h>
 
-#include "harness/base/limits.h"
-#include "harness/base/log.h"
+#include "base/limits.h"
+#include "base/log.h"
 #include "harness/remote/remote.h"
 
 #define EXEC_ARGUMENT_COUNT_MAX 1024

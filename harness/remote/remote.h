@@ -17,10 +17,10 @@
 
 #include <sys/types.h>
 
-#include "harness/base/buf.h"
-#include "harness/base/clock.h"
-#include "harness/base/dial.h"
-#include "harness/base/error.h"
+#include "base/buf.h"
+#include "base/clock.h"
+#include "base/dial.h"
+#include "base/error.h"
 
 /* How to reach a node.  Strings are borrowed for the life of the remote. */
 struct endpoint {

@@ -32,10 +32,10 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/limits.h"
-#include "harness/base/log.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/limits.h"
+#include "base/log.h"
 #include "harness/remote/remote.h"
 
 /* libssh2 refuses payloads above 40000 bytes; a command fits one packet. */

@@ -8,8 +8,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "harness/base/json-get.h"
-#include "harness/base/suggest.h"
+#include "base/json-get.h"
+#include "base/suggest.h"
 #include "harness/run/adhoc.h"
 #include "harness/scenario/catalog.h"
 #include "harness/scenario/scenario-compose.h"

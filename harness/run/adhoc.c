@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 #include "harness/run/adhoc.h"
 #include "harness/run/parts.h"
 #include "harness/scenario/scenario-compose.h"

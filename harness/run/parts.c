@@ -3,10 +3,10 @@
 
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
-#include "harness/base/file.h"
-#include "harness/base/suggest.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/file.h"
+#include "base/suggest.h"
 #include "harness/load/tamper.h"
 #include "harness/provider/provider.h"
 #include "harness/run/parts.h"

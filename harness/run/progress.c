@@ -9,9 +9,9 @@
 #include <string.h>
 #include <sys/ioctl.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/log.h"
-#include "harness/base/text/terminal.h"
+#include "base/arena.h"
+#include "base/log.h"
+#include "base/text/terminal.h"
 #include "harness/run/progress.h"
 
 #define PROGRESS_ERASE "\r\033[K"

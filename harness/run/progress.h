@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "harness/base/clock.h"
+#include "base/clock.h"
 
 struct progress_view {
     bool resting; /* the terminal is somebody else's: nothing is drawn */

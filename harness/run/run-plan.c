@@ -4,8 +4,8 @@
 
 #include <string.h>
 
-#include "harness/base/file.h"
-#include "harness/base/signals.h"
+#include "base/file.h"
+#include "base/signals.h"
 #include "harness/deployment/readiness.h"
 #include "harness/run/adhoc.h"
 #include "harness/run/parts.h"

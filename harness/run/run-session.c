@@ -27,11 +27,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log.h"
-#include "harness/base/program/any-json.h"
-#include "harness/base/signals.h"
+#include "base/arena.h"
+#include "base/json-get.h"
+#include "base/log.h"
+#include "base/program/any-json.h"
+#include "base/signals.h"
 #include "harness/deployment/clusters.h"
 #include "harness/deployment/control.h"
 #include "harness/provider/cluster.h"

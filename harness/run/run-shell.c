@@ -6,9 +6,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/self.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/self.h"
 #include "harness/run/run-shell.h"
 
 #define SHELL_LEAVE_NS (2 * NS_PER_S)

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/rng.h"
-#include "harness/base/signals.h"
+#include "base/rng.h"
+#include "base/signals.h"
 #include "harness/run/progress.h"
 #include "harness/run/run-internal.h"
 #include "systems/knobs.h"

@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include "analyzer/analyzer.h"
-#include "harness/base/json-get.h"
-#include "harness/base/process.h"
-#include "harness/base/signals.h"
+#include "base/json-get.h"
+#include "base/process.h"
+#include "base/signals.h"
 #include "harness/provider/supervise.h"
 #include "harness/run/parts.h"
 #include "harness/run/system-test.h"

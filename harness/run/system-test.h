@@ -7,7 +7,7 @@
 #ifndef ORDEAL_HARNESS_RUN_SYSTEM_TEST_H
 #define ORDEAL_HARNESS_RUN_SYSTEM_TEST_H
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 /* Returns the command's exit status, or -1 if 'path' describes no system.
  * 'node_count' 0: as many as a run has. */

@@ -4,9 +4,9 @@
 #include <dirent.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/paths.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/paths.h"
 #include "harness/scenario/catalog.h"
 
 /* Returns each NAME for which DIR/NAME followed by 'suffix' exists. */

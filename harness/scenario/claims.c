@@ -5,10 +5,10 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
-#include "harness/base/paths.h"
-#include "harness/base/yaml.h"
+#include "base/arena.h"
+#include "base/json-get.h"
+#include "base/paths.h"
+#include "base/yaml.h"
 #include "harness/scenario/claims.h"
 
 json_t *

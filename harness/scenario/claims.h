@@ -10,7 +10,7 @@
 
 #include <jansson.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 /* The claims of scenarios/claims.yaml.  New reference; CONFIG: it is wrong. */
 json_t *claims_load(struct error *err);

@@ -3,11 +3,11 @@
 
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
-#include "harness/base/paths.h"
-#include "harness/base/suggest.h"
-#include "harness/base/yaml.h"
+#include "base/arena.h"
+#include "base/json-get.h"
+#include "base/paths.h"
+#include "base/suggest.h"
+#include "base/yaml.h"
 #include "harness/scenario/expectation.h"
 
 json_t *

@@ -18,7 +18,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 /* The item of a run's evidence that is 1 if its planted bug was found. */
 #define EXPECTATION_EVIDENCE "planted_bug_found"

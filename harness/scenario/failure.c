@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#include "harness/base/json-get.h"
-#include "harness/base/paths.h"
-#include "harness/base/yaml.h"
+#include "base/json-get.h"
+#include "base/paths.h"
+#include "base/yaml.h"
 #include "harness/scenario/failure.h"
 
 static const struct {

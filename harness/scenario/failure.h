@@ -11,7 +11,7 @@
 
 #include <jansson.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 /* The row of a failure: new reference.  CONFIG: there is none, it is wrong. */
 json_t *failure_find(const char *id, struct error *err);

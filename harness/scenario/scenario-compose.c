@@ -7,13 +7,13 @@
 
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/paths.h"
-#include "harness/base/suggest.h"
-#include "harness/base/yaml.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/paths.h"
+#include "base/suggest.h"
+#include "base/yaml.h"
 #include "harness/scenario/catalog.h"
 #include "harness/scenario/scenario-compose.h"
 

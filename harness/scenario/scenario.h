@@ -12,7 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 #include "harness/datafs/disk-model.h"
 
 /* Least evidence for 'passed', for the scenario's own window. */

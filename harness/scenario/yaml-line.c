@@ -6,9 +6,9 @@
 #include <sys/stat.h>
 #include <yaml.h>
 
-#include "harness/base/file.h"
-#include "harness/base/limits.h"
-#include "harness/base/yaml.h"
+#include "base/file.h"
+#include "base/limits.h"
+#include "base/yaml.h"
 #include "harness/scenario/yaml-line.h"
 
 struct yaml_search {

@@ -3,7 +3,7 @@
 #ifndef ORDEAL_HARNESS_SCENARIO_YAML_LINE_H
 #define ORDEAL_HARNESS_SCENARIO_YAML_LINE_H
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 /*
  * Messages name keys and values from the outside in: "nemesis: faults[1]: fault

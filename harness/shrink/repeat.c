@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "artifacts/status.h"
-#include "harness/base/cleanup.h"
-#include "harness/base/json-get.h"
-#include "harness/base/print.h"
+#include "base/cleanup.h"
+#include "base/json-get.h"
+#include "base/print.h"
 #include "harness/shrink/odds.h"
 #include "harness/shrink/repeat.h"
 

@@ -10,9 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/array.h"
-#include "harness/base/compare.h"
+#include "base/arena.h"
+#include "base/array.h"
+#include "base/compare.h"
 #include "harness/shrink/search.h"
 
 #define SEARCH_WORTH 0.3        /* a failure in fewer runs helps nobody */

@@ -21,7 +21,7 @@
 #include <stdint.h>
 
 #include "artifacts/status.h"
-#include "harness/base/error.h"
+#include "base/error.h"
 #include "harness/run/target.h"
 
 #define SHRINK_LANES_MAX 16

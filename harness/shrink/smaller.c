@@ -8,9 +8,9 @@
 
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/cleanup.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/cleanup.h"
+#include "base/json-get.h"
 #include "harness/shrink/smaller.h"
 #include "nemesis/plan/schedule.h"
 

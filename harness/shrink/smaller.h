@@ -10,7 +10,7 @@
 
 #include <jansson.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 #include "harness/shrink/search.h"
 
 /* The plan as the case that a search begins with; the caller frees ms. */

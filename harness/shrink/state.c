@@ -6,12 +6,12 @@
 #include <string.h>
 
 #include "artifacts/bundle.h"
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/rng.h"
-#include "harness/base/yaml.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/rng.h"
+#include "base/yaml.h"
 #include "harness/shrink/repeat.h"
 #include "harness/shrink/smaller.h"
 #include "harness/shrink/state.h"

@@ -23,7 +23,7 @@
 #include <jansson.h>
 #include <stdint.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 #include "harness/run/target.h"
 #include "harness/shrink/search.h"
 

@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/json-get.h"
 #include "harness/shrink/smaller.h"
 #include "harness/shrink/tell.h"
 #include "nemesis/plan/schedule.h"

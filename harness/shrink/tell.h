@@ -9,7 +9,7 @@
 
 #include <jansson.h>
 
-#include "harness/base/buf.h"
+#include "base/buf.h"
 #include "harness/shrink/search.h"
 
 /* "0 of 5: without 3 and 7": the case beside the one it was made from.  The

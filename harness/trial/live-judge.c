@@ -10,9 +10,9 @@
 #include <string.h>
 
 #include "analyzer/analyzer.h"
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log.h"
+#include "base/arena.h"
+#include "base/json-get.h"
+#include "base/log.h"
 #include "harness/trial/live-judge.h"
 
 #define LIVE_POLL_NS (2 * NS_PER_MS)

@@ -14,7 +14,7 @@
 
 #include <jansson.h>
 
-#include "harness/base/history.h"
+#include "base/history.h"
 
 struct live_violation {
     char checker[64];

@@ -4,7 +4,7 @@
 #include "analyzer/models/model.h"
 #include "analyzer/models/registry.h"
 #include "analyzer/models/txn-level.h"
-#include "harness/base/suggest.h"
+#include "base/suggest.h"
 #include "harness/trial/model.h"
 #include "systems/own.h"
 

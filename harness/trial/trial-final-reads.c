@@ -17,8 +17,8 @@
 #include <assert.h>
 #include <string.h>
 
-#include "harness/base/json-get.h"
-#include "harness/base/signals.h"
+#include "base/json-get.h"
+#include "base/signals.h"
 #include "harness/deployment/digests.h"
 #include "harness/deployment/note.h"
 #include "harness/trial/trial-internal.h"

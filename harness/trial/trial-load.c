@@ -8,8 +8,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "harness/base/log.h"
-#include "harness/base/signals.h"
+#include "base/log.h"
+#include "base/signals.h"
 #include "harness/deployment/deploy.h"
 #include "harness/deployment/monitor.h"
 #include "harness/deployment/note.h"

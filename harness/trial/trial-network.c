@@ -13,9 +13,9 @@
 #include <string.h>
 
 #include "artifacts/faults.h"
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log.h"
+#include "base/arena.h"
+#include "base/json-get.h"
+#include "base/log.h"
 #include "harness/deployment/loss.h"
 #include "harness/fabric/switch.h"
 #include "harness/trial/trial-internal.h"

@@ -3,7 +3,7 @@
 #include "config.h"
 
 #include "analyzer/analyzer.h"
-#include "harness/base/params.h"
+#include "base/params.h"
 #include "harness/deployment/note.h"
 #include "harness/trial/trial-internal.h"
 #include "systems/own.h"

@@ -12,7 +12,7 @@
  */
 #include "config.h"
 
-#include "harness/base/signals.h"
+#include "base/signals.h"
 #include "harness/deployment/note.h"
 #include "harness/trial/trial-internal.h"
 #include "nemesis/fault/target.h"

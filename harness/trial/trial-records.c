@@ -11,9 +11,9 @@
 #include <unistd.h>
 
 #include "analyzer/analyzer.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/yaml.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/yaml.h"
 #include "harness/deployment/inventory.h"
 #include "harness/deployment/monitor.h"
 #include "harness/trial/model.h"

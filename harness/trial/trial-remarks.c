@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "artifacts/text.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
+#include "base/file.h"
+#include "base/json-get.h"
 #include "harness/trial/trial-internal.h"
 #include "systems/program/containers.h"
 
@@ -18,7 +18,7 @@
 #define REMARK_FILES_MAX 3
 #define REMARK_STARVED_S 2
 #define CLIENTS_BROKEN_PERCENT_MAX 5
-/* How harness/base/program/talk.c begins a remark in a program's log. */
+/* How base/program/talk.c begins a remark in a program's log. */
 #define CLIENTS_REMARK "ordeal: "
 
 /* Appends the first remark in the logs of the client programs. */

@@ -9,8 +9,8 @@
 #include <assert.h>
 #include <string.h>
 
-#include "harness/base/log.h"
-#include "harness/base/process.h"
+#include "base/log.h"
+#include "base/process.h"
 #include "harness/deployment/digests.h"
 #include "harness/deployment/monitor.h"
 #include "harness/trial/trial-internal.h"

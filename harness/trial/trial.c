@@ -7,10 +7,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/file.h"
-#include "harness/base/log.h"
-#include "harness/base/signals.h"
-#include "harness/base/text/redact.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/signals.h"
+#include "base/text/redact.h"
 #include "harness/deployment/keeper.h"
 #include "harness/deployment/monitor.h"
 #include "harness/deployment/note.h"

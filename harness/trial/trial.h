@@ -26,7 +26,7 @@
 #include <stdatomic.h>
 
 #include "artifacts/bundle.h"
-#include "harness/base/clock-since.h"
+#include "base/clock-since.h"
 #include "harness/deployment/deployment.h"
 #include "harness/load/load.h"
 #include "harness/scenario/scenario.h"

@@ -20,7 +20,7 @@
 #include <sys/timerfd.h>
 #include <threads.h>
 
-#include "harness/base/clock.h"
+#include "base/clock.h"
 #include "harness/wallclock/wallclock.h"
 
 #define EXPORTED __attribute__((visibility("default")))

@@ -16,9 +16,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
+#include "base/arena.h"
+#include "base/json-get.h"
+#include "base/params.h"
 #include "nemesis/disk/disk.h"
 #include "nemesis/fault/registry.h"
 

@@ -16,8 +16,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/json-get.h"
 #include "harness/platter/platter.h"
 #include "harness/provider/machine.h"
 #include "nemesis/disk/disk.h"

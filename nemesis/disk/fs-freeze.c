@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"

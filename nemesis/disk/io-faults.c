@@ -15,8 +15,8 @@
 #include <errno.h>
 #include <signal.h>
 
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
+#include "base/json-get.h"
+#include "base/params.h"
 #include "nemesis/fault/file-calls.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/registry.h"

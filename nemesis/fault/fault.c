@@ -12,8 +12,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
+#include "base/json-get.h"
+#include "base/params.h"
 #include "nemesis/fault/fault.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/target.h"

@@ -21,7 +21,7 @@
 
 #include <pthread.h>
 
-#include "harness/base/rng.h"
+#include "base/rng.h"
 #include "systems/system.h"
 
 enum proof { PROOF_CONFIRMED, PROOF_MISMATCH, PROOF_INCONCLUSIVE };

@@ -12,9 +12,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
+#include "base/arena.h"
+#include "base/json-get.h"
+#include "base/params.h"
 #include "nemesis/fault/file-calls.h"
 #include "nemesis/fault/registry.h"
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/suggest.h"
+#include "base/suggest.h"
 #include "nemesis/fault/scope.h"
 
 #define SCOPE_OF " of "

@@ -7,9 +7,9 @@
 
 #include <string.h>
 
-#include "harness/base/json-get.h"
-#include "harness/base/log-template.h"
-#include "harness/base/params.h"
+#include "base/json-get.h"
+#include "base/log-template.h"
+#include "base/params.h"
 #include "nemesis/fault/file-calls.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/view.h"

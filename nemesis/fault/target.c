@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/params.h"
+#include "base/params.h"
 #include "nemesis/fault/target.h"
 
 static const struct {

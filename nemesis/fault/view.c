@@ -10,7 +10,7 @@
 #include <stdatomic.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "nemesis/fault/view.h"
 
 /* A node spends at most a fifth of its time on samples that nobody requested.

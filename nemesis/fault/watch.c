@@ -12,8 +12,8 @@
 #include <stdatomic.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/log.h"
+#include "base/arena.h"
+#include "base/log.h"
 #include "nemesis/fault/watch.h"
 
 struct watch_node {

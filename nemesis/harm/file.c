@@ -15,7 +15,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "harness/base/rng.h"
+#include "base/rng.h"
 #include "nemesis/harm/harm.h"
 
 #define FILE_BLOCK 4096

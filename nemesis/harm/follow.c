@@ -22,8 +22,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/cleanup.h"
+#include "base/arena.h"
+#include "base/cleanup.h"
 #include "nemesis/harm/harm.h"
 
 #define FOLLOW_ASSERTIONS_DIR "/run/ordeal-assertions" /* of svc */

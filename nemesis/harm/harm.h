@@ -33,7 +33,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 #define HARM_DIR "/run/ordeal-harm"
 #define HARM_NAME_MAX 32

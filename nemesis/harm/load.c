@@ -24,7 +24,7 @@
 #include <sys/wait.h>
 #include <time.h>
 
-#include "harness/base/file.h"
+#include "base/file.h"
 #include "nemesis/harm/harm.h"
 
 #define NS_PER_MS INT64_C(1000000)

@@ -13,7 +13,7 @@ ordeal_harm_SOURCES = \
 	%D%/load.c \
 	%D%/main.c \
 	%D%/note.c \
-	harness/base/rng.c \
+	base/rng.c \
 	$(GUEST_BASE)
 ordeal_harm_CFLAGS = $(GUEST_COMPILE)
 ordeal_harm_LDFLAGS = $(GUEST_LINK)

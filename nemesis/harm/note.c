@@ -12,7 +12,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "harness/base/file.h"
+#include "base/file.h"
 #include "nemesis/harm/harm.h"
 
 #define NOTE_BYTES_MAX 4096

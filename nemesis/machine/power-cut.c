@@ -19,9 +19,9 @@
 
 #include <inttypes.h>
 
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/params.h"
 #include "harness/datafs/board.h"
 #include "harness/platter/platter.h"
 #include "harness/provider/machine.h"

@@ -17,8 +17,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/file.h"
 #include "harness/provider/machine.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/boot.h"

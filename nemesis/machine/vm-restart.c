@@ -16,7 +16,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/file.h"
+#include "base/file.h"
 #include "harness/provider/machine.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/boot.h"

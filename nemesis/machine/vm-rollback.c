@@ -24,10 +24,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/params.h"
 #include "harness/platter/platter.h"
 #include "harness/provider/machine.h"
 #include "nemesis/fault/registry.h"

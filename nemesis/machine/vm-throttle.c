@@ -18,9 +18,9 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/params.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/params.h"
 #include "harness/provider/machine.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/registry.h"

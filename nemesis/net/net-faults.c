@@ -25,7 +25,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/target.h"

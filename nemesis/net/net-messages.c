@@ -10,7 +10,7 @@
  */
 #include "config.h"
 
-#include "harness/base/params.h"
+#include "base/params.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/target.h"
 #include "nemesis/net/net-fault.h"

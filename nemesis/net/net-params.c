@@ -8,8 +8,8 @@
 
 #include <string.h>
 
-#include "harness/base/cleanup.h"
-#include "harness/base/params.h"
+#include "base/cleanup.h"
+#include "base/params.h"
 #include "nemesis/fault/target.h"
 #include "nemesis/net/net-fault.h"
 

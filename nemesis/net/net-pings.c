@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "nemesis/fault/target.h"
 #include "nemesis/net/net-fault.h"
 #include "nemesis/node/fanout.h"

@@ -11,9 +11,9 @@
 
 #include <stdio.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
+#include "base/arena.h"
+#include "base/json-get.h"
+#include "base/params.h"
 #include "harness/fabric/switch.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/source.h"

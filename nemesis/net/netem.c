@@ -17,8 +17,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/params.h"
+#include "base/arena.h"
+#include "base/params.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/target.h"
 #include "nemesis/node/fanout.h"

@@ -15,8 +15,8 @@
 
 #include <stdio.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/params.h"
+#include "base/arena.h"
+#include "base/params.h"
 #include "harness/provider/machine.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"

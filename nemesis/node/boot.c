@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "nemesis/node/boot.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/guest.h"

@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 #include "nemesis/fault/target.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/guest.h"

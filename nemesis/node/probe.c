@@ -17,7 +17,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/target.h"
 #include "nemesis/node/fanout.h"

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
+#include "base/json-get.h"
+#include "base/params.h"
 #include "nemesis/plan/budget.h"
 
 #define BUDGET_EACH_SHARD "each_shard"

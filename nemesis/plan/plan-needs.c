@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/plan/schedule.h"
 #include "systems/knobs.h"

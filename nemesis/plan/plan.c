@@ -13,10 +13,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
-#include "harness/base/suggest.h"
+#include "base/arena.h"
+#include "base/json-get.h"
+#include "base/params.h"
+#include "base/suggest.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/scope.h"
 #include "nemesis/plan/budget.h"

@@ -20,8 +20,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/compare.h"
-#include "harness/base/params.h"
+#include "base/compare.h"
+#include "base/params.h"
 #include "nemesis/plan/budget.h"
 #include "nemesis/plan/schedule-internal.h"
 

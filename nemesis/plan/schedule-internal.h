@@ -7,7 +7,7 @@
 #ifndef ORDEAL_NEMESIS_PLAN_SCHEDULE_INTERNAL_H
 #define ORDEAL_NEMESIS_PLAN_SCHEDULE_INTERNAL_H
 
-#include "harness/base/rng.h"
+#include "base/rng.h"
 #include "nemesis/plan/schedule.h"
 
 struct schedule_entry {

@@ -14,8 +14,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
+#include "base/json-get.h"
+#include "base/params.h"
 #include "nemesis/fault/scope.h"
 #include "nemesis/plan/budget.h"
 #include "nemesis/plan/schedule-internal.h"

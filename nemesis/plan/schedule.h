@@ -38,7 +38,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "harness/base/limits.h"
+#include "base/limits.h"
 #include "nemesis/fault/fault.h"
 #include "nemesis/fault/target.h"
 #include "nemesis/plan/trigger.h"

@@ -11,8 +11,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
+#include "base/json-get.h"
+#include "base/params.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/target.h"
 #include "nemesis/plan/trigger.h"

@@ -13,7 +13,7 @@
 #ifndef ORDEAL_NEMESIS_PLAN_TRIGGER_H
 #define ORDEAL_NEMESIS_PLAN_TRIGGER_H
 
-#include "harness/base/buf.h"
+#include "base/buf.h"
 #include "nemesis/fault/source.h"
 
 /* Faults that one trigger may start; each has a number in the plan. */

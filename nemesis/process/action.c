@@ -6,7 +6,7 @@
  */
 #include "config.h"
 
-#include "harness/base/params.h"
+#include "base/params.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/fanout.h"
 #include "systems/knobs.h"

@@ -21,9 +21,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
+#include "base/arena.h"
+#include "base/json-get.h"
+#include "base/params.h"
 #include "harness/wallclock/wallclock.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/registry.h"

@@ -15,7 +15,7 @@
 
 #include <string.h>
 
-#include "harness/base/params.h"
+#include "base/params.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 

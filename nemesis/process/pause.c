@@ -15,7 +15,7 @@
 #include <inttypes.h>
 #include <signal.h>
 
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"

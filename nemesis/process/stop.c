@@ -11,7 +11,7 @@
 
 #include <stddef.h>
 
-#include "harness/base/params.h"
+#include "base/params.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 #include "nemesis/node/fanout.h"

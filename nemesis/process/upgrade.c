@@ -16,7 +16,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/params.h"
+#include "base/params.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"

@@ -13,7 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 #include "systems/allocdb/allocdb.h"
 #include "systems/replica/replica.h"
 

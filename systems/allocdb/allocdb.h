@@ -15,7 +15,7 @@
 #ifndef ORDEAL_SYSTEMS_ALLOCDB_ALLOCDB_H
 #define ORDEAL_SYSTEMS_ALLOCDB_ALLOCDB_H
 
-#include "harness/base/buf.h"
+#include "base/buf.h"
 #include "systems/http.h"
 #include "systems/keeper.h"
 #include "systems/service.h"

@@ -22,7 +22,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 #include "systems/allocdb/allocdb.h"
 #include "systems/allocdb/codec.h"
 

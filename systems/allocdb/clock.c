@@ -17,8 +17,8 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/file.h"
 #include "systems/allocdb/allocdb.h"
 
 #define CLOCK_POLL_NS (2 * NS_PER_MS)

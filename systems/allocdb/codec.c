@@ -9,7 +9,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "harness/base/crc32c.h"
+#include "base/crc32c.h"
 #include "systems/allocdb/codec.h"
 
 /* ---- fields ---- */

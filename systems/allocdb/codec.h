@@ -10,8 +10,8 @@
 #ifndef ORDEAL_SYSTEMS_ALLOCDB_CODEC_H
 #define ORDEAL_SYSTEMS_ALLOCDB_CODEC_H
 
-#include "harness/base/buf.h"
-#include "harness/base/id128.h"
+#include "base/buf.h"
+#include "base/id128.h"
 
 #define ALLOCDB_MEMBERS_MAX 64 /* resources of one lease */
 

@@ -32,8 +32,8 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/file.h"
 #include "systems/allocdb/allocdb.h"
 #include "systems/allocdb/codec.h"
 

@@ -8,8 +8,8 @@
 #ifndef ORDEAL_SYSTEMS_COMPOSE_COMPOSE_H
 #define ORDEAL_SYSTEMS_COMPOSE_COMPOSE_H
 
-#include "harness/base/buf.h"
-#include "harness/base/error.h"
+#include "base/buf.h"
+#include "base/error.h"
 
 struct compose_options {
     const char *const *files;    /* later ones override; NULL at the end */

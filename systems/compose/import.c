@@ -6,8 +6,8 @@
 #include <libgen.h>
 #include <string.h>
 
-#include "harness/base/file.h"
-#include "harness/base/limits.h"
+#include "base/file.h"
+#include "base/limits.h"
 #include "systems/compose/import.h"
 #include "systems/oci/oci.h"
 #include "systems/system.h"

@@ -6,8 +6,8 @@
 #ifndef ORDEAL_SYSTEMS_COMPOSE_IMPORT_H
 #define ORDEAL_SYSTEMS_COMPOSE_IMPORT_H
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/json-get.h"
 #include "systems/compose/compose.h"
 
 struct import {

@@ -8,7 +8,7 @@
 #include <libgen.h>
 #include <string.h>
 
-#include "harness/base/yaml.h"
+#include "base/yaml.h"
 #include "systems/compose/import.h"
 #include "systems/oci/source.h"
 

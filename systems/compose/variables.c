@@ -5,8 +5,8 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "harness/base/file.h"
-#include "harness/base/text/redact.h"
+#include "base/file.h"
+#include "base/text/redact.h"
 #include "systems/compose/import.h"
 
 #define VARIABLES_TEXT_MAX 65536

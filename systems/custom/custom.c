@@ -11,8 +11,8 @@
 
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/json-get.h"
 #include "systems/crash-rules.h"
 #include "systems/replica/replica.h"
 #include "systems/service.h"

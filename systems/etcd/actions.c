@@ -5,9 +5,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/json-get.h"
+#include "base/rng.h"
 #include "systems/etcd/etcd.h"
 
 #define ETCD_ACTION_NS (10 * NS_PER_S)

@@ -26,8 +26,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/base/clock.h"
-#include "harness/base/json-get.h"
+#include "base/clock.h"
+#include "base/json-get.h"
 #include "systems/etcd/client.h"
 
 struct etcd_client {

@@ -14,7 +14,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 #include "systems/crash-rules.h"
 #include "systems/etcd/client.h"
 #include "systems/knobs.h"

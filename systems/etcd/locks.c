@@ -20,7 +20,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "harness/base/clock.h"
+#include "base/clock.h"
 #include "systems/etcd/client.h"
 
 static json_t *

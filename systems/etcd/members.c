@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "systems/etcd/etcd.h"
 
 #define ETCD_MEMBER_ASK_NS (3 * NS_PER_S)

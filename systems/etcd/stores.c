@@ -15,7 +15,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 #include "systems/etcd/client.h"
 
 static json_t *

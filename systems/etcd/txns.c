@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 #include "systems/etcd/client.h"
 
 /* Keys of one transaction, elements of one list: beyond, the answer is none of

@@ -16,9 +16,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "harness/base/array.h"
-#include "harness/base/clock.h"
-#include "harness/base/json-get.h"
+#include "base/array.h"
+#include "base/clock.h"
+#include "base/json-get.h"
 #include "systems/etcd/client.h"
 
 /* Of one client; the watch that was read longest ago is closed. */

@@ -20,11 +20,11 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log.h"
-#include "harness/base/process.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/log.h"
+#include "base/process.h"
 #include "systems/oci/oci.h"
 #include "systems/oci/source.h"
 

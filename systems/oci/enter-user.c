@@ -21,7 +21,7 @@
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 
-#include "harness/base/cleanup.h"
+#include "base/cleanup.h"
 #include "systems/oci/enter.h"
 
 #ifdef __x86_64__

@@ -21,8 +21,8 @@
 #include <sys/statvfs.h>
 #include <sys/wait.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/file.h"
 #include "harness/wallclock/wallclock.h"
 #include "systems/oci/enter.h"
 #include "systems/oci/in-root.h"

@@ -12,8 +12,8 @@
 #include <archive_entry.h>
 #include <dirent.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/file.h"
 #include "systems/oci/in-root.h"
 #include "systems/oci/source.h"
 

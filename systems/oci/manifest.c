@@ -13,9 +13,9 @@
 
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/json-get.h"
 #include "systems/oci/source.h"
 
 #define MANIFEST_DEPTH_MAX 4

@@ -12,7 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "harness/base/error.h"
+#include "base/error.h"
 
 /* Limits of one image; docs/IMAGES.md states them. */
 #define OCI_BYTES_MAX (INT64_C(32) << 30)

@@ -8,8 +8,8 @@
  */
 #include "config.h"
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/json-get.h"
 #include "systems/oci/in-root.h"
 #include "systems/oci/oci.h"
 

@@ -2,8 +2,8 @@
 /* "actions" of a description: the user's maintenance commands. */
 #include "config.h"
 
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
+#include "base/json-get.h"
+#include "base/params.h"
 #include "systems/knobs.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"

@@ -18,12 +18,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
-#include "harness/base/program/any-json.h"
-#include "harness/base/program/talk.h"
-#include "harness/base/text/redact.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/params.h"
+#include "base/program/any-json.h"
+#include "base/program/talk.h"
+#include "base/text/redact.h"
 #include "systems/own.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"

@@ -5,8 +5,8 @@
 #include <signal.h>
 #include <string.h>
 
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
+#include "base/json-get.h"
+#include "base/params.h"
 #include "systems/oci/oci.h"
 #include "systems/oci/source.h"
 #include "systems/program/containers.h"

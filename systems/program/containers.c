@@ -14,10 +14,10 @@
 #include <signal.h>
 #include <string.h>
 
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log.h"
-#include "harness/base/self.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/log.h"
+#include "base/self.h"
 #include "systems/oci/enter.h"
 #include "systems/oci/oci.h"
 #include "systems/oci/source.h"

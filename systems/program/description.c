@@ -6,8 +6,8 @@
 
 #include <string.h>
 
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
+#include "base/json-get.h"
+#include "base/params.h"
 #include "systems/crash-rules.h"
 #include "systems/knobs.h"
 #include "systems/own.h"

@@ -4,10 +4,10 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
-#include "harness/base/text/redact.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/params.h"
+#include "base/text/redact.h"
 #include "systems/program/containers.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"

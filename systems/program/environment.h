@@ -16,7 +16,7 @@
 
 int environment_check(const json_t *params, struct error *err);
 
-/* Makes the secrets known to harness/base/text/redact.h. */
+/* Makes the secrets known to base/text/redact.h. */
 void environment_hide(const json_t *params);
 /* The same in another process, for the secrets that the cluster has got. */
 void environment_hide_saved(const struct cluster *c);

@@ -19,10 +19,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/process.h"
-#include "harness/base/text/redact.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/process.h"
+#include "base/text/redact.h"
 #include "systems/program/program.h"
 #include "systems/service.h"
 

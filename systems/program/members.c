@@ -8,8 +8,8 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
+#include "base/json-get.h"
+#include "base/params.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
 #include "systems/service.h"

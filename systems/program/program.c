@@ -10,8 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
+#include "base/file.h"
+#include "base/json-get.h"
 #include "harness/wallclock/wallclock.h"
 #include "systems/knobs.h"
 #include "systems/program/containers.h"

@@ -9,8 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
+#include "base/json-get.h"
+#include "base/params.h"
 #include "systems/program/containers.h"
 #include "systems/program/program.h"
 

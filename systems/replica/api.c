@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
+#include "base/file.h"
+#include "base/json-get.h"
 #include "systems/http.h"
 #include "systems/replica/replica.h"
 

@@ -18,7 +18,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 #include "systems/http.h"
 #include "systems/replica/replica.h"
 

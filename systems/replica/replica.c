@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
+#include "base/file.h"
+#include "base/json-get.h"
 #include "systems/knobs.h"
 #include "systems/own.h"
 #include "systems/replica/replica.h"

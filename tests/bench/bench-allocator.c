@@ -25,7 +25,7 @@
 #include <unistd.h>
 
 #include "analyzer/judge-model.h"
-#include "harness/base/rng.h"
+#include "base/rng.h"
 
 #define CLIENTS 8
 #define TARGET_S 10

@@ -19,8 +19,8 @@
 #include <unistd.h>
 
 #include "analyzer/judge-model.h"
-#include "harness/base/history.h"
-#include "harness/base/rng.h"
+#include "base/history.h"
+#include "base/rng.h"
 
 #define CLIENTS 10
 #define KEYS 1000

@@ -19,8 +19,8 @@
 
 #include "analyzer/engines/engine.h"
 #include "analyzer/models/functions.h"
-#include "harness/base/arena.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/rng.h"
 
 #define CLIENTS 12
 #define ROUNDS 7

@@ -24,9 +24,9 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/file.h"
 #include "harness/fabric/switch.h"
 
 #define STATIONS 5

@@ -13,8 +13,8 @@
 
 #include "analyzer/formats/formats.h"
 #include "analyzer/models/model.h"
-#include "harness/base/history.h"
-#include "harness/base/rng.h"
+#include "base/history.h"
+#include "base/rng.h"
 
 #define BENCH_PROCESSES 10
 

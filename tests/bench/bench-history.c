@@ -12,11 +12,11 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#include "harness/base/clock.h"
-#include "harness/base/crc32c.h"
-#include "harness/base/file.h"
-#include "harness/base/history.h"
-#include "harness/base/rng.h"
+#include "base/clock.h"
+#include "base/crc32c.h"
+#include "base/file.h"
+#include "base/history.h"
+#include "base/rng.h"
 
 /* Attempts as they stand in a run: invoke and ok in turn, five fields. */
 static void

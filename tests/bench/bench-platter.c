@@ -17,10 +17,10 @@
 #include <string.h>
 #include <sys/wait.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/rng.h"
 #include "harness/platter/platter.h"
 
 #define BENCH_BLOCK 4096

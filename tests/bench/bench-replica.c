@@ -16,8 +16,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/log.h"
+#include "base/arena.h"
+#include "base/log.h"
 #include "tests/lib/replica-cluster.h"
 
 #define CLIENTS_MAX 32

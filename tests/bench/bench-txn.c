@@ -18,7 +18,7 @@
 
 #include "analyzer/engines/engine.h"
 #include "analyzer/models/txn.h"
-#include "harness/base/rng.h"
+#include "base/rng.h"
 
 #define CLIENTS 20
 #define KEYS 10

@@ -16,10 +16,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/orphans.h"
-#include "harness/base/paths.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/orphans.h"
+#include "base/paths.h"
 #include "harness/deployment/deploy.h"
 #include "harness/deployment/deployment.h"
 #include "harness/provider/runtime-dir.h"

@@ -12,8 +12,8 @@
 #include <signal.h>
 #include <stdatomic.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/file.h"
 #include "harness/provider/cluster.h"
 #include "harness/provider/runtime-dir.h"
 #include "harness/provider/supervise.h"

@@ -14,10 +14,10 @@
 #include <sys/socket.h>
 #include <sys/wait.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/log.h"
-#include "harness/base/orphans.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/orphans.h"
 #include "harness/fabric/namespace-port.h"
 #include "harness/fabric/switch.h"
 #include "harness/platter/platter.h"

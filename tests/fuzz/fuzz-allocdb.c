@@ -15,9 +15,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/rng.h"
 #include "systems/allocdb/codec.h"
 
 #define FUZZ_BYTES_MAX 512

@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "harness/fabric/flows.h"
 #include "harness/fabric/link.h"
 #include "tests/lib/frames.h"

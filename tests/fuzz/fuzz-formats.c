@@ -24,9 +24,9 @@
 #include "analyzer/formats/print.h"
 #include "analyzer/judge-model.h"
 #include "analyzer/models/model.h"
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
-#include "harness/base/rng.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/rng.h"
 
 #define FUZZ_INPUT_MAX ((size_t)64 << 10)
 

@@ -15,10 +15,10 @@
 
 #include <sys/mman.h>
 
-#include "harness/base/crc32c.h"
-#include "harness/base/file.h"
-#include "harness/base/history-format.h"
-#include "harness/base/parse.h"
+#include "base/crc32c.h"
+#include "base/file.h"
+#include "base/history-format.h"
+#include "base/parse.h"
 #include "tests/lib/random-event.h"
 
 #define FUZZ_REPAIR 'R' /* the rest is a file whose checksums are made good */

@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/base/rng.h"
+#include "base/rng.h"
 #include "systems/http-parser.h"
 
 #define FUZZ_BODY_MAX 300

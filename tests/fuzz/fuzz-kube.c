@@ -18,9 +18,9 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/rng.h"
 #include "kubevirt/client.h"
 #include "kubevirt/websocket.h"
 

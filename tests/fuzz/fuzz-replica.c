@@ -20,10 +20,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/crc32c.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/crc32c.h"
+#include "base/rng.h"
 #include "replica/bytes.h"
 #include "replica/engine-lease.h"
 #include "replica/engine-plain.h"

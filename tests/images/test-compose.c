@@ -3,10 +3,10 @@
  */
 #include "config.h"
 
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/rng.h"
-#include "harness/base/yaml.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/rng.h"
+#include "base/yaml.h"
 #include "systems/compose/compose.h"
 #include "systems/program/containers.h"
 #include "systems/program/program.h"

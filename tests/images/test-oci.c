@@ -10,12 +10,12 @@
 #include <fcntl.h>
 #include <sys/mman.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/log.h"
+#include "base/rng.h"
 #include "systems/oci/oci.h"
 #include "systems/oci/source.h"
 #include "tests/lib/tap.h"

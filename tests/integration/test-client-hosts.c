@@ -8,8 +8,8 @@
 
 #include <signal.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
+#include "base/arena.h"
+#include "base/clock.h"
 #include "harness/fabric/namespace-port.h"
 #include "harness/provider/client-hosts.h"
 #include "harness/provider/forwards.h"

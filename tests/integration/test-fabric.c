@@ -23,8 +23,8 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
+#include "base/arena.h"
+#include "base/clock.h"
 #include "harness/fabric/namespace-port.h"
 #include "harness/fabric/switch.h"
 #include "tests/lib/host.h"

@@ -11,8 +11,8 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/process.h"
+#include "base/arena.h"
+#include "base/process.h"
 #include "harness/fabric/namespace-port.h"
 #include "harness/fabric/switch.h"
 #include "harness/provider/client-hosts.h"

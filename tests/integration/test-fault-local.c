@@ -16,8 +16,8 @@
 #include <stdlib.h>
 #include <sys/wait.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/file.h"
 #include "harness/deployment/deploy.h"
 #include "harness/deployment/deployment.h"
 #include "nemesis/nemesis.h"

@@ -13,9 +13,9 @@
 #include <sys/socket.h>
 #include <sys/wait.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/process.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/process.h"
 #include "harness/datafs/board.h"
 #include "harness/fabric/switch.h"
 #include "harness/provider/machine.h"

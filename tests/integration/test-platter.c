@@ -8,8 +8,8 @@
 #include <signal.h>
 #include <sys/wait.h>
 
-#include "harness/base/process.h"
-#include "harness/base/rng.h"
+#include "base/process.h"
+#include "base/rng.h"
 #include "tests/lib/host.h"
 #include "tests/lib/platter-fixture.h"
 

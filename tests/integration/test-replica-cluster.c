@@ -17,9 +17,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/file.h"
 #include "tests/lib/replica-cluster.h"
 #include "tests/lib/tap.h"
 

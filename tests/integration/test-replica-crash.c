@@ -18,8 +18,8 @@
 #include <stdatomic.h>
 #include <stdio.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/file.h"
 #include "replica/crash-point.h"
 #include "replica/options.h"
 #include "tests/lib/replica-cluster.h"

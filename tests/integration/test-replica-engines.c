@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "harness/base/file.h"
+#include "base/file.h"
 #include "tests/lib/replica-cluster.h"
 #include "tests/lib/tap.h"
 

@@ -13,8 +13,8 @@
 #include <malloc.h>
 #include <string.h>
 
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
+#include "base/file.h"
+#include "base/json-get.h"
 #include "harness/provider/supervise.h"
 #include "harness/trial/trial.h"
 #include "tests/lib/host.h"

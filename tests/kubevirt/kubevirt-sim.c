@@ -13,9 +13,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/process.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/process.h"
 #include "harness/provider/accelerator.h"
 #include "tests/kubevirt/sim.h"
 

@@ -21,8 +21,8 @@
 #include <strings.h>
 #include <sys/socket.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/file.h"
 #include "tests/kubevirt/sim.h"
 
 #define API_BYTES_MAX (64 << 10)

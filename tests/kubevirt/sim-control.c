@@ -13,7 +13,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "tests/kubevirt/sim.h"
 
 #define CONTROL_FINALIZER "kubevirt.io/foregroundDeleteVirtualMachine"

@@ -23,9 +23,9 @@
 #include <sys/un.h>
 #include <sys/wait.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/process.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/process.h"
 #include "tests/kubevirt/sim.h"
 
 #define GUEST_DISK_SECRET_MAX (4 << 20)

@@ -11,8 +11,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/process.h"
+#include "base/arena.h"
+#include "base/process.h"
 #include "tests/kubevirt/sim.h"
 
 #define POLICY_NFT_NS (10 * NS_PER_S)

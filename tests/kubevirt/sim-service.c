@@ -11,7 +11,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "tests/kubevirt/sim.h"
 
 #define SERVICE_PORTS_MAX 256

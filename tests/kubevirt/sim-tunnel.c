@@ -12,7 +12,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "harness/base/buf.h"
+#include "base/buf.h"
 #include "tests/kubevirt/sim.h"
 
 #define TUNNEL_FRAME 10240

@@ -14,7 +14,7 @@
 #include <stdlib.h>
 
 #include "analyzer/engines/engine.h"
-#include "harness/base/buf.h"
+#include "base/buf.h"
 #include "tests/lib/tap.h"
 
 static const struct engine_ops *const agree_engines[] = {

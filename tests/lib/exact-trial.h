@@ -9,7 +9,7 @@
 #ifndef ORDEAL_TESTS_EXACT_TRIAL_H
 #define ORDEAL_TESTS_EXACT_TRIAL_H
 
-#include "harness/base/rng.h"
+#include "base/rng.h"
 #include "tests/lib/engines-agree.h"
 
 #define TRIAL_CALLS_MAX 9

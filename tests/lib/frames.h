@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "harness/base/cleanup.h"
+#include "base/cleanup.h"
 #include "harness/fabric/frame.h"
 
 /* RFC 1071 over 'len' bytes, on top of 'sum'. */

@@ -12,7 +12,7 @@
 #include <stdatomic.h>
 #include <string.h>
 
-#include "harness/base/process.h"
+#include "base/process.h"
 #include "harness/provider/guest-files.h"
 #include "kubevirt/kubevirt.h"
 #include "tests/lib/sshd.h"

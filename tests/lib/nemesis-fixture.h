@@ -7,7 +7,7 @@
 #ifndef ORDEAL_TESTS_NEMESIS_FIXTURE_H
 #define ORDEAL_TESTS_NEMESIS_FIXTURE_H
 
-#include "harness/base/file.h"
+#include "base/file.h"
 #include "nemesis/nemesis.h"
 #include "tests/lib/fake-remote.h"
 #include "tests/lib/tap.h"

@@ -17,8 +17,8 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/file.h"
 #include "tests/lib/ns-guest.h"
 
 #define BUSYBOX "/bin/busybox"

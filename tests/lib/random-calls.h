@@ -17,7 +17,7 @@
 #include <string.h>
 
 #include "analyzer/models/model.h"
-#include "harness/base/rng.h"
+#include "base/rng.h"
 
 struct random_options {
     uint64_t seed;

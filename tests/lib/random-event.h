@@ -9,8 +9,8 @@
 
 #include <string.h>
 
-#include "harness/base/history.h"
-#include "harness/base/rng.h"
+#include "base/history.h"
+#include "base/rng.h"
 
 static const char *
 random_event_text(struct arena *a, struct rng *r)

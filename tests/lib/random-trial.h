@@ -12,7 +12,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "harness/base/rng.h"
+#include "base/rng.h"
 #include "tests/lib/table-builder.h"
 #include "tests/lib/tiny-allocator.h"
 

@@ -25,8 +25,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/file.h"
 #include "tests/lib/link-proxy.h"
 #include "tests/lib/ports.h"
 #include "tests/lib/replica-cluster.h"

@@ -10,8 +10,8 @@
 #include <string.h>
 
 #include "artifacts/bundle.h"
-#include "harness/base/arena.h"
-#include "harness/base/history.h"
+#include "base/arena.h"
+#include "base/history.h"
 
 #define SAMPLE_CLIENTS 8u
 #define SAMPLE_INTERVAL_NS (NS_PER_MS / 2) /* between two attempts */

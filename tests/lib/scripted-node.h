@@ -8,7 +8,7 @@
 #ifndef ORDEAL_TESTS_SCRIPTED_NODE_H
 #define ORDEAL_TESTS_SCRIPTED_NODE_H
 
-#include "harness/base/file.h"
+#include "base/file.h"
 #include "harness/provider/forwards.h"
 #include "systems/replica/replica.h"
 #include "tests/lib/tap.h"

@@ -12,7 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "harness/base/clock.h"
+#include "base/clock.h"
 #include "harness/fabric/switch.h"
 #include "tests/lib/frames.h"
 #include "tests/lib/tap.h"

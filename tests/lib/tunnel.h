@@ -17,7 +17,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "harness/base/dial.h"
+#include "base/dial.h"
 
 struct tunnel {
     struct dialer dialer;

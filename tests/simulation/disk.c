@@ -11,7 +11,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "tests/simulation/disk.h"
 
 void

@@ -11,8 +11,8 @@
 #ifndef ORDEAL_TESTS_SIMULATION_DISK_H
 #define ORDEAL_TESTS_SIMULATION_DISK_H
 
-#include "harness/base/error.h"
-#include "harness/base/rng.h"
+#include "base/error.h"
+#include "base/rng.h"
 #include "replica/vsr.h"
 #include "tests/simulation/machine.h"
 

@@ -7,7 +7,7 @@
 
 #include <stdio.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "tests/lib/table-builder.h"
 #include "tests/simulation/history.h"
 

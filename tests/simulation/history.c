@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "tests/simulation/history.h"
 
 uint32_t

@@ -8,7 +8,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "replica/bytes.h"
 #include "replica/engine-lease.h"
 #include "replica/engine-plain.h"

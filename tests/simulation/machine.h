@@ -9,8 +9,8 @@
 #ifndef ORDEAL_TESTS_SIMULATION_MACHINE_H
 #define ORDEAL_TESTS_SIMULATION_MACHINE_H
 
-#include "harness/base/buf.h"
-#include "harness/base/rng.h"
+#include "base/buf.h"
+#include "base/rng.h"
 #include "tests/simulation/toy.h"
 
 enum machine_kind {

@@ -12,7 +12,7 @@
 #include <assert.h>
 #include <stdio.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "tests/simulation/oracle.h"
 
 typedef unsigned long long ull;

@@ -16,7 +16,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "tests/simulation/oracle.h"
 
 #define MS UINT64_C(1000000)

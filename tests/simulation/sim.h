@@ -10,8 +10,8 @@
 #ifndef ORDEAL_TESTS_SIMULATION_SIM_H
 #define ORDEAL_TESTS_SIMULATION_SIM_H
 
-#include "harness/base/cleanup.h"
-#include "harness/base/rng.h"
+#include "base/cleanup.h"
+#include "base/rng.h"
 #include "replica/vsr.h"
 #include "tests/simulation/disk.h"
 #include "tests/simulation/history.h"

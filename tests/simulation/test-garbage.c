@@ -13,7 +13,7 @@
 
 #include <stdlib.h>
 
-#include "harness/base/rng.h"
+#include "base/rng.h"
 #include "tests/lib/tap.h"
 #include "tests/simulation/sim.h"
 

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#include "harness/base/cleanup.h"
+#include "base/cleanup.h"
 #include "tests/simulation/toy.h"
 
 struct toy_frame {

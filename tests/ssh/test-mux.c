@@ -6,7 +6,7 @@
 #include <signal.h>
 #include <sys/socket.h>
 
-#include "harness/base/rng.h"
+#include "base/rng.h"
 #include "harness/remote/mux.h"
 #include "tests/lib/tap.h"
 

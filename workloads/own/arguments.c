@@ -10,8 +10,8 @@
 
 #include <inttypes.h>
 
-#include "harness/base/params.h"
-#include "harness/base/program/any-json.h"
+#include "base/params.h"
+#include "base/program/any-json.h"
 #include "workloads/own/own.h"
 
 #define ARGUMENTS_KEPT_MAX 100000

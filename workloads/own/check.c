@@ -2,7 +2,7 @@
 /* The key "workloads" of a system, checked before anything starts. */
 #include "config.h"
 
-#include "harness/base/params.h"
+#include "base/params.h"
 #include "workloads/catalog.h"
 #include "workloads/own/own.h"
 

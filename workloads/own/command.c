@@ -11,12 +11,12 @@
 
 #include <inttypes.h>
 
-#include "harness/base/file.h"
-#include "harness/base/params.h"
-#include "harness/base/program/talk.h"
-#include "harness/base/signals.h"
-#include "harness/base/text/redact.h"
-#include "harness/base/text/terminal.h"
+#include "base/file.h"
+#include "base/params.h"
+#include "base/program/talk.h"
+#include "base/signals.h"
+#include "base/text/redact.h"
+#include "base/text/terminal.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
 #include "workloads/own/own.h"

@@ -2,8 +2,8 @@
 /* A workload whose operations, setup and final reads stand in YAML. */
 #include "config.h"
 
-#include "harness/base/params.h"
-#include "harness/base/suggest.h"
+#include "base/params.h"
+#include "base/suggest.h"
 #include "workloads/own/own.h"
 
 /* A draw is repeated if a reader gets a mutation, or a "from" has no value. */

@@ -8,9 +8,9 @@
  */
 #include "config.h"
 
-#include "harness/base/params.h"
-#include "harness/base/program/any-json.h"
-#include "harness/base/program/talk.h"
+#include "base/params.h"
+#include "base/program/any-json.h"
+#include "base/program/talk.h"
 #include "systems/program/environment.h"
 #include "workloads/own/own.h"
 

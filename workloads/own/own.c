@@ -4,8 +4,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "harness/base/params.h"
-#include "harness/base/program/any-json.h"
+#include "base/params.h"
+#include "base/program/any-json.h"
 #include "workloads/catalog.h"
 #include "workloads/own/own.h"
 

@@ -16,8 +16,8 @@
 
 #include "analyzer/checkers/allocator/allocation.h"
 #include "analyzer/models/decode.h"
-#include "harness/base/array.h"
-#include "harness/base/compare.h"
+#include "base/array.h"
+#include "base/compare.h"
 
 /* Slots are summed with limits; beyond this they are nonsense. */
 #define SLOT_MAX (INT64_MAX / 4)

@@ -5,8 +5,8 @@
 #include <signal.h>
 
 #include "analyzer/checkers/runtime/runtime.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log-template.h"
+#include "base/json-get.h"
+#include "base/log-template.h"
 
 #define CRASHES_MAX 16
 /* Exits and log lines are recorded when they reach the driver. */

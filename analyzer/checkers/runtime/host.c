@@ -9,7 +9,7 @@
 #include <sys/param.h>
 
 #include "analyzer/checkers/runtime/runtime.h"
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 
 /* A system that was starved for this share of a wait did not get its time. */
 #define HOST_WAIT_SHARE 0.25

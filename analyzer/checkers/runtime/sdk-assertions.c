@@ -7,7 +7,7 @@
 #include "config.h"
 
 #include "analyzer/checkers/runtime/runtime.h"
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 
 static void
 sdk_report(struct checker_run *run, const struct remark *r)

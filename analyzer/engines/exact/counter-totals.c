@@ -19,7 +19,7 @@
 #include "analyzer/engines/exact/counter-totals.h"
 #include "analyzer/engines/exact/exact.h"
 #include "analyzer/models/functions.h"
-#include "harness/base/compare.h"
+#include "base/compare.h"
 
 /* Measured from the initial value, in the direction of the additions. */
 struct stretch {

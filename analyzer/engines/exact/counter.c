@@ -26,7 +26,7 @@
 #include "analyzer/engines/exact/counter-totals.h"
 #include "analyzer/engines/exact/exact.h"
 #include "analyzer/models/functions.h"
-#include "harness/base/heap.h"
+#include "base/heap.h"
 
 struct counter {
     const struct problem *p;

@@ -15,8 +15,8 @@
 
 #include "analyzer/engines/exact/exact.h"
 #include "analyzer/models/suites/etcd.h"
-#include "harness/base/compare.h"
-#include "harness/base/map.h"
+#include "base/compare.h"
+#include "base/map.h"
 
 #define NONE UINT32_MAX
 

@@ -11,9 +11,9 @@
 #include <string.h>
 
 #include "analyzer/engines/exact/exact.h"
-#include "harness/base/array.h"
-#include "harness/base/buf.h"
-#include "harness/base/compare.h"
+#include "base/array.h"
+#include "base/buf.h"
+#include "base/compare.h"
 
 /* ---- verdicts ---- */
 

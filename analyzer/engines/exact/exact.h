@@ -9,8 +9,8 @@
 #define ORDEAL_ANALYZER_ENGINES_EXACT_EXACT_H
 
 #include "analyzer/engines/engine.h"
-#include "harness/base/cleanup.h"
-#include "harness/base/heap.h"
+#include "base/cleanup.h"
+#include "base/heap.h"
 
 #define EXACT_NONE UINT32_MAX
 

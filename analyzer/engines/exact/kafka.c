@@ -25,9 +25,9 @@
 
 #include "analyzer/engines/exact/exact.h"
 #include "analyzer/models/functions.h"
-#include "harness/base/array.h"
-#include "harness/base/compare.h"
-#include "harness/base/map.h"
+#include "base/array.h"
+#include "base/compare.h"
+#include "base/map.h"
 
 #define OFFSET_UNKNOWN INT64_MIN
 

@@ -16,7 +16,7 @@
 
 #include "analyzer/engines/exact/exact.h"
 #include "analyzer/models/lease-kernel.h"
-#include "harness/base/compare.h"
+#include "base/compare.h"
 
 struct grant {
     int64_t lease;

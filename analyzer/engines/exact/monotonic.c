@@ -18,7 +18,7 @@
 
 #include "analyzer/engines/exact/exact.h"
 #include "analyzer/models/functions.h"
-#include "harness/base/compare.h"
+#include "base/compare.h"
 
 struct seen {
     uint32_t key, call;

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "analyzer/engines/exact/places.h"
-#include "harness/base/compare.h"
+#include "base/compare.h"
 
 /* How long the first rank without an order is looked for, at least. */
 #define PLACES_FEWER_NS NS_PER_S

@@ -31,7 +31,7 @@
 #include "analyzer/engines/exact/exact.h"
 #include "analyzer/models/functions.h"
 #include "analyzer/models/registry.h"
-#include "harness/base/compare.h"
+#include "base/compare.h"
 
 struct register_zone {
     uint32_t first; /* f; after the sweep where its calls begin to stand */

@@ -32,7 +32,7 @@
 #include <string.h>
 
 #include "analyzer/engines/exact/container.h"
-#include "harness/base/array.h"
+#include "base/array.h"
 
 #define STACK_FAR (1 << 29) /* no cover count falls from it to zero */
 /* Ways to match open removals that are tried, times the elements. */

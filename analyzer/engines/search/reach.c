@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "analyzer/engines/search/reach.h"
-#include "harness/base/compare.h"
+#include "base/compare.h"
 
 #define NONE UINT32_MAX
 #define TOUCHES_MAX 1024 /* more than that: nothing is put off */

@@ -7,7 +7,7 @@
 #include "analyzer/engines/exact/exact.h"
 #include "analyzer/engines/search/roles.h"
 #include "analyzer/engines/search/window.h"
-#include "harness/base/compare.h"
+#include "base/compare.h"
 
 #define NONE UINT32_MAX /* nobody */
 #define MEET_MAX 8      /* uses since two explanations parted */

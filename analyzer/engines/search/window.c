@@ -11,7 +11,7 @@
 
 #include "analyzer/engines/search/space.h"
 #include "analyzer/engines/search/window.h"
-#include "harness/base/heap.h"
+#include "base/heap.h"
 
 /* Each may need a bit of its own, whose number must fit beside the kind. */
 #define WINDOW_MEMBERS_MAX (WINDOW_SLOT_MASK - 128)

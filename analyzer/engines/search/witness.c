@@ -19,7 +19,7 @@
 
 #include "analyzer/engines/search/search.h"
 #include "analyzer/engines/search/space.h"
-#include "harness/base/compare.h"
+#include "base/compare.h"
 
 #define NONE UINT32_MAX
 /* Open calls tried for one that is not legal; more make it no proof but a

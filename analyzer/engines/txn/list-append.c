@@ -18,7 +18,7 @@
 #include <string.h>
 
 #include "analyzer/engines/txn/txn-run.h"
-#include "harness/base/arena.h"
+#include "base/arena.h"
 
 /* Per key. */
 struct lists_key {

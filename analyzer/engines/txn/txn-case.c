@@ -14,8 +14,8 @@
 #include "analyzer/engines/txn/txn-case.h"
 #include "analyzer/engines/txn/txn-solve.h"
 #include "analyzer/engines/txn/txn-writers.h"
-#include "harness/base/arena.h"
-#include "harness/base/compare.h"
+#include "base/arena.h"
+#include "base/compare.h"
 
 #define TXN_AHEAD 16
 

@@ -16,7 +16,7 @@
 
 #include "analyzer/engines/txn/txn-graph.h"
 #include "analyzer/models/txn.h"
-#include "harness/base/buf.h"
+#include "base/buf.h"
 
 enum txn_status {
     STATUS_COMMITTED,

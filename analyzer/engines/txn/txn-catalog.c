@@ -12,7 +12,7 @@
 
 #include "analyzer/engines/txn/txn-catalog.h"
 #include "analyzer/engines/txn/txn-run.h"
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 
 #define CATALOG_HOPS_MAX 12          /* longer cycles explain nothing */
 #define CATALOG_STEPS_MAX (1u << 20) /* edges that one search follows */

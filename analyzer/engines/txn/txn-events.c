@@ -12,7 +12,7 @@
 
 #include "analyzer/engines/exact/exact.h"
 #include "analyzer/engines/txn/txn-events.h"
-#include "harness/base/compare.h"
+#include "base/compare.h"
 
 /* ---- known arcs ---- */
 

@@ -12,8 +12,8 @@
 
 #include "analyzer/engines/exact/exact.h"
 #include "analyzer/engines/txn/txn-graph.h"
-#include "harness/base/arena.h"
-#include "harness/base/compare.h"
+#include "base/arena.h"
+#include "base/compare.h"
 
 /* ---- memory ---- */
 

@@ -14,7 +14,7 @@
 #include <string.h>
 
 #include "analyzer/engines/txn/txn-case.h"
-#include "harness/base/arena.h"
+#include "base/arena.h"
 
 #define INFER_TXNS_MAX 32u
 #define INFER_EVENTS_MAX (2 * INFER_TXNS_MAX)

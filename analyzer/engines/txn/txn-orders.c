@@ -17,7 +17,7 @@
 #include "analyzer/engines/engine.h"
 #include "analyzer/models/txn-level.h"
 #include "analyzer/models/txn.h"
-#include "harness/base/arena.h"
+#include "base/arena.h"
 
 /* Eight transactions begin and end in at most 16! / 2^8 ways, far fewer with
  * what they read; the cores of cycles have two to four. */

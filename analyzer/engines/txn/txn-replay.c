@@ -18,8 +18,8 @@
 #include <sys/param.h>
 
 #include "analyzer/engines/txn/txn-case.h"
-#include "harness/base/arena.h"
-#include "harness/base/array.h"
+#include "base/arena.h"
+#include "base/array.h"
 
 #define REPLAY_NONE UINT32_MAX
 #define REPLAY_LANES 64 /* processes beyond these share them */

@@ -17,7 +17,7 @@
 
 #include "analyzer/engines/txn/txn-run.h"
 #include "analyzer/engines/txn/txn-writers.h"
-#include "harness/base/arena.h"
+#include "base/arena.h"
 
 /* Calls judged in all, per call of the first core and besides: the cores of
  * cycles are small, those without a cycle may be the whole history. */

@@ -16,7 +16,7 @@
 #include <sys/param.h>
 
 #include "analyzer/engines/txn/txn-solver.h"
-#include "harness/base/arena.h"
+#include "base/arena.h"
 
 #define SIGHT_LANES 64      /* of a vector clock; more processes share them */
 #define SIGHT_GUESS_MAX 256 /* versions that a guess goes back */

@@ -19,7 +19,7 @@
 
 #include "analyzer/engines/txn/txn-solve.h"
 #include "analyzer/engines/txn/txn-solver.h"
-#include "harness/base/arena.h"
+#include "base/arena.h"
 
 #define SOLVE_OVERWRITES_MAX 4096
 #define SOLVE_READERS_ROUND 3

@@ -10,7 +10,7 @@
 
 #include "analyzer/engines/exact/exact.h"
 #include "analyzer/engines/txn/txn-writers.h"
-#include "harness/base/compare.h"
+#include "base/compare.h"
 
 void
 txn_writers_init(struct txn_writers *w, const struct txn_case *whole)

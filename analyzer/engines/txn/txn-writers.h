@@ -9,7 +9,7 @@
 #define ORDEAL_ANALYZER_ENGINES_TXN_TXN_WRITERS_H
 
 #include "analyzer/engines/txn/txn-case.h"
-#include "harness/base/map.h"
+#include "base/map.h"
 
 struct txn_writers {
     struct map last; /* by key and value: a place in 'all' */

@@ -9,8 +9,8 @@
 #include <glob.h>
 #include <stdio.h>
 
-#include "harness/base/json-get.h"
-#include "harness/base/text/redact.h"
+#include "base/json-get.h"
+#include "base/text/redact.h"
 #include "harness/deployment/logs/assertions.h"
 #include "harness/deployment/note.h"
 #include "systems/program/program.h"

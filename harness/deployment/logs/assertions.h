@@ -9,7 +9,7 @@
 #ifndef ORDEAL_HARNESS_DEPLOYMENT_LOGS_ASSERTIONS_H
 #define ORDEAL_HARNESS_DEPLOYMENT_LOGS_ASSERTIONS_H
 
-#include "harness/base/history.h"
+#include "base/history.h"
 
 /* Notes of assertions that did not fail, and again of those that did. */
 #define ASSERTIONS_NOTES_MAX 30000

@@ -4,8 +4,8 @@
 #include <stdio.h>
 
 #include "artifacts/text.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log-template.h"
+#include "base/json-get.h"
+#include "base/log-template.h"
 #include "harness/deployment/logs/crashes.h"
 #include "harness/deployment/logs/scan.h"
 #include "harness/deployment/note.h"

@@ -8,7 +8,7 @@
 #ifndef ORDEAL_HARNESS_DEPLOYMENT_LOGS_CRASHES_H
 #define ORDEAL_HARNESS_DEPLOYMENT_LOGS_CRASHES_H
 
-#include "harness/base/history.h"
+#include "base/history.h"
 #include "systems/crash-rules.h"
 
 /* Limits for one node: notes with the same template, and templates. Findings

@@ -11,7 +11,7 @@
 
 #include <ctype.h>
 
-#include "harness/base/cleanup.h"
+#include "base/cleanup.h"
 #include "harness/deployment/logs/syntax.h"
 
 #define EXCEPTION_STRAY_MAX 8

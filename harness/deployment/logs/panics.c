@@ -8,7 +8,7 @@
 
 #include <ctype.h>
 
-#include "harness/base/cleanup.h"
+#include "base/cleanup.h"
 #include "harness/deployment/logs/syntax.h"
 
 /* Between the first line and the stack: the message, a signal, a heading. */

@@ -10,8 +10,8 @@
 
 #include <ctype.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/cleanup.h"
+#include "base/arena.h"
+#include "base/cleanup.h"
 #include "harness/deployment/logs/syntax.h"
 
 /* A long quote keeps these first lines, whichever end of the rest it drops. */

@@ -13,7 +13,7 @@
 #ifndef ORDEAL_HARNESS_DEPLOYMENT_LOGS_SCAN_H
 #define ORDEAL_HARNESS_DEPLOYMENT_LOGS_SCAN_H
 
-#include "harness/base/clock.h"
+#include "base/clock.h"
 #include "systems/crash-rules.h"
 
 #define LOG_SCAN_QUIET_NS (500 * NS_PER_MS)

@@ -13,9 +13,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "harness/base/file.h"
-#include "harness/base/log.h"
-#include "harness/base/rng.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/rng.h"
 #include "harness/provider/cluster.h"
 #include "harness/provider/guest-files.h"
 #include "harness/provider/ssh/provider.h"

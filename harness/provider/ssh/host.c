@@ -13,8 +13,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "harness/base/file.h"
-#include "harness/base/process.h"
+#include "base/file.h"
+#include "base/process.h"
 #include "harness/provider/ssh/host.h"
 #include "vm-images/architecture.h"
 #include "vm-images/host-wire.h"

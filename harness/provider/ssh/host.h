@@ -16,7 +16,7 @@
 
 #include <netinet/in.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "harness/provider/provider.h"
 #include "harness/provider/ssh/settings.h"
 

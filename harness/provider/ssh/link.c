@@ -18,9 +18,9 @@
 #include <sys/socket.h>
 #include <sys/wait.h>
 
-#include "harness/base/file.h"
-#include "harness/base/log.h"
-#include "harness/base/process.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/process.h"
 #include "harness/provider/ssh/link.h"
 #include "vm-images/host-wire.h"
 

@@ -6,9 +6,9 @@
  */
 #include "config.h"
 
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/process.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/process.h"
 #include "harness/provider/ssh/provider.h"
 
 #define SSH_POWER_NS (120 * NS_PER_S)

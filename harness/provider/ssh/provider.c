@@ -11,10 +11,10 @@
 #include <pthread.h>
 #include <string.h>
 
-#include "harness/base/json-get.h"
-#include "harness/base/log.h"
-#include "harness/base/params.h"
-#include "harness/base/process.h"
+#include "base/json-get.h"
+#include "base/log.h"
+#include "base/params.h"
+#include "base/process.h"
 #include "harness/provider/runtime-dir.h"
 #include "harness/provider/ssh/provider.h"
 

@@ -8,10 +8,10 @@
 #include <pthread.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
-#include "harness/base/params.h"
-#include "harness/base/yaml.h"
+#include "base/arena.h"
+#include "base/json-get.h"
+#include "base/params.h"
+#include "base/yaml.h"
 #include "harness/provider/provider.h"
 #include "harness/provider/ssh/settings.h"
 

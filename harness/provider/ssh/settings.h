@@ -10,8 +10,8 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#include "harness/base/error.h"
-#include "harness/base/limits.h"
+#include "base/error.h"
+#include "base/limits.h"
 
 struct ssh_settings {
     json_t *json; /* owns the strings; its paths are absolute */

@@ -10,10 +10,10 @@
 
 #include "analyzer/analyzer.h"
 #include "artifacts/bundle.h"
-#include "harness/base/buf.h"
-#include "harness/base/file.h"
-#include "harness/base/history.h"
-#include "harness/base/process.h"
+#include "base/buf.h"
+#include "base/file.h"
+#include "base/history.h"
+#include "base/process.h"
 #include "tests/lib/tap.h"
 
 static char dir[] = "/tmp/ordeal-check-XXXXXX";

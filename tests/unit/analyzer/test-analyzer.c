@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "analyzer/checkers/order.h"
-#include "harness/base/rng.h"
+#include "base/rng.h"
 #include "tests/lib/table-builder.h"
 #include "tests/lib/tap.h"
 

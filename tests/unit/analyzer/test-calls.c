@@ -3,7 +3,7 @@
 #include "config.h"
 
 #include "analyzer/models/model.h"
-#include "harness/base/rng.h"
+#include "base/rng.h"
 #include "tests/lib/tap.h"
 
 /* ---- a tiny model: put K V, get K ---- */

@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 #include "analyzer/explain/explain.h"
-#include "harness/base/history.h"
-#include "harness/base/process.h"
+#include "base/history.h"
+#include "base/process.h"
 #include "tests/lib/host.h"
 #include "tests/lib/tap.h"
 

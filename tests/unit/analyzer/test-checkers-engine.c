@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 #include "analyzer/report.h"
-#include "harness/base/rng.h"
+#include "base/rng.h"
 #include "replica/engine-lease.h"
 #include "tests/lib/table-builder.h"
 #include "tests/lib/tap.h"

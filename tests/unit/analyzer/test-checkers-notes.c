@@ -6,7 +6,7 @@
 
 #include "analyzer/analyzer.h"
 #include "analyzer/table/table.h"
-#include "harness/base/json-get.h"
+#include "base/json-get.h"
 #include "tests/lib/tap.h"
 
 /* Events of JSONL without their times, with ' for ". */

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "tests/lib/exact-trial.h"
 #include "tests/lib/host.h"
 

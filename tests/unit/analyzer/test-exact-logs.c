@@ -6,7 +6,7 @@
 #include "config.h"
 
 #include "analyzer/models/functions.h"
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "tests/lib/exact-definition.h"
 
 static int64_t

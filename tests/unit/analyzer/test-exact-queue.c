@@ -6,7 +6,7 @@
 #include "config.h"
 
 #include "analyzer/models/functions.h"
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "tests/lib/exact-trial.h"
 
 /* Values 1, 2, ... are put in; they are taken once each, mostly. */

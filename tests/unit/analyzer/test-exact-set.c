@@ -6,7 +6,7 @@
 
 #include "analyzer/models/decode.h"
 #include "analyzer/models/functions.h"
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "tests/lib/exact-trial.h"
 
 /* Elements 1 and 2; every call says what it changed. */

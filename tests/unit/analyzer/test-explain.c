@@ -13,7 +13,7 @@
 #include "analyzer/models/decode.h"
 #include "analyzer/models/functions.h"
 #include "analyzer/models/txn.h"
-#include "harness/base/rng.h"
+#include "base/rng.h"
 #include "tests/lib/tap.h"
 
 static uint32_t

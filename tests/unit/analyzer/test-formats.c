@@ -14,9 +14,9 @@
 
 #include "analyzer/formats/formats.h"
 #include "analyzer/formats/print.h"
-#include "harness/base/file.h"
-#include "harness/base/history.h"
-#include "harness/base/rng.h"
+#include "base/file.h"
+#include "base/history.h"
+#include "base/rng.h"
 #include "tests/lib/host.h"
 #include "tests/lib/tap.h"
 

@@ -13,10 +13,10 @@
 #include <zlib.h>
 
 #include "analyzer/analyzer.h"
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
-#include "harness/base/cleanup.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/cleanup.h"
+#include "base/file.h"
 #include "tests/lib/tap.h"
 
 #define WORDS_MAX 12

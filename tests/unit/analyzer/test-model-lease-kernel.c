@@ -12,7 +12,7 @@
 #include "analyzer/explain/explain.h"
 #include "analyzer/models/lease-kernel.h"
 #include "analyzer/models/registry.h"
-#include "harness/base/rng.h"
+#include "base/rng.h"
 #include "tests/lib/engines-agree.h"
 
 #define TRIALS_DEFAULT 8000

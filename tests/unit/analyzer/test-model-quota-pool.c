@@ -10,7 +10,7 @@
 
 #include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
-#include "harness/base/rng.h"
+#include "base/rng.h"
 #include "tests/lib/engines-agree.h"
 
 #define TRIALS_DEFAULT 4000

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 #include "analyzer/engines/engine.h"
-#include "harness/base/buf.h"
+#include "base/buf.h"
 #include "tests/lib/random-models.h"
 #include "tests/lib/tap.h"
 

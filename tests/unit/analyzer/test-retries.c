@@ -21,9 +21,9 @@
 #include "analyzer/analyzer.h"
 #include "analyzer/formats/format.h"
 #include "analyzer/judge-model.h"
-#include "harness/base/buf.h"
-#include "harness/base/file.h"
-#include "harness/base/rng.h"
+#include "base/buf.h"
+#include "base/file.h"
+#include "base/rng.h"
 #include "tests/lib/tap.h"
 
 #define TRIALS_DEFAULT 6000

@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include "analyzer/analyzer.h"
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/json-get.h"
+#include "base/rng.h"
 #include "tests/lib/tap.h"
 
 #define CLIENTS 4

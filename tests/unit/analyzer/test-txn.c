@@ -12,9 +12,9 @@
 
 #include "analyzer/engines/engine.h"
 #include "analyzer/engines/txn/txn-case.h"
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/rng.h"
 #include "tests/lib/host.h"
 #include "tests/lib/tap.h"
 #include "tests/lib/txn-builder.h"

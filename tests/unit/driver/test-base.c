@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include "harness/base/buf.h"
-#include "harness/base/clock.h"
-#include "harness/base/crc32c.h"
-#include "harness/base/rng.h"
-#include "harness/base/value.h"
+#include "base/buf.h"
+#include "base/clock.h"
+#include "base/crc32c.h"
+#include "base/rng.h"
+#include "base/value.h"
 #include "tests/lib/tap.h"
 
 static void

@@ -11,12 +11,12 @@
 #include "artifacts/bundle.h"
 #include "artifacts/secrets.h"
 #include "artifacts/text.h"
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
-#include "harness/base/process.h"
-#include "harness/base/text/redact.h"
-#include "harness/base/text/terminal.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/process.h"
+#include "base/text/redact.h"
+#include "base/text/terminal.h"
 #include "tests/lib/tap.h"
 
 #define WALL_NS (INT64_C(1769903999) * NS_PER_S) /* 2026-01-31T23:59:59Z */

@@ -2,11 +2,11 @@
 /* The map, heaps, comparators and JSON getters, against naive models. */
 #include "config.h"
 
-#include "harness/base/compare.h"
-#include "harness/base/heap.h"
-#include "harness/base/json-get.h"
-#include "harness/base/map.h"
-#include "harness/base/rng.h"
+#include "base/compare.h"
+#include "base/heap.h"
+#include "base/json-get.h"
+#include "base/map.h"
+#include "base/rng.h"
 #include "tests/lib/tap.h"
 
 #define SEEDS 20

@@ -2,10 +2,10 @@
 /* Derived suites, and what a gate makes of their rows. Nothing is started. */
 #include "config.h"
 
-#include "harness/base/file.h"
-#include "harness/base/history.h"
-#include "harness/base/json-get.h"
-#include "harness/base/yaml.h"
+#include "base/file.h"
+#include "base/history.h"
+#include "base/json-get.h"
+#include "base/yaml.h"
 #include "harness/gate/budget.h"
 #include "harness/gate/derive.h"
 #include "harness/gate/findings.h"

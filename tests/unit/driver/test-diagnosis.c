@@ -4,8 +4,8 @@
 #include "config.h"
 
 #include "artifacts/diagnosis/diagnosis.h"
-#include "harness/base/history.h"
-#include "harness/base/json-get.h"
+#include "base/history.h"
+#include "base/json-get.h"
 #include "tests/lib/tap.h"
 
 #define PATH "test-diagnosis.ordeal"

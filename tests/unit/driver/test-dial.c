@@ -9,8 +9,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "harness/base/clock.h"
-#include "harness/base/dial.h"
+#include "base/clock.h"
+#include "base/dial.h"
 #include "harness/provider/forwards.h"
 #include "tests/lib/tap.h"
 

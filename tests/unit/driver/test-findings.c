@@ -3,9 +3,9 @@
 #include "config.h"
 
 #include "analyzer/analyzer.h"
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/json-get.h"
 #include "harness/gate/known.h"
 #include "harness/gate/signature.h"
 #include "tests/lib/tap.h"

@@ -11,10 +11,10 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
-#include "harness/base/self.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/self.h"
 #include "harness/gate/build-id.h"
 #include "harness/gate/claims.h"
 #include "harness/gate/lane.h"

@@ -5,7 +5,7 @@
 #include <fcntl.h>
 
 #include "analyzer/cli/history-tool.h"
-#include "harness/base/file.h"
+#include "base/file.h"
 #include "tests/lib/random-event.h"
 #include "tests/lib/tap.h"
 

@@ -10,8 +10,8 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
-#include "harness/base/file.h"
-#include "harness/base/history-format.h"
+#include "base/file.h"
+#include "base/history-format.h"
 #include "tests/lib/random-event.h"
 #include "tests/lib/tap.h"
 

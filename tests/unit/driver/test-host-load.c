@@ -4,9 +4,9 @@
 
 #include <libgen.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/host-load.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/host-load.h"
 #include "tests/lib/tap.h"
 
 static char root[] = "test-host-load.XXXXXX";

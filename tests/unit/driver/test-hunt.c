@@ -2,9 +2,9 @@
 /* What a hunt draws, learns and aims at, without a node. */
 #include "config.h"
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/json-get.h"
 #include "harness/hunt/hunt-internal.h"
 #include "harness/run/parts.h"
 #include "nemesis/fault/fault.h"

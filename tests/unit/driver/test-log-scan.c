@@ -2,10 +2,10 @@
 /* The scanner of crash reports on crash-reports.txt, and on damaged copies. */
 #include "config.h"
 
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
-#include "harness/base/file.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/file.h"
+#include "base/rng.h"
 #include "harness/deployment/logs/scan.h"
 #include "tests/lib/tap.h"
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include "harness/base/cleanup.h"
-#include "harness/base/log-template.h"
-#include "harness/base/parse.h"
-#include "harness/base/rng.h"
+#include "base/cleanup.h"
+#include "base/log-template.h"
+#include "base/parse.h"
+#include "base/rng.h"
 #include "tests/lib/tap.h"
 
 static const char *const samples[][2] = {

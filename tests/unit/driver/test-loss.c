@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "harness/base/clock.h"
+#include "base/clock.h"
 #include "harness/deployment/loss.h"
 #include "tests/lib/tap.h"
 

@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/file.h"
 #include "harness/gate/matrix.h"
 #include "harness/gate/state.h"
 #include "harness/scenario/scenario.h"

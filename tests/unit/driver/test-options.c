@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include "harness/base/cleanup.h"
-#include "harness/base/clock.h"
-#include "harness/base/options.h"
+#include "base/cleanup.h"
+#include "base/clock.h"
+#include "base/options.h"
 #include "tests/lib/tap.h"
 
 static const struct command command = {

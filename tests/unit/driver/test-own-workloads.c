@@ -6,10 +6,10 @@
 #include <unistd.h>
 
 #include "analyzer/analyzer.h"
-#include "harness/base/file.h"
-#include "harness/base/program/any-json.h"
-#include "harness/base/value-text.h"
-#include "harness/base/yaml.h"
+#include "base/file.h"
+#include "base/program/any-json.h"
+#include "base/value-text.h"
+#include "base/yaml.h"
 #include "tests/lib/tap.h"
 #include "workloads/catalog.h"
 

@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 
 #include "artifacts/page/page.h"
-#include "harness/base/file.h"
+#include "base/file.h"
 #include "tests/lib/sample-bundle.h"
 #include "tests/lib/tap.h"
 

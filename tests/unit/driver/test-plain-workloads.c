@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "analyzer/analyzer.h"
-#include "harness/base/history.h"
+#include "base/history.h"
 #include "tests/lib/tap.h"
 #include "workloads/workload.h"
 

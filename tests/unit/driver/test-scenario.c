@@ -3,9 +3,9 @@
 
 #include <fcntl.h>
 
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
-#include "harness/base/yaml.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/yaml.h"
 #include "harness/scenario/scenario.h"
 #include "tests/lib/tap.h"
 

@@ -10,9 +10,9 @@
 #include "artifacts/serve/files.h"
 #include "artifacts/serve/index.h"
 #include "artifacts/serve/serve.h"
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/process.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/process.h"
 #include "tests/lib/sample-bundle.h"
 #include "tests/lib/tap.h"
 

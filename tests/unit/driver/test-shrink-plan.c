@@ -5,10 +5,10 @@
  */
 #include "config.h"
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/rng.h"
-#include "harness/base/yaml.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/rng.h"
+#include "base/yaml.h"
 #include "harness/scenario/scenario.h"
 #include "harness/shrink/smaller.h"
 #include "nemesis/plan/schedule.h"

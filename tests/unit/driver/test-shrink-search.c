@@ -9,8 +9,8 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/rng.h"
 #include "harness/shrink/repeat.h"
 #include "harness/shrink/search.h"
 #include "tests/lib/tap.h"

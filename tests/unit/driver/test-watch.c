@@ -7,9 +7,9 @@
 
 #include "artifacts/faults.h"
 #include "artifacts/watch.h"
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/json-get.h"
 #include "tests/lib/tap.h"
 
 struct fixture {

@@ -7,7 +7,7 @@
  */
 #include "config.h"
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "tests/lib/fake-remote.h"
 #include "tests/lib/fault-pairs.h"
 

@@ -6,7 +6,7 @@
  */
 #include "config.h"
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "harness/fabric/shape.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/target.h"

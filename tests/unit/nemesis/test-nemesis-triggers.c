@@ -4,9 +4,9 @@
 
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/json-get.h"
-#include "harness/base/log-template.h"
+#include "base/arena.h"
+#include "base/json-get.h"
+#include "base/log-template.h"
 #include "tests/lib/nemesis-fixture.h"
 
 #define WINDOW_NS (60 * NS_PER_S)

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "harness/base/yaml.h"
+#include "base/yaml.h"
 #include "nemesis/fault/scope.h"
 #include "nemesis/plan/budget.h"
 #include "tests/lib/tap.h"

@@ -10,10 +10,10 @@
 #include <fcntl.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/process.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/process.h"
+#include "base/rng.h"
 #include "harness/datafs/tree.h"
 #include "tests/lib/tap.h"
 

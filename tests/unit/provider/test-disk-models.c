@@ -7,9 +7,9 @@
 
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/rng.h"
 #include "harness/datafs/tree.h"
 #include "tests/lib/tap.h"
 

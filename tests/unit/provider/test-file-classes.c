@@ -5,11 +5,11 @@
 
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/buf.h"
-#include "harness/base/file.h"
-#include "harness/base/json-get.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/rng.h"
 #include "harness/crash-states/crash-moments.h"
 #include "harness/datafs/board.h"
 #include "harness/datafs/disk-log.h"

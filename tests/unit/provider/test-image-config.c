@@ -5,7 +5,7 @@
 #include <arpa/inet.h>
 #include <stdint.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "tests/lib/tap.h"
 #include "vm-images/guest-config.h"
 

@@ -18,9 +18,9 @@
 #include <sys/un.h>
 #include <sys/wait.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/file.h"
 #include "tests/lib/host.h"
 #include "tests/lib/tap.h"
 #include "vm-images/init.h"

@@ -4,8 +4,8 @@
 
 #include <sys/stat.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/file.h"
 #include "tests/lib/tap.h"
 #include "vm-images/image.h"
 

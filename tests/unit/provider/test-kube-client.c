@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "kubevirt/client.h"
 #include "tests/lib/scripted-http.h"
 #include "tests/lib/tap.h"

@@ -6,7 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "harness/base/clock.h"
+#include "base/clock.h"
 #include "kubevirt/relay.h"
 #include "tests/lib/tap.h"
 

@@ -14,7 +14,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "kubevirt/tunnel.h"
 #include "kubevirt/websocket.h"
 #include "tests/lib/tap.h"

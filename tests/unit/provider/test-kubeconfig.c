@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/clock.h"
-#include "harness/base/file.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/file.h"
 #include "kubevirt/credentials.h"
 #include "tests/lib/tap.h"
 

@@ -6,7 +6,7 @@
 #include <stdarg.h>
 #include <sys/mman.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "harness/platter/server.h"
 #include "tests/lib/tap.h"
 

@@ -17,8 +17,8 @@
 #include <stdio.h>
 #include <sys/mman.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/rng.h"
 #include "harness/platter/cut.h"
 #include "harness/platter/stable.h"
 #include "tests/lib/tap.h"

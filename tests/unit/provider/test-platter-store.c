@@ -8,7 +8,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "harness/platter/cut.h"
 #include "harness/platter/stable.h"
 #include "tests/lib/tap.h"

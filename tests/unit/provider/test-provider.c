@@ -11,10 +11,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/file.h"
-#include "harness/base/orphans.h"
-#include "harness/base/process.h"
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/orphans.h"
+#include "base/process.h"
 #include "harness/deployment/clusters.h"
 #include "harness/provider/accelerator.h"
 #include "harness/provider/cluster.h"

@@ -2,7 +2,7 @@
 /* Captures: what is in the file, its times, its bound. */
 #include "config.h"
 
-#include "harness/base/file.h"
+#include "base/file.h"
 #include "tests/lib/stations.h"
 
 #define OFFSET_NS (INT64_C(1700000000) * NS_PER_S)

@@ -2,7 +2,7 @@
 /* Each shape for every number of nodes and many seeds. */
 #include "config.h"
 
-#include "harness/base/limits.h"
+#include "base/limits.h"
 #include "harness/fabric/shape.h"
 #include "tests/lib/tap.h"
 

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "harness/base/file.h"
+#include "base/file.h"
 #include "harness/provider/forwards.h"
 #include "systems/allocdb/allocdb.h"
 #include "systems/allocdb/codec.h"

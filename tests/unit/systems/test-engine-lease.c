@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "harness/base/rng.h"
+#include "base/rng.h"
 #include "replica/bytes.h"
 #include "replica/engine-lease.h"
 #include "tests/lib/tap.h"

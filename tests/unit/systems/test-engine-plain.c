@@ -14,8 +14,8 @@
 
 #include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
-#include "harness/base/arena.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/rng.h"
 #include "replica/engine-plain.h"
 #include "tests/lib/tap.h"
 

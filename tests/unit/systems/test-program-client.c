@@ -9,8 +9,8 @@
 #include <signal.h>
 #include <sys/wait.h>
 
-#include "harness/base/file.h"
-#include "harness/base/process.h"
+#include "base/file.h"
+#include "base/process.h"
 #include "harness/provider/cluster.h"
 #include "systems/program/program.h"
 #include "tests/lib/tap.h"

@@ -4,8 +4,8 @@
 
 #include <stdlib.h>
 
-#include "harness/base/arena.h"
-#include "harness/base/rng.h"
+#include "base/arena.h"
+#include "base/rng.h"
 #include "replica/engine-lease.h"
 #include "replica/id-map.h"
 #include "replica/json.h"

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "harness/base/arena.h"
+#include "base/arena.h"
 #include "systems/words.h"
 #include "tests/lib/tap.h"
 

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a look at this machine found, for 'doctor' and before a run. */
+#ifndef ORDEAL_BASE_DIAGNOSIS_H
+#define ORDEAL_BASE_DIAGNOSIS_H
+
+#include <stdbool.h>
+
+#include "base/cleanup.h"
+
+struct diagnosis {
+    bool ok;
+    char found[640]; /* "/usr/bin/nbdkit", or what is wrong */
+    char fix[256];   /* what to do; "" when ok */
+};
+
+void diagnosis_ok(struct diagnosis *ret, const char *fmt, ...)
+    PRINTF_LIKE(2, 3);
+void diagnosis_fail(struct diagnosis *ret, const char *fix, const char *fmt,
+                    ...) PRINTF_LIKE(3, 4);
+
+#endif

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Where bundles go: --output, $ORDEAL_OUTPUT, or "runs". */
+#ifndef ORDEAL_BASE_OUTPUT_H
+#define ORDEAL_BASE_OUTPUT_H
+
+#include <stdbool.h>
+
+/* 'given' may be NULL.  Borrowed from it, the environment, or static. */
+const char *output_directory(const char *given);
+
+/* Returns whether that directory has an entry of this name for itself. */
+bool output_name_is_reserved(const char *name);
+
+#endif

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Where the program's own files are: in the source and build trees when it runs
+ * from a build tree, else where 'make install' put them (base/self.h).
+ */
+#ifndef ORDEAL_BASE_PATHS_H
+#define ORDEAL_BASE_PATHS_H
+
+/* Data that ships: "scenarios/x.yaml".  The caller frees. */
+char *paths_data(const char *relative);
+
+/* A program that belongs to us: "ordeal-replica".  The caller frees. */
+char *paths_program(const char *name);
+
+#endif

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * SIGINT, SIGTERM and SIGHUP as requests to end in order.  A command that makes
+ * nodes catches them, and then removes what it made.
+ *
+ * Happy path: signals_catch() before the first node; every wait asks
+ * signals_came() and ends early; the command closes its deployment.
+ */
+#ifndef ORDEAL_BASE_SIGNALS_H
+#define ORDEAL_BASE_SIGNALS_H
+
+#include <stdbool.h>
+
+void signals_catch(void);
+
+/* How many requests came; the same one sent twice at once counts once. */
+int signals_count(void);
+
+/* Whether any came: the 'given_up' of waits. */
+bool signals_came(void);
+
+#endif

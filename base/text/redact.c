@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A hash table of windows, keyed by their first 8 bytes. It only grows, so
+ * readers need no lock. */
+#include "config.h"
+
+#include <ctype.h>
+#include <stdatomic.h>
+#include <stdint.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/arena.h"
+#include "base/text/redact.h"
+
+#define REDACT_BUCKET_BITS 16
+#define REDACT_WINDOWS_MAX (1u << 20) /* 600 RSA keys, in 48 MiB */
+#define REDACT_KEY_ARMOUR "PRIVATE KEY-----"
+/* Lines without key material that end a key: encrypted ones have headers. */
+#define REDACT_KEY_GAP_LINES 4u
+
+struct redact_window {
+    struct redact_window *next;
+    unsigned char len;
+    char bytes[REDACT_WINDOW];
+};
+
+static _Atomic(struct redact_window *) redact_buckets[1u << REDACT_BUCKET_BITS];
+static atomic_uint redact_count;
+
+static size_t
+redact_bucket(const char *bytes)
+{
+    uint64_t key;
+
+    memcpy(&key, bytes, sizeof(key));
+    return (size_t)(key * 0x9e3779b97f4a7c15u >> (64 - REDACT_BUCKET_BITS));
+}
+
+/* Returns the length of the longest window at the start of the text, or 0. */
+static size_t
+redact_match(const char *text, size_t len)
+{
+    size_t longest = 0;
+
+    if (len < REDACT_SECRET_MIN)
+        return 0;
+    for (const struct redact_window *w = redact_buckets[redact_bucket(text)];
+         w != NULL; w = w->next)
+        if (w->len > longest && w->len <= len &&
+            memcmp(w->bytes, text, w->len) == 0)
+            longest = w->len;
+    return longest;
+}
+
+static void
+redact_add_windows(const char *secret, size_t len)
+{
+    size_t size = MIN(len, REDACT_WINDOW);
+
+    for (size_t at = 0; size >= REDACT_SECRET_MIN && at + size <= len; at++) {
+        _Atomic(struct redact_window *) *head =
+            &redact_buckets[redact_bucket(secret + at)];
+        struct redact_window *w;
+
+        if (redact_match(secret + at, size) == size ||
+            redact_count >= REDACT_WINDOWS_MAX)
+            continue;
+        w = xcalloc(1, sizeof(*w));
+        w->len = (unsigned char)size;
+        memcpy(w->bytes, secret + at, size);
+        while (!atomic_compare_exchange_weak(head, &w->next, w))
+            ;
+        redact_count++;
+    }
+}
+
+static size_t
+redact_line_len(const char *text, size_t len)
+{
+    const char *end = memchr(text, '\n', len);
+
+    return end == NULL ? len : (size_t)(end - text);
+}
+
+void
+redact_add(const char *secret, size_t len)
+{
+    redact_add_windows(secret, len);
+    for (size_t at = 0, line; at < len; at += line + 1) {
+        line = redact_line_len(secret + at, len - at);
+        redact_add_windows(secret + at, line);
+    }
+}
+
+bool
+redact_has_secrets(void)
+{
+    return redact_count > 0;
+}
+
+bool
+redact(char *text, size_t len)
+{
+    size_t until = 0; /* bytes are overwritten late, as windows overlap */
+
+    if (!redact_has_secrets())
+        return false;
+    for (size_t i = 0; i < len; i++) {
+        size_t match = redact_match(text + i, len - i);
+
+        if (match > 0)
+            until = MAX(until, i + match);
+        if (i < until)
+            text[i] = '*';
+    }
+    return until > 0;
+}
+
+/* Adds the long runs of base64, and returns whether there was one. */
+static bool
+redact_learn_material(const char *text, size_t len)
+{
+    bool found = false;
+
+    for (size_t at = 0, run; at < len; at += run + 1) {
+        for (run = 0; at + run < len; run++)
+            if (!isalnum((unsigned char)text[at + run]) &&
+                strchr("+/=", text[at + run]) == NULL)
+                break;
+        if (run >= REDACT_WINDOW)
+            redact_add_windows(text + at, run);
+        found = found || run >= REDACT_WINDOW;
+    }
+    return found;
+}
+
+void
+redact_learn_keys(const char *text, size_t len, unsigned *state)
+{
+    const size_t armour_len = strlen(REDACT_KEY_ARMOUR);
+    const char *end = text + len;
+
+    while (text < end) {
+        size_t line = redact_line_len(text, (size_t)(end - text));
+        const char *armour;
+
+        if (*state == 0) {
+            armour = memmem(text, (size_t)(end - text), REDACT_KEY_ARMOUR,
+                            armour_len);
+            if (armour == NULL)
+                return;
+            if (memmem(text, (size_t)(armour - text), "-----BEGIN ", 11) !=
+                NULL)
+                *state = REDACT_KEY_GAP_LINES + 1;
+            text = armour + armour_len;
+            continue;
+        }
+        armour = memmem(text, line, "-----END ", 9);
+        line = armour == NULL ? line : (size_t)(armour - text);
+        /* A program that merely contains the armour is binary. */
+        if (memchr(text, '\0', line) != NULL)
+            *state = 0;
+        else if (redact_learn_material(text, line))
+            *state = REDACT_KEY_GAP_LINES;
+        else
+            --*state;
+        if (armour != NULL)
+            *state = 0;
+        text += line + (text + line < end);
+    }
+}
+
+void
+redact_log_line(char *line, size_t len, unsigned *state)
+{
+    const size_t armour_len = strlen(REDACT_KEY_ARMOUR);
+    char *armour;
+
+    if (len == 0)
+        return;
+    redact_learn_keys(line, len, state);
+    redact(line, len);
+    while ((armour = memmem(line, len, REDACT_KEY_ARMOUR, armour_len)) != NULL)
+        memset(armour, '*', armour_len);
+}

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The secrets that this process knows, and their removal from text. A secret is
+ * recognized whole, or by any 16 consecutive bytes of it, so that a message
+ * that cuts it off does not leak the rest.
+ *
+ * Threads: any.
+ */
+#ifndef ORDEAL_BASE_TEXT_REDACT_H
+#define ORDEAL_BASE_TEXT_REDACT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#define REDACT_SECRET_MIN                                                      \
+    8 /* shorter ones occur by chance, and are ignored                         \
+       */
+#define REDACT_WINDOW 16
+
+/* Also adds each line of the secret. */
+void redact_add(const char *secret, size_t len);
+bool redact_has_secrets(void);
+
+/* Overwrites each byte of a secret with '*'. Returns whether there was one. */
+bool redact(char *text, size_t len);
+
+/*
+ * Adds the material of PEM private keys in the text, also where a logger has
+ * prefixed the lines. '*state' starts as 0, and carries an unfinished key to
+ * the next lines of the same file.
+ */
+void redact_learn_keys(const char *text, size_t len, unsigned *state);
+
+/* Learns from one line of a log, and redacts it and the armour of a key. */
+void redact_log_line(char *line, size_t len, unsigned *state);
+
+#endif

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Text from clients, nodes and files must not control the user's terminal. So
+ * programs filter all of stdout and stderr: escape sequences and control
+ * characters other than tab, newline and NUL are dropped, and so are known
+ * secrets (redact.h).
+ */
+#ifndef ORDEAL_BASE_TEXT_TERMINAL_H
+#define ORDEAL_BASE_TEXT_TERMINAL_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/* Switches the filter. Commands that print exact data or draw a whole screen
+ * switch it off. Call it while the process has one thread. */
+void terminal_filter(bool on);
+
+/* Writes one of our own escape sequences to standard error. */
+void terminal_control(const char *sequence);
+
+/* Drops what the filter drops, except secrets. Returns the new length. */
+size_t terminal_strip(char *text, size_t len);
+
+#endif

@@ -1,0 +1,372 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * libyaml's event stream is folded by recursion, one function per kind of
+ * node.  Every failure carries the line on which it was found.
+ */
+#include "config.h"
+
+#include <errno.h>
+#include <math.h>
+#include <string.h>
+#include <yaml.h>
+
+#include "base/file.h"
+#include "base/limits.h"
+#include "base/yaml.h"
+
+struct yaml_source {
+    const char *name, *text;
+    size_t len;
+    yaml_parser_t parser;
+    unsigned depth, node_count;
+    json_t *anchors; /* NAME: [VALUE, ITS NODE COUNT]; NULL: no foreign file */
+    struct error *err;
+};
+
+static json_t *yaml_node(struct yaml_source *s, yaml_event_t *first);
+
+static json_t *
+yaml_fail(struct yaml_source *s, const yaml_mark_t *mark, const char *what)
+{
+    if (s->err->kind == ERROR_NONE)
+        error_set(s->err, ERROR_CONFIG, "%s:%zu: %s", s->name, mark->line + 1,
+                  what);
+    return NULL;
+}
+
+/* Returns advice on the mistakes that libyaml's words do not explain. */
+static const char *
+yaml_advice(const char *problem)
+{
+    if (strstr(problem, "cannot start any token") != NULL)
+        return "; indent with spaces, not tabs, and put text that begins with "
+               "@, ` or % in quotes";
+    if (strstr(problem, "mapping values are not allowed") != NULL)
+        return "; check the indentation, and put text with ': ' in quotes";
+    if (strstr(problem, "did not find expected") != NULL)
+        return "; check the indentation, and put text that begins with { or [ "
+               "in quotes";
+    return "";
+}
+
+static bool
+yaml_event_next(struct yaml_source *s, yaml_event_t *ret)
+{
+    const yaml_parser_t *p = &s->parser;
+    const char *problem;
+    char context[160] = "";
+    size_t line;
+
+    if (yaml_parser_parse(&s->parser, ret))
+        return true;
+    problem = p->problem == NULL ? "not YAML" : p->problem;
+    line = p->problem_mark.line;
+    /* An encoding error has an offset instead of a line. */
+    for (size_t i = 0;
+         p->error == YAML_READER_ERROR && i < p->problem_offset && i < s->len;
+         i++)
+        line += s->text[i] == '\n';
+    if (p->context != NULL && p->context_mark.line != line)
+        snprintf(context, sizeof(context), " %s that begins on line %zu",
+                 p->context, p->context_mark.line + 1);
+    error_set(s->err, ERROR_CONFIG, "%s:%zu: %s%s%s", s->name, line + 1,
+              problem, context, yaml_advice(problem));
+    return false;
+}
+
+static json_t *
+yaml_plain_scalar(const char *text)
+{
+    char *end;
+    long long integer;
+    double real;
+
+    if (text[0] == '\0' || strcmp(text, "~") == 0 || strcmp(text, "null") == 0)
+        return json_null();
+    if (strcmp(text, "true") == 0)
+        return json_true();
+    if (strcmp(text, "false") == 0)
+        return json_false();
+    if (strspn(text, "+-.0123456789eE") == strlen(text)) {
+        errno = 0;
+        integer = strtoll(text, &end, 10);
+        if (*end == '\0' && errno == 0)
+            return json_integer(integer);
+        real = strtod(text, &end);
+        if (*end == '\0' && isfinite(real))
+            return json_real(real);
+    }
+    return json_string(text);
+}
+
+static json_t *
+yaml_scalar(struct yaml_source *s, const yaml_event_t *event)
+{
+    const char *text = (const char *)event->data.scalar.value;
+    size_t len = event->data.scalar.length;
+    json_t *json;
+
+    if (s->anchors == NULL &&
+        (event->data.scalar.anchor != NULL || event->data.scalar.tag != NULL))
+        return yaml_fail(s, &event->start_mark,
+                         "anchors and tags are not supported");
+    if (strlen(text) != len)
+        return yaml_fail(s, &event->start_mark, "NUL inside a scalar");
+    if (event->data.scalar.style == YAML_PLAIN_SCALAR_STYLE)
+        json = yaml_plain_scalar(text);
+    else
+        json = json_stringn(text, len);
+    if (s->anchors != NULL && !json_is_string(json) && !json_is_null(json)) {
+        json_decref(json);
+        json = json_stringn(text, len);
+    }
+    return json != NULL ? json
+                        : yaml_fail(s, &event->start_mark, "not UTF-8 text");
+}
+
+static json_t *
+yaml_sequence(struct yaml_source *s)
+{
+    json_t *array = json_array();
+
+    for (;;) {
+        yaml_event_t event;
+        json_t *item;
+
+        if (!yaml_event_next(s, &event))
+            break;
+        if (event.type == YAML_SEQUENCE_END_EVENT) {
+            yaml_event_delete(&event);
+            return array;
+        }
+        item = yaml_node(s, &event);
+        yaml_event_delete(&event);
+        if (item == NULL)
+            break;
+        json_array_append_new(array, item);
+    }
+    json_decref(array);
+    return NULL;
+}
+
+/* "<<: *base" or "<<: [*a, *b]": the map's own keys win, then earlier ones. */
+static bool
+yaml_merge(struct yaml_source *s, const yaml_mark_t *mark, json_t *object,
+           json_t *value)
+{
+    bool ok =
+        json_is_array(value) || json_object_update_missing(object, value) == 0;
+
+    for (size_t i = 0; ok && i < json_array_size(value); i++)
+        ok = json_object_update_missing(object, json_array_get(value, i)) == 0;
+    if (!ok)
+        yaml_fail(s, mark, "'<<' needs a map, or a list of maps");
+    json_decref(value);
+    return ok;
+}
+
+/* One 'key: value' whose key event was read; false on failure. */
+static bool
+yaml_pair(struct yaml_source *s, const yaml_event_t *key_event, json_t *object,
+          json_t *merged)
+{
+    const char *key = (const char *)key_event->data.scalar.value;
+    char message[160];
+    yaml_event_t event;
+    json_t *value;
+
+    if (key_event->type != YAML_SCALAR_EVENT) {
+        yaml_fail(s, &key_event->start_mark,
+                  "a key must be a plain word; put text that begins with {{ in "
+                  "quotes");
+        return false;
+    }
+    if (json_object_get(object, key) != NULL) {
+        snprintf(message, sizeof(message), "key '%.80s' occurs twice", key);
+        yaml_fail(s, &key_event->start_mark, message);
+        return false;
+    }
+    if (!yaml_event_next(s, &event))
+        return false;
+    value = yaml_node(s, &event);
+    yaml_event_delete(&event);
+    if (value != NULL && s->anchors != NULL && strcmp(key, "<<") == 0)
+        return yaml_merge(s, &key_event->start_mark, merged, value);
+    return value != NULL && json_object_set_new(object, key, value) == 0;
+}
+
+static json_t *
+yaml_mapping(struct yaml_source *s)
+{
+    json_t *object = json_object();
+    json_auto_t *merged = json_object();
+
+    for (;;) {
+        yaml_event_t event;
+        bool ok;
+
+        if (!yaml_event_next(s, &event))
+            break;
+        if (event.type == YAML_MAPPING_END_EVENT) {
+            yaml_event_delete(&event);
+            json_object_update_missing(object, merged);
+            return object;
+        }
+        ok = yaml_pair(s, &event, object, merged);
+        yaml_event_delete(&event);
+        if (!ok)
+            break;
+    }
+    json_decref(object);
+    return NULL;
+}
+
+/* An alias counts as all that it stands for, so aliases cannot multiply. */
+static json_t *
+yaml_alias(struct yaml_source *s, const yaml_event_t *event)
+{
+    const json_t *known =
+        json_object_get(s->anchors, (const char *)event->data.alias.anchor);
+
+    if (known == NULL)
+        return yaml_fail(s, &event->start_mark,
+                         s->anchors == NULL
+                             ? "expected a value (aliases are not supported)"
+                             : "this alias has no anchor before it");
+    s->node_count += (unsigned)json_integer_value(json_array_get(known, 1));
+    return s->node_count > YAML_NODES_MAX
+               ? yaml_fail(s, &event->start_mark, "too large or too deep")
+               : json_deep_copy(json_array_get(known, 0));
+}
+
+/* Takes the value of a foreign file that began with 'event', and returns it. */
+static json_t *
+yaml_note_anchor(struct yaml_source *s, const yaml_event_t *event, json_t *json,
+                 unsigned node_count)
+{
+    /* The events of scalars, sequences and maps all begin with these two. */
+    const char *anchor = (const char *)event->data.scalar.anchor;
+    const char *tag = (const char *)event->data.scalar.tag;
+
+    if (tag != NULL && tag[0] == '!' && tag[1] != '\0') {
+        json_decref(json);
+        return yaml_fail(s, &event->start_mark,
+                         "tags such as !reset are not supported");
+    }
+    if (anchor != NULL)
+        json_object_set_new(s->anchors, anchor,
+                            json_pack("[O, i]", json, (int)node_count));
+    return json;
+}
+
+static json_t *
+yaml_node(struct yaml_source *s, yaml_event_t *first)
+{
+    unsigned before = s->node_count;
+    json_t *json;
+
+    if (++s->node_count > YAML_NODES_MAX || s->depth >= YAML_DEPTH_MAX)
+        return yaml_fail(s, &first->start_mark, "too large or too deep");
+    s->depth++;
+    switch (first->type) {
+    case YAML_SCALAR_EVENT:
+        json = yaml_scalar(s, first);
+        break;
+    case YAML_SEQUENCE_START_EVENT:
+        json = yaml_sequence(s);
+        break;
+    case YAML_MAPPING_START_EVENT:
+        json = yaml_mapping(s);
+        break;
+    case YAML_ALIAS_EVENT:
+        json = yaml_alias(s, first);
+        break;
+    default:
+        json = yaml_fail(s, &first->start_mark, "expected a value");
+        break;
+    }
+    s->depth--;
+    return json == NULL || s->anchors == NULL || first->type == YAML_ALIAS_EVENT
+               ? json
+               : yaml_note_anchor(s, first, json, s->node_count - before);
+}
+
+static json_t *
+yaml_document(struct yaml_source *s)
+{
+    json_t *root = NULL;
+
+    for (;;) {
+        yaml_event_t event;
+        yaml_event_type_t type;
+
+        if (!yaml_event_next(s, &event))
+            break;
+        type = event.type;
+        if (type == YAML_STREAM_END_EVENT && root == NULL)
+            yaml_fail(s, &event.start_mark, "the file is empty");
+        if (type != YAML_STREAM_START_EVENT && type != YAML_STREAM_END_EVENT &&
+            type != YAML_DOCUMENT_START_EVENT &&
+            type != YAML_DOCUMENT_END_EVENT)
+            root = yaml_node(s, &event);
+        else if (type == YAML_DOCUMENT_START_EVENT && root != NULL)
+            yaml_fail(s, &event.start_mark, "only one document a file");
+        yaml_event_delete(&event);
+        if (s->err->kind != ERROR_NONE || type == YAML_STREAM_END_EVENT)
+            break;
+    }
+    if (s->err->kind == ERROR_NONE)
+        return root;
+    json_decref(root);
+    return NULL;
+}
+
+static json_t *
+yaml_load(const char *name, const char *text, size_t len, json_t *anchors,
+          struct error *err)
+{
+    struct error inner = {0};
+    struct yaml_source s = {.name = name,
+                            .text = text,
+                            .len = len,
+                            .anchors = anchors,
+                            .err = &inner};
+    json_t *root;
+
+    if (!yaml_parser_initialize(&s.parser)) {
+        error_set(err, ERROR_BUG, "%s: cannot make a YAML parser", name);
+        return NULL;
+    }
+    yaml_parser_set_input_string(&s.parser, (const unsigned char *)text, len);
+    root = yaml_document(&s);
+    yaml_parser_delete(&s.parser);
+    if (root == NULL)
+        *err = inner;
+    return root;
+}
+
+json_t *
+yaml_load_text(const char *name, const char *text, size_t len,
+               struct error *err)
+{
+    return yaml_load(name, text, len, NULL, err);
+}
+
+json_t *
+yaml_load_foreign(const char *path, struct error *err)
+{
+    size_t len;
+    CLEANUP_FREE char *text = file_read(path, SCENARIO_BYTES_MAX, &len, err);
+    json_auto_t *anchors = json_object();
+
+    return text == NULL ? NULL : yaml_load(path, text, len, anchors, err);
+}
+
+json_t *
+yaml_load_file(const char *path, struct error *err)
+{
+    size_t len;
+    CLEANUP_FREE char *text = file_read(path, SCENARIO_BYTES_MAX, &len, err);
+
+    return text == NULL ? NULL : yaml_load_text(path, text, len, err);
+}
