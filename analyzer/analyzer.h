@@ -9,6 +9,8 @@
  *   {"verdict": "valid|invalid|unknown",
  *    "checkers": [{"checker", "verdict", "count", "reason"?, "witness"?:
  *                  {"text", "events": [...]}}],
+ *    "findings": [{"signature", "former"?, "checker", "anomaly", "key"?,
+ *                  "nodes", "events", "time_ns"?, "text"}],
  *    "operations": {...}, "evidence": {...}}
  * The verdict is the worst of all checkers: invalid > unknown > valid.
  *
@@ -90,6 +92,14 @@ int analyzer_run(const char *path, const struct analyzer_options *options,
 int analyzer_judge(const struct table *t,
                    const struct analyzer_options *options, json_t **ret,
                    struct error *err);
+
+/*
+ * Returns the findings of a bundle as a new array: one for each distinct
+ * anomaly, without repeated signatures. A manifest of an older release has
+ * none, so the history is checked again; 'bundle' may be NULL if it is gone.
+ * Each checker that the manifest has as invalid gives at least one finding.
+ */
+json_t *analyzer_bundle_findings(const char *bundle, const json_t *manifest);
 
 /* The file that holds the history: 'path' itself, or that of a bundle.  The
  * caller frees. */

@@ -8,6 +8,7 @@ libordeal_analyzer_a_SOURCES = \
 	%D%/check.c %D%/check.h \
 	%D%/cli/cli.c \
 	%D%/calls/column.c %D%/calls/column.h \
+	%D%/findings.c \
 	%D%/guess.c \
 	%D%/judge-model.c %D%/judge-model.h \
 	%D%/judge-result.c %D%/judge-result.h \

@@ -364,8 +364,14 @@ analyzer_run(const char *path, const struct analyzer_options *options,
         return error_set(err, ERROR_CONFIG,
                          "%s: --program needs the history of an Ordeal run",
                          path);
-    if (t == NULL)
-        return judge_model(history, options, ret, err);
+    if (t == NULL) {
+        if (judge_model(history, options, ret, err) < 0)
+            return -1;
+        json_object_set_new(*ret, "findings",
+                            findings_new(json_object_get(*ret, "checkers"),
+                                         json_get_text(*ret, "model")));
+        return 0;
+    }
     if (run_checkers(t, &l, options, &result, err) < 0)
         return -1;
     if (by_model && run_ask_model(history, &l, options, result, err) < 0) {
@@ -382,6 +388,10 @@ analyzer_run(const char *path, const struct analyzer_options *options,
         analyzer_exit_status(result) == 1 &&
         json_object_get(result, "core") == NULL)
         run_add_core(history, t, options, result);
+    json_object_set_new(
+        result, "findings",
+        findings_new(json_object_get(result, "checkers"),
+                     json_get_string_or(t->meta, "workload", t->model)));
     *ret = result;
     return 0;
 }

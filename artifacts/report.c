@@ -264,6 +264,9 @@ report_to_json(const struct run_report *r)
     if (json_object_get(r->analysis, "diagnosis") != NULL)
         json_object_set(m, "diagnosis",
                         json_object_get(r->analysis, "diagnosis"));
+    if (json_object_get(r->analysis, "findings") != NULL)
+        json_object_set(m, "findings",
+                        json_object_get(r->analysis, "findings"));
     json_object_set_new(m, "system", report_string(r->system));
     json_object_set_new(m, "workload", report_string(r->workload));
     json_object_set_new(m, "provider", report_string(r->provider));

@@ -73,6 +73,7 @@ test_anomalies(void)
 
         CHECK_OK(analyzer_run(path, &options, &result, &err), &err);
         json_object_set_new(result, "workload", json_string("register"));
+        json_object_del(result, "findings");
         check_signature(result, cases[i][1]);
     }
 }
