@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The analyzer: from a history to verdicts, offline.  It links base, jansson
- * and, for bundles, artifacts; never the driver.
+ * The analyzer: from a history to verdicts, offline.  It is a library above
+ * base, and the headers beside this one are all that the driver includes.
  *
  *   history --table--> operations --facts--> checkers (threads) --> JSON
  *
@@ -44,7 +44,7 @@ struct analyzer_options {
     /* Names of checkers, NULL-terminated; NULL: all that apply. */
     const char *const *checkers;
     enum analyzer_origin origin;
-    /* The rest is for judging by a model (analyzer/judge-model.h). */
+    /* The rest is for judging by a model (analyzer/judge/judge-model.h). */
     const char *from, *model, *initial; /* NULL: detected; the default */
     const char *const *ignore; /* fields of op maps that tell nothing, ends
                                   with NULL; or NULL */
@@ -100,6 +100,19 @@ int analyzer_judge(const struct table *t,
  * Each checker that the manifest has as invalid gives at least one finding.
  */
 json_t *analyzer_bundle_findings(const char *bundle, const json_t *manifest);
+
+/* The checker of a scenario's row of the failure matrix. */
+#define FAILURE_CHECKER "failure_outcome"
+
+/* Returns the name of the model that has this name or alias, or NULL. */
+const char *analyzer_model_name(const char *name);
+
+/* Returns the name of the i-th listed model, or NULL after the last one. */
+const char *analyzer_model_listed(size_t i);
+
+/* Returns whether an isolation level orders transactions by real time. NULL and
+ * unknown names stand for strict serializability. */
+bool analyzer_level_is_real_time(const char *level);
 
 /* The file that holds the history: 'path' itself, or that of a bundle.  The
  * caller frees. */

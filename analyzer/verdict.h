@@ -11,5 +11,6 @@ const char *verdict_name(enum verdict v); /* "valid", "unknown", "invalid" */
 enum verdict verdict_worst(enum verdict a, enum verdict b);
 
 #define REASON_TEXT_MAX 512
+#define WITNESS_TEXT_MAX 4096
 
 #endif

@@ -14,9 +14,9 @@
 
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/report.h"
-#include "artifacts/text.h"
 #include "base/clock.h"
 #include "base/json-get.h"
+#include "base/text/quote.h"
 
 struct junit {
     const struct run_report *report;

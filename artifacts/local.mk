@@ -16,7 +16,6 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/junit.c \
 	%D%/manifest.c %D%/manifest.h \
 	%D%/page/cycle.c \
-	%D%/page/drawing.c %D%/page/drawing.h \
 	%D%/page/ladder.c \
 	%D%/page/logs.c \
 	%D%/page/page.c %D%/page/page.h \
@@ -31,11 +30,10 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/secrets.c %D%/secrets.h \
 	%D%/status.c %D%/status.h \
 	%D%/summary.c \
-	%D%/text.c %D%/text.h \
 	%D%/watch.c %D%/watch.h
 libordeal_artifacts_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) \
 	$(NETTLE_CFLAGS)
-ORDEAL_ARTIFACTS_LIBS = libordeal-artifacts.a -lm
+ORDEAL_ARTIFACTS_LIBS = libordeal-artifacts.a $(ORDEAL_ANALYZER_LIBS)
 
 # What the report's page brings along, as strings.
 PAGE_PARTS = %D%/page/page.css %D%/page/page.js %D%/page/uPlot.iife.js \

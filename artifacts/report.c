@@ -15,10 +15,10 @@
 #include "artifacts/bundle.h"
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/report.h"
-#include "artifacts/text.h"
 #include "base/arena.h"
 #include "base/clock.h"
 #include "base/json-get.h"
+#include "base/text/quote.h"
 
 enum run_status
 report_status(const struct run_report *r)

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "artifacts/report.h"
-#include "artifacts/text.h"
+#include "base/text/quote.h"
 
 void
 repro_render(const struct run_report *r, struct buf *out)

@@ -12,10 +12,10 @@
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/faults.h"
 #include "artifacts/report.h"
-#include "artifacts/text.h"
 #include "base/arena.h"
 #include "base/clock.h"
 #include "base/json-get.h"
+#include "base/text/quote.h"
 
 /* Longer lists of events are cut: the witness itself is in analysis.json. */
 #define SUMMARY_EVENTS_MAX 32

@@ -12,11 +12,11 @@
 
 #include "artifacts/bundle.h"
 #include "artifacts/faults.h"
-#include "artifacts/text.h"
 #include "artifacts/watch.h"
 #include "base/arena.h"
 #include "base/clock.h"
 #include "base/json-get.h"
+#include "base/text/quote.h"
 
 #define LOG_TAIL_BYTES (16u << 10)
 

@@ -31,6 +31,7 @@ libordeal_base_a_SOURCES = \
 	%D%/output.c %D%/output.h \
 	%D%/params.c %D%/params.h \
 	%D%/parse.c %D%/parse.h %D%/parse-json.c \
+	%D%/paths.c %D%/paths.h \
 	%D%/print.c %D%/print.h \
 	%D%/process.c %D%/process.h \
 	%D%/program/any-json.c %D%/program/any-json.h \
@@ -39,6 +40,8 @@ libordeal_base_a_SOURCES = \
 	%D%/self.c %D%/self.h \
 	%D%/signals.c %D%/signals.h \
 	%D%/suggest.c %D%/suggest.h \
+	%D%/text/drawing.c %D%/text/drawing.h \
+	%D%/text/quote.c %D%/text/quote.h \
 	%D%/text/redact.c %D%/text/redact.h \
 	%D%/text/terminal.c %D%/text/terminal.h \
 	%D%/tree.c %D%/tree.h \
@@ -46,9 +49,15 @@ libordeal_base_a_SOURCES = \
 	%D%/value-text.c %D%/value-text.h
 libordeal_base_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(ZSTD_CFLAGS) \
 	$(CRYPTO_CFLAGS) -DORDEAL_BINDIR='"$(bindir)"' \
-	-DORDEAL_LIBEXECDIR='"$(pkglibexecdir)"'
+	-DORDEAL_LIBEXECDIR='"$(pkglibexecdir)"' -DORDEAL_DATADIR='"$(pkgdatadir)"'
 ORDEAL_BASE_LIBS = libordeal-base.a $(JANSSON_LIBS) $(ZSTD_LIBS) $(NETTLE_LIBS) \
 	$(CRYPTO_LIBS)
+
+# Only the programs that read YAML link libyaml.
+noinst_LIBRARIES += libordeal-yaml.a
+libordeal_yaml_a_SOURCES = %D%/yaml.c %D%/yaml.h
+libordeal_yaml_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(YAML_CFLAGS)
+ORDEAL_YAML_LIBS = libordeal-yaml.a $(YAML_LIBS)
 
 EXTRA_DIST += docs/HISTORY-FORMAT.md
 

@@ -1,10 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-noinst_LIBRARIES += libordeal-driver.a libordeal-yaml.a
-libordeal_yaml_a_SOURCES = base/yaml.c base/yaml.h
-libordeal_yaml_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(YAML_CFLAGS)
-ORDEAL_YAML_LIBS = libordeal-yaml.a $(YAML_LIBS)
+noinst_LIBRARIES += libordeal-driver.a
 libordeal_driver_a_SOURCES = \
-	base/paths.c base/paths.h \
 	%D%/crash-states/crash-moments.c %D%/crash-states/crash-moments.h \
 	%D%/crash-states/crash-states.c %D%/crash-states/crash-states.h \
 	%D%/deployment/clusters.c %D%/deployment/clusters.h \
@@ -111,8 +107,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/trial/trial-settle.c \
 	%D%/trial/trial-status.c \
 	%D%/trial/trial-stop.c \
-	%D%/trial/trial.c %D%/trial/trial.h \
-	analyzer/cli/history-tool.c analyzer/cli/history-tool.h
+	%D%/trial/trial.c %D%/trial/trial.h
 libordeal_driver_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(YAML_CFLAGS) \
 	-DORDEAL_DATADIR='"$(pkgdatadir)"' -DORDEAL_BINDIR='"$(bindir)"'
 
@@ -152,11 +147,11 @@ ordeal_SOURCES = \
 ordeal_CPPFLAGS = $(libordeal_driver_a_CPPFLAGS) $(EDIT_CFLAGS)
 ordeal_LDADD = $(EDIT_LIBS) libordeal-driver.a $(ORDEAL_SERVE_LIBS) $(ORDEAL_NEMESIS_LIBS) \
 	$(ORDEAL_WORKLOADS_LIBS) $(ORDEAL_SYSTEMS_LIBS) $(ORDEAL_PROVIDER_LIBS) \
-	$(ORDEAL_IMAGE_LIBS) $(ORDEAL_REMOTE_LIBS) $(ORDEAL_ANALYZER_LIBS) \
-	$(ORDEAL_ARTIFACTS_LIBS) $(ORDEAL_YAML_LIBS) $(ORDEAL_BASE_LIBS) -lm
+	$(ORDEAL_IMAGE_LIBS) $(ORDEAL_REMOTE_LIBS) $(ORDEAL_CHECK_LIBS) \
+	$(ORDEAL_YAML_LIBS) $(ORDEAL_BASE_LIBS) -lm
 
 ORDEAL_DRIVER_LIBS = libordeal-driver.a $(ORDEAL_YAML_LIBS) \
-	$(ORDEAL_ARTIFACTS_LIBS) -lm
+	$(ORDEAL_CHECK_LIBS)
 
 scenariosdir = $(pkgdatadir)/scenarios
 dist_scenarios_DATA = scenarios/bugs.yaml scenarios/claims.yaml \

@@ -12,9 +12,9 @@
 
 #include "analyzer/calls/calls.h"
 #include "analyzer/calls/keying.h"
+#include "analyzer/calls/model.h"
 #include "analyzer/formats/format.h"
 #include "analyzer/formats/names.h"
-#include "analyzer/models/model.h"
 
 /* One reading of the file. */
 struct reading {

@@ -27,13 +27,13 @@
 #include <string.h>
 
 #include "analyzer/calls/column.h"
+#include "analyzer/calls/decode.h"
 #include "analyzer/calls/keying.h"
+#include "analyzer/calls/txn-level.h"
+#include "analyzer/calls/txn.h"
 #include "analyzer/calls/unused.h"
-#include "analyzer/calls/values.h"
 #include "analyzer/formats/names.h"
-#include "analyzer/models/decode.h"
-#include "analyzer/models/txn-level.h"
-#include "analyzer/models/txn.h"
+#include "analyzer/formats/values.h"
 #include "base/array.h"
 #include "base/compare.h"
 #include "base/map.h"

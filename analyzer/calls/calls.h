@@ -25,6 +25,7 @@
 #define ORDEAL_ANALYZER_CALLS_CALLS_H
 
 #include "analyzer/formats/format.h"
+#include "analyzer/formats/values.h"
 #include "base/arena.h"
 #include "base/map.h"
 
@@ -32,11 +33,6 @@
 /* Numbers of function names that are remembered: no model has as many. */
 #define CALLS_NAMED_MAX 64
 #define CALLS_MAX (UINT32_MAX - 1u)
-
-/* Value numbers. */
-#define VALUE_NIL UINT32_MAX          /* nil, null, unset */
-#define VALUE_ABSENT (UINT32_MAX - 1) /* nothing is said */
-#define VALUE_SMALL_MAX 0x7fffffffu   /* up to here a number is itself */
 
 #define CALL_COLUMNS(X)                                                        \
     X(uint8_t, function) /* of the model */                                    \
@@ -94,7 +90,7 @@ struct calls {
         uint32_t line; /* of the first; 0: there are none */
     } unread;
     uint32_t shape_lines[8]; /* where each bit of 'shapes' was first seen */
-    uint8_t shapes; /* of what is put in and comes out (models/decode.h) */
+    uint8_t shapes; /* of what is put in and comes out (calls/decode.h) */
     uint8_t keying; /* whether values carry keys (keying.h) */
     uint8_t named[CALLS_NAMED_MAX]; /* kept by decode: 1 + the function of each
                                        function_number of records; 0: not yet

@@ -18,8 +18,8 @@
 #include <string.h>
 
 #include "analyzer/calls/keying.h"
-#include "analyzer/calls/values.h"
 #include "analyzer/formats/names.h"
+#include "analyzer/formats/values.h"
 
 static bool
 keying_is_pair(const struct tree *t)

@@ -14,10 +14,10 @@
 #include <string.h>
 #include <strings.h>
 
+#include "analyzer/calls/decode.h"
 #include "analyzer/calls/unused.h"
-#include "analyzer/calls/values.h"
 #include "analyzer/formats/names.h"
-#include "analyzer/models/decode.h"
+#include "analyzer/formats/values.h"
 #include "base/compare.h"
 
 /* Parts that must all be the same. */

@@ -8,7 +8,7 @@
 #ifndef ORDEAL_ANALYZER_CALLS_UNUSED_H
 #define ORDEAL_ANALYZER_CALLS_UNUSED_H
 
-#include "analyzer/models/model.h"
+#include "analyzer/calls/model.h"
 
 struct unused;
 

@@ -10,7 +10,8 @@
  */
 #include "config.h"
 
-#include "analyzer/report.h"
+#include "analyzer/checkers/checker.h"
+#include "analyzer/table/errors.h"
 
 /* Without final reads, lost writes can go unnoticed: the witness says so. */
 static void

@@ -23,7 +23,6 @@
 struct calls;
 
 #define WITNESS_EVENTS_MAX 16
-#define WITNESS_TEXT_MAX 4096
 
 /* The result of a checker. */
 struct finding {

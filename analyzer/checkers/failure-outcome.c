@@ -4,8 +4,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "analyzer/analyzer.h"
 #include "analyzer/checkers/failure-outcome.h"
-#include "analyzer/report.h"
+#include "analyzer/checkers/report.h"
 #include "base/json-get.h"
 #include "base/limits.h"
 

@@ -22,8 +22,6 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#define FAILURE_CHECKER "failure_outcome"
-
 /* What a node that was hit did. */
 struct failure_node {
     const char *name, *recovery; /* "suffix", ...; "": it does not answer */

@@ -11,6 +11,8 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/block-values.c \
 	%D%/bundle-atomicity.c \
 	%D%/checker.c %D%/checker.h \
+	%D%/evidence.c \
+	%D%/report.c %D%/report.h \
 	%D%/shard.h \
 	%D%/describe.c \
 	%D%/double-allocation.c \

@@ -12,9 +12,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "analyzer/calls/functions.h"
+#include "analyzer/calls/model.h"
 #include "analyzer/checkers/checker.h"
-#include "analyzer/models/functions.h"
-#include "analyzer/models/model.h"
 #include "analyzer/models/registry.h"
 
 /* Bounds the search for the transfers that explain one read. A read that needs

@@ -15,12 +15,12 @@
 
 #include "analyzer/analyzer.h"
 #include "analyzer/checkers/checker.h"
+#include "analyzer/checkers/report.h"
 #include "analyzer/cli/bundle-look.h"
 #include "analyzer/cli/join.h"
 #include "analyzer/cli/sources.h"
 #include "analyzer/formats/formats.h"
-#include "analyzer/judge-model.h"
-#include "analyzer/report.h"
+#include "analyzer/judge/judge-model.h"
 #include "base/json-get.h"
 #include "base/map.h"
 #include "base/options.h"
@@ -317,10 +317,12 @@ cli_print(const struct cli *cli, const struct source *s,
         print_json(stdout, result);
         return;
     }
-    if (json_object_get(result, "evidence") != NULL)
+    if (json_object_get(result, "evidence") != NULL) {
         report_print(result, s->name, stdout);
-    else
+        judge_model_print_how(result, stdout);
+    } else {
         judge_model_print(result, s->name, stdout);
+    }
     bundle_look_print(look, stdout);
     if (s->lines != NULL && analyzer_exit_status(result) != 0)
         printf("\nlines: %s\n", s->lines);

@@ -14,7 +14,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "analyzer/cli/history-tool.h"
+#include "analyzer/history-tool.h"
 #include "analyzer/promises.h"
 #include "base/arena.h"
 #include "base/array.h"

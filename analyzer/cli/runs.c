@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analyzer/calls/values.h"
 #include "analyzer/cli/runs.h"
 #include "analyzer/formats/jepsen-run.h"
+#include "analyzer/formats/values.h"
 #include "base/array.h"
 #include "base/history.h"
 #include "base/map.h"

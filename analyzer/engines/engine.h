@@ -22,7 +22,7 @@
 
 #include <stdatomic.h>
 
-#include "analyzer/models/model.h"
+#include "analyzer/calls/model.h"
 #include "analyzer/verdict.h"
 #include "base/clock.h"
 

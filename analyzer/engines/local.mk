@@ -9,7 +9,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/search/depth.c \
 	%D%/engine.c %D%/engine.h \
 	%D%/exact/etcd.c \
-	%D%/exact/exact.c %D%/exact/exact.h \
+	%D%/exact.c %D%/exact.h \
 	%D%/exact/kafka.c \
 	%D%/exact/lease-kernel.c \
 	%D%/exact/lease.c \

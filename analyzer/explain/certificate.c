@@ -15,10 +15,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "analyzer/calls/txn-level.h"
+#include "analyzer/calls/txn.h"
 #include "analyzer/explain/explain.h"
 #include "analyzer/explain/words.h"
-#include "analyzer/models/txn-level.h"
-#include "analyzer/models/txn.h"
 
 #define CERTIFICATE_VERSION 1
 /* Where the order has starts and commits. */

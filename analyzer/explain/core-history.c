@@ -13,8 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "analyzer/calls/functions.h"
 #include "analyzer/explain/explain.h"
-#include "analyzer/models/functions.h"
 #include "analyzer/models/registry.h"
 #include "base/map.h"
 

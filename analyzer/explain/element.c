@@ -12,10 +12,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "analyzer/calls/decode.h"
+#include "analyzer/calls/functions.h"
 #include "analyzer/explain/element.h"
 #include "analyzer/explain/explain.h"
-#include "analyzer/models/decode.h"
-#include "analyzer/models/functions.h"
 #include "analyzer/models/registry.h"
 
 /* Calls of the core, the last ones, of which elements are taken, and how many

@@ -12,7 +12,7 @@
 
 #include <stdio.h>
 
-#include "analyzer/check.h"
+#include "analyzer/explain/check.h"
 #include "base/buf.h"
 
 /*

@@ -11,7 +11,7 @@
 #include "analyzer/explain/explain.h"
 #include "analyzer/explain/html.h"
 #include "analyzer/explain/words.h"
-#include "artifacts/text.h"
+#include "base/text/quote.h"
 
 #define PAGE_EDGES_MAX 64u
 

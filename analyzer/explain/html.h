@@ -11,7 +11,7 @@
 #ifndef ORDEAL_ANALYZER_EXPLAIN_HTML_H
 #define ORDEAL_ANALYZER_EXPLAIN_HTML_H
 
-#include "analyzer/check.h"
+#include "analyzer/explain/check.h"
 #include "analyzer/explain/layout.h"
 #include "base/buf.h"
 

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 libordeal_analyzer_a_SOURCES += \
 	%D%/certificate.c \
+	%D%/check.c %D%/check.h \
 	%D%/choices.c \
 	%D%/core-history.c \
 	%D%/due.c \

@@ -9,11 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "analyzer/calls/functions.h"
+#include "analyzer/calls/txn.h"
 #include "analyzer/explain/relevant.h"
 #include "analyzer/explain/suppose.h"
-#include "analyzer/models/functions.h"
 #include "analyzer/models/registry.h"
-#include "analyzer/models/txn.h"
 #include "base/buf.h"
 #include "base/map.h"
 

@@ -13,8 +13,8 @@
 
 #include "analyzer/explain/html.h"
 #include "analyzer/explain/words.h"
-#include "artifacts/page/drawing.h"
-#include "artifacts/text.h"
+#include "base/text/drawing.h"
+#include "base/text/quote.h"
 
 #define LANE_HEIGHT 40u
 #define BAR_HEIGHT 26u

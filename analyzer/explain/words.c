@@ -12,10 +12,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "analyzer/calls/decode.h"
+#include "analyzer/calls/functions.h"
 #include "analyzer/explain/explain.h"
 #include "analyzer/explain/story.h"
-#include "analyzer/models/decode.h"
-#include "analyzer/models/functions.h"
 
 uint32_t
 words_number(const struct decision *d, uint32_t call)

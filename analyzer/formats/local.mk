@@ -16,8 +16,8 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/limit.c %D%/limit.h \
 	%D%/limo.c \
 	%D%/names.c %D%/names.h \
-	%D%/ordeal.c \
-	%D%/ordeal-jsonl.c \
+	%D%/ordeal/ordeal.c \
+	%D%/ordeal/ordeal-jsonl.c \
 	%D%/op-map.c %D%/op-map.h %D%/op-map-read.c %D%/op-map-sniff.c \
 	%D%/parse.c %D%/parse.h \
 	%D%/printed.c \
@@ -32,9 +32,10 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/columns.c \
 	%D%/registry.c \
 	%D%/unjudged.c %D%/unjudged.h \
-	%D%/typed.c %D%/typed.h \
+	%D%/ordeal/typed.c %D%/ordeal/typed.h \
+	%D%/values.c %D%/values.h \
 	%D%/words.c \
-	%D%/writer.c
+	%D%/ordeal/writer.c
 EXTRA_DIST += docs/FORMATS.md
 libordeal_analyzer_a_CPPFLAGS += $(ZLIB_CFLAGS) $(ZSTD_CFLAGS)
 ORDEAL_ANALYZER_LIBS += $(ZLIB_LIBS)

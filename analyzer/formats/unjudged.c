@@ -4,8 +4,8 @@
 #include <stdarg.h>
 #include <string.h>
 
-#include "analyzer/calls/values.h"
 #include "analyzer/formats/format.h"
+#include "analyzer/formats/values.h"
 
 /* These fields describe where, when or how a call was made. */
 static const char unjudged_context[] = NAMES_PROCESS

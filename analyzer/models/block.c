@@ -14,7 +14,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "analyzer/models/decode.h"
+#include "analyzer/calls/decode.h"
 #include "analyzer/models/registry.h"
 
 enum block_function { BLOCK_READ, BLOCK_WRITE, BLOCK_CAS };

@@ -8,9 +8,9 @@
 
 #include <inttypes.h>
 
+#include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
 #include "analyzer/formats/names.h"
-#include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
 
 /* What a function does beside adding. */

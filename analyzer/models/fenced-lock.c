@@ -14,8 +14,8 @@
 
 #include <inttypes.h>
 
+#include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
-#include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
 
 enum { FENCED_HOLDER, FENCED_EXACT, FENCED_TOKEN, FENCED_WORDS = 4 };

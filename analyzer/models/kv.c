@@ -19,8 +19,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
-#include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
 
 static uint32_t

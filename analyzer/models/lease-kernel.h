@@ -24,7 +24,7 @@
 #ifndef ORDEAL_ANALYZER_MODELS_LEASE_KERNEL_H
 #define ORDEAL_ANALYZER_MODELS_LEASE_KERNEL_H
 
-#include "analyzer/models/decode.h"
+#include "analyzer/calls/decode.h"
 
 enum kernel_function {
     KERNEL_RESERVE,

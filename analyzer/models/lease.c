@@ -17,8 +17,8 @@
 
 #include <inttypes.h>
 
+#include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
-#include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
 
 enum { STATE_OWNER, STATE_UNTIL, STATE_WORDS = 3 };

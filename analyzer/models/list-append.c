@@ -5,9 +5,9 @@
  */
 #include "config.h"
 
+#include "analyzer/calls/txn.h"
 #include "analyzer/engines/engine.h"
 #include "analyzer/models/registry.h"
-#include "analyzer/models/txn.h"
 
 static enum decoded
 list_append_decode(struct calls *c, const struct record *invoke,

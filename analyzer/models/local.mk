@@ -5,10 +5,8 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/block.c \
 	%D%/cas-register.c \
 	%D%/counter.c \
-	%D%/decode.h \
 	%D%/fenced-lock.c \
 	%D%/fifo-queue.c \
-	%D%/functions.h \
 	%D%/kafka.c \
 	%D%/kv.c \
 	%D%/lease-kernel-apart.c \
@@ -18,7 +16,6 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/list-append.c \
 	%D%/lock-names.c \
 	%D%/long-fork.c \
-	%D%/model.c %D%/model.h \
 	%D%/monotonic.c \
 	%D%/multi-register.c \
 	%D%/mutex.c \
@@ -36,6 +33,4 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/suites/etcd-decode.c \
 	%D%/suites/kv-versioned.c \
 	%D%/total-queue.c \
-	%D%/txn-level.c %D%/txn-level.h \
-	%D%/txn.c %D%/txn.h \
 	%D%/unique-ids.c

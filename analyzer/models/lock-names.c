@@ -11,8 +11,8 @@
  */
 #include "config.h"
 
+#include "analyzer/calls/decode.h"
 #include "analyzer/formats/names.h"
-#include "analyzer/models/decode.h"
 #include "base/arena.h"
 #include "base/map.h"
 

@@ -13,9 +13,9 @@
  */
 #include "config.h"
 
+#include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
 #include "analyzer/formats/names.h"
-#include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
 
 /* A key that was never written: below everything. */

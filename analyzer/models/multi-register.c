@@ -9,10 +9,10 @@
 
 #include <string.h>
 
+#include "analyzer/calls/decode.h"
+#include "analyzer/calls/txn.h"
 #include "analyzer/engines/engine.h"
-#include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
-#include "analyzer/models/txn.h"
 
 static enum decoded
 multi_register_decode(struct calls *c, const struct record *invoke,

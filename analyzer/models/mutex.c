@@ -6,9 +6,9 @@
  */
 #include "config.h"
 
+#include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
 #include "analyzer/formats/names.h"
-#include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
 
 #define MUTEX_SOMEBODY VALUE_ABSENT

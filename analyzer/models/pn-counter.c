@@ -6,8 +6,8 @@
  */
 #include "config.h"
 
+#include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
-#include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
 
 static enum decoded

@@ -18,7 +18,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "analyzer/models/decode.h"
+#include "analyzer/calls/decode.h"
 #include "analyzer/models/registry.h"
 
 enum pool_function {

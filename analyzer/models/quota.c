@@ -23,7 +23,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "analyzer/models/decode.h"
+#include "analyzer/calls/decode.h"
 #include "analyzer/models/registry.h"
 
 enum quota_function { QUOTA_CREATE, QUOTA_DEBIT, QUOTA_GET };

@@ -5,8 +5,8 @@
 #ifndef ORDEAL_ANALYZER_MODELS_REGISTRY_H
 #define ORDEAL_ANALYZER_MODELS_REGISTRY_H
 
-#include "analyzer/models/model.h"
-#include "analyzer/models/txn-level.h"
+#include "analyzer/calls/model.h"
+#include "analyzer/calls/txn-level.h"
 
 extern const struct model_ops model_register;
 extern const struct model_ops model_cas_register;

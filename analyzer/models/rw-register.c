@@ -11,10 +11,10 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "analyzer/calls/decode.h"
+#include "analyzer/calls/txn.h"
 #include "analyzer/engines/engine.h"
-#include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
-#include "analyzer/models/txn.h"
 #include "base/map.h"
 
 static enum decoded

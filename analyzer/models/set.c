@@ -7,8 +7,8 @@
 
 #include <string.h>
 
+#include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
-#include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
 
 enum decoded

@@ -15,9 +15,9 @@
 
 #include <string.h>
 
+#include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
 #include "analyzer/formats/names.h"
-#include "analyzer/models/decode.h"
 #include "analyzer/models/registry.h"
 #include "base/map.h"
 

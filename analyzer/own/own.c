@@ -2,8 +2,8 @@
 #include "config.h"
 
 #include "analyzer/own/own.h"
-#include "artifacts/text.h"
 #include "base/json-get.h"
+#include "base/text/quote.h"
 #include "base/text/redact.h"
 
 char *

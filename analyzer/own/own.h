@@ -12,7 +12,7 @@
 #include <stdio.h>
 
 #include "analyzer/analyzer.h"
-#include "analyzer/report.h"
+#include "analyzer/checkers/report.h"
 
 #define OWN_CHECKER "own_checker"
 #define OWN_GENERATOR "own_generator"

@@ -2,7 +2,8 @@
 /* The most frequent errors of attempts, which explain why nothing succeeded. */
 #include "config.h"
 
-#include "analyzer/report.h"
+#include "analyzer/table/errors.h"
+#include "analyzer/verdict.h"
 #include "base/json-get.h"
 
 #define ERRORS_LISTED_MAX 5

@@ -10,7 +10,7 @@
 
 #include "analyzer/analyzer.h"
 #include "analyzer/formats/formats.h"
-#include "analyzer/formats/typed.h"
+#include "analyzer/formats/ordeal/typed.h"
 #include "analyzer/table/load.h"
 #include "base/json-get.h"
 

@@ -3,7 +3,6 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/decode-engines.c \
 	%D%/decode-registers.c \
 	%D%/decode.c \
-	%D%/errors.c \
-	%D%/evidence.c \
+	%D%/errors.c %D%/errors.h \
 	%D%/load.c %D%/load.h \
 	%D%/table.c %D%/table.h

@@ -2,8 +2,8 @@
 #include "config.h"
 
 #include "artifacts/diagnosis/inquiry.h"
-#include "artifacts/text.h"
 #include "base/json-get.h"
+#include "base/text/quote.h"
 
 #define DIAGNOSIS_WITNESS_MAX 8192
 

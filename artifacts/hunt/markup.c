@@ -8,8 +8,8 @@
 
 #include "artifacts/hunt/report.h"
 #include "artifacts/page/page.h"
-#include "artifacts/text.h"
 #include "base/json-get.h"
+#include "base/text/quote.h"
 
 #define HUNT_PATH_BYTES                                                        \
     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_/"

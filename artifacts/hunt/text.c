@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "artifacts/hunt/report.h"
-#include "artifacts/text.h"
 #include "base/json-get.h"
 #include "base/process.h"
+#include "base/text/quote.h"
 
 #define HUNT_FACT_MAX 4096
 /* Fewer trials than this without a new event say nothing. */

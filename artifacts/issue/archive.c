@@ -25,10 +25,10 @@
 #include "artifacts/bundle.h"
 #include "artifacts/issue/issue.h"
 #include "artifacts/secrets.h"
-#include "artifacts/text.h"
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/process.h"
+#include "base/text/quote.h"
 #include "base/text/redact.h"
 #include "base/yaml.h"
 

@@ -9,9 +9,9 @@
 #include "artifacts/bundle.h"
 #include "artifacts/faults.h"
 #include "artifacts/issue/issue.h"
-#include "artifacts/text.h"
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/text/quote.h"
 
 /* Trackers limit the size of an issue; the archive has the rest. */
 #define MARKDOWN_ROWS_MAX 20

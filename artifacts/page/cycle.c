@@ -10,8 +10,8 @@
 
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/page/page.h"
-#include "artifacts/text.h"
 #include "base/json-get.h"
+#include "base/text/quote.h"
 
 #define CYCLE_WIDTH 280
 #define CYCLE_HEIGHT 170

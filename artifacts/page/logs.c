@@ -14,12 +14,12 @@
 
 #include "artifacts/bundle.h"
 #include "artifacts/page/page.h"
-#include "artifacts/text.h"
 #include "base/array.h"
 #include "base/compare.h"
 #include "base/file.h"
 #include "base/log-template.h"
 #include "base/map.h"
+#include "base/text/quote.h"
 
 #define LOGS_LINES_MAX 8u
 #define LOGS_NEAR_S 5.0

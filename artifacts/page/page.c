@@ -14,8 +14,8 @@
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/faults.h"
 #include "artifacts/page/page.h"
-#include "artifacts/text.h"
 #include "base/file.h"
+#include "base/text/quote.h"
 
 /* Made from page.css, page.js and uPlot's files by the build. */
 #include "artifacts/page/parts.h"

@@ -13,11 +13,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "artifacts/page/drawing.h"
 #include "artifacts/page/page.h"
-#include "artifacts/text.h"
 #include "base/compare.h"
 #include "base/json-get.h"
+#include "base/text/drawing.h"
+#include "base/text/quote.h"
 
 #define PICTURE_PLACES_MAX 512u
 /* Of an operation with more attempts the first and the last are drawn. */

@@ -10,10 +10,10 @@
 #include <string.h>
 
 #include "artifacts/page/page.h"
-#include "artifacts/text.h"
 #include "base/clock.h"
 #include "base/compare.h"
 #include "base/json-get.h"
+#include "base/text/quote.h"
 
 /* A gap is longer than this, and than so many times the usual one. */
 #define GAP_LEAST_NS (250 * NS_PER_MS)

@@ -13,9 +13,9 @@
 #include "artifacts/faults.h"
 #include "artifacts/page/page.h"
 #include "artifacts/report.h"
-#include "artifacts/text.h"
 #include "base/clock.h"
 #include "base/json-get.h"
+#include "base/text/quote.h"
 
 #define FINDINGS_MAX 8u
 #define FINDING_EVENTS_MAX 256u

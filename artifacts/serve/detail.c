@@ -7,10 +7,10 @@
 #include "artifacts/bundle.h"
 #include "artifacts/page/page.h"
 #include "artifacts/serve/view.h"
-#include "artifacts/text.h"
 #include "artifacts/watch.h"
 #include "base/arena.h"
 #include "base/json-get.h"
+#include "base/text/quote.h"
 
 #define COMPARE_MAX 8u
 #define LIVE_COLUMNS 120u

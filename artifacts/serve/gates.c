@@ -12,9 +12,9 @@
 #include "artifacts/page/page.h"
 #include "artifacts/serve/files.h"
 #include "artifacts/serve/view.h"
-#include "artifacts/text.h"
 #include "base/arena.h"
 #include "base/json-get.h"
+#include "base/text/quote.h"
 
 #define GATES_SHOWN_MAX 30u
 #define GATES_MAX 100000u

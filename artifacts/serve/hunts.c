@@ -6,8 +6,8 @@
 
 #include "artifacts/hunt/report.h"
 #include "artifacts/serve/view.h"
-#include "artifacts/text.h"
 #include "base/json-get.h"
+#include "base/text/quote.h"
 
 #define HUNTS_SHOWN_MAX 30u
 

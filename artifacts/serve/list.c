@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "artifacts/serve/view.h"
-#include "artifacts/text.h"
+#include "base/text/quote.h"
 
 #define LIST_ROWS 200
 

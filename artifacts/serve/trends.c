@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "artifacts/serve/view.h"
-#include "artifacts/text.h"
+#include "base/text/quote.h"
 
 #define NIGHTS_MAX 14
 #define TREND_RUNS_MAX 1000

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "artifacts/serve/view.h"
-#include "artifacts/text.h"
+#include "base/text/quote.h"
 
 const char *
 query_value(const struct query *q, const char *name)

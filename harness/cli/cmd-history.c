@@ -5,16 +5,10 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-#include "analyzer/cli/history-tool.h"
-#include "analyzer/cli/sources.h"
-#include "analyzer/formats/format.h"
-#include "analyzer/formats/input.h"
-#include "analyzer/judge-model.h"
+#include "analyzer/history-tool.h"
 #include "artifacts/status.h"
-#include "base/cleanup.h"
 #include "base/text/terminal.h"
 #include "harness/cli/commands.h"
 
@@ -25,12 +19,6 @@ struct history_command {
     int64_t from_ns, to_ns, at_ns;
     bool json;
 };
-
-static int
-history_write_record(void *arg, const struct record *r, struct error *err)
-{
-    return record_writer_add(arg, r, err);
-}
 
 static int
 history_run_cat(const struct command *self, const struct history_command *c,
@@ -60,51 +48,6 @@ history_run_cat(const struct command *self, const struct history_command *c,
     return 0;
 }
 
-static int
-history_skip_record(void *arg, const struct record *r, struct error *err)
-{
-    return 0;
-}
-
-/* Any history that the analyzer reads, written as another tool's.  What a file
- * is about, and whether its lines are in the order of time, is known at its
- * end: so it is read twice, unless it is a pipe. */
-static int
-history_run_rewrite(const struct history_command *c, const char *path,
-                    struct error *err)
-{
-    struct record_writer *writer =
-        record_writer_new(stdout, c->as == NULL ? "jsonl" : c->as, err);
-    CLEANUP_FREE char *from = input_resolve(path);
-    const struct format_ops *format;
-    struct record_file file = {.reading.ignore = c->ignore};
-    struct error ignored;
-    struct stat st;
-    int result;
-
-    if (writer == NULL)
-        return -1;
-    if (stat(from, &st) == 0 && (S_ISREG(st.st_mode) || S_ISDIR(st.st_mode))) {
-        format_read(from, c->format, &format, &file, history_skip_record, NULL,
-                    &ignored);
-        sources_settings(from, NULL, &file.run);
-    }
-    file.reading.by_time = file.late;
-    file.reading.literal =
-        file.reshaped[0] != '\0' &&
-        judge_is_literal(from, &(struct analyzer_options){.from = c->format,
-                                                          .ignore = c->ignore});
-    record_writer_describe(writer, &file);
-    result = format_read(from, c->format, &format, &file, history_write_record,
-                         writer, err);
-    if (record_writer_close(writer, result == 0 ? err : &ignored) < 0)
-        result = -1;
-    if (result == 0 && file.unjudged.names[0] != '\0')
-        fprintf(stderr, "ordeal history: unknown fields, left out: %s\n",
-                file.unjudged.names);
-    return result;
-}
-
 /* JSONL to binary when FILE is JSONL and --to names a file, else to JSONL. */
 static int
 history_run_convert(const struct command *self, const struct history_command *c,
@@ -118,7 +61,8 @@ history_run_convert(const struct command *self, const struct history_command *c,
                                  "out --as and --read-as");
     terminal_filter(isatty(STDOUT_FILENO)); /* a file gets exact values */
     if (c->as != NULL || c->format != NULL)
-        result = history_run_rewrite(c, path, &err);
+        result =
+            history_rewrite(stdout, path, c->format, c->as, c->ignore, &err);
     else if (c->to == NULL)
         result = history_export_jsonl(path, stdout, &err);
     else

@@ -11,11 +11,11 @@
 
 #include "artifacts/serve/prune.h"
 #include "artifacts/serve/view.h"
-#include "artifacts/text.h"
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/output.h"
 #include "base/print.h"
+#include "base/text/quote.h"
 #include "harness/cli/commands.h"
 
 #define RUNS_LINE_MAX (1u << 20)

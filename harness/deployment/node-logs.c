@@ -12,9 +12,9 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "artifacts/text.h"
 #include "base/arena.h"
 #include "base/log.h"
+#include "base/text/quote.h"
 #include "base/text/redact.h"
 #include "base/text/terminal.h"
 #include "harness/deployment/node-logs.h"

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "artifacts/text.h"
 #include "base/log.h"
+#include "base/text/quote.h"
 #include "harness/deployment/note.h"
 
 void

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include "artifacts/text.h"
 #include "base/json-get.h"
+#include "base/text/quote.h"
 #include "harness/gate/derive.h"
 #include "harness/gate/promises.h"
 #include "harness/gate/state.h"

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "analyzer/checkers/failure-outcome.h"
+#include "analyzer/analyzer.h"
 #include "artifacts/bundle.h"
 #include "base/arena.h"
 #include "base/clock.h"

@@ -6,12 +6,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "artifacts/text.h"
 #include "base/arena.h"
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/text/quote.h"
 #include "base/text/terminal.h"
 #include "harness/gate/findings.h"
 #include "harness/gate/lanes-auto.h"

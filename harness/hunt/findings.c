@@ -11,8 +11,8 @@
 #include <string.h>
 
 #include "artifacts/diagnosis/diagnosis.h"
-#include "artifacts/text.h"
 #include "base/file.h"
+#include "base/text/quote.h"
 #include "base/yaml.h"
 #include "harness/gate/known.h"
 #include "harness/gate/signature.h"

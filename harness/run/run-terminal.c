@@ -7,13 +7,13 @@
 #include <string.h>
 #include <sys/ioctl.h>
 
-#include "analyzer/cli/history-tool.h"
+#include "analyzer/history-tool.h"
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/page/page.h"
-#include "artifacts/text.h"
 #include "base/json-get.h"
 #include "base/log.h"
 #include "base/print.h"
+#include "base/text/quote.h"
 #include "harness/run/progress.h"
 #include "harness/run/run-internal.h"
 #include "harness/scenario/expectation.h"

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include "analyzer/models/model.h"
-#include "analyzer/models/registry.h"
-#include "analyzer/models/txn-level.h"
+#include "analyzer/analyzer.h"
 #include "base/suggest.h"
 #include "harness/trial/model.h"
 #include "systems/own.h"
@@ -13,9 +11,8 @@ static const char *
 trial_model_at(const char *model, const char *level)
 {
     CLEANUP_FREE char *name = xasprintf("%s:%s", model, level);
-    const struct model_ops *found = model_find(name);
 
-    return found == NULL ? NULL : found->name;
+    return analyzer_model_name(name);
 }
 
 int
@@ -32,12 +29,8 @@ trial_check_level(const char *key, const char *level, struct error *err)
 bool
 trial_allows_stale_reads(const struct system *system)
 {
-    enum txn_level level = LEVEL_STRICT_SERIALIZABLE;
-
-    if (system->promises.isolation != NULL)
-        txn_level_parse(system->promises.isolation, &level);
     return system->promises.eventual ||
-           txn_level_info(level)->order != ORDER_REAL_TIME;
+           !analyzer_level_is_real_time(system->promises.isolation);
 }
 
 const char *
@@ -64,10 +57,10 @@ trial_check_own_models(const struct system *system, struct error *err)
     json_object_foreach (json_object_get(system->params, OWN_KEY), name, one) {
         struct suggestion s = {.word = own_model(one)};
 
-        if (s.word == NULL || model_find(s.word) != NULL)
+        if (s.word == NULL || analyzer_model_name(s.word) != NULL)
             continue;
-        for (size_t i = 0; model_registry[i] != NULL; i++)
-            suggest_consider(&s, model_registry[i]->name);
+        for (size_t i = 0; analyzer_model_listed(i) != NULL; i++)
+            suggest_consider(&s, analyzer_model_listed(i));
         return error_set(err, ERROR_CONFIG,
                          OWN_KEY ": %s: no model '%.60s' ('ordeal check "
                                  "--list-models')%s",

@@ -8,9 +8,9 @@
 #include <glob.h>
 #include <string.h>
 
-#include "artifacts/text.h"
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/text/quote.h"
 #include "harness/trial/trial-internal.h"
 #include "systems/program/containers.h"
 

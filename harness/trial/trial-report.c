@@ -13,7 +13,6 @@
 #include <sys/utsname.h>
 
 #include "analyzer/analyzer.h"
-#include "analyzer/checkers/failure-outcome.h"
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/faults.h"
 #include "base/arena.h"

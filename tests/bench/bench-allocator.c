@@ -24,7 +24,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "analyzer/judge-model.h"
+#include "analyzer/judge/judge-model.h"
 #include "base/rng.h"
 
 #define CLIENTS 8

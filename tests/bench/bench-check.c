@@ -18,7 +18,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "analyzer/judge-model.h"
+#include "analyzer/judge/judge-model.h"
 #include "base/history.h"
 #include "base/rng.h"
 

@@ -22,7 +22,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "analyzer/check.h"
+#include "analyzer/explain/check.h"
 #include "tests/lib/random-models.h"
 
 #define LIMIT_S_DEFAULT 10

@@ -17,8 +17,8 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "analyzer/calls/functions.h"
 #include "analyzer/engines/engine.h"
-#include "analyzer/models/functions.h"
 #include "base/arena.h"
 #include "base/rng.h"
 

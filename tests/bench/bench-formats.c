@@ -11,8 +11,8 @@
 #include <sys/stat.h>
 #include <time.h>
 
+#include "analyzer/calls/model.h"
 #include "analyzer/formats/formats.h"
-#include "analyzer/models/model.h"
 #include "base/history.h"
 #include "base/rng.h"
 

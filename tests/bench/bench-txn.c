@@ -16,8 +16,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "analyzer/calls/txn.h"
 #include "analyzer/engines/engine.h"
-#include "analyzer/models/txn.h"
 #include "base/rng.h"
 
 #define CLIENTS 20

@@ -17,13 +17,13 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#include "analyzer/calls/values.h"
+#include "analyzer/calls/model.h"
 #include "analyzer/formats/archive.h"
 #include "analyzer/formats/formats.h"
 #include "analyzer/formats/fressian.h"
 #include "analyzer/formats/print.h"
-#include "analyzer/judge-model.h"
-#include "analyzer/models/model.h"
+#include "analyzer/formats/values.h"
+#include "analyzer/judge/judge-model.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/rng.h"

@@ -5,7 +5,7 @@
  */
 #include "config.h"
 
-#include "analyzer/models/decode.h"
+#include "analyzer/calls/decode.h"
 
 enum { MAX_REGISTER_READ, MAX_REGISTER_WRITE };
 

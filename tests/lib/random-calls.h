@@ -16,7 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analyzer/models/model.h"
+#include "analyzer/calls/model.h"
 #include "base/rng.h"
 
 struct random_options {

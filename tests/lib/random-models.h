@@ -5,10 +5,10 @@
 #ifndef ORDEAL_TESTS_RANDOM_MODELS_H
 #define ORDEAL_TESTS_RANDOM_MODELS_H
 
-#include "analyzer/models/decode.h"
-#include "analyzer/models/functions.h"
+#include "analyzer/calls/decode.h"
+#include "analyzer/calls/functions.h"
+#include "analyzer/calls/txn.h"
 #include "analyzer/models/registry.h"
-#include "analyzer/models/txn.h"
 #include "tests/lib/random-calls.h"
 
 /* ---- registers ---- */

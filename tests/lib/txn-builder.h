@@ -19,9 +19,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "analyzer/calls/txn-level.h"
+#include "analyzer/calls/txn.h"
 #include "analyzer/engines/engine.h"
-#include "analyzer/models/txn-level.h"
-#include "analyzer/models/txn.h"
 
 #define TXN_TEXT_WORDS 256
 

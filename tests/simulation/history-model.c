@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "analyzer/check.h"
-#include "analyzer/models/decode.h"
+#include "analyzer/calls/decode.h"
+#include "analyzer/explain/check.h"
 #include "analyzer/models/registry.h"
 #include "tests/simulation/history.h"
 

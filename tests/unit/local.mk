@@ -119,7 +119,7 @@ test_formats_LDADD = $(ORDEAL_ANALYZER_LIBS)
 
 UNIT_TESTS += test-histories
 test_histories_SOURCES = %D%/analyzer/test-histories.c
-test_histories_LDADD = $(ORDEAL_ANALYZER_LIBS)
+test_histories_LDADD = $(ORDEAL_CHECK_LIBS)
 
 UNIT_TESTS += test-journal
 test_journal_SOURCES = %D%/nemesis/test-journal.c
@@ -321,7 +321,7 @@ test_model_quota_pool_SOURCES = %D%/analyzer/test-model-quota-pool.c \
 test_model_quota_pool_LDADD = $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-analyzer-cli
 test_analyzer_cli_SOURCES = %D%/analyzer/test-analyzer-cli.c
-test_analyzer_cli_LDADD = $(ORDEAL_ANALYZER_LIBS)
+test_analyzer_cli_LDADD = $(ORDEAL_CHECK_LIBS)
 UNIT_TESTS += test-checkers
 test_checkers_SOURCES = %D%/analyzer/test-checkers.c tests/lib/table-builder.h
 test_checkers_LDADD = $(ORDEAL_ANALYZER_LIBS)

@@ -14,8 +14,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "analyzer/calls/decode.h"
 #include "analyzer/checkers/allocator/allocation.h"
-#include "analyzer/models/decode.h"
 #include "base/array.h"
 #include "base/compare.h"
 

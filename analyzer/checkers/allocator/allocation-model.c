@@ -18,9 +18,9 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "analyzer/calls/decode.h"
 #include "analyzer/checkers/allocator/allocation.h"
 #include "analyzer/checkers/allocator/rules.h"
-#include "analyzer/models/decode.h"
 
 enum {
     STATE_SLOT,

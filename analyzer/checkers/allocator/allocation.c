@@ -6,16 +6,16 @@
  * time alone binds: part by part for a contradiction, then the whole.
  *
  * VALID has an order that was replayed by the model; INVALID a core that a
- * second engine confirmed (analyzer/check.h).  Everything else is "unknown",
- * also a history that has an order but whose positions contradict real time:
- * position_conflict judges those.
+ * second engine confirmed (analyzer/explain/check.h).  Everything else is
+ * "unknown", also a history that has an order but whose positions contradict
+ * real time: position_conflict judges those.
  */
 #include "config.h"
 
 #include <stdio.h>
 
-#include "analyzer/check.h"
 #include "analyzer/checkers/allocator/allocation.h"
+#include "analyzer/explain/check.h"
 
 /* What the search of one run may take beside the other checkers. */
 #define MEMORY_DEFAULT ((size_t)1 << 30)

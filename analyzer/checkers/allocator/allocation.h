@@ -2,7 +2,7 @@
 /*
  * The search behind the checker `linearizable`: where a replay in the order of
  * positions does not succeed, the operation table is made into calls of a model
- * and given to the general engines (analyzer/check.h).
+ * and given to the general engines (analyzer/explain/check.h).
  *
  *   table + facts --allocation_make--> calls --check_calls--> verdict
  *

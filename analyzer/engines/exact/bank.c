@@ -8,8 +8,8 @@
 
 #include <inttypes.h>
 
-#include "analyzer/engines/exact/exact.h"
-#include "analyzer/models/functions.h"
+#include "analyzer/calls/functions.h"
+#include "analyzer/engines/exact.h"
 
 /* False, with the verdict, when a balance is none or negative. */
 static bool

@@ -13,7 +13,7 @@
 #ifndef ORDEAL_ANALYZER_ENGINES_EXACT_CONTAINER_H
 #define ORDEAL_ANALYZER_ENGINES_EXACT_CONTAINER_H
 
-#include "analyzer/engines/exact/exact.h"
+#include "analyzer/engines/exact.h"
 
 #define CONTAINER_NEVER UINT32_MAX /* a rank after all others */
 

@@ -16,9 +16,9 @@
 
 #include <stdlib.h>
 
+#include "analyzer/calls/functions.h"
+#include "analyzer/engines/exact.h"
 #include "analyzer/engines/exact/counter-totals.h"
-#include "analyzer/engines/exact/exact.h"
-#include "analyzer/models/functions.h"
 #include "base/compare.h"
 
 /* Measured from the initial value, in the direction of the additions. */

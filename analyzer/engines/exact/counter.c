@@ -23,9 +23,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "analyzer/calls/functions.h"
+#include "analyzer/engines/exact.h"
 #include "analyzer/engines/exact/counter-totals.h"
-#include "analyzer/engines/exact/exact.h"
-#include "analyzer/models/functions.h"
 #include "base/heap.h"
 
 struct counter {

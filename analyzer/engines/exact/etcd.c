@@ -13,7 +13,7 @@
 
 #include <stdlib.h>
 
-#include "analyzer/engines/exact/exact.h"
+#include "analyzer/engines/exact.h"
 #include "analyzer/models/suites/etcd.h"
 #include "base/compare.h"
 #include "base/map.h"

@@ -23,8 +23,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analyzer/engines/exact/exact.h"
-#include "analyzer/models/functions.h"
+#include "analyzer/calls/functions.h"
+#include "analyzer/engines/exact.h"
 #include "base/array.h"
 #include "base/compare.h"
 #include "base/map.h"

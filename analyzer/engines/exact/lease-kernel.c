@@ -14,7 +14,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "analyzer/engines/exact/exact.h"
+#include "analyzer/engines/exact.h"
 #include "analyzer/models/lease-kernel.h"
 #include "base/compare.h"
 

@@ -28,8 +28,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analyzer/engines/exact/exact.h"
-#include "analyzer/models/decode.h"
+#include "analyzer/calls/decode.h"
+#include "analyzer/engines/exact.h"
 
 struct lease_hold {
     uint32_t acquire, last;     /* the first and the last answered call */

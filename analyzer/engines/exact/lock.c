@@ -21,8 +21,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "analyzer/calls/functions.h"
 #include "analyzer/engines/exact/toggle.h"
-#include "analyzer/models/functions.h"
 
 struct lock_hold {
     uint32_t acquire, release; /* release: EXACT_NONE: never */

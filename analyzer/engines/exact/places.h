@@ -12,7 +12,7 @@
 #ifndef ORDEAL_ANALYZER_ENGINES_EXACT_PLACES_H
 #define ORDEAL_ANALYZER_ENGINES_EXACT_PLACES_H
 
-#include "analyzer/engines/exact/exact.h"
+#include "analyzer/engines/exact.h"
 #include "analyzer/engines/search/space.h"
 
 /* ---- answered calls ---- */

@@ -16,8 +16,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "analyzer/engines/exact/exact.h"
-#include "analyzer/models/functions.h"
+#include "analyzer/calls/functions.h"
+#include "analyzer/engines/exact.h"
 
 #define SUMS_BITS_MAX (UINT64_C(1) << 28)
 

@@ -28,8 +28,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analyzer/engines/exact/exact.h"
-#include "analyzer/models/functions.h"
+#include "analyzer/calls/functions.h"
+#include "analyzer/engines/exact.h"
 #include "analyzer/models/registry.h"
 #include "base/compare.h"
 

@@ -19,8 +19,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "analyzer/calls/functions.h"
 #include "analyzer/engines/exact/toggle.h"
-#include "analyzer/models/functions.h"
 
 enum { SET_HAS_ADD = 1, SET_HAS_REMOVE = 2, SET_HAS_BLIND = 4 };
 

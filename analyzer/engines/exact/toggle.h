@@ -16,7 +16,7 @@
 #ifndef ORDEAL_ANALYZER_ENGINES_EXACT_TOGGLE_H
 #define ORDEAL_ANALYZER_ENGINES_EXACT_TOGGLE_H
 
-#include "analyzer/engines/exact/exact.h"
+#include "analyzer/engines/exact.h"
 
 enum toggle_kind {
     TOGGLE_OFF,     /* switches off: it was on */

@@ -20,8 +20,8 @@
 
 #include <stdlib.h>
 
-#include "analyzer/engines/exact/exact.h"
-#include "analyzer/models/functions.h"
+#include "analyzer/calls/functions.h"
+#include "analyzer/engines/exact.h"
 #include "analyzer/models/registry.h"
 
 struct total_value {

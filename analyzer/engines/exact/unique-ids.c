@@ -6,8 +6,8 @@
 
 #include <stdlib.h>
 
-#include "analyzer/engines/exact/exact.h"
-#include "analyzer/models/functions.h"
+#include "analyzer/calls/functions.h"
+#include "analyzer/engines/exact.h"
 
 /* The ids of a call: its batch, or its result. */
 static const uint32_t *

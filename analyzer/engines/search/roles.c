@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analyzer/engines/exact/exact.h"
+#include "analyzer/engines/exact.h"
 #include "analyzer/engines/search/roles.h"
 #include "analyzer/engines/search/window.h"
 #include "base/compare.h"

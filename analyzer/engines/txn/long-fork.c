@@ -14,8 +14,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analyzer/engines/exact/exact.h"
-#include "analyzer/models/functions.h"
+#include "analyzer/calls/functions.h"
+#include "analyzer/engines/exact.h"
 
 struct long_fork {
     const struct problem *p;

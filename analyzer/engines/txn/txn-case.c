@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analyzer/engines/exact/exact.h"
+#include "analyzer/engines/exact.h"
 #include "analyzer/engines/txn/txn-case.h"
 #include "analyzer/engines/txn/txn-solve.h"
 #include "analyzer/engines/txn/txn-writers.h"

@@ -14,8 +14,8 @@
 #ifndef ORDEAL_ANALYZER_ENGINES_TXN_TXN_CASE_H
 #define ORDEAL_ANALYZER_ENGINES_TXN_TXN_CASE_H
 
+#include "analyzer/calls/txn.h"
 #include "analyzer/engines/txn/txn-graph.h"
-#include "analyzer/models/txn.h"
 #include "base/buf.h"
 
 enum txn_status {

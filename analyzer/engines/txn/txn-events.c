@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analyzer/engines/exact/exact.h"
+#include "analyzer/engines/exact.h"
 #include "analyzer/engines/txn/txn-events.h"
 #include "base/compare.h"
 

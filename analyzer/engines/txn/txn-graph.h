@@ -22,8 +22,8 @@
 #ifndef ORDEAL_ANALYZER_ENGINES_TXN_TXN_GRAPH_H
 #define ORDEAL_ANALYZER_ENGINES_TXN_TXN_GRAPH_H
 
+#include "analyzer/calls/txn-level.h"
 #include "analyzer/engines/engine.h"
-#include "analyzer/models/txn-level.h"
 
 #define TXN_NONE UINT32_MAX
 

@@ -14,9 +14,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "analyzer/calls/txn-level.h"
+#include "analyzer/calls/txn.h"
 #include "analyzer/engines/engine.h"
-#include "analyzer/models/txn-level.h"
-#include "analyzer/models/txn.h"
 #include "base/arena.h"
 
 /* Eight transactions begin and end in at most 16! / 2^8 ways, far fewer with

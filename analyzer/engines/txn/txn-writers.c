@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-#include "analyzer/engines/exact/exact.h"
+#include "analyzer/engines/exact.h"
 #include "analyzer/engines/txn/txn-writers.h"
 #include "base/compare.h"
 

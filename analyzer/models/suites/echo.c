@@ -5,7 +5,7 @@
  */
 #include "config.h"
 
-#include "analyzer/models/decode.h"
+#include "analyzer/calls/decode.h"
 #include "analyzer/models/registry.h"
 
 static enum decoded

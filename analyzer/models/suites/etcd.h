@@ -12,7 +12,7 @@
 #ifndef ORDEAL_ANALYZER_MODELS_ETCD_H
 #define ORDEAL_ANALYZER_MODELS_ETCD_H
 
-#include "analyzer/models/decode.h"
+#include "analyzer/calls/decode.h"
 
 enum {
     ETCD_RANGE,

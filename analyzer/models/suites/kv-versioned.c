@@ -9,7 +9,7 @@
  */
 #include "config.h"
 
-#include "analyzer/models/decode.h"
+#include "analyzer/calls/decode.h"
 #include "analyzer/models/registry.h"
 
 enum { STATE_VALUE, STATE_VERSION, STATE_WORDS };

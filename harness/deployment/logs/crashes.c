@@ -3,9 +3,9 @@
 
 #include <stdio.h>
 
-#include "artifacts/text.h"
 #include "base/json-get.h"
 #include "base/log-template.h"
+#include "base/text/quote.h"
 #include "harness/deployment/logs/crashes.h"
 #include "harness/deployment/logs/scan.h"
 #include "harness/deployment/note.h"

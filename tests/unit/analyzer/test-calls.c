@@ -2,7 +2,7 @@
 /* Calls: numbers of values, rows from records, attempts folded. */
 #include "config.h"
 
-#include "analyzer/models/model.h"
+#include "analyzer/calls/model.h"
 #include "base/rng.h"
 #include "tests/lib/tap.h"
 

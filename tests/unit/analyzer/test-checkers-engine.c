@@ -9,7 +9,7 @@
 
 #include <stdlib.h>
 
-#include "analyzer/report.h"
+#include "analyzer/checkers/report.h"
 #include "base/rng.h"
 #include "replica/engine-lease.h"
 #include "tests/lib/table-builder.h"

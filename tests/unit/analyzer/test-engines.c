@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analyzer/check.h"
+#include "analyzer/explain/check.h"
 #include "tests/lib/engines-agree.h"
 #include "tests/lib/random-models.h"
 

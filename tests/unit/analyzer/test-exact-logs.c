@@ -5,7 +5,7 @@
  */
 #include "config.h"
 
-#include "analyzer/models/functions.h"
+#include "analyzer/calls/functions.h"
 #include "base/arena.h"
 #include "tests/lib/exact-definition.h"
 

@@ -5,7 +5,7 @@
  */
 #include "config.h"
 
-#include "analyzer/models/functions.h"
+#include "analyzer/calls/functions.h"
 #include "tests/lib/exact-trial.h"
 
 /* Values 1, 2, ... are written once each; reads see one of them or the initial

@@ -4,8 +4,8 @@
  */
 #include "config.h"
 
-#include "analyzer/models/decode.h"
-#include "analyzer/models/functions.h"
+#include "analyzer/calls/decode.h"
+#include "analyzer/calls/functions.h"
 #include "base/arena.h"
 #include "tests/lib/exact-trial.h"
 

@@ -7,12 +7,12 @@
 
 #include <stdlib.h>
 
+#include "analyzer/calls/decode.h"
+#include "analyzer/calls/functions.h"
+#include "analyzer/calls/txn.h"
 #include "analyzer/explain/explain.h"
 #include "analyzer/explain/suppose.h"
 #include "analyzer/explain/words.h"
-#include "analyzer/models/decode.h"
-#include "analyzer/models/functions.h"
-#include "analyzer/models/txn.h"
 #include "base/rng.h"
 #include "tests/lib/tap.h"
 

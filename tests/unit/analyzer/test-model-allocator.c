@@ -12,7 +12,7 @@
  */
 #include "config.h"
 
-#include "analyzer/check.h"
+#include "analyzer/explain/check.h"
 #include "analyzer/models/lease-kernel.h"
 #include "analyzer/models/registry.h"
 #include "tests/lib/engines-agree.h"

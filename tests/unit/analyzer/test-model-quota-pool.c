@@ -8,7 +8,7 @@
  */
 #include "config.h"
 
-#include "analyzer/models/decode.h"
+#include "analyzer/calls/decode.h"
 #include "analyzer/models/registry.h"
 #include "base/rng.h"
 #include "tests/lib/engines-agree.h"

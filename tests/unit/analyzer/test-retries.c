@@ -20,7 +20,7 @@
 
 #include "analyzer/analyzer.h"
 #include "analyzer/formats/format.h"
-#include "analyzer/judge-model.h"
+#include "analyzer/judge/judge-model.h"
 #include "base/buf.h"
 #include "base/file.h"
 #include "base/rng.h"

@@ -10,11 +10,11 @@
 
 #include "artifacts/bundle.h"
 #include "artifacts/secrets.h"
-#include "artifacts/text.h"
 #include "base/arena.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/process.h"
+#include "base/text/quote.h"
 #include "base/text/redact.h"
 #include "base/text/terminal.h"
 #include "tests/lib/tap.h"

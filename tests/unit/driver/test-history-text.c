@@ -4,7 +4,7 @@
 
 #include <fcntl.h>
 
-#include "analyzer/cli/history-tool.h"
+#include "analyzer/history-tool.h"
 #include "base/file.h"
 #include "tests/lib/random-event.h"
 #include "tests/lib/tap.h"

@@ -2,8 +2,8 @@
 /* What holds for every workload: pure, seeded, judged, and swept. */
 #include "config.h"
 
+#include "analyzer/calls/model.h"
 #include "analyzer/checkers/checker.h"
-#include "analyzer/models/model.h"
 #include "systems/etcd/etcd.h"
 #include "tests/lib/fake-system.h"
 #include "tests/lib/tap.h"

@@ -12,7 +12,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "analyzer/models/decode.h"
+#include "analyzer/calls/decode.h"
 #include "analyzer/models/registry.h"
 #include "base/arena.h"
 #include "base/rng.h"

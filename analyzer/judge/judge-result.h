@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What judge-model.c hands to judge-result.c. */
+#ifndef ORDEAL_ANALYZER_JUDGE_JUDGE_RESULT_H
+#define ORDEAL_ANALYZER_JUDGE_JUDGE_RESULT_H
+
+#include "analyzer/judge/judge-model.h"
+
+/* Everything between the file and the result. */
+struct judgement {
+    const char *path;
+    const struct analyzer_options *options;
+    const struct format_ops *format;
+    struct calls *calls;
+    struct check_result result;
+    int64_t read_ns, check_ns;
+    bool guessed;   /* the model is one of several */
+    bool no_shrink; /* only the verdict is needed */
+};
+
+/* The result of judge_model. */
+json_t *judge_result(const struct judgement *j);
+
+#endif

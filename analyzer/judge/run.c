@@ -1,0 +1,397 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Runs the checkers over one table, as many at a time as there are processors,
+ * and puts their findings together.
+ *
+ * Failure modes: a checker that does not finish in time says unknown; on a
+ * table that was cut, valid becomes unknown, invalid stands (every checker is
+ * sound on a prefix).  If no thread can be made, the caller's does the work.
+ */
+#include "config.h"
+
+#include <assert.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "analyzer/analyzer.h"
+#include "analyzer/checkers/report.h"
+#include "analyzer/checkers/runtime/runtime.h"
+#include "analyzer/formats/formats.h"
+#include "analyzer/judge/judge-model.h"
+#include "analyzer/own/own.h"
+#include "analyzer/table/load.h"
+#include "base/json-get.h"
+
+/* The checker of a model's judgement, where the table has none of its own. */
+#define RUN_LINEARIZABLE "linearizable"
+
+/* A core is an addition to a verdict that stands. */
+#define CORE_DEADLINE_NS (20 * NS_PER_S)
+
+#define CHECKERS_MAX 64
+#define THREADS_MAX 8
+
+struct work {
+    struct checker_run runs[CHECKERS_MAX];
+    const struct checker_ops *ops[CHECKERS_MAX];
+    unsigned count;
+    atomic_uint next;
+};
+
+/* Returns whether the history has a response that the checker needs. */
+static bool
+work_has_data(const struct table *t, uint64_t needs)
+{
+    for (uint32_t i = 0; needs != 0 && i < t->answer_count; i++)
+        if (needs >> t->operations.function[t->answers[i].operation] & 1)
+            return true;
+    return needs == 0;
+}
+
+static void
+work_check(const struct checker_ops *ops, struct checker_run *run)
+{
+    CLEANUP(buf_release) struct buf names = {.max = REASON_TEXT_MAX};
+
+    ops->check(run);
+    host_review(run);
+    if (work_has_data(run->table, ops->needs))
+        return;
+    for (unsigned f = 0; f < FUNCTION_COUNT; f++)
+        if (ops->needs >> f & 1)
+            buf_printf(&names, "%s'%s'", names.len == 0 ? "" : " or ",
+                       function_name((enum function)f));
+    checker_not_applicable(run, "no %s succeeded", buf_text(&names));
+}
+
+static void *
+work_thread(void *arg)
+{
+    struct work *w = arg;
+    unsigned i;
+
+    while ((i = atomic_fetch_add(&w->next, 1)) < w->count)
+        work_check(w->ops[i], &w->runs[i]);
+    return NULL;
+}
+
+static void
+work_run(struct work *w)
+{
+    long processors = sysconf(_SC_NPROCESSORS_ONLN);
+    pthread_t threads[THREADS_MAX];
+    unsigned count = 0;
+
+    while (count < THREADS_MAX && count + 1 < w->count &&
+           (long)count + 1 < processors &&
+           pthread_create(&threads[count], NULL, work_thread, w) == 0)
+        count++;
+    work_thread(w);
+    for (unsigned i = 0; i < count; i++)
+        pthread_join(threads[i], NULL);
+}
+
+static void
+work_add(struct work *w, const struct checker_ops *ops,
+         const struct checker_run *template)
+{
+    assert(w->count < CHECKERS_MAX);
+    w->ops[w->count] = ops;
+    w->runs[w->count++] = *template;
+}
+
+/* The one of that name for such a history; NULL: none. */
+static const struct checker_ops *
+choose_by_name(const char *name, const struct table *t)
+{
+    for (unsigned i = 0; checker_registry[i] != NULL; i++)
+        if (strcmp(checker_registry[i]->name, name) == 0 &&
+            checker_judges(checker_registry[i], t))
+            return checker_registry[i];
+    return NULL;
+}
+
+static int
+choose(struct work *w, const struct analyzer_options *options,
+       const struct checker_run *template, struct error *err)
+{
+    const char *const *names = options->checkers;
+    const struct table *t = template->table;
+
+    for (unsigned i = 0; names == NULL && checker_registry[i] != NULL; i++)
+        if (checker_judges(checker_registry[i], t) &&
+            (template->is_run || !checker_registry[i]->runs_only))
+            work_add(w, checker_registry[i], template);
+    for (; names != NULL && *names != NULL; names++) {
+        const struct checker_ops *ops = choose_by_name(*names, t);
+        bool twice = false;
+
+        if (ops == NULL && strcmp(*names, RUN_LINEARIZABLE) == 0)
+            continue; /* by the model itself */
+        if (ops == NULL && checker_find(*names) != NULL &&
+            checker_find(*names)->note != NULL)
+            return error_set(
+                err, ERROR_CONFIG,
+                "'%s' needs the note '%s', which this history lacks", *names,
+                checker_find(*names)->note);
+        if (ops == NULL && checker_find(*names) != NULL)
+            return error_set(err, ERROR_CONFIG,
+                             "'%s' does not check histories of model '%s'%s",
+                             *names, t->model,
+                             t->promises.remembers
+                                 ? ""
+                                 : " from a system that does not remember "
+                                   "operation ids");
+        if (ops == NULL)
+            return error_set(err, ERROR_CONFIG,
+                             "there is no checker '%s'; 'ordeal check --list' "
+                             "shows all",
+                             *names);
+        for (unsigned i = 0; i < w->count; i++)
+            twice |= w->ops[i] == ops;
+        if (!twice)
+            work_add(w, ops, template);
+    }
+    return 0;
+}
+
+/* What is not judged to its end cannot be valid. */
+static void
+apply_cut(struct checker_run *run)
+{
+    if (run->table->cut != NULL && run->finding.verdict == VERDICT_VALID)
+        checker_unknown(run, "%s", run->table->cut);
+}
+
+/* 'l' has the model's calls, or is NULL. */
+static int
+run_checkers(const struct table *t, const struct load *l,
+             const struct analyzer_options *options, json_t **ret,
+             struct error *err)
+{
+    struct clock *clock = clock_monotonic();
+    int64_t deadline_ns =
+        read_limit_left_ns(options->limit, options->deadline_ns > 0
+                                               ? options->deadline_ns
+                                               : ANALYZER_DEADLINE_DEFAULT_NS);
+    struct facts facts;
+    struct checker_run template = {
+        .table = t,
+        .facts = &facts,
+        .calls = l == NULL ? NULL : l->calls,
+        .line_offset = l != NULL && l->format == &format_ordeal_jsonl ? 2 : 0,
+        .clock = clock,
+        .deadline_ns = clock_now_ns(clock) + deadline_ns,
+        .memory_bytes = options->memory_bytes,
+        .stop = options->stop,
+        .is_run = options->origin == ORIGIN_RUN ||
+                  (options->origin == ORIGIN_FROM_META && t->promises.run),
+    };
+    CLEANUP_FREE struct work *w = xcalloc(1, sizeof(*w));
+
+    if (choose(w, options, &template, err) < 0)
+        return -1;
+    facts_init(&facts, t);
+    work_run(w);
+    *ret = report_new(t);
+    for (unsigned i = 0; i < w->count; i++) {
+        apply_cut(&w->runs[i]);
+        report_add(*ret, w->ops[i], &w->runs[i].finding);
+    }
+    facts_release(&facts);
+    return 0;
+}
+
+int
+analyzer_judge(const struct table *t, const struct analyzer_options *options,
+               json_t **ret, struct error *err)
+{
+    return run_checkers(t, NULL, options, ret, err);
+}
+
+/* Whether the model has a word to say beside the checkers. */
+static bool
+run_needs_model(const struct table *t, const struct analyzer_options *options)
+{
+    const char *const *names = options->checkers;
+
+    if (t->promises.no_model || choose_by_name(RUN_LINEARIZABLE, t) != NULL)
+        return false;
+    for (; names != NULL && *names != NULL; names++)
+        if (strcmp(*names, RUN_LINEARIZABLE) == 0)
+            return true;
+    return names == NULL;
+}
+
+/* Whether an option is about the judgement by a model. */
+static bool
+run_asks_model(const struct analyzer_options *o)
+{
+    return o->from != NULL || o->model != NULL || o->initial != NULL ||
+           o->certificate != NULL || o->core != NULL || o->html != NULL;
+}
+
+static struct analyzer_options
+run_model_options(const struct table *t, const struct analyzer_options *options)
+{
+    struct analyzer_options own = *options;
+
+    own.checkers = NULL;
+    if (own.model == NULL)
+        own.model = t->model;
+    return own;
+}
+
+/*
+ * The model's own judgement as one more checker.  What cannot be read by it, or
+ * was cut, is never valid; if somebody asked for it that is an error, unless it
+ * would hide a violation.
+ */
+static int
+run_ask_model(const char *path, struct load *l,
+              const struct analyzer_options *options, json_t *result,
+              struct error *err)
+{
+    const struct table *t = l->table;
+    bool asked = run_asks_model(options);
+    struct analyzer_options own = run_model_options(t, options);
+    json_t *judged = NULL;
+    struct error why = {0};
+
+    own.explained = options->model == NULL && options->initial == NULL &&
+                    report_is(result, RUN_LINEARIZABLE, VERDICT_VALID);
+    if (t->cut != NULL && !asked) {
+        report_add_unknown(result, RUN_LINEARIZABLE, t->cut);
+        return 0;
+    }
+    if ((l->calls != NULL
+             ? judge_calls(path, &own, l->format, TAKE(l->calls), &judged, &why)
+             : judge_model(path, &own, &judged, &why)) == 0) {
+        report_merge(result, judged, own.explained);
+        json_decref(judged);
+        return 0;
+    }
+    if (asked && analyzer_exit_status(result) != 1) {
+        *err = why;
+        return -1;
+    }
+    report_add_unknown(result, RUN_LINEARIZABLE, why.text);
+    return 0;
+}
+
+/* A run in which nothing succeeded has tested nothing. */
+static void
+run_expect_success(const struct table *t, json_t *result)
+{
+    const struct operations *o = &t->operations;
+    uint32_t op = 0;
+
+    while (op < o->count && o->outcome[op] != OUTCOME_OK)
+        op++;
+    if (op == o->count && analyzer_exit_status(result) != 1)
+        report_undecided(result,
+                         o->count == 0
+                             ? "nothing was tested: no operation began"
+                             : "nothing was tested: no operation succeeded");
+}
+
+/* The user may have named only checkers that lack their data. */
+static void
+run_expect_checker(json_t *result)
+{
+    const json_t *checker;
+    size_t i;
+
+    json_array_foreach (json_object_get(result, "checkers"), i, checker) {
+        if (!json_get_is(checker, "verdict", REPORT_NOT_APPLICABLE))
+            return;
+    }
+    report_undecided(result, "nothing was tested: no checker is applicable");
+}
+
+/*
+ * The model's core beside what the checkers found.  It changes no verdict: a
+ * model may know less than they do.
+ */
+static void
+run_add_core(const char *path, const struct table *t,
+             const struct analyzer_options *options, json_t *result)
+{
+    static const char *const keys[] = {
+        "model",   "core", "core_size", "core_unfinished",
+        "because", "due",  "anomalies"};
+    struct analyzer_options own = {.deadline_ns = CORE_DEADLINE_NS,
+                                   .memory_bytes = options->memory_bytes,
+                                   .stop = options->stop,
+                                   .model = t->model};
+    struct error ignored = {0};
+    json_t *judged = NULL;
+
+    if (judge_model(path, &own, &judged, &ignored) < 0)
+        return;
+    if (json_get_is(judged, "verdict", "invalid"))
+        for (unsigned i = 0; i < ARRAY_LEN(keys); i++)
+            if (json_object_get(judged, keys[i]) != NULL)
+                json_object_set(result, keys[i],
+                                json_object_get(judged, keys[i]));
+    json_decref(judged);
+}
+
+int
+analyzer_run(const char *path, const struct analyzer_options *options,
+             json_t **ret, struct error *err)
+{
+    CLEANUP(load_release) struct load l = {.limit = options->limit};
+    CLEANUP_FREE char *history = analyzer_history_path(path);
+    bool asked = run_asks_model(options), by_model;
+    const struct table *t;
+    json_t *result = NULL;
+
+    if (load_open(&l, path, options->origin == ORIGIN_RUN, err) < 0)
+        return -1;
+    by_model = l.table != NULL && (asked || run_needs_model(l.table, options));
+    if (by_model || (l.table != NULL && l.table->promises.modeled &&
+                     !l.table->promises.no_model)) {
+        struct analyzer_options own = run_model_options(l.table, options);
+
+        l.calls = judge_calls_new(&own);
+    }
+    if (l.table != NULL)
+        load_events(&l, asked);
+    t = l.table;
+    if (t == NULL && options->program != NULL)
+        return error_set(err, ERROR_CONFIG,
+                         "%s: --program needs the history of an Ordeal run",
+                         path);
+    if (t == NULL) {
+        if (judge_model(history, options, ret, err) < 0)
+            return -1;
+        json_object_set_new(*ret, "findings",
+                            findings_new(json_object_get(*ret, "checkers"),
+                                         json_get_text(*ret, "model")));
+        return 0;
+    }
+    if (run_checkers(t, &l, options, &result, err) < 0)
+        return -1;
+    if (by_model && run_ask_model(history, &l, options, result, err) < 0) {
+        json_decref(result);
+        return -1;
+    }
+    own_check(history, t, options, result);
+    host_review_final_reads(t, result);
+    run_expect_checker(result);
+    if (options->origin == ORIGIN_RUN ||
+        (options->origin == ORIGIN_FROM_META && t->promises.run))
+        run_expect_success(t, result);
+    if (options->core_wanted && !t->promises.no_model &&
+        analyzer_exit_status(result) == 1 &&
+        json_object_get(result, "core") == NULL)
+        run_add_core(history, t, options, result);
+    json_object_set_new(
+        result, "findings",
+        findings_new(json_object_get(result, "checkers"),
+                     json_get_string_or(t->meta, "workload", t->model)));
+    *ret = result;
+    return 0;
+}

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The most frequent errors that clients got, for evidence and witnesses. */
+#ifndef ORDEAL_ANALYZER_TABLE_ERRORS_H
+#define ORDEAL_ANALYZER_TABLE_ERRORS_H
+
+#include "analyzer/table/table.h"
+#include "base/buf.h"
+
+/* Adds the keys "errors" and "final_reads_failed" to the evidence. */
+void evidence_errors(const struct table *t, json_t *evidence);
+/* Appends "; most frequent errors: ..." for the wait that the note reports. */
+void errors_describe(const struct table *t, const struct remark *note,
+                     struct buf *out);
+
+#endif
