@@ -61,3 +61,19 @@ system_free(struct system *s)
     arena_release(&s->arena);
     free(s);
 }
+
+bool
+system_is_reference(const char *name)
+{
+    const struct system *s = system_find(name);
+
+    return s != NULL && s->promises.reference;
+}
+
+const char *
+system_crash_argument(const char *name)
+{
+    const struct system *s = system_find(name);
+
+    return s == NULL || s->crash == NULL ? NULL : s->crash->argument;
+}

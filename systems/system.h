@@ -59,6 +59,10 @@ struct system_promises {
     bool at_least_once;
     /* Its nodes agree only some time after the last write. */
     bool eventual;
+    /* It has the reference API, and scenarios/claims.yaml describes it. */
+    bool reference;
+    /* Its daemon is Ordeal's own program, and needs no package. */
+    bool bundled;
     /* The level of its transactions; NULL: strictly serializable. */
     const char *isolation;
 };
@@ -141,6 +145,7 @@ struct system_status_ops {
 struct system_crash_ops {
     const char *const *points; /* NULL-terminated */
     int exit_status;           /* with which it ends there */
+    const char *argument;      /* of the daemon that enables them, or NULL */
     /* The n-th time from now on; point NULL: nowhere any more. */
     int (*at)(const struct cluster *c, unsigned node, const char *point,
               unsigned nth, int64_t timeout_ns, struct error *err);
@@ -328,6 +333,13 @@ struct system {
 /* The built-in system of that name, without parameters; NULL: none. */
 const struct system *system_find(const char *name);
 extern const struct system system_replica, system_custom;
+
+/* Whether the built-in system of that name has the promise 'reference'. */
+bool system_is_reference(const char *name);
+
+/* Returns the daemon's argument that enables the crash points of the built-in
+ * system of that name, or NULL. */
+const char *system_crash_argument(const char *name);
 
 /*
  * The built-in system of that name, or the one that the parameters describe if

@@ -193,17 +193,20 @@ up_find_workload(const struct scenario *s)
 static void
 up_allow_crash_points(struct scenario *s)
 {
-    if (strcmp(s->system, system_replica.name) == 0 &&
+    const char *argument = system_crash_argument(s->system);
+
+    if (argument != NULL &&
         json_object_get(s->system_params, "arguments") == NULL)
         json_object_set_new(s->system_params, "arguments",
-                            json_pack("[s]", "--crash-points"));
+                            json_pack("[s]", argument));
 }
 
 static struct scenario *
 up_scenario(struct up_options *o, struct error *err)
 {
-    const char *system =
-        o->run.target.system == NULL ? "replica" : TAKE(o->run.target.system);
+    const char *system = o->run.target.system == NULL
+                             ? SCENARIO_SYSTEM_DEFAULT
+                             : TAKE(o->run.target.system);
     json_auto_t *root = json_pack(
         "{s:s, s:s, s:{s:s, s:i}, s:{s:i}}", "id", "by-hand", "system", system,
         "workload", "name", o->workload == NULL ? "register" : o->workload,

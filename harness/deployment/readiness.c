@@ -15,6 +15,7 @@
 #include "base/signals.h"
 #include "harness/deployment/deployment.h"
 #include "harness/deployment/readiness.h"
+#include "harness/scenario/scenario.h"
 
 /* A bundle of a long run with logs and consoles. */
 #define READINESS_FREE_MIB 512
@@ -90,12 +91,13 @@ readiness_boot(struct provider *p, struct diagnosis *ret)
     unsigned count =
         p->ops->host_count != NULL ? p->ops->host_count(p) : 1u + pair;
     CLEANUP(deployment_close)
-    struct deployment d = {.spec = {.provider = p->ops,
-                                    .system = &system_replica,
-                                    .id = id,
-                                    .node_count = count,
-                                    .params = params,
-                                    .cancelled = signals_came}};
+    struct deployment d = {
+        .spec = {.provider = p->ops,
+                 .system = system_find(SCENARIO_SYSTEM_DEFAULT),
+                 .id = id,
+                 .node_count = count,
+                 .params = params,
+                 .cancelled = signals_came}};
     int64_t started = clock_now_ns(clock);
 
     signals_catch();
@@ -113,7 +115,7 @@ readiness_boot(struct provider *p, struct diagnosis *ret)
 }
 
 static const struct provider_check readiness_checks[] = {
-    {"replica", true, readiness_replica},
+    {SCENARIO_SYSTEM_DEFAULT, true, readiness_replica},
     {"output", true, readiness_output},
     {"boot", false, readiness_boot},
     {NULL, false, NULL},

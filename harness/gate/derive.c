@@ -48,8 +48,7 @@ derive_applies(const char *suite, const struct target *target)
     bool applies = s != NULL && suite != NULL && target->system != NULL &&
                    json_object_get(specs, suite) != NULL &&
                    scenario_use_system(s, target->system, &ignored) == 0 &&
-                   strcmp(s->system, system_replica.name) != 0 &&
-                   strcmp(s->system, system_custom.name) != 0;
+                   !system_is_reference(s->system);
 
     scenario_free(s);
     return applies;

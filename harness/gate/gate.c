@@ -282,8 +282,7 @@ gate_weigh_claims(const struct gate *g, struct error *err)
     json_array_foreach (json_object_get(g->state, "rows"), i, row) {
         const char *system = json_get_string(row, "system");
 
-        if (system == NULL || strcmp(system, system_replica.name) == 0 ||
-            strcmp(system, system_custom.name) == 0)
+        if (system == NULL || system_is_reference(system))
             return claims_weigh(g->state, g->options->tests, err);
     }
     return json_array();

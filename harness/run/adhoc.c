@@ -35,9 +35,9 @@ adhoc_family_system(const json_t *family)
 
     return json_is_object(system)
                ? json_deep_copy(system)
-               : json_pack(
-                     "{s:s}", "name",
-                     json_get_string_or(family, "system", system_replica.name));
+               : json_pack("{s:s}", "name",
+                           json_get_string_or(family, "system",
+                                              SCENARIO_SYSTEM_DEFAULT));
 }
 
 /* A path becomes absolute, so that the bundle's scenario runs from anywhere. */
@@ -46,6 +46,7 @@ adhoc_system(const char *name, const json_t *family)
 {
     json_t *system = adhoc_family_system(family);
     CLEANUP_FREE char *path = NULL;
+    const char *argument;
 
     if (name != NULL && !json_get_is(system, "name", name)) {
         path = scenario_is_file(name) ? realpath(name, NULL) : NULL;
@@ -53,10 +54,9 @@ adhoc_system(const char *name, const json_t *family)
         json_object_set_new(system, "name",
                             json_string(path == NULL ? name : path));
     }
-    if (json_get_is(system, "name", system_replica.name) &&
-        json_object_size(system) == 1)
-        json_object_set_new(system, "arguments",
-                            json_pack("[s]", "--crash-points"));
+    argument = system_crash_argument(json_get_text(system, "name"));
+    if (argument != NULL && json_object_size(system) == 1)
+        json_object_set_new(system, "arguments", json_pack("[s]", argument));
     return system;
 }
 

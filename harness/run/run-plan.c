@@ -180,8 +180,7 @@ run_check_host(const struct run *r, struct error *err)
     struct error why = {0};
 
     /* It needs libraries that 'make guests-...' lacks. */
-    if (strcmp(r->system->name, system_replica.name) == 0 &&
-        !path_exists(replica))
+    if (r->system->promises.bundled && !path_exists(replica))
         return error_set(err, ERROR_ENVIRONMENT,
                          "no '%s': the reference replica runs on nodes of this "
                          "host's architecture only",

@@ -9,6 +9,7 @@
 #include "base/suggest.h"
 #include "base/yaml.h"
 #include "harness/scenario/expectation.h"
+#include "harness/scenario/scenario.h"
 
 json_t *
 expectation_of_bug(const char *bug, struct error *err)
@@ -38,7 +39,8 @@ expectation_owner(const json_t *expectation)
 {
     const json_t *owner = json_object_get(expectation, "system");
 
-    return json_is_string(owner) ? json_string_value(owner) : "replica";
+    return json_is_string(owner) ? json_string_value(owner)
+                                 : SCENARIO_SYSTEM_DEFAULT;
 }
 
 bool

@@ -581,7 +581,8 @@ scenario_read(struct scenario *s, json_t *root, struct error *err)
     s->provider = scenario_take_named(&r, "provider", PROVIDER_DEFAULT,
                                       &s->provider_params);
     scenario_take_node_size(&r, s->provider_params);
-    s->system = scenario_take_named(&r, "system", "replica", &s->system_params);
+    s->system = scenario_take_named(&r, "system", SCENARIO_SYSTEM_DEFAULT,
+                                    &s->system_params);
     if (s->system != NULL && err->kind == ERROR_NONE)
         scenario_read_system(s, err);
     s->workload =

@@ -15,6 +15,9 @@
 #include "base/error.h"
 #include "harness/datafs/disk-model.h"
 
+/* The system of a scenario, or of a planted bug, that names none. */
+#define SCENARIO_SYSTEM_DEFAULT "replica"
+
 /* Least evidence for 'passed', for the scenario's own window. */
 struct scenario_evidence {
     uint64_t operations;       /* ended with a recorded answer */

@@ -342,8 +342,7 @@ trial_claims(const struct trial *t, const struct run_report *report)
     const char *problem = NULL;
     json_t *claims, *ret;
 
-    if (strcmp(trial_system(t)->name, system_replica.name) != 0 &&
-        strcmp(trial_system(t)->name, system_custom.name) != 0)
+    if (!trial_system(t)->promises.reference)
         return NULL;
     if (t->spec.bug != NULL)
         problem = "the run has a planted bug";

@@ -250,8 +250,11 @@ replica_crash_at(const struct cluster *c, unsigned node, const char *point,
     return done ? 0 : -1;
 }
 
-const struct system_crash_ops replica_crash_ops = {
-    .points = replica_crash_points, .exit_status = 86, .at = replica_crash_at};
+const struct system_crash_ops replica_crash_ops = {.points =
+                                                       replica_crash_points,
+                                                   .exit_status = 86,
+                                                   .argument = "--crash-points",
+                                                   .at = replica_crash_at};
 
 /* ---- collect ---- */
 
