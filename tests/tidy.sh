@@ -97,8 +97,8 @@ unfinished() {
 layer_order() {
     cat <<'END'
 base
-harness/remote harness/fabric harness/platter harness/wallclock artifacts replica
-harness/datafs analyzer nemesis/harm
+harness/remote harness/fabric harness/platter harness/wallclock analyzer replica
+harness/datafs artifacts nemesis/harm
 vm-images analyzer/cli
 harness/provider
 systems kubevirt harness/scenario
@@ -108,16 +108,35 @@ nemesis/process nemesis/net nemesis/disk nemesis/machine
 nemesis
 harness/trial
 harness/run harness/crash-states
+harness/jobs harness/ledger
 harness/gate
 harness/shrink harness/hunt
 harness/cli
 END
 }
 
-layers() {
+# The layers inside the analyzer, whose own folder has the public headers.
+analyzer_order() {
+    cat <<'END'
+analyzer
+analyzer/formats
+analyzer/calls
+analyzer/engines analyzer/formats/ordeal
+analyzer/models analyzer/table analyzer/engines/search analyzer/engines/txn
+analyzer/engines/exact
+analyzer/explain
+analyzer/checkers
+analyzer/own
+analyzer/judge
+analyzer/cli
+END
+}
+
+# upward ORDER: the includes that break it, in the files that standard input names.
+upward() {
     {
-        layer_order | sed 's/^/layer /'
-        sources | grep -v '^tests/' | search -nE '^#include "(config\.h|.*/)'
+        "$1" | sed 's/^/layer /'
+        search -nE '^#include "(config\.h|.*/)'
     } | awk '
         function folder(path) {
             while (sub(/\/[^\/]*$/, "", path))
@@ -132,15 +151,39 @@ layers() {
             else if (to != "" && to != from && rank[to] >= rank[from])
                 print $0 ": " to " is not below " from
         }' | uniq
+}
+
+layers() {
+    sources | grep -v '^tests/' | upward layer_order
+    sources | filter '^analyzer/' | upward analyzer_order
     # Faults and workloads know neither each other nor the analyzer.
-    sources | grep -E '^(nemesis|workloads)/' | search -nE '#include "(analyzer|artifacts)/'
-    sources | grep '^nemesis/' | search -n '#include "workloads/'
+    sources | filter -E '^(nemesis|workloads)/' | search -nE '#include "(analyzer|artifacts)/'
+    sources | filter '^nemesis/' | search -n '#include "workloads/'
+}
+
+# Only the diagnosis and the page of a bundle may also read the analyzer's table.
+public_headers() {
+    sources | grep -vE '^(analyzer|tests)/' | search -nE '#include "analyzer/.*/' |
+        filter -vE '^artifacts/(diagnosis|page)/.*"analyzer/table/'
+}
+
+# Code asks for a property of a system. The exceptions are the default of
+# scenarios, and the promises of old histories whose meta states none.
+replica_name() {
+    sources | grep -vE '^(systems|replica|tests)/|^harness/scenario/scenario\.h$|^analyzer/promises\.c$' |
+        search -nE '"replica"|\bsystem_(replica|custom)\b|[=!]= *SCENARIO_SYSTEM_DEFAULT|(strcmp|_is)\(.*SCENARIO_SYSTEM_DEFAULT'
+}
+
+# drawn HEADING ORDER
+drawn() {
+    lines=$(sed -n "/^$1\$/,/^#/p" docs/dev/ARCHITECTURE.md | sed -n '/^```/,/^```/p' |
+        sed -e '/^```/d' -e 's/   .*//' -e 's/  / /g' | tac)
+    [ "$lines" = "$("$2")" ] || echo "docs/dev/ARCHITECTURE.md draws other layers under '$1'"
 }
 
 picture() {
-    drawn=$(sed -n '/^## Layers/,/^## /p' docs/dev/ARCHITECTURE.md | sed -n '/^```/,/^```/p' |
-        sed -e '/^```/d' -e 's/   .*//' -e 's/  / /g' | tac)
-    [ "$drawn" = "$(layer_order)" ] || echo 'docs/dev/ARCHITECTURE.md draws other layers'
+    drawn '## Layers' layer_order
+    drawn '### Inside the analyzer' analyzer_order
 }
 
 crowded() {
@@ -266,6 +309,8 @@ point 'no function is longer than 70 lines' lengths
 point 'no banned function is called' banned
 point 'unfinished work is called NEEDSWORK' unfinished
 point 'no layer includes one above it' layers
+point 'the analyzer is used through its public headers' public_headers
+point 'no code tests for the name of the replica' replica_name
 point 'the manual draws these layers' picture
 point 'no folder has more than 35 .c files' crowded
 point 'every source file is built' built
