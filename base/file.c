@@ -166,6 +166,28 @@ path_exists(const char *path)
     return lstat(path, &st) == 0;
 }
 
+int
+dir_glob(const char *dir, const char *pattern, glob_t *ret)
+{
+    CLEANUP_FREE char *whole =
+        xcalloc(1, 2 * strlen(dir) + strlen(pattern) + 2);
+    char *end = whole;
+
+    for (; *dir != '\0'; dir++) {
+        if (strchr("[]*?\\", *dir) != NULL)
+            *end++ = '\\';
+        *end++ = *dir;
+    }
+    *end++ = '/';
+    memcpy(end, pattern, strlen(pattern) + 1);
+    *ret = (glob_t){0};
+    if (glob(whole, 0, NULL, ret) == 0)
+        return 0;
+    globfree(ret);
+    *ret = (glob_t){0};
+    return -1;
+}
+
 char *
 cache_path(const char *name)
 {

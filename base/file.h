@@ -3,6 +3,7 @@
 #ifndef ORDEAL_BASE_FILE_H
 #define ORDEAL_BASE_FILE_H
 
+#include <glob.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
@@ -26,6 +27,11 @@ int dir_make(const char *path, mode_t mode, struct error *err); /* mkdir -p */
 int dir_remove(const char *path, struct error *err);
 int dir_sync(const char *path, struct error *err);
 bool path_exists(const char *path);
+
+/* glob(3) of 'pattern' below 'dir', whose name is taken literally.  Returns 0
+ * if something matches.  Otherwise returns -1, and '*ret' has no paths.  '*ret'
+ * is always fit for globfree(). */
+int dir_glob(const char *dir, const char *pattern, glob_t *ret);
 
 /* Where the user's cache keeps what 'name' stands for: $ORDEAL_CACHE_DIR/name,
  * else ordeal/name in the cache of this user.  The caller frees. */
