@@ -35,9 +35,9 @@ libordeal_driver_a_SOURCES = \
 	%D%/gate/gate-internal.h %D%/gate/gate-open.c \
 	%D%/gate/gate.c %D%/gate/gate.h \
 	%D%/gate/gate-hunt.c \
-	%D%/gate/known.c %D%/gate/known.h \
+	%D%/ledger/known.c %D%/ledger/known.h \
 	%D%/gate/lane.c %D%/gate/lane.h \
-	%D%/gate/lanes-auto.c %D%/gate/lanes-auto.h \
+	%D%/jobs/lanes-auto.c %D%/jobs/lanes-auto.h \
 	%D%/gate/matrix.c %D%/gate/matrix.h \
 	%D%/gate/metrics.c %D%/gate/metrics.h \
 	%D%/gate/promises.c %D%/gate/promises.h \
@@ -47,8 +47,8 @@ libordeal_driver_a_SOURCES = \
 	%D%/gate/suite-file.c %D%/gate/suite-file.h \
 	%D%/gate/table.c %D%/gate/table.h \
 	%D%/gate/test-results.c %D%/gate/test-results.h \
-	%D%/gate/verdict.c %D%/gate/verdict.h \
-	%D%/gate/work-dir.c %D%/gate/work-dir.h \
+	%D%/gate/screen.c %D%/gate/screen.h \
+	%D%/jobs/work-dir.c %D%/jobs/work-dir.h \
 	%D%/hunt/aim.c \
 	%D%/hunt/catalogue.c %D%/hunt/catalogue.h \
 	%D%/hunt/findings.c \

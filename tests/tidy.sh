@@ -108,7 +108,8 @@ nemesis/process nemesis/net nemesis/disk nemesis/machine
 nemesis
 harness/trial
 harness/run harness/crash-states
-harness/jobs harness/ledger
+harness/ledger
+harness/jobs
 harness/gate
 harness/shrink harness/hunt
 harness/cli

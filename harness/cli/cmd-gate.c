@@ -13,9 +13,9 @@
 #include "harness/cli/target-options.h"
 #include "harness/gate/claims.h"
 #include "harness/gate/gate.h"
-#include "harness/gate/known.h"
 #include "harness/gate/matrix.h"
 #include "harness/gate/test-results.h"
+#include "harness/ledger/known.h"
 
 #define GATE_SUITE "release-gate"
 

@@ -10,8 +10,8 @@
 #include "base/rng.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
-#include "harness/gate/lanes-auto.h"
 #include "harness/hunt/hunt.h"
+#include "harness/jobs/lanes-auto.h"
 
 #define HUNT_BUDGET_NS (3600 * NS_PER_S)
 

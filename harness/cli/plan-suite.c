@@ -10,10 +10,10 @@
 #include "harness/cli/plan-suite.h"
 #include "harness/gate/budget.h"
 #include "harness/gate/derive.h"
-#include "harness/gate/lanes-auto.h"
 #include "harness/gate/state.h"
 #include "harness/gate/suite-file.h"
-#include "harness/gate/work-dir.h"
+#include "harness/jobs/lanes-auto.h"
+#include "harness/jobs/work-dir.h"
 
 static const char *
 plan_row_state(const json_t *row)

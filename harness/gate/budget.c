@@ -4,8 +4,8 @@
 #include "base/clock.h"
 #include "base/json-get.h"
 #include "harness/gate/budget.h"
-#include "harness/gate/lanes-auto.h"
 #include "harness/gate/state.h"
+#include "harness/jobs/lanes-auto.h"
 
 #define BUDGET_OVERHEAD_NS (10 * NS_PER_S) /* before anything is known */
 

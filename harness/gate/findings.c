@@ -4,9 +4,9 @@
 #include "base/json-get.h"
 #include "base/text/quote.h"
 #include "harness/gate/findings.h"
-#include "harness/gate/known.h"
 #include "harness/gate/state.h"
 #include "harness/gate/table.h"
+#include "harness/ledger/known.h"
 
 static json_t *
 findings_new(const char *signature, const char *state, const json_t *entry)

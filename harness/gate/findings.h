@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The findings of a gate's rows (harness/gate/state.h), against the known ones
- * (harness/gate/known.h).
+ * (harness/ledger/known.h).
  *
  * Threads: one.
  */

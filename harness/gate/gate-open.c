@@ -14,10 +14,10 @@
 #include "harness/gate/budget.h"
 #include "harness/gate/derive.h"
 #include "harness/gate/gate-internal.h"
-#include "harness/gate/known.h"
 #include "harness/gate/promises.h"
 #include "harness/gate/state.h"
-#include "harness/gate/work-dir.h"
+#include "harness/jobs/work-dir.h"
+#include "harness/ledger/known.h"
 #include "harness/run/run.h"
 
 /* A run that was asked to end still heals, sweeps, collects and judges. */

@@ -25,9 +25,9 @@
 #include "harness/gate/lane.h"
 #include "harness/gate/metrics.h"
 #include "harness/gate/promises.h"
+#include "harness/gate/screen.h"
 #include "harness/gate/state.h"
 #include "harness/gate/table.h"
-#include "harness/gate/verdict.h"
 #include "harness/run/run.h"
 #include "systems/system.h"
 

@@ -24,7 +24,7 @@
 
 #include "artifacts/status.h"
 #include "base/error.h"
-#include "harness/gate/lanes-auto.h"
+#include "harness/jobs/lanes-auto.h"
 #include "harness/run/target.h"
 
 #define GATE_SEED_ANY UINT64_MAX

@@ -14,11 +14,11 @@
 #include "base/text/quote.h"
 #include "base/text/terminal.h"
 #include "harness/gate/findings.h"
-#include "harness/gate/lanes-auto.h"
 #include "harness/gate/metrics.h"
 #include "harness/gate/promises.h"
 #include "harness/gate/state.h"
 #include "harness/gate/table.h"
+#include "harness/jobs/lanes-auto.h"
 
 /* Two thousand rows with their reasons. */
 #define TABLE_BYTES_MAX (8u << 20)

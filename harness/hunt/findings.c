@@ -14,10 +14,10 @@
 #include "base/file.h"
 #include "base/text/quote.h"
 #include "base/yaml.h"
-#include "harness/gate/known.h"
 #include "harness/gate/signature.h"
-#include "harness/gate/work-dir.h"
 #include "harness/hunt/hunt-internal.h"
+#include "harness/jobs/work-dir.h"
+#include "harness/ledger/known.h"
 
 /* Bounds the disk use of a system that fails in ever new ways. */
 #define HUNT_FINDINGS_MAX 100

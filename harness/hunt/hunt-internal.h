@@ -5,10 +5,10 @@
 
 #include "artifacts/hunt/report.h"
 #include "harness/gate/child.h"
-#include "harness/gate/lanes-auto.h"
 #include "harness/hunt/catalogue.h"
 #include "harness/hunt/hunt.h"
 #include "harness/hunt/tally.h"
+#include "harness/jobs/lanes-auto.h"
 
 struct hunt_lane {
     struct child child;

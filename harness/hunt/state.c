@@ -10,10 +10,10 @@
 
 #include "base/file.h"
 #include "base/process.h"
-#include "harness/gate/known.h"
 #include "harness/gate/lane.h"
-#include "harness/gate/work-dir.h"
 #include "harness/hunt/hunt-internal.h"
+#include "harness/jobs/work-dir.h"
+#include "harness/ledger/known.h"
 
 #define HUNT_FORMAT 1
 #define HUNT_CATALOGUE "catalogue.json"

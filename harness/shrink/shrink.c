@@ -24,7 +24,7 @@
 #include "base/signals.h"
 #include "harness/gate/lane.h"
 #include "harness/gate/signature.h"
-#include "harness/gate/work-dir.h"
+#include "harness/jobs/work-dir.h"
 #include "harness/run/run.h"
 #include "harness/shrink/repeat.h"
 #include "harness/shrink/search.h"

@@ -6,8 +6,8 @@
 #include "base/arena.h"
 #include "base/file.h"
 #include "base/json-get.h"
-#include "harness/gate/known.h"
 #include "harness/gate/signature.h"
+#include "harness/ledger/known.h"
 #include "tests/lib/tap.h"
 
 #define DAY_NS (86400 * NS_PER_S)

@@ -19,9 +19,9 @@
 #include "harness/gate/claims.h"
 #include "harness/gate/lane.h"
 #include "harness/gate/metrics.h"
+#include "harness/gate/screen.h"
 #include "harness/gate/state.h"
 #include "harness/gate/test-results.h"
-#include "harness/gate/verdict.h"
 #include "tests/lib/tap.h"
 
 static void

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "harness/gate/lanes-auto.h"
+#include "harness/jobs/lanes-auto.h"
 
 #define LANES_SETTLE_MIN_NS (3 * NS_PER_S)
 /* Restarts and analyses come in bursts, for which the rest stays free. */

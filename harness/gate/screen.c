@@ -12,9 +12,9 @@
 #include "base/json-get.h"
 #include "harness/gate/findings.h"
 #include "harness/gate/promises.h"
+#include "harness/gate/screen.h"
 #include "harness/gate/state.h"
 #include "harness/gate/table.h"
-#include "harness/gate/verdict.h"
 
 /* What is left of the screen below the rows: counts, claims, notes, the report,
  * the verdict, the prompt. */

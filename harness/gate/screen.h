@@ -5,8 +5,8 @@
  *
  * Threads: pure.
  */
-#ifndef ORDEAL_HARNESS_GATE_VERDICT_H
-#define ORDEAL_HARNESS_GATE_VERDICT_H
+#ifndef ORDEAL_HARNESS_GATE_SCREEN_H
+#define ORDEAL_HARNESS_GATE_SCREEN_H
 
 #include <jansson.h>
 

@@ -9,8 +9,8 @@
  *
  * Threads: one.
  */
-#ifndef ORDEAL_HARNESS_GATE_WORK_DIR_H
-#define ORDEAL_HARNESS_GATE_WORK_DIR_H
+#ifndef ORDEAL_HARNESS_JOBS_WORK_DIR_H
+#define ORDEAL_HARNESS_JOBS_WORK_DIR_H
 
 #include <stdint.h>
 

@@ -14,7 +14,7 @@
 #include "base/clock.h"
 #include "base/json-get.h"
 #include "base/rng.h"
-#include "harness/gate/work-dir.h"
+#include "harness/jobs/work-dir.h"
 
 int
 work_dir_lock(const char *dir, struct error *err)

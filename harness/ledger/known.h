@@ -10,8 +10,8 @@
  *
  * Threads: any.
  */
-#ifndef ORDEAL_HARNESS_GATE_KNOWN_H
-#define ORDEAL_HARNESS_GATE_KNOWN_H
+#ifndef ORDEAL_HARNESS_LEDGER_KNOWN_H
+#define ORDEAL_HARNESS_LEDGER_KNOWN_H
 
 #include <jansson.h>
 #include <stdbool.h>

@@ -8,8 +8,8 @@
  *
  * Threads: one.
  */
-#ifndef ORDEAL_HARNESS_GATE_LANES_AUTO_H
-#define ORDEAL_HARNESS_GATE_LANES_AUTO_H
+#ifndef ORDEAL_HARNESS_JOBS_LANES_AUTO_H
+#define ORDEAL_HARNESS_JOBS_LANES_AUTO_H
 
 #include "base/error.h"
 #include "base/host-load.h"

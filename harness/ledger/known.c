@@ -13,7 +13,7 @@
 #include "base/limits.h"
 #include "base/params.h"
 #include "base/yaml.h"
-#include "harness/gate/known.h"
+#include "harness/ledger/known.h"
 
 char *
 known_path(const char *system)
