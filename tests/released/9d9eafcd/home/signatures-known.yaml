@@ -1,0 +1,23 @@
+# SPDX-License-Identifier: Apache-2.0
+- {signature: "linearizable: register", link: "https://example.org/issues/1"}
+- {signature: "linearizable: register, value never written", link: "https://example.org/issues/2"}
+- {signature: "availability: no-progress", link: "https://example.org/issues/3"}
+- {signature: "linearizable: register, failed write visible", link: "https://example.org/issues/4"}
+- {signature: "unexpected_exit: faulty, exit status 3", link: "https://example.org/issues/5"}
+- {signature: "availability: no-recovery", link: "https://example.org/issues/6"}
+- {signature: "fatal_log: BUG: page # is torn", link: "https://example.org/issues/7"}
+- {signature: "fatal_log: KeyError: 'metrics' at flush_metrics (server.py:#)", link: "https://example.org/issues/8"}
+- {signature: "sdk_assertions: terms grow", link: "https://example.org/issues/9"}
+- {signature: "set-full: lost", link: "https://example.org/issues/10"}
+- {signature: "set-full: unexpected", link: "https://example.org/issues/11"}
+- {signature: "set-full: failed write visible", link: "https://example.org/issues/12"}
+- {signature: "set-full: duplicated", link: "https://example.org/issues/13"}
+- {signature: "total-queue: lost", link: "https://example.org/issues/14"}
+- {signature: "total-queue: unexpected", link: "https://example.org/issues/15"}
+- {signature: "total-queue: duplicated", link: "https://example.org/issues/16"}
+- {signature: "stale_read", link: "https://example.org/issues/17"}
+- {signature: "bank: negative balance", link: "https://example.org/issues/18"}
+- {signature: "bank: wrong total", link: "https://example.org/issues/19"}
+- {signature: "unique-ids", link: "https://example.org/issues/20"}
+- {signature: "own_checker: register, double-charge", link: "https://example.org/issues/21"}
+- {signature: "test_command: FAILED tests/test_api.py::# - assert #", link: "https://example.org/issues/22"}
