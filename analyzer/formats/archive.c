@@ -18,6 +18,7 @@
 #include "analyzer/formats/archive.h"
 #include "base/arena.h"
 #include "base/cleanup.h"
+#include "base/log.h"
 
 #define LIBARCHIVE "libarchive.so.13"
 #define TAR_BLOCK ((size_t)512)
@@ -174,6 +175,22 @@ members_close_p(struct members **m)
     free(*m);
 }
 
+/* A sparse file could unpack to any size, and is not a history. libarchive has
+ * no name for a zip member that claims UTF-8 and has other bytes. */
+static bool
+members_is_skipped(const struct members *m)
+{
+    if (m->entry_filetype(m->entry) != AE_IFREG ||
+        m->entry_hardlink(m->entry) != NULL ||
+        m->entry_sparse_count(m->entry) > 0)
+        return true;
+    if (m->entry_pathname(m->entry) != NULL)
+        return false;
+    log_warning("check", "%s: skipping a member whose name is not UTF-8",
+                m->path);
+    return true;
+}
+
 int
 members_next(struct members *m, const char **ret_name, struct error *err)
 {
@@ -181,20 +198,15 @@ members_next(struct members *m, const char **ret_name, struct error *err)
     locale_t before = uselocale(m->utf8);
     int status;
 
-    /* A sparse file could unpack to any size, and is not a history. */
     do
         status = m->read_next_header(m->archive, &m->entry);
     while ((status == ARCHIVE_OK || status == ARCHIVE_WARN) &&
-           (m->entry_filetype(m->entry) != AE_IFREG ||
-            m->entry_hardlink(m->entry) != NULL ||
-            m->entry_sparse_count(m->entry) > 0));
+           members_is_skipped(m));
     if (status == ARCHIVE_OK || status == ARCHIVE_WARN)
         *ret_name = m->entry_pathname(m->entry);
     uselocale(before);
     if (status == ARCHIVE_OK || status == ARCHIVE_WARN)
-        return *ret_name != NULL
-                   ? 1
-                   : members_damaged(m, "a name is not UTF-8", err);
+        return 1;
     if (status != ARCHIVE_EOF)
         return members_damaged(m, m->error_string(m->archive), err);
     /* libarchive accepts a tar archive that is cut between two members. */

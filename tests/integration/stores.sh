@@ -65,7 +65,7 @@ check 'a truncated one is unknown' gives 2 incomplete "$work/cut.ordeal"
 
 # Frames of zstd follow each other, so large inputs are made without packing.
 python3 - "$work" <<'END'
-import gzip, struct, sys, tarfile
+import gzip, io, struct, sys, tarfile, zipfile
 
 def frame(raw=b"", zero_blocks=0):
     blocks = [(0, len(raw), raw)] + [(1, 1 << 17, b"\0")] * zero_blocks
@@ -90,7 +90,13 @@ write("padded.tar.zst", frame(member("run/history.edn", 65 << 20) + pair * 1000,
 write("long.edn.gz", gzip.compress(pair * 50000) * 400)
 write("many.tar", b"".join(member(f"s/{i}/history.edn", len(pair)) + pair.ljust(512, b"\0")
                            for i in range(2000)) + bytes(1024))
+odd = io.BytesIO()
+with zipfile.ZipFile(odd, "w") as archive:
+    archive.writestr("run/notes-\u00e9.txt", "no history")
+    archive.writestr("run/history.edn", pair)
+write("odd.zip", odd.getvalue().replace(b"notes-\xc3\xa9", b"notes-\xe9\xff"))
 END
+check 'a zip member whose name is not UTF-8 is skipped' gives 0 valid "$work/odd.zip"
 # small COMMAND...: no file may grow beyond 8 MiB.
 small() (
     ulimit -f 16384
