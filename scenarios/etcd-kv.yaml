@@ -6,6 +6,7 @@ description: >-
 system: etcd
 workload:
   name: register
+  keys: 8
   clients: 8
   rate: 10
 nodes: 3

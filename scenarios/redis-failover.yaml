@@ -6,6 +6,7 @@ description: >-
 system: redis
 workload:
   name: register
+  keys: 8
   clients: 8
   rate: 16
 nodes: 3

@@ -6,6 +6,7 @@ description: >-
 system: zookeeper-plain
 workload:
   name: register
+  keys: 8
   clients: 8
   rate: 40
 nodes: 3

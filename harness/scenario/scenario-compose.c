@@ -151,6 +151,10 @@ compose_join(const char *id, json_t *family, const json_t *nemesis)
     if (json_object_size(schedule) > 0)
         json_object_set(family, "nemesis", schedule);
     json_object_set_new(family, "evidence", evidence);
+    if (compose_goes_with(family, strchr(id, '-') + 1))
+        json_object_update(json_object_get(family, "workload"),
+                           json_object_get(family, "listed_workload"));
+    json_object_del(family, "listed_workload");
     json_object_del(family, "evidence_under");
     json_object_del(family, "nemeses");
     json_decref(schedule);

@@ -7,6 +7,8 @@ workload:
   rate: 40
   reader_percent: 25
   impatient_percent: 25
+# Clients of the listed scenarios may serve only the keys 0 to 7.
+listed_workload: {cold_keys: 0}
 system: etcd
 nodes: 3
 nemeses:
