@@ -60,7 +60,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/hunt/swarm-space.c %D%/hunt/swarm-internal.h \
 	%D%/hunt/tally.h \
 	%D%/hunt/turns.c \
-	%D%/load/latency.c %D%/load/latency.h \
+	%D%/load/latency.c %D%/load/latency.h %D%/load/mix.c %D%/load/mix.h \
 	%D%/load/load.c %D%/load/load.h %D%/load/spread.h \
 	%D%/load/tamper.c %D%/load/tamper.h \
 	%D%/run/adhoc.c %D%/run/adhoc.h %D%/run/adhoc-nemesis.c \

@@ -22,6 +22,7 @@
 
 #include "harness/load/latency.h"
 #include "harness/load/load.h"
+#include "harness/load/mix.h"
 #include "harness/load/spread.h"
 #include "harness/load/tamper.h"
 #include "systems/own.h"
@@ -98,6 +99,7 @@ struct load {
     pthread_mutex_t workload_lock; /* next, done */
     pthread_mutex_t lock;          /* what follows, and the term's note */
     struct error error;
+    struct mix mix;
     struct load_open *open[LOAD_OPEN_MAX];
 
     /* Of the sweep under way; the cursor under workload_lock. */
@@ -717,6 +719,9 @@ load_run_step(struct load_client *c, const struct workload_step *step)
         p.pinned = true;
         p.node = node_set_at(l->nodes, c->turn++);
     }
+    pthread_mutex_lock(&l->lock);
+    mix_add(&l->mix, step->op.function);
+    pthread_mutex_unlock(&l->lock);
     ending = load_deliver(&p);
     if (atomic_load(&l->failed))
         return;
@@ -1456,6 +1461,14 @@ int64_t
 load_latency_ns(struct load *l, unsigned percent)
 {
     return latency_percentile(&l->latency, percent);
+}
+
+void
+load_describe_mix(struct load *l, struct buf *out)
+{
+    pthread_mutex_lock(&l->lock);
+    mix_describe(&l->mix, out);
+    pthread_mutex_unlock(&l->lock);
 }
 
 bool

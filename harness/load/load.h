@@ -32,6 +32,7 @@
 #ifndef ORDEAL_HARNESS_LOAD_LOAD_H
 #define ORDEAL_HARNESS_LOAD_LOAD_H
 
+#include "base/buf.h"
 #include "workloads/workload.h"
 
 /* Operations given up and not resolved; more are counted, not kept. */
@@ -191,6 +192,9 @@ int load_primary(struct load *l);
  * answer: what made clients wait counts, too.  0: there was none.
  */
 int64_t load_latency_ns(struct load *l, unsigned percent);
+
+/* Appends each function's share of the operations that clients began. */
+void load_describe_mix(struct load *l, struct buf *out);
 
 /* Whether the history could not be written; load_join() says why. */
 bool load_failed(struct load *l);

@@ -207,8 +207,13 @@ trial_ms(int64_t ns)
 int
 trial_end_load(struct trial *t, struct error *err)
 {
+    CLEANUP(buf_release) struct buf mix = {.max = 4096};
+
     if (load_join(t->load, err) < 0)
         return -1;
+    load_describe_mix(t->load, &mix);
+    if (mix.len > 0)
+        trial_remark(t, "mix of operations: %s", buf_text(&mix));
     trial_remark(t,
                  "latency from scheduled start: p50 %.1f ms, p99 %.1f ms, "
                  "max %.1f ms",
