@@ -49,7 +49,7 @@ plan_scenario(const char *name, const struct plan_options *o, struct error *err)
 {
     struct scenario *s = name == NULL
                              ? adhoc_scenario(&o->adhoc, &o->target, err)
-                             : scenario_load(name, err);
+                             : scenario_load_for(name, o->target.system, err);
     struct plan plan = {0};
     CLEANUP(system_free_p) struct system *system = NULL;
     json_t *json;

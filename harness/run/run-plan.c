@@ -110,8 +110,9 @@ run_load_scenario(const struct run_options *o, struct error *err)
 {
     if (o->by_hand != NULL)
         return TAKE(o->by_hand->scenario);
-    return o->adhoc != NULL ? adhoc_scenario(o->adhoc, &o->target, err)
-                            : scenario_load(o->scenario, err);
+    return o->adhoc != NULL
+               ? adhoc_scenario(o->adhoc, &o->target, err)
+               : scenario_load_for(o->scenario, o->target.system, err);
 }
 
 int

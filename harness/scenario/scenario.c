@@ -563,6 +563,28 @@ scenario_read_system(struct scenario *s, struct error *err)
     json_decref(own);
 }
 
+/* A bundle's scenario has paths such as "/checkout/./kv". Where that does not
+ * exist, "./kv" replaces it. */
+static void
+scenario_unpin(json_t *value)
+{
+    const char *path = json_string_value(value);
+    const char *mark = path == NULL ? NULL : strstr(path, "/./");
+
+    if (mark != NULL && path[0] == '/' && !path_exists(path) &&
+        path_exists(mark + 1))
+        json_string_set(value, mark + 1);
+}
+
+static void
+scenario_unpin_system(json_t *system)
+{
+    scenario_unpin(system);
+    scenario_unpin(json_object_get(system, "name"));
+    scenario_unpin(json_object_get(system, "binary"));
+    scenario_unpin(json_object_get(system, "other_binary"));
+}
+
 static void
 scenario_read(struct scenario *s, json_t *root, struct error *err)
 {
@@ -581,6 +603,7 @@ scenario_read(struct scenario *s, json_t *root, struct error *err)
     s->provider = scenario_take_named(&r, "provider", PROVIDER_DEFAULT,
                                       &s->provider_params);
     scenario_take_node_size(&r, s->provider_params);
+    scenario_unpin_system(json_object_get(root, "system"));
     s->system = scenario_take_named(&r, "system", SCENARIO_SYSTEM_DEFAULT,
                                     &s->system_params);
     if (s->system != NULL && err->kind == ERROR_NONE)
@@ -681,6 +704,12 @@ scenario_refuse_name(const char *name, struct error *err)
 struct scenario *
 scenario_load(const char *name, struct error *err)
 {
+    return scenario_load_for(name, NULL, err);
+}
+
+struct scenario *
+scenario_load_for(const char *name, const char *system, struct error *err)
+{
     struct scenario *s = xcalloc(1, sizeof(*s));
     struct error inner = {0};
     json_t *root = NULL;
@@ -688,6 +717,8 @@ scenario_load(const char *name, struct error *err)
     s->path = scenario_file("scenarios", name);
     root = path_exists(s->path) ? scenario_load_file(s, &inner)
                                 : scenario_load_composed(s, name, &inner);
+    if (system != NULL)
+        json_object_del(root, "system");
     if (root == NULL && inner.kind == ERROR_NONE)
         scenario_refuse_name(name, &inner);
     else if (root != NULL && !json_is_object(root))

@@ -62,6 +62,10 @@ struct scenario {
 
 /* 'name' is an id, or a path when it has a '/' or ends in .yaml. */
 struct scenario *scenario_load(const char *name, struct error *err);
+/* The same for a caller that will use 'system' instead of the scenario's own,
+ * which then need not exist. NULL: the scenario's own is used. */
+struct scenario *scenario_load_for(const char *name, const char *system,
+                                   struct error *err);
 /* The same of an object as a file would have it, borrowed. 'name' is for
  * messages, and may be NULL. */
 struct scenario *scenario_from_json(const char *name, const json_t *root,

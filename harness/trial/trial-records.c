@@ -140,7 +140,8 @@ trial_move_records(struct trial *t, struct trial_records *to, struct error *err)
     return 0;
 }
 
-/* Makes a relative path absolute, and returns whether it was one. */
+/* Makes a relative path absolute, and returns whether it was one. "/./" marks
+ * where it began, for scenario_unpin(). */
 static bool
 trial_pin_path(json_t *value)
 {
@@ -149,7 +150,8 @@ trial_pin_path(json_t *value)
 
     if (path == NULL || path[0] == '/' || here == NULL || !path_exists(path))
         return false;
-    whole = xasprintf("%s/%s", here, path);
+    whole = xasprintf("%s/./%s", here,
+                      path + (strncmp(path, "./", 2) == 0 ? 2 : 0));
     return json_string_set(value, whole) == 0;
 }
 
