@@ -18,7 +18,8 @@ start:
   - each: '{node}={address}'
 services:
   etcd:
-    start:
+    start: # a user's node.py without the command 'member' runs etcd itself
+      - grep -q "[\"']member[\"']" /data/opt/node.py || exec sleep infinity;
       - exec /usr/bin/python3 /data/opt/node.py member {data} {node}
       - each: '{node}={address}'
     hit_by_default: true
