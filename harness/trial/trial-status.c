@@ -89,8 +89,9 @@ trial_write_status(struct trial *t, const char *state)
         (json_int_t)clock_now_ns(&t->since.clock), "window_ns",
         (json_int_t)t->spec.window_ns);
     json_object_update_new(status, trial_describe(t));
+    /* A copy, because 'status' is used after the lock is released. */
     if (t->progress.nodes != NULL)
-        json_object_set(status, "nodes", t->progress.nodes);
+        json_object_set_new(status, "nodes", json_deep_copy(t->progress.nodes));
     trial_status_load(t, status);
     trial_status_faults(t, status);
     pthread_mutex_unlock(&t->progress.lock);
