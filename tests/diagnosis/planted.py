@@ -6,10 +6,12 @@ usage: planted.py SEEDS [BUG...]
 
 At log level debug the replica logs each time that its bug acts. The diagnosis
 reads no logs. Each run with faults also has a harmless pause of a backup, which
-must not be blamed. A seed may miss the bug, but not every seed.
+must not be blamed. A seed may miss the bug, so each bug has a detection rate, and
+the test requires as many detections as that rate gives in 999 of 1000 tests.
 """
 import concurrent.futures
 import json
+import math
 import os
 import re
 import subprocess
@@ -19,17 +21,20 @@ from typing import Any, NamedTuple
 ORDEAL = os.path.join(os.environ["ORDEAL_BUILDDIR"], "ordeal")
 JOBS = 4  # the runs mostly wait
 LAG_S = 1.0  # a log line gets its time when it reaches the driver
+FALSE_ALARMS = 0.001  # how often a bug may fall short of its minimum by chance
+RARE = 0.6  # a bug with at most this detection rate gets twice the seeds
 
 Json = dict[str, Any]
 
 
 class Bug(NamedTuple):
     workload: str
-    anomalies: set[str]
+    anomalies: list[str]  # the usual one first
     faults: list[Json] = []
     window: str = "3s"
     arguments: list[str] = []
     options: Json = {}  # of the workload
+    rate: float = 0.8  # a lower bound for the share of seeds that find it
 
 
 def fault(name: str, at: str, duration: str, target: str = "primary", **more: Any) -> Json:
@@ -39,52 +44,54 @@ def fault(name: str, at: str, duration: str, target: str = "primary", **more: An
 DECOY = fault("pause", "500ms", "200ms", "one-backup")
 CUT = fault("partition", "1s", "3s", shape="isolate")
 KILL = fault("kill", "2s", "500ms")
+TEAR = {"fault": "power-cut", "target": "event", "policy": "torn-tail", "duration": "200ms",
+        "on": {"file": "0*.log", "operation": "fsync", "multi_sector": True, "node": "backups"}}
 HOT = "reservation_contention"
 DIVERGENCE = "replica divergence"
 BUGS = {
-    "stale-read": Bug(HOT, {"stale read"}, [CUT], "6s"),
-    "ack-before-commit": Bug(HOT, {"lost write"}, [CUT], "6s"),
-    "no-fsync": Bug(HOT, {"lost write"}, [fault("power-cut", "2s", "500ms", "all", policy="drop")],
+    "stale-read": Bug(HOT, ["stale read"], [CUT], "6s"),
+    "ack-before-commit": Bug(HOT, ["lost write"], [CUT], "6s"),
+    "no-fsync": Bug(HOT, ["lost write"], [fault("power-cut", "2s", "500ms", "all", policy="drop")],
                     "5s"),
-    "forget-operations": Bug(HOT, {"duplicate execution", DIVERGENCE}, [KILL], "5s"),
-    "snapshot-drops-operations": Bug(HOT, {"duplicate execution", DIVERGENCE}, [KILL], "5s",
+    "forget-operations": Bug(HOT, [DIVERGENCE, "duplicate execution"], [KILL], "5s"),
+    "snapshot-drops-operations": Bug(HOT, [DIVERGENCE, "duplicate execution"], [KILL], "5s",
                                      ["--snapshot-interval", "20", "--retain-entries", "10"]),
     "lost-write-on-failover": Bug(
-        "block_register", {"lost write", "duplicate execution", DIVERGENCE},
+        "block_register", [DIVERGENCE, "lost write", "duplicate execution"],
         [fault("crash-point", "1500ms", "1s", point="after-reply", within="3s")], "7s",
-        ["--crash-points"], {"weights": {"cas": 0, "cas_old": 0, "repeat": 0}}),
+        ["--crash-points"], {"weights": {"cas": 0, "cas_old": 0, "repeat": 0}}, rate=0.6),
     # The first primary is n2.
-    "deposed-restart": Bug(HOT, {DIVERGENCE}, [
+    "deposed-restart": Bug(HOT, [DIVERGENCE], [
         fault("partition", "1s", "2500ms", "n2", shape="isolate"),
         fault("kill", "5500ms", "500ms", "n2")], "8s"),
-    "wall-clock-expiry": Bug(HOT, {"early lease expiry"},
+    "wall-clock-expiry": Bug(HOT, ["early lease expiry"],
                              [fault("clock-bump", "2s", "1s", step=60000)], "5s"),
-    "divergent-apply": Bug(HOT, {DIVERGENCE}),
-    "tick-on-backup": Bug("expiration_and_recovery", {"split brain", DIVERGENCE},
+    "divergent-apply": Bug(HOT, [DIVERGENCE]),
+    "tick-on-backup": Bug("expiration_and_recovery", ["split brain", DIVERGENCE],
                           options={"stray_percent": 50}),
-    "double-allocation": Bug(HOT, {"double allocation", "early reuse"}),
-    "early-expiry": Bug(HOT, {"early lease expiry"}),
-    "ignore-epoch": Bug(HOT, {"stale fencing token accepted"}),
+    "double-allocation": Bug(HOT, ["double allocation", "early reuse"]),
+    "early-expiry": Bug(HOT, ["early lease expiry"]),
+    "ignore-epoch": Bug(HOT, ["stale fencing token accepted"]),
     # Until another client reserves the missing resource, only reads show the bug.
-    "partial-bundle": Bug("lease_safety", {"double allocation", "atomicity violation",
-                                           "lost write", "non-linearizable response"}),
-    "reuse-before-reclaim": Bug("lease_safety", {"early reuse"}),
-    "overspend": Bug("quota", {"quota overspend"}),
-    "overcommit": Bug("pool_holds", {"pool overcommit"}, options={"rate": 300}),
-    "stale-cas": Bug("block_register", {"lost update"}),
-    # A torn entry may be any command.
+    "partial-bundle": Bug("lease_safety", ["double allocation", "atomicity violation",
+                                           "lost write", "non-linearizable response"], rate=0.5),
+    "reuse-before-reclaim": Bug("lease_safety", ["early reuse"]),
+    "overspend": Bug("quota", ["quota overspend"]),
+    "overcommit": Bug("pool_holds", ["pool overcommit"], options={"rate": 300}),
+    "stale-cas": Bug("block_register", ["lost update"]),
+    # Each run tears an entry. That may be any command, and about half of the tears are
+    # harmless: the replica discards an entry with a torn header.
     "unchecked-log": Bug(
-        "block_register", {DIVERGENCE, "non-linearizable response", "lost update", "crash"},
-        [fault("power-cut", "1s", "300ms", "all", policy="tear", flush_latency="50ms")], "4s",
-        options={"clients": 20, "rate": 300}),
+        "block_register", [DIVERGENCE, "non-linearizable response", "lost update", "crash"],
+        [TEAR], "7s", options={"clients": 20, "rate": 300}, rate=0.4),
 }
 # These act on each read or each write, with an effect only on the nodes of the fault.
 UNLOGGED = {"stale-read", "no-fsync", "unchecked-log"}
-# This one acts on both survivors of a crash. Their digests outvote the correct node, and the
-# diagnosis can only name the node that differs.
-ON_MAJORITY = {"lost-write-on-failover"}
-# Every seed may miss this one; tests/integration/crash-states.sh requires that it is found.
-RARE = "unchecked-log"
+# NEEDSWORK: a known defect of the diagnosis. This bug acts on both survivors of a crash. Their
+# digests outvote the crashed node, which is correct, and the diagnosis blames that node. The
+# test fails if the diagnosis makes any other mistake, and also once it no longer makes this one.
+OUTVOTED = "lost-write-on-failover"
+KNOWN_DEFECT = "known defect: the outvoted, correct node is blamed"
 
 
 def run(name: str, seed: int) -> str:
@@ -122,7 +129,9 @@ def mistake(name: str, bundle: str, manifest: Json) -> str:
     faults = [f for f in manifest["faults"] if f.get("injected_ns") is not None]
     everywhere = acts(name, bundle, faults)
     times = [time for time, node in everywhere if node == found["node"]]
-    if name in ON_MAJORITY and found["anomaly"] == DIVERGENCE and not times:
+    outvoted = (name == OUTVOTED and found["anomaly"] == DIVERGENCE and not times
+                and [found["node"]] == faults[-1]["nodes"])
+    if outvoted:
         times = [time for time, _ in everywhere]
     if found["anomaly"] not in BUGS[name].anomalies:
         return "that is the wrong anomaly"
@@ -135,20 +144,40 @@ def mistake(name: str, bundle: str, manifest: Json) -> str:
     cause = causes[-1]["id"] if causes else None
     if (found["fault"] or {}).get("id") != cause:
         return f"the bug acted after fault {cause}"
-    return ""
+    return KNOWN_DEFECT if outvoted else ""
+
+
+def minimum(seeds: int, rate: float) -> int:
+    """Returns the FALSE_ALARMS quantile of the binomial distribution, but at least 1."""
+    below = 0.0
+    for count in range(seeds):
+        below += math.comb(seeds, count) * rate**count * (1 - rate)**(seeds - count)
+        if below > FALSE_ALARMS:
+            return max(count, 1)
+    return seeds
 
 
 def verdicts(name: str, bundles: list[str]) -> list[tuple[str, bool]]:
-    points = []
+    points, anomalies, mistakes = [], [], []
     for seed, bundle in enumerate(bundles, 1):
         with open(os.path.join(bundle, "manifest.json")) as file:
             manifest = json.load(file)
         if "diagnosis" in manifest:
             wrong = mistake(name, bundle, manifest)
             points.append((f"{name}, seed {seed}: {manifest['diagnosis']['headline']}"
-                           + (wrong and ": " + wrong), not wrong))
-    return points + [(f"{name} is found with {len(points)} of {len(bundles)} seeds",
-                      bool(points) or name == RARE)]
+                           + (wrong and ": " + wrong), wrong in ("", KNOWN_DEFECT)))
+            anomalies.append(manifest["diagnosis"]["anomaly"])
+            mistakes.append(wrong)
+    found, least = len(anomalies), minimum(len(bundles), BUGS[name].rate)
+    points.append((f"{name} is found with {found} of {len(bundles)} seeds, at least {least}",
+                   found >= least))
+    usual, *others = BUGS[name].anomalies
+    if others:
+        points.append((f"{name} is a {usual} in {anomalies.count(usual)} of those, at least half",
+                       2 * anomalies.count(usual) >= found))
+    if name == OUTVOTED:
+        points.append((f"{name} still has its {KNOWN_DEFECT}", KNOWN_DEFECT in mistakes))
+    return points
 
 
 def main() -> int:
@@ -157,7 +186,9 @@ def main() -> int:
     points = [("each planted bug has a scenario",
                {line.split()[0] for line in listed.splitlines()} == set(BUGS))]
     with concurrent.futures.ThreadPoolExecutor(JOBS) as pool:
-        runs = {name: [pool.submit(run, name, seed + 1) for seed in range(seeds)] for name in names}
+        runs = {name: [pool.submit(run, name, seed + 1)
+                       for seed in range(seeds * (2 if BUGS[name].rate <= RARE else 1))]
+                for name in names}
         for name in names:
             points += verdicts(name, [future.result() for future in runs[name]])
     for number, (text, passed) in enumerate(points, 1):
