@@ -74,7 +74,7 @@ check 'env, templates and node names' grep -qxF \
 check 'no secret is in the bundle' no_secret runs/latest/ history.jsonl verdict
 check 'though nodes and clients printed them' sh -c \
     'grep -q "INFO tls: \*\{64\}" runs/latest/nodes.log && grep -q "\*\{20\}" runs/latest/clients/*.log history.jsonl'
-check 'the bundle agrees with its manifest' sh -c '"$1" check runs/latest >/dev/null; [ $? != 65 ]' sh "$ordeal"
+check_status 'the bundle agrees with its manifest' 0 "$ordeal" check runs/latest
 check 'a log that is too large keeps its end' [ "$(tail -c 4 runs/latest/nodes/n2/long.bin)" = end ]
 check 'history cat' no_escape "$ordeal" history cat runs/latest --kind fail
 check 'history stat' no_escape "$ordeal" history stat runs/latest
