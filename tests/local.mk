@@ -17,6 +17,7 @@ include tests/ssh/local.mk
 include tests/kubevirt/local.mk
 EXTRA_DIST += %D%/lib/tap.h %D%/lib/host.h %D%/lib/host.py %D%/lib/probe
 EXTRA_DIST += %D%/tidy.sh %D%/timed %D%/allowed-skips %D%/older-python
+EXTRA_DIST += %D%/older-javascript %D%/eslint.json
 EXTRA_DIST += %D%/histories/answers.txt %D%/histories/runs \
 	%D%/histories/late-retry.jsonl \
 	%D%/histories/old.fressian \
@@ -27,17 +28,53 @@ EXTRA_DIST += %D%/histories/answers.txt %D%/histories/runs \
 	%D%/histories/retry-without-memory.jsonl \
 	%D%/histories/two-digests.jsonl
 
+# './bootstrap check' runs QUICK_TESTS, and './bootstrap check-full' runs every
+# other test of CHECKED_TESTS.  To move a test, add or remove its name here.  A
+# quick test may use only the packages of 'check' in build-packages, and of the
+# check_PROGRAMS only QUICK_HELPERS.
+QUICK_TESTS = \
+	%D%/diagnosis/saved.py \
+	%D%/diagnosis/witnesses.py \
+	%D%/e2e/machine-runs.sh \
+	%D%/integration/bad-input.sh \
+	%D%/integration/test-local-runs.sh \
+	%D%/integration/verdicts.sh \
+	%D%/released/still-works \
+	%D%/schemas/schemas.py \
+	test-fault-local \
+	$(filter-out test-provider test-remote-ssh,$(LIGHT_TESTS))
+QUICK_HELPERS = make-sample
+CHECKED_TESTS = $(TESTS) $(DRIVER_TESTS) $(E2E_TESTS) $(ALONE_TESTS) \
+	$(THREAD_TESTS)
+# $(call in_set,TESTS): those of them that belong to CHECK_SET, which
+# tests/check-all sets.  Without it, all of them.
+CHECK_SET =
+in_set = $(call in_set_$(CHECK_SET),$(1))
+in_set_ = $(1)
+in_set_quick = $(filter $(QUICK_TESTS),$(1))
+in_set_full = $(filter-out $(QUICK_TESTS),$(1))
+# The results that a check must leave, and the tests that either check runs.
+results_quick = $(QUICK_TESTS)
+results_full = $(call in_set,$(filter-out $(LIGHT_TESTS),$(CHECKED_TESTS))) \
+	$(addprefix sanitizers/,$(LIGHT_TESTS))
+.PHONY: list-results list-checked list-nightly
+list-results:
+	@printf '%s.trs\n' $(patsubst %.sh,%,$(results_$(CHECK_SET)) $(TIDY_TESTS))
+list-checked:
+	@printf '%s\n' $(CHECKED_TESTS) $(TIDY_TESTS)
+
 # check-fast: each commit.  check: that and what needs minutes.  The parts that
-# need virtual machines are check-e2e.  tests/check-all runs all of it, the unit
-# tests under sanitizers (check-light) but for these, which compute for long.
+# need virtual machines are check-e2e.  check-full runs the unit tests under
+# sanitizers (check-light), except for these, which compute for long.
 HEAVY_TESTS = test-certificate test-checkers-random test-engines \
 	test-exact-queue test-exact-screens test-fault-torture test-hunt \
 	test-platter-model test-txn
 LIGHT_TESTS = $(filter-out $(HEAVY_TESTS),$(UNIT_TESTS))
 TIDY_TESTS = %D%/tidy.sh
 # check-TESTS builds all check_PROGRAMS, whichever tests it runs. The parts of
-# tests/check-all need the light tests only with sanitizers, and no others with them.
-PLAIN_BINARIES = $(filter-out $(LIGHT_TESTS),$(check_PROGRAMS))
+# tests/check-all build the light tests separately.
+PLAIN_BINARIES = $(QUICK_HELPERS) \
+	$(call in_set,$(filter-out $(LIGHT_TESTS),$(check_PROGRAMS)))
 CHECK_PLAIN = check-TESTS check_PROGRAMS='$(PLAIN_BINARIES)'
 # What claims rest on, for a gate with these programs that has no build tree
 # (docs/GATE.md).
@@ -54,7 +91,15 @@ check-unit: $(check_PROGRAMS)
 	$(MAKE) $(AM_MAKEFLAGS) check-TESTS TESTS='$(UNIT_TESTS)'
 .PHONY: check-heavy check-light check-archive build-light
 check-heavy: all $(HEAVY_TESTS)
-	$(MAKE) $(AM_MAKEFLAGS) $(CHECK_PLAIN) TESTS='$(HEAVY_TESTS)'
+	$(MAKE) $(AM_MAKEFLAGS) $(CHECK_PLAIN) TESTS='$(call in_set,$(HEAVY_TESTS))'
+QUICK_UNITS = $(call in_set_quick,$(UNIT_TESTS))
+.PHONY: build-plain build-quick-units check-quick-units
+build-plain: all
+	$(MAKE) $(AM_MAKEFLAGS) $(PLAIN_BINARIES)
+build-quick-units: all
+	$(MAKE) $(AM_MAKEFLAGS) $(QUICK_UNITS)
+check-quick-units: build-quick-units
+	$(MAKE) $(AM_MAKEFLAGS) check-TESTS check_PROGRAMS= TESTS='$(QUICK_UNITS)'
 # 'all' runs a make of its own, which must not build a library beside this one.
 build-light: all
 	$(MAKE) $(AM_MAKEFLAGS) $(LIGHT_TESTS)
@@ -63,6 +108,24 @@ check-light: build-light
 # Optimizing takes two thirds of a build with sanitizers: only what computes gets it.
 analyzer/%.o base/%.o replica/%.o tests/unit/analyzer/%.o: \
 	CFLAGS += $(HOT_CFLAGS)
+# The driver under ThreadSanitizer.  It is built in a tree of its own and copied
+# into this one, where it finds the programs that run on nodes.
+THREAD_TESTS = %D%/integration/threads.sh
+.PHONY: ordeal-tsan check-threads
+ordeal-tsan:
+	$(MKDIR_P) tsan
+	test -e tsan/config.status || (cd tsan && $(abs_top_srcdir)/configure -q \
+		CC='$(CC)' CFLAGS='-g1 -O0 -fsanitize=thread')
+	$(MAKE) $(AM_MAKEFLAGS) -C tsan ordeal
+	cp -u tsan/ordeal $@
+CLEANFILES += ordeal-tsan
+check-threads: all ordeal-tsan
+	$(MAKE) $(AM_MAKEFLAGS) check-TESTS check_PROGRAMS= TESTS='$(THREAD_TESTS)'
+# These measure the host's load or overload it, so nothing may run beside them.
+ALONE_TESTS = %D%/integration/false-verdicts.sh
+.PHONY: check-alone
+check-alone: all
+	$(MAKE) $(AM_MAKEFLAGS) -j1 $(CHECK_PLAIN) TESTS='$(ALONE_TESTS)'
 # The source archive has every file of the tree.
 check-archive: distdir
 	cd $(srcdir) && git ls-files | grep -v '^\.gitignore$$' | while read -r f; \
@@ -73,16 +136,17 @@ check-archive: distdir
 CLEANFILES += archive-misses
 # What check has beside the unit tests: processes and their timing.
 # The longest first.
-LONG_TESTS = test-fault-fabric test-trials test-simulation tests/integration/systems.sh
+LONG_TESTS = test-fault-fabric test-trials test-simulation \
+	tests/integration/systems.sh tests/integration/test-local-runs.sh
+REST_TESTS = $(LONG_TESTS) $(filter-out $(UNIT_TESTS) $(LONG_TESTS),$(TESTS))
 check-rest: all
-	$(MAKE) $(AM_MAKEFLAGS) $(CHECK_PLAIN) \
-		TESTS='$(LONG_TESTS) $(filter-out $(UNIT_TESTS) $(LONG_TESTS),$(TESTS))'
+	$(MAKE) $(AM_MAKEFLAGS) $(CHECK_PLAIN) TESTS='$(call in_set,$(REST_TESTS))'
 	$(MAKE) $(AM_MAKEFLAGS) tests-results
 # The driver's own behaviour, over nodes that are there at once.
 .PHONY: check-driver
 check-driver: all
 	ORDEAL_PROVIDER=local $(MAKE) $(AM_MAKEFLAGS) $(CHECK_PLAIN) \
-		TESTS='$(DRIVER_TESTS)'
+		TESTS='$(call in_set,$(DRIVER_TESTS))'
 # Those that failed, again (tests/check-all).
 .PHONY: check-again check-night-again
 check-again:
@@ -91,11 +155,12 @@ check-again:
 	$(MAKE) $(AM_MAKEFLAGS) $(CHECK_PLAIN) \
 		TESTS='$(filter-out $(DRIVER_TESTS),$(AGAIN))'
 check-tidy:
-	$(MAKE) $(AM_MAKEFLAGS) check-TESTS check_PROGRAMS= TESTS='$(TIDY_TESTS)'
+	ORDEAL_TIDY=$(CHECK_SET) $(MAKE) $(AM_MAKEFLAGS) check-TESTS \
+		check_PROGRAMS= TESTS='$(TIDY_TESTS)'
 check-fast: $(check_PROGRAMS)
 	$(MAKE) $(AM_MAKEFLAGS) check-TESTS TESTS='$(UNIT_TESTS) $(TIDY_TESTS)'
 check-e2e: all
-	$(MAKE) $(AM_MAKEFLAGS) $(CHECK_PLAIN) TESTS='$(E2E_TESTS)'
+	$(MAKE) $(AM_MAKEFLAGS) $(CHECK_PLAIN) TESTS='$(call in_set,$(E2E_TESTS))'
 
 # check-nightly: what a change does not wait for.  On virtual machines each fault,
 # the driver killed at each of its steps, runs over whole families of faults; beside
@@ -119,8 +184,7 @@ NIGHTLY_LOCAL_TESTS = tests/integration/oracles.sh \
 	tests/integration/diagnosis.sh \
 	tests/integration/file-triggers.sh \
 	tests/integration/roles.sh \
-	tests/integration/seaweedfs.sh tests/integration/valkey-cluster.sh \
-	tests/integration/false-verdicts.sh
+	tests/integration/seaweedfs.sh tests/integration/valkey-cluster.sh
 NIGHTLY_TESTS = test-engines test-exact-register test-exact-queue \
 	test-exact-set test-exact-screens test-exact-logs test-txn \
 	test-explain test-platter-model \
@@ -129,6 +193,9 @@ NIGHTLY_TESTS = test-engines test-exact-register test-exact-queue \
 	tests/integration/etcd-reports
 .PHONY: check-nightly check-night-machines check-night-local \
 	check-night-random check-night-lanes
+list-nightly:
+	@printf '%s\n' $(NIGHTLY_KUBEVIRT_TESTS) $(NIGHTLY_E2E_TESTS) \
+		$(NIGHTLY_LANE_TESTS) $(NIGHTLY_LOCAL_TESTS) $(NIGHTLY_TESTS)
 check-nightly: all $(check_PROGRAMS)
 	$(srcdir)/tests/check-all $(srcdir) . night
 check-night-machines: AGAIN = $(NIGHTLY_KUBEVIRT_TESTS) $(NIGHTLY_E2E_TESTS)

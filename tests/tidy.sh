@@ -4,6 +4,7 @@
 #   tests/tidy.sh [CHECK...]
 # Each check is a function that prints what it finds.  It passes if it prints
 # nothing and all of its commands succeed, in every stage of a pipeline.
+# ORDEAL_TIDY=quick runs only the checks that need no linter, and 'full' the others.
 # shellcheck disable=SC2016 # awk programs
 [ -n "${BASH_VERSION-}" ] || exec bash "$0" "$@"
 set -u -o pipefail
@@ -42,6 +43,7 @@ sources() { files | grep -E '\.[ch]$'; }
 # point NAME CHECK [NEED...]
 point() {
     [[ $wanted = '  ' || $wanted = *" $2 "* ]] || return 0
+    case ${ORDEAL_TIDY-}:${3:+linter} in quick:linter | full:) return 0 ;; esac
     have "$1" "${@:3}" || return 0
     # Not in a condition, where 'set -e' would have no effect.
     (set -e && "$2") >"$work/found" 2>&1
@@ -280,6 +282,17 @@ python_types() {
             --disable-error-code=import --no-error-summary
 }
 
+# Debian keeps ESLint's modules where only its own build of Node.js looks.
+javascript_lint() {
+    filter -v '^#' tests/older-javascript | while read -r file; do
+        [ -e "$file" ] || echo "tests/older-javascript: $file is gone; remove its line"
+    done
+    files | filter -E '\.[cm]?js$' | filter -v '^tests/released/.*/' |
+        filter -vxFf tests/older-javascript |
+        NODE_PATH=/usr/share/nodejs:/usr/lib/nodejs xargs -r /usr/bin/eslint \
+            --no-eslintrc --no-ignore --config "$here/eslint.json" --format unix
+}
+
 # Only tests/lib/ prints skips, and the check installs nothing that may be missing.
 skips() {
     files | grep -E '^tests/.*/' | grep -vE '^tests/(lib/(tap\.sh|host\.(h|py))$|bench/|ci/)' |
@@ -323,6 +336,7 @@ point 'tests can be executed' not_executable
 point 'tests skip only after a probe of the host' skips
 tool_point /usr/bin/flake8 'new Python passes flake8' python_lint
 tool_point /usr/bin/mypy 'new Python outside tests passes mypy' python_types
+tool_point /usr/bin/eslint 'new JavaScript passes ESLint' javascript_lint
 tool_point shellcheck 'scripts pass shellcheck' scripts
 tool_point clang-format 'sources are formatted by clang-format' format
 tool_point cppcheck 'cppcheck has no complaint' static_analysis

@@ -19,6 +19,7 @@ check-rest check-again check-night-machines check-night-again:
 		--test-name tests/allocdb.sh --log-file t.log --trs-file t.trs -- sh t.sh
 	@sed -n 's/^:test-result: \(.*\)/# \1: 1/p' t.trs
 	@! grep -qE '^:test-result: (FAIL|ERROR)' t.trs
+list-results: ; @echo t.trs $(FORGOTTEN)
 check-driver: program.o
 program.o: ; @test -z "$(BREAK_BUILD)"
 .DEFAULT: ; @:
@@ -26,11 +27,11 @@ END
 printf '#!/bin/sh\necho "broken on purpose" >&2\nexit 3\n' >ordeal
 chmod +x ordeal
 
-# ends STATUS PATTERN SCRIPT [night]: the result of a check whose test is SCRIPT.
+# ends STATUS PATTERN SCRIPT [CHECK]: the result of a check whose test is SCRIPT.
 ends() {
     rm -f tried
     printf '. "$ORDEAL_SRCDIR/tests/lib/tap.sh"\n%s\ndone_testing\n' "$3" >t.sh
-    "$ORDEAL_SRCDIR/tests/check-all" "$ORDEAL_SRCDIR" "$PWD" ${4:+"$4"} >output 2>&1
+    "$ORDEAL_SRCDIR/tests/check-all" "$ORDEAL_SRCDIR" "$PWD" "${4:-full}" >output 2>&1
     status=$?
     cat output
     [ "$status" = "$1" ] && grep -q "$2" output
@@ -66,6 +67,28 @@ check 'it fails the nightly' ends 1 '^unsteady.*tests/allocdb.sh' "$second_time"
 check 'a nightly without retries passes' ends 0 ' 0 failed' 'check "it holds" true' night
 check 'an unlisted skip in the retry fails' \
     ends 1 "$refused" "[ ! -e tried ] || need no-such-program; $second_time"
+check 'the quick check passes' ends 0 ' 0 failed' 'check "it holds" true' quick
+check 'and fails with its test' ends 1 '^FAIL: .*it holds' 'check "it holds" false' quick
+touch stale.trs
+export FORGOTTEN='stale.trs missing.trs'
+for mode in quick full; do
+    check "$mode: a test that no part ran fails, even with an old result" \
+        ends 1 ' 2 failed' 'check "it holds" true' $mode
+done
+unset FORGOTTEN
 export BREAK_BUILD=yes
 check 'a retry does not hide a failed build' ends 1 'program.o.* Error' "$second_time"
+
+# ci FAILING: .ci/run with a bootstrap in which that part fails; prints what happened.
+mkdir -p "$work/tree/.ci"
+cp "$ORDEAL_SRCDIR/.ci/run" "$work/tree/.ci"
+printf '#!/bin/sh\necho "$1"\n[ "$1" != "$FAILING" ]\n' >"$work/tree/bootstrap"
+chmod +x "$work/tree/bootstrap"
+ci() {
+    { FAILING=$1 "$work/tree/.ci/run"; echo "status $?"; } | xargs
+}
+check 'CI runs both checks' [ "$(ci none)" = 'check check-full status 0' ]
+for part in check check-full; do
+    check "also if $part fails" [ "$(ci $part)" = "check check-full failed: $part status 1" ]
+done
 done_testing

@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# tests/tidy.sh on a small tree without git: failing tools and new Python.
+# tests/tidy.sh on a small tree without git: failing tools, new Python and new JavaScript.
 set -u
 # shellcheck source=tests/lib/tap.sh
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
@@ -40,6 +40,21 @@ check 'an error of grep is not taken for no match' \
     with_broken grep '[ "$1" != -nE ] || exit 2; exec /bin/grep "$@"' \
     finds 'exit status' unfinished
 check 'an unknown check fails' finds 'no such check' no_such_check
+
+check 'the quick check runs the checks without a linter, and the full check the others' \
+    sh -c 'ORDEAL_TIDY=quick "$1" columns format | grep -c "^ok" | grep -x 1 &&
+        ORDEAL_TIDY=full "$1" columns format | grep "^ok 1 .*clang-format"' sh "$tidy"
+
+if have 'ESLint' /usr/bin/eslint; then
+    echo old.js >tests/older-javascript
+    echo 'undeclared();' >old.js
+    echo 'document.title = `${window.name}`;' >new.js
+    check 'older JavaScript is exempt, and correct new JavaScript passes' "$tidy" javascript_lint
+    cp old.js new.js
+    check 'an undeclared name in new JavaScript fails' finds 'new.js:1:1: .*no-undef' javascript_lint
+    rm old.js new.js
+    check 'an exemption of deleted JavaScript fails' finds 'old.js is gone' javascript_lint
+fi
 
 need /usr/bin/flake8 /usr/bin/mypy
 unused='import os'

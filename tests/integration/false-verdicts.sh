@@ -1,7 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 # Whole runs whose verdict depends on logs, on the host or on an error table.
-# false-verdicts.sh [PART...] runs only those parts.
+# false-verdicts.sh [PART...] runs only those parts.  The last two parts do not
+# ignore starvation, so nothing else may run on the host.
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
@@ -90,6 +91,24 @@ part_full_disk() {
     check 'with the measurement' grep "^why .*the host's disk was full" out
 }
 
+part_not_starved() {
+    "$ordeal" system new quits >out
+    cat >insert.py <<'END'
+def quit_under_load():
+    import time
+    while not REGISTERS.values:
+        time.sleep(0.1)
+    time.sleep(1)
+    os._exit(1)
+threading.Thread(target=quit_under_load).start()
+END
+    sed -i '/^REGISTERS = /r insert.py' quits/server.py
+    echo 'recovery_s: 3' >>quits/system.yaml
+    check_status 'an exit on a calm host is a violation' 1 \
+        env -u ORDEAL_IGNORE_STARVATION "$ordeal" run register-control --system ./quits --nodes 1 --window 4s
+    check 'of unexpected_exit' grep '^why .*unexpected_exit' out
+}
+
 # A watchdog ends the daemon when its work takes too long.
 part_starved() {
     "$ordeal" system new dog >out
@@ -121,7 +140,7 @@ END
     check 'and so is the node that stays down' grep '^why .*availability: the host was starved' out
 }
 
-[ $# -gt 0 ] || set -- task_dies panic_install quota missed_bug dies_paused full_disk starved
+[ $# -gt 0 ] || set -- task_dies panic_install quota missed_bug dies_paused full_disk not_starved starved
 for part; do
     "part_$part"
 done

@@ -57,7 +57,7 @@ EXTRA_test_replica_recovery_DEPENDENCIES = ordeal-replica
 
 TESTS += %D%/mongodb-errors.py %D%/crash-reports.sh
 EXTRA_DIST += %D%/mongodb-errors.py %D%/crash-reports.sh %D%/false-verdicts.sh
-EXTRA_DIST += %D%/diagnosis.sh
+EXTRA_DIST += %D%/diagnosis.sh %D%/threads.sh %D%/threads.yaml
 
 TESTS += %D%/by-hand.sh %D%/shell.sh
 EXTRA_DIST += %D%/by-hand.sh %D%/shell.sh

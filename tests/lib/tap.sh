@@ -19,6 +19,7 @@ trap 'exit 130' INT TERM
 export ORDEAL_OUTPUT="$work/runs" TMPDIR="$work"
 unset XDG_RUNTIME_DIR ORDEAL_CLUSTER
 # The crash or the timeout that a test plants is a violation on a loaded host too.
+# tests/integration/false-verdicts.sh tests the default, on a calm and a starved host.
 export ORDEAL_IGNORE_STARVATION=1
 
 # have NAME NEED...: whether the host meets these needs (tests/lib/probe).  If it

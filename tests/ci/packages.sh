@@ -1,0 +1,55 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+# What ./bootstrap asks a fake apt-get to install, and that no service may start.
+# It runs in a sandbox with its own /usr/sbin and /run, and ends before the build.
+set -u
+# shellcheck source=tests/lib/tap.sh
+. "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
+need bwrap namespaces dpkg
+cd "$work" || exit 99
+mkdir bin sbin run tree
+cp "$ORDEAL_SRCDIR/bootstrap" "$ORDEAL_SRCDIR/build-packages" tree
+cat >bin/apt-get <<'END'
+#!/bin/sh
+[ "$1" = install ] || exit 0
+printf '%s\n' "$@" >asked
+/usr/sbin/policy-rc.d ssh start
+echo $? >policy
+env -u ORDEAL_BOOTSTRAP /usr/sbin/policy-rc.d ssh start
+echo $? >others-policy
+cat /run/systemd/system-preset/*.preset >preset
+exit "${APT_STATUS:-0}"
+END
+printf '#!/bin/sh\nexit 1\n' >bin/autoreconf
+printf '#!/bin/sh\n' | tee bin/dpkg-query >bin/useradd
+chmod +x bin/*
+
+bootstrap() {
+    rm -f asked policy others-policy preset
+    PATH=$work/bin:$PATH ORDEAL_IMAGE=unused bwrap --unshare-user --uid 0 --unshare-net \
+        --ro-bind / / --dev /dev --bind "$work" "$work" --bind "$work/sbin" /usr/sbin \
+        --bind "$work/run" /run --chdir "$work" tree/bootstrap "$1"
+}
+# asks PART PACKAGES: of four packages, that part installs these.
+asks() {
+    bootstrap "$1"
+    [ "$(grep -xE 'gcc|iproute2|etcd-server|openssh-server' asked | xargs)" = "$2" ]
+}
+no_files() { ! find sbin run -type f | grep .; }
+
+check 'deps installs no package of the tests' asks deps gcc
+check 'check installs no server' asks check 'gcc iproute2'
+check 'check-full installs everything' asks check-full 'gcc iproute2 etcd-server openssh-server'
+check 'services may not start meanwhile' grep -x 101 policy
+check 'or be enabled' grep -xF 'disable *' preset
+check 'but those of another run of apt may start' grep -x 0 others-policy
+check 'nothing of that is left' no_files
+export APT_STATUS=100
+check_status 'a failure of apt-get is one of bootstrap' 1 bootstrap deps
+check 'and leaves nothing either' no_files
+unset APT_STATUS
+printf '#!/bin/sh\nexit 104\n' >sbin/policy-rc.d
+chmod +x sbin/policy-rc.d
+check_status "a host has its own policy" 0 bootstrap deps
+check 'which is used and kept' sh -c 'grep -x 104 policy && grep "exit 104" sbin/policy-rc.d'
+done_testing
