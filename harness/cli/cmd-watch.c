@@ -86,13 +86,11 @@ watching_find(struct watching *w, struct error *err)
 static void
 watching_find_hunts(struct watching *w)
 {
-    CLEANUP_FREE char *pattern =
-        xasprintf("%s/" HUNT_KIND "/*/" HUNT_FILE, w->dir);
     CLEANUP_FREE char *old = xstrdup(buf_text(&w->hunts));
     glob_t found;
 
     buf_reset(&w->hunts);
-    if (glob(pattern, 0, NULL, &found) != 0)
+    if (dir_glob(w->dir, HUNT_KIND "/*/" HUNT_FILE, &found) != 0)
         return;
     for (size_t i = 0; i < found.gl_pathc; i++) {
         json_auto_t *hunt = json_load_file(found.gl_pathv[i], 0, NULL);

@@ -705,11 +705,10 @@ libvirt_power_on(struct provider *p, unsigned node, struct error *err)
 static int
 libvirt_reset(struct provider *p, bool (*cancelled)(void), struct error *err)
 {
-    CLEANUP_FREE char *cuts =
-        xasprintf("%s/n*-data-cuts/cut-*.txt", p->cluster.runtime_dir);
     glob_t found;
 
-    if (glob(cuts, 0, NULL, &found) == 0) {
+    if (dir_glob(p->cluster.runtime_dir, "n*-data-cuts/cut-*.txt", &found) ==
+        0) {
         for (size_t i = 0; i < found.gl_pathc; i++)
             unlink(found.gl_pathv[i]);
         globfree(&found);
@@ -780,12 +779,12 @@ libvirt_collect(struct provider *p, unsigned node, const char *dir,
     const struct libvirt *l = p->state;
     CLEANUP_FREE char *console = libvirt_console_path(l, node);
     CLEANUP_FREE char *to = xasprintf("%s/" PROVIDER_CONSOLE, dir);
-    CLEANUP_FREE char *cuts = xasprintf("%s/n%u-data-cuts/cut-*.txt",
-                                        l->cluster->runtime_dir, node + 1);
+    CLEANUP_FREE char *cuts =
+        xasprintf("%s/n%u-data-cuts", l->cluster->runtime_dir, node + 1);
 
     return runtime_dir_copy_out(console, to, err) < 0
                ? -1
-               : runtime_dir_copy_all(cuts, dir, err);
+               : runtime_dir_copy_all(cuts, "cut-*.txt", dir, err);
 }
 
 static json_t *

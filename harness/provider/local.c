@@ -650,14 +650,13 @@ local_collect(struct provider *p, unsigned node, const char *dir,
               struct error *err)
 {
     CLEANUP_FREE char *to = xasprintf("%s/" PROVIDER_CONSOLE, dir);
-    CLEANUP_FREE char *cuts =
-        xasprintf("%s/cut-*.txt", p->cluster.nodes[node].endpoint.directory);
     size_t len = 0;
     CLEANUP_FREE char *text = local_console(p, node, &len, err);
 
     if (text == NULL || file_write_atomic(to, text, len, 0644, err) < 0)
         return -1;
-    return runtime_dir_copy_all(cuts, dir, err);
+    return runtime_dir_copy_all(p->cluster.nodes[node].endpoint.directory,
+                                "cut-*.txt", dir, err);
 }
 
 /* ---- recover ---- */

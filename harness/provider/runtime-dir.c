@@ -283,12 +283,13 @@ runtime_dir_copy_out(const char *from, const char *to, struct error *err)
 }
 
 int
-runtime_dir_copy_all(const char *pattern, const char *dir, struct error *err)
+runtime_dir_copy_all(const char *from, const char *pattern, const char *dir,
+                     struct error *err)
 {
     glob_t found;
     int rc = 0;
 
-    if (glob(pattern, 0, NULL, &found) != 0)
+    if (dir_glob(from, pattern, &found) != 0)
         return 0;
     for (size_t i = 0; i < found.gl_pathc && rc == 0; i++) {
         CLEANUP_FREE char *to =

@@ -51,8 +51,8 @@ int runtime_dir_is_left(const char *path, struct error *err);
 
 /* Copies a file of evidence. */
 int runtime_dir_copy_out(const char *from, const char *to, struct error *err);
-/* Copies the files that match the glob into 'dir'. None is fine. */
-int runtime_dir_copy_all(const char *pattern, const char *dir,
+/* Copies the files of 'from' that match the glob into 'dir'. None is fine. */
+int runtime_dir_copy_all(const char *from, const char *pattern, const char *dir,
                          struct error *err);
 
 #endif

@@ -341,16 +341,15 @@ recover_bundle(const char *status_path, json_t *status, struct error *failure)
     free(run.dir);
 }
 
-/* 'below': "" or where a shrink or a hunt has its runs. */
+/* 'below': "" or where a shrink, a hunt or a gate has its runs. */
 static unsigned
 recover_bundles(const char *output, const char *below, struct error *failure)
 {
-    CLEANUP_FREE char *pattern =
-        xasprintf("%s/%s*/*/status.json", output, below);
+    CLEANUP_FREE char *pattern = xasprintf("%s*/*/status.json", below);
     unsigned count = 0;
     glob_t found;
 
-    if (glob(pattern, 0, NULL, &found) != 0)
+    if (dir_glob(output, pattern, &found) != 0)
         return 0;
     for (size_t i = 0; i < found.gl_pathc; i++) {
         json_t *status = recover_dead_status(found.gl_pathv[i]);
@@ -381,8 +380,11 @@ recover_hands(char (*dirs)[RUNTIME_DIR_SIZE], size_t count)
 int
 run_recover(const char *output, unsigned *ret_count, struct error *err)
 {
-    static const char *const places[] = {"", "shrinks/*/runs/", "hunts/*/",
+    static const char *const places[] = {"",
+                                         "shrinks/*/runs/",
+                                         "hunts/*/",
                                          "hunts/*/calibration/",
+                                         "gates/*/calibration/",
                                          "hunts/*/*/shrinks/*/runs/"};
     char(*dirs)[RUNTIME_DIR_SIZE] =
         xcalloc(RUNTIME_DIR_COUNT_MAX, RUNTIME_DIR_SIZE);

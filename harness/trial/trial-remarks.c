@@ -25,12 +25,11 @@
 static void
 remark_quote_client(const struct trial *t, struct buf *out)
 {
-    CLEANUP_FREE char *pattern = xasprintf(
-        "%s/" SYSTEM_CLIENTS_DIR "/client-*.log", t->deployment->runtime_dir);
     glob_t found = {0};
     bool quoted = false;
 
-    glob(pattern, 0, NULL, &found);
+    dir_glob(t->deployment->runtime_dir, SYSTEM_CLIENTS_DIR "/client-*.log",
+             &found);
     for (size_t i = 0; i < found.gl_pathc && !quoted; i++) {
         struct error ignored = {0};
         CLEANUP_FREE char *log = file_read(

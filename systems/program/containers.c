@@ -469,14 +469,10 @@ containers_collect(const struct system_node *n, const char *dir)
 json_t *
 containers_read_records(const char *bundle)
 {
-    CLEANUP(buf_release) struct buf pattern = {.max = SIZE_MAX / 2};
     json_t *records = json_array();
     glob_t found = {0};
 
-    for (const char *c = bundle; *c != '\0'; c++)
-        buf_printf(&pattern, "%s%c", strchr("*?[\\", *c) ? "\\" : "", *c);
-    buf_puts(&pattern, "/nodes/*/*" CONTAINER_RECORD);
-    glob(buf_text(&pattern), 0, NULL, &found);
+    dir_glob(bundle, "nodes/*/*" CONTAINER_RECORD, &found);
     for (size_t i = 0; i < found.gl_pathc; i++) {
         json_t *record = json_load_file(found.gl_pathv[i], 0, NULL);
         const char *node =

@@ -180,3 +180,6 @@ TESTS += %D%/runs.sh
 EXTRA_DIST += %D%/runs.sh
 TESTS += %D%/watch.sh
 EXTRA_DIST += %D%/watch.sh tests/lib/in_terminal.py
+
+TESTS += %D%/odd-directory.sh
+EXTRA_DIST += %D%/odd-directory.sh

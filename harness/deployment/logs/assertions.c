@@ -9,6 +9,7 @@
 #include <glob.h>
 #include <stdio.h>
 
+#include "base/file.h"
 #include "base/json-get.h"
 #include "base/text/redact.h"
 #include "harness/deployment/logs/assertions.h"
@@ -134,13 +135,12 @@ void
 assertions_read_clients(struct assertions *a, const char *runtime_dir,
                         struct history_writer *history)
 {
-    CLEANUP_FREE char *pattern = xasprintf(
-        "%s/" SYSTEM_CLIENTS_DIR "/" PROGRAM_ASSERTIONS "*", runtime_dir);
     CLEANUP_FREE char *line = NULL;
     glob_t found = {0};
     size_t cap = 0;
 
-    glob(pattern, 0, NULL, &found);
+    dir_glob(runtime_dir, SYSTEM_CLIENTS_DIR "/" PROGRAM_ASSERTIONS "*",
+             &found);
     for (size_t i = 0; i < found.gl_pathc; i++) {
         FILE *in = fopen(found.gl_pathv[i], "re");
         ssize_t len;
