@@ -41,6 +41,8 @@ plan_print_faults(const struct scenario *s, const struct plan *p)
         printf("beyond budget: it may break the durable state of %u of %u "
                "nodes at once\n",
                p->durability_max, p->node_count);
+    if (p->overflow[0] != '\0')
+        printf("%s\n", p->overflow);
 }
 
 /* 'name' NULL: the ad hoc scenario of the options. */
@@ -87,6 +89,8 @@ plan_scenario(const char *name, const struct plan_options *o, struct error *err)
     }
     if (result == 0 && plan.unfit[0] != '\0')
         log_warning("plan", "%s", plan.unfit);
+    if (result == 0 && o->as_json && plan.overflow[0] != '\0')
+        log_warning("plan", "%s", plan.overflow);
     plan_release(&plan);
     scenario_free(s);
     return result;

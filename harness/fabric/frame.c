@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include <assert.h>
+#include <netinet/in.h>
 #include <string.h>
 
 #include "harness/fabric/frame.h"
@@ -143,6 +144,20 @@ frame_parse(const uint8_t *frame, size_t len, struct frame_info *ret)
         frame_parse_ipv4(frame, at, len, ret);
     else if (type == ETHER_IPV6)
         frame_parse_ipv6(frame, at, len, ret);
+}
+
+bool
+frame_is_request(const uint8_t *frame, const struct frame_info *info)
+{
+    uint8_t ttl, protocol;
+
+    if (info->ipv4_addresses_at == 0)
+        return false;
+    ttl = frame[info->network_at + 8];
+    protocol = frame[info->network_at + 9];
+    if (protocol == IPPROTO_TCP)
+        return (info->tcp_flags & FRAME_SYN) != 0 && ttl != FRAME_DIAL_TTL;
+    return protocol != IPPROTO_ICMP && protocol != IPPROTO_IGMP;
 }
 
 void

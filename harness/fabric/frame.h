@@ -60,6 +60,17 @@ void frame_make_segment(const uint8_t *from_mac, const uint8_t *to_mac,
 /* 'frame' has 'len' bytes of any content. */
 void frame_parse(const uint8_t *frame, size_t len, struct frame_info *ret);
 
+/* The TTL of the sockets that Ordeal itself connects from a client host. No
+ * common kernel has it as its default. */
+#define FRAME_DIAL_TTL 99
+
+/*
+ * Returns whether a parsed frame begins an exchange of a program other than
+ * Ordeal: a TCP SYN, or an IPv4 packet of another transport such as UDP. What a
+ * kernel sends by itself (resets, ICMP, IGMP, ARP) is no request.
+ */
+bool frame_is_request(const uint8_t *frame, const struct frame_info *info);
+
 /*
  * Flips bit 'bit' (0 to 7) of byte 'at'.  With 'fix_checksum', 'at' lies in
  * the payload and the transport's checksum is made to fit by RFC 1624,

@@ -279,6 +279,7 @@ switch_enter_link(struct fabric_switch *sw, unsigned from, unsigned to,
 
     stats->seen++;
     stats->seen_bytes += len;
+    stats->requests += frame_is_request(frame, info);
     if (!switch_track(sw, from, to, frame, info, &flow))
         stats->taken++;
     else if (link_set_has(&sw->paused, from, to))

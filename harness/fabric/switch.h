@@ -64,6 +64,7 @@ struct switch_port_stats {
 
 struct switch_link_stats {
     uint64_t seen, seen_bytes;     /* came for this link */
+    uint64_t requests;             /* of those: frame_is_request() */
     uint64_t passed, passed_bytes; /* handed to the station's socket */
     uint64_t taken;                /* by a rule, which says why */
     uint64_t duplicated;           /* copies made */

@@ -32,12 +32,14 @@ client_hosts_dial(struct client_hosts *h, unsigned host, unsigned node,
 {
     struct sockaddr_in to = {.sin_family = AF_INET, .sin_port = htons(port)};
     char address[GUEST_ADDRESS_SIZE];
-    int fd;
+    int fd, ttl = FRAME_DIAL_TTL;
 
     assert(host < h->count);
     fd = namespace_port_socket(h->ports[host], SOCK_STREAM, err);
     if (fd < 0)
         return error_wrap(err, "host c%u of clients", host + 1);
+    /* The switch must not count a probe as a request of a test command. */
+    setsockopt(fd, IPPROTO_IP, IP_TTL, &ttl, sizeof(ttl));
     guest_address(node, address);
     inet_pton(AF_INET, address, &to.sin_addr);
     if (dial_connect(fd, &to, timeout_ns, ret, err) < 0)

@@ -73,6 +73,9 @@ run_print_start(const struct run *r)
         return;
     run_print_summary(r);
     plan_print(&r->trial->plan, stderr);
+    /* The trial has logged it, but thousands of lines ago. */
+    if (r->trial->plan.overflow[0] != '\0')
+        fprintf(stderr, "%s\n", r->trial->plan.overflow);
 }
 
 static void

@@ -15,6 +15,9 @@ void trial_status_stop(struct trial *t);
 int trial_network_open(struct trial *t, struct error *err);
 void trial_network_collect(struct trial *t);
 void trial_network_close(struct trial *t);
+/* Returns how many connections and datagrams programs on the client hosts sent
+ * to the nodes until trial_network_collect(); -1 if they were not counted. */
+int64_t trial_network_requests(const struct trial *t);
 
 /* Sets the scenario's disk model on nodes that have no system yet. */
 int trial_disks_open(struct trial *t, struct error *err);
@@ -68,6 +71,13 @@ void trial_explain_unread(struct trial *t);
 /* Users' own workloads and checkers (trial-own.c). */
 void trial_add_own_meta(const struct trial *t, json_t *meta);
 void trial_note_broken_workload(struct trial *t);
+/* Returns false unless the workload is a test command whose requests were
+ * counted. After the analysis. */
+bool trial_command_requests(const struct trial *t, uint64_t *ret_count,
+                            uint64_t *ret_minimum);
+/* Marks the run if its test command tested nothing, or broke beside a failure.
+ */
+void trial_explain_command(struct trial *t);
 /* Checks the sealed history, also by the checker program, and sets
  * verdict.analysis. */
 int trial_analyse(struct trial *t, struct analyzer_options options,

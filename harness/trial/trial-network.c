@@ -29,6 +29,8 @@ struct trial_network {
     int64_t poll_ns; /* when the next sample is due */
     unsigned rule;   /* of the scenario's 'links'; 0: none */
     json_t *before;  /* the switch's counters when the trial began */
+    uint64_t requests_before;
+    int64_t requests; /* of this trial; -1 until they are collected */
 };
 
 static json_t *trial_counters_json(struct trial *t, struct fabric_switch *sw);
@@ -37,6 +39,30 @@ static unsigned
 trial_stations(struct trial *t)
 {
     return trial_cluster(t)->node_count + trial_cluster(t)->client_host_count;
+}
+
+/* Returns the requests of all client hosts to all nodes so far. */
+static uint64_t
+trial_count_requests(struct trial *t, struct fabric_switch *sw)
+{
+    unsigned node_count = trial_cluster(t)->node_count;
+    uint64_t count = 0;
+
+    for (unsigned from = node_count; from < trial_stations(t); from++) {
+        for (unsigned to = 0; to < node_count; to++) {
+            struct switch_link_stats link;
+
+            switch_link_stats(sw, from, to, &link);
+            count += link.requests;
+        }
+    }
+    return count;
+}
+
+int64_t
+trial_network_requests(const struct trial *t)
+{
+    return t->network == NULL ? -1 : t->network->requests;
 }
 
 /* ---- before the load ---- */
@@ -101,6 +127,8 @@ trial_network_open(struct trial *t, struct error *err)
     t->network->fabric = sw;
     t->network->loss = loss_new(trial_stations(t));
     t->network->before = trial_counters_json(t, sw);
+    t->network->requests_before = trial_count_requests(t, sw);
+    t->network->requests = -1;
     switch_set_seed(sw, t->spec.seed);
     if (trial_put_links(t, sw, err) < 0 || trial_start_captures(t, sw, err) < 0)
         return error_wrap(err, "cluster network");
@@ -337,6 +365,9 @@ trial_network_collect(struct trial *t)
                    err.text);
     if (sw == NULL)
         return;
+    if (trial_cluster(t)->client_host_count > 0)
+        t->network->requests = (int64_t)(trial_count_requests(t, sw) -
+                                         t->network->requests_before);
     trial_look_at_loss(t, sw);
     all = trial_counters_json(t, sw);
     trial_subtract(all, t->network->before);

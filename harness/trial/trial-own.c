@@ -3,6 +3,7 @@
 #include "config.h"
 
 #include "analyzer/analyzer.h"
+#include "base/json-get.h"
 #include "base/params.h"
 #include "harness/deployment/note.h"
 #include "harness/trial/trial-internal.h"
@@ -56,6 +57,59 @@ trial_note_broken_workload(struct trial *t)
         return;
     note_text(&note, "text", t->workload->broken);
     note_record(&note, t->records.history);
+}
+
+static bool
+trial_has_command(const struct trial *t)
+{
+    return t->workload->own != NULL && own_is_command(t->workload->own);
+}
+
+bool
+trial_command_requests(const struct trial *t, uint64_t *ret_count,
+                       uint64_t *ret_minimum)
+{
+    const json_t *runs = json_object_get(t->verdict.analysis, "operations");
+
+    if (!trial_has_command(t) || trial_network_requests(t) < 0)
+        return false;
+    *ret_count = (uint64_t)trial_network_requests(t);
+    /* A command that never ran to its end has another reason already. */
+    *ret_minimum = json_get_int(runs, "ok") > 0;
+    return true;
+}
+
+/* The checker has one verdict, so a failed test hides a run that broke. */
+static bool
+trial_command_hides_break(const struct trial *t)
+{
+    json_t *checker;
+    size_t i;
+
+    if (!trial_has_command(t) || t->workload->broken == NULL)
+        return false;
+    json_array_foreach (json_object_get(t->verdict.analysis, "checkers"), i,
+                        checker) {
+        if (json_get_is(checker, "checker", "test_command") &&
+            json_get_is(checker, "verdict", "unknown"))
+            return false;
+    }
+    return true;
+}
+
+void
+trial_explain_command(struct trial *t)
+{
+    uint64_t count, minimum;
+
+    if (trial_command_hides_break(t))
+        trial_mark(t, STATUS_UNKNOWN, "%s", t->workload->broken);
+    if (trial_command_requests(t, &count, &minimum) && count < minimum)
+        trial_mark(t, STATUS_INSUFFICIENT,
+                   "the test command sent no request to any node; check that "
+                   "it connects to $ORDEAL_HOST:$ORDEAL_PORT, not to localhost "
+                   "or a mock, and that it does not skip its tests (its output "
+                   "is in " SYSTEM_CLIENTS_DIR "/ of the bundle)");
 }
 
 int

@@ -166,6 +166,7 @@ trial_phase_analyse(struct trial *t, struct error *err)
     }
     trial_remark_analysis(t);
     trial_explain_unread(t);
+    trial_explain_command(t);
     return bundle_add_json(t->records.bundle, "analysis.json", *analysis, err);
 }
 
@@ -201,7 +202,7 @@ trial_weigh_bug(const struct trial *t, struct trial_evidence *e)
                        expectation_missed(expectation, checkers) == NULL, 1);
 }
 
-/* Everything is read from the history, the only record of the run. */
+/* Everything but 'requests' is read from the history. */
 static void
 trial_weigh_evidence(const struct trial *t, struct trial_evidence *e)
 {
@@ -210,7 +211,7 @@ trial_weigh_evidence(const struct trial *t, struct trial_evidence *e)
     const json_t *ambiguities = json_object_get(found, "ambiguities");
     const json_t *faults = json_object_get(found, "faults");
     const json_t *mutations = json_object_get(found, "mutations");
-    uint64_t confirmed = 0, primary_hits = 0;
+    uint64_t confirmed = 0, primary_hits = 0, requests, requests_min;
     size_t i;
     json_t *fault;
 
@@ -226,6 +227,8 @@ trial_weigh_evidence(const struct trial *t, struct trial_evidence *e)
         (uint64_t)json_get_int(
             json_object_get(t->verdict.analysis, "operations"), "ok"),
         m->operations);
+    if (trial_command_requests(t, &requests, &requests_min))
+        trial_evidence_add(e, "requests", requests, requests_min);
     trial_evidence_add(
         e, "unknown_attempts",
         (uint64_t)json_get_int(json_object_get(found, "attempts"), "unknown"),

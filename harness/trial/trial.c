@@ -55,6 +55,8 @@ trial_plan(struct trial *t, struct error *err)
         plan_check_system(&t->plan, trial_system(t), err) < 0)
         return -1;
     trial_report_unfit(t);
+    if (t->plan.overflow[0] != '\0')
+        trial_mark(t, STATUS_INSUFFICIENT, "%s", t->plan.overflow);
     return plan_check_provider(&t->plan, t->deployment->spec.provider, err);
 }
 

@@ -204,6 +204,37 @@ planner_note_unfit(struct plan *plan, const struct plan_entry *e, int64_t at_ns,
              (double)(end_ns + (in_phase ? 0 : PLAN_HEAL_RESERVE_NS)) / 1e9);
 }
 
+/* Returns true, and records why, if the plan has no place left for 'e'. */
+static bool
+planner_overflows(struct plan *plan, const struct plan_entry *e)
+{
+    int64_t end_ns = 0;
+
+    if (plan->entry_count < FAULT_PLAN_MAX)
+        return false;
+    if (plan->overflow[0] != '\0')
+        return true;
+    if (e->on != NULL) {
+        snprintf(plan->overflow, sizeof(plan->overflow),
+                 "a plan has at most %d faults, so '%s %.64s' cannot fire as "
+                 "often as its 'limit' allows; lower the limits or shorten the "
+                 "window",
+                 FAULT_PLAN_MAX, e->ops->name, e->target);
+        return true;
+    }
+    for (size_t i = 0; i < plan->entry_count; i++)
+        if (plan->entries[i].at_ns <= e->at_ns &&
+            plan->entries[i].at_ns > end_ns)
+            end_ns = plan->entries[i].at_ns;
+    snprintf(plan->overflow, sizeof(plan->overflow),
+             "a plan has at most %d faults, so the schedule ends at %" PRId64
+             " s of a window of %" PRId64 " s; use a shorter window with "
+             "--trials, or a longer interval",
+             FAULT_PLAN_MAX, (int64_t)(end_ns / NS_PER_S),
+             (int64_t)(plan->window_ns / NS_PER_S));
+    return true;
+}
+
 /* ---- faults with moments of their own ---- */
 
 static int
@@ -266,7 +297,8 @@ planner_add_triggers(struct planner *p)
             }
             p->plan.trigger_count++;
             for (uint32_t shot = 0;
-                 shot < limit && p->plan.entry_count < FAULT_PLAN_MAX; shot++) {
+                 shot < limit && !planner_overflows(&p->plan, &e->fault);
+                 shot++) {
                 struct plan_entry *slot = planner_append(p, &e->fault);
 
                 slot->at_ns = t->from_ns;
@@ -420,7 +452,7 @@ track_place(struct planner *p, struct track *t)
                                   &ignored) < 0 ||
                rival != NULL) {
         t->next_ns = planner_next_end_ns(&p->plan, &want);
-    } else {
+    } else if (!planner_overflows(&p->plan, &want)) {
         planner_append(p, &want);
         track_step(t, want.at_ns);
     }
@@ -497,8 +529,7 @@ plan_build_for(const struct system *s, const json_t *schedule, uint64_t seed,
     rng_init(&p.root, seed);
     if (planner_place_all_at(&p, err) < 0)
         return error_wrap(err, "schedule");
-    while (p.plan.entry_count < FAULT_PLAN_MAX &&
-           (t = planner_first(&p)) != NULL)
+    while (p.plan.overflow[0] == '\0' && (t = planner_first(&p)) != NULL)
         track_place(&p, t);
     planner_add_triggers(&p);
     planner_number(&p.plan);

@@ -89,6 +89,8 @@ struct plan {
     unsigned trigger_count;
     /* Names the first fault that is left out for lack of time; or "". */
     char unfit[256];
+    /* Says what FAULT_PLAN_MAX left out of the schedule; or "". */
+    char overflow[256];
 };
 
 /*

@@ -181,5 +181,5 @@ EXTRA_DIST += %D%/runs.sh
 TESTS += %D%/watch.sh
 EXTRA_DIST += %D%/watch.sh tests/lib/in_terminal.py
 
-TESTS += %D%/odd-directory.sh
-EXTRA_DIST += %D%/odd-directory.sh
+TESTS += %D%/missing-evidence.sh %D%/odd-directory.sh
+EXTRA_DIST += %D%/missing-evidence.sh %D%/odd-directory.sh
