@@ -62,4 +62,10 @@ workloads: {suite: {command: 'true'}}
 END
 check "patroni runs with a user's node.py of 17d1fde" \
     "$ordeal" run ./patroni.yaml --workload suite --nemesis none --nodes 1 --window 1s
+sed -i '1a if sys.argv[1] == "member": print("a member", flush=True); __import__("signal").pause()' node.py
+starts_member() {
+    "$ordeal" run ./patroni.yaml --workload suite --nemesis none --nodes 1 --window 1s &&
+        grep 'a member' "$ORDEAL_OUTPUT/latest/nodes/n1/etcd.log"
+}
+check "one of 9d9eafcd is asked to start etcd" starts_member
 done_testing
