@@ -2,6 +2,7 @@
 noinst_LIBRARIES += libordeal-analyzer.a
 libordeal_analyzer_a_SOURCES = \
 	%D%/analyzer.h \
+	%D%/anomaly.c %D%/anomaly.h \
 	%D%/history-tool.h \
 	%D%/promises.c %D%/promises.h \
 	%D%/verdict.h \
@@ -15,7 +16,7 @@ libordeal_analyzer_a_SOURCES = \
 	%D%/calls/txn.c %D%/calls/txn.h \
 	%D%/calls/txn-level.c %D%/calls/txn-level.h \
 	%D%/calls/unused.c %D%/calls/unused.h \
-	%D%/judge/findings.c \
+	%D%/judge/findings.c %D%/judge/findings.h \
 	%D%/judge/guess.c \
 	%D%/judge/judge-model.c %D%/judge/judge-model.h \
 	%D%/judge/judge-result.c %D%/judge/judge-result.h \

@@ -65,26 +65,7 @@ txn_level_of(const struct model_ops *model)
 const char *
 txn_anomaly_name(enum txn_anomaly a)
 {
-    static const char *const names[ANOMALY_COUNT] = {
-        [ANOMALY_UNWRITTEN_READ] = "unwritten-read",
-        [ANOMALY_DUPLICATE_ELEMENTS] = "duplicate-elements",
-        [ANOMALY_G0] = "G0",
-        [ANOMALY_DIRTY_UPDATE] = "dirty-update",
-        [ANOMALY_G1A] = "G1a",
-        [ANOMALY_INCOMPATIBLE_ORDER] = "incompatible-order",
-        [ANOMALY_FUTURE_READ] = "future-read",
-        [ANOMALY_G1B] = "G1b",
-        [ANOMALY_G1C] = "G1c",
-        [ANOMALY_INTERNAL] = "internal",
-        [ANOMALY_FRACTURED_READ] = "fractured-read",
-        [ANOMALY_CAUSALITY] = "causality-violation",
-        [ANOMALY_LOST_UPDATE] = "lost-update",
-        [ANOMALY_G_SINGLE] = "G-single",
-        [ANOMALY_G_NONADJACENT] = "G-nonadjacent",
-        [ANOMALY_G2_ITEM] = "G2-item",
-    };
-    assert(a < ANOMALY_COUNT);
-    return names[a];
+    return anomaly_info(txn_anomaly_found(a))->id;
 }
 
 bool

@@ -16,7 +16,10 @@
 #ifndef ORDEAL_ANALYZER_CALLS_TXN_LEVEL_H
 #define ORDEAL_ANALYZER_CALLS_TXN_LEVEL_H
 
+#include <assert.h>
 #include <stdbool.h>
+
+#include "analyzer/anomaly.h"
 
 struct model_ops;
 
@@ -119,6 +122,16 @@ enum txn_anomaly {
     ANOMALY_COUNT,
     ANOMALY_NONE = ANOMALY_COUNT,
 };
+
+static_assert(FOUND_G2_ITEM - FOUND_UNWRITTEN_READ == (int)ANOMALY_G2_ITEM,
+              "both enums list the same anomalies");
+
+static inline enum anomaly
+txn_anomaly_found(enum txn_anomaly a)
+{
+    assert(a < ANOMALY_COUNT);
+    return (enum anomaly)(FOUND_UNWRITTEN_READ + (int)a);
+}
 
 const char *txn_anomaly_name(enum txn_anomaly a);
 

@@ -28,6 +28,6 @@ const struct checker_ops checker_agreement_ops = {
     .description = "eventually consistent nodes converge after the last heal",
     .model = CHECKER_EVERY_MODEL,
     .note = "converged",
-    .anomaly = "no-convergence",
+    .anomaly = FOUND_NO_CONVERGENCE,
     .check = agreement_check,
 };

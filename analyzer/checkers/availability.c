@@ -57,6 +57,8 @@ availability_check_progress(struct checker_run *run, const struct remark *note,
 {
     CLEANUP(buf_release) struct buf more = {.max = WITNESS_TEXT_MAX};
     const char *nodes = fields_text(&note->fields, "nodes"), *untested;
+    enum anomaly anomaly =
+        nodes[0] == '\0' ? FOUND_NO_PROGRESS : FOUND_NO_PROGRESS_ON_NODE;
 
     if (fields_string(&note->fields, "untested", &untested))
         checker_not_applicable(run, "progress was not tested: %s", untested);
@@ -65,13 +67,16 @@ availability_check_progress(struct checker_run *run, const struct remark *note,
     errors_describe(run->table, note, &more);
     if (nodes[0] == '\0')
         availability_explain_last_write(run->table, note, &more);
+    if (run->finding.verdict == VERDICT_INVALID)
+        checker_rule(run, anomaly);
     else
-        run->finding.anomaly = "no-progress-on-node";
+        run->finding.anomaly = anomaly;
     checker_violation(run, "no progress: no write succeeded%s%s in %.0f s %s%s",
                       nodes[0] == '\0' ? "" : " through ", nodes,
                       (double)fields_number(&note->fields, "waited_ns") / 1e9,
                       when, buf_text(&more));
-    checker_timed(run, remark_began_ns(note), note->time_ns);
+    if (!run->finding.timed)
+        checker_timed(run, remark_began_ns(note), note->time_ns);
     witness_event(run, note->event);
 }
 
@@ -85,7 +90,7 @@ availability_check_catch_up(struct checker_run *run, const struct remark *note)
                       (long long)fields_number(&note->fields, "commit"),
                       (double)fields_number(&note->fields, "waited_ns") / 1e9,
                       (long long)fields_number(&note->fields, "highest"));
-    run->finding.anomaly = "stuck-replica";
+    run->finding.anomaly = FOUND_STUCK_REPLICA;
     checker_timed(run, remark_began_ns(note), note->time_ns);
     witness_event(run, note->event);
 }
@@ -105,7 +110,7 @@ availability_check(struct checker_run *run)
     if (fields_get(&note->fields, "missing") == NULL) {
         if (stuck != NULL)
             availability_check_catch_up(run, stuck);
-        else if (progress != NULL)
+        if (progress != NULL)
             availability_check_progress(run, progress, "after the last heal");
         if (run->finding.verdict == VERDICT_INVALID)
             json_object_set_new(run->finding.details, "reason",
@@ -116,7 +121,7 @@ availability_check(struct checker_run *run)
         availability_explain_unread(run->table, &unread);
     checker_violation(run, "every fault was healed, with proof, but: %s%s",
                       missing, buf_text(&unread));
-    run->finding.anomaly = "no-recovery";
+    run->finding.anomaly = FOUND_NO_RECOVERY;
     checker_timed(run, remark_began_ns(note), note->time_ns);
     witness_event(run, note->event);
 }
@@ -124,7 +129,7 @@ availability_check(struct checker_run *run)
 const struct checker_ops checker_availability_ops = {
     .name = "availability",
     .description = "all nodes serve and writes succeed after the last heal",
-    .anomaly = "no-progress",
+    .anomaly = FOUND_NO_PROGRESS,
     .model = CHECKER_EVERY_MODEL,
     .note = "ready",
     .check = availability_check,
@@ -144,7 +149,7 @@ quorum_liveness_check(struct checker_run *run)
 const struct checker_ops checker_quorum_liveness_ops = {
     .name = "quorum_liveness",
     .description = "writes succeed on a majority while a minority stays faulty",
-    .anomaly = "no-progress",
+    .anomaly = FOUND_NO_PROGRESS,
     .model = CHECKER_EVERY_MODEL,
     .note = "quorum",
     .check = quorum_liveness_check,

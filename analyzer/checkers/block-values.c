@@ -216,5 +216,6 @@ const struct checker_ops checker_block_lost_write_ops = {
     .name = "lost_write",
     .description = "what was acknowledged is there after the heal (blocks)",
     .model = "block",
+    .anomaly = FOUND_LOST_WRITE,
     .check = block_lost_write_check,
 };

@@ -272,5 +272,6 @@ const struct checker_ops checker_bundle_atomicity_ops = {
     .name = "bundle_atomicity",
     .description = "the members of a bundle change together",
     .needs = CHECKER_NEEDS(RESERVE_BUNDLE),
+    .anomaly = FOUND_BUNDLE_ATOMICITY,
     .check = bundle_atomicity_check,
 };

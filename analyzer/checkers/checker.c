@@ -56,19 +56,52 @@ checker_expired_now(struct checker_run *run)
     return true;
 }
 
+/* Keeps the first witness as that of its rule, before another replaces it. */
+static void
+checker_demote(struct finding *f)
+{
+    struct rule_witness *w = &f->rules[f->first_rule];
+
+    memcpy(w->text, f->text, sizeof(w->text));
+    memcpy(w->events, f->events, sizeof(w->events));
+    w->event_count = f->event_count;
+}
+
 PRINTF_LIKE(3, 0)
 static bool
-checker_record(struct finding *f, uint32_t event, const char *fmt, va_list ap)
+checker_record(struct checker_run *run, uint32_t event, const char *fmt,
+               va_list ap)
 {
+    struct finding *f = &run->finding;
     bool first = f->verdict != VERDICT_INVALID;
+    enum anomaly rule = run->rule;
+    uint32_t at = 0;
 
+    run->rule = FOUND_NONE;
     f->count = first ? 1 : f->count + 1;
-    if (!first && event >= f->shown_at)
+    f->rule_count = first ? 0 : f->rule_count;
+    while (at < f->rule_count && f->rules[at].anomaly != rule)
+        at++;
+    assert(at < CHECKER_RULES_MAX);
+    if (at < f->rule_count && event >= f->rules[at].shown_at)
         return false;
+    f->rule_count += at == f->rule_count;
+    f->rules[at].anomaly = rule;
+    f->rules[at].shown_at = event;
+    f->rules[at].event_count = 0;
+    if (!first && event >= f->shown_at) {
+        f->open_rule = at + 1;
+        anomaly_vsay(f->rules[at].text, WITNESS_TEXT_MAX, fmt, ap);
+        return true;
+    }
+    if (!first && at != f->first_rule)
+        checker_demote(f);
     f->verdict = VERDICT_INVALID;
     f->shown_at = event;
+    f->first_rule = at;
+    f->open_rule = 0;
     f->reason[0] = '\0';
-    vsnprintf(f->text, sizeof(f->text), fmt, ap);
+    anomaly_vsay(f->text, sizeof(f->text), fmt, ap);
     return true;
 }
 
@@ -79,7 +112,7 @@ checker_violation(struct checker_run *run, const char *fmt, ...)
     bool kept;
 
     va_start(ap, fmt);
-    kept = checker_record(&run->finding, TABLE_NONE, fmt, ap);
+    kept = checker_record(run, TABLE_NONE, fmt, ap);
     va_end(ap);
     return kept;
 }
@@ -94,9 +127,9 @@ checker_violation_at(struct checker_run *run, uint32_t event, uint32_t other,
     if (event == TABLE_NONE || (other != TABLE_NONE && other > event))
         event = other;
     va_start(ap, fmt);
-    kept = checker_record(&run->finding, event, fmt, ap);
+    kept = checker_record(run, event, fmt, ap);
     va_end(ap);
-    if (kept)
+    if (kept && run->finding.open_rule == 0)
         run->finding.event_count = 0;
     return kept;
 }
@@ -145,19 +178,23 @@ void
 witness_event(struct checker_run *run, uint32_t event)
 {
     struct finding *f = &run->finding;
-    uint32_t at = f->event_count;
+    struct rule_witness *w =
+        f->open_rule == 0 ? NULL : &f->rules[f->open_rule - 1];
+    uint32_t *events = w == NULL ? f->events : w->events;
+    uint32_t *count = w == NULL ? &f->event_count : &w->event_count;
+    uint32_t at = *count;
 
     if (event == TABLE_NONE || at == WITNESS_EVENTS_MAX)
         return;
     for (uint32_t i = 0; i < at; i++)
-        if (f->events[i] == event)
+        if (events[i] == event)
             return;
-    while (at > 0 && f->events[at - 1] > event) {
-        f->events[at] = f->events[at - 1];
+    while (at > 0 && events[at - 1] > event) {
+        events[at] = events[at - 1];
         at--;
     }
-    f->events[at] = event;
-    f->event_count++;
+    events[at] = event;
+    ++*count;
 }
 
 void
@@ -171,7 +208,8 @@ witness_operation(struct checker_run *run, uint32_t op)
     witness_event(run, t->operations.end[op]);
     for (uint32_t at = attempt_first(t, op); at != TABLE_NONE;
          at = attempt_next(t, at)) {
-        if (run->finding.event_count == WITNESS_EVENTS_MAX)
+        if (run->finding.open_rule == 0 &&
+            run->finding.event_count == WITNESS_EVENTS_MAX)
             return;
         witness_event(run, t->attempts.invoke[at]);
         witness_event(run, t->attempts.complete[at]);

@@ -16,6 +16,7 @@
 
 #include <stdatomic.h>
 
+#include "analyzer/anomaly.h"
 #include "analyzer/checkers/facts.h"
 #include "analyzer/verdict.h"
 #include "base/buf.h"
@@ -24,6 +25,16 @@ struct calls;
 
 #define WITNESS_EVENTS_MAX 16
 
+#define CHECKER_RULES_MAX 4
+
+/* The earliest violation of one rule. */
+struct rule_witness {
+    enum anomaly anomaly; /* FOUND_NONE: the checker's */
+    char text[WITNESS_TEXT_MAX];
+    uint32_t events[WITNESS_EVENTS_MAX];
+    uint32_t event_count, shown_at;
+};
+
 /* The result of a checker. */
 struct finding {
     enum verdict verdict;
@@ -31,10 +42,14 @@ struct finding {
     char text[WITNESS_TEXT_MAX];  /* the first witness of INVALID */
     uint32_t events[WITNESS_EVENTS_MAX];
     uint32_t event_count;
-    uint32_t shown_at;   /* the event that completes the witness */
-    uint64_t count;      /* how many violations, or undecided things */
-    bool not_applicable; /* VALID for lack of data; 'reason' says which */
-    const char *anomaly; /* of INVALID; NULL: the checker's */
+    uint32_t shown_at;    /* the event that completes the witness */
+    uint64_t count;       /* how many violations, or undecided things */
+    bool not_applicable;  /* VALID for lack of data; 'reason' says which */
+    enum anomaly anomaly; /* of INVALID; FOUND_NONE: the checker's */
+    /* Each broken rule; the first witness is that of rules[first_rule]. */
+    struct rule_witness rules[CHECKER_RULES_MAX];
+    uint32_t rule_count, first_rule;
+    uint32_t open_rule; /* 1 + the other rule that gets events; 0: the first */
     /* INVALID only because something took too long in this span. */
     bool timed;
     int64_t from_ns, to_ns;
@@ -56,13 +71,13 @@ struct checker_run {
     const atomic_bool *stop; /* ends a search, or NULL */
     bool is_run;             /* the history is of an Ordeal run */
     uint32_t polls;
+    enum anomaly rule; /* of the next violation; FOUND_NONE: the checker's */
     struct finding finding; /* begins as VALID */
 };
 
 struct checker_ops {
     const char *name, *description; /* one line */
-    /* The stable name of a violation; NULL: 'name' with hyphens. */
-    const char *anomaly;
+    enum anomaly anomaly; /* of a violation, unless checker_rule says another */
     /* CHECKER_NEEDS() bits: without a response to one of these functions the
      * checker is not applicable. */
     uint64_t needs;
@@ -102,9 +117,17 @@ checker_expired(struct checker_run *run)
            checker_expired_now(run);
 }
 
+/* Says that the next violation breaks this rule, and not the checker's main
+ * one. Each broken rule is a finding with a witness of its own. */
+static inline void
+checker_rule(struct checker_run *run, enum anomaly rule)
+{
+    run->rule = rule;
+}
+
 /*
- * Records a violation.  The first one keeps its text; true when it is the
- * first, so that the caller adds the events.
+ * Records a violation.  The first of each rule keeps its text; true when it is
+ * the first, so that the caller adds the events.
  */
 bool checker_violation(struct checker_run *run, const char *fmt, ...)
     PRINTF_LIKE(2, 3);

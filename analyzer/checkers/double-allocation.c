@@ -52,5 +52,6 @@ const struct checker_ops checker_double_allocation_ops = {
     .name = "double_allocation",
     .description = "a resource has one lease at a time",
     .needs = CHECKER_NEEDS(RESERVE) | CHECKER_NEEDS(RESERVE_BUNDLE),
+    .anomaly = FOUND_DOUBLE_ALLOCATION,
     .check = double_allocation_check,
 };

@@ -154,6 +154,6 @@ const struct checker_ops checker_dual_primary_ops = {
     .name = "dual_primary",
     .description = "a term has one primary",
     .model = CHECKER_EVERY_MODEL,
-    .anomaly = "split-brain",
+    .anomaly = FOUND_SPLIT_BRAIN,
     .check = dual_primary_check,
 };

@@ -107,6 +107,7 @@ check_reuse(struct checker_run *run, uint32_t op)
         return;
     first = describe_operation(t, other);
     second = describe_operation(t, op);
+    checker_rule(run, FOUND_REUSED_OPERATION_ID);
     if (!checker_violation_at(
             run, t->operations.end[op], t->operations.end[other],
             "%s and %s have one id and other contents, and both "
@@ -152,5 +153,6 @@ const struct checker_ops checker_duplicate_execution_ops = {
     .description = "one operation id with one content has one execution",
     .model = CHECKER_EVERY_MODEL,
     .needs_memory = true,
+    .anomaly = FOUND_DUPLICATE_EXECUTION,
     .check = duplicate_execution_check,
 };

@@ -64,6 +64,7 @@ check_confirmed(struct checker_run *run, uint32_t row)
     id = describe_id(t, e->lease);
     tick = describe_operation(t, e->operation);
     confirm = describe_operation(t, view.confirmed_by);
+    checker_rule(run, FOUND_CONFIRMED_LEASE_EXPIRED);
     if (!checker_violation_at(run, t->operations.end[e->operation], TABLE_NONE,
                               "%s expired lease %s, which %s had confirmed: a "
                               "confirmed lease never expires",
@@ -111,5 +112,6 @@ const struct checker_ops checker_early_expiration_ops = {
     .name = "early_expiration",
     .description = "no lease expires before its deadline or once confirmed",
     .needs = CHECKER_NEEDS(TICK),
+    .anomaly = FOUND_EARLY_EXPIRATION,
     .check = early_expiration_check,
 };

@@ -52,5 +52,6 @@ const struct checker_ops checker_early_reuse_ops = {
     .name = "early_reuse",
     .description = "what was revoked is granted again only when reclaimed",
     .needs = CHECKER_NEEDS(REVOKE),
+    .anomaly = FOUND_EARLY_REUSE,
     .check = early_reuse_check,
 };

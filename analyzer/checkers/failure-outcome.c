@@ -178,5 +178,6 @@ const struct checker_ops checker_failure_outcome_ops = {
     .description = "a failure has the outcome that the failure matrix expects",
     .model = CHECKER_EVERY_MODEL,
     .note = "failure",
+    .anomaly = FOUND_FAILURE_OUTCOME,
     .check = failure_outcome_check,
 };

@@ -76,12 +76,16 @@ hold_misuse_check(struct checker_run *run)
     for (uint32_t i = 0; i < holds.count && !checker_expired(run); i++) {
         const struct hold_fact *h = &holds.items[i];
 
-        if (h->placed_again != TABLE_NONE)
+        if (h->placed_again != TABLE_NONE) {
+            checker_rule(run, FOUND_HOLD_PLACED_TWICE);
             hold_report(run, h->id, h->placed, h->placed_again,
                         "a hold is placed once");
-        if (h->ended_again != TABLE_NONE)
+        }
+        if (h->ended_again != TABLE_NONE) {
+            checker_rule(run, FOUND_HOLD_ENDED_TWICE);
             hold_report(run, h->id, h->ended, h->ended_again,
                         "a hold ends once");
+        }
         if (h->placed != TABLE_NONE && h->ended != TABLE_NONE)
             hold_check_time(run, h);
     }
@@ -93,5 +97,6 @@ const struct checker_ops checker_hold_misuse_ops = {
                    "it",
     .model = "pool",
     .needs = CHECKER_NEEDS(PLACE_HOLD),
+    .anomaly = FOUND_HOLD_MISUSE,
     .check = hold_misuse_check,
 };

@@ -279,5 +279,6 @@ lost_write_check(struct checker_run *run)
 const struct checker_ops checker_lost_write_ops = {
     .name = "lost_write",
     .description = "what was acknowledged is there after the heal",
+    .anomaly = FOUND_LOST_WRITE,
     .check = lost_write_check,
 };

@@ -148,5 +148,6 @@ phantom_result_check(struct checker_run *run)
 const struct checker_ops checker_phantom_result_ops = {
     .name = "phantom_result",
     .description = "everything an answer shows was made by some operation",
+    .anomaly = FOUND_PHANTOM_RESULT,
     .check = phantom_result_check,
 };

@@ -204,5 +204,6 @@ const struct checker_ops checker_pool_overcommit_ops = {
     .description = "held and consumed never exceed a pool",
     .model = "pool",
     .needs = CHECKER_NEEDS(PLACE_HOLD),
+    .anomaly = FOUND_POOL_OVERCOMMIT,
     .check = pool_overcommit_check,
 };

@@ -139,14 +139,18 @@ check_order(struct checker_run *run, struct entries *all)
             all->latest[i] = all->latest[i - 1];
         else
             latest = e;
-        if (e.end < latest.invoke)
+        if (e.end < latest.invoke) {
+            checker_rule(run, FOUND_POSITION_OUT_OF_ORDER);
             report(run, &latest, &e,
                    "the second was answered before the first was invoked");
+        }
         if (e.lease != TABLE_NONE || !run->table->promises.primary)
             continue;
-        if (termed && term.term > e.term)
+        if (termed && term.term > e.term) {
+            checker_rule(run, FOUND_TERM_DECREASED);
             report(run, &term, &e,
                    "the term of the first is higher, and terms never fall");
+        }
         term = e;
         termed = true;
     }
@@ -177,6 +181,7 @@ check_read(struct checker_run *run, struct entries *e, uint32_t answer)
         return;
     read = describe_answer(t, answer);
     who = describe_operation(t, last.operation);
+    checker_rule(run, FOUND_POSITION_OUT_OF_ORDER);
     if (!checker_violation_at(run, a->event, TABLE_NONE,
                               "%s shows the state of position %llu, but %s at "
                               "position %llu was invoked only after that",
@@ -215,5 +220,6 @@ const struct checker_ops checker_position_conflict_ops = {
     .name = "position_conflict",
     .description = "positions are one order and agree with real time",
     .model = CHECKER_EVERY_MODEL,
+    .anomaly = FOUND_POSITION_CONFLICT,
     .check = position_conflict_check,
 };

@@ -160,5 +160,6 @@ const struct checker_ops checker_quota_overspend_ops = {
     .description = "no bucket gives more than it was filled with",
     .model = "quota",
     .needs = CHECKER_NEEDS(DEBIT),
+    .anomaly = FOUND_QUOTA_OVERSPEND,
     .check = quota_overspend_check,
 };

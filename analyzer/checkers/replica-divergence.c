@@ -68,6 +68,6 @@ const struct checker_ops checker_replica_divergence_ops = {
     .name = "replica_divergence",
     .description = "replicas have one state at one position",
     .model = CHECKER_EVERY_MODEL,
-    .anomaly = "divergence",
+    .anomaly = FOUND_DIVERGENCE,
     .check = replica_divergence_check,
 };

@@ -64,27 +64,59 @@ verdict_of(const json_t *object)
     return VERDICT_UNKNOWN;
 }
 
-static json_t *
-report_anomaly(const struct checker_ops *ops, const struct finding *f)
+static const char *
+report_anomaly(const struct checker_ops *ops, const struct finding *f,
+               enum anomaly rule)
 {
-    CLEANUP_FREE char *name = xstrdup(ops->name);
+    return anomaly_info(rule != FOUND_NONE         ? rule
+                        : f->anomaly != FOUND_NONE ? f->anomaly
+                                                   : ops->anomaly)
+        ->id;
+}
 
-    if (f->anomaly != NULL || ops->anomaly != NULL)
-        return json_string(f->anomaly != NULL ? f->anomaly : ops->anomaly);
-    for (char *c = name; (c = strchr(c, '_')) != NULL;)
-        *c = '-';
-    return json_string(name);
+static json_t *
+report_events(const uint32_t *events, uint32_t count)
+{
+    json_t *all = json_array();
+
+    for (uint32_t i = 0; i < count; i++)
+        json_array_append_new(all, json_integer(events[i]));
+    return all;
+}
+
+/* Lists the broken rules, unless only the checker's main rule is broken. */
+static void
+report_add_rules(json_t *entry, const struct checker_ops *ops,
+                 const struct finding *f)
+{
+    json_t *all;
+
+    if (f->rule_count <= 1 && f->rules[0].anomaly == FOUND_NONE)
+        return;
+    all = json_array();
+    for (uint32_t i = 0; i < f->rule_count; i++) {
+        const struct rule_witness *w = &f->rules[i];
+        bool first = i == f->first_rule;
+
+        json_array_insert_new(
+            all, first ? 0 : i,
+            json_pack("{s:s, s:o, s:o?}", "anomaly",
+                      report_anomaly(ops, f, w->anomaly), "events",
+                      first ? report_events(f->events, f->event_count)
+                            : report_events(w->events, w->event_count),
+                      "text", json_string(first ? f->text : w->text)));
+    }
+    json_object_set_new(entry, "witnesses", all);
 }
 
 void
 report_add(json_t *result, const struct checker_ops *ops,
            const struct finding *f)
 {
-    json_t *entry = json_object(), *events = json_array();
+    json_t *entry = json_object(),
+           *events = report_events(f->events, f->event_count);
     bool skipped = f->not_applicable && f->verdict == VERDICT_VALID;
 
-    for (uint32_t i = 0; i < f->event_count; i++)
-        json_array_append_new(events, json_integer(f->events[i]));
     json_object_set_new(entry, "checker", json_string(ops->name));
     json_object_set_new(entry, "verdict",
                         json_string(skipped ? REPORT_NOT_APPLICABLE
@@ -92,8 +124,11 @@ report_add(json_t *result, const struct checker_ops *ops,
     json_object_set_new(entry, "count", json_integer((json_int_t)f->count));
     if (f->verdict == VERDICT_UNKNOWN || skipped)
         json_object_set_new(entry, "reason", json_string(f->reason));
-    if (f->verdict == VERDICT_INVALID)
-        json_object_set_new(entry, "anomaly", report_anomaly(ops, f));
+    if (f->verdict == VERDICT_INVALID) {
+        json_object_set_new(entry, "anomaly",
+                            json_string(report_anomaly(ops, f, FOUND_NONE)));
+        report_add_rules(entry, ops, f);
+    }
     if (f->timed)
         json_object_set_new(entry, "timed",
                             json_pack("{s:I, s:I}", "from_ns",
@@ -214,9 +249,12 @@ report_merge_checker(json_t *result, const json_t *checker,
     static const char *const keys[] = {"engine", "confirmed_by"};
     json_t *all = json_object_get(result, "checkers");
     json_t *entry = json_deep_copy(checker);
+    json_t *witnesses = json_object_get(entry, "witnesses");
     size_t at = report_find(result, json_get_string(checker, "checker"));
 
     report_name_events(json_object_get(entry, "witness"), judged);
+    for (size_t i = 0; i < json_array_size(witnesses); i++)
+        report_name_events(json_array_get(witnesses, i), judged);
     for (size_t i = 0; i < ARRAY_LEN(keys); i++)
         if (json_object_get(judged, keys[i]) != NULL)
             json_object_set(entry, keys[i], json_object_get(judged, keys[i]));

@@ -36,9 +36,6 @@ void report_undecided(json_t *result, const char *reason);
  * apply. */
 void report_add_entry(json_t *result, json_t *checker); /* takes */
 
-/* Returns the result's "findings" for these checkers (findings.c). */
-json_t *findings_new(const json_t *checkers, const char *workload);
-
 /* For a terminal; the first line is the verdict. */
 void report_print(const json_t *result, const char *path, FILE *out);
 

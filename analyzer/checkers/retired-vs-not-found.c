@@ -80,10 +80,12 @@ retired_read(struct checker_run *run, uint32_t answer)
                            "it had been granted");
         return;
     }
-    if (!view.may_be_gone && !retired_possible(run, lease, &vp))
+    if (!view.may_be_gone && !retired_possible(run, lease, &vp)) {
+        checker_rule(run, FOUND_RETIRED_TOO_EARLY);
         retired_report(run, answer, lease,
                        "says that it retired, but neither it nor any lease "
                        "with a higher id can have by then");
+    }
 }
 
 static void
@@ -98,10 +100,12 @@ retired_command(struct checker_run *run, uint32_t op)
     if (f->leases[lease].creator == TABLE_NONE)
         return;
     lease_outlook(f, lease, &vp, &view);
-    if ((view.states & STATES_ENDED) == 0)
+    if ((view.states & STATES_ENDED) == 0) {
+        checker_rule(run, FOUND_RETIRED_TOO_EARLY);
         retired_report(run, o->answer[op], lease,
                        "was answered 'reservation_retired', but no release, "
                        "expiry or reclaim of it can have happened by then");
+    }
 }
 
 static void
@@ -126,5 +130,6 @@ const struct checker_ops checker_retired_vs_not_found_ops = {
     .needs = CHECKER_NEEDS(GET_LEASE) | CHECKER_NEEDS(CONFIRM) |
              CHECKER_NEEDS(RELEASE) | CHECKER_NEEDS(REVOKE) |
              CHECKER_NEEDS(RECLAIM),
+    .anomaly = FOUND_RETIRED_VS_NOT_FOUND,
     .check = retired_check,
 };

@@ -79,6 +79,7 @@ check_accepted(struct checker_run *run, uint32_t op,
                "answer shows");
     } else if (creator != TABLE_NONE &&
                o->holder[t->answers[creator].operation] != o->holder[op]) {
+        checker_rule(run, FOUND_WRONG_HOLDER);
         report(run, op, t->answers[creator].operation,
                "though another holder had been granted it");
     }
@@ -132,5 +133,6 @@ const struct checker_ops checker_stale_holder_ops = {
     .name = "stale_holder",
     .description = "an old epoch, a wrong holder or an ended lease is refused",
     .needs = CHECKER_NEEDS(CONFIRM) | CHECKER_NEEDS(RELEASE),
+    .anomaly = FOUND_STALE_HOLDER,
     .check = stale_holder_check,
 };

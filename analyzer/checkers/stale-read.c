@@ -124,6 +124,7 @@ before_fence(struct checker_run *run, uint32_t answer)
         answer_applied(t, a) >= required)
         return false;
     read = describe_answer(t, answer);
+    checker_rule(run, FOUND_STALE_FENCED_READ);
     if (checker_violation_at(run, a->event, TABLE_NONE,
                              "fenced %s asked for a state at or after position "
                              "%llu and got that of position %llu",
@@ -208,5 +209,6 @@ const struct checker_ops checker_stale_read_ops = {
     .name = "stale_read",
     .description = "a read keeps the claim it made, by value and by position",
     .model = CHECKER_EVERY_MODEL,
+    .anomaly = FOUND_STALE_READ,
     .check = stale_read_check,
 };

@@ -260,6 +260,6 @@ const struct checker_ops checker_unexpected_exit_ops = {
     .description = "no process of a service crashes",
     .model = CHECKER_EVERY_MODEL,
     .note = "services",
-    .anomaly = "crash",
+    .anomaly = FOUND_CRASH,
     .check = unexpected_exit_check,
 };

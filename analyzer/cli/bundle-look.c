@@ -11,6 +11,7 @@
 
 #include "analyzer/checkers/checker.h"
 #include "analyzer/cli/bundle-look.h"
+#include "analyzer/judge/findings.h"
 #include "analyzer/own/own.h"
 #include "artifacts/bundle.h"
 #include "base/cleanup.h"
@@ -96,6 +97,7 @@ bundle_look_add(const struct bundle_look *look, bool all_checkers,
             (ops == NULL || ops->note != NULL) && !report_has(result, name))
             report_add_entry(result, json_deep_copy(checker));
     }
+    findings_add(result, NULL);
 }
 
 void

@@ -76,6 +76,11 @@ decision_release(struct decision *d)
     for (uint32_t i = 0; i < d->edge_count; i++) {
         free(d->edges[i].text);
     }
+    if (d->more != NULL) {
+        decision_release(d->more);
+        free(d->more);
+    }
+    free(d->txn.named);
     free(d->edges);
     free(d->order);
     free(d->sources);

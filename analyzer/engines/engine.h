@@ -22,6 +22,7 @@
 
 #include <stdatomic.h>
 
+#include "analyzer/anomaly.h"
 #include "analyzer/calls/model.h"
 #include "analyzer/verdict.h"
 #include "base/clock.h"
@@ -96,6 +97,19 @@ struct decision {
     const char *engine;
     char headline[DECISION_HEADLINE_MAX]; /* INVALID: the broken guarantee */
     char reason[REASON_TEXT_MAX];         /* UNKNOWN: why */
+    bool internal;         /* UNKNOWN because of a bug of Ordeal */
+    enum anomaly anomaly;  /* INVALID; FOUND_NONE: the engine cannot name it */
+    uint32_t key;          /* INVALID, by check_calls: that of the problem */
+    struct decision *more; /* INVALID: the next distinct anomaly, or NULL */
+    /* INVALID, of transactions. */
+    struct decision_txn {
+        const char *suffix; /* of the anomaly: "-realtime"; NULL: none */
+        /* What the smallest core shows, if that is another anomaly. */
+        enum anomaly part;
+        const char *part_suffix;
+        uint32_t *named, named_count; /* the calls T1, T2, ... */
+        uint32_t example_at;          /* where the headline's example begins */
+    } txn;
     uint32_t *order; /* VALID: the calls that took effect, in that order */
     uint32_t order_count;
     /* VALID, of transactions at levels where the order does not tell which of

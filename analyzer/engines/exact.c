@@ -20,6 +20,10 @@
 void
 exact_valid(struct decision *d, uint32_t *order, uint32_t count)
 {
+    if (d->anomaly != FOUND_NONE) {
+        free(order);
+        return;
+    }
     d->verdict = VERDICT_VALID;
     d->order = order;
     d->order_count = count;
@@ -30,6 +34,9 @@ exact_unknown(struct decision *d, const char *fmt, ...)
 {
     va_list args;
 
+    if (d->anomaly != FOUND_NONE) {
+        return;
+    }
     d->verdict = VERDICT_UNKNOWN;
     va_start(args, fmt);
     (void)vsnprintf(d->reason, sizeof(d->reason), fmt, args);
@@ -63,6 +70,9 @@ exact_invalid(struct decision *d, const uint32_t *core, uint32_t count,
     va_list args;
     uint32_t kept = 0;
 
+    if (d == NULL) {
+        return;
+    }
     d->verdict = VERDICT_INVALID;
     d->core = xcalloc(count == 0 ? 1 : count, sizeof(*d->core));
     for (uint32_t i = 0; i < count; i++) {
@@ -77,8 +87,24 @@ exact_invalid(struct decision *d, const uint32_t *core, uint32_t count,
     }
     d->core_count = kept;
     va_start(args, fmt);
-    (void)vsnprintf(d->headline, sizeof(d->headline), fmt, args);
+    anomaly_vsay(d->headline, sizeof(d->headline), fmt, args);
     va_end(args);
+}
+
+struct decision *
+exact_found(struct decision *d, enum anomaly a)
+{
+    while (d->anomaly != FOUND_NONE) {
+        if (d->anomaly == a) {
+            return NULL;
+        }
+        if (d->more == NULL) {
+            d->more = xcalloc(1, sizeof(*d->more));
+        }
+        d = d->more;
+    }
+    d->anomaly = a;
+    return d;
 }
 
 void
@@ -125,7 +151,7 @@ exact_invalid_prefix(struct decision *d, const struct problem *p, uint32_t end,
 void
 exact_edge(struct decision *d, uint32_t from, uint32_t to, enum edge_kind kind)
 {
-    if (from == EXACT_NONE || to == EXACT_NONE || from == to ||
+    if (d == NULL || from == EXACT_NONE || to == EXACT_NONE || from == to ||
         d->edge_count == DECISION_EDGES_MAX) {
         return;
     }

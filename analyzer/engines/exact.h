@@ -27,6 +27,14 @@ void exact_unknown(struct decision *d, const char *fmt, ...) PRINTF_LIKE(2, 3);
 bool exact_expired(struct budget *b, struct decision *d);
 bool exact_take(struct budget *b, size_t bytes, struct decision *d);
 
+/*
+ * Returns the decision that exact_invalid and exact_edge fill for this anomaly:
+ * 'd' for the first one, then one in d->more. NULL, which they ignore, if the
+ * anomaly has its example. An engine can thus go on and find others;
+ * exact_valid and exact_unknown then leave the verdict alone.
+ */
+struct decision *exact_found(struct decision *d, enum anomaly a);
+
 /* Copies the calls, sorts them, drops doubles and EXACT_NONE. */
 void exact_invalid(struct decision *d, const uint32_t *core, uint32_t count,
                    const char *fmt, ...) PRINTF_LIKE(4, 5);

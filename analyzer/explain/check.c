@@ -35,6 +35,8 @@
  * history has the same core on a busy machine. */
 #define PROOF_STEPS 1000000
 #define PROOF_STEPS_PER_CALL 400
+/* How long the anomalies of further invalid parts are looked for. */
+#define OTHER_PARTS_NS (20 * NS_PER_S)
 
 struct judged {
     enum verdict verdict;
@@ -91,6 +93,7 @@ part_bug(struct decision *d, const char *engine, const char *what)
              what);
     decision_release(d);
     d->verdict = VERDICT_UNKNOWN;
+    d->internal = true;
     d->engine = engine;
     snprintf(d->reason, sizeof(d->reason), "%s", reason);
 }
@@ -160,9 +163,7 @@ part_ask(struct check *k, const struct engine_ops *e, const struct problem *p,
 static void
 part_keep(struct decision *ret, struct decision *d)
 {
-    bool bug = strncmp(ret->reason, "internal:", 9) == 0;
-
-    if (d->verdict == VERDICT_UNKNOWN && bug) {
+    if (d->verdict == VERDICT_UNKNOWN && ret->internal) {
         decision_release(d);
         return;
     }
@@ -432,6 +433,77 @@ check_prove_invalid(struct check *k)
     }
 }
 
+/* Returns the end of the list of anomalies, or NULL if it has this one. */
+static struct decision **
+check_place(struct decision *d, enum anomaly a)
+{
+    while (d->anomaly != a && d->more != NULL) {
+        d = d->more;
+    }
+    return d->anomaly == a ? NULL : &d->more;
+}
+
+/* Moves the new anomalies of a part into the result. Takes the list. */
+static void
+check_adopt(struct check *k, const struct problem *p, struct decision *list)
+{
+    while (list != NULL) {
+        struct decision *d = list;
+        struct decision **place = check_place(&k->ret->decision, d->anomaly);
+
+        list = TAKE(d->more);
+        if (place != NULL && d->verdict == VERDICT_INVALID) {
+            part_confirm(k, p, d);
+        }
+        if (place != NULL && d->verdict == VERDICT_INVALID) {
+            d->key = p->key;
+            *place = d;
+        } else {
+            decision_release(d);
+            free(d);
+        }
+    }
+}
+
+/* Names the anomaly of each invalid part, so that that of the first one hides
+ * no other. A part for which no time is left counts as an unnamed anomaly. */
+static void
+check_other_parts(struct check *k)
+{
+    struct check_result *r = k->ret;
+    int64_t until_ns = clock_now_ns(k->clock) + OTHER_PARTS_NS;
+
+    k->deadline_ns = until_ns < k->deadline_ns ? until_ns : k->deadline_ns;
+    for (uint32_t i = 0; i < r->parts.count; i++) {
+        const struct problem *p = &r->parts.problems[i];
+        struct budget b = check_budget(k);
+
+        if (k->judged[i].verdict != VERDICT_INVALID || i == k->worst) {
+            continue;
+        }
+        struct decision *d = xcalloc(1, sizeof(*d));
+        if (clock_now_ns(k->clock) < k->deadline_ns) {
+            part_decide(k, p, d);
+        }
+        if (d->verdict != VERDICT_INVALID) {
+            decision_release(d);
+            d->verdict = VERDICT_INVALID;
+            d->anomaly =
+                k->c->model->step != NULL ? FOUND_NON_LINEARIZABLE : FOUND_NONE;
+            anomaly_say(d->headline, sizeof(d->headline),
+                        "another key is invalid, and no time was left to name "
+                        "its anomaly");
+        } else if (check_holds_core(p, d)) {
+            b.steps_max = check_proof_steps(p->count);
+            if (d->core_count > 0 && d->core_firm == NULL) {
+                explain_shrink(p, d, &b);
+            }
+            explain_words(p, d);
+        }
+        check_adopt(k, p, d);
+    }
+}
+
 /* ---- merging orders ---- */
 
 /* Returns the heap entry of a part whose next call is order[at]. Its priority
@@ -574,9 +646,10 @@ check_contradiction(const struct calls *c, struct check_result *r)
     r->invalid_parts = 1;
     d->verdict = VERDICT_INVALID;
     d->engine = "folding";
-    snprintf(d->headline, sizeof(d->headline), "%s (lines %u and %u)",
-             c->contradiction, c->contradiction_lines[0],
-             c->contradiction_lines[1]);
+    d->anomaly = FOUND_DUPLICATE_EXECUTION;
+    anomaly_say(d->headline, sizeof(d->headline), "%s (lines %u and %u)",
+                c->contradiction, c->contradiction_lines[0],
+                c->contradiction_lines[1]);
     d->core = xcalloc(2, sizeof(*d->core));
     for (uint32_t i = 0; i < c->count && d->core_count < 2; i++) {
         for (uint32_t j = 0; j < 2; j++) {
@@ -629,6 +702,12 @@ check_judge(struct check *k)
         check_prove_invalid(k);
     }
     r->verdict = r->decision.verdict;
+    for (struct decision *d = &r->decision; d != NULL; d = d->more) {
+        d->key = r->problem.key;
+    }
+    if (r->verdict == VERDICT_INVALID && k->options->all_anomalies) {
+        check_other_parts(k);
+    }
     for (uint32_t i = 0; i < r->parts.count; i++) {
         free(k->judged[i].order);
     }

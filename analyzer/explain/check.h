@@ -17,6 +17,7 @@ struct check_options {
     size_t memory_bytes;     /* cap for the engines; 0: the default */
     unsigned jobs;           /* threads; 0: one per processor */
     bool no_shrink;          /* cores stay as found, and get no words */
+    bool all_anomalies;      /* of all invalid parts, in decision.more */
     const atomic_bool *stop; /* set by SIGTERM: end with what there is */
 };
 

@@ -26,7 +26,8 @@
 bool explain_shrink(const struct problem *p, struct decision *d,
                     struct budget *b);
 
-/* Fills in what the engine left out: headline, edges, their sentences. */
+/* Fills in what the engine left out: anomaly, headline, edges, their sentences.
+ */
 void explain_words(const struct problem *p, struct decision *d);
 
 /* What was due instead of the core's last answer: "the register holds 3", by

@@ -126,6 +126,7 @@ kernel_get(struct story *s)
     const struct calls *c = s->c;
     uint32_t call = s->last;
 
+    s->anomaly = FOUND_STALE_READ;
     buf_printf(&s->out, "resource %s was read as %s",
                story_value(s, c->a[call]), kernel_state_name(c->result[call]));
     if (c->b[call] != VALUE_ABSENT)

@@ -24,6 +24,7 @@ struct story {
     uint32_t other; /* of two, the other; STORY_NONE: there are not two */
     char text[4][96];
     unsigned text_next;
+    enum anomaly anomaly; /* that the headline tells, or FOUND_NONE */
     struct buf out;
 };
 

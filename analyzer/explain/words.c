@@ -16,6 +16,7 @@
 #include "analyzer/calls/functions.h"
 #include "analyzer/explain/explain.h"
 #include "analyzer/explain/story.h"
+#include "analyzer/formats/names.h"
 
 uint32_t
 words_number(const struct decision *d, uint32_t call)
@@ -186,6 +187,7 @@ register_lost_update(struct story *s)
             buf_puts(&s->out, k == 0 ? "" : " and");
             register_saw(s, winners[k]);
         }
+        s->anomaly = FOUND_TWO_WINNERS;
         buf_printf(&s->out, ", though %s was written only once: a lost update",
                    story_value(s, old));
         return true;
@@ -207,6 +209,7 @@ register_headline(struct story *s)
     if (f != REGISTER_READ && f != REGISTER_CAS)
         return false;
     if (refused) {
+        s->anomaly = FOUND_REFUSED_CAS;
         buf_printf(&s->out, "a change from %s was refused to client %u though ",
                    story_value(s, seen), story_client(s, s->last));
         subject(s, "register");
@@ -219,11 +222,14 @@ register_headline(struct story *s)
             return false;
     subject(s, "register");
     register_saw(s, s->last);
+    s->anomaly = f == REGISTER_READ ? FOUND_STALE_READ : FOUND_NONE;
     failed = calls_failed(c, c->key[s->last], seen);
     if (!register_anyone_puts(s, seen) && failed != 0) {
+        s->anomaly = FOUND_FAILED_WRITE;
         buf_printf(&s->out, ", though the write of %s had failed (line %u)",
                    story_value(s, seen), failed);
     } else if (!register_anyone_puts(s, seen)) {
+        s->anomaly = FOUND_NEVER_WRITTEN;
         buf_printf(&s->out, ", and nothing ever wrote %s",
                    story_value(s, seen));
     } else if (s->firm_count == 1) {
@@ -249,6 +255,7 @@ text_headline(struct story *s)
 
     if (c->function[s->last] != REGISTER_READ)
         return false;
+    s->anomaly = FOUND_STALE_READ;
     subject(s, "register");
     buf_printf(&s->out, " was read as %s by client %u",
                story_value(s, c->result[s->last]), story_client(s, s->last));
@@ -332,6 +339,7 @@ taken_headline(struct story *s, const char *noun, const char *put,
     if (c->function[s->last] != QUEUE_DEQUEUE)
         return false;
     if (value == VALUE_NIL) {
+        s->anomaly = FOUND_FALSE_EMPTY;
         subject(s, noun);
         buf_printf(&s->out,
                    " was found empty by client %u though something "
@@ -339,6 +347,7 @@ taken_headline(struct story *s, const char *noun, const char *put,
                    story_client(s, s->last));
         return true;
     }
+    s->anomaly = FOUND_OUT_OF_ORDER;
     if (taken_in_turn(s, noun, put, taken))
         return true;
     for (uint32_t i = 0; i < s->p->count; i++) {
@@ -349,11 +358,14 @@ taken_headline(struct story *s, const char *noun, const char *put,
     buf_printf(&s->out, "%s was %s by client %u", story_value(s, value), taken,
                story_client(s, s->last));
     if (puts == 0) {
+        s->anomaly = FOUND_NEVER_PUT;
         buf_printf(&s->out, ", and was never %s", put);
     } else if (s->firm_count == 1) {
+        s->anomaly = FOUND_READ_FROM_FUTURE;
         buf_printf(&s->out, " before anyone began to put it in");
     } else if (s->other != STORY_NONE && c->result[s->other] == value &&
                c->function[s->other] == QUEUE_DEQUEUE) {
+        s->anomaly = FOUND_TAKEN_TWICE;
         buf_printf(&s->out, " and again by client %u; it was %s %s",
                    story_client(s, s->other), put,
                    puts == 1 ? "once" : "not often enough");
@@ -405,6 +417,7 @@ set_read_headline(struct story *s)
         return;
     }
     bool there = set_shows(c, s->last, element);
+    s->anomaly = there ? FOUND_EXTRA_ELEMENT : FOUND_MISSING_ELEMENT;
     subject(s, "set");
     buf_printf(&s->out, " %s %s, which %s have been there",
                there ? "with" : "without", story_value(s, element),
@@ -507,6 +520,7 @@ lock_headline(struct story *s)
             buf_puts(&s->out, ": nothing released it in between");
         }
     } else if (acquired) {
+        s->anomaly = model_is(s, "slots") ? FOUND_SLOT_HELD : FOUND_NONE;
         buf_puts(&s->out, " when it was certainly held");
     } else if (s->other != STORY_NONE &&
                c->function[s->other] == LOCK_ACQUIRE &&
@@ -602,9 +616,39 @@ headline_of_last(const struct calls *c, struct decision *d)
         buf_printf(&text, "; the last is in line %u: ", c->end_line[last]);
         model_describe(c, last, &text);
     }
-    snprintf(d->headline, sizeof(d->headline),
-             "no order of %u calls explains their answers%s", d->core_count,
-             text.truncated ? "" : buf_text(&text));
+    anomaly_say(d->headline, sizeof(d->headline),
+                "no order of %u calls explains their answers%s", d->core_count,
+                text.truncated ? "" : buf_text(&text));
+}
+
+/* Whether the calls that contradict are writes and at least one compare-and-set
+ * that succeeded: it overwrote a value that its client never saw. */
+static bool
+words_is_stale_cas(const struct calls *c, const struct decision *d)
+{
+    bool any = false;
+
+    for (uint32_t i = 0; i < d->core_count; i++) {
+        uint32_t call = d->core[i];
+        const char *function = c->model->functions[c->function[call]];
+
+        if (!words_firm(d, i) || strcmp(function, "write") == 0)
+            continue;
+        if (strcmp(function, "cas") != 0 ||
+            (c->complete[call] != CALL_OPEN && c->result[call] == 0))
+            return false;
+        any = true;
+    }
+    return any;
+}
+
+/* Returns the anomaly of a core that neither engine nor story has named. */
+static enum anomaly
+words_anomaly(const struct calls *c, const struct decision *d)
+{
+    if (names_have("mutex fenced-lock lease lease-kernel", c->model->name))
+        return FOUND_MUTUAL_EXCLUSION;
+    return words_is_stale_cas(c, d) ? FOUND_STALE_CAS : FOUND_NON_LINEARIZABLE;
 }
 
 void
@@ -624,11 +668,16 @@ explain_words(const struct problem *p, struct decision *d)
             headline_in_general(&s);
             told = true;
         }
-        if (told)
-            snprintf(d->headline, sizeof(d->headline), "%s", buf_text(&s.out));
+        if (told) {
+            d->anomaly = s.anomaly;
+            anomaly_say(d->headline, sizeof(d->headline), "%s",
+                        buf_text(&s.out));
+        }
         buf_release(&s.out);
     }
     if (d->headline[0] == '\0')
         headline_of_last(p->calls, d);
+    if (d->anomaly == FOUND_NONE && p->calls->model->step != NULL)
+        d->anomaly = words_anomaly(p->calls, d);
     words_edges(p, d);
 }

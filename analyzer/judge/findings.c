@@ -1,148 +1,292 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The list of findings. Signatures are stored in users' files. */
+/*
+ * Makes findings from the fields of the checkers' entries. An entry has a
+ * finding for each of its "witnesses", or else for each of its "crashes", or
+ * else one. The entries of older releases are a subset of today's.
+ *
+ * A signature is the same in every run, on every node and with every seed:
+ *
+ *   linearizable: register, stale read
+ *   list-append: G-single
+ *   unexpected_exit: etcd, signal 6: tocommit(#) is out of range at commitTo
+ */
 #include "config.h"
 
 #include "analyzer/analyzer.h"
-#include "analyzer/checkers/report.h"
 #include "analyzer/formats/names.h"
+#include "analyzer/judge/findings.h"
+#include "analyzer/own/own.h"
 #include "base/json-get.h"
+#include "base/map.h"
 
-#define SIGNATURE_MAX 512
+#define SIGNATURE_MAX 1024
 
-/* Words of a witness, and the anomaly that they mean. The first match wins. */
-static const struct {
-    const char *checker, *words, *anomaly;
-} signature_anomalies[] = {
-    {"linearizable", "nothing ever wrote", "value never written"},
-    {"linearizable", "was never written", "value never written"},
-    {"linearizable", "had failed", "failed write visible"},
-    {"set-full", "lost: ", "lost"},
-    {"set-full", "stale", "stale"},
-    {"set-full", "never added", "unexpected"},
-    {"set-full", "had failed", "failed write visible"},
-    {"set-full", " twice", "duplicated"},
-    {"total-queue", "lost: ", "lost"},
-    {"total-queue", "duplicated: ", "duplicated"},
-    {"total-queue", "unexpected: ", "unexpected"},
-    {"bank", "overdrawn", "negative balance"},
-    {"bank", "total", "wrong total"},
+struct findings {
+    json_t *all;
+    const char *workload;
+    const struct table *table; /* or NULL */
+    const json_t *entry;
+    const char *checker; /* the entry's name */
 };
 
-static const char *
-signature_anomaly(const char *checker, const char *text)
-{
-    for (size_t i = 0; i < ARRAY_LEN(signature_anomalies); i++)
-        if (strncmp(checker, signature_anomalies[i].checker,
-                    strlen(signature_anomalies[i].checker)) == 0 &&
-            strstr(text, signature_anomalies[i].words) != NULL)
-            return signature_anomalies[i].anomaly;
-    return NULL;
-}
+/* ---- where and when ---- */
 
 static void
-signature_put(struct buf *out, const char *workload, const json_t *checker)
+findings_add_node(const struct table *t, uint32_t node, json_t *nodes)
 {
-    const char *name = json_get_text(checker, "checker");
-    const char *text =
-        json_get_text(json_object_get(checker, "witness"), "text");
-    const char *anomaly = signature_anomaly(name, text);
-    const char *own = json_get_string_or(checker, "anomaly", name);
-    const char *level = strstr(text, ", so not ");
+    json_t *other;
+    size_t i;
 
-    /* Whether the name has the anomaly depends on the order of witnesses. */
-    if (strncmp(name, "own_checker", strlen("own_checker")) == 0) {
-        buf_printf(out, "own_checker: %s, %s", workload, own);
-        return;
+    json_array_foreach (nodes, i, other) {
+        if (json_string_is(other, t->names[node]))
+            return;
     }
-    buf_puts(out, name);
-    if (strcmp(name, "linearizable") == 0)
-        buf_printf(out, ": %s%s%s", workload, anomaly == NULL ? "" : ", ",
-                   anomaly == NULL ? "" : anomaly);
-    else if (anomaly != NULL)
-        buf_printf(out, ": %s", anomaly);
-    else if (level != NULL && strncmp(text, "no order", 8) != 0)
-        buf_printf(out, ": %.*s", (int)strcspn(text, ",("), text); /* Adya's */
-    else if (!names_alike(name, own))
-        buf_printf(out, ": %s", own);
+    if (node != 0)
+        json_array_append_new(nodes, json_string(t->names[node]));
 }
 
+/* Adds the nodes of the events, and the time of the last one. */
 static void
-signature_add(json_t *findings, const char *signature, const json_t *checker,
-              const char *text)
+findings_locate(const struct table *t, json_t *finding)
+{
+    json_t *nodes = json_object_get(finding, "nodes"), *event;
+    const struct attempts *a = &t->attempts;
+    struct map events = {0};
+    int64_t last = -1;
+    size_t k;
+
+    json_array_foreach (json_object_get(finding, "events"), k, event) {
+        int64_t number = json_integer_value(event);
+
+        if (number < 0 || number >= t->event_count)
+            continue;
+        *map_put(&events, map_key((uint64_t)number)) = 1;
+        last = number > last ? number : last;
+    }
+    for (uint32_t i = 0; i < a->count && a->invoke[i] <= last; i++)
+        if (map_get(&events, map_key(a->invoke[i])) != MAP_NONE ||
+            map_get(&events, map_key(a->complete[i])) != MAP_NONE)
+            findings_add_node(t,
+                              a->answer[i] != TABLE_NONE &&
+                                      t->answers[a->answer[i]].node != 0
+                                  ? t->answers[a->answer[i]].node
+                                  : a->node[i],
+                              nodes);
+    for (uint32_t i = 0; i < t->remark_count; i++)
+        if (map_get(&events, map_key(t->remarks[i].event)) != MAP_NONE)
+            findings_add_node(t, t->remarks[i].node, nodes);
+    if (last >= 0)
+        json_object_set_new(
+            finding, "time_ns",
+            json_integer(
+                (int64_t)((uint64_t)table_time(t, (uint32_t)last) -
+                          (uint64_t)json_get_int(t->meta, "zero_ns"))));
+    map_release(&events);
+}
+
+/* ---- signatures ---- */
+
+static bool
+findings_have(const json_t *all, const char *key, const char *text)
 {
     json_t *finding;
     size_t i;
 
-    json_array_foreach (findings, i, finding) {
-        if (json_get_is(finding, "signature", signature))
-            return;
+    json_array_foreach ((json_t *)all, i, finding) {
+        if (json_get_is(finding, key, text))
+            return true;
     }
-    json_array_append_new(
-        findings,
-        json_pack(
-            "{s:s, s:s, s:s, s:[], s:o, s:s}", "signature", signature,
-            "checker", json_get_text(checker, "checker"), "anomaly",
-            json_get_string_or(checker, "anomaly",
-                               json_get_text(checker, "checker")),
-            "nodes", "events",
-            json_is_array(json_get_path(checker, "witness", "events"))
-                ? json_deep_copy(json_get_path(checker, "witness", "events"))
-                : json_array(),
-            "text", text));
+    return false;
+}
+
+static void
+findings_append(struct findings *f, const char *signature, const char *former,
+                const char *anomaly, const json_t *witness)
+{
+    const json_t *events = json_object_get(witness, "events");
+    json_t *finding;
+
+    if (findings_have(f->all, "signature", signature))
+        return;
+    if (events == NULL) /* a foreign history */
+        events = json_object_get(witness, "lines");
+    finding = json_pack(
+        "{s:s, s:s*, s:s, s:s, s:s*, s:[], s:o, s:s}", "signature", signature,
+        "former", strcmp(former, signature) == 0 ? NULL : former, "checker",
+        f->checker, "anomaly", anomaly, "key", json_get_string(witness, "key"),
+        "nodes", "events",
+        json_is_array(events) ? json_deep_copy(events) : json_array(), "text",
+        json_get_text(witness, "text"));
+    if (f->table != NULL)
+        findings_locate(f->table, finding);
+    json_array_append_new(f->all, finding);
+}
+
+/* Adds the finding of an anomaly of the table. Without one, the finding is
+ * named after its checker. */
+static void
+findings_add_anomaly(struct findings *f, const char *id, const json_t *witness)
+{
+    bool linearizable = strcmp(f->checker, "linearizable") == 0;
+    CLEANUP_FREE char *bare =
+        xasprintf("%s%s%s", f->checker, linearizable ? ": " : "",
+                  linearizable ? f->workload : "");
+    CLEANUP_FREE char *family =
+        xasprintf("%.*s", (int)strcspn(f->checker, ":"), f->checker);
+    const char *suffix;
+    enum anomaly a = anomaly_find(id, &suffix);
+    const struct anomaly_info *info = anomaly_info(a);
+    CLEANUP_FREE char *whole = xasprintf(
+        "%s%s%s%s", bare, linearizable ? ", " : ": ", info->signature, suffix);
+    enum rank rank;
+    const char *name = anomaly_name(id, &rank);
+
+    findings_append(
+        f, a == FOUND_NONE || names_alike(f->checker, id) ? bare : whole,
+        info->released != NULL && names_have(info->released, family) ? whole
+                                                                     : bare,
+        name != NULL ? name : info->signature, witness);
 }
 
 /* Each crash is a finding, so that a known one does not hide a new one. */
 static void
-signature_add_crashes(json_t *findings, const json_t *checker)
+findings_add_crash(struct findings *f, const json_t *crash)
 {
     static const char *const parts[][2] = {
         {"exit", ": "}, {"line", ": "}, {"frame", " at "}};
-    json_t *crash;
+    CLEANUP(buf_release) struct buf masked = {.max = SIGNATURE_MAX};
+    const char *test = json_get_text(crash, "test");
+    CLEANUP_FREE char *named = xasprintf("%s: %s", f->checker, test);
+    enum rank rank;
+    const char *name = anomaly_name(json_get_text(f->entry, "anomaly"), &rank);
+
+    buf_puts(&masked, f->checker);
+    for (size_t k = 0; k < ARRAY_LEN(parts); k++)
+        if (json_get_text(crash, parts[k][0])[0] != '\0')
+            buf_printf(&masked, "%s%s", parts[k][1],
+                       json_get_text(crash, parts[k][0]));
+    /* The mask hides a test's name that has digits. */
+    findings_append(f,
+                    strstr(json_get_text(crash, "line"), test) != NULL
+                        ? buf_text(&masked)
+                        : named,
+                    buf_text(&masked), name != NULL ? name : "crash", crash);
+}
+
+/* Whether the entry's name has the anomaly depends on the order of witnesses.
+ */
+static void
+findings_add_own(struct findings *f)
+{
+    CLEANUP_FREE char *name =
+        xstrdup(json_get_string_or(f->entry, "anomaly", f->checker));
+    CLEANUP_FREE char *signature =
+        xasprintf(OWN_CHECKER ": %s, %s", f->workload, name);
+
+    for (char *c = name; (c = strchr(c, '-')) != NULL;)
+        *c = ' ';
+    findings_append(f, signature, signature, name,
+                    json_object_get(f->entry, "witness"));
+}
+
+static void
+findings_add_entry(struct findings *f)
+{
+    json_t *items = json_object_get(f->entry, "witnesses"), *item;
     size_t i;
 
-    json_array_foreach (json_object_get(checker, "crashes"), i, crash) {
-        CLEANUP(buf_release) struct buf out = {.max = 2 * SIGNATURE_MAX};
-
-        buf_puts(&out, json_get_text(checker, "checker"));
-        for (size_t k = 0; k < ARRAY_LEN(parts); k++)
-            if (json_get_text(crash, parts[k][0])[0] != '\0')
-                buf_printf(&out, "%s%s", parts[k][1],
-                           json_get_text(crash, parts[k][0]));
-        signature_add(findings, buf_text(&out), checker,
-                      json_get_text(crash, "text"));
+    if (json_array_size(items) == 0)
+        items = json_object_get(f->entry, "crashes");
+    if (strncmp(f->checker, OWN_CHECKER, strlen(OWN_CHECKER)) == 0)
+        findings_add_own(f);
+    else if (json_array_size(items) == 0)
+        findings_add_anomaly(f, json_get_text(f->entry, "anomaly"),
+                             json_object_get(f->entry, "witness"));
+    json_array_foreach (items, i, item) {
+        if (json_object_get(f->entry, "crashes") != NULL)
+            findings_add_crash(f, item);
+        else
+            findings_add_anomaly(f, json_get_text(item, "anomaly"), item);
     }
 }
 
-json_t *
-findings_new(const json_t *checkers, const char *workload)
+static void
+findings_add_checkers(struct findings *f, const json_t *checkers)
 {
-    json_t *findings = json_array(), *checker;
     size_t i;
 
-    json_array_foreach ((json_t *)checkers, i, checker) {
-        CLEANUP(buf_release) struct buf signature = {.max = SIGNATURE_MAX};
-
-        if (!json_get_is(checker, "verdict", "invalid"))
-            continue;
-        signature_add_crashes(findings, checker);
-        if (json_array_size(json_object_get(checker, "crashes")) > 0)
-            continue;
-        signature_put(&signature, workload, checker);
-        signature_add(
-            findings, buf_text(&signature), checker,
-            json_get_text(json_object_get(checker, "witness"), "text"));
+    json_array_foreach ((json_t *)checkers, i, f->entry) {
+        f->checker = json_get_text(f->entry, "checker");
+        if (json_get_is(f->entry, "verdict", "invalid") &&
+            !findings_have(f->all, "checker", f->checker))
+            findings_add_entry(f);
     }
-    return findings;
+}
+
+void
+findings_add(json_t *result, const struct table *t)
+{
+    struct findings f = {
+        .workload = t == NULL
+                        ? json_get_text(result, "model")
+                        : json_get_string_or(t->meta, "workload", t->model),
+        .table = t};
+
+    if (json_object_get(result, "findings") == NULL)
+        json_object_set_new(result, "findings", json_array());
+    f.all = json_object_get(result, "findings");
+    findings_add_checkers(&f, json_object_get(result, "checkers"));
+}
+
+/* ---- bundles ---- */
+
+/* Older histories have no "zero_ns": their first event began the first phase.
+ */
+static void
+findings_shift(const char *bundle, const json_t *manifest, json_t *all)
+{
+    CLEANUP_FREE char *history = analyzer_history_path(bundle);
+    const json_t *phase =
+        json_array_get(json_object_get(manifest, "phases"), 0);
+    struct error ignored = {0};
+    struct history_reader *r = history_reader_open(history, &ignored);
+    struct event first;
+    json_t *finding;
+    size_t i;
+
+    if (r != NULL &&
+        json_object_get(history_reader_meta(r), "zero_ns") == NULL &&
+        history_next(r, &first, &ignored) > 0) {
+        json_array_foreach (all, i, finding)
+            json_integer_set(
+                json_object_get(finding, "time_ns"),
+                (int64_t)((uint64_t)json_get_int(finding, "time_ns") -
+                          (uint64_t)first.time_ns +
+                          (uint64_t)json_get_int(phase, "start_ns")));
+    }
+    history_reader_free(r);
 }
 
 json_t *
 analyzer_bundle_findings(const char *bundle, const json_t *manifest)
 {
-    json_t *stored = json_object_get(manifest, "findings");
+    const json_t *checkers = json_object_get(manifest, "checkers");
+    const json_t *stored = json_object_get(manifest, "findings");
+    const struct analyzer_options options = {.origin = ORIGIN_RUN,
+                                             .recorded = checkers};
+    struct findings f = {.workload = json_get_text(manifest, "workload")};
+    json_auto_t *result = NULL;
+    struct error ignored = {0};
 
-    (void)bundle;
     if (json_is_array(stored))
         return json_deep_copy(stored);
-    return findings_new(json_object_get(manifest, "checkers"),
-                        json_get_text(manifest, "workload"));
+    if (bundle != NULL && findings_have(checkers, "verdict", "invalid") &&
+        analyzer_run(bundle, &options, &result, &ignored) == 0) {
+        f.all = json_incref(json_object_get(result, "findings"));
+        findings_shift(bundle, manifest, f.all);
+    } else {
+        f.all = json_array();
+    }
+    findings_add_checkers(&f, checkers);
+    return f.all;
 }

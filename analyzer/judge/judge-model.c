@@ -90,6 +90,9 @@ judge_check(struct judgement *j)
         .memory_bytes = j->options->memory_bytes,
         .jobs = j->options->jobs,
         .no_shrink = j->no_shrink,
+        /* The catalog lists those of transactions. */
+        .all_anomalies =
+            !j->no_shrink && !model_has_transactions(j->calls->model),
         .stop = j->options->stop,
     };
     int64_t started = clock_now_ns(clock_monotonic());
@@ -255,6 +258,7 @@ judge_unjudged(struct judgement *j, const struct run_effect *run)
     else
         return;
     judge_withdraw(j, text);
+    j->doubt_told = u->why[DOUBT_HISTORY][0] != '\0';
     j->result.unknown_parts += j->result.invalid_parts;
     j->result.invalid_parts = 0;
 }

@@ -11,6 +11,7 @@
 #include <sys/resource.h>
 
 #include "analyzer/calls/txn.h"
+#include "analyzer/engines/exact.h"
 #include "analyzer/engines/txn/txn-catalog.h"
 #include "analyzer/explain/explain.h"
 #include "analyzer/explain/words.h"
@@ -97,6 +98,12 @@ judge_core(const struct calls *c, const struct decision *d)
             json_object_set_new(entry, "end_line",
                                 json_integer(c->end_line[call]));
         json_object_set_new(entry, "text", json_string(buf_text(&text)));
+        json_object_set_new(
+            entry, "function",
+            json_string(c->model->functions[c->function[call]]));
+        for (uint32_t k = 0; k < d->txn.named_count; k++)
+            if (d->txn.named[k] == call)
+                json_object_set_new(entry, "transaction", json_integer(k + 1));
         json_object_set_new(entry, "contradicts",
                             json_boolean(words_firm(d, i)));
         json_array_append_new(core, entry);
@@ -152,6 +159,73 @@ judge_witness(const struct judgement *j)
     return json_pack("{s:s, s:o}", "text", d->headline, "lines", lines);
 }
 
+/* Returns the id of the decision's anomaly. */
+static json_t *
+judge_anomaly(const struct calls *c, const struct decision *d)
+{
+    enum anomaly a = d->anomaly;
+
+    if (c->model->step != NULL && a == FOUND_ABORTED_READ)
+        return json_string(anomaly_info(FOUND_FAILED_WRITE)->id);
+    if (c->model->step != NULL && (a == FOUND_NONE || a == FOUND_NO_ORDER))
+        a = FOUND_NON_LINEARIZABLE;
+    return json_sprintf("%s%s", anomaly_info(a)->id,
+                        d->txn.suffix == NULL ? "" : d->txn.suffix);
+}
+
+/* Returns an item of the checker's "witnesses". It keeps the last calls of a
+ * large core, because the last response shows the anomaly. */
+static json_t *
+judge_example(const struct calls *c, const struct decision *d)
+{
+    json_t *lines = json_array();
+    char key[EXACT_TEXT_MAX];
+    uint32_t from = d->core_count;
+
+    for (uint32_t firm = 0; from > 0 && firm < JUDGE_CORE_SHOWN_MAX;)
+        firm += words_firm(d, --from);
+    for (uint32_t i = from; i < d->core_count; i++) {
+        if (!words_firm(d, i))
+            continue;
+        json_array_append_new(lines, json_integer(c->line[d->core[i]]));
+        if (c->end_line[d->core[i]] > c->line[d->core[i]])
+            json_array_append_new(lines, json_integer(c->end_line[d->core[i]]));
+    }
+    return json_pack(
+        "{s:o, s:o*, s:o, s:o?}", "anomaly", judge_anomaly(c, d), "key",
+        d->key == VALUE_ABSENT
+            ? NULL
+            : json_string(value_print(c, d->key, key, sizeof(key))),
+        "lines", lines, "text", json_string(d->headline));
+}
+
+/* Returns an example of each anomaly; 'catalog' is that of transactions, or
+ * NULL. */
+static json_t *
+judge_examples(const struct judgement *j, const json_t *catalog)
+{
+    json_t *all = json_array(), *item, *txn;
+    size_t i, k;
+
+    for (const struct decision *d = &j->result.decision; d != NULL; d = d->more)
+        json_array_append_new(all, judge_example(j->calls, d));
+    json_array_foreach ((json_t *)catalog, i, item) {
+        const char *type = json_get_text(item, "type");
+        json_t *lines;
+
+        if (json_get_is(json_array_get(all, 0), "anomaly", type))
+            continue;
+        lines = json_array();
+        json_array_foreach (json_object_get(item, "transactions"), k, txn)
+            json_array_append_new(lines,
+                                  json_integer(json_get_int(txn, "line")));
+        json_array_append_new(
+            all, json_pack("{s:s, s:o, s:s++}", "anomaly", type, "lines", lines,
+                           "text", type, ": ", json_get_text(item, "text")));
+    }
+    return all;
+}
+
 static json_t *
 judge_checker(const struct judgement *j)
 {
@@ -167,8 +241,11 @@ judge_checker(const struct judgement *j)
 
     if (r->verdict == VERDICT_UNKNOWN)
         json_object_set_new(checker, "reason", json_string(r->decision.reason));
-    if (r->verdict == VERDICT_INVALID)
+    if (r->verdict == VERDICT_INVALID) {
+        json_object_set_new(checker, "anomaly",
+                            judge_anomaly(j->calls, &r->decision));
         json_object_set_new(checker, "witness", judge_witness(j));
+    }
     return checker;
 }
 
@@ -196,9 +273,8 @@ judge_anomalies(const struct judgement *j, json_t *ret)
         .cancel = (atomic_bool *)o->stop};
 
     if (model_has_transactions(j->calls->model) && !j->no_shrink)
-        json_object_set_new(
-            ret, "anomalies",
-            txn_catalog(j->calls, j->result.decision.headline, &b));
+        json_object_set_new(ret, "anomalies",
+                            txn_catalog(j->calls, &j->result.decision, &b));
 }
 
 static void
@@ -240,8 +316,9 @@ judge_contradiction(const struct judgement *j)
 {
     const struct calls *c = j->calls;
 
-    return json_pack("{s:s, s:s, s:i, s:{s:s, s:[I, I]}}", "checker",
+    return json_pack("{s:s, s:s, s:i, s:s, s:{s:s, s:[I, I]}}", "checker",
                      "duplicate_execution", "verdict", "invalid", "count", 1,
+                     "anomaly", anomaly_info(FOUND_DUPLICATE_EXECUTION)->id,
                      "witness", "text", c->contradiction, "lines",
                      (json_int_t)c->contradiction_lines[0],
                      (json_int_t)c->contradiction_lines[1]);
@@ -352,6 +429,10 @@ judge_result(const struct judgement *j)
         c->strict ? "strict" : "knossos", "checkers", checkers, "operations",
         judge_operations(c));
     judge_describe_decision(j, ret);
+    if (!contradicted && j->result.verdict == VERDICT_INVALID)
+        json_object_set_new(
+            json_array_get(checkers, 0), "witnesses",
+            judge_examples(j, json_object_get(ret, "anomalies")));
     json_object_set_new(ret, "timings",
                         json_pack("{s:f, s:f}", "read_seconds",
                                   (double)j->read_ns / (double)NS_PER_S,
@@ -372,8 +453,7 @@ judge_result(const struct judgement *j)
     if (c->unjudged.names[0] != '\0')
         json_object_set_new(ret, "unjudged_fields",
                             json_string(c->unjudged.names));
-    if (strstr(j->result.decision.reason, c->unjudged.why[DOUBT_HISTORY]) ==
-        NULL)
+    if (!j->doubt_told && c->unjudged.why[DOUBT_HISTORY][0] != '\0')
         json_object_set_new(ret, "remark",
                             json_string(c->unjudged.why[DOUBT_HISTORY]));
     if (c->reading.by_time && !c->reading.joined)

@@ -13,8 +13,9 @@ struct judgement {
     struct calls *calls;
     struct check_result result;
     int64_t read_ns, check_ns;
-    bool guessed;   /* the model is one of several */
-    bool no_shrink; /* only the verdict is needed */
+    bool doubt_told; /* the reason has the doubt about the history */
+    bool guessed;    /* the model is one of several */
+    bool no_shrink;  /* only the verdict is needed */
 };
 
 /* The result of judge_model. */

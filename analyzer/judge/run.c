@@ -18,6 +18,7 @@
 #include "analyzer/checkers/report.h"
 #include "analyzer/checkers/runtime/runtime.h"
 #include "analyzer/formats/formats.h"
+#include "analyzer/judge/findings.h"
 #include "analyzer/judge/judge-model.h"
 #include "analyzer/own/own.h"
 #include "analyzer/table/load.h"
@@ -367,9 +368,7 @@ analyzer_run(const char *path, const struct analyzer_options *options,
     if (t == NULL) {
         if (judge_model(history, options, ret, err) < 0)
             return -1;
-        json_object_set_new(*ret, "findings",
-                            findings_new(json_object_get(*ret, "checkers"),
-                                         json_get_text(*ret, "model")));
+        findings_add(*ret, NULL);
         return 0;
     }
     if (run_checkers(t, &l, options, &result, err) < 0)
@@ -388,10 +387,7 @@ analyzer_run(const char *path, const struct analyzer_options *options,
         analyzer_exit_status(result) == 1 &&
         json_object_get(result, "core") == NULL)
         run_add_core(history, t, options, result);
-    json_object_set_new(
-        result, "findings",
-        findings_new(json_object_get(result, "checkers"),
-                     json_get_string_or(t->meta, "workload", t->model)));
+    findings_add(result, t);
     *ret = result;
     return 0;
 }

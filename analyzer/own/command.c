@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * test_command: every run of a test command that came to its end passed. Each
- * failure is one of the entry's "crashes", so reports quote its output, and
- * gates group failures by the line that names the test.
+ * failed run is one of the entry's "crashes", so reports quote its output. Each
+ * failed test is one of its "witnesses", so that a known one hides no other.
  */
 #include "config.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 
 #include "analyzer/own/own.h"
@@ -13,6 +14,7 @@
 #include "base/log-template.h"
 
 #define COMMAND_FAILURES_MAX 16
+#define COMMAND_TESTS_MAX 1024
 #define COMMAND_QUOTE_LINES 20
 #define COMMAND_LINE_MAX 300
 
@@ -44,6 +46,113 @@ command_quote(const char *output, json_t *quote)
     return own_line(best, COMMAND_LINE_MAX);
 }
 
+/* Returns the length of a test's name that only "(" or the end follows. The
+ * parentheses belong to it unless they have Go's duration. */
+static size_t
+command_name_length(const char *name)
+{
+    size_t len = strcspn(name, " ");
+
+    if (name[len] == '\0' ||
+        (name[len + 1] == '(' && isdigit((unsigned char)name[len + 2])))
+        return len;
+    if (name[len + 1] != '(' || strchr(name, ')') == NULL)
+        return 0;
+    return (size_t)(strchr(name, ')') - name) + 1;
+}
+
+/* Returns the name of the test that the line reports as failed; "" if the line
+ * has free text in its place; NULL if it reports none. The caller frees. */
+static char *
+command_test_name(const char *line)
+{
+    const char *name = strstr(line, "FAIL: "), *end;
+    size_t len;
+
+    if (strncmp(line, "not ok ", 7) == 0) { /* TAP */
+        if (strstr(line, "# TODO") != NULL)
+            return NULL;
+        name = line + 7 + strspn(line + 7, "0123456789 -");
+        name = name[0] == '\0' ? line : name;
+        len = strcspn(name, "#");
+    } else if (strncmp(line, "FAILED ", 7) == 0) { /* pytest */
+        name = line + 7;
+        if (name[0] == '(') /* the summary of unittest */
+            return NULL;
+        end = strstr(name, " - ");
+        len = end == NULL ? strlen(name) : (size_t)(end - name);
+    } else if ((end = strstr(line, "... FAILED")) != NULL) { /* cargo */
+        name = line + (strncmp(line, "test ", 5) == 0 ? 5 : 0);
+        len = (size_t)(end - name);
+    } else if (name != NULL) { /* Go, unittest */
+        name += 6;
+        len = command_name_length(name);
+    } else if (strncmp(line, "ERROR: test", 11) == 0 &&
+               command_name_length(line + 7) > 0) {
+        name = line + 7;
+        len = command_name_length(name);
+    } else {
+        return NULL;
+    }
+    while (len > 0 && name[len - 1] == ' ')
+        len--;
+    return xasprintf("%.*s", (int)len, name);
+}
+
+/* Adds a witness, unless the test has one. 'test' may be "". */
+static void
+command_add_test(json_t *entry, const char *line, const char *test,
+                 const json_t *invoke, const struct event *e)
+{
+    json_t *all = json_object_get(entry, "witnesses"), *other;
+    /* An error of unittest alone is named by the summary of its run. */
+    const char *alone = test[0] == '\0' || command_names_test(line)
+                            ? line
+                            : "FAILED (errors=1)";
+    char masked[LOG_TEMPLATE_MAX], text[WITNESS_TEXT_MAX];
+    size_t i;
+
+    log_template(alone, strlen(alone), masked);
+    json_array_foreach (all, i, other) {
+        if (json_get_is(other, "line", masked) &&
+            json_get_is(other, "test", test))
+            return;
+    }
+    anomaly_say(text, sizeof(text),
+                "run %" PRId64 " ended with exit status %" PRId64 "%s%s",
+                json_get_int(invoke, "run"), fields_number(&e->fields, "exit"),
+                line[0] == '\0' ? "" : ": ", line);
+    if (json_array_size(all) < COMMAND_TESTS_MAX)
+        json_array_append_new(
+            all, json_pack("{s:s, s:s, s:s, s:[I, I], s:s}", "anomaly",
+                           anomaly_info(FOUND_FAILED_TEST)->id, "test", test,
+                           "line", masked, "events",
+                           (json_int_t)json_get_int(invoke, "index"),
+                           (json_int_t)e->index, "text", text));
+}
+
+/* 'best' stands for a run whose output names no test. */
+static void
+command_add_tests(json_t *entry, const char *best, const json_t *invoke,
+                  const struct event *e)
+{
+    CLEANUP_FREE char *copy = xstrdup(fields_text(&e->fields, "output"));
+    char *save = NULL;
+    bool any = false;
+
+    for (char *line = strtok_r(copy, "\r\n", &save); line != NULL;
+         line = strtok_r(NULL, "\r\n", &save)) {
+        CLEANUP_FREE char *plain = own_line(line, COMMAND_LINE_MAX);
+        CLEANUP_FREE char *test = command_test_name(plain);
+
+        if (test != NULL)
+            command_add_test(entry, plain, test, invoke, e);
+        any |= test != NULL;
+    }
+    if (!any)
+        command_add_test(entry, best, "", invoke, e);
+}
+
 static void
 command_add_failure(json_t *entry, const json_t *invoke, const struct event *e)
 {
@@ -65,6 +174,7 @@ command_add_failure(json_t *entry, const json_t *invoke, const struct event *e)
                             json_pack("{s:s, s:[I, I]}", "text", text, "events",
                                       (json_int_t)json_get_int(invoke, "index"),
                                       (json_int_t)e->index));
+    command_add_tests(entry, line, invoke, e);
     log_template(line, strlen(line), masked);
     json_array_foreach (failures, i, other) {
         if (json_get_is(other, "line", masked))
@@ -109,9 +219,10 @@ void
 own_check_command(const char *history, const struct table *t, json_t *result)
 {
     const struct remark *broken = table_last_note(t, "workload_broken");
-    json_auto_t *entry = json_pack("{s:s, s:s, s:i, s:s, s:[]}", "checker",
-                                   OWN_COMMAND, "verdict", "invalid", "count",
-                                   0, "anomaly", "failed-test", "crashes");
+    json_auto_t *entry =
+        json_pack("{s:s, s:s, s:i, s:s, s:[], s:[]}", "checker", OWN_COMMAND,
+                  "verdict", "invalid", "count", 0, "anomaly",
+                  anomaly_info(FOUND_FAILED_TEST)->id, "crashes", "witnesses");
     struct error err = {0};
     struct history_reader *reader = history_reader_open(history, &err);
     const char *doubt = reader == NULL ? err.text : NULL;
@@ -119,8 +230,13 @@ own_check_command(const char *history, const struct table *t, json_t *result)
     if (reader != NULL && command_read(reader, t->event_count, entry) == 0)
         doubt = "no run of the test command passed";
     history_reader_free(reader);
-    if (broken != NULL)
+    if (broken != NULL) {
+        CLEANUP_FREE char *line =
+            own_line(fields_text(&broken->fields, "text"), WITNESS_TEXT_MAX);
+
         doubt = fields_text(&broken->fields, "text");
+        json_object_set_new(entry, "undecided", json_string(line));
+    }
     if (json_get_int(entry, "count") > 0)
         report_add_entry(result, TAKE(entry));
     else

@@ -113,6 +113,7 @@ diagnosis_new(const char *history, int64_t zero_ns, const json_t *checkers,
         if (q.recall == NULL)
             diagnosis_open(&q, faults);
         d.witness = diagnosis_witness(&q.arena, checker);
+        diagnosis_identify(&q, &d);
         if (!diagnosis_from_losses(&q, &d)) {
             diagnosis_name(&q, &d);
             diagnosis_from_witness(&q, &d);
@@ -133,6 +134,7 @@ diagnosis_new(const char *history, int64_t zero_ns, const json_t *checkers,
     json_array_remove(all, best_at);
     json_object_set(ret, "others", all);
     recall_free(q.recall);
+    json_decref(q.rechecked);
     free(q.faults);
     arena_release(&q.arena);
     return ret;

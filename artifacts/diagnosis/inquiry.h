@@ -3,21 +3,12 @@
 #ifndef ORDEAL_ARTIFACTS_DIAGNOSIS_INQUIRY_H
 #define ORDEAL_ARTIFACTS_DIAGNOSIS_INQUIRY_H
 
+#include "analyzer/anomaly.h"
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/page/recall.h"
 #include "base/map.h"
 
 #define HEADLINE_BYTES_MAX 2048
-
-/* Among several violations the lowest rank leads, then the earliest. */
-enum rank {
-    RANK_LOSS, /* lost values, which cause most other anomalies */
-    RANK_LOG,  /* lost log entries */
-    RANK_CAUSE,
-    RANK_SYMPTOM,
-    RANK_UNSPECIFIC,
-    RANK_OUTAGE,
-};
 
 struct fault_span {
     int64_t from_ns, to_ns;
@@ -28,6 +19,7 @@ struct inquiry {
     const char *history, *model;
     int64_t zero_ns;
     const json_t *analysis;
+    json_t *rechecked; /* the result of diagnosis_identify's check, or NULL */
     struct recall *recall;
     struct fault_span *faults; /* those that were injected */
     size_t fault_count;
@@ -37,7 +29,9 @@ struct inquiry {
 struct diagnosis {
     const json_t *checker;
     const char *witness; /* its text */
-    const char *anomaly;
+    const char *id;      /* of the checker's anomaly */
+    enum anomaly found;  /* the same; FOUND_NONE for a user's checker */
+    const char *anomaly; /* its name */
     enum rank rank;
     int64_t count;
     int64_t time_ns, event;         /* -1: unknown */
@@ -53,7 +47,8 @@ inquiry_node(const struct inquiry *q, const struct recall_attempt *a)
     return q->recall->nodes.names[a->node];
 }
 
-/* names.c: sets the anomaly and its rank. */
+/* names.c: sets the id, and from it the name and the rank. */
+void diagnosis_identify(struct inquiry *q, struct diagnosis *d);
 void diagnosis_name(struct inquiry *q, struct diagnosis *d);
 
 /* witness.c: fills in the rest from the checker's witness. */

@@ -250,8 +250,7 @@ diagnosis_from_losses(struct inquiry *q, struct diagnosis *d)
         strcmp(checker, "position_conflict") == 0)
         losses_by_position(q, &all);
     else if (strcmp(checker, "linearizable") == 0 ||
-             strncmp(checker, "list-append", 11) == 0 ||
-             strncmp(d->witness, "lost: ", 6) == 0)
+             strncmp(checker, "list-append", 11) == 0 || d->found == FOUND_LOST)
         losses_by_value(q, &all);
     if (all.count > 0)
         losses_explain(q, &all, d);

@@ -22,6 +22,7 @@ struct witness {
     struct map events;
     int64_t first, last;
     json_t *notes, *digests; /* as JSON events */
+    json_t *unreachable; /* its keys are the nodes whose last status is that */
 };
 
 static void
@@ -50,7 +51,7 @@ witness_collect(const struct inquiry *q, const struct diagnosis *d,
 {
     const json_t *checker = d->checker;
     /* The second writer is wrong, even if a read proves it first. */
-    bool update = strstr(d->witness, ": a lost update") != NULL;
+    bool update = d->found == FOUND_TWO_WINNERS;
     json_t *item;
     size_t i;
 
@@ -61,8 +62,9 @@ witness_collect(const struct inquiry *q, const struct diagnosis *d,
         return;
     }
     json_array_foreach (json_object_get(q->analysis, "core"), i, item) {
-        if (update ? strncmp(json_get_text(item, "text"), "cas ", 4) != 0
-                   : json_is_false(json_object_get(item, "contradicts")))
+        if (update && json_object_get(item, "function") != NULL
+                ? !json_get_is(item, "function", "cas")
+                : json_is_false(json_object_get(item, "contradicts")))
             continue;
         witness_add(w, json_object_get(item, "line"));
         witness_add(w, json_object_get(item, "end_line"));
@@ -95,7 +97,8 @@ witness_operations(const struct inquiry *q, const struct witness *w,
     if (wrong == NULL)
         return false;
     /* A lost write is the fault of the node that acknowledged it. */
-    if (write == NULL || strcmp(d->anomaly, "lost write") != 0)
+    if (write == NULL ||
+        (d->found != FOUND_LOST && d->found != FOUND_LOST_WRITE))
         write = wrong;
     d->event = wrong->from;
     d->time_ns = write->end_ns;
@@ -122,6 +125,12 @@ witness_read_notes(const struct inquiry *q, struct witness *w)
         e.time_ns -= q->zero_ns;
         if (witness_has(w, e.index))
             json_array_append_new(w->notes, event_to_json(&e));
+        if (strcmp(e.function, "status") == 0 && e.node != NULL &&
+            (int64_t)e.index < w->last) {
+            json_object_del(w->unreachable, e.node);
+            if (fields_number(&e.fields, "role") == 0)
+                json_object_set_new(w->unreachable, e.node, json_true());
+        }
         if (strcmp(e.function, "digest") == 0 &&
             (int64_t)e.index + WITNESS_DIGESTS_BEFORE >= w->first &&
             json_array_size(w->digests) < WITNESS_DIGESTS_MAX)
@@ -201,36 +210,44 @@ witness_diverged(const struct inquiry *q, const struct witness *w)
     return of_a > of_b || strcmp(a, b) == 0 ? a : of_b > of_a ? b : NULL;
 }
 
-/* Returns the only node that the text names, or NULL. */
+static bool
+witness_is_stall(const struct diagnosis *d)
+{
+    return d->found == FOUND_NO_PROGRESS ||
+           d->found == FOUND_NO_PROGRESS_ON_NODE;
+}
+
+/* Returns the only node that the note of an outage lists, or else the only one
+ * that was unreachable when not all served; NULL if there is no such node. */
 static const char *
-witness_named_node(const struct inquiry *q, const char *text)
+witness_listed_node(const struct inquiry *q, const struct witness *w,
+                    const json_t *note)
 {
     const struct recall_names *nodes = &q->recall->nodes;
-    const char *found = NULL;
+    const json_t *f = json_object_get(note, "fields");
+    const char *listed = json_get_text(f, "nodes"),
+               *faulty = json_get_text(f, "faulty");
 
-    for (unsigned i = 0; i < nodes->count; i++) {
-        CLEANUP_FREE char *word = xasprintf(" %s", nodes->names[i]);
-        const char *at = strstr(text, word);
-
-        if (word[1] == '\0' || at == NULL ||
-            strchr(" :,;", at[strlen(word)]) == NULL)
-            continue;
-        if (found != NULL)
-            return NULL;
-        found = nodes->names[i];
-    }
-    return found;
+    if (listed[0] == '\0')
+        listed = faulty;
+    if (listed[0] == '\0' && json_get_is(note, "f", "ready") &&
+        json_object_size(w->unreachable) == 1)
+        listed = json_object_iter_key(json_object_iter(w->unreachable));
+    for (unsigned i = 0; listed[0] != '\0' && i < nodes->count; i++)
+        if (strcmp(nodes->names[i], listed) == 0)
+            return nodes->names[i];
+    return NULL;
 }
 
 /* An outage begins with the last write that succeeded (through that node). */
 static void
 witness_outage(const struct inquiry *q, const struct witness *w,
-               struct diagnosis *d)
+               const json_t *note, struct diagnosis *d)
 {
     const struct recall *r = q->recall;
     int64_t last_ns = -1;
 
-    d->node = witness_named_node(q, d->witness);
+    d->node = witness_listed_node(q, w, note);
     for (size_t i = 0; i < r->count; i++) {
         const struct recall_attempt *a = &r->attempts[i];
 
@@ -238,7 +255,7 @@ witness_outage(const struct inquiry *q, const struct witness *w,
             (d->node == NULL || strcmp(inquiry_node(q, a), d->node) == 0))
             last_ns = a->end_ns;
     }
-    if (last_ns >= 0 && strcmp(d->anomaly, "no progress") == 0) {
+    if (last_ns >= 0 && witness_is_stall(d)) {
         d->fault = blame_active(q, d->node, last_ns, d->time_ns);
         d->time_ns = last_ns;
     }
@@ -292,7 +309,7 @@ witness_notes(struct inquiry *q, struct witness *w, struct diagnosis *d)
     d->event = json_get_int(note, "index");
     if (json_get_is(note, "f", "progress") || json_get_is(note, "f", "ready") ||
         json_get_is(note, "f", "quorum"))
-        witness_outage(q, w, d);
+        witness_outage(q, w, note, d);
     if (d->fault == NULL)
         d->fault = blame(q, d->node, d->time_ns, d->time_ns);
 }
@@ -302,7 +319,7 @@ witness_notes(struct inquiry *q, struct witness *w, struct diagnosis *d)
 static bool
 witness_stalls_at_fault(const struct diagnosis *d)
 {
-    return strcmp(d->anomaly, "no progress") == 0 && d->fault != NULL &&
+    return witness_is_stall(d) && d->fault != NULL &&
            d->time_ns < d->fault->from_ns &&
            d->fault->from_ns - d->time_ns < NS_PER_S;
 }
@@ -310,8 +327,12 @@ witness_stalls_at_fault(const struct diagnosis *d)
 void
 diagnosis_from_witness(struct inquiry *q, struct diagnosis *d)
 {
-    json_auto_t *notes = json_array(), *digests = json_array();
-    struct witness w = {.first = INT64_MAX, .notes = notes, .digests = digests};
+    json_auto_t *notes = json_array(), *digests = json_array(),
+                *unreachable = json_object();
+    struct witness w = {.first = INT64_MAX,
+                        .notes = notes,
+                        .digests = digests,
+                        .unreachable = unreachable};
 
     witness_collect(q, d, &w);
     if (!witness_operations(q, &w, d))
@@ -327,7 +348,7 @@ diagnosis_from_witness(struct inquiry *q, struct diagnosis *d)
         buf_printf(&d->headline, " at %.1f s", (double)d->fault->from_ns / 1e9);
     } else if (d->time_ns >= 0) {
         buf_printf(&d->headline, " %s %.1f s, ",
-                   strcmp(d->anomaly, "no progress") == 0 ? "since" : "at",
+                   witness_is_stall(d) ? "since" : "at",
                    (double)d->time_ns / 1e9);
         blame_put(d);
     }

@@ -4,7 +4,6 @@
  * of a pair do not overlap. */
 #include "config.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 #include <math.h>
 
@@ -25,16 +24,7 @@ struct point {
 long
 page_transaction(const struct page_finding *f, const struct ladder_operation *o)
 {
-    const char *text = json_get_text(f->diagnosis, "witness");
-    CLEANUP_FREE char *event = xasprintf(
-        " (event %" PRId64 ")", json_get_int(page_core_entry(f, o), "line"));
-    const char *at = f->modeled ? strstr(text, event) : NULL;
-
-    if (at == NULL)
-        return 0;
-    while (at > text && isdigit((unsigned char)at[-1]))
-        at--;
-    return at > text && at[-1] == 'T' ? strtol(at, NULL, 10) : 0;
+    return (long)json_get_int(page_core_entry(f, o), "transaction");
 }
 
 /* 'number' counts from 1. */

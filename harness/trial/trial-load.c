@@ -301,6 +301,7 @@ trial_note_missing(struct trial *t, struct note *note, const char *missing)
         if (system_find_exited(&n, exited)) {
             missing = arena_printf(&note->arena, "%s; on %s %s", missing,
                                    c->nodes[i].name, exited);
+            note_text(note, "nodes", c->nodes[i].name);
             break;
         }
     }

@@ -1040,6 +1040,6 @@ const struct checker_ops checker_linearizable_ops = {
     .name = "linearizable",
     .description = "the allocator model explains every answer, in some order "
                    "of executions",
-    .anomaly = "non-linearizable",
+    .anomaly = FOUND_NON_LINEARIZABLE,
     .check = linearizable_check,
 };

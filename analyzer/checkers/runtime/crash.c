@@ -99,13 +99,19 @@ crash_add(struct checker_run *run, const struct remark *log,
     const struct value *quote =
         log == NULL ? NULL : fields_get(&log->fields, "quote");
     json_auto_t *crash = json_pack(
-        "{s:o*, s:o, s:o, s:s, s:o*}", "exit",
+        "{s:o*, s:o, s:o, s:s, s:o*, s:[]}", "exit",
         ended == NULL ? NULL : crash_exit(ended), "line",
         crash_masked(log, "text"), "frame", crash_masked(log, "frame"), "text",
-        text, "quote", quote == NULL ? NULL : value_to_json(quote));
+        text, "quote", quote == NULL ? NULL : value_to_json(quote), "events");
     json_t *all, *other;
     size_t i;
 
+    if (log != NULL)
+        json_array_append_new(json_object_get(crash, "events"),
+                              json_integer(log->event));
+    if (ended != NULL)
+        json_array_append_new(json_object_get(crash, "events"),
+                              json_integer(ended->event));
     if (run->finding.details == NULL)
         run->finding.details = json_pack("{s:[]}", "crashes");
     all = json_object_get(run->finding.details, "crashes");

@@ -52,5 +52,6 @@ const struct checker_ops checker_fatal_log_ops = {
                    "exception",
     .model = CHECKER_EVERY_MODEL,
     .note = "services",
+    .anomaly = FOUND_FATAL_LOG,
     .check = fatal_log_check,
 };

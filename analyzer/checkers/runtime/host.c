@@ -184,16 +184,38 @@ host_review(struct checker_run *run)
         host_withdraw(run, buf_text(&why));
 }
 
-/* Whether a model's finding takes for granted that the nodes had converged. */
+/* Whether an anomaly takes for granted that the nodes had converged. */
 static bool
-host_needs_convergence(const struct table *t, const json_t *entry)
+host_needs_convergence(const json_t *entry, const json_t *witness)
 {
-    const char *text = json_get_text(json_object_get(entry, "witness"), "text");
+    return json_get_is(witness, "anomaly", anomaly_info(FOUND_WRONG_SUM)->id) ||
+           (json_get_is(entry, "checker", "set-full") &&
+            json_get_is(witness, "anomaly", anomaly_info(FOUND_LOST)->id));
+}
 
-    if (strcmp(t->model, "pn-counter") == 0)
-        return strstr(text, "final read") != NULL;
-    return json_get_is(entry, "checker", "set-full") &&
-           strncmp(text, "lost: ", 6) == 0;
+/* Removes such anomalies from a model's entry; the others stand. */
+static void
+host_withdraw_early(json_t *entry, json_t *result)
+{
+    json_t *all = json_object_get(entry, "witnesses"), *first;
+
+    for (size_t i = json_array_size(all); i-- > 0;)
+        if (host_needs_convergence(entry, json_array_get(all, i)))
+            json_array_remove(all, i);
+    if (!host_needs_convergence(entry, entry))
+        return;
+    first = json_array_get(all, 0);
+    if (first == NULL) {
+        json_object_update_new(
+            entry,
+            json_pack("{s:s, s:b, s:s}", "verdict", "unknown", "infra", true,
+                      "reason",
+                      "the final reads came before the nodes had converged"));
+        return;
+    }
+    json_object_set(entry, "anomaly", json_object_get(first, "anomaly"));
+    json_object_set(entry, "witness", first);
+    json_object_del(result, "core");
 }
 
 void
@@ -207,14 +229,8 @@ host_review_final_reads(const struct table *t, json_t *result)
         early |= json_get_is(entry, "checker", "agreement") &&
                  json_get_bool(entry, "infra");
     json_array_foreach (checkers, i, entry) {
-        if (early && json_get_is(entry, "verdict", "invalid") &&
-            host_needs_convergence(t, entry))
-            json_object_update_new(
-                entry,
-                json_pack(
-                    "{s:s, s:b, s:s}", "verdict", "unknown", "infra", true,
-                    "reason",
-                    "the final reads came before the nodes had converged"));
+        if (early && json_get_is(entry, "verdict", "invalid"))
+            host_withdraw_early(entry, result);
         invalid |= json_get_is(entry, "verdict", "invalid");
     }
     if (early && !invalid) {

@@ -67,5 +67,6 @@ const struct checker_ops checker_sdk_assertions_ops = {
     .description = "no Antithesis assertion in the system's own code fails",
     .model = CHECKER_EVERY_MODEL,
     .note = "assertion",
+    .anomaly = FOUND_SDK_ASSERTIONS,
     .check = sdk_assertions_check,
 };

@@ -11,21 +11,23 @@
 #include "analyzer/calls/functions.h"
 #include "analyzer/engines/exact.h"
 
-/* False, with the verdict, when a balance is none or negative. */
+/* Returns false if the read has no total; the decision says why. */
 static bool
 bank_total(const struct calls *c, uint32_t call, int64_t *ret,
            struct decision *d)
 {
     const uint32_t *list = call_list(c, call);
+    bool whole = true;
 
     *ret = 0;
     for (uint32_t i = 0; i + 1 < call_list_count(c, call); i += 2) {
         struct exact_text account = exact_value(c, list[i]);
         int64_t balance;
         if (list[i + 1] == VALUE_NIL) {
-            exact_invalid(d, &call, 1, "account %s has no balance",
-                          account.text);
-            return false;
+            exact_invalid(exact_found(d, FOUND_NIL_BALANCE), &call, 1,
+                          "account %s has no balance", account.text);
+            whole = false;
+            continue;
         }
         if (!value_to_int(c, list[i + 1], &balance) ||
             __builtin_add_overflow(*ret, balance, ret)) {
@@ -35,14 +37,13 @@ bank_total(const struct calls *c, uint32_t call, int64_t *ret,
             return false;
         }
         if (balance < 0 && !c->overdrafts) {
-            exact_invalid(d, &call, 1,
+            exact_invalid(exact_found(d, FOUND_NEGATIVE_BALANCE), &call, 1,
                           "account %s was overdrawn: its balance was %" PRId64
                           " (--negative-balances allows that)",
                           account.text, balance);
-            return false;
         }
     }
-    return true;
+    return whole;
 }
 
 static void
@@ -64,7 +65,10 @@ bank_decide(const struct problem *p, struct budget *b, struct decision *ret)
             continue;
         }
         if (!bank_total(c, call, &total, ret)) {
-            return;
+            if (ret->verdict != VERDICT_INVALID) {
+                return;
+            }
+            continue;
         }
         accounts |= call_list_count(c, call) > 0;
         if (!known) {
@@ -73,11 +77,10 @@ bank_decide(const struct problem *p, struct budget *b, struct decision *ret)
             first = call;
         } else if (total != expected) {
             const uint32_t core[] = {first, call};
-            exact_invalid(ret, core, 2,
+            exact_invalid(exact_found(ret, FOUND_WRONG_TOTAL), core, 2,
                           "the total changed: reads saw %" PRId64
                           " and %" PRId64 " in all accounts together",
                           expected, total);
-            return;
         }
     }
     if (first != EXACT_NONE && !accounts) {

@@ -184,13 +184,14 @@ counter_invalid(struct counter *k, uint32_t read, bool high)
     exact_list_add(&best.sure, best.base);
     exact_list_add(&best.sure, read);
     bool none = best.base == EXACT_NONE;
-    exact_invalid(k->d, best.sure.items, best.sure.count,
-                  "'%s' is too %s: %s%s%sit cannot be %s %" PRId64,
-                  exact_call(k->c, read).text, high ? "high" : "low",
-                  none ? "" : "after '",
-                  none ? "" : exact_call(k->c, best.base).text,
-                  none ? "" : "' ", high ? "above" : "below",
-                  (int64_t)(sign * best.bound));
+    exact_invalid(
+        exact_found(k->d, high ? FOUND_COUNTER_HIGH : FOUND_COUNTER_LOW),
+        best.sure.items, best.sure.count,
+        "'%s' is too %s: %s%s%sit cannot be %s %" PRId64,
+        exact_call(k->c, read).text, high ? "high" : "low",
+        none ? "" : "after '", none ? "" : exact_call(k->c, best.base).text,
+        none ? "" : "' ", high ? "above" : "below",
+        (int64_t)(sign * best.bound));
     k->d->core_firm = xcalloc(k->d->core_count, sizeof(*k->d->core_firm));
     memset(k->d->core_firm, true, k->d->core_count);
     exact_list_release(&best.sure);

@@ -132,7 +132,7 @@ value_text(const struct kafka *k, const struct message *m)
 }
 
 /* Sorted by offset: one offset has one value. */
-static bool
+static void
 offsets_agree(struct kafka *k)
 {
     for (uint32_t i = 1; i < k->count; i++) {
@@ -141,14 +141,13 @@ offsets_agree(struct kafka *k)
 
         if (x->key == y->key && x->offset == y->offset &&
             x->offset != OFFSET_UNKNOWN && x->value != y->value) {
-            exact_invalid(k->d, core, 4,
+            exact_invalid(exact_found(k->d, FOUND_OFFSET_CONFLICT), core, 4,
                           "key %s has two messages at offset %lld: %s and %s",
                           exact_value(k->c, x->key).text, (long long)x->offset,
                           value_text(k, x).text, value_text(k, y).text);
-            return false;
+            return;
         }
     }
-    return true;
 }
 
 /* The greatest offset that was polled of a key, and by whom. */
@@ -176,9 +175,9 @@ last_polled(const struct kafka *k, const struct message *offsets, uint32_t key)
 }
 
 /* All that sends and polls say of one value; sends come first. */
-static bool
-value_is_right(struct kafka *k, const struct message *m, uint32_t count,
-               const struct message *offsets)
+static void
+value_check(struct kafka *k, const struct message *m, uint32_t count,
+            const struct message *offsets)
 {
     const struct message *polled = NULL, *other = NULL, *last;
     uint32_t sends = 0;
@@ -194,50 +193,44 @@ value_is_right(struct kafka *k, const struct message *m, uint32_t count,
             other = other == NULL ? &m[i] : other;
             if (sends <= 1 && m[i].offset != other->offset) {
                 const uint32_t core[] = {other->call, m[i].call, other->proof};
-                exact_invalid(k->d, core, 3,
+                exact_invalid(exact_found(k->d, FOUND_DUPLICATE_VALUE), core, 3,
                               "message %s is at two offsets: %lld and %lld",
                               value_text(k, m).text, (long long)other->offset,
                               (long long)m[i].offset);
-                return false;
             }
         }
     }
     if (sends == 0) {
-        exact_invalid(k->d, &polled->call, 1,
+        exact_invalid(exact_found(k->d, FOUND_NEVER_PUT), &polled->call, 1,
                       "message %s was polled, but never sent",
                       value_text(k, m).text);
-        return false;
     }
     if (sends != 1) {
-        return true;
+        return;
     }
     if (polled != NULL && polled->sure && polled->call == m->call) {
-        exact_invalid(k->d, &m->call, 1,
+        exact_invalid(exact_found(k->d, FOUND_PRECOMMITTED_READ), &m->call, 1,
                       "message %s was polled by the transaction that sent it, "
                       "before that was committed",
                       value_text(k, m).text);
-        return false;
     }
     if (m->failed && polled != NULL && polled->sure) {
         const uint32_t core[] = {m->call, polled->call};
-        exact_invalid(k->d, core, 2,
+        exact_invalid(exact_found(k->d, FOUND_FAILED_SEND), core, 2,
                       "message %s was polled, though its send failed",
                       value_text(k, m).text);
-        return false;
     }
     last = polled == NULL && m->sure && m->offset != OFFSET_UNKNOWN
                ? last_polled(k, offsets, m->key)
                : NULL;
     if (last != NULL && last->offset > m->offset) {
         const uint32_t core[] = {m->call, last->call, m->proof};
-        exact_invalid(k->d, core, 3,
+        exact_invalid(exact_found(k->d, FOUND_LOST), core, 3,
                       "lost: message %s was acknowledged at offset %lld and "
                       "never polled, though offset %lld was",
                       value_text(k, m).text, (long long)m->offset,
                       (long long)last->offset);
-        return false;
     }
-    return true;
 }
 
 static bool
@@ -250,10 +243,10 @@ values_are_right(struct kafka *k, const struct message *offsets)
                           k->all[end].value == k->all[i].value;
              end++) {
         }
-        if (exact_expired(k->b, k->d) ||
-            !value_is_right(k, &k->all[i], end - i, offsets)) {
+        if (exact_expired(k->b, k->d)) {
             return false;
         }
+        value_check(k, &k->all[i], end - i, offsets);
     }
     return true;
 }
@@ -315,7 +308,7 @@ left_out(const struct kafka *k, const struct message *offsets, uint32_t key,
 }
 
 /* What a process polls goes on where it was, and so does what it sends. */
-static bool
+static void
 message_goes_on(struct kafka *k, const struct message *offsets, uint32_t call,
                 const uint32_t *message, struct places *all)
 {
@@ -325,32 +318,30 @@ message_goes_on(struct kafka *k, const struct message *offsets, uint32_t call,
     const struct message *skipped;
 
     if (!value_to_int(k->c, message[2], &offset)) {
-        return true;
+        return;
     }
     if (place->offset != OFFSET_UNKNOWN && offset <= place->offset) {
         const uint32_t core[] = {place->call, call};
-        exact_invalid(k->d, core, 2,
-                      "a process %s offset %lld of key %s after offset %lld",
-                      sent ? "sent to" : "polled", (long long)offset,
-                      exact_value(k->c, message[1]).text,
-                      (long long)place->offset);
-        return false;
+        exact_invalid(
+            exact_found(k->d, sent ? FOUND_NONMONOTONIC_SEND
+                                   : FOUND_NONMONOTONIC_POLL),
+            core, 2, "a process %s offset %lld of key %s after offset %lld",
+            sent ? "sent to" : "polled", (long long)offset,
+            exact_value(k->c, message[1]).text, (long long)place->offset);
     }
     skipped = sent || place->offset == OFFSET_UNKNOWN
                   ? NULL
                   : left_out(k, offsets, message[1], place->offset, offset);
     if (skipped != NULL) {
         const uint32_t core[] = {place->call, call, skipped->call};
-        exact_invalid(k->d, core, 3,
+        exact_invalid(exact_found(k->d, FOUND_POLL_SKIP), core, 3,
                       "a process polled offset %lld of key %s after offset "
                       "%lld, and left out offset %lld",
                       (long long)offset, exact_value(k->c, message[1]).text,
                       (long long)place->offset, (long long)skipped->offset);
-        return false;
     }
     place->offset = offset;
     place->call = call;
-    return true;
 }
 
 /* From now on the process begins anew with each key it did not keep. */
@@ -389,12 +380,13 @@ processes_go_on(struct kafka *k, const struct message *offsets)
             assign(k, call, &sends);
         } else if (k->c->function[call] == KAFKA_TXN &&
                    k->c->complete[call] != CALL_OPEN) {
-            for (uint32_t w = 0; good && w < call_list_count(k->c, call);
+            for (uint32_t w = 0; w < call_list_count(k->c, call);
                  w += KAFKA_MESSAGE_WORDS) {
                 bool sent = list[w] == KAFKA_SENT;
-                good = (!sent && k->subscribes) ||
-                       message_goes_on(k, offsets, call, list + w,
-                                       sent ? &sends : &polls);
+                if (sent || !k->subscribes) {
+                    message_goes_on(k, offsets, call, list + w,
+                                    sent ? &sends : &polls);
+                }
             }
         }
     }
@@ -415,11 +407,10 @@ kafka_decide(const struct problem *p, struct budget *b, struct decision *ret)
     qsort(k.all, k.count, sizeof(*k.all), by_offset);
     offsets = xrealloc(NULL, ((size_t)k.count + 1) * sizeof(*offsets));
     memcpy(offsets, k.all, k.count * sizeof(*offsets));
-    if (offsets_agree(&k)) {
-        qsort(k.all, k.count, sizeof(*k.all), by_value);
-        if (values_are_right(&k, offsets) && processes_go_on(&k, offsets)) {
-            exact_valid(ret, NULL, 0);
-        }
+    offsets_agree(&k);
+    qsort(k.all, k.count, sizeof(*k.all), by_value);
+    if (values_are_right(&k, offsets) && processes_go_on(&k, offsets)) {
+        exact_valid(ret, NULL, 0);
     }
     free(k.all);
 }

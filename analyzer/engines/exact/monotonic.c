@@ -119,8 +119,8 @@ join_values(struct monotonic *m)
         if (end > i + 1 && s->increment && s[1].increment) {
             const uint32_t core[] = {problem_call(m->p, s->call),
                                      problem_call(m->p, s[1].call)};
-            exact_invalid(m->d, core, 2, "%lld was given out twice",
-                          (long long)s->value);
+            exact_invalid(exact_found(m->d, FOUND_DUPLICATE_VALUE), core, 2,
+                          "%lld was given out twice", (long long)s->value);
             return false;
         }
         if (i > 0 && s->key != s[-1].key) {
@@ -186,12 +186,13 @@ tell_cycle(struct monotonic *m, const uint32_t *nodes, uint32_t count)
             exact_list_add(&core, problem_call(m->p, nodes[i]));
         }
     }
-    exact_invalid(m->d, core.items, core.count,
+    struct decision *found = exact_found(m->d, FOUND_NONMONOTONIC);
+    exact_invalid(found, core.items, core.count,
                   "a value went down: in no order of these calls do all values "
                   "only grow");
     for (uint32_t i = 0; i < core.count; i++) {
         uint32_t from = core.items[i], to = core.items[(i + 1) % core.count];
-        exact_edge(m->d, from, to,
+        exact_edge(found, from, to,
                    m->c->complete[from] < m->c->invoke[to] ? EDGE_REAL_TIME
                                                            : EDGE_OVERWRITE);
     }
@@ -281,7 +282,7 @@ log_rises(struct monotonic *m, uint32_t scan)
     for (uint32_t i = 0; i < call_list_count(m->c, scan); i++, last = n) {
         value_to_int(m->c, call_list(m->c, scan)[i], &n);
         if (i > 0 && n <= last) {
-            exact_invalid(m->d, &scan, 1,
+            exact_invalid(exact_found(m->d, FOUND_OUT_OF_ORDER), &scan, 1,
                           "in the order of their timestamps %lld comes before "
                           "%lld",
                           (long long)last, (long long)n);
@@ -291,17 +292,21 @@ log_rises(struct monotonic *m, uint32_t scan)
     return true;
 }
 
-/* Every log rises, and holds what was added before it was read. */
+/* Every log rises, and holds what was added before it was read. Returns false
+ * if the time is over. */
 static bool
-logs_are_whole(struct monotonic *m)
+logs_check(struct monotonic *m)
 {
     for (uint32_t i = 0; i < m->p->count; i++) {
         uint32_t scan = problem_call(m->p, i);
         if (m->c->function[scan] != MONOTONIC_SCAN) {
             continue;
         }
-        if (exact_expired(m->b, m->d) || !log_rises(m, scan)) {
+        if (exact_expired(m->b, m->d)) {
             return false;
+        }
+        if (!log_rises(m, scan)) {
+            continue; /* log_has needs a sorted log */
         }
         for (uint32_t k = 0; k < i; k++) {
             uint32_t add = problem_call(m->p, k);
@@ -311,10 +316,10 @@ logs_are_whole(struct monotonic *m)
                 m->c->complete[add] < m->c->invoke[scan] &&
                 !log_has(m->c, scan, n)) {
                 const uint32_t core[] = {add, scan};
-                exact_invalid(m->d, core, 2,
+                exact_invalid(exact_found(m->d, FOUND_MISSING_ELEMENT), core, 2,
                               "row %lld was added, and a later read lacks it",
                               (long long)n);
-                return false;
+                break;
             }
         }
     }
@@ -329,7 +334,8 @@ monotonic_decide(const struct problem *p, struct budget *b,
         .p = p, .c = p->calls, .b = b, .d = ret, .node_count = p->count};
 
     collect(&m);
-    if (join_values(&m) && logs_are_whole(&m)) {
+    bool joined = join_values(&m);
+    if (logs_check(&m) && joined) {
         join_time(&m);
         if (!has_cycle(&m)) {
             exact_valid(ret, NULL, 0);

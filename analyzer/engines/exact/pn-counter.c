@@ -156,7 +156,7 @@ pn_counter_judge(struct pn_counter *k, const struct sums *s)
                           n);
             return;
         }
-        exact_invalid(k->d, &call, 1,
+        exact_invalid(exact_found(k->d, FOUND_WRONG_SUM), &call, 1,
                       "a final read shows %" PRId64
                       ", which is no sum of the additions: those that were "
                       "answered make %" PRId64,

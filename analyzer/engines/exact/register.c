@@ -368,7 +368,7 @@ register_read_later(struct register_work *w)
         uint32_t call = problem_call(w->p, member);
         uint32_t zone = register_find(w, c->key[call], c->result[call]);
         if (zone == EXACT_NONE) {
-            exact_invalid(w->d, &call, 1,
+            exact_invalid(exact_found(w->d, FOUND_NEVER_WRITTEN), &call, 1,
                           "'%s' read a value that was never written",
                           exact_call(c, call).text);
             return false;

@@ -89,7 +89,7 @@ set_full_add(struct set_full *s, uint32_t call)
     }
 }
 
-static bool
+static void
 set_full_read(struct set_full *s, uint32_t read)
 {
     const struct calls *c = s->c;
@@ -98,19 +98,21 @@ set_full_read(struct set_full *s, uint32_t read)
         uint32_t value = call_list(c, read)[i];
         struct set_full_element *e = set_full_find(s, value);
         if (e == NULL || c->complete[read] < c->invoke[e->add]) {
-            exact_invalid(s->d, &read, 1,
-                          calls_failed(c, c->key[read], value) != 0
-                              ? "a read showed %s, whose add had failed"
-                              : "a read showed %s, which was never added",
+            bool failed = calls_failed(c, c->key[read], value) != 0;
+            struct decision *found = exact_found(
+                s->d, failed ? FOUND_FAILED_WRITE : FOUND_UNEXPECTED);
+            exact_invalid(found, &read, 1,
+                          failed ? "a read showed %s, whose add had failed"
+                                 : "a read showed %s, which was never added",
                           exact_value(c, value).text);
-            return false;
+            continue;
         }
         if (e->mark == read) {
             const uint32_t core[] = {e->add, read};
-            exact_invalid(s->d, core, 2, "a read showed %s twice",
+            struct decision *found = exact_found(s->d, FOUND_DUPLICATE_ELEMENT);
+            exact_invalid(found, core, 2, "a read showed %s twice",
                           exact_value(c, value).text);
-            exact_edge(s->d, e->add, read, EDGE_OBSERVED);
-            return false;
+            exact_edge(found, e->add, read, EDGE_OBSERVED);
         }
         e->mark = read;
         e->present = read; /* the last one invoked comes last */
@@ -119,7 +121,6 @@ set_full_read(struct set_full *s, uint32_t read)
             e->known_call = read;
         }
     }
-    return true;
 }
 
 /* From the last read to the first: what does it lack? */
@@ -134,7 +135,11 @@ set_full_absences(struct set_full *s)
             return false;
         }
         for (uint32_t k = 0; k < call_list_count(c, read); k++) {
-            set_full_find(s, call_list(c, read)[k])->mark = i;
+            struct set_full_element *e =
+                set_full_find(s, call_list(c, read)[k]);
+            if (e != NULL) {
+                e->mark = i;
+            }
         }
         for (uint32_t k = 0; k < s->open_count; k++) {
             struct set_full_element *e = &s->elements[s->open[k]];
@@ -185,12 +190,13 @@ set_full_judge(struct set_full *s)
         if (newer && e->known < c->invoke[e->absent]) {
             const uint32_t core[] = {e->add, e->known_call, e->absent,
                                      e->present};
+            struct decision *found = exact_found(s->d, FOUND_LOST);
             exact_invalid(
-                s->d, core, 4, "lost: element %s %s, and later reads lack it",
+                found, core, 4, "lost: element %s %s, and later reads lack it",
                 exact_value(c, c->a[e->add]).text,
                 e->present == EXACT_NONE ? "was added" : "had been read");
-            exact_edge(s->d, e->known_call, e->absent, EDGE_REAL_TIME);
-            exact_edge(s->d, e->add, e->present, EDGE_OBSERVED);
+            exact_edge(found, e->known_call, e->absent, EDGE_REAL_TIME);
+            exact_edge(found, e->add, e->present, EDGE_OBSERVED);
             return;
         }
     }
@@ -219,9 +225,10 @@ set_full_read_calls(struct set_full *s)
         }
     }
     for (uint32_t i = 0; i < s->reads.count; i++) {
-        if (exact_expired(s->b, s->d) || !set_full_read(s, s->reads.items[i])) {
+        if (exact_expired(s->b, s->d)) {
             return false;
         }
+        set_full_read(s, s->reads.items[i]);
     }
     for (uint32_t i = 0; i < s->count; i++) {
         s->elements[i].mark = EXACT_NONE;

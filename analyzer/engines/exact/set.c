@@ -223,8 +223,11 @@ set_chain(struct set *s)
             const uint32_t *slot =
                 exact_index_slot(&s->by_value, value, set_same, s);
             if (slot == NULL || *slot == EXACT_NONE) {
-                exact_invalid(s->t.d, &read, 1,
-                              calls_failed(c, c->key[read], value) != 0
+                bool failed = calls_failed(c, c->key[read], value) != 0;
+                exact_invalid(exact_found(s->t.d, failed ? FOUND_FAILED_WRITE
+                                                         : FOUND_UNEXPECTED),
+                              &read, 1,
+                              failed
                                   ? "a read showed %s, whose add had failed"
                                   : "a read showed %s, which was never added",
                               exact_value(c, value).text);

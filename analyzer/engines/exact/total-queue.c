@@ -115,28 +115,29 @@ total_core(const struct total_queue *q, uint32_t value, struct exact_list *core)
     }
 }
 
-static bool
+static void
 total_take(struct total_queue *q, uint32_t call, uint32_t value)
 {
     struct total_value *v = total_value(q, value);
     struct exact_list core = {0};
+    struct decision *found;
 
     if (v == NULL) {
-        exact_invalid(q->d, &call, 1,
+        exact_invalid(exact_found(q->d, FOUND_UNEXPECTED), &call, 1,
                       "unexpected: %s came out, but was never put in",
                       exact_value(q->c, value).text);
-        return false;
+        return;
     }
-    if (++v->out <= v->put + v->maybe || q->repeats) {
-        return true;
+    if (++v->out <= v->put + v->maybe || q->repeats ||
+        (found = exact_found(q->d, FOUND_DUPLICATE_DELIVERY)) == NULL) {
+        return;
     }
     total_core(q, value, &core);
-    exact_invalid(q->d, core.items, core.count,
+    exact_invalid(found, core.items, core.count,
                   "duplicated: %s was put in %u times and came out %u times "
                   "(total-queue:at-least-once allows that)",
                   exact_value(q->c, value).text, v->put + v->maybe, v->out);
     exact_list_release(&core);
-    return false;
 }
 
 static bool
@@ -158,14 +159,11 @@ total_takes(struct total_queue *q)
             q->open_drain = q->open_drain || drain;
             continue;
         }
-        if (!drain && c->result[call] != VALUE_NIL &&
-            !total_take(q, call, c->result[call])) {
-            return false;
+        if (!drain && c->result[call] != VALUE_NIL) {
+            total_take(q, call, c->result[call]);
         }
         for (uint32_t k = 0; drain && k < call_list_count(c, call); k++) {
-            if (!total_take(q, call, call_list(c, call)[k])) {
-                return false;
-            }
+            total_take(q, call, call_list(c, call)[k]);
         }
     }
     return true;
@@ -206,7 +204,7 @@ total_lost(struct total_queue *q)
                 exact_list_add(&core, call);
             }
         }
-        exact_invalid(q->d, core.items, core.count,
+        exact_invalid(exact_found(q->d, FOUND_LOST), core.items, core.count,
                       "lost: %s was put in and never came out%s",
                       exact_value(q->c, first->value).text,
                       lost == 1 ? "" : ", and it is not the only one");

@@ -37,7 +37,7 @@ unique_ids_look(const struct calls *c, const uint64_t *given, size_t count,
         return;
     }
     const uint32_t core[] = {(uint32_t)given[at - 1], (uint32_t)given[at]};
-    exact_invalid(ret, core, 2,
+    exact_invalid(exact_found(ret, FOUND_DUPLICATE_ID), core, 2,
                   c->function[core[1]] == UNIQUE_IDS_INSERT
                       ? "G2: key %s was inserted twice, where each found it "
                         "missing"

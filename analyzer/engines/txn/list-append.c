@@ -1116,9 +1116,10 @@ lists_guess(struct txn_case *t, struct decision *ret)
             ret->core[i] = txn_case_call(t, i);
         }
         snprintf(ret->headline + len, sizeof(ret->headline) - len, "%s",
-                 count == 1 ? ""
-                            : " (so it is for each way to tell appends of one "
-                              "value apart)");
+                 count == 1 || ret->anomaly == FOUND_NO_ORDER
+                     ? ""
+                     : " (so it is for each way to tell appends of one "
+                       "value apart)");
     }
     return true;
 }

@@ -126,7 +126,7 @@ long_fork_writer(const struct long_fork *f, uint32_t key)
 }
 
 /* Each value that was read was written.  False: decided. */
-static bool
+static void
 long_fork_observed(struct long_fork *f, uint32_t read)
 {
     const struct calls *c = f->c;
@@ -139,23 +139,22 @@ long_fork_observed(struct long_fork *f, uint32_t read)
             continue;
         }
         if (write == EXACT_NONE || c->b[write] != value) {
-            exact_invalid(f->d, &read, 1,
+            exact_invalid(exact_found(f->d, FOUND_NEVER_WRITTEN), &read, 1,
                           "'%s' read a value that was never written",
                           exact_call(c, read).text);
-            return false;
+            continue;
         }
         if (c->complete[read] < c->invoke[write]) {
             const uint32_t core[] = {read, write};
-            exact_invalid(f->d, core, 2,
+            struct decision *found = exact_found(f->d, FOUND_READ_FROM_FUTURE);
+            exact_invalid(found, core, 2,
                           "'%s' read a value from the future: '%s', which "
                           "wrote it, began after the read had ended",
                           exact_call(c, read).text, exact_call(c, write).text);
-            exact_edge(f->d, write, read, EDGE_OBSERVED);
-            exact_edge(f->d, read, write, EDGE_REAL_TIME);
-            return false;
+            exact_edge(found, write, read, EDGE_OBSERVED);
+            exact_edge(found, read, write, EDGE_REAL_TIME);
         }
     }
-    return true;
 }
 
 /* A key that 'a' saw written and 'b' did not, or EXACT_NONE. */
@@ -184,15 +183,16 @@ long_fork_neighbours(struct long_fork *f, uint32_t less, uint32_t more)
     }
     uint32_t wx = long_fork_writer(f, x), wy = long_fork_writer(f, y);
     const uint32_t core[] = {less, more, wx, wy};
-    exact_invalid(f->d, core, 4,
+    struct decision *found = exact_found(f->d, FOUND_LONG_FORK);
+    exact_invalid(found, core, 4,
                   "long fork: one read saw the write of %s but not that of %s, "
                   "another that of %s but not that of %s",
                   exact_value(c, x).text, exact_value(c, y).text,
                   exact_value(c, y).text, exact_value(c, x).text);
-    exact_edge(f->d, wx, less, EDGE_OBSERVED);
-    exact_edge(f->d, wy, more, EDGE_OBSERVED);
-    exact_edge(f->d, less, wy, EDGE_ANTI);
-    exact_edge(f->d, more, wx, EDGE_ANTI);
+    exact_edge(found, wx, less, EDGE_OBSERVED);
+    exact_edge(found, wy, more, EDGE_OBSERVED);
+    exact_edge(found, less, wy, EDGE_ANTI);
+    exact_edge(found, more, wx, EDGE_ANTI);
     return false;
 }
 
@@ -301,7 +301,7 @@ long_fork_decide(const struct problem *p, struct budget *b,
     memset(f.groups, 0xff, ((size_t)p->calls->count + 1) * sizeof(*f.groups));
     if (long_fork_read_calls(&f)) {
         for (uint32_t i = 0; i < f.read_count && good; i++) {
-            good = long_fork_observed(&f, f.reads[i]);
+            long_fork_observed(&f, f.reads[i]);
         }
         if (good) {
             qsort_r(f.reads, f.read_count, sizeof(*f.reads), long_fork_compare,

@@ -421,6 +421,7 @@ txn_case_unwritten(struct txn_case *t, uint32_t reader, uint32_t key,
                value_print(t->calls, value, words, sizeof(words)));
     txn_case_key_words(t, key, &t->witness.text);
     uint32_t failed = calls_failed(t->calls, t->keys[key].number, value);
+    t->witness.aborted = failed != 0;
     if (failed == 0) {
         buf_puts(&t->witness.text, ", which no transaction wrote");
     } else {
@@ -793,20 +794,25 @@ txn_case_cycle(struct txn_case *t, const struct txn_cycle *cycle,
 
 /* ---- the decision ---- */
 
+/* The headline is only the example until txn_decide completes it. */
 static void
-txn_case_headline(const struct txn_case *t, struct decision *ret)
+txn_case_name_anomaly(const struct txn_case *t, struct decision *ret)
 {
     const struct txn_witness *w = &t->witness;
-    int n =
-        snprintf(ret->headline, sizeof(ret->headline), "%s%s, so not %s: %s",
-                 txn_anomaly_name(w->anomaly), txn_order_suffix(w->order),
-                 txn_level_info(t->level)->name, buf_text(&w->text));
 
-    if (n >= (int)sizeof(ret->headline) || w->text.truncated) {
-        size_t len = strlen(ret->headline);
-
-        memcpy(ret->headline + (len < 4 ? 0 : len - 3), "...", 3);
+    ret->anomaly = w->anomaly == ANOMALY_UNWRITTEN_READ && w->aborted
+                       ? FOUND_ABORTED_READ
+                       : txn_anomaly_found(w->anomaly);
+    ret->txn.suffix = txn_order_suffix(w->order);
+    ret->txn.named = xcalloc((size_t)w->txn_count + 1, sizeof(*ret->txn.named));
+    ret->txn.named_count = w->txn_count;
+    for (uint32_t i = 0; i < w->txn_count; i++) {
+        ret->txn.named[i] = txn_case_call(t, w->txns[i]);
     }
+    anomaly_say(ret->headline, sizeof(ret->headline), "%.*s%s",
+                (int)w->text.len -
+                    (w->text.truncated && w->text.len > 3 ? 3 : 0),
+                buf_text(&w->text), w->text.truncated ? "..." : "");
 }
 
 /* INVALID from the witness. */
@@ -817,7 +823,7 @@ txn_case_invalid(struct txn_case *t, struct decision *ret)
 
     decision_release(ret);
     *ret = (struct decision){.verdict = VERDICT_INVALID};
-    txn_case_headline(t, ret);
+    txn_case_name_anomaly(t, ret);
     ret->core = TAKE(w->txns);
     ret->core_count = w->txn_count;
     w->txn_count = 0;
@@ -916,7 +922,8 @@ txn_case_valid(const struct txn_case *t, const uint32_t *order, uint32_t count,
     }
     if (!txn_replay(t->problem, t->level, ret, t->budget, &wrong)) {
         decision_release(ret);
-        *ret = (struct decision){.verdict = VERDICT_UNKNOWN};
+        *ret = (struct decision){.verdict = VERDICT_UNKNOWN,
+                                 .internal = !budget_expired(t->budget)};
         snprintf(ret->reason, sizeof(ret->reason),
                  "internal: the order that was found does not replay (line "
                  "%u); please report this history",

@@ -42,6 +42,7 @@ struct txn_key {
 struct txn_witness {
     enum txn_anomaly anomaly; /* ANOMALY_NONE: nothing */
     enum txn_order order;
+    bool aborted; /* the value of an unwritten read is that of a failed write */
     struct buf text;    /* "T1 (line 3) < T2 (line 4) because ..." */
     uint32_t *txns;     /* T1, T2, ..., then those that only give evidence */
     uint32_t txn_count; /* malloc'd */

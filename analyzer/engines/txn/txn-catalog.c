@@ -160,28 +160,31 @@ txn_catalog_cycles(struct txn_case *t)
 
 /* The verdict may rest on inferred edges, which the searches here lack. */
 static void
-catalog_add_verdict(json_t *all, const char *headline)
+catalog_add_verdict(json_t *all, const struct decision *d)
 {
-    CLEANUP_FREE char *type =
-        xasprintf("%.*s", (int)strcspn(headline, ", "), headline);
-    const char *text = strstr(headline, ": ");
+    CLEANUP_FREE char *type = NULL;
     json_t *entry;
     size_t i;
 
-    if (headline[strlen(type)] != ',' || text == NULL)
+    if (d->txn.suffix == NULL)
         return;
+    type =
+        xasprintf("%s%s", anomaly_info(d->anomaly)->signature, d->txn.suffix);
     json_array_foreach (all, i, entry) {
         if (json_get_is(entry, "type", type))
             return;
     }
-    json_array_insert_new(all, 0,
-                          json_pack("{s:s, s:o?, s:[], s:[]}", "type", type,
-                                    "text", json_string(text + 2),
-                                    "transactions", "edges"));
+    json_array_insert_new(
+        all, 0,
+        json_pack(
+            "{s:s, s:o?, s:[], s:[]}", "type", type, "text",
+            json_string(d->headline + strnlen(d->headline, d->txn.example_at)),
+            "transactions", "edges"));
 }
 
 json_t *
-txn_catalog(const struct calls *c, const char *headline, struct budget *b)
+txn_catalog(const struct calls *c, const struct decision *verdict,
+            struct budget *b)
 {
     struct problem whole = {c, NULL, c->count, VALUE_ABSENT};
     txn_judge *judge = strncmp(c->model->name, "list-append", 11) == 0
@@ -204,6 +207,6 @@ txn_catalog(const struct calls *c, const char *headline, struct budget *b)
         for (unsigned a = 0; a < ANOMALY_COUNT; a++)
             if (catalog.entries[order][a].json != NULL)
                 json_array_append_new(ret, catalog.entries[order][a].json);
-    catalog_add_verdict(ret, headline);
+    catalog_add_verdict(ret, verdict);
     return ret;
 }

@@ -14,11 +14,11 @@
 
 /*
  * Returns a new array with one example of each type that the level excludes,
- * the worst first (docs/TRANSACTIONS.md has the keys). 'headline' is that of
- * the verdict, whose type is always listed. The list is shorter if the budget
+ * the worst first (docs/TRANSACTIONS.md has the keys). The type of
+ * the verdict is always listed. The list is shorter if the budget
  * ends.
  */
-json_t *txn_catalog(const struct calls *c, const char *headline,
+json_t *txn_catalog(const struct calls *c, const struct decision *verdict,
                     struct budget *b);
 
 #endif

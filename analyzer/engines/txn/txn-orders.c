@@ -362,9 +362,10 @@ txn_orders_words(const struct orders *s, bool found, struct decision *ret)
         return;
     }
     ret->verdict = VERDICT_INVALID;
-    snprintf(ret->headline, sizeof(ret->headline),
-             "no order of the %u transactions explains all that they read",
-             p->count);
+    ret->anomaly = FOUND_NO_ORDER;
+    anomaly_say(ret->headline, sizeof(ret->headline),
+                "no order of the %u transactions explains all that they read",
+                p->count);
     ret->core = xcalloc((size_t)p->count + 1, sizeof(*ret->core));
     ret->core_count = p->count;
     for (uint32_t i = 0; i < p->count; i++) {

@@ -70,16 +70,14 @@ run_holds(const struct txn_runner *s, const struct problem *p,
     return verdict == VERDICT_VALID;
 }
 
-/* The strongest levels that hold, in the headline behind the one that does not:
- * one that honours less of an order, and one that asks less of the data. */
+/* Appends the strongest levels that hold: one that honours less of an order,
+ * and one that asks less of the data. */
 static void
 run_say_what_holds(const struct txn_runner *s, const struct problem *p,
-                   struct decision *d)
+                   struct buf *out)
 {
     const struct txn_level_info *level = txn_level_info(s->level);
-    char *behind = strstr(d->headline, ", so not ");
     const char *names[2] = {NULL, NULL}, *undecided = NULL;
-    char text[2 * DECISION_HEADLINE_MAX];
     CLEANUP(buf_release) struct buf holds = {.max = DECISION_HEADLINE_MAX};
     unsigned count = 0;
 
@@ -94,10 +92,9 @@ run_say_what_holds(const struct txn_runner *s, const struct problem *p,
                                &names[count], &undecided);
         }
     }
-    if (behind == NULL || budget_expired(s->budget)) {
+    if (budget_expired(s->budget)) {
         return;
     }
-    behind += strlen(", so not ") + strlen(level->name);
     buf_printf(&holds, "%s%s%s", count == 0 ? "" : names[0],
                count > 1 ? " and " : "", count > 1 ? names[1] : "");
     buf_puts(&holds, count > 1 ? " hold" : count > 0 ? " holds" : "");
@@ -107,12 +104,37 @@ run_say_what_holds(const struct txn_runner *s, const struct problem *p,
     } else if (count == 0) {
         buf_puts(&holds, "no level allows it");
     }
-    snprintf(text, sizeof(text), "%.*s (%s)%s", (int)(behind - d->headline),
-             d->headline, buf_text(&holds), behind);
-    if (strlen(text) >= DECISION_HEADLINE_MAX) {
-        memcpy(text + DECISION_HEADLINE_MAX - 4, "...", 4);
+    buf_printf(out, " (%s)", buf_text(&holds));
+}
+
+/* Puts the anomaly and the levels before the example that the headline has. */
+static void
+run_headline(const struct txn_runner *s, const struct problem *p,
+             struct decision *d)
+{
+    CLEANUP(buf_release) struct buf text = {.max = 4 * DECISION_HEADLINE_MAX};
+    const int most = DECISION_HEADLINE_MAX - 1;
+
+    if (d->anomaly == FOUND_NO_ORDER) {
+        buf_printf(&text,
+                   "no order of %u transactions explains all that they read",
+                   d->core_count);
+    } else {
+        buf_printf(&text, "%s%s", anomaly_info(d->anomaly)->signature,
+                   d->txn.suffix);
     }
-    memcpy(d->headline, text, strlen(text) + 1);
+    buf_printf(&text, ", so not %s", txn_level_info(s->level)->name);
+    run_say_what_holds(s, p, &text);
+    if (d->txn.part != FOUND_NONE) {
+        buf_printf(&text, "; its smallest part shows %s%s",
+                   anomaly_info(d->txn.part)->signature, d->txn.part_suffix);
+    }
+    buf_puts(&text, d->headline[0] == '\0' ? "" : ": ");
+    d->txn.example_at = (uint32_t)text.len;
+    buf_puts(&text, d->headline);
+    bool cut = text.len > (size_t)most;
+    anomaly_say(d->headline, sizeof(d->headline), "%.*s%s",
+                cut ? most - 3 : most, buf_text(&text), cut ? "..." : "");
 }
 
 /* ---- the verdict ---- */
@@ -182,6 +204,6 @@ txn_decide(txn_judge *judge, const struct problem *p, struct budget *b,
 
         s.core =
             unique && core.count > 0 && core.count < p->count ? &core : NULL;
-        run_say_what_holds(&s, p, ret);
+        run_headline(&s, p, ret);
     }
 }

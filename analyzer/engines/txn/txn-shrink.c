@@ -36,21 +36,18 @@ struct txn_shrink {
     bool stopped;
 };
 
-/* How much of the headline is the anomaly's name, with a comma. */
-static size_t
-txn_shrink_name(const struct decision *d)
+static bool
+txn_shrink_is_nameless(const struct decision *d)
 {
-    const char *comma = strchr(d->headline, ',');
-
-    return comma == NULL ? 0 : (size_t)(comma - d->headline) + 1;
+    return d->anomaly == FOUND_NO_ORDER;
 }
 
 static bool
 txn_shrink_same(const struct txn_shrink *s, const struct decision *d)
 {
-    return d->verdict == VERDICT_INVALID &&
-           strncmp(s->first->headline, d->headline,
-                   txn_shrink_name(s->first)) == 0;
+    return d->verdict == VERDICT_INVALID && d->anomaly == s->first->anomaly &&
+           (txn_shrink_is_nameless(d) ||
+            strcmp(d->txn.suffix, s->first->txn.suffix) == 0);
 }
 
 /* Judges the core without 'count' calls from 'from' on; keeps that if it shows
@@ -116,16 +113,12 @@ static void
 txn_shrink_words(const struct txn_shrink *s, struct decision *d,
                  struct decision *again)
 {
-    const char *whole = strstr(d->headline, ": ");
-    const char *rest = strstr(again->headline, ": ");
-    char text[2 * DECISION_HEADLINE_MAX];
-
-    if (!txn_shrink_same(s, again) && whole != NULL && rest != NULL) {
-        snprintf(text, sizeof(text), "%.*s; its smallest part shows %.*s%s",
-                 (int)(whole - d->headline), d->headline,
-                 (int)txn_shrink_name(again) - 1, again->headline, rest);
-        snprintf(again->headline, sizeof(again->headline), "%.*s",
-                 DECISION_HEADLINE_MAX - 1, text);
+    if (!txn_shrink_same(s, again) && !txn_shrink_is_nameless(d) &&
+        !txn_shrink_is_nameless(again)) {
+        again->txn.part = again->anomaly;
+        again->txn.part_suffix = again->txn.suffix;
+        again->anomaly = d->anomaly;
+        again->txn.suffix = d->txn.suffix;
     }
     again->steps = d->steps;
     again->peak_bytes = d->peak_bytes;
@@ -228,18 +221,11 @@ txn_shrink_describe(const struct txn_shrink *s, struct decision *ret)
     return true;
 }
 
-static bool
-txn_shrink_is_nameless(const struct decision *d)
-{
-    return txn_shrink_name(d) == 0 || strncmp(d->headline, "no order", 8) == 0;
-}
-
 /* No single cycle refutes all the writers that a read may have seen: the
  * headline gets that of one of them. */
 static void
 txn_shrink_example(struct txn_shrink *s, struct decision *d)
 {
-    size_t len = strlen(d->headline);
     struct decision one;
 
     s->run.writers = NULL;
@@ -248,13 +234,13 @@ txn_shrink_example(struct txn_shrink *s, struct decision *d)
     s->judged = 0;
     txn_shrink_passes(s);
     if (s->count < d->core_count && txn_shrink_describe(s, &one)) {
-        const char *words = strstr(one.headline, ": ");
-
-        if (words != NULL) {
-            snprintf(d->headline + len, sizeof(d->headline) - len,
-                     ": a value that was read has several writers, and none "
-                     "fits; for example%.400s",
-                     words);
+        if (!txn_shrink_is_nameless(&one)) {
+            anomaly_say(d->headline, sizeof(d->headline),
+                        "a value that was read has several writers, and none "
+                        "fits; for example: %.398s",
+                        one.headline);
+            d->txn.named = TAKE(one.txn.named);
+            d->txn.named_count = one.txn.named_count;
         }
         decision_release(&one);
     }

@@ -467,10 +467,7 @@ solve_core(const struct txn_case *t, const struct txn_reads *reads,
     }
     ret->core = core;
     ret->verdict = VERDICT_INVALID;
-    snprintf(ret->headline, sizeof(ret->headline),
-             "no order of %u transactions explains all that they read, so not "
-             "%s",
-             ret->core_count, txn_level_info(t->level)->name);
+    ret->anomaly = FOUND_NO_ORDER;
 }
 
 bool

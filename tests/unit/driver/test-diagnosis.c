@@ -12,10 +12,9 @@
 #define FAULT(name, node, from, to)                                            \
     "{'fault':'" name "','nodes':['" node "'],'injected_ns':" #from            \
     "000000000,'healed_ns':" #to "000000000}"
-#define INVALID(name, text, events)                                            \
-    "{'checker':'" name                                                        \
-    "','verdict':'invalid','count':1,'witness':{'text':'" text                 \
-    "','events':[" events "]}}"
+#define INVALID(name, anomaly, events)                                         \
+    "{'checker':'" name "','verdict':'invalid','count':1,'anomaly':'" anomaly  \
+    "','witness':{'text':'','events':[" events "]}}"
 
 static struct history_writer *writer;
 static struct position position; /* of the next response */
@@ -127,7 +126,7 @@ test_lost_elements(void)
     put(41, "n2", "add", "4");
     note(44, NULL, "phase", "{'name':'sweep'}");
     get(45, "n1", "[1]");
-    CHECK_STR(headline("[" INVALID("set-full", "lost: element 4", "10,13") "]",
+    CHECK_STR(headline("[" INVALID("set-full", "lost", "10,13") "]",
                        "[" FAULT("partition", "n3", 8,
                                  12) "," FAULT("partition", "n2", 40, 43) "]"),
               "3 acknowledged writes lost; 2 were acknowledged by n3 during "
@@ -153,7 +152,7 @@ test_failover(void)
     put(10, "n1", "write", "3");
     get(11, "n2", "1");
     CHECK_STR(
-        headline("[" INVALID("linearizable", "was read as", "6,8") "]",
+        headline("[" INVALID("linearizable", "stale-read", "6,8") "]",
                  "[" FAULT("partition", "n1", 3, 8) "]"),
         "at least 2 acknowledged writes lost; all were acknowledged by n1 "
         "after its partition at 3.0 s");
@@ -166,7 +165,7 @@ test_stale_read_is_no_loss(void)
     put(2, "n1", "write", "1");
     put(5, "n2", "write", "2");
     get(6, "n1", "1");
-    CHECK_STR(headline("[" INVALID("linearizable", "was read as", "2,4") "]",
+    CHECK_STR(headline("[" INVALID("linearizable", "stale-read", "2,4") "]",
                        "[" FAULT("partition", "n1", 3, 8) "]"),
               "stale read on n1 at 6.0 s, during its partition at 3.0 s");
 }
@@ -180,7 +179,7 @@ test_lost_update(void)
     get(2, "n2", "[['r',3,[2]]]");
     get(3, "n1", "[['r',3,[1]]]");
     CHECK_STR(headline("[" INVALID("list-append:snapshot-isolation",
-                                   "incompatible-order, so not", "4,6") "]",
+                                   "incompatible-order", "4,6") "]",
                        "[]"),
               "lost update: 1 acknowledged write lost; it was acknowledged by "
               "n2 at 1.0 s, without any fault");
@@ -194,8 +193,9 @@ test_lost_log_entry(void)
     put(4, "n2", "reserve", "1");
     position = (struct position){true, 1, 7};
     put(5, "n1", "reserve", "2");
-    CHECK_STR(headline("[" INVALID("double_allocation", "", "0,2") "," INVALID(
-                           "lost_write", "", "2") "]",
+    CHECK_STR(headline("[" INVALID("double_allocation", "double-allocation",
+                                   "0,2") "," INVALID("lost_write",
+                                                      "lost-write", "2") "]",
                        "[" FAULT("partition", "n1", 3, 8) "]"),
               "at least 1 acknowledged write lost; it was acknowledged by n1 "
               "at 5.0 s, during its partition at 3.0 s");
@@ -209,8 +209,10 @@ test_cached_retry_is_not_wrong(void)
     put(1, "n1", "reserve", "1");
     get(2, "n2", "0");
     call(9, "n3", "reserve", "{'mutation':true}", "{'cached':true}");
-    CHECK_STR(headline("[" INVALID("stale_read", "", "0,1,2,3,4,5") "]", "[]"),
-              "stale read on n2 at 2.0 s, without any fault");
+    CHECK_STR(
+        headline("[" INVALID("stale_read", "stale-read", "0,1,2,3,4,5") "]",
+                 "[]"),
+        "stale read on n2 at 2.0 s, without any fault");
 }
 
 static void
@@ -222,11 +224,26 @@ test_crash_leads_its_outage(void)
     note(20, NULL, "ready", "{}");
     CHECK_STR(
         headline(
-            "[" INVALID("availability", "every fault was healed",
-                        "2") "," INVALID("unexpected_exit", "", "1,0") "]",
+            "[" INVALID("availability", "no-recovery",
+                        "2") "," INVALID("unexpected_exit", "crash", "1,0") "]",
             "[" FAULT("kill", "n3", 3, 4) "," FAULT("pause", "n1", 5, 7) "]"),
         "crash on n3 at 6.0 s, after its kill at 3.0 s: assert(i < n) at "
         "apply (log.c:9)");
+}
+
+/* The node comes from its status, whatever the note's text says. */
+static void
+test_no_recovery_of_one_node(void)
+{
+    begin("cas-register");
+    put(1, "n1", "write", "1");
+    note(2, "n1", "status", "{'role':0}");
+    note(3, "n2", "status", "{'role':0}");
+    note(4, "n1", "status", "{'role':1}");
+    note(20, NULL, "ready", "{'missing':'anything about n1'}");
+    CHECK_STR(
+        headline("[" INVALID("availability", "no-recovery", "5") "]", "[]"),
+        "no recovery on n2 at 20.0 s, without any fault");
 }
 
 static void
@@ -236,14 +253,14 @@ test_no_progress(void)
     put(4, "n1", "write", "1");
     call(15, "n1", "cas", "{'mutation':true}", "{'code':'value_mismatch'}");
     note(30, NULL, "progress", "{}");
-    CHECK_STR(headline("[" INVALID("availability", "no progress", "4") "]",
+    CHECK_STR(headline("[" INVALID("availability", "no-progress", "4") "]",
                        "[" FAULT("kill", "n2", 5, 6) "," FAULT("kill", "n3", 9,
                                                                10) "]"),
               "no progress since 4.0 s, before the kill of n2 at 5.0 s");
     begin("cas-register");
     put(4.5, "n1", "write", "1");
     note(30, NULL, "progress", "{}");
-    CHECK_STR(headline("[" INVALID("availability", "no progress", "2") "]",
+    CHECK_STR(headline("[" INVALID("availability", "no-progress", "2") "]",
                        "[" FAULT("kill", "n2", 5, 6) "]"),
               "no progress since the kill of n2 at 5.0 s");
 }
@@ -255,8 +272,10 @@ test_divergence_blames_the_minority(void)
     note(5, "n1", "digest", "{'index':9,'digest':'b'}");
     note(5, "n2", "digest", "{'index':9,'digest':'a'}");
     note(5, "n3", "digest", "{'index':9,'digest':'a'}");
-    CHECK_STR(headline("[" INVALID("replica_divergence", "", "0,1") "]", "[]"),
-              "replica divergence on n1 at 5.0 s, without any fault");
+    CHECK_STR(
+        headline("[" INVALID("replica_divergence", "divergence", "0,1") "]",
+                 "[]"),
+        "replica divergence on n1 at 5.0 s, without any fault");
 }
 
 int
@@ -269,6 +288,7 @@ main(void)
     RUN(test_lost_log_entry);
     RUN(test_cached_retry_is_not_wrong);
     RUN(test_crash_leads_its_outage);
+    RUN(test_no_recovery_of_one_node);
     RUN(test_no_progress);
     RUN(test_divergence_blames_the_minority);
     json_decref(found);

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The "findings" of a result (docs/CHECKERS.md). */
+#ifndef ORDEAL_ANALYZER_JUDGE_FINDINGS_H
+#define ORDEAL_ANALYZER_JUDGE_FINDINGS_H
+
+#include <jansson.h>
+
+struct table;
+
+/* Adds the findings of each invalid checker that has none yet. 't' gives them
+ * their nodes and times; it is NULL for a foreign history. */
+void findings_add(json_t *result, const struct table *t);
+
+#endif
