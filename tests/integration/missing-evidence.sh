@@ -41,6 +41,8 @@ ports: [7000]
 client: python3 -S client.py
 status: serves
 start: exec busybox httpd -f -p {client_port} -h /etc
+services:
+  admin: {start: exec busybox httpd -f -p 7001 -h /etc, ports: [7001]}
 workloads:
   skips: {command: 'echo 41 skipped; sleep 0.2', parallel: 2}
   mock: {command: python3 -S send.py mock; sleep 0.2}
@@ -65,7 +67,7 @@ run() {
 }
 requests='[e["value"] for e in j["evidence"] if e["name"] == "requests"][0]'
 
-# The proofs of a partition connect from every client host.
+# The readiness probes of the second service connect from a client host.
 cat >skips.yaml <<'END'
 id: skips
 window: 4s
