@@ -34,6 +34,7 @@ EXTRA_DIST += %D%/histories/answers.txt %D%/histories/runs \
 # check_PROGRAMS only QUICK_HELPERS.
 QUICK_TESTS = \
 	%D%/diagnosis/saved.py \
+	%D%/diagnosis/signatures.py \
 	%D%/diagnosis/witnesses.py \
 	%D%/e2e/machine-runs.sh \
 	%D%/integration/bad-input.sh \
@@ -43,7 +44,7 @@ QUICK_TESTS = \
 	%D%/schemas/schemas.py \
 	test-fault-local \
 	$(filter-out test-provider test-remote-ssh,$(LIGHT_TESTS))
-QUICK_HELPERS = make-sample
+QUICK_HELPERS = make-sample print-findings
 CHECKED_TESTS = $(TESTS) $(DRIVER_TESTS) $(E2E_TESTS) $(ALONE_TESTS) \
 	$(THREAD_TESTS)
 # $(call in_set,TESTS): those of them that belong to CHECK_SET, which
