@@ -164,10 +164,11 @@ layers() {
     sources | filter '^nemesis/' | search -n '#include "workloads/'
 }
 
-# Only the diagnosis and the page of a bundle may also read the analyzer's table.
+# Diagnoses and reports may also read the analyzer's table, and never open a history.
 public_headers() {
     sources | grep -vE '^(analyzer|tests)/' | search -nE '#include "analyzer/.*/' |
-        filter -vE '^artifacts/(diagnosis|page)/.*"analyzer/table/'
+        filter -vE '^artifacts/.*"analyzer/table/'
+    sources | filter '^artifacts/' | search -n 'history_reader_open('
 }
 
 # Code asks for a property of a system. The exceptions are the default of

@@ -5,4 +5,5 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/decode.c \
 	%D%/errors.c %D%/errors.h \
 	%D%/load.c %D%/load.h \
+	%D%/outline.c %D%/outline.h \
 	%D%/table.c %D%/table.h

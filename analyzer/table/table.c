@@ -553,6 +553,30 @@ attempt_append(struct table *t, uint32_t op, uint32_t at)
     *last = at;
 }
 
+uint32_t
+table_open_attempt(struct table *t, uint32_t process)
+{
+    uint32_t at = process_of(t, process)->attempt;
+
+    return at != TABLE_NONE && t->attempts.complete[at] == TABLE_NONE
+               ? at
+               : TABLE_NONE;
+}
+
+static uint32_t
+attempt_open(struct table *t, const struct event *e)
+{
+    struct attempts *a = &t->attempts;
+    uint32_t at = attempts_add(a);
+
+    process_of(t, e->process)->attempt = at;
+    a->invoke[at] = (uint32_t)e->index;
+    a->complete[at] = TABLE_NONE;
+    a->outcome[at] = OUTCOME_UNKNOWN;
+    a->node[at] = table_name(t, e->node);
+    return at;
+}
+
 static void
 add_invoke(struct table *t, const struct event *e)
 {
@@ -567,22 +591,19 @@ add_invoke(struct table *t, const struct event *e)
     }
     if (decode_invocation(t, e, &in) < 0)
         return;
-    process = process_of(t, e->process);
-    if (process->attempt != TABLE_NONE &&
-        a->complete[process->attempt] == TABLE_NONE) {
+    at = table_open_attempt(t, e->process);
+    if (at != TABLE_NONE) {
         table_cut(t,
                   "event %u: process %u invokes while its attempt of event %u "
                   "is not complete",
-                  (uint32_t)e->index, e->process, a->invoke[process->attempt]);
+                  (uint32_t)e->index, e->process, a->invoke[at]);
         return;
     }
-    at = attempts_add(a);
-    *process = (struct process){at, operation_of(t, e, &in), e->attempt};
-    a->invoke[at] = (uint32_t)e->index;
-    a->complete[at] = TABLE_NONE;
-    a->outcome[at] = OUTCOME_UNKNOWN;
+    process = process_of(t, e->process);
+    process->operation = operation_of(t, e, &in);
+    process->number = e->attempt;
+    at = attempt_open(t, e);
     a->answer[at] = TABLE_NONE;
-    a->node[at] = table_name(t, e->node);
     attempt_append(t, process->operation, at);
 }
 
@@ -634,9 +655,9 @@ add_completion(struct table *t, const struct event *e)
 {
     struct attempts *a = &t->attempts;
     const struct process *process = process_of(t, e->process);
-    uint32_t at = process->attempt;
+    uint32_t at = table_open_attempt(t, e->process);
 
-    if (at == TABLE_NONE || a->complete[at] != TABLE_NONE) {
+    if (at == TABLE_NONE) {
         table_cut(t,
                   "event %u completes an attempt of process %u that has none "
                   "open",
@@ -660,6 +681,20 @@ add_completion(struct table *t, const struct event *e)
     a->error[at] = table_error(t, e->error);
     if (e->node != NULL)
         a->node[at] = table_name(t, e->node);
+}
+
+/* An outline passes over a completion without an invocation. */
+static void
+add_outline_completion(struct table *t, const struct event *e)
+{
+    uint32_t at = table_open_attempt(t, e->process);
+
+    if (at == TABLE_NONE)
+        return;
+    t->attempts.complete[at] = (uint32_t)e->index;
+    if (e->kind != EVENT_UNKNOWN)
+        t->attempts.outcome[at] =
+            e->kind == EVENT_OK ? OUTCOME_OK : OUTCOME_FAIL;
 }
 
 static void
@@ -704,12 +739,18 @@ table_add(struct table *t, const struct event *e)
     }
     switch (e->kind) {
     case EVENT_INVOKE:
-        add_invoke(t, e);
+        if (t->outline)
+            attempt_open(t, e);
+        else
+            add_invoke(t, e);
         break;
     case EVENT_OK:
     case EVENT_FAIL:
     case EVENT_UNKNOWN:
-        add_completion(t, e);
+        if (t->outline)
+            add_outline_completion(t, e);
+        else
+            add_completion(t, e);
         break;
     case EVENT_FAULT:
     case EVENT_NOTE:

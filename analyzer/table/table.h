@@ -209,15 +209,29 @@ struct expired {
     X(uint32_t, attempt_last)  /* attempt_first() */                           \
     X(uint32_t, same_id_after) /* operation_same_id() */
 
+/* What an outline (outline.h) keeps in place of operations and answers. */
+struct outline {
+    uint16_t function, served, shard; /* in names; 0: none */
+    bool mutation : 1, refused : 1, cached : 1, placed : 1;
+};
+
+/* The log position of a response whose outline says 'placed'. */
+struct outline_place {
+    struct id128 operation;
+    struct number term, index;
+};
+
 /* 15 bytes an attempt; and 2 for errors and 4 for others of the operation. */
 #define ATTEMPT_COLUMNS(X)                                                     \
     X(uint32_t, invoke)   /* event */                                          \
     X(uint32_t, complete) /* event, or NONE */                                 \
     X(uint8_t, outcome)                                                        \
-    X(uint32_t, answer)     /* or NONE */                                      \
-    X(uint16_t, node)       /* in names, 0: none */                            \
-    X(uint16_t, error)      /* in names, 0: none */                            \
-    X(uint32_t, next_after) /* attempt_next() */
+    X(uint32_t, answer)                /* or NONE */                           \
+    X(uint16_t, node)                  /* in names, 0: none */                 \
+    X(uint16_t, error)                 /* in names, 0: none */                 \
+    X(uint32_t, next_after)            /* attempt_next() */                    \
+    X(struct outline, outline)         /* only in an outline */                \
+    X(struct outline_place, placement) /* only in an outline with positions */
 
 #define TABLE_COLUMN(type, name) type *name;
 struct operations {
@@ -291,6 +305,7 @@ struct table {
     const char *model; /* "allocator", "quota", ...; of meta */
     struct promises promises;
     struct limits limits;
+    bool outline; /* it has no operations and no answers (outline.h) */
 
     struct operations operations;
     struct attempts attempts;
@@ -342,6 +357,9 @@ void table_add(struct table *t, const struct event *e);
  * reader stopped. */
 void table_finish(struct table *t, bool sealed, uint64_t dropped_bytes,
                   const char *damage);
+
+/* While building: the open attempt of a process, or TABLE_NONE. */
+uint32_t table_open_attempt(struct table *t, uint32_t process);
 
 /* Cuts the table with a reason (used while building). */
 void table_cut(struct table *t, const char *fmt, ...) PRINTF_LIKE(2, 3);

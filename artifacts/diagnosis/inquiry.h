@@ -4,6 +4,7 @@
 #define ORDEAL_ARTIFACTS_DIAGNOSIS_INQUIRY_H
 
 #include "analyzer/anomaly.h"
+#include "analyzer/table/outline.h"
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/page/recall.h"
 #include "base/map.h"

@@ -6,37 +6,34 @@
 #include "config.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 #include "artifacts/diagnosis/inquiry.h"
 #include "base/array.h"
 
-struct slot {
-    struct id128 operation;
-    uint64_t term;
-    uint32_t attempt;
-};
-
+/* 'held' is the attempt that has the position, and 'next' another one there. */
 static void
-positions_collide(struct inquiry *q, struct slot *old, struct slot new,
-                  uint64_t index, struct losses *ret)
+positions_collide(struct inquiry *q, uint32_t *held, uint32_t next,
+                  struct losses *ret)
 {
-    bool old_wins = old->term > new.term;
-    uint32_t lost = old_wins ? new.attempt : old->attempt;
+    const struct table *t = q->recall->table;
+    const struct outline_place *places = t->attempts.placement;
+    bool stays =
+        table_index(t, places[*held].term) > table_index(t, places[next].term);
+    uint32_t lost = stays ? next : *held;
     const struct recall_attempt *a = &q->recall->attempts[lost];
+    uint64_t index = table_index(t, places[next].index);
 
-    if (!old_wins)
-        *old = new;
+    if (!stays)
+        *held = next;
     /* Without a fault the positions are more likely wrong than the log. */
-    if (!a->wrote ||
-        blame_active(q, NULL, INT64_MIN,
-                     q->recall->attempts[new.attempt].end_ns) == NULL)
+    if (!a->wrote || blame_active(q, NULL, INT64_MIN,
+                                  q->recall->attempts[next].end_ns) == NULL)
         return;
     ARRAY_GROW(ret->items, ret->count, ret->cap, 64);
     ret->items[ret->count++] = (struct loss){
         .write = lost,
         .seen = MAP_NONE,
-        .missed = old->attempt,
+        .missed = *held,
         .rival = MAP_NONE,
         .what = arena_printf(&q->arena, "a %s at position %" PRIu64,
                              q->recall->functions.names[a->function], index),
@@ -47,32 +44,24 @@ positions_collide(struct inquiry *q, struct slot *old, struct slot new,
 void
 losses_by_position(struct inquiry *q, struct losses *ret)
 {
-    struct error ignored = {0};
-    struct history_reader *reader = history_reader_open(q->history, &ignored);
-    CLEANUP(map_release) struct map open = {0}, indexes = {0};
-    CLEANUP_FREE struct slot *slots =
-        xcalloc(q->recall->count + 1, sizeof(*slots));
-    uint32_t count = 0;
-    struct event e;
+    const struct table *t = q->recall->table;
+    const struct attempts *a = &t->attempts;
+    CLEANUP(map_release) struct map holders = {0}; /* positions to attempts */
+    CLEANUP_FREE uint32_t *after = outline_attempts_by_event(t);
 
     ret->by_position = true;
-    while (reader != NULL && history_next(reader, &e, &ignored) > 0 &&
-           e.index < q->recall->event_count) {
-        struct slot new = {e.operation, e.position.term,
-                           map_get(&open, map_key(e.process))};
-        uint32_t known = indexes.count, at;
+    for (uint32_t event = 0; event < t->event_count; event++) {
+        uint32_t at = after[event] - 1, *held;
 
-        if (e.kind == EVENT_INVOKE && count < q->recall->count)
-            *map_put(&open, map_key(e.process)) = count++;
-        if (e.kind != EVENT_OK || !e.position.known ||
-            new.attempt == MAP_NONE || known == q->recall->count ||
-            fields_flag(&e.fields, "cached"))
+        if (at == TABLE_NONE || a->complete[at] != event ||
+            !a->outline[at].placed || a->outline[at].cached)
             continue;
-        at = map_intern(&indexes, map_key(e.position.index));
-        if (at == known)
-            slots[at] = new;
-        else if (!id128_equal(slots[at].operation, new.operation))
-            positions_collide(q, &slots[at], new, e.position.index, ret);
+        held =
+            map_put(&holders, map_key(table_index(t, a->placement[at].index)));
+        if (*held == MAP_NONE)
+            *held = at;
+        else if (!id128_equal(a->placement[*held].operation,
+                              a->placement[at].operation))
+            positions_collide(q, held, at, ret);
     }
-    history_reader_free(reader);
 }

@@ -42,21 +42,21 @@ struct key {
     size_t count, cap;
 };
 
-/* The open attempt of a process. */
-struct pending {
-    uint32_t attempt, key, expected; /* 'expected' is a write */
-    bool weak;                       /* it may read stale values */
+/* What an attempt asked for. */
+struct request {
+    uint32_t key, expected; /* 'expected' is a write */
+    bool weak;              /* it may read stale values */
 };
 
 struct values {
     struct inquiry *q;
     const struct recall_attempt *attempts;
     enum shape shape;
-    struct map key_ids, write_ids, processes;
+    struct map key_ids, write_ids;
     struct key *keys;
     struct write *writes;
-    struct pending *pending;
-    size_t key_cap, write_cap, pending_cap;
+    struct request *requests; /* by attempt */
+    size_t key_cap, write_cap;
 };
 
 static uint64_t
@@ -209,21 +209,21 @@ values_observe(struct values *s, uint32_t key, uint32_t found, uint32_t attempt)
 }
 
 static void
-values_register(struct values *s, const struct pending *p,
-                const struct event *e)
+values_register(struct values *s, const struct event *e, uint32_t attempt)
 {
+    const struct request *p = &s->requests[attempt];
     const struct value *v = fields_get(&e->fields, "value");
     bool reads =
         strcmp(e->function, "read") == 0 || strcmp(e->function, "get") == 0;
     uint32_t found = values_find(s, p->key, v);
 
-    if (s->attempts[p->attempt].wrote) {
+    if (s->attempts[attempt].wrote) {
         if (p->expected != MAP_NONE)
-            values_observe(s, p->key, p->expected, p->attempt);
+            values_observe(s, p->key, p->expected, attempt);
     } else if (!p->weak &&
                (found != MAP_NONE || (reads && !s->keys[p->key].deleted &&
                                       (v == NULL || v->type == VALUE_NULL)))) {
-        values_observe(s, p->key, found, p->attempt);
+        values_observe(s, p->key, found, attempt);
     }
 }
 
@@ -337,13 +337,9 @@ static void
 values_invoke(struct values *s, const struct event *e, uint32_t attempt)
 {
     const char *claim = fields_text(&e->fields, "claim");
-    uint32_t count = s->processes.count;
-    uint32_t at = map_intern(&s->processes, map_key(e->process));
     uint32_t key = values_key(s, fields_get(&e->fields, "key"));
 
-    ARRAY_GROW(s->pending, count, s->pending_cap, 64);
-    s->pending[at] = (struct pending){
-        .attempt = attempt,
+    s->requests[attempt] = (struct request){
         .key = key,
         .expected = values_find(s, key, fields_get(&e->fields, "expected")),
         .weak = claim[0] != '\0' && strcmp(claim, "linearizable") != 0,
@@ -356,24 +352,29 @@ values_invoke(struct values *s, const struct event *e, uint32_t attempt)
 }
 
 static void
-values_respond(struct values *s, const struct event *e)
+values_respond(struct values *s, const struct event *e, uint32_t attempt)
 {
-    uint32_t at = map_get(&s->processes, map_key(e->process));
     const struct value *v = fields_get(&e->fields, "value");
-    const struct pending *p;
+    const struct request *p = &s->requests[attempt];
 
-    if (at == MAP_NONE)
-        return;
-    p = &s->pending[at];
     if (s->shape == SHAPE_REGISTER)
-        values_register(s, p, e);
+        values_register(s, e, attempt);
     else if (s->shape == SHAPE_LIST)
-        values_transaction(s, e, p->attempt);
+        values_transaction(s, e, attempt);
     else if (strcmp(e->function, "dequeue") == 0)
-        values_see(s, p->key, v, p->attempt);
+        values_see(s, p->key, v, attempt);
     else if (strcmp(e->function, "read") == 0 ||
              strcmp(e->function, "drain") == 0)
-        values_read(s, p->key, v, p->attempt);
+        values_read(s, p->key, v, attempt);
+}
+
+static void
+values_visit(void *arg, const struct event *e, uint32_t attempt)
+{
+    if (e->kind == EVENT_INVOKE)
+        values_invoke(arg, e, attempt);
+    else if (e->kind == EVENT_OK && attempt != TABLE_NONE)
+        values_respond(arg, e, attempt);
 }
 
 static const char *
@@ -442,19 +443,10 @@ void
 losses_by_value(struct inquiry *q, struct losses *ret)
 {
     struct values s = {.q = q, .attempts = q->recall->attempts};
-    struct error ignored = {0};
-    struct history_reader *reader = NULL;
-    uint32_t count = 0;
-    struct event e;
 
+    s.requests = xcalloc(q->recall->count + 1, sizeof(*s.requests));
     if (values_shape(q->model, &s.shape))
-        reader = history_reader_open(q->history, &ignored);
-    while (reader != NULL && history_next(reader, &e, &ignored) > 0)
-        if (e.kind == EVENT_INVOKE && count < q->recall->count)
-            values_invoke(&s, &e, count++);
-        else if (e.kind == EVENT_OK)
-            values_respond(&s, &e);
-    history_reader_free(reader);
+        outline_visit(q->recall->table, q->history, values_visit, &s);
     ret->exact = s.shape != SHAPE_REGISTER;
     for (uint32_t i = 0; ret->exact && i < s.write_ids.count; i++)
         if (s.attempts[s.writes[i].attempt].wrote)
@@ -468,8 +460,7 @@ losses_by_value(struct inquiry *q, struct losses *ret)
         free(s.keys[i].reads);
     map_release(&s.key_ids);
     map_release(&s.write_ids);
-    map_release(&s.processes);
     free(s.keys);
     free(s.writes);
-    free(s.pending);
+    free(s.requests);
 }

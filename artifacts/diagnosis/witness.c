@@ -115,14 +115,20 @@ witness_operations(const struct inquiry *q, const struct witness *w,
 static void
 witness_read_notes(const struct inquiry *q, struct witness *w)
 {
-    struct error ignored = {0};
-    struct history_reader *reader = history_reader_open(q->history, &ignored);
-    struct event e;
+    const struct table *t = q->recall->table;
 
-    while (reader != NULL && history_next(reader, &e, &ignored) > 0) {
-        if (e.kind != EVENT_NOTE)
+    for (uint32_t i = 0; i < t->remark_count; i++) {
+        const struct remark *r = &t->remarks[i];
+        const struct event e = {.index = r->event,
+                                .time_ns = r->time_ns - q->zero_ns,
+                                .kind = EVENT_NOTE,
+                                .process = HISTORY_PROCESS_NONE,
+                                .function = r->function,
+                                .node = r->node == 0 ? NULL : t->names[r->node],
+                                .fields = r->fields};
+
+        if (r->fault)
             continue;
-        e.time_ns -= q->zero_ns;
         if (witness_has(w, e.index))
             json_array_append_new(w->notes, event_to_json(&e));
         if (strcmp(e.function, "status") == 0 && e.node != NULL &&
@@ -136,7 +142,6 @@ witness_read_notes(const struct inquiry *q, struct witness *w)
             json_array_size(w->digests) < WITNESS_DIGESTS_MAX)
             json_array_append_new(w->digests, event_to_json(&e));
     }
-    history_reader_free(reader);
 }
 
 static bool

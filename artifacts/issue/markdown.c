@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "analyzer/table/outline.h"
 #include "artifacts/bundle.h"
 #include "artifacts/faults.h"
 #include "artifacts/issue/issue.h"
@@ -237,44 +238,48 @@ markdown_event(const struct event *e, int64_t zero_ns, struct buf *out)
     markdown_put(out, "", fields_text(&e->fields, "request"), " |\n");
 }
 
+struct markdown_rows {
+    const struct table *table;
+    const json_t *events;
+    struct buf *out;
+};
+
+static void
+markdown_visit(void *arg, const struct event *e, uint32_t attempt)
+{
+    const struct markdown_rows *rows = arg;
+    const struct table *t = rows->table;
+    size_t count = json_array_size(rows->events);
+
+    for (size_t i = 0; i < count && i < MARKDOWN_ROWS_MAX; i++) {
+        uint64_t named =
+            (uint64_t)json_integer_value(json_array_get(rows->events, i));
+
+        if (named == e->index ||
+            (attempt != TABLE_NONE && named == t->attempts.invoke[attempt])) {
+            markdown_event(e, json_get_int(t->meta, "zero_ns"), rows->out);
+            return;
+        }
+    }
+}
+
 /* Prints the events of the witness, and the completion of each invocation. */
 static void
 markdown_witness(const struct issue *issue, const json_t *events,
                  struct buf *out)
 {
+    CLEANUP(table_free_p) struct table *t = NULL;
     struct error unreadable = {0};
-    struct history_reader *reader;
-    uint32_t waiting[MARKDOWN_ROWS_MAX];
-    size_t count = json_array_size(events);
-    struct event e;
 
-    if (count == 0 ||
-        (reader = history_reader_open(issue->bundle, &unreadable)) == NULL)
+    if (json_array_size(events) == 0)
         return;
-    count = count > MARKDOWN_ROWS_MAX ? MARKDOWN_ROWS_MAX : count;
-    for (size_t i = 0; i < count; i++)
-        waiting[i] = HISTORY_PROCESS_NONE;
+    t = outline_read(issue->bundle, false, &unreadable);
+    if (t->event_count == 0)
+        return;
     buf_puts(out, "\n| event | time | operation | node | data | sent |\n"
                   "|---:|---:|---|---|---|---|\n");
-    while (history_next(reader, &e, &unreadable) > 0) {
-        bool shown = false;
-
-        for (size_t i = 0; i < count; i++) {
-            bool named = (uint64_t)json_integer_value(
-                             json_array_get(events, i)) == e.index;
-
-            if (!named &&
-                (waiting[i] == HISTORY_PROCESS_NONE || waiting[i] != e.process))
-                continue;
-            waiting[i] = named && e.kind == EVENT_INVOKE ? e.process
-                                                         : HISTORY_PROCESS_NONE;
-            shown = true;
-        }
-        if (shown)
-            markdown_event(
-                &e, json_get_int(history_reader_meta(reader), "zero_ns"), out);
-    }
-    history_reader_free(reader);
+    outline_visit(t, issue->bundle, markdown_visit,
+                  &(struct markdown_rows){t, events, out});
 }
 
 static void

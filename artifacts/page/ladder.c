@@ -2,8 +2,8 @@
 /*
  * The operations of a witness with all their attempts.  Events name them: the
  * attempts that these events begin or end are looked up in the recall; then a
- * second pass over the history collects those and every other attempt with the
- * same operation id.
+ * visit of the history collects their arguments and results, and every other
+ * attempt with the same operation id.
  */
 #include "config.h"
 
@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "analyzer/table/outline.h"
 #include "artifacts/page/recall.h"
 #include "base/buf.h"
 #include "base/compare.h"
@@ -20,9 +21,9 @@
 
 struct ladder_pick {
     struct ladder *ladder;
+    const struct recall *recall;
     uint32_t *invocations; /* events, rising */
     size_t count;
-    int64_t zero_ns;
 };
 
 static bool
@@ -40,10 +41,13 @@ ladder_choose(struct ladder_pick *pick, const struct recall *r,
               const uint64_t *events, size_t count)
 {
     pick->invocations = xcalloc(count + 1, sizeof(*pick->invocations));
-    for (size_t i = 0; i < r->count && pick->count < count; i++)
-        if (ladder_listed(events, count, r->attempts[i].from) ||
-            ladder_listed(events, count, r->attempts[i].to))
-            pick->invocations[pick->count++] = r->attempts[i].from;
+    for (size_t i = 0; i < r->count && pick->count < count; i++) {
+        const struct recall_attempt a = recall_attempt(r, i);
+
+        if (ladder_listed(events, count, a.from) ||
+            ladder_listed(events, count, a.to))
+            pick->invocations[pick->count++] = a.from;
+    }
 }
 
 static bool
@@ -110,7 +114,8 @@ ladder_add(struct ladder *l, const struct event *e)
 }
 
 static void
-ladder_invoke(struct ladder_pick *pick, const struct event *e, int64_t time_ns)
+ladder_invoke(struct ladder_pick *pick, const struct event *e,
+              const struct recall_attempt a)
 {
     struct ladder *l = pick->ladder;
     struct ladder_operation *o = ladder_find(l, e);
@@ -128,58 +133,53 @@ ladder_invoke(struct ladder_pick *pick, const struct event *e, int64_t time_ns)
     o->process = e->process;
     o->attempts[o->count++] = (struct ladder_attempt){
         .from = e->index,
-        .to = RECALL_NONE,
-        .from_ns = time_ns,
-        .to_ns = time_ns,
+        .to = a.outcome == RECALL_OPEN ? RECALL_NONE : a.to,
+        .from_ns = a.start_ns,
+        .to_ns = a.end_ns,
         .node = arena_strdup(&l->arena, e->node == NULL ? "" : e->node),
         .error = "",
         .answer = "",
-        .outcome = RECALL_OPEN,
+        .outcome = (enum recall_outcome)a.outcome,
     };
 }
 
 static void
-ladder_complete(struct ladder *l, const struct event *e, int64_t time_ns)
+ladder_complete(struct ladder *l, const struct event *e)
 {
-    for (unsigned i = 0; i < l->count; i++) {
-        struct ladder_operation *o = l->operations[i];
-        struct ladder_attempt *a = &o->attempts[o->count - 1];
+    for (unsigned i = 0; i < l->count; i++)
+        for (unsigned k = 0; k < l->operations[i]->count; k++) {
+            struct ladder_attempt *a = &l->operations[i]->attempts[k];
 
-        if (o->process != e->process || a->to != RECALL_NONE)
-            continue;
-        a->to = e->index;
-        a->to_ns = time_ns;
-        a->outcome = e->kind == EVENT_OK     ? RECALL_OK
-                     : e->kind == EVENT_FAIL ? RECALL_FAIL
-                                             : RECALL_UNKNOWN;
-        a->error = arena_strdup(&l->arena, e->error == NULL ? "" : e->error);
-        a->answer = ladder_fields(&l->arena, e);
-    }
+            if (a->to != e->index)
+                continue;
+            a->error =
+                arena_strdup(&l->arena, e->error == NULL ? "" : e->error);
+            a->answer = ladder_fields(&l->arena, e);
+        }
+}
+
+static void
+ladder_visit(void *arg, const struct event *e, uint32_t attempt)
+{
+    struct ladder_pick *pick = arg;
+
+    if (e->kind == EVENT_INVOKE)
+        ladder_invoke(pick, e, recall_attempt(pick->recall, attempt));
+    else if (attempt != TABLE_NONE)
+        ladder_complete(pick->ladder, e);
 }
 
 struct ladder *
-ladder_new(const struct recall *r, const char *history, int64_t zero_ns,
-           const uint64_t *events, size_t event_count)
+ladder_new(const struct recall *r, const char *history, const uint64_t *events,
+           size_t event_count)
 {
     struct ladder *l = xcalloc(1, sizeof(*l));
-    struct ladder_pick pick = {.ladder = l, .zero_ns = zero_ns};
-    struct error ignored = {0};
-    struct history_reader *reader = NULL;
-    struct event e;
+    struct ladder_pick pick = {.ladder = l, .recall = r};
 
     arena_init(&l->arena);
     ladder_choose(&pick, r, events, event_count);
     if (pick.count > 0)
-        reader = history_reader_open(history, &ignored);
-    while (reader != NULL && history_next(reader, &e, &ignored) > 0) {
-        int64_t time_ns = (int64_t)((uint64_t)e.time_ns - (uint64_t)zero_ns);
-
-        if (e.kind == EVENT_INVOKE)
-            ladder_invoke(&pick, &e, time_ns);
-        else if (e.kind != EVENT_NOTE && e.kind != EVENT_FAULT)
-            ladder_complete(l, &e, time_ns);
-    }
-    history_reader_free(reader);
+        outline_visit(r->table, history, ladder_visit, &pick);
     free(pick.invocations);
     return l;
 }

@@ -165,8 +165,9 @@ logs_timed(struct page *p, const char *node, const int64_t *moments_ns,
     struct candidates all = {.cap = 0};
     size_t cap = 0;
     /* The lines of the first start are all rare, and explain nothing later. */
-    int64_t load_ns =
-        p->recall->count > 0 ? p->recall->attempts[0].start_ns : INT64_MAX;
+    int64_t load_ns = p->recall->count > 0
+                          ? recall_attempt(p->recall, 0).start_ns
+                          : INT64_MAX;
 
     if (in == NULL)
         return false;

@@ -11,6 +11,7 @@
 #include <nettle/sha2.h>
 #include <string.h>
 
+#include "analyzer/table/outline.h"
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/faults.h"
 #include "artifacts/page/page.h"
@@ -456,23 +457,15 @@ put_again(struct page *p)
 /* Histories tell their zero; of earlier ones it is that of the manifest, whose
  * phases are in the history, too. */
 static int64_t
-page_zero(const struct page *p)
+page_zero(const struct page *p, const struct table *t)
 {
     const json_t *phase =
         json_array_get(json_object_get(p->manifest, "phases"), 0);
-    struct error ignored = {0};
-    struct history_reader *r = history_reader_open(p->history, &ignored);
-    struct event first;
-    int64_t ret = 0;
 
-    if (r == NULL)
-        return 0;
-    if (json_is_integer(json_object_get(history_reader_meta(r), "zero_ns")))
-        ret = json_get_int(history_reader_meta(r), "zero_ns");
-    else if (history_next(r, &first, &ignored) > 0)
-        ret = first.time_ns - json_get_int(phase, "start_ns");
-    history_reader_free(r);
-    return ret;
+    if (json_is_integer(json_object_get(t->meta, "zero_ns")))
+        return json_get_int(t->meta, "zero_ns");
+    return t->event_count == 0 ? 0
+                               : t->first_ns - json_get_int(phase, "start_ns");
 }
 
 void
@@ -488,14 +481,16 @@ page_render(const char *dir, const json_t *manifest, struct buf *out)
         .analysis = json_load_file(analysis, 0, NULL),
         .out = out,
     };
+    struct error problem = {0};
+    struct table *table = outline_read(history, false, &problem);
 
-    p.zero_ns = page_zero(&p);
+    p.zero_ns = page_zero(&p, table);
     p.diagnosis = json_incref(json_object_get(manifest, "diagnosis"));
     if (p.diagnosis == NULL) /* the bundle of an earlier release */
         p.diagnosis = diagnosis_new(
             history, p.zero_ns, json_object_get(manifest, "checkers"),
             p.analysis, json_object_get(manifest, "faults"));
-    p.recall = recall_new(history, p.zero_ns);
+    p.recall = recall_from(table, &problem, p.zero_ns);
     put_head(&p, script);
     put_verdict(&p);
     page_violation(&p);

@@ -69,13 +69,13 @@ points_choose(const struct recall *r, unsigned columns, uint8_t *keep)
     size_t count = 0;
 
     for (size_t i = 0; i < r->count; i++) {
-        const struct recall_attempt *a = &r->attempts[i];
+        const struct recall_attempt a = recall_attempt(r, i);
         size_t cell;
 
         keep[i] = 0;
-        if (!points_has(a))
+        if (!points_has(&a))
             continue;
-        cell = points_cell(r, a, columns);
+        cell = points_cell(r, &a, columns);
         keep[i] = !seen[cell];
         seen[cell] = 1;
         count += keep[i];
@@ -92,9 +92,12 @@ points_column(struct buf *out, const struct recall *r, const uint8_t *keep,
 
     buf_printf(out, "\"%s\":[", name);
     for (size_t i = 0; i < r->count; i++) {
+        struct recall_attempt a;
+
         if (!keep[i])
             continue;
-        buf_printf(out, "%s%.*f", separator, digits, value(&r->attempts[i]));
+        a = recall_attempt(r, i);
+        buf_printf(out, "%s%.*f", separator, digits, value(&a));
         separator = ",";
     }
     buf_puts(out, "]");
@@ -143,10 +146,12 @@ put_points(struct buf *out, const struct recall *r)
     unsigned columns = POINT_COLUMNS;
     size_t count = 0;
 
-    if (r->count <= POINTS_MAX)
-        for (size_t i = 0; i < r->count; i++)
-            count += keep[i] = points_has(&r->attempts[i]);
-    else
+    for (size_t i = 0; r->count <= POINTS_MAX && i < r->count; i++) {
+        const struct recall_attempt a = recall_attempt(r, i);
+
+        count += keep[i] = points_has(&a);
+    }
+    if (r->count > POINTS_MAX)
         while ((count = points_choose(r, columns, keep)) > POINTS_MAX)
             columns = columns * 3 / 4;
     buf_printf(out, "\"total\":%zu,\"points\":{\"count\":%zu,", r->count,
@@ -214,22 +219,24 @@ buckets_make(const struct recall *r, struct buckets *b)
     b->width_ns = buckets_width(r->end_ns);
     b->count = (unsigned)(r->end_ns / b->width_ns) + 1;
     for (size_t k = 0; k < r->count; k++) {
-        const struct recall_attempt *a = &r->attempts[k];
-        int64_t at = a->end_ns / b->width_ns;
+        const struct recall_attempt a = recall_attempt(r, k);
+        int64_t at = a.end_ns / b->width_ns;
 
-        if (points_has(a) && at < b->count)
-            b->answers[at][a->outcome]++;
+        if (points_has(&a) && at < b->count)
+            b->answers[at][a.outcome]++;
     }
     for (unsigned at = 0; at < b->count; at++) {
         size_t count = 0;
 
         /* In the order of invocation: each bucket is a stretch. */
-        for (; i < r->count && r->attempts[i].start_ns < (at + 1) * b->width_ns;
-             i++)
-            if (points_has(&r->attempts[i]) &&
-                r->attempts[i].outcome == RECALL_OK)
-                latency[count++] =
-                    r->attempts[i].end_ns - r->attempts[i].start_ns;
+        for (; i < r->count; i++) {
+            const struct recall_attempt a = recall_attempt(r, i);
+
+            if (a.start_ns >= (at + 1) * b->width_ns)
+                break;
+            if (points_has(&a) && a.outcome == RECALL_OK)
+                latency[count++] = a.end_ns - a.start_ns;
+        }
         qsort(latency, count, sizeof(*latency), compare_i64);
         for (unsigned q = 0; q < ARRAY_LEN(quantile_parts); q++)
             b->quantiles[at][q] = quantile(latency, count, quantile_parts[q]);

@@ -1,89 +1,118 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * One pass over the history: an invocation opens an attempt of its process, a
- * completion closes it.  What breaks these rules is left out here; that it does
- * is the analyzer's to say.
- */
 #include "config.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "analyzer/table/outline.h"
 #include "artifacts/page/recall.h"
 #include "base/array.h"
 #include "base/buf.h"
 #include "base/json-get.h"
-#include "base/map.h"
 
 static uint8_t
-names_number(struct recall *r, struct recall_names *names, const char *name)
+names_number(struct recall_names *names, const char *name)
 {
-    if (name == NULL)
-        name = "";
     for (unsigned i = 0; i < names->count; i++)
         if (strcmp(names->names[i], name) == 0)
             return (uint8_t)i;
     if (names->count == RECALL_NAMES_MAX)
         return RECALL_NAMES_MAX - 1;
-    names->names[names->count] = arena_strdup(&r->arena, name);
+    names->names[names->count] = name;
     return (uint8_t)names->count++;
 }
 
-static void
-recall_invoke(struct recall *r, struct map *open, const struct event *e,
-              int64_t time_ns)
+/* Times are data: the difference may overflow. */
+static int64_t
+recall_time(const struct recall *r, uint32_t event)
 {
-    ARRAY_GROW(r->attempts, r->count, r->cap, 4096);
-    r->attempts[r->count] = (struct recall_attempt){
-        .start_ns = time_ns,
-        .end_ns = time_ns,
-        .from = (uint32_t)e->index,
-        .to = (uint32_t)e->index,
-        .function = names_number(r, &r->functions, e->function),
-        .node = names_number(r, &r->nodes, e->node),
-        .outcome = RECALL_OPEN,
-        .wrote = fields_flag(&e->fields, "mutation"),
+    return (int64_t)((uint64_t)table_time(r->table, event) -
+                     (uint64_t)r->zero_ns);
+}
+
+/* 'first' has for each of the table's names its first event plus 1, or 0. */
+static void
+names_use(uint32_t *first, uint16_t name, uint32_t event)
+{
+    if (first[name] == 0 || event < first[name] - 1)
+        first[name] = event + 1;
+}
+
+/* Numbers the names that are used, in the order of their first events. */
+static void
+names_take(struct recall *r, struct recall_names *names, uint32_t *first)
+{
+    names->numbers = arena_alloc(&r->arena, r->table->name_count);
+    for (;;) {
+        uint32_t next = 0;
+
+        /* Minus 1, an unused name comes last. */
+        for (uint32_t i = 1; i < r->table->name_count; i++)
+            if (first[i] - 1 < first[next] - 1)
+                next = i;
+        if (first[next] == 0)
+            return;
+        names->numbers[next] = names_number(names, r->table->names[next]);
+        first[next] = 0;
+    }
+}
+
+static void
+recall_names(struct recall *r)
+{
+    const struct table *t = r->table;
+    const struct attempts *a = &t->attempts;
+    CLEANUP_FREE uint32_t *functions = xcalloc(t->name_count, sizeof(uint32_t));
+    CLEANUP_FREE uint32_t *nodes = xcalloc(t->name_count, sizeof(uint32_t));
+    CLEANUP_FREE uint32_t *shards = xcalloc(t->name_count, sizeof(uint32_t));
+
+    for (uint32_t i = 0; i < a->count; i++) {
+        names_use(functions, a->outline[i].function, a->invoke[i]);
+        names_use(nodes, a->node[i], a->invoke[i]);
+        if (a->outline[i].served != 0)
+            names_use(nodes, a->outline[i].served, a->complete[i]);
+        if (a->outline[i].shard != 0)
+            names_use(shards, a->outline[i].shard, a->complete[i]);
+    }
+    for (uint32_t i = 0; i < t->remark_count; i++)
+        if (remark_is_note(&t->remarks[i], "status"))
+            names_use(nodes, t->remarks[i].node, t->remarks[i].event);
+    names_take(r, &r->functions, functions);
+    names_take(r, &r->nodes, nodes);
+    names_take(r, &r->shards, shards);
+}
+
+struct recall_attempt
+recall_attempt(const struct recall *r, size_t i)
+{
+    static const uint8_t outcomes[] = {[OUTCOME_OK] = RECALL_OK,
+                                       [OUTCOME_FAIL] = RECALL_FAIL,
+                                       [OUTCOME_UNKNOWN] = RECALL_UNKNOWN};
+    const struct attempts *a = &r->table->attempts;
+    const struct outline *o = &a->outline[i];
+    bool open = a->complete[i] == TABLE_NONE;
+    uint32_t to = open ? a->invoke[i] : a->complete[i];
+
+    return (struct recall_attempt){
+        .start_ns = recall_time(r, a->invoke[i]),
+        .end_ns = recall_time(r, to),
+        .from = a->invoke[i],
+        .to = to,
+        .function = r->functions.numbers[o->function],
+        .node = r->nodes.numbers[o->served != 0 ? o->served : a->node[i]],
+        .shard = o->shard == 0 ? 0 : (uint8_t)(r->shards.numbers[o->shard] + 1),
+        .outcome = open ? RECALL_OPEN : outcomes[a->outcome[i]],
+        .wrote = a->outcome[i] == OUTCOME_OK && o->mutation && !o->refused,
+        .cached = o->cached,
     };
-    *map_put(open, map_key(e->process)) = (uint32_t)r->count++;
-}
-
-static enum recall_outcome
-recall_outcome_of(enum event_kind kind)
-{
-    return kind == EVENT_OK     ? RECALL_OK
-           : kind == EVENT_FAIL ? RECALL_FAIL
-                                : RECALL_UNKNOWN;
 }
 
 static void
-recall_complete(struct recall *r, struct map *open, const struct event *e,
-                int64_t time_ns)
+recall_role(struct recall *r, const struct remark *e, int64_t time_ns)
 {
-    uint32_t *attempt = map_put(open, map_key(e->process));
-    const char *code = fields_text(&e->fields, "code");
-    const char *shard = fields_text(&e->fields, "shard");
-    struct recall_attempt *a;
-
-    if (*attempt == MAP_NONE)
-        return;
-    a = &r->attempts[*attempt];
-    *attempt = MAP_NONE;
-    a->end_ns = time_ns;
-    a->to = (uint32_t)e->index;
-    if (e->node != NULL) /* the client may name another node that served */
-        a->node = names_number(r, &r->nodes, e->node);
-    if (shard[0] != '\0')
-        a->shard = (uint8_t)(names_number(r, &r->shards, shard) + 1);
-    a->outcome = (uint8_t)recall_outcome_of(e->kind);
-    a->wrote &= code[0] == '\0' || strcmp(code, "ok") == 0;
-    a->cached = fields_flag(&e->fields, "cached");
-}
-
-static void
-recall_role(struct recall *r, const struct event *e, int64_t time_ns)
-{
-    struct recall_role role = {time_ns, names_number(r, &r->nodes, e->node),
-                               fields_number(&e->fields, "role") == 1};
+    struct recall_role role = {
+        time_ns, names_number(&r->nodes, r->table->names[e->node]),
+        fields_number(&e->fields, "role") == 1};
 
     if (r->is_primary[role.node] == role.primary)
         return;
@@ -138,7 +167,7 @@ recall_host(struct recall *r, const struct fields *f, int64_t time_ns)
 }
 
 static void
-recall_note(struct recall *r, const struct event *e, int64_t time_ns)
+recall_note(struct recall *r, const struct remark *e, int64_t time_ns)
 {
     struct recall_view view = {.time_ns = time_ns};
 
@@ -153,56 +182,44 @@ recall_note(struct recall *r, const struct event *e, int64_t time_ns)
         !fields_string(&e->fields, "primary", &view.primary))
         return;
     fields_int(&e->fields, "term", &view.term);
-    view.primary = arena_strdup(&r->arena, view.primary);
     ARRAY_GROW(r->views, r->view_count, r->view_cap, 64);
     r->views[r->view_count++] = view;
 }
 
-static void
-recall_read(struct recall *r, struct history_reader *reader, int64_t zero_ns,
-            struct error *err)
+struct recall *
+recall_from(struct table *t, const struct error *problem, int64_t zero_ns)
 {
-    struct map open = {0}; /* processes to their open attempts */
-    struct event e;
-    int status;
+    struct recall *r = xcalloc(1, sizeof(*r));
 
-    while ((status = history_next(reader, &e, err)) > 0 &&
-           e.index < UINT32_MAX) {
-        int64_t time_ns = (int64_t)((uint64_t)e.time_ns - (uint64_t)zero_ns);
-
-        r->event_count++;
-        r->end_ns = time_ns;
-        if (e.kind == EVENT_INVOKE)
-            recall_invoke(r, &open, &e, time_ns);
-        else if (e.kind == EVENT_NOTE)
-            recall_note(r, &e, time_ns);
-        else if (e.kind != EVENT_FAULT)
-            recall_complete(r, &open, &e, time_ns);
-    }
-    r->sealed = status == 0 && history_reader_sealed(reader);
-    map_release(&open);
-    r->model = arena_strdup(
-        &r->arena, json_get_text(history_reader_meta(reader), "model"));
-    for (size_t i = 0; i < r->count; i++)
-        r->attempts[i].wrote &= r->attempts[i].outcome == RECALL_OK;
+    arena_init(&r->arena);
+    r->table = t;
+    r->zero_ns = zero_ns;
+    r->count = t->attempts.count;
+    r->final_ns = INT64_MAX;
+    r->model = json_get_text(t->meta, "model");
+    r->sealed = t->sealed;
+    snprintf(r->problem, sizeof(r->problem), "%s", problem->text);
+    if (t->event_count > 0)
+        r->end_ns = recall_time(r, t->event_count - 1);
+    recall_names(r);
+    for (uint32_t i = 0; i < t->remark_count; i++)
+        if (!t->remarks[i].fault)
+            recall_note(r, &t->remarks[i], recall_time(r, t->remarks[i].event));
     if (r->view_count == 0)
         recall_views_from_roles(r);
+    return r;
 }
 
 struct recall *
 recall_new(const char *history, int64_t zero_ns)
 {
-    struct recall *r = xcalloc(1, sizeof(*r));
-    struct error err = {0};
-    struct history_reader *reader = history_reader_open(history, &err);
+    struct error problem = {0};
+    struct table *t = outline_read(history, true, &problem);
+    struct recall *r = recall_from(t, &problem, zero_ns);
 
-    arena_init(&r->arena);
-    r->final_ns = INT64_MAX;
-    r->model = "";
-    if (reader != NULL)
-        recall_read(r, reader, zero_ns, &err);
-    history_reader_free(reader);
-    snprintf(r->problem, sizeof(r->problem), "%s", err.text);
+    r->attempts = xcalloc(r->count + 1, sizeof(*r->attempts));
+    for (size_t i = 0; i < r->count; i++)
+        r->attempts[i] = recall_attempt(r, i);
     return r;
 }
 
@@ -211,6 +228,7 @@ recall_free(struct recall *r)
 {
     if (r == NULL)
         return;
+    table_free(r->table);
     free(r->attempts);
     free(r->views);
     free(r->roles);

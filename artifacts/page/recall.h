@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What the report needs of a history: every attempt in 32 bytes, who was
- * primary when, and of a few operations everything.
+ * The analyzer's table as the report needs it: the attempts, who
+ * was primary when, and of a few operations everything.
  *
- *   recall_new(history) -> plots
- *        '-> ladder_new(events of a witness) -> picture, table
+ *   outline_read(history) -> recall_from -> plots
+ *                                '-> ladder_new(events of a witness) -> picture
  *
  * A history that is damaged is recalled up to there, and 'problem' says so.
  *
@@ -17,6 +17,8 @@
 
 #include "base/arena.h"
 #include "base/history.h"
+
+struct table;
 
 #define RECALL_NONE UINT64_MAX
 /* More names than this become the last one: they only label points. */
@@ -37,6 +39,7 @@ struct recall_attempt {
 struct recall_names {
     const char *names[RECALL_NAMES_MAX];
     unsigned count;
+    uint8_t *numbers; /* by the table's number of a name */
 };
 
 struct recall_view {
@@ -60,8 +63,11 @@ struct recall_host {
 };
 
 struct recall {
-    struct recall_attempt *attempts; /* in the order of invocation */
-    size_t count, cap;
+    struct table *table;
+    int64_t zero_ns;
+    size_t count; /* of attempts, which are numbered as in the table */
+    /* Each recall_attempt(), for random access; only recall_new() makes it. */
+    struct recall_attempt *attempts;
     struct recall_names functions, nodes, shards;
     /* From responses with terms, or else from the roles: "n1+n3", term 0. */
     struct recall_view *views;
@@ -71,7 +77,6 @@ struct recall {
     bool is_primary[RECALL_NAMES_MAX]; /* by the last role of each node */
     struct recall_host *hosts;
     size_t host_count, host_cap;
-    uint64_t event_count;
     int64_t end_ns;    /* of the last event */
     int64_t final_ns;  /* when the final reads began, or INT64_MAX */
     const char *model; /* "": unknown */
@@ -80,10 +85,17 @@ struct recall {
     struct arena arena;
 };
 
-/* Never NULL; what cannot be read is empty and has a problem. */
+/* Takes the table, and copies the problem that outline_read had. */
+struct recall *recall_from(struct table *t, const struct error *problem,
+                           int64_t zero_ns);
+
+/* The same from a file, with positions and the array of attempts. Never NULL.
+ */
 struct recall *recall_new(const char *history, int64_t zero_ns);
 void recall_free(struct recall *r);
 void recall_free_p(struct recall **r);
+
+struct recall_attempt recall_attempt(const struct recall *r, size_t i);
 
 /* ---- a few operations with all their attempts ---- */
 
@@ -115,8 +127,7 @@ struct ladder {
 /* The operations that these events belong to, in the order of invocation; of
  * more than there is room for, the last ones. */
 struct ladder *ladder_new(const struct recall *r, const char *history,
-                          int64_t zero_ns, const uint64_t *events,
-                          size_t event_count);
+                          const uint64_t *events, size_t event_count);
 void ladder_free_p(struct ladder **l);
 
 #endif

@@ -63,11 +63,11 @@ service_make(const struct page *p, struct service *s)
     *s = (struct service){.answers = xcalloc(r->count + 2, sizeof(int64_t))};
     service_load(p, s);
     for (size_t i = 0; i < r->count; i++) {
-        const struct recall_attempt *a = &r->attempts[i];
+        const struct recall_attempt a = recall_attempt(r, i);
 
-        if (a->outcome == RECALL_OK && a->end_ns >= s->from_ns &&
-            a->end_ns <= s->to_ns)
-            s->answers[s->count++] = a->end_ns;
+        if (a.outcome == RECALL_OK && a.end_ns >= s->from_ns &&
+            a.end_ns <= s->to_ns)
+            s->answers[s->count++] = a.end_ns;
     }
     qsort(s->answers, s->count, sizeof(int64_t), compare_i64);
     s->gap_ns = GAP_TIMES * (s->to_ns - s->from_ns) / (int64_t)(s->count + 1);

@@ -135,8 +135,8 @@ finding_make(struct page *p, const json_t *checker, bool steps,
                    json_array_size(core) <= LADDER_OPERATIONS_MAX;
     if (ret->modeled)
         ret->core = core;
-    l = ret->ladder = ladder_new(p->recall, p->history, p->zero_ns, events,
-                                 finding_events(ret, events));
+    l = ret->ladder =
+        ladder_new(p->recall, p->history, events, finding_events(ret, events));
     ret->subject = l->count == 0 ? 0 : l->count - 1;
     for (unsigned i = 0; i < l->count; i++)
         if ((int64_t)page_attempt(ret, l->operations[i])->from ==
