@@ -7,7 +7,7 @@
  *                    |
  *                    +-- killed here: a reader still gets every whole block
  *
- * Rules the writer keeps (docs/dev/ARCHITECTURE.md, "History conventions"):
+ * Rules the writer keeps (docs/HISTORY-FORMAT.md, "History conventions"):
  *  - events are stamped in the order in which they stand in the file;
  *  - history_append(..., HISTORY_BEFORE_SEND) returns only after write(2) has
  *    taken the block with the event, and everything stamped earlier: only then

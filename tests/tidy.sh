@@ -190,6 +190,56 @@ picture() {
     drawn '### Inside the analyzer' analyzer_order
 }
 
+# The parts of the product: name, ceiling of lines of C, and folders. "FOLDER/*"
+# leaves out subfolders. A commit that raises a ceiling says why.
+part_table() {
+    cat <<'END'
+core 28000 harness/scenario harness/deployment harness/load harness/trial harness/run nemesis/* nemesis/fault nemesis/plan
+commands 7000 harness/cli
+suites 15500 harness/jobs harness/ledger harness/gate harness/hunt harness/shrink harness/crash-states
+analyzer 75000 analyzer
+artifacts 13000 artifacts
+faults 15000 nemesis/process nemesis/net nemesis/disk nemesis/machine nemesis/node nemesis/harm
+systems 26500 systems workloads
+nodes 25500 harness/provider harness/remote vm-images kubevirt
+devices 13000 harness/fabric harness/platter harness/datafs harness/wallclock
+replica 13500 replica
+base 11500 base
+END
+}
+
+# A ceiling also stands for the size of its part, so it follows the part down.
+ceilings() {
+    {
+        part_table | sed 's/^/part /'
+        sources | filter -v '^tests/' | search -c ''
+    } | awk '
+        $1 == "part" { ceiling[$2] = $3; for (i = 4; i <= NF; i++) owners[$i] = owners[$i] " " $2; next }
+        /^\/dev\/null:/ { next }
+        {
+            split($0, file, ":")
+            path = file[1]
+            found = sub(/\/[^\/]*$/, "", path) ? owners[path "/*"] : ""
+            do found = found owners[path]; while (sub(/\/[^\/]*$/, "", path))
+            count = split(found, names)
+            if (count != 1) print file[1] ": it is in " count " parts"
+            else lines[names[1]] += file[2]
+        }
+        END {
+            for (name in lines)
+                if (lines[name] > ceiling[name])
+                    print name ": " lines[name] " lines, above its ceiling of " ceiling[name]
+                else if (lines[name] < 0.8 * ceiling[name])
+                    print name ": " lines[name] " lines; lower its ceiling of " ceiling[name]
+        }'
+}
+
+sizes() {
+    lines=$(sed -n '/^## Parts$/,/^#/p' docs/dev/ARCHITECTURE.md | tr -d '`,' |
+        awk -F ' *[|] *' '$3 ~ /^[0-9]+$/ { print $2, $3, $4 }')
+    [ "$lines" = "$(part_table)" ] || echo 'docs/dev/ARCHITECTURE.md lists other parts or sizes'
+}
+
 crowded() {
     sources | sed -n 's,/[^/]*\.c$,,p' | sort | uniq -c |
         awk '$1 > 35 { print $2 ": " $1 " .c files" }'
@@ -327,6 +377,8 @@ point 'no layer includes one above it' layers
 point 'the analyzer is used through its public headers' public_headers
 point 'no code tests for the name of the replica' replica_name
 point 'the manual draws these layers' picture
+point 'every file is in one part, and no part is above its ceiling' ceilings
+point 'the manual lists these parts and sizes' sizes
 point 'no folder has more than 35 .c files' crowded
 point 'every source file is built' built
 point 'a new part touches few files' seams

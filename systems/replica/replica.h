@@ -41,7 +41,7 @@ int replica_collect(const struct system_node *n, const char *dir,
 
 /*
  * A client of every capability: which one it is the daemon's engine decides
- * (functions, arguments and results in docs/dev/ARCHITECTURE.md).  Error
+ * (functions, arguments and results in docs/HISTORY-FORMAT.md).  Error
  * classes of attempts, beside the replica's own codes: "refused" (fail: no
  * connection, nothing left), "timeout", "reset" and "malformed_reply"
  * (unknown).  Borrows the cluster.

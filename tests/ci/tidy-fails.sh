@@ -56,6 +56,55 @@ if have 'ESLint' /usr/bin/eslint; then
     check 'an exemption of deleted JavaScript fails' finds 'old.js is gone' javascript_lint
 fi
 
+# with_file FILE TEXT COMMAND...: runs the command with one more file in the tree.
+with_file() (
+    file=$1
+    mkdir -p "${file%/*}"
+    printf '%s\n' "$2" >"$file"
+    shift 2
+    trap 'rm "$file"' EXIT
+    "$@"
+)
+
+# with_page SCRIPT COMMAND...: the same with ARCHITECTURE.md, edited by sed.
+with_page() {
+    page=$(sed "$1" "${tidy%/tests/*}/docs/dev/ARCHITECTURE.md")
+    shift
+    with_file docs/dev/ARCHITECTURE.md "$page" "$@"
+}
+
+check 'an include of a lower layer passes' \
+    with_file analyzer/models/m.c '#include "analyzer/calls/calls.h"' \
+    "$tidy" layers public_headers replica_name
+check 'a cycle in the analyzer fails' \
+    with_file analyzer/calls/c.c '#include "analyzer/models/registry.h"' \
+    finds 'analyzer/models is not below analyzer/calls' layers
+check 'artifacts in the analyzer fail' \
+    with_file analyzer/judge/j.c '#include "artifacts/bundle.h"' \
+    finds 'artifacts is not below analyzer' layers
+check 'a private header of the analyzer fails' \
+    with_file harness/run/r.c '#include "analyzer/table/table.h"' finds 'r.c:1:' public_headers
+check 'a report that opens the history fails' \
+    with_file artifacts/page/p.c 'history_reader_open(path, err);' finds 'p.c:1:' public_headers
+for code in 'strcmp(name, "replica")' 's == &system_replica' 'strcmp(name, SCENARIO_SYSTEM_DEFAULT)'; do
+    check "$code fails" with_file harness/gate/g.c "$code" finds 'g.c:1:' replica_name
+done
+check 'a file in no part fails' finds '^#   a.c: it is in 0 parts' ceilings
+check 'a new folder of the nemesis is in no part' \
+    with_file nemesis/new/n.c '' finds 'n.c: it is in 0 parts' ceilings
+sed 's,^base \([0-9]*\) base$,& replica,' "$tidy" >"$work/twice.sh"
+check 'a file in two parts fails' \
+    with_file replica/r.c '' sh -c '! bash "$1" ceilings >"$2" && grep "r.c: it is in 2 parts" "$2"' \
+    sh "$work/twice.sh" "$work/found"
+check 'a part above its ceiling fails' \
+    with_file harness/cli/c.c "$(seq 20000)" finds 'commands: 20000 lines, above' ceilings
+check 'a ceiling far above its part fails' \
+    with_file harness/cli/c.c '' finds 'commands: 1 lines; lower' ceilings
+check 'the page as it is passes' with_page '' "$tidy" picture sizes
+check 'another size on the page fails' with_page 's/^| base | /&1/' finds 'other parts' sizes
+check 'a missing layer of the analyzer on the page fails' \
+    with_page '/^analyzer\/own /d' finds 'Inside the analyzer' picture
+
 need /usr/bin/flake8 /usr/bin/mypy
 unused='import os'
 mistyped='number: int = "text"'
