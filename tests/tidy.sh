@@ -90,8 +90,9 @@ banned() {
         filter -vE ':[0-9]+: *(\*|/\*)|_exit\('
 }
 
+# The string "# TODO" is a directive of TAP.
 unfinished() {
-    sources | search -nE '\b(TODO|FIXME|XXX)\b'
+    sources | search -nP '\b((?<!"# )TODO|TODO(?!")|FIXME|XXX)\b'
 }
 
 # The layers, lowest first; docs/dev/ARCHITECTURE.md draws the same.  A folder

@@ -58,7 +58,7 @@ packages: [python3]
 setup: 'true'
 status: false
 promises: []
-workloads: {suite: {command: 'true'}}
+workloads: {suite: {command: 'busybox nc \$ORDEAL_HOST \$ORDEAL_PORT -e true'}}
 END
 check "patroni runs with a user's node.py of 17d1fde" \
     "$ordeal" run ./patroni.yaml --workload suite --nemesis none --nodes 1 --window 1s
