@@ -14,12 +14,14 @@ chmod -R u+w raft
 echo diverge >raft/bug
 sed -i 's/^capabilities: .*/capabilities: [register]\ntolerates: [pause]/' raft/system.yaml
 
+# The name of the output directory is no pattern.
 check_status 'the gate ends with a violation' 1 \
-    "$ordeal" gate nightly --system ./raft --provider local --window 10s --budget 110s --lanes 3
+    "$ordeal" gate nightly --system ./raft --provider local --window 10s --budget 110s --lanes 3 \
+    --output 'job[1]'
 check 'its last screen has the hunt' grep '^hunt  .*finding.*replica divergence' "$work/out"
-check 'so has its state' json_is runs/gates/*/gate.json \
+check 'so has its state' json_is job*/gates/*/gate.json \
     'j["state"] == "finished" and j["hunt"]["status"] == "violation" and j["hunt"]["done"]'
-check 'and its JUnit' sh -c "grep -A1 'name=\"hunt\"' runs/gates/*/junit.xml | grep '<failure'"
+check 'and its JUnit' sh -c "grep -A1 'name=\"hunt\"' job*/gates/*/junit.xml | grep '<failure'"
 
 echo none >raft/bug
 sed -i 's/^ELECTION = .*/&\nBOOT = time.monotonic()/

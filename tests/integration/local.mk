@@ -183,3 +183,6 @@ EXTRA_DIST += %D%/watch.sh tests/lib/in_terminal.py
 
 TESTS += %D%/missing-evidence.sh %D%/odd-directory.sh
 EXTRA_DIST += %D%/missing-evidence.sh %D%/odd-directory.sh
+
+TESTS += %D%/verdicts.sh %D%/gate-kills.py
+EXTRA_DIST += %D%/verdicts.sh %D%/gate-kills.py tests/lib/lie-once.py
