@@ -20,6 +20,9 @@
 #include "base/json-get.h"
 #include "base/text/quote.h"
 
+const char *const report_causes[] = {"other", "checker",     "evidence",
+                                     "fault", "interrupted", NULL};
+
 enum run_status
 report_status(const struct run_report *r)
 {
@@ -55,17 +58,15 @@ report_quote(const json_t *checker, const char *prefix, struct buf *out)
 }
 
 void
-report_quote_reason(const json_t *checkers, const char *reason,
+report_quote_reason(const json_t *checkers, const struct report_reason *reason,
                     const char *prefix, struct buf *out)
 {
     json_t *checker;
     size_t i;
 
     json_array_foreach ((json_t *)checkers, i, checker) {
-        const char *name = json_get_text(checker, "checker");
-
-        if (strncmp(reason, name, strlen(name)) == 0 &&
-            reason[strlen(name)] == ':')
+        if (reason->cause == CAUSE_CHECKER &&
+            json_get_is(checker, "checker", reason->name))
             report_quote(checker, prefix, out);
     }
 }
@@ -82,6 +83,7 @@ report_judge_checker(const json_t *checker, struct arena *a,
 
     if (strcmp(verdict, "valid") == 0 || strcmp(verdict, "not_applicable") == 0)
         return false;
+    *ret = (struct report_reason){.cause = CAUSE_CHECKER, .name = name};
     if (strcmp(verdict, "invalid") == 0) {
         ret->status = STATUS_VIOLATION;
         if (json_get_path(checker, "witness", "text") != NULL)
@@ -107,10 +109,10 @@ report_judge(const struct run_report *r, struct arena *a,
     json_t *checker;
 
     /* Nobody looked: that is not a pass. */
-    if (json_array_size(r->checkers) == 0 && max > 0) {
-        reasons[count].status = STATUS_UNKNOWN;
-        reasons[count++].text = "no checker has a verdict on this run";
-    }
+    if (json_array_size(r->checkers) == 0 && max > 0)
+        reasons[count++] = (struct report_reason){
+            .status = STATUS_UNKNOWN,
+            .text = "no checker has a verdict on this run"};
     json_array_foreach ((json_t *)r->checkers, i, checker) {
         if (count < max && report_judge_checker(checker, a, &reasons[count]))
             count++;
@@ -120,7 +122,9 @@ report_judge(const struct run_report *r, struct arena *a,
 
         if (e->ok)
             continue;
-        reasons[count].status = STATUS_INSUFFICIENT;
+        reasons[count] = (struct report_reason){.status = STATUS_INSUFFICIENT,
+                                                .cause = CAUSE_EVIDENCE,
+                                                .name = e->name};
         reasons[count++].text =
             arena_printf(a, "%s: %" PRId64 ", at least %" PRId64 " needed",
                          e->name, e->value, e->minimum);
@@ -172,9 +176,11 @@ report_reasons_json(const struct run_report *r)
 
     for (size_t i = 0; i < r->reason_count; i++)
         json_array_append_new(
-            all, json_pack("{s:s,s:o}", "status",
+            all, json_pack("{s:s,s:o,s:s,s:s*}", "status",
                            run_status_name(r->reasons[i].status), "text",
-                           report_string(r->reasons[i].text)));
+                           report_string(r->reasons[i].text), "cause",
+                           report_causes[r->reasons[i].cause], "name",
+                           r->reasons[i].name));
     return all;
 }
 

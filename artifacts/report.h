@@ -35,10 +35,22 @@
 /* A rendered text; a witness is small, so this is never reached. */
 #define REPORT_TEXT_BYTES_MAX (16u << 20)
 
+enum report_cause {
+    CAUSE_OTHER,
+    CAUSE_CHECKER,     /* the verdict of the checker 'name' */
+    CAUSE_EVIDENCE,    /* too little of the evidence 'name' */
+    CAUSE_FAULT,       /* a required fault did not take effect */
+    CAUSE_INTERRUPTED, /* a signal cut the run short */
+};
+/* Their names in files, NULL-terminated. */
+extern const char *const report_causes[];
+
 /* One status that applies, and why.  STATUS_PASSED is never listed. */
 struct report_reason {
     enum run_status status;
     const char *text; /* "node n2: heal of fault 3 not proven: ..." */
+    enum report_cause cause;
+    const char *name; /* NULL if the cause has none */
 };
 
 struct report_phase {
@@ -114,8 +126,9 @@ size_t report_judge(const struct run_report *r, struct arena *a,
 /* Appends the log lines that a checker quotes, each after 'prefix'; or those of
  * the checker that a reason of report_judge() is from. */
 void report_quote(const json_t *checker, const char *prefix, struct buf *out);
-void report_quote_reason(const json_t *checkers, const char *reason,
-                         const char *prefix, struct buf *out);
+void report_quote_reason(const json_t *checkers,
+                         const struct report_reason *reason, const char *prefix,
+                         struct buf *out);
 
 /* Fills in the attempts by function; names are borrowed. Returns how many. */
 size_t report_functions(const json_t *analysis,

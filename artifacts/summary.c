@@ -85,7 +85,7 @@ summary_head(const struct run_report *r, struct buf *out)
         summary_reason(out, r->reasons[i].text);
         buf_puts(out, "\n");
         /* An indented code block within the item. */
-        report_quote_reason(r->checkers, r->reasons[i].text, "      ", &quote);
+        report_quote_reason(r->checkers, &r->reasons[i], "      ", &quote);
         if (quote.len > 0)
             buf_printf(out, "\n%s\n", buf_text(&quote));
     }

@@ -262,7 +262,8 @@ recover_finish(struct recover_run *run, struct bundle *bundle,
     CLEANUP_FREE char *died = recover_reason(run);
     json_t *analysis = recover_analyse(bundle);
     json_auto_t *faults = faults_fold(run->dir, NULL, NULL);
-    struct report_reason reasons[RECOVER_REASONS_MAX] = {{STATUS_INFRA, died}};
+    struct report_reason reasons[RECOVER_REASONS_MAX] = {
+        {.status = STATUS_INFRA, .text = died}};
     struct report_function functions[RECOVER_LIST_MAX];
     const char *options[RECOVER_LIST_MAX];
     struct run_report report = {

@@ -269,8 +269,9 @@ trial_phase_load(struct trial *t, struct error *err)
         trial_network_poll(t);
     }
     if (signals_came()) {
-        trial_mark(t, STATUS_INSUFFICIENT,
-                   "interrupted by a signal: the window was cut short");
+        trial_mark_insufficient(
+            t, CAUSE_INTERRUPTED,
+            "interrupted by a signal: the window was cut short");
         load_cancel(t->load);
     }
     if (trial_is_frozen(t))
@@ -348,7 +349,7 @@ trial_check_required(struct trial *t)
 
     if (t->spec.scenario->evidence.faults == 0 && !t->verdict.cut_short &&
         !signals_came() && nemesis_check_required(t->nemesis, &err) < 0)
-        trial_mark(t, STATUS_INSUFFICIENT, "%s", err.text);
+        trial_mark_insufficient(t, CAUSE_FAULT, "%s", err.text);
 }
 
 int

@@ -159,19 +159,39 @@ trial_format(struct trial *t, const char *fmt, va_list ap)
 }
 
 /* Half of the reasons are left to the checkers. */
+static void
+trial_add_reason(struct trial *t, struct report_reason reason)
+{
+    struct trial_verdict *v = &t->verdict;
+
+    if (v->reason_count < TRIAL_REASONS_MAX / 2)
+        v->reasons[v->reason_count++] = reason;
+    log_error("run", "%s", reason.text);
+}
+
 void
 trial_mark(struct trial *t, enum run_status status, const char *fmt, ...)
 {
-    struct trial_verdict *v = &t->verdict;
-    const char *text;
     va_list ap;
 
     va_start(ap, fmt);
-    text = trial_format(t, fmt, ap);
+    trial_add_reason(t,
+                     (struct report_reason){.status = status,
+                                            .text = trial_format(t, fmt, ap)});
     va_end(ap);
-    if (v->reason_count < TRIAL_REASONS_MAX / 2)
-        v->reasons[v->reason_count++] = (struct report_reason){status, text};
-    log_error("run", "%s", text);
+}
+
+void
+trial_mark_insufficient(struct trial *t, enum report_cause cause,
+                        const char *fmt, ...)
+{
+    va_list ap;
+
+    va_start(ap, fmt);
+    trial_add_reason(t, (struct report_reason){.status = STATUS_INSUFFICIENT,
+                                               .text = trial_format(t, fmt, ap),
+                                               .cause = cause});
+    va_end(ap);
 }
 
 void
@@ -241,8 +261,9 @@ trial_run_phase(struct trial *t, const struct trial_phase *phase)
     if (!phase->always && (v->failed || v->cut_short || signals_count() > 1))
         return;
     if (!phase->always && signals_came() && t->load == NULL) {
-        trial_mark(t, STATUS_INSUFFICIENT,
-                   "interrupted by a signal before the load began");
+        trial_mark_insufficient(
+            t, CAUSE_INTERRUPTED,
+            "interrupted by a signal before the load began");
         v->failed = true;
         return;
     }
@@ -254,8 +275,9 @@ trial_run_phase(struct trial *t, const struct trial_phase *phase)
         ok ? NULL : "failed"};
     v->failed |= !ok;
     if (!ok && signals_came() && t->load == NULL && err.kind != ERROR_BUG)
-        trial_mark(t, STATUS_INSUFFICIENT, "interrupted by a signal: %s: %s",
-                   phase->name, err.text);
+        trial_mark_insufficient(t, CAUSE_INTERRUPTED,
+                                "interrupted by a signal: %s: %s", phase->name,
+                                err.text);
     else if (!ok)
         trial_mark(t, trial_blame(phase, &err), "%s: %s", phase->name,
                    err.text);

@@ -168,6 +168,9 @@ void trial_run_phase(struct trial *t, const struct trial_phase *phase);
 /* Adds a status that applies, with its reason for the report. */
 void trial_mark(struct trial *t, enum run_status status, const char *fmt, ...)
     PRINTF_LIKE(3, 4);
+/* The same for too little evidence, with a cause that a verdict asks for. */
+void trial_mark_insufficient(struct trial *t, enum report_cause cause,
+                             const char *fmt, ...) PRINTF_LIKE(3, 4);
 /* Adds a note for the report that touches no status. */
 void trial_remark(struct trial *t, const char *fmt, ...) PRINTF_LIKE(2, 3);
 /* Returns the worst status that applies so far. */

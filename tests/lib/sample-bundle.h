@@ -125,7 +125,8 @@ sample_bundle(const char *runs, uint64_t attempts, bool violation,
     char *path = b == NULL ? NULL : bundle_path(b, BUNDLE_HISTORY, err);
     int64_t end_ns = (int64_t)attempts * SAMPLE_INTERVAL_NS;
     struct report_phase load = {.name = "load", .duration_ns = end_ns};
-    struct report_reason reason = {STATUS_VIOLATION, "stale_read"};
+    struct report_reason reason = {.status = STATUS_VIOLATION,
+                                   .text = "stale_read"};
     const char *notes[] = {SAMPLE_NASTY};
     json_t *checkers = sample_checkers(violation);
     json_t *faults = sample_faults(end_ns);

@@ -151,9 +151,11 @@ test_quoting(void)
 /* ---- rendering ---- */
 
 static const struct report_reason violation_reasons[] = {
-    {STATUS_VIOLATION, "double_allocation: resource 7 | twice"},
-    {STATUS_DIRTY, "heal of fault 2 is not proven"},
-    {STATUS_INSUFFICIENT, "operations: 12, at least 200 needed"},
+    {.status = STATUS_VIOLATION,
+     .text = "double_allocation: resource 7 | twice"},
+    {.status = STATUS_DIRTY, .text = "heal of fault 2 is not proven"},
+    {.status = STATUS_INSUFFICIENT,
+     .text = "operations: 12, at least 200 needed"},
 };
 static const struct report_phase phases[] = {
     {"provision", 0, 4200000000, NULL},
@@ -403,7 +405,7 @@ static void
 test_summary_of_a_core(void)
 {
     CLEANUP_FREE char *text = xasprintf("%0*d", 1000, 7);
-    struct report_reason reason = {STATUS_VIOLATION, text};
+    struct report_reason reason = {.status = STATUS_VIOLATION, .text = text};
     json_t *analysis =
         json_pack("{s:s, s:[{s:i, s:i, s:s}]}", "due", "a | b", "core",
                   "process", 5, "line", 40, "text", "read 1: <b>");
