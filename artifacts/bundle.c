@@ -501,6 +501,15 @@ bundle_has_driver(const json_t *status)
     return pid > 0 && process_start_ticks(pid, &now) && now == then;
 }
 
+json_t *
+bundle_manifest(const char *dir)
+{
+    CLEANUP_FREE char *path =
+        dir == NULL ? NULL : xasprintf("%s/" BUNDLE_MANIFEST, dir);
+
+    return path == NULL ? NULL : json_load_file(path, 0, NULL);
+}
+
 enum bundle_state
 bundle_state(const char *dir, char **ret_phase)
 {

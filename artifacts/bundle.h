@@ -84,6 +84,9 @@ int bundle_finish(struct bundle *b, const struct run_report *report,
 
 /* ---- looking at a bundle again ---- */
 
+/* Returns its manifest as a new reference, or NULL. 'dir' may be NULL. */
+json_t *bundle_manifest(const char *dir);
+
 enum bundle_state {
     BUNDLE_FOREIGN,   /* no run of ours made this directory */
     BUNDLE_RUNNING,   /* its driver is at work */

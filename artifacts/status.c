@@ -6,31 +6,35 @@
 
 #include "artifacts/status.h"
 
-static const struct {
-    const char *name;
-    int exit_status;
-} status_table[STATUS_COUNT] = {
-    [STATUS_PASSED] = {"passed", EXIT_PASSED},
-    [STATUS_INSUFFICIENT] = {"insufficient", EXIT_INSUFFICIENT},
-    [STATUS_UNKNOWN] = {"unknown", EXIT_UNKNOWN},
-    [STATUS_INFRA] = {"infra", EXIT_INFRA},
-    [STATUS_DIRTY] = {"dirty", EXIT_DIRTY},
-    [STATUS_INTERNAL] = {"internal", EXIT_INTERNAL},
-    [STATUS_VIOLATION] = {"violation", EXIT_VIOLATION},
+const char *const run_status_names[STATUS_COUNT + 1] = {
+    [STATUS_PASSED] = "passed",       [STATUS_INSUFFICIENT] = "insufficient",
+    [STATUS_UNKNOWN] = "unknown",     [STATUS_INFRA] = "infra",
+    [STATUS_DIRTY] = "dirty",         [STATUS_INTERNAL] = "internal",
+    [STATUS_VIOLATION] = "violation",
+};
+
+static const int status_exits[STATUS_COUNT] = {
+    [STATUS_PASSED] = EXIT_PASSED,
+    [STATUS_INSUFFICIENT] = EXIT_INSUFFICIENT,
+    [STATUS_UNKNOWN] = EXIT_UNKNOWN,
+    [STATUS_INFRA] = EXIT_INFRA,
+    [STATUS_DIRTY] = EXIT_DIRTY,
+    [STATUS_INTERNAL] = EXIT_INTERNAL,
+    [STATUS_VIOLATION] = EXIT_VIOLATION,
 };
 
 const char *
 run_status_name(enum run_status status)
 {
     assert(status < STATUS_COUNT);
-    return status_table[status].name;
+    return run_status_names[status];
 }
 
 bool
 run_status_parse(const char *name, enum run_status *ret)
 {
     for (unsigned i = 0; i < STATUS_COUNT; i++)
-        if (strcmp(status_table[i].name, name) == 0) {
+        if (strcmp(run_status_names[i], name) == 0) {
             *ret = (enum run_status)i;
             return true;
         }
@@ -47,5 +51,5 @@ int
 run_status_exit(enum run_status status)
 {
     assert(status < STATUS_COUNT);
-    return status_table[status].exit_status;
+    return status_exits[status];
 }

@@ -29,7 +29,8 @@ enum run_status {
 #define EXIT_USAGE 64
 #define EXIT_INTERNAL 70
 
-const char *run_status_name(enum run_status status); /* "passed", ... */
+extern const char *const run_status_names[STATUS_COUNT + 1]; /* NULL last */
+const char *run_status_name(enum run_status status);         /* "passed", ... */
 bool run_status_parse(const char *name, enum run_status *ret);
 enum run_status run_status_worst(enum run_status a, enum run_status b);
 int run_status_exit(enum run_status status);

@@ -20,6 +20,7 @@ struct yaml_source {
     yaml_parser_t parser;
     unsigned depth, node_count;
     json_t *anchors; /* NAME: [VALUE, ITS NODE COUNT]; NULL: no foreign file */
+    bool may_be_empty;
     struct error *err;
 };
 
@@ -303,6 +304,8 @@ yaml_document(struct yaml_source *s)
         if (!yaml_event_next(s, &event))
             break;
         type = event.type;
+        if (type == YAML_STREAM_END_EVENT && root == NULL && s->may_be_empty)
+            root = json_null();
         if (type == YAML_STREAM_END_EVENT && root == NULL)
             yaml_fail(s, &event.start_mark, "the file is empty");
         if (type != YAML_STREAM_START_EVENT && type != YAML_STREAM_END_EVENT &&
@@ -323,13 +326,14 @@ yaml_document(struct yaml_source *s)
 
 static json_t *
 yaml_load(const char *name, const char *text, size_t len, json_t *anchors,
-          struct error *err)
+          bool may_be_empty, struct error *err)
 {
     struct error inner = {0};
     struct yaml_source s = {.name = name,
                             .text = text,
                             .len = len,
                             .anchors = anchors,
+                            .may_be_empty = may_be_empty,
                             .err = &inner};
     json_t *root;
 
@@ -349,7 +353,7 @@ json_t *
 yaml_load_text(const char *name, const char *text, size_t len,
                struct error *err)
 {
-    return yaml_load(name, text, len, NULL, err);
+    return yaml_load(name, text, len, NULL, false, err);
 }
 
 json_t *
@@ -359,7 +363,8 @@ yaml_load_foreign(const char *path, struct error *err)
     CLEANUP_FREE char *text = file_read(path, SCENARIO_BYTES_MAX, &len, err);
     json_auto_t *anchors = json_object();
 
-    return text == NULL ? NULL : yaml_load(path, text, len, anchors, err);
+    return text == NULL ? NULL
+                        : yaml_load(path, text, len, anchors, false, err);
 }
 
 json_t *
@@ -369,4 +374,15 @@ yaml_load_file(const char *path, struct error *err)
     CLEANUP_FREE char *text = file_read(path, SCENARIO_BYTES_MAX, &len, err);
 
     return text == NULL ? NULL : yaml_load_text(path, text, len, err);
+}
+
+json_t *
+yaml_load_file_or_null(const char *path, struct error *err)
+{
+    size_t len;
+    CLEANUP_FREE char *text = file_read(path, SCENARIO_BYTES_MAX, &len, err);
+
+    if (text == NULL)
+        err->kind = ERROR_CONFIG;
+    return text == NULL ? NULL : yaml_load(path, text, len, NULL, true, err);
 }

@@ -19,6 +19,9 @@
 json_t *yaml_load_file(const char *path, struct error *err);
 json_t *yaml_load_text(const char *name, const char *text, size_t len,
                        struct error *err);
+/* The same, but a file with only comments is JSON's null. All errors are
+ * CONFIG. */
+json_t *yaml_load_file_or_null(const char *path, struct error *err);
 
 /* A file of another tool. It may have anchors, aliases and merge keys, and each
  * scalar but null is the string that was written: 1.10 stays "1.10". */

@@ -28,38 +28,44 @@ libordeal_driver_a_SOURCES = \
 	%D%/gate/budget.c %D%/gate/budget.h \
 	%D%/gate/build-id.c %D%/gate/build-id.h \
 	%D%/gate/calibration.c %D%/gate/calibration.h \
-	%D%/gate/child.c %D%/gate/child.h \
 	%D%/gate/claims.c %D%/gate/claims.h \
 	%D%/gate/derive.c %D%/gate/derive.h \
 	%D%/gate/findings.c %D%/gate/findings.h \
 	%D%/gate/gate-internal.h %D%/gate/gate-open.c \
 	%D%/gate/gate.c %D%/gate/gate.h \
-	%D%/gate/gate-hunt.c \
-	%D%/ledger/known.c %D%/ledger/known.h \
-	%D%/gate/lane.c %D%/gate/lane.h \
-	%D%/jobs/lanes-auto.c %D%/jobs/lanes-auto.h \
+	%D%/gate/gate-hunt.c %D%/gate/import.c \
+	%D%/gate/rows.c %D%/gate/rows.h \
 	%D%/gate/matrix.c %D%/gate/matrix.h \
 	%D%/gate/metrics.c %D%/gate/metrics.h \
 	%D%/gate/promises.c %D%/gate/promises.h \
-	%D%/gate/signature.c %D%/gate/signature.h \
 	%D%/gate/state.c %D%/gate/state.h \
 	%D%/gate/subject.c %D%/gate/subject.h \
 	%D%/gate/suite-file.c %D%/gate/suite-file.h \
 	%D%/gate/table.c %D%/gate/table.h \
 	%D%/gate/test-results.c %D%/gate/test-results.h \
 	%D%/gate/screen.c %D%/gate/screen.h \
-	%D%/jobs/work-dir.c %D%/jobs/work-dir.h \
 	%D%/hunt/aim.c \
 	%D%/hunt/catalogue.c %D%/hunt/catalogue.h \
 	%D%/hunt/findings.c \
 	%D%/hunt/hunt.c %D%/hunt/hunt.h %D%/hunt/hunt-internal.h \
-	%D%/hunt/results.c \
+	%D%/hunt/import.c %D%/hunt/results.c \
 	%D%/hunt/sequences.c \
 	%D%/hunt/state.c \
 	%D%/hunt/swarm.c %D%/hunt/swarm.h \
 	%D%/hunt/swarm-space.c %D%/hunt/swarm-internal.h \
 	%D%/hunt/tally.h \
 	%D%/hunt/turns.c \
+	%D%/jobs/lane.c %D%/jobs/lane.h \
+	%D%/jobs/lanes-auto.c %D%/jobs/lanes-auto.h \
+	%D%/jobs/pool.c %D%/jobs/pool.h \
+	%D%/jobs/settle.c %D%/jobs/settle.h \
+	%D%/jobs/work-dir.c %D%/jobs/work-dir.h \
+	%D%/ledger/builds.c %D%/ledger/builds.h \
+	%D%/ledger/fault-names.c %D%/ledger/fault-names.h \
+	%D%/ledger/known.c %D%/ledger/known.h \
+	%D%/ledger/ledger.c %D%/ledger/ledger.h \
+	%D%/ledger/verdict.c %D%/ledger/verdict.h \
+	%D%/ledger/from-bundle.c %D%/ledger/record.c \
 	%D%/load/latency.c %D%/load/latency.h %D%/load/mix.c %D%/load/mix.h \
 	%D%/load/load.c %D%/load/load.h %D%/load/spread.h \
 	%D%/load/tamper.c %D%/load/tamper.h \

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "artifacts/hunt/report.h"
+#include "artifacts/never-ran.h"
 #include "base/json-get.h"
 #include "base/process.h"
 #include "base/text/quote.h"
@@ -146,6 +147,12 @@ hunt_report_coverage(const json_t *hunt)
                    hunt_trials(hunt) * 3600000 / spent_ms,
                    json_get_int(hunt, "operations"));
     hunt_fact(facts, "trials", &text);
+    if (json_get_int(hunt, "other_build_trials") > 0)
+        buf_printf(&text,
+                   "the system has changed: %" PRId64
+                   " earlier trials count only for their findings",
+                   json_get_int(hunt, "other_build_trials"));
+    hunt_fact(facts, "builds", &text);
     hunt_counts(&text, json_object_get(hunt, "workloads"));
     hunt_fact(facts, "workloads", &text);
     hunt_counts(&text, json_object_get(hunt, "faults"));
@@ -267,5 +274,6 @@ hunt_report_text(const json_t *hunt, struct buf *out)
     if (strcmp(status, "passed") != 0)
         buf_printf(out, "%s: ", status);
     hunt_report_headline(hunt, out);
+    never_ran_put(out, hunt);
     buf_puts(out, "\n");
 }

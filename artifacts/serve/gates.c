@@ -170,7 +170,9 @@ static void
 gate_row(struct view *v, const json_t *row)
 {
     const json_t *attempts = json_object_get(row, "attempts");
-    size_t count = json_array_size(attempts);
+    size_t count = json_get_int(row, "decisive_attempt") > 0
+                       ? (size_t)json_get_int(row, "decisive_attempt")
+                       : json_array_size(attempts);
     const json_t *attempt =
         count == 0 ? NULL : json_array_get(attempts, count - 1);
     const json_t *reason =

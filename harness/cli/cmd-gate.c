@@ -15,6 +15,7 @@
 #include "harness/gate/gate.h"
 #include "harness/gate/matrix.h"
 #include "harness/gate/test-results.h"
+#include "harness/hunt/hunt.h"
 #include "harness/ledger/known.h"
 
 #define GATE_SUITE "release-gate"
@@ -38,6 +39,25 @@ gate_check(const struct command *self, const struct gate_options *o, int count,
 }
 
 static int
+gate_run_hunt(const struct gate_hunt_order *order, struct error *err)
+{
+    const struct hunt_options o = {.target = order->target,
+                                   .resume = order->resume ? order->dir : NULL,
+                                   .dir = order->dir,
+                                   .output = order->output,
+                                   .known = order->known,
+                                   .strategy = HUNT_AIMED,
+                                   .budget_ns = order->budget_ns,
+                                   .lanes = order->lanes,
+                                   .seed = rng_fresh_seed() >> 16,
+                                   .quiet = true,
+                                   .silent = true};
+    enum run_status ignored; /* the gate's verdict reads the ledger */
+
+    return hunt_run(&o, &ignored, err);
+}
+
+static int
 gate_main(const struct command *self, int argc, char **argv)
 {
     CLEANUP_FREE char *tree = self_build_tree();
@@ -45,7 +65,8 @@ gate_main(const struct command *self, int argc, char **argv)
     struct gate_options o = {.lanes = GATE_LANES_DEFAULT,
                              .repeat = 1,
                              .seed = GATE_SEED_ANY,
-                             .target = target_default()};
+                             .target = target_default(),
+                             .hunt = gate_run_hunt};
     const struct option_spec specs[] = {
         {"lanes", 'l', OPTION_STRING, &lanes, "NUMBER|auto",
          "clusters at the same time; auto: as many as the host carries "

@@ -7,10 +7,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
-#include "artifacts/bundle.h"
 #include "base/arena.h"
 #include "base/log.h"
 #include "base/output.h"
@@ -32,107 +30,31 @@ struct run_command {
     uint64_t repeat; /* each so often */
 };
 
-/* What a run in a process of its own hands back, in memory that both have. */
-struct run_apart {
-    const struct run_options *options;
-    struct run_result result;
-    struct error err;
-    int returned;
-};
-
-static int
-run_apart_child(void *arg)
-{
-    struct run_apart *a = arg;
-
-    a->returned = run_scenario(a->options, &a->result, &a->err);
-    fflush(NULL);
-    _exit(0);
-}
-
-/*
- * As run_scenario().  Each run loads the driver of virtual machines, and a
- * process can load it only some twenty times.
- */
-static int
-run_apart(const struct run_options *o, struct run_result *ret,
-          struct error *err)
-{
-    struct run_apart *a = mmap(NULL, sizeof(*a), PROT_READ | PROT_WRITE,
-                               MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    int returned;
-
-    if (a == MAP_FAILED)
-        return error_errno(err, ERROR_ENVIRONMENT, errno, "mmap");
-    a->options = o;
-    a->returned = -1;
-    error_set(&a->err, ERROR_ENVIRONMENT, "the run's process was killed");
-    fflush(NULL);
-    supervise_main(run_apart_child, a);
-    *ret = a->result;
-    *err = a->returned < 0 ? a->err : (struct error){0};
-    returned = a->returned;
-    munmap(a, sizeof(*a));
-    return returned;
-}
-
-static void
-run_command_count(void *ctx, const struct run_result *result)
-{
-    CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_MANIFEST, result->bundle);
-    json_auto_t *manifest = json_load_file(path, 0, NULL);
-
-    if (!result->interrupted)
-        repeat_add(ctx, manifest);
-}
-
-/* Runs the scenario as often as the command says; false: a signal ended it. */
-static bool
-run_command_repeat(struct run_command *c, enum run_status *worst,
-                   struct error *err)
-{
-    bool trials = c->options.trial_count > 1;
-    struct run_result result = {0};
-    struct repeat repeat;
-
-    repeat_init(&repeat);
-    c->options.finished = trials ? run_command_count : NULL;
-    c->options.ctx = &repeat;
-    for (uint64_t i = 0; i < c->repeat && !result.interrupted; i++) {
-        result = (struct run_result){0};
-        if ((c->repeat * (uint64_t)c->scenario_count > 1
-                 ? run_apart(&c->options, &result, err)
-                 : run_scenario(&c->options, &result, err)) < 0)
-            break;
-        *worst = run_status_worst(*worst, result.status);
-        if (!trials)
-            run_command_count(&repeat, &result);
-    }
-    if (c->repeat > 1 || trials)
-        repeat_print(&repeat,
-                     c->adhoc_id != NULL ? c->adhoc_id : c->options.scenario,
-                     c->options.as_json);
-    repeat_release(&repeat);
-    return !result.interrupted;
-}
-
 /* The child of the reaping parent: all runs, the worst status wins. */
 static int
 run_command_child(void *arg)
 {
     struct run_command *c = arg;
+    bool once =
+        c->scenario_count == 1 && c->repeat == 1 && c->options.trial_count == 1;
     enum run_status worst = STATUS_PASSED;
+    struct run_result result = {0};
 
-    for (int i = 0; i < c->scenario_count; i++) {
+    for (int i = 0; i < c->scenario_count && !result.interrupted; i++) {
+        const char *name = c->adhoc_id != NULL ? c->adhoc_id : c->scenarios[i];
         struct error err = {0};
-        bool go_on;
+        int returned;
 
-        c->options.scenario = c->adhoc_id != NULL ? NULL : c->scenarios[i];
-        go_on = run_command_repeat(c, &worst, &err);
-        if (err.kind != ERROR_NONE)
-            return command_failed(c->self, &err);
-        if (!go_on)
-            break;
+        c->options.scenario = c->adhoc_id != NULL ? NULL : name;
+        returned =
+            once ? run_scenario(&c->options, &result, &err)
+                 : repeat_run(&c->options, c->repeat, name, &result, &err);
+        worst = run_status_worst(worst, result.status);
+        if (returned < 0) {
+            returned = command_failed(c->self, &err);
+            return worst == STATUS_VIOLATION ? run_status_exit(worst)
+                                             : returned;
+        }
     }
     return run_status_exit(worst);
 }

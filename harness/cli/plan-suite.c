@@ -6,7 +6,6 @@
 #include "base/json-get.h"
 #include "base/output.h"
 #include "base/print.h"
-#include "base/signals.h"
 #include "harness/cli/plan-suite.h"
 #include "harness/gate/budget.h"
 #include "harness/gate/derive.h"
@@ -120,14 +119,21 @@ plan_measure(const struct subject *s, struct calibration *ret,
 {
     CLEANUP_FREE char *dir =
         work_dir_new(output_directory(NULL), "gates", "plan", clock_wall_ns());
-    CLEANUP_FREE char *violation = NULL;
+    CLEANUP(pool_release) struct pool pool;
+    const struct ledger_trial *found;
+    struct error ignored = {0};
     int result;
 
-    signals_catch();
-    result = calibration_measure(s, dir, signals_came, ret, &violation, err);
-    if (violation != NULL)
-        fprintf(stderr, "the calibration found a violation: %s\n", violation);
-    rmdir(dir);
+    pool_init(&pool);
+    result = pool_open(&pool, dir, err) < 0
+                 ? -1
+                 : calibration_measure(s, &pool, ret, err);
+    found = calibration_violation(&pool.ledger);
+    if (found != NULL)
+        fprintf(stderr, "the calibration found a violation: %s\n",
+                found->bundle);
+    else if (result == 0)
+        dir_remove(dir, &ignored);
     return result;
 }
 

@@ -139,6 +139,7 @@ budget_reopen(const json_t *state)
     size_t i;
 
     json_array_foreach (gate_state_rows(state), i, row) {
+        json_object_del(row, "no_retry");
         if (!json_get_is(row, "skipped", GATE_LEFT_OUT))
             continue;
         json_object_del(row, "skipped");

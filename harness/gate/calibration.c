@@ -10,15 +10,12 @@
  */
 #include "config.h"
 
-#include <signal.h>
-
 #include "artifacts/status.h"
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/rng.h"
-#include "base/self.h"
+#include "base/signals.h"
 #include "harness/gate/calibration.h"
-#include "harness/gate/lane.h"
 
 #define CALIBRATION_POLL_NS (250 * NS_PER_MS)
 #define CALIBRATION_CALM_S 2
@@ -125,7 +122,7 @@ calibration_pauses(const struct subject *s)
 }
 
 static json_t *
-calibration_row(const struct subject *s, bool again)
+calibration_scenario(const struct subject *s, bool again)
 {
     /* Machines may be emulated, and too slow for short timeouts. */
     bool impatient = !again && (s->provider->traits & NODE_MACHINE) == 0;
@@ -150,31 +147,7 @@ calibration_row(const struct subject *s, bool again)
                       s->system->status == NULL ? "one" : "primary", "at",
                       json_sprintf("%ds", calm_s), "duration",
                       json_sprintf("%ds", CALIBRATION_PAUSE_S)));
-    return json_pack("{s:i, s:s, s:o}", "number", again ? 2 : 1, "scenario",
-                     "calibration", "definition", scenario);
-}
-
-/* Returns what was wrong with the run's end, or NULL. The caller frees. */
-static char *
-calibration_follow(struct lane *lane, bool (*cancelled)(void),
-                   struct calibration *c)
-{
-    char *problem = NULL;
-    bool signalled = false;
-
-    while (!lane_ended(lane, &problem)) {
-        lane_look(lane);
-        if (!signalled && ((cancelled != NULL && cancelled()) ||
-                           (lane->bundle != NULL &&
-                            calibration_read_history(lane->bundle, c)))) {
-            lane_signal(lane, SIGTERM);
-            signalled = true;
-        }
-        clock_sleep_ns(clock_monotonic(), CALIBRATION_POLL_NS);
-    }
-    if (lane->bundle != NULL)
-        calibration_read_history(lane->bundle, c);
-    return problem;
+    return scenario;
 }
 
 static void
@@ -205,79 +178,120 @@ calibration_set_scale(const struct subject *s, struct calibration *c)
     c->scale_ns = c->failover_ns > floor_ns ? c->failover_ns : floor_ns;
 }
 
-static int
-calibration_run(const struct lane_command *command, json_t *row,
-                bool (*cancelled)(void), struct calibration *c,
-                char **ret_violation, struct error *err)
-{
-    CLEANUP(lane_release) struct lane lane = {0};
-    CLEANUP_FREE char *problem = NULL;
-    json_auto_t *manifest = NULL;
-    const json_t *reason;
+struct calibration_run {
+    struct pool *pool;
+    struct job job;
+    struct lane *lane;                /* while its trial runs */
+    const struct ledger_trial *trial; /* when it has ended */
+    int64_t looked_ns;
+    struct calibration figures;
+};
 
-    *c = (struct calibration){.measured = true};
-    if (lane_start(&lane, row, command, err) < 0)
-        return -1;
-    problem = calibration_follow(&lane, cancelled, c);
-    manifest = lane_manifest(&lane);
-    reason = json_array_get(json_object_get(manifest, "reasons"), 0);
-    if (cancelled != NULL && cancelled())
-        return error_set(err, ERROR_TRANSIENT, "interrupted by a signal");
+static bool
+calibration_start(void *ctx)
+{
+    struct calibration_run *r = ctx;
+
+    return r->trial == NULL && (r->lane = pool_start(r->pool, &r->job)) != NULL;
+}
+
+static void
+calibration_tick(void *ctx)
+{
+    struct calibration_run *r = ctx;
+
+    if (r->lane == NULL || r->lane->bundle == NULL || r->lane->signalled ||
+        pool_spent_ns(r->pool) < r->looked_ns + CALIBRATION_POLL_NS)
+        return;
+    if (calibration_read_history(r->lane->bundle, &r->figures))
+        pool_interrupt(r->pool);
+    r->looked_ns = pool_spent_ns(r->pool);
+}
+
+static void
+calibration_finished(void *ctx, const struct lane *l, const json_t *manifest)
+{
+    struct calibration_run *r = ctx;
+
+    r->trial = l->trial;
+    r->lane = NULL;
     if (manifest == NULL)
-        return error_set(err, ERROR_ENVIRONMENT, "%s",
-                         problem == NULL ? "the run left no bundle" : problem);
-    calibration_read_phases(manifest, c);
-    if (json_get_is(manifest, "status", run_status_name(STATUS_VIOLATION)))
-        *ret_violation = xstrdup(lane.bundle);
-    else if (c->throughput == 0)
-        return error_set(
-            err, ERROR_ENVIRONMENT, "%.300s (bundle: %s)",
-            json_get_string_or(reason, "text", "no operation succeeded"),
-            lane.bundle);
+        return;
+    calibration_read_history(l->bundle, &r->figures);
+    calibration_read_phases(manifest, &r->figures);
+    r->figures.measured = true;
+}
+
+/* *ret_found: the run has a finding. */
+static int
+calibration_run(const struct subject *s, struct pool *pool, bool again,
+                struct calibration *ret, bool *ret_found, struct error *err)
+{
+    static const struct pool_ops ops = {.start = calibration_start,
+                                        .finished = calibration_finished,
+                                        .tick = calibration_tick};
+    CLEANUP_FREE char *output = xasprintf("%s/" CALIBRATION_DIR, pool->dir);
+    json_auto_t *scenario = calibration_scenario(s, again);
+    struct calibration_run r = {.pool = pool,
+                                .job = {.purpose = PURPOSE_CALIBRATION,
+                                        .definition = scenario,
+                                        .output = output,
+                                        .target.uri = s->target.uri}};
+    const char *why = "no operation succeeded";
+
+    pool_run(pool, &ops, &r);
+    if (pool->failure.kind != ERROR_NONE)
+        return error_set(err, pool->failure.kind, "%s", pool->failure.text);
+    if (signals_came())
+        return error_set(err, ERROR_TRANSIENT, "interrupted by a signal");
+    if (r.trial->reason_count > 0)
+        why = r.trial->reasons[0].text;
+    if (!r.figures.measured)
+        return error_set(err, ERROR_ENVIRONMENT, "%s", why);
+    if (!ledger_trial_violates(r.trial) && r.figures.throughput == 0)
+        return error_set(err, ERROR_ENVIRONMENT, "%.300s (bundle: %s)", why,
+                         r.trial->bundle);
+    *ret = r.figures;
+    *ret_found = ledger_trial_violates(r.trial);
     return 0;
 }
 
-int
-calibration_measure(const struct subject *s, const char *dir,
-                    bool (*cancelled)(void), struct calibration *ret,
-                    char **ret_violation, struct error *err)
+const struct ledger_trial *
+calibration_violation(const struct ledger *l)
 {
-    CLEANUP_FREE char *program = self_program();
-    CLEANUP_FREE char *own = xasprintf("%s/calibration", dir);
-    const struct lane_command command = {.program = program,
-                                         .output = own,
-                                         .target.uri = s->target.uri,
-                                         .dir = own,
-                                         .seed = rng_fresh_seed()};
+    for (size_t i = 0; i < l->count; i++)
+        if (l->trials[i]->purpose == PURPOSE_CALIBRATION &&
+            ledger_trial_violates(l->trials[i]))
+            return l->trials[i];
+    return NULL;
+}
+
+int
+calibration_measure(const struct subject *s, struct pool *pool,
+                    struct calibration *ret, struct error *err)
+{
+    CLEANUP_FREE char *own = xasprintf("%s/" CALIBRATION_DIR, pool->dir);
     struct error why = {0};
     struct calibration c = {0};
+    bool found = false;
 
-    *ret_violation = NULL;
     /* The runs of a test command are too coarse to measure a failover. */
     if (subject_is_command(s, subject_first_family(s))) {
         *ret = calibration_assumed(s);
         return 0;
     }
-    if (dir_make(own, 0755, err) < 0)
-        return -1;
     for (int i = 0; i < 2 && why.kind != ERROR_TRANSIENT; i++) {
-        json_auto_t *row = calibration_row(s, i > 0);
-        struct calibration got;
-
         why = (struct error){0};
-        if (calibration_run(&command, row, cancelled, &got, ret_violation,
-                            &why) < 0)
-            continue;
-        c = got;
-        if (c.failover_ns > 0 || *ret_violation != NULL ||
-            !calibration_pauses(s) || s->system->status == NULL)
+        if (calibration_run(s, pool, i > 0, &c, &found, &why) == 0 &&
+            (c.failover_ns > 0 || found || !calibration_pauses(s) ||
+             s->system->status == NULL))
             break;
     }
     if (!c.measured || why.kind == ERROR_TRANSIENT)
         return error_set(err, why.kind, "calibration: %s", why.text);
     calibration_set_scale(s, &c);
     *ret = c;
-    if (*ret_violation == NULL)
+    if (calibration_violation(&pool->ledger) == NULL)
         dir_remove(own, &why);
     return 0;
 }

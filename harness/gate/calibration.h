@@ -5,12 +5,15 @@
  * pause is silent, as a partition is; a killed process resets its connections,
  * and many systems fail over much sooner then.
  *
- * Threads: one. The run is a child process (harness/gate/lane.h).
+ * Threads: one. The run is a job of the caller's pool.
  */
 #ifndef ORDEAL_HARNESS_GATE_CALIBRATION_H
 #define ORDEAL_HARNESS_GATE_CALIBRATION_H
 
 #include "harness/gate/subject.h"
+#include "harness/jobs/pool.h"
+
+#define CALIBRATION_DIR "calibration" /* below that of the pool */
 
 struct calibration {
     bool measured;       /* false: the figures are assumptions */
@@ -26,14 +29,15 @@ struct calibration {
 };
 
 /*
- * Runs in DIR/calibration. 'cancelled' (may be NULL) ends it with TRANSIENT.
- * ENVIRONMENT: the system does not start or answers nothing. The bundle is
- * removed, unless the run failed or found a violation: *ret_violation (owned by
- * the caller; else NULL) is then its directory.
+ * The pool must have one lane. TRANSIENT: a signal came. ENVIRONMENT: the
+ * system does not start or answers nothing. The bundle is removed, unless the
+ * run failed or found a violation.
  */
-int calibration_measure(const struct subject *s, const char *dir,
-                        bool (*cancelled)(void), struct calibration *ret,
-                        char **ret_violation, struct error *err);
+int calibration_measure(const struct subject *s, struct pool *pool,
+                        struct calibration *ret, struct error *err);
+
+/* Returns the first calibration that has a finding, or NULL. */
+const struct ledger_trial *calibration_violation(const struct ledger *l);
 
 /* Typical figures, for a plan that starts nothing. */
 struct calibration calibration_assumed(const struct subject *s);

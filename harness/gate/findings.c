@@ -8,100 +8,113 @@
 #include "harness/gate/table.h"
 #include "harness/ledger/known.h"
 
-static json_t *
-findings_new(const char *signature, const char *state, const json_t *entry)
+static const char *const findings_states[] = {
+    [KNOWN_NEW] = "new",
+    [KNOWN_OTHER_FAULTS] = "new",
+    [KNOWN_EXPIRED] = "expired",
+    [KNOWN_ACCEPTED] = "known",
+};
+
+static void
+findings_set_match(json_t *item, struct known_match m)
 {
-    return json_pack("{s:s, s:s, s:[], s:s*, s:s*}", "signature", signature,
-                     "state", state, "rows", "link",
-                     json_get_string(entry, "link"), "expires",
-                     json_get_string(entry, "expires"));
+    static const char *const keys[] = {"link", "expires", "covered_by",
+                                       "needs"};
+    json_t *needs = m.fit == KNOWN_OTHER_FAULTS ? json_array() : NULL, *kinds;
+    const char *name;
+
+    for (size_t i = 0; i < ARRAY_LEN(keys); i++)
+        json_object_del(item, keys[i]);
+    json_object_set_new(item, "state", json_string(findings_states[m.fit]));
+    if (m.entry == NULL)
+        return;
+    json_object_foreach (m.entry->faults, name, kinds)
+        json_array_append_new(needs, json_string(name));
+    json_object_update_new(item,
+                           json_pack("{s:s, s:s*, s:s*, s:o*}", "link",
+                                     m.entry->link, "expires", m.entry->expires,
+                                     "covered_by", m.pattern, "needs", needs));
 }
 
-/* Returns the item of 'all' for the signature, which is added if need be. */
 static json_t *
-findings_item(json_t *all, const json_t *known, const char *signature,
-              int64_t wall_ns)
+findings_item(json_t *all, const char *signature)
 {
-    json_t *valid = known_find(known, signature, wall_ns), *item;
-    json_t *ever = known_find(known, signature, 0);
+    json_t *item;
     size_t i;
 
     json_array_foreach (all, i, item) {
         if (json_get_is(item, "signature", signature))
             return item;
     }
-    item = valid != NULL ? findings_new(signature, "known", valid)
-                         : findings_new(signature,
-                                        ever == NULL ? "new" : "expired", ever);
+    item = json_pack("{s:s, s:s, s:i, s:[]}", "signature", signature, "state",
+                     "not seen", "runs", 0, "rows");
     json_array_append_new(all, item);
     return item;
 }
 
-/* Missing evidence is a usual consequence of a violation; a failure of the host
- * or of Ordeal is not. */
-static enum run_status
-findings_status_without(const json_t *attempt)
+void
+findings_list(json_t *all, const struct ledger_trial *t, json_t *number,
+              const struct known *known)
 {
-    enum run_status worst = STATUS_PASSED, status;
-    json_t *reason;
-    size_t i;
+    for (size_t i = 0; i < t->finding_count; i++) {
+        const struct ledger_finding *f = &t->findings[i];
+        json_t *item = f->excused ? NULL : findings_item(all, f->signature);
+        json_t *rows = json_object_get(item, "rows");
+        struct known_match m = known_find(known, t, f);
+        bool listed = false;
 
-    json_array_foreach (json_object_get(attempt, "reasons"), i, reason) {
-        if (run_status_parse(json_get_text(reason, "status"), &status) &&
-            status >= STATUS_INFRA && status != STATUS_VIOLATION)
-            worst = run_status_worst(worst, status);
+        if (item == NULL)
+            continue;
+        if (json_get_is(item, "state", "not seen") ||
+            (m.fit != KNOWN_ACCEPTED && !json_get_is(item, "state", "new")))
+            findings_set_match(item, m);
+        json_object_set_new(item, "runs",
+                            json_integer(json_get_int(item, "runs") + 1));
+        for (size_t k = 0; k < json_array_size(rows); k++)
+            listed |= json_equal(json_array_get(rows, k), number);
+        if (!listed)
+            json_array_append(rows, number);
     }
-    return worst;
 }
 
-static void
-findings_weigh_row(json_t *row, json_t *all, const json_t *known,
-                   int64_t wall_ns)
+/* Canaries and planted bugs say nothing of the system, so a finding is seen
+ * only if it is listed. */
+static bool
+findings_has_seen(const json_t *listed, const struct ledger *l,
+                  const struct known_entry *e)
 {
-    const json_t *attempt = gate_row_attempt(row);
-    json_t *findings = json_object_get(attempt, "findings"), *finding;
-    bool all_known = true;
-    size_t i;
+    for (size_t i = 0; i < l->count; i++)
+        for (size_t k = 0; k < l->trials[i]->finding_count; k++) {
+            const struct ledger_finding *f = &l->trials[i]->findings[k];
 
-    if (!gate_row_is(row, "done") || json_array_size(findings) == 0 ||
-        !json_get_is(attempt, "status", run_status_name(STATUS_VIOLATION)))
-        return;
-    json_array_foreach (findings, i, finding) {
-        json_t *item = findings_item(
-            all, known, json_get_text(finding, "signature"), wall_ns);
-
-        json_array_append(json_object_get(item, "rows"),
-                          json_object_get(row, "number"));
-        all_known &= json_get_is(item, "state", "known");
-    }
-    json_object_set_new(row, "known", json_boolean(all_known));
-    json_object_set_new(
-        row, "status",
-        json_string(run_status_name(all_known ? findings_status_without(attempt)
-                                              : STATUS_VIOLATION)));
+            if (json_object_get(listed, f->signature) != NULL &&
+                known_names(e, f))
+                return true;
+        }
+    return false;
 }
 
 void
-findings_weigh(json_t *state, const json_t *known, int64_t wall_ns)
+findings_list_unseen(json_t *all, const struct ledger *l,
+                     const struct known *known)
 {
-    json_t *all = json_array(), *item, *entry;
-    json_auto_t *unseen = json_array();
-    size_t i, k;
+    json_auto_t *listed = json_object();
+    json_t *item;
+    size_t i;
 
-    json_array_foreach (gate_state_rows(state), i, item)
-        findings_weigh_row(item, all, known, wall_ns);
-    json_array_foreach ((json_t *)known, i, entry) {
-        bool seen = false;
+    json_array_foreach (all, i, item)
+        json_object_set(listed, json_get_text(item, "signature"), item);
+    for (i = 0; i < known->count; i++) {
+        const struct known_entry *e = &known->entries[i];
 
-        json_array_foreach (all, k, item)
-            seen |= known_matches(entry, json_get_text(item, "signature"));
-        if (!seen)
-            json_array_append_new(
-                unseen, findings_new(json_get_text(entry, "signature"),
-                                     "not seen", entry));
+        if (findings_has_seen(listed, l, e))
+            continue;
+        json_array_append_new(
+            all, json_pack("{s:O, s:s, s:i, s:[], s:s, s:s*}", "signature",
+                           json_array_get(e->signatures, 0), "state",
+                           "not seen", "runs", 0, "rows", "link", e->link,
+                           "expires", e->expires));
     }
-    json_array_extend(all, unseen);
-    json_object_set_new(state, "findings", all);
 }
 
 /* ---- for people ---- */
@@ -169,7 +182,8 @@ findings_text(struct buf *out, const json_t *state)
     size_t i;
 
     json_array_foreach (json_object_get(state, "findings"), i, item) {
-        size_t count = json_array_size(json_object_get(item, "rows"));
+        size_t count = (size_t)json_get_int(item, "runs");
+        const json_t *needs = json_object_get(item, "needs");
 
         buf_printf(out, "%-8s ", json_get_text(item, "state"));
         findings_plain(out, "", json_get_text(item, "signature"));
@@ -179,6 +193,12 @@ findings_text(struct buf *out, const json_t *state)
             buf_puts(out, "  (known, but no run showed it: is it fixed?)");
         if (json_get_is(item, "state", "expired"))
             findings_plain(out, "  after ", json_get_text(item, "expires"));
+        if (json_object_get(item, "covered_by") != NULL)
+            findings_plain(out, "  covered by ",
+                           json_get_text(item, "covered_by"));
+        for (size_t k = 0; k < json_array_size(needs); k++)
+            findings_plain(out, k == 0 ? "  known only with " : " and ",
+                           json_string_value(json_array_get(needs, k)));
         if (json_object_get(item, "link") != NULL)
             findings_plain(out, "  ", json_get_text(item, "link"));
         buf_puts(out, "\n");

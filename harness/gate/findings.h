@@ -12,13 +12,20 @@
 #include <stdint.h>
 
 #include "base/buf.h"
+#include "harness/ledger/known.h"
 
 /*
- * Sets the state's "findings": [{"signature", "state": "new|expired|known|not
- * seen", "rows", "link", "expires"}]. A row whose findings are all known gets
- * "known" and the status that its run has without them. Idempotent.
+ * Adds the findings of a trial to a gate's "findings": [{"signature", "state":
+ * "new|expired|known|not seen", "runs", "rows", "link", "expires",
+ * "covered_by", "needs"}]. A signature has the worst state that it has in any
+ * trial. 'number' is that of the trial's row, or NULL.
  */
-void findings_weigh(json_t *state, const json_t *known, int64_t wall_ns);
+void findings_list(json_t *all, const struct ledger_trial *t, json_t *number,
+                   const struct known *known);
+
+/* Adds the known signatures that no trial has shown. */
+void findings_list_unseen(json_t *all, const struct ledger *l,
+                          const struct known *known);
 
 /* Returns the messages of the 'sometimes' assertions that no run of any row
  * met. New reference. */

@@ -1,37 +1,40 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What gate.c and gate-open.c share. */
+/* What the files of a running gate share. */
 #ifndef ORDEAL_HARNESS_GATE_GATE_INTERNAL_H
 #define ORDEAL_HARNESS_GATE_GATE_INTERNAL_H
 
+#include <inttypes.h>
+
 #include "harness/gate/gate.h"
 #include "harness/gate/table.h"
+#include "harness/ledger/known.h"
+
+/* The files of an attempt: the row's number, and the attempt's from 1. */
+#define GATE_STEM_FORMAT "row-%03" PRId64 "-%zu"
 
 struct gate {
     const struct gate_options *options;
-    char *dir, *program;
-    int lock_fd;
+    char *dir;
+    struct pool pool;
     json_t *state;
-    json_t *known;
-    struct lane lanes[LANES_MAX];
-    unsigned lane_count; /* or LANES_AUTO */
-    unsigned lanes_used; /* the most at one time */
-    struct lanes_auto load;
-    int64_t zero_ns; /* when the budget began, without interruptions */
-    struct clock *clock;
+    struct known known;
+    int64_t opened_ns; /* wall clock */
     struct gate_live live;
-    int signals_passed_on;
+    bool told_of_signal;
 };
 
-/* Whether a signal came. */
-bool gate_cancelled(void);
-
-/* Sets directory, lock, state and known findings, of a new or resumed gate. */
+/* Sets directory, pool, state and known findings, of a new or resumed gate. */
 int gate_open(struct gate *g, struct error *err);
 
-/* Counts the time, and writes gate.json. */
+/* Adds a record for each attempt that the ledger lacks. */
+void gate_import(struct gate *g);
+
+/* Brings the state up to date with ledger and clock, and writes gate.json. */
 void gate_save(struct gate *g);
 
 /* Hunts with the spare budget, if the suite is one that does. */
 void gate_hunt(struct gate *g);
+/* Adds a record for a finished hunt that had no ledger. */
+void gate_hunt_import(struct gate *g);
 
 #endif

@@ -5,12 +5,10 @@
  */
 #include "config.h"
 
-#include <inttypes.h>
-
 #include "base/file.h"
 #include "base/json-get.h"
-#include "base/log.h"
 #include "base/rng.h"
+#include "base/signals.h"
 #include "harness/gate/budget.h"
 #include "harness/gate/derive.h"
 #include "harness/gate/gate-internal.h"
@@ -18,10 +16,6 @@
 #include "harness/gate/state.h"
 #include "harness/jobs/work-dir.h"
 #include "harness/ledger/known.h"
-#include "harness/run/run.h"
-
-/* A run that was asked to end still heals, sweeps, collects and judges. */
-#define GATE_OLD_RUN_TIMEOUT_NS (600 * NS_PER_S)
 
 static uint64_t
 gate_seed(const struct gate_options *o, const struct matrix *m)
@@ -41,11 +35,12 @@ gate_load_known(struct gate *g, struct error *err)
 
     if (file == NULL && path_exists(json_get_text(g->state, "known_file")))
         file = json_get_string(g->state, "known_file");
-    g->known = known_load(file, system, err);
+    if (known_load(&g->known, file, system, clock_wall_ns(), err) < 0)
+        return -1;
     if (file != NULL || beside != NULL)
         json_object_set_new(g->state, "known_file",
                             json_string(file == NULL ? beside : file));
-    return g->known == NULL ? -1 : 0;
+    return 0;
 }
 
 /* Rows with a class of faults are evidence for the promises of one system. */
@@ -65,10 +60,12 @@ gate_begin_promises(struct gate *g, const struct matrix *m)
 
 /* 'derived' is the suite if it was derived, else NULL. */
 static int
-gate_make_state(struct gate *g, json_t *derived, int64_t wall_ns,
+gate_make_state(struct gate *g, const struct gate_options *o, json_t *derived,
                 struct error *err)
 {
-    const struct gate_options *o = g->options;
+    static const char *const kept[] = {"started_at", "seed", "known_file",
+                                       "budget_ns"};
+    json_auto_t *earlier = TAKE(g->state);
     const struct matrix_options options = {.suite = o->suite,
                                            .derived = derived,
                                            .target = o->target,
@@ -79,8 +76,12 @@ gate_make_state(struct gate *g, json_t *derived, int64_t wall_ns,
     if (matrix_load(&options, &m, err) < 0)
         return -1;
     if (g->dir == NULL)
-        g->dir = work_dir_new(o->output, "gates", m.suite, wall_ns);
-    g->state = gate_state_new(&m, gate_seed(o, &m), wall_ns);
+        g->dir = work_dir_new(o->output, "gates", m.suite, g->opened_ns);
+    g->state = gate_state_new(&m, gate_seed(o, &m), g->opened_ns);
+    for (size_t i = 0; i < ARRAY_LEN(kept); i++)
+        json_object_set(g->state, kept[i], json_object_get(earlier, kept[i]));
+    if (o->budget_ns > 0)
+        json_object_set_new(g->state, "budget_ns", json_integer(o->budget_ns));
     json_object_update_new(g->state,
                            json_pack("{s:s*, s:s*}", "system", m.target.system,
                                      "provider", m.target.provider));
@@ -101,31 +102,80 @@ gate_make_state(struct gate *g, json_t *derived, int64_t wall_ns,
 }
 
 static int
-gate_derive_state(struct gate *g, const struct subject *s,
-                  const struct calibration *c, int64_t wall_ns,
+gate_derive_state(struct gate *g, const struct gate_options *o,
+                  const struct subject *s, const struct calibration *c,
                   struct error *err)
 {
-    json_auto_t *suite = derive_suite(g->options->suite, s, c, err);
+    json_auto_t *suite = derive_suite(o->suite, s, c, err);
 
-    json_decref(TAKE(g->state));
-    json_decref(TAKE(g->known));
-    if (suite == NULL || gate_make_state(g, suite, wall_ns, err) < 0)
+    if (suite == NULL || gate_make_state(g, o, suite, err) < 0)
         return -1;
     return json_object_set_new(g->state, "calibration", calibration_to_json(c));
 }
 
+/* Until its calibration has ended, a gate keeps what it needs to derive its
+ * rows again. So it can be resumed from the moment that anything runs. */
+static json_t *
+gate_pending(const struct gate_options *o)
+{
+    return json_pack("{s:s, s:s*, s:s, s:s*, s:I, s:I, s:I}", "suite", o->suite,
+                     "only", o->only, "system", o->target.system, "provider",
+                     o->target.provider, "nodes",
+                     (json_int_t)o->target.node_count, "window_ns",
+                     (json_int_t)o->window_ns, "repeat", (json_int_t)o->repeat);
+}
+
+static int
+gate_calibrate(struct gate *g, struct error *err)
+{
+    json_auto_t *pending = json_incref(json_object_get(g->state, "pending"));
+    CLEANUP(subject_release) struct subject s = {0};
+    CLEANUP_FREE char *text = NULL;
+    struct gate_options o = *g->options;
+    struct calibration c;
+
+    o.suite = json_get_text(pending, "suite");
+    o.only = json_get_string(pending, "only");
+    o.target.system = json_get_text(pending, "system");
+    o.target.provider = json_get_string(pending, "provider");
+    o.target.node_count = (uint64_t)json_get_int(pending, "nodes");
+    o.window_ns = json_get_int(pending, "window_ns");
+    o.repeat = (uint64_t)json_get_int(pending, "repeat");
+    if (subject_open(&s, &o.target, err) < 0)
+        return -1;
+    if (!o.quiet)
+        fprintf(stderr, "calibrating %s on %u %s of provider %s\n",
+                s.system->name, (unsigned)s.target.node_count,
+                s.target.node_count == 1 ? "node" : "nodes", s.provider->name);
+    if (calibration_measure(&s, &g->pool, &c, err) < 0) {
+        /* Then it ends as any gate does, with what it has found so far. */
+        g->pool.stopping =
+            signals_came() || calibration_violation(&g->pool.ledger) != NULL;
+        if (g->pool.stopping)
+            return 0;
+        json_object_update_new(
+            g->state,
+            json_pack("{s:s, s:s}", "state", "finished", "status", "infra"));
+        gate_save(g);
+        return -1;
+    }
+    text = calibration_text(&c);
+    if (!o.quiet)
+        fprintf(stderr, "measured %s\n", text);
+    return gate_derive_state(g, &o, &s, &c, err);
+}
+
 /* A first derivation from assumed figures finds mistakes before nodes start. */
 static int
-gate_derive(struct gate *g, int64_t wall_ns, struct error *err)
+gate_derive(struct gate *g, struct error *err)
 {
     CLEANUP(subject_release) struct subject s = {0};
-    CLEANUP_FREE char *violation = NULL, *text = NULL;
     struct calibration c;
 
     if (subject_open(&s, &g->options->target, err) < 0)
         return -1;
     c = calibration_assumed(&s);
-    if (gate_derive_state(g, &s, &c, wall_ns, err) < 0)
+    if (gate_derive_state(g, g->options, &s, &c, err) < 0)
         return -1;
     if (gate_state_next(g->state) == NULL)
         return error_set(
@@ -134,19 +184,8 @@ gate_derive(struct gate *g, int64_t wall_ns, struct error *err)
             (s.provider->traits & NODE_MACHINE) == 0
                 ? ""
                 : "; --provider local needs no virtual machines");
-    if (!g->options->quiet)
-        fprintf(stderr, "calibrating %s on %u %s of provider %s\n",
-                s.system->name, (unsigned)s.target.node_count,
-                s.target.node_count == 1 ? "node" : "nodes", s.provider->name);
-    if (calibration_measure(&s, g->dir, gate_cancelled, &c, &violation, err) <
-            0 ||
-        gate_derive_state(g, &s, &c, wall_ns, err) < 0)
-        return -1;
-    text = calibration_text(&c);
-    if (!g->options->quiet)
-        fprintf(stderr, "measured %s\n", text);
-    if (violation != NULL)
-        gate_state_add_run(g->state, violation);
+    if (json_object_set_new(g->state, "pending", gate_pending(g->options)) < 0)
+        return error_set(err, ERROR_CONFIG, "an option is not UTF-8");
     return 0;
 }
 
@@ -154,50 +193,19 @@ static int
 gate_open_new(struct gate *g, struct error *err)
 {
     const struct gate_options *o = g->options;
-    int64_t wall_ns = clock_wall_ns();
 
     if ((derive_applies(o->suite, &o->target)
-             ? gate_derive(g, wall_ns, err)
-             : gate_make_state(g, NULL, wall_ns, err)) < 0 ||
-        dir_make(g->dir, 0755, err) < 0)
+             ? gate_derive(g, err)
+             : gate_make_state(g, o, NULL, err)) < 0)
         return -1;
-    g->lock_fd = work_dir_lock(g->dir, err);
-    if (g->lock_fd < 0)
-        return -1;
-    return gate_state_save(g->dir, g->state, err);
-}
-
-/* Runs that the dead gate did not see end are ended and start again. */
-static int
-gate_settle_old(struct gate *g, struct error *err)
-{
-    int64_t deadline_ns = clock_now_ns(g->clock) + GATE_OLD_RUN_TIMEOUT_NS;
-    unsigned recovered = 0;
-    struct error left;
-    size_t i;
-    json_t *row;
-
-    json_array_foreach (gate_state_rows(g->state), i, row) {
-        if (!gate_row_is(row, "running"))
-            continue;
-        if (!lane_end_old(gate_row_attempt(row), deadline_ns))
-            return error_set(err, ERROR_ENVIRONMENT,
-                             "row %" PRId64
-                             ": its run does not end (process %" PRId64 ")",
-                             json_get_int(row, "number"),
-                             json_get_int(gate_row_attempt(row), "pid"));
-        gate_attempt_interrupt(row, "the gate was interrupted");
-    }
-    /* What cannot be ended may be of quite another run. */
-    if (run_recover(g->options->output, &recovered, &left) < 0)
-        log_warning("gate", "%s, continuing", left.text);
-    return 0;
+    return pool_open(&g->pool, g->dir, err);
 }
 
 static int
 gate_open_old(struct gate *g, struct error *err)
 {
     const struct gate_options *o = g->options;
+    json_auto_t *before_lock = NULL, *hunt = NULL;
 
     g->dir = strcmp(o->resume, "last") == 0
                  ? work_dir_last(o->output, "gates", GATE_FILE)
@@ -205,24 +213,36 @@ gate_open_old(struct gate *g, struct error *err)
     if (g->dir == NULL)
         return error_set(err, ERROR_CONFIG,
                          "no unfinished gate below '%s/gates'", o->output);
-    g->state = gate_state_load(g->dir, err);
-    if (g->state == NULL)
+    if ((before_lock = gate_state_load(g->dir, err)) == NULL ||
+        pool_open(&g->pool, g->dir, err) < 0 ||
+        (g->state = gate_state_load(g->dir, err)) == NULL ||
+        gate_load_known(g, err) < 0)
         return -1;
-    g->lock_fd = work_dir_lock(g->dir, err);
-    if (g->lock_fd < 0 || gate_load_known(g, err) < 0 ||
-        gate_settle_old(g, err) < 0)
+    gate_import(g);
+    gate_hunt_import(g);
+    /* In older releases the hunt is a process of its own. */
+    hunt = json_pack("[o*]", json_copy(json_object_get(g->state, "hunt")));
+    if (pool_resume(&g->pool, hunt, o->output, err) < 0)
         return -1;
-    if (o->budget_ns > 0)
+    if (o->budget_ns > 0) {
         budget_reopen(g->state);
-    else
-        g->zero_ns -= json_get_int(g->state, "spent_ns");
-    json_object_set_new(g->state, "state", json_string("running"));
-    return gate_state_save(g->dir, g->state, err);
+        json_object_set_new(g->state, "budget_ns", json_integer(o->budget_ns));
+    } else {
+        g->pool.zero_ns -= json_get_int(g->state, "spent_ns");
+    }
+    json_object_del(g->state, "status");
+    return json_object_set_new(g->state, "state", json_string("running"));
 }
 
 int
 gate_open(struct gate *g, struct error *err)
 {
-    return g->options->resume == NULL ? gate_open_new(g, err)
-                                      : gate_open_old(g, err);
+    if ((g->options->resume == NULL ? gate_open_new(g, err)
+                                    : gate_open_old(g, err)) < 0 ||
+        gate_state_save(g->dir, g->state, err) < 0 ||
+        (json_object_get(g->state, "pending") != NULL &&
+         gate_calibrate(g, err) < 0))
+        return -1;
+    gate_save(g);
+    return 0;
 }

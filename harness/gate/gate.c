@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The loop: idle lanes take the next row that waits, ended runs are judged
- * against what their row expects, and after each change gate.json is written.
+ * Gives the pool the next row that waits, and writes gate.json after each
+ * change.
  */
 #include "config.h"
 
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -17,63 +16,27 @@
 #include "base/json-get.h"
 #include "base/log.h"
 #include "base/print.h"
-#include "base/self.h"
+#include "base/signals.h"
 #include "harness/gate/budget.h"
 #include "harness/gate/claims.h"
-#include "harness/gate/findings.h"
 #include "harness/gate/gate-internal.h"
-#include "harness/gate/lane.h"
 #include "harness/gate/metrics.h"
 #include "harness/gate/promises.h"
+#include "harness/gate/rows.h"
 #include "harness/gate/screen.h"
 #include "harness/gate/state.h"
 #include "harness/gate/table.h"
-#include "harness/run/run.h"
 #include "systems/system.h"
 
 /* Every claim of a large suite, with all it says. */
 #define GATE_VERDICT_BYTES_MAX (8u << 20)
-#define GATE_POLL_NS (250 * NS_PER_MS)
 
-static volatile sig_atomic_t gate_signal_count;
-
-static void
-gate_signal(int signo)
-{
-    (void)signo;
-    gate_signal_count++;
-}
-
-static void
-gate_catch_signals(void)
-{
-    struct sigaction action = {.sa_handler = gate_signal};
-
-    sigaction(SIGINT, &action, NULL);
-    sigaction(SIGTERM, &action, NULL);
-    sigaction(SIGHUP, &action, NULL);
-}
-
-bool
-gate_cancelled(void)
-{
-    return gate_signal_count > 0;
-}
-
-int64_t
-gate_spare_ns(const json_t *state)
-{
-    int64_t ns =
-        json_get_int(state, "budget_ns") - json_get_int(state, "spent_ns");
-
-    return ns > 0 ? ns : 0;
-}
-
-static void
-gate_count_time(struct gate *g)
+static enum run_status
+gate_update(struct gate *g)
 {
     json_object_set_new(g->state, "spent_ns",
-                        json_integer(clock_now_ns(g->clock) - g->zero_ns));
+                        json_integer(pool_spent_ns(&g->pool)));
+    return gate_weigh(g->state, &g->pool.ledger, &g->known, g->opened_ns);
 }
 
 void
@@ -81,157 +44,116 @@ gate_save(struct gate *g)
 {
     struct error err = {0};
 
-    gate_count_time(g);
+    gate_update(g);
     if (gate_state_save(g->dir, g->state, &err) < 0)
         log_warning("gate", "%s, continuing", err.text);
 }
 
-static void
-gate_start_lane(struct gate *g, struct lane *lane, json_t *row)
-{
-    struct lane_command command = {
-        .program = g->program,
-        .output = g->options->output,
-        .target.uri = g->options->target.uri,
-        .target.system = json_get_string(g->state, "system"),
-        .target.provider = json_get_string(g->state, "provider"),
-        .target.node_count = (uint64_t)json_get_int(g->state, "nodes"),
-        .dir = g->dir,
-        .seed = gate_row_seed(g->state, row),
-    };
-    json_t *attempt = gate_attempt_begin(row, command.seed, clock_wall_ns());
-    struct error err = {0};
-
-    if (lane_start(lane, row, &command, &err) < 0) {
-        gate_attempt_end(row, NULL, err.text, clock_wall_ns());
-        return;
-    }
-    lane->started_ns = clock_now_ns(g->clock);
-    json_object_set_new(attempt, "pid", json_integer(lane->pid));
-    json_object_set_new(attempt, "start_ticks",
-                        json_integer((json_int_t)lane->start_ticks));
-    json_object_set_new(attempt, "log", json_string(lane->err_path));
-    gate_save(g);
-    gate_tell_begin(&g->live, row, (unsigned)(lane - g->lanes) + 1);
-}
-
-/* Of a driver that died the machines are still there, and its history. */
-static json_t *
-gate_recover_lane(struct gate *g, struct lane *lane)
-{
-    unsigned count = 0;
-    struct error err = {0};
-
-    if (lane->bundle == NULL)
-        return NULL;
-    if (run_recover(g->options->output, &count, &err) < 0)
-        log_warning("gate", "%s, continuing", err.text);
-    return lane_manifest(lane);
-}
-
-/* A run that was told to end early says nothing about its row. */
-static void
-gate_end_lane(struct gate *g, struct lane *lane, const char *problem)
-{
-    json_t *manifest = lane_manifest(lane);
-    json_t *row = lane->row;
-
-    if (manifest == NULL)
-        manifest = gate_recover_lane(g, lane);
-
-    if (lane->bundle != NULL)
-        json_object_set_new(gate_row_attempt(row), "bundle",
-                            json_string(lane->bundle));
-    if (g->signals_passed_on > 0)
-        gate_attempt_interrupt(row, "interrupted by a signal");
-    else
-        gate_attempt_end(row, manifest, problem, clock_wall_ns());
-    json_decref(manifest);
-    lane_release(lane);
-    findings_weigh(g->state, g->known, clock_wall_ns());
-    gate_save(g);
-    gate_tell_end(&g->live, row);
-}
-
-static void
-gate_pass_on_signals(struct gate *g)
-{
-    int count = gate_signal_count;
-
-    if (count <= g->signals_passed_on)
-        return;
-    g->signals_passed_on = count;
-    log_info(
-        "gate",
-        "interrupted: ending the runs in progress; continue with --resume");
-    for (unsigned i = 0; i < g->lanes_used; i++)
-        lane_signal(&g->lanes[i], SIGTERM);
-}
-
 /* Returns the next row that waits and fits into the budget, or NULL. */
 static json_t *
-gate_next_row(struct gate *g, unsigned lane_count)
+gate_next_row(struct gate *g)
 {
-    struct budget_time t = {.lanes = lane_count};
+    struct budget_time t = {.lanes = g->pool.allowed,
+                            .left_ns = pool_left_ns(&g->pool)};
     json_t *row = gate_state_next(g->state);
 
-    if (json_get_int(g->state, "budget_ns") == 0)
+    if (g->pool.budget_ns == 0 || row == NULL)
         return row;
-    gate_count_time(g);
-    t.left_ns = gate_spare_ns(g->state);
-    for (const struct lane *l = g->lanes; l < g->lanes + g->lanes_used; l++) {
-        int64_t ns = l->started_ns + json_get_int(l->row, "window_ns") +
-                     budget_overhead_ns(g->state) - clock_now_ns(g->clock);
+    for (const struct lane *l = g->pool.lanes; l < g->pool.lanes + LANES_MAX;
+         l++) {
+        int64_t ns = l->trial == NULL ? 0
+                                      : l->started_ns + l->trial->window_ns +
+                                            budget_overhead_ns(g->state) -
+                                            clock_now_ns(clock_monotonic());
 
-        t.booked_ns += l->row != NULL && ns > 0 ? ns : 0;
+        t.booked_ns += ns > 0 ? ns : 0;
     }
     while (row != NULL && !budget_fit(g->state, row, &t))
         row = gate_state_next(g->state);
     return row;
 }
 
-/* Collects the runs that have ended, and returns how many still run. */
-static unsigned
-gate_poll_lanes(struct gate *g)
+static struct job
+gate_job(const struct gate *g, json_t *row, struct arena *a)
 {
-    unsigned running = 0;
+    int64_t number = json_get_int(row, "number");
+    const json_t *definition = json_object_get(row, "definition");
 
-    for (struct lane *l = g->lanes; l < g->lanes + g->lanes_used; l++) {
-        CLEANUP_FREE char *problem = NULL;
-
-        if (l->row != NULL && lane_ended(l, &problem))
-            gate_end_lane(g, l, problem);
-        else if (l->row != NULL)
-            lane_look(l);
-        running += l->row != NULL;
-    }
-    return running;
+    return (struct job){
+        .purpose = PURPOSE_ROW,
+        .row = number,
+        .scenario =
+            definition == NULL
+                ? json_get_text(row, "scenario")
+                : arena_printf(a, "%s/row-%03" PRId64 ".yaml", g->dir, number),
+        .definition = definition,
+        .stem =
+            arena_printf(a, GATE_STEM_FORMAT, number,
+                         json_array_size(json_object_get(row, "attempts")) + 1),
+        .output = g->options->output,
+        .seed = arena_printf(a, "%" PRIu64, gate_row_seed(g->state, row)),
+        .bug = json_get_string(row, "bug"),
+        .window_ns = json_get_int(row, "window_ns"),
+        .target = {.uri = g->options->target.uri,
+                   .system = json_get_string(g->state, "system"),
+                   .provider = json_get_string(g->state, "provider"),
+                   .node_count = (uint64_t)json_get_int(g->state, "nodes")},
+        .ctx = row};
 }
 
-/* Each lane once; whether any is still at work. */
 static bool
-gate_step(struct gate *g)
+gate_start(void *ctx)
 {
-    unsigned running, allowed = g->lane_count;
-    json_t *row;
+    CLEANUP(arena_release) struct arena a = {0};
+    struct gate *g = ctx;
+    json_t *row = gate_next_row(g);
+    struct error err = {0};
+    struct lane *lane;
+    struct job job;
 
-    gate_pass_on_signals(g);
-    running = gate_poll_lanes(g);
-    if (g->lane_count == LANES_AUTO) {
-        lanes_auto_tick(&g->load, running);
-        allowed = g->load.allowed;
+    if (row == NULL)
+        return false;
+    /* A shortened window must be in the plan before its trial can count. */
+    if (json_get_bool(row, "shortened") &&
+        gate_state_save(g->dir, g->state, &err) < 0) {
+        pool_fail(&g->pool, &err);
+        return false;
     }
-    for (unsigned i = 0; i < LANES_MAX && running < allowed; i++) {
-        if (g->lanes[i].row != NULL)
-            continue;
-        if (g->signals_passed_on > 0 ||
-            (row = gate_next_row(g, allowed)) == NULL)
-            break;
-        gate_start_lane(g, &g->lanes[i], row);
-        g->lanes_used = i < g->lanes_used ? g->lanes_used : i + 1;
-        running++;
+    job = gate_job(g, row, &a);
+    lane = pool_start(&g->pool, &job);
+    if (lane == NULL)
+        return false;
+    gate_update(g);
+    json_object_set_new(gate_row_attempt_of(row, lane->trial), "log",
+                        json_sprintf("%s.log", lane->stem));
+    gate_save(g);
+    gate_tell_begin(&g->live, row, (unsigned)(lane - g->pool.lanes) + 1);
+    return true;
+}
+
+static void
+gate_finished(void *ctx, const struct lane *l, const json_t *manifest)
+{
+    struct gate *g = ctx;
+
+    (void)manifest;
+    gate_save(g);
+    gate_tell_end(&g->live, l->ctx, gate_row_attempt_of(l->ctx, l->trial));
+}
+
+static void
+gate_tick(void *ctx)
+{
+    struct gate *g = ctx;
+
+    if (signals_came() && !g->told_of_signal) {
+        g->told_of_signal = true;
+        gate_live_end(&g->live);
+        log_info(
+            "gate",
+            "interrupted: ending the runs in progress; continue with --resume");
     }
-    return running > 0;
+    gate_live_draw(&g->live, g->state, &g->pool);
 }
 
 static unsigned
@@ -253,22 +175,17 @@ gate_lane_count(const struct gate *g)
 static void
 gate_loop(struct gate *g)
 {
-    if (g->options->budget_ns > 0)
-        json_object_set_new(g->state, "budget_ns",
-                            json_integer(g->options->budget_ns));
-    g->lane_count = gate_lane_count(g);
-    lanes_auto_init(&g->load, g->dir, budget_overhead_ns(g->state));
-    gate_count_time(g);
+    static const struct pool_ops ops = {
+        .start = gate_start, .finished = gate_finished, .tick = gate_tick};
+
+    g->pool.budget_ns = json_get_int(g->state, "budget_ns");
+    g->pool.lanes_wanted = gate_lane_count(g);
+    lanes_auto_init(&g->pool.governor, g->dir, budget_overhead_ns(g->state));
     gate_live_begin(&g->live, g->options->quiet);
-    gate_tell_duration(&g->live, g->state, g->lane_count,
-                       gate_spare_ns(g->state));
-    while (gate_step(g)) {
-        gate_live_draw(&g->live, g->state, g->lanes, g->lanes_used,
-                       clock_now_ns(g->clock));
-        clock_sleep_ns(g->clock, GATE_POLL_NS);
-    }
+    gate_tell_duration(&g->live, g->state, g->pool.lanes_wanted,
+                       pool_left_ns(&g->pool));
+    pool_run(&g->pool, &ops, g);
     gate_live_end(&g->live);
-    gate_count_time(g);
 }
 
 /* Claims are the reference replica's, and those of daemons in its place: no run
@@ -320,6 +237,21 @@ gate_write_metrics(const struct gate *g)
     buf_release(&out);
 }
 
+/* Whether --resume would have nothing to do. */
+static bool
+gate_is_finished(const json_t *state)
+{
+    json_t *row;
+    size_t i;
+
+    json_array_foreach (gate_state_rows(state), i, row) {
+        if (gate_row_is(row, "waiting") || gate_row_is(row, "running") ||
+            json_get_bool(row, "other_build"))
+            return false;
+    }
+    return !json_is_false(json_get_path(state, "hunt", "done"));
+}
+
 /* Everything that is worked out from the rows, and the reports. */
 static int
 gate_finish(struct gate *g, enum run_status *ret, struct error *err)
@@ -327,16 +259,12 @@ gate_finish(struct gate *g, enum run_status *ret, struct error *err)
     json_t *claims;
     char ended[21];
 
-    findings_weigh(g->state, g->known, clock_wall_ns());
+    *ret = gate_update(g);
     promises_weigh(g->state);
-    *ret = gate_state_status(g->state);
     clock_format_utc(clock_wall_ns(), ended);
-    json_object_set_new(g->state, "state",
-                        json_string(gate_state_next(g->state) == NULL &&
-                                            !json_is_false(json_get_path(
-                                                g->state, "hunt", "done"))
-                                        ? "finished"
-                                        : "interrupted"));
+    json_object_set_new(
+        g->state, "state",
+        json_string(gate_is_finished(g->state) ? "finished" : "interrupted"));
     json_object_set_new(g->state, "status", json_string(run_status_name(*ret)));
     json_object_set_new(g->state, "ended_at", json_string(ended));
     claims = gate_weigh_claims(g, err);
@@ -358,25 +286,27 @@ int
 gate_run(const struct gate_options *options, enum run_status *ret,
          struct error *err)
 {
-    struct gate g = {.options = options,
-                     .lock_fd = -1,
-                     .program = self_program(),
-                     .zero_ns = clock_now_ns(clock_monotonic()),
-                     .clock = clock_monotonic()};
+    struct gate g = {.options = options, .opened_ns = clock_wall_ns()};
     int result;
 
-    gate_catch_signals();
+    *ret = STATUS_INTERNAL;
+    pool_init(&g.pool);
     result = gate_open(&g, err);
     if (result == 0) {
         gate_loop(&g);
         gate_hunt(&g);
         result = gate_finish(&g, ret, err);
     }
+    if (result == 0 && g.pool.failure.kind != ERROR_NONE)
+        result = error_set(err, g.pool.failure.kind, "%s", g.pool.failure.text);
+    /* A full disk does not undo a violation. */
+    if (result < 0 && *ret == STATUS_VIOLATION) {
+        log_error("gate", "%s", err->text);
+        result = 0;
+    }
     json_decref(g.state);
-    if (g.lock_fd >= 0)
-        close(g.lock_fd);
-    json_decref(g.known);
+    known_release(&g.known);
+    pool_release(&g.pool);
     free(g.dir);
-    free(g.program);
     return result;
 }

@@ -3,7 +3,8 @@
  * A gate runs a whole suite over lanes and reports its status.
  *
  *   OUTPUT/gates/SUITE-20260131T235959Z-5f0c/
- *       gate.json      all that is known, from the first moment (gate/state.h)
+ *       gate.json      the plan, and a view of the results (gate/state.h)
+ *       ledger.jsonl   the results (harness/ledger/ledger.h)
  *       row-NNN.yaml   the scenario of a row, if the suite defines it
  *       row-NNN-K.out, .log   what each run printed
  *       summary.md, junit.xml at the end
@@ -31,6 +32,16 @@
 /* Automatic for a derived suite on local nodes, else one. */
 #define GATE_LANES_DEFAULT UINT_MAX
 
+/* The hunt that a nightly gate spends its spare budget on. */
+struct gate_hunt_order {
+    const char *dir; /* of the hunt */
+    bool resume;     /* it has begun there */
+    struct target target;
+    const char *output, *known;
+    int64_t budget_ns;
+    unsigned lanes;
+};
+
 struct gate_options {
     const char *suite;
     const char *only;     /* rows with such a scenario (a pattern), or NULL */
@@ -48,10 +59,9 @@ struct gate_options {
     bool quiet;      /* no progress */
     bool claims;     /* prints each, not only how many are proven */
     bool as_json;
+    /* Runs a hunt without any output; -1 if it could not. */
+    int (*hunt)(const struct gate_hunt_order *order, struct error *err);
 };
-
-/* What the rows of a gate have left of its budget; 0 without one. */
-int64_t gate_spare_ns(const json_t *state);
 
 /*
  * Returns 0 and the status when the gate could begin; it is 'insufficient' at

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "artifacts/never-ran.h"
 #include "artifacts/page/page.h"
 #include "artifacts/status.h"
 #include "base/arena.h"
@@ -299,10 +300,17 @@ gate_verdict(struct buf *out, const json_t *state, const char *dir,
     if (!json_get_bool(state, "release"))
         verdict_line(&v, "note     suite '%s' counts for no release",
                      json_get_text(state, "suite"));
+    if (json_get_int(state, "other_build_trials") > 0)
+        verdict_line(&v,
+                     "note     the system has changed: %" PRId64
+                     " earlier runs count only for their findings",
+                     json_get_int(state, "other_build_trials"));
     if (!json_get_is(state, "state", "finished"))
         verdict_line(&v, "note     rows are missing: ordeal gate --resume %s",
                      dir);
     verdict_line(&v, "report   %s/summary.md", dir);
-    verdict_line(&v, "%s  gate %s  (seed %s)", json_get_text(state, "status"),
-                 json_get_text(state, "suite"), json_get_text(state, "seed"));
+    buf_printf(out, "%s  gate %s  (seed %s)", json_get_text(state, "status"),
+               json_get_text(state, "suite"), json_get_text(state, "seed"));
+    never_ran_put(out, state);
+    buf_puts(out, "\n");
 }

@@ -6,16 +6,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "analyzer/analyzer.h"
-#include "artifacts/bundle.h"
 #include "base/arena.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/rng.h"
-#include "harness/gate/signature.h"
 #include "harness/gate/state.h"
-#include "harness/scenario/expectation.h"
 
 static json_t *
 gate_row_new(const struct matrix_row *row, size_t number)
@@ -122,6 +118,8 @@ gate_row_attempt(const json_t *row)
     const json_t *attempts = json_object_get(row, "attempts");
     size_t count = json_array_size(attempts);
 
+    if (gate_row_is(row, "done") && json_get_int(row, "decisive_attempt") > 0)
+        count = (size_t)json_get_int(row, "decisive_attempt");
     return count == 0 ? NULL : json_array_get(attempts, count - 1);
 }
 
@@ -130,6 +128,7 @@ gate_row_skip(json_t *row, const char *kind, const char *why)
 {
     if (json_get_string(row, "status") != NULL) {
         json_object_set_new(row, "state", json_string("done"));
+        json_object_set_new(row, "no_retry", json_true());
         return;
     }
     json_object_set_new(row, "state", json_string("skipped"));
@@ -162,289 +161,4 @@ gate_row_seed(const json_t *state, const json_t *row)
     stream = rng_fork(&root, "row", number);
     stream = rng_fork(&stream, "attempt", attempt);
     return rng_u64(&stream) >> 1; /* JSON's integers are signed */
-}
-
-json_t *
-gate_attempt_begin(json_t *row, uint64_t seed, int64_t wall_ns)
-{
-    json_t *attempt;
-    char text[24];
-
-    snprintf(text, sizeof(text), "%" PRIu64, seed);
-    attempt = json_pack("{s:s, s:I}", "seed", text, "started_ns",
-                        (json_int_t)wall_ns);
-    json_array_append_new(json_object_get(row, "attempts"), attempt);
-    json_object_set_new(row, "state", json_string("running"));
-    return attempt;
-}
-
-/* ---- what a run came to ---- */
-
-static enum run_status
-gate_manifest_status(const json_t *manifest)
-{
-    const char *name = json_get_string(manifest, "status");
-    enum run_status status = STATUS_INTERNAL;
-
-    if (name != NULL)
-        run_status_parse(name, &status);
-    return status;
-}
-
-/* Whether the run would have passed, had it not missed its planted bug. */
-static bool
-gate_only_missed_bug(const json_t *manifest)
-{
-    const json_t *reasons = json_object_get(manifest, "reasons");
-
-    return json_array_size(reasons) == 1 &&
-           strstr(json_get_text(json_array_get(reasons, 0), "text"),
-                  EXPECTATION_EVIDENCE) != NULL;
-}
-
-/* Whether the run had a fault, and no write was acknowledged during it. */
-static bool
-gate_fault_was_idle(const json_t *attempt)
-{
-    CLEANUP_FREE char *path =
-        xasprintf("%s/analysis.json", json_get_text(attempt, "bundle"));
-    json_auto_t *analysis = json_load_file(path, 0, NULL);
-    const json_t *fault =
-        json_array_get(json_get_path(analysis, "evidence", "faults"), 0);
-
-    return fault != NULL && json_get_int(fault, "acknowledged") == 0;
-}
-
-/* Any further violation is fine: the system is broken on purpose. */
-static enum run_status
-gate_canary_outcome(const json_t *row, const json_t *manifest, struct arena *a,
-                    const char **ret_text)
-{
-    const json_t *reasons = json_object_get(manifest, "reasons");
-    const char *deed = json_get_text(row, "canary");
-
-    if (expectation_missed(row, json_object_get(manifest, "checkers")) ==
-        NULL) {
-        *ret_text = arena_printf(a, "detected that Ordeal %s", deed);
-        return STATUS_PASSED;
-    }
-    if (gate_fault_was_idle(gate_row_attempt(row)))
-        *ret_text = "canary missed: no write was acknowledged while its fault "
-                    "was active, so none was lost; is the host overloaded?";
-    else if (gate_manifest_status(manifest) == STATUS_PASSED)
-        *ret_text = arena_printf(
-            a,
-            "canary missed: the client or the workload is blind. Ordeal %s, "
-            "and no response showed it. Does the client answer from a cache, "
-            "or does the system keep its data outside {data}?",
-            deed);
-    else
-        *ret_text = arena_printf(
-            a, "canary missed: no response showed that Ordeal %s; %s", deed,
-            json_get_text(json_array_get(reasons, 0), "text"));
-    return STATUS_INSUFFICIENT;
-}
-
-enum run_status
-gate_outcome(const json_t *row, const json_t *manifest, struct arena *a,
-             const char **ret_text)
-{
-    enum run_status status = gate_manifest_status(manifest);
-    const json_t *checkers = json_object_get(manifest, "checkers");
-    const char *name;
-
-    *ret_text = NULL;
-    if (!json_is_array(json_object_get(row, "must")))
-        return status;
-    if (status == STATUS_INFRA || status == STATUS_DIRTY ||
-        status == STATUS_INTERNAL)
-        return status;
-    if (json_get_string(row, "canary") != NULL)
-        return gate_canary_outcome(row, manifest, a, ret_text);
-    name = expectation_missed(row, checkers);
-    if (name != NULL && status == STATUS_INSUFFICIENT &&
-        !gate_only_missed_bug(manifest)) {
-        *ret_text = arena_printf(
-            a, "%s found no violation, in a run with too little evidence",
-            name);
-        return status;
-    }
-    if (name != NULL) {
-        *ret_text =
-            arena_printf(a, "%s had to find a violation and did not", name);
-        return STATUS_INTERNAL;
-    }
-    name = expectation_false_alarm(row, checkers);
-    if (name != NULL) {
-        *ret_text =
-            arena_printf(a, "%s found a violation that nothing explains", name);
-        return STATUS_INTERNAL;
-    }
-    *ret_text = "the expected violation was found";
-    return STATUS_PASSED;
-}
-
-/* ---- the end of an attempt ---- */
-
-/* What later tables need of a manifest, so that no bundle is read again. */
-static void
-gate_attempt_keep(json_t *attempt, const json_t *manifest)
-{
-    static const char *const keys[] = {"evidence", "reasons",   "ambiguous",
-                                       "resolved", "sometimes", "diagnosis"};
-    json_t *checkers = json_object(), *checker, *faults, *fault;
-    json_int_t confirmed = 0;
-    size_t i;
-
-    for (size_t k = 0; k < ARRAY_LEN(keys); k++)
-        if (json_object_get(manifest, keys[k]) != NULL)
-            json_object_set(attempt, keys[k],
-                            json_object_get(manifest, keys[k]));
-    json_array_foreach (json_object_get(manifest, "checkers"), i, checker) {
-        const char *name = json_get_string(checker, "checker");
-
-        if (name != NULL)
-            json_object_set(checkers, name,
-                            json_object_get(checker, "verdict"));
-        if (name != NULL && strcmp(name, FAILURE_CHECKER) == 0)
-            json_object_set(attempt, "failure", checker);
-    }
-    json_object_set_new(attempt, "checkers", checkers);
-    json_object_set_new(attempt, "findings", signature_findings(manifest));
-    faults = json_object_get(manifest, "faults");
-    json_array_foreach (faults, i, fault) {
-        confirmed += json_get_is(fault, "effect", "confirmed");
-    }
-    json_object_set_new(attempt, "faults_confirmed", json_integer(confirmed));
-}
-
-static void
-gate_attempt_close(json_t *row, json_t *attempt, enum run_status status,
-                   const char *text, int64_t wall_ns)
-{
-    json_int_t started = json_get_int(attempt, "started_ns");
-
-    json_object_set_new(attempt, "status",
-                        json_string(run_status_name(status)));
-    if (text != NULL)
-        json_object_set_new(attempt, "text", json_string(text));
-    json_object_set_new(attempt, "seconds",
-                        json_integer((wall_ns - started) / NS_PER_S));
-    json_object_set_new(row, "state", json_string("done"));
-    json_object_set_new(row, "status", json_string(run_status_name(status)));
-}
-
-static size_t
-gate_row_count(const json_t *row, const char *status)
-{
-    size_t i, count = 0;
-    json_t *attempt;
-
-    json_array_foreach (json_object_get(row, "attempts"), i, attempt) {
-        count += json_get_is(attempt, "status", status);
-    }
-    return count;
-}
-
-void
-gate_attempt_end(json_t *row, const json_t *manifest, const char *problem,
-                 int64_t wall_ns)
-{
-    json_t *attempt = gate_row_attempt(row);
-    enum run_status status = STATUS_INTERNAL;
-    const char *text = problem == NULL ? "the run left no manifest" : problem;
-    struct arena arena;
-    bool missed;
-
-    arena_init(&arena);
-    if (manifest != NULL) {
-        status = gate_outcome(row, manifest, &arena, &text);
-        gate_attempt_keep(attempt, manifest);
-    }
-    gate_attempt_close(row, attempt, status, text, wall_ns);
-    missed =
-        status == STATUS_INSUFFICIENT && json_get_string(row, "canary") != NULL;
-    if ((status == STATUS_INFRA || missed) &&
-        gate_row_count(row, run_status_name(status)) <= GATE_RETRIES)
-        json_object_set_new(row, "state", json_string("waiting"));
-    /* A canary can be missed by chance, or for want of time. */
-    if (missed && gate_row_is(row, "waiting"))
-        json_object_set_new(row, "window_ns",
-                            json_integer(2 * json_get_int(row, "window_ns")));
-    arena_release(&arena);
-}
-
-void
-gate_state_add_run(json_t *state, const char *bundle)
-{
-    CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_MANIFEST, bundle);
-    json_auto_t *manifest = json_load_file(path, 0, NULL);
-    json_t *rows = gate_state_rows(state), *attempt;
-    json_t *last = json_array_get(rows, json_array_size(rows) - 1);
-    json_t *row = json_pack("{s:I, s:s, s:s, s:s, s:i, s:b, s:[]}", "number",
-                            (json_int_t)json_get_int(last, "number") + 1,
-                            "scenario", json_get_text(manifest, "scenario"),
-                            "system", json_get_text(manifest, "system"),
-                            "workload", json_get_text(manifest, "workload"),
-                            "window_ns", 0, "blocking", true, "attempts");
-
-    attempt = gate_attempt_begin(
-        row, strtoull(json_get_text(manifest, "seed"), NULL, 10), 0);
-    json_object_set_new(attempt, "bundle", json_string(bundle));
-    gate_attempt_end(row, manifest, NULL, 0);
-    json_array_append_new(rows, row);
-}
-
-void
-gate_attempt_interrupt(json_t *row, const char *why)
-{
-    json_t *attempt = gate_row_attempt(row);
-
-    json_object_set_new(attempt, "status", json_string("interrupted"));
-    json_object_set_new(attempt, "text", json_string(why));
-    json_object_set_new(row, "state", json_string("waiting"));
-    if (json_array_size(json_object_get(row, "attempts")) >= GATE_ATTEMPTS_MAX)
-        gate_attempt_close(row, attempt, STATUS_INFRA,
-                           "interrupted too often, given up",
-                           json_get_int(attempt, "started_ns"));
-}
-
-/* ---- the whole ---- */
-
-static enum run_status
-gate_row_status(const json_t *row, bool release)
-{
-    const char *name = json_get_string(row, "status");
-    enum run_status status = STATUS_INSUFFICIENT; /* it has not run */
-
-    if (gate_row_is(row, "done") && name != NULL)
-        run_status_parse(name, &status);
-    if (!json_get_bool(row, "blocking") ||
-        (gate_row_is(row, "skipped") && !release))
-        return status >= STATUS_INTERNAL ? status : STATUS_PASSED;
-    if (release && json_get_bool(row, "shortened"))
-        status = run_status_worst(status, STATUS_INSUFFICIENT);
-    return status;
-}
-
-enum run_status
-gate_state_status(const json_t *state)
-{
-    bool release = json_get_bool(state, "release");
-    bool skipped = false, tested = false;
-    enum run_status worst = STATUS_PASSED;
-    size_t i;
-    json_t *row;
-
-    run_status_parse(json_get_text(json_object_get(state, "hunt"), "status"),
-                     &worst);
-    json_array_foreach (gate_state_rows(state), i, row) {
-        worst = run_status_worst(worst, gate_row_status(row, release));
-        skipped |= gate_row_is(row, "skipped");
-        tested |=
-            gate_row_is(row, "done") && json_get_string(row, "canary") == NULL;
-    }
-    if (i == 0 || (skipped && !tested))
-        return run_status_worst(worst, STATUS_INSUFFICIENT);
-    return worst;
 }

@@ -6,6 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "artifacts/bundle.h"
+#include "artifacts/never-ran.h"
 #include "base/arena.h"
 #include "base/buf.h"
 #include "base/clock.h"
@@ -22,6 +24,7 @@
 
 /* Two thousand rows with their reasons. */
 #define TABLE_BYTES_MAX (8u << 20)
+#define TABLE_REDRAW_NS (250 * NS_PER_MS)
 
 /* ---- live ---- */
 
@@ -54,28 +57,34 @@ table_count(const json_t *state, const char *in)
 
 void
 gate_live_draw(struct gate_live *live, const json_t *state,
-               const struct lane *lanes, unsigned lane_count, int64_t now_ns)
+               const struct pool *pool)
 {
-    if (live->quiet || !live->terminal)
+    int64_t now_ns = clock_now_ns(clock_monotonic());
+
+    if (live->quiet || !live->terminal ||
+        now_ns < live->drawn_ns + TABLE_REDRAW_NS)
         return;
     gate_live_clear(live);
-    for (unsigned i = 0; i < lane_count; i++) {
-        const struct lane *lane = &lanes[i];
+    live->drawn_ns = now_ns;
+    for (unsigned i = 0; i < LANES_MAX; i++) {
+        const struct lane *lane = &pool->lanes[i];
+        CLEANUP_FREE char *phase = NULL;
 
-        if (lane->row == NULL)
-            fprintf(stderr, "lane %u  idle\n", i + 1);
-        else
-            fprintf(stderr,
-                    "lane %u  %3" PRId64 " %-44.44s %-10.10s %5" PRId64 " s\n",
-                    i + 1, json_get_int(lane->row, "number"),
-                    json_get_text(lane->row, "scenario"), lane->phase,
-                    (now_ns - lane->started_ns) / NS_PER_S);
+        if (lane->trial == NULL)
+            continue;
+        if (lane->bundle != NULL)
+            bundle_state(lane->bundle, &phase);
+        fprintf(
+            stderr, "lane %u  %3" PRId64 " %-44.44s %-10.10s %5" PRId64 " s\n",
+            i + 1, lane->trial->row, json_get_text(lane->ctx, "scenario"),
+            phase == NULL ? "" : phase, (now_ns - lane->started_ns) / NS_PER_S);
+        live->drawn++;
     }
     fprintf(stderr, "%zu done, %zu waiting, %zu blocked, of %zu\n",
             table_count(state, "done"), table_count(state, "waiting"),
             table_count(state, "blocked"),
             json_array_size(gate_state_rows(state)));
-    live->drawn = lane_count + 1;
+    live->drawn++;
     fflush(stderr);
 }
 
@@ -134,17 +143,16 @@ gate_tell_begin(struct gate_live *live, const json_t *row, unsigned lane)
 }
 
 void
-gate_tell_end(struct gate_live *live, const json_t *row)
+gate_tell_end(struct gate_live *live, const json_t *row, const json_t *attempt)
 {
-    const json_t *attempt = gate_row_attempt(row);
-
     if (live->quiet)
         return;
     gate_live_clear(live);
     fprintf(stderr, "row %" PRId64 "  %s: %s%s%s\n",
             json_get_int(row, "number"), json_get_text(row, "scenario"),
-            json_get_bool(row, "known") ? gate_row_word(row)
-                                        : json_get_text(attempt, "status"),
+            json_get_bool(row, "known") && gate_row_is(row, "done")
+                ? gate_row_word(row)
+                : json_get_text(attempt, "status"),
             json_get_text(attempt, "text")[0] == '\0' ? "" : ": ",
             json_get_text(attempt, "text"));
 }
@@ -306,9 +314,13 @@ table_markdown(struct buf *out, const json_t *state)
 {
     size_t i;
     json_t *item;
+    CLEANUP(buf_release) struct buf untested = {.max = TABLE_BYTES_MAX};
 
-    buf_printf(out, "# %s: gate %s\n\n", json_get_text(state, "status"),
+    never_ran_put(&untested, state);
+    buf_printf(out, "# %s: gate %s", json_get_text(state, "status"),
                json_get_text(state, "suite"));
+    text_markdown(out, buf_text(&untested));
+    buf_puts(out, "\n\n");
     buf_printf(
         out, "Seed %s, from %s to %s.%s\n", json_get_text(state, "seed"),
         json_get_text(state, "started_at"), json_get_text(state, "ended_at"),

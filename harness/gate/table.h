@@ -11,7 +11,7 @@
 #include <jansson.h>
 
 #include "base/buf.h"
-#include "harness/gate/lane.h"
+#include "harness/jobs/pool.h"
 
 /*
  * On a terminal one line per lane is redrawn below what is told; elsewhere only
@@ -20,19 +20,21 @@
 struct gate_live {
     bool quiet, terminal;
     unsigned drawn; /* lines that the next drawing replaces */
+    int64_t drawn_ns;
 };
 
 void gate_live_begin(struct gate_live *live, bool quiet);
+/* The context of each lane is its row. */
 void gate_live_draw(struct gate_live *live, const json_t *state,
-                    const struct lane *lanes, unsigned lane_count,
-                    int64_t now_ns);
+                    const struct pool *pool);
 void gate_live_end(struct gate_live *live);
 
 /* How long the runs that wait will take at least; 'budget_ns' 0: none. */
 void gate_tell_duration(const struct gate_live *live, const json_t *state,
                         unsigned lane_count, int64_t budget_ns);
 void gate_tell_begin(struct gate_live *live, const json_t *row, unsigned lane);
-void gate_tell_end(struct gate_live *live, const json_t *row);
+void gate_tell_end(struct gate_live *live, const json_t *row,
+                   const json_t *attempt);
 
 /* The row's status, "known", "BLOCKED", why it is skipped, or "missing". */
 const char *gate_row_word(const json_t *row);

@@ -14,10 +14,8 @@
 #include "base/file.h"
 #include "base/text/quote.h"
 #include "base/yaml.h"
-#include "harness/gate/signature.h"
 #include "harness/hunt/hunt-internal.h"
 #include "harness/jobs/work-dir.h"
-#include "harness/ledger/known.h"
 
 /* Bounds the disk use of a system that fails in ever new ways. */
 #define HUNT_FINDINGS_MAX 100
@@ -32,18 +30,17 @@
 /* The title is the same in every trial; a crash's has its masked log line. */
 static void
 hunt_name_finding(json_t *finding, const json_t *manifest,
-                  const json_t *violation)
+                  const struct ledger_finding *f)
 {
     const json_t *diagnosis =
-        diagnosis_of(json_object_get(manifest, "diagnosis"),
-                     json_get_text(violation, "checker"));
-    const char *signature = json_get_text(violation, "signature");
+        diagnosis_of(json_object_get(manifest, "diagnosis"), f->checker);
+    const char *signature = f->signature,
+               *text = f->text == NULL ? "" : f->text;
     const json_t *crash = NULL, *checker;
     size_t i;
 
     json_array_foreach (json_object_get(manifest, "checkers"), i, checker) {
-        if (json_get_is(violation, "checker",
-                        json_get_text(checker, "checker")))
+        if (json_get_is(checker, "checker", f->checker))
             crash = json_array_get(json_object_get(checker, "crashes"), 0);
     }
     json_object_set_new(
@@ -55,12 +52,11 @@ hunt_name_finding(json_t *finding, const json_t *manifest,
                          : signature + strcspn(signature, ":")));
     /* The diagnosis describes only the first of several crashes. */
     if (diagnosis != NULL &&
-        (crash == NULL ||
-         json_get_is(crash, "text", json_get_text(violation, "text"))))
+        (crash == NULL || json_get_is(crash, "text", text)))
         json_object_set(finding, "text",
                         json_object_get(diagnosis, "headline"));
     else
-        json_object_set(finding, "text", json_object_get(violation, "text"));
+        json_object_set_new(finding, "text", json_string(text));
 }
 
 static void
@@ -108,11 +104,12 @@ hunt_plan_text(const json_t *scenario)
 static void
 hunt_set_scenario(struct hunt *h, json_t *finding, const char *from)
 {
-    CLEANUP_FREE char *dir = xasprintf("%s/finding-%" PRId64, h->dir,
+    CLEANUP_FREE char *dir = xasprintf("%s/finding-%" PRId64, h->pool.dir,
                                        json_get_int(finding, "number"));
     CLEANUP_FREE char *path = xasprintf("%s/scenario.yaml", dir);
     CLEANUP(buf_release) struct buf again = {.max = HUNT_REPORT_BYTES_MAX};
-    const char *name = path + strlen(h->dir) + 1, *bug = hunt_option(h, "bug");
+    const char *name = path + strlen(h->pool.dir) + 1,
+               *bug = hunt_option(h, "bug");
     struct error ignored = {0}; /* the bundle has the scenario, too */
     size_t len;
     CLEANUP_FREE char *text =
@@ -151,16 +148,16 @@ hunt_finding_of(const struct hunt *h, const char *signature)
 
 static json_t *
 hunt_new_finding(struct hunt *h, const json_t *manifest,
-                 const json_t *violation)
+                 const struct ledger_finding *f)
 {
     json_t *findings = json_object_get(h->state, "findings");
     json_t *finding = json_pack(
         "{s:I, s:[], s:i, s:O, s:I}", "number",
         (json_int_t)json_array_size(findings) + 1, "signatures", "trials", 0,
         "first_trial", json_object_get(h->state, "trial_count"), "found_ms",
-        (json_int_t)(hunt_spent_ns(h) / NS_PER_MS));
+        (json_int_t)(pool_spent_ns(&h->pool) / NS_PER_MS));
 
-    hunt_name_finding(finding, manifest, violation);
+    hunt_name_finding(finding, manifest, f);
     json_array_append_new(findings, finding);
     return finding;
 }
@@ -172,85 +169,139 @@ hunt_keep_evidence(struct hunt *h, json_t *finding, const char *bundle,
     CLEANUP_FREE char *scenario = xasprintf("%s/scenario.yaml", bundle);
     CLEANUP(buf_release) struct buf line = {.max = HUNT_REPORT_BYTES_MAX};
     const char *title = json_get_text(finding, "title");
+    const char *place = hunt_place_of(h, bundle);
     int64_t number = json_get_int(finding, "number");
 
-    json_object_set_new(
-        finding, "bundle",
-        json_sprintf("finding-%" PRId64 "%s", number, strrchr(bundle, '/')));
+    /* Findings of one trial share its bundle. */
+    json_object_set_new(finding, "bundle",
+                        place != NULL
+                            ? json_string(place)
+                            : json_sprintf("finding-%" PRId64 "%s", number,
+                                           strrchr(bundle, '/')));
     json_object_set(finding, "draft", draft);
     hunt_set_scenario(h, finding, scenario);
     text_plain(&line, title, strlen(title));
-    if (!h->options->quiet)
+    if (!h->options->quiet && json_object_get(finding, "known") == NULL)
         fprintf(stderr, "finding %" PRId64 ": %s\n", number, buf_text(&line));
 }
 
-/* Crashes come first. An outage after one is its consequence, and no finding.
- */
-static json_t *
-hunt_violations(const json_t *manifest)
+/* What one trial has added to the findings so far. */
+struct hunt_intake {
+    const struct ledger_trial *trial;
+    const json_t *manifest;
+    json_t *fresh;   /* the new finding that it has begun, or NULL */
+    json_t *counted; /* {NUMBER: whether it gets the trial's bundle} */
+    bool new_crash, renamed;
+};
+
+static bool
+hunt_is_crash(const struct ledger_finding *f)
 {
-    json_auto_t *all = signature_findings(manifest);
-    json_t *kept = json_array(), *v;
-    size_t i, crash_count;
-
-    json_array_foreach (all, i, v) {
-        if (json_get_is(v, "checker", "unexpected_exit"))
-            json_array_append(kept, v);
-    }
-    crash_count = json_array_size(kept);
-    json_array_foreach (all, i, v) {
-        bool outage = json_get_is(v, "checker", "availability") ||
-                      json_get_is(v, "checker", "progress");
-
-        if (!json_get_is(v, "checker", "unexpected_exit") &&
-            !(outage && crash_count > 0))
-            json_array_append(kept, v);
-    }
-    return kept;
+    return strcmp(f->checker, "unexpected_exit") == 0;
 }
 
-bool
-hunt_add_findings(struct hunt *h, const json_t *manifest, const char *bundle,
-                  json_t *draft)
+/* Returns the finding that an unseen signature goes to, or NULL. */
+static json_t *
+hunt_group(struct hunt *h, struct hunt_intake *in,
+           const struct ledger_finding *f, bool known)
 {
-    json_auto_t *violations = hunt_violations(manifest);
-    json_t *count = json_object_get(h->state, "trial_count"), *fresh = NULL, *v;
     const char *leading =
-        json_get_text(json_object_get(manifest, "diagnosis"), "checker");
-    bool renamed = false;
+        json_get_text(json_object_get(in->manifest, "diagnosis"), "checker");
+
+    /* An outage after a new crash is its consequence. A known crash excuses
+     * only itself. */
+    if (in->new_crash && (strcmp(f->checker, "availability") == 0 ||
+                          strcmp(f->checker, "progress") == 0))
+        return NULL;
+    if (hunt_report_new_count(h->state) >= HUNT_FINDINGS_MAX ||
+        (known && json_array_size(json_object_get(h->state, "findings")) >=
+                      2 * HUNT_FINDINGS_MAX))
+        return NULL;
+    if (known)
+        return hunt_new_finding(h, in->manifest, f);
+    if (in->fresh == NULL)
+        in->fresh = hunt_new_finding(h, in->manifest, f);
+    /* The run's diagnosis names its finding, unless a crash does. */
+    if (!in->new_crash && !in->renamed && strcmp(f->checker, leading) == 0) {
+        hunt_name_finding(in->fresh, in->manifest, f);
+        in->renamed = true;
+    }
+    return in->fresh;
+}
+
+/* A finding is known as long as it is in each trial that has shown it. */
+static void
+hunt_add_finding(struct hunt *h, struct hunt_intake *in,
+                 const struct ledger_finding *f)
+{
+    struct known_match match = known_find(&h->known, in->trial, f);
+    bool known = match.fit == KNOWN_ACCEPTED, was_known;
+    json_t *listed = hunt_finding_of(h, f->signature);
+    json_t *finding = listed != NULL || f->former == NULL
+                          ? listed
+                          : hunt_finding_of(h, f->former);
+    char number[24];
+
+    in->new_crash |= hunt_is_crash(f) && !known;
+    if (finding == NULL && (finding = hunt_group(h, in, f, known)) == NULL)
+        return;
+    if (listed == NULL)
+        json_array_append_new(json_object_get(finding, "signatures"),
+                              json_string(f->signature));
+    was_known = json_object_get(finding, "known") != NULL;
+    if (!known)
+        json_object_del(finding, "known");
+    else if (json_get_int(finding, "trials") == 0)
+        json_object_set_new(finding, "known", json_string(match.entry->link));
+    snprintf(number, sizeof(number), "%" PRId64,
+             json_get_int(finding, "number"));
+    if (json_object_get(in->counted, number) == NULL)
+        tally_add(finding, "trials", 1);
+    if (!json_get_bool(in->counted, number))
+        json_object_set_new(
+            in->counted, number,
+            json_boolean(json_object_get(finding, "bundle") == NULL ||
+                         (was_known && !known)));
+}
+
+void
+hunt_add_findings(struct hunt *h, const struct ledger_trial *t,
+                  const json_t *manifest, json_t *draft)
+{
+    json_auto_t *counted = json_object();
+    struct hunt_intake in = {
+        .trial = t, .manifest = manifest, .counted = counted};
+    json_t *findings = json_object_get(h->state, "findings"), *keeps;
+    const char *number;
+
+    for (int crashes = 1; crashes >= 0; crashes--)
+        for (const struct ledger_finding *f = t->findings;
+             f < t->findings + t->finding_count; f++)
+            if (!f->excused && hunt_is_crash(f) == crashes)
+                hunt_add_finding(h, &in, f);
+    if (manifest == NULL)
+        return;
+    if (in.fresh != NULL)
+        hunt_keep_evidence(h, in.fresh, t->bundle, draft);
+    json_object_foreach (counted, number, keeps) {
+        json_t *finding =
+            json_array_get(findings, strtoul(number, NULL, 10) - 1);
+
+        if (json_is_true(keeps) && finding != in.fresh && finding != NULL)
+            hunt_keep_evidence(h, finding, t->bundle, draft);
+    }
+}
+
+void
+hunt_weigh_findings(struct hunt *h)
+{
+    json_t *finding;
     size_t i;
 
-    json_array_foreach (violations, i, v) {
-        const char *signature = json_get_text(v, "signature");
-        const json_t *known = known_find(h->known, signature, clock_wall_ns());
-        json_t *finding = hunt_finding_of(h, signature);
-
-        if (finding == NULL &&
-            hunt_report_new_count(h->state) >= HUNT_FINDINGS_MAX)
-            continue;
-        if (finding == NULL) {
-            if (known == NULL && fresh == NULL)
-                fresh = hunt_new_finding(h, manifest, v);
-            finding = known == NULL ? fresh : hunt_new_finding(h, manifest, v);
-            /* The run's diagnosis names its finding, unless a crash does. */
-            if (finding == fresh &&
-                !json_get_is(json_array_get(violations, 0), "checker",
-                             "unexpected_exit") &&
-                json_get_is(v, "checker", leading) && !renamed) {
-                hunt_name_finding(finding, manifest, v);
-                renamed = true;
-            }
-            json_array_append_new(json_object_get(finding, "signatures"),
-                                  json_string(signature));
-            json_object_set(finding, "known", json_object_get(known, "link"));
-        }
-        if (!json_equal(json_object_get(finding, "last_trial"), count))
-            tally_add(finding, "trials", 1);
-        json_object_set(finding, "last_trial", count);
-    }
-    if (fresh != NULL)
-        hunt_keep_evidence(h, fresh, bundle, draft);
-    return json_array_size(violations) > 0;
+    json_array_foreach (json_object_get(h->state, "findings"), i, finding)
+        json_object_set_new(finding, "trials", json_integer(0));
+    for (i = 0; i < h->pool.ledger.count; i++)
+        hunt_add_findings(h, h->pool.ledger.trials[i], NULL, NULL);
 }
 
 /* ---- shrinking ---- */
@@ -258,20 +309,20 @@ hunt_add_findings(struct hunt *h, const json_t *manifest, const char *bundle,
 static char *
 hunt_shrink_output(const struct hunt *h, const json_t *finding)
 {
-    return xasprintf("%s/finding-%" PRId64, h->dir,
+    return xasprintf("%s/finding-%" PRId64, h->pool.dir,
                      json_get_int(finding, "number"));
 }
 
 static void
-hunt_start_shrink(struct hunt *h, json_t *finding, unsigned lanes)
+hunt_shrink_finding(struct hunt *h, json_t *finding, unsigned lanes)
 {
     CLEANUP_FREE char *output = hunt_shrink_output(h, finding);
     CLEANUP_FREE char *unfinished =
         work_dir_last(output, "shrinks", "shrink.json");
-    CLEANUP_FREE char *stem = xasprintf("%s/shrink", h->dir), *budget = NULL;
+    CLEANUP_FREE char *budget = NULL;
     CLEANUP_FREE char *count = xasprintf("%u", lanes);
     int64_t budget_ms = json_get_int(h->state, "budget_ms") / HUNT_SHRINK_SHARE;
-    int64_t left_ms = hunt_left_ns(h) / NS_PER_MS;
+    int64_t left_ms = pool_left_ns(&h->pool) / NS_PER_MS;
     int64_t run_ms =
         swarm_ms(json_get_path(finding, "draft", "scenario"), "window") +
         h->swarm.calibration.overhead_ns / NS_PER_MS;
@@ -284,23 +335,21 @@ hunt_start_shrink(struct hunt *h, json_t *finding, unsigned lanes)
     budget =
         xasprintf("%" PRId64 "ms", budget_ms < left_ms ? budget_ms : left_ms);
     words = json_pack("[s, s, s, s]", "shrink", "--quiet", "--format", "json");
-    child_add_option(words, "output", output);
-    child_add_option(words, "budget", budget);
-    child_add_option(words, "lanes", count);
-    child_add_option(words, "uri", hunt_option(h, "uri"));
-    child_add_option(words, "resume", unfinished);
+    lane_add_option(words, "output", output);
+    lane_add_option(words, "budget", budget);
+    lane_add_option(words, "lanes", count);
+    lane_add_option(words, "uri", hunt_option(h, "uri"));
+    lane_add_option(words, "resume", unfinished);
     if (unfinished == NULL) {
-        child_add_option(words, "signature",
-                         json_string_value(json_array_get(
-                             json_object_get(finding, "signatures"), 0)));
-        json_array_append_new(
-            words,
-            json_sprintf("%s/%s", h->dir, json_get_text(finding, "bundle")));
+        lane_add_option(words, "signature",
+                        json_string_value(json_array_get(
+                            json_object_get(finding, "signatures"), 0)));
+        json_array_append_new(words,
+                              json_sprintf("%s/%s", h->pool.dir,
+                                           json_get_text(finding, "bundle")));
     }
-    if (child_start(&h->shrinker, words, stem, &h->failure) < 0)
-        return;
-    h->shrinking = finding;
-    h->shrink_lanes = lanes;
+    h->shrinking =
+        pool_start_command(&h->pool, words, "shrink", lanes, finding) != NULL;
     hunt_save(h, false);
 }
 
@@ -323,41 +372,43 @@ hunt_shrink_result(const json_t *report)
                      json_get_text(report, "result"));
 }
 
-static void
-hunt_end_shrink(struct hunt *h)
+void
+hunt_end_shrink(struct hunt *h, const struct lane *lane)
 {
-    json_auto_t *report = json_load_file(h->shrinker.out_path, 0, NULL);
-    CLEANUP_FREE char *last = child_reap(&h->shrinker);
+    CLEANUP_FREE char *out = xasprintf("%s.out", lane->stem);
+    json_auto_t *report = json_load_file(out, 0, NULL);
+    CLEANUP_FREE char *last = lane_describe_end(lane);
     CLEANUP_FREE char *shrunk =
         xasprintf("%s/shrunk.yaml", json_get_text(report, "directory"));
-    json_t *finding = TAKE(h->shrinking), *result = hunt_shrink_result(report);
+    json_t *finding = lane->ctx, *result = hunt_shrink_result(report);
 
-    h->shrink_lanes = 0;
+    h->shrinking = false;
     if (report == NULL)
         json_object_set_new(result, "result", json_string(last));
     if (json_get_bool(result, "smaller"))
         hunt_set_scenario(h, finding, shrunk);
     /* A resumed hunt goes on with a shrink that a signal ended. */
-    json_object_set_new(result, "done", json_boolean(!h->stopping));
+    json_object_set_new(result, "done", json_boolean(!lane->signalled));
     json_object_set_new(finding, "shrunk", result);
     hunt_save(h, true);
 }
 
-void
-hunt_step_shrink(struct hunt *h, unsigned lanes, bool may_start)
+bool
+hunt_start_shrink(struct hunt *h)
 {
+    unsigned lanes = (h->pool.allowed + 1) / 2;
     json_t *finding;
     size_t i;
 
-    if (h->shrinking != NULL && child_has_ended(&h->shrinker))
-        hunt_end_shrink(h);
-    lanes = (lanes + 1) / 2;
+    if (h->shrinking)
+        return false;
     json_array_foreach (json_object_get(h->state, "findings"), i, finding) {
-        if (may_start && h->shrinking == NULL &&
-            json_object_get(finding, "bundle") != NULL &&
+        if (!h->shrinking && json_object_get(finding, "bundle") != NULL &&
+            json_object_get(finding, "known") == NULL &&
             !json_get_bool(json_object_get(finding, "shrunk"), "done"))
-            hunt_start_shrink(
+            hunt_shrink_finding(
                 h, finding,
                 lanes < HUNT_SHRINK_LANES_MAX ? lanes : HUNT_SHRINK_LANES_MAX);
     }
+    return h->shrinking;
 }

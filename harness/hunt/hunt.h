@@ -5,6 +5,7 @@
  *
  *   OUTPUT/hunts/SYSTEM-20260131T235959Z-5f0c/
  *       hunt.json        options, coverage and findings, saved after each trial
+ *       ledger.jsonl     what each trial showed (harness/ledger/ledger.h)
  *       catalogue.json   what the next hunt of the system starts from
  *       trial/           bundles of running trials
  *       finding-N/       a bundle and scenario.yaml
@@ -26,6 +27,7 @@ struct hunt_options {
     struct target target;
     const char *resume; /* a hunt's directory or "last", instead of a target */
     const char *output;
+    const char *dir; /* of a new hunt; NULL: one below the output */
     const char *workload, *nemesis; /* names between commas; NULL: all */
     const char *bug, *known;
     const char *disk_model, *liveness; /* keys of every scenario, or NULL */
@@ -36,6 +38,7 @@ struct hunt_options {
     uint64_t findings_max; /* it ends at so many; 0: at its budget */
     bool fresh;            /* ignore earlier hunts */
     bool quiet, as_json;
+    bool silent; /* it prints no report either */
 };
 
 /* Returns 0 and the status, which is STATUS_PASSED if nothing new was found. */

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What a finished trial adds to the hunt. hunt.json names a bundle's new place
- * before the bundle moves, so a hunt that is killed in between loses nothing.
+ * What the ledger's trials add to hunt.json. Its "ledger" says how many records
+ * it has "read", and which of those were still "open", so each trial is added
+ * once. It names a bundle's new place before the bundle moves, so a hunt that
+ * is killed in between loses nothing.
  */
 #include "config.h"
 
@@ -13,10 +15,7 @@
 #include "artifacts/bundle.h"
 #include "base/file.h"
 #include "base/log-template.h"
-#include "base/log.h"
 #include "harness/hunt/hunt-internal.h"
-#include "harness/run/run.h"
-#include "harness/scenario/expectation.h"
 
 /* Causes that are listed, each with one bundle. */
 #define HUNT_PROBLEMS_MAX 8
@@ -48,50 +47,19 @@ hunt_add_problem(struct hunt *h, const char *status, const char *text,
 }
 
 static void
-hunt_count_trial(struct hunt *h, const char *status)
-{
-    tally_add(h->state, "trial_count", 1);
-    tally_add(json_object_get(h->state, "trials"), status, 1);
-}
-
-void
-hunt_take_failure(struct hunt *h, const char *text)
-{
-    hunt_count_trial(h, "infra");
-    hunt_add_problem(h, "infra", text, NULL);
-}
-
-/* Most trials miss a planted bug: that is no lack of evidence here. */
-static const char *
-hunt_trial_status(const json_t *manifest)
-{
-    const json_t *reasons = json_object_get(manifest, "reasons");
-
-    if (json_array_size(reasons) == 1 &&
-        strstr(json_get_text(json_array_get(reasons, 0), "text"),
-               EXPECTATION_EVIDENCE) != NULL)
-        return "passed";
-    return json_get_string_or(manifest, "status", "internal");
-}
-
-static void
-hunt_add_coverage(struct hunt *h, const json_t *manifest)
+hunt_add_coverage(struct hunt *h, const struct ledger_trial *t,
+                  const json_t *manifest)
 {
     json_t *sometimes = json_object_get(h->state, "sometimes"), *item;
     const char *message;
-    size_t i;
 
-    tally_add(json_object_get(h->state, "workloads"),
-              json_get_text(manifest, "workload"), 1);
-    json_array_foreach (json_object_get(manifest, "evidence"), i, item) {
-        if (json_get_is(item, "name", "operations"))
-            tally_add(h->state, "operations", json_get_int(item, "value"));
-    }
-    json_array_foreach (json_object_get(manifest, "faults"), i, item) {
-        if (json_get_is(item, "effect", "confirmed"))
-            tally_add(json_object_get(h->state, "faults"),
-                      json_get_text(item, "fault"), 1);
-    }
+    if (t->workload != NULL)
+        tally_add(json_object_get(h->state, "workloads"), t->workload, 1);
+    tally_add(h->state, "operations", t->operations);
+    for (size_t i = 0; i < t->fault_count; i++)
+        if (t->faults[i].confirmed > 0)
+            tally_add(json_object_get(h->state, "faults"), t->faults[i].kind,
+                      t->faults[i].confirmed);
     json_object_foreach (json_object_get(manifest, "sometimes"), message,
                          item) {
         if (!json_get_bool(sometimes, message))
@@ -101,55 +69,64 @@ hunt_add_coverage(struct hunt *h, const json_t *manifest)
 
 /* A finding that a starved host can explain gets its trial again. */
 static void
-hunt_retry_suspect(struct hunt *h, const json_t *manifest, json_t *draft)
+hunt_retry_suspect(struct hunt *h, const struct ledger_trial *t, json_t *draft)
 {
-    json_t *checker;
-    size_t i;
-
-    json_array_foreach (json_object_get(manifest, "checkers"), i, checker) {
-        if (draft != NULL && json_get_bool(checker, "infra")) {
+    for (size_t i = 0; i < t->finding_count; i++)
+        if (draft != NULL && t->findings[i].excused) {
             if (tally_add(draft, "suspect", 1) <= HUNT_SUSPECT_RETRIES)
                 json_array_append(h->retries, draft);
             return;
         }
-    }
+}
+
+static const char *
+hunt_reason_of(const struct ledger_trial *t, enum run_status status)
+{
+    for (size_t i = 0; i < t->reason_count; i++)
+        if (t->reasons[i].status == status)
+            return t->reasons[i].text;
+    return "";
 }
 
 static void
-hunt_count_bundle(struct hunt *h, const char *bundle, const json_t *manifest,
-                  json_t *draft)
+hunt_count_trial(struct hunt *h, const struct ledger_trial *t, json_t *draft)
 {
-    const json_t *reason =
-        json_array_get(json_object_get(manifest, "reasons"), 0);
-    const char *status = hunt_trial_status(manifest);
-    bool passed = strcmp(status, "passed") == 0;
-    /* A starved host makes the status infra, whatever a checker said. */
-    bool found = strcmp(status, "violation") == 0;
+    enum run_status status = verdict_of_trial(t, NULL, &h->known).status;
+    bool found = ledger_trial_violates(t);
+    bool whole = t->purpose == PURPOSE_SEARCH && t->state == LEDGER_FINISHED;
+    json_auto_t *manifest = bundle_manifest(t->bundle);
 
-    if (!found && draft == NULL && !passed)
-        return; /* it was cut short */
-    hunt_count_trial(h, status);
-    hunt_add_coverage(h, manifest);
-    hunt_retry_suspect(h, manifest, draft);
-    if (!passed && !(found && hunt_add_findings(h, manifest, bundle, draft))) {
-        hunt_add_problem(h, status, json_get_text(reason, "text"),
-                         strrchr(bundle, '/') + 1);
+    if (!whole && !found)
         return;
+    tally_add(h->state, "trial_count", 1);
+    tally_add(json_object_get(h->state, "trials"),
+              run_status_name(found ? STATUS_VIOLATION : status), 1);
+    hunt_add_coverage(h, t, manifest);
+    hunt_retry_suspect(h, t, draft);
+    hunt_add_findings(h, t, manifest, draft);
+    if (whole && status != STATUS_PASSED && status != STATUS_VIOLATION) {
+        hunt_add_problem(h, run_status_name(status), hunt_reason_of(t, status),
+                         manifest == NULL || hunt_place_of(h, t->bundle) != NULL
+                             ? NULL
+                             : strrchr(t->bundle, '/') + 1);
+        if (!found)
+            return;
+    } else {
+        h->void_streak = 0;
     }
-    h->void_streak = 0;
     swarm_record(&h->swarm, draft, found);
     /* The plan of a finding would lead aimed trials to it again. */
-    if (passed && draft != NULL &&
-        catalogue_learn(h->catalogue, draft, bundle, manifest, &h->rng) > 0)
+    if (!found && draft != NULL &&
+        catalogue_learn(h->catalogue, draft, t->bundle, manifest, &h->rng) > 0)
         json_object_set(json_object_get(h->state, "events"), "last_new_trial",
                         json_object_get(h->state, "trial_count"));
 }
 
-/* Returns the place that a finding or a problem has for the run, or NULL. */
-static const char *
-hunt_place_of(const struct hunt *h, const char *run)
+const char *
+hunt_place_of(const struct hunt *h, const char *bundle)
 {
     static const char *const lists[] = {"findings", "problems"};
+    const char *run = strrchr(bundle, '/') + 1;
     json_t *item;
     size_t i;
 
@@ -168,9 +145,9 @@ static int
 hunt_move_bundle(const struct hunt *h, const char *bundle, const char *place,
                  struct error *err)
 {
-    CLEANUP_FREE char *to = xasprintf("%s/%s", h->dir, place);
+    CLEANUP_FREE char *to = xasprintf("%s/%s", h->pool.dir, place);
     CLEANUP_FREE char *parent =
-        xasprintf("%s/%.*s", h->dir, (int)strcspn(place, "/"), place);
+        xasprintf("%s/%.*s", h->pool.dir, (int)strcspn(place, "/"), place);
 
     if (dir_make(parent, 0755, err) < 0)
         return -1;
@@ -179,48 +156,107 @@ hunt_move_bundle(const struct hunt *h, const char *bundle, const char *place,
                : 0;
 }
 
-void
-hunt_take_bundle(struct hunt *h, const char *bundle, json_t *draft)
+/* A hunt that could not save its state keeps the bundle where it is. */
+static void
+hunt_place_bundle(struct hunt *h, const char *bundle)
 {
-    CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_MANIFEST, bundle);
-    json_auto_t *manifest = json_load_file(path, 0, NULL);
-    const char *run = strrchr(bundle, '/') + 1, *place;
+    const char *place = hunt_place_of(h, bundle);
     struct error err = {0};
 
-    if (manifest == NULL && draft != NULL)
-        hunt_take_failure(h, "a trial could not write its bundle");
-    if (manifest != NULL && !json_get_is(h->state, "last_run", run))
-        hunt_count_bundle(h, bundle, manifest, draft);
-    json_object_set_new(h->state, "last_run", json_string(run));
-    hunt_save(h, false);
-    place = hunt_place_of(h, run);
-    if (h->failure.kind == ERROR_NONE &&
+    if (h->pool.failure.kind == ERROR_NONE && path_exists(bundle) &&
         (place == NULL ? dir_remove(bundle, &err)
                        : hunt_move_bundle(h, bundle, place, &err)) < 0)
-        h->failure = err;
+        pool_fail(&h->pool, &err);
+}
+
+void
+hunt_take_trials(struct hunt *h, const struct lane *lane)
+{
+    const struct ledger *l = &h->pool.ledger;
+    const json_t *cursor = json_object_get(h->state, "ledger");
+    json_auto_t *ids = json_copy(json_object_get(cursor, "open"));
+    json_auto_t *bundles = json_array();
+    json_t *open = json_array(), *item;
+    size_t i;
+
+    for (i = (size_t)json_get_int(cursor, "read"); i < l->count; i++)
+        json_array_append_new(ids, json_string(l->trials[i]->id));
+    json_array_foreach (ids, i, item) {
+        const struct ledger_trial *t =
+            json_is_string(item) ? ledger_find(l, json_string_value(item))
+                                 : NULL;
+
+        if (t != NULL && t->state == LEDGER_STARTED)
+            json_array_append(open, item);
+        if (t == NULL || t->state == LEDGER_STARTED)
+            continue;
+        hunt_count_trial(h, t,
+                         lane != NULL && lane->trial == t &&
+                                 t->state == LEDGER_FINISHED
+                             ? lane->ctx
+                             : NULL);
+        /* The error of a calibration that failed names its bundle. */
+        if (t->purpose == PURPOSE_SEARCH || ledger_trial_violates(t))
+            json_array_append_new(bundles, json_string(t->bundle));
+    }
+    json_object_set_new(
+        h->state, "ledger",
+        json_pack("{s:I, s:o}", "read", (json_int_t)l->count, "open", open));
+    hunt_save(h, false);
+    json_array_foreach (bundles, i, item)
+        hunt_place_bundle(h, json_string_value(item));
+}
+
+/* Older releases left bundles that no record names. They noted the last one
+ * that they had counted. */
+static void
+hunt_record_leftover(struct hunt *h, const char *bundle)
+{
+    CLEANUP(arena_release) struct arena a = {0};
+    const struct ledger *l = &h->pool.ledger;
+    const char *run = strrchr(bundle, '/');
+    struct ledger_trial t = {.purpose = PURPOSE_SEARCH, .bundle = bundle};
+    json_auto_t *manifest = NULL;
+
+    for (size_t i = 0; i < l->count; i++) {
+        const char *own = l->trials[i]->bundle == NULL
+                              ? NULL
+                              : strrchr(l->trials[i]->bundle, '/');
+
+        if (own != NULL && strcmp(own, run) == 0)
+            return;
+    }
+    if (json_get_is(h->state, "last_run", run + 1))
+        return;
+    manifest = bundle_manifest(bundle);
+    ledger_trial_read(&t, manifest, &a);
+    t.state = t.status == STATUS_PASSED ? LEDGER_FINISHED : LEDGER_INTERRUPTED;
+    pool_record(&h->pool, &t);
+}
+
+static void
+hunt_each_leftover(struct hunt *h, void (*take)(struct hunt *, const char *))
+{
+    static const char *const patterns[] = {
+        SWARM_SCENARIO_ID "/2*/" BUNDLE_MANIFEST,
+        CALIBRATION_DIR "/*/2*/" BUNDLE_MANIFEST};
+    glob_t found;
+
+    for (size_t k = 0; k < ARRAY_LEN(patterns); k++) {
+        if (dir_glob(h->pool.dir, patterns[k], &found) != 0)
+            continue;
+        for (size_t i = 0; i < found.gl_pathc; i++) {
+            *strrchr(found.gl_pathv[i], '/') = '\0';
+            take(h, found.gl_pathv[i]);
+        }
+        globfree(&found);
+    }
 }
 
 void
 hunt_take_leftovers(struct hunt *h)
 {
-    static const char *const dirs[] = {SWARM_SCENARIO_ID, "calibration/*"};
-    struct error err = {0};
-    unsigned count = 0;
-    CLEANUP_FREE char *output = xasprintf("%s/../..", h->dir);
-
-    if (run_recover(output, &count, &err) < 0)
-        log_warning("hunt", "%s, continuing", err.text);
-    for (size_t k = 0; k < ARRAY_LEN(dirs); k++) {
-        CLEANUP_FREE char *pattern =
-            xasprintf("%s/%s/2*/" BUNDLE_MANIFEST, h->dir, dirs[k]);
-        glob_t found;
-
-        if (glob(pattern, 0, NULL, &found) != 0)
-            continue;
-        for (size_t i = 0; i < found.gl_pathc; i++) {
-            *strrchr(found.gl_pathv[i], '/') = '\0';
-            hunt_take_bundle(h, found.gl_pathv[i], NULL);
-        }
-        globfree(&found);
-    }
+    hunt_each_leftover(h, hunt_record_leftover);
+    hunt_take_trials(h, NULL);
+    hunt_each_leftover(h, hunt_place_bundle);
 }

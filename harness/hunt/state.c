@@ -10,27 +10,11 @@
 
 #include "base/file.h"
 #include "base/process.h"
-#include "harness/gate/lane.h"
 #include "harness/hunt/hunt-internal.h"
 #include "harness/jobs/work-dir.h"
-#include "harness/ledger/known.h"
 
 #define HUNT_FORMAT 1
 #define HUNT_CATALOGUE "catalogue.json"
-/* A trial that was asked to end still heals, reads and checks. */
-#define HUNT_OLD_CHILD_NS (600 * NS_PER_S)
-
-int64_t
-hunt_spent_ns(const struct hunt *h)
-{
-    return clock_now_ns(clock_monotonic()) - h->zero_ns;
-}
-
-int64_t
-hunt_left_ns(const struct hunt *h)
-{
-    return json_get_int(h->state, "budget_ms") * NS_PER_MS - hunt_spent_ns(h);
-}
 
 const char *
 hunt_option(const struct hunt *h, const char *name)
@@ -43,12 +27,11 @@ hunt_option(const struct hunt *h, const char *name)
 void
 hunt_write(struct hunt *h, const char *name, const char *text)
 {
-    CLEANUP_FREE char *path = xasprintf("%s/%s", h->dir, name);
+    CLEANUP_FREE char *path = xasprintf("%s/%s", h->pool.dir, name);
     struct error err = {0};
 
-    if (file_write_atomic(path, text, strlen(text), 0644, &err) < 0 &&
-        h->failure.kind == ERROR_NONE)
-        h->failure = err;
+    if (file_write_atomic(path, text, strlen(text), 0644, &err) < 0)
+        pool_fail(&h->pool, &err);
 }
 
 static void
@@ -70,31 +53,17 @@ hunt_write_report(struct hunt *h, const char *name,
     hunt_write(h, name, buf_text(&text));
 }
 
-static void
-hunt_list_child(json_t *running, const struct child *c)
-{
-    if (c->pid != 0)
-        json_array_append_new(
-            running, json_pack("{s:I, s:I}", "pid", (json_int_t)c->pid,
-                               "start_ticks", (json_int_t)c->start_ticks));
-}
-
 void
 hunt_save(struct hunt *h, bool all)
 {
-    json_t *running = json_array();
-
-    for (unsigned i = 0; i < LANES_MAX; i++)
-        hunt_list_child(running, &h->lanes[i].child);
-    hunt_list_child(running, &h->shrinker);
-    json_object_set_new(h->state, "running", running);
+    json_object_set_new(h->state, "running", pool_processes(&h->pool));
     json_object_set_new(h->state, "spent_ms",
-                        json_integer(hunt_spent_ns(h) / NS_PER_MS));
+                        json_integer(pool_spent_ns(&h->pool) / NS_PER_MS));
     catalogue_summarize(h->catalogue, json_object_get(h->state, "events"));
     hunt_write_json(h, HUNT_FILE, h->state, JSON_INDENT(1));
     if (!all)
         return;
-    h->reported_ns = hunt_spent_ns(h);
+    h->reported_ns = pool_spent_ns(&h->pool);
     hunt_write_json(h, HUNT_CATALOGUE, h->catalogue, JSON_COMPACT);
     hunt_write_report(h, "report.html", hunt_report_html);
     hunt_write_report(h, "junit.xml", hunt_report_junit);
@@ -158,8 +127,8 @@ hunt_open_subject(struct hunt *h, struct error *err)
 
     if (subject_open(&h->subject, &target, err) < 0 ||
         swarm_open(&h->swarm, &h->subject, options, err) < 0 ||
-        (h->known = known_load(hunt_option(h, "known"), target.system, err)) ==
-            NULL)
+        known_load(&h->known, hunt_option(h, "known"), target.system,
+                   clock_wall_ns(), err) < 0)
         return -1;
     json_object_set_new(h->state, "system",
                         json_string(h->subject.system->name));
@@ -176,11 +145,10 @@ static void
 hunt_inherit(struct hunt *h)
 {
     CLEANUP_FREE char *pattern =
-        xasprintf("%s/" HUNT_KIND "/%s-*/" HUNT_CATALOGUE, h->options->output,
-                  h->subject.system->name);
+        xasprintf(HUNT_KIND "/%s-*/" HUNT_CATALOGUE, h->subject.system->name);
     glob_t found;
 
-    if (h->options->fresh || glob(pattern, 0, NULL, &found) != 0)
+    if (h->options->fresh || dir_glob(h->options->output, pattern, &found) != 0)
         return;
     for (size_t i = found.gl_pathc; i-- > 0 && h->catalogue == NULL;) {
         char *dir = found.gl_pathv[i];
@@ -199,7 +167,9 @@ hunt_inherit(struct hunt *h)
                             json_string(strrchr(dir, '/') + 1));
         json_array_foreach (json_object_get(old, "findings"), k, finding) {
             json_object_del(json_object_get(finding, "draft"), "suspect");
-            json_array_append(h->retries, json_object_get(finding, "draft"));
+            if (json_object_get(finding, "known") == NULL)
+                json_array_append(h->retries,
+                                  json_object_get(finding, "draft"));
         }
     }
     globfree(&found);
@@ -208,11 +178,10 @@ hunt_inherit(struct hunt *h)
 static int
 hunt_enter(struct hunt *h, const char *dir, struct error *err)
 {
-    h->dir = realpath(dir, NULL);
-    if (h->dir == NULL)
-        return error_errno(err, ERROR_CONFIG, errno, "%s", dir);
-    h->lock_fd = work_dir_lock(h->dir, err);
-    return h->lock_fd < 0 ? -1 : 0;
+    CLEANUP_FREE char *absolute = realpath(dir, NULL);
+
+    return absolute == NULL ? error_errno(err, ERROR_CONFIG, errno, "%s", dir)
+                            : pool_open(&h->pool, absolute, err);
 }
 
 static int
@@ -226,8 +195,10 @@ hunt_open_new(struct hunt *h, struct error *err)
     if (hunt_open_subject(h, err) < 0)
         return -1;
     hunt_inherit(h);
-    dir = work_dir_new(h->options->output, HUNT_KIND, h->subject.system->name,
-                       clock_wall_ns());
+    dir = h->options->dir != NULL
+              ? xstrdup(h->options->dir)
+              : work_dir_new(h->options->output, HUNT_KIND,
+                             h->subject.system->name, clock_wall_ns());
     return dir_make(dir, 0755, err) < 0 ? -1 : hunt_enter(h, dir, err);
 }
 
@@ -239,9 +210,6 @@ hunt_open_old(struct hunt *h, struct error *err)
         strcmp(o->resume, "last") == 0
             ? work_dir_last(o->output, HUNT_KIND, HUNT_FILE)
             : xstrdup(o->resume);
-    int64_t deadline_ns = clock_now_ns(clock_monotonic()) + HUNT_OLD_CHILD_NS;
-    json_t *child;
-    size_t i;
 
     if (dir == NULL)
         return error_set(err, ERROR_CONFIG,
@@ -253,39 +221,47 @@ hunt_open_old(struct hunt *h, struct error *err)
                          "%s: no " HUNT_FILE " that ordeal " PACKAGE_VERSION
                          " can read",
                          dir);
+    if (o->known != NULL)
+        json_object_set_new(json_object_get(h->state, "options"), "known",
+                            hunt_absolute(o->known, true));
     if (hunt_enter(h, dir, err) < 0 || hunt_open_subject(h, err) < 0)
         return -1;
-    json_array_foreach (json_object_get(h->state, "running"), i, child) {
-        if (!lane_end_old(child, deadline_ns))
-            return error_set(err, ERROR_ENVIRONMENT,
-                             "process %" PRId64 " does not end",
-                             json_get_int(child, "pid"));
-    }
-    h->catalogue = hunt_load(h->dir, HUNT_CATALOGUE);
+    h->catalogue = hunt_load(h->pool.dir, HUNT_CATALOGUE);
     return 0;
 }
 
 int
 hunt_open(struct hunt *h, struct error *err)
 {
+    CLEANUP_FREE char *output = NULL;
     uint64_t ticks = 0;
 
     h->retries = json_array();
     if ((h->options->resume == NULL ? hunt_open_new(h, err)
                                     : hunt_open_old(h, err)) < 0)
         return -1;
-    h->zero_ns = clock_now_ns(clock_monotonic()) -
-                 json_get_int(h->state, "spent_ms") * NS_PER_MS;
+    hunt_import(h);
+    output = xasprintf("%s/../..", h->pool.dir);
+    if (h->options->resume != NULL &&
+        pool_resume(&h->pool, json_object_get(h->state, "running"), output,
+                    err) < 0)
+        return -1;
+    h->pool.zero_ns = clock_now_ns(clock_monotonic()) -
+                      json_get_int(h->state, "spent_ms") * NS_PER_MS;
     h->catalogue = catalogue_open(h->catalogue, &h->swarm);
     process_start_ticks(getpid(), &ticks);
-    json_object_update_new(
-        h->state, json_pack("{s:s, s:s, s:I, s:I}", "state", "running",
-                            "directory", h->dir, "pid", (json_int_t)getpid(),
-                            "start_ticks", (json_int_t)ticks));
+    json_object_update_new(h->state,
+                           json_pack("{s:s, s:s, s:I, s:I}", "state", "running",
+                                     "directory", h->pool.dir, "pid",
+                                     (json_int_t)getpid(), "start_ticks",
+                                     (json_int_t)ticks));
     json_object_del(h->state, "status");
+    json_object_del(h->state, "never_ran");
+    json_object_del(h->state, "no_fault_tested");
     if (h->options->budget_ns > 0)
         json_object_set_new(h->state, "budget_ms",
                             json_integer(h->options->budget_ns / NS_PER_MS));
+    h->pool.budget_ns = json_get_int(h->state, "budget_ms") * NS_PER_MS;
     hunt_save(h, true);
     return 0;
 }
@@ -297,9 +273,7 @@ hunt_close(struct hunt *h)
     subject_release(&h->subject);
     json_decref(h->state);
     json_decref(h->catalogue);
-    json_decref(h->known);
+    known_release(&h->known);
     json_decref(h->retries);
-    if (h->lock_fd >= 0)
-        close(h->lock_fd);
-    free(h->dir);
+    pool_release(&h->pool);
 }

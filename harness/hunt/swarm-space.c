@@ -120,7 +120,7 @@ swarm_adopt(const struct swarm *s, const json_t *old)
 
 /* ---- what the options enable ---- */
 
-static bool
+bool
 swarm_lists(const char *list, const char *name)
 {
     for (const char *p = list; *p != '\0'; p += *p == ',') {

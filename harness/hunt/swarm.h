@@ -39,6 +39,9 @@ int swarm_open(struct swarm *s, const struct subject *subject,
                const json_t *options, struct error *err);
 void swarm_release(struct swarm *s); /* also after a failure */
 
+/* Whether the names between commas include this one. */
+bool swarm_lists(const char *list, const char *name);
+
 /* Returns a draft that swarm_check() accepts, or NULL and the last reason. */
 json_t *swarm_draw(const struct swarm *s, struct rng *rng, struct error *err);
 /* The same, with the next fault sequences in place of independent faults. */

@@ -60,11 +60,12 @@ hunt_next_draft(struct hunt *h)
                ? 'i'
                : HUNT_TURNS[h->turn++ % (sizeof(HUNT_TURNS) - 1)];
     if (turn == 's')
-        return swarm_draw_sequences(&h->swarm, &h->rng, &h->failure);
+        return swarm_draw_sequences(&h->swarm, &h->rng, &h->pool.failure);
     if (turn == 'a' &&
         json_get_int(h->catalogue, "trials") >= HUNT_BLIND_TRIALS)
         draft = catalogue_aim(h->catalogue, &h->swarm, &h->rng);
-    return draft != NULL ? draft : swarm_draw(&h->swarm, &h->rng, &h->failure);
+    return draft != NULL ? draft
+                         : swarm_draw(&h->swarm, &h->rng, &h->pool.failure);
 }
 
 json_t *

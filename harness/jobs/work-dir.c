@@ -12,6 +12,7 @@
 
 #include "base/arena.h"
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/json-get.h"
 #include "base/rng.h"
 #include "harness/jobs/work-dir.h"
@@ -54,11 +55,11 @@ work_dir_new(const char *output, const char *kind, const char *name,
 char *
 work_dir_last(const char *output, const char *kind, const char *file)
 {
-    CLEANUP_FREE char *pattern = xasprintf("%s/%s/*/%s", output, kind, file);
+    CLEANUP_FREE char *pattern = xasprintf("%s/*/%s", kind, file);
     char *best = NULL, best_time[21] = "";
     glob_t found;
 
-    if (glob(pattern, 0, NULL, &found) != 0)
+    if (dir_glob(output, pattern, &found) < 0)
         return NULL;
     for (size_t i = 0; i < found.gl_pathc; i++) {
         json_t *state = json_load_file(found.gl_pathv[i], 0, NULL);

@@ -32,6 +32,7 @@ run_print_json(const struct run *r, json_t *line)
     json_object_set_new(line, "seed", json_sprintf("%" PRIu64, r->spec.seed));
     print_json_line(stdout, line);
     fflush(stdout);
+    fdatasync(STDOUT_FILENO); /* a gate finds the bundle by it after a reboot */
     json_decref(line);
 }
 
@@ -179,14 +180,10 @@ run_put_text(struct buf *out, const char *label, const char *text)
 static bool
 run_is_other(const json_t *diagnosis, const struct report_reason *reason)
 {
-    const char *name = reason->text;
-    CLEANUP_FREE char *checker = NULL;
-    const json_t *own;
+    const json_t *own = reason->cause == CAUSE_CHECKER
+                            ? diagnosis_of(diagnosis, reason->name)
+                            : NULL;
 
-    if (strncmp(name, "not ", 4) == 0)
-        name += 4;
-    checker = xasprintf("%.*s", (int)strcspn(name, " ") - 1, name);
-    own = diagnosis_of(diagnosis, checker);
     return reason->status == STATUS_VIOLATION && own != NULL &&
            own != diagnosis;
 }
@@ -218,7 +215,7 @@ run_put_reasons(const struct trial *t, struct buf *out)
         if (brief && run_is_other(diagnosis, reason))
             continue;
         run_put_text(out, "why", text);
-        report_quote_reason(json_object_get(manifest, "checkers"), reason->text,
+        report_quote_reason(json_object_get(manifest, "checkers"), reason,
                             "        | ", out);
     }
     json_array_foreach (json_object_get(diagnosis, "others"), i, item) {

@@ -66,6 +66,8 @@ run_open_trial(struct run *r, bool first, struct error *err)
                      (plan_target_count(plan) - 1) / 2);
     if (o->by_hand == NULL)
         run_print_start(r);
+    if (o->started != NULL)
+        o->started(o->ctx, bundle_dir(r->trial->records.bundle));
     return 0;
 }
 

@@ -57,7 +57,9 @@ struct run_options {
     bool record_disks;    /* for 'ordeal crash-states' */
     bool quiet;           /* no progress */
     bool as_json;         /* tell begin and end as lines of JSON */
-    /* Gets the result of each trial. May be NULL. */
+    /* Get the bundle of each trial before its load, and its result. May be
+     * NULL. */
+    void (*started)(void *ctx, const char *bundle);
     void (*finished)(void *ctx, const struct run_result *result);
     void *ctx;
 };

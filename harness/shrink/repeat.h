@@ -1,38 +1,33 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * How often each failure came in several runs of one scenario, told from the
- * manifests of their bundles.
+ * Several runs of one scenario, and how often each failure came in them.
  *
- * Threads: one.
+ *   OUTPUT/repeats/run-20260131T235959Z-5f0c/ledger.jsonl
+ *
+ * Threads: the main thread, before any other exists.
  */
 #ifndef ORDEAL_HARNESS_SHRINK_REPEAT_H
 #define ORDEAL_HARNESS_SHRINK_REPEAT_H
 
-#include <jansson.h>
-#include <stdbool.h>
+#include "harness/ledger/ledger.h"
+#include "harness/run/run.h"
 
 /* More runs of one scenario are a suite's work (docs/GATE.md). */
 #define REPEAT_MAX 10000
 
-struct repeat {
-    unsigned runs;    /* that judged something */
-    unsigned failed;  /* of these, with a violation */
-    unsigned void_;   /* that could not be made, or not be judged */
-    json_t *checkers; /* {NAME: in how many runs it found a violation} */
-};
+/*
+ * As run_scenario(), 'count' times, each in a process of its own; or once, with
+ * the options' trials on the same nodes. After more than one trial it prints
+ * the summary, in which the scenario is called 'name'. *ret has no bundle.
+ */
+int repeat_run(const struct run_options *options, uint64_t count,
+               const char *name, struct run_result *ret, struct error *err);
 
-void repeat_init(struct repeat *r);
-void repeat_release(struct repeat *r);
+/* Whether the trial says something about the system: not one that was
+ * interrupted, or whose machines did not start. */
+bool repeat_counts(const struct ledger_trial *t);
 
-/* One of 'names' found a violation; NULL: any checker did. */
-bool repeat_failed(const json_t *manifest, const json_t *names);
-/* The run says something about the system: not one that was interrupted, or
- * whose machines did not start. */
-bool repeat_counts(const json_t *manifest);
-
-void repeat_add(struct repeat *r, const json_t *manifest);
-
-/* On standard output, as text or a line of JSON. */
-void repeat_print(const struct repeat *r, const char *scenario, bool as_json);
+/* Returns the summary as --format json prints it. New reference. */
+json_t *repeat_summary(const struct ledger *l, const char *scenario);
 
 #endif

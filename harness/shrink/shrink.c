@@ -6,7 +6,6 @@
 #include "config.h"
 
 #include <inttypes.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -20,12 +19,8 @@
 #include "base/log.h"
 #include "base/print.h"
 #include "base/rng.h"
-#include "base/self.h"
-#include "base/signals.h"
-#include "harness/gate/lane.h"
-#include "harness/gate/signature.h"
+#include "harness/jobs/pool.h"
 #include "harness/jobs/work-dir.h"
-#include "harness/run/run.h"
 #include "harness/shrink/repeat.h"
 #include "harness/shrink/search.h"
 #include "harness/shrink/shrink.h"
@@ -33,9 +28,6 @@
 #include "harness/shrink/state.h"
 #include "harness/shrink/tell.h"
 
-#define SHRINK_POLL_NS (50 * NS_PER_MS)
-/* A run that was asked to end still heals, sweeps, collects and judges. */
-#define SHRINK_OLD_RUN_TIMEOUT_NS (600 * NS_PER_S)
 /* Runs of one case without a verdict, before it counts as one that cannot be
  * run. */
 #define SHRINK_VOID_MAX 3u
@@ -44,28 +36,16 @@
 #define SHRINK_SCENARIO "shrunk.yaml"
 #define SHRINK_TEXT_BYTES_MAX (8u << 20)
 
-struct shrink_lane {
-    struct lane lane;
-    json_t *row;   /* of the lane, owned */
-    size_t number; /* of the case */
-};
-
+/* The context of a lane is the path of its plan (owned), or NULL. */
 struct shrink {
     const struct shrink_options *options;
-    char *dir, *runs, *program;
-    int lock_fd;
+    struct pool pool;
+    char *runs;
     json_t *state;
     struct search *search;
-    struct shrink_lane lanes[SHRINK_LANES_MAX];
-    struct clock *clock;
-    int64_t begin_ns, before_ns; /* spent by those that this continues */
-    int64_t run_ns;              /* how long the last run took */
-    uint64_t run_count;
+    int64_t run_ns; /* how long the last run took */
     size_t asked, void_case;
     unsigned void_count;
-    int signals_passed_on;
-    bool out_of_time, failed;
-    struct error err;
 };
 
 /* ---- the directory ---- */
@@ -74,52 +54,41 @@ static int
 shrink_write(struct shrink *s, const char *name, const json_t *json,
              struct error *err)
 {
-    CLEANUP_FREE char *path = xasprintf("%s/%s", s->dir, name);
+    CLEANUP_FREE char *path = xasprintf("%s/%s", s->pool.dir, name);
     CLEANUP_FREE char *text = json_dumps(json, JSON_INDENT(2));
 
     return file_write_atomic(path, text, strlen(text), 0644, err);
 }
 
-static int64_t
-shrink_spent_ns(const struct shrink *s)
-{
-    return s->before_ns + clock_now_ns(s->clock) - s->begin_ns;
-}
-
 static void
 shrink_save(struct shrink *s)
 {
-    json_t *running = json_array();
+    struct error err = {0};
 
-    for (unsigned i = 0; i < s->options->lanes; i++)
-        if (s->lanes[i].row != NULL)
-            json_array_append_new(
-                running,
-                json_pack("{s:I, s:I}", "pid", (json_int_t)s->lanes[i].lane.pid,
-                          "start_ticks",
-                          (json_int_t)s->lanes[i].lane.start_ticks));
-    json_object_set_new(s->state, "running", running);
+    json_object_set_new(s->state, "running", pool_processes(&s->pool));
     json_object_set_new(s->state, "spent_ms",
-                        json_integer(shrink_spent_ns(s) / NS_PER_MS));
-    if (shrink_state_save(s->dir, s->state, &s->err) < 0)
-        s->failed = true;
+                        json_integer(pool_spent_ns(&s->pool) / NS_PER_MS));
+    if (shrink_state_save(s->pool.dir, s->state, &err) < 0)
+        pool_fail(&s->pool, &err);
 }
 
 /* Whether the run shows the failure that is being shrunk. */
 static bool
-shrink_failed(const struct shrink *s, const json_t *manifest)
+shrink_failed(const struct shrink *s, const struct ledger_trial *t)
 {
     const char *signature = json_get_string(s->state, "signature");
-    json_auto_t *findings = signature_findings(manifest);
-    json_t *finding;
+    json_t *checker;
     size_t i;
 
-    json_array_foreach (findings, i, finding) {
-        if (json_get_is(finding, "signature", signature))
-            return true;
+    if (signature != NULL)
+        return ledger_trial_shows(t, signature);
+    json_array_foreach (json_object_get(s->state, "checkers"), i, checker) {
+        for (size_t k = 0; k < t->finding_count; k++)
+            if (!t->findings[k].excused &&
+                json_string_is(checker, t->findings[k].checker))
+                return true;
     }
-    return signature == NULL &&
-           repeat_failed(manifest, json_object_get(s->state, "checkers"));
+    return false;
 }
 
 static int
@@ -127,6 +96,7 @@ shrink_open_new(struct shrink *s, struct error *err)
 {
     const struct shrink_options *o = s->options;
     int64_t wall_ns = clock_wall_ns();
+    CLEANUP_FREE char *dir = NULL;
     const char *id;
 
     s->state =
@@ -134,63 +104,42 @@ shrink_open_new(struct shrink *s, struct error *err)
     if (s->state == NULL)
         return -1;
     if (o->signature != NULL) {
-        CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_MANIFEST, o->bundle);
-        json_auto_t *manifest = json_load_file(path, 0, NULL);
+        CLEANUP(arena_release) struct arena a = {0};
+        json_auto_t *manifest = bundle_manifest(o->bundle);
+        struct ledger_trial t = {.bundle = o->bundle};
 
+        ledger_trial_read(&t, manifest, &a);
         json_object_set_new(s->state, "signature", json_string(o->signature));
         if (json_object_get(s->state, "signature") == NULL ||
-            !shrink_failed(s, manifest))
+            !shrink_failed(s, &t))
             return error_set(err, ERROR_CONFIG,
                              "no finding of this run has that signature");
     }
     id = json_get_string(json_object_get(s->state, "scenario"), "id");
-    s->dir = work_dir_new(o->output, "shrinks", id, wall_ns);
-    if (dir_make(s->dir, 0755, err) < 0)
-        return -1;
-    s->lock_fd = work_dir_lock(s->dir, err);
-    return s->lock_fd < 0 ? -1 : shrink_state_save(s->dir, s->state, err);
-}
-
-/* Runs that a killed shrink did not see end are ended, and count for nothing.
- */
-static int
-shrink_settle_old(struct shrink *s, struct error *err)
-{
-    int64_t deadline_ns = clock_now_ns(s->clock) + SHRINK_OLD_RUN_TIMEOUT_NS;
-    unsigned recovered = 0;
-    struct error left;
-    json_t *run;
-    size_t i;
-
-    json_array_foreach (json_object_get(s->state, "running"), i, run) {
-        if (!lane_end_old(run, deadline_ns))
-            return error_set(err, ERROR_ENVIRONMENT,
-                             "process %" PRId64 " does not end",
-                             json_get_int(run, "pid"));
-    }
-    if (run_recover(s->options->output, &recovered, &left) < 0)
-        log_warning("shrink", "%s, continuing", left.text);
-    return 0;
+    dir = work_dir_new(o->output, "shrinks", id, wall_ns);
+    return pool_open(&s->pool, dir, err) < 0
+               ? -1
+               : shrink_state_save(dir, s->state, err);
 }
 
 static int
 shrink_open_old(struct shrink *s, struct error *err)
 {
     const struct shrink_options *o = s->options;
+    CLEANUP_FREE char *dir =
+        strcmp(o->resume, "last") == 0
+            ? work_dir_last(o->output, "shrinks", SHRINK_FILE)
+            : xstrdup(o->resume);
 
-    s->dir = strcmp(o->resume, "last") == 0
-                 ? work_dir_last(o->output, "shrinks", SHRINK_FILE)
-                 : xstrdup(o->resume);
-    if (s->dir == NULL)
+    if (dir == NULL)
         return error_set(err, ERROR_CONFIG,
                          "no unfinished shrink below '%s/shrinks'", o->output);
-    s->state = shrink_state_load(s->dir, err);
-    if (s->state == NULL)
+    s->state = shrink_state_load(dir, err);
+    if (s->state == NULL || pool_open(&s->pool, dir, err) < 0 ||
+        pool_resume(&s->pool, json_object_get(s->state, "running"), o->output,
+                    err) < 0)
         return -1;
-    s->lock_fd = work_dir_lock(s->dir, err);
-    if (s->lock_fd < 0 || shrink_settle_old(s, err) < 0)
-        return -1;
-    s->before_ns = json_get_int(s->state, "spent_ms") * NS_PER_MS;
+    s->pool.zero_ns -= json_get_int(s->state, "spent_ms") * NS_PER_MS;
     json_object_set_new(s->state, "state", json_string("running"));
     return 0;
 }
@@ -203,8 +152,7 @@ shrink_open(struct shrink *s, struct error *err)
 
     if (result < 0)
         return -1;
-    s->runs = xasprintf("%s/runs", s->dir);
-    s->run_count = json_array_size(json_object_get(s->state, "answers"));
+    s->runs = xasprintf("%s/runs", s->pool.dir);
     s->search = shrink_state_search(s->state, err);
     if (s->search == NULL)
         return -1;
@@ -215,37 +163,24 @@ shrink_open(struct shrink *s, struct error *err)
 
 /* ---- one run ---- */
 
-/* The case as files, and the words of the run's command line. */
-static json_t *
-shrink_row(struct shrink *s, size_t number, struct error *err)
+/* Writes the files of a case: a scenario to confirm it, or else a plan. */
+static int
+shrink_write_case(struct shrink *s, const struct search_case *c,
+                  const char *file, struct error *err)
 {
-    const struct search_case *c = search_case(s->search, number);
-    const json_t *options = json_object_get(s->state, "options");
-    bool whole = c->stage == SEARCH_CONFIRM;
-    CLEANUP_FREE char *scenario =
-        xasprintf("%s/%s", s->dir, whole ? SHRINK_SCENARIO : "scenario.yaml");
-    CLEANUP_FREE char *file = xasprintf("plan-%" PRIu64 ".json", s->run_count);
-    CLEANUP_FREE char *plan_path = xasprintf("%s/%s", s->dir, file);
     json_auto_t *plan = smaller_plan(json_object_get(s->state, "plan"), c, err);
     json_auto_t *small = NULL;
-    int result;
 
     if (plan == NULL)
-        return NULL;
+        return -1;
     /* Who is hit is drawn anew in each run. */
     json_object_set_new(plan, "seed",
                         json_integer((json_int_t)(rng_fresh_seed() >> 16)));
-    if (whole)
-        small = smaller_scenario(json_object_get(s->state, "scenario"), plan,
-                                 c->clients);
-    result = whole ? shrink_write(s, SHRINK_SCENARIO, small, err)
-                   : shrink_write(s, file, plan, err);
-    if (result < 0)
-        return NULL;
-    return json_pack(
-        "{s:I, s:s, s:s*, s:o, s:O*}", "number", (json_int_t)s->run_count,
-        "scenario", scenario, "plan", whole ? NULL : plan_path, "clients",
-        json_sprintf("%u", c->clients), "bug", json_object_get(options, "bug"));
+    if (c->stage != SEARCH_CONFIRM)
+        return shrink_write(s, file, plan, err);
+    small = smaller_scenario(json_object_get(s->state, "scenario"), plan,
+                             c->clients);
+    return shrink_write(s, SHRINK_SCENARIO, small, err);
 }
 
 /* Fewer nodes than a fault names: refused without a run. */
@@ -259,49 +194,38 @@ shrink_is_plan(const struct shrink *s, size_t number)
     return plan != NULL;
 }
 
-static int
-shrink_start(struct shrink *s, struct shrink_lane *l, size_t number,
-             struct error *err)
+static bool
+shrink_start_case(struct shrink *s, size_t number)
 {
-    const struct lane_command command = {.program = s->program,
-                                         .output = s->runs,
-                                         .target.uri = s->options->target.uri,
-                                         .dir = s->dir,
-                                         .seed = rng_fresh_seed() >> 16};
-
-    l->number = number;
-    l->row = shrink_row(s, number, err);
-    if (l->row == NULL)
-        return -1;
-    s->run_count++;
-    if (lane_start(&l->lane, l->row, &command, err) < 0) {
-        json_decref(TAKE(l->row));
-        return -1;
-    }
-    l->lane.started_ns = clock_now_ns(s->clock);
-    return 0;
-}
-
-/* Only the last bundle that failed is kept. */
-static void
-shrink_tidy(struct shrink *s, struct shrink_lane *l, bool failed)
-{
-    const char *before = json_get_string(s->state, "failed_bundle");
-    CLEANUP_FREE char *gone = failed && before == NULL
-                                  ? NULL
-                                  : xstrdup(failed ? before : l->lane.bundle);
-    const char *plan = json_get_string(l->row, "plan");
+    CLEANUP(arena_release) struct arena a = {0};
+    const struct search_case *c = search_case(s->search, number);
+    bool whole = c->stage == SEARCH_CONFIRM;
+    const char *file = arena_printf(&a, "plan-%zu.json", s->pool.ledger.count);
+    CLEANUP_FREE char *plan =
+        whole ? NULL : xasprintf("%s/%s", s->pool.dir, file);
+    const struct job job = {
+        .purpose = PURPOSE_SHRINK,
+        .row = (int64_t)number + 1,
+        .scenario = arena_printf(&a, "%s/%s", s->pool.dir,
+                                 whole ? SHRINK_SCENARIO : "scenario.yaml"),
+        .output = s->runs,
+        .seed = arena_printf(&a, "%" PRIu64, rng_fresh_seed() >> 16),
+        .bug = json_get_string(json_object_get(s->state, "options"), "bug"),
+        .plan = plan,
+        .clients = arena_printf(&a, "%u", c->clients),
+        .target.uri = s->options->target.uri,
+        .ctx = plan};
     struct error err = {0};
 
-    if (failed)
-        json_object_set_new(s->state, "failed_bundle",
-                            json_string(l->lane.bundle));
-    if (gone != NULL && dir_remove(gone, &err) < 0)
-        log_warning("shrink", "%s, continuing", err.text);
-    unlink(l->lane.out_path);
-    unlink(l->lane.err_path);
-    if (plan != NULL)
-        unlink(plan);
+    if (shrink_write_case(s, c, file, &err) < 0) {
+        pool_fail(&s->pool, &err);
+        return false;
+    }
+    if (pool_start(&s->pool, &job) == NULL)
+        return false;
+    plan = NULL;
+    shrink_save(s);
+    return true;
 }
 
 /* A question that was given up without a run is no step. */
@@ -317,8 +241,8 @@ shrink_tell_step(const struct shrink *s)
     if (c->odds.runs == 0 && !c->refused)
         return;
     text = tell_case(s->search, s->asked);
-    fprintf(stderr, "%5lld s  %s\n", (long long)(shrink_spent_ns(s) / NS_PER_S),
-            text);
+    fprintf(stderr, "%5lld s  %s\n",
+            (long long)(pool_spent_ns(&s->pool) / NS_PER_S), text);
 }
 
 /* 'answer' becomes the state's; tells what was asked until then. */
@@ -341,123 +265,120 @@ shrink_refuse(struct shrink *s, size_t number)
         s, json_pack("{s:I, s:b}", "case", (json_int_t)number, "refused", 1));
 }
 
+static void
+shrink_remove_bundle(const char *bundle)
+{
+    struct error err = {0};
+
+    if (bundle != NULL && dir_remove(bundle, &err) < 0)
+        log_warning("shrink", "%s, continuing", err.text);
+}
+
+/* Only the last bundle that failed is kept. */
+static void
+shrink_count(struct shrink *s, const struct ledger_trial *t)
+{
+    json_auto_t *before =
+        json_incref(json_object_get(s->state, "failed_bundle"));
+    bool failed = shrink_failed(s, t);
+
+    shrink_answer(s,
+                  json_pack("{s:I, s:b, s:s}", "case", (json_int_t)t->row - 1,
+                            "failed", (int)failed, "trial", t->id));
+    if (failed)
+        json_object_set_new(s->state, "failed_bundle", json_string(t->bundle));
+    shrink_save(s);
+    shrink_remove_bundle(failed ? json_string_value(before) : t->bundle);
+}
+
+/* Counts the runs that ended while no shrink was there to see it. */
+static void
+shrink_catch_up(struct shrink *s)
+{
+    json_auto_t *answered = json_object();
+    json_t *answer;
+    size_t i;
+
+    json_array_foreach (json_object_get(s->state, "answers"), i, answer)
+        json_object_set(answered, json_get_text(answer, "trial"), answer);
+    for (i = 0; i < s->pool.ledger.count; i++) {
+        const struct ledger_trial *t = s->pool.ledger.trials[i];
+
+        if (repeat_counts(t) && json_object_get(answered, t->id) == NULL &&
+            t->row > 0 && (size_t)t->row <= search_case_count(s->search))
+            shrink_count(s, t);
+    }
+}
+
 /* A run without a verdict is made again; a case that never has one is given
  * up, and the whole shrink where it has only begun. */
 static void
-shrink_void(struct shrink *s, struct shrink_lane *l, const char *problem)
+shrink_void(struct shrink *s, const struct ledger_trial *t)
 {
-    s->void_count = l->number == s->void_case ? s->void_count + 1 : 1;
-    s->void_case = l->number;
+    size_t number = (size_t)t->row - 1;
+    struct error err = {0};
+
+    s->void_count = number == s->void_case ? s->void_count + 1 : 1;
+    s->void_case = number;
     if (s->void_count < SHRINK_VOID_MAX)
         return;
     if (search_best(s->search) != SEARCH_CASE_NONE) {
-        shrink_refuse(s, l->number);
+        shrink_refuse(s, number);
         return;
     }
-    s->failed = true;
-    error_set(&s->err, ERROR_ENVIRONMENT,
-              "%u runs had no verdict, the last %s%s", s->void_count,
-              l->lane.bundle == NULL ? "without a bundle: " : l->lane.bundle,
-              l->lane.bundle != NULL ? ""
-              : problem == NULL      ? "?"
-                                     : problem);
-}
-
-static void
-shrink_end(struct shrink *s, struct shrink_lane *l, const char *problem)
-{
-    bool told_to_end = s->signals_passed_on > 0 || s->out_of_time;
-    json_t *manifest = lane_manifest(&l->lane);
-    unsigned recovered = 0;
-    struct error err = {0};
-
-    if (manifest == NULL && l->lane.bundle != NULL) {
-        if (run_recover(s->options->output, &recovered, &err) < 0)
-            log_warning("shrink", "%s, continuing", err.text);
-        manifest = lane_manifest(&l->lane);
-    }
-    if (!told_to_end && repeat_counts(manifest)) {
-        bool failed = shrink_failed(s, manifest);
-
-        s->run_ns = clock_now_ns(s->clock) - l->lane.started_ns;
-        s->void_count = 0;
-        shrink_answer(s, json_pack("{s:I, s:b}", "case", (json_int_t)l->number,
-                                   "failed", (int)failed));
-        shrink_tidy(s, l, failed);
-    } else if (!told_to_end) {
-        shrink_void(s, l, problem);
-    } else if (manifest != NULL) {
-        shrink_tidy(s, l, false);
-    }
-    json_decref(manifest);
-    lane_release(&l->lane);
-    json_decref(TAKE(l->row));
-    shrink_save(s);
+    error_set(&err, ERROR_ENVIRONMENT, "%u runs had no verdict, the last %s%s",
+              s->void_count,
+              t->bundle == NULL ? "without a bundle: " : t->bundle,
+              t->bundle != NULL ? "" : t->reasons[0].text);
+    pool_fail(&s->pool, &err);
 }
 
 /* ---- the loop ---- */
 
 static void
-shrink_end_lanes(struct shrink *s)
+shrink_finished(void *ctx, const struct lane *l, const json_t *manifest)
 {
-    for (unsigned i = 0; i < s->options->lanes; i++)
-        lane_signal(&s->lanes[i].lane, SIGTERM);
+    CLEANUP_FREE char *plan = l->ctx;
+    struct shrink *s = ctx;
+
+    if (plan != NULL)
+        unlink(plan);
+    if (repeat_counts(l->trial)) {
+        s->run_ns = clock_now_ns(clock_monotonic()) - l->started_ns;
+        s->void_count = 0;
+        shrink_count(s, l->trial);
+        return;
+    }
+    if (l->trial->state == LEDGER_FINISHED)
+        shrink_void(s, l->trial);
+    else if (manifest != NULL)
+        shrink_remove_bundle(l->bundle);
+    shrink_save(s);
 }
 
 static void
-shrink_watch(struct shrink *s)
+shrink_tick(void *ctx)
 {
-    int64_t left_ns = s->options->budget_ns - shrink_spent_ns(s);
+    struct shrink *s = ctx;
+    int64_t left_ns = s->options->budget_ns - pool_spent_ns(&s->pool);
     int64_t reserve_ns =
         s->run_ns * SHRINK_RESERVE_RUNS / (int64_t)s->options->lanes;
 
-    if (signals_count() > s->signals_passed_on) {
-        s->signals_passed_on = signals_count();
-        shrink_end_lanes(s);
-    }
-    if (left_ns <= 0 && !s->out_of_time) {
-        s->out_of_time = true;
-        shrink_end_lanes(s);
-    }
+    if (left_ns <= 0)
+        pool_stop(&s->pool);
     if (left_ns < reserve_ns && search_stage(s->search) < SEARCH_CONFIRM &&
         search_best(s->search) != SEARCH_CASE_NONE)
         shrink_answer(s, json_pack("{s:b}", "hurry", 1));
 }
 
-/* The case to run next; SEARCH_CASE_NONE: nothing more is to begin. */
-static size_t
-shrink_next(struct shrink *s)
+static bool
+shrink_start(void *ctx)
 {
-    if (s->failed || s->out_of_time || s->signals_passed_on > 0)
-        return SEARCH_CASE_NONE;
+    struct shrink *s = ctx;
+
     while (s->asked != SEARCH_CASE_NONE && !shrink_is_plan(s, s->asked))
         shrink_refuse(s, s->asked);
-    return s->asked;
-}
-
-/* Each lane once; whether any is still at work. */
-static bool
-shrink_step(struct shrink *s)
-{
-    bool busy = false;
-
-    shrink_watch(s);
-    for (unsigned i = 0; i < s->options->lanes; i++) {
-        struct shrink_lane *l = &s->lanes[i];
-        CLEANUP_FREE char *problem = NULL;
-        size_t next;
-
-        if (l->row != NULL && lane_ended(&l->lane, &problem))
-            shrink_end(s, l, problem);
-        next = l->row != NULL ? SEARCH_CASE_NONE : shrink_next(s);
-        if (next != SEARCH_CASE_NONE) {
-            if (shrink_start(s, l, next, &s->err) < 0)
-                s->failed = true;
-            shrink_save(s);
-        }
-        busy = busy || l->row != NULL;
-    }
-    return busy;
+    return s->asked != SEARCH_CASE_NONE && shrink_start_case(s, s->asked);
 }
 
 static json_t *
@@ -467,13 +388,13 @@ shrink_report(struct shrink *s)
     const char *bug =
         json_get_string(json_object_get(s->state, "options"), "bug");
 
-    json_object_set_new(report, "directory", json_string(s->dir));
+    json_object_set_new(report, "directory", json_string(s->pool.dir));
     json_object_set(report, "failed_bundle",
                     json_object_get(s->state, "failed_bundle"));
     if (search_best(s->search) != SEARCH_CASE_NONE)
         json_object_set_new(
             report, "again",
-            json_sprintf("ordeal run %s/" SHRINK_SCENARIO "%s%s", s->dir,
+            json_sprintf("ordeal run %s/" SHRINK_SCENARIO "%s%s", s->pool.dir,
                          bug == NULL ? "" : " --bug ", bug == NULL ? "" : bug));
     return report;
 }
@@ -493,7 +414,7 @@ shrink_write_scenario(struct shrink *s, const json_t *report,
                              json_object_get(report, "plan"),
                              search_case(s->search, best)->clients);
     json = json_dumps(small, JSON_INDENT(2));
-    path = xasprintf("%s/" SHRINK_SCENARIO, s->dir);
+    path = xasprintf("%s/" SHRINK_SCENARIO, s->pool.dir);
     text = xasprintf("%s%s\n", comment, json);
     return file_write_atomic(path, text, strlen(text), 0644, err);
 }
@@ -502,7 +423,7 @@ shrink_write_scenario(struct shrink *s, const json_t *report,
 static int
 shrink_write_result(struct shrink *s, const json_t *report, struct error *err)
 {
-    CLEANUP_FREE char *path = xasprintf("%s/report.txt", s->dir);
+    CLEANUP_FREE char *path = xasprintf("%s/report.txt", s->pool.dir);
     struct buf text, comment;
     int result;
 
@@ -534,8 +455,8 @@ shrink_finish(struct shrink *s, enum run_status *ret, struct error *err)
         s->state, "state",
         json_string(stage >= SEARCH_DONE ? "finished" : "interrupted"));
     shrink_save(s);
-    if (s->failed) {
-        *err = s->err;
+    if (s->pool.failure.kind != ERROR_NONE) {
+        *err = s->pool.failure;
         return -1;
     }
     report = shrink_report(s);
@@ -551,26 +472,23 @@ int
 shrink_run(const struct shrink_options *options, enum run_status *ret,
            struct error *err)
 {
-    struct shrink s = {.options = options,
-                       .lock_fd = -1,
-                       .program = self_program(),
-                       .clock = clock_monotonic()};
+    static const struct pool_ops ops = {.start = shrink_start,
+                                        .finished = shrink_finished,
+                                        .tick = shrink_tick};
+    struct shrink s = {.options = options};
     int result;
 
-    signals_catch();
-    s.begin_ns = clock_now_ns(s.clock);
+    pool_init(&s.pool);
+    s.pool.lanes_wanted = (unsigned)options->lanes;
     result = shrink_open(&s, err);
     if (result == 0) {
-        while (shrink_step(&s))
-            clock_sleep_ns(s.clock, SHRINK_POLL_NS);
+        shrink_catch_up(&s);
+        pool_run(&s.pool, &ops, &s);
         result = shrink_finish(&s, ret, err);
     }
     search_free(s.search);
     json_decref(s.state);
-    if (s.lock_fd >= 0)
-        close(s.lock_fd);
+    pool_release(&s.pool);
     free(s.runs);
-    free(s.dir);
-    free(s.program);
     return result;
 }

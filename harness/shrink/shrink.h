@@ -5,6 +5,7 @@
  *
  *   OUTPUT/shrinks/SCENARIO-20260131T235959Z-5f0c/
  *       shrink.json      all that is known, from the first moment
+ *       ledger.jsonl     what each run showed; its row is the case, from 1
  *       runs/            bundles: the last that failed, and those without a
  *                        verdict
  *       shrunk.yaml      the smallest scenario that fails

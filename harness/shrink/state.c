@@ -12,7 +12,6 @@
 #include "base/json-get.h"
 #include "base/rng.h"
 #include "base/yaml.h"
-#include "harness/shrink/repeat.h"
 #include "harness/shrink/smaller.h"
 #include "harness/shrink/state.h"
 #include "nemesis/plan/schedule.h"
@@ -39,10 +38,9 @@ shrink_checkers(const json_t *manifest, const char *only, struct error *err)
 
     json_array_foreach (json_object_get(manifest, "checkers"), i, checker) {
         json_t *name = json_object_get(checker, "checker");
-        json_auto_t *wanted = json_pack("[O]", name);
-        json_auto_t *one = json_pack("{s:[O]}", "checkers", checker);
 
-        if (repeat_failed(one, wanted) &&
+        if (json_is_string(name) &&
+            json_get_is(checker, "verdict", "invalid") &&
             (only == NULL || strcmp(only, json_string_value(name)) == 0))
             json_array_append(names, name);
     }

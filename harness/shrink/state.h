@@ -9,7 +9,7 @@
  *    "seed": a text, "clients",
  *    "options": {"system", "provider", "bug", "rate"}, "spent_ms",
  *    "failed_bundle": the last one,
- *    "answers": [{"case", "failed", "seed"} | {"case", "refused"} |
+ *    "answers": [{"case", "failed", "trial"} | {"case", "refused"} |
  *                {"hurry"}, ...],
  *    "running": [{"pid", "start_ticks"}, ...]}
  *

@@ -2,5 +2,5 @@
 # What is written for machines has the shape that docs/schemas/ says.
 TESTS += %D%/schemas.py
 EXTRA_DIST += %D%/schemas.py docs/schemas/analysis.json \
-	docs/schemas/gate.json docs/schemas/hunt.json docs/schemas/manifest.json \
-	docs/schemas/output.json
+	docs/schemas/gate.json docs/schemas/hunt.json docs/schemas/ledger.json \
+	docs/schemas/manifest.json docs/schemas/output.json

@@ -16,6 +16,7 @@
 #include "harness/gate/table.h"
 #include "harness/jobs/lanes-auto.h"
 #include "nemesis/plan/schedule.h"
+#include "tests/lib/gate-fixture.h"
 #include "tests/lib/tap.h"
 
 #define MINUTE_NS (60 * NS_PER_S)
@@ -56,7 +57,7 @@ state_of(const char *name, const char *system)
         free(TAKE(m.rows[i].blocked));
     state = gate_state_new(&m, 1, 0);
     promises_begin(state, &s);
-    return state;
+    return fixture_begin(state);
 }
 
 static json_t *
@@ -83,8 +84,7 @@ end_row(json_t *row, const char *fired)
                   fired == NULL ? "linearizable" : fired, "verdict",
                   fired == NULL ? "valid" : "invalid");
 
-    gate_attempt_begin(row, 1, 0);
-    gate_attempt_end(row, manifest, NULL, 0);
+    fixture_trial(row, manifest, LEDGER_FINISHED);
 }
 
 static void
@@ -232,15 +232,16 @@ test_what_a_budget_leaves_out(void)
 
     budget_simulate(state, 25 * NS_PER_S, 1);
     end_all(state);
-    CHECK_INT(gate_state_status(state), STATUS_INSUFFICIENT); /* a canary */
+    CHECK_INT(fixture_status(), STATUS_INSUFFICIENT); /* a canary */
     budget_reopen(state);
     budget_simulate(state, MINUTE_NS, 1);
     end_all(state);
-    CHECK_INT(gate_state_status(state), STATUS_PASSED);
+    CHECK_INT(fixture_status(), STATUS_PASSED);
     gate_verdict(&out, state, "dir", 80, false);
     CHECK(strstr(buf_text(&out), "budget   left out redis-") != NULL);
+    CHECK(strstr(buf_text(&out), "(seed 1); never ran: ") != NULL);
     json_object_set_new(state, "release", json_true());
-    CHECK_INT(gate_state_status(state), STATUS_INSUFFICIENT);
+    CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
 }
 
 static void
@@ -296,7 +297,7 @@ test_a_missed_canary_proves_nothing(void)
     end_row(canary, NULL);
     CHECK(strstr(json_get_text(gate_row_attempt(canary), "text"), "blind"));
     end_all(state);
-    CHECK_INT(gate_state_status(state), STATUS_INSUFFICIENT);
+    CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
     CHECK_STR(cell(state, "crash"), "untested");
 }
 
@@ -309,7 +310,7 @@ test_a_budget_does_not_hide_a_missed_canary(void)
     end_row(canary, NULL);
     CHECK(!budget_fit(state, canary, &(struct budget_time){.lanes = 1}));
     end_all(state);
-    CHECK_INT(gate_state_status(state), STATUS_INSUFFICIENT);
+    CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
 }
 
 static const char *
@@ -320,32 +321,42 @@ finding_state(const json_t *state, size_t index)
 }
 
 static void
+know(const char *text, int64_t wall_ns)
+{
+    CLEANUP_FREE char *path = xasprintf("%s/" KNOWN_FILE, dir);
+    struct error err = {0};
+
+    CHECK_OK(file_write_atomic(path, text, strlen(text), 0600, &err), &err);
+    CHECK_OK(known_load(&fixture.known, path, NULL, wall_ns, &err), &err);
+    fixture_status();
+}
+
+static void
 test_promises_and_known_findings(void)
 {
     json_auto_t *state = state_of("ci", "example");
-    json_auto_t *known =
-        json_pack("[{s:s, s:s}, {s:s}]", "signature", "linearizable: register",
-                  "expires", "1970-01-01", "signature", "set-full: *");
+    const char *known = "- {signature: 'linearizable: register', link: a, "
+                        "expires: 1970-01-01}\n"
+                        "- {signature: 'set-full: *', link: b}\n";
 
     end_row(row_named(state, "example-register-power"), "linearizable");
     end_all(state);
-    findings_weigh(state, NULL, 0);
     CHECK_INT(json_array_size(json_object_get(state, "findings")), 1);
     CHECK_STR(finding_state(state, 0), "new");
-    CHECK_INT(gate_state_status(state), STATUS_VIOLATION);
-    findings_weigh(state, known, 0);
+    CHECK_INT(fixture_status(), STATUS_VIOLATION);
+    know(known, 0);
     CHECK_STR(finding_state(state, 0), "known");
     CHECK_STR(finding_state(state, 1), "not seen");
-    CHECK_INT(gate_state_status(state), STATUS_PASSED);
+    CHECK_INT(fixture_status(), STATUS_PASSED);
     CHECK_STR(cell(state, "power"), "violated");
     CHECK_STR(cell(state, "crash"), "proven");
     CHECK_STR(cell(state, "upgrade"), "untested");
-    findings_weigh(state, known, 86400 * NS_PER_S);
+    know(known, 86400 * NS_PER_S);
     CHECK_STR(finding_state(state, 0), "expired");
-    CHECK_INT(gate_state_status(state), STATUS_VIOLATION);
+    CHECK_INT(fixture_status(), STATUS_VIOLATION);
     end_row(row_named(state, "example-register-crash"), "availability");
-    findings_weigh(state, known, 0);
-    CHECK_INT(gate_state_status(state), STATUS_VIOLATION);
+    know(known, 0);
+    CHECK_INT(fixture_status(), STATUS_VIOLATION);
 }
 
 static void
@@ -363,7 +374,7 @@ static void
 test_a_missing_program_fails_no_gate(void)
 {
     json_auto_t *suite = json_pack(
-        "{s:[{s:s}, {s:s, s:s}]}", "runs", "scenario", "register-control",
+        "{s:[{s:s}, {s:s, s:s}]}", "runs", "scenario", "register-crash-restart",
         "scenario", "mongodb-failover", "needs", "no-such-program");
     CLEANUP(matrix_release) struct matrix m = {0};
     json_auto_t *state = NULL;
@@ -372,11 +383,11 @@ test_a_missing_program_fails_no_gate(void)
     CHECK_OK(matrix_load(&(struct matrix_options){.derived = suite}, &m, &err),
              &err);
     free(TAKE(m.rows[0].blocked));
-    state = gate_state_new(&m, 1, 0);
+    state = fixture_begin(gate_state_new(&m, 1, 0));
     end_all(state);
     CHECK(json_get_is(row_named(state, "mongodb-failover"), "skipped",
                       GATE_NOT_AVAILABLE));
-    CHECK_INT(gate_state_status(state), STATUS_PASSED);
+    CHECK_INT(fixture_status(), STATUS_PASSED);
 }
 
 static void
@@ -455,6 +466,7 @@ main(void)
     RUN(test_a_missing_program_fails_no_gate);
     RUN(test_a_row_allows_consequences_of_its_violation);
     RUN(test_a_failover_ends_with_a_write_of_the_paused_shard);
+    fixture_begin(NULL);
     dir_remove(dir, &err);
     return tap_done();
 }

@@ -4,9 +4,9 @@
 
 #include "analyzer/analyzer.h"
 #include "base/arena.h"
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/json-get.h"
-#include "harness/gate/signature.h"
 #include "harness/ledger/known.h"
 #include "tests/lib/tap.h"
 
@@ -32,7 +32,7 @@ put(const char *name, const char *text)
 static void
 check_signature(json_t *manifest, const char *expected)
 {
-    json_auto_t *findings = signature_findings(manifest);
+    json_auto_t *findings = analyzer_bundle_findings(NULL, manifest);
 
     CHECK_INT(json_array_size(findings), 1);
     CHECK_STR(json_get_string(json_array_get(findings, 0), "signature"),
@@ -86,7 +86,7 @@ test_each_crash_is_a_finding(void)
         "crashes", "exit", "db, signal 6", "line", "panic: index #", "frame",
         "main.apply", "exit", "db, exit status 2", "exit", "db, exit status 2",
         "checker", "availability", "verdict", "valid");
-    json_auto_t *findings = signature_findings(manifest);
+    json_auto_t *findings = analyzer_bundle_findings(NULL, manifest);
 
     CHECK_INT(json_array_size(findings), 2);
     CHECK_STR(json_get_string(json_array_get(findings, 0), "signature"),
@@ -95,42 +95,123 @@ test_each_crash_is_a_finding(void)
               "unexpected_exit: db, exit status 2");
 }
 
-static json_t *
-load(const char *text, struct error *err)
+static struct known known;
+
+static int
+load(const char *text, int64_t wall_ns, struct error *err)
 {
     free(put(KNOWN_FILE, text));
-    return known_load(NULL, dir, err);
+    return known_load(&known, NULL, dir, wall_ns, err);
+}
+
+/* Returns how a finding fits in a trial with up to two kinds of fault. */
+static enum known_fit
+fit_with(const char *signature, const char *first, const char *second)
+{
+    struct ledger_fault faults[] = {
+        {.kind = first, .injected = 1, .confirmed = 1},
+        {.kind = second, .injected = 1, .confirmed = 1}};
+    const struct ledger_trial t = {
+        .faults = faults, .fault_count = (first != NULL) + (second != NULL)};
+    const struct ledger_finding f = {.signature = signature};
+
+    return known_find(&known, &t, &f).fit;
+}
+
+static enum known_fit
+fit(const char *signature)
+{
+    return fit_with(signature, NULL, NULL);
 }
 
 static void
 test_match_and_expiry(void)
 {
+    static const char text[] =
+        "- {signature: 'set-full: lost', link: a, expires: 1970-01-02}\n"
+        "- {signature: 'log: [x]? *', link: b}\n";
     struct error err = {0};
-    json_auto_t *known =
-        load("- {signature: 'set-full: lost', link: a, expires: 1970-01-02}\n"
-             "- {signature: 'log: [x]? *', link: b}\n",
-             &err);
 
-    CHECK(known != NULL);
-    CHECK(known_find(known, "set-full: lost", 2 * DAY_NS - 1) != NULL);
-    CHECK(known_find(known, "set-full: lost", 2 * DAY_NS) == NULL);
-    CHECK(known_find(known, "set-full: lost again", 0) == NULL);
-    CHECK(known_find(known, "log: [x]? a/b", 9 * DAY_NS) != NULL);
-    CHECK(known_find(known, "log: xy a", 0) == NULL);
+    CHECK_OK(load(text, 2 * DAY_NS - 1, &err), &err);
+    CHECK_INT(fit("set-full: lost"), KNOWN_ACCEPTED);
+    CHECK_INT(fit("set-full: lost again"), KNOWN_NEW);
+    CHECK_OK(load(text, 2 * DAY_NS, &err), &err);
+    CHECK_INT(fit("set-full: lost"), KNOWN_EXPIRED);
+    CHECK_INT(fit("log: [x]? a/b"), KNOWN_ACCEPTED);
+    CHECK_INT(fit("log: xy a"), KNOWN_NEW);
+}
+
+static void
+test_lists_of_signatures(void)
+{
+    struct error err = {0};
+
+    CHECK_OK(load("- {signature: [a, 'b*c'], link: a}\n"
+                  "- {signatures: [d, e], link: b}\n",
+                  0, &err),
+             &err);
+    CHECK_INT(fit("a"), KNOWN_ACCEPTED);
+    CHECK_INT(fit("bcxc"), KNOWN_ACCEPTED);
+    CHECK_INT(fit("bcx"), KNOWN_NEW);
+    CHECK_INT(fit("e"), KNOWN_ACCEPTED);
+}
+
+static void
+test_faults(void)
+{
+    struct error err = {0};
+
+    CHECK_OK(load("- {signature: both, faults: [kill, partition], link: a}\n"
+                  "- {signature: class, faults: power, link: b}\n"
+                  "- {signature: either, faults: [kill], link: c}\n"
+                  "- {signature: either, faults: [pause], link: d}\n",
+                  0, &err),
+             &err);
+    CHECK_INT(fit("both"), KNOWN_OTHER_FAULTS);
+    CHECK_INT(fit_with("both", "kill", "pause"), KNOWN_OTHER_FAULTS);
+    CHECK_INT(fit_with("both", "partition", "kill"), KNOWN_ACCEPTED);
+    CHECK_INT(fit_with("class", "power-cut", NULL), KNOWN_ACCEPTED);
+    CHECK_INT(fit_with("class", "kill", NULL), KNOWN_OTHER_FAULTS);
+    CHECK_INT(fit_with("either", "kill", NULL), KNOWN_ACCEPTED);
+    CHECK_INT(fit_with("either", "pause", NULL), KNOWN_ACCEPTED);
+}
+
+static void
+test_former_signatures(void)
+{
+    const struct ledger_trial t = {0};
+    const struct ledger_finding f = {.signature =
+                                         "linearizable: register, stale read",
+                                     .former = "linearizable: register"};
+    struct error err = {0};
+
+    CHECK_OK(
+        load("- {signature: 'linearizable: register', link: a}\n", 0, &err),
+        &err);
+    CHECK_INT(known_find(&known, &t, &f).fit, KNOWN_ACCEPTED);
+    CHECK_STR(known_find(&known, &t, &f).pattern, f.former);
+    CHECK_INT(fit(f.signature), KNOWN_NEW);
+    CHECK_OK(load("- {signature: 'linearizable: *', link: a}\n", 0, &err),
+             &err);
+    CHECK_INT(known_find(&known, &t, &f).fit, KNOWN_ACCEPTED);
+    CHECK(known_find(&known, &t, &f).pattern == NULL);
 }
 
 static void
 test_empty_and_missing(void)
 {
-    static const char *const empty[] = {"", "# none\n", "[]\n", "---\n"};
+    static const char *const empty[] = {"", "# - signature: x\n#   link: a\n",
+                                        "[]\n", "---\n"};
+    CLEANUP_FREE char *path = xasprintf("%s/" KNOWN_FILE, dir);
     struct error err = {0};
 
     for (size_t i = 0; i < ARRAY_LEN(empty); i++) {
-        json_auto_t *known = load(empty[i], &err);
-
-        CHECK(json_is_array(known) && json_array_size(known) == 0);
+        CHECK_OK(load(empty[i], 0, &err), &err);
+        CHECK_INT(known.count, 0);
     }
-    CHECK(known_load("/nonexistent/known.yaml", dir, &err) == NULL);
+    CHECK(remove(path) == 0);
+    CHECK_OK(known_load(&known, NULL, dir, 0, &err), &err);
+    CHECK(known_load(&known, path, dir, 0, &err) < 0);
     CHECK_INT(err.kind, ERROR_CONFIG);
 }
 
@@ -138,7 +219,7 @@ static void
 test_mistakes(void)
 {
     static const char *const cases[][2] = {
-        {"- signature: set-full: lost\n  link: a\n", "needs quotes"},
+        {"- signature: set-full: lost\n  link: a\n", "in quotes"},
         {"signature: x\nlink: a\n", "must be a list"},
         {"- x\n", "must be a map"},
         {"- {signature: x}\n", "finding 1: 'link'"},
@@ -146,12 +227,16 @@ test_mistakes(void)
         {"- {signature: x, link: a, expires: 2027-02-30}\n", "'expires'"},
         {"- {signature: x, link: a, expires: 2027}\n", "'expires'"},
         {"- {signature: x, link: a, expiry: 2027-01-01}\n", "expiry"},
+        {"- {signature: [], link: a}\n", "'signature'"},
+        {"- {signature: [x, '*: *'], link: a}\n", "'signature'"},
+        {"- {signature: x, link: a, faults: [1]}\n", "'faults'"},
+        {"- {signature: x, link: a, faults: [partiton]}\n", "partition"},
     };
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct error err = {0};
 
-        CHECK(load(cases[i][0], &err) == NULL);
+        CHECK(load(cases[i][0], 0, &err) < 0);
         CHECK_INT(err.kind, ERROR_CONFIG);
         if (strstr(err.text, cases[i][1]) == NULL)
             CHECK_STR(err.text, cases[i][1]);
@@ -168,8 +253,12 @@ main(void)
     RUN(test_anomalies);
     RUN(test_each_crash_is_a_finding);
     RUN(test_match_and_expiry);
+    RUN(test_lists_of_signatures);
+    RUN(test_faults);
+    RUN(test_former_signatures);
     RUN(test_empty_and_missing);
     RUN(test_mistakes);
+    known_release(&known);
     dir_remove(dir, &err);
     return tap_done();
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A gate's rows: what a run came to against what was expected, what is tried
- * again, what is missing, what is claimed; and lanes with real processes.
+ * again, what is missing, what is claimed.
  */
 #include "config.h"
 
@@ -17,11 +17,11 @@
 #include "base/self.h"
 #include "harness/gate/build-id.h"
 #include "harness/gate/claims.h"
-#include "harness/gate/lane.h"
 #include "harness/gate/metrics.h"
 #include "harness/gate/screen.h"
 #include "harness/gate/state.h"
 #include "harness/gate/test-results.h"
+#include "tests/lib/gate-fixture.h"
 #include "tests/lib/tap.h"
 
 static void
@@ -56,7 +56,7 @@ two_rows(bool release, const char *blocked)
     state = gate_state_new(&m, 7, 0);
     matrix_release(&m);
     CHECK(state != NULL);
-    return state;
+    return fixture_begin(state);
 }
 
 static json_t *
@@ -77,7 +77,7 @@ end_row(json_t *row, const char *status, const char *fired)
 {
     json_t *manifest = manifest_of(status, fired);
 
-    gate_attempt_end(row, manifest, NULL, 5 * NS_PER_S);
+    fixture_trial(row, manifest, LEDGER_FINISHED);
     json_decref(manifest);
 }
 
@@ -94,19 +94,16 @@ test_passes_in_order(void)
     json_t *state = two_rows(true, NULL), *row = gate_state_next(state);
     uint64_t seed = gate_row_seed(state, row);
 
-    CHECK_INT(gate_state_status(state), STATUS_INSUFFICIENT);
-    gate_attempt_begin(row, seed, 0);
-    CHECK(gate_row_is(row, "running"));
-    CHECK(gate_row_seed(state, row) != seed);
+    CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
     end_row(row, "passed", NULL);
+    CHECK(gate_row_seed(state, row) != seed);
     check_row(row, "done", "passed");
-    CHECK_INT(gate_state_status(state), STATUS_INSUFFICIENT);
+    CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
     row = gate_state_next(state);
-    gate_attempt_begin(row, 1, 0);
     end_row(row, "violation", "stale_read");
     check_row(row, "done", "passed");
     CHECK(gate_state_next(state) == NULL);
-    CHECK_INT(gate_state_status(state), STATUS_PASSED);
+    CHECK_INT(fixture_status(), STATUS_PASSED);
     json_decref(state);
 }
 
@@ -116,29 +113,24 @@ check_canary(const char *status, const char *fired, enum run_status expected)
 {
     json_t *state = two_rows(false, NULL);
     json_t *row = json_array_get(gate_state_rows(state), 1);
-    json_t *manifest = manifest_of(status, fired);
-    struct arena arena;
-    const char *text;
 
-    arena_init(&arena);
-    CHECK_STR(run_status_name(gate_outcome(row, manifest, &arena, &text)),
-              run_status_name(expected));
-    arena_release(&arena);
-    json_decref(manifest);
+    end_row(row, status, fired);
+    CHECK_STR(json_get_text(row, "status"), run_status_name(expected));
     json_decref(state);
 }
 
 static void
 test_canary_that_is_not_caught_is_ours(void)
 {
-    json_auto_t *row = json_pack("{s:[s]}", "must", "stale_read");
+    json_auto_t *state = two_rows(false, NULL);
+    json_t *row = json_array_get(gate_state_rows(state), 1);
     json_auto_t *missed =
-        json_pack("{s:s, s:[{s:s}]}", "status", "insufficient", "reasons",
-                  "text", "planted_bug_found: 0, at least 1 needed");
-    CLEANUP(arena_release) struct arena arena = {0};
-    const char *text;
+        json_pack("{s:s, s:[{s:s, s:s, s:s, s:s}]}", "status", "insufficient",
+                  "reasons", "status", "insufficient", "cause", "evidence",
+                  "name", "planted_bug_found", "text", "");
 
-    CHECK_INT(gate_outcome(row, missed, &arena, &text), STATUS_INTERNAL);
+    fixture_trial(row, missed, LEDGER_FINISHED);
+    check_row(row, "done", "internal");
     check_canary("violation", "stale_read", STATUS_PASSED);
     check_canary("passed", NULL, STATUS_INTERNAL);
     check_canary("insufficient", NULL, STATUS_INSUFFICIENT);
@@ -153,10 +145,9 @@ test_violation_is_never_masked(void)
 {
     json_t *state = two_rows(true, "no QEMU"), *row = gate_state_next(state);
 
-    gate_attempt_begin(row, 1, 0);
     end_row(row, "violation", "lost_write");
     check_row(row, "done", "violation");
-    CHECK_INT(gate_state_status(state), STATUS_VIOLATION);
+    CHECK_INT(fixture_status(), STATUS_VIOLATION);
     json_decref(state);
 }
 
@@ -165,11 +156,9 @@ test_infra_is_tried_once_more(void)
 {
     json_t *state = two_rows(true, NULL), *row = gate_state_next(state);
 
-    gate_attempt_begin(row, 1, 0);
     end_row(row, "infra", NULL);
     CHECK(gate_row_is(row, "waiting"));
     CHECK(gate_state_next(state) == row);
-    gate_attempt_begin(row, 2, 0);
     end_row(row, "infra", NULL);
     check_row(row, "done", "infra");
     CHECK_INT(json_array_size(json_object_get(row, "attempts")), 2);
@@ -181,15 +170,35 @@ test_interrupted_rows_wait_again(void)
 {
     json_t *state = two_rows(true, NULL), *row = gate_state_next(state);
 
-    for (int i = 0; i < GATE_ATTEMPTS_MAX - 1; i++) {
-        gate_attempt_begin(row, 1, 0);
-        gate_attempt_interrupt(row, "a signal");
+    for (int i = 0; i < VERDICT_INTERRUPTIONS_MAX - 1; i++) {
+        fixture_trial(row, NULL, LEDGER_INTERRUPTED);
         CHECK(gate_row_is(row, "waiting"));
     }
-    gate_attempt_begin(row, 1, 0);
-    gate_attempt_interrupt(row, "a signal");
+    fixture_trial(row, NULL, LEDGER_INTERRUPTED);
     check_row(row, "done", "infra");
+    fixture_trial(row = gate_state_next(state), NULL, LEDGER_STARTED);
+    CHECK(gate_row_is(row, "running"));
     json_decref(state);
+}
+
+/* Once after each start of the gate: the system may never stop changing. */
+static void
+test_rows_of_another_build_run_again(void)
+{
+    json_auto_t *state = two_rows(false, NULL);
+    json_t *first = gate_state_next(state);
+
+    fixture.build = "old";
+    end_row(first, "passed", NULL);
+    fixture.build = "new";
+    end_row(gate_state_next(state), "violation", "stale_read");
+    CHECK(gate_row_is(first, "blocked"));
+    CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
+    fixture.since_ns = 2 * NS_PER_S; /* resumed */
+    CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
+    CHECK(gate_state_next(state) == first);
+    end_row(first, "passed", NULL);
+    CHECK_INT(fixture_status(), STATUS_PASSED);
 }
 
 static void
@@ -197,8 +206,7 @@ test_no_manifest_is_internal(void)
 {
     json_t *state = two_rows(true, NULL), *row = gate_state_next(state);
 
-    gate_attempt_begin(row, 1, 0);
-    gate_attempt_end(row, NULL, "signal 11", 0);
+    fixture_trial(row, NULL, LEDGER_FINISHED);
     check_row(row, "done", "internal");
     CHECK_STR(json_string_value(json_object_get(gate_row_attempt(row), "text")),
               "signal 11");
@@ -210,24 +218,22 @@ test_blocked_and_shortened_rows_are_missing(void)
 {
     json_t *state = two_rows(true, "no QEMU"), *row = gate_state_next(state);
 
-    gate_attempt_begin(row, 1, 0);
     end_row(row, "passed", NULL);
     CHECK(gate_state_next(state) == NULL);
-    CHECK_INT(gate_state_status(state), STATUS_INSUFFICIENT);
+    CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
     json_decref(state);
 
     state = two_rows(true, NULL);
     for (int i = 0; i < 2; i++) {
         row = gate_state_next(state);
-        gate_attempt_begin(row, 1, 0);
         end_row(row, i == 0 ? "passed" : "violation",
                 i == 0 ? NULL : "stale_read");
     }
-    CHECK_INT(gate_state_status(state), STATUS_PASSED);
+    CHECK_INT(fixture_status(), STATUS_PASSED);
     json_object_set_new(row, "shortened", json_true());
-    CHECK_INT(gate_state_status(state), STATUS_INSUFFICIENT);
+    CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
     json_object_set_new(state, "release", json_false());
-    CHECK_INT(gate_state_status(state), STATUS_PASSED);
+    CHECK_INT(fixture_status(), STATUS_PASSED);
     json_decref(state);
 }
 
@@ -238,15 +244,13 @@ test_a_row_that_does_not_block(void)
     json_t *row = json_array_get(gate_state_rows(state), 0);
     json_t *canary = json_array_get(gate_state_rows(state), 1);
 
-    gate_attempt_begin(canary, 1, 0);
     end_row(canary, "violation", "stale_read");
     json_object_set_new(row, "blocking", json_false());
-    CHECK_INT(gate_state_status(state), STATUS_PASSED);
-    gate_attempt_begin(row, 1, 0);
+    CHECK_INT(fixture_status(), STATUS_PASSED);
     end_row(row, "unknown", NULL);
-    CHECK_INT(gate_state_status(state), STATUS_PASSED);
+    CHECK_INT(fixture_status(), STATUS_PASSED);
     end_row(row, "violation", "lost_write");
-    CHECK_INT(gate_state_status(state), STATUS_VIOLATION);
+    CHECK_INT(fixture_status(), STATUS_VIOLATION);
     json_decref(state);
 }
 
@@ -258,7 +262,7 @@ test_state_survives_its_file(void)
     struct error err = {0};
 
     CHECK(mkdtemp(dir) != NULL);
-    gate_attempt_begin(gate_state_next(state), 3, 0);
+    fixture_trial(gate_state_next(state), NULL, LEDGER_STARTED);
     CHECK_OK(gate_state_save(dir, state, &err), &err);
     again = gate_state_load(dir, &err);
     CHECK(again != NULL && json_equal(again, state));
@@ -323,7 +327,6 @@ test_claims_follow_from_runs(void)
 
     CHECK(mkdtemp(dir) != NULL);
     check_claim(state, NULL, "NOT PROVEN", "plain did not run");
-    gate_attempt_begin(row, 1, 0);
     end_row(row, "passed", NULL);
     check_claim(state, NULL, "PARTIAL", "no results of tests were handed over");
     check_claim(state, dir, "PARTIAL", "test-a was not run");
@@ -475,120 +478,7 @@ test_shipped_claims_are_whole(void)
     json_decref(state);
 }
 
-/* ---- lanes ---- */
-
-#define SCRIPT_HEAD                                                            \
-    "#!/bin/sh\n"                                                              \
-    "while [ \"$1\" != --output ]; do shift; done\n"                           \
-    "b=$2/bundle; mkdir -p \"$b\"\n"
-
-static void
-lane_fixture(const char *script, struct lane *lane, json_t *row, char *dir)
-{
-    CLEANUP_FREE char *program = NULL;
-    struct lane_command c = {.output = dir, .dir = dir, .seed = 3};
-    struct error err = {0};
-
-    CHECK(mkdtemp(dir) != NULL);
-    write_file(dir, "ordeal", script, 0);
-    program = xasprintf("%s/ordeal", dir);
-    c.program = program;
-    gate_attempt_begin(row, 3, 0);
-    CHECK_OK(lane_start(lane, row, &c, &err), &err);
-}
-
-static char *
-lane_wait(struct lane *lane)
-{
-    char *problem = NULL;
-
-    for (int i = 0; i < 1000; i++) {
-        if (lane_ended(lane, &problem))
-            return problem;
-        clock_sleep_ns(clock_monotonic(), 10 * NS_PER_MS);
-    }
-    CHECK(!"the process does not end");
-    return NULL;
-}
-
-static void
-lane_clean(struct lane *lane, json_t *state, const char *dir)
-{
-    struct error err = {0};
-
-    lane_release(lane);
-    json_decref(state);
-    CHECK_OK(dir_remove(dir, &err), &err);
-}
-
-static void
-test_lane_finds_the_bundle(void)
-{
-    char dir[] = "/tmp/ordeal-gate-XXXXXX";
-    json_t *state = two_rows(false, NULL), *manifest;
-    struct lane lane;
-    char *problem;
-
-    lane_fixture(SCRIPT_HEAD
-                 "echo '{\"event\":\"started\",\"bundle\":\"'\"$b\"'\"}'\n"
-                 "echo '{\"phase\":\"load\"}' >\"$b/status.json\"\n"
-                 "echo '{\"status\":\"passed\"}' >\"$b/manifest.json\"\n"
-                 "exit 4\n",
-                 &lane, gate_state_next(state), dir);
-    problem = lane_wait(&lane);
-    CHECK(problem == NULL);
-    CHECK_STR(lane.phase, "load");
-    manifest = lane_manifest(&lane);
-    CHECK_STR(json_string_value(json_object_get(manifest, "status")), "passed");
-    json_decref(manifest);
-    lane_clean(&lane, state, dir);
-}
-
-static void
-test_lane_tells_what_went_wrong(void)
-{
-    char dir[] = "/tmp/ordeal-gate-XXXXXX", dir2[] = "/tmp/ordeal-gate-XXXXXX";
-    json_t *state = two_rows(false, NULL);
-    struct lane lane;
-    char *problem;
-
-    lane_fixture("#!/bin/sh\necho 'no such thing' >&2\nexit 64\n", &lane,
-                 gate_state_next(state), dir);
-    problem = lane_wait(&lane);
-    CHECK_STR(problem, "exit status 64: no such thing");
-    free(problem);
-    CHECK(lane_manifest(&lane) == NULL);
-    lane_clean(&lane, state, dir);
-
-    state = two_rows(false, NULL);
-    lane_fixture("#!/bin/sh\nkill -9 $$\n", &lane, gate_state_next(state),
-                 dir2);
-    problem = lane_wait(&lane);
-    CHECK_STR(problem,
-              "its driver was ended by signal 9: the process wrote no message");
-    free(problem);
-    lane_clean(&lane, state, dir2);
-}
-
-static void
-test_old_run_is_ended(void)
-{
-    char dir[] = "/tmp/ordeal-gate-XXXXXX";
-    json_t *state = two_rows(false, NULL), *attempt;
-    struct lane lane;
-
-    lane_fixture("#!/bin/sh\nexec sleep 600\n", &lane, gate_state_next(state),
-                 dir);
-    attempt = json_pack("{s:i, s:I}", "pid", (int)lane.pid, "start_ticks",
-                        (json_int_t)lane.start_ticks + 1);
-    CHECK(lane_end_old(attempt, 0)); /* another process has its number now */
-    json_object_set_new(attempt, "start_ticks",
-                        json_integer((json_int_t)lane.start_ticks));
-    CHECK(!lane_end_old(attempt, 0)); /* it is a zombie until we wait */
-    json_decref(attempt);
-    free(lane_wait(&lane));
-    lane_clean(&lane, state, dir);
-}
+/* ---- the screen ---- */
 
 /* A suite of 200 rows, of which some failed. */
 static json_t *
@@ -603,10 +493,9 @@ many_rows(unsigned violations)
 
     for (i = 0; i < 200; i++)
         row_init(&m.rows[i], i % 2 == 0 ? "even" : "odd");
-    state = gate_state_new(&m, 7, 0);
+    state = fixture_begin(gate_state_new(&m, 7, 0));
     matrix_release(&m);
     json_array_foreach (gate_state_rows(state), i, row) {
-        gate_attempt_begin(row, 1, 0);
         if (i >= 200 - violations)
             end_row(row, "violation", "stale_read");
         else
@@ -631,8 +520,7 @@ test_assertions_that_no_run_met(void)
         json_object_set_new(
             manifest, "sometimes",
             json_pack("{s:b, s:b}", "a snapshot", i == 0, "a split", false));
-        gate_attempt_begin(row, 1, 0);
-        gate_attempt_end(row, manifest, NULL, NS_PER_S);
+        fixture_trial(row, manifest, LEDGER_FINISHED);
     }
     gate_verdict(&out, state, "gate", 0, false);
     CHECK(
@@ -697,7 +585,6 @@ test_metrics_of_a_gate(void)
     json_t *state = two_rows(true, "no KVM"), *row = gate_state_next(state);
     struct buf out;
 
-    gate_attempt_begin(row, 1, 0);
     end_row(row, "violation", "double_allocation");
     json_object_set_new(state, "suite", json_string("a\"b\\c"));
     json_object_set_new(state, "status", json_string("violation"));
@@ -722,6 +609,7 @@ main(void)
     RUN(test_violation_is_never_masked);
     RUN(test_infra_is_tried_once_more);
     RUN(test_interrupted_rows_wait_again);
+    RUN(test_rows_of_another_build_run_again);
     RUN(test_no_manifest_is_internal);
     RUN(test_blocked_and_shortened_rows_are_missing);
     RUN(test_a_row_that_does_not_block);
@@ -731,12 +619,10 @@ main(void)
     RUN(test_build_ids_are_found);
     RUN(test_results_are_handed_over);
     RUN(test_shipped_claims_are_whole);
-    RUN(test_lane_finds_the_bundle);
-    RUN(test_lane_tells_what_went_wrong);
-    RUN(test_old_run_is_ended);
     RUN(test_assertions_that_no_run_met);
     RUN(test_verdict_fits_a_screen);
     RUN(test_rows_by_pattern);
     RUN(test_metrics_of_a_gate);
+    fixture_begin(NULL);
     return tap_done();
 }

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "base/arena.h"
+#include "base/json-get.h"
 #include "base/rng.h"
 #include "harness/shrink/repeat.h"
 #include "harness/shrink/search.h"
@@ -237,22 +238,32 @@ test_repeat(void)
         {"dirty", "lost_write", "invalid"},
         {"unknown", "lost_write", "unknown"},
     };
-    json_auto_t *others = json_pack("[s]", "stale_read");
-    struct repeat r;
+    CLEANUP(ledger_release) struct ledger l = {0};
+    CLEANUP(arena_release) struct arena a = {0};
+    json_auto_t *summary = NULL;
+    struct error err = {0};
 
-    repeat_init(&r);
-    for (size_t i = 0; i < ARRAY_LEN(runs); i++) {
-        json_auto_t *m = manifest_of(runs[i][0], runs[i][1], runs[i][2]);
+    for (size_t i = 0; i <= ARRAY_LEN(runs); i++) {
+        json_auto_t *m = i == ARRAY_LEN(runs)
+                             ? NULL
+                             : manifest_of(runs[i][0], runs[i][1], runs[i][2]);
+        struct ledger_trial t = {.id = arena_printf(&a, "%zu", i),
+                                 .state = LEDGER_FINISHED};
 
-        repeat_add(&r, m);
-        CHECK(!repeat_failed(m, others));
+        if (m == NULL)
+            ledger_trial_fail(&t, STATUS_INFRA, "no bundle", &a);
+        else
+            ledger_trial_read(&t, m, &a);
+        CHECK_OK(ledger_append(&l, &t, NULL, &err), &err);
     }
-    repeat_add(&r, NULL); /* no bundle */
-    CHECK_INT(r.runs, 4);
-    CHECK_INT(r.failed, 2);
-    CHECK_INT(r.void_, 2);
-    CHECK_INT(json_integer_value(json_object_get(r.checkers, "lost_write")), 2);
-    repeat_release(&r);
+    summary = repeat_summary(&l, "s");
+    CHECK_INT(json_get_int(json_object_get(summary, "violation"), "runs"), 4);
+    CHECK_INT(json_get_int(json_object_get(summary, "violation"), "failed"), 2);
+    CHECK_INT(json_get_int(summary, "without_verdict"), 2);
+    CHECK_INT(json_object_size(json_object_get(summary, "checkers")), 1);
+    CHECK_INT(json_get_int(json_get_path(summary, "checkers", "lost_write"),
+                           "failed"),
+              2);
 }
 
 /* A failure that shows only some time after the faults. */

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The end of the last line of a gate or a hunt: what it has not tested. */
+#ifndef ORDEAL_ARTIFACTS_NEVER_RAN_H
+#define ORDEAL_ARTIFACTS_NEVER_RAN_H
+
+#include <jansson.h>
+
+#include "base/buf.h"
+
+/* Appends "; no fault was tested; never ran: A, B", as far as it applies.
+ * 'state' is a gate.json or a hunt.json. */
+void never_ran_put(struct buf *out, const json_t *state);
+
+#endif

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A gate whose trials are made up. There is one at a time. */
+#ifndef ORDEAL_TESTS_GATE_FIXTURE_H
+#define ORDEAL_TESTS_GATE_FIXTURE_H
+
+#include "artifacts/bundle.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "harness/gate/rows.h"
+#include "harness/gate/state.h"
+#include "tests/lib/tap.h"
+
+static struct {
+    json_t *state; /* borrowed */
+    struct ledger ledger;
+    struct known known;
+    const char *build; /* of the next trials, or NULL */
+    int64_t since_ns;
+} fixture;
+
+/* NULL only releases the last one. */
+static inline json_t *
+fixture_begin(json_t *state)
+{
+    ledger_release(&fixture.ledger);
+    known_release(&fixture.known);
+    memset(&fixture, 0, sizeof(fixture));
+    return fixture.state = state;
+}
+
+static inline enum run_status
+fixture_status(void)
+{
+    return gate_weigh(fixture.state, &fixture.ledger, &fixture.known,
+                      fixture.since_ns);
+}
+
+/* Without a manifest the trial's driver has died. One with faults in its row
+ * has a confirmed one. Trial N starts after N seconds. */
+static inline void
+fixture_trial(const json_t *row, const json_t *manifest,
+              enum ledger_state state)
+{
+    CLEANUP(arena_release) struct arena a = {0};
+    char bundle[] = "/tmp/ordeal-gate-XXXXXX";
+    struct ledger_fault fault = {.kind = "kill", .injected = 1, .confirmed = 1};
+    struct error err = {0};
+    struct ledger_trial t = {
+        .id = arena_printf(&a, "%zu", fixture.ledger.count),
+        .state = state,
+        .row = json_get_int(row, "number"),
+        .started_ns = (int64_t)fixture.ledger.count * NS_PER_S,
+        .ended_ns = (int64_t)fixture.ledger.count * NS_PER_S};
+
+    CHECK(mkdtemp(bundle) != NULL);
+    if (manifest == NULL) {
+        ledger_trial_fail(&t, STATUS_INTERNAL, "signal 11", &a);
+    } else {
+        CHECK_INT(
+            json_dump_file(manifest,
+                           arena_printf(&a, "%s/" BUNDLE_MANIFEST, bundle), 0),
+            0);
+        ledger_trial_read(&t, manifest, &a);
+        t.bundle = bundle;
+    }
+    t.faults = &fault;
+    t.fault_count = json_get_bool(row, "faults");
+    t.build = (struct ledger_build){.subject = "s",
+                                    .parts[BUILD_FILES] = fixture.build};
+    CHECK_OK(ledger_append(&fixture.ledger, &t, NULL, &err), &err);
+    fixture_status();
+    CHECK_OK(dir_remove(bundle, &err), &err);
+}
+
+#endif
