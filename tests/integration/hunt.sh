@@ -75,8 +75,8 @@ sys.exit("\n".join(schemas.problems("hunt.json", schemas.load(sys.argv[2]))) or 
 
 echo '- {signature: "replica_divergence*", link: "https://example.org/<1>"}' >"my raft/known-findings.yaml"
 "$ordeal" hunt "./my raft" --budget 1s --lanes 1 --workload register --nemesis pause --format json >next.json 2>next.err
-check 'the next hunt repeats the plan, and keeps a known finding quiet' json_is next.json \
-    'any("known" in f and "bundle" not in f for f in j["findings"])'
+check 'the next hunt repeats the plan, and keeps a known finding with its bundle' json_is next.json \
+    'any("known" in f and "bundle" in f and "shrunk" not in f for f in j["findings"])'
 check 'it continues from the last' json_is next.json "j['continues'] == '${dir##*/}'"
 check 'links stay text' grep -F 'example.org/&lt;1&gt;' "$(json next.json 'j["directory"]')/report.html"
 check_status 'a hunt that ends before its first fault is insufficient' 4 \
