@@ -105,8 +105,9 @@ two_tests() {
 }
 outage() {
     set_key capabilities '[register]'
-    # A child of the server crashes after the first write, and all writes after 20 fail.
-    sed -i '/^def serve/a\    if request["f"] != "read" and counts.get("write", 0) >= 20:\
+    # A child of the server crashes at the first write.  The server stops writing after five
+    # compare-and-sets, so not during the setup of the workload.
+    sed -i '/^def serve/a\    if request["f"] != "read" and counts.get("cas", 0) >= 5:\
         return {"outcome": "fail", "error": "busy"}' kv/server.py
     child='until [ -s {data}/wal ]; do sleep 0.1; done; kill -SEGV \$\$'
     set_key start "sh -c \"$child\" & exec python3 -S /data/opt/server.py {data}"
