@@ -30,18 +30,35 @@ import_bundle(const struct gate *g, const json_t *attempt, const char *stem,
     return bundle == NULL ? NULL : arena_strdup(a, bundle);
 }
 
-static void
-import_without_bundle(struct ledger_trial *t, json_t *attempt, struct arena *a)
+/* Returns as much of the manifest as the attempt has. */
+static json_t *
+import_manifest(const json_t *row, json_t *attempt)
 {
+    json_t *manifest = json_copy(attempt), *checkers = json_array(), *verdict;
+    const char *name;
+
+    json_object_foreach (json_object_get(attempt, "checkers"), name, verdict)
+        json_array_append_new(checkers, json_pack("{s:s, s:O}", "checker", name,
+                                                  "verdict", verdict));
+    json_object_set_new(manifest, "checkers", checkers);
+    json_object_set(manifest, "workload", json_object_get(row, "workload"));
+    /* On a starved host, what a checker says is no finding. */
+    if (json_get_is(attempt, "status", "infra"))
+        json_object_set_new(manifest, "findings", json_array());
+    return manifest;
+}
+
+static void
+import_without_bundle(struct ledger_trial *t, const json_t *manifest,
+                      struct arena *a)
+{
+    int64_t confirmed = json_get_int(manifest, "faults_confirmed");
+
     t->bundle = NULL;
-    ledger_trial_read(t, attempt, a);
-    if (t->status == STATUS_INFRA)
-        t->finding_count = 0;
-    t->fault_count = json_get_int(attempt, "faults_confirmed") > 0;
+    ledger_trial_read(t, manifest, a);
+    t->fault_count = confirmed > 0;
     t->faults[0] = (struct ledger_fault){
-        .kind = "unknown",
-        .injected = json_get_int(attempt, "faults_confirmed"),
-        .confirmed = json_get_int(attempt, "faults_confirmed")};
+        .kind = "unknown", .injected = confirmed, .confirmed = confirmed};
 }
 
 static void
@@ -49,17 +66,18 @@ import_attempt(struct gate *g, json_t *row, json_t *attempt, size_t number)
 {
     CLEANUP(arena_release) struct arena a = {0};
     json_auto_t *manifest = NULL;
-    struct ledger_trial t = {.purpose = json_object_get(row, "provider") == NULL
-                                            ? PURPOSE_CALIBRATION
-                                            : PURPOSE_ROW,
-                             .row = json_get_int(row, "number"),
-                             .started_ns = json_get_int(attempt, "started_ns"),
-                             .scenario = json_get_string(row, "scenario"),
-                             .workload = json_get_string(row, "workload"),
-                             .seed = json_get_string(attempt, "seed"),
-                             .pid = json_get_int(attempt, "pid"),
-                             .start_ticks =
-                                 json_get_int(attempt, "start_ticks")};
+    struct ledger_trial t = {
+        .purpose = json_object_get(row, "provider") == NULL &&
+                           json_get_is(row, "scenario", "calibration")
+                       ? PURPOSE_CALIBRATION
+                       : PURPOSE_ROW,
+        .row = json_get_int(row, "number"),
+        .started_ns = json_get_int(attempt, "started_ns"),
+        .scenario = json_get_string(row, "scenario"),
+        .workload = json_get_string(row, "workload"),
+        .seed = json_get_string(attempt, "seed"),
+        .pid = json_get_int(attempt, "pid"),
+        .start_ticks = json_get_int(attempt, "start_ticks")};
 
     t.stem = arena_printf(&a, GATE_STEM_FORMAT, t.row, number);
     t.id = arena_printf(&a, "%s-%s-%s", json_get_text(g->state, "started_at"),
@@ -74,7 +92,8 @@ import_attempt(struct gate *g, json_t *row, json_t *attempt, size_t number)
         if (manifest != NULL)
             ledger_trial_read(&t, manifest, &a);
         else
-            import_without_bundle(&t, attempt, &a);
+            import_without_bundle(&t, manifest = import_manifest(row, attempt),
+                                  &a);
     }
     pool_record(&g->pool, &t);
     json_object_set_new(attempt, "trial", json_string(t.id));
