@@ -113,6 +113,7 @@ gate_hunt_run(struct gate *g, json_t *record)
 {
     json_auto_t *old = gate_hunt_load(record);
     const char *known = json_get_text(g->state, "known_file");
+    CLEANUP_FREE char *beside = known_path(json_get_text(g->state, "system"));
     const struct gate_hunt_order order = {
         .dir = json_get_text(record, "directory"),
         .resume = old != NULL,
@@ -122,7 +123,8 @@ gate_hunt_run(struct gate *g, json_t *record)
                    .uri = g->options->target.uri,
                    .node_count = (uint64_t)json_get_int(g->state, "nodes")},
         .output = g->options->output,
-        .known = path_exists(known) ? known : NULL,
+        .known =
+            path_exists(known) && strcmp(known, beside) != 0 ? known : NULL,
         .budget_ns = old != NULL ? 0 : pool_left_ns(&g->pool),
         .lanes = g->pool.lanes_wanted};
     struct error failure = {0}, unread = {0};

@@ -237,7 +237,8 @@ gate_write_metrics(const struct gate *g)
     buf_release(&out);
 }
 
-/* Whether --resume would have nothing to do. */
+/* A script that follows each signal with "--resume last" must find the gate,
+ * even if its last row has a result. */
 static bool
 gate_is_finished(const json_t *state)
 {
@@ -249,7 +250,8 @@ gate_is_finished(const json_t *state)
             json_get_bool(row, "other_build"))
             return false;
     }
-    return !json_is_false(json_get_path(state, "hunt", "done"));
+    return !signals_came() &&
+           !json_is_false(json_get_path(state, "hunt", "done"));
 }
 
 /* Everything that is worked out from the rows, and the reports. */

@@ -306,7 +306,10 @@ gate_verdict(struct buf *out, const json_t *state, const char *dir,
                      " earlier runs count only for their findings",
                      json_get_int(state, "other_build_trials"));
     if (!json_get_is(state, "state", "finished"))
-        verdict_line(&v, "note     rows are missing: ordeal gate --resume %s",
+        verdict_line(&v, "note     %s: ordeal gate --resume %s",
+                     json_array_size(json_object_get(state, "never_ran")) > 0
+                         ? "rows are missing"
+                         : "not finished",
                      dir);
     verdict_line(&v, "report   %s/summary.md", dir);
     buf_printf(out, "%s  gate %s  (seed %s)", json_get_text(state, "status"),

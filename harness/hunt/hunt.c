@@ -27,12 +27,22 @@ hunt_has_one_cluster(const struct hunt *h)
     return h->subject.provider->host_count != NULL;
 }
 
+/* The first trial runs whatever the budget. */
+static bool
+hunt_has_searched(const struct hunt *h)
+{
+    for (size_t i = 0; i < h->pool.ledger.count; i++)
+        if (h->pool.ledger.trials[i]->purpose == PURPOSE_SEARCH &&
+            h->pool.ledger.trials[i]->state != LEDGER_INTERRUPTED)
+            return true;
+    return false;
+}
+
 static bool
 hunt_start(void *ctx)
 {
     struct hunt *h = ctx;
-    bool first =
-        pool_busy(&h->pool) == 0 && json_get_int(h->state, "trial_count") == 0;
+    bool first = !hunt_has_searched(h);
     bool reuse = (h->subject.provider->traits & NODE_MACHINE) != 0 &&
                  !hunt_has_one_cluster(h);
     json_auto_t *draft = NULL;
