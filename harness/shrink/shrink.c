@@ -366,8 +366,8 @@ shrink_tick(void *ctx)
 
     if (left_ns <= 0)
         pool_stop(&s->pool);
-    if (left_ns < reserve_ns && search_stage(s->search) < SEARCH_CONFIRM &&
-        search_best(s->search) != SEARCH_CASE_NONE)
+    else if (left_ns < reserve_ns && search_stage(s->search) < SEARCH_CONFIRM &&
+             search_best(s->search) != SEARCH_CASE_NONE)
         shrink_answer(s, json_pack("{s:b}", "hurry", 1));
 }
 
