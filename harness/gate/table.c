@@ -407,6 +407,25 @@ table_junit_hunt(struct buf *out, const json_t *hunt, unsigned counts[3])
     buf_puts(out, "  </testcase>\n");
 }
 
+/* A gate can fail although none of its rows has, and a CI server that reads
+ * only the cases must see that. Returns whether it has added one. */
+static bool
+table_junit_verdict(struct buf *out, const json_t *state, unsigned counts[3])
+{
+    CLEANUP(buf_release) struct buf why = {.max = TABLE_BYTES_MAX};
+
+    if (counts[0] + counts[1] > 0 || json_get_is(state, "status", "passed"))
+        return false;
+    counts[1]++;
+    buf_puts(&why, json_get_text(state, "status"));
+    never_ran_put(&why, state);
+    buf_puts(out, "  <testcase classname=\"gate\" name=\"verdict\">\n    "
+                  "<error message=\"");
+    text_xml(out, buf_text(&why));
+    buf_puts(out, "\"/>\n  </testcase>\n");
+    return true;
+}
+
 static void
 table_junit(struct buf *out, const json_t *state)
 {
@@ -422,14 +441,14 @@ table_junit(struct buf *out, const json_t *state)
     }
     if (hunt != NULL)
         table_junit_hunt(&cases, hunt, counts);
+    i += (hunt != NULL) + table_junit_verdict(&cases, state, counts);
     buf_puts(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
                   "<testsuite name=\"gate ");
     text_xml(out, json_get_text(state, "suite"));
     buf_printf(out,
                "\" tests=\"%zu\" failures=\"%u\" errors=\"%u\" skipped=\"%u\""
                ">\n",
-               json_array_size(gate_state_rows(state)) + (hunt != NULL),
-               counts[0], counts[1], counts[2]);
+               i, counts[0], counts[1], counts[2]);
     buf_append(out, buf_text(&cases), cases.len);
     buf_puts(out, "</testsuite>\n");
     buf_release(&cases);

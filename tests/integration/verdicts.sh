@@ -253,6 +253,8 @@ check 'its last line names that class' never_ran some_faults/gate pause
 check 'and not the other' sh -c '! tail -n 1 some_faults/gate.out | grep "never ran.*crash"'
 check 'a gate whose budget leaves out all faults is insufficient' exits no_faults/gate 4
 check 'its last line names them' never_ran no_faults/gate crash
+check 'its JUnit has an error' grep '<error message="insufficient; no fault was tested' \
+    no_faults/runs/gates/*/junit.xml
 check 'so is a hunt that injected no fault' exits idle_hunt/hunt 4
 check 'its last line names the class' never_ran idle_hunt/hunt first-start
 
