@@ -15,6 +15,9 @@
 
 #include "base/cleanup.h"
 
+/* Stands for the findings beyond a limit, so that known ones hide no other. */
+#define FINDINGS_OVERFLOW "more than can be listed"
+
 enum anomaly {
     FOUND_NONE,
     /* Registers, and other linearizable types. */

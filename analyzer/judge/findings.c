@@ -165,11 +165,8 @@ findings_add_crash(struct findings *f, const json_t *crash)
         if (json_get_text(crash, parts[k][0])[0] != '\0')
             buf_printf(&masked, "%s%s", parts[k][1],
                        json_get_text(crash, parts[k][0]));
-    /* The mask hides a test's name that has digits. */
-    findings_append(f,
-                    strstr(json_get_text(crash, "line"), test) != NULL
-                        ? buf_text(&masked)
-                        : named,
+    /* A test goes by its name: its line may have a message that varies. */
+    findings_append(f, test[0] == '\0' ? buf_text(&masked) : named,
                     buf_text(&masked), name != NULL ? name : "crash", crash);
 }
 

@@ -99,6 +99,26 @@ command_test_name(const char *line)
     return xasprintf("%.*s", (int)len, name);
 }
 
+/* Returns the name of a failure that is no failed test: pytest's error in a
+ * fixture or an import, and Go's panic or failed build. Else NULL. */
+static char *
+command_error_name(const char *line)
+{
+    const char *end = strstr(line, " - "), *file = strstr(line, ".py");
+    char masked[LOG_TEMPLATE_MAX];
+
+    if (strncmp(line, "ERROR ", 6) == 0 && file != NULL &&
+        file < line + 6 + strcspn(line + 6, " ") &&
+        (file[3] == '\0' || file + 3 == end || strncmp(file + 3, "::", 2) == 0))
+        return xasprintf(
+            "%.*s", (int)(end == NULL ? strlen(line) : (size_t)(end - line)),
+            line);
+    if (strncmp(line, "panic: ", 7) == 0 ||
+        (strncmp(line, "FAIL", 4) == 0 && strstr(line, " failed]") != NULL))
+        return xstrdup(log_template(line, strlen(line), masked));
+    return NULL;
+}
+
 /* Adds a witness, unless the test has one. 'test' may be "". */
 static void
 command_add_test(json_t *entry, const char *line, const char *test,
@@ -106,9 +126,9 @@ command_add_test(json_t *entry, const char *line, const char *test,
 {
     json_t *all = json_object_get(entry, "witnesses"), *other;
     /* An error of unittest alone is named by the summary of its run. */
-    const char *alone = test[0] == '\0' || command_names_test(line)
-                            ? line
-                            : "FAILED (errors=1)";
+    const char *alone = test[0] != '\0' && strncmp(line, "ERROR: ", 7) == 0
+                            ? "FAILED (errors=1)"
+                            : line;
     char masked[LOG_TEMPLATE_MAX], text[WITNESS_TEXT_MAX];
     size_t i;
 
@@ -122,7 +142,11 @@ command_add_test(json_t *entry, const char *line, const char *test,
                 "run %" PRId64 " ended with exit status %" PRId64 "%s%s",
                 json_get_int(invoke, "run"), fields_number(&e->fields, "exit"),
                 line[0] == '\0' ? "" : ": ", line);
-    if (json_array_size(all) < COMMAND_TESTS_MAX)
+    if (json_array_size(all) == COMMAND_TESTS_MAX) {
+        test = FINDINGS_OVERFLOW;
+        snprintf(masked, sizeof(masked), "%s", test);
+    }
+    if (json_array_size(all) <= COMMAND_TESTS_MAX)
         json_array_append_new(
             all, json_pack("{s:s, s:s, s:s, s:[I, I], s:s}", "anomaly",
                            anomaly_info(FOUND_FAILED_TEST)->id, "test", test,
@@ -136,21 +160,34 @@ static void
 command_add_tests(json_t *entry, const char *best, const json_t *invoke,
                   const struct event *e)
 {
-    CLEANUP_FREE char *copy = xstrdup(fields_text(&e->fields, "output"));
+    CLEANUP_FREE char *copy =
+        xasprintf("%s\n%s", fields_text(&e->fields, "earlier"),
+                  fields_text(&e->fields, "output"));
+    json_auto_t *errors = json_object();
+    const char *name;
     char *save = NULL;
     bool any = false;
+    json_t *error;
 
     for (char *line = strtok_r(copy, "\r\n", &save); line != NULL;
          line = strtok_r(NULL, "\r\n", &save)) {
         CLEANUP_FREE char *plain = own_line(line, COMMAND_LINE_MAX);
-        CLEANUP_FREE char *test = command_test_name(plain);
+        CLEANUP_FREE char *other = command_error_name(plain);
+        CLEANUP_FREE char *test =
+            other != NULL ? NULL : command_test_name(plain);
 
         if (test != NULL)
             command_add_test(entry, plain, test, invoke, e);
+        json_object_set_new(errors, other, json_string(plain));
         any |= test != NULL;
     }
-    if (!any)
+    json_object_foreach (errors, name, error)
+        command_add_test(entry, any ? json_string_value(error) : best, name,
+                         invoke, e);
+    if (!any && json_object_size(errors) == 0)
         command_add_test(entry, best, "", invoke, e);
+    if (fields_flag(&e->fields, "earlier_cut"))
+        command_add_test(entry, FINDINGS_OVERFLOW, "", invoke, e);
 }
 
 static void

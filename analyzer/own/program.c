@@ -15,7 +15,7 @@
 #include "base/params.h"
 #include "base/program/talk.h"
 
-#define PROGRAM_ANOMALIES_MAX 16
+#define PROGRAM_ANOMALIES_MAX 48
 #define PROGRAM_ANOMALY_MAX 60
 
 /* ---- its output ---- */
@@ -73,6 +73,7 @@ program_add_witnesses(const struct table *t, const json_t *witnesses,
                       json_t *result)
 {
     json_auto_t *entries = json_object();
+    json_auto_t *overflow = json_pack("{s:s}", "anomaly", FINDINGS_OVERFLOW);
     const char *name;
     json_t *witness, *entry;
     size_t i;
@@ -82,7 +83,11 @@ program_add_witnesses(const struct table *t, const json_t *witnesses,
         size_t count = json_object_size(entries);
 
         if (json_object_get(entries, anomaly) == NULL &&
-            count < PROGRAM_ANOMALIES_MAX)
+            count >= PROGRAM_ANOMALIES_MAX) {
+            free(anomaly);
+            anomaly = program_anomaly(overflow);
+        }
+        if (json_object_get(entries, anomaly) == NULL)
             json_object_set_new(
                 entries, anomaly,
                 json_pack("{s:s++, s:s, s:i, s:s, s:o}", "checker", OWN_CHECKER,

@@ -342,6 +342,7 @@ talk_take_tail(struct talk *t)
     if (t->read.len > kept + kept / 2) {
         memmove(t->read.data, t->read.data + t->read.len - kept, kept + 1);
         t->read.len = kept;
+        t->cut = true;
     }
     before = t->read.len;
     if (t->out >= 0 && !talk_take_output(t))

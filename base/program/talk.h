@@ -45,6 +45,7 @@ struct talk {
     int log;   /* -1: what it says is dropped */
     size_t logged;
     struct buf read; /* from its output, not yet asked for */
+    bool cut;        /* talk_wait() has dropped old output */
     char said[256];  /* the end of what it says */
 };
 

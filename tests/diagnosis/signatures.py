@@ -171,7 +171,17 @@ SEVERAL: list[tuple[str, list[Json], list[str]]] = [
                                 "not ok 5 - later # TODO", "test a::b2 ... FAILED",
                                 "ERROR: test_c (m.C)", "FAILED (errors=1)", "FAIL: TestConnect")),
      [f"test_command: {name}"
-      for name in ("t.py::test_v1", "ipv6", "a::b2", "test_c (m.C)", "FAIL: TestConnect")]),
+      for name in ("t.py::test_v1", "ipv6", "a::b2", "test_c (m.C)", "TestConnect")]),
+    ("", run(COMMAND, *test_run("FAILED t.py::test_id - KeyError: qzx", "ERROR lost the link",
+                                "ERROR t.py::test_new - RuntimeError", "panic: test timed out",
+                                "FAIL\tex/c [build failed]"),
+             *test_run("FAILED t.py::test_id - KeyError: wvk")),
+     [f"test_command: {name}" for name in ("t.py::test_id", "ERROR t.py::test_new",
+                                           "panic: test timed out", "FAIL ex/c [build failed]")]),
+    ("", run(OWN, note("services"), *call("get", {"mutation": False}, {}),
+             *(note("exit", "n1", service="db", pid=5, status=n) for n in range(1, 60))),
+     [f"unexpected_exit: db, exit status {n}" for n in range(1, 49)]
+     + ["unexpected_exit: more than can be listed"]),
 ]
 
 
@@ -214,6 +224,11 @@ def own_checks(work: str) -> Iterator[Point]:
                            f"echo '{json.dumps(said)}'"], stdout=subprocess.PIPE, check=False)
     yield "each anomaly of a checker program", differ(
         signatures(json.loads(done.stdout))[:2], ["own_checker: w, a", "own_checker: w, b"])
+    said["witnesses"] = [{"anomaly": "a" * length} for length in range(1, 55)]
+    done = subprocess.run([ORDEAL, "check", path, "--format", "json", "--program",
+                           f"echo '{json.dumps(said)}'"], stdout=subprocess.PIPE, check=False)
+    yield "too many anomalies are a finding", differ(
+        signatures(json.loads(done.stdout))[48], "own_checker: w, more-than-can-be-listed")
 
 
 def early_reads(work: str) -> Iterator[Point]:

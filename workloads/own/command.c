@@ -24,7 +24,9 @@
 
 #define COMMAND_TIMEOUT_NS (600 * NS_PER_S)
 #define COMMAND_OUTPUT_MAX 4096 /* in the history */
-#define COMMAND_LOGS_MAX 8      /* of runs that did not pass */
+#define COMMAND_EARLIER_MAX 32768
+#define COMMAND_EARLIER_LINE_MAX 400
+#define COMMAND_LOGS_MAX 8 /* of runs that did not pass */
 
 struct command {
     struct own own;
@@ -159,10 +161,9 @@ command_save(const struct command_client *c, const struct operation *op,
 
 /* Returns the end of the output as UTF-8 without control characters. */
 static char *
-command_tail(struct arena *a, const struct buf *output)
+command_tail(struct arena *a, const struct buf *output, size_t max)
 {
-    size_t len =
-        output->len < COMMAND_OUTPUT_MAX ? output->len : COMMAND_OUTPUT_MAX;
+    size_t len = output->len < max ? output->len : max;
     char *text = arena_alloc(a, len + 1);
     json_auto_t *valid = NULL;
 
@@ -180,12 +181,47 @@ command_tail(struct arena *a, const struct buf *output)
     return text;
 }
 
+/* Keeps the lines before the tail that may report a failure. The checker knows
+ * the test frameworks, and decides. */
+static void
+command_keep_earlier(struct arena *a, const struct talk *talk,
+                     struct fields *fields)
+{
+    const struct buf *output = &talk->read;
+    static const char *const signs[] = {"FAIL", "not ok ", "ERROR: test",
+                                        "panic: "};
+    CLEANUP(buf_release) struct buf kept = {.max = 2 * COMMAND_EARLIER_MAX};
+    const char *at = buf_text(output), *end = at + output->len;
+
+    while (end - at > COMMAND_OUTPUT_MAX && kept.len < COMMAND_EARLIER_MAX) {
+        const char *newline = memchr(at, '\n', (size_t)(end - at));
+        size_t len = (size_t)((newline == NULL ? end : newline) - at);
+        size_t most =
+            len < COMMAND_EARLIER_LINE_MAX ? len : COMMAND_EARLIER_LINE_MAX;
+        bool keep = memmem(at, most, "ERROR", 5) != NULL &&
+                    memmem(at, most, ".py::", 5) != NULL;
+
+        for (size_t i = 0; i < ARRAY_LEN(signs); i++)
+            keep |= memmem(at, most, signs[i], strlen(signs[i])) != NULL;
+        while (most < len && most > 0 && (at[most] & 0xc0) == 0x80)
+            most--;
+        if (keep)
+            buf_printf(&kept, "%.*s\n", (int)most, at);
+        at += len + (newline != NULL);
+    }
+    if (kept.len > 0)
+        fields_set_string(a, fields, "earlier",
+                          command_tail(a, &kept, kept.len));
+    if (kept.len >= COMMAND_EARLIER_MAX || talk->cut)
+        fields_set_bool(a, fields, "earlier_cut", true);
+}
+
 static void
 command_conclude(struct command_client *c, const struct operation *op,
                  const struct talk *talk, int status, int64_t timeout_ns,
                  struct arena *a, struct attempt_result *ret)
 {
-    const char *tail = command_tail(a, &talk->read);
+    const char *tail = command_tail(a, &talk->read, COMMAND_OUTPUT_MAX);
     const char *line = strrchr(tail, '\n');
     char what[TALK_ENDING_MAX];
 
@@ -202,8 +238,10 @@ command_conclude(struct command_client *c, const struct operation *op,
         return;
     }
     command_save(c, op, status == 0, &talk->read);
-    if (status != 0)
+    if (status != 0) {
         fields_set_string(a, &ret->fields, "output", tail);
+        command_keep_earlier(a, talk, &ret->fields);
+    }
     if (!talk_ended_badly(status, timeout_ns, what)) {
         ret->kind = EVENT_OK;
         return;

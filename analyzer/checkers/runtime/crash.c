@@ -8,7 +8,8 @@
 #include "base/json-get.h"
 #include "base/log-template.h"
 
-#define CRASHES_MAX 16
+/* Fewer than the driver records of one node, so its limit shows here, too. */
+#define CRASHES_MAX 48
 /* Exits and log lines are recorded when they reach the driver. */
 #define CRASH_LATE_S 2
 
@@ -121,4 +122,9 @@ crash_add(struct checker_run *run, const struct remark *log,
     }
     if (json_array_size(all) < CRASHES_MAX)
         json_array_append(all, crash);
+    else if (json_array_size(all) == CRASHES_MAX)
+        json_array_append_new(all, json_pack("{s:s, s:s, s:s, s:O}", "line",
+                                             FINDINGS_OVERFLOW, "frame", "",
+                                             "text", text, "events",
+                                             json_object_get(crash, "events")));
 }
