@@ -31,6 +31,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/gate/claims.c %D%/gate/claims.h \
 	%D%/gate/derive.c %D%/gate/derive.h \
 	%D%/gate/findings.c %D%/gate/findings.h \
+	%D%/gate/fingerprint.c %D%/gate/fingerprint.h \
 	%D%/gate/gate-internal.h %D%/gate/gate-open.c \
 	%D%/gate/gate.c %D%/gate/gate.h \
 	%D%/gate/gate-hunt.c %D%/gate/import.c \

@@ -11,6 +11,7 @@
 #include "base/signals.h"
 #include "harness/gate/budget.h"
 #include "harness/gate/derive.h"
+#include "harness/gate/fingerprint.h"
 #include "harness/gate/gate-internal.h"
 #include "harness/gate/promises.h"
 #include "harness/gate/state.h"
@@ -234,6 +235,22 @@ gate_open_old(struct gate *g, struct error *err)
     return json_object_set_new(g->state, "state", json_string("running"));
 }
 
+/* A suite without --system may test several systems; its trials show a change.
+ */
+static void
+gate_check_build(struct gate *g)
+{
+    CLEANUP(subject_release) struct subject s = {0};
+    const struct target target = {
+        .system = json_get_string(g->state, "system"),
+        .provider = json_get_string(g->state, "provider"),
+        .node_count = (uint64_t)json_get_int(g->state, "nodes")};
+    struct error ignored = {0}; /* the rows that are left will say it */
+
+    if (target.system != NULL && subject_open(&s, &target, &ignored) == 0)
+        fingerprint_check(&s, &g->pool, g->state);
+}
+
 int
 gate_open(struct gate *g, struct error *err)
 {
@@ -243,6 +260,7 @@ gate_open(struct gate *g, struct error *err)
         (json_object_get(g->state, "pending") != NULL &&
          gate_calibrate(g, err) < 0))
         return -1;
+    gate_check_build(g);
     gate_save(g);
     return 0;
 }

@@ -53,7 +53,7 @@ hunt_add_coverage(struct hunt *h, const struct ledger_trial *t,
     json_t *sometimes = json_object_get(h->state, "sometimes"), *item;
     const char *message;
 
-    if (t->workload != NULL)
+    if (t->workload != NULL && t->purpose == PURPOSE_SEARCH)
         tally_add(json_object_get(h->state, "workloads"), t->workload, 1);
     tally_add(h->state, "operations", t->operations);
     for (size_t i = 0; i < t->fault_count; i++)

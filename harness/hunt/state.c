@@ -10,6 +10,7 @@
 
 #include "base/file.h"
 #include "base/process.h"
+#include "harness/gate/fingerprint.h"
 #include "harness/hunt/hunt-internal.h"
 #include "harness/jobs/work-dir.h"
 
@@ -246,6 +247,7 @@ hunt_open(struct hunt *h, struct error *err)
         pool_resume(&h->pool, json_object_get(h->state, "running"), output,
                     err) < 0)
         return -1;
+    fingerprint_check(&h->subject, &h->pool, h->state);
     h->pool.zero_ns = clock_now_ns(clock_monotonic()) -
                       json_get_int(h->state, "spent_ms") * NS_PER_MS;
     h->catalogue = catalogue_open(h->catalogue, &h->swarm);

@@ -139,20 +139,59 @@ settle_processes(json_t *processes, struct error *err)
     return 0;
 }
 
+/* The output directory may have moved since the run named its bundle. */
+static char *
+settle_find_bundle(const struct pool *p, const char *output, const char *named)
+{
+    const char *const places[][2] = {{output, ""},
+                                     {p->dir, ""},
+                                     {p->dir, "/runs"},
+                                     {p->dir, "/calibration"}};
+    const char *run = named == NULL ? NULL : strrchr(named, '/');
+    const char *scenario =
+        run == NULL ? NULL : memrchr(named, '/', (size_t)(run - named));
+
+    for (size_t i = 0;
+         scenario != NULL && !path_exists(named) && i < ARRAY_LEN(places);
+         i++) {
+        CLEANUP_FREE char *moved =
+            xasprintf("%s%s%s", places[i][0], places[i][1], scenario);
+
+        if (path_exists(moved))
+            return realpath(moved, NULL);
+    }
+    return named == NULL ? NULL : xstrdup(named);
+}
+
 /* A trial that ran to its end without its pool counts like any other. */
 static void
-settle_old_trial(struct pool *p, const struct ledger_trial *t, bool was_alive)
+settle_old_trial(struct pool *p, const struct ledger_trial *t,
+                 const char *output, bool was_alive)
 {
     CLEANUP_FREE char *path =
         xasprintf("%s/%s.out", p->dir, t->stem == NULL ? "" : t->stem);
     CLEANUP_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC);
+    CLEANUP(arena_release) struct arena a = {0};
     int64_t offset = t->offset;
     json_auto_t *first = lane_next_line(fd, &offset);
     json_auto_t *last = lane_next_line(fd, &offset);
+    CLEANUP_FREE char *bundle =
+        settle_find_bundle(p, output, json_get_string(first, "bundle"));
+    bool gone = bundle == NULL || !path_exists(bundle);
+    struct ledger_trial told = *t;
 
-    json_decref(settle_trial(
-        p, t, json_get_string(first, "bundle"),
-        was_alive || !json_get_is(last, "event", "finished"), NULL));
+    if (!gone ||
+        !json_get_is(last, "status", run_status_name(STATUS_VIOLATION))) {
+        json_decref(settle_trial(
+            p, t, bundle, was_alive || !json_get_is(last, "event", "finished"),
+            NULL));
+        return;
+    }
+    /* Its bundle was deleted, but its last line still has the status. */
+    told.state = LEDGER_FINISHED;
+    told.ended_ns = clock_wall_ns();
+    ledger_trial_read(&told, last, &a);
+    pool_record(p, &told);
 }
 
 int
@@ -179,7 +218,7 @@ pool_resume(struct pool *p, const json_t *others, const char *output,
     for (size_t i = 0; i < p->ledger.count; i++)
         if (p->ledger.trials[i]->state == LEDGER_STARTED)
             settle_old_trial(
-                p, p->ledger.trials[i],
+                p, p->ledger.trials[i], output,
                 json_get_bool(json_array_get(processes, k++), "alive"));
     if (run_recover(output, &count, &left) < 0)
         log_warning("recover", "%s, continuing", left.text);

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "analyzer/analyzer.h"
+#include "artifacts/issue/issue.h"
 #include "base/json-get.h"
 #include "base/yaml.h"
 #include "harness/deployment/inventory.h"
@@ -116,18 +117,55 @@ build_version(struct arena *a, const char *text)
     return masked;
 }
 
+/* A word of a command counts as one of its files. But "--junitxml out.xml" and
+ * "> test.log" name reports, which each trial writes anew. */
+static bool
+build_is_report(const char *hash_line, const char *definition)
+{
+    static const char *const endings[] = {".xml", ".json", ".html", ".log",
+                                          ".txt", ".out",  ".tap"};
+    const char *path = strstr(hash_line, "  ./"),
+               *ending = strrchr(hash_line, '.');
+    CLEANUP_FREE char *word = path == NULL ? NULL : xasprintf(" %s", path + 4);
+
+    for (size_t i = 0; word != NULL && i < ARRAY_LEN(endings); i++)
+        if (strcmp(ending, endings[i]) == 0)
+            return strstr(definition, word) != NULL ||
+                   strstr(definition, path + 1) != NULL;
+    return false;
+}
+
+void
+ledger_build_read_inputs(struct ledger_build *b, const char *bundle,
+                         struct arena *a)
+{
+    CLEANUP_FREE char *definition = issue_read(bundle, "system.json");
+    CLEANUP_FREE char *hashes = issue_read(bundle, ISSUE_HASHES);
+    json_t *files = hashes[0] == '\0' ? NULL : json_array();
+    char *save = NULL;
+
+    for (char *line = strtok_r(hashes, "\n", &save); line != NULL;
+         line = strtok_r(NULL, "\n", &save))
+        if (!build_is_report(line, definition))
+            json_array_append_new(files,
+                                  json_stringn(line, strcspn(line, " ")));
+    if (json_array_size(files) == 0)
+        json_decref(TAKE(files));
+    b->parts[BUILD_DEFINITION] =
+        build_digest(a, json_loads(definition, 0, NULL));
+    b->parts[BUILD_FILES] = build_digest(a, files);
+}
+
 static void
 bundle_read_build(struct ledger_trial *t, const json_t *manifest,
                   struct arena *a)
 {
-    CLEANUP_FREE char *path = xasprintf("%s/system.json", t->bundle);
     json_auto_t *facts = json_object();
     const char **parts = t->build.parts;
 
     inventory_facts(t->bundle, facts);
     t->build.subject = build_subject(t->bundle, manifest, a);
-    parts[BUILD_DEFINITION] = build_digest(a, json_load_file(path, 0, NULL));
-    parts[BUILD_FILES] = bundle_copy_text(a, facts, "system_sha256");
+    ledger_build_read_inputs(&t->build, t->bundle, a);
     if (!build_was_seen_whole(t))
         return;
     parts[BUILD_IMAGES] = bundle_copy_text(a, facts, "system_images");

@@ -149,6 +149,10 @@ bool ledger_trial_is_newer(const struct ledger_trial *a,
 void ledger_trial_read(struct ledger_trial *t, const json_t *manifest,
                        struct arena *a);
 
+/* Fills in the parts of a build that are known before a trial starts. */
+void ledger_build_read_inputs(struct ledger_build *b, const char *bundle,
+                              struct arena *a);
+
 /* Fills in a trial that left no bundle. */
 void ledger_trial_fail(struct ledger_trial *t, enum run_status status,
                        const char *text, struct arena *a);

@@ -96,9 +96,9 @@ two_anomalies() {
     gate
 }
 two_tests() {
-    # The names differ only in a digit.
-    printf '%s\n' 'echo FAILED api.py::test_v1_login' 'echo FAILED api.py::test_v2_login' \
-        'exit 1' >kv/suite.sh
+    # The names differ only in a digit, and much output follows the new failure.
+    printf '%s\n' 'echo FAILED api.py::test_v2_login' 'seq 5000' \
+        'echo FAILED api.py::test_v1_login' 'exit 1' >kv/suite.sh
     set_key workloads '{suite: {command: sh suite.sh}}'
     row none suite 1s
     gate
@@ -139,6 +139,32 @@ rebuilt_broken() {
 rebuilt_correct() {
     rebuild '1a # another build'
 }
+# A finished gate, and a test command that writes its report beside the system.
+rebuilt_later() {
+    set_key workloads '{suite: {command: "sh suite.sh report.xml"}}'
+    sed -i '/^echo/,$c date +%N >"$1"' kv/suite.sh
+    row none suite 1s
+    row none suite 1s
+    gate
+    step same gate --resume runs/gates/*/
+    cp runs/gates/*/gate.json same.json
+    printf '%s\n' 'exit 1' >>kv/suite.sh
+    step resume gate --resume runs/gates/*/
+}
+# The run ends after its gate was killed.  Then its bundle is deleted.
+orphan() {
+    set_key env '{BUG: invent}'
+    row none register 2s
+    "$ordeal" gate ./rows.yaml --system ./kv >gate.out 2>gate.err &
+    until grep -qs started runs/gates/*/*.out || ! kill -0 $!; do sleep 0.1; done
+    kill -KILL $!
+    for _ in $(seq 600); do
+        ! grep -qs finished runs/gates/*/*.out || break
+        sleep 0.1
+    done
+    rm -r runs/none
+    step resume gate --resume last
+}
 some_faults() {
     set_key tolerates '[crash, pause]'
     row crash register 4s kill
@@ -163,10 +189,11 @@ repeats() {
 }
 
 # The long cases mostly wait.  The short ones run beside them, one after the other.
-for case in outage forgotten idle_hunt once rebuilt_broken rebuilt_correct; do
+for case in outage forgotten idle_hunt once rebuilt_broken rebuilt_correct rebuilt_later; do
     start $case
 done
-for case in only_known no_command no_row two_anomalies two_tests some_faults no_faults repeats; do
+for case in only_known no_command no_row two_anomalies two_tests some_faults no_faults repeats \
+    orphan; do
     start $case
     wait $!
 done
@@ -247,6 +274,11 @@ for case in rebuilt_broken rebuilt_correct; do
 done
 check 'a new build that loses writes in a crash fails' exits rebuilt_broken/resume 1
 check 'a correct one passes' exits rebuilt_correct/resume 0
+check 'a report of a test command is no new build' exits rebuilt_later/gate 0
+check 'a finished gate of the same build runs nothing' json_is rebuilt_later/same.json \
+    'j["status"] == "passed" and all(len(r["attempts"]) == 1 for r in j["rows"])'
+check 'one of another build runs its rows again' exits rebuilt_later/resume 1
+check 'a violation outlives its bundle' exits orphan/resume 1
 
 check 'a gate whose budget leaves out one class of two passes' exits some_faults/gate 0
 check 'its last line names that class' never_ran some_faults/gate pause
