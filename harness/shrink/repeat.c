@@ -198,6 +198,7 @@ repeat_record(void *ctx, const struct run_result *result)
     else
         ledger_trial_fail(&t, result->status, "the run left no manifest", &a);
     pool_record(&r->pool, &t);
+    r->left--;
     r->started_ns = t.ended_ns;
 }
 
@@ -212,6 +213,7 @@ repeat_trials(struct repeat *r)
         pool_run(&r->pool, &ops, r);
         return;
     }
+    r->left = r->options.trial_count;
     r->options.finished = repeat_record;
     r->started_ns = clock_wall_ns();
     if (run_scenario(&r->options, &r->reply->result, &err) < 0)
