@@ -37,7 +37,7 @@ check 'a tool that dies with only stderr fails' \
 check 'a silent failure in the middle of a pipeline fails' \
     with_broken sort 'cat >/dev/null; exit 2' finds 'exit status 2' crowded
 check 'an error of grep is not taken for no match' \
-    with_broken grep '[ "$1" != -nE ] || exit 2; exec /bin/grep "$@"' \
+    with_broken grep '[ "$1" != -nP ] || exit 2; exec /bin/grep "$@"' \
     finds 'exit status' unfinished
 check 'an unknown check fails' finds 'no such check' no_such_check
 
