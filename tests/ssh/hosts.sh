@@ -285,7 +285,8 @@ hosts="[{host: h1, address: '2001:db8::1'}, {host: h2, address: '2001:db8::2'}]"
 check_status 'hosts can reach each other over IPv6' 0 "$ordeal" doctor --provider ssh
 
 hosts='' settings 'deny: [netem]'
-check_status 'a hunt takes one lane' 0 "$ordeal" hunt replica --budget 45s --lanes 2
+check_status 'a hunt takes one lane' 0 "$ordeal" hunt replica --budget 45s --lanes 2 \
+    --nemesis none
 check 'and no trial finds its hosts in use' not grep -r 'in use by' runs
 cat >suite.yaml <<END
 id: two
