@@ -11,6 +11,7 @@
  *                  {"text", "events": [...]}}],
  *    "findings": [{"signature", "former"?, "checker", "anomaly", "key"?,
  *                  "nodes", "events", "time_ns"?, "text"}],
+ *    "suspects": [{"signature", "kind", "count", "text", ...}], (of a run)
  *    "operations": {...}, "evidence": {...}}
  * The verdict is the worst of all checkers: invalid > unknown > valid.
  *

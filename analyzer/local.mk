@@ -17,6 +17,7 @@ libordeal_analyzer_a_SOURCES = \
 	%D%/calls/txn-level.c %D%/calls/txn-level.h \
 	%D%/calls/unused.c %D%/calls/unused.h \
 	%D%/judge/findings.c %D%/judge/findings.h \
+	%D%/judge/suspects.c %D%/judge/suspects.h \
 	%D%/judge/guess.c \
 	%D%/judge/judge-model.c %D%/judge/judge-model.h \
 	%D%/judge/judge-result.c %D%/judge/judge-result.h \

@@ -181,6 +181,7 @@ bundle_setup(struct bundle *b, const char *runs, const char *scenario,
     b->runs = realpath(runs, NULL);
     if (b->runs == NULL)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "%s", runs);
+    redact_keep(b->runs);
     if (bundle_make_dir(b, wall_ns, err) < 0)
         return -1;
     return bundle_link(b, "current", err);

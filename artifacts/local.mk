@@ -29,6 +29,7 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/scrub.c %D%/scrub.h \
 	%D%/secrets.c %D%/secrets.h \
 	%D%/never-ran.c %D%/never-ran.h \
+	%D%/suspects.c %D%/suspects.h \
 	%D%/status.c %D%/status.h \
 	%D%/summary.c \
 	%D%/watch.c %D%/watch.h

@@ -248,6 +248,8 @@ report_borrowed(const json_t *json)
 json_t *
 report_to_json(const struct run_report *r)
 {
+    static const char *const copied[] = {"diagnosis", "findings", "suspects",
+                                         "routine"};
     enum run_status status = report_status(r);
     json_t *m = json_object(), *checker;
     char seed[24];
@@ -267,12 +269,10 @@ report_to_json(const struct run_report *r)
     json_object_set_new(m, "exit_status",
                         json_integer(run_status_exit(status)));
     json_object_set_new(m, "reasons", report_reasons_json(r));
-    if (json_object_get(r->analysis, "diagnosis") != NULL)
-        json_object_set(m, "diagnosis",
-                        json_object_get(r->analysis, "diagnosis"));
-    if (json_object_get(r->analysis, "findings") != NULL)
-        json_object_set(m, "findings",
-                        json_object_get(r->analysis, "findings"));
+    for (i = 0; i < ARRAY_LEN(copied); i++)
+        json_object_set(m, copied[i], json_object_get(r->analysis, copied[i]));
+    json_object_set(m, "errors",
+                    json_get_path(r->analysis, "evidence", "error_counts"));
     json_object_set_new(m, "system", report_string(r->system));
     json_object_set_new(m, "workload", report_string(r->workload));
     json_object_set_new(m, "provider", report_string(r->provider));

@@ -12,6 +12,7 @@
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/faults.h"
 #include "artifacts/report.h"
+#include "artifacts/suspects.h"
 #include "base/arena.h"
 #include "base/clock.h"
 #include "base/json-get.h"
@@ -454,6 +455,7 @@ summary_render(const struct run_report *r, struct buf *out)
     summary_checkers(r, &rest);
     summary_faults(r, &rest);
     summary_timeline(r, &rest);
+    suspects_markdown(&rest, json_object_get(r->analysis, "suspects"));
     summary_notes(r, &rest);
     if (rest.len > 0) {
         buf_puts(out, "\n<details><summary>What it rests on</summary>\n");

@@ -41,6 +41,7 @@ libordeal_base_a_SOURCES = \
 	%D%/signals.c %D%/signals.h \
 	%D%/suggest.c %D%/suggest.h \
 	%D%/text/drawing.c %D%/text/drawing.h \
+	%D%/text/phrases.c %D%/text/phrases.h \
 	%D%/text/quote.c %D%/text/quote.h \
 	%D%/text/redact.c %D%/text/redact.h \
 	%D%/text/terminal.c %D%/text/terminal.h \

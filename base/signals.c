@@ -11,7 +11,11 @@
  * the supervisor then passes on what this process got already. */
 #define SIGNALS_APART_NS (500 * NS_PER_MS)
 
+/* Leaves 3 of 10 s for an attempt in flight. */
+#define SIGNALS_GRACE_NS (7 * NS_PER_S)
+
 static volatile sig_atomic_t signals;
+static _Atomic int64_t signals_due_ns; /* 0: no wait has to end */
 
 static void
 signals_take(int signo)
@@ -19,10 +23,11 @@ signals_take(int signo)
     static int64_t last_ns;
     int64_t now_ns = clock_now_ns(clock_monotonic());
 
-    (void)signo;
     if (signals == 0 || now_ns - last_ns >= SIGNALS_APART_NS)
         signals++;
     last_ns = now_ns;
+    if (signo != SIGNALS_PATIENT && signals_due_ns == 0)
+        signals_due_ns = now_ns + SIGNALS_GRACE_NS;
 }
 
 void
@@ -33,6 +38,7 @@ signals_catch(void)
     sigaction(SIGINT, &action, NULL);
     sigaction(SIGTERM, &action, NULL);
     sigaction(SIGHUP, &action, NULL);
+    sigaction(SIGNALS_PATIENT, &action, NULL);
 }
 
 int
@@ -45,4 +51,18 @@ bool
 signals_came(void)
 {
     return signals > 0;
+}
+
+bool
+signals_overdue(void)
+{
+    int64_t due_ns = signals_due_ns;
+
+    return due_ns != 0 && clock_now_ns(clock_monotonic()) >= due_ns;
+}
+
+bool
+signals_hurry(void)
+{
+    return signals > 1 || signals_overdue();
 }

@@ -9,7 +9,11 @@
 #ifndef ORDEAL_BASE_SIGNALS_H
 #define ORDEAL_BASE_SIGNALS_H
 
+#include <signal.h>
 #include <stdbool.h>
+
+/* A request that ends a run's window, and leaves the later waits their time. */
+#define SIGNALS_PATIENT SIGUSR1
 
 void signals_catch(void);
 
@@ -18,5 +22,11 @@ int signals_count(void);
 
 /* Whether any came: the 'given_up' of waits. */
 bool signals_came(void);
+
+/* Whether the first came so long ago that heals are given up, too. */
+bool signals_overdue(void);
+
+/* That, or a second one came: the 'given_up' of waits for more evidence. */
+bool signals_hurry(void);
 
 #endif

@@ -15,7 +15,9 @@ libordeal_driver_a_SOURCES = \
 	%D%/deployment/logs/crashes.c %D%/deployment/logs/crashes.h \
 	%D%/deployment/logs/exceptions.c \
 	%D%/deployment/logs/panics.c \
+	%D%/deployment/logs/levels.c \
 	%D%/deployment/logs/scan.c %D%/deployment/logs/scan.h \
+	%D%/deployment/logs/stream.c %D%/deployment/logs/stream.h \
 	%D%/deployment/logs/syntax.h \
 	%D%/deployment/loss.c %D%/deployment/loss.h \
 	%D%/deployment/monitor.c %D%/deployment/monitor.h \
@@ -33,6 +35,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/gate/findings.c %D%/gate/findings.h \
 	%D%/gate/fingerprint.c %D%/gate/fingerprint.h \
 	%D%/gate/gate-internal.h %D%/gate/gate-open.c \
+	%D%/gate/gaps.c %D%/gate/gaps.h \
 	%D%/gate/gate.c %D%/gate/gate.h \
 	%D%/gate/gate-hunt.c %D%/gate/import.c \
 	%D%/gate/rows.c %D%/gate/rows.h \
@@ -64,6 +67,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/ledger/builds.c %D%/ledger/builds.h \
 	%D%/ledger/fault-names.c %D%/ledger/fault-names.h \
 	%D%/ledger/known.c %D%/ledger/known.h \
+	%D%/ledger/suspects.c %D%/ledger/suspects.h \
 	%D%/ledger/ledger.c %D%/ledger/ledger.h \
 	%D%/ledger/verdict.c %D%/ledger/verdict.h \
 	%D%/ledger/from-bundle.c %D%/ledger/record.c \

@@ -9,6 +9,7 @@
 #include <assert.h>
 #include <inttypes.h>
 
+#include "base/signals.h"
 #include "nemesis/nemesis-internal.h"
 #include "nemesis/node/probe.h"
 
@@ -59,13 +60,13 @@ end_harms(const struct nemesis *n, const struct nemesis_active *a,
 /* Returns how many faults harm these nodes; *ret is the first of them. */
 static unsigned
 end_count(const struct nemesis *n, node_set nodes,
-          const struct plan_entry **ret)
+          const struct nemesis_active **ret)
 {
     unsigned count = 0;
 
     for (unsigned i = 0; i < n->active_count; i++)
         if (end_harms(n, n->active[i], nodes) && count++ == 0)
-            *ret = n->active[i]->entry;
+            *ret = n->active[i];
     return count;
 }
 
@@ -73,7 +74,7 @@ static int
 end_heal(struct nemesis *n, node_set nodes, int64_t deadline_ns,
          struct error *err)
 {
-    const struct plan_entry *first = NULL;
+    const struct nemesis_active *first = NULL;
     unsigned left;
 
     assert(!n->threaded);
@@ -88,7 +89,7 @@ end_heal(struct nemesis *n, node_set nodes, int64_t deadline_ns,
         }
         nemesis_end_forced(n);
         left = end_count(n, nodes, &first);
-        if (left == 0 ||
+        if (left == 0 || signals_overdue() ||
             nemesis_now_ns(n) + NEMESIS_HEAL_RETRY_NS > deadline_ns)
             break;
         clock_sleep_ns(n->world.clock, NEMESIS_HEAL_RETRY_NS);
@@ -97,9 +98,10 @@ end_heal(struct nemesis *n, node_set nodes, int64_t deadline_ns,
     if (left == 0)
         return 0;
     return error_set(err, ERROR_ENVIRONMENT,
-                     "fault %" PRIu64 " (%s): its heal is not proven%s",
-                     first->id, first->ops->name,
-                     left > 1 ? ", nor that of others" : "");
+                     "fault %" PRIu64 " (%s): its heal is not proven%s%s%s",
+                     first->entry->id, first->entry->ops->name,
+                     left > 1 ? ", nor that of others" : "",
+                     first->unhealed[0] == '\0' ? "" : ": ", first->unhealed);
 }
 
 int
@@ -129,7 +131,7 @@ static node_set
 end_search_quorum(const struct nemesis *n, const struct target_view *view)
 {
     node_set all = node_set_all(n->world.cluster->node_count), best = all;
-    const struct plan_entry *ignored;
+    const struct nemesis_active *ignored;
     unsigned fewest = UINT32_MAX;
 
     for (node_set nodes = 1; nodes <= all; nodes++) {

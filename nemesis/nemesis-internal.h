@@ -84,10 +84,11 @@ struct nemesis_active {
     bool healed;   /* heal said so, and the proof of that runs */
     bool gone;     /* healed and proven, or skipped */
 
-    bool forced;      /* it gets one attempt to heal now, whatever is due */
-    bool interrupted; /* a reboot may have erased it; to be proven again */
-    bool settled;     /* 'last' also serves as the proof before the heal */
-    bool self_healed; /* recorded */
+    bool forced;        /* it gets one attempt to heal now, whatever is due */
+    bool interrupted;   /* a reboot may have erased it; to be proven again */
+    bool settled;       /* 'last' also serves as the proof before the heal */
+    bool self_healed;   /* recorded */
+    char unhealed[320]; /* the error of its last heal, or of that one's proof */
     enum proof effect, last;
     int64_t start_ns; /* when it was due to start */
     int64_t due_ns;   /* heal, or try again to; INT64_MAX: not scheduled */

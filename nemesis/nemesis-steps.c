@@ -20,6 +20,7 @@
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/log.h"
+#include "base/signals.h"
 #include "nemesis/nemesis-internal.h"
 
 /* A duration counts from the effect, but a slower inject uses up part of it.  A
@@ -329,6 +330,8 @@ step_heal_and_prove(struct nemesis *n, struct nemesis_active *a)
     enum proof proof;
 
     if (nemesis_call(n, a, fault_heal, &err) < 0) {
+        if (a->unhealed[0] == '\0' || !signals_overdue())
+            snprintf(a->unhealed, sizeof(a->unhealed), "%.300s", err.text);
         nemesis_step(n, a, "healed", NULL, err.text);
         return false;
     }
@@ -343,6 +346,8 @@ step_heal_and_prove(struct nemesis *n, struct nemesis_active *a)
     nemesis_wake(n);
     proof = step_prove(n, a, FAULT_HEALED, INT64_MAX);
     nemesis_step(n, a, "proved_healed", proof_name(proof), NULL);
+    snprintf(a->unhealed, sizeof(a->unhealed), "%.300s",
+             json_get_text(a->fault.evidence, "error"));
     a->healed = proof == PROOF_CONFIRMED;
     return a->healed;
 }

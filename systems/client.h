@@ -33,6 +33,7 @@ struct attempt_result {
     bool again;
     /* Of FAIL: no new operation id fits into the system's memory. */
     bool memory_full;
+    bool forbidden; /* the client says that this error must never occur */
     struct fields fields;
     struct position position;
     /* Leadership in which it was answered, growing with each new leader; 0: not

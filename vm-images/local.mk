@@ -10,6 +10,7 @@ GUEST_BASE = \
 SUPERVISOR = \
 	%D%/crash-watch.c %D%/crash-watch.h \
 	%D%/process-tree.c %D%/process-tree.h \
+	%D%/service-output.c %D%/service-output.h \
 	%D%/shim.c %D%/shim.h \
 	%D%/supervisor.c %D%/supervisor.h
 

@@ -23,6 +23,7 @@
 
 #include "base/clock.h"
 #include "vm-images/crash-watch.h"
+#include "vm-images/service-output.h"
 
 #define SHIM_INTERVAL_NS (200 * NS_PER_MS)
 #define SHIM_KILL_INTERVAL_NS (20 * NS_PER_MS)
@@ -38,6 +39,8 @@
 
 /* Further orphans get no SIGTERM, only SIGKILL. */
 #define SHIM_ORPHANS_MAX 1024
+
+#define SHIM_DONE_FD (STDERR_FILENO + 1)
 
 struct shim {
     const struct shim_options *options;
@@ -213,27 +216,31 @@ shim_run(const struct shim_options *options, struct shim_state *state,
          int ready_fd)
 {
     struct shim s = {.options = options, .state = state};
+    struct service_output output;
     sigset_t set;
     pid_t pid;
 
     sigfillset(&set);
     sigprocmask(SIG_SETMASK, &set, NULL);
     setsid();
-    if (prctl(PR_SET_CHILD_SUBREAPER, 1) < 0 || (pid = fork()) < 0)
+    if (service_output_open(options->log, &output) < 0 ||
+        prctl(PR_SET_CHILD_SUBREAPER, 1) < 0 || (pid = fork()) < 0)
         _exit(errno);
     if (pid == 0)
-        options->exec(options->ctx);
+        options->exec(options->ctx, output.write_fd);
     state->main.pid = pid;
     tree_process_read(pid, &state->main);
     (void)!write(ready_fd, "", 1);
     options->say("service %s: started, pid %d", options->name, (int)pid);
-    closefrom(STDERR_FILENO + 1);
+    dup2(output.done_fd, SHIM_DONE_FD);
+    closefrom(SHIM_DONE_FD + 1);
     shim_protect();
     crash_watch_init(&s.watch, shim_report_crash, &s);
     s.loadavg_fd = open("/proc/loadavg", O_RDONLY);
     s.newest_pid = pid - 1;
     while (shim_step(&s))
         shim_wait(&s);
+    service_output_drain(SHIM_DONE_FD);
     _exit(0);
 }
 

@@ -30,7 +30,9 @@ struct shim_state {
 struct shim_options {
     const char *name;
     void (*say)(const char *fmt, ...) PRINTF_LIKE(1, 2);
-    void (*exec)(void *ctx); /* runs in the main process, does not return */
+    const char *log; /* gets what is written to 'output_fd' */
+    /* Runs in the main process, and does not return. */
+    void (*exec)(void *ctx, int output_fd);
     void *ctx;
 };
 

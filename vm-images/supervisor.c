@@ -293,7 +293,7 @@ child_fail(int fd, const char *step)
 
 /* In the child: becomes the daemon, or says why not. */
 static void
-child_become(void *ctx)
+child_become(void *ctx, int output_fd)
 {
     const struct start *start = ctx;
     const struct rlimit core = {.rlim_cur = CORE_BYTES_MAX,
@@ -314,6 +314,8 @@ child_become(void *ctx)
     out = open(start->log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
     if (in < 0 || out < 0)
         child_fail(report_fd, "log");
+    if (access(SVC_DIRECT_LOG, F_OK) < 0)
+        out = output_fd;
     if (dup2(in, STDIN_FILENO) < 0 || dup2(out, STDOUT_FILENO) < 0 ||
         dup2(out, STDERR_FILENO) < 0)
         child_fail(report_fd, "dup2");
@@ -336,8 +338,11 @@ static void
 service_start(struct supervisor *s, struct client *c, const char *name,
               struct start *start, int64_t now_ns)
 {
-    const struct shim_options options = {
-        .name = name, .say = s->say, .exec = child_become, .ctx = start};
+    const struct shim_options options = {.name = name,
+                                         .say = s->say,
+                                         .log = start->log,
+                                         .exec = child_become,
+                                         .ctx = start};
     struct service *service = service_find(s, name);
     int fds[2];
 

@@ -2,8 +2,8 @@
 /*
  * availability: all nodes serve again in time after the last heal (note
  * "ready"), and writes succeed (note "progress"), and no replica is stuck (note
- * "stuck"). The driver writes these notes only after every heal is proven, so a
- * failure is the system's.
+ * "stuck"), and the final reads are answered (note "unread"). The driver writes
+ * these notes only after every heal is proven, so a failure is the system's.
  *
  * quorum_liveness: writes succeed on a connected majority while the faults on
  * the other nodes stay active (note "quorum").
@@ -50,6 +50,19 @@ availability_explain_last_write(const struct table *t,
     }
 }
 
+/* The first broken rule names the checker's anomaly, and sets its time. */
+static void
+availability_break(struct checker_run *run, enum anomaly anomaly,
+                   const struct remark *note)
+{
+    if (run->finding.verdict == VERDICT_INVALID)
+        checker_rule(run, anomaly);
+    else
+        run->finding.anomaly = anomaly;
+    if (!run->finding.timed)
+        checker_timed(run, remark_began_ns(note), note->time_ns);
+}
+
 /* 'when' ends the sentence "no write succeeded in 10 s". */
 static void
 availability_check_progress(struct checker_run *run, const struct remark *note,
@@ -67,16 +80,11 @@ availability_check_progress(struct checker_run *run, const struct remark *note,
     errors_describe(run->table, note, &more);
     if (nodes[0] == '\0')
         availability_explain_last_write(run->table, note, &more);
-    if (run->finding.verdict == VERDICT_INVALID)
-        checker_rule(run, anomaly);
-    else
-        run->finding.anomaly = anomaly;
+    availability_break(run, anomaly, note);
     checker_violation(run, "no progress: no write succeeded%s%s in %.0f s %s%s",
                       nodes[0] == '\0' ? "" : " through ", nodes,
                       (double)fields_number(&note->fields, "waited_ns") / 1e9,
                       when, buf_text(&more));
-    if (!run->finding.timed)
-        checker_timed(run, remark_began_ns(note), note->time_ns);
     witness_event(run, note->event);
 }
 
@@ -92,6 +100,26 @@ availability_check_catch_up(struct checker_run *run, const struct remark *note)
                       (long long)fields_number(&note->fields, "highest"));
     run->finding.anomaly = FOUND_STUCK_REPLICA;
     checker_timed(run, remark_began_ns(note), note->time_ns);
+    witness_event(run, note->event);
+}
+
+/* Only a note with "refused" had the whole recovery time. A client program that
+ * broke says nothing about the system. */
+static void
+availability_check_reads(struct checker_run *run, const struct remark *note)
+{
+    CLEANUP(buf_release) struct buf more = {.max = WITNESS_TEXT_MAX};
+
+    if (!remark_is_note(note, "unread") ||
+        !fields_flag(&note->fields, "refused") ||
+        errors_blame_client(run->table, note))
+        return;
+    errors_describe(run->table, note, &more);
+    availability_break(run, FOUND_NO_READS, note);
+    checker_violation(run, "no reads: %s for %.0f s after the last heal%s",
+                      fields_text(&note->fields, "text"),
+                      (double)fields_number(&note->fields, "waited_ns") / 1e9,
+                      buf_text(&more));
     witness_event(run, note->event);
 }
 
@@ -112,6 +140,8 @@ availability_check(struct checker_run *run)
             availability_check_catch_up(run, stuck);
         if (progress != NULL)
             availability_check_progress(run, progress, "after the last heal");
+        for (uint32_t i = 0; i < run->table->remark_count; i++)
+            availability_check_reads(run, &run->table->remarks[i]);
         if (run->finding.verdict == VERDICT_INVALID)
             json_object_set_new(run->finding.details, "reason",
                                 json_string(run->finding.text));

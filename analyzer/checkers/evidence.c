@@ -509,11 +509,35 @@ evidence_mutations(const struct table *t)
     return json_pack("{s:I, s:I}", "total", total, "changes", changes);
 }
 
+/* Attempts that succeeded in the phase "load"; -1 without that phase. */
+static json_int_t
+evidence_window(const struct table *t)
+{
+    uint32_t from = TABLE_NONE, to = TABLE_NONE;
+    json_int_t count = 0;
+
+    for (const struct remark *r = t->remarks;
+         to == TABLE_NONE && r < t->remarks + t->remark_count; r++) {
+        if (!remark_is_note(r, "phase"))
+            continue;
+        if (from != TABLE_NONE)
+            to = r->event;
+        else if (is_word(&r->fields, "name", "load"))
+            from = r->event;
+    }
+    for (uint32_t i = 0; from != TABLE_NONE && i < t->answer_count; i++)
+        count += t->answers[i].event > from && t->answers[i].event < to;
+    return from == TABLE_NONE ? -1 : count;
+}
+
 json_t *
 evidence_new(const struct table *t)
 {
     json_t *ret = json_object();
+    json_int_t in_window = evidence_window(t);
 
+    if (in_window >= 0)
+        json_object_set_new(ret, "window_operations", json_integer(in_window));
     json_object_set_new(ret, "complete",
                         json_boolean(t->cut == NULL && t->sealed));
     json_object_set_new(ret, "sealed", json_boolean(t->sealed));
@@ -532,6 +556,8 @@ evidence_new(const struct table *t)
     evidence_terms(t, ret);
     evidence_errors(t, ret);
     json_object_set_new(ret, "faults", evidence_faults(t));
+    if (table_last_note(t, "assertions_empty") != NULL)
+        json_object_set_new(ret, "assertions_empty", json_true());
     if (table_last_note(t, "exit") != NULL)
         json_object_set_new(ret, "unexplained_exits", deaths_describe(t));
     if (table_last_note(t, "host") != NULL)

@@ -37,6 +37,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/retired-vs-not-found.c \
 	%D%/runtime/crash.c \
 	%D%/runtime/deaths.c \
+	%D%/runtime/forbidden-error.c \
 	%D%/runtime/fatal-log.c \
 	%D%/runtime/host.c \
 	%D%/runtime/runtime.h \

@@ -124,7 +124,7 @@ report_add(json_t *result, const struct checker_ops *ops,
     json_object_set_new(entry, "count", json_integer((json_int_t)f->count));
     if (f->verdict == VERDICT_UNKNOWN || skipped)
         json_object_set_new(entry, "reason", json_string(f->reason));
-    if (f->verdict == VERDICT_INVALID) {
+    if (f->verdict == VERDICT_INVALID || json_get_bool(f->details, "infra")) {
         json_object_set_new(entry, "anomaly",
                             json_string(report_anomaly(ops, f, FOUND_NONE)));
         report_add_rules(entry, ops, f);

@@ -5,7 +5,8 @@
  * Faults cause SIGKILL, SIGTERM and status 0. A fault also explains the
  * statuses in its field "may_exit", on the nodes that it hit, from then on.
  * Every other exit is the system's own: an assertion, a sanitizer, a refusal to
- * start. An exit that a starved or full host can explain is not a violation.
+ * start. A starved host excuses only an exit that timing can cause, and a full
+ * one only an exit that a failed write can cause.
  */
 #include "config.h"
 
@@ -14,6 +15,7 @@
 #include <stdio.h>
 
 #include "analyzer/checkers/runtime/runtime.h"
+#include "base/text/phrases.h"
 
 #define EXITS_NAMED_MAX 8 /* a witness is read by people */
 /* Log lines and exits reach the driver by different routes. A report that is no
@@ -148,15 +150,70 @@ exits_cover(const struct table *t, const struct remark *log)
 }
 
 static bool
+exits_alike(const struct remark *a, const struct remark *b)
+{
+    return fields_number(&a->fields, "signal") ==
+               fields_number(&b->fields, "signal") &&
+           fields_number(&a->fields, "status") ==
+               fields_number(&b->fields, "status");
+}
+
+/* Whether the node answered a request between the two notes. */
+static bool
+exits_served(const struct table *t, const struct remark *from,
+             const struct remark *to)
+{
+    const struct attempts *a = &t->attempts;
+
+    for (uint32_t i = 0; i < a->count && a->invoke[i] < to->event; i++)
+        if (a->invoke[i] > from->event && a->outcome[i] == OUTCOME_OK &&
+            a->node[i] == to->node && a->complete[i] < to->event)
+            return true;
+    return false;
+}
+
+/* Whether the start before or after this one ended alike, without serving. */
+static bool
+exits_recurs(const struct table *t, const struct remark *ended)
+{
+    const struct remark *last = NULL;
+
+    for (const struct remark *r = t->remarks; r < t->remarks + t->remark_count;
+         r++) {
+        if (!remark_is_note(r, "exit") || r->node != ended->node ||
+            fields_get(&r->fields, "process") != NULL ||
+            strcmp(fields_text(&r->fields, "service"),
+                   fields_text(&ended->fields, "service")) != 0)
+            continue;
+        if (last != NULL && (last == ended || r == ended) &&
+            exits_alike(last, r) && !exits_served(t, last, r))
+            return true;
+        last = r;
+    }
+    return false;
+}
+
+static bool
 exits_excused(const struct table *t, const struct remark *ended,
               struct buf *why)
 {
     const struct remark *log = exits_log(t, ended);
+    const char *text = log == NULL ? "" : fields_text(&log->fields, "text");
+    bool reported = log != NULL && (fields_flag(&log->fields, "finding") ||
+                                    fields_flag(&log->fields, "uncaught"));
+    int64_t signo = fields_number(&ended->fields, "signal");
 
-    return !crash_is_sanitizer(log) &&
-           host_explains_exit(
-               t, ended->time_ns,
-               log != NULL && fields_flag(&log->fields, "finding"), why);
+    if (signo == SIGSEGV || signo == SIGFPE || signo == SIGILL ||
+        signo == SIGSYS || signo == SIGTRAP || crash_is_defect(log))
+        return false;
+    if ((!reported || crash_blames_disk(log)) &&
+        host_was_full(t, ended->time_ns, ended, why))
+        return true;
+    /* SIGBUS is how a write to a mapped file fails. */
+    if (signo == SIGBUS || (reported && !text_names_outage(text)) ||
+        (!text_names_timing(text) && exits_recurs(t, ended)))
+        return false;
+    return host_starved_exit(t, ended->time_ns, reported, why);
 }
 
 bool
@@ -224,6 +281,17 @@ exits_report(struct checker_run *run, const struct remark *services,
 }
 
 static void
+exits_excuse(struct checker_run *run, const struct remark *services,
+             const struct remark *ended, const char *why)
+{
+    const struct remark *log = exits_log(run->table, ended);
+    CLEANUP(buf_release) struct buf text = {.max = WITNESS_TEXT_MAX};
+
+    exits_describe(run->table, services, ended, log, &text);
+    crash_excuse(run, log, ended, buf_text(&text), why);
+}
+
+static void
 unexpected_exit_check(struct checker_run *run)
 {
     const struct table *t = run->table;
@@ -233,15 +301,18 @@ unexpected_exit_check(struct checker_run *run)
 
     for (uint32_t i = 0; i < t->remark_count && !checker_expired(run); i++) {
         const struct remark *r = &t->remarks[i];
-        struct buf ignored = {.max = 0};
+        CLEANUP(buf_release) struct buf own = {.max = REASON_TEXT_MAX};
 
         if (!exits_unexpected(t, services, r))
             continue;
-        if (!exits_excused(t, r, excused == NULL ? &why : &ignored))
+        if (!exits_excused(t, r, &own)) {
             exits_report(run, services, r);
-        else if (excused == NULL)
-            excused = r;
-        buf_release(&ignored);
+            continue;
+        }
+        exits_excuse(run, services, r, buf_text(&own));
+        if (excused == NULL)
+            buf_puts(&why, buf_text(&own));
+        excused = excused == NULL ? r : excused;
     }
     if (run->finding.verdict == VERDICT_INVALID)
         return;

@@ -12,6 +12,8 @@
  */
 #include "config.h"
 
+#include <signal.h>
+
 #include "analyzer/analyzer.h"
 #include "analyzer/formats/names.h"
 #include "analyzer/judge/findings.h"
@@ -27,6 +29,7 @@ struct findings {
     const struct table *table; /* or NULL */
     const json_t *entry;
     const char *checker; /* the entry's name */
+    const char *setting; /* of the next finding */
 };
 
 /* ---- where and when ---- */
@@ -117,9 +120,57 @@ findings_append(struct findings *f, const char *signature, const char *former,
         "nodes", "events",
         json_is_array(events) ? json_deep_copy(events) : json_array(), "text",
         json_get_text(witness, "text"));
+    json_object_set_new(finding, "setting", json_string(f->setting));
     if (f->table != NULL)
         findings_locate(f->table, finding);
     json_array_append_new(f->all, finding);
+}
+
+/* Returns the key of system.yaml that can declare the anomaly intended. */
+static const char *
+findings_setting(enum anomaly a)
+{
+    switch (a) {
+    case FOUND_NO_RECOVERY:
+    case FOUND_NO_PROGRESS:
+    case FOUND_NO_PROGRESS_ON_NODE:
+    case FOUND_NO_READS:
+    case FOUND_STUCK_REPLICA:
+    case FOUND_NO_CONVERGENCE:
+        return "recovery_s";
+    case FOUND_DUPLICATE_DELIVERY:
+        return "promises";
+    case FOUND_LOST_UPDATE:
+    case FOUND_FRACTURED_READ:
+    case FOUND_CAUSALITY_VIOLATION:
+    case FOUND_G_SINGLE:
+    case FOUND_G_NONADJACENT:
+    case FOUND_G2_ITEM:
+        return "isolation";
+    default:
+        return NULL;
+    }
+}
+
+/* No setting is offered for the signal of a defect, such as SIGSEGV. */
+static const char *
+findings_crash_setting(const struct findings *f, const json_t *crash)
+{
+    const json_t *last =
+        json_array_get(json_object_get(crash, "events"),
+                       json_array_size(json_object_get(crash, "events")) - 1);
+
+    if (strcmp(f->checker, "fatal_log") == 0)
+        return "ignore";
+    for (uint32_t i = 0; f->table != NULL && i < f->table->remark_count; i++) {
+        const struct remark *r = &f->table->remarks[i];
+
+        if (remark_is_note(r, "exit") && r->event == json_integer_value(last) &&
+            (fields_get(&r->fields, "status") != NULL ||
+             fields_number(&r->fields, "signal") == SIGABRT))
+            return "exits";
+    }
+    return NULL;
 }
 
 /* Adds the finding of an anomaly of the table. Without one, the finding is
@@ -141,6 +192,7 @@ findings_add_anomaly(struct findings *f, const char *id, const json_t *witness)
     enum rank rank;
     const char *name = anomaly_name(id, &rank);
 
+    f->setting = linearizable ? NULL : findings_setting(a);
     findings_append(
         f, a == FOUND_NONE || names_alike(f->checker, id) ? bare : whole,
         info->released != NULL && names_have(info->released, family) ? whole
@@ -165,6 +217,7 @@ findings_add_crash(struct findings *f, const json_t *crash)
         if (json_get_text(crash, parts[k][0])[0] != '\0')
             buf_printf(&masked, "%s%s", parts[k][1],
                        json_get_text(crash, parts[k][0]));
+    f->setting = findings_crash_setting(f, crash);
     /* A test goes by its name: its line may have a message that varies. */
     findings_append(f, test[0] == '\0' ? buf_text(&masked) : named,
                     buf_text(&masked), name != NULL ? name : "crash", crash);
@@ -182,6 +235,7 @@ findings_add_own(struct findings *f)
 
     for (char *c = name; (c = strchr(c, '-')) != NULL;)
         *c = ' ';
+    f->setting = NULL;
     findings_append(f, signature, signature, name,
                     json_object_get(f->entry, "witness"));
 }
@@ -233,6 +287,41 @@ findings_add(json_t *result, const struct table *t)
         json_object_set_new(result, "findings", json_array());
     f.all = json_object_get(result, "findings");
     findings_add_checkers(&f, json_object_get(result, "checkers"));
+}
+
+json_t *
+findings_excused(const json_t *result, const struct table *t)
+{
+    json_auto_t *all = json_array();
+    struct findings f = {.all = all,
+                         .workload =
+                             json_get_string_or(t->meta, "workload", t->model),
+                         .table = t};
+    json_t *ret = json_object(), *item;
+    size_t i, k;
+
+    json_array_foreach (json_object_get(result, "checkers"), i, f.entry) {
+        json_t *crashes = json_object_get(f.entry, "excused");
+
+        f.checker = json_get_text(f.entry, "checker");
+        json_array_foreach (crashes, k, item)
+            findings_add_crash(&f, item);
+        if (crashes == NULL && json_get_bool(f.entry, "infra"))
+            findings_add_entry(&f);
+    }
+    json_array_foreach (all, i, item) {
+        const char *own = json_get_text(item, "signature");
+        json_t *suspect = json_pack(
+            "{s:s+, s:s, s:s, s:b, s:i, s:O, s:O, s:O*, s:O}", "signature",
+            "excused: ", own, "former", own, "kind", "excused", "serious", true,
+            "count", 1, "nodes", json_object_get(item, "nodes"), "events",
+            json_object_get(item, "events"), "time_ns",
+            json_object_get(item, "time_ns"), "text",
+            json_object_get(item, "text"));
+
+        json_object_set_new(ret, json_get_text(suspect, "signature"), suspect);
+    }
+    return ret;
 }
 
 /* ---- bundles ---- */

@@ -11,4 +11,7 @@ struct table;
  * their nodes and times; it is NULL for a foreign history. */
 void findings_add(json_t *result, const struct table *t);
 
+/* Returns the findings that the host can explain, as suspects by signature. */
+json_t *findings_excused(const json_t *result, const struct table *t);
+
 #endif

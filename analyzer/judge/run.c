@@ -20,6 +20,7 @@
 #include "analyzer/formats/formats.h"
 #include "analyzer/judge/findings.h"
 #include "analyzer/judge/judge-model.h"
+#include "analyzer/judge/suspects.h"
 #include "analyzer/own/own.h"
 #include "analyzer/table/load.h"
 #include "base/json-get.h"
@@ -388,6 +389,8 @@ analyzer_run(const char *path, const struct analyzer_options *options,
         json_object_get(result, "core") == NULL)
         run_add_core(history, t, options, result);
     findings_add(result, t);
+    if (t->promises.run)
+        suspects_add(result, t);
     *ret = result;
     return 0;
 }

@@ -7,10 +7,12 @@
 #include "base/json-get.h"
 
 #define ERRORS_LISTED_MAX 5
+#define ERRORS_COUNTED_MAX 64
 
 /* Returns [{"error", "count"}] of the attempts that ended in the span. */
 static json_t *
-errors_between(const struct table *t, int64_t from_ns, int64_t to_ns)
+errors_between(const struct table *t, int64_t from_ns, int64_t to_ns,
+               unsigned most)
 {
     const struct attempts *a = &t->attempts;
     CLEANUP_FREE uint32_t *counts = xcalloc(t->name_count, sizeof(*counts));
@@ -21,7 +23,7 @@ errors_between(const struct table *t, int64_t from_ns, int64_t to_ns)
             table_time(t, a->complete[i]) >= from_ns &&
             table_time(t, a->complete[i]) <= to_ns)
             counts[a->error[i]]++;
-    for (unsigned listed = 0; listed < ERRORS_LISTED_MAX; listed++) {
+    for (unsigned listed = 0; listed < most; listed++) {
         uint32_t top = 0;
 
         for (uint32_t i = 1; i < t->name_count; i++)
@@ -40,8 +42,8 @@ void
 errors_describe(const struct table *t, const struct remark *note,
                 struct buf *out)
 {
-    json_auto_t *errors =
-        errors_between(t, remark_began_ns(note), note->time_ns);
+    json_auto_t *errors = errors_between(t, remark_began_ns(note),
+                                         note->time_ns, ERRORS_LISTED_MAX);
     const json_t *item;
     size_t i;
 
@@ -53,14 +55,41 @@ errors_describe(const struct table *t, const struct remark *note,
     }
 }
 
+bool
+errors_blame_client(const struct table *t, const struct remark *note)
+{
+    json_auto_t *errors = errors_between(t, remark_began_ns(note),
+                                         note->time_ns, ERRORS_LISTED_MAX);
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach (errors, i, item) {
+        if (json_get_is(item, "error", "client_nonsense") ||
+            json_get_is(item, "error", "client_ended") ||
+            json_get_is(item, "error", "client_not_started"))
+            return true;
+    }
+    return false;
+}
+
 void
 evidence_errors(const struct table *t, json_t *evidence)
 {
     const struct remark *note = table_last_note(t, "unread");
     CLEANUP(buf_release) struct buf text = {.max = WITNESS_TEXT_MAX};
+    json_auto_t *all =
+        errors_between(t, INT64_MIN, INT64_MAX, ERRORS_COUNTED_MAX);
+    json_t *top = json_array(), *counts = json_object(), *item;
+    size_t i;
 
-    json_object_set_new(evidence, "errors",
-                        errors_between(t, INT64_MIN, INT64_MAX));
+    json_array_foreach (all, i, item) {
+        if (i < ERRORS_LISTED_MAX)
+            json_array_append(top, item);
+        json_object_set(counts, json_get_text(item, "error"),
+                        json_object_get(item, "count"));
+    }
+    json_object_set_new(evidence, "errors", top);
+    json_object_set_new(evidence, "error_counts", counts);
     if (note == NULL)
         return;
     buf_puts(&text, fields_text(&note->fields, "text"));

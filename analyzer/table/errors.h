@@ -6,10 +6,13 @@
 #include "analyzer/table/table.h"
 #include "base/buf.h"
 
-/* Adds the keys "errors" and "final_reads_failed" to the evidence. */
+/* Adds the keys "errors", "error_counts" and "final_reads_failed" to the
+ * evidence. */
 void evidence_errors(const struct table *t, json_t *evidence);
 /* Appends "; most frequent errors: ..." for the wait that the note reports. */
 void errors_describe(const struct table *t, const struct remark *note,
                      struct buf *out);
+/* Whether a client program broke in that wait, other than by being slow. */
+bool errors_blame_client(const struct table *t, const struct remark *note);
 
 #endif

@@ -8,6 +8,7 @@
 
 #include "artifacts/hunt/report.h"
 #include "artifacts/page/page.h"
+#include "artifacts/suspects.h"
 #include "base/json-get.h"
 #include "base/text/quote.h"
 
@@ -81,6 +82,7 @@ hunt_report_body(const json_t *hunt, const char *before, const char *after,
     buf_puts(out, "</span></p>\n");
     json_array_foreach (json_object_get(hunt, "findings"), i, item)
         hunt_finding_html(hunt, item, before, after, out);
+    suspects_html(out, json_object_get(hunt, "suspects"));
     buf_puts(out, "<h2>What was covered</h2>\n<dl>\n");
     hunt_facts_markup(hunt_report_coverage(hunt), hunt_as_list, out);
     buf_puts(out, "</dl>\n");
@@ -139,9 +141,10 @@ hunt_report_junit(const json_t *hunt, struct buf *out)
 {
     const json_t *findings = json_object_get(hunt, "findings");
     const char *status = hunt_report_status(hunt);
-    bool broke =
-        strcmp(status, "passed") != 0 && strcmp(status, "violation") != 0;
     unsigned failures = hunt_report_new_count(hunt);
+    /* With --strict a violation may have no finding. */
+    bool broke = strcmp(status, "passed") != 0 &&
+                 (strcmp(status, "violation") != 0 || failures == 0);
     json_t *finding;
     size_t i;
 

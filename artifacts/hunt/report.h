@@ -41,4 +41,7 @@ void hunt_report_body(const json_t *hunt, const char *before, const char *after,
 /* A whole page that opens from the hunt's directory. */
 void hunt_report_html(const json_t *hunt, struct buf *out);
 
+/* Returns {SIGNATURE: the path of its bundle}. New reference. */
+json_t *hunt_report_suspect_bundles(const json_t *hunt);
+
 #endif

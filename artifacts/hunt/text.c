@@ -8,6 +8,7 @@
 
 #include "artifacts/hunt/report.h"
 #include "artifacts/never-ran.h"
+#include "artifacts/suspects.h"
 #include "base/json-get.h"
 #include "base/process.h"
 #include "base/text/quote.h"
@@ -62,6 +63,23 @@ hunt_report_new_count(const json_t *hunt)
     json_array_foreach (json_object_get(hunt, "findings"), i, finding)
         count += json_object_get(finding, "known") == NULL;
     return count;
+}
+
+json_t *
+hunt_report_suspect_bundles(const json_t *hunt)
+{
+    json_t *paths = json_object(), *place;
+    const char *signature;
+
+    json_object_foreach (json_object_get(hunt, "suspect_bundles"), signature,
+                         place) {
+        if (json_is_string(place))
+            json_object_set_new(paths, signature,
+                                json_sprintf("%s/%s",
+                                             json_get_text(hunt, "directory"),
+                                             json_string_value(place)));
+    }
+    return paths;
 }
 
 void
@@ -158,6 +176,8 @@ hunt_report_coverage(const json_t *hunt)
     hunt_counts(&text, json_object_get(hunt, "faults"));
     buf_puts(&text, text.len > 0 ? " (confirmed)" : "none confirmed");
     hunt_fact(facts, "faults", &text);
+    hunt_counts(&text, json_object_get(hunt, "errors"));
+    hunt_fact(facts, "errors", &text);
     hunt_event_facts(hunt, facts, &text);
     json_object_foreach (json_object_get(hunt, "sometimes"), name, item) {
         if (!json_is_true(item))
@@ -183,6 +203,8 @@ hunt_report_finding(const json_t *hunt, const json_t *finding)
     CLEANUP(buf_release) struct buf text = {.max = HUNT_FACT_MAX};
     const json_t *shrunk = json_object_get(finding, "shrunk");
     const char *dir = json_get_text(hunt, "directory");
+    const char *hint =
+        suspects_setting_hint(json_get_string(finding, "setting"));
     json_t *facts = json_array(), *signature;
     size_t i;
 
@@ -207,6 +229,8 @@ hunt_report_finding(const json_t *hunt, const json_t *finding)
         buf_printf(&text, "%.400s", json_string_value(signature));
         hunt_fact(facts, "signature", &text);
     }
+    buf_puts(&text, hint == NULL ? "" : hint);
+    hunt_fact(facts, "hint", &text);
     if (json_object_get(finding, "bundle") != NULL)
         buf_printf(&text, "%s/%s", dir, json_get_text(finding, "bundle"));
     hunt_fact(facts, "bundle", &text);
@@ -266,6 +290,7 @@ hunt_report_text(const json_t *hunt, struct buf *out)
             hunt_facts_text(hunt_report_finding(hunt, finding), 2, out);
         buf_puts(out, "\n");
     }
+    suspects_text(out, json_object_get(hunt, "suspects"), 11);
     hunt_facts_text(hunt_report_coverage(hunt), 0, out);
     buf_printf(out, "%-11s%s/report.html\n", "report", dir);
     if (!json_get_is(hunt, "state", "finished"))

@@ -20,6 +20,7 @@
 
 /* Made from page.css, page.js and uPlot's files by the build. */
 #include "artifacts/page/parts.h"
+#include "artifacts/suspects.h"
 #include "base/json-get.h"
 
 const struct page_parts page_parts = {part_uplot_css, part_uplot_js,
@@ -494,6 +495,7 @@ page_render(const char *dir, const json_t *manifest, struct buf *out)
     put_head(&p, script);
     put_verdict(&p);
     page_violation(&p);
+    suspects_html(out, json_object_get(manifest, "suspects"));
     put_over_time(&p);
     put_faults(&p);
     put_not_proven(&p);

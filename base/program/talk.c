@@ -304,8 +304,9 @@ talk_ask(struct talk *t, const char *line, int64_t deadline_ns, struct buf *ret)
 {
     size_t left = strlen(line);
 
-    assert(t->pid != 0 && left > 0 && line[left - 1] == '\n');
-    talk_send(t, &line, &left); /* the pipe nearly always has space */
+    assert(t->pid != 0 && (left == 0 || line[left - 1] == '\n'));
+    if (left > 0)
+        talk_send(t, &line, &left); /* the pipe nearly always has space */
     while (!talk_take_line(t, ret)) {
         struct pollfd fds[3] = {
             {.fd = left > 0 ? t->in : -1, .events = POLLOUT},

@@ -62,7 +62,7 @@ int talk_start(struct talk *t, const char *const argv[], const char *directory,
                pid_t network, struct error *err);
 
 /* Sends the line, which ends in a newline, once; the answer, without its own,
- * replaces what is in 'ret'. */
+ * replaces what is in 'ret'. With "" it only reads the next line. */
 enum talk_outcome talk_ask(struct talk *t, const char *line,
                            int64_t deadline_ns, struct buf *ret);
 

@@ -27,6 +27,13 @@ struct redact_window {
 static _Atomic(struct redact_window *) redact_buckets[1u << REDACT_BUCKET_BITS];
 static atomic_uint redact_count;
 
+struct redact_kept {
+    struct redact_kept *next;
+    char text[];
+};
+
+static _Atomic(struct redact_kept *) redact_kept;
+
 static size_t
 redact_bucket(const char *bytes)
 {
@@ -98,6 +105,38 @@ redact_has_secrets(void)
     return redact_count > 0;
 }
 
+void
+redact_keep(const char *text)
+{
+    struct redact_kept *k;
+
+    if (strlen(text) < REDACT_SECRET_MIN)
+        return;
+    for (k = redact_kept; k != NULL; k = k->next)
+        if (strcmp(k->text, text) == 0)
+            return;
+    k = xcalloc(1, sizeof(*k) + strlen(text) + 1);
+    memcpy(k->text, text, strlen(text));
+    while (!atomic_compare_exchange_weak(&redact_kept, &k->next, k))
+        ;
+}
+
+/* Whether the match at 'at' lies within a text that is kept. */
+static bool
+redact_is_kept(const char *text, size_t len, size_t at, size_t match)
+{
+    for (const struct redact_kept *k = redact_kept; k != NULL; k = k->next) {
+        size_t size = strlen(k->text);
+
+        for (size_t before = 0; before + match <= size && before <= at;
+             before++)
+            if (at - before + size <= len &&
+                memcmp(text + at - before, k->text, size) == 0)
+                return true;
+    }
+    return false;
+}
+
 bool
 redact(char *text, size_t len)
 {
@@ -108,7 +147,7 @@ redact(char *text, size_t len)
     for (size_t i = 0; i < len; i++) {
         size_t match = redact_match(text + i, len - i);
 
-        if (match > 0)
+        if (match > 0 && !redact_is_kept(text, len, i, match))
             until = MAX(until, i + match);
         if (i < until)
             text[i] = '*';

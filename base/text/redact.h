@@ -21,6 +21,10 @@
 void redact_add(const char *secret, size_t len);
 bool redact_has_secrets(void);
 
+/* Keeps this name or path whole wherever it occurs, even if a secret is a part
+ * of it: Ordeal reads it back. */
+void redact_keep(const char *text);
+
 /* Overwrites each byte of a secret with '*'. Returns whether there was one. */
 bool redact(char *text, size_t len);
 

@@ -98,6 +98,13 @@ terminal_filter(bool on)
     stderr = terminal_switch(&terminal_err, stderr, on, _IONBF);
 }
 
+FILE *
+terminal_unfiltered(void)
+{
+    fflush(stdout);
+    return terminal_out.raw != NULL ? terminal_out.raw : stdout;
+}
+
 void
 terminal_control(const char *sequence)
 {

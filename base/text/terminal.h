@@ -10,10 +10,14 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdio.h>
 
 /* Switches the filter. Commands that print exact data or draw a whole screen
  * switch it off. Call it while the process has one thread. */
 void terminal_filter(bool on);
+
+/* Returns standard output without the filter, after flushing that. */
+FILE *terminal_unfiltered(void);
 
 /* Writes one of our own escape sequences to standard error. */
 void terminal_control(const char *sequence);

@@ -75,6 +75,8 @@ gate_main(const struct command *self, int argc, char **argv)
          "end within this time: shorten windows, then leave out rows"},
         {"known", 0, OPTION_STRING, &o.known, "FILE",
          "accepted findings (default: " KNOWN_FILE " beside the system)"},
+        {"strict", 0, OPTION_FLAG, &o.strict, NULL,
+         "suspects that are not known fail the gate, too"},
         {"window", 'w', OPTION_DURATION, &o.window_ns, "DURATION",
          "of every run; shortened windows are no evidence for a release"},
         {"seed", 's', OPTION_UINT, &o.seed, "NUMBER",

@@ -73,6 +73,8 @@ hunt_main(const struct command *self, int argc, char **argv)
          "quorum: a majority must accept writes while other faults stay"},
         {"known", 0, OPTION_STRING, &o.known, "FILE",
          "accepted findings (default: known-findings.yaml beside the system)"},
+        {"strict", 0, OPTION_FLAG, &o.strict, NULL,
+         "suspects that are not known fail the hunt, too"},
         {"max-findings", 0, OPTION_UINT, &o.findings_max, "NUMBER",
          "stop at this many new findings"},
         {"resume", 0, OPTION_STRING, &o.resume, "DIR|last",

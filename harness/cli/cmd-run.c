@@ -10,12 +10,14 @@
 #include <unistd.h>
 
 #include "base/arena.h"
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/output.h"
 #include "base/rng.h"
 #include "harness/cli/adhoc-options.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
+#include "harness/ledger/suspects.h"
 #include "harness/provider/supervise.h"
 #include "harness/run/run.h"
 #include "harness/shrink/repeat.h"
@@ -29,6 +31,41 @@ struct run_command {
     int scenario_count;
     uint64_t repeat; /* each so often */
 };
+
+static enum run_status
+run_command_status(const struct run_command *c, const struct run_result *result)
+{
+    return c->options.strict && result->suspected ? STATUS_VIOLATION
+                                                  : result->status;
+}
+
+/* In a run, known findings silence suspects and change nothing else. */
+static json_t *
+run_command_suspects(const struct run_options *o, const char *system,
+                     const json_t *manifest)
+{
+    CLEANUP(known_release) struct known known = {0};
+    CLEANUP(ledger_release) struct ledger l = {0};
+    CLEANUP(arena_release) struct arena a = {0};
+    struct ledger_trial t = {
+        .id = "run", .purpose = PURPOSE_REPEAT, .state = LEDGER_FINISHED};
+    struct error err = {0};
+    json_t *list, *item;
+    size_t i;
+
+    if (json_array_size(json_object_get(manifest, "suspects")) == 0)
+        return NULL;
+    if (known_load(&known, o->known, system, clock_wall_ns(), &err) < 0) {
+        log_warning("run", "%s, continuing", err.text);
+        known_release(&known);
+    }
+    ledger_trial_read(&t, manifest, &a);
+    ledger_append(&l, &t, NULL, &err);
+    list = suspects_list(&l, &(struct verdict_plan){0}, &known, NULL);
+    json_array_foreach (list, i, item)
+        json_object_del(item, "runs");
+    return list;
+}
 
 /* The child of the reaping parent: all runs, the worst status wins. */
 static int
@@ -49,7 +86,7 @@ run_command_child(void *arg)
         returned =
             once ? run_scenario(&c->options, &result, &err)
                  : repeat_run(&c->options, c->repeat, name, &result, &err);
-        worst = run_status_worst(worst, result.status);
+        worst = run_status_worst(worst, run_command_status(c, &result));
         if (returned < 0) {
             returned = command_failed(c->self, &err);
             return worst == STATUS_VIOLATION ? run_status_exit(worst)
@@ -73,15 +110,19 @@ run_command_queue(void *arg)
             "'-' goes without --repeat, --trials, --keep and --record-disks");
     return run_queue(&c->options, stdin, &result, &err) < 0
                ? command_failed(c->self, &err)
-               : run_status_exit(result.status);
+               : run_status_exit(run_command_status(c, &result));
 }
 
 /* Returns 0, or the exit status of a usage error. */
 static int
 run_command_check(const struct run_command *c)
 {
+    CLEANUP(known_release) struct known known = {0};
     uint64_t trials = c->options.trial_count;
+    struct error err = {0};
 
+    if (known_load(&known, c->options.known, NULL, clock_wall_ns(), &err) < 0)
+        return command_failed(c->self, &err);
     if (c->repeat < 1 || c->repeat > REPEAT_MAX)
         return usage_error(c->self, "--repeat: from 1 to %d", REPEAT_MAX);
     if (trials < 1 || trials > REPEAT_MAX)
@@ -164,6 +205,7 @@ run_main(const struct command *self, int argc, char **argv)
                             .scenarios = argv,
                             .repeat = 1,
                             .options.trial_count = 1,
+                            .options.suspects = run_command_suspects,
                             .options.target = target_default()};
     struct run_options *o = &c.options;
     const char *rate = NULL, *clients = "0";
@@ -193,6 +235,10 @@ run_main(const struct command *self, int argc, char **argv)
          "plan each time"},
         {"trials", 0, OPTION_UINT, &o->trial_count, "NUMBER",
          "like --repeat, but on the same nodes, which are reset in between"},
+        {"strict", 0, OPTION_FLAG, &o->strict, NULL,
+         "exit with 1 if there is a suspect that is not known"},
+        {"known", 0, OPTION_STRING, &o->known, "FILE",
+         "silences suspects (default: " KNOWN_FILE " beside the system)"},
         {"liveness", 0, OPTION_STRING, &o->liveness, "healed|quorum",
          "quorum: a majority must accept writes while the last faults stay on "
          "the other nodes"},

@@ -26,8 +26,8 @@ static void
 plan_print_json(const json_t *state)
 {
     static const char *const keys[] = {
-        "scenario",  "system",   "workload", "provider", "bug",   "window_ns",
-        "shortened", "blocking", "faults",   "class",    "canary"};
+        "scenario",  "system",   "workload", "provider", "bug",    "window_ns",
+        "shortened", "blocking", "faults",   "class",    "canary", "skipped"};
     json_auto_t *rows = json_array();
     json_t *row;
     size_t i;
@@ -36,6 +36,9 @@ plan_print_json(const json_t *state)
         json_t *own = json_pack("{s:s, s:s}", "state", plan_row_state(row),
                                 "reason", json_get_text(row, "blocked"));
 
+        /* The oldest released schema has no third state. */
+        if (json_get_is(row, "skipped", GATE_NOT_AVAILABLE))
+            json_object_set_new(own, "state", json_string("BLOCKED"));
         for (size_t k = 0; k < ARRAY_LEN(keys); k++)
             if (json_object_get(row, keys[k]) != NULL)
                 json_object_set(own, keys[k], json_object_get(row, keys[k]));

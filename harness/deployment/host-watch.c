@@ -39,6 +39,7 @@ struct watch_sample {
     struct host_load load;
     int64_t late_ns;   /* this thread woke late, in all */
     int64_t waited_ns; /* for a CPU: the longest of the run's threads */
+    double own;        /* runnable tasks per CPU that are the system's */
 };
 
 static long long
@@ -54,6 +55,9 @@ watch_explain(const struct host_watch *w, const struct watch_sample *s,
 {
     const struct host_load *l = &s->load;
     double span = (double)MAX(l->span_ns, NS_PER_S);
+    /* The system's own load is no excuse. The two counts are not exact. */
+    bool by_others = s->own < w->runnable_max / 2 ||
+                     l->runnable - s->own >= MAX(w->runnable_max, s->own / 2);
 
     ret[0] = '\0';
     if (w->strict)
@@ -61,14 +65,16 @@ watch_explain(const struct host_watch *w, const struct watch_sample *s,
     if (l->suspended_ns > 0)
         snprintf(ret, WATCH_REASON_MAX, "it was suspended for %.0f s",
                  (double)l->suspended_ns / 1e9);
-    else if (l->idle < WATCH_BUSY_IDLE && l->runnable >= w->runnable_max)
+    else if (by_others && l->idle < WATCH_BUSY_IDLE &&
+             l->runnable >= w->runnable_max)
         snprintf(ret, WATCH_REASON_MAX, "%.0f runnable tasks per CPU",
                  l->runnable);
-    else if ((double)s->waited_ns / span >= 1 - 1 / w->runnable_max)
+    else if (by_others &&
+             (double)s->waited_ns / span >= 1 - 1 / w->runnable_max)
         snprintf(ret, WATCH_REASON_MAX,
                  "a thread of the run waited for a CPU %lld %% of the time",
                  watch_percent((double)s->waited_ns / span));
-    else if ((double)s->late_ns / span >= HOST_STARVED_SHARE)
+    else if (by_others && (double)s->late_ns / span >= HOST_STARVED_SHARE)
         snprintf(ret, WATCH_REASON_MAX, "the driver was stalled for %.1f s",
                  (double)s->late_ns / 1e9);
     else if (l->withheld >= HOST_STARVED_SHARE)
@@ -107,6 +113,7 @@ watch_record(const struct host_watch *w, const struct watch_sample *s,
     watch_put(&n, "busy_percent", l->idle >= 0, watch_percent(1 - l->idle));
     watch_put(&n, "runnable_percent", l->runnable >= 0,
               (int64_t)(100 * l->runnable));
+    watch_put(&n, "system_percent", s->own > 0, (int64_t)(100 * s->own));
     watch_put(&n, "delay_ms", true, MAX(s->waited_ns, s->late_ns) / NS_PER_MS);
     watch_put(&n, "memory_mib", l->memory_available_bytes >= 0,
               l->memory_available_bytes >> 20);
@@ -150,6 +157,9 @@ watch_measure(struct host_watch *w, bool was_full)
         s.waited_ns = run_delay_longest_ns(&w->delay);
     else
         run_delay_release(&w->delay);
+    if (s.load.span_ns > 0 && s.load.cpus > 0)
+        s.own =
+            (double)w->delay.system_ns / (double)s.load.span_ns / s.load.cpus;
     return s;
 }
 

@@ -123,23 +123,40 @@ monitor_console_line(struct monitor *m, unsigned node, const char *line,
 }
 
 static void
-monitor_line(void *ctx, unsigned node, const char *file, const char *line)
+monitor_line(void *ctx, unsigned node, enum node_logs_event event,
+             const char *file, const char *text)
 {
     struct monitor *m = ctx;
+    struct note note = monitor_note(m, NULL, node);
 
     pthread_mutex_lock(&m->lock);
-    if (m->tap != NULL && line != NULL && file != NULL)
-        m->tap(m->tap_ctx, node, line);
-    if (line == NULL)
+    switch (event) {
+    case NODE_LOGS_LINE:
+        if (m->tap != NULL)
+            m->tap(m->tap_ctx, node, text);
+        crashes_line(m->nodes[node].crashes, file, text);
+        break;
+    case NODE_LOGS_CONSOLE:
+        monitor_console_line(m, node, text, false);
+        break;
+    case NODE_LOGS_ASSERTION:
+        if (m->tap != NULL)
+            m->tap(m->tap_ctx, node, text);
+        assertions_line(&m->assertions, note.node, text, m->history);
+        break;
+    case NODE_LOGS_EMPTY_ASSERTIONS:
+        note.name = "assertions_empty";
+        break;
+    case NODE_LOGS_IDLE:
         crashes_idle(m->nodes[node].crashes);
-    else if (file == NULL)
-        monitor_console_line(m, node, line, false);
-    else if (strcmp(file, NODE_LOGS_ASSERTIONS) == 0)
-        assertions_line(&m->assertions,
-                        m->deployment->provider.cluster.nodes[node].name, line,
-                        m->history);
-    else
-        crashes_line(m->nodes[node].crashes, file, line);
+        break;
+    case NODE_LOGS_UNREAD:
+        note.name = "log_unread";
+        note_text(&note, "text", text);
+        break;
+    }
+    if (note.name != NULL)
+        note_record(&note, m->history);
     pthread_mutex_unlock(&m->lock);
 }
 

@@ -13,23 +13,26 @@
 #include <sys/param.h>
 
 #include "base/arena.h"
+#include "base/array.h"
 #include "base/log.h"
+#include "base/signals.h"
 #include "base/text/quote.h"
 #include "base/text/redact.h"
 #include "base/text/terminal.h"
+#include "harness/deployment/logs/stream.h"
 #include "harness/deployment/node-logs.h"
 #include "harness/provider/machine.h"
 #include "harness/remote/remote.h"
+#include "nemesis/harm/follow.h"
 #include "nemesis/harm/harm.h"
 
 #define LOGS_PROGRAM HARM_DIR "/ordeal-harm"
 #define LOGS_SIGNALLED 128 /* plus the signal */
 #define LOGS_NO_PROGRAM 127
-#define LOGS_FILES_MAX 21 /* those of all services, and a dozen others */
-#define LOGS_PATH_MAX 128
-#define LOGS_LINE_MAX 4000u           /* in nodes.log */
-#define LOGS_LINE_READ_MAX (1u << 20) /* a JSON line can hold a whole stack */
-#define LOGS_LAST_ASKS_MAX 256        /* of 256 KiB for each file */
+#define LOGS_LINE_MAX 4000u /* in nodes.log */
+/* For what the logs had when the run ended, and for a node that is silent. */
+#define LOGS_DRAIN_NS (60 * NS_PER_S)
+#define LOGS_DRAIN_FAILURES_MAX 3
 /* How long a node waits for news, and how long it may take to say so. */
 #define LOGS_WAIT_MS "1000"
 #define LOGS_EXEC_TIMEOUT_NS (20 * NS_PER_S) /* emulated machines are slow */
@@ -37,13 +40,17 @@
  * more than a process of this host. */
 #define LOGS_PAUSE_NS (20 * NS_PER_MS)
 #define LOGS_PAUSE_MACHINE_NS (250 * NS_PER_MS)
-#define LOGS_CONSOLE_COPY "/data/console"
 #define LOGS_PAUSE_FAILED_NS (500 * NS_PER_MS)
 
 struct logs_file {
-    char path[LOGS_PATH_MAX];
-    int64_t known;   /* bytes */
-    struct buf line; /* begun */
+    struct logs_node *node;
+    enum node_logs_event event;
+    char *name; /* its first one, which a rotation does not change */
+    uint64_t path_hash, fingerprint;
+    int64_t offset, left; /* bytes that were read, and that wait */
+    int64_t owed;         /* of those that waited when the run ended */
+    bool listed;          /* in the last answer */
+    struct log_stream stream;
     unsigned in_key; /* redact_log_line() */
 };
 
@@ -52,10 +59,13 @@ struct logs_node {
     unsigned index;
     const char *name;
     struct remote remote;
-    struct logs_file files[LOGS_FILES_MAX];
-    unsigned file_count;
-    bool behind; /* the last answer was so long that more may wait */
-    bool told;   /* that it does not work */
+    struct logs_file *files, assertions, console;
+    size_t file_count, file_cap;
+    bool behind;           /* more waits */
+    bool empty_assertions; /* by the last answer */
+    bool too_many;         /* files, at any time */
+    int64_t lost;          /* bytes that went away while they waited */
+    bool told;             /* that it does not work */
     pthread_t thread;
 };
 
@@ -68,102 +78,151 @@ struct node_logs {
     _Atomic bool stopping;
     pthread_mutex_t lock; /* of: */
     FILE *out;
-    size_t written;
+    _Atomic size_t written;
     unsigned node_count;
     struct logs_node nodes[NODE_COUNT_MAX];
-    /* Of machines whose consoles the host keeps: files alone. */
-    struct logs_node consoles[NODE_COUNT_MAX];
+    /* Fills the console of nodes whose consoles the host keeps. */
     pthread_t consoles_thread;
 };
 
 static void
-logs_put_line(struct logs_node *n, struct logs_file *f, int64_t now_ns)
+logs_write_line(const struct logs_file *f, struct buf *line)
 {
-    struct node_logs *all = n->all;
-    const char *slash = strrchr(f->path, '/');
-    bool console = slash == NULL || strcmp(f->path, LOGS_CONSOLE_COPY) == 0;
-    struct buf out;
+    struct node_logs *all = f->node->all;
+    CLEANUP(buf_release) struct buf out = {.max = 4 * LOGS_LINE_MAX};
+    size_t len = terminal_strip(line->data, line->len);
 
-    redact_log_line(f->line.data, f->line.len, &f->in_key);
-    all->sink(all->ctx, n->index, console ? NULL : slash + 1,
-              buf_text(&f->line));
-    if (strcmp(f->path, HARM_ASSERTIONS) == 0) {
-        buf_reset(&f->line);
-        return;
-    }
-    buf_init(&out, 3 * LOGS_LINE_MAX);
-    buf_printf(&out, "%12.6fs  %-4s %-16s ", (double)now_ns / 1e9, n->name,
-               slash == NULL ? f->path : slash + 1);
-    f->line.len = terminal_strip(f->line.data, f->line.len);
-    text_plain(&out, buf_text(&f->line), MIN(f->line.len, LOGS_LINE_MAX));
-    buf_puts(&out, f->line.len > LOGS_LINE_MAX ? " ...\n" : "\n");
+    buf_printf(&out, "%12.6fs  %-4s %-16s ",
+               (double)clock_now_ns(all->clock) / 1e9, f->node->name, f->name);
+    text_plain(&out, buf_text(line), MIN(len, LOGS_LINE_MAX));
+    buf_puts(&out, len > LOGS_LINE_MAX ? " ...\n" : "\n");
     pthread_mutex_lock(&all->lock);
-    if (all->written + out.len <= NODE_LOGS_BYTES_MAX &&
-        fwrite(out.data, 1, out.len, all->out) == out.len)
-        all->written += out.len;
+    all->written += out.len;
+    if (all->written <= NODE_LOGS_BYTES_MAX)
+        fwrite(out.data, 1, out.len, all->out);
     pthread_mutex_unlock(&all->lock);
-    buf_release(&out);
-    buf_reset(&f->line);
-    f->line.truncated = false;
 }
 
+static void
+logs_put_line(void *ctx, struct buf *line)
+{
+    struct logs_file *f = ctx;
+    struct node_logs *all = f->node->all;
+
+    redact_log_line(line->data, line->len, &f->in_key);
+    all->sink(all->ctx, f->node->index, f->event,
+              f->event == NODE_LOGS_LINE ? f->name : "", buf_text(line));
+    if (f->event != NODE_LOGS_ASSERTION && all->written < NODE_LOGS_BYTES_MAX)
+        logs_write_line(f, line);
+}
+
+static void
+logs_end_file(struct logs_file *f)
+{
+    log_stream_rewind(&f->stream, logs_put_line, f);
+    log_stream_release(&f->stream);
+    free(f->name);
+}
+
+/* A space would end the name in nodes.log. */
 static struct logs_file *
-logs_file(struct logs_node *n, const char *path)
+logs_add_file(struct logs_node *n, const char *path, size_t len)
 {
-    struct logs_file *f;
+    CLEANUP(buf_release) struct buf name = {.max = 1024};
+    const char *slash = memrchr(path, '/', len);
+    bool console =
+        len == strlen(FOLLOW_CONSOLE) && memcmp(path, FOLLOW_CONSOLE, len) == 0;
 
-    for (unsigned i = 0; i < n->file_count; i++)
-        if (strcmp(n->files[i].path, path) == 0)
-            return &n->files[i];
-    if (n->file_count == LOGS_FILES_MAX || strlen(path) >= LOGS_PATH_MAX)
-        return NULL;
-    f = &n->files[n->file_count++];
-    snprintf(f->path, sizeof(f->path), "%s", path);
-    buf_init(&f->line, LOGS_LINE_READ_MAX);
-    return f;
+    slash = slash == NULL ? path : slash + 1;
+    text_plain(&name, slash, len - (size_t)(slash - path));
+    for (size_t i = 0; i < name.len; i++)
+        name.data[i] = name.data[i] == ' ' ? '_' : name.data[i];
+    ARRAY_GROW(n->files, n->file_count, n->file_cap, 8);
+    n->files[n->file_count] = (struct logs_file){
+        .node = n,
+        .event = console ? NODE_LOGS_CONSOLE : NODE_LOGS_LINE,
+        .name = xstrdup(buf_text(&name))};
+    return &n->files[n->file_count++];
 }
 
+/* A file that is gone keeps its cursor while there is room: a node that boots
+ * may not have mounted it yet. */
 static void
-logs_take(struct logs_node *n, struct logs_file *f, const char *data,
-          size_t len, int64_t now_ns)
+logs_forget_files(struct logs_node *n)
 {
-    while (len > 0) {
-        const char *end = memchr(data, '\n', len);
-        size_t part = end == NULL ? len : (size_t)(end - data);
-
-        buf_append(&f->line, data, part - (part > 0 && data[part - 1] == '\r'));
-        if (end == NULL)
-            return;
-        logs_put_line(n, f, now_ns);
-        data += part + 1;
-        len -= part + 1;
+    for (size_t i = n->file_count;
+         i-- > 0 && n->file_count > FOLLOW_FILES_MAX;) {
+        if (n->files[i].listed)
+            continue;
+        n->lost += n->files[i].left;
+        logs_end_file(&n->files[i]);
+        n->files[i] = n->files[--n->file_count];
     }
 }
 
-/* "PATH SKIP BYTES\n" and the bytes, for each file that had news. */
+/* One file in an answer (nemesis/harm/follow.h). */
+struct logs_part {
+    int cursor;
+    int64_t offset, left;
+    uint64_t fingerprint;
+    size_t len, path_len;
+    const char *path;
+};
+
 static void
-logs_read(struct logs_node *n, const struct buf *said, int64_t now_ns)
+logs_take_part(struct logs_node *n, const struct logs_part *p)
 {
-    const char *at = buf_text(said), *end = at + said->len;
+    struct logs_file *f = p->cursor == FOLLOW_ASSERTIONS ? &n->assertions
+                          : p->cursor == FOLLOW_NEW
+                              ? logs_add_file(n, p->path, p->path_len)
+                          : p->cursor >= 0 && (size_t)p->cursor < n->file_count
+                              ? &n->files[p->cursor]
+                              : NULL;
 
-    while (at < end) {
-        const char *newline = memchr(at, '\n', (size_t)(end - at));
-        char path[LOGS_PATH_MAX];
-        struct logs_file *f;
-        int64_t skip;
-        size_t len;
-
-        if (newline == NULL ||
-            sscanf(at, "%127s %" SCNd64 " %zu", path, &skip, &len) != 3 ||
-            len > (size_t)(end - newline - 1))
-            return;
-        f = logs_file(n, path);
-        if (f != NULL) {
-            logs_take(n, f, newline + 1, len, now_ns);
-            f->known = skip + (int64_t)len;
-        }
-        at = newline + 1 + len;
+    n->empty_assertions |= p->cursor == FOLLOW_EMPTY_ASSERTIONS;
+    n->too_many |= p->cursor == FOLLOW_TOO_MANY;
+    if (f == NULL)
+        return;
+    if (p->cursor >= 0 && p->offset != f->offset) {
+        n->lost += f->left;
+        f->owed = 0;
+        log_stream_rewind(&f->stream, logs_put_line, f);
     }
+    log_stream_take(&f->stream, p->path + p->path_len, p->len, logs_put_line,
+                    f);
+    f->offset = p->offset + (int64_t)p->len;
+    f->left = p->left + (f == &n->assertions ? f->left : 0);
+    f->owed -= (int64_t)p->len;
+    f->fingerprint = p->fingerprint;
+    f->path_hash = follow_hash(0, p->path, p->path_len);
+    f->listed = true;
+    n->behind |= p->left > 0 && p->len > 0;
+}
+
+static void
+logs_read(struct logs_node *n, const struct buf *said)
+{
+    const char *at = buf_text(said), *end = at + said->len, *newline;
+
+    n->behind = n->empty_assertions = false;
+    n->assertions.left = 0;
+    for (size_t i = 0; i < n->file_count; i++)
+        n->files[i].listed = false;
+    while ((newline = memchr(at, '\n', (size_t)(end - at))) != NULL) {
+        struct logs_part p = {.path = newline + 1};
+        char header[128];
+
+        snprintf(header, sizeof(header), "%.*s", (int)(newline - at), at);
+        if (sscanf(header, "%d %" SCNd64 " %zu %" SCNd64 " %" SCNx64 " %zu",
+                   &p.cursor, &p.offset, &p.len, &p.left, &p.fingerprint,
+                   &p.path_len) != 6 ||
+            p.path_len > (size_t)(end - p.path) ||
+            p.len > (size_t)(end - p.path) - p.path_len)
+            break;
+        logs_take_part(n, &p);
+        at = p.path + p.path_len + p.len;
+    }
+    logs_forget_files(n);
 }
 
 static int
@@ -180,24 +239,25 @@ logs_put_program(struct logs_node *n, struct error *err)
 static bool
 logs_ask(struct logs_node *n, const char *wait_ms)
 {
-    const struct exec_options options = {.timeout_ns = LOGS_EXEC_TIMEOUT_NS,
-                                         .output_max = 8u << 20};
-    const char *argv[4 + 2 * LOGS_FILES_MAX] = {LOGS_PROGRAM, "follow",
-                                                wait_ms};
+    const char *const argv[] = {LOGS_PROGRAM, "follow", wait_ms, NULL};
+    CLEANUP(buf_release) struct buf cursors = {.max = 64 * FOLLOW_FILES_MAX};
     CLEANUP(exec_result_release) struct exec_result result;
-    char known[LOGS_FILES_MAX][24];
+    struct exec_options options = {.timeout_ns = LOGS_EXEC_TIMEOUT_NS,
+                                   .output_max = 4 * FOLLOW_ANSWER_BYTES_MAX};
     struct error err = {0};
 
-    for (unsigned i = 0; i < n->file_count; i++) {
-        snprintf(known[i], sizeof(known[i]), "%" PRId64, n->files[i].known);
-        argv[3 + 2 * i] = n->files[i].path;
-        argv[4 + 2 * i] = known[i];
-    }
+    for (size_t i = 0; i < n->file_count; i++)
+        buf_printf(&cursors, "%" PRId64 " %" PRIx64 " %" PRIx64 "\n",
+                   n->files[i].offset, n->files[i].fingerprint,
+                   n->files[i].path_hash);
+    options.input = buf_text(&cursors);
+    options.input_len = cursors.len;
     exec_result_init(&result);
-    if (remote_exec(&n->remote, argv, &options, &result, &err) < 0)
+    if (remote_exec(&n->remote, argv, &options, &result, &err) < 0 ||
+        (result.status == LOGS_NO_PROGRAM &&
+         (logs_put_program(n, &err) < 0 ||
+          remote_exec(&n->remote, argv, &options, &result, &err) < 0)))
         return false;
-    if (result.status == LOGS_NO_PROGRAM)
-        return logs_put_program(n, &err) == 0;
     /* A follower that was killed with its node says nothing; the next one goes
      * on. */
     if (result.status > 0 && result.status < LOGS_SIGNALLED && !n->told) {
@@ -206,9 +266,9 @@ logs_ask(struct logs_node *n, const char *wait_ms)
                     n->name, result.status, buf_text(&result.err));
         n->told = true;
     }
-    logs_read(n, &result.out, clock_now_ns(n->all->clock));
-    n->behind = result.out.len >= HARM_FOLLOW_BYTES_MAX / 2;
-    n->all->sink(n->all->ctx, n->index, NULL, NULL);
+    logs_read(n, &result.out);
+    if (!n->behind)
+        n->all->sink(n->all->ctx, n->index, NODE_LOGS_IDLE, "", "");
     return result.status == 0;
 }
 
@@ -225,18 +285,18 @@ static void
 logs_look_at_console(struct logs_node *n)
 {
     CLEANUP_FREE char *said = NULL;
-    struct logs_file *f = logs_file(n, PROVIDER_CONSOLE);
+    struct logs_file *f = &n->console;
     struct error ignored = {0};
     size_t len = 0;
 
     said = machine_console(n->all->provider, n->index, &len, &ignored);
-    if (said == NULL || f == NULL || (int64_t)len <= f->known)
+    if (said == NULL || (int64_t)len <= f->offset)
         return;
-    if (f->known == 0)
-        f->known = (int64_t)provider_console_start(said, len);
-    logs_take(n, f, said + f->known, len - (size_t)f->known,
-              clock_now_ns(n->all->clock));
-    f->known = (int64_t)len;
+    if (f->offset == 0)
+        f->offset = (int64_t)provider_console_start(said, len);
+    log_stream_take(&f->stream, said + f->offset, len - (size_t)f->offset,
+                    logs_put_line, f);
+    f->offset = (int64_t)len;
 }
 
 static void *
@@ -246,7 +306,7 @@ logs_consoles_main(void *arg)
 
     while (!atomic_load(&l->stopping)) {
         for (unsigned i = 0; i < l->node_count; i++)
-            logs_look_at_console(&l->consoles[i]);
+            logs_look_at_console(&l->nodes[i]);
         clock_sleep_ns(clock_monotonic(), logs_pause_ns(l));
     }
     return NULL;
@@ -258,29 +318,76 @@ logs_consoles_main(void *arg)
 static void
 logs_copy_console(struct logs_node *n)
 {
-    static const char *const make[] = {"sh", "-c", ": >>" LOGS_CONSOLE_COPY,
-                                       NULL};
+    static const char *const make[] = {"sh", "-c", ": >>" FOLLOW_CONSOLE, NULL};
     struct error ignored = {0};
 
     if (!machine_can(n->all->provider, MACHINE_CONSOLE))
         remote_run(&n->remote, make, &ignored);
 }
 
+/* Returns the bytes that waited when the run ended, and still do. With 'now'
+ * it has just ended. */
+static int64_t
+logs_owed(struct logs_node *n, bool now)
+{
+    int64_t sum = 0;
+
+    for (size_t i = 0; i <= n->file_count; i++) {
+        struct logs_file *f = i < n->file_count ? &n->files[i] : &n->assertions;
+
+        f->owed = now ? f->left : MIN(f->owed, f->left);
+        if (f->listed)
+            sum += MAX(f->owed, 0);
+    }
+    return sum;
+}
+
+/* A daemon may log faster than it is read, so only the backlog counts. */
+static void
+logs_drain(struct logs_node *n)
+{
+    int64_t deadline_ns = clock_now_ns(clock_monotonic()) + LOGS_DRAIN_NS;
+    CLEANUP_FREE char *text = NULL;
+    unsigned failures = 0;
+    int64_t owed = -1;
+
+    do {
+        if (logs_ask(n, "0"))
+            owed = logs_owed(n, owed < 0);
+        else
+            failures++;
+    } while (owed != 0 && failures < LOGS_DRAIN_FAILURES_MAX &&
+             !signals_hurry() && clock_now_ns(clock_monotonic()) < deadline_ns);
+    for (size_t i = 0; i < n->file_count; i++)
+        n->lost += n->files[i].listed ? 0 : n->files[i].left;
+    if (owed < 0)
+        text = xstrdup("the end of its logs could not be read");
+    else if (owed + n->lost > 0)
+        text = xasprintf("it logged faster than the logs could be checked, and "
+                         "%" PRId64 " bytes were not; lower its log level",
+                         owed + n->lost);
+    else if (n->too_many)
+        text = xasprintf("it has more than %d log files", FOLLOW_FILES_MAX);
+    if (text != NULL)
+        n->all->sink(n->all->ctx, n->index, NODE_LOGS_UNREAD, "", text);
+    if (n->empty_assertions)
+        n->all->sink(n->all->ctx, n->index, NODE_LOGS_EMPTY_ASSERTIONS, "", "");
+}
+
 static void *
 logs_main(void *arg)
 {
     struct logs_node *n = arg;
-    struct clock *clock = clock_monotonic();
-    int64_t pause_ns = logs_pause_ns(n->all);
 
-    logs_file(n, HARM_ASSERTIONS);
     logs_copy_console(n);
-    while (!atomic_load(&n->all->stopping))
-        clock_sleep_ns(clock, logs_ask(n, LOGS_WAIT_MS) ? pause_ns
-                                                        : LOGS_PAUSE_FAILED_NS);
-    for (unsigned i = 0; i < LOGS_LAST_ASKS_MAX; i++)
-        if (!logs_ask(n, "0") || !n->behind)
-            break;
+    while (!atomic_load(&n->all->stopping)) {
+        bool answered = logs_ask(n, LOGS_WAIT_MS);
+
+        if (!answered || !n->behind)
+            clock_sleep_ns(clock_monotonic(), answered ? logs_pause_ns(n->all)
+                                                       : LOGS_PAUSE_FAILED_NS);
+    }
+    logs_drain(n);
     return NULL;
 }
 
@@ -318,7 +425,11 @@ node_logs_start(struct provider *provider, const char *path,
         n->all = l;
         n->index = i;
         n->name = provider->cluster.nodes[i].name;
-        l->consoles[i] = *n;
+        n->assertions =
+            (struct logs_file){.node = n, .event = NODE_LOGS_ASSERTION};
+        n->console = (struct logs_file){.node = n,
+                                        .event = NODE_LOGS_CONSOLE,
+                                        .name = xstrdup(PROVIDER_CONSOLE)};
         provider_remote(provider, i, &n->remote);
         logs_start_thread(&n->thread, logs_main, n);
     }
@@ -327,15 +438,14 @@ node_logs_start(struct provider *provider, const char *path,
     return l;
 }
 
-/* What was begun and has no end of line is a line, too. */
 static void
 logs_end(struct logs_node *n)
 {
-    for (unsigned i = 0; i < n->file_count; i++) {
-        if (n->files[i].line.len > 0)
-            logs_put_line(n, &n->files[i], clock_now_ns(n->all->clock));
-        buf_release(&n->files[i].line);
-    }
+    for (size_t i = 0; i < n->file_count; i++)
+        logs_end_file(&n->files[i]);
+    logs_end_file(&n->assertions);
+    logs_end_file(&n->console);
+    free(n->files);
 }
 
 /* Saves up to a second of each trial. A new session to a machine would cost as
@@ -370,7 +480,6 @@ node_logs_stop(struct node_logs *l)
         pthread_join(l->nodes[i].thread, NULL);
         remote_close(&l->nodes[i].remote);
         logs_end(&l->nodes[i]);
-        logs_end(&l->consoles[i]);
     }
     if (fclose(l->out) != 0)
         log_warning("logs", "the nodes' logs are not whole: %s, continuing",

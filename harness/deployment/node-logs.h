@@ -8,7 +8,7 @@
  *     4.217310s  n2   replica.log      server: view 2: backup, primary n3
  *
  * A node that is off, paused or unreachable is asked again; its lines come
- * late, then, but none twice.  Logs are an addition: nothing fails for them.
+ * late, then, but none twice.  What cannot be read in the end is reported.
  *
  * Threads: one for each node, which has a connection of its own.
  */
@@ -23,14 +23,20 @@
 
 struct node_logs;
 
-/* The lines of this "file" are the output of the Antithesis SDKs, and no log.
- */
-#define NODE_LOGS_ASSERTIONS "assertions"
+enum node_logs_event {
+    NODE_LOGS_LINE, /* of a file */
+    NODE_LOGS_CONSOLE,
+    NODE_LOGS_ASSERTION,        /* a line of an Antithesis SDK */
+    NODE_LOGS_EMPTY_ASSERTIONS, /* such an SDK has written nothing to its file
+                                 */
+    NODE_LOGS_IDLE,   /* all that the node has logged so far was delivered */
+    NODE_LOGS_UNREAD, /* 'text' says what was never delivered */
+};
 
-/* Gets each line, in one of the threads. 'file' is NULL for the console. 'line'
- * is NULL when all that the node has logged so far was delivered. */
-typedef void node_logs_sink(void *ctx, unsigned node, const char *file,
-                            const char *line);
+/* Is called in one of the threads. 'file' is "" but for NODE_LOGS_LINE. */
+typedef void node_logs_sink(void *ctx, unsigned node,
+                            enum node_logs_event event, const char *file,
+                            const char *text);
 
 /* 'clock' tells the time of lines; 'program' is ordeal-harm on this host.
  * Borrows all.  NULL: 'path' cannot be written (a warning says so). */

@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <sched.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/resource.h>
 
 #include "base/cleanup.h"
@@ -15,8 +16,8 @@
 #define DELAY_DEPTH_MAX 32
 
 struct delay_walk {
-    const struct map *before;
-    struct map now;
+    const struct run_delay *before;
+    struct run_delay now;
     int own_nice;
     uint32_t longest_ms;
 };
@@ -38,27 +39,55 @@ delay_is_background(const struct delay_walk *w, int tid)
            sched_getscheduler(tid) == SCHED_IDLE;
 }
 
+/* Returns the milliseconds since the last call; 0 for a new thread. */
+static uint32_t
+delay_step(const struct map *before, struct map *now, int tid, long long ns)
+{
+    uint32_t old = map_get(before, map_key((uint64_t)tid));
+    uint32_t ms = (uint32_t)(ns / NS_PER_MS % MAP_NONE);
+
+    *map_put(now, map_key((uint64_t)tid)) = ms;
+    return old < ms ? ms - old : 0;
+}
+
 static void
-delay_read_thread(struct delay_walk *w, int pid, int tid)
+delay_read_thread(struct delay_walk *w, int pid, int tid, bool of_system)
 {
     FILE *f = delay_open(pid, tid, "schedstat");
-    uint32_t before = map_get(w->before, map_key((uint64_t)tid)), ms;
-    long long ns = 0;
-    bool known = f != NULL && fscanf(f, "%*s %lld", &ns) == 1;
+    long long ran_ns = 0, waited_ns = 0;
+    bool known = f != NULL && fscanf(f, "%lld %lld", &ran_ns, &waited_ns) == 2;
+    uint32_t ran_ms, waited_ms;
 
     if (f != NULL)
         fclose(f);
     if (!known)
         return;
-    ms = (uint32_t)(ns / NS_PER_MS % MAP_NONE);
-    *map_put(&w->now, map_key((uint64_t)tid)) = ms;
-    if (before < ms && ms - before > w->longest_ms &&
-        !delay_is_background(w, tid))
-        w->longest_ms = ms - before;
+    ran_ms = delay_step(&w->before->ran_ms, &w->now.ran_ms, tid, ran_ns);
+    waited_ms =
+        delay_step(&w->before->waited_ms, &w->now.waited_ms, tid, waited_ns);
+    if (of_system)
+        w->now.system_ns += ((int64_t)ran_ms + waited_ms) * NS_PER_MS;
+    if (waited_ms > w->longest_ms && !delay_is_background(w, tid))
+        w->longest_ms = waited_ms;
+}
+
+/* Services descend from their shim (docs/dev/GUEST.md). */
+static bool
+delay_is_shim(int pid)
+{
+    FILE *f = delay_open(pid, pid, "comm");
+    char name[32] = "";
+
+    if (f == NULL)
+        return false;
+    (void)!fgets(name, sizeof(name), f);
+    fclose(f);
+    return strcmp(name, "ordeal-shim\n") == 0;
 }
 
 static void
-delay_read_process(struct delay_walk *w, int pid, unsigned depth)
+delay_read_process(struct delay_walk *w, int pid, unsigned depth,
+                   bool of_system)
 {
     struct dirent *entry;
     char path[32];
@@ -68,19 +97,20 @@ delay_read_process(struct delay_walk *w, int pid, unsigned depth)
     tasks = depth < DELAY_DEPTH_MAX ? opendir(path) : NULL;
     if (tasks == NULL)
         return;
-    while (w->now.count < DELAY_THREADS_MAX &&
+    of_system = of_system || delay_is_shim(pid);
+    while (w->now.waited_ms.count < DELAY_THREADS_MAX &&
            (entry = readdir(tasks)) != NULL) {
         int tid = (int)strtol(entry->d_name, NULL, 10), child;
         FILE *children;
 
         if (tid == 0)
             continue;
-        delay_read_thread(w, pid, tid);
+        delay_read_thread(w, pid, tid, of_system);
         children = delay_open(pid, tid, "children");
         if (children == NULL)
             continue;
         while (fscanf(children, "%d", &child) == 1)
-            delay_read_process(w, child, depth + 1);
+            delay_read_process(w, child, depth + 1, of_system);
         fclose(children);
     }
     closedir(tasks);
@@ -90,17 +120,18 @@ void
 run_delay_release(struct run_delay *d)
 {
     map_release(&d->waited_ms);
+    map_release(&d->ran_ms);
     *d = (struct run_delay){0};
 }
 
 int64_t
 run_delay_longest_ns(struct run_delay *d)
 {
-    struct delay_walk w = {.before = &d->waited_ms,
+    struct delay_walk w = {.before = d,
                            .own_nice = getpriority(PRIO_PROCESS, 0)};
 
-    delay_read_process(&w, getpid(), 0);
+    delay_read_process(&w, getpid(), 0, false);
     run_delay_release(d);
-    d->waited_ms = w.now;
+    *d = w.now;
     return w.longest_ms * NS_PER_MS;
 }

@@ -12,7 +12,11 @@
 #include "base/map.h"
 
 struct run_delay {
-    struct map waited_ms; /* by thread, at the last call; zeroed at first */
+    /* By thread, at the last call; zeroed at first. */
+    struct map waited_ms, ran_ms;
+    /* How long the threads of local nodes' services ran or waited to, in all,
+     * between the last two calls. */
+    int64_t system_ns;
 };
 
 /* Forgets the last call. */

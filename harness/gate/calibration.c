@@ -28,8 +28,9 @@
 /* ---- the history ---- */
 
 struct calibration_scan {
-    int64_t load_ns, calm_end_ns, paused_ns, served_ns; /* 0: not yet */
-    bool loading;
+    int64_t load_ns, calm_end_ns, paused_ns, served_ns,
+        last_ns; /* 0: not yet */
+    bool loading, skipped, aimed;
     uint64_t calm_count;
     json_t *writers; /* processes whose open attempt is a write in the pause */
     char shard[SYSTEM_SHARD_SIZE]; /* of the paused node, or "" */
@@ -58,9 +59,14 @@ calibration_scan_event(struct calibration_scan *s, const struct event *e)
     if (e->kind == EVENT_FAULT &&
         strcmp(fields_text(&e->fields, "stage"), "injected") == 0) {
         s->paused_ns = e->time_ns;
+        s->aimed = fields_flag(&e->fields, "primary") &&
+                   fields_get(&e->fields, "error") == NULL;
         snprintf(s->shard, sizeof(s->shard), "%s",
                  fields_text(&e->fields, "shard"));
     }
+    s->skipped |= e->kind == EVENT_FAULT &&
+                  strcmp(fields_text(&e->fields, "stage"), "skipped") == 0;
+    s->last_ns = e->time_ns;
     if (e->kind == EVENT_OK && s->load_ns != 0 && s->paused_ns == 0) {
         s->calm_count++;
         s->calm_end_ns = e->time_ns;
@@ -97,7 +103,10 @@ calibration_read_history(const char *path, struct calibration *c)
                         : (double)s.calm_count * (double)NS_PER_S /
                               (double)(s.calm_end_ns - s.load_ns);
     c->failover_ns = s.served_ns == 0 ? 0 : s.served_ns - s.paused_ns;
-    return s.served_ns != 0;
+    c->stalled =
+        s.aimed && s.served_ns == 0 &&
+        s.last_ns - s.paused_ns > CALIBRATION_PAUSE_S * NS_PER_S * 3 / 4;
+    return s.served_ns != 0 || s.skipped;
 }
 
 /* ---- the run ---- */
@@ -108,6 +117,8 @@ calibration_can_fail_over(const struct subject *s)
 {
     const struct layout *l = &s->system->layout;
 
+    if (json_is_false(json_object_get(s->system->params, SUBJECT_FAILOVER)))
+        return false;
     for (unsigned i = 0; i < l->role_count; i++)
         if (!l->roles[i].helper &&
             node_set_count(layout_named(l, l->roles[i].group)) > 1)
@@ -115,10 +126,19 @@ calibration_can_fail_over(const struct subject *s)
     return l->role_count == 0 && subject_node_count(s) > 1;
 }
 
-static bool
-calibration_pauses(const struct subject *s)
+/* Returns the fault that takes the primary away, or NULL. */
+static const char *
+calibration_fault(const struct subject *s)
 {
-    return calibration_can_fail_over(s) && s->system->process != NULL;
+    static const char *const faults[][2] = {
+        {"pause", "pause"}, {"partition", "partition"}, {"crash", "kill"}};
+
+    if (!calibration_can_fail_over(s) || s->system->process == NULL)
+        return NULL;
+    for (size_t i = 0; i < ARRAY_LEN(faults); i++)
+        if (json_get_path(s->classes, faults[i][0], "untested") == NULL)
+            return faults[i][1];
+    return NULL;
 }
 
 static json_t *
@@ -130,7 +150,8 @@ calibration_scenario(const struct subject *s, bool again)
     json_t *scenario =
         subject_scenario(s, subject_first_family(s), "calibration");
     json_t *workload = json_object_get(scenario, "workload");
-    bool pauses = calibration_pauses(s);
+    const char *fault = calibration_fault(s);
+    bool pauses = fault != NULL;
 
     json_object_set_new(workload, "rate", json_integer(0));
     if (impatient)
@@ -143,7 +164,7 @@ calibration_scenario(const struct subject *s, bool again)
         json_object_set_new(
             scenario, "nemesis",
             json_pack("{s:{s:s}, s:[{s:s, s:s, s:o, s:o}]}", "budget",
-                      "nodes_down", "all", "faults", "fault", "pause", "target",
+                      "nodes_down", "all", "faults", "fault", fault, "target",
                       s->system->status == NULL ? "one" : "primary", "at",
                       json_sprintf("%ds", calm_s), "duration",
                       json_sprintf("%ds", CALIBRATION_PAUSE_S)));
@@ -171,7 +192,9 @@ calibration_read_phases(const json_t *manifest, struct calibration *c)
 static void
 calibration_set_scale(const struct subject *s, struct calibration *c)
 {
-    int64_t floor_ns = s->system->status == NULL || c->failover_ns == 0
+    const char *fault = calibration_fault(s);
+    int64_t floor_ns = s->system->status == NULL || c->failover_ns == 0 ||
+                               (fault != NULL && strcmp(fault, "pause") != 0)
                            ? CALIBRATION_SCALE_UNSURE_NS
                            : CALIBRATION_SCALE_MIN_NS;
 
@@ -204,7 +227,7 @@ calibration_tick(void *ctx)
         pool_spent_ns(r->pool) < r->looked_ns + CALIBRATION_POLL_NS)
         return;
     if (calibration_read_history(r->lane->bundle, &r->figures))
-        pool_interrupt(r->pool);
+        pool_interrupt(r->pool, SIGNALS_PATIENT);
     r->looked_ns = pool_spent_ns(r->pool);
 }
 
@@ -266,6 +289,17 @@ calibration_violation(const struct ledger *l)
     return NULL;
 }
 
+static bool
+calibration_has_suspect(const struct ledger *l)
+{
+    for (size_t i = 0; i < l->count; i++)
+        if (l->trials[i]->purpose == PURPOSE_CALIBRATION &&
+            l->trials[i]->suspect_count > 0 &&
+            !l->trials[i]->suspects[0].routine)
+            return true;
+    return false;
+}
+
 int
 calibration_measure(const struct subject *s, struct pool *pool,
                     struct calibration *ret, struct error *err)
@@ -283,7 +317,7 @@ calibration_measure(const struct subject *s, struct pool *pool,
     for (int i = 0; i < 2 && why.kind != ERROR_TRANSIENT; i++) {
         why = (struct error){0};
         if (calibration_run(s, pool, i > 0, &c, &found, &why) == 0 &&
-            (c.failover_ns > 0 || found || !calibration_pauses(s) ||
+            (c.failover_ns > 0 || found || calibration_fault(s) == NULL ||
              s->system->status == NULL))
             break;
     }
@@ -291,7 +325,8 @@ calibration_measure(const struct subject *s, struct pool *pool,
         return error_set(err, why.kind, "calibration: %s", why.text);
     calibration_set_scale(s, &c);
     *ret = c;
-    if (calibration_violation(&pool->ledger) == NULL)
+    if (calibration_violation(&pool->ledger) == NULL &&
+        !calibration_has_suspect(&pool->ledger))
         dir_remove(own, &why);
     return 0;
 }
@@ -315,8 +350,9 @@ calibration_assumed(const struct subject *s)
 json_t *
 calibration_to_json(const struct calibration *c)
 {
-    return json_pack("{s:b, s:I, s:I, s:I, s:I, s:f}", "measured", c->measured,
-                     "start_ns", (json_int_t)c->start_ns, "overhead_ns",
+    return json_pack("{s:b, s:b, s:I, s:I, s:I, s:I, s:f}", "measured",
+                     c->measured, "stalled", c->stalled, "start_ns",
+                     (json_int_t)c->start_ns, "overhead_ns",
                      (json_int_t)c->overhead_ns, "failover_ns",
                      (json_int_t)c->failover_ns, "scale_ns",
                      (json_int_t)c->scale_ns, "throughput", c->throughput);
@@ -327,6 +363,7 @@ calibration_from_json(const json_t *json)
 {
     return (struct calibration){
         .measured = json_get_bool(json, "measured"),
+        .stalled = json_get_bool(json, "stalled"),
         .start_ns = json_get_int(json, "start_ns"),
         .overhead_ns = json_get_int(json, "overhead_ns"),
         .failover_ns = json_get_int(json, "failover_ns"),

@@ -3,7 +3,8 @@
  * Measures a subject by one short run: clients work without a rate limit, then
  * the primary (or any node) is paused until a write is acknowledged again. A
  * pause is silent, as a partition is; a killed process resets its connections,
- * and many systems fail over much sooner then.
+ * and many systems fail over much sooner then. A system that does not tolerate
+ * pauses gets a partition or a crash instead.
  *
  * Threads: one. The run is a job of the caller's pool.
  */
@@ -22,6 +23,7 @@ struct calibration {
     /* From the pause to the next acknowledged write. 0: there is one node, or
      * no write succeeded within a minute. */
     int64_t failover_ns;
+    bool stalled; /* the primary was gone for that minute, and none took over */
     /* What fault durations scale with: the failover time, but not less than a
      * floor, which is higher where the paused node may not have mattered. */
     int64_t scale_ns;
@@ -31,7 +33,7 @@ struct calibration {
 /*
  * The pool must have one lane. TRANSIENT: a signal came. ENVIRONMENT: the
  * system does not start or answers nothing. The bundle is removed, unless the
- * run failed or found a violation.
+ * run failed, or has a finding or a suspect.
  */
 int calibration_measure(const struct subject *s, struct pool *pool,
                         struct calibration *ret, struct error *err);
@@ -42,7 +44,8 @@ const struct ledger_trial *calibration_violation(const struct ledger *l);
 /* Typical figures, for a plan that starts nothing. */
 struct calibration calibration_assumed(const struct subject *s);
 
-/* The figures from a run's history. Returns whether the failover has ended. */
+/* The figures from a run's history. Returns whether the failover has ended,
+ * or cannot begin. */
 bool calibration_read_history(const char *path, struct calibration *c);
 
 json_t *calibration_to_json(const struct calibration *c); /* new reference */

@@ -10,6 +10,7 @@
 #include "base/paths.h"
 #include "base/yaml.h"
 #include "harness/gate/derive.h"
+#include "harness/gate/gaps.h"
 #include "nemesis/plan/schedule.h"
 
 #define DERIVE_QUIET_NS (2 * NS_PER_S)
@@ -27,6 +28,7 @@ struct derive {
     const json_t *spec;
     int64_t window_ns;          /* the least of the suite */
     int64_t hold_ns, period_ns; /* of a fault */
+    bool roles_reached;
     json_t *runs;
 };
 
@@ -126,17 +128,18 @@ derive_window(const struct derive *d, int64_t fault_count)
                                 PLAN_HEAL_RESERVE_NS);
 }
 
-/* Takes 'schedule', of which a round has 'count' faults. */
-static void
+/* Takes 'schedule', of which a round has 'count' faults. Returns the row's
+ * minimum of evidence. */
+static json_t *
 derive_add_faults(struct derive *d, const char *family, const char *class,
                   json_t *schedule, size_t count, int64_t count_min)
 {
     int64_t planned = derive_max(
         derive_max(count_min, json_get_int(d->spec, "rounds") * (int64_t)count),
         d->window_ns / d->period_ns);
-    json_t *row = derive_add(
-        d, family, class, derive_max(derive_window(d, planned), d->window_ns),
-        planned);
+    int64_t window_ns = derive_max(derive_window(d, planned), d->window_ns);
+    json_t *row = derive_add(d, family, class, window_ns, planned);
+    json_t *evidence = json_get_path(row, "scenario", "evidence");
 
     json_object_set_new(schedule, "start_after",
                         derive_duration(DERIVE_QUIET_NS));
@@ -144,6 +147,10 @@ derive_add_faults(struct derive *d, const char *family, const char *class,
     json_object_set_new(row, "class", json_string(class));
     json_object_set_new(row, "min_window",
                         derive_duration(derive_window(d, count_min)));
+    json_object_set_new(
+        evidence, "window_operations",
+        json_integer(subject_window_operations(d->subject, family, window_ns)));
+    return evidence;
 }
 
 /* Returns a copy of the entry with a duration. */
@@ -169,6 +176,43 @@ derive_track(json_t *faults, int64_t period_ns)
                      derive_duration(period_ns), "faults", faults);
 }
 
+/* Whether one of the faults that even the shortest row has is aimed so. */
+static bool
+derive_aims(const json_t *faults, const char *target)
+{
+    for (size_t i = 0; i < DERIVE_FAULTS_MIN; i++)
+        if (json_get_is(json_array_get(faults, i), "target", target))
+            return true;
+    return false;
+}
+
+/* Unless some class hits all nodes, the first row hits each role in turn. */
+static void
+derive_reach_roles(struct derive *d, json_t *faults)
+{
+    json_auto_t *roles = gaps_roles(d->subject);
+    const json_t *model = NULL;
+    const char *name;
+    json_t *item;
+    size_t i;
+
+    json_object_foreach (d->subject->classes, name, item)
+        d->roles_reached |= derive_aims(json_object_get(item, "faults"), "all");
+    json_array_foreach (faults, i, item)
+        model =
+            model == NULL && json_get_is(item, "target", "one") ? item : model;
+    if (d->roles_reached || model == NULL)
+        return;
+    json_array_foreach (roles, i, item) {
+        json_t *entry = json_deep_copy(model);
+
+        json_object_set_new(entry, "target",
+                            json_sprintf("one of %s", json_string_value(item)));
+        json_array_insert_new(faults, 1, entry);
+    }
+    d->roles_reached = true;
+}
+
 /* The default budget, a minority, keeps a change of members from starting while
  * another node is down. */
 static void
@@ -176,19 +220,24 @@ derive_class(struct derive *d, const char *family, const char *name)
 {
     const json_t *class = json_object_get(d->subject->classes, name);
     json_auto_t *faults = json_array();
-    json_t *entry, *schedule;
+    json_t *entry, *schedule, *evidence;
     size_t i;
 
     if (subject_untested(d->subject, family, name) != NULL)
         return;
     json_array_foreach (json_object_get(class, "faults"), i, entry)
         json_array_append_new(faults, derive_entry(d, entry));
+    if (!json_get_bool(class, "alone"))
+        derive_reach_roles(d, faults);
     schedule = derive_track(faults, d->period_ns);
     if (!json_get_bool(class, "alone") || subject_node_count(d->subject) < 3)
         json_object_set_new(schedule, "budget",
                             json_pack("{s:s}", "nodes_down", "all"));
-    derive_add_faults(d, family, name, schedule, json_array_size(faults),
-                      DERIVE_FAULTS_MIN);
+    evidence = derive_add_faults(
+        d, family, name, schedule, json_array_size(faults),
+        DERIVE_FAULTS_MIN + (int64_t)(json_array_size(faults) - i));
+    if (derive_aims(json_object_get(class, "faults"), "primary"))
+        json_object_set_new(evidence, "primary_hits", json_integer(1));
 }
 
 /* Sorts the faults of one rank into the two tracks, and notes their kinds. */
@@ -204,6 +253,7 @@ derive_deal(const struct derive *d, const char *family, size_t rank,
             json_array_get(json_object_get(class, "faults"), rank);
 
         if (entry == NULL || json_get_bool(class, "alone") ||
+            json_get_bool(class, "blocked") ||
             subject_untested(d->subject, family, name) != NULL)
             continue;
         json_array_append_new(tracks[json_get_bool(class, "background")],

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include "artifacts/suspects.h"
 #include "base/json-get.h"
 #include "base/text/quote.h"
 #include "harness/gate/findings.h"
@@ -68,6 +69,7 @@ findings_list(json_t *all, const struct ledger_trial *t, json_t *number,
         if (json_get_is(item, "state", "not seen") ||
             (m.fit != KNOWN_ACCEPTED && !json_get_is(item, "state", "new")))
             findings_set_match(item, m);
+        json_object_set_new(item, "setting", json_string(f->setting));
         json_object_set_new(item, "runs",
                             json_integer(json_get_int(item, "runs") + 1));
         for (size_t k = 0; k < json_array_size(rows); k++)
@@ -89,6 +91,15 @@ findings_has_seen(const json_t *listed, const struct ledger *l,
 
             if (json_object_get(listed, f->signature) != NULL &&
                 known_names(e, f))
+                return true;
+        }
+    for (size_t i = 0; i < l->count; i++)
+        for (size_t k = 0; k < l->trials[i]->suspect_count; k++) {
+            const struct ledger_suspect *s = &l->trials[i]->suspects[k];
+
+            if (known_names(e,
+                            &(struct ledger_finding){.signature = s->signature,
+                                                     .former = s->former}))
                 return true;
         }
     return false;
@@ -126,7 +137,34 @@ findings_plain(struct buf *out, const char *before, const char *text)
     text_plain(out, text, strlen(text));
 }
 
-/* Ready to be pasted: a JSON string is a quoted YAML string. */
+/* A JSON string is a quoted YAML string, once a few characters that YAML
+ * forbids or takes for line breaks are escaped. */
+static void
+findings_put_quoted(struct buf *out, const json_t *text)
+{
+    static const char *const escapes[][2] = {{"\xef\xbf\xbe", "\\uFFFE"},
+                                             {"\xef\xbf\xbf", "\\uFFFF"},
+                                             {"\xef\xbb\xbf", "\\uFEFF"},
+                                             {"\xe2\x80\xa8", "\\u2028"},
+                                             {"\xe2\x80\xa9", "\\u2029"}};
+    CLEANUP_FREE char *quoted = json_dumps(text, JSON_ENCODE_ANY);
+    CLEANUP(buf_release) struct buf yaml = {.max = 2 * strlen(quoted)};
+
+    for (const char *at = quoted; *at != '\0';) {
+        size_t i = 0;
+
+        while (i < ARRAY_LEN(escapes) && strncmp(at, escapes[i][0], 3) != 0)
+            i++;
+        if (i < ARRAY_LEN(escapes))
+            buf_puts(&yaml, escapes[i][1]);
+        else
+            buf_append(&yaml, at, 1);
+        at += i < ARRAY_LEN(escapes) ? 3 : 1;
+    }
+    findings_plain(out, "", buf_text(&yaml));
+}
+
+/* Ready to be pasted. */
 static void
 findings_hint(struct buf *out, const json_t *state)
 {
@@ -136,9 +174,6 @@ findings_hint(struct buf *out, const json_t *state)
     size_t i;
 
     json_array_foreach (json_object_get(state, "findings"), i, item) {
-        CLEANUP_FREE char *quoted =
-            json_dumps(json_object_get(item, "signature"), JSON_ENCODE_ANY);
-
         if (file == NULL || !json_get_is(item, "state", "new"))
             continue;
         if (!begun) {
@@ -146,7 +181,10 @@ findings_hint(struct buf *out, const json_t *state)
             buf_puts(out, ":\n");
         }
         begun = true;
-        findings_plain(out, "- {signature: ", quoted);
+        buf_puts(out, "- {signature: ");
+        findings_put_quoted(out, json_object_get(item, "signature"));
+        if (strchr(json_get_text(item, "signature"), '*') != NULL)
+            buf_puts(out, ", exact: true");
         buf_puts(out, ", link: \"URL of its issue\"}\n");
     }
 }
@@ -184,6 +222,8 @@ findings_text(struct buf *out, const json_t *state)
     json_array_foreach (json_object_get(state, "findings"), i, item) {
         size_t count = (size_t)json_get_int(item, "runs");
         const json_t *needs = json_object_get(item, "needs");
+        const char *hint =
+            suspects_setting_hint(json_get_string(item, "setting"));
 
         buf_printf(out, "%-8s ", json_get_text(item, "state"));
         findings_plain(out, "", json_get_text(item, "signature"));
@@ -202,8 +242,12 @@ findings_text(struct buf *out, const json_t *state)
         if (json_object_get(item, "link") != NULL)
             findings_plain(out, "  ", json_get_text(item, "link"));
         buf_puts(out, "\n");
+        if (hint != NULL && json_get_is(item, "state", "new") &&
+            json_object_get(state, "system") != NULL)
+            buf_printf(out, "%9s%s\n", "", hint);
     }
     findings_hint(out, state);
+    suspects_text(out, json_object_get(state, "suspects"), 9);
 }
 
 void

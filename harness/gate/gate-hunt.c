@@ -106,6 +106,8 @@ gate_hunt_describe(json_t *record, const struct error *failure)
             buf_printf(&text, "; %s", json_get_text(finding, "title"));
     }
     json_object_set_new(record, "text", json_string(buf_text(&text)));
+    json_object_set_new(record, "suspect_bundles",
+                        hunt_report_suspect_bundles(hunt));
 }
 
 static void

@@ -65,7 +65,7 @@ gate_make_state(struct gate *g, const struct gate_options *o, json_t *derived,
                 struct error *err)
 {
     static const char *const kept[] = {"started_at", "seed", "known_file",
-                                       "budget_ns"};
+                                       "budget_ns", "strict"};
     json_auto_t *earlier = TAKE(g->state);
     const struct matrix_options options = {.suite = o->suite,
                                            .derived = derived,
@@ -90,6 +90,8 @@ gate_make_state(struct gate *g, const struct gate_options *o, json_t *derived,
         json_object_set_new(g->state, "nodes",
                             json_integer((json_int_t)m.target.node_count));
     gate_begin_promises(g, &m);
+    if (derived != NULL && o->only == NULL)
+        json_object_set_new(g->state, "whole", json_true());
     if (json_object_get(g->state, "promises") != NULL &&
         strcmp(o->suite, "nightly") == 0 && o->only == NULL)
         json_object_set_new(g->state, "hunts", json_true());
@@ -255,8 +257,11 @@ int
 gate_open(struct gate *g, struct error *err)
 {
     if ((g->options->resume == NULL ? gate_open_new(g, err)
-                                    : gate_open_old(g, err)) < 0 ||
-        gate_state_save(g->dir, g->state, err) < 0 ||
+                                    : gate_open_old(g, err)) < 0)
+        return -1;
+    if (g->options->strict)
+        json_object_set_new(g->state, "strict", json_true());
+    if (gate_state_save(g->dir, g->state, err) < 0 ||
         (json_object_get(g->state, "pending") != NULL &&
          gate_calibrate(g, err) < 0))
         return -1;

@@ -73,11 +73,30 @@ gate_next_row(struct gate *g)
     return row;
 }
 
+/* Returns the trial that the row repeats because the host may explain its
+ * finding, or NULL. */
+static const struct ledger_trial *
+gate_excused_trial(const struct gate *g, const json_t *row)
+{
+    const json_t *attempts = json_object_get(row, "attempts");
+    size_t ended = json_array_size(attempts) - gate_row_is(row, "running");
+    const struct ledger_trial *t =
+        ended == 0 ||
+                !(gate_row_is(row, "running") || gate_row_is(row, "waiting"))
+            ? NULL
+            : ledger_find(
+                  &g->pool.ledger,
+                  json_get_text(json_array_get(attempts, ended - 1), "trial"));
+
+    return t != NULL && ledger_trial_is_excused(t) ? t : NULL;
+}
+
 static struct job
 gate_job(const struct gate *g, json_t *row, struct arena *a)
 {
     int64_t number = json_get_int(row, "number");
     const json_t *definition = json_object_get(row, "definition");
+    const struct ledger_trial *excused = gate_excused_trial(g, row);
 
     return (struct job){
         .purpose = PURPOSE_ROW,
@@ -91,7 +110,9 @@ gate_job(const struct gate *g, json_t *row, struct arena *a)
             arena_printf(a, GATE_STEM_FORMAT, number,
                          json_array_size(json_object_get(row, "attempts")) + 1),
         .output = g->options->output,
-        .seed = arena_printf(a, "%" PRIu64, gate_row_seed(g->state, row)),
+        .seed = excused != NULL && excused->seed != NULL
+                    ? excused->seed
+                    : arena_printf(a, "%" PRIu64, gate_row_seed(g->state, row)),
         .bug = json_get_string(row, "bug"),
         .window_ns = json_get_int(row, "window_ns"),
         .target = {.uri = g->options->target.uri,
@@ -145,7 +166,14 @@ static void
 gate_tick(void *ctx)
 {
     struct gate *g = ctx;
+    json_t *row;
+    size_t i;
 
+    /* Such a retry gets the host to itself. */
+    json_array_foreach (gate_state_rows(g->state), i, row) {
+        if (gate_excused_trial(g, row) != NULL)
+            g->pool.allowed = 1;
+    }
     if (signals_came() && !g->told_of_signal) {
         g->told_of_signal = true;
         gate_live_end(&g->live);

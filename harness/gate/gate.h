@@ -56,6 +56,7 @@ struct gate_options {
     unsigned lanes;       /* or LANES_AUTO, or GATE_LANES_DEFAULT */
     uint64_t repeat; /* the whole suite so often, each time with new seeds */
     uint64_t seed;   /* GATE_SEED_ANY: the suite's own, else a fresh one */
+    bool strict;     /* suspects fail it; a resumed gate stays so */
     bool quiet;      /* no progress */
     bool claims;     /* prints each, not only how many are proven */
     bool as_json;

@@ -4,6 +4,7 @@
 #include "base/json-get.h"
 #include "base/text/quote.h"
 #include "harness/gate/derive.h"
+#include "harness/gate/gaps.h"
 #include "harness/gate/promises.h"
 #include "harness/gate/state.h"
 #include "harness/gate/table.h"
@@ -32,6 +33,7 @@ promises_begin(json_t *state, const struct subject *s)
                       "canary", subject_has_canary(s, name) ? NULL : "none"));
     }
     json_object_set_new(state, "promises", promises);
+    json_object_set_new(state, "roles", gaps_roles(s));
 }
 
 /* ---- weighing ---- */
@@ -53,6 +55,20 @@ promises_canary(const json_t *state, const char *workload)
         result = "detected";
     }
     return result;
+}
+
+/* Returns why a passed row proves nothing about the class, or NULL. */
+static const char *
+promises_gap(const json_t *state, const char *class)
+{
+    static const char *const depose[] = {"crash", "partition", "pause",
+                                         CLASS_COMBINED};
+    const json_t *gaps = json_object_get(state, "gaps");
+
+    for (size_t i = 0; i < ARRAY_LEN(depose); i++)
+        if (strcmp(class, depose[i]) == 0 && json_array_size(gaps) > 0)
+            return json_get_text(json_array_get(gaps, 0), "text");
+    return NULL;
 }
 
 static void
@@ -82,6 +98,10 @@ promises_weigh_cell(const json_t *state, const json_t *promise,
         !json_get_is(promise, "canary", "none")) {
         passed = false;
         why = "the workload's canary was not detected";
+    }
+    if (passed && promises_gap(state, class) != NULL) {
+        passed = false;
+        why = promises_gap(state, class);
     }
     json_object_set_new(cell, "state",
                         json_string(violated ? "violated"

@@ -6,8 +6,10 @@
 #include "base/clock.h"
 #include "base/json-get.h"
 #include "harness/gate/findings.h"
+#include "harness/gate/gaps.h"
 #include "harness/gate/rows.h"
 #include "harness/gate/state.h"
+#include "harness/ledger/suspects.h"
 
 /* ---- an attempt ---- */
 
@@ -259,6 +261,7 @@ rows_plan(const json_t *state, struct verdict_plan *ret)
 
     *ret = (struct verdict_plan){.rows = rows,
                                  .release = json_get_bool(state, "release"),
+                                 .strict = json_get_bool(state, "strict"),
                                  .unfinished = hunt != NULL &&
                                                !json_get_bool(hunt, "done")};
     json_array_foreach (all, i, row) {
@@ -332,6 +335,34 @@ rows_show_trials(json_t *state, const struct ledger *l,
     json_object_set_new(state, "findings", findings);
 }
 
+/* Rows that a budget or --only leaves out may be those that reach a role. */
+static void
+rows_find_gaps(json_t *state, const struct ledger *l, struct verdict_plan *plan)
+{
+    bool aimed = false, whole = json_get_bool(state, "whole");
+    json_t *rows = gate_state_rows(state), *row, *gaps;
+    size_t i;
+
+    json_array_foreach (rows, i, row)
+        whole &= !gate_row_is(row, "skipped");
+    for (i = 0; i < l->count; i++) {
+        const struct verdict_row *planned = verdict_row_of(plan, l->trials[i]);
+
+        row = planned == NULL
+                  ? NULL
+                  : json_array_get(rows, (size_t)(planned - plan->rows));
+        aimed |= l->trials[i]->state == LEDGER_FINISHED &&
+                 l->trials[i]->status <= STATUS_INSUFFICIENT &&
+                 json_get_int(json_get_path(row, "definition", "evidence"),
+                              "primary_hits") > 0;
+    }
+    gaps = gaps_find(state, l, plan, aimed);
+    plan->unproven = gaps_text(gaps, "failover") != NULL ||
+                     gaps_text(gaps, "primary") != NULL ||
+                     (whole && gaps_text(gaps, "role") != NULL);
+    json_object_set_new(state, "gaps", gaps);
+}
+
 enum run_status
 gate_weigh(json_t *state, const struct ledger *l, const struct known *known,
            int64_t since_ns)
@@ -341,7 +372,12 @@ gate_weigh(json_t *state, const struct ledger *l, const struct known *known,
     CLEANUP_FREE struct verdict_row *planned = rows_plan(state, &plan);
     json_t *rows = gate_state_rows(state);
 
+    rows_find_gaps(state, l, &plan);
     verdict_decide(l, &plan, known, &v);
+    json_object_set_new(
+        state, "suspects",
+        suspects_list(l, &plan, known,
+                      json_get_path(state, "hunt", "suspect_bundles")));
     rows_show_trials(state, l, &plan, known);
     for (size_t i = 0; i < plan.row_count; i++)
         rows_show_result(json_array_get(rows, i), &v.rows[i], since_ns);

@@ -179,6 +179,10 @@ subject_filter_class(const struct subject *s, const char *name, json_t *class)
 
         if (subject_check_entry(s, entry, &err) == 0)
             continue;
+        if (err.kind == ERROR_ENVIRONMENT && subject_tolerates(s, name)) {
+            json_object_set_new(class, "blocked", json_true());
+            continue;
+        }
         if (why.kind == ERROR_NONE || !json_get_is(entry, "target", "primary"))
             why = err;
         json_array_remove(faults, i);
@@ -261,6 +265,13 @@ bool
 subject_is_command(const struct subject *s, const char *family)
 {
     return own_is_command(workload_own(s->system, family));
+}
+
+int64_t
+subject_window_operations(const struct subject *s, const char *family,
+                          int64_t window_ns)
+{
+    return subject_is_command(s, family) ? 0 : 1 + window_ns / NS_PER_S / 2;
 }
 
 bool

@@ -14,6 +14,8 @@
 
 /* Optional key of system.yaml: the fault classes that the system survives. */
 #define SUBJECT_TOLERATES "tolerates"
+/* With false, no node takes over from a primary that is gone. */
+#define SUBJECT_FAILOVER "failover"
 
 struct subject {
     struct target target; /* with provider and node count filled in */
@@ -28,7 +30,8 @@ struct subject {
      * By name: {"faults": [entries of a schedule], "alone": BOOL}. An entry has
      * "fault", "target" and parameters, and "duration" where that does not
      * depend on the failover time. Each fits the budget "nodes_down": "all".
-     * A class without entries has "untested": the reason.
+     * A class without entries has "untested": the reason. One that only this
+     * host cannot inject keeps its entries, and has "blocked".
      */
     json_t *classes;
 };
@@ -54,6 +57,11 @@ const char *subject_untested(const struct subject *s, const char *family,
  */
 json_t *subject_scenario(const struct subject *s, const char *family,
                          const char *id);
+
+/* Returns how many operations a trial with faults must complete in its window.
+ * With fewer it has tested next to nothing. */
+int64_t subject_window_operations(const struct subject *s, const char *family,
+                                  int64_t window_ns);
 
 /* Whether the workload is a test command; whether it has a canary. */
 bool subject_is_command(const struct subject *s, const char *family);

@@ -8,6 +8,7 @@
 
 #include "artifacts/bundle.h"
 #include "artifacts/never-ran.h"
+#include "artifacts/suspects.h"
 #include "base/arena.h"
 #include "base/buf.h"
 #include "base/clock.h"
@@ -340,6 +341,7 @@ table_markdown(struct buf *out, const json_t *state)
     json_array_foreach (gate_state_rows(state), i, item) {
         table_markdown_row(out, item);
     }
+    suspects_markdown(out, json_object_get(state, "suspects"));
     table_unmet(out, state);
     if (json_object_get(state, "promises") != NULL)
         return;

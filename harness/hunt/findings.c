@@ -43,6 +43,8 @@ hunt_name_finding(json_t *finding, const json_t *manifest,
         if (json_get_is(checker, "checker", f->checker))
             crash = json_array_get(json_object_get(checker, "crashes"), 0);
     }
+    json_object_del(finding, "setting");
+    json_object_set_new(finding, "setting", json_string(f->setting));
     json_object_set_new(
         finding, "title",
         json_sprintf("%s%s",

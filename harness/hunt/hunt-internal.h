@@ -17,7 +17,8 @@ struct hunt {
     json_t *state;    /* hunt.json */
     json_t *catalogue;
     struct known known;
-    json_t *retries; /* drafts of old findings, and of starved trials */
+    json_t *retries; /* drafts of old findings */
+    json_t *excused; /* drafts that run again with the host to themselves */
     struct subject subject;
     struct swarm swarm;
     struct rng rng;
@@ -59,7 +60,8 @@ void hunt_import(struct hunt *h);
 void hunt_take_trials(struct hunt *h, const struct lane *lane);
 /* The same, with the bundles that a killed hunt has left. */
 void hunt_take_leftovers(struct hunt *h);
-/* Returns the place that a finding or a problem has for the bundle, or NULL. */
+/* Returns the place that a finding, a suspect or a problem has for the bundle,
+ * or NULL. */
 const char *hunt_place_of(const struct hunt *h, const char *bundle);
 
 /* ---- findings.c ---- */

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/print.h"
 #include "base/signals.h"
+#include "harness/gate/gaps.h"
 #include "harness/hunt/hunt-internal.h"
 #include "harness/ledger/fault-names.h"
 
@@ -38,6 +39,36 @@ hunt_has_searched(const struct hunt *h)
     return false;
 }
 
+/* Returns a trial to run again, if nothing else runs and it fits. */
+static json_t *
+hunt_next_excused(struct hunt *h)
+{
+    while (pool_busy(&h->pool) == 0 && json_array_size(h->excused) > 0) {
+        json_auto_t *draft = json_incref(json_array_get(h->excused, 0));
+
+        json_array_remove(h->excused, 0);
+        if (swarm_ms(json_object_get(draft, "scenario"), "window") * NS_PER_MS +
+                h->swarm.calibration.overhead_ns <=
+            pool_left_ns(&h->pool))
+            return TAKE(draft);
+    }
+    return NULL;
+}
+
+static void
+hunt_ask_evidence(const struct hunt *h, const json_t *draft)
+{
+    json_t *scenario = json_object_get(draft, "scenario");
+
+    if (scenario != NULL)
+        json_object_set_new(
+            scenario, "evidence",
+            json_pack("{s:I}", "window_operations",
+                      (json_int_t)subject_window_operations(
+                          &h->subject, json_get_text(draft, "family"),
+                          swarm_ms(scenario, "window") * NS_PER_MS)));
+}
+
 static bool
 hunt_start(void *ctx)
 {
@@ -49,10 +80,13 @@ hunt_start(void *ctx)
 
     if (h->spent)
         return false;
-    if (hunt_start_shrink(h))
+    draft = hunt_next_excused(h);
+    if (draft == NULL && hunt_start_shrink(h))
         return true;
-    draft =
-        hunt_next_fitting_draft(h, first ? INT64_MAX : pool_left_ns(&h->pool));
+    if (draft == NULL)
+        draft = hunt_next_fitting_draft(h, first ? INT64_MAX
+                                                 : pool_left_ns(&h->pool));
+    hunt_ask_evidence(h, draft);
     h->spent =
         draft == NULL ||
         pool_start(
@@ -86,11 +120,11 @@ hunt_exited(void *ctx, const struct lane *l)
     hunt_end_shrink(ctx, l);
 }
 
-/* The retry of a starved trial needs a host with CPU time to spare. */
+/* The retry of an excused finding gets the host to itself, after any shrink. */
 static bool
-hunt_has_suspect(const struct hunt *h)
+hunt_wants_host(const struct hunt *h)
 {
-    bool found = json_get_int(json_array_get(h->retries, 0), "suspect") > 0;
+    bool found = json_array_size(h->excused) > 0 && !h->shrinking;
 
     for (const struct lane *l = h->pool.lanes; l < h->pool.lanes + LANES_MAX;
          l++)
@@ -118,8 +152,8 @@ hunt_tick(void *ctx)
     if (h->void_streak >= VERDICT_VOID_STREAK_MAX ||
         (max > 0 && hunt_report_new_count(h->state) >= max))
         pool_stop(&h->pool);
-    if (hunt_has_suspect(h))
-        h->pool.allowed = (h->pool.allowed + 1) / 2;
+    if (hunt_wants_host(h))
+        h->pool.allowed = 1;
     if (pool_spent_ns(&h->pool) - h->reported_ns < HUNT_REPORT_NS)
         return;
     hunt_save(h, true);
@@ -233,6 +267,11 @@ hunt_never_ran(const struct hunt *h, const struct ledger_verdict *v)
         json_object_set(asked, named ? name : json_get_text(item, "class"),
                         item);
     }
+    json_object_foreach (h->subject.classes, name, item) {
+        if (json_get_bool(item, "blocked") &&
+            (wanted[0] == '\0' || swarm_lists(wanted, "default")))
+            json_object_set(asked, name, item);
+    }
     json_object_set_new(asked, h->swarm.first_start ? "first-start" : NULL,
                         json_true());
     json_object_update(asked, h->swarm.families);
@@ -250,11 +289,19 @@ hunt_never_ran(const struct hunt *h, const struct ledger_verdict *v)
 static enum run_status
 hunt_decide(struct hunt *h)
 {
-    const struct verdict_plan plan = {
+    struct verdict_plan plan = {
         .faults = json_object_size(h->swarm.kinds) > 0 || h->swarm.first_start,
+        .strict = json_get_bool(h->state, "strict"),
         .unfinished = signals_came()};
     CLEANUP(verdict_release) struct ledger_verdict v = {0};
+    json_t *gaps = gaps_find(
+        h->state, &h->pool.ledger, &plan,
+        h->subject.system->status != NULL &&
+            json_object_size(json_object_get(h->state, "faults")) > 0);
 
+    /* A short search may miss the primary or a role by chance. */
+    plan.unproven = plan.faults && gaps_text(gaps, "failover") != NULL;
+    json_object_set_new(h->state, "gaps", gaps);
     verdict_decide(&h->pool.ledger, &plan, &h->known, &v);
     json_object_update_new(
         h->state,

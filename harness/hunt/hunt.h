@@ -9,6 +9,7 @@
  *       catalogue.json   what the next hunt of the system starts from
  *       trial/           bundles of running trials
  *       finding-N/       a bundle and scenario.yaml
+ *       suspects/        a bundle for each suspect
  *       no-verdict/      a few bundles of trials without a verdict
  *
  * Threads: one hunt per process, on the main thread (signals belong to it).
@@ -37,6 +38,7 @@ struct hunt_options {
     uint64_t seed;
     uint64_t findings_max; /* it ends at so many; 0: at its budget */
     bool fresh;            /* ignore earlier hunts */
+    bool strict;           /* suspects fail it; a resumed hunt stays so */
     bool quiet, as_json;
     bool silent; /* it prints no report either */
 };

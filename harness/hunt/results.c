@@ -16,10 +16,13 @@
 #include "base/file.h"
 #include "base/log-template.h"
 #include "harness/hunt/hunt-internal.h"
+#include "harness/ledger/suspects.h"
 
 /* Causes that are listed, each with one bundle. */
 #define HUNT_PROBLEMS_MAX 8
-#define HUNT_SUSPECT_RETRIES 2
+/* Suspects that keep a bundle; serious ones get as many again. */
+#define HUNT_SUSPECT_BUNDLES_MAX 32
+#define HUNT_ERRORS_MAX 64
 
 static void
 hunt_add_problem(struct hunt *h, const char *status, const char *text,
@@ -51,6 +54,7 @@ hunt_add_coverage(struct hunt *h, const struct ledger_trial *t,
                   const json_t *manifest)
 {
     json_t *sometimes = json_object_get(h->state, "sometimes"), *item;
+    json_t *errors = json_object_get(h->state, "errors");
     const char *message;
 
     if (t->workload != NULL && t->purpose == PURPOSE_SEARCH)
@@ -65,18 +69,44 @@ hunt_add_coverage(struct hunt *h, const struct ledger_trial *t,
         if (!json_get_bool(sometimes, message))
             json_object_set(sometimes, message, item);
     }
+    json_object_foreach (json_object_get(manifest, "errors"), message, item)
+        tally_add(errors,
+                  json_object_size(errors) < HUNT_ERRORS_MAX ||
+                          json_object_get(errors, message) != NULL
+                      ? message
+                      : "(other)",
+                  json_integer_value(item));
 }
 
-/* A finding that a starved host can explain gets its trial again. */
+/* A finding that the host can explain gets its trial again, once. */
 static void
-hunt_retry_suspect(struct hunt *h, const struct ledger_trial *t, json_t *draft)
+hunt_retry_excused(struct hunt *h, const struct ledger_trial *t, json_t *draft)
 {
-    for (size_t i = 0; i < t->finding_count; i++)
-        if (draft != NULL && t->findings[i].excused) {
-            if (tally_add(draft, "suspect", 1) <= HUNT_SUSPECT_RETRIES)
-                json_array_append(h->retries, draft);
-            return;
-        }
+    if (draft != NULL && ledger_trial_is_excused(t) &&
+        tally_add(draft, "suspect", 1) == 1)
+        json_array_append(h->excused, draft);
+}
+
+/* Call it after the bundle has had its chance of another place. */
+static void
+hunt_keep_suspects(struct hunt *h, const struct ledger_trial *t)
+{
+    json_t *kept = json_object_get(h->state, "suspect_bundles");
+
+    for (size_t i = 0; t->bundle != NULL && i < t->suspect_count; i++) {
+        const struct ledger_suspect *s = &t->suspects[i];
+        const char *place = hunt_place_of(h, t->bundle);
+
+        if (!s->routine && json_object_get(kept, s->signature) == NULL &&
+            json_object_size(kept) <
+                HUNT_SUSPECT_BUNDLES_MAX * (1u + s->serious) &&
+            !suspects_is_known(&h->known, t, s))
+            json_object_set_new(
+                kept, s->signature,
+                place != NULL
+                    ? json_string(place)
+                    : json_sprintf("suspects%s", strrchr(t->bundle, '/')));
+    }
 }
 
 static const char *
@@ -102,7 +132,7 @@ hunt_count_trial(struct hunt *h, const struct ledger_trial *t, json_t *draft)
     tally_add(json_object_get(h->state, "trials"),
               run_status_name(found ? STATUS_VIOLATION : status), 1);
     hunt_add_coverage(h, t, manifest);
-    hunt_retry_suspect(h, t, draft);
+    hunt_retry_excused(h, t, draft);
     hunt_add_findings(h, t, manifest, draft);
     if (whole && status != STATUS_PASSED && status != STATUS_VIOLATION) {
         hunt_add_problem(h, run_status_name(status), hunt_reason_of(t, status),
@@ -122,22 +152,32 @@ hunt_count_trial(struct hunt *h, const struct ledger_trial *t, json_t *draft)
                         json_object_get(h->state, "trial_count"));
 }
 
+static bool
+hunt_is_place_of(const char *place, const char *run)
+{
+    return place != NULL && strchr(place, '/') != NULL &&
+           strcmp(strchr(place, '/') + 1, run) == 0;
+}
+
 const char *
 hunt_place_of(const struct hunt *h, const char *bundle)
 {
     static const char *const lists[] = {"findings", "problems"};
     const char *run = strrchr(bundle, '/') + 1;
+    const char *signature;
     json_t *item;
     size_t i;
 
     for (size_t k = 0; k < ARRAY_LEN(lists); k++)
         json_array_foreach (json_object_get(h->state, lists[k]), i, item) {
-            const char *place = json_get_text(item, "bundle");
-
-            if (strchr(place, '/') != NULL &&
-                strcmp(strchr(place, '/') + 1, run) == 0)
-                return place;
+            if (hunt_is_place_of(json_get_string(item, "bundle"), run))
+                return json_get_string(item, "bundle");
         }
+    json_object_foreach (json_object_get(h->state, "suspect_bundles"),
+                         signature, item) {
+        if (hunt_is_place_of(json_string_value(item), run))
+            return json_string_value(item);
+    }
     return NULL;
 }
 
@@ -195,8 +235,10 @@ hunt_take_trials(struct hunt *h, const struct lane *lane)
                                  t->state == LEDGER_FINISHED
                              ? lane->ctx
                              : NULL);
+        hunt_keep_suspects(h, t);
         /* The error of a calibration that failed names its bundle. */
-        if (t->purpose == PURPOSE_SEARCH || ledger_trial_violates(t))
+        if (t->purpose == PURPOSE_SEARCH || ledger_trial_violates(t) ||
+            (t->bundle != NULL && hunt_place_of(h, t->bundle) != NULL))
             json_array_append_new(bundles, json_string(t->bundle));
     }
     json_object_set_new(

@@ -11,8 +11,10 @@
 #include "base/file.h"
 #include "base/process.h"
 #include "harness/gate/fingerprint.h"
+#include "harness/gate/gaps.h"
 #include "harness/hunt/hunt-internal.h"
 #include "harness/jobs/work-dir.h"
+#include "harness/ledger/suspects.h"
 
 #define HUNT_FORMAT 1
 #define HUNT_CATALOGUE "catalogue.json"
@@ -60,6 +62,14 @@ hunt_save(struct hunt *h, bool all)
     json_object_set_new(h->state, "running", pool_processes(&h->pool));
     json_object_set_new(h->state, "spent_ms",
                         json_integer(pool_spent_ns(&h->pool) / NS_PER_MS));
+    if (all) {
+        json_auto_t *kept = hunt_report_suspect_bundles(h->state);
+
+        json_object_set_new(h->state, "suspects",
+                            suspects_list(&h->pool.ledger,
+                                          &(struct verdict_plan){0}, &h->known,
+                                          kept));
+    }
     catalogue_summarize(h->catalogue, json_object_get(h->state, "events"));
     hunt_write_json(h, HUNT_FILE, h->state, JSON_INDENT(1));
     if (!all)
@@ -238,6 +248,7 @@ hunt_open(struct hunt *h, struct error *err)
     uint64_t ticks = 0;
 
     h->retries = json_array();
+    h->excused = json_array();
     if ((h->options->resume == NULL ? hunt_open_new(h, err)
                                     : hunt_open_old(h, err)) < 0)
         return -1;
@@ -259,6 +270,12 @@ hunt_open(struct hunt *h, struct error *err)
                                      (json_int_t)ticks));
     json_object_del(h->state, "status");
     json_object_del(h->state, "never_ran");
+    json_object_del(h->state, "gaps");
+    json_object_set_new(h->state, "roles", gaps_roles(&h->subject));
+    json_object_update_missing_new(
+        h->state, json_pack("{s:{}, s:{}}", "errors", "suspect_bundles"));
+    if (h->options->strict)
+        json_object_set_new(h->state, "strict", json_true());
     json_object_del(h->state, "no_fault_tested");
     if (h->options->budget_ns > 0)
         json_object_set_new(h->state, "budget_ms",
@@ -277,5 +294,6 @@ hunt_close(struct hunt *h)
     json_decref(h->catalogue);
     known_release(&h->known);
     json_decref(h->retries);
+    json_decref(h->excused);
     pool_release(&h->pool);
 }

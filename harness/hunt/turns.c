@@ -46,9 +46,6 @@ hunt_next_draft(struct hunt *h)
 
     while (draft == NULL && json_array_size(h->retries) > 0) {
         draft = swarm_adopt(&h->swarm, json_array_get(h->retries, 0));
-        json_object_set(
-            draft, "suspect",
-            json_object_get(json_array_get(h->retries, 0), "suspect"));
         json_array_remove(h->retries, 0);
     }
     /* Controls get every other turn: in a row they can take a whole budget. */

@@ -12,6 +12,7 @@
 #include "base/json-get.h"
 #include "base/rng.h"
 #include "base/signals.h"
+#include "base/text/redact.h"
 #include "harness/jobs/settle.h"
 #include "harness/jobs/work-dir.h"
 
@@ -34,6 +35,7 @@ int
 pool_open(struct pool *p, const char *dir, struct error *err)
 {
     p->dir = xstrdup(dir);
+    redact_keep(dir);
     if (dir_make(dir, 0755, err) < 0 ||
         (p->lock_fd = work_dir_lock(dir, err)) < 0)
         return -1;
@@ -94,12 +96,12 @@ pool_fail(struct pool *p, const struct error *err)
 }
 
 void
-pool_interrupt(struct pool *p)
+pool_interrupt(struct pool *p, int signo)
 {
     POOL_EACH_LANE (p, l) {
         if (l->pid == 0 || l->weight == 0)
             continue;
-        kill(l->pid, SIGTERM);
+        kill(l->pid, signo);
         l->signalled = true;
     }
 }
@@ -108,7 +110,7 @@ void
 pool_stop(struct pool *p)
 {
     if (!p->stopping)
-        pool_interrupt(p);
+        pool_interrupt(p, SIGTERM);
     p->stopping = true;
 }
 
@@ -206,8 +208,11 @@ pool_start(struct pool *p, const struct job *job)
     CLEANUP_FREE char *scenario = job->scenario != NULL
                                       ? xstrdup(job->scenario)
                                       : xasprintf("%s.yaml", stem);
+    CLEANUP_FREE char *output =
+        job->output == NULL ? NULL : realpath(job->output, NULL);
     struct error err = {0};
 
+    redact_keep(output == NULL ? "" : output);
     if (pool_prepare(l, job, stem, scenario, &err) < 0) {
         pool_fail(p, &err);
         return NULL;
@@ -309,7 +314,7 @@ pool_step(struct pool *p, const struct pool_ops *ops, void *ctx)
     if (signals_count() > p->signals_seen) {
         p->signals_seen = signals_count();
         p->stopping = true;
-        pool_interrupt(p);
+        pool_interrupt(p, SIGTERM);
     }
     POOL_EACH_LANE (p, l) {
         if (l->pid != 0)

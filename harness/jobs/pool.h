@@ -92,8 +92,9 @@ struct lane *pool_start(struct pool *p, const struct job *job);
 struct lane *pool_start_command(struct pool *p, json_t *words, const char *stem,
                                 unsigned weight, void *ctx);
 
-/* Asks all running jobs to end early. pool_stop() also starts no more. */
-void pool_interrupt(struct pool *p);
+/* Asks all running jobs to end early, by a signal of base/signals.h.
+ * pool_stop() also starts no more. */
+void pool_interrupt(struct pool *p, int signo);
 void pool_stop(struct pool *p);
 /* Keeps the first failure, which stops the pool. */
 void pool_fail(struct pool *p, const struct error *err);

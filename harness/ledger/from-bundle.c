@@ -7,14 +7,19 @@
 #include <nettle/sha2.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "analyzer/analyzer.h"
+#include "analyzer/anomaly.h"
 #include "artifacts/issue/issue.h"
 #include "base/json-get.h"
 #include "base/yaml.h"
 #include "harness/deployment/inventory.h"
 #include "harness/ledger/ledger.h"
 #include "systems/knobs.h"
+
+/* Of one trial, and as many routine errors. */
+#define BUNDLE_SUSPECTS_MAX 64
 
 static const char *
 bundle_copy_text(struct arena *a, const json_t *object, const char *key)
@@ -189,6 +194,7 @@ bundle_read_findings(struct ledger_trial *t, const json_t *manifest,
             .signature = arena_strdup(a, json_get_text(item, "signature")),
             .former = bundle_copy_text(a, item, "former"),
             .checker = arena_strdup(a, json_get_text(item, "checker")),
+            .setting = bundle_copy_text(a, item, "setting"),
             .anomaly = bundle_copy_text(a, item, "anomaly"),
             .text = bundle_copy_text(a, item, "text")};
     /* A verdict goes by the findings, so a violation must have one. */
@@ -202,6 +208,39 @@ bundle_read_findings(struct ledger_trial *t, const json_t *manifest,
                 .checker = json_get_text(item, "checker"),
                 .text = json_get_string(item, "reason"),
                 .excused = true};
+    }
+}
+
+static void
+bundle_read_suspects(struct ledger_trial *t, const json_t *manifest,
+                     struct arena *a)
+{
+    json_t *suspects = json_object_get(manifest, "suspects");
+    json_t *routine = json_object_get(manifest, "routine"), *item;
+    size_t i;
+
+    t->suspects =
+        arena_alloc(a, (2 * BUNDLE_SUSPECTS_MAX + 1) * sizeof(*t->suspects));
+    json_array_foreach (suspects, i, item) {
+        if (i < BUNDLE_SUSPECTS_MAX)
+            t->suspects[t->suspect_count++] = (struct ledger_suspect){
+                .signature = json_get_text(item, "signature"),
+                .former = json_get_string(item, "former"),
+                .kind = json_get_text(item, "kind"),
+                .text = json_get_text(item, "text"),
+                .count = MIN(MAX(json_get_int(item, "count"), 1), INT32_MAX),
+                .serious = json_get_bool(item, "serious")};
+        else if (i == BUNDLE_SUSPECTS_MAX)
+            t->suspects[t->suspect_count++] = (struct ledger_suspect){
+                .signature = "suspects: " FINDINGS_OVERFLOW,
+                .kind = "error",
+                .text = "the manifest has the rest",
+                .count = 1};
+    }
+    json_array_foreach (routine, i, item) {
+        if (i < BUNDLE_SUSPECTS_MAX && json_is_string(item))
+            t->suspects[t->suspect_count++] = (struct ledger_suspect){
+                .signature = json_string_value(item), .routine = true};
     }
 }
 
@@ -312,6 +351,7 @@ ledger_trial_read(struct ledger_trial *t, const json_t *manifest,
             t->operations = json_get_int(item, "value");
     }
     bundle_read_findings(t, manifest, a);
+    bundle_read_suspects(t, manifest, a);
     bundle_read_reasons(t, manifest, a);
     bundle_read_faults(t, manifest, a);
     if (t->bundle != NULL)

@@ -113,8 +113,9 @@ static int
 known_read_entry(const json_t *entry, json_t **names, int64_t wall_ns,
                  struct known_entry *e, struct error *err)
 {
-    static const char *const keys[] = {
-        "signature", "signatures", "faults", "link", "expires", "note", NULL};
+    static const char *const keys[] = {"signature", "signatures", "faults",
+                                       "link",      "expires",    "note",
+                                       "exact",     NULL};
     char now[21];
 
     if (!json_is_object(entry))
@@ -124,6 +125,10 @@ known_read_entry(const json_t *entry, json_t **names, int64_t wall_ns,
         known_read_signatures(entry, e, err) < 0 ||
         known_read_faults(entry, names, e, err) < 0)
         return -1;
+    if (json_object_get(entry, "exact") != NULL &&
+        !json_is_boolean(json_object_get(entry, "exact")))
+        return error_set(err, ERROR_CONFIG, "'exact' must be true or false");
+    e->exact = json_get_bool(entry, "exact");
     e->link = json_get_text(entry, "link");
     e->expires = json_get_string(entry, "expires");
     if (e->link[0] == '\0')
@@ -215,7 +220,8 @@ known_pattern(const struct known_entry *e, const char *signature)
 
     json_array_foreach (e->signatures, i, pattern) {
         if (signature != NULL &&
-            known_fits(json_string_value(pattern), signature))
+            (e->exact ? json_string_is(pattern, signature)
+                      : known_fits(json_string_value(pattern), signature)))
             return json_string_value(pattern);
     }
     return NULL;

@@ -3,10 +3,12 @@
  * Known findings: bugs that a system's owners have accepted, in a YAML list
  * beside the system (docs/GATE.md).
  *
- *   - signature: "set-full: lost"            or a list; '*' matches any text
- *     faults: [power-cut]                    optional: only in trials with
- * these link: https://example.org/issues/17 expires: 2027-03-31 optional: its
- * last day, in UTC note: asynchronous replication         optional
+ *   - signature: "set-full: lost"    or a list; '*' matches any text
+ *     link: https://example.org/issues/17
+ *     exact: true                    optional: '*' is a character
+ *     faults: [power-cut]            optional: only in trials with these
+ *     expires: 2027-03-31            optional: its last day, in UTC
+ *     note: asynchronous replication
  *
  * Threads: any.
  */
@@ -21,7 +23,7 @@ struct known_entry {
     json_t *signatures; /* a list of patterns */
     json_t *faults; /* {NAME: its kinds, as keys}; a trial needs one of each */
     const char *link, *expires;
-    bool expired;
+    bool expired, exact;
 };
 
 /* Zeroed: nothing is known. */

@@ -58,7 +58,19 @@ struct ledger_finding {
     const char *signature, *checker;
     const char *former;         /* its signature in older releases, or NULL */
     const char *anomaly, *text; /* may be NULL */
+    const char
+        *setting; /* of system.yaml that can declare it intended, or NULL */
     bool excused; /* the host may explain it, so it is no violation */
+};
+
+struct ledger_suspect {
+    const char *signature;
+    const char
+        *former; /* of an excused finding: its signature as a violation */
+    const char *kind, *text;
+    int64_t count;
+    bool serious;
+    bool routine; /* it came before any fault; it has only a signature */
 };
 
 /* The faults of one kind that hit one role. */
@@ -94,7 +106,8 @@ struct ledger_trial {
     struct ledger_finding *findings;
     struct report_reason *reasons; /* all but the violations */
     struct ledger_fault *faults;
-    size_t finding_count, reason_count, fault_count;
+    struct ledger_suspect *suspects;
+    size_t finding_count, reason_count, fault_count, suspect_count;
 };
 
 /* Zeroed: empty, and without a file. */
@@ -133,7 +146,10 @@ struct ledger_trial *ledger_trial_from_json(struct arena *a,
 
 /* Returns whether it has a finding that the host does not explain. */
 bool ledger_trial_violates(const struct ledger_trial *t);
-/* Returns whether one of those has this signature, or had it formerly. */
+/* Returns whether it has one that the host may explain. */
+bool ledger_trial_is_excused(const struct ledger_trial *t);
+/* Returns whether an unexplained finding has this signature, or had it
+ * formerly. */
 bool ledger_trial_shows(const struct ledger_trial *t, const char *signature);
 bool ledger_trial_has_cause(const struct ledger_trial *t,
                             enum report_cause cause);

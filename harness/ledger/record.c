@@ -35,6 +35,7 @@ static const char *const record_states[] = {"started", "interrupted",
     }
 #define TRIAL(name, kind) FIELD(ledger_trial, name, kind, NULL)
 #define FINDING(name, kind) FIELD(ledger_finding, name, kind, NULL)
+#define SUSPECT(name, kind) FIELD(ledger_suspect, name, kind, NULL)
 #define FAULT(name, kind) FIELD(ledger_fault, name, kind, NULL)
 #define PART(key, part)                                                        \
     {                                                                          \
@@ -73,12 +74,19 @@ static const struct record_field record_build[] = {
     {0},
 };
 static const struct record_field record_finding[] = {
-    FINDING(signature, RECORD_NAME),
-    FINDING(former, RECORD_TEXT),
-    FINDING(checker, RECORD_NAME),
-    FINDING(anomaly, RECORD_TEXT),
-    FINDING(text, RECORD_TEXT),
-    FINDING(excused, RECORD_FLAG),
+    FINDING(signature, RECORD_NAME), FINDING(former, RECORD_TEXT),
+    FINDING(checker, RECORD_NAME),   FINDING(anomaly, RECORD_TEXT),
+    FINDING(text, RECORD_TEXT),      FINDING(setting, RECORD_TEXT),
+    FINDING(excused, RECORD_FLAG),   {0},
+};
+static const struct record_field record_suspect[] = {
+    SUSPECT(signature, RECORD_NAME),
+    SUSPECT(former, RECORD_TEXT),
+    FIELD(ledger_suspect, kind, RECORD_TEXT, NULL),
+    SUSPECT(text, RECORD_TEXT),
+    SUSPECT(count, RECORD_NUMBER),
+    SUSPECT(serious, RECORD_FLAG),
+    SUSPECT(routine, RECORD_FLAG),
     {0},
 };
 static const struct record_field record_reason[] = {
@@ -169,6 +177,10 @@ ledger_trial_to_json(const struct ledger_trial *t)
     json_object_set_new(
         json, "faults",
         RECORD_WRITE_LIST(record_fault, t->faults, t->fault_count));
+    if (t->suspect_count > 0)
+        json_object_set_new(
+            json, "suspects",
+            RECORD_WRITE_LIST(record_suspect, t->suspects, t->suspect_count));
     return json;
 }
 
@@ -244,7 +256,12 @@ ledger_trial_from_json(struct arena *a, const json_t *json)
                          sizeof(*t->reasons), a, &t->reason_count);
     t->faults = record_read_list(record_fault, json_object_get(json, "faults"),
                                  sizeof(*t->faults), a, &t->fault_count);
-    return t->findings != NULL && t->reasons != NULL && t->faults != NULL &&
+    t->suspects =
+        record_read_list(record_suspect, json_object_get(json, "suspects"),
+                         sizeof(*t->suspects), a, &t->suspect_count);
+    return (t->suspects != NULL || json_object_get(json, "suspects") == NULL) &&
+                   t->findings != NULL && t->reasons != NULL &&
+                   t->faults != NULL &&
                    record_read(record_status, json, a, t) &&
                    record_read(record_build, json_object_get(json, "build"), a,
                                &t->build)
@@ -259,6 +276,15 @@ ledger_trial_violates(const struct ledger_trial *t)
 {
     for (size_t i = 0; i < t->finding_count; i++)
         if (!t->findings[i].excused)
+            return true;
+    return false;
+}
+
+bool
+ledger_trial_is_excused(const struct ledger_trial *t)
+{
+    for (size_t i = 0; i < t->finding_count; i++)
+        if (t->findings[i].excused)
             return true;
     return false;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "harness/ledger/builds.h"
+#include "harness/ledger/suspects.h"
 #include "harness/ledger/verdict.h"
 #include "harness/scenario/expectation.h"
 
@@ -34,6 +35,7 @@ static const struct verdict_name verdict_disrupts[] = {
 /* The least disruption that prevents an item of evidence. */
 static const struct verdict_name verdict_prevents[] = {
     {"operations", DISRUPTED_CRASH},
+    {"window_operations", DISRUPTED_CRASH},
     {"unknown_attempts", DISRUPTED_OUTAGE},
     {"ambiguities_resolved", DISRUPTED_OUTAGE},
     {"changes", DISRUPTED_OUTAGE},
@@ -315,6 +317,8 @@ verdict_decide(const struct ledger *l, const struct verdict_plan *plan,
         .rows = xcalloc(plan->row_count + 1, sizeof(*v.rows)),
         .counts = builds_newest_trials(l),
         .faults_asked = plan->faults};
+    json_auto_t *suspects =
+        plan->strict ? suspects_list(l, plan, known, NULL) : NULL;
     bool only_canaries = plan->row_count > 0;
 
     for (size_t i = 0; i < l->count; i++)
@@ -330,9 +334,11 @@ verdict_decide(const struct ledger *l, const struct verdict_plan *plan,
     }
     v.search = verdict_search(l, known, v.counts);
     v.status = run_status_worst(v.status, v.search);
-    if (plan->unfinished || (!v.tested && !only_canaries) ||
+    if (plan->unfinished || plan->unproven || (!v.tested && !only_canaries) ||
         (v.faults_asked && !v.faults_tested))
         v.status = run_status_worst(v.status, STATUS_INSUFFICIENT);
+    if (json_array_size(suspects) > 0)
+        v.status = STATUS_VIOLATION;
     *ret = v;
 }
 

@@ -10,7 +10,8 @@
  * 2. A known finding excuses itself and the evidence that it prevented.
  * 3. Only trials of the system's newest build count towards 'passed'.
  * 4. It is 'insufficient' if nothing was tested, or if faults were asked for
- * and no trial with a verdict had a confirmed one.
+ *    and no trial with a verdict had a confirmed one.
+ * 5. Suspects change nothing, unless the plan is strict.
  *
  * Threads: any.
  */
@@ -43,6 +44,8 @@ struct verdict_plan {
     bool release;
     bool faults;     /* its search was asked for some */
     bool unfinished; /* its search or its repeats were interrupted */
+    bool unproven;   /* its faults did not do what they are meant to */
+    bool strict;     /* a suspect that is not known is a violation */
 };
 
 /* How a trial fared against its row's expectation. */

@@ -20,6 +20,9 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "base/log-template.h"
+#include "base/signals.h"
+#include "harness/deployment/note.h"
 #include "harness/load/latency.h"
 #include "harness/load/load.h"
 #include "harness/load/mix.h"
@@ -52,6 +55,9 @@ struct load_counted {
     struct id128 id;
     uint32_t attempts;
 };
+
+/* More than the checker lists, so that it knows of the rest. */
+#define LOAD_FORBIDDEN_MAX 64
 
 struct load_client {
     struct load *load;
@@ -98,6 +104,7 @@ struct load {
 
     pthread_mutex_t workload_lock; /* next, done */
     pthread_mutex_t lock;          /* what follows, and the term's note */
+    json_t *forbidden;             /* the errors that were noted, or NULL */
     struct error error;
     struct mix mix;
     struct load_open *open[LOAD_OPEN_MAX];
@@ -149,7 +156,8 @@ load_now(struct load *l)
 static bool
 load_halted(struct load *l)
 {
-    return atomic_load(&l->failed) || atomic_load(&l->aborted);
+    return atomic_load(&l->failed) || atomic_load(&l->aborted) ||
+           signals_overdue();
 }
 
 /* Whether this client's part of the window is over. */
@@ -368,6 +376,30 @@ load_record_completion(struct delivery *p, uint32_t attempt,
     return load_append(l, &e, HISTORY_BUFFERED);
 }
 
+/* Notes the first of each error that the client has declared a violation. */
+static void
+load_note_forbidden(struct load *l, const struct delivery *p)
+{
+    struct note note = {.name = "forbidden",
+                        .node = l->o.cluster->nodes[load_server(p)].name};
+    char masked[LOG_TEMPLATE_MAX];
+    bool first;
+
+    log_template(p->result.error, strlen(p->result.error), masked);
+    pthread_mutex_lock(&l->lock);
+    if (l->forbidden == NULL)
+        l->forbidden = json_object();
+    first = json_object_get(l->forbidden, masked) == NULL &&
+            json_object_size(l->forbidden) < LOAD_FORBIDDEN_MAX &&
+            json_object_set_new(l->forbidden, masked, json_true()) == 0;
+    pthread_mutex_unlock(&l->lock);
+    if (!first)
+        return;
+    note_text(&note, "text", p->result.error);
+    note_text(&note, "function", p->op->function);
+    note_record(&note, l->o.history);
+}
+
 /* Moves the estimate a step towards the sample. A lost update does no harm. */
 static void
 load_track_median(struct load *l, int64_t took_ns)
@@ -461,6 +493,8 @@ load_attempt(struct delivery *p)
                                                          : p->result.kind;
     if (load_record_completion(p, attempt, kind) < 0)
         return -1;
+    if (p->result.forbidden)
+        load_note_forbidden(l, p);
     if (kind != p->result.kind)
         c->process = load_fresh_process(l);
     atomic_fetch_add(&l->attempts[kind], 1);
@@ -1051,6 +1085,7 @@ load_free(struct load *l)
     for (unsigned i = 0; i < LOAD_OPEN_MAX; i++)
         load_open_free(l->open[i]);
     memory_free(l->memory);
+    json_decref(l->forbidden);
     pthread_mutex_destroy(&l->workload_lock);
     pthread_mutex_destroy(&l->lock);
     free(l->clients);

@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/signals.h"
 #include "harness/provider/supervise.h"
 
 #define SUPERVISE_EXIT_INTERNAL 70
@@ -29,6 +30,7 @@ supervise_signals(sigset_t *set)
     sigaddset(set, SIGINT);
     sigaddset(set, SIGTERM);
     sigaddset(set, SIGHUP);
+    sigaddset(set, SIGNALS_PATIENT);
 }
 
 /* Reaps all that is dead.  True when the driver was among it. */

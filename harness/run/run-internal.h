@@ -18,6 +18,7 @@ struct run {
     struct trial *trial;
     atomic_bool shell_open; /* a shell has the terminal */
     bool inspected; /* while the nodes were frozen: --keep has had its turn */
+    bool suspected; /* by any trial so far */
 };
 
 /* run-plan.c: fills all up to 'deployment', and checks it. Starts nothing. */
@@ -29,7 +30,7 @@ int run_check_host(const struct run *r, struct error *err);
 void run_print_start(const struct run *r);
 struct progress *run_start_progress(struct run *r);
 void run_print_events(const struct run *r, uint64_t around);
-void run_print_verdict(const struct run *r);
+void run_print_verdict(const struct run *r, const json_t *suspects);
 
 /* run-session.c: the phase of 'up' in which commands drive the trial. */
 int run_session(struct trial *t, struct error *err);

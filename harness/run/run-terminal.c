@@ -10,10 +10,12 @@
 #include "analyzer/history-tool.h"
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/page/page.h"
+#include "artifacts/suspects.h"
 #include "base/json-get.h"
 #include "base/log.h"
 #include "base/print.h"
 #include "base/text/quote.h"
+#include "base/text/terminal.h"
 #include "harness/run/progress.h"
 #include "harness/run/run-internal.h"
 #include "harness/scenario/expectation.h"
@@ -30,8 +32,9 @@ run_print_json(const struct run *r, json_t *line)
     json_object_set_new(line, "bundle",
                         json_string(bundle_dir(r->trial->records.bundle)));
     json_object_set_new(line, "seed", json_sprintf("%" PRIu64, r->spec.seed));
-    print_json_line(stdout, line);
-    fflush(stdout);
+    /* It has no foreign text, and a pool finds the bundle by it. */
+    print_json_line(terminal_unfiltered(), line);
+    fflush(terminal_unfiltered());
     fdatasync(STDOUT_FILENO); /* a gate finds the bundle by it after a reboot */
     json_decref(line);
 }
@@ -233,6 +236,27 @@ run_put_reasons(const struct trial *t, struct buf *out)
     run_put_text(out, "types", i > 1 ? buf_text(&others) : "");
 }
 
+/* Names each key of system.yaml that can declare a finding intended, once. */
+static void
+run_put_hints(const struct trial *t, struct buf *out)
+{
+    json_auto_t *said = json_object();
+    json_t *finding;
+    size_t i;
+
+    json_array_foreach (json_object_get(t->verdict.manifest, "findings"), i,
+                        finding) {
+        const char *hint =
+            suspects_setting_hint(json_get_string(finding, "setting"));
+
+        if (hint == NULL || json_object_get(said, hint) != NULL ||
+            json_object_get(trial_system(t)->params, "client") == NULL)
+            continue;
+        json_object_set_new(said, hint, json_true());
+        run_put_text(out, "hint", hint);
+    }
+}
+
 /* Shrinking finds the faults that a violation needs; without any, the events
  * around it are the next thing to read. */
 static void
@@ -254,24 +278,30 @@ run_put_next(const struct trial *t, struct buf *out)
 }
 
 void
-run_print_verdict(const struct run *r)
+run_print_verdict(const struct run *r, const json_t *suspects)
 {
     const struct trial *t = r->trial;
     const json_t *manifest = t->verdict.manifest, *item;
     enum run_status status = trial_worst(t);
+    bool strict = r->options->strict && json_array_size(suspects) > 0;
     CLEANUP(buf_release) struct buf out = {.max = REPORT_TEXT_BYTES_MAX};
     size_t i;
 
     if (r->options->as_json) {
-        run_print_json(r, json_pack("{s:s, s:s, s:s, s:i}", "event", "finished",
-                                    "scenario", r->scenario->id, "status",
-                                    run_status_name(status), "exit_status",
-                                    run_status_exit(status)));
+        run_print_json(
+            r, json_pack("{s:s, s:s, s:s, s:i}", "event", "finished",
+                         "scenario", r->scenario->id, "status",
+                         run_status_name(status), "exit_status",
+                         run_status_exit(strict ? STATUS_VIOLATION : status)));
         return;
     }
     buf_printf(&out, "%-7s %s  (seed %" PRIu64 ")\n", run_status_name(status),
                r->scenario->id, r->spec.seed);
     run_put_reasons(t, &out);
+    run_put_hints(t, &out);
+    suspects_text(&out, suspects, RUN_INDENT);
+    if (strict && status != STATUS_VIOLATION)
+        run_put_text(&out, "strict", "suspects make the exit status 1");
     if (r->expectation != NULL)
         run_compare_expectation(r, &out);
     json_array_foreach (json_object_get(manifest, "evidence"), i, item) {

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/json-get.h"
 #include "base/rng.h"
 #include "base/signals.h"
 #include "harness/run/progress.h"
@@ -71,6 +72,22 @@ run_open_trial(struct run *r, bool first, struct error *err)
     return 0;
 }
 
+static json_t *
+run_suspects(const struct run *r)
+{
+    const struct run_options *o = r->options;
+    const json_t *manifest = r->trial->verdict.manifest;
+    const char *dir = json_get_string(r->scenario->system_params, "directory");
+
+    if (o->suspects == NULL)
+        return json_incref(json_object_get(manifest, "suspects"));
+    return o->suspects(o,
+                       o->target.system != NULL ? o->target.system
+                       : dir != NULL            ? dir
+                                                : r->scenario->system,
+                       manifest);
+}
+
 static struct run_result
 run_trial(struct run *r)
 {
@@ -79,6 +96,7 @@ run_trial(struct run *r)
     struct progress *progress = run_start_progress(r);
     struct trial *t = r->trial;
     struct run_result result = {0};
+    json_auto_t *suspects = NULL;
 
     trial_deploy(t);
     if (r->options->by_hand == NULL)
@@ -93,8 +111,11 @@ run_trial(struct run *r)
     if (t->records.bundle != NULL) {
         snprintf(result.bundle, sizeof(result.bundle), "%s",
                  bundle_dir(t->records.bundle));
-        run_print_verdict(r);
+        suspects = run_suspects(r);
+        r->suspected |= json_array_size(suspects) > 0;
+        run_print_verdict(r, suspects);
     }
+    result.suspected = r->suspected;
     return result;
 }
 

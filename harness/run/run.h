@@ -9,6 +9,7 @@
 #ifndef ORDEAL_HARNESS_RUN_RUN_H
 #define ORDEAL_HARNESS_RUN_RUN_H
 
+#include <jansson.h>
 #include <stdio.h>
 
 #include "artifacts/status.h"
@@ -31,6 +32,7 @@ struct adhoc; /* harness/run/adhoc.h */
 struct run_result {
     enum run_status status;
     char bundle[4096]; /* "" when none was made */
+    bool suspected;    /* a trial has a suspect that is not known */
     bool interrupted;  /* by a signal: start no further run */
 };
 
@@ -57,6 +59,12 @@ struct run_options {
     bool record_disks;    /* for 'ordeal crash-states' */
     bool quiet;           /* no progress */
     bool as_json;         /* tell begin and end as lines of JSON */
+    bool strict;       /* a suspect that is not known makes the exit status 1 */
+    const char *known; /* file of known findings; NULL: the system's */
+    /* Returns the suspects of a manifest that are not known; 'system' is named
+     * as by --system. NULL: all of them. */
+    json_t *(*suspects)(const struct run_options *o, const char *system,
+                        const json_t *manifest);
     /* Get the bundle of each trial before its load, and its result. May be
      * NULL. */
     void (*started)(void *ctx, const char *bundle);

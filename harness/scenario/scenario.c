@@ -233,6 +233,8 @@ scenario_read_evidence(struct scenario *s, json_t *object, struct error *err)
         return;
     }
     e->operations = scenario_take_uint(&r, "operations", 0, 0, UINT32_MAX);
+    e->window_operations =
+        scenario_take_uint(&r, "window_operations", 0, 0, UINT32_MAX);
     e->faults = scenario_take_uint(&r, "faults", 0, 0, FAULT_PLAN_MAX);
     e->primary_hits =
         scenario_take_uint(&r, "primary_hits", 0, 0, FAULT_PLAN_MAX);
@@ -817,6 +819,8 @@ scenario_evidence_for(const struct scenario *s, int64_t window_ns)
         factor = 1; /* more time is no excuse, and no extra demand */
     e.operations = scenario_one_at_least(e.operations,
                                          scenario_scale(e.operations, factor));
+    e.window_operations = scenario_one_at_least(
+        e.window_operations, scenario_scale(e.window_operations, factor));
     e.faults = scenario_one_at_least(e.faults,
                                      scenario_scale_faults(e.faults, factor));
     /* What faults lead to is a matter of chance where there is room for one

@@ -20,10 +20,11 @@
 
 /* Least evidence for 'passed', for the scenario's own window. */
 struct scenario_evidence {
-    uint64_t operations;       /* ended with a recorded answer */
-    uint64_t faults;           /* with proven effect and proven heal */
-    uint64_t primary_hits;     /* of these, on the primary */
-    uint64_t unknown_attempts; /* ambiguities that the run produced */
+    uint64_t operations;        /* ended with a recorded answer */
+    uint64_t window_operations; /* of these, within the window */
+    uint64_t faults;            /* with proven effect and proven heal */
+    uint64_t primary_hits;      /* of these, on the primary */
+    uint64_t unknown_attempts;  /* ambiguities that the run produced */
     uint64_t leader_changes;
 };
 

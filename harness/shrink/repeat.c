@@ -118,6 +118,7 @@ repeat_print(const struct ledger *l, const char *scenario, bool as_json)
 struct repeat_reply {
     struct run_result result;
     struct error err; /* it could not be planned */
+    bool suspected;   /* by any run */
 };
 
 struct repeat {
@@ -148,6 +149,7 @@ repeat_driver(void *ctx)
     r->options.started = repeat_name_bundle;
     if (run_scenario(&r->options, &r->reply->result, &err) < 0)
         r->reply->err = err;
+    r->reply->suspected |= r->reply->result.suspected;
     fflush(NULL);
     _exit(0);
 }
@@ -255,8 +257,9 @@ repeat_run(const struct run_options *options, uint64_t count, const char *name,
         repeat_trials(&r);
         why = r.reply->err.kind != ERROR_NONE ? r.reply->err : r.pool.failure;
     }
-    *ret = (struct run_result){.interrupted = r.pool.stopping ||
-                                              r.reply->result.interrupted};
+    *ret = (struct run_result){
+        .interrupted = r.pool.stopping || r.reply->result.interrupted,
+        .suspected = r.reply->suspected || r.reply->result.suspected};
     verdict_decide(&r.pool.ledger,
                    &(struct verdict_plan){.unfinished = r.left > 0},
                    &(struct known){0}, &v);

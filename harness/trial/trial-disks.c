@@ -5,6 +5,25 @@
 
 #include "harness/datafs/board.h"
 #include "harness/trial/trial-internal.h"
+#include "vm-images/svc-wire.h"
+
+/* A trigger can hold a daemon at a log line only without a pipe between them.
+ */
+static int
+trial_disks_choose_output(struct trial *t, struct error *err)
+{
+    static const char *const touch[] = {"touch", SVC_DIRECT_LOG, NULL};
+    bool wanted = false;
+
+    for (size_t i = 0; i < t->plan.entry_count; i++)
+        wanted |= trigger_awaits_log(t->plan.entries[i].on);
+    if (!wanted || (t->deployment->spec.provider->traits & NODE_FILES) == 0)
+        return 0;
+    for (unsigned i = 0; i < trial_cluster(t)->node_count; i++)
+        if (remote_run(&t->deployment->remotes[i], touch, err) < 0)
+            return -1;
+    return 0;
+}
 
 int
 trial_disks_open(struct trial *t, struct error *err)
@@ -12,6 +31,8 @@ trial_disks_open(struct trial *t, struct error *err)
     const struct cluster *c = trial_cluster(t);
     enum disk_model model = t->spec.scenario->disk_model;
 
+    if (trial_disks_choose_output(t, err) < 0)
+        return -1;
     if (model == DISK_EXT4)
         return 0;
     for (unsigned i = 0; i < c->node_count; i++) {

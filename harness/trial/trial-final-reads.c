@@ -10,7 +10,7 @@
  *
  * Failure modes: after one read has failed for good, the others get a single
  * round, and the sweep ends when those fail too. The note "unread" says what is
- * missing.
+ * missing, and whether it was "refused" for the whole recovery time.
  */
 #include "config.h"
 
@@ -41,6 +41,8 @@ struct reads {
     atomic_uint silent;    /* required nodes that were given up */
     atomic_uint preferred; /* the node that answered last */
     atomic_bool gave_up;
+    atomic_uint refusers; /* of the silent nodes: they had all their time */
+    atomic_bool refused;  /* so had an object that no node answered for */
     _Atomic int64_t answered_ns;
 };
 
@@ -97,7 +99,7 @@ reader_round(struct reader *me, const struct operation *op, node_set *got)
     unsigned count = trial_cluster(r->trial)->node_count;
     unsigned first = atomic_load(&r->preferred);
 
-    for (unsigned i = 0; i < count && signals_count() < 2; i++) {
+    for (unsigned i = 0; i < count && !signals_hurry(); i++) {
         unsigned node = (first + i) % count;
         node_set bit = (node_set)1 << node;
         node_set wanted = *got == 0 ? r->allowed : r->required | r->optional;
@@ -126,6 +128,7 @@ reader_object(struct reader *me, const struct operation *op)
     int64_t since_ns = clock_now_ns(clock_monotonic());
     int64_t pause_ns = READS_PAUSE_MIN_NS;
     node_set got = 0, before;
+    bool late;
 
     for (;;) {
         before = got;
@@ -135,8 +138,8 @@ reader_object(struct reader *me, const struct operation *op)
             return 0;
         if (got != before)
             since_ns = clock_now_ns(clock_monotonic());
-        if (r->gave_up || signals_count() >= 2 ||
-            clock_now_ns(clock_monotonic()) - since_ns >= r->patience_ns)
+        late = clock_now_ns(clock_monotonic()) - since_ns >= r->patience_ns;
+        if (late || r->gave_up || signals_hurry())
             break;
         clock_sleep_ns(clock_monotonic(), pause_ns);
         if (pause_ns < READS_PAUSE_MAX_NS)
@@ -144,6 +147,10 @@ reader_object(struct reader *me, const struct operation *op)
     }
     r->gave_up = true;
     r->unread += got == 0;
+    if (late && got == 0)
+        r->refused = true;
+    else if (late)
+        r->refusers |= r->required & ~got;
     if (got != 0) {
         r->silent |= r->required & ~got;
         r->required &= got;
@@ -194,13 +201,27 @@ reads_run(struct reads *r, struct error *err)
 }
 
 static void
-reads_note_unread(struct trial *t, const char *text, int64_t began_ns)
+reads_note_unread(struct trial *t, const char *text, int64_t began_ns,
+                  bool refused)
 {
     struct note note = {.name = "unread"};
 
     note_text(&note, "text", text);
+    if (refused)
+        note_bool(&note, "refused", true);
     note_int(&note, "waited_ns", clock_now_ns(clock_monotonic()) - began_ns);
     note_record(&note, t->records.history);
+}
+
+/* The read of a set, a queue or a user's workload may have grown too large for
+ * any node to answer in time. */
+static bool
+reads_are_small(const struct reads *r)
+{
+    const struct workload *w = r->trial->workload;
+
+    return w->own == NULL && !reads_drain(r) &&
+           strcmp(w->ops->capability, "set") != 0;
 }
 
 /* Runs a sweep that counts as evidence. */
@@ -210,20 +231,24 @@ reads_sweep(struct reads *r, struct error *err)
     struct trial *t = r->trial;
     int64_t began_ns = clock_now_ns(clock_monotonic());
     CLEANUP_FREE char *names = NULL, *text = NULL;
+    bool refused;
 
     if (reads_run(r, err) < 0)
         return -1;
     t->verdict.complete_sweeps += !r->gave_up;
     if (!r->gave_up)
         return 0;
+    refused = !t->ending.troubled && !signals_hurry() &&
+              (r->unread > 0 ? r->refused && reads_are_small(r)
+                             : r->refusers != 0 && !reads_drain(r));
     t->ending.troubled = true;
-    names = trial_node_names(t, r->silent);
+    names = trial_node_names(t, refused ? r->refusers : r->silent);
     text = r->unread > 0
                ? xasprintf("%zu of %zu objects could not be read from "
                            "any node",
                            atomic_load(&r->unread), r->count)
                : xasprintf("%s stopped serving reads", names);
-    reads_note_unread(t, text, began_ns);
+    reads_note_unread(t, text, began_ns, refused);
     return 0;
 }
 
@@ -245,7 +270,7 @@ trial_phase_sweep(struct trial *t, struct error *err)
     node_set all = trial_client_nodes(t);
 
     if (t->ending.healed_ns != 0 && !t->verdict.serves)
-        reads_note_unread(t, "no node serves", t->ending.healed_ns);
+        reads_note_unread(t, "no node serves", t->ending.healed_ns, false);
     if (!t->verdict.serves)
         return 0;
     reads_init(&r, t, all);

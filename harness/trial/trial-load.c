@@ -92,6 +92,8 @@ trial_lower_minimum(struct trial *t)
              (uint64_t)(t->spec.window_ns / NS_PER_S) / 60;
     if (t->verdict.minimum.operations > enough)
         t->verdict.minimum.operations = enough;
+    if (t->verdict.minimum.window_operations > enough)
+        t->verdict.minimum.window_operations = enough;
 }
 
 /* Each node answers (deploy saw to that); one real write and fenced read. */
@@ -148,8 +150,10 @@ trial_open_nemesis(struct trial *t, struct nemesis_options options)
     struct deployment *d = t->deployment;
     struct nemesis *nemesis;
 
-    for (unsigned i = 0; i < trial_cluster(t)->node_count; i++)
+    for (unsigned i = 0; i < trial_cluster(t)->node_count; i++) {
         provider_remote(&d->provider, i, &t->remotes[i]);
+        t->remotes[i].given_up = signals_overdue;
+    }
     t->world = (struct fault_world){.cluster = trial_cluster(t),
                                     .system = trial_system(t),
                                     .remotes = t->remotes,
@@ -317,9 +321,11 @@ trial_await_recovery(struct trial *t)
     struct error err = {0};
     int64_t waited_ns = -clock_now_ns(clock_monotonic());
     bool all = deploy_wait_ready(trial_cluster(t), trial_system(t), NULL,
-                                 clock_monotonic(), trial_recovery_ns(t), NULL,
-                                 &err) == 0;
+                                 clock_monotonic(), trial_recovery_ns(t),
+                                 signals_hurry, &err) == 0;
 
+    if (!all && signals_hurry())
+        return;
     /* A cluster that lacks a node still answers the sweeps; one that reports no
      * primary is asked by them. */
     t->verdict.serves = all || trial_system(t)->status == NULL ||
@@ -370,10 +376,15 @@ trial_phase_heal(struct trial *t, struct error *err)
         nemesis_summary(t->nemesis, &faults);
         if (faults.record_failed || faults.journal_failed)
             trial_mark(t, STATUS_INFRA, "faults could not be recorded");
-        if (healed < 0) {
+        if (healed < 0 && signals_overdue())
+            trial_mark_insufficient(
+                t, CAUSE_INTERRUPTED,
+                "interrupted by a signal: %s; " TRIAL_JOURNAL " keeps it",
+                heal_err.text);
+        else if (healed < 0)
             trial_mark(t, STATUS_DIRTY, "%s", heal_err.text);
+        if (healed < 0)
             return 0;
-        }
     }
     trial_await_recovery(t);
     return 0;

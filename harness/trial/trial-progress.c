@@ -94,14 +94,14 @@ progress_await(struct trial *t, struct progress *p, int64_t deadline_ns,
     for (;;) {
         bool last = clock_now_ns(clock_monotonic()) >= deadline_ns;
 
-        for (unsigned i = 0; i < count && signals_count() < 2; i++) {
+        for (unsigned i = 0; i < count && !signals_hurry(); i++) {
             unsigned node = (i + (unsigned)(primary < 0 ? 0 : primary)) % count;
 
             if ((progress_wanted(p) >> node & 1) != 0 &&
                 progress_try_node(t, p, node, err) < 0)
                 return -1;
         }
-        if (progress_wanted(p) != 0 && signals_count() >= 2)
+        if (progress_wanted(p) != 0 && signals_hurry())
             *p = (struct progress){.untested = "the run was interrupted"};
         if (progress_wanted(p) == 0 || last)
             return 0;
@@ -130,6 +130,7 @@ progress_test(struct trial *t, node_set nodes, struct note *note,
     CLEANUP_FREE char *names = trial_node_names(t, p.waiting);
 
     t->ending.troubled |= stalled;
+    t->ending.stalled = stalled;
     note_int(note, "waited_ns",
              clock_now_ns(clock_monotonic()) - t->ending.healed_ns);
     note_bool(note, "stalled", stalled);
@@ -151,7 +152,7 @@ trial_phase_progress(struct trial *t, struct error *err)
     if (progress_test(t, node_set_all(trial_cluster(t)->node_count), &note,
                       err) < 0)
         return -1;
-    return t->ending.troubled ? 0 : trial_await_catch_up(t, err);
+    return t->ending.stalled ? 0 : trial_await_catch_up(t, err);
 }
 
 /* ---- liveness of a quorum ---- */

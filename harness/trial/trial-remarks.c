@@ -157,6 +157,12 @@ trial_remark_analysis(struct trial *t)
         json_get_path(t->verdict.analysis, "evidence", "unexplained_exits"), i,
         text)
         trial_remark(t, "%s", json_string_value(text));
+    if (json_is_true(
+            json_get_path(t->verdict.analysis, "evidence", "assertions_empty")))
+        trial_remark(t, "a daemon created its file of assertions and left it "
+                        "empty: an SDK that buffers "
+                        "its output, such as version 0.4.5 for C++, loses "
+                        "failed assertions");
     remark_clients(t);
     remark_host(t);
     remark_containers(t);

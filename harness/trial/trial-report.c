@@ -227,6 +227,11 @@ trial_weigh_evidence(const struct trial *t, struct trial_evidence *e)
         (uint64_t)json_get_int(
             json_object_get(t->verdict.analysis, "operations"), "ok"),
         m->operations);
+    if (m->window_operations > 0 &&
+        json_object_get(found, "window_operations") != NULL)
+        trial_evidence_add(e, "window_operations",
+                           (uint64_t)json_get_int(found, "window_operations"),
+                           m->window_operations);
     if (trial_command_requests(t, &requests, &requests_min))
         trial_evidence_add(e, "requests", requests, requests_min);
     trial_evidence_add(

@@ -258,7 +258,13 @@ trial_run_phase(struct trial *t, const struct trial_phase *phase)
     struct error err = {0};
     bool ok;
 
-    if (!phase->always && (v->failed || v->cut_short || signals_count() > 1))
+    if (signals_hurry() && t->load != NULL && !v->hurried && !phase->always)
+        trial_mark_insufficient(
+            t, CAUSE_INTERRUPTED,
+            "interrupted by a signal: %s and the later checks were skipped",
+            phase->name);
+    v->hurried |= signals_hurry() && !phase->always;
+    if (!phase->always && (v->failed || v->cut_short || v->hurried))
         return;
     if (!phase->always && signals_came() && t->load == NULL) {
         trial_mark_insufficient(

@@ -72,6 +72,7 @@ struct trial_verdict {
     unsigned complete_sweeps; /* of the two after the last heal */
     bool serves;              /* clients could be served after the last heal */
     bool failed;              /* a phase did */
+    bool hurried;             /* a signal has made it skip phases */
     bool cut_short;           /* the rest of the evidence is not needed */
     struct arena arena;
     struct report_reason reasons[TRIAL_REASONS_MAX];
@@ -91,6 +92,7 @@ struct trial_ending {
     node_set readers, writers;
     node_set fully_read; /* answered every read of the first sweep */
     bool troubled;       /* a wait has failed already: later ones are short */
+    bool stalled;        /* that for a write */
 };
 
 struct trial_progress {

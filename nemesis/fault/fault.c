@@ -14,6 +14,7 @@
 
 #include "base/json-get.h"
 #include "base/params.h"
+#include "base/signals.h"
 #include "nemesis/fault/fault.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/target.h"
@@ -303,7 +304,7 @@ fault_poll(struct fault_wait *w, int64_t timeout_ns, int64_t interval_ns)
     int64_t deadline_ns = clock_now_ns(clock) + timeout_ns;
     int64_t pause_ns = w->fault->quick ? NS_PER_MS : interval_ns;
 
-    while (!fault_look(w) &&
+    while (!fault_look(w) && !signals_overdue() &&
            clock_now_ns(clock) < fault_wait_end_ns(w, deadline_ns)) {
         int64_t next_ns = clock_now_ns(clock) + pause_ns, left_ns;
 

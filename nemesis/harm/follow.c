@@ -1,148 +1,286 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * follow MS [PATH SKIP]...: what the node's logs have beyond what is known.
- *
- * Waits until one of them has more, at most so long, and prints for each that
- * has a line "PATH SKIP BYTES" and so many bytes.  A file that became shorter
- * (a power cut takes what was not flushed) goes on from its new end.
- *
- * Each start of a service has a new file of assertions. Their lines are printed
- * once, all under one PATH, and the node keeps the offsets.
- */
+/* Lists the logs, finds the cursor of each, and prints what follows it. */
 #include "config.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
+#include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/arena.h"
 #include "base/cleanup.h"
+#include "nemesis/harm/follow.h"
 #include "nemesis/harm/harm.h"
 
 #define FOLLOW_ASSERTIONS_DIR "/run/ordeal-assertions" /* of svc */
+#define FOLLOW_PRINT_BYTES 256 /* at each end of a fingerprint */
 
-static char follow_bytes[HARM_FOLLOW_BYTES_MAX];
+struct follow_cursor {
+    int64_t offset;
+    uint64_t fingerprint, path_hash;
+    bool taken;
+};
 
-/* What the supervisor keeps of services, and what it says itself. */
-static const char *const follow_patterns[] = {"/data/log/*.log",
-                                              "/data/console", NULL};
-
-static int64_t
-follow_skip(const char *path, char *words[], int count)
-{
-    for (int i = 0; i + 1 < count; i += 2)
-        if (strcmp(words[i], path) == 0)
-            return strtoll(words[i + 1], NULL, 10);
-    return 0;
-}
-
-/* Whether the file had something new, or is not as long as it was. */
-static bool
-follow_file(const char *path, int64_t skip)
-{
-    CLEANUP_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC);
+struct follow_file {
+    const char *path;
+    int fd;
     struct stat st;
-    ssize_t n;
+    int cursor; /* or FOLLOW_NEW */
+    int64_t offset;
+};
 
-    if (fd < 0 || fstat(fd, &st) < 0 || st.st_size == skip)
-        return false;
-    if (st.st_size < skip)
-        skip = st.st_size;
-    n = pread(fd, follow_bytes, sizeof(follow_bytes), skip);
-    if (n < 0)
-        return false;
-    printf("%s %lld %zd\n", path, (long long)skip, n);
-    fwrite(follow_bytes, 1, (size_t)n, stdout);
-    return true;
+struct follow {
+    struct follow_cursor cursors[FOLLOW_FILES_MAX];
+    int cursor_count;
+    glob_t found;
+    struct follow_file files[FOLLOW_FILES_MAX];
+    size_t file_count;
+    bool too_many;
+    char bytes[FOLLOW_FILE_BYTES_MAX];
+};
+
+static void
+follow_print_header(int cursor, int64_t offset, size_t len, int64_t left,
+                    uint64_t fingerprint, const char *path)
+{
+    printf("%d %" PRId64 " %zu %" PRId64 " %" PRIx64 " %zu\n%s", cursor, offset,
+           len, left, fingerprint, strlen(path), path);
 }
 
-/* Prints whole lines. The offset is the size of a hidden file beside it.
- * Returns how many bytes it read. */
+/* ---- logs ---- */
+
+static uint64_t
+follow_fingerprint(int fd, int64_t offset)
+{
+    char ends[2 * FOLLOW_PRINT_BYTES];
+    ssize_t len = (ssize_t)MIN(offset, FOLLOW_PRINT_BYTES);
+
+    if (len > 0 && (pread(fd, ends, (size_t)len, 0) != len ||
+                    pread(fd, ends + len, (size_t)len, offset - len) != len))
+        return 0;
+    return follow_hash(0, ends, 2 * (size_t)len);
+}
+
+static bool
+follow_is_compressed(const char *path)
+{
+    static const char *const endings[] = {".gz",  ".xz",  ".bz2", ".zst",
+                                          ".lz4", ".zip", ".Z"};
+
+    for (size_t i = 0; i < ARRAY_LEN(endings); i++)
+        if (strrchr(path, '.') != NULL &&
+            strcmp(strrchr(path, '.'), endings[i]) == 0)
+            return true;
+    return false;
+}
+
+/* Several patterns, or a link, may lead to one file. */
+static void
+follow_add(struct follow *f, const char *path)
+{
+    struct follow_file file = {.path = path, .cursor = FOLLOW_NEW};
+    CLEANUP_CLOSE int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+    if (fd < 0 || fstat(fd, &file.st) < 0 || !S_ISREG(file.st.st_mode))
+        return;
+    for (size_t i = 0; i < f->file_count; i++)
+        if (f->files[i].st.st_ino == file.st.st_ino &&
+            f->files[i].st.st_dev == file.st.st_dev)
+            return;
+    if (f->file_count == FOLLOW_FILES_MAX) {
+        f->too_many = true;
+        return;
+    }
+    file.fd = fd;
+    fd = -1;
+    f->files[f->file_count++] = file;
+}
+
+static int
+follow_compare_age(const void *a, const void *b)
+{
+    const struct timespec *x = &((const struct follow_file *)a)->st.st_mtim;
+    const struct timespec *y = &((const struct follow_file *)b)->st.st_mtim;
+
+    return x->tv_sec != y->tv_sec
+               ? (x->tv_sec > y->tv_sec) - (x->tv_sec < y->tv_sec)
+               : (x->tv_nsec > y->tv_nsec) - (x->tv_nsec < y->tv_nsec);
+}
+
+/* The oldest comes first, so a rotated log ends before its successor begins. */
+static void
+follow_list(struct follow *f)
+{
+    static const char *const patterns[] = {FOLLOW_CONSOLE, "/data/log/*.log",
+                                           "/data/log/*.log[.-]*"};
+
+    while (f->file_count > 0)
+        close(f->files[--f->file_count].fd);
+    globfree(&f->found);
+    for (size_t i = 0; i < ARRAY_LEN(patterns); i++)
+        glob(patterns[i], i == 0 ? 0 : GLOB_APPEND, NULL, &f->found);
+    for (size_t i = 0; i < f->found.gl_pathc; i++)
+        if (!follow_is_compressed(f->found.gl_pathv[i]))
+            follow_add(f, f->found.gl_pathv[i]);
+    qsort(f->files, f->file_count, sizeof(*f->files), follow_compare_age);
+}
+
+/* The reasons for a cursor to belong to a file, the best first. */
+enum follow_fit { FIT_BOTH, FIT_CONTENT, FIT_PATH, FIT_COUNT };
+
+static void
+follow_find_cursor(struct follow *f, struct follow_file *file,
+                   enum follow_fit fit)
+{
+    uint64_t path_hash = follow_hash(0, file->path, strlen(file->path));
+
+    for (int i = 0; file->cursor == FOLLOW_NEW && i < f->cursor_count; i++) {
+        struct follow_cursor *c = &f->cursors[i];
+
+        if (c->taken ||
+            (fit == FIT_CONTENT ? c->offset == 0 : c->path_hash != path_hash) ||
+            (fit != FIT_PATH &&
+             (c->offset > file->st.st_size ||
+              c->fingerprint != follow_fingerprint(file->fd, c->offset))))
+            continue;
+        c->taken = true;
+        file->cursor = i;
+        file->offset = fit == FIT_PATH ? 0 : c->offset;
+    }
+}
+
+/* Returns whether a log has news. */
+static bool
+follow_look(struct follow *f)
+{
+    bool any = false;
+
+    follow_list(f);
+    for (int i = 0; i < f->cursor_count; i++)
+        f->cursors[i].taken = false;
+    for (enum follow_fit fit = 0; fit < FIT_COUNT; fit++)
+        for (size_t i = 0; i < f->file_count; i++)
+            follow_find_cursor(f, &f->files[i], fit);
+    for (size_t i = 0; i < f->file_count; i++)
+        any |= f->files[i].st.st_size > f->files[i].offset;
+    return any;
+}
+
+static void
+follow_print_logs(struct follow *f)
+{
+    size_t room = FOLLOW_ANSWER_BYTES_MAX;
+
+    for (const struct follow_file *file = f->files;
+         file < f->files + f->file_count; file++) {
+        int64_t more = file->st.st_size - file->offset;
+        size_t wanted = MIN(MIN(room, sizeof(f->bytes)), (size_t)more);
+        ssize_t n =
+            wanted == 0 ? 0 : pread(file->fd, f->bytes, wanted, file->offset);
+        size_t len = n < 0 ? 0 : (size_t)n;
+
+        follow_print_header(
+            file->cursor, file->offset, len, more - (int64_t)len,
+            len == 0 && file->offset > 0
+                ? f->cursors[file->cursor].fingerprint
+                : follow_fingerprint(file->fd, file->offset + (int64_t)len),
+            file->path);
+        fwrite(f->bytes, 1, len, stdout);
+        room -= len;
+    }
+    if (f->too_many)
+        follow_print_header(FOLLOW_TOO_MANY, 0, 0, 0, 0, "");
+}
+
+/* ---- assertions: each start of a service has a new file ---- */
+
+/* Prints whole lines, if 'room' is not 0. The offset is the size of a hidden
+ * file beside it. Returns how many bytes it printed. */
 static size_t
-follow_assertions(const char *path)
+follow_assertions(struct follow *f, const char *path, size_t room)
 {
     CLEANUP_FREE char *mark =
         xasprintf(FOLLOW_ASSERTIONS_DIR "/.%s", strrchr(path, '/') + 1);
     CLEANUP_CLOSE int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     CLEANUP_CLOSE int mark_fd =
         open(mark, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    size_t wanted = room == 0 ? 0 : sizeof(f->bytes), len;
     struct stat file, done;
     const char *last;
-    size_t len;
     ssize_t n;
 
     if (fstat(fd, &file) < 0 || fstat(mark_fd, &done) < 0)
         return 0;
+    if (file.st_size == 0)
+        follow_print_header(FOLLOW_EMPTY_ASSERTIONS, 0, 0, 0, 0, "");
     if (file.st_size < done.st_size) /* a second process truncated it */
         done.st_size = 0;
-    n = pread(fd, follow_bytes, sizeof(follow_bytes), done.st_size);
-    last = n <= 0 ? NULL : memrchr(follow_bytes, '\n', (size_t)n);
-    if (last == NULL && n < (ssize_t)sizeof(follow_bytes))
+    n = pread(fd, f->bytes, wanted, done.st_size);
+    last = n <= 0 ? NULL : memrchr(f->bytes, '\n', (size_t)n);
+    if (last == NULL && n < (ssize_t)wanted)
         return 0;
-    len = last == NULL ? (size_t)n : (size_t)(last + 1 - follow_bytes);
+    len = last == NULL ? (size_t)n : (size_t)(last + 1 - f->bytes);
     for (size_t i = 0; i < len; i++)
-        if (follow_bytes[i] == '\0') /* the hole that a truncation leaves */
-            follow_bytes[i] = ' ';
-    printf(HARM_ASSERTIONS " 0 %zu\n", len);
-    fwrite(follow_bytes, 1, len, stdout);
+        if (f->bytes[i] == '\0') /* the hole that a truncation leaves */
+            f->bytes[i] = ' ';
+    follow_print_header(FOLLOW_ASSERTIONS, 0, len,
+                        MAX(file.st_size - done.st_size - n, 0), 0, "");
+    fwrite(f->bytes, 1, len, stdout);
     if (fflush(stdout) == 0)
         (void)!ftruncate(mark_fd, done.st_size + (off_t)len);
-    return (size_t)n;
+    return len;
 }
 
 static bool
-follow_all_assertions(void)
+follow_all_assertions(struct follow *f)
 {
     glob_t found = {0};
-    size_t bytes = 0;
+    size_t room = sizeof(f->bytes);
 
     glob(FOLLOW_ASSERTIONS_DIR "/*", 0, NULL, &found);
-    for (size_t i = 0; i < found.gl_pathc && bytes < sizeof(follow_bytes); i++)
-        bytes += follow_assertions(found.gl_pathv[i]);
-    globfree(&found);
-    return bytes > 0;
-}
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        size_t len = follow_assertions(f, found.gl_pathv[i], room);
 
-static bool
-follow_look(int watch, char *words[], int count)
-{
-    glob_t found = {0};
-    bool any = false;
-
-    for (int i = 0; follow_patterns[i] != NULL; i++)
-        glob(follow_patterns[i], i == 0 ? 0 : GLOB_APPEND, NULL, &found);
-    /* Watched before it is looked at: nothing comes in between. */
-    for (size_t i = 0; i < found.gl_pathc; i++)
-        inotify_add_watch(watch, found.gl_pathv[i], IN_MODIFY);
-    for (size_t i = 0; i < found.gl_pathc; i++)
-        any |= follow_file(found.gl_pathv[i],
-                           follow_skip(found.gl_pathv[i], words, count));
+        room -= MIN(room, len);
+    }
     globfree(&found);
-    return follow_all_assertions() || any;
+    return room < sizeof(f->bytes);
 }
 
 int
-harm_follow(int64_t wait_ms, char *words[], int count, struct error *err)
+harm_follow(int64_t wait_ms, struct error *err)
 {
+    static struct follow f;
     CLEANUP_CLOSE int watch = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
     struct pollfd ready = {.fd = watch, .events = POLLIN};
+    struct follow_cursor c = {0};
+    bool any;
 
-    if (watch < 0)
-        return error_errno(err, ERROR_ENVIRONMENT, errno, "inotify");
-    inotify_add_watch(watch, HARM_DIR,
-                      IN_ATTRIB); /* the driver ends the wait */
-    inotify_add_watch(watch, "/data/log", IN_CREATE | IN_MOVED_TO);
+    while (f.cursor_count < FOLLOW_FILES_MAX &&
+           scanf("%" SCNd64 " %" SCNx64 " %" SCNx64, &c.offset, &c.fingerprint,
+                 &c.path_hash) == 3)
+        f.cursors[f.cursor_count++] = c;
+    /* Watched before they are read, so that nothing comes in between. Without
+     * a watch the wait takes its full time. */
+    inotify_add_watch(watch, HARM_DIR, IN_ATTRIB); /* the driver ends it */
+    inotify_add_watch(watch, "/data/log", IN_MODIFY | IN_MOVED_TO);
+    inotify_add_watch(watch, FOLLOW_CONSOLE, IN_MODIFY);
     inotify_add_watch(watch, FOLLOW_ASSERTIONS_DIR, IN_MODIFY);
-    if (!follow_look(watch, words, count) && wait_ms > 0 &&
-        poll(&ready, 1, (int)wait_ms) > 0)
-        follow_look(watch, words, count);
+    any = follow_all_assertions(&f);
+    if (!follow_look(&f) && !any && wait_ms > 0 &&
+        poll(&ready, 1, (int)wait_ms) > 0) {
+        follow_all_assertions(&f);
+        follow_look(&f);
+    }
+    follow_print_logs(&f);
     return fflush(stdout) == 0
                ? 0
                : error_errno(err, ERROR_ENVIRONMENT, errno, "standard output");

@@ -12,7 +12,7 @@
  *   clock | clock-set RAW_NS REALTIME_NS | clock-spare SERVICES
  *   load NAME                       what the processes of a held harm take
  *   spin MS                         how long so much processor time takes
- *   follow MS [PATH SKIP]...        what logs have beyond that (follow.c)
+ *   follow MS                       what is new in the logs (follow.h)
  *   probe-space DIR BYTES           how much of that can be written there
  *   probe-write DIR                 whether one ends within a second
  *   flip FILE COUNT SEED | cut FILE BYTES | roll FILE OLD BYTES SEED
@@ -116,10 +116,7 @@ int64_t harm_clock_ns(int clock_id);
 int harm_clock_look(struct error *err);
 /* On a local node: these services, a bit each, keep the host's time. */
 int harm_clock_spare(uint32_t services, struct error *err);
-#define HARM_FOLLOW_BYTES_MAX (256u << 10) /* of each file in one answer */
-#define HARM_ASSERTIONS                                                        \
-    "/assertions" /* the path under which these are printed */
-int harm_follow(int64_t wait_ms, char *words[], int count, struct error *err);
+int harm_follow(int64_t wait_ms, struct error *err);
 /* The wall clock shall be 'realtime_ns' when CLOCK_MONOTONIC_RAW is 'raw_ns',
  * and go on evenly. */
 int harm_clock_set(int64_t raw_ns, int64_t realtime_ns, struct error *err);

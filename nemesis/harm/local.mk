@@ -6,7 +6,7 @@ ordeal_harm_SOURCES = \
 	%D%/clock.c \
 	%D%/file.c \
 	%D%/fill.c \
-	%D%/follow.c \
+	%D%/follow.c %D%/follow.h \
 	%D%/freeze.c \
 	%D%/harm.h \
 	%D%/hold.c \

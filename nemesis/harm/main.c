@@ -118,8 +118,8 @@ main_verb(const char *verb, char *words[], int count, struct error *err)
         return harm_load_look(words[0], err);
     if (strcmp(verb, "spin") == 0 && count == 1 && main_int(words[0], &a))
         return harm_spin(a, err);
-    if (strcmp(verb, "follow") == 0 && count >= 1 && main_int(words[0], &a))
-        return harm_follow(a, words + 1, count - 1, err);
+    if (strcmp(verb, "follow") == 0 && count == 1 && main_int(words[0], &a))
+        return harm_follow(a, err);
     if (strcmp(verb, "probe-space") == 0 && count == 2 &&
         main_int(words[1], &a))
         return harm_probe_space(words[0], a, err);

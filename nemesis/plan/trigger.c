@@ -220,3 +220,14 @@ trigger_awaits_first_start(const json_t *json)
             return true;
     return false;
 }
+
+bool
+trigger_awaits_log(const json_t *json)
+{
+    const struct trigger t = trigger_of(json);
+
+    for (unsigned i = 0; i < t.count; i++)
+        if (json_object_get(t.links[i].spec, "log") != NULL)
+            return true;
+    return false;
+}

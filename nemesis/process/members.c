@@ -17,11 +17,17 @@
 
 #include <stddef.h>
 
+#include "base/signals.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 
 #define MEMBERS_CHANGE_NS (20 * NS_PER_S)
 #define MEMBERS_AGAIN_NS (500 * NS_PER_MS)
+
+struct members_fault {
+    struct daemon_fault daemon;
+    bool untouched; /* its inject failed before it changed anything */
+};
 
 static bool
 members_available(const struct fault_world *w)
@@ -57,17 +63,18 @@ members_look(const struct fault_world *w, node_set leaving, unsigned node,
 /* Until 'node' is a member, or is none. */
 static int
 members_change(const struct fault_world *w, node_set leaving, unsigned node,
-               bool in, struct error *err)
+               bool in, bool *untouched, struct error *err)
 {
     const struct system_member_ops *ops = system_at(w->system, node)->members;
     int64_t deadline_ns = clock_now_ns(w->clock) + MEMBERS_CHANGE_NS;
 
     for (;;) {
-        bool late = clock_now_ns(w->clock) >= deadline_ns;
+        bool late = clock_now_ns(w->clock) >= deadline_ns || signals_overdue();
         struct system_node asked;
         bool is = false;
 
         if (members_look(w, leaving, node, &asked, &is, err) == 0) {
+            *untouched = false;
             if (is == in)
                 return 0;
             if (!late && (in ? ops->add : ops->remove)(&asked, node, err) == 0)
@@ -94,19 +101,27 @@ static int
 members_inject(struct fault *f, struct error *err)
 {
     const struct fault_world *w = f->world;
-    struct daemon_fault *d = f->state;
+    struct members_fault *m = f->state;
 
+    m->untouched = true;
     if (daemon_remember(f, err) < 0)
         return -1;
     for (unsigned i = 0; i < w->cluster->node_count; i++) {
+        bool stop_first;
+        struct system_node asked;
+        bool is;
+
         if (!(f->targets >> i & 1))
             continue;
-        if ((system_at(w->system, i)->members->stop_first &&
-             members_stop(w, i, err) < 0) ||
-            members_change(w, f->targets, i, false, err) < 0 ||
+        stop_first = system_at(w->system, i)->members->stop_first;
+        if (stop_first && members_look(w, f->targets, i, &asked, &is, err) < 0)
+            return -1;
+        m->untouched &= !stop_first;
+        if ((stop_first && members_stop(w, i, err) < 0) ||
+            members_change(w, f->targets, i, false, &m->untouched, err) < 0 ||
             members_stop(w, i, err) < 0)
             return -1;
-        d->acted[i] = SERVICE_SET_ALL;
+        m->daemon.acted[i] = SERVICE_SET_ALL;
     }
     return 0;
 }
@@ -140,7 +155,7 @@ members_bring_back(const struct fault_world *w, node_set nodes, unsigned node,
     if (!is && (members_renew(w, node, err) < 0 ||
                 (system_at(w->system, node)->members->start_first &&
                  daemon_restart(w, one, err) < 0) ||
-                members_change(w, nodes, node, true, err) < 0))
+                members_change(w, nodes, node, true, &(bool){false}, err) < 0))
         return -1;
     return daemon_restart(w, one, err);
 }
@@ -158,7 +173,9 @@ members_bring_all_back(const struct fault_world *w, node_set nodes,
 static int
 members_heal(struct fault *f, struct error *err)
 {
-    return members_bring_all_back(f->world, f->targets, err);
+    const struct members_fault *m = f->state;
+
+    return m->untouched ? 0 : members_bring_all_back(f->world, f->targets, err);
 }
 
 static int
@@ -173,9 +190,15 @@ members_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
               struct error *err)
 {
     const struct fault_world *w = f->world;
-    json_t *members = json_object();
+    const struct members_fault *m = f->state;
     bool good = true;
+    json_t *members;
 
+    if (m->untouched && phase == FAULT_HEALED) {
+        *ret = PROOF_CONFIRMED;
+        return 0;
+    }
+    members = json_object();
     for (unsigned i = 0; i < w->cluster->node_count; i++) {
         struct system_node asked;
         bool is = false;
@@ -203,7 +226,7 @@ const struct fault_ops fault_member_replace_ops = {
     .needs = FAULT_NEEDS_PROCESS | FAULT_NEEDS_MEMBERS,
     .takes_nodes_down = true,
     .may_exit = FAULT_EXIT_REMOVED,
-    .state_size = sizeof(struct daemon_fault),
+    .state_size = sizeof(struct members_fault),
     .available = members_available,
     .inject = members_inject,
     .prove = members_prove,

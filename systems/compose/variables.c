@@ -22,17 +22,24 @@ struct expansion {
     struct error *err;
 };
 
+static void
+variables_remember_secret(struct import *m, const char *name, const char *value)
+{
+    static const char *const signs[] = {"PASS", "SECRET", "TOKEN", "KEY"};
+
+    for (size_t i = 0; i < ARRAY_LEN(signs); i++)
+        if (strcasestr(name, signs[i]) && strlen(value) >= REDACT_SECRET_MIN)
+            json_object_set_new(m->secrets, name, json_string(value));
+}
+
 const char *
 import_variable(struct import *m, const char *name)
 {
-    static const char *const signs[] = {"PASS", "SECRET", "TOKEN", "KEY"};
     const char *value = getenv(name);
 
     if (value == NULL)
         return json_get_string(m->variables, name);
-    for (size_t i = 0; i < ARRAY_LEN(signs); i++)
-        if (strcasestr(name, signs[i]) && strlen(value) >= REDACT_SECRET_MIN)
-            json_object_set_new(m->secrets, name, json_string(value));
+    variables_remember_secret(m, name, value);
     return value;
 }
 
@@ -216,6 +223,7 @@ env_read_line(struct import *m, const char *at, json_t *into, struct error *err)
     if (at == NULL || expand_string(m, into, buf_text(&raw), value, err) < 0)
         return NULL;
     json_object_set(into, name, value);
+    variables_remember_secret(m, name, json_get_text(into, name));
     return at;
 }
 

@@ -32,6 +32,9 @@
 #define PROGRAM_START_TIMEOUT_NS (20 * NS_PER_S)
 /* A client keeps the attempt's timeout itself; only one that hangs does not. */
 #define PROGRAM_GRACE_NS (1 * NS_PER_S)
+/* Libraries print notices when they are loaded, before the greeting. */
+#define PROGRAM_NOTICES_MAX 100
+#define PROGRAM_AFTER_NOTICE_NS (5 * NS_PER_S)
 #define PROGRAM_ERROR_MAX 64 /* of the name of an error */
 #define PROGRAM_REQUEST_MAX 1024
 
@@ -158,15 +161,27 @@ program_greet(struct program_client *pc, unsigned node, struct error *err)
                   "client", (json_int_t)pc->client_id, "capability",
                   pc->capability, "nodes", program_nodes(pc, node)),
         PROGRAM_START_TIMEOUT_NS);
-    json_auto_t *json = json_loadb(buf_text(&pc->answer), pc->answer.len,
-                                   JSON_REJECT_DUPLICATES, NULL);
+    json_auto_t *json = NULL;
     char what[200];
 
-    pc->greeted = outcome == TALK_ANSWERED &&
-                  json_get_int(json, "protocol") == PROGRAM_PROTOCOL;
+    program_complaint(pc, outcome, what);
+    for (unsigned i = 0; outcome == TALK_ANSWERED && i < PROGRAM_NOTICES_MAX;
+         i++) {
+        json = json_loadb(buf_text(&pc->answer), pc->answer.len,
+                          JSON_REJECT_DUPLICATES, NULL);
+        if (json_object_get(json, "protocol") != NULL)
+            break;
+        json_decref(TAKE(json));
+        outcome =
+            talk_ask(&pc->talk, "",
+                     clock_now_ns(clock_monotonic()) + PROGRAM_AFTER_NOTICE_NS,
+                     &pc->answer);
+    }
+    pc->greeted = json_get_int(json, "protocol") == PROGRAM_PROTOCOL;
     if (pc->greeted)
         return 0;
-    program_complaint(pc, outcome, what);
+    if (json != NULL)
+        program_complaint(pc, outcome, what);
     talk_end(&pc->talk);
     talk_note(&pc->talk, "no {\"protocol\":1} came: %s", what);
     return error_set(err, ERROR_ENVIRONMENT,
@@ -342,8 +357,9 @@ program_take_answer(const struct program_client *pc, const json_t *json,
                     struct arena *a, struct attempt_result *ret)
 {
     static const char *const known[] = {
-        "id",       "outcome", "result",  "error",     "again", "redirect",
-        "position", "term",    "request", "served_by", "shard", NULL};
+        "id",       "outcome",   "result", "error",   "again",
+        "redirect", "position",  "term",   "request", "served_by",
+        "shard",    "violation", NULL};
     const json_t *result = json_object_get(json, "result");
     const json_t *again = json_object_get(json, "again");
     const char *error = json_get_string(json, "error");
@@ -370,6 +386,12 @@ program_take_answer(const struct program_client *pc, const json_t *json,
         return "its 'position' must be a number, or [term, number]";
     ret->term = (uint64_t)json_get_int(json, "term");
     ret->redirect = program_find_node(pc, json_get_string(json, "redirect"));
+    ret->forbidden = json_get_bool(json, "violation");
+    if (json_object_get(json, "violation") != NULL &&
+        (!json_is_boolean(json_object_get(json, "violation")) ||
+         (ret->forbidden && (ret->kind == EVENT_OK || error == NULL))))
+        return "its 'violation' must be true or false, and needs 'fail' or "
+               "'unknown' with an 'error'";
     if (ret->kind == EVENT_OK)
         return NULL;
     ret->again = again == NULL || json_is_true(again);

@@ -17,25 +17,25 @@
 
 #define PROGRAM_SERVES "serves"
 
-static const char *const program_keys[] = {
-    "client",         "description",
-    "packages",       "files",
-    "prepare",        "install",
-    "start",          "stop",
-    "status",         "ports",
-    "peer_port",      "capabilities",
-    "promises",       "data",
-    "directory",      "setup",
-    "recovery_s",     "binary",
-    "nodes",          "isolation",
-    "members",        SYSTEM_OTHER_PROGRAM,
-    "services",       NODE_SIZE_KEYS,
-    "tolerates",      KNOBS_KEY,
-    ACTIONS_KEY,      "deletes",
-    CRASH_RULES_KEYS, "env",
-    "version",        OWN_KEY,
-    ROLES_KEY,        "init",
-    CONTAINER_KEYS,   NULL};
+static const char *const program_keys[] = {"client",     "description",
+                                           "packages",   "files",
+                                           "prepare",    "install",
+                                           "start",      "stop",
+                                           "status",     "ports",
+                                           "peer_port",  "capabilities",
+                                           "promises",   "data",
+                                           "directory",  "setup",
+                                           "recovery_s", "binary",
+                                           "nodes",      "isolation",
+                                           "members",    SYSTEM_OTHER_PROGRAM,
+                                           "services",   NODE_SIZE_KEYS,
+                                           "tolerates",  "failover",
+                                           KNOBS_KEY,    ACTIONS_KEY,
+                                           "deletes",    CRASH_RULES_KEYS,
+                                           "env",        "version",
+                                           OWN_KEY,      ROLES_KEY,
+                                           "init",       CONTAINER_KEYS,
+                                           NULL};
 
 static const char *const program_promises[] = {
     "remembers", "positions", "one_primary", "at_least_once", "eventual", NULL};
@@ -241,7 +241,8 @@ program_check_top(const json_t *params, struct error *err)
         program_check_strings(params, "packages", err) < 0 ||
         program_check_strings(params, "promises", err) < 0 ||
         program_check_promises(params, err) < 0 ||
-        program_check_flag(params, "deletes", err) < 0)
+        program_check_flag(params, "deletes", err) < 0 ||
+        program_check_flag(params, "failover", err) < 0)
         return -1;
     return program_check_command(params, params, "init", false, err);
 }

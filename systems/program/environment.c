@@ -160,7 +160,14 @@ void
 environment_hide(const json_t *params)
 {
     json_auto_t *secrets = environment_all_secrets(params);
+    static const char *const named[] = {ROLES_KEY, "services"};
+    const char *name;
+    json_t *unused;
 
+    redact_keep(json_get_text(params, "directory"));
+    for (size_t i = 0; i < ARRAY_LEN(named); i++)
+        json_object_foreach (json_object_get(params, named[i]), name, unused)
+            redact_keep(name);
     environment_hide_all(secrets);
 }
 

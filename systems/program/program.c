@@ -12,6 +12,7 @@
 
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/text/redact.h"
 #include "harness/wallclock/wallclock.h"
 #include "systems/knobs.h"
 #include "systems/program/containers.h"
@@ -421,6 +422,7 @@ program_describe(struct system *s, const char *name)
     struct system_exits *exits = arena_alloc(&s->arena, sizeof(*exits));
     unsigned nodes = program_number(params, "nodes");
 
+    redact_keep(name);
     environment_hide(params);
     layout_read(params, &s->layout);
     s->ops = &program_ops;

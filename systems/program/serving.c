@@ -121,6 +121,22 @@ program_take_digest(const struct fields *f, struct system_digest *ret)
         EVP_EncodeBlock((unsigned char *)ret->text, hash, (int)len);
 }
 
+static enum node_role
+program_role(const char *word)
+{
+    static const char *const primaries[] = {"primary", "leader", "master"};
+    static const char *const backups[] = {"backup",  "follower", "secondary",
+                                          "standby", "replica",  "slave"};
+
+    for (size_t i = 0; i < ARRAY_LEN(primaries); i++)
+        if (strcasecmp(word, primaries[i]) == 0)
+            return ROLE_PRIMARY;
+    for (size_t i = 0; i < ARRAY_LEN(backups); i++)
+        if (strcasecmp(word, backups[i]) == 0)
+            return ROLE_BACKUP;
+    return ROLE_OTHER;
+}
+
 /* {"role": "primary", "term": 3, "commit": 17}; one that says less is some
  * other. */
 static int
@@ -147,9 +163,7 @@ program_status(const struct system *s, const struct cluster *c, unsigned node,
     ret->term_unique = unique && term > 0;
     ret->term = (uint64_t)term;
     ret->commit_index = (uint64_t)commit;
-    ret->role = strcmp(role, "primary") == 0  ? ROLE_PRIMARY
-                : strcmp(role, "backup") == 0 ? ROLE_BACKUP
-                                              : ROLE_OTHER;
+    ret->role = program_role(role);
     return 0;
 }
 

@@ -7,6 +7,7 @@
 #include "analyzer/checkers/runtime/runtime.h"
 #include "base/json-get.h"
 #include "base/log-template.h"
+#include "base/text/phrases.h"
 
 /* Fewer than the driver records of one node, so its limit shows here, too. */
 #define CRASHES_MAX 48
@@ -52,6 +53,33 @@ crash_is_provoked(const struct table *t, const struct remark *r)
     return fault != NULL && !(healed && exited);
 }
 
+bool
+crash_is_defect(const struct remark *log)
+{
+    static const char *const parsing[] = {
+        "pars",     "unpack", "decod",     "unmarshal", "deserializ", "corrupt",
+        "checksum", "crc",    "malformed", "magic",     "syntax",     NULL};
+
+    return log != NULL &&
+           (crash_is_sanitizer(log) ||
+            strcmp(fields_text(&log->fields, "kind"), "assertion") == 0 ||
+            text_has_phrase(fields_text(&log->fields, "text"), parsing) ||
+            strstr(fields_text(&log->fields, "text"), "panicked: assertion") !=
+                NULL);
+}
+
+bool
+crash_blames_disk(const struct remark *log)
+{
+    static const char *const writing[] = {
+        "writ",  "sync",     "fsync",    "fdatasync", "flush",
+        "alloc", "falloc",   "prealloc", "sav",       "creat",
+        "disk",  "io error", "os error", NULL};
+    const char *text = fields_text(&log->fields, "text");
+
+    return text_names_space(text) || text_has_phrase(text, writing);
+}
+
 void
 crash_describe(const struct remark *log, struct buf *out)
 {
@@ -70,7 +98,7 @@ crash_masked(const struct remark *log, const char *key)
     return json_string(log_template(text, strlen(text), masked));
 }
 
-static json_t *
+json_t *
 crash_exit(const struct remark *ended)
 {
     const struct fields *f = &ended->fields;
@@ -93,9 +121,9 @@ crash_same(const json_t *a, const json_t *b)
     return true;
 }
 
-void
-crash_add(struct checker_run *run, const struct remark *log,
-          const struct remark *ended, const char *text)
+static void
+crash_list(struct checker_run *run, const char *list, const struct remark *log,
+           const struct remark *ended, const char *text)
 {
     const struct value *quote =
         log == NULL ? NULL : fields_get(&log->fields, "quote");
@@ -114,8 +142,10 @@ crash_add(struct checker_run *run, const struct remark *log,
         json_array_append_new(json_object_get(crash, "events"),
                               json_integer(ended->event));
     if (run->finding.details == NULL)
-        run->finding.details = json_pack("{s:[]}", "crashes");
-    all = json_object_get(run->finding.details, "crashes");
+        run->finding.details = json_object();
+    if (json_object_get(run->finding.details, list) == NULL)
+        json_object_set_new(run->finding.details, list, json_array());
+    all = json_object_get(run->finding.details, list);
     json_array_foreach (all, i, other) {
         if (crash_same(other, crash))
             return;
@@ -127,4 +157,20 @@ crash_add(struct checker_run *run, const struct remark *log,
                                              FINDINGS_OVERFLOW, "frame", "",
                                              "text", text, "events",
                                              json_object_get(crash, "events")));
+}
+
+void
+crash_add(struct checker_run *run, const struct remark *log,
+          const struct remark *ended, const char *text)
+{
+    crash_list(run, "crashes", log, ended, text);
+}
+
+void
+crash_excuse(struct checker_run *run, const struct remark *log,
+             const struct remark *ended, const char *text, const char *why)
+{
+    CLEANUP_FREE char *both = xasprintf("%s, which can explain: %s", why, text);
+
+    crash_list(run, "excused", log, ended, both);
 }

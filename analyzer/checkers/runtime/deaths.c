@@ -64,28 +64,29 @@ deaths_is_silent(const struct remark *r)
 }
 
 json_t *
+deaths_describe_one(const struct table *t, const struct remark *r)
+{
+    long long signo = fields_number(&r->fields, "signal");
+    const char *during;
+
+    if (!deaths_is_silent(r) || deaths_fault_explains(t, r, &during))
+        return NULL;
+    return json_sprintf("%s: service %s ended with %s %lld at %.1f s%s%s, and "
+                        "no fault ended it",
+                        t->names[r->node], fields_text(&r->fields, "service"),
+                        signo == 0 ? "exit status" : "signal", signo,
+                        runtime_seconds(0, r->time_ns),
+                        during == NULL ? "" : " during ",
+                        during == NULL ? "" : during);
+}
+
+json_t *
 deaths_describe(const struct table *t)
 {
     json_t *all = json_array();
 
     for (uint32_t i = 0;
-         i < t->remark_count && json_array_size(all) < DEATHS_MAX; i++) {
-        const struct remark *r = &t->remarks[i];
-        long long signo;
-        const char *during;
-
-        if (!deaths_is_silent(r) || deaths_fault_explains(t, r, &during))
-            continue;
-        signo = fields_number(&r->fields, "signal");
-        json_array_append_new(
-            all,
-            json_sprintf("%s: service %s ended with %s %lld at %.1f s%s%s, and "
-                         "no fault ended it",
-                         t->names[r->node], fields_text(&r->fields, "service"),
-                         signo == 0 ? "exit status" : "signal", signo,
-                         runtime_seconds(0, r->time_ns),
-                         during == NULL ? "" : " during ",
-                         during == NULL ? "" : during));
-    }
+         i < t->remark_count && json_array_size(all) < DEATHS_MAX; i++)
+        json_array_append_new(all, deaths_describe_one(t, &t->remarks[i]));
     return all;
 }

@@ -8,13 +8,19 @@
 
 #include "analyzer/checkers/runtime/runtime.h"
 
+/* With 'why' the host can explain it. */
 static void
-fatal_log_report(struct checker_run *run, const struct remark *log)
+fatal_log_report(struct checker_run *run, const struct remark *log,
+                 const char *why)
 {
     CLEANUP(buf_release) struct buf text = {.max = WITNESS_TEXT_MAX};
 
     buf_printf(&text, "%s logged ", run->table->names[log->node]);
     crash_describe(log, &text);
+    if (why != NULL) {
+        crash_excuse(run, log, NULL, buf_text(&text), why);
+        return;
+    }
     if (checker_violation(run, "%s", buf_text(&text)))
         witness_event(run, log->event);
     crash_add(run, log, NULL, buf_text(&text));
@@ -24,25 +30,32 @@ static void
 fatal_log_check(struct checker_run *run)
 {
     const struct table *t = run->table;
+    const struct remark *excused = NULL,
+                        *unread = table_last_note(t, "log_unread");
     CLEANUP(buf_release) struct buf why = {.max = REASON_TEXT_MAX};
-    const struct remark *excused = NULL;
 
     for (uint32_t i = 0; i < t->remark_count && !checker_expired(run); i++) {
         const struct remark *r = &t->remarks[i];
+        CLEANUP(buf_release) struct buf own = {.max = REASON_TEXT_MAX};
+        bool full;
 
         if (!remark_is_note(r, "log") || !fields_flag(&r->fields, "finding") ||
             exits_cover(t, r) || crash_is_provoked(t, r))
             continue;
-        /* A disk that was full for one report was so for all later ones. */
-        if (crash_is_sanitizer(r) ||
-            (excused == NULL && !host_was_full(t, r->time_ns, &why)))
-            fatal_log_report(run, r);
-        else if (excused == NULL)
+        full = !crash_is_defect(r) && crash_blames_disk(r) &&
+               host_was_full(t, r->time_ns, r, &own);
+        fatal_log_report(run, r, full ? buf_text(&own) : NULL);
+        if (full && excused == NULL) {
             excused = r;
+            buf_puts(&why, buf_text(&own));
+        }
     }
     if (excused != NULL && run->finding.verdict != VERDICT_INVALID) {
-        fatal_log_report(run, excused);
+        fatal_log_report(run, excused, NULL);
         host_withdraw(run, buf_text(&why));
+    } else if (unread != NULL) {
+        checker_unknown(run, "%s: %s", t->names[unread->node],
+                        fields_text(&unread->fields, "text"));
     }
 }
 

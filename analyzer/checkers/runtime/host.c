@@ -21,6 +21,8 @@
 #define HOST_WATCHDOG_S 30.0
 /* A sample or a log line can be recorded after the exit that it explains. */
 #define HOST_LATE_S 3.0
+/* A daemon that went on for longer after ENOSPC did not end because of it. */
+#define HOST_NO_SPACE_S 10.0
 
 /* Returns the starved seconds in a window, which is relative to 'time_ns'. */
 static double
@@ -68,8 +70,19 @@ host_is_disk_fault(const struct remark *r)
                         strcmp(r->function, "io-error") == 0);
 }
 
+static bool
+host_no_space_counts(const struct table *t, const struct remark *r,
+                     const struct remark *about)
+{
+    if (about == NULL)
+        return t->attempts.count == 0 || r->event > t->attempts.invoke[0];
+    return r->node == about->node &&
+           runtime_seconds(r->time_ns, about->time_ns) <= HOST_NO_SPACE_S;
+}
+
 bool
-host_was_full(const struct table *t, int64_t time_ns, struct buf *why)
+host_was_full(const struct table *t, int64_t time_ns,
+              const struct remark *about, struct buf *why)
 {
     const struct remark *logged = NULL;
     bool injected = false;
@@ -80,7 +93,8 @@ host_was_full(const struct table *t, int64_t time_ns, struct buf *why)
         if (runtime_seconds(time_ns, r->time_ns) > HOST_LATE_S)
             break;
         injected |= host_is_disk_fault(r);
-        if (remark_is_note(r, "no_space") && !injected && logged == NULL)
+        if (remark_is_note(r, "no_space") && !injected && logged == NULL &&
+            host_no_space_counts(t, r, about))
             logged = r;
         if (remark_is_note(r, "host") && fields_flag(&r->fields, "full")) {
             buf_printf(why,
@@ -98,13 +112,11 @@ host_was_full(const struct table *t, int64_t time_ns, struct buf *why)
 }
 
 bool
-host_explains_exit(const struct table *t, int64_t time_ns, bool reported,
-                   struct buf *why)
+host_starved_exit(const struct table *t, int64_t time_ns, bool reported,
+                  struct buf *why)
 {
     const char *cause = "";
 
-    if (host_was_full(t, time_ns, why))
-        return true;
     if (host_starved_seconds(t, time_ns, -HOST_MOMENT_S, HOST_MOMENT_S,
                              &cause) <
         (reported ? HOST_MOMENT_STARVED_REPORTED_S : HOST_MOMENT_STARVED_S))
@@ -178,7 +190,7 @@ host_review(struct checker_run *run)
 
     if (run->finding.verdict != VERDICT_INVALID || !run->finding.timed)
         return;
-    if (host_was_full(t, end_ns, &why) || host_killed(t, end_ns, &why) ||
+    if (host_was_full(t, end_ns, NULL, &why) || host_killed(t, end_ns, &why) ||
         host_starved_wait(t, end_ns, wait_s, &why) ||
         exits_host_explains(t, end_ns, &why) || host_at_quota(t, &why))
         host_withdraw(run, buf_text(&why));

@@ -22,6 +22,21 @@ runtime_seconds(int64_t from_ns, int64_t to_ns)
 void crash_add(struct checker_run *run, const struct remark *log,
                const struct remark *ended, const char *text);
 
+/* The same for the result's "excused": what the host can explain, and why. */
+void crash_excuse(struct checker_run *run, const struct remark *log,
+                  const struct remark *ended, const char *text,
+                  const char *why);
+
+/* Returns "SERVICE, signal 6" of a note "exit". */
+json_t *crash_exit(const struct remark *ended);
+
+/* Whether the report shows a defect on any host: that of a sanitizer, a failed
+ * assertion, or data that cannot be parsed. 'log' may be NULL. */
+bool crash_is_defect(const struct remark *log);
+
+/* Whether the report is about a write that a full disk can have failed. */
+bool crash_blames_disk(const struct remark *log);
+
 /* Appends "'TEXT' at FRAME". */
 void crash_describe(const struct remark *log, struct buf *out);
 
@@ -41,6 +56,8 @@ crash_is_sanitizer(const struct remark *log)
 
 /* Returns a sentence for each daemon that ended without a crash or a fault. */
 json_t *deaths_describe(const struct table *t);
+/* The sentence of one note "exit", or NULL. */
+json_t *deaths_describe_one(const struct table *t, const struct remark *r);
 
 /* ---- unexpected-exit.c ---- */
 
@@ -52,13 +69,16 @@ bool exits_host_explains(const struct table *t, int64_t to_ns, struct buf *why);
 
 /* ---- host.c.  When one of these is true, it has appended the measurement. */
 
-/* The host, or a node that no fault filled, ran out of disk space by then. */
-bool host_was_full(const struct table *t, int64_t time_ns, struct buf *why);
+/* The host ran out of disk space by then, or the node of 'about' says so just
+ * then although no fault filled its disk. With 'about' NULL, any node has said
+ * so under load. */
+bool host_was_full(const struct table *t, int64_t time_ns,
+                   const struct remark *about, struct buf *why);
 
-/* That, or the host was starved when a process exited. An exit that is
- * 'reported' with a panic or an assertion needs more to be explained. */
-bool host_explains_exit(const struct table *t, int64_t time_ns, bool reported,
-                        struct buf *why);
+/* The host was starved when a process exited. An exit that is 'reported' with a
+ * panic or an exception needs more to be explained. */
+bool host_starved_exit(const struct table *t, int64_t time_ns, bool reported,
+                       struct buf *why);
 
 /* Makes a violation unknown, with "infra": true in the result. */
 void host_withdraw(struct checker_run *run, const char *why);

@@ -57,6 +57,8 @@ sdk_assertions_check(struct checker_run *run)
                 json_boolean(strcmp(result, "met") == 0 ||
                              json_get_bool(sometimes, message)));
     }
+    if (table_last_note(t, "log_unread") != NULL)
+        checker_unknown(run, "not all output of the nodes was read");
     if (run->finding.details == NULL)
         run->finding.details = json_object();
     json_object_set_new(run->finding.details, "sometimes", sometimes);

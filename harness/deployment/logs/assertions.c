@@ -9,6 +9,7 @@
 #include <glob.h>
 #include <stdio.h>
 
+#include "base/buf.h"
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/text/redact.h"
@@ -108,26 +109,70 @@ assertions_take(struct assertions *a, struct note *note,
     note_record(note, history);
 }
 
+/* Python writes NaN and Infinity, which JSON lacks. They become strings. */
+static void
+assertions_quote_numbers(const char *line, struct buf *out)
+{
+    static const char *const words[] = {"NaN", "Infinity", "-Infinity"};
+    bool quoted = false;
+
+    while (*line != '\0') {
+        size_t len = quoted && line[0] == '\\' && line[1] != '\0' ? 2 : 1;
+        bool word = false;
+
+        for (size_t i = 0; !quoted && !word && i < ARRAY_LEN(words); i++)
+            if ((word = strncmp(line, words[i], strlen(words[i])) == 0))
+                len = strlen(words[i]);
+        quoted ^= *line == '"';
+        buf_puts(out, word ? "\"" : "");
+        buf_append(out, line, len);
+        buf_puts(out, word ? "\"" : "");
+        line += len;
+    }
+}
+
+/* Returns the first value of the text and moves past it; NULL if it is none. */
+static json_t *
+assertions_parse(const char **text)
+{
+    const size_t flags = JSON_ALLOW_NUL | JSON_DISABLE_EOF_CHECK;
+    json_error_t where;
+    json_t *json = json_loads(*text, flags, &where);
+
+    /* Details may have integers beyond 64 bits. */
+    if (json == NULL)
+        json = json_loads(*text, flags | JSON_DECODE_INT_AS_REAL, &where);
+    if (json != NULL)
+        *text += where.position;
+    return json;
+}
+
+/* Threads that write an object and its newline apart can share a line. */
 void
 assertions_line(struct assertions *a, const char *node, const char *line,
                 struct history_writer *history)
 {
-    struct note note = {.name = "assertion", .node = node};
-    json_auto_t *json = NULL;
+    CLEANUP(buf_release) struct buf strict = {.max = 2 * strlen(line) + 2};
 
-    if (strstr(line, "\"antithesis_assert\"") == NULL)
+    if (strstr(line, "NaN") != NULL || strstr(line, "Infinity") != NULL) {
+        assertions_quote_numbers(line, &strict);
+        line = buf_text(&strict);
+    }
+    while (strstr(line, "\"antithesis_assert\"") != NULL) {
+        struct note note = {.name = "assertion", .node = node};
+        json_auto_t *json = assertions_parse(&line);
+        const json_t *assertion = json_object_get(json, "antithesis_assert");
+
+        if (json_is_object(assertion))
+            assertions_take(a, &note, assertion, history);
+        if (json != NULL)
+            continue;
+        if (assertions_is_new(a, true, "unreadable")) {
+            note_text(&note, "result", "unreadable");
+            assertions_put(&note, "text", line);
+            note_record(&note, history);
+        }
         return;
-    /* Details may have integers beyond 64 bits. */
-    json = json_loads(line, JSON_ALLOW_NUL, NULL);
-    if (json == NULL)
-        json = json_loads(line, JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
-    if (json_is_object(json_object_get(json, "antithesis_assert"))) {
-        assertions_take(a, &note, json_object_get(json, "antithesis_assert"),
-                        history);
-    } else if (json == NULL && assertions_is_new(a, true, "unreadable")) {
-        note_text(&note, "result", "unreadable");
-        assertions_put(&note, "text", line);
-        note_record(&note, history);
     }
 }
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Records the crash reports in the logs of one node as notes "log", and the
- * first line about a full disk as a note "no_space".
+ * Records the crash reports in the logs of one node as notes "log", and lines
+ * about a full disk as notes "no_space". Each distinct suspect is a note
+ * "suspect" when it first occurs, and "repeated" has its count in the end.
  *
  * Threads: one at a time.
  */
@@ -16,6 +17,8 @@
 #define CRASHES_REPEATS_MAX 20
 #define CRASHES_OTHER_REPEATS_MAX 5
 #define CRASHES_TEMPLATES_MAX 50
+/* Distinct exceptions, and again distinct error lines. */
+#define CRASHES_SUSPECTS_MAX 200
 
 struct crashes;
 

@@ -6,12 +6,15 @@
  *   AssertionError                 always a finding
  *   a class that only bugs raise   unless it is logged as a handled warning
  *   any other class                if it is uncaught, and no fault explains it
+ *
+ * What is neither a finding nor explained by a fault is a suspect.
  */
 #include "config.h"
 
 #include <ctype.h>
 
 #include "base/cleanup.h"
+#include "base/text/phrases.h"
 #include "harness/deployment/logs/syntax.h"
 
 #define EXCEPTION_STRAY_MAX 8
@@ -30,17 +33,14 @@ static const char *const exception_bugs[] = {
     "NullPointerException", "StackOverflowError",
     "StringIndexOutOfBoundsException", NULL};
 
-/* Programs raise these for broken invariants, and for broken connections. */
-static const char *const exception_generic[] = {
-    "RuntimeError", "ValueError", NULL};
-
 /* In the class or message of an exception that a fault or a stop causes. */
 static const char *const exception_faults[] = {
-    "connect", "socket", "timeout", "timed out", "deadline", "BrokenPipe",
-    "EOFError", "EOFException", "EndOfStream", "IncompleteRead", "JSONDecode",
-    "closed", "interrupt", "cancel", "shutdown", "shut down", "SystemExit",
-    "RejectedExecution", "IOException", "BindException", "UnknownHost",
-    "unavailable", "bad file descriptor", "already in use", "SSL", NULL};
+    "connect", "disconnect", "reconnect", "socket", "timeout", "timed out",
+    "deadline", "broken pipe", "eof ", "end of stream", "incomplete read",
+    "json decode", "closed", "interrupt", "cancel", "shutdown", "shut down",
+    "system exit", "rejected execution", "io exception", "bind exception",
+    "unknown host", "unavailable", "bad file descriptor", "already in use",
+    "ssl", NULL};
 
 /* What runtimes and frameworks log before an exception that ends a thread. */
 static const char *const exception_uncaught[] = {
@@ -48,8 +48,7 @@ static const char *const exception_uncaught[] = {
     "exception in callback", "never retrieved", "during processing of request",
     "Process Process-", NULL};
 
-static const char *const exception_low_levels[] = {
-    "warn", "info", "debug", "Exception ignored", NULL};
+/* Without one of these, a line of a low level is about something else. */
 static const char *const exception_words[] = {
     "exception", "error", "fail", "unable", "ignor", "retry", NULL};
 /* clang-format on */
@@ -74,29 +73,38 @@ exception_take(struct log_draft *d, const char *text)
 {
     log_copy(d->report.text, text);
     d->explained |=
-        log_names_fault(text) || log_has_any(text, exception_faults);
+        log_names_fault(text) || text_has_phrase(text, exception_faults);
 }
 
 static void
 exception_end(struct log_draft *d)
 {
     static const char *const assertion[] = {"AssertionError", NULL};
+    /* Programs raise it for broken invariants, and for broken connections. */
+    static const char *const invariant[] = {"RuntimeError", NULL};
     struct log_report *r = &d->report;
     const char *header = r->quote[0];
-    bool uncaught = d->uncaught || log_has_any(header, exception_uncaught);
-    bool handled = !uncaught && d->context > 0 &&
-                   log_has_any(header, exception_low_levels) &&
-                   log_has_any(header, exception_words);
+    bool in_record = d->record_level != LOG_LEVEL_NONE;
+    enum log_level level = in_record ? d->record_level : log_level_of(header);
+    bool handled = level == LOG_LEVEL_WARNING ||
+                   log_starts(header, "Exception ignored") ||
+                   (level == LOG_LEVEL_INFO &&
+                    (in_record || log_has_any(header, exception_words)));
 
+    r->uncaught = (d->top_level && level < LOG_LEVEL_WARNING) ||
+                  log_has_any(header, exception_uncaught);
     r->kind = exception_is(r->text, assertion) ? "assertion" : "exception";
+    r->serious = exception_is(r->text, exception_bugs);
     if (d->unfinished) /* the process was killed while it wrote */
         r->finding = false;
-    else if (exception_is(r->text, exception_bugs))
-        r->finding = !handled;
+    else if (r->serious)
+        r->finding = r->uncaught || !handled;
     else if (!exception_is(r->text, assertion))
-        r->finding = !d->explained &&
-                     (uncaught ||
-                      (!handled && exception_is(r->text, exception_generic)));
+        r->finding =
+            !d->explained &&
+            (r->uncaught || (!handled && exception_is(r->text, invariant)));
+    r->suspect = !d->unfinished &&
+                 (r->serious || !(d->explained || text_names_outage(r->text)));
 }
 
 /* ---- Python ---- */
@@ -111,7 +119,7 @@ python_begin(struct log_draft *d, const char *line)
     if (at == NULL || strcmp(at, PYTHON_TRACEBACK) != 0)
         return false;
     /* With a prefix, the line is its own header. */
-    d->context = at == line && d->before[0][0] != '\0';
+    d->context = at == line && log_before(d, 0)[0] != '\0';
     d->unfinished = true;
     log_copy(d->report.text, PYTHON_TRACEBACK);
     return true;
@@ -128,7 +136,7 @@ python_take_frame(struct log_draft *d, const char *line)
     if (sscanf(line, "File \"%199[^\"]\", line %9d, in %99s", path, &number,
                function) != 3)
         return;
-    d->uncaught |= !d->in_stack && strcmp(function, "<module>") == 0;
+    d->top_level |= !d->in_stack && strcmp(function, "<module>") == 0;
     d->in_stack = true;
     file = strrchr(path, '/');
     if (d->report.frame[0] == '\0' || strstr(path, "/lib/python") == NULL ||
@@ -249,11 +257,16 @@ java_begin(struct log_draft *d, const char *line)
     }
     if (!java_is_frame(line))
         return false;
-    for (unsigned i = 0; text == NULL && i < ARRAY_LEN(d->before); i++) {
-        text = java_find_exception(d->before[i]);
+    for (unsigned i = 0; text == NULL && i + 1 < LOG_BEFORE_MAX; i++) {
+        const char *before = log_before(d, i);
+
+        text = java_find_exception(before);
         /* On a line of its own it follows the logger's message. */
         if (text != NULL)
-            d->context = i == 0 && text != d->before[0] ? 1 : 2;
+            d->context = i + 1 + (text == before);
+        /* Its message may have further lines, but none with a level. */
+        else if (i > 0 && log_level_of(before) != LOG_LEVEL_NONE)
+            break;
     }
     if (text == NULL)
         return false;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The crash reports of C, C++, Go, Rust and Erlang. Each has a first line that
- * no routine message resembles, so each is a finding, unless it is a panic over
- * an error that a fault causes.
+ * The crash reports of C, C++, Go, Rust, Erlang and Elixir. Each has a first
+ * line that no routine message resembles, so each is a finding, unless it is a
+ * panic over an error that a fault causes.
  */
 #include "config.h"
 
@@ -64,6 +64,27 @@ native_is_undefined_behavior(const char *line)
     return at != NULL && at > line && isdigit((unsigned char)at[-1]);
 }
 
+/* "SAML assertion failed" is a message about something else. */
+static bool
+native_is_prose(const char *line, const char *at)
+{
+    static const char *const qualifiers[] = {"internal", "invariant", "runtime",
+                                             "check", NULL};
+    const char *word;
+
+    if (log_level_of(line) == LOG_LEVEL_INFO)
+        return true;
+    if (!log_starts(at, "ssertion fail") || at - line < 3 || at[-2] != ' ')
+        return false;
+    for (word = at - 2; word > line && isalpha((unsigned char)word[-1]);)
+        word--;
+    for (const char *const *q = qualifiers; *q != NULL; q++)
+        if (strncasecmp(word, *q, strlen(*q)) == 0)
+            return false;
+    return word < at - 2 && (word == line || word[-1] == ' ') &&
+           log_level_named(word, (size_t)(at - 2 - word)) == LOG_LEVEL_NONE;
+}
+
 static const char *
 native_kind(const char *line)
 {
@@ -92,9 +113,13 @@ native_kind(const char *line)
                                strstr(line, "WARNING: ") != NULL)) ||
         native_is_undefined_behavior(line) || log_starts_any(line, heap))
         return "sanitizer";
-    for (size_t i = 0; i < ARRAY_LEN(patterns); i++)
-        if (strstr(line, patterns[i].text) != NULL)
+    for (size_t i = 0; i < ARRAY_LEN(patterns); i++) {
+        const char *at = strstr(line, patterns[i].text);
+
+        if (at != NULL && (strcmp(patterns[i].kind, "assertion") != 0 ||
+                           !native_is_prose(line, at)))
             return patterns[i].kind;
+    }
     return NULL;
 }
 
@@ -163,10 +188,22 @@ go_find_panic(const char *line)
 {
     static const char *const first[] = {"panic: ", "fatal error: ", NULL};
     static const char *const recovered[] = {
-        "http: panic serving ", "runtime error: invalid memory address",
+        "http: panic serving ",
+        "runtime error: invalid memory address",
         "runtime error: index out of range [",
         "runtime error: slice bounds out of range",
-        "runtime error: integer divide by zero"};
+        "runtime error: integer divide by zero",
+        "runtime error: makeslice: ",
+        "runtime error: hash of unhashable",
+        "runtime error: negative shift",
+        "runtime error: comparing uncomparable",
+        "runtime error: cannot convert slice",
+        "assignment to entry in nil map",
+        "interface conversion: ",
+        "send on closed channel",
+        "close of closed channel",
+        "close of nil channel",
+        "sync: negative WaitGroup counter"};
     const char *at = log_starts_any(line, first) ? line : NULL;
 
     for (size_t i = 0; at == NULL && i < ARRAY_LEN(recovered); i++)
@@ -258,6 +295,12 @@ erlang_find_crash(const char *line)
 
     if (at == NULL)
         at = strstr(line, " exception exit: ");
+    /* The logger's single-line form has the reason as a term. */
+    if (at == NULL && strstr(line, "crasher: initial call: ") != NULL) {
+        at = strstr(line, ", error: ");
+        at = at != NULL ? at : strstr(line, ", exit: ");
+        return at == NULL ? NULL : at + 2;
+    }
     if (at != NULL)
         return at + 1;
     at = strstr(line, "Error in process <");
@@ -272,10 +315,10 @@ erlang_take_reason(struct log_draft *d, const char *text)
     /* clang-format off */
     static const char *const bugs[] = {
         "exception error: ", "badmatch", "badarg", "badarith", "badkey",
-        "badmap", "_clause", "{undef,", "{assert", NULL};
+        "badmap", "_clause", "{undef,", "{assert", "error: {", NULL};
     static const char *const gone[] = {
         "{error,", "nodedown", "noproc", "noconnection", "timeout", "shutdown",
-        "closed", "killed", "badrpc", "'EXIT'", "aborted", " ets:", "{ets,",
+        "closed", "killed", "badrpc", "'EXIT'", "aborted", " ets:", "{ets,", "{:error,", ":ets.",
         NULL};
     /* clang-format on */
 
@@ -287,11 +330,17 @@ static bool
 erlang_begin(struct log_draft *d, const char *line)
 {
     const char *text = erlang_find_crash(line);
+    char *rest;
 
     if (text == NULL)
         return false;
-    erlang_take_reason(d, text);
-    return panic_open(d, "exception", text);
+    panic_open(d, "exception", text);
+    d->whole = strstr(text, ", ancestors: ") != NULL;
+    rest = strstr(d->report.text, ", ancestors: ");
+    if (rest != NULL)
+        *rest = '\0';
+    erlang_take_reason(d, d->whole ? d->report.text : text);
+    return true;
 }
 
 /* Loggers may put a prefix before each line. */
@@ -301,7 +350,7 @@ erlang_next(struct log_draft *d, const char *line)
     const char *function = strstr(line, "in function ");
     bool caller = strstr(line, "in call from ") != NULL;
 
-    if (d->line_count >= ERLANG_LINES_MAX || line[0] == '\0' ||
+    if (d->whole || d->line_count >= ERLANG_LINES_MAX || line[0] == '\0' ||
         strstr(line, " ancestors: ") != NULL || log_begins_panic(line))
         return false;
     d->in_stack |= caller;
@@ -319,10 +368,55 @@ static void
 erlang_end(struct log_draft *d)
 {
     d->report.finding = d->uncaught && !d->explained;
+    d->report.suspect = !d->explained;
 }
 
 const struct log_syntax log_syntax_erlang = {
     .begin = erlang_begin, .next = erlang_next, .end = erlang_end};
+
+/* ---- Elixir ---- */
+
+/* "** (MatchError) no match of right hand side value: 3", after a line that
+ * says which process ends. */
+static bool
+elixir_begin(struct log_draft *d, const char *line)
+{
+    /* clang-format off */
+    static const char *const bugs[] = {
+        "(ArgumentError)", "(ArithmeticError)", "(BadArityError)",
+        "(BadBooleanError)", "(BadFunctionError)", "(BadMapError)",
+        "(BadStructError)", "ClauseError)", "(KeyError)", "(MatchError)",
+        "(Protocol.UndefinedError)", "(UndefinedFunctionError)", NULL};
+    /* clang-format on */
+    const char *text = log_trim(line);
+
+    if (!log_starts(text, "** (") || strstr(text, "Error) ") == NULL)
+        return false;
+    d->context = log_before(d, 0)[0] != '\0';
+    erlang_take_reason(d, text);
+    d->report.serious = log_has_any(text, bugs);
+    d->uncaught = d->report.serious &&
+                  log_level_of(log_before(d, 0)) != LOG_LEVEL_WARNING;
+    return panic_open(d, "exception", text);
+}
+
+/* A frame is "(app 0.1.0) lib/log.ex:12: Log.apply/1". */
+static bool
+elixir_next(struct log_draft *d, const char *line)
+{
+    const char *frame = log_trim(line), *close = strstr(frame, ") ");
+
+    if (!panic_is_indented(line))
+        return false;
+    if (d->report.frame[0] == '\0' && strstr(frame, ".ex") != NULL &&
+        !log_starts(frame, "(elixir "))
+        log_copy(d->report.frame,
+                 frame[0] == '(' && close != NULL ? close + 2 : frame);
+    return true;
+}
+
+const struct log_syntax log_syntax_elixir = {
+    .begin = elixir_begin, .next = elixir_next, .end = erlang_end};
 
 bool
 log_begins_panic(const char *line)

@@ -12,6 +12,7 @@
 
 #include "base/arena.h"
 #include "base/cleanup.h"
+#include "base/text/phrases.h"
 #include "harness/deployment/logs/syntax.h"
 
 /* A long quote keeps these first lines, whichever end of the rest it drops. */
@@ -26,12 +27,16 @@ struct log_scan {
     const struct log_syntax *syntax; /* of the open report, or NULL */
     struct log_draft draft;
     bool fatal, ignored; /* the system's patterns match one of its lines */
+    enum log_level record_level;
+    /* An error line waits here, since a stack may follow that says more. */
+    char error[LOG_SCAN_LINE_MAX];
+    unsigned error_age; /* lines after it */
     int64_t last_ns;
 };
 
 static const struct log_syntax *const scan_syntaxes[] = {
-    &log_syntax_python, &log_syntax_java,   &log_syntax_rust,
-    &log_syntax_go,     &log_syntax_erlang, &log_syntax_native};
+    &log_syntax_python, &log_syntax_java,   &log_syntax_rust,  &log_syntax_go,
+    &log_syntax_erlang, &log_syntax_elixir, &log_syntax_native};
 
 bool
 log_has_any(const char *text, const char *const words[])
@@ -99,10 +104,38 @@ scan_end(struct log_scan *s)
     if (s->syntax->end != NULL)
         s->syntax->end(&s->draft);
     r->finding = (r->finding || s->fatal) && !s->ignored;
+    r->suspect &= !r->finding && !s->ignored;
     s->sink(s->ctx, r);
     s->syntax = NULL;
     s->fatal = s->ignored = false;
     memset(&s->draft, 0, sizeof(s->draft));
+}
+
+static void
+scan_end_error(struct log_scan *s)
+{
+    CLEANUP_FREE struct log_report *r = NULL;
+
+    if (s->error[0] == '\0')
+        return;
+    r = xcalloc(1, sizeof(*r));
+    r->kind = "error";
+    r->suspect = true;
+    log_copy(r->text, s->error);
+    log_copy(r->quote[r->quote_count++], s->error);
+    s->error[0] = '\0';
+    s->sink(s->ctx, r);
+}
+
+static void
+scan_error_line(struct log_scan *s, const char *line)
+{
+    if (log_level_of(line) != LOG_LEVEL_ERROR || text_names_outage(line) ||
+        crash_rules_ignore(s->rules, line))
+        return;
+    scan_end_error(s);
+    log_copy(s->error, line);
+    s->error_age = 0;
 }
 
 static void
@@ -114,8 +147,9 @@ scan_remember(struct log_scan *s, const char *line)
 
     if (log_starts_any(line, details))
         return;
-    memcpy(s->draft.before[1], s->draft.before[0], LOG_SCAN_LINE_MAX);
-    log_copy(s->draft.before[0], line);
+    log_copy(s->draft.before[s->draft.before_count++ % LOG_BEFORE_MAX], line);
+    if (++s->error_age > LOG_BEFORE_MAX)
+        scan_end_error(s);
 }
 
 /* A line outside of reports is a finding by the system's own patterns. One with
@@ -128,6 +162,8 @@ scan_single_line(struct log_scan *s, const char *line)
                    !crash_rules_ignore(s->rules, line);
     CLEANUP_FREE struct log_report *r = NULL;
 
+    if (!finding)
+        scan_error_line(s, line);
     if (!finding && !log_has_any(line, alarming))
         return;
     r = xcalloc(1, sizeof(*r));
@@ -149,8 +185,11 @@ scan_line(struct log_scan *s, const char *line)
         if (!scan_syntaxes[i]->begin(d, line))
             continue;
         s->syntax = scan_syntaxes[i];
+        d->record_level = s->record_level;
         for (unsigned k = d->context; k > 0; k--)
-            scan_quote(s, d->before[k - 1]);
+            scan_quote(s, log_before(d, k - 1));
+        if (s->error_age <= d->context || s->record_level != LOG_LEVEL_NONE)
+            s->error[0] = '\0';
     }
     if (s->syntax != NULL) {
         scan_quote(s, line);
@@ -215,18 +254,23 @@ log_scan_line(struct log_scan *s, const char *line, int64_t now_ns)
         return;
     }
     scan_end(s);
+    scan_end_error(s);
     scan_single_line(s, line);
     if (crash_rules_fatal(s->rules, line) || crash_rules_ignore(s->rules, line))
         return;
     scan_remember(s, line);
+    s->record_level = log_level_of(line);
     scan_json(s, json, 0);
+    s->record_level = LOG_LEVEL_NONE;
 }
 
 void
 log_scan_idle(struct log_scan *s, int64_t now_ns)
 {
-    if (!s->draft.unfinished && now_ns - s->last_ns >= LOG_SCAN_QUIET_NS)
-        scan_end(s);
+    if (s->draft.unfinished || now_ns - s->last_ns < LOG_SCAN_QUIET_NS)
+        return;
+    scan_end(s);
+    scan_end_error(s);
 }
 
 struct log_scan *
@@ -243,7 +287,9 @@ log_scan_new(const struct crash_rules *rules, log_scan_sink *sink, void *ctx)
 void
 log_scan_free(struct log_scan *s)
 {
-    if (s != NULL)
-        scan_end(s);
+    if (s == NULL)
+        return;
+    scan_end(s);
+    scan_end_error(s);
     free(s);
 }

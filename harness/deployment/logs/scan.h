@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Finds the crash reports of language runtimes in the lines of one log: panics,
- * failed assertions, sanitizer reports and exceptions with their stacks.
+ * failed assertions, sanitizer reports and exceptions with their stacks. It
+ * also finds the error lines that belong to no report, and that no fault
+ * explains.
  *
  *   log_scan_new -> (log_scan_line | log_scan_idle)* -> log_scan_free
  *
@@ -21,8 +23,9 @@
 #define LOG_SCAN_QUOTE_MAX 24 /* lines */
 
 struct log_report {
-    const char
-        *kind; /* assertion, sanitizer, panic, exception, fatal, message */
+    /* assertion, sanitizer, panic, exception, fatal, message, or error: a line
+     * of that level, which is nothing but a suspect. */
+    const char *kind;
     char text[LOG_SCAN_LINE_MAX];  /* the line that says what went wrong */
     char frame[LOG_SCAN_LINE_MAX]; /* innermost outside the runtime, or "" */
     char quote[LOG_SCAN_QUOTE_MAX][LOG_SCAN_LINE_MAX];
@@ -30,6 +33,9 @@ struct log_report {
     /* False: a fault explains it, the program handled it, or it is ignored. It
      * can still explain an exit. */
     bool finding;
+    bool suspect;  /* no finding, but neither explained nor ignored */
+    bool serious;  /* a suspect that only a bug can raise */
+    bool uncaught; /* it ended a thread, a task or a process */
 };
 
 struct log_scan;

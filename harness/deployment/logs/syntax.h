@@ -8,19 +8,35 @@
 
 #include "harness/deployment/logs/scan.h"
 
+#define LOG_BEFORE_MAX 8
+
+enum log_level {
+    LOG_LEVEL_NONE,
+    LOG_LEVEL_INFO, /* or lower */
+    LOG_LEVEL_WARNING,
+    LOG_LEVEL_ERROR, /* or higher */
+};
+
+enum log_level log_level_of(const char *line);
+enum log_level log_level_named(const char *word, size_t len); /* in any case */
+
 /* A report that is being read. */
 struct log_draft {
     struct log_report report;
-    /* The two lines before it, nearest first. */
-    char before[2][LOG_SCAN_LINE_MAX];
-    unsigned context;    /* how many of those it quotes */
-    unsigned line_count; /* before the current line */
-    unsigned stray;      /* lines of other threads, or of a long message */
-    bool in_stack;       /* the syntax has seen frames */
-    bool unfinished;     /* more must come, however late */
-    bool chained;        /* Python: another traceback belongs to it */
-    bool uncaught;       /* it ended a thread, a task or a process */
-    bool explained;      /* it names an error that faults cause */
+    /* The lines before it; log_before() returns them. */
+    char before[LOG_BEFORE_MAX][LOG_SCAN_LINE_MAX];
+    unsigned before_count;
+    enum log_level record_level; /* of the JSON line that has it, if any */
+    unsigned context;            /* how many of those it quotes */
+    unsigned line_count;         /* before the current line */
+    unsigned stray;  /* lines of other threads, or of a long message */
+    bool in_stack;   /* the syntax has seen frames */
+    bool unfinished; /* more must come, however late */
+    bool whole;      /* its first line is all of it */
+    bool top_level;  /* Python: its stack begins in a module */
+    bool chained;    /* Python: another traceback belongs to it */
+    bool uncaught;   /* it ended a thread, a task or a process */
+    bool explained;  /* it names an error that faults cause */
 };
 
 struct log_syntax {
@@ -34,7 +50,8 @@ struct log_syntax {
 };
 
 extern const struct log_syntax log_syntax_native, log_syntax_go,
-    log_syntax_rust, log_syntax_erlang, log_syntax_python, log_syntax_java;
+    log_syntax_rust, log_syntax_erlang, log_syntax_elixir, log_syntax_python,
+    log_syntax_java;
 
 /* Whether the line begins a report of C, C++, Go, Rust or Erlang. */
 bool log_begins_panic(const char *line);
@@ -61,7 +78,19 @@ log_trim(const char *line)
 static inline void
 log_copy(char ret[static LOG_SCAN_LINE_MAX], const char *text)
 {
-    snprintf(ret, LOG_SCAN_LINE_MAX, "%.*s", LOG_SCAN_LINE_MAX - 1, text);
+    size_t len = strnlen(text, LOG_SCAN_LINE_MAX - 1);
+
+    memmove(ret, text, len);
+    ret[len] = '\0';
+}
+
+/* Returns a line before the report, the nearest at 0; "" if there is none. */
+static inline const char *
+log_before(const struct log_draft *d, unsigned distance)
+{
+    return distance >= d->before_count || distance >= LOG_BEFORE_MAX
+               ? ""
+               : d->before[(d->before_count - 1 - distance) % LOG_BEFORE_MAX];
 }
 
 #endif

@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include "analyzer/checkers/runtime/runtime.h"
+#include "analyzer/judge/findings.h"
+#include "analyzer/judge/suspects.h"
+#include "base/json-get.h"
+#include "base/log-template.h"
+#include "base/text/phrases.h"
+
+struct suspects {
+    const struct table *table;
+    int64_t first_fault_ns; /* INT64_MAX: there was none */
+    json_t *all, *routine;  /* by signature */
+};
+
+/* Returns the suspect of that signature. The first event is its example. */
+static json_t *
+suspects_see(struct suspects *s, const char *kind, const char *signature,
+             const char *text, uint32_t event, uint16_t node, int64_t count)
+{
+    json_t *suspect = json_object_get(s->all, signature), *nodes;
+    size_t i = 0;
+
+    if (suspect == NULL) {
+        suspect = json_pack(
+            "{s:s, s:s, s:i, s:[], s:[I], s:I, s:s}", "signature", signature,
+            "kind", kind, "count", 0, "nodes", "events", (json_int_t)event,
+            "time_ns",
+            (json_int_t)((uint64_t)table_time(s->table, event) -
+                         (uint64_t)json_get_int(s->table->meta, "zero_ns")),
+            "text", text);
+        json_object_set_new(s->all, signature, suspect);
+    }
+    json_integer_set(json_object_get(suspect, "count"),
+                     json_get_int(suspect, "count") + count);
+    nodes = json_object_get(suspect, "nodes");
+    while (i < json_array_size(nodes) &&
+           !json_string_is(json_array_get(nodes, i), s->table->names[node]))
+        i++;
+    if (node != 0 && i == json_array_size(nodes))
+        json_array_append_new(nodes, json_string(s->table->names[node]));
+    return suspect;
+}
+
+/* ---- logs and exits ---- */
+
+/* 'r' is a note "suspect" or "repeated". */
+static void
+suspects_take_log(struct suspects *s, const struct remark *r)
+{
+    bool is_line = strcmp(fields_text(&r->fields, "kind"), "error") == 0;
+    bool repeated = remark_is_note(r, "repeated");
+    CLEANUP_FREE char *signature =
+        xasprintf("logged %s: %s", is_line ? "error" : "exception",
+                  fields_text(&r->fields, "template"));
+    CLEANUP(buf_release) struct buf text = {.max = WITNESS_TEXT_MAX};
+    const struct value *quote = fields_get(&r->fields, "quote");
+    int64_t count = fields_number(&r->fields, "count");
+    json_t *suspect;
+
+    if (repeated ? json_object_get(s->all, signature) == NULL || count < 1 ||
+                       count > UINT32_MAX
+                 : crash_is_provoked(s->table, r))
+        return;
+    if (is_line && !repeated && r->time_ns < s->first_fault_ns &&
+        strcmp(fields_text(&r->fields, "template"), FINDINGS_OVERFLOW) != 0)
+        json_object_set_new(s->routine, signature, json_true());
+    buf_printf(&text, "%s logged ", s->table->names[r->node]);
+    crash_describe(r, &text);
+    suspect = suspects_see(s, is_line ? "error" : "exception", signature,
+                           buf_text(&text), r->event, r->node,
+                           repeated ? count - 1 : 1);
+    if (fields_flag(&r->fields, "serious"))
+        json_object_set_new(suspect, "serious", json_true());
+    if (quote != NULL && json_object_get(suspect, "quote") == NULL)
+        json_object_set_new(suspect, "quote", value_to_json(quote));
+}
+
+static void
+suspects_take_exit(struct suspects *s, const struct remark *r)
+{
+    json_auto_t *text = deaths_describe_one(s->table, r), *how = crash_exit(r);
+    CLEANUP_FREE char *signature =
+        xasprintf("unexplained exit: %s", json_string_value(how));
+
+    if (text != NULL)
+        suspects_see(s, "exit", signature, json_string_value(text), r->event,
+                     r->node, 1);
+}
+
+/* ---- errors of clients ---- */
+
+static bool
+suspects_is_forbidden(const struct table *t, const char *template)
+{
+    for (uint32_t i = 0; i < t->remark_count; i++) {
+        const char *text = fields_text(&t->remarks[i].fields, "text");
+        char masked[LOG_TEMPLATE_MAX];
+
+        if (remark_is_note(&t->remarks[i], "forbidden") &&
+            strcmp(log_template(text, strlen(text), masked), template) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* The name of an error may be a code, so numbers are masked only in a text. */
+static void
+suspects_take_error(struct suspects *s, uint32_t attempt, uint32_t count)
+{
+    /* Ordeal's own names, and refusals that its workloads ask for. */
+    static const char *const usual[] = {
+        "client ",  "unnamed",   "unsupported",  "insufficient funds",
+        "not held", "malformed", "server error", NULL};
+    const struct table *t = s->table;
+    const struct attempts *a = &t->attempts;
+    const char *error = t->names[a->error[attempt]];
+    CLEANUP_FREE char *signature = NULL, *text = NULL;
+    char masked[LOG_TEMPLATE_MAX];
+
+    log_template(error, strlen(error), masked);
+    if (text_names_outage(error) || text_has_phrase(error, usual) ||
+        suspects_is_forbidden(t, masked))
+        return;
+    signature = xasprintf("client error: %s",
+                          strchr(error, ' ') == NULL ? error : masked);
+    if (table_time(t, a->complete[attempt]) < s->first_fault_ns)
+        json_object_set_new(s->routine, signature, json_true());
+    text = xasprintf("an attempt through %s ended with the error '%s'",
+                     t->names[a->node[attempt]], error);
+    suspects_see(s, "client", signature, text, a->complete[attempt],
+                 a->node[attempt], count);
+}
+
+static void
+suspects_take_errors(struct suspects *s)
+{
+    const struct table *t = s->table;
+    const struct attempts *a = &t->attempts;
+    CLEANUP_FREE uint32_t *counts = xcalloc(t->name_count, sizeof(*counts));
+    CLEANUP_FREE uint32_t *firsts = xcalloc(t->name_count, sizeof(*firsts));
+
+    for (uint32_t i = 0; i < a->count; i++) {
+        uint16_t error = a->outcome[i] == OUTCOME_OK ? 0 : a->error[i];
+
+        if (error != 0 && a->complete[i] != TABLE_NONE &&
+            (counts[error]++ == 0 ||
+             a->complete[i] < a->complete[firsts[error]]))
+            firsts[error] = i;
+    }
+    for (uint32_t error = 1; error < t->name_count; error++)
+        if (counts[error] > 0)
+            suspects_take_error(s, firsts[error], counts[error]);
+}
+
+/* ---- the list ---- */
+
+static int
+suspects_compare(const void *a, const void *b)
+{
+    const json_t *x = *(json_t *const *)a, *y = *(json_t *const *)b;
+    int64_t more = json_get_int(x, "count") - json_get_int(y, "count");
+
+    if (json_get_bool(x, "serious") != json_get_bool(y, "serious"))
+        return json_get_bool(x, "serious") ? -1 : 1;
+    return more != 0 ? (more > 0) - (more < 0)
+                     : strcmp(json_get_text(x, "signature"),
+                              json_get_text(y, "signature"));
+}
+
+void
+suspects_add(json_t *result, const struct table *t)
+{
+    json_auto_t *all = findings_excused(result, t), *routine = json_object();
+    struct suspects s = {t, INT64_MAX, all, routine};
+    json_t *list = json_array(), *usual = json_array(), *suspect;
+    CLEANUP_FREE json_t **sorted = NULL;
+    const char *signature;
+    size_t count = 0;
+
+    for (const struct remark *r = t->remarks; r < t->remarks + t->remark_count;
+         r++) {
+        if (r->fault && s.first_fault_ns == INT64_MAX &&
+            strcmp(fields_text(&r->fields, "stage"), "journalled") == 0)
+            s.first_fault_ns = r->time_ns;
+        if (remark_is_note(r, "suspect") || remark_is_note(r, "repeated"))
+            suspects_take_log(&s, r);
+        else if (remark_is_note(r, "exit"))
+            suspects_take_exit(&s, r);
+    }
+    suspects_take_errors(&s);
+    sorted = xcalloc(json_object_size(all) + 1, sizeof(json_t *));
+    json_object_foreach (all, signature, suspect) {
+        if (json_object_get(routine, signature) == NULL)
+            sorted[count++] = suspect;
+        else
+            json_array_append_new(usual, json_string(signature));
+    }
+    qsort(sorted, count, sizeof(json_t *), suspects_compare);
+    for (size_t i = 0; i < count; i++)
+        json_array_append(list, sorted[i]);
+    json_object_set_new(result, "suspects", list);
+    json_object_set_new(result, "routine", usual);
+}

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A suspect proves no broken promise, but a developer wants to see it
+ * (docs/CHECKERS.md, "Suspects").
+ */
+#ifndef ORDEAL_ANALYZER_JUDGE_SUSPECTS_H
+#define ORDEAL_ANALYZER_JUDGE_SUSPECTS_H
+
+#include "analyzer/table/table.h"
+
+/* Adds "suspects", the most telling first, and "routine": the signatures that
+ * would be suspects if they had not occurred before any fault. */
+void suspects_add(json_t *result, const struct table *t);
+
+#endif

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The wording of suspects, and of the setting that would excuse a finding. A
+ * list is the "suspects" of a manifest, a gate or a hunt, and may be NULL.
+ */
+#ifndef ORDEAL_ARTIFACTS_SUSPECTS_H
+#define ORDEAL_ARTIFACTS_SUSPECTS_H
+
+#include <jansson.h>
+
+#include "base/buf.h"
+
+/* The first few, for a terminal. Their texts begin in column 'indent'. */
+void suspects_text(struct buf *out, const json_t *list, int indent);
+/* Sections with all of them. */
+void suspects_markdown(struct buf *out, const json_t *list);
+void suspects_html(struct buf *out, const json_t *list);
+
+/* Appends "; 2 suspects" for a last line, if the state has any. */
+void suspects_put_count(struct buf *out, const json_t *state);
+
+/* Returns what to do if a finding with this "setting" is intended, or NULL. */
+const char *suspects_setting_hint(const char *setting);
+
+#endif

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What the faults of a gate or hunt were meant to do and never did. The last
+ * line names each gap: [{"gap": "failover|primary|role", "text"}].
+ *
+ * Threads: any.
+ */
+#ifndef ORDEAL_HARNESS_GATE_GAPS_H
+#define ORDEAL_HARNESS_GATE_GAPS_H
+
+#include "harness/gate/subject.h"
+#include "harness/ledger/verdict.h"
+
+/* Returns the names of the roles that faults may hit; none if there is one. */
+json_t *gaps_roles(const struct subject *s);
+
+/* 'state' has "calibration" and "roles", or lacks them. 'aimed': faults were
+ * aimed at the primary. */
+json_t *gaps_find(const json_t *state, const struct ledger *l,
+                  const struct verdict_plan *plan, bool aimed);
+
+/* Returns the text of the first gap of that kind, or NULL. */
+const char *gaps_text(const json_t *gaps, const char *kind);
+
+#endif

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include "base/json-get.h"
+#include "harness/ledger/suspects.h"
+
+bool
+suspects_is_known(const struct known *known, const struct ledger_trial *t,
+                  const struct ledger_suspect *s)
+{
+    const struct ledger_finding f = {.signature = s->signature,
+                                     .former = s->former};
+
+    return known_find(known, t, &f).fit == KNOWN_ACCEPTED;
+}
+
+static void
+suspects_count(json_t *all, const struct ledger_trial *t,
+               const struct ledger_suspect *s, const json_t *kept)
+{
+    json_t *item = json_object_get(all, s->signature);
+    const char *bundle = json_get_string_or(
+        kept, s->signature, t->purpose == PURPOSE_SEARCH ? NULL : t->bundle);
+
+    if (item == NULL) {
+        item =
+            json_pack("{s:s, s:s?, s:b, s:s?}", "signature", s->signature,
+                      "kind", s->kind, "serious", s->serious, "text", s->text);
+        json_object_set_new(all, s->signature, item);
+    }
+    json_object_set_new(item, "count",
+                        json_integer(json_get_int(item, "count") + s->count));
+    json_object_set_new(item, "runs",
+                        json_integer(json_get_int(item, "runs") + 1));
+    if (json_object_get(item, "bundle") == NULL)
+        json_object_set_new(item, "bundle", json_string(bundle));
+}
+
+static int
+suspects_compare(const void *a, const void *b)
+{
+    static const char *const rarity[] = {"runs", "count"};
+    const json_t *x = *(json_t *const *)a, *y = *(json_t *const *)b;
+
+    if (json_get_bool(x, "serious") != json_get_bool(y, "serious"))
+        return json_get_bool(x, "serious") ? -1 : 1;
+    for (size_t i = 0; i < ARRAY_LEN(rarity); i++)
+        if (json_get_int(x, rarity[i]) != json_get_int(y, rarity[i]))
+            return json_get_int(x, rarity[i]) < json_get_int(y, rarity[i]) ? -1
+                                                                           : 1;
+    return strcmp(json_get_text(x, "signature"), json_get_text(y, "signature"));
+}
+
+json_t *
+suspects_list(const struct ledger *l, const struct verdict_plan *plan,
+              const struct known *known, const json_t *kept)
+{
+    json_auto_t *all = json_object(), *routine = json_object();
+    CLEANUP_FREE json_t **sorted = NULL;
+    json_t *list = json_array(), *item;
+    const char *signature;
+    size_t count = 0;
+
+    for (size_t i = 0; i < l->count; i++) {
+        const struct ledger_trial *t = l->trials[i];
+        const struct verdict_row *row = verdict_row_of(plan, t);
+
+        if (t->purpose == PURPOSE_SHRINK ||
+            (row != NULL && row->expectation != NULL))
+            continue;
+        for (size_t k = 0; k < t->suspect_count; k++) {
+            const struct ledger_suspect *s = &t->suspects[k];
+
+            if (s->routine)
+                json_object_set_new(routine, s->signature, json_true());
+            else if (!suspects_is_known(known, t, s))
+                suspects_count(all, t, s, kept);
+        }
+    }
+    sorted = xcalloc(json_object_size(all) + 1, sizeof(json_t *));
+    json_object_foreach (all, signature, item) {
+        if (json_object_get(routine, signature) == NULL)
+            sorted[count++] = item;
+    }
+    qsort(sorted, count, sizeof(json_t *), suspects_compare);
+    for (size_t i = 0; i < count; i++)
+        json_array_append(list, sorted[i]);
+    return list;
+}

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * "ordeal-harm follow MS": what a node's logs have beyond what the driver has
+ * read. It waits until one of them has more, for at most MS.
+ *
+ * Standard input has a cursor for each file that was read before, one a line:
+ *
+ *   OFFSET FINGERPRINT HASH-OF-PATH
+ *
+ * A fingerprint covers the first and the last bytes before the offset. So a
+ * cursor follows its content when the file is renamed or copied, and a file
+ * that was truncated or replaced is noticed, however long it has grown since.
+ * The answer has a header for each file, then its path, then BYTES bytes:
+ *
+ *   CURSOR OFFSET BYTES LEFT FINGERPRINT LENGTH-OF-PATH
+ *
+ * CURSOR counts the lines of the input from 0. With an OFFSET of 0 the file is
+ * read again from its start. LEFT bytes did not fit into this answer.
+ */
+#ifndef ORDEAL_NEMESIS_HARM_FOLLOW_H
+#define ORDEAL_NEMESIS_HARM_FOLLOW_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#define FOLLOW_FILES_MAX 512
+#define FOLLOW_FILE_BYTES_MAX (1u << 20)   /* of one file in one answer */
+#define FOLLOW_ANSWER_BYTES_MAX (4u << 20) /* of all files */
+#define FOLLOW_CONSOLE "/data/console"
+
+/* Instead of a cursor. */
+enum {
+    FOLLOW_NEW = -1,
+    /* Whole lines of the Antithesis SDKs. The node keeps their offsets. */
+    FOLLOW_ASSERTIONS = -2,
+    FOLLOW_EMPTY_ASSERTIONS = -3, /* such a file exists, but is empty */
+    FOLLOW_TOO_MANY = -4,         /* files */
+};
+
+/* FNV-1a. 'hash' is that of the bytes before, or 0. */
+static inline uint64_t
+follow_hash(uint64_t hash, const char *bytes, size_t len)
+{
+    hash ^= UINT64_C(0xcbf29ce484222325);
+    for (size_t i = 0; i < len; i++)
+        hash = (hash ^ (unsigned char)bytes[i]) * UINT64_C(0x100000001b3);
+    return hash;
+}
+
+#endif
