@@ -175,6 +175,7 @@ NIGHTLY_LOCAL_TESTS = tests/integration/oracles.sh \
 	tests/integration/command-line.sh \
 	tests/integration/gate-hunt.sh \
 	tests/integration/gate-kills.py \
+	tests/integration/gate-gaps.sh \
 	tests/integration/own-workloads.sh \
 	test-provider-kubevirt \
 	tests/corpora/corpora.sh \

@@ -184,5 +184,6 @@ EXTRA_DIST += %D%/watch.sh tests/lib/in_terminal.py
 TESTS += %D%/missing-evidence.sh %D%/odd-directory.sh
 EXTRA_DIST += %D%/missing-evidence.sh %D%/odd-directory.sh
 
-TESTS += %D%/verdicts.sh %D%/gate-kills.py
+TESTS += %D%/verdicts.sh %D%/gate-kills.py %D%/suspects.sh %D%/gate-gaps.sh
+EXTRA_DIST += %D%/suspects.sh %D%/gate-gaps.sh tests/lib/cases.sh
 EXTRA_DIST += %D%/verdicts.sh %D%/gate-kills.py tests/lib/lie-once.py

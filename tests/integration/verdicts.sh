@@ -10,7 +10,8 @@ work=${work:?} ordeal=${ordeal:?}
 need_local_nodes
 cd "$work" || exit 99
 export ORDEAL_OUTPUT=runs
-recorded=$ORDEAL_SRCDIR/tests/released/9d9eafcd/home
+# shellcheck source=tests/lib/cases.sh disable=SC1091
+. "$ORDEAL_SRCDIR/tests/lib/cases.sh"
 
 cat >known.yaml <<'END'
 - {signature: "fatal_log: KeyError: 'metrics'*", link: issue-1}
@@ -21,40 +22,6 @@ END
 
 # ---- the parts of a case ----
 
-# start CASE: runs the function of that name in the background, with a copy of the system.
-start() {
-    mkdir "$1"
-    cp -R --no-preserve=mode "$recorded/faulty" "$1/kv"
-    cp known.yaml "$1/kv/known-findings.yaml"
-    printf '%s\n' 'id: rows' 'provider: local' 'runs:' >"$1/rows.yaml"
-    (cd "$1" && "$1") >"$1/log" 2>&1 &
-}
-# set_key KEY VALUE: in the system's file.
-set_key() {
-    sed -i "/^$1:/d" kv/system.yaml
-    printf '%s: %s\n' "$1" "$2" >>kv/system.yaml
-}
-# row CLASS WORKLOAD WINDOW [FAULT]: adds a row that is named after its class.
-row() {
-    echo "  - class: $1"
-    echo "    min_window: $3"
-    echo "    scenario:"
-    echo "      id: $1"
-    echo "      window: $3"
-    echo "      workload: {name: $2, clients: 1, rate: 30}"
-    [ $# = 3 ] || echo "      nemesis: {start_after: 0s, budget: {nodes_down: all}," \
-        "faults: [{fault: $4, at: 1s, duration: 200ms}]}"
-} >>rows.yaml
-# step NAME ARGUMENT...: runs Ordeal, and keeps NAME.out, NAME.err and NAME.status.
-step() {
-    step_name=$1
-    shift
-    "$ordeal" "$@" >"$step_name.out" 2>"$step_name.err"
-    echo $? >"$step_name.status"
-}
-gate() {
-    step gate gate ./rows.yaml --system ./kv "$@"
-}
 # interrupt_when COMMAND...: starts the gate, and sends it SIGTERM once the command succeeds.
 interrupt_when() {
     "$ordeal" gate ./rows.yaml --system ./kv >gate.out 2>gate.err &
@@ -201,13 +168,6 @@ wait
 
 # ---- the points ----
 
-# exits STEP STATUS
-exits() {
-    [ "$(cat "$1.status")" = "$2" ] && return 0
-    tail -n 9 "$1.err" "$1.out"
-    echo "exit status $(cat "$1.status"), expected $2"
-    return 1
-}
 # never_ran STEP NAME: the last line lists the name.
 never_ran() {
     tail -n 1 "$1.out"

@@ -85,7 +85,7 @@ status_is() {
 json() {
     python3 -c 'import json, sys
 j = json.load(open(sys.argv[1]))
-r = eval(sys.argv[2])
+r = eval("(" + sys.argv[2] + ")")
 print(r if not isinstance(r, bool) else str(r).lower())' "$1" "$2"
 }
 

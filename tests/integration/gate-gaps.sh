@@ -1,0 +1,137 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+# A gate proves only what it did: not a class that the host cannot inject, faults that
+# missed the primary or a role, a system that never fails over, or an idle window.
+set -u
+# shellcheck source=tests/lib/tap.sh disable=SC1091
+. "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
+# shellcheck source=tests/lib/cases.sh disable=SC1091
+. "$ORDEAL_SRCDIR/tests/lib/cases.sh"
+need_local_nodes
+cd "${work:?}" || exit 99
+export ORDEAL_OUTPUT=runs
+
+# Replaces the single server by the Raft.
+use_raft() {
+    rm -r kv
+    cp -R --no-preserve=mode "$ORDEAL_SRCDIR/tests/raft" kv
+    set_key capabilities '[register]'
+    set_key tolerates "[$1]"
+}
+name_primary() {
+    sed -i "s/{\"leader\": \"primary\", \"follower\": \"backup\"}/{\"leader\": \"$1\"}/" kv/server.py
+}
+
+# ---- the cases ----
+
+no_fuse() {
+    set_key capabilities '[register]'
+    set_key tolerates '[power]'
+    printf '%s\n' '#!/bin/sh' "exec unshare -rm sh -c \
+        'mount --bind /dev/null /dev/fuse 2>/dev/null; exec \"\$@\"' sh '$ordeal' \"\$@\"" >without
+    chmod +x without
+    ordeal=./without
+    step plan plan release-gate --system ./kv --format json
+    step gate gate ci --system ./kv --only '*-power'
+}
+leader() {
+    use_raft pause
+    name_primary leader
+    step gate gate ci --system ./kv --only '*-pause'
+}
+chief() {
+    use_raft pause
+    name_primary chief
+    step gate gate ci --system ./kv --only '*-pause'
+}
+no_failover() {
+    use_raft pause
+    sed -i 's/if now >= self.deadline:/if now >= self.deadline and self.leader is None:/' kv/server.py
+    [ $# = 0 ] || set_key failover false
+    step gate gate ci --system ./kv --only '*-pause'
+}
+declared() {
+    no_failover declared
+}
+# Three copies of the server, of which one has clients.  They exit after a pause.
+with_roles() {
+    set_key capabilities '[register]'
+    sed -i '/^nodes:/d' kv/system.yaml
+    set_key roles '{serving: {clients: true}, spare: {count: 2, clients: false}}'
+    sed -i '/^import time/a import signal\nsignal.signal(signal.SIGCONT, lambda *_: os._exit(3))' kv/server.py
+}
+not_pausable() {
+    with_roles
+    set_key tolerates '[]'
+    step gate gate ci --system ./kv --only '*-none'
+}
+each_role() {
+    with_roles
+    sed -i /SIGCONT/d kv/server.py
+    set_key failover false
+    set_key tolerates '[pause]'
+    step gate gate ci --system ./kv
+}
+# It serves nothing from its first restart until the window is over.
+idle() {
+    set_key recovery_s 30
+    sed -i '/^listener = /i time.sleep(8 if whole else 0)' kv/server.py
+    echo '  - scenario: {id: idle, window: 6s, evidence: {window_operations: 30},
+      workload: {name: register, clients: 1, rate: 10},
+      nemesis: {budget: {nodes_down: all}, faults: [{fault: kill, at: 1s, duration: 100ms}]}}' >>rows.yaml
+    gate
+    step plan plan ci --system ./kv --write derived.yaml
+}
+
+# Two calibrations wait a minute each for the failover.
+[ -z "${ORDEAL_NIGHTLY-}" ] || start no_failover
+start idle
+start each_role
+for case in no_fuse leader chief declared not_pausable; do
+    start $case
+    wait $!
+done
+wait
+
+# ---- the points ----
+
+last_line() {
+    tail -n 1 "$1/gate.out"
+    tail -n 1 "$1/gate.out" | grep -q "$2"
+}
+# pause_is CASE STATE: that of the promise under pauses.
+pause_is() {
+    json_is "$1"/runs/gates/*/gate.json "j['promises'][0]['cells']['pause']['state'] == '$2'"
+}
+
+check 'without FUSE, the plan keeps its row of power cuts' json_is no_fuse/plan.out \
+    '[r["state"] for r in j["rows"] if r.get("class") == "power"] == ["BLOCKED"]'
+check 'the gate is insufficient' exits no_fuse/gate 4
+check 'and names the remedy' grep /dev/fuse no_fuse/gate.out
+
+check "the role 'leader' is the primary" exits leader/gate 0
+check 'and a fault hit it' grep '"primary": *true' leader/runs/gates/*/ledger.jsonl
+check 'a gate whose faults found no primary is insufficient' exits chief/gate 4
+check 'its last line says so' last_line chief 'no fault hit a primary'
+
+if [ -n "${ORDEAL_NIGHTLY-}" ]; then
+    check 'a gate of a Raft that never fails over is insufficient' exits no_failover/gate 4
+    check 'its last line says so' last_line no_failover 'never failed over'
+    check 'and so does its summary' grep 'never failed over' no_failover/runs/gates/*/summary.md
+    check 'pauses are not proven' pause_is no_failover untested
+fi
+check "with 'failover: false' such a Raft passes" exits declared/gate 0
+
+check 'calibration does not pause a system that does not tolerate it' exits not_pausable/gate 0
+check 'a gate of a system with roles passes' exits each_role/gate 0
+check 'and pauses are proven' pause_is each_role proven
+for role in serving spare; do
+    check "a fault reached the role $role" grep "\"pause\", *\"role\": *\"$role\"" \
+        each_role/runs/gates/*/ledger.jsonl
+done
+
+check 'a row that completed next to nothing is insufficient' exits idle/gate 4
+check 'and says why' grep window_operations idle/gate.out
+check 'derived rows ask for that evidence' grep window_operations idle/derived.yaml
+check 'nothing is left' nothing_left
+done_testing
