@@ -117,6 +117,8 @@ const struct fault_ops fault_fs_freeze_ops = {
     .name = "fs-freeze",
     .description = "the data file system is frozen: writes wait",
     .hides = FAULT_HIDES_SERVICE | FAULT_HIDES_DISK,
+    /* A fault that changes files would wait until the lease is over. */
+    .takes = FAULT_TAKES_FILES,
     .needs = FAULT_NEEDS_DATA,
     .takes_nodes_down = true,
     .nodes = NODE_KERNEL,

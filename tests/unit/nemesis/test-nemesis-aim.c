@@ -485,6 +485,18 @@ test_faults_share_a_node_only_where_the_plan_says_so(void)
     fixture_teardown(&f);
 }
 
+static void
+test_a_frozen_file_system_is_not_rolled_back(void)
+{
+    json_auto_t *share =
+        json_pack("[[s, s, s]]", "fs-freeze", "data-rollback", "kill");
+    const struct plan plan = {.share_nodes = share};
+    const struct fault_ops *freeze = fault_find("fs-freeze");
+
+    CHECK(plan_may_share(&plan, freeze, fault_find("kill")));
+    CHECK(!plan_may_share(&plan, freeze, fault_find("data-rollback")));
+}
+
 /* ---- reboots ---- */
 
 static void
@@ -635,6 +647,7 @@ main(void)
     RUN(test_the_system_sets_off_faults);
     RUN(test_broken_state_counts_until_it_is_proven_whole);
     RUN(test_faults_share_a_node_only_where_the_plan_says_so);
+    RUN(test_a_frozen_file_system_is_not_rolled_back);
     RUN(test_a_reboot_has_the_others_proven_and_injected_anew);
     RUN(test_a_heal_that_restarts_has_the_others_proven_and_injected_anew);
     RUN(test_what_a_reboot_ends_is_a_mismatch);
