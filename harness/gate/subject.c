@@ -114,6 +114,7 @@ subject_check_entry(const struct subject *s, json_t *entry, struct error *err)
                                       "nodes_down", "all", "faults", entry);
     CLEANUP(plan_release) struct plan plan = {0};
     int64_t node_count_min = json_get_int(entry, "min_nodes");
+    struct error lack = {0};
 
     if (subject_node_count(s) < node_count_min)
         return error_set(err, ERROR_CONFIG, "it needs at least %d nodes",
@@ -124,10 +125,18 @@ subject_check_entry(const struct subject *s, json_t *entry, struct error *err)
     json_object_del(entry, "min_nodes");
     json_object_del(entry, "not_on");
     if (plan_build_for(s->system, schedule, 0, 20 * NS_PER_S,
-                       (unsigned)s->target.node_count, &plan, err) < 0 ||
-        plan_check_provider(&plan, s->provider, err) < 0)
+                       (unsigned)s->target.node_count, &plan, err) < 0)
         return -1;
-    return plan_check_system(&plan, s->system, err);
+    /* What the host lacks matters only if nothing else is in the way. */
+    if (plan_check_provider(&plan, s->provider, &lack) < 0 &&
+        lack.kind != ERROR_ENVIRONMENT) {
+        *err = lack;
+        return -1;
+    }
+    if (plan_check_system(&plan, s->system, err) < 0)
+        return -1;
+    *err = lack;
+    return lack.kind == ERROR_NONE ? 0 : -1;
 }
 
 bool

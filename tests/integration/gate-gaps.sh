@@ -32,7 +32,7 @@ no_fuse() {
     chmod +x without
     ordeal=./without
     step plan plan release-gate --system ./kv --format json
-    step gate gate ci --system ./kv --only '*-power'
+    step gate gate ci --system ./kv
 }
 leader() {
     use_raft pause
@@ -87,7 +87,8 @@ idle() {
 [ -z "${ORDEAL_NIGHTLY-}" ] || start no_failover
 start idle
 start each_role
-for case in no_fuse leader chief declared not_pausable; do
+start no_fuse
+for case in leader chief declared not_pausable; do
     start $case
     wait $!
 done
@@ -105,9 +106,10 @@ pause_is() {
 }
 
 check 'without FUSE, the plan keeps its row of power cuts' json_is no_fuse/plan.out \
-    '[r["state"] for r in j["rows"] if r.get("class") == "power"] == ["BLOCKED"]'
+    '[(r["state"], "fix:" in r["reason"]) for r in j if r.get("class") == "power"] ==
+        [("BLOCKED", True)]'
 check 'the gate is insufficient' exits no_fuse/gate 4
-check 'and names the remedy' grep /dev/fuse no_fuse/gate.out
+check 'and names the remedy' grep -i 'fuse.*fix:' no_fuse/gate.out
 
 check "the role 'leader' is the primary" exits leader/gate 0
 check 'and a fault hit it' grep '"primary": *true' leader/runs/gates/*/ledger.jsonl
