@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 # Whole runs whose verdict depends on logs, on the host or on an error table.
-# false-verdicts.sh [PART...] runs only those parts.  The last two parts do not
+# false-verdicts.sh [PART...] runs only those parts.  The last four parts do not
 # ignore starvation, so nothing else may run on the host.
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
@@ -109,6 +109,51 @@ END
     check 'of unexpected_exit' grep '^why .*unexpected_exit' out
 }
 
+# starve OUTPUT: in the background, ten busy loops for each CPU once that run has its load.
+starve() {
+    {
+        timeout 60 sh -c 'until grep -qs "\"phase\": *\"load\"" "$1"/*/*/status.json; do sleep 0.2; done' sh "$1"
+        for _ in $(seq $((10 * $(nproc)))); do
+            setsid -w timeout 6 sh -c 'while :; do :; done' &
+        done
+        wait
+    } &
+}
+
+# ends_under_load NAME LAST [FIRST]: a system that runs the Python statement FIRST at its first
+# write, and LAST 3 s later.
+ends_under_load() {
+    "$ordeal" system new "$1" >out
+    cat >insert.py <<END
+def end_under_load():
+    import time
+    while not REGISTERS.values:
+        time.sleep(0.1)
+    ${3-}
+    time.sleep(3)
+    $2
+threading.Thread(target=end_under_load).start()
+END
+    sed -i '/^REGISTERS = /r insert.py' "$1/server.py"
+    echo 'recovery_s: 3' >>"$1/system.yaml"
+}
+
+part_starved_segv() {
+    ends_under_load segv 'os.kill(os.getpid(), 11)'
+    starve runs/segv
+    check_status 'SIGSEGV on a starved host is a violation' 1 \
+        env -u ORDEAL_IGNORE_STARVATION "$ordeal" run register-control --system ./segv --nodes 1 --window 7s --output runs/segv
+    wait
+    check 'the host was starved' json_is runs/segv/latest/analysis.json 'j["evidence"]["host"]["starved_seconds"] > 1'
+}
+
+part_own_load() {
+    ends_under_load spins 'os._exit(1)' \
+        "os.system('for i in \$(seq $((10 * $(nproc)))); do timeout 5 sh -c \"while :; do :; done\" & done')"
+    check_status "a system's own load does not excuse its exit" 1 \
+        env -u ORDEAL_IGNORE_STARVATION "$ordeal" run register-control --system ./spins --nodes 1 --window 7s
+}
+
 # A watchdog ends the daemon when its work takes too long.
 part_starved() {
     "$ordeal" system new dog >out
@@ -126,21 +171,17 @@ threading.Thread(target=watchdog).start()
 END
     sed -i '/^REGISTERS = /r insert.py' dog/server.py
     echo 'recovery_s: 3' >>dog/system.yaml
-    {
-        timeout 60 sh -c 'until grep -qs "\"phase\": *\"load\"" runs/dog/register-control/*/status.json; do sleep 0.2; done'
-        for _ in $(seq $((10 * $(nproc)))); do
-            setsid -w timeout 6 sh -c 'while :; do :; done' &
-        done
-        wait
-    } &
+    starve runs/dog
     check_status 'an exit on a starved host is infra' 3 \
         env -u ORDEAL_IGNORE_STARVATION "$ordeal" run register-control --system ./dog --nodes 1 --window 8s --output runs/dog
     wait
     check 'with the measurement' grep '^why .*unexpected_exit: the host was starved' out
-    check 'and so is the node that stays down' grep '^why .*availability: the host was starved' out
+    check 'and is a suspect' grep '^suspect excused: unexpected_exit' out
+    check 'the node that stays down is excused too' grep '^why .*availability: the host was starved' out
 }
 
-[ $# -gt 0 ] || set -- task_dies panic_install quota missed_bug dies_paused full_disk not_starved starved
+[ $# -gt 0 ] || set -- task_dies panic_install quota missed_bug dies_paused full_disk not_starved \
+    starved_segv own_load starved
 for part; do
     "part_$part"
 done

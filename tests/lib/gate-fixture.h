@@ -16,6 +16,7 @@ static struct {
     struct ledger ledger;
     struct known known;
     const char *build; /* of the next trials, or NULL */
+    bool no_primary;   /* their faults hit none */
     int64_t since_ns;
 } fixture;
 
@@ -44,7 +45,10 @@ fixture_trial(const json_t *row, const json_t *manifest,
 {
     CLEANUP(arena_release) struct arena a = {0};
     char bundle[] = "/tmp/ordeal-gate-XXXXXX";
-    struct ledger_fault fault = {.kind = "kill", .injected = 1, .confirmed = 1};
+    struct ledger_fault fault = {.kind = "kill",
+                                 .primary = !fixture.no_primary,
+                                 .injected = 1,
+                                 .confirmed = 1};
     struct error err = {0};
     struct ledger_trial t = {
         .id = arena_printf(&a, "%zu", fixture.ledger.count),

@@ -237,6 +237,12 @@ test_logs(void)
     NOTE("ready", "'waited_ns':6000000000,'missing':'n2 is "                   \
                   "down','serves':true")
 #define DIES EXIT("n2", "'status':1")
+#define SEGV EXIT("n2", "'signal':11")
+#define TIMEOUT LOG("n2", "panic", "panic: the heartbeat timed out")
+#define BAD_WRITE LOG("n2", "panic", "panic: cannot sync the log")
+#define ASSERTION LOG("n2", "assertion", "Assertion timeout > 0 failed")
+#define TORN LOG("n2", "exception", "struct.error: unpack timed out")
+#define ENOSPC_AT(node) AT(node, "no_space", "")
 #define FILL "{'type':'fault','f':'disk-fill','fields':{'id':1}},"
 #define QUOTA                                                                  \
     "{'type':'invoke','process':0,'f':'drain'},"                               \
@@ -261,8 +267,19 @@ test_a_starved_or_full_host(void)
         {"unexpected_exit", NULL, SERVICES WRITE STARVED(1) DIES},
         {"unexpected_exit", "starved at that moment",
          SERVICES WRITE STARVED(2) DIES},
-        {"unexpected_exit", NULL, SERVICES WRITE STARVED(2) DIES PANIC},
-        {"unexpected_exit", "starved", SERVICES WRITE DIES PANIC STARVED(4)},
+        {"unexpected_exit", NULL, SERVICES WRITE STARVED(2) DIES TIMEOUT},
+        {"unexpected_exit", "starved", SERVICES WRITE DIES TIMEOUT STARVED(4)},
+        /* The host excuses only timing. */
+        {"unexpected_exit", NULL, SERVICES WRITE DIES PANIC STARVED(4)},
+        {"unexpected_exit", NULL, SERVICES WRITE DIES ASSERTION STARVED(4)},
+        {"unexpected_exit", NULL, SERVICES WRITE DIES TORN STARVED(4)},
+        {"unexpected_exit", NULL, SERVICES WRITE STARVED(20) SEGV},
+        {"unexpected_exit", NULL, SERVICES WRITE STARVED(20) DIES DIES},
+        {"unexpected_exit", NULL, SERVICES WRITE FULL SEGV},
+        {"unexpected_exit", NULL, SERVICES WRITE ENOSPC_AT("n2") SEGV},
+        {"unexpected_exit", NULL, SERVICES WRITE ENOSPC_AT("n1") DIES},
+        {"unexpected_exit", NULL,
+         SERVICES WRITE ENOSPC_AT("n2") CALM_6 CALM_6 DIES},
         {"unexpected_exit", NULL, SERVICES WRITE STARVED(20) DIES ASAN},
         {"unexpected_exit", NULL, SERVICES WRITE DIES CALM_6 FULL},
         {"unexpected_exit", NULL, SERVICES WRITE DIES CALM_6 FULL DIES},
@@ -272,7 +289,8 @@ test_a_starved_or_full_host(void)
         {"unexpected_exit", NULL,
          SERVICES WRITE FILL DIES AT("n2", "no_space", "")},
         {"fatal_log", NULL, SERVICES WRITE STARVED(20) PANIC},
-        {"fatal_log", "disk was full", SERVICES WRITE FULL PANIC},
+        {"fatal_log", NULL, SERVICES WRITE FULL PANIC},
+        {"fatal_log", "disk was full", SERVICES WRITE FULL BAD_WRITE},
     };
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {

@@ -313,6 +313,31 @@ test_a_budget_does_not_hide_a_missed_canary(void)
     CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
 }
 
+static void
+test_faults_that_missed_their_aim_prove_nothing(void)
+{
+    json_auto_t *state = state_of("ci", "redis");
+    json_auto_t *missed = json_deep_copy(state);
+
+    end_all(state);
+    CHECK_INT(fixture_status(), STATUS_PASSED);
+    CHECK_STR(cell(state, "crash"), "proven");
+    json_object_set_new(state, "calibration", json_pack("{s:b}", "stalled", 1));
+    CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
+    CHECK_STR(cell(state, "crash"), "untested");
+    CHECK_STR(cell(state, "none"), "proven");
+    json_object_del(state, "calibration");
+    json_object_update_new(
+        state, json_pack("{s:b, s:[s]}", "whole", 1, "roles", "proxy"));
+    CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
+
+    fixture_begin(missed);
+    fixture.no_primary = true;
+    end_all(missed);
+    CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
+    CHECK_STR(cell(missed, "partition"), "untested");
+}
+
 static const char *
 finding_state(const json_t *state, size_t index)
 {
@@ -461,6 +486,7 @@ main(void)
     RUN(test_lanes_follow_the_load);
     RUN(test_a_missed_canary_proves_nothing);
     RUN(test_a_budget_does_not_hide_a_missed_canary);
+    RUN(test_faults_that_missed_their_aim_prove_nothing);
     RUN(test_promises_and_known_findings);
     RUN(test_a_row_shows_its_worst_reason);
     RUN(test_a_missing_program_fails_no_gate);

@@ -34,7 +34,7 @@ static const char stored[] =
     "\n";
 
 static struct ledger_finding findings[] = {
-    {"set-full: lost", "c", "set-full", "lost", "two\nlines", false},
+    {"set-full: lost", "c", "set-full", "lost", "two\nlines", NULL, false},
     {.signature = "slow", .checker = "c", .excused = true},
     {.signature = "late", .checker = "c", .excused = true},
 };
