@@ -14,10 +14,11 @@
 /* Output of the Antithesis SDKs; not on the data disk, which faults hit. */
 #define SVC_ASSERTIONS_DIR "/run/ordeal-assertions"
 
-/* A command line of a daemon; far above any, below a socket's buffer. */
 /* While this file exists, services get their log as output instead of a pipe.
  * Only then can a trigger hold a daemon at the write of a line. */
 #define SVC_DIRECT_LOG "/data/.ordeal-direct-log"
+
+/* A command line of a daemon; far above any, below a socket's buffer. */
 #define SVC_REQUEST_BYTES_MAX 65536
 #define SVC_REPLY_BYTES_MAX 16384
 #define SVC_ARGS_MAX 128

@@ -24,20 +24,22 @@ static const char *const phrases_outage[] = {
     "connect", "conn ", "disconnect", "reconnect", "econn", "socket", "refus",
     "reset", "closed", "broken", "epipe", "eof ", "end of stream", "unreachable",
     "ehost", "enet", "no route", "network", "dial", "transport", "handshake",
-    "cannot open channel", "incomplete read", "os error", "io error",
+    "communicat", "cannot open channel",
+    "incomplete read", "os error", "io error",
     "io exception", "input output error", "eio ", "502 ", "503 ", "504 ",
     /* The cluster. */
     "not leader", "no leader", "not the leader", "not a leader",
+    "not current leader", "not the current leader", "leader not", "lost leader",
     "leader changed", "leadership", "not primary", "no primary", "not master",
     "no master", "not writable", "quorum ", "election", "session", "lease ",
     "redirect", "moved ", "read only", "readonly", "cluster down",
-    "clusterdown", "is down", "nodedown",
+    "clusterdown", "is down", "nodedown", "standby",
     /* A node that starts, stops, or has too much to do. */
     "unavailable", "not available", "not ready", "not serving", "not running",
     "loading", "recovering", "starting up", "shutdown", "shut down",
     "shutting down", "stopped", "stopping", "terminat", "interrupt", "cancel",
     "abort", "busy", "overload", "too many", "try again", "tryagain", "retry",
-    "conflict", NULL};
+    "conflict", "could not serialize", "deadlock", NULL};
 /* clang-format on */
 
 /* "an SSLError" becomes " an ssl error ". */

@@ -50,6 +50,8 @@ struct logs_file {
     int64_t offset, left; /* bytes that were read, and that wait */
     int64_t owed;         /* of those that waited when the run ended */
     bool listed;          /* in the last answer */
+    unsigned replaced;    /* the answer in which another file took its path */
+    bool rotated_away;    /* a rotation did that, so its end may be unread */
     struct log_stream stream;
     unsigned in_key; /* redact_log_line() */
 };
@@ -61,10 +63,14 @@ struct logs_node {
     struct remote remote;
     struct logs_file *files, assertions, console;
     size_t file_count, file_cap;
+    unsigned answers;
+    bool rotated;          /* the last answer has a rotated log that is new */
+    size_t packed;         /* logs in it that cannot be unpacked */
     bool behind;           /* more waits */
     bool empty_assertions; /* by the last answer */
     bool too_many;         /* files, at any time */
     int64_t lost;          /* bytes that went away while they waited */
+    bool overtaken;        /* by a rotation that left nothing to read */
     bool told;             /* that it does not work */
     pthread_t thread;
 };
@@ -98,7 +104,7 @@ logs_write_line(const struct logs_file *f, struct buf *line)
     buf_puts(&out, len > LOGS_LINE_MAX ? " ...\n" : "\n");
     pthread_mutex_lock(&all->lock);
     all->written += out.len;
-    if (all->written <= NODE_LOGS_BYTES_MAX)
+    if (all->out != NULL && all->written <= NODE_LOGS_BYTES_MAX)
         fwrite(out.data, 1, out.len, all->out);
     pthread_mutex_unlock(&all->lock);
 }
@@ -145,6 +151,35 @@ logs_add_file(struct logs_node *n, const char *path, size_t len)
     return &n->files[n->file_count++];
 }
 
+/* Another file has the path of files[index] now. The old content keeps a
+ * cursor, since it may turn up under another name. */
+static struct logs_file *
+logs_replace_file(struct logs_node *n, size_t index)
+{
+    struct logs_file *f, *old;
+
+    ARRAY_GROW(n->files, n->file_count, n->file_cap, 8);
+    f = &n->files[index];
+    old = &n->files[n->file_count++];
+    log_stream_rewind(&f->stream, logs_put_line, f);
+    *old = *f;
+    old->name = xstrdup(f->name);
+    old->stream = (struct log_stream){0};
+    old->path_hash = 0;
+    old->replaced = n->answers;
+    f->owed = 0;
+    return f;
+}
+
+static void
+logs_count_loss(struct logs_node *n, const struct logs_file *f)
+{
+    if (f->listed)
+        return;
+    n->lost += f->left;
+    n->overtaken |= f->rotated_away;
+}
+
 /* A file that is gone keeps its cursor while there is room: a node that boots
  * may not have mounted it yet. */
 static void
@@ -154,7 +189,7 @@ logs_forget_files(struct logs_node *n)
          i-- > 0 && n->file_count > FOLLOW_FILES_MAX;) {
         if (n->files[i].listed)
             continue;
-        n->lost += n->files[i].left;
+        logs_count_loss(n, &n->files[i]);
         logs_end_file(&n->files[i]);
         n->files[i] = n->files[--n->file_count];
     }
@@ -181,13 +216,12 @@ logs_take_part(struct logs_node *n, const struct logs_part *p)
 
     n->empty_assertions |= p->cursor == FOLLOW_EMPTY_ASSERTIONS;
     n->too_many |= p->cursor == FOLLOW_TOO_MANY;
+    n->packed += p->cursor == FOLLOW_UNREADABLE;
     if (f == NULL)
         return;
-    if (p->cursor >= 0 && p->offset != f->offset) {
-        n->lost += f->left;
-        f->owed = 0;
-        log_stream_rewind(&f->stream, logs_put_line, f);
-    }
+    n->rotated |= p->cursor == FOLLOW_NEW && follow_is_rotated(f->name);
+    if (p->cursor >= 0 && p->offset != f->offset)
+        f = logs_replace_file(n, (size_t)p->cursor);
     log_stream_take(&f->stream, p->path + p->path_len, p->len, logs_put_line,
                     f);
     f->offset = p->offset + (int64_t)p->len;
@@ -196,6 +230,7 @@ logs_take_part(struct logs_node *n, const struct logs_part *p)
     f->fingerprint = p->fingerprint;
     f->path_hash = follow_hash(0, p->path, p->path_len);
     f->listed = true;
+    f->rotated_away = false;
     n->behind |= p->left > 0 && p->len > 0;
 }
 
@@ -203,8 +238,11 @@ static void
 logs_read(struct logs_node *n, const struct buf *said)
 {
     const char *at = buf_text(said), *end = at + said->len, *newline;
+    size_t packed = n->packed;
 
-    n->behind = n->empty_assertions = false;
+    n->answers++;
+    n->packed = 0;
+    n->behind = n->empty_assertions = n->rotated = false;
     n->assertions.left = 0;
     for (size_t i = 0; i < n->file_count; i++)
         n->files[i].listed = false;
@@ -222,6 +260,9 @@ logs_read(struct logs_node *n, const struct buf *said)
         logs_take_part(n, &p);
         at = p.path + p.path_len + p.len;
     }
+    for (size_t i = 0; i < n->file_count; i++)
+        n->files[i].rotated_away |= n->files[i].replaced == n->answers &&
+                                    (n->rotated || n->packed > packed);
     logs_forget_files(n);
 }
 
@@ -266,7 +307,8 @@ logs_ask(struct logs_node *n, const char *wait_ms)
                     n->name, result.status, buf_text(&result.err));
         n->told = true;
     }
-    logs_read(n, &result.out);
+    if (result.status == 0 || result.out.len > 0)
+        logs_read(n, &result.out);
     if (!n->behind)
         n->all->sink(n->all->ctx, n->index, NODE_LOGS_IDLE, "", "");
     return result.status == 0;
@@ -359,13 +401,17 @@ logs_drain(struct logs_node *n)
     } while (owed != 0 && failures < LOGS_DRAIN_FAILURES_MAX &&
              !signals_hurry() && clock_now_ns(clock_monotonic()) < deadline_ns);
     for (size_t i = 0; i < n->file_count; i++)
-        n->lost += n->files[i].listed ? 0 : n->files[i].left;
+        logs_count_loss(n, &n->files[i]);
     if (owed < 0)
         text = xstrdup("the end of its logs could not be read");
     else if (owed + n->lost > 0)
         text = xasprintf("it logged faster than the logs could be checked, and "
                          "%" PRId64 " bytes were not; lower its log level",
                          owed + n->lost);
+    else if (n->overtaken)
+        text =
+            xstrdup("a log was rotated away before its end could be checked; "
+                    "keep more rotated logs, plain or with gzip");
     else if (n->too_many)
         text = xasprintf("it has more than %d log files", FOLLOW_FILES_MAX);
     if (text != NULL)
@@ -411,12 +457,10 @@ node_logs_start(struct provider *provider, const char *path,
     l->sink = sink;
     l->ctx = ctx;
     l->out = fopen(path, "ae");
-    if (l->out == NULL) {
+    if (l->out == NULL)
         log_warning("logs", "%s: %s, continuing", path, strerror(errno));
-        free(l);
-        return NULL;
-    }
-    setvbuf(l->out, NULL, _IOLBF, 0); /* 'ordeal logs -f' reads on */
+    else
+        setvbuf(l->out, NULL, _IOLBF, 0); /* 'ordeal logs -f' reads on */
     pthread_mutex_init(&l->lock, NULL);
     l->node_count = provider->cluster.node_count;
     for (unsigned i = 0; i < l->node_count; i++) {
@@ -481,7 +525,7 @@ node_logs_stop(struct node_logs *l)
         remote_close(&l->nodes[i].remote);
         logs_end(&l->nodes[i]);
     }
-    if (fclose(l->out) != 0)
+    if (l->out != NULL && fclose(l->out) != 0)
         log_warning("logs", "the nodes' logs are not whole: %s, continuing",
                     strerror(errno));
     pthread_mutex_destroy(&l->lock);

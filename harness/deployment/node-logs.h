@@ -27,8 +27,7 @@ enum node_logs_event {
     NODE_LOGS_LINE, /* of a file */
     NODE_LOGS_CONSOLE,
     NODE_LOGS_ASSERTION,        /* a line of an Antithesis SDK */
-    NODE_LOGS_EMPTY_ASSERTIONS, /* such an SDK has written nothing to its file
-                                 */
+    NODE_LOGS_EMPTY_ASSERTIONS, /* such an SDK left its file empty */
     NODE_LOGS_IDLE,   /* all that the node has logged so far was delivered */
     NODE_LOGS_UNREAD, /* 'text' says what was never delivered */
 };
@@ -39,7 +38,7 @@ typedef void node_logs_sink(void *ctx, unsigned node,
                             const char *text);
 
 /* 'clock' tells the time of lines; 'program' is ordeal-harm on this host.
- * Borrows all.  NULL: 'path' cannot be written (a warning says so). */
+ * Borrows all.  The sink gets its lines even if 'path' cannot be written. */
 struct node_logs *node_logs_start(struct provider *provider, const char *path,
                                   const char *program, struct clock *clock,
                                   node_logs_sink *sink, void *ctx);

@@ -2,17 +2,22 @@
 /* Lists the logs, finds the cursor of each, and prints what follows it. */
 #include "config.h"
 
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
 #include <inttypes.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
+#include <sys/mman.h>
 #include <sys/param.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/arena.h"
@@ -35,9 +40,11 @@ struct follow_file {
     struct stat st;
     int cursor; /* or FOLLOW_NEW */
     int64_t offset;
+    bool packed; /* 'fd' is not its content; its size is 0 unless it was read */
 };
 
 struct follow {
+    int watch; /* inotify */
     struct follow_cursor cursors[FOLLOW_FILES_MAX];
     int cursor_count;
     glob_t found;
@@ -82,6 +89,64 @@ follow_is_compressed(const char *path)
     return false;
 }
 
+/* Returns a descriptor of the content, or -1. */
+static int
+follow_gunzip(int packed)
+{
+    const struct rlimit limit = {FOLLOW_UNPACKED_BYTES_MAX,
+                                 FOLLOW_UNPACKED_BYTES_MAX};
+    int fd = memfd_create("log", MFD_CLOEXEC), status = -1;
+    pid_t pid = fd < 0 ? -1 : fork();
+
+    if (pid == 0) {
+        dup2(packed, STDIN_FILENO);
+        dup2(fd, STDOUT_FILENO);
+        signal(SIGXFSZ, SIG_IGN);
+        setrlimit(RLIMIT_FSIZE, &limit);
+        execlp("gzip", "gzip", "-dc", NULL);
+        _exit(127);
+    }
+    if (pid > 0 && waitpid(pid, &status, 0) == pid && status == 0)
+        return fd;
+    close(fd);
+    return -1;
+}
+
+/* Unpacks a file only if no cursor has read it to its end. The last four bytes
+ * of a gzip file are the size of its content. */
+static void
+follow_unpack(struct follow *f, struct follow_file *file)
+{
+    uint64_t path_hash = follow_hash(0, file->path, strlen(file->path));
+    uint32_t size = 0;
+    struct stat content;
+    int fd = -1;
+
+    (void)!pread(file->fd, &size, sizeof(size), file->st.st_size - 4);
+    file->st.st_size = 0;
+    file->packed = true;
+    if (strcmp(strrchr(file->path, '.'), ".gz") != 0)
+        return;
+    for (int i = 0; i < f->cursor_count; i++) {
+        struct follow_cursor *c = &f->cursors[i];
+
+        if (c->path_hash == path_hash && c->offset == le32toh(size)) {
+            c->taken = true;
+            file->cursor = i;
+            file->st.st_size = file->offset = c->offset;
+            return;
+        }
+    }
+    if (le32toh(size) <= FOLLOW_UNPACKED_BYTES_MAX)
+        fd = follow_gunzip(file->fd);
+    if (fd < 0)
+        return;
+    close(file->fd);
+    file->fd = fd;
+    file->st.st_size = fstat(fd, &content) < 0 ? 0 : content.st_size;
+    file->packed = false;
+}
+
 /* Several patterns, or a link, may lead to one file. */
 static void
 follow_add(struct follow *f, const char *path)
@@ -99,8 +164,12 @@ follow_add(struct follow *f, const char *path)
         f->too_many = true;
         return;
     }
+    /* A link may lead out of the directory that is watched. */
+    inotify_add_watch(f->watch, path, IN_MODIFY);
     file.fd = fd;
     fd = -1;
+    if (follow_is_compressed(path))
+        follow_unpack(f, &file);
     f->files[f->file_count++] = file;
 }
 
@@ -120,7 +189,7 @@ static void
 follow_list(struct follow *f)
 {
     static const char *const patterns[] = {FOLLOW_CONSOLE, "/data/log/*.log",
-                                           "/data/log/*.log[.-]*"};
+                                           "/data/log/*.log[!a-z]*"};
 
     while (f->file_count > 0)
         close(f->files[--f->file_count].fd);
@@ -128,8 +197,7 @@ follow_list(struct follow *f)
     for (size_t i = 0; i < ARRAY_LEN(patterns); i++)
         glob(patterns[i], i == 0 ? 0 : GLOB_APPEND, NULL, &f->found);
     for (size_t i = 0; i < f->found.gl_pathc; i++)
-        if (!follow_is_compressed(f->found.gl_pathv[i]))
-            follow_add(f, f->found.gl_pathv[i]);
+        follow_add(f, f->found.gl_pathv[i]);
     qsort(f->files, f->file_count, sizeof(*f->files), follow_compare_age);
 }
 
@@ -142,7 +210,9 @@ follow_find_cursor(struct follow *f, struct follow_file *file,
 {
     uint64_t path_hash = follow_hash(0, file->path, strlen(file->path));
 
-    for (int i = 0; file->cursor == FOLLOW_NEW && i < f->cursor_count; i++) {
+    for (int i = 0;
+         !file->packed && file->cursor == FOLLOW_NEW && i < f->cursor_count;
+         i++) {
         struct follow_cursor *c = &f->cursors[i];
 
         if (c->taken ||
@@ -157,20 +227,44 @@ follow_find_cursor(struct follow *f, struct follow_file *file,
     }
 }
 
+/* A rotation that copies or compresses has a log twice for a while. The copy
+ * gets the cursor when the original is gone. */
+static bool
+follow_is_copy(const struct follow *f, const struct follow_file *file)
+{
+    int64_t size = file->st.st_size;
+
+    if (file->cursor != FOLLOW_NEW || size == 0 ||
+        !follow_is_rotated(file->path))
+        return false;
+    for (const struct follow_file *other = f->files;
+         other < f->files + f->file_count; other++)
+        if (other->cursor >= 0 && !other->packed && other->st.st_size >= size &&
+            follow_fingerprint(other->fd, size) ==
+                follow_fingerprint(file->fd, size))
+            return true;
+    return false;
+}
+
 /* Returns whether a log has news. */
 static bool
 follow_look(struct follow *f)
 {
     bool any = false;
 
-    follow_list(f);
     for (int i = 0; i < f->cursor_count; i++)
         f->cursors[i].taken = false;
+    follow_list(f);
     for (enum follow_fit fit = 0; fit < FIT_COUNT; fit++)
         for (size_t i = 0; i < f->file_count; i++)
             follow_find_cursor(f, &f->files[i], fit);
-    for (size_t i = 0; i < f->file_count; i++)
-        any |= f->files[i].st.st_size > f->files[i].offset;
+    for (size_t i = 0; i < f->file_count; i++) {
+        struct follow_file *file = &f->files[i];
+
+        if (follow_is_copy(f, file))
+            file->st.st_size = 0;
+        any |= file->st.st_size > file->offset;
+    }
     return any;
 }
 
@@ -187,6 +281,10 @@ follow_print_logs(struct follow *f)
             wanted == 0 ? 0 : pread(file->fd, f->bytes, wanted, file->offset);
         size_t len = n < 0 ? 0 : (size_t)n;
 
+        if (file->packed && file->cursor == FOLLOW_NEW)
+            follow_print_header(FOLLOW_UNREADABLE, 0, 0, 0, 0, file->path);
+        if (file->cursor == FOLLOW_NEW && more == 0)
+            continue;
         follow_print_header(
             file->cursor, file->offset, len, more - (int64_t)len,
             len == 0 && file->offset > 0
@@ -264,6 +362,7 @@ harm_follow(int64_t wait_ms, struct error *err)
     struct follow_cursor c = {0};
     bool any;
 
+    f.watch = watch;
     while (f.cursor_count < FOLLOW_FILES_MAX &&
            scanf("%" SCNd64 " %" SCNx64 " %" SCNx64, &c.offset, &c.fingerprint,
                  &c.path_hash) == 3)
@@ -272,7 +371,6 @@ harm_follow(int64_t wait_ms, struct error *err)
      * a watch the wait takes its full time. */
     inotify_add_watch(watch, HARM_DIR, IN_ATTRIB); /* the driver ends it */
     inotify_add_watch(watch, "/data/log", IN_MODIFY | IN_MOVED_TO);
-    inotify_add_watch(watch, FOLLOW_CONSOLE, IN_MODIFY);
     inotify_add_watch(watch, FOLLOW_ASSERTIONS_DIR, IN_MODIFY);
     any = follow_all_assertions(&f);
     if (!follow_look(&f) && !any && wait_ms > 0 &&

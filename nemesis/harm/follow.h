@@ -15,17 +15,20 @@
  *   CURSOR OFFSET BYTES LEFT FINGERPRINT LENGTH-OF-PATH
  *
  * CURSOR counts the lines of the input from 0. With an OFFSET of 0 the file is
- * read again from its start. LEFT bytes did not fit into this answer.
+ * read again from its start. LEFT bytes did not fit into this answer. For a
+ * file that gzip has compressed, all numbers are those of its content.
  */
 #ifndef ORDEAL_NEMESIS_HARM_FOLLOW_H
 #define ORDEAL_NEMESIS_HARM_FOLLOW_H
 
-#include <stddef.h>
+#include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 
 #define FOLLOW_FILES_MAX 512
 #define FOLLOW_FILE_BYTES_MAX (1u << 20)   /* of one file in one answer */
 #define FOLLOW_ANSWER_BYTES_MAX (4u << 20) /* of all files */
+#define FOLLOW_UNPACKED_BYTES_MAX (128u << 20)
 #define FOLLOW_CONSOLE "/data/console"
 
 /* Instead of a cursor. */
@@ -35,7 +38,17 @@ enum {
     FOLLOW_ASSERTIONS = -2,
     FOLLOW_EMPTY_ASSERTIONS = -3, /* such a file exists, but is empty */
     FOLLOW_TOO_MANY = -4,         /* files */
+    FOLLOW_UNREADABLE = -5,       /* the log at this path */
 };
+
+/* Whether a log has a name such as "a.log.1", which only a rotation gives. */
+static inline bool
+follow_is_rotated(const char *path)
+{
+    const char *dot = strrchr(path, '.');
+
+    return dot != NULL && strcmp(dot, ".log") != 0;
+}
 
 /* FNV-1a. 'hash' is that of the bytes before, or 0. */
 static inline uint64_t

@@ -34,7 +34,6 @@
 #define PROGRAM_GRACE_NS (1 * NS_PER_S)
 /* Libraries print notices when they are loaded, before the greeting. */
 #define PROGRAM_NOTICES_MAX 100
-#define PROGRAM_AFTER_NOTICE_NS (5 * NS_PER_S)
 #define PROGRAM_ERROR_MAX 64 /* of the name of an error */
 #define PROGRAM_REQUEST_MAX 1024
 
@@ -155,6 +154,8 @@ program_complaint(const struct program_client *pc, enum talk_outcome outcome,
 static int
 program_greet(struct program_client *pc, unsigned node, struct error *err)
 {
+    int64_t deadline_ns =
+        clock_now_ns(clock_monotonic()) + PROGRAM_START_TIMEOUT_NS;
     enum talk_outcome outcome = program_talk(
         pc,
         json_pack("{s:i, s:I, s:s?, s:o}", "protocol", PROGRAM_PROTOCOL,
@@ -169,13 +170,10 @@ program_greet(struct program_client *pc, unsigned node, struct error *err)
          i++) {
         json = json_loadb(buf_text(&pc->answer), pc->answer.len,
                           JSON_REJECT_DUPLICATES, NULL);
-        if (json_object_get(json, "protocol") != NULL)
+        if (json_is_object(json))
             break;
         json_decref(TAKE(json));
-        outcome =
-            talk_ask(&pc->talk, "",
-                     clock_now_ns(clock_monotonic()) + PROGRAM_AFTER_NOTICE_NS,
-                     &pc->answer);
+        outcome = talk_ask(&pc->talk, "", deadline_ns, &pc->answer);
     }
     pc->greeted = json_get_int(json, "protocol") == PROGRAM_PROTOCOL;
     if (pc->greeted)

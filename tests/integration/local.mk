@@ -57,6 +57,8 @@ EXTRA_test_replica_recovery_DEPENDENCIES = ordeal-replica
 
 TESTS += %D%/mongodb-errors.py %D%/crash-reports.sh
 EXTRA_DIST += %D%/mongodb-errors.py %D%/crash-reports.sh %D%/false-verdicts.sh
+TESTS += %D%/logs-to-the-end.sh
+EXTRA_DIST += %D%/logs-to-the-end.sh
 EXTRA_DIST += %D%/diagnosis.sh %D%/threads.sh %D%/threads.yaml
 
 TESTS += %D%/by-hand.sh %D%/shell.sh

@@ -104,7 +104,7 @@ exception_end(struct log_draft *d)
             !d->explained &&
             (r->uncaught || (!handled && exception_is(r->text, invariant)));
     r->suspect = !d->unfinished &&
-                 (r->serious || !(d->explained || text_names_outage(r->text)));
+                 (r->serious || !(d->explained || log_is_outage(r->text)));
 }
 
 /* ---- Python ---- */

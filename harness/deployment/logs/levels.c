@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The level of a log line: a field of JSON or logfmt, or a word in the line's
- * prefix. The same letters inside a message or a name are no level.
+ * prefix. The same letters inside a message or a name are no level. The message
+ * is what follows the level and the logger's other fields.
  */
 #include "config.h"
 
 #include <ctype.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
+#include "base/buf.h"
 #include "base/cleanup.h"
 #include "harness/deployment/logs/syntax.h"
 
@@ -118,20 +121,95 @@ level_of_word(const char *line, const char *word, size_t len)
                : LOG_LEVEL_NONE;
 }
 
+/* 'ret_end' gets the end of the level's word, or the line if it has none. */
+static enum log_level
+level_of_text(const char *line, const char **ret_end)
+{
+    for (const char *at = line; *at != '\0' && at < line + LEVEL_PREFIX_MAX;) {
+        size_t len = level_word_len(at);
+        enum log_level level = len > 0 && !isdigit((unsigned char)*at)
+                                   ? level_of_word(line, at, len)
+                                   : LOG_LEVEL_NONE;
+
+        at += len > 0 ? len : 1;
+        if (level != LOG_LEVEL_NONE) {
+            *ret_end = *at == '=' ? at + strcspn(at, " ") : at;
+            return level;
+        }
+    }
+    *ret_end = line;
+    return LOG_LEVEL_NONE;
+}
+
 enum log_level
 log_level_of(const char *line)
 {
-    enum log_level level = LOG_LEVEL_NONE;
+    return line[0] == '{' ? level_of_json(line) : level_of_text(line, &line);
+}
 
-    if (line[0] == '{')
-        return level_of_json(line);
-    for (const char *at = line; level == LOG_LEVEL_NONE && *at != '\0' &&
-                                at < line + LEVEL_PREFIX_MAX;) {
-        size_t len = level_word_len(at);
+/* ---- the message ---- */
 
-        if (len > 0 && !isdigit((unsigned char)*at))
-            level = level_of_word(line, at, len);
-        at += len > 0 ? len : 1;
+/* Returns the length of a thread in brackets, a time, a logger such as
+ * "db.Log" or a place such as "log.cc:12]". Returns 0 for other text. */
+static size_t
+level_field_len(const char *text)
+{
+    size_t len = 0, depth = 0;
+    bool letters = false, joined = false;
+
+    if (*text == '[' || *text == '<') {
+        do
+            depth += (size_t)((text[len] == '[' || text[len] == '<') -
+                              (text[len] == ']' || text[len] == '>'));
+        while (text[++len] != '\0' && depth > 0);
+        return depth == 0 ? len : 0;
     }
-    return level;
+    for (; text[len] != '\0' && strchr(" \t]", text[len]) == NULL; len++) {
+        if (strchr("=\"'(", text[len]) != NULL)
+            return 0;
+        letters |= isalpha((unsigned char)text[len]) != 0;
+        joined |= (text[len] == '.' && isalpha((unsigned char)text[len + 1])) ||
+                  log_starts(text + len, "::");
+    }
+    return (joined || !letters) && memmem(text, len, "Exception", 9) == NULL &&
+                   memmem(text, len, "Error", 5) == NULL
+               ? len
+               : 0;
+}
+
+static void
+level_append_fields(const json_t *object, struct buf *out)
+{
+    static const char *const keys[] = {"msg",   "message", "@message", "event",
+                                       "error", "err",     "reason"};
+
+    for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
+        const json_t *value = json_object_get(object, keys[i]);
+        CLEANUP_FREE char *dump = json_dumps(value, JSON_COMPACT);
+        const char *text = dump != NULL ? dump : json_string_value(value);
+
+        if (text != NULL)
+            buf_printf(out, "%s%.*s", out->len > 0 ? ": " : "",
+                       (int)MIN(strcspn(text, "\n"), LOG_SCAN_LINE_MAX), text);
+    }
+}
+
+void
+log_message_of(const char *line, char ret[static LOG_SCAN_LINE_MAX])
+{
+    json_auto_t *json = line[0] == '{' ? json_loads(line, 0, NULL) : NULL;
+    CLEANUP(buf_release) struct buf fields = {.max = 16 * LOG_SCAN_LINE_MAX};
+    const char *at = line;
+
+    level_append_fields(json, &fields);
+    level_append_fields(json_object_get(json, "attr"), &fields);
+    level_append_fields(json_object_get(json, "fields"), &fields);
+    if (line[0] != '{') {
+        level_of_text(line, &at);
+        for (size_t len = 1; len > 0; at += len) {
+            at += strspn(at, " \t]>:|-");
+            len = level_field_len(at);
+        }
+    }
+    log_copy(ret, fields.len > 0 ? buf_text(&fields) : *at != '\0' ? at : line);
 }

@@ -2,7 +2,7 @@
 /*
  * The crash reports of C, C++, Go, Rust, Erlang and Elixir. Each has a first
  * line that no routine message resembles, so each is a finding, unless it is a
- * panic over an error that a fault causes.
+ * panic over an error that a fault causes. A doubtful line is a suspect.
  */
 #include "config.h"
 
@@ -49,8 +49,9 @@ panic_in_preamble(struct log_draft *d, const char *line)
 static void
 panic_end(struct log_draft *d)
 {
-    d->report.finding = strcmp(d->report.kind, "panic") != 0 ||
-                        !log_names_fault(d->report.text);
+    d->report.suspect = d->doubtful;
+    d->report.finding = !d->doubtful && (strcmp(d->report.kind, "panic") != 0 ||
+                                         !log_names_fault(d->report.text));
 }
 
 /* ---- C and C++, and the sanitizers of any language ---- */
@@ -64,17 +65,24 @@ native_is_undefined_behavior(const char *line)
     return at != NULL && at > line && isdigit((unsigned char)at[-1]);
 }
 
-/* "SAML assertion failed" is a message about something else. */
+/* Whether "assertion failed" may be about something else, as in "SAML assertion
+ * failed": it has a word before it, and no expression or place after it. */
 static bool
-native_is_prose(const char *line, const char *at)
+native_is_prose(const char *line)
 {
-    static const char *const qualifiers[] = {"internal", "invariant", "runtime",
-                                             "check", NULL};
-    const char *word;
+    static const char *const qualifiers[] = {"internal ", "invariant ",
+                                             "runtime ", "debug ", NULL};
+    static const char *const verbs[] = {"ssertion failed to ",
+                                        "ssertion failed valid",
+                                        "ssertion failed verif", NULL};
+    const char *at = strstr(line, "ssertion fail"), *word;
 
-    if (log_level_of(line) == LOG_LEVEL_INFO)
+    if (at == NULL || at == line)
+        return false;
+    if (log_starts_any(at, verbs))
         return true;
-    if (!log_starts(at, "ssertion fail") || at - line < 3 || at[-2] != ' ')
+    if (at - line < 3 || at[-2] != ' ' || strpbrk(at, "(<>!`") != NULL ||
+        strstr(at, "==") != NULL)
         return false;
     for (word = at - 2; word > line && isalpha((unsigned char)word[-1]);)
         word--;
@@ -82,7 +90,7 @@ native_is_prose(const char *line, const char *at)
         if (strncasecmp(word, *q, strlen(*q)) == 0)
             return false;
     return word < at - 2 && (word == line || word[-1] == ' ') &&
-           log_level_named(word, (size_t)(at - 2 - word)) == LOG_LEVEL_NONE;
+           log_level_named(word, (size_t)(at - 2 - word)) < LOG_LEVEL_WARNING;
 }
 
 static const char *
@@ -113,13 +121,9 @@ native_kind(const char *line)
                                strstr(line, "WARNING: ") != NULL)) ||
         native_is_undefined_behavior(line) || log_starts_any(line, heap))
         return "sanitizer";
-    for (size_t i = 0; i < ARRAY_LEN(patterns); i++) {
-        const char *at = strstr(line, patterns[i].text);
-
-        if (at != NULL && (strcmp(patterns[i].kind, "assertion") != 0 ||
-                           !native_is_prose(line, at)))
+    for (size_t i = 0; i < ARRAY_LEN(patterns); i++)
+        if (strstr(line, patterns[i].text) != NULL)
             return patterns[i].kind;
-    }
     return NULL;
 }
 
@@ -127,11 +131,20 @@ static bool
 native_begin(struct log_draft *d, const char *line)
 {
     const char *kind = native_kind(line);
+    bool prose, routine;
 
+    if (kind == NULL)
+        return false;
+    prose = native_is_prose(line);
+    routine = strstr(line, "ssertion fail") != NULL &&
+              log_level_of(line) == LOG_LEVEL_INFO;
+    if (prose && routine)
+        return false;
+    d->doubtful = prose || routine;
     /* UndefinedBehaviorSanitizer prints no stack by default. */
-    d->in_stack |= kind != NULL && strstr(line, "Sanitizer: ") == NULL &&
-                   strstr(line, "DATA RACE") == NULL;
-    return kind != NULL && panic_open(d, kind, line);
+    d->in_stack = strstr(line, "Sanitizer: ") == NULL &&
+                  strstr(line, "DATA RACE") == NULL;
+    return panic_open(d, kind, line);
 }
 
 /* "#1 0x4096 in wal_append /src/wal.c:9:41", or "main.apply()" of Go. */
@@ -216,7 +229,14 @@ go_begin(struct log_draft *d, const char *line)
 {
     const char *text = go_find_panic(line);
 
-    return text != NULL && panic_open(d, "panic", text);
+    if (text == NULL)
+        return false;
+    /* Some programs recover from this by design when they shut down. */
+    d->doubtful = text != line && strstr(text, " closed channel") != NULL &&
+                  !log_starts(text, "http: ") &&
+                  (log_level_of(line) == LOG_LEVEL_INFO ||
+                   log_level_of(line) == LOG_LEVEL_WARNING);
+    return panic_open(d, "panic", text);
 }
 
 /* A frame is "main.(*log).apply(0xc000, 0x7)" and an indented path. */
@@ -307,6 +327,18 @@ erlang_find_crash(const char *line)
     return at == NULL ? NULL : strstr(at, "with exit value:");
 }
 
+bool
+log_is_erlang_detail(const char *line)
+{
+    const char *pid = strstr(line, "] <0.");
+    const char *rest = pid == NULL ? NULL : strchr(pid, '>');
+
+    return (line[0] == '=' && strstr(line, " REPORT====") != NULL) ||
+           (rest != NULL &&
+            (log_starts(rest, ">  ") || log_starts(rest, "> **") ||
+             *log_trim(rest + 1) == '\0'));
+}
+
 /* Processes crash by design when a peer, a socket or a table is gone. Only a
  * runtime error with none of these in its reason is a finding. */
 static void
@@ -315,14 +347,14 @@ erlang_take_reason(struct log_draft *d, const char *text)
     /* clang-format off */
     static const char *const bugs[] = {
         "exception error: ", "badmatch", "badarg", "badarith", "badkey",
-        "badmap", "_clause", "{undef,", "{assert", "error: {", NULL};
+        "badmap", "_clause", "{undef,", "{assert", NULL};
     static const char *const gone[] = {
         "{error,", "nodedown", "noproc", "noconnection", "timeout", "shutdown",
-        "closed", "killed", "badrpc", "'EXIT'", "aborted", " ets:", "{ets,", "{:error,", ":ets.",
-        NULL};
+        "closed", "killed", "badrpc", "'EXIT'", "aborted", " ets:", "{ets,",
+        "{:error,", ":ets.", NULL};
     /* clang-format on */
 
-    d->uncaught |= log_has_any(text, bugs);
+    d->uncaught |= log_has_any(text, bugs) || log_starts(text, "error: ");
     d->explained |= log_has_any(text, gone);
 }
 
@@ -368,7 +400,7 @@ static void
 erlang_end(struct log_draft *d)
 {
     d->report.finding = d->uncaught && !d->explained;
-    d->report.suspect = !d->explained;
+    d->report.suspect = !d->explained && !log_is_outage(d->report.text);
 }
 
 const struct log_syntax log_syntax_erlang = {

@@ -19,6 +19,8 @@
 #define SCAN_QUOTE_HEAD 2
 #define SCAN_PLAIN_MAX 4096
 #define SCAN_JSON_DEPTH_MAX 4
+/* How long an error line waits for its stack. */
+#define SCAN_STACK_FOLLOWS_NS (500 * NS_PER_MS)
 
 struct log_scan {
     const struct crash_rules *rules;
@@ -29,9 +31,9 @@ struct log_scan {
     bool fatal, ignored; /* the system's patterns match one of its lines */
     enum log_level record_level;
     /* An error line waits here, since a stack may follow that says more. */
-    char error[LOG_SCAN_LINE_MAX];
+    char error[LOG_SCAN_LINE_MAX], error_message[LOG_SCAN_LINE_MAX];
     unsigned error_age; /* lines after it */
-    int64_t last_ns;
+    int64_t error_ns, last_ns;
 };
 
 static const struct log_syntax *const scan_syntaxes[] = {
@@ -121,20 +123,37 @@ scan_end_error(struct log_scan *s)
     r = xcalloc(1, sizeof(*r));
     r->kind = "error";
     r->suspect = true;
-    log_copy(r->text, s->error);
+    log_copy(r->text, s->error_message);
     log_copy(r->quote[r->quote_count++], s->error);
     s->error[0] = '\0';
     s->sink(s->ctx, r);
 }
 
+bool
+log_is_outage(const char *message)
+{
+    static const char *const damage[] = {
+        "corrupt",       "checksum",        "crc",
+        "inconsisten",   "invariant",       "diverg",
+        "hash mismatch", "digest mismatch", NULL};
+
+    return text_names_outage(message) && !text_has_phrase(message, damage);
+}
+
 static void
 scan_error_line(struct log_scan *s, const char *line)
 {
-    if (log_level_of(line) != LOG_LEVEL_ERROR || text_names_outage(line) ||
-        crash_rules_ignore(s->rules, line))
+    char message[LOG_SCAN_LINE_MAX];
+
+    if (log_level_of(line) != LOG_LEVEL_ERROR || log_is_erlang_detail(line))
         return;
     scan_end_error(s);
+    log_message_of(line, message);
+    if (log_is_outage(message) || crash_rules_ignore(s->rules, line))
+        return;
     log_copy(s->error, line);
+    log_copy(s->error_message, message);
+    s->error_ns = s->last_ns;
     s->error_age = 0;
 }
 
@@ -249,6 +268,8 @@ log_scan_line(struct log_scan *s, const char *line, int64_t now_ns)
     char plain[SCAN_PLAIN_MAX];
 
     s->last_ns = now_ns;
+    if (now_ns - s->error_ns >= SCAN_STACK_FOLLOWS_NS)
+        scan_end_error(s);
     if (json == NULL) {
         scan_line(s, scan_strip_colors(line, plain));
         return;
@@ -267,10 +288,10 @@ log_scan_line(struct log_scan *s, const char *line, int64_t now_ns)
 void
 log_scan_idle(struct log_scan *s, int64_t now_ns)
 {
-    if (s->draft.unfinished || now_ns - s->last_ns < LOG_SCAN_QUIET_NS)
-        return;
-    scan_end(s);
-    scan_end_error(s);
+    if (now_ns - s->error_ns >= SCAN_STACK_FOLLOWS_NS)
+        scan_end_error(s);
+    if (!s->draft.unfinished && now_ns - s->last_ns >= LOG_SCAN_QUIET_NS)
+        scan_end(s);
 }
 
 struct log_scan *

@@ -13,10 +13,10 @@
 
 #include "base/buf.h"
 
-#define LOG_STREAM_LINE_MAX (1u << 20) /* a JSON line can hold a whole stack   \
-                                        */
-#define LOG_STREAM_REMEMBERED_MAX (4u << 20) /* lines; later ones can repeat   \
-                                              */
+/* A JSON line can hold a whole stack. */
+#define LOG_STREAM_LINE_MAX (1u << 20)
+/* Lines after these can be delivered twice. */
+#define LOG_STREAM_REMEMBERED_MAX (4u << 20)
 
 /* The sink may change the line. */
 typedef void log_stream_sink(void *ctx, struct buf *line);

@@ -18,6 +18,8 @@ enum log_level {
 };
 
 enum log_level log_level_of(const char *line);
+/* Copies what the line says, without its time, level, thread and logger. */
+void log_message_of(const char *line, char ret[static LOG_SCAN_LINE_MAX]);
 enum log_level log_level_named(const char *word, size_t len); /* in any case */
 
 /* A report that is being read. */
@@ -33,6 +35,7 @@ struct log_draft {
     bool in_stack;   /* the syntax has seen frames */
     bool unfinished; /* more must come, however late */
     bool whole;      /* its first line is all of it */
+    bool doubtful;   /* routine messages look alike, so it is a suspect */
     bool top_level;  /* Python: its stack begins in a module */
     bool chained;    /* Python: another traceback belongs to it */
     bool uncaught;   /* it ended a thread, a task or a process */
@@ -56,8 +59,15 @@ extern const struct log_syntax log_syntax_native, log_syntax_go,
 /* Whether the line begins a report of C, C++, Go, Rust or Erlang. */
 bool log_begins_panic(const char *line);
 
+/* Whether the line is the heading of an Erlang report, or one of its details
+ * behind the logger's prefix. */
+bool log_is_erlang_detail(const char *line);
+
 /* Whether the text has an operating system error that faults cause. */
 bool log_names_fault(const char *text);
+
+/* Whether a healthy system can say this under faults. */
+bool log_is_outage(const char *message);
 
 /* The lists end with NULL. */
 bool log_has_any(const char *text, const char *const words[]); /* in any case */

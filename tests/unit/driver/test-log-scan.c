@@ -7,6 +7,7 @@
 #include "base/file.h"
 #include "base/rng.h"
 #include "harness/deployment/logs/scan.h"
+#include "harness/deployment/logs/stream.h"
 #include "tests/lib/tap.h"
 
 static char *samples;
@@ -17,12 +18,13 @@ static void
 take(void *ctx, const struct log_report *r)
 {
     last = *r;
-    if (r->finding)
-        buf_printf(&found, ">>> %s | %s |%s%s\n", r->kind, r->text,
+    if (r->finding || r->suspect)
+        buf_printf(&found, ">>> %s%s | %s |%s%s\n",
+                   r->suspect ? "suspect " : "", r->kind, r->text,
                    r->frame[0] == '\0' ? "" : " ", r->frame);
 }
 
-/* Returns the findings in the format of crash-reports.txt. */
+/* Returns the findings and suspects in the format of crash-reports.txt. */
 static const char *
 scan(const char *params, const char *text)
 {
@@ -148,7 +150,52 @@ test_damaged_logs(void)
     }
 }
 
-/* With arguments, prints the findings in these log files. */
+static void
+take_line(void *ctx, struct buf *line)
+{
+    buf_printf(ctx, "%s\n", buf_text(line));
+}
+
+static void
+feed(struct log_stream *s, const struct buf *log, struct rng *rng,
+     struct buf *out)
+{
+    for (size_t at = 0, len; at < log->len; at += len) {
+        len = 1 + rng_below(rng, log->len - at);
+        log_stream_take(s, log->data + at, len, take_line, out);
+    }
+}
+
+/* A log loses its end, grows, and is read again from its start. */
+static void
+test_each_line_is_delivered_once(void)
+{
+    struct rng rng;
+
+    rng_init(&rng, 1);
+    for (unsigned trial = 0; trial < 200; trial++) {
+        CLEANUP(buf_release) struct buf log = {.max = 1 << 20};
+        CLEANUP(buf_release) struct buf all = {.max = 1 << 20};
+        CLEANUP(buf_release) struct buf out = {.max = 1 << 20};
+        CLEANUP(log_stream_release) struct log_stream s = {0};
+
+        for (unsigned boot = 0; boot < 5; boot++) {
+            for (uint64_t i = rng_below(&rng, 20); i > 0; i--) {
+                buf_printf(&all, "%u %d\n", boot, (int)i);
+                buf_append(&log, "\0\0", rng_below(&rng, 3));
+                buf_printf(&log, "%u %d%s\n", boot, (int)i, i % 2 ? "\r" : "");
+            }
+            feed(&s, &log, &rng, &out);
+            log_stream_rewind(&s, take_line, &out);
+            log.len = rng_below(&rng, log.len + 1);
+            while (log.len > 0 && log.data[log.len - 1] != '\n')
+                log.len--;
+        }
+        CHECK_STR(buf_text(&out), buf_text(&all));
+    }
+}
+
+/* With arguments, prints the findings and suspects of these log files. */
 int
 main(int argc, char *argv[])
 {
@@ -172,6 +219,7 @@ main(int argc, char *argv[])
     RUN(test_wrong_rules_are_refused);
     RUN(test_a_quiet_log_ends_only_a_whole_report);
     RUN(test_damaged_logs);
+    RUN(test_each_line_is_delivered_once);
     free(samples);
     buf_release(&found);
     return tap_done();
