@@ -46,7 +46,7 @@ struct logs_file {
     struct logs_node *node;
     enum node_logs_event event;
     char *name; /* its first one, which a rotation does not change */
-    uint64_t path_hash, fingerprint;
+    uint64_t id, fingerprint;
     int64_t offset, left; /* bytes that were read, and that wait */
     int64_t owed;         /* of those that waited when the run ended */
     bool listed;          /* in the last answer */
@@ -154,7 +154,7 @@ logs_add_file(struct logs_node *n, const char *path, size_t len)
 /* Another file has the path of files[index] now. The old content keeps a
  * cursor, since it may turn up under another name. */
 static struct logs_file *
-logs_replace_file(struct logs_node *n, size_t index)
+logs_replace_file(struct logs_node *n, size_t index, bool rotated)
 {
     struct logs_file *f, *old;
 
@@ -165,8 +165,8 @@ logs_replace_file(struct logs_node *n, size_t index)
     *old = *f;
     old->name = xstrdup(f->name);
     old->stream = (struct log_stream){0};
-    old->path_hash = 0;
-    old->replaced = n->answers;
+    old->id = 0;
+    old->replaced = rotated ? 0 : n->answers;
     f->owed = 0;
     return f;
 }
@@ -185,13 +185,15 @@ logs_count_loss(struct logs_node *n, const struct logs_file *f)
 static void
 logs_forget_files(struct logs_node *n)
 {
-    for (size_t i = n->file_count;
-         i-- > 0 && n->file_count > FOLLOW_FILES_MAX;) {
-        if (n->files[i].listed)
+    for (size_t i = 0; i < n->file_count && n->file_count > FOLLOW_FILES_MAX;) {
+        if (n->files[i].listed) {
+            i++;
             continue;
+        }
         logs_count_loss(n, &n->files[i]);
         logs_end_file(&n->files[i]);
-        n->files[i] = n->files[--n->file_count];
+        memmove(&n->files[i], &n->files[i + 1],
+                (--n->file_count - i) * sizeof(*n->files));
     }
 }
 
@@ -199,7 +201,7 @@ logs_forget_files(struct logs_node *n)
 struct logs_part {
     int cursor;
     int64_t offset, left;
-    uint64_t fingerprint;
+    uint64_t fingerprint, id;
     size_t len, path_len;
     const char *path;
 };
@@ -213,22 +215,24 @@ logs_take_part(struct logs_node *n, const struct logs_part *p)
                           : p->cursor >= 0 && (size_t)p->cursor < n->file_count
                               ? &n->files[p->cursor]
                               : NULL;
+    CLEANUP_FREE char *path = xasprintf("%.*s", (int)p->path_len, p->path);
+    bool rotated = follow_is_rotated(path);
 
     n->empty_assertions |= p->cursor == FOLLOW_EMPTY_ASSERTIONS;
     n->too_many |= p->cursor == FOLLOW_TOO_MANY;
     n->packed += p->cursor == FOLLOW_UNREADABLE;
     if (f == NULL)
         return;
-    n->rotated |= p->cursor == FOLLOW_NEW && follow_is_rotated(f->name);
     if (p->cursor >= 0 && p->offset != f->offset)
-        f = logs_replace_file(n, (size_t)p->cursor);
+        f = logs_replace_file(n, (size_t)p->cursor, rotated);
+    n->rotated |= rotated && p->offset == 0 && p->len > 0;
     log_stream_take(&f->stream, p->path + p->path_len, p->len, logs_put_line,
                     f);
     f->offset = p->offset + (int64_t)p->len;
     f->left = p->left + (f == &n->assertions ? f->left : 0);
     f->owed -= (int64_t)p->len;
     f->fingerprint = p->fingerprint;
-    f->path_hash = follow_hash(0, p->path, p->path_len);
+    f->id = p->id;
     f->listed = true;
     f->rotated_away = false;
     n->behind |= p->left > 0 && p->len > 0;
@@ -251,9 +255,10 @@ logs_read(struct logs_node *n, const struct buf *said)
         char header[128];
 
         snprintf(header, sizeof(header), "%.*s", (int)(newline - at), at);
-        if (sscanf(header, "%d %" SCNd64 " %zu %" SCNd64 " %" SCNx64 " %zu",
-                   &p.cursor, &p.offset, &p.len, &p.left, &p.fingerprint,
-                   &p.path_len) != 6 ||
+        if (sscanf(header,
+                   "%d %" SCNd64 " %zu %" SCNd64 " %" SCNx64 " %" SCNx64 " %zu",
+                   &p.cursor, &p.offset, &p.len, &p.left, &p.fingerprint, &p.id,
+                   &p.path_len) != 7 ||
             p.path_len > (size_t)(end - p.path) ||
             p.len > (size_t)(end - p.path) - p.path_len)
             break;
@@ -289,8 +294,7 @@ logs_ask(struct logs_node *n, const char *wait_ms)
 
     for (size_t i = 0; i < n->file_count; i++)
         buf_printf(&cursors, "%" PRId64 " %" PRIx64 " %" PRIx64 "\n",
-                   n->files[i].offset, n->files[i].fingerprint,
-                   n->files[i].path_hash);
+                   n->files[i].offset, n->files[i].fingerprint, n->files[i].id);
     options.input = buf_text(&cursors);
     options.input_len = cursors.len;
     exec_result_init(&result);

@@ -30,12 +30,13 @@
 
 struct follow_cursor {
     int64_t offset;
-    uint64_t fingerprint, path_hash;
+    uint64_t fingerprint, id;
     bool taken;
 };
 
 struct follow_file {
     const char *path;
+    uint64_t id;
     int fd;
     struct stat st;
     int cursor; /* or FOLLOW_NEW */
@@ -56,10 +57,13 @@ struct follow {
 
 static void
 follow_print_header(int cursor, int64_t offset, size_t len, int64_t left,
-                    uint64_t fingerprint, const char *path)
+                    uint64_t fingerprint, const struct follow_file *file)
 {
-    printf("%d %" PRId64 " %zu %" PRId64 " %" PRIx64 " %zu\n%s", cursor, offset,
-           len, left, fingerprint, strlen(path), path);
+    const char *path = file == NULL ? "" : file->path;
+
+    printf("%d %" PRId64 " %zu %" PRId64 " %" PRIx64 " %" PRIx64 " %zu\n%s",
+           cursor, offset, len, left, fingerprint, file == NULL ? 0 : file->id,
+           strlen(path), path);
 }
 
 /* ---- logs ---- */
@@ -112,17 +116,18 @@ follow_gunzip(int packed)
     return -1;
 }
 
-/* Unpacks a file only if no cursor has read it to its end. The last four bytes
- * of a gzip file are the size of its content. */
+/* Unpacks a file only if no cursor has read it to its end. A gzip file ends
+ * with the checksum and the size of its content. */
 static void
 follow_unpack(struct follow *f, struct follow_file *file)
 {
-    uint64_t path_hash = follow_hash(0, file->path, strlen(file->path));
-    uint32_t size = 0;
+    uint32_t trailer[2] = {0}, size;
     struct stat content;
     int fd = -1;
 
-    (void)!pread(file->fd, &size, sizeof(size), file->st.st_size - 4);
+    (void)!pread(file->fd, trailer, sizeof(trailer), file->st.st_size - 8);
+    size = le32toh(trailer[1]);
+    file->id = follow_hash(0, (const char *)trailer, sizeof(trailer));
     file->st.st_size = 0;
     file->packed = true;
     if (strcmp(strrchr(file->path, '.'), ".gz") != 0)
@@ -130,14 +135,14 @@ follow_unpack(struct follow *f, struct follow_file *file)
     for (int i = 0; i < f->cursor_count; i++) {
         struct follow_cursor *c = &f->cursors[i];
 
-        if (c->path_hash == path_hash && c->offset == le32toh(size)) {
+        if (c->id == file->id && c->offset == size) {
             c->taken = true;
             file->cursor = i;
             file->st.st_size = file->offset = c->offset;
             return;
         }
     }
-    if (le32toh(size) <= FOLLOW_UNPACKED_BYTES_MAX)
+    if (size <= FOLLOW_UNPACKED_BYTES_MAX)
         fd = follow_gunzip(file->fd);
     if (fd < 0)
         return;
@@ -151,7 +156,9 @@ follow_unpack(struct follow *f, struct follow_file *file)
 static void
 follow_add(struct follow *f, const char *path)
 {
-    struct follow_file file = {.path = path, .cursor = FOLLOW_NEW};
+    struct follow_file file = {.path = path,
+                               .id = follow_hash(0, path, strlen(path)),
+                               .cursor = FOLLOW_NEW};
     CLEANUP_CLOSE int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 
     if (fd < 0 || fstat(fd, &file.st) < 0 || !S_ISREG(file.st.st_mode))
@@ -208,15 +215,13 @@ static void
 follow_find_cursor(struct follow *f, struct follow_file *file,
                    enum follow_fit fit)
 {
-    uint64_t path_hash = follow_hash(0, file->path, strlen(file->path));
-
     for (int i = 0;
          !file->packed && file->cursor == FOLLOW_NEW && i < f->cursor_count;
          i++) {
         struct follow_cursor *c = &f->cursors[i];
 
         if (c->taken ||
-            (fit == FIT_CONTENT ? c->offset == 0 : c->path_hash != path_hash) ||
+            (fit == FIT_CONTENT ? c->offset == 0 : c->id != file->id) ||
             (fit != FIT_PATH &&
              (c->offset > file->st.st_size ||
               c->fingerprint != follow_fingerprint(file->fd, c->offset))))
@@ -239,7 +244,7 @@ follow_is_copy(const struct follow *f, const struct follow_file *file)
         return false;
     for (const struct follow_file *other = f->files;
          other < f->files + f->file_count; other++)
-        if (other->cursor >= 0 && !other->packed && other->st.st_size >= size &&
+        if (other != file && !other->packed && other->st.st_size >= size &&
             follow_fingerprint(other->fd, size) ==
                 follow_fingerprint(file->fd, size))
             return true;
@@ -282,7 +287,7 @@ follow_print_logs(struct follow *f)
         size_t len = n < 0 ? 0 : (size_t)n;
 
         if (file->packed && file->cursor == FOLLOW_NEW)
-            follow_print_header(FOLLOW_UNREADABLE, 0, 0, 0, 0, file->path);
+            follow_print_header(FOLLOW_UNREADABLE, 0, 0, 0, 0, file);
         if (file->cursor == FOLLOW_NEW && more == 0)
             continue;
         follow_print_header(
@@ -290,12 +295,12 @@ follow_print_logs(struct follow *f)
             len == 0 && file->offset > 0
                 ? f->cursors[file->cursor].fingerprint
                 : follow_fingerprint(file->fd, file->offset + (int64_t)len),
-            file->path);
+            file);
         fwrite(f->bytes, 1, len, stdout);
         room -= len;
     }
     if (f->too_many)
-        follow_print_header(FOLLOW_TOO_MANY, 0, 0, 0, 0, "");
+        follow_print_header(FOLLOW_TOO_MANY, 0, 0, 0, 0, NULL);
 }
 
 /* ---- assertions: each start of a service has a new file ---- */
@@ -318,7 +323,7 @@ follow_assertions(struct follow *f, const char *path, size_t room)
     if (fstat(fd, &file) < 0 || fstat(mark_fd, &done) < 0)
         return 0;
     if (file.st_size == 0)
-        follow_print_header(FOLLOW_EMPTY_ASSERTIONS, 0, 0, 0, 0, "");
+        follow_print_header(FOLLOW_EMPTY_ASSERTIONS, 0, 0, 0, 0, NULL);
     if (file.st_size < done.st_size) /* a second process truncated it */
         done.st_size = 0;
     n = pread(fd, f->bytes, wanted, done.st_size);
@@ -330,7 +335,7 @@ follow_assertions(struct follow *f, const char *path, size_t room)
         if (f->bytes[i] == '\0') /* the hole that a truncation leaves */
             f->bytes[i] = ' ';
     follow_print_header(FOLLOW_ASSERTIONS, 0, len,
-                        MAX(file.st_size - done.st_size - n, 0), 0, "");
+                        MAX(file.st_size - done.st_size - n, 0), 0, NULL);
     fwrite(f->bytes, 1, len, stdout);
     if (fflush(stdout) == 0)
         (void)!ftruncate(mark_fd, done.st_size + (off_t)len);
@@ -365,7 +370,7 @@ harm_follow(int64_t wait_ms, struct error *err)
     f.watch = watch;
     while (f.cursor_count < FOLLOW_FILES_MAX &&
            scanf("%" SCNd64 " %" SCNx64 " %" SCNx64, &c.offset, &c.fingerprint,
-                 &c.path_hash) == 3)
+                 &c.id) == 3)
         f.cursors[f.cursor_count++] = c;
     /* Watched before they are read, so that nothing comes in between. Without
      * a watch the wait takes its full time. */

@@ -5,14 +5,16 @@
  *
  * Standard input has a cursor for each file that was read before, one a line:
  *
- *   OFFSET FINGERPRINT HASH-OF-PATH
+ *   OFFSET FINGERPRINT ID
  *
  * A fingerprint covers the first and the last bytes before the offset. So a
  * cursor follows its content when the file is renamed or copied, and a file
  * that was truncated or replaced is noticed, however long it has grown since.
+ * An id is a hash of the path, or of the trailer of a gzip file.
+ *
  * The answer has a header for each file, then its path, then BYTES bytes:
  *
- *   CURSOR OFFSET BYTES LEFT FINGERPRINT LENGTH-OF-PATH
+ *   CURSOR OFFSET BYTES LEFT FINGERPRINT ID LENGTH-OF-PATH
  *
  * CURSOR counts the lines of the input from 0. With an OFFSET of 0 the file is
  * read again from its start. LEFT bytes did not fit into this answer. For a
