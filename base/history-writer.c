@@ -30,7 +30,7 @@
 #include "base/crc32c.h"
 #include "base/file.h"
 #include "base/history-format.h"
-#include "base/text/redact.h"
+#include "base/text/history-redact.h"
 
 /* A buffered append writes when this much waits: large enough to compress. */
 #define WRITER_FLUSH_BYTES (128u << 10)
@@ -211,22 +211,6 @@ put_name(struct encoder *e, const char *name)
     put_text(e, name, strlen(name), HISTORY_DICTIONARY_MAX);
 }
 
-/* No secret gets into a history, whoever has put it into an event. */
-static void
-put_redacted(struct encoder *e, const char *text, size_t len,
-             unsigned define_max)
-{
-    CLEANUP_FREE char *copy = len < REDACT_SECRET_MIN || !redact_has_secrets()
-                                  ? NULL
-                                  : memcpy(xcalloc(1, len + 1), text, len);
-
-    /* The end of a secret may have cut a character in two. */
-    if (copy != NULL && redact(copy, len) && !history_text_valid(copy, len))
-        for (size_t i = 0; i < len; i++)
-            copy[i] = (unsigned char)copy[i] < 0x80 ? copy[i] : '*';
-    put_text(e, copy == NULL ? text : copy, len, define_max);
-}
-
 static void
 put_value(struct encoder *e, const struct value *v, int depth)
 {
@@ -252,8 +236,8 @@ put_value(struct encoder *e, const struct value *v, int depth)
         put_byte(e, HISTORY_VALUE_STRING);
         if (v->string.len > VALUE_STRING_MAX && e->problem == NULL)
             e->problem = "a string is too long";
-        put_redacted(e, v->string.text, v->string.len,
-                     HISTORY_DICTIONARY_VALUES_MAX);
+        put_text(e, v->string.text, v->string.len,
+                 HISTORY_DICTIONARY_VALUES_MAX);
         return;
     case VALUE_LIST:
         if ((depth >= VALUE_DEPTH_MAX || v->list.count > VALUE_LIST_MAX) &&
@@ -281,8 +265,10 @@ check_keys(struct encoder *e, const struct fields *f)
 }
 
 static void
-put_event(struct encoder *e, const struct event *event, int64_t since_ns)
+put_event(struct encoder *e, const struct event *given, int64_t since_ns)
 {
+    CLEANUP(arena_release) struct arena a = {0};
+    const struct event *event = history_redact(&a, given);
     unsigned tag = event->kind;
 
     if (!id128_is_zero(event->operation))
@@ -307,8 +293,7 @@ put_event(struct encoder *e, const struct event *event, int64_t since_ns)
     if (tag & HISTORY_EVENT_NODE)
         put_name(e, event->node);
     if (tag & HISTORY_EVENT_ERROR)
-        put_redacted(e, event->error, strlen(event->error),
-                     HISTORY_DICTIONARY_MAX);
+        put_name(e, event->error);
     if (tag & HISTORY_EVENT_POSITION) {
         put_varint(e, event->position.term);
         put_varint(e, event->position.index);

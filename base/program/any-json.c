@@ -5,6 +5,7 @@
 
 #include "base/json-get.h"
 #include "base/program/any-json.h"
+#include "base/text/redact.h"
 
 #define ANY_JSON_MARK "json:"
 #define ANY_JSON_FLAGS (JSON_COMPACT | JSON_ENCODE_ANY | JSON_ENSURE_ASCII)
@@ -118,6 +119,53 @@ any_json_from_value(const struct value *v)
     for (size_t i = 0; i < v->list.count; i++)
         json_array_append_new(json, any_json_from_value(&v->list.items[i]));
     return json;
+}
+
+/* Returns a new reference. */
+static json_t *
+any_json_masked(json_t *json)
+{
+    json_t *ret, *item;
+    const char *key;
+    size_t i;
+
+    if (json_is_string(json)) {
+        size_t len = json_string_length(json);
+        CLEANUP_FREE char *text =
+            memcpy(xcalloc(1, len + 1), json_string_value(json), len);
+
+        redact_value(text, len);
+        return json_stringn(text, len);
+    }
+    ret = json_is_array(json)    ? json_array()
+          : json_is_object(json) ? json_object()
+                                 : json_incref(json);
+    json_array_foreach (json, i, item)
+        json_array_append_new(ret, any_json_masked(item));
+    json_object_foreach (json, key, item) {
+        CLEANUP_FREE char *name = xstrdup(key);
+
+        if (!redact_is_name(name))
+            redact_value(name, strlen(name));
+        json_object_set_new(ret, name, any_json_masked(item));
+    }
+    return ret;
+}
+
+bool
+any_json_redact(struct arena *a, const struct value *v, struct value *ret)
+{
+    CLEANUP(buf_release) struct buf text = {.max = 2 * ANY_JSON_BYTES_MAX};
+    json_auto_t *json = NULL, *masked = NULL;
+
+    if (any_json_text(v, &text))
+        json =
+            json_loads(buf_text(&text), JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
+    if (json == NULL)
+        return false;
+    masked = any_json_masked(json);
+    *ret = json_equal(json, masked) ? *v : any_json_wrap(a, masked);
+    return true;
 }
 
 json_t *

@@ -24,4 +24,8 @@ json_t *any_json_from_fields(const struct fields *f); /* new reference */
 /* Returns whether the value is such a list, and then appends its JSON. */
 bool any_json_text(const struct value *v, struct buf *out);
 
+/* The same, and then *ret is that list with redact_value() applied to the
+ * strings and keys of its JSON. */
+bool any_json_redact(struct arena *a, const struct value *v, struct value *ret);
+
 #endif

@@ -17,15 +17,17 @@
 #define REDACT_KEY_ARMOUR "PRIVATE KEY-----"
 /* Lines without key material that end a key: encrypted ones have headers. */
 #define REDACT_KEY_GAP_LINES 4u
+#define REDACT_MASKS "*#%+=@~^!?&$|;<>"
 
 struct redact_window {
     struct redact_window *next;
     unsigned char len;
+    char mask; /* of its secret, in values */
     char bytes[REDACT_WINDOW];
 };
 
 static _Atomic(struct redact_window *) redact_buckets[1u << REDACT_BUCKET_BITS];
-static atomic_uint redact_count;
+static atomic_uint redact_count, redact_secret_count;
 
 struct redact_kept {
     struct redact_kept *next;
@@ -43,37 +45,39 @@ redact_bucket(const char *bytes)
     return (size_t)(key * 0x9e3779b97f4a7c15u >> (64 - REDACT_BUCKET_BITS));
 }
 
-/* Returns the length of the longest window at the start of the text, or 0. */
-static size_t
+/* Returns the longest window at the start of the text, or NULL. */
+static const struct redact_window *
 redact_match(const char *text, size_t len)
 {
-    size_t longest = 0;
+    const struct redact_window *longest = NULL;
 
     if (len < REDACT_SECRET_MIN)
-        return 0;
+        return NULL;
     for (const struct redact_window *w = redact_buckets[redact_bucket(text)];
          w != NULL; w = w->next)
-        if (w->len > longest && w->len <= len &&
+        if ((longest == NULL || w->len > longest->len) && w->len <= len &&
             memcmp(w->bytes, text, w->len) == 0)
-            longest = w->len;
+            longest = w;
     return longest;
 }
 
 static void
-redact_add_windows(const char *secret, size_t len)
+redact_add_windows(const char *secret, size_t len, char mask)
 {
     size_t size = MIN(len, REDACT_WINDOW);
 
     for (size_t at = 0; size >= REDACT_SECRET_MIN && at + size <= len; at++) {
         _Atomic(struct redact_window *) *head =
             &redact_buckets[redact_bucket(secret + at)];
+        const struct redact_window *known = redact_match(secret + at, size);
         struct redact_window *w;
 
-        if (redact_match(secret + at, size) == size ||
+        if ((known != NULL && known->len == size) ||
             redact_count >= REDACT_WINDOWS_MAX)
             continue;
         w = xcalloc(1, sizeof(*w));
         w->len = (unsigned char)size;
+        w->mask = mask;
         memcpy(w->bytes, secret + at, size);
         while (!atomic_compare_exchange_weak(head, &w->next, w))
             ;
@@ -92,11 +96,15 @@ redact_line_len(const char *text, size_t len)
 void
 redact_add(const char *secret, size_t len)
 {
-    redact_add_windows(secret, len);
+    char mask = REDACT_MASKS[redact_secret_count % strlen(REDACT_MASKS)];
+    unsigned before = redact_count;
+
+    redact_add_windows(secret, len, mask);
     for (size_t at = 0, line; at < len; at += line + 1) {
         line = redact_line_len(secret + at, len - at);
-        redact_add_windows(secret + at, line);
+        redact_add_windows(secret + at, line, mask);
     }
+    redact_secret_count += redact_count > before;
 }
 
 bool
@@ -137,22 +145,56 @@ redact_is_kept(const char *text, size_t len, size_t at, size_t match)
     return false;
 }
 
-bool
-redact(char *text, size_t len)
+static bool
+redact_overwrite(char *text, size_t len, bool distinct)
 {
     size_t until = 0; /* bytes are overwritten late, as windows overlap */
+    char mask = '*';
 
     if (!redact_has_secrets())
         return false;
     for (size_t i = 0; i < len; i++) {
-        size_t match = redact_match(text + i, len - i);
+        const struct redact_window *w = redact_match(text + i, len - i);
 
-        if (match > 0 && !redact_is_kept(text, len, i, match))
-            until = MAX(until, i + match);
+        if (w != NULL && !redact_is_kept(text, len, i, w->len)) {
+            until = MAX(until, i + w->len);
+            mask = distinct ? w->mask : '*';
+        }
         if (i < until)
-            text[i] = '*';
+            text[i] = mask;
     }
     return until > 0;
+}
+
+bool
+redact(char *text, size_t len)
+{
+    return redact_overwrite(text, len, false);
+}
+
+bool
+redact_value(char *text, size_t len)
+{
+    if (!redact_overwrite(text, len, true))
+        return false;
+    /* A window may have cut a character in two. */
+    for (size_t i = 0, size; i < len; i += size) {
+        unsigned char c = (unsigned char)text[i];
+
+        size = c < 0xc0 ? 1 : c < 0xe0 ? 2 : c < 0xf0 ? 3 : 4;
+        for (size_t k = 1; k < size; k++)
+            if (i + k == len || (text[i + k] & 0xc0) != 0x80)
+                size = 1;
+        if (size == 1 && c >= 0x80)
+            text[i] = '*';
+    }
+    return true;
+}
+
+bool
+redact_is_name(const char *text)
+{
+    return text[strspn(text, "abcdefghijklmnopqrstuvwxyz_-")] == '\0';
 }
 
 /* Adds the long runs of base64, and returns whether there was one. */
@@ -167,7 +209,7 @@ redact_learn_material(const char *text, size_t len)
                 strchr("+/=", text[at + run]) == NULL)
                 break;
         if (run >= REDACT_WINDOW)
-            redact_add_windows(text + at, run);
+            redact_add_windows(text + at, run, '*');
         found = found || run >= REDACT_WINDOW;
     }
     return found;

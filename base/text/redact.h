@@ -28,6 +28,13 @@ void redact_keep(const char *text);
 /* Overwrites each byte of a secret with '*'. Returns whether there was one. */
 bool redact(char *text, size_t len);
 
+/* The same for a UTF-8 value that checkers compare. Each of the first 16
+ * secrets has its own mask character, so values that differ still differ. */
+bool redact_value(char *text, size_t len);
+
+/* Whether it has only lowercase letters, '_' and '-', as Ordeal's names do. */
+bool redact_is_name(const char *text);
+
 /*
  * Adds the material of PEM private keys in the text, also where a logger has
  * prefixed the lines. '*state' starts as 0, and carries an unfinished key to

@@ -17,6 +17,7 @@ import_release(struct import *m)
 {
     json_decref(m->variables);
     json_decref(m->secrets);
+    json_decref(m->file_secrets);
     json_decref(m->project);
     json_decref(m->roles);
     json_decref(m->notes);
@@ -316,17 +317,44 @@ import_system(struct import *m)
                      roles);
 }
 
-/* A secret that is only a part of a text cannot be passed by its name. */
-static void
-import_note_secrets(struct import *m, const char *yaml)
+/* Whether any string of the description has the text. */
+static bool
+import_has_text(json_t *json, const char *text)
 {
-    const char *name;
-    json_t *secret;
+    json_auto_t *literal = import_literal(text);
+    const char *string = json_string_value(json), *key;
+    bool found =
+        string != NULL && (strstr(string, text) != NULL ||
+                           strstr(string, json_string_value(literal)) != NULL);
+    json_t *item;
+    size_t i;
 
-    json_object_foreach (m->secrets, name, secret) {
-        if (strstr(yaml, json_string_value(secret)) != NULL)
+    json_array_foreach (json, i, item)
+        found = found || import_has_text(item, text);
+    json_object_foreach (json, key, item)
+        found = found || import_has_text(item, text);
+    return found;
+}
+
+/* A secret cannot be passed by its name if it is only a part of a text, or if
+ * Ordeal's environment does not have it. */
+static void
+import_note_secrets(struct import *m, json_t *system)
+{
+    const char *key;
+    json_t *value;
+
+    json_object_foreach (m->secrets, key, value) {
+        if (import_has_text(system, json_string_value(value)))
             import_note(m, IMPORT_CHANGED, NULL,
-                        "$%s: system.yaml has its value in clear text", name);
+                        "$%s: system.yaml has its value in clear text", key);
+    }
+    json_object_foreach (m->file_secrets, key, value) {
+        if (import_has_text(system, key))
+            import_note(m, IMPORT_CHANGED, NULL,
+                        "$%s: system.yaml has its value in clear text; "
+                        "export it, and write {secret: %s} there",
+                        json_string_value(value), json_string_value(value));
     }
 }
 
@@ -337,6 +365,7 @@ compose_import(const struct compose_options *o, struct compose_result *ret,
     CLEANUP(import_release)
     struct import m = {.variables = json_object(),
                        .secrets = json_object(),
+                       .file_secrets = json_object(),
                        .project = json_object(),
                        .roles = json_object(),
                        .notes = json_pack("{s:{}, s:{}, s:{}}", IMPORT_REFUSED,
@@ -357,7 +386,7 @@ compose_import(const struct compose_options *o, struct compose_result *ret,
     if (import_write(system, &ret->yaml, err) < 0)
         return -1;
     import_note_unread(&m);
-    import_note_secrets(&m, buf_text(&ret->yaml));
+    import_note_secrets(&m, system);
     import_print_notes(&m, ret);
     return 0;
 }

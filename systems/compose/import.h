@@ -16,10 +16,11 @@ struct import {
         *output;       /* of the project and the result; absolute */
     json_t *variables; /* of .env; the environment overrides it */
     json_t *secrets;   /* variables of the environment that look like secrets */
-    json_t *project;   /* the merged files */
-    json_t *services;  /* those that are imported; part of 'project' */
-    json_t *roles;     /* SERVICE: its role's keys, and its "name" */
-    json_t *notes;     /* FATE: {"KEY: REASON": {SERVICE: true}} */
+    json_t *file_secrets; /* those of .env and env_file: {VALUE: NAME} */
+    json_t *project;      /* the merged files */
+    json_t *services;     /* those that are imported; part of 'project' */
+    json_t *roles;        /* SERVICE: its role's keys, and its "name" */
+    json_t *notes;        /* FATE: {"KEY: REASON": {SERVICE: true}} */
 };
 
 /* notes.c */

@@ -22,14 +22,15 @@ struct expansion {
     struct error *err;
 };
 
-static void
-variables_remember_secret(struct import *m, const char *name, const char *value)
+static bool
+variables_is_secret(const char *name, const char *value)
 {
     static const char *const signs[] = {"PASS", "SECRET", "TOKEN", "KEY"};
 
     for (size_t i = 0; i < ARRAY_LEN(signs); i++)
         if (strcasestr(name, signs[i]) && strlen(value) >= REDACT_SECRET_MIN)
-            json_object_set_new(m->secrets, name, json_string(value));
+            return true;
+    return false;
 }
 
 const char *
@@ -39,7 +40,8 @@ import_variable(struct import *m, const char *name)
 
     if (value == NULL)
         return json_get_string(m->variables, name);
-    variables_remember_secret(m, name, value);
+    if (variables_is_secret(name, value))
+        json_object_set_new(m->secrets, name, json_string(value));
     return value;
 }
 
@@ -223,7 +225,9 @@ env_read_line(struct import *m, const char *at, json_t *into, struct error *err)
     if (at == NULL || expand_string(m, into, buf_text(&raw), value, err) < 0)
         return NULL;
     json_object_set(into, name, value);
-    variables_remember_secret(m, name, json_get_text(into, name));
+    if (variables_is_secret(name, json_get_text(into, name)))
+        json_object_set_new(m->file_secrets, json_get_text(into, name),
+                            json_string(name));
     return at;
 }
 

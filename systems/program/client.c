@@ -349,6 +349,21 @@ program_take_outcome(const json_t *json, enum event_kind *ret)
            (*ret == EVENT_OK || *ret == EVENT_FAIL || *ret == EVENT_UNKNOWN);
 }
 
+/* Cuts at a character boundary. It redacts first, because the beginning of a
+ * secret is not recognized. */
+static const char *
+program_shorten(struct arena *a, const char *text, size_t max)
+{
+    char *copy = arena_strndup(a, text, strnlen(text, max + 2 * REDACT_WINDOW));
+    size_t len = strnlen(copy, max);
+
+    redact_value(copy, strlen(copy));
+    while (len > 0 && (copy[len] & 0xc0) == 0x80)
+        len--;
+    copy[len] = '\0';
+    return copy;
+}
+
 /* NULL, or what is wrong with it. */
 static const char *
 program_take_answer(const struct program_client *pc, const json_t *json,
@@ -393,25 +408,9 @@ program_take_answer(const struct program_client *pc, const json_t *json,
     if (ret->kind == EVENT_OK)
         return NULL;
     ret->again = again == NULL || json_is_true(again);
-    ret->error =
-        error == NULL
-            ? "unnamed"
-            : arena_strndup(a, error, strnlen(error, PROGRAM_ERROR_MAX));
+    ret->error = error == NULL ? "unnamed"
+                               : program_shorten(a, error, PROGRAM_ERROR_MAX);
     return NULL;
-}
-
-/* Records what the client sent, cut at a character boundary. */
-static void
-program_take_request(const char *text, struct arena *a, struct fields *ret)
-{
-    size_t len;
-
-    if (text == NULL)
-        return;
-    len = strnlen(text, PROGRAM_REQUEST_MAX);
-    while (len > 0 && (text[len] & 0xc0) == 0x80)
-        len--;
-    fields_set_string(a, ret, "request", arena_strndup(a, text, len));
 }
 
 static void
@@ -424,6 +423,7 @@ program_doubt(struct program_client *pc, enum talk_outcome outcome,
                                         [TALK_TOO_LONG] = "client_nonsense"};
     char what[200];
 
+    redact(pc->answer.data, pc->answer.len);
     program_complaint(pc, outcome, what);
     talk_end(&pc->talk);
     talk_note(&pc->talk, "question %" PRIu64 " has no answer: %s%s%s",
@@ -453,7 +453,6 @@ program_invoke(struct client *c, const struct operation *op, unsigned node,
         (timeout_ns > c->usual_timeout_ns ? timeout_ns : c->usual_timeout_ns) +
             PROGRAM_GRACE_NS);
     *ret = (struct attempt_result){.redirect = -1};
-    redact(pc->answer.data, pc->answer.len);
     if (outcome == TALK_ANSWERED) {
         json_auto_t *json = json_loadb(buf_text(&pc->answer), pc->answer.len,
                                        JSON_REJECT_DUPLICATES, NULL);
@@ -466,8 +465,12 @@ program_invoke(struct client *c, const struct operation *op, unsigned node,
         if (why == NULL)
             why = program_take_server(pc, json, a, ret);
         if (why == NULL) {
-            program_take_request(json_get_string(json, "request"), a,
-                                 &ret->fields);
+            const char *request = json_get_string(json, "request");
+
+            if (request != NULL)
+                fields_set_string(
+                    a, &ret->fields, "request",
+                    program_shorten(a, request, PROGRAM_REQUEST_MAX));
             return;
         }
     }

@@ -8,6 +8,8 @@
 #include "base/json-get.h"
 #include "base/params.h"
 #include "base/text/redact.h"
+#include "systems/knobs.h"
+#include "systems/own.h"
 #include "systems/program/containers.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
@@ -160,7 +162,8 @@ void
 environment_hide(const json_t *params)
 {
     json_auto_t *secrets = environment_all_secrets(params);
-    static const char *const named[] = {ROLES_KEY, "services"};
+    static const char *const named[] = {ROLES_KEY, "services", OWN_KEY,
+                                        KNOBS_KEY, ACTIONS_KEY};
     const char *name;
     json_t *unused;
 

@@ -113,6 +113,12 @@ variables(void)
               "'TWO':'a b\\n$x\\ny'}");
     NOTED("changed $UNSET: it is not set");
     NOTED("$MY_TOKEN: system.yaml has its value in clear text");
+    put(".env", "EMPTY=\nDB_PASSWORD=pass{word}'\n");
+    put("a.env", "API_TOKEN=9876543210\n");
+    import("services: {a: {image: x, expose: [1], env_file: a.env,\n"
+           "               command: ['--password=$DB_PASSWORD']}}");
+    NOTED("$DB_PASSWORD: system.yaml has its value in clear text");
+    NOTED("$API_TOKEN: system.yaml has its value in clear text");
     refused("services: {a: {image: '${EMPTY:?choose one}'}}",
             "services: a: image: $EMPTY is required: choose one");
     refused("services: {a: {image: '${A'}}", "write $$ for a $");

@@ -12,6 +12,8 @@
 
 #include "base/file.h"
 #include "base/history-format.h"
+#include "base/program/any-json.h"
+#include "base/text/redact.h"
 #include "tests/lib/random-event.h"
 #include "tests/lib/tap.h"
 
@@ -770,6 +772,72 @@ test_foreign_files_are_refused(void)
     teardown(&f);
 }
 
+/* Writes an event with these fields, and returns those that are read back. */
+static json_t *
+stored_fields(enum event_kind kind, json_t *fields)
+{
+    struct event event = {.kind = kind, .function = "f", .attempt = 1};
+    struct history_writer *w;
+    struct history_reader *r;
+    struct fixture f;
+    json_t *ret;
+
+    setup(&f);
+    w = writer_of(&f);
+    CHECK_OK(any_json_to_fields(&f.arena, fields, &event.fields, &f.err),
+             &f.err);
+    CHECK_OK(history_append(w, &event, HISTORY_BUFFERED, &f.err), &f.err);
+    CHECK_OK(history_seal(w, &f.err), &f.err);
+    r = reader_of(&f, f.path);
+    CHECK(history_next(r, &event, &f.err) == 1);
+    ret = any_json_from_fields(&event.fields);
+    history_reader_free(r);
+    teardown(&f);
+    return ret;
+}
+
+static void
+check_stored(enum event_kind kind, const char *given, const char *expected)
+{
+    json_auto_t *fields = json_loads(given, 0, NULL);
+    json_auto_t *stored = stored_fields(kind, fields);
+    CLEANUP_FREE char *text = json_dumps(stored, JSON_COMPACT);
+
+    CHECK_STR(text, expected);
+}
+
+/* Secrets are never forgotten, so this test comes last. */
+static void
+test_secrets_are_redacted(void)
+{
+    static const char *const secrets[] = {"hunter2-A", "hunter2-B", "confirmed",
+                                          "12345678", "abcdefghijklmnoé!"};
+
+    for (size_t i = 0; i < ARRAY_LEN(secrets); i++)
+        redact_add(secrets[i], strlen(secrets[i]));
+    check_stored(EVENT_OK, "{\"a\":[\"hunter2-A\",\"xhunter2-Bhunter2-A\"]}",
+                 "{\"a\":[\"*********\",\"x#########*********\"]}");
+    check_stored(EVENT_OK, "{\"hunter2-A\":{\"hunter2-B\":12345678}}",
+                 "{\"*********\":{\"#########\":12345678}}");
+    check_stored(EVENT_OK, "{\"confirmed\":\"confirmed\"}",
+                 "{\"confirmed\":\"%%%%%%%%%\"}");
+    check_stored(EVENT_FAULT,
+                 "{\"result\":\"confirmed\",\"error\":\"u:confirmed\"}",
+                 "{\"result\":\"confirmed\",\"error\":\"u:%%%%%%%%%\"}");
+    /* The first 16 bytes of the secret end inside a character. */
+    check_stored(EVENT_OK, "{\"a\":\"abcdefghijklmnoè ü\"}",
+                 "{\"a\":\"================* ü\"}");
+    /* Long JSON is stored in pieces, wherever the secret lies. */
+    for (int pad = VALUE_STRING_MAX - 12; pad < VALUE_STRING_MAX; pad++) {
+        json_auto_t *fields =
+            json_pack("{s:o}", "a", json_sprintf("%*shunter2-A...", pad, ""));
+        json_auto_t *stored = stored_fields(EVENT_OK, fields);
+
+        CHECK_STR(json_string_value(json_object_get(stored, "a")) + pad,
+                  "*********...");
+    }
+}
+
 int
 main(void)
 {
@@ -787,5 +855,6 @@ main(void)
     RUN(test_threads_share_blocks_in_order);
     RUN(test_kill_loses_no_acknowledged_invocation);
     RUN(test_foreign_files_are_refused);
+    RUN(test_secrets_are_redacted);
     return tap_done();
 }
