@@ -11,8 +11,9 @@
  * the supervisor then passes on what this process got already. */
 #define SIGNALS_APART_NS (500 * NS_PER_MS)
 
-/* Leaves 3 of 10 s for an attempt in flight. */
+/* The rest of 10 s is for attempts in flight, and for collecting logs. */
 #define SIGNALS_GRACE_NS (7 * NS_PER_S)
+#define SIGNALS_COLLECT_NS (5 * NS_PER_S / 2)
 
 static volatile sig_atomic_t signals;
 static _Atomic int64_t signals_due_ns; /* 0: no wait has to end */
@@ -53,12 +54,24 @@ signals_came(void)
     return signals > 0;
 }
 
-bool
-signals_overdue(void)
+static bool
+signals_late_by(int64_t ns)
 {
     int64_t due_ns = signals_due_ns;
 
-    return due_ns != 0 && clock_now_ns(clock_monotonic()) >= due_ns;
+    return due_ns != 0 && clock_now_ns(clock_monotonic()) >= due_ns + ns;
+}
+
+bool
+signals_overdue(void)
+{
+    return signals_late_by(0);
+}
+
+bool
+signals_expired(void)
+{
+    return signals_late_by(SIGNALS_COLLECT_NS);
 }
 
 bool

@@ -26,7 +26,11 @@ bool signals_came(void);
 /* Whether the first came so long ago that heals are given up, too. */
 bool signals_overdue(void);
 
-/* That, or a second one came: the 'given_up' of waits for more evidence. */
+/* The same a little later: nodes that were not healed are asked no more. */
+bool signals_expired(void);
+
+/* Whether it is overdue, or a second one came: the 'given_up' of waits for more
+ * evidence. */
 bool signals_hurry(void);
 
 #endif

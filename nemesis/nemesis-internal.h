@@ -121,6 +121,7 @@ struct nemesis_worker {
 /* What became of an entry of the plan. */
 struct nemesis_outcome {
     bool injected;
+    bool failed; /* its inject ran, and returned an error */
     char *why_not;
 };
 

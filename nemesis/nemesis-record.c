@@ -114,6 +114,19 @@ nemesis_check_required(const struct nemesis *n, struct error *err)
     return 0;
 }
 
+int
+nemesis_check_injected(const struct nemesis *n, struct error *err)
+{
+    const struct plan *plan = n->options.plan;
+
+    for (size_t i = 0; i < plan->entry_count; i++)
+        if (n->outcomes[i].failed)
+            return error_set(err, ERROR_ENVIRONMENT,
+                             "fault %" PRIu64 " was not injected: %.400s",
+                             plan->entries[i].id, n->outcomes[i].why_not);
+    return 0;
+}
+
 json_t *
 nemesis_summary_to_json(const struct nemesis_summary *s)
 {
@@ -325,6 +338,7 @@ nemesis_record_outcome(struct nemesis *n, const struct nemesis_step *s)
     }
     o = &n->outcomes[s->entry - n->options.plan->entries];
     o->injected = s->error == NULL;
+    o->failed = !o->injected && strcmp(s->stage, "injected") == 0;
     o->why_not = o->injected ? NULL : xstrdup(s->error);
 }
 

@@ -132,6 +132,8 @@ int nemesis_heal_majority(struct nemesis *n, int64_t deadline_ns, node_set *ret,
 
 /* After nemesis_stop(): -1 names a required fault that was never injected. */
 int nemesis_check_required(const struct nemesis *n, struct error *err);
+/* The same for the first fault whose inject failed, required or not. */
+int nemesis_check_injected(const struct nemesis *n, struct error *err);
 
 /* "7 kill n2 (primary)" with the number in the plan; "" when nothing is under
  * way. */

@@ -16,6 +16,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
@@ -28,6 +29,9 @@
 
 #define TALK_WORDS_MAX 64
 #define TALK_END_TIMEOUT_MS 5000
+#define TALK_LOOK_NS (200 * NS_PER_MS) /* between two looks for a signal */
+/* A checker that starts late after a signal still gets this long. */
+#define TALK_LATE_NS (2 * NS_PER_S)
 #define TALK_WAIT_POLL_MS 100
 /* Above all descriptors that the program is given. */
 #define TALK_FD_MIN 10
@@ -313,12 +317,11 @@ talk_ask(struct talk *t, const char *line, int64_t deadline_ns, struct buf *ret)
             {.fd = t->out, .events = POLLIN},
             {.fd = t->err, .events = POLLIN}};
         int64_t ns = deadline_ns - clock_now_ns(clock_monotonic());
-        struct timespec ts = {.tv_sec = ns / NS_PER_S,
-                              .tv_nsec = ns % NS_PER_S};
+        struct timespec ts = {.tv_nsec = MIN(ns, TALK_LOOK_NS)};
 
         if (t->read.truncated)
             return TALK_TOO_LONG;
-        if (ns <= 0)
+        if (ns <= 0 || signals_overdue())
             return TALK_SILENT;
         if (ppoll(fds, 3, &ts, NULL) <= 0)
             continue;
@@ -354,7 +357,7 @@ talk_take_tail(struct talk *t)
 int
 talk_wait(struct talk *t, int64_t timeout_ns, const atomic_bool *stop)
 {
-    int64_t deadline_ns = clock_now_ns(clock_monotonic()) + timeout_ns;
+    int64_t began_ns = clock_now_ns(clock_monotonic()), waited_ns = 0;
     CLEANUP_CLOSE int ended = (int)syscall(SYS_pidfd_open, t->pid, 0);
     int signals = signals_count(), result = TALK_TIMED_OUT, status;
 
@@ -372,11 +375,12 @@ talk_wait(struct talk *t, int64_t timeout_ns, const atomic_bool *stop)
             t->pid = 0;
             result = WIFEXITED(status) ? WEXITSTATUS(status)
                                        : 128 + WTERMSIG(status);
-        } else if (signals_count() > signals || (stop != NULL && *stop)) {
+        } else if (signals_count() > signals || (stop != NULL && *stop) ||
+                   (signals_overdue() && waited_ns >= TALK_LATE_NS)) {
             result = TALK_CANCELLED;
         }
-    } while (result == TALK_TIMED_OUT &&
-             clock_now_ns(clock_monotonic()) < deadline_ns);
+        waited_ns = clock_now_ns(clock_monotonic()) - began_ns;
+    } while (result == TALK_TIMED_OUT && waited_ns < timeout_ns);
     /* A pipe holds at most 1 MiB. */
     for (int i = 0; i < 64 && talk_take_tail(t); i++)
         ;

@@ -280,6 +280,9 @@ trial_phase_load(struct trial *t, struct error *err)
     }
     if (trial_is_frozen(t))
         trial_end_still(t);
+    /* Heals do not wait for a client that hangs. */
+    if (signals_came() && t->nemesis != NULL)
+        nemesis_stop(t->nemesis);
     trial_stop_end(t);
     return trial_end_load(t, err);
 }
@@ -356,6 +359,8 @@ trial_check_required(struct trial *t)
     if (t->spec.scenario->evidence.faults == 0 && !t->verdict.cut_short &&
         !signals_came() && nemesis_check_required(t->nemesis, &err) < 0)
         trial_mark_insufficient(t, CAUSE_FAULT, "%s", err.text);
+    else if (nemesis_check_injected(t->nemesis, &err) < 0)
+        trial_remark(t, "%s", err.text);
 }
 
 int
@@ -383,6 +388,9 @@ trial_phase_heal(struct trial *t, struct error *err)
                 heal_err.text);
         else if (healed < 0)
             trial_mark(t, STATUS_DIRTY, "%s", heal_err.text);
+        for (unsigned i = 0; healed < 0 && i < trial_cluster(t)->node_count;
+             i++)
+            t->deployment->remotes[i].given_up = signals_expired;
         if (healed < 0)
             return 0;
     }

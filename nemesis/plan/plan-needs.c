@@ -231,6 +231,36 @@ plan_check_triggers(const struct plan_entry *e, const struct system *s,
     return 0;
 }
 
+/* A member that stays must remove the target. */
+static int
+plan_check_members(const struct plan *p, const struct plan_entry *e,
+                   const struct system *s, struct error *err)
+{
+    node_set hosts =
+        s->parts == NULL ? node_set_all(p->node_count) : plan_hosts(e, s);
+    struct target_spec spec = e->spec;
+    bool all;
+
+    if ((e->ops->needs & FAULT_NEEDS_MEMBERS) == 0)
+        return 0;
+    spec.scope = spec.kind == TARGET_NODES
+                     ? spec.nodes
+                     : hosts & target_scope(&spec, p->node_count);
+    all =
+        target_count_max(&spec, p->node_count, 1) >= node_set_count(spec.scope);
+    for (unsigned i = 0; i < p->node_count; i++) {
+        node_set leaving = all ? spec.scope : (node_set)1 << i;
+
+        if (node_set_has(spec.scope, i) &&
+            (layout_group(&s->layout, p->node_count, i) & ~leaving) != 0)
+            return 0;
+    }
+    return error_set(err, ERROR_CONFIG,
+                     "fault '%s' of '%s' leaves no member that could remove "
+                     "the target: aim it at fewer nodes, or use more",
+                     e->ops->name, e->target);
+}
+
 int
 plan_check_system(const struct plan *p, const struct system *s,
                   struct error *err)
@@ -259,6 +289,7 @@ plan_check_system(const struct plan *p, const struct system *s,
                              "'status: true' in system '%s'",
                              e->ops->name, e->target, s->name);
         if (plan_check_service(e, s, err) < 0 ||
+            plan_check_members(p, e, s, err) < 0 ||
             plan_check_triggers(e, s, NULL, err) < 0)
             return -1;
     }

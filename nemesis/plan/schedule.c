@@ -525,6 +525,23 @@ schedule_check_names(const struct planner *p, struct error *err)
     return 0;
 }
 
+/* One node has no backup. A schedule with other faults runs and skips these,
+ * because a nemesis serves systems of all sizes. */
+static int
+schedule_check_backups(const struct planner *p, struct error *err)
+{
+    if (p->plan.node_count > 1 || p->entry_count == 0)
+        return 0;
+    for (size_t i = 0; i < p->entry_count; i++)
+        if (p->entries[i].fault.spec.kind != TARGET_ONE_BACKUP &&
+            p->entries[i].fault.spec.kind != TARGET_FURTHEST_BEHIND)
+            return 0;
+    return error_set(err, ERROR_CONFIG,
+                     "fault '%s' targets '%s', but one node has no backup: aim "
+                     "it at 'one', or use more nodes",
+                     p->entries[0].fault.ops->name, p->entries[0].fault.target);
+}
+
 int
 schedule_read(struct planner *p, const json_t *schedule, struct error *err)
 {
@@ -546,7 +563,8 @@ schedule_read(struct planner *p, const json_t *schedule, struct error *err)
     p->plan.concurrent_max = (unsigned)concurrent_max;
     p->plan.share_nodes = share == NULL ? NULL : json_deep_copy(share);
     p->schedule = schedule;
-    if (schedule_read_block(p, &whole, schedule, err) < 0)
+    if (schedule_read_block(p, &whole, schedule, err) < 0 ||
+        schedule_check_backups(p, err) < 0)
         return -1;
     return schedule_check_names(p, err);
 }

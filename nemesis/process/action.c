@@ -7,6 +7,7 @@
 #include "config.h"
 
 #include "base/params.h"
+#include "base/signals.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/fanout.h"
 #include "systems/knobs.h"
@@ -43,12 +44,17 @@ action_run(void *ctx, unsigned node, struct error *err)
     const struct system_node n = system_node(
         f->world->system, f->world->cluster, node, f->world->remotes);
     json_auto_t *actions = system_actions(n.system);
+    bool (*given_up)(void) = n.remote->given_up;
+    int result;
 
     if (json_object_get(actions, a->name) == NULL)
         return error_set(err, ERROR_CONFIG, "system '%s' has no action '%.64s'",
                          n.system->name, a->name);
-    return n.system->act(&n, a->name, err) < 0 ? error_wrap(err, "%s", a->name)
-                                               : 0;
+    /* After a signal, the time that is left belongs to the heals of others. */
+    n.remote->given_up = signals_came;
+    result = n.system->act(&n, a->name, err);
+    n.remote->given_up = given_up;
+    return result < 0 ? error_wrap(err, "%s", a->name) : 0;
 }
 
 static int

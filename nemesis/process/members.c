@@ -10,8 +10,9 @@
  *
  * Failure modes: a system refuses changes while it does not know all members
  * well (etcd: for five seconds after a start), so each is tried again for a
- * while.  What was done is read from the list of members, never remembered: the
- * heal goes on wherever it was left, also after the driver's death.
+ * while.  What was done is read from the list of members: the heal goes on
+ * wherever it was left, also after the driver's death.  An inject that could
+ * never read that list has changed nothing, and needs no heal.
  */
 #include "config.h"
 
@@ -26,6 +27,7 @@
 
 struct members_fault {
     struct daemon_fault daemon;
+    bool tried;     /* a reboot may make the nemesis inject it again */
     bool untouched; /* its inject failed before it changed anything */
 };
 
@@ -69,7 +71,7 @@ members_change(const struct fault_world *w, node_set leaving, unsigned node,
     int64_t deadline_ns = clock_now_ns(w->clock) + MEMBERS_CHANGE_NS;
 
     for (;;) {
-        bool late = clock_now_ns(w->clock) >= deadline_ns || signals_overdue();
+        bool late = clock_now_ns(w->clock) >= deadline_ns;
         struct system_node asked;
         bool is = false;
 
@@ -83,7 +85,7 @@ members_change(const struct fault_world *w, node_set leaving, unsigned node,
                           in ? "was added, but is not listed as a member"
                              : "was removed, but is still listed as a member");
         }
-        if (late)
+        if (late || signals_overdue())
             return -1;
         clock_sleep_ns(w->clock, MEMBERS_AGAIN_NS);
     }
@@ -103,7 +105,8 @@ members_inject(struct fault *f, struct error *err)
     const struct fault_world *w = f->world;
     struct members_fault *m = f->state;
 
-    m->untouched = true;
+    m->untouched = !m->tried;
+    m->tried = true;
     if (daemon_remember(f, err) < 0)
         return -1;
     for (unsigned i = 0; i < w->cluster->node_count; i++) {
