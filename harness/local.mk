@@ -85,6 +85,10 @@ libordeal_driver_a_SOURCES = \
 	%D%/run/run-terminal.c \
 	%D%/run/run.c %D%/run/run.h \
 	%D%/run/system-test.c %D%/run/system-test.h \
+	%D%/run/system-test-hunt.c \
+	%D%/run/system-test-internal.h \
+	%D%/run/system-test-output.c \
+	%D%/run/system-test-status.c \
 	%D%/run/target.c %D%/run/target.h \
 	%D%/scenario/catalog.c %D%/scenario/catalog.h \
 	%D%/scenario/claims.c %D%/scenario/claims.h \

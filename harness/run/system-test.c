@@ -12,60 +12,23 @@
 #include "base/signals.h"
 #include "harness/provider/supervise.h"
 #include "harness/run/parts.h"
+#include "harness/run/system-test-internal.h"
 #include "harness/run/system-test.h"
 #include "harness/run/target.h"
 #include "harness/trial/live-judge.h"
-#include "harness/trial/trial.h"
+#include "workloads/by-hand.h"
 #include "workloads/catalog.h"
 
-#define SYSTEM_SERVE_TIMEOUT_NS (50 * NS_PER_S)
 #define SYSTEM_HINT_NS (10 * NS_PER_S) /* then it says what it waits for */
 /* Nothing is broken here: who is slow is not wrong. */
 #define SYSTEM_ATTEMPT_TIMEOUT_NS (10 * NS_PER_S)
-#define SYSTEM_STEPS 60      /* each function of a workload comes up */
-#define SYSTEM_FUNCTIONS 128 /* of all workloads that it serves */
-#define SYSTEM_TRIES 20      /* of what must succeed before the rest */
-#define SYSTEM_LATE_MAX 10   /* a host that is busy may cost one in so many */
-#define SYSTEM_IN_VAIN 5     /* unanswered one after the other: it is enough */
+#define SYSTEM_STEPS 60          /* each function of a workload comes up */
+#define SYSTEM_TRIES 20          /* of what must succeed before the rest */
+#define SYSTEM_DELETED_VALUE 999 /* no workload of one client writes it */
+#define SYSTEM_LATE_MAX 10 /* a host that is busy may cost one in so many */
+#define SYSTEM_IN_VAIN 5   /* unanswered one after the other: it is enough */
 /* Refusals are retried until this long after the last answer. */
 #define SYSTEM_PATIENCE_NS (15 * NS_PER_S)
-
-struct system_test {
-    const char *provider;
-    struct scenario *scenario;
-    struct system *system;
-    char id[16];
-    struct deployment deployment;
-    struct {
-        char name[40];
-        unsigned asked, answered, ok;
-        char last[128]; /* why the last one had no answer */
-    } functions[SYSTEM_FUNCTIONS];
-    unsigned function_count;
-    unsigned node_count, node; /* the one that is asked next */
-    int64_t answered_ns;       /* when the last answer came */
-    unsigned in_vain; /* questions without an answer since the last one */
-    bool used;        /* a workload has written to these nodes */
-    bool troubled;    /* this workload had a violation, or no answer */
-    int wrong;        /* points that were not as they should be */
-};
-
-static void system_point(struct system_test *t, bool good, const char *fmt, ...)
-    PRINTF_LIKE(3, 4);
-
-static void
-system_point(struct system_test *t, bool good, const char *fmt, ...)
-{
-    va_list args;
-
-    printf("%s  ", good ? "ok     " : "MISSING");
-    va_start(args, fmt);
-    vprintf(fmt, args);
-    va_end(args);
-    printf("\n");
-    fflush(stdout);
-    t->wrong += !good;
-}
 
 /* A server that only its own node reaches, or that has another port, is a
  * common mistake. */
@@ -102,6 +65,7 @@ system_serve(struct system_test *t, const char *what, struct error *err)
     int64_t started = clock_now_ns(clock_monotonic());
     struct error early = {0};
 
+    system_awaits(t, "all nodes to serve");
     if (deployment_wait_ready(&t->deployment, SYSTEM_HINT_NS, &early) < 0) {
         if (clock_now_ns(clock_monotonic()) - started < SYSTEM_HINT_NS) {
             *err = early; /* it ended */
@@ -135,8 +99,11 @@ system_deploy(struct system_test *t, struct error *err)
                                  .node_count = t->node_count,
                                  .client_count = 1,
                                  .cancelled = signals_came};
-    if (d->spec.provider == NULL || deployment_provision(d, err) < 0 ||
-        deployment_install(d, t->system->capabilities[0], NULL, 0, err) < 0)
+    system_awaits(t, "the nodes to be created");
+    if (d->spec.provider == NULL || deployment_provision(d, err) < 0)
+        return -1;
+    system_awaits(t, "'prepare', 'install', 'start' and 'setup'");
+    if (deployment_install(d, t->system->capabilities[0], NULL, 0, err) < 0)
         return -1;
     return system_serve(t, what, err);
 }
@@ -234,6 +201,8 @@ system_ask_one(struct system_test *t, struct load *load,
     struct load_answer answer;
     struct error err = {0};
 
+    system_awaits(t, "responses in workload '%s', now to '%s'",
+                  t->scenario->workload, step->op.function);
     if (load_send(load, &request, &answer, &err) < 0) {
         system_point(t, false, "%s", err.text);
         return false;
@@ -242,7 +211,39 @@ system_ask_one(struct system_test *t, struct load *load,
     t->node = answer.node +
               (!t->system->promises.eventual || answer.result.kind != EVENT_OK);
     system_count(t, step->op.function, &answer.result);
+    if (step->op.mutation && answer.result.kind == EVENT_OK)
+        system_sample_digest(t);
     return t->in_vain < SYSTEM_IN_VAIN && !signals_came();
+}
+
+/* A workload draws deletes too rarely to show whether one takes effect. */
+static bool
+system_ask_delete(struct system_test *t, struct trial *trial, struct arena *a)
+{
+    static const char *const functions[] = {"put", "delete", "get", "delete"};
+    const char *capability = trial->workload->ops->capability;
+    struct rng rng;
+    bool on = true;
+
+    if (!t->system->deletes || !by_hand_has(capability, "delete"))
+        return true;
+    rng_init(&rng, rng_fresh_seed());
+    for (size_t i = 0; on && i < ARRAY_LEN(functions); i++) {
+        json_auto_t *args = json_pack("{s:i}", "key", 0);
+        struct workload_step step = {.route = ROUTE_PRIMARY};
+        struct error err = {0};
+
+        if (i == 0)
+            json_object_set_new(args, "value",
+                                strcmp(capability, "kv") == 0
+                                    ? json_string("deleted")
+                                    : json_integer(SYSTEM_DELETED_VALUE));
+        if (by_hand_operation(capability, functions[i], args, &rng, a, &step.op,
+                              &err) < 0)
+            assert(!"a client with deletes lacks these functions");
+        on = system_ask_one(t, trial->load, &step);
+    }
+    return on;
 }
 
 /* What a run asks: before its window, in it, and at its end. */
@@ -267,6 +268,7 @@ system_ask_steps(struct system_test *t, struct trial *trial)
         ops->next(w, 0, &a, &step);
         on = w->broken == NULL && system_ask_one(t, load, &step);
     }
+    on = on && (w->own != NULL || system_ask_delete(t, trial, &a));
     if (on && ops->leave != NULL && ops->leave(w, 0, &a, &step))
         on = system_ask_one(t, load, &step);
     trial_note_final_reads(trial);
@@ -400,13 +402,69 @@ system_ask_workload(struct system_test *t, const char *name, struct error *err)
     t->in_vain = 0;
     t->answered_ns = clock_now_ns(clock_monotonic());
     system_ask_steps(t, trial);
+    system_awaits(t, "the checkers of workload '%s'", name);
     if (trial_judge_scratch(trial, err) < 0)
         return -1;
     violation = system_violation(trial->verdict.analysis);
     t->troubled |= violation != NULL;
+    if (t->deployment.spec.system != t->system)
+        return violation == NULL
+                   ? 0
+                   : error_set(
+                         err, ERROR_ENVIRONMENT,
+                         "responses to '%s' contradict each other: %.300s",
+                         name, violation);
     if (!system_report_own(t, trial) && violation != NULL && !t->used)
         system_report_violation(t, trial, violation);
     return 0;
+}
+
+static int
+system_start_anew(struct system_test *t, const char *capability,
+                  struct error *err)
+{
+    if (deployment_provision(&t->deployment, err) < 0 ||
+        deployment_install(&t->deployment, capability, NULL, 0, err) < 0)
+        return -1;
+    return deployment_wait_ready(&t->deployment, SYSTEM_SERVE_TIMEOUT_NS, err);
+}
+
+/* Fails if a function that the defaults answered has no answer now. */
+static int
+system_ask_variant(struct system_test *t, const char *workload,
+                   struct error *err)
+{
+    CLEANUP_FREE struct system_test *before = xcalloc(1, sizeof(*before));
+
+    *before = *t;
+    if (system_ask_workload(t, workload, err) < 0)
+        return -1;
+    for (unsigned i = 0; i < before->function_count; i++)
+        if (before->functions[i].ok > 0 &&
+            t->functions[i].asked > before->functions[i].asked &&
+            t->functions[i].answered == before->functions[i].answered)
+            return error_set(err, ERROR_ENVIRONMENT,
+                             "'%s' was not answered (%s)", t->functions[i].name,
+                             t->functions[i].last);
+    return 0;
+}
+
+int
+system_try_variant(struct system_test *t, const struct system *variant,
+                   struct error *err)
+{
+    const struct workload_ops *const *w = workload_registry;
+    int result;
+
+    while (*w != NULL && !system_serves(variant, (*w)->capability))
+        w++;
+    t->deployment.spec.system = variant;
+    result = system_start_anew(
+        t, *w == NULL ? variant->capabilities[0] : (*w)->capability, err);
+    if (result == 0 && *w != NULL && t->sound)
+        result = system_ask_variant(t, (*w)->name, err);
+    t->deployment.spec.system = t->system;
+    return result;
 }
 
 /* Workloads share keys, and a store may have one key space for all of them. So
@@ -428,12 +486,9 @@ system_try_workload(struct system_test *t, const char *name,
         memcpy(t->functions, before->functions, sizeof(t->functions));
         t->function_count = before->function_count;
         t->used = false;
-        if (deployment_provision(&t->deployment, err) < 0 ||
-            deployment_install(&t->deployment, capability, NULL, 0, err) < 0 ||
-            deployment_wait_ready(&t->deployment, SYSTEM_SERVE_TIMEOUT_NS,
-                                  err) < 0)
-            return -1;
-        if (system_ask_workload(t, name, err) < 0)
+        system_awaits(t, "the system to start again on empty nodes");
+        if (system_start_anew(t, capability, err) < 0 ||
+            system_ask_workload(t, name, err) < 0)
             return -1;
     }
     t->used = true;
@@ -556,17 +611,15 @@ system_show_logs(const struct system_test *t)
         fputs(buf_text(&result.out), stdout);
 }
 
-static int
-system_test_main(void *arg)
+/* Returns whether the system still serves. */
+static bool
+system_try_basics(struct system_test *t)
 {
-    struct system_test *t = arg;
     unsigned roles =
         t->system->parts == NULL ? 1 : t->system->layout.role_count;
     struct error err = {0};
-    int result;
+    int result = system_deploy(t, &err);
 
-    signals_catch();
-    result = system_deploy(t, &err);
     if (result == 0) {
         for (unsigned i = 0; i < roles; i++)
             system_look_process(t, i);
@@ -574,10 +627,37 @@ system_test_main(void *arg)
     }
     for (unsigned i = 0; i < roles && result == 0 && t->wrong == 0; i++)
         result = system_kill(t, i, &err);
-    if (result < 0 && !signals_came())
+    if (result < 0)
         system_point(t, false, "%s", err.text);
-    if (t->wrong > 0 || signals_came())
+    return result == 0 && !signals_came();
+}
+
+static int
+system_test_main(void *arg)
+{
+    struct system_test *t = arg;
+    struct error err = {0};
+    bool serves, shown;
+
+    signals_catch();
+    system_output_start(t);
+    system_point(t, true, "%s describes the system '%s'", t->path,
+                 t->system->name);
+    serves = system_try_basics(t);
+    t->sound = t->wrong == 0;
+    if (serves)
+        system_try_status(t);
+    if (serves && !signals_came() && system_try_faults(t, &err) < 0)
+        system_point(t, false, "%s", err.text);
+    /* Knobs reset the nodes, and with them the logs. */
+    shown = t->wrong > 0;
+    if (shown)
         system_show_logs(t);
+    if (serves)
+        system_try_knobs(t);
+    if (!shown && (t->wrong > 0 || signals_came()))
+        system_show_logs(t);
+    system_output_stop(t);
     deployment_close(&t->deployment);
     if (signals_came()) {
         printf("Interrupted: the rest was not tried.\n");
@@ -594,7 +674,8 @@ system_test(const char *path, const char *provider, unsigned node_count,
 {
     json_auto_t *root = json_pack("{s:s, s:{s:s, s:i}}", "id", "system-test",
                                   "workload", "name", "register", "clients", 1);
-    struct system_test t = {.provider = provider,
+    struct system_test t = {.path = path,
+                            .provider = provider,
                             .scenario = scenario_from_json(NULL, root, err)};
     const struct target target = {.system = path, .node_count = node_count};
     int status = -1;
@@ -603,8 +684,6 @@ system_test(const char *path, const char *provider, unsigned node_count,
         t.system = parts_system(t.scenario, err);
     if (t.system != NULL) {
         t.node_count = (unsigned)t.scenario->node_count;
-        system_point(&t, true, "%s describes the system '%s'", path,
-                     t.system->name);
         status = supervise_main(system_test_main, &t);
     }
     system_free(t.system);

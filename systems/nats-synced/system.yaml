@@ -20,5 +20,5 @@ setup:
   - sh /data/opt/start-nats create-stream
   - each: '{address}'
 actions:
-  step-down: sh /data/opt/start-nats step-down
+  step-down: {run: sh /data/opt/start-nats step-down, target: one-backup} # one node alone cannot
 status: true

@@ -183,6 +183,9 @@ EXTRA_DIST += %D%/runs.sh
 TESTS += %D%/watch.sh
 EXTRA_DIST += %D%/watch.sh tests/lib/in_terminal.py
 
+TESTS += %D%/contract.sh %D%/interrupts.sh
+EXTRA_DIST += %D%/contract.sh %D%/interrupts.sh
+
 TESTS += %D%/missing-evidence.sh %D%/odd-directory.sh
 EXTRA_DIST += %D%/missing-evidence.sh %D%/odd-directory.sh
 
