@@ -60,9 +60,10 @@ for round in 1 2 3; do
     seq -f "step %g" "${round}00" "${round}99" >app.log
     sleep 0.5
     [ ! -e app.log.1.gz ] || mv app.log.1.gz "app.log.$round.gz"
-    { cat app.log; echo "BUG: round $(echo "$round" | tr 123 abc)"; } | gzip >packed
-    mv packed app.log.1.gz
-    rm app.log
+    mv app.log old
+    echo "BUG: round $(echo "$round" | tr 123 abc)" >>old
+    gzip -n old
+    mv old.gz app.log.1.gz
 done
 END
 # Each rotation keeps a log, but not the one that was being read.
@@ -125,10 +126,12 @@ assertion() {
 { assertion first true NaN; assertion second false -Infinity; echo; echo; } \
     >"$ANTITHESIS_SDK_LOCAL_OUTPUT"
 END
-run inotify <<'END'
+prepare inotify <<'END'
 echo 'warning: inotify_add_watch: No space left on device; polling instead'
 export BUG=exit
 END
+sed -i '/^recovery_s:/s/60/3/' inotify/kv/system.yaml
+start inotify
 wait
 
 # ---- the points ----
@@ -179,7 +182,7 @@ check 'an honest log, and a client that prints before its greeting, pass' exits 
 check 'a handled exception is a suspect, and so is a new error that no fault explains' \
     suspects honest 'logged error: gap after index #  (once)' \
     "logged exception: ValueError: invalid literal for int() with base #: 'abc' at parse (<string>:#)  (4 times)"
-check 'an empty file of assertions is mentioned' grep 'assertions and left it empty' honest/out
+check 'an empty file of assertions is mentioned' grep 'assertions and left it empty' honest/err
 check 'assertions that share a line, with infinite numbers, are read' finds sdk second
 check 'the limit of inotify excuses no exit' exits inotify 1
 check 'and is no full disk' sh -c '! grep no_space inotify/events && grep -q exit inotify/events'
