@@ -15,21 +15,23 @@ for name in kv nosync blind; do
     "$ordeal" system new $name >out
 done
 sed -i 's/os\.fsync(.*)/pass/' nosync/server.py
-# The clients of a run share one cache of what they wrote, and read from it.
+# The clients of a run answer from one linearizable cache, and write through to the server.
 cat >cache.py <<END
 def attempt(question, send=attempt):
     import fcntl, glob
     run = glob.glob("$work/ordeal-*/*/cluster.json")[0]
     args = question["args"]
     with open(f"{run}.cache-{args['key']}", "a+") as cache:
-        answer = {"outcome": "ok"} if question["function"] == "read" else send(question)
         fcntl.flock(cache, fcntl.LOCK_EX)
+        cache.seek(0)
+        value = ([None] + [int(v) for v in cache])[-1]
         if question["function"] == "read":
-            cache.seek(0)
-            answer["result"] = {"value": ([None] + [int(v) for v in cache])[-1]}
-        elif answer.get("result", {}).get("code") == "ok":
-            print(args["value"], file=cache)
-    return answer
+            return {"outcome": "ok", "result": {"value": value}}
+        if question["function"] == "cas" and args["expected"] != value:
+            return {"outcome": "ok", "result": {"code": "value_mismatch"}}
+        print(args["value"], file=cache)
+    send({**question, "function": "write"})
+    return {"outcome": "ok", "result": {"code": "ok"}}
 END
 sed -i '/^json.loads(sys.stdin.readline())/r cache.py' blind/client.py
 
