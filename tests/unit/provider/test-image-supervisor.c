@@ -253,6 +253,27 @@ check_logs_and_directory(struct fixture *f)
     CHECK_STR(text, "x y '\n");
 }
 
+/* Opening /dev/stderr truncates nothing, and a pause or a kill of the service
+ * loses nothing that it has written. */
+static void
+check_output_is_a_pipe(struct fixture *f)
+{
+    CLEANUP_FREE char *log = xasprintf("%s/t.log", f->dir);
+    CLEANUP_FREE char *text = NULL;
+    struct error err;
+
+    CHECK_INT(svc(f, "start", "t", "--", "sh", "-c",
+                  "echo first; echo second >/dev/stderr; seq 50000; "
+                  "kill -STOP $$"),
+              SVC_OK);
+    CHECK(becomes(f, "t", "state", "stopped"));
+    CHECK_STR(field(f, "t", "processes"), "1");
+    CHECK_INT(svc(f, "kill", "t"), SVC_OK);
+    text = file_read(log, 1 << 20, NULL, &err);
+    CHECK(text != NULL && strncmp(text, "first\nsecond\n1\n", 15) == 0);
+    CHECK(strstr(text, "\n50000\n") != NULL);
+}
+
 static void
 check_failed_starts(struct fixture *f)
 {
@@ -648,6 +669,7 @@ check_no_growth(struct fixture *f)
 SUPERVISED(life)
 SUPERVISED(stop)
 SUPERVISED(logs_and_directory)
+SUPERVISED(output_is_a_pipe)
 SUPERVISED(failed_starts)
 SUPERVISED(usage)
 SUPERVISED(rude_clients)
@@ -670,6 +692,7 @@ main(void)
     RUN(test_life);
     RUN(test_stop);
     RUN(test_logs_and_directory);
+    RUN(test_output_is_a_pipe);
     RUN(test_failed_starts);
     RUN(test_usage);
     RUN(test_rude_clients);
