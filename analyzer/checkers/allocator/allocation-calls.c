@@ -543,6 +543,14 @@ source_refuses(const struct facts *f)
             return "an answer has an unknown word";
         }
     }
+    for (uint32_t i = 0; i < t->expired_count; i++) {
+        struct span span = t->expired[i].resources;
+        for (uint32_t k = 0; k < span.count; k++) {
+            if (f->resource_of_id[t->lists[span.first + k]] == TABLE_NONE) {
+                return "an expiration has a resource that no operation names";
+            }
+        }
+    }
     return NULL;
 }
 
