@@ -38,6 +38,7 @@ QUICK_TESTS = \
 	%D%/diagnosis/witnesses.py \
 	%D%/e2e/machine-runs.sh \
 	%D%/integration/bad-input.sh \
+	%D%/integration/contract.sh \
 	%D%/integration/logs-to-the-end.sh \
 	%D%/integration/test-local-runs.sh \
 	%D%/integration/verdicts.sh \

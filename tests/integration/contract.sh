@@ -100,6 +100,10 @@ slow() {
     set_key actions '{compact: sleep 12}'
     try
 }
+# Its workloads leave leases behind, which expire in the history of the next one.
+replica() {
+    step test system test replica
+}
 plans() {
     status "{'role': 'primary'}"
     members "$listed" false false
@@ -167,8 +171,8 @@ secret_word() {
     gate --output postgres-runs
 }
 
-for case in complete broken combined idle_delete no_primary no_backup fixed_digest slow plans \
-    wrong_list secret_action secret_values secret_word; do
+for case in complete broken combined idle_delete no_primary no_backup fixed_digest slow replica \
+    plans wrong_list secret_action secret_values secret_word; do
     start $case
 done
 wait
@@ -178,7 +182,8 @@ for line in "'status' names n2" "'digest' is" "action 'flush'" "action 'lead'" "
     'knobs: mode=b size=2' 'knobs: size=3'; do
     check "it has tried $line" says complete/test "^ok  *$line"
 done
-check 'a broken one fails' exits broken/test 3
+check 'the reference replica lacks nothing' exits replica/test 0
+check 'a broken system fails' exits broken/test 3
 check 'a delete that writes' says broken/test "^MISSING.*responses to 'register' contradict"
 check 'the knob at fault' says broken/test "^MISSING  knobs: mode=bad: .*'install'"
 check 'and not the other' says broken/test '^ok  *knobs: size=2'

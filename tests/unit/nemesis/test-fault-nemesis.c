@@ -527,7 +527,8 @@ test_unproven_heal_is_dirty_until_it_is_proven(void)
     CHECK_INT(fixture_pending(&f), 1);
     deadline = f.fake->clock.now_ns + 10 * NS_PER_S;
     CHECK_INT(nemesis_heal_all(f.nemesis, deadline, &f.err), -1);
-    CHECK_STR(f.err.text, "fault 1 (kill): its heal is not proven");
+    CHECK_STR(f.err.text, "fault 1 (kill): its heal is not proven: kill: heal: "
+                          "fake: connection lost");
     CHECK(f.fake->clock.now_ns >= deadline - 2 * NS_PER_S);
     CHECK_INT(summary(&f).under_way, 1);
     f.fake->trip = FAKE_NO_TRIP;
