@@ -22,9 +22,9 @@ static const char *const phrases_space[] = {
 static const char *const phrases_outage[] = {
     /* The network. */
     "connect", "conn ", "disconnect", "reconnect", "econn", "socket", "refus",
-    "reset", "closed", "broken", "epipe", "eof ", "end of stream", "unreachable",
-    "ehost", "enet", "no route", "network", "dial", "transport", "handshake",
-    "communicat", "cannot open channel",
+    "reset", "closed", "broken", "epipe", "eof ", "end of stream",
+    "unreachable", "ehost", "enet", "no route", "network", "dial", "transport",
+    "handshake", "communicat", "cannot open channel",
     "incomplete read", "os error", "io error",
     "io exception", "input output error", "eio ", "502 ", "503 ", "504 ",
     /* The cluster. */
