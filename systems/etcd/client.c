@@ -171,30 +171,46 @@ etcd_answered(const json_t *json, struct attempt_result *ret)
     return revision;
 }
 
-static bool
-etcd_take_answer(const struct operation *op, const json_t *json,
-                 struct arena *a, struct attempt_result *ret)
+bool
+etcd_record(struct etcd_call *c, const json_t *json, bool wrote)
 {
-    uint64_t revision = etcd_answered(json, ret);
-    bool cas = strcmp(op->function, "cas") == 0;
-    const json_t *read = json;
+    uint64_t revision = json == NULL ? 0 : etcd_answered(json, c->ret);
 
     if (revision == 0)
         return false;
+    if (wrote)
+        c->ret->position = (struct position){.known = true, .index = revision};
+    else
+        fields_set_int(c->arena, &c->ret->fields, "applied", (int64_t)revision);
+    return true;
+}
+
+bool
+etcd_record_delete(struct etcd_call *c, const json_t *json)
+{
+    return etcd_record(c, json, etcd_number(json, "deleted") > 0);
+}
+
+static bool
+etcd_take_answer(struct etcd_call *c, const struct operation *op,
+                 const json_t *json)
+{
+    bool cas = strcmp(op->function, "cas") == 0;
+    bool wrote = cas ? json_get_bool(json, "succeeded") : op->mutation;
+    const json_t *read = json;
+
+    if (!etcd_record(c, json, wrote))
+        return false;
     if (cas)
-        fields_set_string(a, &ret->fields, "code",
-                          json_get_bool(json, "succeeded") ? "ok"
-                                                           : "value_mismatch");
-    if (op->mutation && (!cas || json_get_bool(json, "succeeded"))) {
-        ret->position = (struct position){.known = true, .index = revision};
+        fields_set_string(c->arena, &c->ret->fields, "code",
+                          wrote ? "ok" : "value_mismatch");
+    if (wrote)
         return true;
-    }
-    fields_set_int(a, &ret->fields, "applied", (int64_t)revision);
     if (cas)
         read = json_object_get(
             json_array_get(json_object_get(json, "responses"), 0),
             "response_range");
-    return etcd_take_value(a, read, &ret->fields);
+    return etcd_take_value(c->arena, read, &c->ret->fields);
 }
 
 /* Errors that etcd gives before it proposes the request to the others. */
@@ -299,10 +315,8 @@ etcd_put(struct etcd_call *c, json_t *key, int64_t value)
     json_auto_t *json = etcd_post(
         c, "/v3/kv/put",
         json_pack("{s:o, s:o}", "key", key, "value", etcd_text("", value)));
-    uint64_t revision = json == NULL ? 0 : etcd_answered(json, c->ret);
 
-    if (revision != 0)
-        c->ret->position = (struct position){.known = true, .index = revision};
+    etcd_record(c, json, true);
 }
 
 json_t *
@@ -319,31 +333,27 @@ etcd_commit(struct etcd_call *c, json_t *compare, json_t *changes)
     json_auto_t *json = etcd_post(
         c, "/v3/kv/txn",
         json_pack("{s:o, s:o}", "compare", compare, "success", changes));
-    uint64_t revision = json == NULL ? 0 : etcd_answered(json, c->ret);
 
-    if (revision == 0)
+    if (json_get_bool(json, "succeeded"))
+        return etcd_record(c, json, true);
+    if (json == NULL || etcd_answered(json, c->ret) == 0)
         return false;
-    if (json_get_bool(json, "succeeded")) {
-        c->ret->position = (struct position){.known = true, .index = revision};
-        return true;
-    }
     c->ret->kind = EVENT_FAIL;
     c->ret->error = "conflict";
     c->ret->again = true;
     return false;
 }
 
-/* The put gives it a revision of its own, also when the key is absent. */
 void
 etcd_delete(struct etcd_call *c, const char *prefix, const struct operation *op)
 {
+    json_auto_t *json = NULL;
     int64_t key = 0;
 
     fields_int(&op->args, "key", &key);
-    etcd_commit(c, json_array(),
-                json_pack("[{s:{s:o}}, {s:{s:o}}]", "request_delete_range",
-                          "key", etcd_text(prefix, key), "request_put", "key",
-                          etcd_base64("deletes")));
+    json = etcd_post(c, "/v3/kv/deleterange",
+                     json_pack("{s:o}", "key", etcd_text(prefix, key)));
+    etcd_record_delete(c, json);
 }
 
 void
@@ -359,7 +369,7 @@ etcd_invoke_register(struct etcd_call *c, const struct operation *op)
     }
     path = etcd_request(op, &body);
     json = etcd_post(c, path, body);
-    if (json != NULL && !etcd_take_answer(op, json, c->arena, c->ret))
+    if (json != NULL && !etcd_take_answer(c, op, json))
         etcd_doubt(c->ret, HTTP_MALFORMED);
 }
 

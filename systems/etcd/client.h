@@ -61,6 +61,16 @@ void etcd_not_begun(struct etcd_call *c);
 /* The revision of an answer, which is ok now; 0: it has none. */
 uint64_t etcd_answered(const json_t *json, struct attempt_result *ret);
 
+/*
+ * As etcd_answered, and records the revision: as the position of a request that
+ * 'wrote', or else as 'applied'. Only a change advances etcd's revision, so any
+ * other response has the revision of an earlier write.
+ */
+bool etcd_record(struct etcd_call *c, const json_t *json, bool wrote);
+
+/* The same for a response to /v3/kv/deleterange, which may delete nothing. */
+bool etcd_record_delete(struct etcd_call *c, const json_t *json);
+
 /* A put; its position is its revision.  Takes the key. */
 void etcd_put(struct etcd_call *c, json_t *key, int64_t value);
 

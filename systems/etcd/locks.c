@@ -14,6 +14,9 @@
  * not look at what the renewal says.
  *
  * A release that failed is in doubt: the lease ends, and the lock with it.
+ *
+ * These responses do not say whether the request made their revision, so it is
+ * recorded as 'applied'. That of a renewal is one member's, and may be stale.
  */
 #include "config.h"
 
@@ -65,7 +68,7 @@ etcd_acquire(struct etcd_call *c, const struct operation *op)
     locked = etcd_post(c, "/v3/lock/lock",
                        json_pack("{s:o, s:o}", "name", etcd_lock_name(op),
                                  "lease", json_sprintf("%" PRId64, id)));
-    if (locked == NULL || etcd_answered(locked, c->ret) == 0) {
+    if (!etcd_record(c, locked, false)) {
         json_decref(locked);
         return;
     }
@@ -84,7 +87,7 @@ etcd_release(struct etcd_call *c, const struct operation *op)
     json_auto_t *json = etcd_post(c, "/v3/lock/unlock",
                                   json_pack("{s:o}", "key", etcd_lock_key(op)));
 
-    if (json == NULL || etcd_answered(json, c->ret) == 0)
+    if (!etcd_record(c, json, false))
         c->ret->kind = EVENT_UNKNOWN;
 }
 
@@ -126,7 +129,7 @@ etcd_return(struct etcd_call *c, const struct operation *op)
     json = etcd_post(c, "/v3/lease/revoke",
                      json_pack("{s:o}", "ID", json_sprintf("%" PRId64, lease)));
     if (json != NULL)
-        etcd_answered(json, c->ret);
+        etcd_record(c, json, false);
     else if (c->ret->kind == EVENT_FAIL &&
              strcmp(c->ret->error, "lease_over") == 0)
         c->ret->again = false;

@@ -68,7 +68,7 @@ store_read(struct etcd_call *c, const struct operation *op, const char *prefix,
     value = json_get_string(store_first(json), "value");
     ret->base64 = value == NULL ? NULL : arena_printf(c->arena, "%s", value);
     ret->revision = etcd_number(store_first(json), "mod_revision");
-    return json != NULL && etcd_answered(json, c->ret) != 0;
+    return etcd_record(c, json, false);
 }
 
 void
@@ -129,7 +129,7 @@ store_allocate(struct etcd_call *c)
     size_t i;
     json_t *kv;
 
-    if (json == NULL || etcd_answered(json, c->ret) == 0) {
+    if (!etcd_record(c, json, false)) {
         etcd_not_begun(c);
         return;
     }
@@ -160,8 +160,7 @@ etcd_invoke_slots(struct etcd_call *c, const struct operation *op)
     name = xasprintf("s/%" PRId64, slot);
     json = etcd_post(c, "/v3/kv/deleterange",
                      json_pack("{s:o}", "key", etcd_base64(name)));
-    if (json != NULL)
-        etcd_answered(json, c->ret);
+    etcd_record_delete(c, json);
 }
 
 /* ---- queues ---- */
@@ -188,7 +187,7 @@ store_dequeue(struct etcd_call *c, int64_t queue)
     json_object_set_new(body, "sort_order", json_string("ASCEND"));
     json_object_set_new(body, "sort_target", json_string("CREATE"));
     json = etcd_post(c, "/v3/kv/range", body);
-    if (json == NULL || etcd_answered(json, c->ret) == 0) {
+    if (!etcd_record(c, json, false)) {
         etcd_not_begun(c);
         return;
     }
@@ -229,7 +228,7 @@ store_drain(struct etcd_call *c, int64_t queue)
                          &items[i].integer))
             return;
     }
-    if (etcd_answered(json, c->ret) != 0)
+    if (etcd_record_delete(c, json))
         fields_set_list(c->arena, &c->ret->fields, "value", items, count);
 }
 
@@ -260,7 +259,7 @@ store_accounts(struct etcd_call *c)
                              json_pack("{s:o, s:o}", "key", etcd_base64("b/"),
                                        "range_end", etcd_base64("b0")));
 
-    if (json != NULL && etcd_answered(json, c->ret) != 0)
+    if (etcd_record(c, json, false))
         return json;
     json_decref(json);
     return NULL;

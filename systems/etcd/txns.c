@@ -258,7 +258,6 @@ etcd_set_read(struct etcd_call *c, int64_t key)
     const json_t *kvs = json_object_get(json, "kvs"), *kv;
     size_t count = json_array_size(kvs), i;
     struct value *items = arena_alloc(c->arena, (count + 1) * sizeof(*items));
-    uint64_t revision;
 
     json_array_foreach ((json_t *)kvs, i, kv) {
         items[i].type = VALUE_INT;
@@ -266,13 +265,8 @@ etcd_set_read(struct etcd_call *c, int64_t key)
                          &items[i].integer))
             return;
     }
-    revision = json == NULL || count > VALUE_LIST_MAX
-                   ? 0
-                   : etcd_answered(json, c->ret);
-    if (revision == 0)
-        return;
-    fields_set_list(c->arena, &c->ret->fields, "value", items, count);
-    fields_set_int(c->arena, &c->ret->fields, "applied", (int64_t)revision);
+    if (count <= VALUE_LIST_MAX && etcd_record(c, json, false))
+        fields_set_list(c->arena, &c->ret->fields, "value", items, count);
 }
 
 void

@@ -229,6 +229,68 @@ test_locks(void)
     teardown(&f);
 }
 
+/* A delete of nothing returns the revision of an earlier write. */
+static void
+test_a_delete_is_alone_and_has_a_position_if_it_deleted(void)
+{
+    static const struct {
+        etcd_invoke_function *invoke;
+        const char *function, *body;
+    } cases[] = {
+        {etcd_invoke_register, "delete", "{\"key\":\"cjE=\"}"},
+        {etcd_invoke_kv, "delete", "{\"key\":\"eDE=\"}"},
+        {etcd_invoke_slots, "free", "{\"key\":\"cy81\"}"},
+        {etcd_invoke_queue, "drain",
+         "{\"key\":\"cTEv\",\"range_end\":\"cTEw\",\"prev_kv\":true}"},
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct attempt_result r;
+        struct fixture f;
+
+        setup_as(&f, cases[i].invoke);
+        r = invoke(&f, cases[i].function, 200,
+                   "{" HEADER ",\"deleted\":\"1\"}");
+        check_sent(&f, "POST /v3/kv/deleterange ", cases[i].body);
+        CHECK_INT(f.toy.requests, 1);
+        CHECK_INT(r.kind, EVENT_OK);
+        CHECK(r.position.known && r.position.index == 7);
+        r = invoke(&f, cases[i].function, 200, "{" HEADER "}");
+        CHECK_INT(r.kind, EVENT_OK);
+        CHECK(!r.position.known);
+        check_int(&r, "applied", 7);
+        r = invoke(&f, cases[i].function, 200, "{}");
+        CHECK_INT(r.kind, EVENT_UNKNOWN);
+        teardown(&f);
+    }
+}
+
+static void
+test_other_responses_record_the_revision_they_saw(void)
+{
+    static const struct {
+        etcd_invoke_function *invoke;
+        const char *function;
+    } cases[] = {
+        {etcd_invoke_counter, "read"},  {etcd_invoke_kv, "read"},
+        {etcd_invoke_bank, "read"},     {etcd_invoke_set, "read"},
+        {etcd_invoke_queue, "dequeue"}, {etcd_invoke_lock, "acquire"},
+        {etcd_invoke_lock, "release"},  {etcd_invoke_lease, "release"},
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct attempt_result r;
+        struct fixture f;
+
+        setup_as(&f, cases[i].invoke);
+        r = invoke(&f, cases[i].function, 200, "{" HEADER ",\"ID\":\"31\"}");
+        CHECK_INT(r.kind, EVENT_OK);
+        CHECK(!r.position.known);
+        check_int(&r, "applied", 7);
+        teardown(&f);
+    }
+}
+
 static void
 test_transactions(void)
 {
@@ -359,6 +421,8 @@ main(void)
     RUN(test_write);
     RUN(test_compare_and_set);
     RUN(test_locks);
+    RUN(test_a_delete_is_alone_and_has_a_position_if_it_deleted);
+    RUN(test_other_responses_record_the_revision_they_saw);
     RUN(test_transactions);
     RUN(test_watch);
     RUN(test_a_kept_connection_that_dies_is_not_retried);
