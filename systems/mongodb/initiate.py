@@ -11,15 +11,17 @@ ALREADY_INITIALIZED = 23
 
 name, node, *addresses = sys.argv[1:]
 members = [{"_id": i, "host": f"{address}:27017"} for i, address in enumerate(addresses)]
-client = pymongo.MongoClient("127.0.0.1", 27017, directConnection=True, w="majority")
+client = pymongo.MongoClient("127.0.0.1", 27017, directConnection=True)
 made = False
 while node == "n1":
     try:
         if not made:
             client.admin.command("replSetInitiate", {"_id": name, "members": members})
             made = True
-        for collection in client.t.registers, client.t.sets:
-            collection.replace_one({"_id": -1}, {}, upsert=True)
+        # Any member may win the first election.
+        with pymongo.MongoClient(addresses, replicaSet=name, w="majority") as primary:
+            for collection in primary.t.registers, primary.t.sets:
+                collection.replace_one({"_id": -1}, {}, upsert=True)
         break
     except pymongo.errors.PyMongoError as error:
         made = made or getattr(error, "code", None) == ALREADY_INITIALIZED
