@@ -33,9 +33,10 @@ static const char *const phrases_outage[] = {
     "leader changed", "leadership", "not primary", "no primary", "not master",
     "no master", "not writable", "quorum ", "election", "session", "lease ",
     "redirect", "moved ", "read only", "readonly", "cluster down",
-    "clusterdown", "is down", "nodedown", "standby",
+    "clusterdown", "is down", "nodedown", "standby", "stepped down",
     /* A node that starts, stops, or has too much to do. */
     "unavailable", "not available", "not ready", "not serving", "not running",
+    "not yet prepared", "not yet ready",
     "loading", "recovering", "starting up", "shutdown", "shut down",
     "shutting down", "stopped", "stopping", "terminat", "interrupt", "cancel",
     "abort", "busy", "overload", "too many", "try again", "tryagain", "retry",

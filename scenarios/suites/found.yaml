@@ -24,7 +24,9 @@ runs:
   - scenario: galera-stale-reads
   - scenario: nats-compare-and-set
   - scenario: nats-partition
+    may: [position_conflict] # the sequence numbers of lost messages are used again
   - scenario: nats-power-cut
+    may: [position_conflict]
   - scenario: mongodb-failover
     needs: mongod # Debian has no MongoDB
     blocking: false

@@ -112,7 +112,8 @@ def attempt(question: dict[str, Any]) -> dict[str, Any]:
     except pymysql.MySQLError as error:
         code = error.args[0] if error.args else 0
         sure = not committing or code in ROLLED_BACK
-        return {"outcome": "fail" if sure else "unknown", "error": f"error_{code}"}
+        text = f": {error.args[1]}" if code and len(error.args) > 1 else ""
+        return {"outcome": "fail" if sure else "unknown", "error": f"error_{code}{text}"}
     finally:
         if connection is not None and connection not in CONNECTIONS.values():
             connection.close()

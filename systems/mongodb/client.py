@@ -46,9 +46,17 @@ def read_register(database: Any, args: Answer) -> Answer:
     return {"value": found[0]["v"] if found else None}
 
 
+def position_of(reply: Answer) -> Answer:
+    """The write's oplog entry. A write that changed nothing has none, and returns another's."""
+    if "upserted" not in reply and not reply.get("nModified", reply["n"]):
+        return {}
+    term, stamp = reply["opTime"]["t"], reply["opTime"]["ts"]
+    return {"position": [term, stamp.time << 32 | stamp.inc]}
+
+
 def write(database: Any, args: Answer) -> Answer:
-    database.registers.update_one({"_id": args["key"]}, {"$set": {"v": args["value"]}}, upsert=True)
-    return {}
+    done = database.registers.update_one({"_id": args["key"]}, {"$set": {"v": args["value"]}}, upsert=True)
+    return position_of(done.raw_result)
 
 
 class MismatchUnconfirmed(Exception):
@@ -60,7 +68,7 @@ def cas(database: Any, args: Answer) -> Answer:
     wanted = {"_id": args["key"], "v": args["expected"]}
     done = database.registers.update_one(wanted, {"$set": {"v": args["value"]}})
     if done.matched_count:
-        return {"code": "ok"}
+        return {"code": "ok", **position_of(done.raw_result)}
     try:
         found = read_register(database, args)
     except pymongo.errors.PyMongoError as error:
@@ -71,8 +79,15 @@ def cas(database: Any, args: Answer) -> Answer:
 
 
 def add(database: Any, args: Answer) -> Answer:
-    database.sets.insert_one({"_id": args["value"], "k": args["key"]})
-    return {}
+    """As a command, because insert_one does not return the reply."""
+    reply = database.command(
+        "insert", "sets", documents=[{"_id": args["value"], "k": args["key"]}],
+        writeConcern=database.write_concern.document)  # fmt: skip
+    if error := reply.get("writeConcernError"):
+        raise pymongo.errors.WriteConcernError(error["errmsg"], error["code"], error)
+    for error in reply.get("writeErrors", []):
+        raise pymongo.errors.WriteError(error["errmsg"], error["code"], error)
+    return position_of(reply)
 
 
 def read_set(database: Any, args: Answer) -> Answer:
@@ -107,6 +122,12 @@ def code_of(error: Exception) -> Any:
     return getattr(error, "code", None) or (details.get("code") if isinstance(details, dict) else None)
 
 
+def name_of(error: Exception) -> str:
+    code, details = code_of(error), getattr(error, "details", None)
+    name = details.get("codeName") if isinstance(details, dict) else None
+    return f"error_{code}" + (f": {name}" if name else "") if code else type(error).__name__
+
+
 def attempt(capability: str, question: Answer) -> Answer:
     function = question["function"]
     client = client_for(question)
@@ -120,14 +141,15 @@ def attempt(capability: str, question: Answer) -> Answer:
         return {"outcome": "fail", "error": "not_primary"}
     try:
         result = FUNCTIONS[f"{capability} {function}"](client.t, question["args"])
-        return {"outcome": "ok", "result": result, "term": term_of(hello)}
+        position = {"position": result.pop("position")} if "position" in result else {}
+        return {"outcome": "ok", "result": result, "term": term_of(hello), **position}
     except MismatchUnconfirmed:
         return {"outcome": "fail", "error": "mismatch_unconfirmed"}
     except pymongo.errors.PyMongoError as error:
         code = code_of(error)
         # A write concern error comes after the write.
         sure = function == "read" or (code in REFUSED and not isinstance(error, pymongo.errors.WriteConcernError))
-        return {"outcome": "fail" if sure else "unknown", "error": f"error_{code}" if code else type(error).__name__}
+        return {"outcome": "fail" if sure else "unknown", "error": name_of(error)}
 
 
 asked_for = json.loads(sys.stdin.readline())["capability"]

@@ -21,7 +21,7 @@ setup:
   - /usr/bin/python3 /data/opt/initiate.py {cluster} {node}
   - each: '{address}'
 status: true
-promises: [one_primary]
+promises: [one_primary, positions]
 memory_mib: 1024
 data_disk_mib: 1536
 recovery_s: 90

@@ -57,13 +57,16 @@ class Connection:
                 return answer
 
 
+def error_of(answer: dict[str, Any]) -> str:
+    error = answer.get("error", {})
+    return f"nats_{error.get('err_code')}: {error.get('description')}" if answer else "no_responders"
+
+
 def outcome_of_write(answer: dict[str, Any]) -> dict[str, Any]:
     code = answer.get("error", {}).get("err_code")
     if "seq" in answer and code is None:
-        return {"outcome": "ok", "result": {"code": "ok"}}
-    if not answer:
-        return {"outcome": "fail", "error": "no_responders"}
-    return {"outcome": "fail" if code in REFUSED else "unknown", "error": f"nats_{code}"}
+        return {"outcome": "ok", "result": {"code": "ok"}, "position": answer["seq"]}
+    return {"outcome": "fail" if code in REFUSED or not answer else "unknown", "error": error_of(answer)}
 
 
 def last(connection: Connection, subject: str) -> tuple[int | None, int]:
@@ -73,7 +76,7 @@ def last(connection: Connection, subject: str) -> tuple[int | None, int]:
     if code == NOTHING:
         return None, 0
     if "message" not in answer:
-        raise LookupError(f"nats_{code}" if answer else "no_responders")
+        raise LookupError(error_of(answer))
     message = answer["message"]
     return int(base64.b64decode(message["data"])), message["seq"]
 
@@ -101,10 +104,10 @@ def read_set(connection: Connection, key: int) -> dict[str, Any]:
     message that was acknowledged just now."""
     now = connection.ask("r.now", "")
     if "seq" not in now:
-        return {"outcome": "fail", "error": "no_read"}
+        return {"outcome": "fail", "error": error_of(now)}
     state = connection.ask("$JS.API.STREAM.INFO.r", json.dumps({"subjects_filter": f"r.{key}.*"})).get("state")
     if state is None or state["last_seq"] < now["seq"]:
-        return {"outcome": "fail", "error": "no_read"}
+        return {"outcome": "fail", "error": "no_leader"}
     found = [int(subject.split(".")[2]) for subject, count in state.get("subjects", {}).items() for _ in range(count)]
     return {"outcome": "ok", "result": {"value": found}}
 

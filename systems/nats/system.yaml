@@ -19,3 +19,4 @@ setup:
 actions:
   step-down: {run: sh /data/opt/start-nats step-down, target: one-backup} # one node alone cannot
 status: true
+promises: [positions]

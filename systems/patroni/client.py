@@ -18,11 +18,15 @@ import psycopg2.extensions
 # failure, deadlock, a constraint that was violated.
 ROLLED_BACK = ("40001", "40P01", "23")
 
-# Where writers wait for a standby, whatever left a record in the log does, too:
-# else a former primary answers reads from what it has.
 # The log's files are named after the timeline, which each new primary begins.
 BEGIN = """BEGIN ISOLATION LEVEL SERIALIZABLE;
-    SELECT left(pg_walfile_name(pg_logical_emit_message(true, '', '')), 8)"""
+    SELECT left(pg_walfile_name(pg_current_wal_insert_lsn()), 8)"""
+
+# Under synchronous replication, a transaction that wrote nothing adds a WAL record, so that it
+# waits for the standby, too. Otherwise a deposed primary would serve stale reads.
+COMMIT = """SELECT pg_logical_emit_message(true, '', '')
+    WHERE txid_current_if_assigned() IS NULL AND current_setting('synchronous_standby_names') <> '';
+    COMMIT"""
 
 PUT = "INSERT INTO registers VALUES (%s, %s) ON CONFLICT (k) DO UPDATE SET v = excluded.v"
 APPEND = "INSERT INTO lists VALUES (%s, ARRAY[%s::bigint]) ON CONFLICT (k) DO UPDATE SET v = lists.v || excluded.v"
@@ -182,7 +186,7 @@ def attempt(capability: str, question: Args) -> Args:
         term = int(session.ask(BEGIN)[0], 16)
         result = FUNCTIONS[f"{capability} {question['function']}"](session.ask, question["args"])
         committing = True
-        session.ask("COMMIT")
+        session.ask(COMMIT)
         if session.connection.notices:  # it no longer waited for the standby, and yet says that it is done
             return {"outcome": "unknown", "error": "not_replicated"}
         return {"outcome": "ok", "result": result, "term": term}
@@ -195,7 +199,8 @@ def attempt(capability: str, question: Args) -> Args:
         if error.pgcode is None:  # the connection is gone
             sessions.pop((question["host"], question["port"]), None)
         sure = not committing or code.startswith(ROLLED_BACK)
-        return {"outcome": "fail" if sure else "unknown", "error": f"error_{code}"}
+        text = f": {error.diag.message_primary}" if error.pgcode else ""
+        return {"outcome": "fail" if sure else "unknown", "error": f"error_{code}{text}"}
 
 
 capability = json.loads(sys.stdin.readline())["capability"]

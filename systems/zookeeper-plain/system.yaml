@@ -23,4 +23,4 @@ install:
 start: exec sh /data/opt/start-zookeeper start {data}
 setup: until echo srvr | busybox nc 127.0.0.1 2181 | grep -q Mode; do sleep 0.5; done; sync
 status: true
-promises: [eventual]
+promises: [eventual, positions]

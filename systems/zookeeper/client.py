@@ -4,6 +4,9 @@
 client.py [--plain-reads]: without the sync that makes a node catch up before it reads.
 
 After any doubt the session is closed: kazoo would send later what it could not send yet.
+
+A write's position is its zxid. Reads have none: after an election the leader reports a higher
+zxid than its followers do for the same state.
 """
 
 import json
@@ -45,6 +48,7 @@ def serves(question: dict[str, Any]) -> str:
 class Session:
     def __init__(self, question: dict[str, Any]) -> None:
         self.deadline = time.monotonic() + question["timeout_ms"] / 1000
+        self.zxid = 0  # of this attempt's last write
         self.client = KazooClient(f"{question['host']}:{question['port']}", timeout=SESSION_S)
         try:
             serves(question)
@@ -68,6 +72,12 @@ class Session:
     def ask(self, request: str, *args: Any, **options: Any) -> Any:
         return getattr(self.client, request + "_async")(*args, **options).get(timeout=self.left())
 
+    def change(self, request: str, *args: Any, **options: Any) -> Any:
+        """A write. A server applies one at a time, and its response has that one's zxid."""
+        response = self.ask(request, *args, **options)
+        self.zxid = self.client.last_zxid
+        return response
+
     def look(self, request: str, path: str) -> Any:
         """A read.  None: there is no such node."""
         try:
@@ -81,10 +91,10 @@ class Session:
 
     def create(self, path: str, value: bytes = b"", **options: Any) -> Any:
         try:
-            return self.ask("create", path, value, **options)
+            return self.change("create", path, value, **options)
         except NoNodeError:
             self.provide(path.rsplit("/", 1)[0])
-            return self.ask("create", path, value, **options)
+            return self.change("create", path, value, **options)
 
     def provide(self, path: str) -> None:
         """An empty node, unless there is one."""
@@ -96,13 +106,13 @@ class Session:
     def write(self, path: str, value: bytes) -> Any:
         """The new state of the node."""
         try:
-            return self.ask("set", path, value)
+            return self.change("set", path, value)
         except NoNodeError:
             pass
         try:
             return self.create(path, value, include_data=True)[1]
         except NodeExistsError:
-            return self.ask("set", path, value)
+            return self.change("set", path, value)
 
 
 # ---- registers ----
@@ -119,9 +129,9 @@ def cas(session: Session, path: str, args: dict[str, Any]) -> dict[str, Any]:
     if value != args["expected"] or not found:
         return {"code": "value_mismatch", "value": value}
     try:
-        session.ask("set", path, str(args["value"]).encode(), version=found[1].version)
+        session.change("set", path, str(args["value"]).encode(), version=found[1].version)
     except BadVersionError as error:
-        raise NotDone("changed_meanwhile") from error
+        raise NotDone("conflict") from error
     return {"code": "ok"}
 
 
@@ -129,14 +139,16 @@ def cas(session: Session, path: str, args: dict[str, Any]) -> dict[str, Any]:
 
 
 def txn(session: Session, operations: list[Any]) -> dict[str, Any]:
-    """Reads, then writes if nothing that was read has changed."""
+    """Reads, then writes if nothing that was read has changed. One read needs no such check."""
+    written = {key for action, key, _ in operations if action == "append"}
+    one_read = not written and len({key for _, key, _ in operations}) == 1
     texts: dict[int, str] = {}
     versions: dict[int, int] = {}
     done = []
     for action, key, number in operations:
         if key not in texts:
             found = session.look("get", f"/lists/{key}")
-            if not found:
+            if not found and not one_read:  # a multi cannot check that a znode is absent
                 session.provide(f"/lists/{key}")
             texts[key], versions[key] = (found[0].decode(), found[1].version) if found else ("", 0)
         if action == "append":
@@ -144,8 +156,9 @@ def txn(session: Session, operations: list[Any]) -> dict[str, Any]:
             done.append([action, key, number])
         else:
             done.append([action, key, [int(word) for word in texts[key].split()]])
+    if one_read:
+        return {"value": done}
     transaction = session.client.transaction()
-    written = {key for action, key, _ in operations if action == "append"}
     for key, version in versions.items():
         if key in written:
             transaction.set_data(f"/lists/{key}", texts[key].encode(), version)
@@ -153,7 +166,8 @@ def txn(session: Session, operations: list[Any]) -> dict[str, Any]:
             transaction.check(f"/lists/{key}", version)
     results = transaction.commit_async().get(timeout=session.left())
     if any(isinstance(result, Exception) for result in results):
-        raise NotDone("changed_meanwhile")
+        raise NotDone("conflict")
+    session.zxid = session.client.last_zxid
     return {"value": done}
 
 
@@ -174,7 +188,7 @@ def acquire(session: Session, path: str) -> dict[str, Any]:
 
 def release(session: Session, token: str) -> dict[str, Any]:
     try:
-        session.ask("delete", token)
+        session.change("delete", token)
     except NoNodeError as error:
         raise NotDone("not_held") from error
     return {}
@@ -217,9 +231,11 @@ def attempt(question: dict[str, Any]) -> dict[str, Any]:
             session = None
         session = session or Session(question)
         session.deadline = time.monotonic() + question["timeout_ms"] / 1000
+        session.zxid = 0
         result = run(session, function, question["args"])
         sessions[node] = session
-        return {"outcome": "ok", "result": result, "term": session.client.last_zxid >> 32}
+        position = {"position": [session.zxid >> 32, session.zxid]} if session.zxid else {}
+        return {"outcome": "ok", "result": result, "term": session.client.last_zxid >> 32, **position}
     except NotDone as error:
         if session:
             sessions[node] = session

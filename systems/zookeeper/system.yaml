@@ -25,3 +25,4 @@ start: exec sh /data/opt/start-zookeeper start {data}
 # Else a power cut may take the first snapshot, without which no log is read.
 setup: until echo srvr | busybox nc 127.0.0.1 2181 | grep -q Mode; do sleep 0.5; done; sync
 status: true
+promises: [positions]

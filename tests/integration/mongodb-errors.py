@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The outcomes of MongoDB's client for responses that only a deposed primary gives.
+"""MongoDB's client: its outcomes for responses that a deposed primary gives, and its positions.
 
 A scripted driver replaces pymongo's connection. The exceptions are pymongo's if it is installed.
 """
@@ -23,35 +23,50 @@ except ImportError:
         def __init__(self, _message: str, details: Any) -> None:
             self.details = details
 
-    class WriteConcernError(PyMongoError):
+    class WriteError(PyMongoError):
         def __init__(self, _message: str, code: int, details: Any) -> None:
             self.code, self.details = code, details
 
+    class WriteConcernError(WriteError):
+        pass
+
     errors = mock.Mock(PyMongoError=PyMongoError, NotPrimaryError=NotPrimaryError,
-                       WriteConcernError=WriteConcernError)
+                       WriteError=WriteError, WriteConcernError=WriteConcernError)
 
 NotPrimary = getattr(errors, "NotPrimaryError", None) or errors.NotMasterError
-MATCHED, UNMATCHED = mock.Mock(matched_count=1), mock.Mock(matched_count=0)
+OP_TIME = {"opTime": {"t": 3, "ts": mock.Mock(time=1, inc=2)}}
+MATCHED = mock.Mock(matched_count=1, raw_result={"n": 1, "nModified": 1, **OP_TIME})
+UNCHANGED = mock.Mock(matched_count=1, raw_result={"n": 1, "nModified": 0, **OP_TIME})
+UPSERTED = mock.Mock(raw_result={"n": 1, "nModified": 0, "upserted": 0, **OP_TIME})
+UNMATCHED = mock.Mock(matched_count=0)
+POSITION = [3, (1 << 32) + 2]
 
 
-def cas(update: Any, found: Any = None) -> Any:
-    """Returns the client's outcome and result for a compare-and-set from 1 to 2."""
+def respond(function: str, update: Any, reply: Any) -> Any:
+    """Returns the client's response, if an update and a command end like this."""
     pymongo = mock.Mock(errors=errors)
     client = pymongo.MongoClient.return_value
     client.admin.command.return_value = {"ismaster": True, "electionId": "00000001"}
     client.t.registers.update_one.side_effect = [update]
-    client.t.command.side_effect = [
-        found if isinstance(found, Exception) else {"cursor": {"firstBatch": [{"v": found}]}}]
-    request = {"id": 1, "function": "cas", "args": {"key": 0, "expected": 1, "value": 2},
+    client.t.command.side_effect = [reply]
+    request = {"id": 1, "function": function, "args": {"key": 0, "expected": 1, "value": 2},
                "host": "n1", "port": 1, "timeout_ms": 1}
-    sys.stdin = io.StringIO('{"capability": "register"}\n' + json.dumps(request))
+    greeting = {"capability": "set" if function == "add" else "register"}
+    sys.stdin = io.StringIO(json.dumps(greeting) + "\n" + json.dumps(request))
     with mock.patch.dict(sys.modules, {"pymongo": pymongo, "pymongo.errors": errors}), \
             redirect_stdout(io.StringIO()) as out:
         runpy.run_path(os.environ["ORDEAL_SRCDIR"] + "/systems/mongodb/client.py")
-    answer = json.loads(out.getvalue().splitlines()[-1])
+    return json.loads(out.getvalue().splitlines()[-1])
+
+
+def cas(update: Any, found: Any = None) -> Any:
+    """Returns the client's outcome and result for a compare-and-set from 1 to 2."""
+    reply = found if isinstance(found, Exception) else {"cursor": {"firstBatch": [{"v": found}]}}
+    answer = respond("cas", update, reply)
     return answer.get("result", answer["outcome"])
 
 
+REFUSAL = {"code": 10107, "codeName": "NotWritablePrimary", "errmsg": ""}
 POINTS = [
     ("a match", cas(MATCHED), {"code": "ok"}),
     ("a confirmed mismatch", cas(UNMATCHED, 5), {"code": "value_mismatch", "value": 5}),
@@ -60,6 +75,15 @@ POINTS = [
     ("a refusal", cas(NotPrimary("", {"code": 10107})), "fail"),
     ("a step-down during the write", cas(NotPrimary("", {"code": 11602})), "unknown"),
     ("a write concern error", cas(errors.WriteConcernError("", 10107, {})), "unknown"),
+    ("an update's position", respond("cas", MATCHED, None).get("position"), POSITION),
+    ("an upsert's position", respond("write", UPSERTED, None).get("position"), POSITION),
+    ("an insert's position", respond("add", None, {"n": 1, **OP_TIME}).get("position"), POSITION),
+    ("no change, no position", respond("write", UNCHANGED, None).get("position"), None),
+    ("an insert without a majority",
+     respond("add", None, {"n": 1, "writeConcernError": REFUSAL, **OP_TIME}),
+     {"id": 1, "outcome": "unknown", "error": "error_10107: NotWritablePrimary"}),
+    ("a refused insert", respond("add", None, {"n": 0, "writeErrors": [REFUSAL]})["outcome"],
+     "fail"),
 ]
 for number, (name, got, expected) in enumerate(POINTS, 1):
     print(f"{'ok' if got == expected else 'not ok'} {number} - {name}: {got}")
