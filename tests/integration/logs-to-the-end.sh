@@ -131,6 +131,8 @@ echo 'warning: inotify_add_watch: No space left on device; polling instead'
 export BUG=exit
 END
 sed -i '/^recovery_s:/s/60/3/' inotify/kv/system.yaml
+# It exits at the first compare-and-set, so not during the setup of the workload.
+sed -i 's/counts.get("write", 0) > 5/"cas" in counts/' inotify/kv/server.py
 start inotify
 wait
 
