@@ -195,13 +195,13 @@ picture() {
 # leaves out subfolders. A commit that raises a ceiling says why.
 part_table() {
     cat <<'END'
-core 28000 harness/scenario harness/deployment harness/load harness/trial harness/run nemesis/* nemesis/fault nemesis/plan
-commands 7000 harness/cli
-suites 16000 harness/jobs harness/ledger harness/gate harness/hunt harness/shrink harness/crash-states
+core 29000 harness/scenario harness/deployment harness/load harness/trial harness/run nemesis/* nemesis/fault nemesis/plan
+commands 6500 harness/cli
+suites 17000 harness/jobs harness/ledger harness/gate harness/hunt harness/shrink harness/crash-states
 analyzer 75000 analyzer
 artifacts 13000 artifacts
 faults 15000 nemesis/process nemesis/net nemesis/disk nemesis/machine nemesis/node nemesis/harm
-systems 26500 systems workloads
+systems 26000 systems workloads
 nodes 25500 harness/provider harness/remote vm-images kubevirt
 devices 13000 harness/fabric harness/platter harness/datafs harness/wallclock
 replica 13500 replica

@@ -106,8 +106,8 @@ gate_main(const struct command *self, int argc, char **argv)
     enum run_status status = STATUS_INTERNAL;
     const char *commit = getenv("ORDEAL_COMMIT"); /* the build knows it */
     struct error err = {0};
-    json_t *results;
     int count, exit_status, result;
+    json_auto_t *results = NULL;
 
     if (target_options_parse(self, specs, ARRAY_LEN(specs), &o.target, argc,
                              argv, &count, &exit_status) != OPTIONS_OK)
@@ -127,7 +127,6 @@ gate_main(const struct command *self, int argc, char **argv)
         result = test_results_write(write_tests, results, &err);
     else
         result = gate_run(&o, &status, &err);
-    json_decref(results);
     if (result < 0)
         return command_failed(self, &err);
     return write_tests != NULL ? 0 : run_status_exit(status);
