@@ -72,9 +72,9 @@ def cas(database: Any, args: Answer) -> Answer:
     try:
         found = read_register(database, args)
     except pymongo.errors.PyMongoError as error:
-        raise MismatchUnconfirmed from error
+        raise MismatchUnconfirmed(name_of(error)) from error
     if found["value"] == args["expected"]:
-        raise MismatchUnconfirmed
+        raise MismatchUnconfirmed("conflict")
     return {"code": "value_mismatch", **found}
 
 
@@ -143,8 +143,8 @@ def attempt(capability: str, question: Answer) -> Answer:
         result = FUNCTIONS[f"{capability} {function}"](client.t, question["args"])
         position = {"position": result.pop("position")} if "position" in result else {}
         return {"outcome": "ok", "result": result, "term": term_of(hello), **position}
-    except MismatchUnconfirmed:
-        return {"outcome": "fail", "error": "mismatch_unconfirmed"}
+    except MismatchUnconfirmed as why:
+        return {"outcome": "fail", "error": f"mismatch_unconfirmed: {why}"}
     except pymongo.errors.PyMongoError as error:
         code = code_of(error)
         # A write concern error comes after the write.

@@ -20,6 +20,50 @@ has_positions() {
         [c["verdict"] for c in j["checkers"] if c["checker"] == "position_conflict"]'
 }
 
+# affected PACKAGE VERSION: this host has the release in which a bug is known.
+affected() {
+    dpkg-query -W -f '${Version}' "$1" | grep -q "^$2" && return
+    note "$1 is not version $2, so its bug is not looked for"
+    return 1
+}
+
+# ---- etcd ----
+
+# etcd issue 17780 needs a delete as the last write before a compaction.
+cat >revision.yaml <<'END'
+id: revision
+system:
+  name: etcd
+  knobs: {backend-batch-interval: 2s}
+  arguments: [--experimental-compaction-batch-limit, "1", --heartbeat-interval, "20",
+              --election-timeout, "200"]
+nodes: 1
+workload: {name: register, clients: 1, rate: 4, keys: 1, weights: {write: 60, delete: 40}}
+window: 8s
+nemesis:
+  start_after: 0s
+  max_concurrent: 2
+  optional: true
+  share_nodes: [[action, kill]]
+  budget: {nodes_down: all}
+  faults:
+    - {fault: action, name: compact, target: one, duration: 1ms,
+       on: {event: ok, function: delete, every: 2, limit: 3}}
+    - {fault: kill, target: event, duration: 10ms,
+       on: [{event: ok, after: 300ms}, {log: finished scheduled compaction, limit: 3}]}
+END
+revision_goes_back() {
+    for _ in $(seq 12); do
+        "$ordeal" run revision.yaml 2>&1 | grep '^why .*position_conflict' && return
+    done
+    return 1
+}
+if affected etcd-server 3.4.23; then
+    check 'etcd: a revision goes back after a delete' revision_goes_back
+fi
+
+# ---- NATS ----
+
 if have 'NATS' package:nats-server; then
     check 'NATS: writes have positions' has_positions nats '{name: set, rate: 50}'
 fi
@@ -50,6 +94,8 @@ need package:libzookeeper-java package:libslf4j-java package:openjdk-17-jre-head
 for workload in register append set lock unique_ids; do
     check "ZooKeeper: $workload has positions" has_positions zookeeper "$workload"
 done
+
+affected libzookeeper-java 3.8.0 || done_testing
 
 # ZOOKEEPER-4394: a follower fails to catch up while proposals are in flight, which
 # slow links and many clients make likely.
