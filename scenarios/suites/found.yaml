@@ -16,6 +16,7 @@ runs:
     window: 50s
   - scenario: zookeeper-plain-reads
   - scenario: zookeeper-deposed-leader
+    may: [fatal_log] # ZOOKEEPER-4409
   - scenario: zookeeper-dirty-snapshot
     may: [stale_read, set-full, fatal_log] # clients see it, too; ZOOKEEPER-4409
   - scenario: rabbitmq-mirrored-partition
