@@ -8,6 +8,7 @@
 
 #include <ctype.h>
 
+#include "base/arena.h"
 #include "base/cleanup.h"
 #include "harness/deployment/logs/syntax.h"
 
@@ -127,17 +128,43 @@ native_kind(const char *line)
     return NULL;
 }
 
+/* The signal handlers of glog and Abseil log this. The process may survive it.
+ */
+static bool
+native_is_signal(const char *line)
+{
+    static const char *const signals[] = {"SEGV ", "ABRT ", "BUS ",
+                                          "FPE ",  "ILL ",  NULL};
+    const char *at = strstr(line, "*** SIG");
+
+    return at != NULL && log_starts_any(at + strlen("*** SIG"), signals);
+}
+
+/* A report that merely follows half a line of another thread is not quoted. */
+static bool
+native_is_quoted(const char *line)
+{
+    CLEANUP_FREE char *before =
+        xasprintf("%.*s", (int)strcspn(line, "\"'"), line);
+
+    return native_kind(before) == NULL;
+}
+
 static bool
 native_begin(struct log_draft *d, const char *line)
 {
     const char *kind = native_kind(line);
     bool prose, routine;
 
+    if (kind == NULL && native_is_signal(line)) {
+        d->doubtful = d->report.serious = d->in_stack = true;
+        return panic_open(d, "panic", strstr(line, "*** SIG"));
+    }
     if (kind == NULL)
         return false;
     prose = native_is_prose(line);
-    routine = strstr(line, "ssertion fail") != NULL &&
-              log_level_of(line) == LOG_LEVEL_INFO;
+    routine = log_level_of(line) == LOG_LEVEL_INFO &&
+              (strstr(line, "ssertion fail") != NULL || native_is_quoted(line));
     if (prose && routine)
         return false;
     d->doubtful = prose || routine;
@@ -285,6 +312,8 @@ rust_begin(struct log_draft *d, const char *line)
     if (at == NULL || strstr(at, ".rs:") == NULL)
         return false;
     place = strrchr(at, ' ') + 1;
+    d->doubtful = log_level_of(line) == LOG_LEVEL_INFO &&
+                  strstr(line, "thread '") == NULL;
     d->unfinished = line[strlen(line) - 1] == ':';
     if (strstr(place, ".rs:") != NULL)
         snprintf(d->report.frame, LOG_SCAN_LINE_MAX, "%.*s",
