@@ -107,6 +107,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/trial/live-judge.c %D%/trial/live-judge.h \
 	%D%/trial/model.c %D%/trial/model.h \
 	%D%/trial/trial-disks.c \
+	%D%/trial/trial-doubts.c \
 	%D%/trial/trial-first-start.c \
 	%D%/trial/trial-internal.h \
 	%D%/trial/trial-final-reads.c \

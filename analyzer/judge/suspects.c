@@ -8,10 +8,14 @@
 #include "base/log-template.h"
 #include "base/text/phrases.h"
 
+/* So often an error must alternate with successful writes to be lasting. */
+#define SUSPECTS_LASTING_MIN 4
+
 struct suspects {
     const struct table *table;
     int64_t first_fault_ns; /* INT64_MAX: there was none */
     json_t *all, *routine;  /* by signature */
+    uint32_t last_fault;    /* its last event */
 };
 
 /* Returns the suspect of that signature. The first event is its example. */
@@ -105,9 +109,56 @@ suspects_is_forbidden(const struct table *t, const char *template)
     return false;
 }
 
+/*
+ * Marks the errors with which a node goes on refusing some writes after the
+ * last heal, while it accepts others. No outage explains those.
+ */
+static void
+suspects_find_lasting(const struct suspects *s, bool *ret)
+{
+    const struct table *t = s->table;
+    const struct attempts *a = &t->attempts;
+    CLEANUP_FREE uint32_t *writes = xcalloc(t->name_count, sizeof(*writes));
+    CLEANUP(map_release) struct map writes_before = {0};
+    CLEANUP(map_release) struct map turns = {0};
+
+    for (uint32_t op = 0; op < t->operations.count; op++) {
+        uint32_t i = attempt_first(t, op), *before, *count;
+        struct id128 key;
+
+        if (!t->operations.mutation[op] || i == TABLE_NONE ||
+            a->invoke[i] < s->last_fault)
+            continue;
+        writes[a->node[i]] += a->outcome[i] == OUTCOME_OK;
+        if (a->outcome[i] == OUTCOME_OK)
+            continue;
+        key = (struct id128){a->node[i], a->error[i]};
+        before = map_put(&writes_before, key);
+        count = map_put(&turns, key);
+        *count =
+            *count == MAP_NONE ? 0 : *count + (*before != writes[a->node[i]]);
+        *before = writes[a->node[i]];
+        ret[a->error[i]] |= *count >= SUSPECTS_LASTING_MIN;
+    }
+}
+
+static bool
+suspects_is_explained(const char *error, bool lasting)
+{
+    /* Load alone causes these. */
+    static const char *const contention[] = {
+        "conflict", "abort", "busy", "overload",
+        "too many", "retry", "try",  "could not serialize",
+        "deadlock", NULL};
+
+    return text_names_outage(error) && (!lasting || text_names_timing(error) ||
+                                        text_has_phrase(error, contention));
+}
+
 /* The name of an error may be a code, so numbers are masked only in a text. */
 static void
-suspects_take_error(struct suspects *s, uint32_t attempt, uint32_t count)
+suspects_take_error(struct suspects *s, uint32_t attempt, uint32_t count,
+                    bool lasting)
 {
     /* Ordeal's own names, and refusals that its workloads ask for. */
     static const char *const usual[] = {
@@ -120,8 +171,8 @@ suspects_take_error(struct suspects *s, uint32_t attempt, uint32_t count)
     char masked[LOG_TEMPLATE_MAX];
 
     log_template(error, strlen(error), masked);
-    if (text_names_outage(error) || text_has_phrase(error, usual) ||
-        suspects_is_forbidden(t, masked))
+    if (suspects_is_explained(error, lasting) ||
+        text_has_phrase(error, usual) || suspects_is_forbidden(t, masked))
         return;
     signature = xasprintf("client error: %s",
                           strchr(error, ' ') == NULL ? error : masked);
@@ -140,7 +191,10 @@ suspects_take_errors(struct suspects *s)
     const struct attempts *a = &t->attempts;
     CLEANUP_FREE uint32_t *counts = xcalloc(t->name_count, sizeof(*counts));
     CLEANUP_FREE uint32_t *firsts = xcalloc(t->name_count, sizeof(*firsts));
+    CLEANUP_FREE bool *lasting = xcalloc(t->name_count, sizeof(*lasting));
 
+    if (s->first_fault_ns != INT64_MAX)
+        suspects_find_lasting(s, lasting);
     for (uint32_t i = 0; i < a->count; i++) {
         uint16_t error = a->outcome[i] == OUTCOME_OK ? 0 : a->error[i];
 
@@ -151,7 +205,8 @@ suspects_take_errors(struct suspects *s)
     }
     for (uint32_t error = 1; error < t->name_count; error++)
         if (counts[error] > 0)
-            suspects_take_error(s, firsts[error], counts[error]);
+            suspects_take_error(s, firsts[error], counts[error],
+                                lasting[error]);
 }
 
 /* ---- the list ---- */
@@ -173,7 +228,7 @@ void
 suspects_add(json_t *result, const struct table *t)
 {
     json_auto_t *all = findings_excused(result, t), *routine = json_object();
-    struct suspects s = {t, INT64_MAX, all, routine};
+    struct suspects s = {t, INT64_MAX, all, routine, 0};
     json_t *list = json_array(), *usual = json_array(), *suspect;
     CLEANUP_FREE json_t **sorted = NULL;
     const char *signature;
@@ -184,6 +239,8 @@ suspects_add(json_t *result, const struct table *t)
         if (r->fault && s.first_fault_ns == INT64_MAX &&
             strcmp(fields_text(&r->fields, "stage"), "journalled") == 0)
             s.first_fault_ns = r->time_ns;
+        if (r->fault)
+            s.last_fault = r->event;
         if (remark_is_note(r, "suspect") || remark_is_note(r, "repeated"))
             suspects_take_log(&s, r);
         else if (remark_is_note(r, "exit"))

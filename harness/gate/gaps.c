@@ -83,6 +83,33 @@ gaps_find(const json_t *state, const struct ledger *l,
     return gaps;
 }
 
+json_t *
+gaps_unused_faults(const json_t *rows, const struct ledger *l)
+{
+    json_auto_t *kinds = json_object();
+    json_t *unused = json_array(), *row, *entry;
+    const char *kind;
+    size_t i, k;
+
+    json_array_foreach ((json_t *)rows, i, row) {
+        json_t *faults =
+            json_get_path(row, "definition", "nemesis", "flip_flop", "faults");
+
+        json_array_foreach (json_get_is(row, "state", "done") ? faults : NULL,
+                            k, entry)
+            json_object_set_new(kinds, json_get_string(entry, "fault"),
+                                json_true());
+    }
+    for (i = 0; i < l->count; i++)
+        for (k = 0; k < l->trials[i]->fault_count; k++)
+            if (l->trials[i]->faults[k].injected > 0 &&
+                l->trials[i]->purpose != PURPOSE_CALIBRATION)
+                json_object_del(kinds, l->trials[i]->faults[k].kind);
+    json_object_foreach (kinds, kind, entry)
+        json_array_append_new(unused, json_string(kind));
+    return unused;
+}
+
 const char *
 gaps_text(const json_t *gaps, const char *kind)
 {

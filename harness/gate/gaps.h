@@ -19,6 +19,10 @@ json_t *gaps_roles(const struct subject *s);
 json_t *gaps_find(const json_t *state, const struct ledger *l,
                   const struct verdict_plan *plan, bool aimed);
 
+/* Returns the kinds of faults that finished rows list, and that no trial has
+ * had: a short row ends before the end of its list. */
+json_t *gaps_unused_faults(const json_t *rows, const struct ledger *l);
+
 /* Returns the text of the first gap of that kind, or NULL. */
 const char *gaps_text(const json_t *gaps, const char *kind);
 

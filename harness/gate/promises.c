@@ -186,6 +186,18 @@ promises_line(struct buf *out, const json_t *promise,
     buf_printf(out, "%s\n", text);
 }
 
+static void
+promises_put_unused(struct buf *out, const json_t *state, const char *before)
+{
+    const json_t *kinds = json_object_get(state, "unused_faults");
+
+    for (size_t i = 0; i < json_array_size(kinds); i++)
+        buf_printf(out, "%s%s", i == 0 ? before : ", ",
+                   json_string_value(json_array_get(kinds, i)));
+    if (json_array_size(kinds) > 0)
+        buf_puts(out, " (the rows ended before their turn)\n");
+}
+
 void
 promises_text(struct buf *out, const json_t *state, unsigned width)
 {
@@ -215,6 +227,8 @@ promises_text(struct buf *out, const json_t *state, unsigned width)
             buf_printf(out, "untested %s: %s\n", class,
                        json_get_text(item, "untestable"));
     }
+    if (cells != NULL)
+        promises_put_unused(out, state, "untested faults: ");
 }
 
 /* Lists the reasons for untested cells, each class and reason once. */
@@ -278,4 +292,5 @@ promises_markdown(struct buf *out, const json_t *state)
     }
     buf_puts(out, "\n");
     promises_markdown_reasons(out, promises);
+    promises_put_unused(out, state, "\nUntested faults: ");
 }

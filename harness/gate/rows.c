@@ -381,6 +381,7 @@ gate_weigh(json_t *state, const struct ledger *l, const struct known *known,
     rows_show_trials(state, l, &plan, known);
     for (size_t i = 0; i < plan.row_count; i++)
         rows_show_result(json_array_get(rows, i), &v.rows[i], since_ns);
+    json_object_set_new(state, "unused_faults", gaps_unused_faults(rows, l));
     for (size_t i = 0; i < l->count; i++) {
         const struct verdict_row *row = verdict_row_of(&plan, l->trials[i]);
 

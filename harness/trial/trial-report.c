@@ -166,6 +166,7 @@ trial_phase_analyse(struct trial *t, struct error *err)
     }
     trial_remark_analysis(t);
     trial_explain_unread(t);
+    trial_weigh_doubts(t);
     trial_explain_command(t);
     return bundle_add_json(t->records.bundle, "analysis.json", *analysis, err);
 }

@@ -83,11 +83,51 @@ idle() {
     step plan plan ci --system ./kv --write derived.yaml
 }
 
+# doubt: a row that stands for a promise, as derived ones do.
+doubt() {
+    echo '  - scenario: {id: doubt, window: 4s, evidence: {window_operations: 1},
+      workload: {name: register, clients: 2, rate: 100, weights: {read: 20, write: 30, cas: 50}},
+      nemesis: {budget: {nodes_down: all}, faults: [{fault: kill, at: 1s, duration: 1s}]}}' >>rows.yaml
+    gate
+}
+# refuse CONDITION ERROR
+refuse() {
+    sed -i "/^def serve/a\\    if $1:\\n        return {'outcome': 'fail', 'error': '$2', 'again': False}" kv/server.py
+}
+no_cas() {
+    refuse "request['f'] == 'cas'" http_500
+    doubt
+}
+no_space() {
+    refuse "request['f'] != 'read' and whole" no_space
+    doubt
+}
+decoy() {
+    set_key start 'exec sleep 1000'
+    set_key setup 'setsid python3 -S /data/opt/server.py {data} >/dev/null 2>&1 &'
+    doubt
+}
+some_keys() {
+    refuse "request['f'] != 'read' and whole and request['key'] % 2" shard_readonly
+    doubt
+}
+no_stop() {
+    set_key capabilities '[register]'
+    step gate gate ci --system ./kv --only '*-crash'
+}
+
 # Two calibrations wait a minute each for the failover.
 [ -z "${ORDEAL_NIGHTLY-}" ] || start no_failover
 start idle
 start each_role
 start no_fuse
+start no_stop
+{
+    for case in no_cas no_space decoy some_keys; do
+        start $case
+        wait $!
+    done
+} &
 for case in leader chief declared not_pausable; do
     start $case
     wait $!
@@ -135,5 +175,14 @@ done
 check 'a row that completed next to nothing is insufficient' exits idle/gate 4
 check 'and says why' grep window_operations idle/gate.out
 check 'derived rows ask for that evidence' grep window_operations idle/derived.yaml
+check 'a row in which no CAS succeeded is insufficient' exits no_cas/gate 4
+check 'and names the function' grep "attempts of 'cas'" no_cas/gate.out
+check 'so is one that ends with no_space for good' exits no_space/gate 4
+check 'and names the error' grep no_space no_space/gate.out
+check 'so is one whose kill missed the server' exits decoy/gate 4
+check 'and says so' grep 'while all nodes were killed' decoy/gate.out
+check 'keys that refuse writes for good are a suspect' grep '^suspect.*shard_readonly' some_keys/gate.out
+check 'a short row passes' exits no_stop/gate 0
+check 'and names the fault that it never had' grep '^untested faults: stop ' no_stop/gate.out
 check 'nothing is left' nothing_left
 done_testing
