@@ -158,8 +158,9 @@ watch_measure(struct host_watch *w, bool was_full)
     else
         run_delay_release(&w->delay);
     if (s.load.span_ns > 0 && s.load.cpus > 0)
-        s.own =
-            (double)w->delay.system_ns / (double)s.load.span_ns / s.load.cpus;
+        s.own = ((double)w->delay.system_ns / (double)s.load.span_ns +
+                 w->delay.system_new) /
+                s.load.cpus;
     return s;
 }
 

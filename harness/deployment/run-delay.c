@@ -50,6 +50,20 @@ delay_step(const struct map *before, struct map *now, int tid, long long ns)
     return old < ms ? ms - old : 0;
 }
 
+static bool
+delay_is_runnable(int pid, int tid)
+{
+    FILE *f = delay_open(pid, tid, "stat");
+    char line[128] = "", *end;
+
+    if (f == NULL)
+        return false;
+    (void)!fgets(line, sizeof(line), f);
+    fclose(f);
+    end = strrchr(line, ')');
+    return end != NULL && strncmp(end, ") R", 3) == 0;
+}
+
 static void
 delay_read_thread(struct delay_walk *w, int pid, int tid, bool of_system)
 {
@@ -62,6 +76,9 @@ delay_read_thread(struct delay_walk *w, int pid, int tid, bool of_system)
         fclose(f);
     if (!known)
         return;
+    if (of_system &&
+        map_get(&w->before->ran_ms, map_key((uint64_t)tid)) == MAP_NONE)
+        w->now.system_new += delay_is_runnable(pid, tid);
     ran_ms = delay_step(&w->before->ran_ms, &w->now.ran_ms, tid, ran_ns);
     waited_ms =
         delay_step(&w->before->waited_ms, &w->now.waited_ms, tid, waited_ns);

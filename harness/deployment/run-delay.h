@@ -17,6 +17,7 @@ struct run_delay {
     /* How long the threads of local nodes' services ran or waited to, in all,
      * between the last two calls. */
     int64_t system_ns;
+    unsigned system_new; /* its runnable threads that are too new for that */
 };
 
 /* Forgets the last call. */
