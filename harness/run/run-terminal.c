@@ -289,10 +289,12 @@ run_print_verdict(const struct run *r, const json_t *suspects)
 
     if (r->options->as_json) {
         run_print_json(
-            r, json_pack("{s:s, s:s, s:s, s:i}", "event", "finished",
-                         "scenario", r->scenario->id, "status",
-                         run_status_name(status), "exit_status",
-                         run_status_exit(strict ? STATUS_VIOLATION : status)));
+            r,
+            json_pack("{s:s, s:s, s:s, s:i, s:I}", "event", "finished",
+                      "scenario", r->scenario->id, "status",
+                      run_status_name(status), "exit_status",
+                      run_status_exit(strict ? STATUS_VIOLATION : status),
+                      "suspect_count", (json_int_t)json_array_size(suspects)));
         return;
     }
     buf_printf(&out, "%-7s %s  (seed %" PRIu64 ")\n", run_status_name(status),
