@@ -516,8 +516,9 @@ evidence_window(const struct table *t)
     uint32_t from = TABLE_NONE, to = TABLE_NONE;
     json_int_t count = 0;
 
-    for (const struct remark *r = t->remarks;
-         to == TABLE_NONE && r < t->remarks + t->remark_count; r++) {
+    for (uint32_t i = 0; to == TABLE_NONE && i < t->remark_count; i++) {
+        const struct remark *r = &t->remarks[i];
+
         if (!remark_is_note(r, "phase"))
             continue;
         if (from != TABLE_NONE)

@@ -178,8 +178,9 @@ exits_recurs(const struct table *t, const struct remark *ended)
 {
     const struct remark *last = NULL;
 
-    for (const struct remark *r = t->remarks; r < t->remarks + t->remark_count;
-         r++) {
+    for (uint32_t i = 0; i < t->remark_count; i++) {
+        const struct remark *r = &t->remarks[i];
+
         if (!remark_is_note(r, "exit") || r->node != ended->node ||
             fields_get(&r->fields, "process") != NULL ||
             strcmp(fields_text(&r->fields, "service"),

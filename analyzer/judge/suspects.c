@@ -234,8 +234,9 @@ suspects_add(json_t *result, const struct table *t)
     const char *signature;
     size_t count = 0;
 
-    for (const struct remark *r = t->remarks; r < t->remarks + t->remark_count;
-         r++) {
+    for (uint32_t i = 0; i < t->remark_count; i++) {
+        const struct remark *r = &t->remarks[i];
+
         if (r->fault && s.first_fault_ns == INT64_MAX &&
             strcmp(fields_text(&r->fields, "stage"), "journalled") == 0)
             s.first_fault_ns = r->time_ns;
