@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # A gate proves only what it did: not a class that the host cannot inject, faults that
 # missed the primary or a role, a system that never fails over, or an idle window.
+# shellcheck disable=SC2119
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"

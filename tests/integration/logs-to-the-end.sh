@@ -10,11 +10,12 @@ work=${work:?} ordeal=${ordeal:?}
 need_local_nodes
 cd "$work" || exit 99
 export ORDEAL_OUTPUT=runs
+recorded=$ORDEAL_SRCDIR/tests/released/9d9eafcd/home
 
 # prepare CASE: a correct server, which first runs the script on standard input in /data/log.
 prepare() {
     mkdir "$1"
-    cp -R --no-preserve=mode "$ORDEAL_SRCDIR/tests/released/9d9eafcd/home/faulty" "$1/kv"
+    cp -R --no-preserve=mode "$recorded/faulty" "$1/kv"
     cat >"$1/kv/first.sh"
     sed -i '/^files:/s|}|, /data/opt/first.sh: first.sh}|; /^recovery_s:/s/3/60/
         /^start:/s|exec|cd /data/log; . /data/opt/first.sh; exec|' "$1/kv/system.yaml"

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # What a system shows is kept: suspects in run, gate and hunt, crashes that a log line
 # must not excuse, nodes that do not come back, and errors that a client forbids.
+# shellcheck disable=SC2119
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"

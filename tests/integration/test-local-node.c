@@ -23,6 +23,7 @@
 #include "harness/remote/local.h"
 #include "tests/lib/host.h"
 #include "tests/lib/tap.h"
+#include "vm-images/svc-wire.h"
 
 #define NODES 2u
 #define CLIENT 0
@@ -445,6 +446,8 @@ test_a_held_call_goes_on_or_fails(void)
     struct held h;
 
     setup();
+    CHECK_STR(shell(0, "touch " SVC_DIRECT_LOG),
+              "0:"); /* as for a log trigger */
     hold.action = BOARD_HOLD;
     h = run_into(hold, "echo a >t; mv t 1.snap; echo b >t; mv t 2.snap");
     CHECK_STR(board_get_rule(h.board, h.slot).call, "rename t");

@@ -3,10 +3,12 @@
 # For tests whose cases run in parallel, each in its own directory with a small
 # single server as ./kv.  The test waits for them, and then checks its points.
 
+recorded=${ORDEAL_SRCDIR:?}/tests/released/9d9eafcd/home
+
 # start CASE: runs the function of that name in the background, with a copy of the system.
 start() {
     mkdir "$1"
-    cp -R --no-preserve=mode "${ORDEAL_SRCDIR:?}/tests/released/9d9eafcd/home/faulty" "$1/kv"
+    cp -R --no-preserve=mode "$recorded/faulty" "$1/kv"
     [ ! -e known.yaml ] || cp known.yaml "$1/kv/known-findings.yaml"
     printf '%s\n' 'id: rows' 'provider: local' 'runs:' >"$1/rows.yaml"
     (cd "$1" && "$1") >"$1/log" 2>&1 &
@@ -34,6 +36,7 @@ step() {
     "${ordeal:?}" "$@" >"$step_name.out" 2>"$step_name.err"
     echo $? >"$step_name.status"
 }
+# shellcheck disable=SC2120 # its arguments are optional
 gate() {
     step gate gate ./rows.yaml --system ./kv "$@"
 }
