@@ -25,7 +25,8 @@ runs:
   - scenario: galera-stale-reads
   - scenario: nats-compare-and-set
   - scenario: nats-partition
-    may: [position_conflict] # the sequence numbers of lost messages are used again
+    # Reads lack the lost messages, and their sequence numbers are used again.
+    may: [stale_read, position_conflict]
   - scenario: nats-power-cut
     may: [position_conflict]
   - scenario: mongodb-failover
