@@ -125,4 +125,8 @@ int analyzer_exit_status(const json_t *result);
 /* The command 'ordeal check'; argv[0] is "check".  Returns the exit status. */
 int analyzer_cli(int argc, char **argv);
 
+/* Both are by signature. Returns a new list of the suspects that are not
+ * routine: serious ones first, then the rarest. */
+json_t *analyzer_rank_suspects(json_t *all, const json_t *routine);
+
 #endif

@@ -2,8 +2,8 @@
 /*
  * A service writes its output to a pipe, as in a container. If it were the log
  * file itself, "echo >/dev/stderr" would open that anew and truncate it. The
- * process that appends the pipe to the log is no part of the service, so no
- * fault hits it, and a stalled disk does not block the shim.
+ * log forwarder runs outside the service's process tree, so no fault hits it,
+ * and a stalled disk does not block the shim.
  *
  *   service_output_open -> (fork the service) -> service_output_drain
  *

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include "analyzer/analyzer.h"
 #include "analyzer/checkers/runtime/runtime.h"
 #include "analyzer/judge/findings.h"
 #include "analyzer/judge/suspects.h"
@@ -93,6 +94,21 @@ suspects_take_exit(struct suspects *s, const struct remark *r)
                      r->node, 1);
 }
 
+static void
+suspects_take_spared(struct suspects *s, const struct remark *r)
+{
+    const char *file = fields_text(&r->fields, "file");
+    CLEANUP_FREE char *signature = xasprintf("untested data: %s", file);
+    CLEANUP_FREE char *text =
+        xasprintf("%s read %s when it restarted. Power cuts spare /data/log, "
+                  "so its durability is not tested: keep data in {data}",
+                  s->table->names[r->node], file);
+
+    json_object_set_new(
+        suspects_see(s, "data", signature, text, r->event, r->node, 1),
+        "serious", json_true());
+}
+
 /* ---- errors of clients ---- */
 
 static bool
@@ -145,14 +161,8 @@ suspects_find_lasting(const struct suspects *s, bool *ret)
 static bool
 suspects_is_explained(const char *error, bool lasting)
 {
-    /* Load alone causes these. */
-    static const char *const contention[] = {
-        "conflict", "abort", "busy", "overload",
-        "too many", "retry", "try",  "could not serialize",
-        "deadlock", NULL};
-
     return text_names_outage(error) && (!lasting || text_names_timing(error) ||
-                                        text_has_phrase(error, contention));
+                                        text_names_contention(error));
 }
 
 /* The name of an error may be a code, so numbers are masked only in a text. */
@@ -214,14 +224,35 @@ suspects_take_errors(struct suspects *s)
 static int
 suspects_compare(const void *a, const void *b)
 {
+    static const char *const rarity[] = {"runs", "count"};
     const json_t *x = *(json_t *const *)a, *y = *(json_t *const *)b;
-    int64_t more = json_get_int(x, "count") - json_get_int(y, "count");
 
     if (json_get_bool(x, "serious") != json_get_bool(y, "serious"))
         return json_get_bool(x, "serious") ? -1 : 1;
-    return more != 0 ? (more > 0) - (more < 0)
-                     : strcmp(json_get_text(x, "signature"),
-                              json_get_text(y, "signature"));
+    for (size_t i = 0; i < ARRAY_LEN(rarity); i++)
+        if (json_get_int(x, rarity[i]) != json_get_int(y, rarity[i]))
+            return json_get_int(x, rarity[i]) < json_get_int(y, rarity[i]) ? -1
+                                                                           : 1;
+    return strcmp(json_get_text(x, "signature"), json_get_text(y, "signature"));
+}
+
+json_t *
+analyzer_rank_suspects(json_t *all, const json_t *routine)
+{
+    CLEANUP_FREE json_t **sorted =
+        xcalloc(json_object_size(all) + 1, sizeof(json_t *));
+    json_t *list = json_array(), *suspect;
+    const char *signature;
+    size_t count = 0;
+
+    json_object_foreach (all, signature, suspect) {
+        if (json_object_get(routine, signature) == NULL)
+            sorted[count++] = suspect;
+    }
+    qsort(sorted, count, sizeof(json_t *), suspects_compare);
+    for (size_t i = 0; i < count; i++)
+        json_array_append(list, sorted[i]);
+    return list;
 }
 
 void
@@ -229,10 +260,8 @@ suspects_add(json_t *result, const struct table *t)
 {
     json_auto_t *all = findings_excused(result, t), *routine = json_object();
     struct suspects s = {t, INT64_MAX, all, routine, 0};
-    json_t *list = json_array(), *usual = json_array(), *suspect;
-    CLEANUP_FREE json_t **sorted = NULL;
+    json_t *usual = json_array(), *unused;
     const char *signature;
-    size_t count = 0;
 
     for (uint32_t i = 0; i < t->remark_count; i++) {
         const struct remark *r = &t->remarks[i];
@@ -246,18 +275,13 @@ suspects_add(json_t *result, const struct table *t)
             suspects_take_log(&s, r);
         else if (remark_is_note(r, "exit"))
             suspects_take_exit(&s, r);
+        else if (remark_is_note(r, "spared"))
+            suspects_take_spared(&s, r);
     }
     suspects_take_errors(&s);
-    sorted = xcalloc(json_object_size(all) + 1, sizeof(json_t *));
-    json_object_foreach (all, signature, suspect) {
-        if (json_object_get(routine, signature) == NULL)
-            sorted[count++] = suspect;
-        else
-            json_array_append_new(usual, json_string(signature));
-    }
-    qsort(sorted, count, sizeof(json_t *), suspects_compare);
-    for (size_t i = 0; i < count; i++)
-        json_array_append(list, sorted[i]);
-    json_object_set_new(result, "suspects", list);
+    json_object_foreach (routine, signature, unused)
+        json_array_append_new(usual, json_string(signature));
+    json_object_set_new(result, "suspects",
+                        analyzer_rank_suspects(all, routine));
     json_object_set_new(result, "routine", usual);
 }

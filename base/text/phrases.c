@@ -34,11 +34,14 @@ static const char *const phrases_outage[] = {
     "no master", "not writable", "quorum ", "election", "session", "lease ",
     "redirect", "moved ", "read only", "readonly", "cluster down",
     "clusterdown", "is down", "nodedown", "standby", "stepped down",
-    /* A node that starts, stops, or has too much to do. */
+    /* A node that starts or stops. */
     "unavailable", "not available", "not ready", "not serving", "not running",
     "not yet prepared", "not yet ready",
     "loading", "recovering", "starting up", "shutdown", "shut down",
     "shutting down", "stopped", "stopping", "terminat", "interrupt", "cancel",
+    NULL};
+
+static const char *const phrases_contention[] = {
     "abort", "busy", "overload", "too many", "try again", "tryagain", "retry",
     "conflict", "could not serialize", "deadlock", NULL};
 /* clang-format on */
@@ -90,8 +93,14 @@ text_names_space(const char *text)
 }
 
 bool
+text_names_contention(const char *text)
+{
+    return text_has_phrase(text, phrases_contention);
+}
+
+bool
 text_names_outage(const char *text)
 {
     return text_names_timing(text) || text_names_space(text) ||
-           text_has_phrase(text, phrases_outage);
+           text_names_contention(text) || text_has_phrase(text, phrases_outage);
 }

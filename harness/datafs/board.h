@@ -78,6 +78,8 @@ struct board {
     pthread_mutex_t lock; /* board_lock(); guards: */
     bool installed;       /* the installation was made durable */
     uint64_t serial;      /* the last number of a rule or a held call */
+    /* A file in /data/log that is no log, and that a restart read. */
+    char spared[FILE_PATTERN_MAX];
     unsigned class_count;
     struct board_class classes[BOARD_CLASSES_MAX];
     struct board_rule rules[BOARD_RULES_MAX];

@@ -276,3 +276,15 @@ intercept_after(const struct intercept *i, const struct intercept_call *c,
     else if (i->board->power_off)
         visit_wait(&v, 0);
 }
+
+void
+intercept_recovery_read(const struct intercept *i, const char *path)
+{
+    if (strncmp(path, "log/", strlen("log/")) != 0 ||
+        file_matches("/data/log/*.log*", path))
+        return;
+    board_lock(i->board);
+    if (i->board->spared[0] == '\0')
+        file_mask(path, i->board->spared);
+    board_unlock(i->board);
+}

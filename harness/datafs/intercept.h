@@ -37,5 +37,7 @@ struct intercept_call {
 int intercept_before(const struct intercept *i, const struct intercept_call *c);
 void intercept_after(const struct intercept *i, const struct intercept_call *c,
                      bool succeeded);
+/* Notes a read of 'path' during a restart. */
+void intercept_recovery_read(const struct intercept *i, const char *path);
 
 #endif

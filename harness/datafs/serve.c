@@ -435,7 +435,12 @@ serve_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset,
     CLEANUP_FREE char *data = malloc(size);
     ssize_t n =
         data == NULL ? -1 : pread(serve_file(ino)->live, data, size, offset);
+    char path[PATH_MAX];
 
+    if (n > 0 && offset == 0 && intercept.board->phase == BOARD_RESTART) {
+        tree_path(&tree, serve_file(ino), NULL, path);
+        intercept_recovery_read(&intercept, path);
+    }
     if (n < 0)
         fuse_reply_err(req, errno);
     else

@@ -55,7 +55,7 @@ watch_explain(const struct host_watch *w, const struct watch_sample *s,
 {
     const struct host_load *l = &s->load;
     double span = (double)MAX(l->span_ns, NS_PER_S);
-    /* The system's own load is no excuse. The two counts are not exact. */
+    /* Subtracts the system's own load. Both counts are approximate. */
     bool by_others = s->own < w->runnable_max / 2 ||
                      l->runnable - s->own >= MAX(w->runnable_max, s->own / 2);
 

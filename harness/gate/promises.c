@@ -158,6 +158,20 @@ promises_untestable(const json_t *promises, const char *class)
     return true;
 }
 
+/* Returns the reason if all cells of the class are untested, else NULL. */
+static const char *
+promises_why_untested(const json_t *promises, const char *class)
+{
+    const json_t *cell = NULL;
+
+    for (size_t i = json_array_size(promises); i-- > 0;) {
+        cell = json_get_path(json_array_get(promises, i), "cells", class);
+        if (!json_get_is(cell, "state", "untested"))
+            return NULL;
+    }
+    return json_get_string(cell, "why");
+}
+
 /* 'promise' NULL prints the titles. The column NULL is the canary's. */
 static void
 promises_line(struct buf *out, const json_t *promise,
@@ -223,9 +237,15 @@ promises_text(struct buf *out, const json_t *state, unsigned width)
         buf_puts(out, "\n");
     }
     json_object_foreach (cells, class, item) {
-        if (promises_untestable(promises, class))
-            buf_printf(out, "untested %s: %s\n", class,
-                       json_get_text(item, "untestable"));
+        const char *why = promises_untestable(promises, class)
+                              ? json_get_text(item, "untestable")
+                              : promises_why_untested(promises, class);
+
+        if (why == NULL)
+            continue;
+        buf_printf(out, "untested %s: ", class);
+        text_plain(out, why, strlen(why));
+        buf_puts(out, "\n");
     }
     if (cells != NULL)
         promises_put_unused(out, state, "untested faults: ");

@@ -421,6 +421,10 @@ table_junit_verdict(struct buf *out, const json_t *state, unsigned counts[3])
     counts[1]++;
     buf_puts(&why, json_get_text(state, "status"));
     never_ran_put(&why, state);
+    if (json_get_bool(state, "strict")) {
+        buf_puts(&why, "\n");
+        suspects_text(&why, json_object_get(state, "suspects"), 9);
+    }
     buf_puts(out, "  <testcase classname=\"gate\" name=\"verdict\">\n    "
                   "<error message=\"");
     text_xml(out, buf_text(&why));

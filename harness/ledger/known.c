@@ -24,7 +24,8 @@ known_path(const char *system)
         return strstr(system, ".yaml") != NULL
                    ? xstrdup(KNOWN_FILE)
                    : xasprintf("%s-" KNOWN_FILE, system);
-    if (slash[1] != '\0' && stat(system, &st) == 0 && S_ISDIR(st.st_mode))
+    if (slash[1] != '\0' && strcmp(slash, "/.") != 0 &&
+        stat(system, &st) == 0 && S_ISDIR(st.st_mode))
         return xasprintf("%s/" KNOWN_FILE, system);
     return xasprintf("%.*s/" KNOWN_FILE, (int)(slash - system), system);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include "analyzer/analyzer.h"
 #include "base/json-get.h"
 #include "harness/ledger/suspects.h"
 
@@ -36,30 +37,11 @@ suspects_count(json_t *all, const struct ledger_trial *t,
         json_object_set_new(item, "bundle", json_string(bundle));
 }
 
-static int
-suspects_compare(const void *a, const void *b)
-{
-    static const char *const rarity[] = {"runs", "count"};
-    const json_t *x = *(json_t *const *)a, *y = *(json_t *const *)b;
-
-    if (json_get_bool(x, "serious") != json_get_bool(y, "serious"))
-        return json_get_bool(x, "serious") ? -1 : 1;
-    for (size_t i = 0; i < ARRAY_LEN(rarity); i++)
-        if (json_get_int(x, rarity[i]) != json_get_int(y, rarity[i]))
-            return json_get_int(x, rarity[i]) < json_get_int(y, rarity[i]) ? -1
-                                                                           : 1;
-    return strcmp(json_get_text(x, "signature"), json_get_text(y, "signature"));
-}
-
 json_t *
 suspects_list(const struct ledger *l, const struct verdict_plan *plan,
               const struct known *known, const json_t *kept)
 {
     json_auto_t *all = json_object(), *routine = json_object();
-    CLEANUP_FREE json_t **sorted = NULL;
-    json_t *list = json_array(), *item;
-    const char *signature;
-    size_t count = 0;
 
     for (size_t i = 0; i < l->count; i++) {
         const struct ledger_trial *t = l->trials[i];
@@ -77,13 +59,5 @@ suspects_list(const struct ledger *l, const struct verdict_plan *plan,
                 suspects_count(all, t, s, kept);
         }
     }
-    sorted = xcalloc(json_object_size(all) + 1, sizeof(json_t *));
-    json_object_foreach (all, signature, item) {
-        if (json_object_get(routine, signature) == NULL)
-            sorted[count++] = item;
-    }
-    qsort(sorted, count, sizeof(json_t *), suspects_compare);
-    for (size_t i = 0; i < count; i++)
-        json_array_append(list, sorted[i]);
-    return list;
+    return analyzer_rank_suspects(all, routine);
 }

@@ -4,6 +4,7 @@
 #include "config.h"
 
 #include "harness/datafs/board.h"
+#include "harness/deployment/note.h"
 #include "harness/trial/trial-internal.h"
 #include "vm-images/svc-wire.h"
 
@@ -48,6 +49,25 @@ trial_disks_open(struct trial *t, struct error *err)
                  "which is less than ext4 keeps",
                  DISK_MODEL_NAMES[model]);
     return 0;
+}
+
+void
+trial_disks_note_spared(struct trial *t)
+{
+    const struct cluster *c = trial_cluster(t);
+
+    for (unsigned i = 0; t->records.history != NULL && i < c->node_count; i++) {
+        struct error none = {0};
+        CLEANUP(board_close_p)
+        struct board *b = board_open(c->nodes[i].endpoint.directory, &none);
+        struct note note = {.name = "spared", .node = c->nodes[i].name};
+
+        if (b == NULL || b->spared[0] == '\0')
+            continue;
+        note_text(&note, "file",
+                  arena_printf(&note.arena, "/data/%s", b->spared));
+        note_record(&note, t->records.history);
+    }
 }
 
 int

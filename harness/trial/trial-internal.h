@@ -21,6 +21,9 @@ int64_t trial_network_requests(const struct trial *t);
 
 /* Sets the scenario's disk model on nodes that have no system yet. */
 int trial_disks_open(struct trial *t, struct error *err);
+/* Records the data that restarts read from /data/log. Call it before the
+ * collection reads those files, too. */
+void trial_disks_note_spared(struct trial *t);
 /* Writes nodes/NODE/file-operations.json for local nodes. */
 int trial_disks_collect(struct trial *t, struct error *err);
 

@@ -117,6 +117,7 @@ trial_phase_collect(struct trial *t, struct error *err)
     trial_remark_suspension(t);
     if (!d->has_nodes)
         return 0;
+    trial_disks_note_spared(t);
     result = d->monitor == NULL ? deployment_collect(d, nodes, err)
                                 : monitor_finish(d->monitor, nodes, err);
     monitor_free(TAKE(d->monitor));
