@@ -182,6 +182,7 @@ bundle_setup(struct bundle *b, const char *runs, const char *scenario,
     if (b->runs == NULL)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "%s", runs);
     redact_keep(b->runs);
+    redact_keep(scenario);
     if (bundle_make_dir(b, wall_ns, err) < 0)
         return -1;
     return bundle_link(b, "current", err);
@@ -473,6 +474,8 @@ int
 bundle_finish(struct bundle *b, const struct run_report *report,
               struct error *err)
 {
+    /* Markdown and HTML would escape a secret beyond recognition. */
+    bundle_redact_json((json_t *)report->host);
     if (scrub_learn(b->dir, err) < 0 ||
         bundle_render(b, report, "junit.xml", 0644, junit_render, err) < 0 ||
         bundle_render(b, report, "summary.md", 0644, summary_render, err) < 0 ||

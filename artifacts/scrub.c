@@ -68,6 +68,34 @@ scrub_archive_has_secret(const char *path)
     return found;
 }
 
+/* Ordeal reads its own JSON back, so numbers and its own keys stay. */
+static bool
+scrub_json(char *text, size_t len)
+{
+    bool found = false;
+
+    for (size_t at = 0, end; at < len; at = end + 1) {
+        end = at;
+        if (text[at] != '"')
+            continue;
+        for (end++; end < len && text[end] != '"';)
+            end += text[end] == '\\' ? 2 : 1;
+        end = MIN(end, len);
+        if (end + 1 >= len || text[end + 1] != ':' ||
+            at + 1 + strspn(text + at + 1, REDACT_NAME_CHARS) < end)
+            found |= redact(text + at + 1, end - at - 1);
+    }
+    return found;
+}
+
+static bool
+scrub_text(const FTSENT *file, char *text, size_t len)
+{
+    return file->fts_level == 1 && fnmatch("*.json*", file->fts_name, 0) == 0
+               ? scrub_json(text, len)
+               : redact(text, len);
+}
+
 /* Returns 1 if the file must be withheld. 'learn': only reads it. */
 static int
 scrub_plain(const FTSENT *file, bool learn, struct error *err)
@@ -83,7 +111,7 @@ scrub_plain(const FTSENT *file, bool learn, struct error *err)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "%s", file->fts_path);
     if (learn)
         redact_learn_keys(text, len, &state);
-    else if (!secrets_key(text, len) && redact(text, len))
+    else if (!secrets_key(text, len) && scrub_text(file, text, len))
         result = strcmp(file->fts_name, "disk.log") == 0
                      ? 1
                      : file_write_atomic(file->fts_path, text, len,

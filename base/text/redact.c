@@ -107,6 +107,14 @@ redact_add(const char *secret, size_t len)
     redact_secret_count += redact_count > before;
 }
 
+void
+redact_add_form(const char *form, size_t len)
+{
+    unsigned last = MAX(redact_secret_count, 1) - 1;
+
+    redact_add_windows(form, len, REDACT_MASKS[last % strlen(REDACT_MASKS)]);
+}
+
 bool
 redact_has_secrets(void)
 {
@@ -194,7 +202,7 @@ redact_value(char *text, size_t len)
 bool
 redact_is_name(const char *text)
 {
-    return text[strspn(text, "abcdefghijklmnopqrstuvwxyz_-")] == '\0';
+    return text[strspn(text, REDACT_NAME_CHARS)] == '\0';
 }
 
 /* Adds the long runs of base64, and returns whether there was one. */

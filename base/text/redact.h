@@ -16,9 +16,12 @@
     8 /* shorter ones occur by chance, and are ignored                         \
        */
 #define REDACT_WINDOW 16
+#define REDACT_NAME_CHARS "abcdefghijklmnopqrstuvwxyz_-"
 
 /* Also adds each line of the secret. */
 void redact_add(const char *secret, size_t len);
+/* Adds an encoding of the last secret, with that secret's mask. */
+void redact_add_form(const char *form, size_t len);
 bool redact_has_secrets(void);
 
 /* Keeps this name or path whole wherever it occurs, even if a secret is a part

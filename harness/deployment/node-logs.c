@@ -19,6 +19,7 @@
 #include "base/text/quote.h"
 #include "base/text/redact.h"
 #include "base/text/terminal.h"
+#include "harness/deployment/logs/scan.h"
 #include "harness/deployment/logs/stream.h"
 #include "harness/deployment/node-logs.h"
 #include "harness/provider/machine.h"
@@ -114,10 +115,19 @@ logs_put_line(void *ctx, struct buf *line)
 {
     struct logs_file *f = ctx;
     struct node_logs *all = f->node->all;
+    bool is_line = f->event == NODE_LOGS_LINE;
+    /* A secret may be a word by which a crash report is known. Reports are
+     * redacted later, which needs a line that they do not cut. */
+    CLEANUP_FREE char *raw =
+        is_line && redact_has_secrets() && line->len < LOG_SCAN_LINE_MAX
+            ? xstrdup(buf_text(line))
+            : NULL;
 
     redact_log_line(line->data, line->len, &f->in_key);
-    all->sink(all->ctx, f->node->index, f->event,
-              f->event == NODE_LOGS_LINE ? f->name : "", buf_text(line));
+    all->sink(all->ctx, f->node->index, f->event, is_line ? f->name : "",
+              raw != NULL && f->in_key == 0 && strstr(raw, "-----") == NULL
+                  ? raw
+                  : buf_text(line));
     if (f->event != NODE_LOGS_ASSERTION && all->written < NODE_LOGS_BYTES_MAX)
         logs_write_line(f, line);
 }

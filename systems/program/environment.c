@@ -109,7 +109,38 @@ environment_check(const json_t *params, struct error *err)
 
 /* ---- secrets ---- */
 
-/* Clients and structured logs print a secret as JSON. */
+/* Clients and structured logs print a secret as JSON, also within JSON. Only
+ * some libraries escape what is not ASCII, in either case. */
+static void
+environment_hide_quoted(const json_t *secret, size_t flags, bool lower,
+                        bool again)
+{
+    CLEANUP_FREE char *quoted = json_dumps(secret, JSON_ENCODE_ANY | flags);
+    json_auto_t *inner = NULL;
+
+    if (quoted == NULL)
+        return;
+    for (char *at = quoted; lower && (at = strchr(at, '\\')) != NULL; at += 2)
+        for (int i = 2; at[1] == 'u' && i < 6; i++)
+            at[i] = (char)tolower((unsigned char)at[i]);
+    inner = json_stringn(quoted + 1, strlen(quoted) - 2);
+    redact_add_form(json_string_value(inner), json_string_length(inner));
+    if (again)
+        environment_hide_quoted(inner, 0, false, false);
+}
+
+/* A connection string has it percent-encoded. */
+static void
+environment_hide_encoded(const char *secret)
+{
+    CLEANUP(buf_release) struct buf text = {.max = 3 * strlen(secret) + 1};
+
+    for (const unsigned char *c = (const unsigned char *)secret; *c; c++)
+        buf_printf(&text, isalnum(*c) || strchr("-._~", *c) ? "%c" : "%%%02X",
+                   *c);
+    redact_add_form(buf_text(&text), text.len);
+}
+
 static void
 environment_hide_all(json_t *secrets)
 {
@@ -117,12 +148,11 @@ environment_hide_all(json_t *secrets)
     json_t *secret;
 
     json_object_foreach (secrets, name, secret) {
-        CLEANUP_FREE char *quoted =
-            json_dumps(secret, JSON_ENCODE_ANY | JSON_ENSURE_ASCII);
-
         redact_add(json_string_value(secret), json_string_length(secret));
-        if (quoted != NULL)
-            redact_add(quoted + 1, strlen(quoted) - 2);
+        environment_hide_quoted(secret, 0, false, true);
+        environment_hide_quoted(secret, JSON_ENSURE_ASCII, false, true);
+        environment_hide_quoted(secret, JSON_ENSURE_ASCII, true, true);
+        environment_hide_encoded(json_string_value(secret));
     }
 }
 

@@ -170,9 +170,26 @@ secret_word() {
     row crash register 4s kill
     gate --output postgres-runs
 }
+# Secrets that are a word of a crash report, a number, a key, and text that is escaped.
+secret_forms() {
+    export A=AssertionError B=00000000 C=function D='Zq"x\\y<7TAILA' E='pässwörd/TAILB'
+    set_key env "{$(printf '%s: {secret: %s}, ' A A B B C C D D)E: {secret: E}}"
+    set_key version '"printenv D"'
+    cat >insert.py <<'EOF'
+import traceback, urllib.parse
+print(json.dumps(json.dumps(os.environ["D"])), json.dumps(os.environ["E"]), urllib.parse.quote_plus(os.environ["E"]))
+try:
+    assert not os.environ["A"]
+except AssertionError:
+    traceback.print_exc()
+sys.stdout.flush()
+EOF
+    sed -i '/^wal.truncate/r insert.py' kv/server.py
+    step run run ./kv --workload register --nemesis none --time 2s
+}
 
 for case in complete broken combined idle_delete no_primary no_backup fixed_digest slow replica \
-    plans wrong_list secret_action secret_values secret_word; do
+    plans wrong_list secret_action secret_values secret_word secret_forms; do
     start $case
 done
 wait
@@ -218,5 +235,9 @@ check "an action's error is in the history" says secret_action/history 'db://u:\
 check 'two secrets stay two values, and the generator gets them back' exits secret_values/run 0
 check 'no bundle has a secret' sh -c '! grep -rl Zq7hunter secret_*/runs secret_*/*.out secret_*/*.err'
 check 'a password may be the name of the system and of a path' exits secret_word/gate 0
+check 'a secret hides no crash report' exits secret_forms/run 1
+check 'no escaped form of it is left' sh -c '! grep -rlE "TAIL[AB]|AssertionError" secret_forms/runs'
+check "and the bundle's JSON stays whole" json_is secret_forms/runs/latest/analysis.json \
+    'j["evidence"]["attempts"]["by_function"]'
 check 'nothing is left' nothing_left
 done_testing

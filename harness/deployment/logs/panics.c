@@ -90,7 +90,8 @@ native_is_prose(const char *line)
     for (const char *const *q = qualifiers; *q != NULL; q++)
         if (strncasecmp(word, *q, strlen(*q)) == 0)
             return false;
-    return word < at - 2 && (word == line || word[-1] == ' ') &&
+    return word < at - 2 &&
+           (word == line || strchr(" \"'", word[-1]) != NULL) &&
            log_level_named(word, (size_t)(at - 2 - word)) < LOG_LEVEL_WARNING;
 }
 
@@ -251,13 +252,32 @@ go_find_panic(const char *line)
     return at;
 }
 
+/* Behind a prefix, "panic: " is a message like any other until a stack with the
+ * same prefix follows. */
+static bool
+go_begin_at_stack(struct log_draft *d, const char *line)
+{
+    if (d->prefix[0] == '\0' || !log_starts(line, "goroutine "))
+        return false;
+    for (unsigned i = 0; i < PANIC_PREAMBLE_MAX; i++) {
+        const char *text = log_skip_prefix(log_before(d, i), d->prefix);
+
+        if (go_find_panic(text) != text)
+            continue;
+        d->context = i + 1;
+        d->in_stack = true;
+        return panic_open(d, "panic", text);
+    }
+    return false;
+}
+
 static bool
 go_begin(struct log_draft *d, const char *line)
 {
     const char *text = go_find_panic(line);
 
     if (text == NULL)
-        return false;
+        return go_begin_at_stack(d, line);
     /* Some programs recover from this by design when they shut down. */
     d->doubtful = text != line && strstr(text, " closed channel") != NULL &&
                   !log_starts(text, "http: ") &&

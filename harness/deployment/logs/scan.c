@@ -13,11 +13,13 @@
 #include "base/arena.h"
 #include "base/cleanup.h"
 #include "base/text/phrases.h"
+#include "base/text/redact.h"
 #include "harness/deployment/logs/syntax.h"
 
 /* A long quote keeps these first lines, whichever end of the rest it drops. */
 #define SCAN_QUOTE_HEAD 2
 #define SCAN_PLAIN_MAX 4096
+#define SCAN_PREFIX_MAX 160
 #define SCAN_JSON_DEPTH_MAX 4
 /* How long an error line waits for its stack. */
 #define SCAN_STACK_FOLLOWS_NS (500 * NS_PER_MS)
@@ -30,6 +32,7 @@ struct log_scan {
     struct log_draft draft;
     bool fatal, ignored; /* the system's patterns match one of its lines */
     enum log_level record_level;
+    char prefix[SCAN_PREFIX_MAX]; /* that each line of the report may have */
     /* An error line waits here, since a stack may follow that says more. */
     char error[LOG_SCAN_LINE_MAX], error_message[LOG_SCAN_LINE_MAX];
     unsigned error_age; /* lines after it */
@@ -96,6 +99,16 @@ scan_quote(struct log_scan *s, const char *line)
 }
 
 static void
+scan_report(const struct log_scan *s, struct log_report *r)
+{
+    redact(r->text, strlen(r->text));
+    redact(r->frame, strlen(r->frame));
+    for (unsigned i = 0; i < r->quote_count; i++)
+        redact(r->quote[i], strlen(r->quote[i]));
+    s->sink(s->ctx, r);
+}
+
+static void
 scan_end(struct log_scan *s)
 {
     struct log_report *r = &s->draft.report;
@@ -107,7 +120,7 @@ scan_end(struct log_scan *s)
         s->syntax->end(&s->draft);
     r->finding = (r->finding || s->fatal) && !s->ignored;
     r->suspect &= !r->finding && !s->ignored;
-    s->sink(s->ctx, r);
+    scan_report(s, r);
     s->syntax = NULL;
     s->fatal = s->ignored = false;
     memset(&s->draft, 0, sizeof(s->draft));
@@ -126,7 +139,7 @@ scan_end_error(struct log_scan *s)
     log_copy(r->text, s->error_message);
     log_copy(r->quote[r->quote_count++], s->error);
     s->error[0] = '\0';
-    s->sink(s->ctx, r);
+    scan_report(s, r);
 }
 
 bool
@@ -190,18 +203,54 @@ scan_single_line(struct log_scan *s, const char *line)
     r->finding = finding;
     log_copy(r->text, line);
     log_copy(r->quote[r->quote_count++], line);
-    s->sink(s->ctx, r);
+    scan_report(s, r);
+}
+
+const char *
+log_skip_prefix(const char *line, const char *prefix)
+{
+    const char *at = line;
+
+    while (*prefix != '\0' &&
+           (*at == *prefix ||
+            (isdigit((unsigned char)*at) && isdigit((unsigned char)*prefix))))
+        at++, prefix++;
+    return *prefix == '\0' || (*at == '\0' && *log_trim(prefix) == '\0') ? at
+                                                                         : line;
+}
+
+/* A supervisor or a logger may put its time and level before each line of a
+ * stack. Returns the line without them. */
+static const char *
+scan_learn_prefix(struct log_scan *s, const char *line)
+{
+    static const char *const firsts[] = {"Traceback (most", "goroutine ",
+                                         "\tat ", "thread '"};
+    const char *at = NULL;
+
+    for (size_t i = 0; at == NULL && i < ARRAY_LEN(firsts); i++)
+        at = strstr(line, firsts[i]);
+    if (at == NULL || at - line >= SCAN_PREFIX_MAX || at == log_trim(line))
+        at = line;
+    snprintf(s->prefix, sizeof(s->prefix), "%.*s", (int)(at - line), line);
+    s->draft.prefix = s->prefix;
+    return at;
 }
 
 static void
 scan_line(struct log_scan *s, const char *line)
 {
     struct log_draft *d = &s->draft;
+    const char *bare = line;
 
-    if (s->syntax != NULL && !s->syntax->next(d, line))
+    if (s->syntax != NULL &&
+        !s->syntax->next(d, log_skip_prefix(line, s->prefix)))
         scan_end(s);
+    if (s->syntax == NULL)
+        bare = scan_learn_prefix(s, line);
     for (size_t i = 0; s->syntax == NULL && i < ARRAY_LEN(scan_syntaxes); i++) {
-        if (!scan_syntaxes[i]->begin(d, line))
+        if (!scan_syntaxes[i]->begin(d, line) &&
+            (bare == line || !scan_syntaxes[i]->begin(d, bare)))
             continue;
         s->syntax = scan_syntaxes[i];
         d->record_level = s->record_level;

@@ -29,6 +29,7 @@ struct log_draft {
     char before[LOG_BEFORE_MAX][LOG_SCAN_LINE_MAX];
     unsigned before_count;
     enum log_level record_level; /* of the JSON line that has it, if any */
+    const char *prefix;          /* of its first line; "" if it has none */
     unsigned context;            /* how many of those it quotes */
     unsigned line_count;         /* before the current line */
     unsigned stray;  /* lines of other threads, or of a long message */
@@ -68,6 +69,10 @@ bool log_names_fault(const char *text);
 
 /* Whether a healthy system can say this under faults. */
 bool log_is_outage(const char *message);
+
+/* Returns the rest of the line if it begins with that prefix, whatever the
+ * digits are; else the line. */
+const char *log_skip_prefix(const char *line, const char *prefix);
 
 /* The lists end with NULL. */
 bool log_has_any(const char *text, const char *const words[]); /* in any case */
