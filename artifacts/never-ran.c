@@ -18,7 +18,7 @@ never_ran_put(struct buf *out, const json_t *state)
 
     suspects_put_count(out, state);
     if (json_get_bool(state, "no_fault_tested"))
-        buf_puts(out, "; no fault was tested");
+        buf_puts(out, "; no fault was tested to a verdict");
     for (size_t i = 0; i < json_array_size(gaps); i++) {
         const char *text = json_get_text(json_array_get(gaps, i), "text");
 

@@ -101,6 +101,15 @@ report_judge_checker(const json_t *checker, struct arena *a,
     return true;
 }
 
+/* No checker can decide on a run that a signal ended before its first response.
+ */
+static bool
+report_never_began(const struct run_report *r)
+{
+    return r->reason_count > 0 && r->reasons[0].cause == CAUSE_INTERRUPTED &&
+           json_get_int(json_object_get(r->analysis, "operations"), "ok") == 0;
+}
+
 size_t
 report_judge(const struct run_report *r, struct arena *a,
              struct report_reason *reasons, size_t max)
@@ -114,7 +123,8 @@ report_judge(const struct run_report *r, struct arena *a,
             .status = STATUS_UNKNOWN,
             .text = "no checker has a verdict on this run"};
     json_array_foreach ((json_t *)r->checkers, i, checker) {
-        if (count < max && report_judge_checker(checker, a, &reasons[count]))
+        if (count < max && report_judge_checker(checker, a, &reasons[count]) &&
+            !(reasons[count].status == STATUS_UNKNOWN && report_never_began(r)))
             count++;
     }
     for (i = 0; i < r->evidence_count && count < max; i++) {

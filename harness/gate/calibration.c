@@ -318,7 +318,8 @@ calibration_measure(const struct subject *s, struct pool *pool,
         why = (struct error){0};
         if (calibration_run(s, pool, i > 0, &c, &found, &why) == 0 &&
             (c.failover_ns > 0 || found || calibration_fault(s) == NULL ||
-             s->system->status == NULL))
+             s->system->status == NULL ||
+             (pool->budget_ns > 0 && pool_left_ns(pool) == 0)))
             break;
     }
     if (!c.measured || why.kind == ERROR_TRANSIENT)

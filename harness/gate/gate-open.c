@@ -150,6 +150,7 @@ gate_calibrate(struct gate *g, struct error *err)
         fprintf(stderr, "calibrating %s on %u %s of provider %s\n",
                 s.system->name, (unsigned)s.target.node_count,
                 s.target.node_count == 1 ? "node" : "nodes", s.provider->name);
+    g->pool.budget_ns = json_get_int(g->state, "budget_ns");
     if (calibration_measure(&s, &g->pool, &c, err) < 0) {
         /* Then it ends as any gate does, with what it has found so far. */
         g->pool.stopping =

@@ -287,6 +287,20 @@ adhoc_set_schedule(json_t *root, struct adhoc_schedule *s,
     json_object_set_new(root, "id", json_string(buf_text(&s->id)));
 }
 
+/* Commas and spaces part words, but "target=one of db" is one up to a comma. */
+static char *
+adhoc_next_word(char **rest)
+{
+    char *word = *rest + strspn(*rest, ", ");
+    size_t len = strcspn(word, ", ");
+
+    if (strncmp(word + len, " of ", strlen(" of ")) == 0)
+        len = strcspn(word, ",");
+    *rest = word + len + (word[len] != '\0');
+    word[len] = '\0';
+    return len == 0 ? NULL : word;
+}
+
 int
 adhoc_add_nemesis(json_t *root, const struct adhoc *a,
                   const struct system *system,
@@ -297,17 +311,17 @@ adhoc_add_nemesis(json_t *root, const struct adhoc *a,
     struct adhoc_schedule s = {system, provider, node_count,
                                kinds,  blocks,   {.max = ERROR_TEXT_MAX}};
     CLEANUP_FREE char *words = a->nemesis == NULL ? NULL : xstrdup(a->nemesis);
-    char *rest = NULL, *word = NULL;
+    char *rest = words, *word = NULL;
     int result = 0;
 
     buf_puts(&s.id, json_get_string(root, "id"));
     if (words == NULL) {
         buf_puts(&s.id, "-standard");
         adhoc_add_supported(&s, false);
-    } else if ((word = strtok_r(words, ", ", &rest)) == NULL) {
+    } else if ((word = adhoc_next_word(&rest)) == NULL) {
         result = error_set(err, ERROR_CONFIG, "name a fault, or 'none'");
     }
-    for (; result == 0 && word != NULL; word = strtok_r(NULL, ", ", &rest))
+    for (; result == 0 && word != NULL; word = adhoc_next_word(&rest))
         result = adhoc_add_word(&s, word, err);
     if (result == 0)
         adhoc_set_schedule(root, &s, a);

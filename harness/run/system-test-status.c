@@ -202,7 +202,11 @@ status_try_digests(struct system_test *t, const struct system_status *before)
                      "them: it must be a hash of the node's state",
                      t->digests.last.text, t->digests.positions);
     else
-        system_point(t, true, "'digest' is the same at the same position");
+        system_point(t, true, "'digest' is the same at the same position%s",
+                     t->digests.changed
+                         ? ""
+                         : "; but no write changed it, so check that it "
+                           "follows the data");
 }
 
 void

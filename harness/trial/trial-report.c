@@ -400,6 +400,7 @@ trial_phase_report(struct trial *t, struct error *err)
         .started_wall_ns = t->started_wall_ns,
         .ended_wall_ns = clock_wall_ns(),
         .reasons = v->reasons,
+        .reason_count = v->reason_count,
         .phases = v->phases,
         .phase_count = v->phase_count,
         .functions = functions,

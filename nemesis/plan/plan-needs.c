@@ -19,7 +19,7 @@ static const struct {
 } plan_needs[] = {
     {FAULT_NEEDS_PROCESS, "one process on each node that can be signalled"},
     {FAULT_NEEDS_CRASH_POINTS, "crash points"},
-    {FAULT_NEEDS_DATA, "known data files"},
+    {FAULT_NEEDS_DATA, "known data files ('data')"},
     {FAULT_NEEDS_MEMBERS, "commands that change its 'members'"},
     {FAULT_NEEDS_OTHER_PROGRAM, "the parameter '" SYSTEM_OTHER_PROGRAM "'"},
     {FAULT_NEEDS_ACTIONS, "'" ACTIONS_KEY "'"},

@@ -8,6 +8,7 @@
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
 #include "systems/service.h"
+#include <stdio.h>
 
 #define ACTION_TIMEOUT_NS (30 * NS_PER_S)
 #define ACTION_TIMEOUT_MAX_NS (600 * NS_PER_S)
@@ -69,6 +70,8 @@ program_act(const struct system_node *n, const char *name, struct error *err)
     CLEANUP(buf_release) struct buf text = {.max = WORDS_COMMAND_MAX};
     CLEANUP(exec_result_release) struct exec_result result;
     const char *argv[] = {"sh", "-ec", NULL, NULL};
+    struct buf *said;
+    int64_t late_ns;
 
     exec_result_init(&result);
     if (environment_begin(&text, params, &place, err) < 0)
@@ -78,11 +81,19 @@ program_act(const struct system_node *n, const char *name, struct error *err)
                            err) < 0)
         return -1;
     argv[2] = buf_text(&text);
-    if (remote_exec(n->remote, argv, &options, &result, err) < 0)
+    late_ns = clock_now_ns(clock_monotonic()) + options.timeout_ns;
+    if (remote_exec(n->remote, argv, &options, &result, err) < 0) {
+        if (clock_now_ns(clock_monotonic()) >= late_ns)
+            snprintf(err->text, sizeof(err->text),
+                     "it did not end on %s within its 'timeout' of %g s",
+                     service_node(n)->name, (double)options.timeout_ns / 1e9);
         return -1;
+    }
     if (result.status == 0)
         return 0;
+    said = result.err.len > 0 ? &result.err : &result.out;
+    while (said->len > 0 && said->data[said->len - 1] == '\n')
+        said->data[--said->len] = '\0';
     return error_set(err, ERROR_ENVIRONMENT, "exit status %d on %s: %.300s",
-                     result.status, service_node(n)->name,
-                     buf_text(result.err.len > 0 ? &result.err : &result.out));
+                     result.status, service_node(n)->name, buf_text(said));
 }

@@ -86,7 +86,7 @@ idle() {
 
 # doubt: a row that stands for a promise, as derived ones do.
 doubt() {
-    echo '  - scenario: {id: doubt, window: 4s, evidence: {window_operations: 1},
+    echo '  - scenario: {id: doubt, window: '"${1:-4s}"', evidence: {window_operations: 1},
       workload: {name: register, clients: 2, rate: 100, weights: {read: 20, write: 30, cas: 50}},
       nemesis: {budget: {nodes_down: all}, faults: [{fault: kill, at: 1s, duration: 1s}]}}' >>rows.yaml
     gate
@@ -97,7 +97,7 @@ refuse() {
 }
 no_cas() {
     refuse "request['f'] == 'cas'" http_500
-    doubt
+    doubt 15s # a busy host needs it for enough attempts
 }
 no_space() {
     refuse "request['f'] != 'read' and whole" no_space

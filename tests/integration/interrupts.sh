@@ -146,7 +146,7 @@ wait
 for case in $cases; do
     check "$case: a signal ends the wait" ended_soon "$case"
     case $case in
-    setup | greeting | checker) status=2 ;; # a checker has no verdict
+    checker) status=2 ;; # a checker has no verdict
     system_test) status=3 ;;
     *) status=4 ;;
     esac

@@ -105,7 +105,8 @@ check 'nothing is left' nothing_left
 [ -n "${ORDEAL_NIGHTLY:-}" ] || done_testing
 
 store weak hole 'name: set' 'isolation: snapshot-isolation'
-store unreadable unreadable 'name: set'
+# Some read must show an element before the defect begins.
+store unreadable unreadable 'name: set, weights: {add: 50, read: 50}'
 store full full 'name: set'
 # The skeleton keeps its only key on n1.
 "$ordeal" system new sharded >/dev/null
