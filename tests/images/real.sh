@@ -121,6 +121,9 @@ fi
 check_status 'the compose file is imported' 0 as_user "$ordeal" system import cluster3/compose.yaml
 sed 's/^/# /' out
 echo 'status: true' >>cluster3/system.yaml
+# Without FUSE the class 'power' is BLOCKED, which no gate passes with.
+as_user sh -c '[ -r /dev/fuse ] && [ -w /dev/fuse ]' ||
+    echo 'tolerates: [crash, partition, pause, clock, network]' >>cluster3/system.yaml
 check_status 'its gate passes' 0 as_user "$ordeal" gate ci --system ./cluster3 --provider local --quiet
 sed 's/^/# /' out
 check 'no runtime directory is left' [ -z "$(find "$work" -name kept)" ]
