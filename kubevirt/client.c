@@ -17,6 +17,7 @@
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/log.h"
+#include "base/text/quote.h"
 #include "kubevirt/client.h"
 
 #define KUBE_IDLE_MAX 16
@@ -428,9 +429,5 @@ kube_delete(struct kube *k, const char *path, const json_t *options,
 void
 kube_escape(struct buf *out, const char *text)
 {
-    for (const char *p = text; *p != '\0'; p++)
-        if (isalnum((unsigned char)*p) || strchr("-._~", *p) != NULL)
-            buf_append(out, p, 1);
-        else
-            buf_printf(out, "%%%02X", (unsigned char)*p);
+    text_url(out, text, "");
 }

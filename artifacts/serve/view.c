@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -80,11 +79,7 @@ view_status(struct view *v, const char *status)
 void
 view_link(struct buf *out, const char *text)
 {
-    for (const char *p = text; *p != '\0'; p++)
-        if (isalnum((unsigned char)*p) || strchr("/._~-", *p) != NULL)
-            buf_append(out, p, 1);
-        else
-            buf_printf(out, "%%%02X", (unsigned char)*p);
+    text_url(out, text, "/");
 }
 
 void

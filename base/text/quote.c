@@ -2,6 +2,7 @@
 /* Each function walks the text character by character and fails at nothing. */
 #include "config.h"
 
+#include <ctype.h>
 #include <stdint.h>
 #include <string.h>
 
@@ -120,4 +121,15 @@ text_shell(struct buf *out, const char *text)
             buf_append(out, p, 1);
     }
     buf_puts(out, "'");
+}
+
+void
+text_url(struct buf *out, const char *text, const char *kept)
+{
+    for (const char *p = text; *p != '\0'; p++)
+        if (isalnum((unsigned char)*p) || strchr("-._~", *p) != NULL ||
+            strchr(kept, *p) != NULL)
+            buf_append(out, p, 1);
+        else
+            buf_printf(out, "%%%02X", (unsigned char)*p);
 }

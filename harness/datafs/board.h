@@ -78,7 +78,7 @@ struct board {
     pthread_mutex_t lock; /* board_lock(); guards: */
     bool installed;       /* the installation was made durable */
     uint64_t serial;      /* the last number of a rule or a held call */
-    /* A file in /data/log that is no log, and that a restart read. */
+    /* The first data file in /data/log that a daemon read during recovery. */
     char spared[FILE_PATTERN_MAX];
     unsigned class_count;
     struct board_class classes[BOARD_CLASSES_MAX];

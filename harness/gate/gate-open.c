@@ -150,7 +150,6 @@ gate_calibrate(struct gate *g, struct error *err)
         fprintf(stderr, "calibrating %s on %u %s of provider %s\n",
                 s.system->name, (unsigned)s.target.node_count,
                 s.target.node_count == 1 ? "node" : "nodes", s.provider->name);
-    g->pool.budget_ns = json_get_int(g->state, "budget_ns");
     if (calibration_measure(&s, &g->pool, &c, err) < 0) {
         /* Then it ends as any gate does, with what it has found so far. */
         g->pool.stopping =
@@ -260,6 +259,7 @@ gate_open(struct gate *g, struct error *err)
     if ((g->options->resume == NULL ? gate_open_new(g, err)
                                     : gate_open_old(g, err)) < 0)
         return -1;
+    g->pool.budget_ns = json_get_int(g->state, "budget_ns");
     if (g->options->strict)
         json_object_set_new(g->state, "strict", json_true());
     if (gate_state_save(g->dir, g->state, err) < 0 ||

@@ -206,7 +206,6 @@ gate_loop(struct gate *g)
     static const struct pool_ops ops = {
         .start = gate_start, .finished = gate_finished, .tick = gate_tick};
 
-    g->pool.budget_ns = json_get_int(g->state, "budget_ns");
     g->pool.lanes_wanted = gate_lane_count(g);
     lanes_auto_init(&g->pool.governor, g->dir, budget_overhead_ns(g->state));
     gate_live_begin(&g->live, g->options->quiet);

@@ -2,13 +2,14 @@
 /* "actions" of a description: the user's maintenance commands. */
 #include "config.h"
 
+#include <stdio.h>
+
 #include "base/json-get.h"
 #include "base/params.h"
 #include "systems/knobs.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
 #include "systems/service.h"
-#include <stdio.h>
 
 #define ACTION_TIMEOUT_NS (30 * NS_PER_S)
 #define ACTION_TIMEOUT_MAX_NS (600 * NS_PER_S)

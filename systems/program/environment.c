@@ -7,6 +7,7 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/params.h"
+#include "base/text/quote.h"
 #include "base/text/redact.h"
 #include "systems/knobs.h"
 #include "systems/own.h"
@@ -135,9 +136,7 @@ environment_hide_encoded(const char *secret)
 {
     CLEANUP(buf_release) struct buf text = {.max = 3 * strlen(secret) + 1};
 
-    for (const unsigned char *c = (const unsigned char *)secret; *c; c++)
-        buf_printf(&text, isalnum(*c) || strchr("-._~", *c) ? "%c" : "%%%02X",
-                   *c);
+    text_url(&text, secret, "");
     redact_add_form(buf_text(&text), text.len);
 }
 

@@ -19,7 +19,6 @@
 /* A long quote keeps these first lines, whichever end of the rest it drops. */
 #define SCAN_QUOTE_HEAD 2
 #define SCAN_PLAIN_MAX 4096
-#define SCAN_PREFIX_MAX 160
 #define SCAN_JSON_DEPTH_MAX 4
 /* How long an error line waits for its stack. */
 #define SCAN_STACK_FOLLOWS_NS (500 * NS_PER_MS)
@@ -32,7 +31,6 @@ struct log_scan {
     struct log_draft draft;
     bool fatal, ignored; /* the system's patterns match one of its lines */
     enum log_level record_level;
-    char prefix[SCAN_PREFIX_MAX]; /* that each line of the report may have */
     /* An error line waits here, since a stack may follow that says more. */
     char error[LOG_SCAN_LINE_MAX], error_message[LOG_SCAN_LINE_MAX];
     unsigned error_age; /* lines after it */
@@ -222,7 +220,7 @@ log_skip_prefix(const char *line, const char *prefix)
 /* A supervisor or a logger may put its time and level before each line of a
  * stack. Returns the line without them. */
 static const char *
-scan_learn_prefix(struct log_scan *s, const char *line)
+scan_learn_prefix(struct log_draft *d, const char *line)
 {
     static const char *const firsts[] = {"Traceback (most", "goroutine ",
                                          "\tat ", "thread '"};
@@ -230,10 +228,9 @@ scan_learn_prefix(struct log_scan *s, const char *line)
 
     for (size_t i = 0; at == NULL && i < ARRAY_LEN(firsts); i++)
         at = strstr(line, firsts[i]);
-    if (at == NULL || at - line >= SCAN_PREFIX_MAX || at == log_trim(line))
+    if (at == NULL || at - line >= LOG_PREFIX_MAX || at == log_trim(line))
         at = line;
-    snprintf(s->prefix, sizeof(s->prefix), "%.*s", (int)(at - line), line);
-    s->draft.prefix = s->prefix;
+    snprintf(d->prefix, sizeof(d->prefix), "%.*s", (int)(at - line), line);
     return at;
 }
 
@@ -244,10 +241,10 @@ scan_line(struct log_scan *s, const char *line)
     const char *bare = line;
 
     if (s->syntax != NULL &&
-        !s->syntax->next(d, log_skip_prefix(line, s->prefix)))
+        !s->syntax->next(d, log_skip_prefix(line, d->prefix)))
         scan_end(s);
     if (s->syntax == NULL)
-        bare = scan_learn_prefix(s, line);
+        bare = scan_learn_prefix(d, line);
     for (size_t i = 0; s->syntax == NULL && i < ARRAY_LEN(scan_syntaxes); i++) {
         if (!scan_syntaxes[i]->begin(d, line) &&
             (bare == line || !scan_syntaxes[i]->begin(d, bare)))

@@ -9,6 +9,7 @@
 #include "harness/deployment/logs/scan.h"
 
 #define LOG_BEFORE_MAX 8
+#define LOG_PREFIX_MAX 160
 
 enum log_level {
     LOG_LEVEL_NONE,
@@ -29,7 +30,7 @@ struct log_draft {
     char before[LOG_BEFORE_MAX][LOG_SCAN_LINE_MAX];
     unsigned before_count;
     enum log_level record_level; /* of the JSON line that has it, if any */
-    const char *prefix;          /* of its first line; "" if it has none */
+    char prefix[LOG_PREFIX_MAX]; /* of its first line; "" if it has none */
     unsigned context;            /* how many of those it quotes */
     unsigned line_count;         /* before the current line */
     unsigned stray;  /* lines of other threads, or of a long message */
