@@ -33,6 +33,7 @@
 #define BUNDLE_MANIFEST "manifest.json"
 #define BUNDLE_HISTORY HISTORY_FILE_NAME
 #define BUNDLE_EVENTS "events.jsonl" /* the machine's log */
+#define BUNDLE_CRASH_POINTS "crash-points.json"
 #define BUNDLE_FAULTS "faults.jsonl"
 #define BUNDLE_STATUS "status.json"
 #define BUNDLE_LOGS "nodes.log" /* of all nodes, with the run's times */

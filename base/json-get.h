@@ -72,6 +72,15 @@ json_get_is(const json_t *object, const char *key, const char *text)
     return json_string_is(json_object_get(object, key), text);
 }
 
+static inline bool
+json_array_has(const json_t *array, const char *text)
+{
+    for (size_t i = 0; i < json_array_size(array); i++)
+        if (json_string_is(json_array_get(array, i), text))
+            return true;
+    return false;
+}
+
 static inline json_t *
 json_get_keys(const json_t *object, const char *const keys[], size_t count)
 {

@@ -22,6 +22,7 @@ struct template_out {
     size_t after_word; /* the length after the last word or mask */
     bool masked;       /* that was a mask */
     bool has_word, full;
+    bool keeps_states, at_state; /* a number here would name one */
 };
 
 /* 'at' is after an opening quote. Returns the closing one, or 'end'. */
@@ -112,6 +113,34 @@ template_is_variable(const struct template_out *o, const char *word, size_t len,
            template_is_date(o, word, len, end);
 }
 
+static bool
+template_ends_with(const char *word, size_t len, const char *const ends[])
+{
+    for (; *ends != NULL; ends++)
+        if (len >= strlen(*ends) &&
+            strncasecmp(word + len - strlen(*ends), *ends, strlen(*ends)) == 0)
+            return true;
+    return false;
+}
+
+/* Returns whether the word is a number that names a state. Call it for each. */
+static bool
+template_is_state(struct template_out *o, const char *word, size_t len)
+{
+    static const char *const nouns[] = {"state", "role",  "status",
+                                        "mode",  "phase", NULL};
+    static const char *const links[] = {"from",   "to",      "is", "now",
+                                        "change", "changed", NULL};
+
+    if (o->at_state && len <= 2 && isdigit((unsigned char)word[0]) &&
+        isdigit((unsigned char)word[len - 1]))
+        return true;
+    o->at_state = o->keeps_states &&
+                  (template_ends_with(word, len, nouns) ||
+                   (o->at_state && template_ends_with(word, len, links)));
+    return false;
+}
+
 static void
 template_put_word(struct template_out *o, const char *word, size_t len,
                   bool variable)
@@ -161,7 +190,8 @@ template_step(struct template_out *o, const struct template_text *t)
         while (n < left && template_in_word(t->at[n]))
             n++;
         template_put_word(o, t->at, n,
-                          template_is_variable(o, t->at, n, t->end));
+                          !template_is_state(o, t->at, n) &&
+                              template_is_variable(o, t->at, n, t->end));
     } else if (c == '\033' && left > 1 && t->at[1] == '[') {
         for (n = 2; n < left && !isalpha((unsigned char)t->at[n]);)
             n++;
@@ -180,11 +210,12 @@ template_step(struct template_out *o, const struct template_text *t)
     return n;
 }
 
-const char *
-log_template(const char *line, size_t len, char ret[static LOG_TEMPLATE_MAX])
+static const char *
+template_make(const char *line, size_t len, bool keeps_states,
+              char ret[static LOG_TEMPLATE_MAX])
 {
     struct template_text t = template_message(line, line + len);
-    struct template_out o = {.text = ret};
+    struct template_out o = {.text = ret, .keeps_states = keeps_states};
 
     while (t.at < t.end && !o.full)
         t.at += template_step(&o, &t);
@@ -194,6 +225,19 @@ log_template(const char *line, size_t len, char ret[static LOG_TEMPLATE_MAX])
         o.len--;
     ret[o.len] = '\0';
     return ret;
+}
+
+const char *
+log_template(const char *line, size_t len, char ret[static LOG_TEMPLATE_MAX])
+{
+    return template_make(line, len, false, ret);
+}
+
+const char *
+log_event_template(const char *line, size_t len,
+                   char ret[static LOG_TEMPLATE_MAX])
+{
+    return template_make(line, len, true, ret);
 }
 
 static bool
@@ -219,6 +263,6 @@ log_line_matches(const char *pattern, const char *line, size_t len)
 
     if (template_contains(pattern, line, len))
         return true;
-    log_template(line, len, template);
+    template_make(line, len, strpbrk(pattern, "0123456789") != NULL, template);
     return template_contains(pattern, template, strlen(template));
 }

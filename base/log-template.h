@@ -27,8 +27,12 @@
 const char *log_template(const char *line, size_t len,
                          char ret[static LOG_TEMPLATE_MAX]);
 
-/* Whether the line or its template contains the pattern, in which '*' matches
- * any text and no other character is special. */
+/* The same, but it keeps the small numbers that name states: "state 2->3". */
+const char *log_event_template(const char *line, size_t len,
+                               char ret[static LOG_TEMPLATE_MAX]);
+
+/* Whether the line or either template contains the pattern, in which '*'
+ * matches any text and no other character is special. */
 bool log_line_matches(const char *pattern, const char *line, size_t len);
 
 #endif

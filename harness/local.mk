@@ -75,6 +75,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/load/load.c %D%/load/load.h %D%/load/spread.h \
 	%D%/load/tamper.c %D%/load/tamper.h \
 	%D%/run/adhoc.c %D%/run/adhoc.h %D%/run/adhoc-nemesis.c \
+	%D%/run/walk.c %D%/run/walk.h \
 	%D%/run/parts.c %D%/run/parts.h \
 	%D%/run/progress.c %D%/run/progress.h \
 	%D%/run/recover.c \
@@ -106,7 +107,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/shrink/tell.c %D%/shrink/tell.h \
 	%D%/trial/live-judge.c %D%/trial/live-judge.h \
 	%D%/trial/model.c %D%/trial/model.h \
-	%D%/trial/trial-disks.c \
+	%D%/trial/trial-disks.c %D%/trial/trial-walk.c \
 	%D%/trial/trial-doubts.c \
 	%D%/trial/trial-first-start.c \
 	%D%/trial/trial-internal.h \
@@ -312,6 +313,7 @@ dist_nemeses_DATA = \
 deriveddir = $(pkgdatadir)/scenarios/derived
 dist_derived_DATA = scenarios/derived/fault-classes.yaml \
 	scenarios/derived/hunt.yaml scenarios/derived/sequences.yaml \
+	scenarios/derived/walk.yaml \
 	scenarios/derived/suites.yaml scenarios/derived/workloads.yaml
 suitesdir = $(pkgdatadir)/scenarios/suites
 dist_suites_DATA = scenarios/suites/ci.yaml scenarios/suites/machines.yaml \

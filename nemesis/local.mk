@@ -31,7 +31,8 @@ libordeal_nemesis_a_SOURCES = \
 	%D%/nemesis-aim.c %D%/nemesis-hand.c %D%/nemesis-reboot.c \
 	%D%/nemesis-record.c %D%/nemesis-recover.c \
 	%D%/nemesis-due.c %D%/nemesis-end.c %D%/nemesis-steps.c \
-	%D%/nemesis-triggers.c \
+	%D%/nemesis-triggers.c %D%/nemesis-walk.c \
+	%D%/fault/controls.c \
 	%D%/fault/scope.c %D%/fault/scope.h \
 	%D%/fault/source.h %D%/fault/sources.c \
 	%D%/fault/view.c %D%/fault/view.h \

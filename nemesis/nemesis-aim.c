@@ -148,6 +148,9 @@ aim_not_found(struct nemesis *n, const struct fault_ops *ops,
                "'one', or at nodes by name";
     if (kind == TARGET_PRIMARY && (view->primaries & scope) == 0)
         return "no node says that it is primary";
+    if (kind == TARGET_OTHER_PRIMARY &&
+        (view->primaries & scope & ~view->event) == 0)
+        return "no other node is primary";
     if (kind == TARGET_FORMER_PRIMARY && (view->former_primary & scope) == 0)
         return "the primary has not changed yet";
     if (kind == TARGET_LAST_RETURNED && view->last_returned == 0)
@@ -295,10 +298,15 @@ nemesis_aim(struct nemesis *n, const struct nemesis_pending *p, bool hurry,
 
     if (reason != NULL)
         return reason;
+    if (e->ops->control) { /* it passes on the node of its event */
+        *ret = p->event_node != 0 ? p->event_node : 1;
+        return NULL;
+    }
     if (spec.kind == TARGET_EVENT)
         spec.nodes = p->event_node;
     view_get(n->world.view, &view);
     view.last_returned = n->returned;
+    view.event = p->event_node;
     aim_trust(n, &view);
     if (!aim_at_service(n, e, &spec, &view, &room))
         return "its service does not run on the nodes it needs";

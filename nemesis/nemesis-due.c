@@ -101,8 +101,9 @@ due_has_slot(const struct nemesis *n, const struct plan_entry *e)
     unsigned used = 0;
 
     for (unsigned i = 0; i < n->active_count; i++)
-        used += !n->active[i]->healed || due_is_patient(n, e);
-    return used < n->options.plan->concurrent_max &&
+        used += !n->active[i]->entry->ops->control &&
+                (!n->active[i]->healed || due_is_patient(n, e));
+    return (e->ops->control || used < n->options.plan->concurrent_max) &&
            n->active_count < NEMESIS_ACTIVE_MAX;
 }
 
@@ -232,7 +233,7 @@ bool
 nemesis_due_is_done(struct nemesis *n)
 {
     return n->pending_count == 0 && due_next_timed(n) == NULL &&
-           !nemesis_triggers_wait(n);
+           !nemesis_triggers_wait(n) && n->walk == NULL;
 }
 
 void
@@ -257,7 +258,8 @@ nemesis_skip_rest(struct nemesis *n)
     for (unsigned i = 0; i < n->trigger_count; i++) {
         struct nemesis_trigger *t = &n->triggers[i];
 
-        for (; t->fired < t->entry_count; t->fired++)
+        for (; t->fired < t->entry_count && !nemesis_walk_is_spare(n, t);
+             t->fired++)
             nemesis_skip(n, &n->options.plan->entries[t->entries[t->fired]],
                          "its event did not come");
     }

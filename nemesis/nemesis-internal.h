@@ -3,6 +3,7 @@
  * The state that the parts of the nemesis share (nemesis/nemesis*.c only):
  *   nemesis.c           the scheduler, and the workers that run steps
  *   nemesis-triggers.c  events start and end faults
+ *   nemesis-walk.c      the crash walk
  *   nemesis-due.c       faults that are due and wait for their targets
  *   nemesis-aim.c       targets and budgets
  *   nemesis-steps.c     the steps of one fault, and which is next
@@ -41,9 +42,10 @@ struct nemesis_chain;
 struct nemesis_cursor {
     struct nemesis_chain *chain;
     unsigned link;
-    uint64_t seen;     /* events of that link */
-    int64_t from_ns;   /* earlier events do not count */
-    node_set previous; /* the nodes of the last event */
+    uint64_t seen;                    /* events of that link */
+    int64_t from_ns;                  /* earlier events do not count */
+    node_set previous;                /* the nodes of the last event */
+    char captured[NEMESIS_CAUSE_MAX]; /* a word of an earlier log line */
 };
 
 /* A call that a trigger source holds; guarded by 'lock'. */
@@ -134,7 +136,8 @@ struct nemesis {
     bool parallel;       /* steps run in threads of their own */
     pthread_t thread;
     atomic_bool stopping, held;
-    atomic_bool armed; /* the window is open */
+    atomic_bool armed;             /* the window is open */
+    _Atomic uint64_t acknowledged; /* attempts of clients */
     int64_t start_ns;
     struct nemesis_chain **chains; /* the distinct triggers */
     size_t chain_count;
@@ -167,6 +170,7 @@ struct nemesis {
     char current[NEMESIS_CURRENT_MAX];
     struct nemesis_trigger *triggers;
     unsigned trigger_count;
+    struct nemesis_walk *walk; /* NULL: no crash points or episodes */
     /* What triggers started, until the scheduler takes it. */
     struct nemesis_pending shots[NEMESIS_PENDING_MAX];
     unsigned shot_count;
@@ -295,6 +299,23 @@ void nemesis_skip(struct nemesis *n, const struct plan_entry *e,
 void nemesis_mark(struct nemesis *n, const struct plan_entry *e,
                   const struct nemesis_active *a, const char *what,
                   const char *reason);
+
+/* ---- nemesis-walk.c ---- */
+
+void nemesis_walk_init(struct nemesis *n);
+void nemesis_walk_release(struct nemesis *n);
+/* Starts the next episode if that is due. Returns when to call it again. */
+int64_t nemesis_walk_tick(struct nemesis *n);
+void nemesis_walk_step(struct nemesis *n, const struct nemesis_step *s);
+/* Whether the trigger's remaining faults were only a reserve for the walk. */
+bool nemesis_walk_is_spare(const struct nemesis *n,
+                           const struct nemesis_trigger *t);
+/* These two need 'lock' instead of 'state'. The first returns the crash point's
+ * name if the call is to get a fault, and the second says which one it got. */
+const char *nemesis_walk_offer(struct nemesis *n, const json_t *spec,
+                               unsigned node, const char *call);
+void nemesis_walk_claim(struct nemesis *n, unsigned node, const char *point,
+                        const struct plan_entry *e);
 
 /* ---- nemesis-hand.c ---- */
 

@@ -51,7 +51,7 @@ nemesis_show(struct nemesis *n)
     for (unsigned i = 0; i < n->active_count; i++) {
         const struct nemesis_active *a = n->active[i];
 
-        if (!a->begun || a->gone)
+        if (!a->begun || a->gone || a->entry->ops->control)
             continue;
         buf_printf(&text, "%s%s%" PRIu64 " %s", count++ == 0 ? "" : ", ",
                    a->ending ? "healing " : "", a->entry->id,
@@ -357,18 +357,40 @@ nemesis_record_event(struct nemesis *n, const struct nemesis_step *s)
         nemesis_note_event(n, &e);
 }
 
+/* A control leaves only notes, so that no reader takes it for a fault. */
+static int
+nemesis_record_control(struct nemesis *n, const struct nemesis_step *s,
+                       struct error *err)
+{
+    CLEANUP(arena_release) struct arena a = {0};
+    struct event note = {.process = HISTORY_PROCESS_NONE,
+                         .kind = EVENT_NOTE,
+                         .function = "control"};
+
+    if (n->options.history == NULL ||
+        (strcmp(s->stage, "injected") != 0 && strcmp(s->stage, "healed") != 0))
+        return 0;
+    fields_set_int(&a, &note.fields, "id", (int64_t)s->entry->id);
+    fields_set_string(&a, &note.fields, "name", s->entry->ops->name);
+    fields_set_string(&a, &note.fields, "stage", s->stage);
+    return history_append(n->options.history, &note, HISTORY_BUFFERED, err);
+}
+
 void
 nemesis_record(struct nemesis *n, const struct nemesis_step *s)
 {
     struct error err = {0};
     int64_t time_ns;
 
-    if (nemesis_record_history(n, s, &time_ns, &err) < 0 ||
-        (n->options.faults != NULL &&
-         nemesis_record_line(n, s, time_ns, &err) < 0)) {
+    if (s->entry->ops->control
+            ? nemesis_record_control(n, s, &err) < 0
+            : nemesis_record_history(n, s, &time_ns, &err) < 0 ||
+                  (n->options.faults != NULL &&
+                   nemesis_record_line(n, s, time_ns, &err) < 0)) {
         nemesis_flag(n, &n->summary.record_failed, &err);
     }
     nemesis_record_outcome(n, s);
+    nemesis_walk_step(n, s);
     nemesis_record_event(n, s);
     if (n->options.stepped != NULL)
         n->options.stepped(n->options.ctx, s->stage);
@@ -397,7 +419,7 @@ nemesis_mark(struct nemesis *n, const struct plan_entry *e,
     const struct cluster *c = n->options.world->cluster;
     CLEANUP(buf_release) struct buf text = {.max = 512};
 
-    if (n->options.marked == NULL)
+    if (n->options.marked == NULL || (a != NULL && e->ops->control))
         return;
     buf_printf(&text, "%" PRIu64 " %s", e->id, e->ops->name);
     if (plan_service(e) != NULL)

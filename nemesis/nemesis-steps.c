@@ -35,6 +35,13 @@ step_is_independent(const struct fault_ops *ops)
     return ops->independent || (ops->nodes & NODE_SWITCHED) != 0;
 }
 
+static void
+step_count(struct nemesis *n, const struct nemesis_active *a, unsigned *counter)
+{
+    if (!a->entry->ops->control)
+        nemesis_count(n, counter);
+}
+
 int
 nemesis_call(struct nemesis *n, struct nemesis_active *a,
              int (*call)(struct fault *f, struct error *err), struct error *err)
@@ -140,7 +147,10 @@ nemesis_admit(struct nemesis *n, struct nemesis_pending *p, node_set targets,
     node_set_from_json(n->world.cluster, json_object_get(a->undo, "nodes"),
                        &a->hosts, &err);
     a->hosts |= a->entry->ops->exclusive ? ~(node_set)0 : targets;
-    if (a->entry->ops->nodes & NODE_SWITCHED)
+    /* A power cut at a crash point must not wait for the action that it holds.
+     */
+    if ((a->entry->ops->nodes & NODE_SWITCHED) || a->entry->ops->control ||
+        (n->walk != NULL && (a->entry->ops->needs & FAULT_NEEDS_ACTIONS)))
         a->hosts = 0;
     pthread_mutex_lock(&n->lock);
     n->active[n->active_count++] = a;
@@ -202,7 +212,7 @@ step_inject(struct nemesis *n, struct nemesis_active *a)
     if (ops->hides & (FAULT_HIDES_SERVICE | FAULT_HIDES_GUEST))
         view_forget(n->world.view, a->fault.targets);
     if (a->injected)
-        nemesis_count(n, &n->summary.injected);
+        step_count(n, a, &n->summary.injected);
     else
         log_warning("nemesis", "fault %" PRIu64 " was not injected: %s",
                     a->entry->id, err.text);
@@ -229,7 +239,10 @@ step_begin(struct nemesis *n, struct nemesis_active *a)
     int result;
 
     pthread_mutex_unlock(&n->state);
-    result = journal_begin(n->options.journal, a->entry->id, a->undo, &err);
+    result =
+        a->entry->ops->control
+            ? 0
+            : journal_begin(n->options.journal, a->entry->id, a->undo, &err);
     pthread_mutex_lock(&n->state);
     if (result < 0) {
         nemesis_flag(n, &n->summary.journal_failed, &err);
@@ -309,7 +322,7 @@ step_conclude(struct nemesis *n, struct nemesis_active *a)
                  json_get_string(a->fault.evidence, "error"));
     switch (a->effect) {
     case PROOF_CONFIRMED:
-        nemesis_count(n, &n->summary.confirmed);
+        step_count(n, a, &n->summary.confirmed);
         if (a->primary)
             nemesis_count(n, &n->summary.primary_hits);
         break;
@@ -366,7 +379,9 @@ step_heal(struct nemesis *n, struct nemesis_active *a)
         return;
     }
     pthread_mutex_unlock(&n->state);
-    result = journal_done(n->options.journal, a->entry->id, &err);
+    result = a->entry->ops->control
+                 ? 0
+                 : journal_done(n->options.journal, a->entry->id, &err);
     pthread_mutex_lock(&n->state);
     /* Recovery will undo it once more, which is harmless. */
     if (result < 0)

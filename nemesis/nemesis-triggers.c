@@ -9,6 +9,7 @@
  */
 #include "config.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -55,6 +56,41 @@ cursor_nodes(struct nemesis *n, const struct nemesis_cursor *c,
     return view.primaries;
 }
 
+/* Copies the word that follows 'prefix' in the line. False: there is none. */
+static bool
+cursor_word(const char *line, const char *prefix,
+            char ret[static NEMESIS_CAUSE_MAX])
+{
+    const char *at = strstr(line, prefix);
+    int len = 0;
+
+    if (at == NULL)
+        return false;
+    at += strlen(prefix);
+    at += strspn(at, " \t=:\"'");
+    while (isalnum((unsigned char)at[len]) ||
+           (at[len] != '\0' && strchr("._-", at[len]) != NULL &&
+            isalnum((unsigned char)at[len + 1])))
+        len++;
+    if (len > 0)
+        snprintf(ret, NEMESIS_CAUSE_MAX, "%.*s", len, at);
+    return len > 0;
+}
+
+/* Applies "same" and "capture" to a log line. Returns whether it counts. */
+static bool
+cursor_correlate(struct nemesis_cursor *c, const json_t *spec, const char *line)
+{
+    const char *same = json_get_string(spec, "same");
+    const char *capture = json_get_string(spec, "capture");
+    char word[NEMESIS_CAUSE_MAX];
+
+    if (same != NULL &&
+        (!cursor_word(line, same, word) || strcmp(word, c->captured) != 0))
+        return false;
+    return capture == NULL || cursor_word(line, capture, c->captured);
+}
+
 /* Returns the last link if the event completes the chain, else NULL. */
 static const struct trigger_link *
 cursor_advance(struct nemesis *n, struct nemesis_cursor *c,
@@ -72,14 +108,16 @@ cursor_advance(struct nemesis *n, struct nemesis_cursor *c,
     if (l->where != TRIGGER_ANYWHERE &&
         (cursor_nodes(n, c, l) & f->event->nodes) == 0)
         return NULL;
-    if (++c->seen < l->nth || (c->seen - l->nth) % l->every != 0)
+    if (!cursor_correlate(c, l->spec, f->event->name) || ++c->seen < l->nth ||
+        (c->seen - l->nth) % l->every != 0)
         return NULL;
+    c->from_ns = f->now_ns + l->cooldown_ns;
     if (t->count == 1)
         return l;
     c->previous = f->event->nodes;
     c->seen = 0;
     c->link = (c->link + 1) % t->count;
-    c->from_ns = f->now_ns + l->after_ns;
+    c->from_ns += l->after_ns;
     return c->link == 0 ? l : NULL;
 }
 
@@ -141,6 +179,8 @@ firing_start(struct nemesis *n, struct nemesis_trigger *t,
     }
     f->hold->users++;
     shot->hold = f->hold;
+    if (l->source == &trigger_source_crash_point && f->hold->users == 1)
+        nemesis_walk_claim(n, f->call->node, f->event->name, shot->entry);
 }
 
 /* Whether it has faults left, and its time is not over. */
@@ -225,18 +265,21 @@ triggers_fire(struct trigger_wait *w, unsigned node, const char *cause,
               uint64_t call)
 {
     struct nemesis *n = w->ctx;
-    const struct trigger_event e = {
+    bool walks = w->source == &trigger_source_crash_point;
+    struct trigger_event e = {
         .source = w->source, .nodes = (node_set)1 << node, .name = cause};
     const struct trigger_call held = {.wait = w, .node = node, .call = call};
     struct firing f = {.event = &e, .call = &held};
     enum trigger_answer answer = TRIGGER_PASS;
 
     pthread_mutex_lock(&n->lock);
-    if (atomic_load(&n->armed)) {
+    if (atomic_load(&n->armed) && walks)
+        e.name = nemesis_walk_offer(n, w->spec, node, cause);
+    if (atomic_load(&n->armed) && e.name != NULL) {
         firing_spread(n, &f);
         if (f.hold != NULL)
             answer = TRIGGER_HOLD;
-        else if (!triggers_need(n, w, f.now_ns))
+        else if (!walks && !triggers_need(n, w, f.now_ns))
             answer = TRIGGER_DONE;
     }
     pthread_mutex_unlock(&n->lock);
@@ -272,6 +315,7 @@ nemesis_note_history(struct nemesis *n, const struct event *event)
 
     if (n->chain_count == 0 || event->kind > EVENT_UNKNOWN)
         return;
+    n->acknowledged += event->kind == EVENT_OK;
     e.detail = trigger_outcomes[event->kind];
     for (unsigned i = 0; event->node != NULL && i < c->node_count; i++)
         if (strcmp(c->nodes[i].name, event->node) == 0)

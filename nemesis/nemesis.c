@@ -209,6 +209,7 @@ nemesis_turn(struct nemesis *n)
     next_ns = nemesis_run_steps(n);
     nemesis_sweep(n);
     next_ns = nemesis_min(next_ns, nemesis_due(n));
+    next_ns = nemesis_min(next_ns, nemesis_walk_tick(n));
     if (n->active_count == 0 && nemesis_due_is_done(n))
         return false;
     nemesis_wait(n, nemesis_min(next_ns, end_ns));
@@ -225,8 +226,9 @@ nemesis_main(void *ctx)
 
     pthread_mutex_lock(&n->state);
     for (size_t i = 0; i < plan->entry_count; i++)
-        nemesis_record(n, &(struct nemesis_step){.entry = &plan->entries[i],
-                                                 .stage = "planned"});
+        if (n->walk == NULL || plan->entries[i].on == NULL)
+            nemesis_record(n, &(struct nemesis_step){.entry = &plan->entries[i],
+                                                     .stage = "planned"});
     if (!n->options.early)
         n->start_ns = nemesis_now_ns(n);
     atomic_store(&n->armed, true);
@@ -311,6 +313,7 @@ nemesis_new(const struct nemesis_options *options)
     pthread_cond_init(&n->wake, NULL);
     nemesis_workers_init(n);
     nemesis_triggers_init(n);
+    nemesis_walk_init(n);
     if (fault_nodes_end_with_driver(&n->world))
         journal_skip_sync(options->journal);
     return n;
@@ -331,6 +334,7 @@ nemesis_free(struct nemesis *n)
         free(n->outcomes[i].why_not);
     free(n->outcomes);
     view_free(n->world.view);
+    nemesis_walk_release(n);
     nemesis_triggers_release(n);
     nemesis_hand_release(n);
     pthread_cond_destroy(&n->wake);

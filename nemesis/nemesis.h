@@ -59,6 +59,7 @@ struct nemesis_options {
     /* The window opens with nemesis_open_window(). Until then only triggers on
      * the first start fire. */
     bool early;
+    const json_t *skipped_points; /* names of crash points; or NULL */
     /* What came of a fault of the plan, for people, as soon as that is known:
      * "7 kill n2 (primary): confirmed".  One thread at a time.  NULL: none. */
     void (*marked)(void *ctx, const char *text);
@@ -134,6 +135,10 @@ int nemesis_heal_majority(struct nemesis *n, int64_t deadline_ns, node_set *ret,
 int nemesis_check_required(const struct nemesis *n, struct error *err);
 /* The same for the first fault whose inject failed, required or not. */
 int nemesis_check_injected(const struct nemesis *n, struct error *err);
+
+/* After nemesis_stop(): returns {"points", "episodes"} as crash-points.json has
+ * them (docs/BUNDLE.md), or NULL if the plan has no crash walk. */
+json_t *nemesis_walk_result(const struct nemesis *n);
 
 /* "7 kill n2 (primary)" with the number in the plan; "" when nothing is under
  * way. */

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/json-get.h"
 #include "systems/knobs.h"
 
 #define KNOBS_MAX 64
@@ -28,6 +29,23 @@ system_knobs(const struct system *s)
                             json_is_array(values) ? json_incref(values)
                                                   : json_pack("[O]", values));
     return knobs;
+}
+
+json_t *
+system_short_timeouts(const struct system *s)
+{
+    json_auto_t *knobs = system_knobs(s);
+    json_t *timeouts = json_object(), *values;
+    const char *name;
+
+    json_object_foreach (knobs, name, values) {
+        if (json_array_has(json_object_get(s->params, TIMEOUTS_KEY), name) ||
+            (s->timeout_knob != NULL && strcmp(s->timeout_knob, name) == 0))
+            json_object_set(
+                timeouts, name,
+                json_array_get(values, json_array_size(values) - 1));
+    }
+    return timeouts;
 }
 
 json_t *
@@ -102,7 +120,8 @@ knobs_check(const struct system *s, struct error *err)
 {
     const json_t *given = json_object_get(s->params, KNOBS_KEY);
     json_auto_t *own = knobs_parse(s->knobs);
-    json_auto_t *all = system_knobs(s);
+    const json_t *listed = json_object_get(s->params, TIMEOUTS_KEY);
+    json_auto_t *all = system_knobs(s), *timeouts = system_short_timeouts(s);
     const char *name;
     json_t *values;
 
@@ -120,6 +139,12 @@ knobs_check(const struct system *s, struct error *err)
         if (knob_check(name, values, err) < 0)
             return -1;
     }
+    if (listed != NULL &&
+        (!json_is_array(listed) ||
+         json_array_size(listed) != json_object_size(timeouts)))
+        return error_set(err, ERROR_CONFIG,
+                         "'" TIMEOUTS_KEY
+                         "' must be a list of names from '" KNOBS_KEY "'");
     return 0;
 }
 

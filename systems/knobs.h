@@ -14,10 +14,15 @@
 
 #define KNOBS_KEY "knobs"
 #define ACTIONS_KEY "actions"
+/* Lists the knobs whose last value is a short timeout for local nodes. */
+#define TIMEOUTS_KEY "timeouts"
 #define KNOB_VALUE_MAX 200
 
 /* Returns {NAME: [VALUE, ...]}, a new reference. */
 json_t *system_knobs(const struct system *s);
+
+/* Returns {NAME: its last value} for the timeouts, a new reference. */
+json_t *system_short_timeouts(const struct system *s);
 
 /* Returns {NAME: {"target"?, "except"?: [WORKLOAD, ...]}}, a new reference. */
 json_t *system_actions(const struct system *s);

@@ -261,6 +261,20 @@ system_find_exited(const struct system_node *n,
     return false;
 }
 
+bool
+system_tolerates(const struct system *s, const char *class)
+{
+    const json_t *list = json_object_get(s->params, "tolerates");
+
+    return list == NULL || json_array_has(list, class);
+}
+
+bool
+system_may_restart(const struct system *s)
+{
+    return s->keeper != NULL || json_object_get(s->params, "exits") != NULL;
+}
+
 int
 system_collect(const struct system_node *n, const char *dir, struct error *err)
 {

@@ -305,6 +305,7 @@ struct system {
     const struct system_exits *exits;
     /* The knobs and actions of a built-in system, as JSON (systems/knobs.h). */
     const char *knobs, *actions;
+    const char *timeout_knob; /* its only entry of TIMEOUTS_KEY, or NULL */
     /* Runs one of its actions on the node, with a deadline of its own. */
     int (*act)(const struct system_node *n, const char *name,
                struct error *err);
@@ -447,6 +448,10 @@ int system_stop_set(const struct system_node *n, service_set set,
 /* Whether a service of the node is down; 'ret' then quotes its log. */
 bool system_find_exited(const struct system_node *n,
                         char ret[static SYSTEM_MISSING_MAX]);
+/* Whether the system promises to survive the class of faults. */
+bool system_tolerates(const struct system *s, const char *class);
+/* Whether something other than a heal may start a daemon that has exited. */
+bool system_may_restart(const struct system *s);
 /* Logs, digests, metrics, exit records into dir (exists). */
 int system_collect(const struct system_node *n, const char *dir,
                    struct error *err);

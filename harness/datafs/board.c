@@ -17,6 +17,9 @@
 #define BOARD_FILE "board"
 /* Random names in one directory must not fill the table. */
 #define BOARD_SIBLINGS_MAX 24
+/* After so many calls a class is routine, and no context for other calls. */
+#define BOARD_RARE_MAX 64
+#define BOARD_POINT_FILE_MAX 70
 
 /* ---- the file ---- */
 
@@ -132,8 +135,23 @@ board_write_phase(const char *dir, int phase)
 }
 
 void
+board_set_context(const char *dir, const char *preceding)
+{
+    struct error none = {0};
+    CLEANUP(board_close_p) struct board *b = board_open(dir, &none);
+
+    if (b == NULL)
+        return;
+    board_lock(b);
+    snprintf(b->preceding, sizeof(b->preceding), "%s", preceding);
+    b->context++;
+    board_unlock(b);
+}
+
+void
 board_note_start(const char *dir)
 {
+    board_set_context(dir, "the start");
     board_write_phase(dir, board_read_phase(dir) <= BOARD_FIRST_START
                                ? BOARD_FIRST_START
                                : BOARD_RESTART);
@@ -253,7 +271,34 @@ board_find_class(struct board *b, enum file_operation operation,
     return c;
 }
 
-void
+static struct board_point
+board_reach(struct board *b, struct board_class *c, bool multi_sector)
+{
+    bool tears = multi_sector && c->operation == FILE_FSYNC;
+    size_t len = strlen(c->file);
+    char own[sizeof(b->preceding)];
+    struct board_point p;
+
+    if (c->context != b->context)
+        c->occurrences[0] = c->occurrences[1] = 0;
+    c->context = b->context;
+    p.occurrence = ++c->occurrences[tears];
+    snprintf(own, sizeof(own), "%.9s %.*s%s",
+             file_operation_names[c->operation], BOARD_POINT_FILE_MAX,
+             c->file +
+                 (len > BOARD_POINT_FILE_MAX ? len - BOARD_POINT_FILE_MAX : 0),
+             tears ? " (multi-sector)" : "");
+    snprintf(p.name, sizeof(p.name), "%.95s%s%.95s", own,
+             b->preceding[0] == '\0' ? "" : " after ", b->preceding);
+    if (c->operation != FILE_WRITE && c->operation != FILE_FSYNC &&
+        c->counts[BOARD_SERVING] <= BOARD_RARE_MAX) {
+        memcpy(b->preceding, own, sizeof(own));
+        b->context++;
+    }
+    return p;
+}
+
+struct board_point
 board_count(struct board *b, enum file_operation operation, const char *path,
             bool multi_sector)
 {
@@ -263,12 +308,13 @@ board_count(struct board *b, enum file_operation operation, const char *path,
     file_mask(path, file);
     c = board_find_class(b, operation, file);
     if (c == NULL)
-        return;
+        return (struct board_point){.occurrence = 0};
     c->last_ns = clock_now_ns(clock_monotonic());
     if (c->first_ns == 0)
         c->first_ns = c->last_ns;
     c->counts[b->phase]++;
     c->multi_sector += multi_sector;
+    return board_reach(b, c, multi_sector);
 }
 
 json_t *

@@ -40,6 +40,15 @@ struct board_class {
     char file[FILE_PATTERN_MAX];
     uint64_t counts[BOARD_PHASE_COUNT], multi_sector;
     int64_t first_ns, last_ns; /* monotonic */
+    uint64_t context;          /* the board's, at its last call */
+    unsigned occurrences[2];   /* in that context; [1]: multi-sector fsyncs */
+};
+
+/* A class in its context. A snapshot that follows a state transfer is another
+ * crash point than the hundreds of routine ones. */
+struct board_point {
+    char name[FILE_PATTERN_MAX]; /* "create a.snap after rename b.tmp" */
+    unsigned occurrence;         /* from 1; 0: the call has no class */
 };
 
 /* The calls that a rule applies to. */
@@ -52,6 +61,7 @@ struct board_match {
     unsigned phases;     /* bits of enum board_phase; 0: all */
     bool after;          /* when the call is done but has not returned */
     bool multi_sector;   /* writes and flushes that a power cut can tear */
+    unsigned occurrence; /* only that of each crash point; 0: any call */
     uint64_t held;       /* only the call that was held under this number */
     uint64_t limit;      /* of hits; 0: none */
 };
@@ -80,6 +90,11 @@ struct board {
     uint64_t serial;      /* the last number of a rule or a held call */
     /* The first data file in /data/log that a daemon read during recovery. */
     char spared[FILE_PATTERN_MAX];
+    /* What preceded the next call: the daemon's start, or the last rare
+     * operation other than a write or an fsync. 'context' counts the changes.
+     */
+    char preceding[FILE_PATTERN_MAX / 2];
+    uint64_t context;
     unsigned class_count;
     struct board_class classes[BOARD_CLASSES_MAX];
     struct board_rule rules[BOARD_RULES_MAX];
@@ -108,6 +123,7 @@ void board_wake(struct board *b);
 void board_note_start(const char *dir);
 void board_note_serving(const char *dir);
 bool board_is_starting(const char *dir);
+void board_set_context(const char *dir, const char *preceding);
 
 /* Returns the rule's slot, or -1. */
 int board_add_rule(struct board *b, const struct board_rule *rule,
@@ -120,8 +136,8 @@ void board_release(struct board *b, uint64_t call);
 struct board_rule board_remove_rule(struct board *b, int slot);
 
 /* Counts one call in its class. The caller has the lock. */
-void board_count(struct board *b, enum file_operation operation,
-                 const char *path, bool multi_sector);
+struct board_point board_count(struct board *b, enum file_operation operation,
+                               const char *path, bool multi_sector);
 /* Returns the classes as a new array, with times since 'zero_ns'. */
 json_t *board_classes(struct board *b, int64_t zero_ns);
 

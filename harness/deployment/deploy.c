@@ -219,13 +219,13 @@ deploy_is_over(void *ctx)
 }
 
 static int
-deploy_await(struct deploy_wait *w, struct clock *clock, int64_t timeout_ns,
-             struct error *err)
+deploy_await(struct deploy_wait *w, bool (*is_over)(void *),
+             struct clock *clock, int64_t timeout_ns, struct error *err)
 {
     const char *name = w->system->name;
 
     if (!clock_poll(clock, clock_now_ns(clock) + timeout_ns,
-                    deploy_poll_ns(w->cluster), deploy_is_over, w))
+                    deploy_poll_ns(w->cluster), is_over, w))
         return error_set(err, ERROR_ENVIRONMENT,
                          "%s does not serve after %lld s: %s", name,
                          (long long)(timeout_ns / NS_PER_S), w->missing);
@@ -247,7 +247,64 @@ deploy_wait_ready(const struct cluster *cluster, const struct system *system,
                                .remotes = remotes,
                                .given_up = given_up};
 
-    return deploy_await(&wait, clock, timeout_ns, err);
+    return deploy_await(&wait, deploy_is_over, clock, timeout_ns, err);
+}
+
+/* Returns the nodes whose main daemon does not run. */
+static node_set
+deploy_exited(const struct deploy_wait *w)
+{
+    node_set nodes = 0;
+
+    for (unsigned i = 0; i < w->cluster->node_count; i++) {
+        struct system_node n =
+            system_node(w->system, w->cluster, i, w->remotes);
+        struct process_id now = {0};
+        struct error ignored = {0};
+
+        if (n.system->process != NULL && n.system->port_count > 0 &&
+            n.system->process->look(&n, &now, &ignored) == 0 && now.pid == 0)
+            nodes |= (node_set)1 << i;
+    }
+    return nodes;
+}
+
+/* Without a daemon the system never serves in full. The other nodes still get
+ * their time to elect a primary, which the final reads need. */
+static bool
+deploy_recovery_is_over(void *ctx)
+{
+    struct deploy_wait *w = ctx;
+    unsigned exited;
+
+    w->stopped = w->given_up();
+    if (w->stopped || system_ready(w->system, w->cluster,
+                                   DEPLOY_STATUS_TIMEOUT_NS, w->missing))
+        return true;
+    if (system_may_restart(w->system) ||
+        ++w->looks % (DEPLOY_PROCESS_POLL_NS / deploy_poll_ns(w->cluster)) != 0)
+        return false;
+    exited = node_set_count(deploy_exited(w));
+    w->ended = exited > 0 && (2 * exited >= w->cluster->node_count ||
+                              w->system->status == NULL ||
+                              deploy_primaries(w->cluster, w->system,
+                                               DEPLOY_STATUS_TIMEOUT_NS) != 0);
+    return w->ended;
+}
+
+int
+deploy_wait_recovered(const struct cluster *cluster,
+                      const struct system *system, struct remote *remotes,
+                      int64_t timeout_ns, bool (*given_up)(void),
+                      struct error *err)
+{
+    struct deploy_wait wait = {.cluster = cluster,
+                               .system = system,
+                               .remotes = remotes,
+                               .given_up = given_up};
+
+    return deploy_await(&wait, deploy_recovery_is_over, clock_monotonic(),
+                        timeout_ns, err);
 }
 
 /* ---- installing and starting ---- */
@@ -298,8 +355,8 @@ deploy_in_order(const struct cluster *cluster, const struct system *system,
                                 .given_up = given_up,
                                 .order = &order};
 
-        if (deploy_await(&w, clock_monotonic(), DEPLOY_ORDER_TIMEOUT_NS, err) <
-                0 ||
+        if (deploy_await(&w, deploy_is_over, clock_monotonic(),
+                         DEPLOY_ORDER_TIMEOUT_NS, err) < 0 ||
             deploy_some(cluster, system, NULL, remotes, given_up,
                         w.step.act == ORDER_START
                             ? w.step.nodes

@@ -41,6 +41,14 @@ int calibration_measure(const struct subject *s, struct pool *pool,
 /* Returns the first calibration that has a finding, or NULL. */
 const struct ledger_trial *calibration_violation(const struct ledger *l);
 
+/* Returns the longer of a failover and a restart, which takes about half of a
+ * first start. */
+static inline int64_t
+calibration_step_ns(const struct calibration *c)
+{
+    return c->scale_ns > c->start_ns / 2 ? c->scale_ns : c->start_ns / 2;
+}
+
 /* Typical figures, for a plan that starts nothing. */
 struct calibration calibration_assumed(const struct subject *s);
 

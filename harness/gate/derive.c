@@ -11,6 +11,7 @@
 #include "base/yaml.h"
 #include "harness/gate/derive.h"
 #include "harness/gate/gaps.h"
+#include "harness/run/walk.h"
 #include "nemesis/plan/schedule.h"
 
 #define DERIVE_QUIET_NS (2 * NS_PER_S)
@@ -21,12 +22,14 @@
 #define DERIVE_COMBINED_RANKS 2
 #define DERIVE_COMBINED_FAULTS_MIN 4
 #define DERIVE_FAULTS_MIN 2
+#define DERIVE_WALK_MIN_NS (60 * NS_PER_S)
 
 struct derive {
     const struct subject *subject;
     const struct calibration *calibration;
     const json_t *spec;
     int64_t window_ns;          /* the least of the suite */
+    int64_t walk_ns;            /* the window of its crash walk; 0: none */
     int64_t hold_ns, period_ns; /* of a fault */
     bool roles_reached;
     json_t *runs;
@@ -290,6 +293,28 @@ derive_combined(struct derive *d, const char *family)
 }
 
 static void
+derive_walk(struct derive *d, const char *family)
+{
+    const struct walk_spec spec = {
+        .system = d->subject->system,
+        .node_count = (unsigned)d->subject->target.node_count,
+        .workload = family,
+        .failover_ns = calibration_step_ns(d->calibration)};
+    struct error intolerant = {0};
+    json_t *schedule, *row;
+
+    if (d->walk_ns == 0 || (d->subject->provider->traits & NODE_FILES) == 0 ||
+        (schedule = walk_schedule(&spec, NULL, &intolerant)) == NULL)
+        return;
+    row = derive_add(d, family, WALK_NAME, d->walk_ns, 1);
+    json_object_set_new(json_object_get(row, "scenario"), "nemesis", schedule);
+    json_object_set_new(json_get_path(row, "scenario", "evidence"),
+                        "crash_points", json_integer(1));
+    json_object_set_new(row, "class", json_string(WALK_NAME));
+    json_object_set_new(row, "min_window", derive_duration(DERIVE_WALK_MIN_NS));
+}
+
+static void
 derive_calm(struct derive *d, const char *family)
 {
     json_t *row = derive_add(d, family, CLASS_NONE,
@@ -379,6 +404,7 @@ derive_rows(struct derive *d)
             json_array_append_new(later, json_string(name));
     }
     derive_calm(d, first);
+    derive_walk(d, first);
     for (size_t k = 0, count = json_array_size(classes); k < count; k++)
         json_array_foreach (later, i, item)
             derive_class(
@@ -398,7 +424,7 @@ derive_suite(const char *suite, const struct subject *s,
                        .spec = json_object_get(specs, suite),
                        .hold_ns = c->scale_ns * 3 / 2 + NS_PER_S};
 
-    if (specs == NULL ||
+    if (specs == NULL || params_duration(d.spec, "walk", &d.walk_ns, err) < 0 ||
         params_duration(d.spec, "window", &d.window_ns, err) < 0)
         return NULL;
     d.period_ns = derive_whole_seconds(

@@ -8,6 +8,7 @@
 #include "harness/gate/promises.h"
 #include "harness/gate/state.h"
 #include "harness/gate/table.h"
+#include "harness/run/walk.h"
 
 #define PROMISES_NAME_WIDTH 16
 #define PROMISES_CELL_WIDTH 12
@@ -17,7 +18,11 @@ promises_begin(json_t *state, const struct subject *s)
 {
     json_t *promises = json_array(), *family, *unused;
     const char *name, *class;
+    bool walks = false;
 
+    for (size_t i = 0; i < json_array_size(gate_state_rows(state)); i++)
+        walks |= json_get_is(json_array_get(gate_state_rows(state), i), "class",
+                             WALK_NAME);
     json_object_foreach (s->families, name, family) {
         json_t *cells = json_pack("{s:{}}", CLASS_NONE);
 
@@ -26,6 +31,8 @@ promises_begin(json_t *state, const struct subject *s)
                                 json_pack("{s:s*}", "untestable",
                                           subject_untested(s, name, class)));
         json_object_set_new(cells, CLASS_COMBINED, json_object());
+        if (walks)
+            json_object_set_new(cells, WALK_NAME, json_object());
         json_array_append_new(
             promises,
             json_pack("{s:s, s:s, s:o, s:s*}", "workload", name, "promise",

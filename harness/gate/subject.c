@@ -8,6 +8,7 @@
 #include "harness/gate/subject.h"
 #include "harness/run/parts.h"
 #include "nemesis/plan/schedule.h"
+#include "systems/knobs.h"
 #include "workloads/catalog.h"
 
 static json_t *
@@ -139,19 +140,6 @@ subject_check_entry(const struct subject *s, json_t *entry, struct error *err)
     return lack.kind == ERROR_NONE ? 0 : -1;
 }
 
-bool
-subject_tolerates(const struct subject *s, const char *class)
-{
-    json_t *list = json_object_get(s->system->params, SUBJECT_TOLERATES), *item;
-    size_t i;
-
-    json_array_foreach (list, i, item) {
-        if (json_string_is(item, class))
-            return true;
-    }
-    return list == NULL;
-}
-
 static int
 subject_check_tolerates(const struct subject *s, struct error *err)
 {
@@ -188,7 +176,8 @@ subject_filter_class(const struct subject *s, const char *name, json_t *class)
 
         if (subject_check_entry(s, entry, &err) == 0)
             continue;
-        if (err.kind == ERROR_ENVIRONMENT && subject_tolerates(s, name)) {
+        if (err.kind == ERROR_ENVIRONMENT &&
+            system_tolerates(s->system, name)) {
             json_object_set_new(class, "blocked", json_true());
             continue;
         }
@@ -196,7 +185,7 @@ subject_filter_class(const struct subject *s, const char *name, json_t *class)
             why = err;
         json_array_remove(faults, i);
     }
-    if (!subject_tolerates(s, name)) {
+    if (!system_tolerates(s->system, name)) {
         json_array_clear(faults);
         snprintf(why.text, sizeof(why.text),
                  "'" SUBJECT_TOLERATES "' of the system does not list it");
@@ -261,6 +250,7 @@ subject_release(struct subject *s)
     system_free(s->system);
     json_decref(s->families);
     json_decref(s->classes);
+    json_decref(s->knobs);
     *s = (struct subject){0};
 }
 
@@ -304,11 +294,15 @@ json_t *
 subject_scenario(const struct subject *s, const char *family, const char *id)
 {
     const json_t *own = json_get_path(s->families, family, "system");
+    json_t *system =
+        own == NULL ? json_string(s->target.system) : json_deep_copy(own);
 
+    if (own == NULL && json_object_size(s->knobs) > 0)
+        system = json_pack("{s:o, s:o}", "name", system, KNOBS_KEY,
+                           json_copy(s->knobs));
     return json_pack(
-        "{s:s, s:o, s:s, s:I, s:o}", "id", id, "system",
-        own == NULL ? json_string(s->target.system) : json_deep_copy(own),
-        "provider", s->target.provider, "nodes",
-        (json_int_t)s->target.node_count, "workload",
+        "{s:s, s:o, s:s, s:I, s:o}", "id", id, "system", system, "provider",
+        s->target.provider, "nodes", (json_int_t)s->target.node_count,
+        "workload",
         json_deep_copy(json_get_path(s->families, family, "workload")));
 }

@@ -34,6 +34,7 @@ struct subject {
      * host cannot inject keeps its entries, and has "blocked".
      */
     json_t *classes;
+    json_t *knobs; /* values for all of its scenarios, or NULL */
 };
 
 /* Borrows the target's strings; its system is required. CONFIG errors. */
@@ -43,9 +44,6 @@ void subject_release(struct subject *s); /* also after a failure */
 
 /* The family that calibrations and short suites prefer. */
 const char *subject_first_family(const struct subject *s);
-
-/* Whether the system promises to survive the class. */
-bool subject_tolerates(const struct subject *s, const char *class);
 
 /* Why the family cannot be tested under the class; NULL if it can. */
 const char *subject_untested(const struct subject *s, const char *family,

@@ -199,6 +199,18 @@ load_wait_until(struct load *l, int64_t until_ns)
     }
 }
 
+static void
+load_keep_silent(struct load *l)
+{
+    for (;;) {
+        uint32_t changes = atomic_load(&l->changes);
+
+        if (atomic_load(&l->rate) >= 0 || load_over(l))
+            return;
+        load_sleep(l, changes, INT64_MAX);
+    }
+}
+
 static int
 load_append(struct load *l, struct event *e, enum history_append_mode mode)
 {
@@ -573,6 +585,8 @@ load_deliver(struct delivery *p)
             (p->result.memory_full && p->makes_room))
             break;
         clock_sleep_ns(l->o.clock, load_backoff(p->by, round));
+        if (p->windowed)
+            load_keep_silent(l);
         if (load_late(p) || !load_may_retry(p))
             break;
         if (!p->result.memory_full)
@@ -795,6 +809,11 @@ load_pace(struct load_client *c)
         uint32_t changes = atomic_load(&l->changes);
         int64_t now = load_now(l), interval_ns = load_interval_ns(l);
 
+        if (atomic_load(&l->rate) < 0 && !load_over(l)) {
+            load_keep_silent(l);
+            c->last_ns = load_now(l) - load_interval_ns(l);
+            continue;
+        }
         c->due_ns = interval_ns > 0 ? c->last_ns + interval_ns : now;
         if (c->due_ns <= now || load_over(l)) {
             /* What an outage kept from being sent is not sent in a burst

@@ -92,6 +92,7 @@ int load_start(struct load *l, int64_t deadline_ns, struct error *err);
  * load_join() they may start again. */
 void load_cancel(struct load *l);
 
+#define LOAD_SILENT (-1.0) /* no new operation and no retry */
 /* Operations per second over all clients, 0: unlimited; from now on. */
 void load_set_rate(struct load *l, double rate);
 double load_rate(struct load *l);

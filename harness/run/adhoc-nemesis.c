@@ -11,6 +11,7 @@
 #include "base/json-get.h"
 #include "base/suggest.h"
 #include "harness/run/adhoc.h"
+#include "harness/run/walk.h"
 #include "harness/scenario/catalog.h"
 #include "harness/scenario/scenario-compose.h"
 #include "nemesis/plan/schedule.h"
@@ -20,6 +21,8 @@
 #define ADHOC_START_NS (2 * NS_PER_S)
 /* A system's recovery time allows for so many fault intervals. */
 #define ADHOC_INTERVALS_PER_RECOVERY 6
+/* A walk assumes this many failovers in an interval. */
+#define ADHOC_FAILOVERS_PER_INTERVAL 4
 
 /* The faults of a run without --nemesis, and of "all", with their class in a
  * system's "tolerates". */
@@ -122,18 +125,6 @@ adhoc_add_kind(struct adhoc_schedule *s, const char *kind, const char *params,
     return adhoc_set_params(entry, params, err);
 }
 
-static bool
-adhoc_tolerates(const struct system *system, const char *class)
-{
-    json_t *list = json_object_get(system->params, "tolerates"), *item;
-    size_t i;
-
-    json_array_foreach (list, i, item)
-        if (json_string_is(item, class))
-            return true;
-    return list == NULL;
-}
-
 static void
 adhoc_add_supported(struct adhoc_schedule *s, bool all)
 {
@@ -145,7 +136,7 @@ adhoc_add_supported(struct adhoc_schedule *s, bool all)
         struct error why = {0};
 
         if ((all || adhoc_usual[i].standard) &&
-            adhoc_tolerates(s->system, adhoc_usual[i].class) &&
+            system_tolerates(s->system, adhoc_usual[i].class) &&
             plan_build_for(s->system, one, 0, 60 * NS_PER_S, s->node_count, &p,
                            &why) == 0 &&
             plan_check_system(&p, s->system, &why) == 0 &&
@@ -161,6 +152,7 @@ adhoc_unknown_word(const char *word, struct error *err)
 
     for (const struct fault_ops *const *f = fault_all(); *f != NULL; f++)
         suggest_consider(&s, (*f)->name);
+    suggest_consider(&s, WALK_NAME);
     suggest_consider_all(&s, catalog_nemeses());
     return error_set(err, ERROR_CONFIG,
                      "no fault or nemesis '%.80s' ('ordeal list faults', "
@@ -178,6 +170,10 @@ adhoc_add_word(struct adhoc_schedule *s, char *params, struct error *err)
     for (size_t i = 0; i < ARRAY_LEN(adhoc_synonyms); i++)
         if (strcmp(word, adhoc_synonyms[i].word) == 0)
             word = adhoc_synonyms[i].ours;
+    if (strcmp(word, WALK_NAME) == 0)
+        return error_set(err, ERROR_CONFIG,
+                         "'" WALK_NAME
+                         "' brings its own faults; name no other");
     buf_printf(&s->id, "-%s", word);
     if (fault_find(word) != NULL)
         return adhoc_add_kind(s, word, params, err);
@@ -262,6 +258,50 @@ adhoc_phases(json_t *blocks, int64_t length_ns)
     return whole;
 }
 
+static int64_t
+adhoc_interval_ns(const struct adhoc *a, const struct system *system)
+{
+    return a->interval_ns > 0
+               ? a->interval_ns
+               : MAX(ADHOC_INTERVAL_NS,
+                     system->recovery_ns / ADHOC_INTERVALS_PER_RECOVERY);
+}
+
+bool
+adhoc_walks(const struct adhoc *a)
+{
+    return a->nemesis != NULL && strchr(a->nemesis, ',') == NULL &&
+           strcspn(a->nemesis, ":") == strlen(WALK_NAME) &&
+           strncmp(a->nemesis, WALK_NAME, strlen(WALK_NAME)) == 0;
+}
+
+static int
+adhoc_set_walk(json_t *root, const struct adhoc_schedule *s,
+               const struct adhoc *a, struct error *err)
+{
+    static const char key[] = ":episodes=";
+    const struct walk_spec spec = {.system = s->system,
+                                   .node_count = s->node_count,
+                                   .workload = a->workload,
+                                   .failover_ns =
+                                       adhoc_interval_ns(a, s->system) /
+                                       ADHOC_FAILOVERS_PER_INTERVAL};
+    const char *params = strchr(a->nemesis, ':');
+
+    if (params != NULL && strncmp(params, key, strlen(key)) != 0)
+        return error_set(err, ERROR_CONFIG,
+                         "write it as " WALK_NAME ", or " WALK_NAME
+                         ":episodes=NAME+NAME");
+    json_object_set_new(
+        root, "id", json_sprintf("%s-" WALK_NAME, json_get_text(root, "id")));
+    json_object_set_new(json_object_get(root, "evidence"), "crash_points",
+                        json_integer(1));
+    return json_object_set_new(
+        root, "nemesis",
+        walk_schedule(&spec, params == NULL ? NULL : params + strlen(key),
+                      err));
+}
+
 static void
 adhoc_set_schedule(json_t *root, struct adhoc_schedule *s,
                    const struct adhoc *a)
@@ -269,11 +309,7 @@ adhoc_set_schedule(json_t *root, struct adhoc_schedule *s,
     size_t kinds = json_array_size(s->kinds);
     size_t nemeses = json_array_size(s->blocks), count = nemeses + (kinds > 0);
     int64_t length_ns = a->window_ns / (int64_t)MAX(count, 1);
-    int64_t interval_ns =
-        a->interval_ns > 0
-            ? a->interval_ns
-            : MAX(ADHOC_INTERVAL_NS,
-                  s->system->recovery_ns / ADHOC_INTERVALS_PER_RECOVERY);
+    int64_t interval_ns = adhoc_interval_ns(a, s->system);
 
     if (kinds > 0)
         json_array_append_new(s->blocks, adhoc_mix(s, interval_ns, length_ns));
@@ -314,6 +350,8 @@ adhoc_add_nemesis(json_t *root, const struct adhoc *a,
     char *rest = words, *word = NULL;
     int result = 0;
 
+    if (adhoc_walks(a))
+        return adhoc_set_walk(root, &s, a, err);
     buf_puts(&s.id, json_get_string(root, "id"));
     if (words == NULL) {
         buf_puts(&s.id, "-standard");

@@ -11,6 +11,7 @@
 #include "workloads/catalog.h"
 
 #define ADHOC_WINDOW_NS (60 * NS_PER_S)
+#define ADHOC_WALK_WINDOW_NS (1800 * NS_PER_S) /* it ends when it is done */
 #define ADHOC_RATE 40
 /* One operation in so long is the least evidence for a pass. */
 #define ADHOC_OPERATION_NS (2 * NS_PER_S)
@@ -170,7 +171,7 @@ adhoc_scenario(const struct adhoc *given, const struct target *t,
     json_auto_t *root = NULL;
 
     if (a.window_ns == 0)
-        a.window_ns = ADHOC_WINDOW_NS;
+        a.window_ns = adhoc_walks(&a) ? ADHOC_WALK_WINDOW_NS : ADHOC_WINDOW_NS;
     if (workload == NULL)
         return NULL;
     a.workload = workload;

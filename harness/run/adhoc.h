@@ -16,7 +16,7 @@ struct adhoc {
     /* Fault kinds and shipped nemeses, between commas. NULL: the standard
      * faults that system and provider support. */
     const char *nemesis;
-    int64_t window_ns;   /* 0: 60 s */
+    int64_t window_ns;   /* 0: 60 s, and longer for a crash walk */
     int64_t interval_ns; /* between faults; 0: by the system's recovery time */
 };
 
@@ -27,6 +27,9 @@ struct adhoc {
  */
 struct scenario *adhoc_scenario(const struct adhoc *a, const struct target *t,
                                 struct error *err);
+
+/* Whether the nemesis is the crash walk. */
+bool adhoc_walks(const struct adhoc *a);
 
 /*
  * Adds "nemesis" and the least number of faults to 'root', a scenario's object,

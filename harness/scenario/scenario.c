@@ -242,6 +242,8 @@ scenario_read_evidence(struct scenario *s, json_t *object, struct error *err)
         scenario_take_uint(&r, "unknown_attempts", 0, 0, UINT32_MAX);
     e->leader_changes =
         scenario_take_uint(&r, "leader_changes", 0, 0, FAULT_PLAN_MAX);
+    e->crash_points =
+        scenario_take_uint(&r, "crash_points", 0, 0, FAULT_PLAN_MAX);
     scenario_reader_end(&r);
 }
 
@@ -616,6 +618,9 @@ scenario_read(struct scenario *s, json_t *root, struct error *err)
     s->names_node_count = json_object_get(root, "nodes") != NULL;
     s->node_count = scenario_take_uint(&r, "nodes", 3, 1, NODE_COUNT_MAX);
     s->window_ns = scenario_take_duration(&r, "window", 60 * NS_PER_S);
+    s->skip_crash_points = scenario_take(&r, "skip_crash_points");
+    if (s->skip_crash_points != NULL && !json_is_array(s->skip_crash_points))
+        scenario_reader_fail(&r, "skip_crash_points", "a list of names");
     s->tamper = scenario_take(&r, "tamper");
     s->checker = scenario_take_string(&r, "checker", NULL);
     s->expect = scenario_take_string(&r, "expect", NULL);
@@ -772,6 +777,7 @@ scenario_free(struct scenario *s)
     json_decref(s->provider_params);
     json_decref(s->workload_params);
     json_decref(s->schedule);
+    json_decref(s->skip_crash_points);
     json_decref(s->tamper);
     free(s);
 }

@@ -26,6 +26,7 @@ struct scenario_evidence {
     uint64_t primary_hits;      /* of these, on the primary */
     uint64_t unknown_attempts;  /* ambiguities that the run produced */
     uint64_t leader_changes;
+    uint64_t crash_points; /* visited */
 };
 
 enum scenario_capture { CAPTURE_NONE, CAPTURE_NODES, CAPTURE_ALL };
@@ -55,6 +56,7 @@ struct scenario {
     struct scenario_links links;
     enum disk_model disk_model; /* of local nodes */
     struct scenario_evidence evidence;
+    json_t *skip_crash_points; /* a list of names, or NULL */
     json_t *tamper; /* for a canary (harness/load/tamper.h), or NULL */
     char *checker;  /* command of a checker program, or NULL */
     char *expect;   /* checker that must find a violation, or NULL */

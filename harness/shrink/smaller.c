@@ -162,20 +162,13 @@ smaller_plan(const json_t *plan, const struct search_case *c, struct error *err)
 
 /* ---- a scenario ---- */
 
-/* Returns the link of an "on" that has the limit. */
-static json_t *
-smaller_last_link(json_t *on)
-{
-    return json_is_array(on) ? json_array_get(on, json_array_size(on) - 1) : on;
-}
-
 /* Faults that wait for the same events are one entry. */
 static bool
 smaller_joins(json_t *entries, const json_t *fault, json_int_t *trigger)
 {
     json_t *last = json_array_get(entries, json_array_size(entries) - 1);
     json_int_t number = json_get_int(fault, "trigger");
-    json_t *on = smaller_last_link(json_object_get(last, "on"));
+    json_t *on = trigger_last_link(json_object_get(last, "on"));
 
     if (number == 0 || number != *trigger || on == NULL) {
         *trigger = number;
@@ -200,7 +193,7 @@ smaller_entry(const json_t *fault)
             json_sprintf("%lldms", (long long)json_get_int(fault, "at_ms")));
     } else {
         on = json_deep_copy(on);
-        json_object_set_new(smaller_last_link(on), "limit", json_integer(1));
+        json_object_set_new(trigger_last_link(on), "limit", json_integer(1));
         json_object_set_new(entry, "on", on);
     }
     json_object_set_new(

@@ -27,6 +27,9 @@ void trial_disks_note_spared(struct trial *t);
 /* Writes nodes/NODE/file-operations.json for local nodes. */
 int trial_disks_collect(struct trial *t, struct error *err);
 
+/* Adds the notes and the file of a crash walk, after the analysis. */
+int trial_walk_report(struct trial *t, struct error *err);
+
 /* 'early' is nemesis_options.early. */
 int trial_start_nemesis(struct trial *t, bool early, struct error *err);
 /* Installs and starts the system under the faults of its first start. Sets

@@ -6,7 +6,9 @@
 #include "config.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/log.h"
 #include "base/signals.h"
@@ -144,6 +146,26 @@ trial_marked(void *ctx, const char *text)
     log_info("fault", "%s", text);
 }
 
+static void
+trial_set_rate(void *ctx, double rate)
+{
+    struct trial *t = ctx;
+
+    pthread_mutex_lock(&t->progress.lock);
+    if (t->load != NULL)
+        load_set_rate(t->load, isnan(rate)   ? t->spec.scenario->rate
+                               : isinf(rate) ? 0
+                               : rate > 0    ? rate
+                                             : LOAD_SILENT);
+    pthread_mutex_unlock(&t->progress.lock);
+}
+
+static void
+trial_end_window(void *ctx)
+{
+    atomic_store(&((struct trial *)ctx)->window_ended, true);
+}
+
 void
 trial_open_nemesis(struct trial *t, struct nemesis_options options)
 {
@@ -161,10 +183,13 @@ trial_open_nemesis(struct trial *t, struct nemesis_options options)
                                     .harm_program = d->harm_path,
                                     .provider = &d->provider,
                                     .sampled = trial_primaries_see,
-                                    .sampled_ctx = t,
+                                    .set_rate = trial_set_rate,
+                                    .end_window = trial_end_window,
+                                    .ctx = t,
                                     .fabric = provider_fabric(&d->provider)};
     options.world = &t->world;
     options.plan = &t->plan;
+    options.skipped_points = t->spec.scenario->skip_crash_points;
     options.journal = t->records.journal;
     options.history = t->records.history;
     options.faults = t->records.faults_file;
@@ -242,6 +267,22 @@ trial_end_still(struct trial *t)
     t->verdict.minimum = (struct scenario_evidence){0};
 }
 
+/* Operations are required in proportion to the time; faults are in full. */
+static void
+trial_end_early(struct trial *t, int64_t elapsed_ns)
+{
+    struct scenario_evidence *m = &t->verdict.minimum;
+    const struct scenario_evidence part =
+        scenario_evidence_for(t->spec.scenario, elapsed_ns);
+
+    load_cancel(t->load);
+    nemesis_stop(t->nemesis);
+    m->operations = MIN(m->operations, part.operations);
+    m->window_operations = MIN(m->window_operations, part.window_operations);
+    trial_remark(t, "the plan ended the window after %.1f s",
+                 (double)elapsed_ns / 1e9);
+}
+
 int
 trial_phase_load(struct trial *t, struct error *err)
 {
@@ -264,7 +305,7 @@ trial_phase_load(struct trial *t, struct error *err)
         return -1;
     while (clock_now_ns(clock_monotonic()) < deadline && !signals_came() &&
            !load_failed(t->load) && !trial_is_frozen(t) &&
-           t->workload->broken == NULL) {
+           t->workload->broken == NULL && !atomic_load(&t->window_ended)) {
         int64_t left_ns = deadline - clock_now_ns(clock_monotonic());
 
         trial_show_fault(t, shown);
@@ -280,6 +321,9 @@ trial_phase_load(struct trial *t, struct error *err)
     }
     if (trial_is_frozen(t))
         trial_end_still(t);
+    else if (atomic_load(&t->window_ended))
+        trial_end_early(t, clock_now_ns(clock_monotonic()) - deadline +
+                               t->spec.window_ns);
     /* Heals do not wait for a client that hangs. */
     if (signals_came() && t->nemesis != NULL)
         nemesis_stop(t->nemesis);
@@ -323,9 +367,9 @@ trial_await_recovery(struct trial *t)
     struct note note = {.name = "ready"};
     struct error err = {0};
     int64_t waited_ns = -clock_now_ns(clock_monotonic());
-    bool all = deploy_wait_ready(trial_cluster(t), trial_system(t), NULL,
-                                 clock_monotonic(), trial_recovery_ns(t),
-                                 signals_hurry, &err) == 0;
+    bool all = deploy_wait_recovered(
+                   trial_cluster(t), trial_system(t), t->deployment->remotes,
+                   trial_recovery_ns(t), signals_hurry, &err) == 0;
 
     if (!all && signals_hurry())
         return;

@@ -38,9 +38,10 @@ struct primaries_node {
     uint64_t recorded; /* the term of its last note, plus 1 */
     uint64_t claimed;  /* the term of its current claim, plus 1 */
     int64_t claimed_ns;
-    bool primary;     /* in its last response */
-    uint64_t highest; /* of its notes, plus 1 */
-    atomic_bool idle; /* its shard has no terms, so it is not polled */
+    bool primary;            /* in its last response */
+    uint64_t highest;        /* of its notes, plus 1 */
+    _Atomic int64_t seen_ns; /* its latest sample, by any thread */
+    atomic_bool idle;        /* its shard has no terms, so it is not polled */
 };
 
 struct trial_primaries {
@@ -106,6 +107,7 @@ trial_primaries_see(void *trial, unsigned node, const struct system_status *s)
     if (all == NULL || s->role == ROLE_UNKNOWN)
         return;
     n = &all->nodes[node];
+    n->seen_ns = clock_now_ns(clock_monotonic());
     pthread_mutex_lock(&all->lock);
     if (strcmp(all->last[node].shard, s->shard) != 0)
         n->followed = n->recorded = n->claimed = n->highest = 0;
@@ -151,7 +153,9 @@ primaries_main(void *arg)
 
         if (primaries_fault_is_active(t))
             fast_until_ns = now_ns + PRIMARIES_AFTER_FAULT_NS;
-        if (now_ns < slow_ns && (now_ns < fast_ns || now_ns > fast_until_ns)) {
+        if (now_ns < n->seen_ns + PRIMARIES_FAST_NS ||
+            (now_ns < slow_ns &&
+             (now_ns < fast_ns || now_ns > fast_until_ns))) {
             clock_sleep_ns(clock, PRIMARIES_FAST_NS);
             continue;
         }

@@ -169,6 +169,8 @@ trial_phase_analyse(struct trial *t, struct error *err)
     trial_explain_unread(t);
     trial_weigh_doubts(t);
     trial_explain_command(t);
+    if (trial_walk_report(t, err) < 0)
+        return -1;
     return bundle_add_json(t->records.bundle, "analysis.json", *analysis, err);
 }
 
@@ -254,6 +256,9 @@ trial_weigh_evidence(const struct trial *t, struct trial_evidence *e)
                            m->leader_changes);
     trial_evidence_add(e, "faults_confirmed", confirmed, m->faults);
     trial_evidence_add(e, "primary_hits", primary_hits, m->primary_hits);
+    if (m->crash_points + t->verdict.crash_points > 0)
+        trial_evidence_add(e, "crash_points", t->verdict.crash_points,
+                           m->crash_points);
     trial_evidence_add(e, "history_sealed", json_get_bool(found, "sealed"), 1);
     trial_evidence_add(e, "objects_swept", t->verdict.complete_sweeps == 2,
                        !t->verdict.cut_short);

@@ -70,6 +70,7 @@ struct trial_records {
 struct trial_verdict {
     struct scenario_evidence minimum;
     unsigned complete_sweeps; /* of the two after the last heal */
+    unsigned crash_points;    /* visited */
     bool serves;              /* clients could be served after the last heal */
     bool failed;              /* a phase did */
     bool hurried;             /* a signal has made it skip phases */
@@ -116,6 +117,7 @@ struct trial {
     struct nemesis *nemesis;
     struct workload *workload;
     struct load *load;
+    atomic_bool window_ended; /* early, by the plan */
 
     struct trial_records records;
     struct trial_verdict verdict;

@@ -65,7 +65,11 @@ struct fault_world {
     struct others *others;
     /* Gets each status that the view samples, in any thread. May be NULL. */
     void (*sampled)(void *ctx, unsigned node, const struct system_status *s);
-    void *sampled_ctx;
+    /* For controls, from any thread. A rate is in operations per second, 0 for
+     * silence or INFINITY; NAN restores the scenario's. */
+    void (*set_rate)(void *ctx, double rate);
+    void (*end_window)(void *ctx);
+    void *ctx;         /* of these three */
     struct view *view; /* NULL: no status is cached */
 };
 
@@ -105,6 +109,7 @@ struct fault {
     /* The heal had to start the daemon or the machine anew, and so may have
      * ended what others did there: they are proven again. */
     bool restarted[NODE_COUNT_MAX];
+    node_set exited; /* the heal started their daemon, which exited for good */
     /* What the fault draws comes from here alone: the same plan, the same
      * harm. */
     uint64_t seed;
@@ -199,6 +204,9 @@ struct fault_ops {
     /* It takes the process by a signal alone, so its inject does not wait for a
      * daemon that a trigger holds in a call. */
     bool signals;
+    /* A control steers the run and harms nothing. It is scheduled like a fault,
+     * but takes no node and is no evidence. */
+    bool control;
     /* The keys of its params; the dispatcher refuses others. NULL: none. */
     const char *const *keys;
     /* The dispatcher allocates and frees f->state, so the state must own no
@@ -235,6 +243,8 @@ struct fault_ops {
 
 const struct fault_ops *fault_find(const char *name); /* NULL: none */
 const struct fault_ops *const *fault_all(void);       /* NULL-terminated */
+/* As fault_find(), for an entry of a schedule, which may also be a control. */
+const struct fault_ops *fault_find_entry(const char *name);
 
 /*
  * Borrows ops and world (NULL: only to check params); keeps a reference to

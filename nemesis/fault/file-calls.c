@@ -18,6 +18,8 @@
 #include "nemesis/fault/file-calls.h"
 #include "nemesis/fault/registry.h"
 
+#define FILE_OCCURRENCE_MAX 1000000
+
 /* ---- the keys ---- */
 
 static int
@@ -80,15 +82,20 @@ file_calls_parse_trigger(const json_t *spec, struct board_match *ret,
     static const char *const phases[] = {"first-start", "serving", "restart",
                                          NULL};
     const json_t *multi_sector = json_object_get(spec, "multi_sector");
-    unsigned side = 0, phase = 0;
+    unsigned side = 0, phase = 0, occurrence = 1;
+    const char *point = NULL;
 
     if (file_calls_parse(spec, ret, err) < 0 ||
+        params_string(spec, "crash_point", &point, err) < 0 ||
+        params_whole(spec, "occurrence", 1, FILE_OCCURRENCE_MAX, &occurrence,
+                     err) < 0 ||
         params_choice(spec, "when", sides, &side, err) < 0 ||
         params_choice(spec, "during", phases, &phase, err) < 0)
         return -1;
     if (multi_sector != NULL && !json_is_boolean(multi_sector))
         return error_set(err, ERROR_CONFIG,
                          "multi_sector: must be true or false");
+    ret->occurrence = point == NULL ? 0 : occurrence;
     ret->after = side == 1;
     ret->multi_sector = json_is_true(multi_sector);
     ret->phases = json_object_get(spec, "during") != NULL
@@ -209,7 +216,11 @@ file_calls_arm_log(struct trigger_wait *w, struct error *err)
 
     snprintf(match.line, sizeof(match.line), "%s",
              json_get_text(w->spec, "log"));
-    w->passive = !file_calls_available(w->world);
+    /* The nemesis must see the line for these, and a held write has none. */
+    w->passive = !file_calls_available(w->world) ||
+                 json_object_get(w->spec, "not") != NULL ||
+                 json_object_get(w->spec, "capture") != NULL ||
+                 json_object_get(w->spec, "same") != NULL;
     return w->passive ? 0 : file_calls_arm(w, &match, err);
 }
 
@@ -225,8 +236,10 @@ source_file_check_provider(const json_t *spec, const struct provider_ops *p,
 {
     if ((p->traits & NODE_FILES) == 0)
         return error_set(err, ERROR_CONFIG,
-                         "a trigger with 'file' needs local nodes (--provider "
+                         "a trigger with '%s' needs local nodes (--provider "
                          "local); provider '%s' shows no file operations",
+                         json_object_get(spec, "file") != NULL ? "file"
+                                                               : "crash_point",
                          p->name);
     return p->check_trait(NODE_FILES, err);
 }
@@ -243,6 +256,15 @@ source_file_arm(struct trigger_wait *w, struct error *err)
 
 const struct trigger_source trigger_source_file = {
     .keys = FAULT_KEYS("file", "operation", "when", "during", "multi_sector"),
+    .check = source_file_check,
+    .check_provider = source_file_check_provider,
+    .arm = source_file_arm,
+    .release = file_calls_release,
+    .disarm = file_calls_disarm,
+};
+
+const struct trigger_source trigger_source_crash_point = {
+    .keys = FAULT_KEYS("crash_point", "operation", "during", "occurrence"),
     .check = source_file_check,
     .check_provider = source_file_check_provider,
     .arm = source_file_arm,

@@ -71,6 +71,12 @@ static const struct fault_ops *const registry_faults[] = {
     NULL,
 };
 
+static const struct fault_ops *const registry_controls[] = {
+    &control_load_ops,
+    &control_end_window_ops,
+    NULL,
+};
+
 static const struct trigger_source *const registry_sources[] = {
     &trigger_source_event,
     &trigger_source_fault,
@@ -79,6 +85,8 @@ static const struct trigger_source *const registry_sources[] = {
     &trigger_source_log,
     &trigger_source_net,
     &trigger_source_file,
+    &trigger_source_crash_point,
+    &trigger_source_episode,
     NULL,
 };
 /* clang-format on */
@@ -90,6 +98,15 @@ fault_find(const char *name)
         if (strcmp(registry_faults[i]->name, name) == 0)
             return registry_faults[i];
     return NULL;
+}
+
+const struct fault_ops *
+fault_find_entry(const char *name)
+{
+    for (size_t i = 0; registry_controls[i] != NULL; i++)
+        if (strcmp(registry_controls[i]->name, name) == 0)
+            return registry_controls[i];
+    return fault_find(name);
 }
 
 const struct fault_ops *const *

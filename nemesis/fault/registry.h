@@ -64,6 +64,9 @@ extern const struct fault_ops fault_data_rollback_ops;
 extern const struct fault_ops fault_io_error_ops;
 extern const struct fault_ops fault_io_delay_ops;
 
+extern const struct fault_ops control_load_ops;
+extern const struct fault_ops control_end_window_ops;
+
 extern const struct trigger_source trigger_source_event;
 extern const struct trigger_source trigger_source_fault;
 extern const struct trigger_source trigger_source_system;
@@ -71,6 +74,8 @@ extern const struct trigger_source trigger_source_status;
 extern const struct trigger_source trigger_source_log;
 extern const struct trigger_source trigger_source_net;
 extern const struct trigger_source trigger_source_file;
+extern const struct trigger_source trigger_source_crash_point;
+extern const struct trigger_source trigger_source_episode;
 
 /* The words of "event", in the order of enum event_kind; NULL at the end. */
 extern const char *const trigger_outcomes[];

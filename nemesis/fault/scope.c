@@ -79,7 +79,9 @@ scope_parse_plain(const char *text, const struct layout *l, unsigned node_count,
 {
     struct error why = {0};
 
-    if (target_parse(text, node_count, ret, &why) == 0)
+    /* A role may be named "others". */
+    if (target_parse(text, node_count, ret, &why) == 0 &&
+        (ret->kind < TARGET_OTHERS || layout_named(l, text) == 0))
         return 0;
     if (layout_named(l, text) != 0) {
         *ret = (struct target_spec){.kind = TARGET_ONE};

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The trigger sources whose events reach the nemesis anyway: client attempts,
- * steps of faults, status changes, the system's own events, and log lines.
+ * steps of faults, status changes, the system's own events, the episodes of a
+ * crash walk, and log lines.
  */
 #include "config.h"
 
@@ -161,23 +162,49 @@ const struct trigger_source trigger_source_system = {
     .matches = source_name_matches,
 };
 
+/* ---- episode ---- */
+
+static int
+source_episode_check(const json_t *spec, struct error *err)
+{
+    static const char *const nodes[] = {"targets", "others", "all", NULL};
+    unsigned crashes;
+
+    if (source_check_word(spec, "crash", nodes, err) < 0 ||
+        params_whole(spec, "crashes", 1, UINT32_MAX, &crashes, err) < 0)
+        return -1;
+    return source_check_text(spec, "episode", err);
+}
+
+const struct trigger_source trigger_source_episode = {
+    .keys = FAULT_KEYS("episode", "crash", "crashes"),
+    .check = source_episode_check,
+    .matches = source_name_matches,
+};
+
 /* ---- log ---- */
 
 static int
 source_log_check(const json_t *spec, struct error *err)
 {
-    return source_check_text(spec, "log", err);
+    for (const char *const *key = trigger_source_log.keys; *key != NULL; key++)
+        if (source_check_text(spec, *key, err) < 0)
+            return -1;
+    return 0;
 }
 
 static bool
 source_log_matches(const json_t *spec, const struct trigger_event *e)
 {
-    return log_line_matches(json_get_text(spec, "log"), e->name,
-                            strlen(e->name));
+    const char *unwanted = json_get_string(spec, "not");
+    size_t len = strlen(e->name);
+
+    return log_line_matches(json_get_text(spec, "log"), e->name, len) &&
+           (unwanted == NULL || !log_line_matches(unwanted, e->name, len));
 }
 
 const struct trigger_source trigger_source_log = {
-    .keys = FAULT_KEYS("log"),
+    .keys = FAULT_KEYS("log", "not", "capture", "same"),
     .check = source_log_check,
     .matches = source_log_matches,
     .arm = file_calls_arm_log,

@@ -31,6 +31,9 @@ static const struct {
     {"former-primary", TARGET_FORMER_PRIMARY},
     {"last-returned", TARGET_LAST_RETURNED},
     {"furthest-behind", TARGET_FURTHEST_BEHIND},
+    {"others", TARGET_OTHERS},
+    {"other-backup", TARGET_OTHER_BACKUP},
+    {"other-primary", TARGET_OTHER_PRIMARY},
 };
 
 json_t *
@@ -128,7 +131,8 @@ target_parse(const char *spec, unsigned node_count, struct target_spec *ret,
         err, ERROR_CONFIG,
         "target '%.64s': not one of one, minority, majority, all, primary, "
         "one-backup, backups, random-subset, event, former-primary, "
-        "last-returned, furthest-behind, n1..n%u or a list like [n1,n2]",
+        "last-returned, furthest-behind, others, other-backup, other-primary, "
+        "n1..n%u or a list like [n1,n2]",
         spec, node_count);
 }
 
@@ -159,7 +163,14 @@ target_needs_roles(enum target_kind kind)
 {
     return kind == TARGET_PRIMARY || kind == TARGET_ONE_BACKUP ||
            kind == TARGET_BACKUPS || kind == TARGET_FORMER_PRIMARY ||
-           kind == TARGET_FURTHEST_BEHIND;
+           kind == TARGET_FURTHEST_BEHIND || kind == TARGET_OTHER_BACKUP ||
+           kind == TARGET_OTHER_PRIMARY;
+}
+
+bool
+target_needs_event(enum target_kind kind)
+{
+    return kind == TARGET_EVENT || kind >= TARGET_OTHERS;
 }
 
 int
@@ -195,6 +206,8 @@ target_count_max(const struct target_spec *spec, unsigned node_count,
     case TARGET_FORMER_PRIMARY:
     case TARGET_LAST_RETURNED:
     case TARGET_FURTHEST_BEHIND:
+    case TARGET_OTHER_BACKUP:
+    case TARGET_OTHER_PRIMARY:
         return 1;
     case TARGET_MINORITY:
         return (node_count - 1) / 2;
@@ -203,6 +216,7 @@ target_count_max(const struct target_spec *spec, unsigned node_count,
     case TARGET_ALL:
         return node_count;
     case TARGET_BACKUPS:
+    case TARGET_OTHERS:
         return node_count - 1;
     case TARGET_RANDOM_SUBSET:
         return limit < node_count ? limit : node_count;
@@ -349,6 +363,13 @@ target_resolve(const struct target_spec *spec, unsigned node_count,
                            ret);
     case TARGET_ALL:
         return target_exactly(all, exclude, ret);
+    case TARGET_OTHERS:
+        return target_exactly(all & ~view->event, exclude, ret);
+    case TARGET_OTHER_BACKUP:
+        return target_draw(allowed & view->backups & ~view->event, 1, rng, ret);
+    case TARGET_OTHER_PRIMARY:
+        return target_draw(allowed & view->primaries & ~view->event, 1, rng,
+                           ret);
     case TARGET_NODES:
     case TARGET_EVENT:
         return target_exactly(spec->nodes, exclude, ret);

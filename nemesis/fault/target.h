@@ -10,6 +10,7 @@
  *   primary        who says so, in the highest term
  *   one-backup, backups                   nodes that say they are backups
  *   event          the node of the event that set the fault off
+ *   others, other-backup, other-primary   as above, but not that node
  *   former-primary, last-returned, furthest-behind       docs/FAULTS.md
  *
  * nemesis/fault/scope.h limits them to a role or a shard.
@@ -40,6 +41,9 @@ enum target_kind {
     TARGET_FORMER_PRIMARY,
     TARGET_LAST_RETURNED,
     TARGET_FURTHEST_BEHIND,
+    TARGET_OTHERS, /* these three leave out the node of the event */
+    TARGET_OTHER_BACKUP,
+    TARGET_OTHER_PRIMARY,
 };
 
 enum target_shards { SHARDS_ALL, SHARDS_ANY, SHARDS_EACH, SHARDS_NAMED };
@@ -64,7 +68,7 @@ struct target_view {
     char shard_names[NODE_COUNT_MAX][SYSTEM_SHARD_SIZE];
     node_set named; /* have reported a shard */
     /* From the run's past, which target_look() does not know; 0: none. */
-    node_set former_primary, last_returned;
+    node_set former_primary, last_returned, event;
 };
 
 static inline node_set
@@ -89,6 +93,7 @@ int target_read(const json_t *object, const char *key,
 
 /* Whether it means nodes by what they say of themselves. */
 bool target_needs_roles(enum target_kind kind);
+bool target_needs_event(enum target_kind kind);
 
 /* The parameter 'peers' of faults of links, "n1" or "[n1,n3]": only those with
  * these nodes.  Left as it is when absent. */

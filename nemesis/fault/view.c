@@ -120,7 +120,7 @@ view_sample(struct view_node *n)
     unsigned changes = 0;
 
     if (v->world->sampled != NULL)
-        v->world->sampled(v->world->sampled_ctx, n->index, &s);
+        v->world->sampled(v->world->ctx, n->index, &s);
     pthread_mutex_lock(&v->lock);
     if (asked_ns >= n->forgotten_ns) {
         changes = view_compare(v, n, &s);

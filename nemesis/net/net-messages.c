@@ -36,11 +36,15 @@ static int
 messages_setup_hold(struct fault *f, struct error *err)
 {
     static const char *const names[] = {"all", "open", NULL};
+    static const char *const frames[] = {"all", "data", NULL};
     struct net_fault *n = f->state;
-    unsigned open = 0;
+    unsigned open = 0, data = 0;
 
-    if (params_choice(f->params, "connections", names, &open, err) < 0)
+    if (params_choice(f->params, "connections", names, &open, err) < 0 ||
+        params_choice(f->params, "frames", frames, &data, err) < 0)
         return -1;
+    if (data)
+        n->rule.content = LINK_DATA;
     n->rule.stall = true;
     n->rule.opened_before_ns = open; /* inject sets the time */
     return net_read_links(f, n, err);
@@ -159,7 +163,7 @@ const struct fault_ops fault_net_hold_ops = {
     .name = "net-hold",
     .description = "the switch holds frames, and delivers them at the heal",
     .takes_nodes_down = true,
-    .keys = FAULT_KEYS("links", "direction", "peers", "connections"),
+    .keys = FAULT_KEYS("links", "direction", "peers", "connections", "frames"),
     .setup = messages_setup_hold,
     MESSAGES_OPS,
 };

@@ -26,6 +26,7 @@
 #define DAEMON_END_TIMEOUT_NS (2 * NS_PER_S)
 /* For an earlier role to serve again; another fault may keep it from that. */
 #define DAEMON_ORDER_TIMEOUT_NS (10 * NS_PER_S)
+#define DAEMON_EXITED "was started, ended by itself"
 
 bool
 daemon_available(const struct fault_world *w)
@@ -320,6 +321,21 @@ daemon_role(const struct fault *f, unsigned node)
     return view.backups >> node & 1 ? ROLE_BACKUP : ROLE_OTHER;
 }
 
+/* Notes a daemon that the heal started and that will not run again. */
+static bool
+daemon_has_exited(struct fault *f, const struct daemon *d,
+                  const struct process_id *now)
+{
+    if (now->pid != 0 || f->from_record ||
+        now->starts <= daemon_before(f, d)->starts ||
+        system_may_restart(f->world->system))
+        return false;
+    f->exited |= (node_set)1 << d->n.index;
+    json_object_set_new(json_object_get(f->evidence, d->label), "restored",
+                        json_string(DAEMON_EXITED));
+    return true;
+}
+
 static int
 daemon_prove_node_up(struct fault *f, const struct daemon *hit, enum proof *ret,
                      struct error *err)
@@ -343,6 +359,8 @@ daemon_prove_node_up(struct fault *f, const struct daemon *hit, enum proof *ret,
     if (others_hide(f, FAULT_HIDES_SERVICE) >> i & 1)
         *ret = daemon_is_left_to_others(f, d, &now) ? PROOF_CONFIRMED
                                                     : PROOF_MISMATCH;
+    else if (daemon_has_exited(f, d, &now))
+        *ret = PROOF_CONFIRMED;
     else
         *ret = now.pid != 0 && !now.stopped && other && role != ROLE_UNKNOWN
                    ? PROOF_CONFIRMED
@@ -374,7 +392,7 @@ daemon_look_restored(struct fault *f, const struct daemon *hit, enum proof *ret,
     runs = now.pid != 0 && !now.stopped && daemon_is_other(f, d, &now);
     json_object_set_new(json_object_get(f->evidence, d->label), "restored",
                         json_string(runs    ? "runs, does not answer"
-                                    : again ? "was started, ended by itself"
+                                    : again ? DAEMON_EXITED
                                             : "no"));
     *ret = runs || again ? PROOF_CONFIRMED : PROOF_MISMATCH;
     return 0;

@@ -55,7 +55,7 @@ tally_excludes(struct tally t, const struct plan *p, const struct plan_entry *e)
 static void
 overlap_add(struct overlap *o, const struct plan *p, const struct plan_entry *e)
 {
-    o->count++;
+    o->count += !e->ops->control;
     if (e->ops->takes_nodes_down)
         tally_add(&o->down, p, e, plan_limit(p, e->ops));
     if (e->ops->breaks_durability)

@@ -120,7 +120,7 @@ plan_entry_read(const json_t *json, const struct plan *p, struct plan_entry *e,
     if (params_string(json, "fault", &name, err) < 0 ||
         params_string(json, "label", &label, err) < 0)
         return -1;
-    e->ops = fault_find(name);
+    e->ops = fault_find_entry(name);
     if (e->ops == NULL) {
         struct suggestion close = {.word = name};
 
@@ -164,7 +164,7 @@ plan_check_names(const struct plan_entry *e, const json_t *labels,
             const char *name = json_get_text(t.links[i].spec, "fault");
 
             if (t.links[i].source == &trigger_source_fault &&
-                fault_find(name) == NULL &&
+                fault_find_entry(name) == NULL &&
                 json_object_get(labels, name) == NULL)
                 return error_set(err, ERROR_CONFIG,
                                  "%s: %s: fault: there is no fault '%.64s', "
@@ -426,7 +426,10 @@ plan_describe(const struct plan *p, const struct plan_entry *e, char *buf,
 
     buf_printf(&text, e->on == NULL ? "at %6.*f s  " : "from %4.*f s  ",
                fine ? 3 : 1, (double)e->at_ns / (double)NS_PER_S);
-    buf_printf(&text, "%s %s%s", e->ops->name, e->target, params);
+    buf_puts(&text, e->ops->name);
+    if (!e->ops->control)
+        buf_printf(&text, " %s", e->target);
+    buf_puts(&text, params);
     if (e->to_end)
         buf_puts(&text, e->until == NULL ? " to the end" : "");
     else if (e->duration_ns < NS_PER_S && e->duration_ns % (100 * NS_PER_MS))

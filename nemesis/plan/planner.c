@@ -68,9 +68,9 @@ plan_check_fit(const struct plan *p, const struct plan_entry *e,
 {
     unsigned count = entry_count_max(p, e), limit = plan_limit(p, e->ops);
 
-    if (e->spec.kind == TARGET_EVENT && e->on == NULL)
+    if (target_needs_event(e->spec.kind) && e->on == NULL)
         return error_set(err, ERROR_CONFIG,
-                         "target 'event' is for faults with 'on' only");
+                         "target '%s' is for faults with 'on' only", e->target);
     if (count == 0)
         return error_set(err, ERROR_CONFIG, "target '%s' means no node of %u%s",
                          e->target,
@@ -136,6 +136,8 @@ plan_may_share(const struct plan *p, const struct fault_ops *a,
     size_t i;
     json_t *group;
 
+    if (a->control || b->control)
+        return a != b;
     if ((a == b && !(a->nodes & NODE_SWITCHED)) || (a->takes & b->takes) != 0)
         return false;
     json_array_foreach (p->share_nodes, i, group) {

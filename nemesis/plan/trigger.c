@@ -38,8 +38,8 @@ static int
 trigger_check_keys(const struct trigger_link *l, bool has_limit,
                    struct error *err)
 {
-    static const char *const common[] = {"node", "nth", "every", "after",
-                                         "limit"};
+    static const char *const common[] = {"node",  "nth",      "every",
+                                         "after", "cooldown", "limit"};
     const char *keys[TRIGGER_KEYS_MAX] = {0};
     size_t count = 0;
 
@@ -93,6 +93,7 @@ trigger_parse_link(struct trigger_link *l, unsigned node_count, unsigned *limit,
         l->source->check(l->spec, err) < 0 ||
         trigger_parse_node(l, node_count, err) < 0 ||
         params_duration(l->spec, "after", &l->after_ns, err) < 0 ||
+        params_duration(l->spec, "cooldown", &l->cooldown_ns, err) < 0 ||
         params_whole(l->spec, "every", 1, UINT32_MAX, &l->every, err) < 0 ||
         (limit != NULL &&
          params_whole(l->spec, "limit", 1, TRIGGER_LIMIT_MAX, limit, err) < 0))
@@ -106,6 +107,7 @@ trigger_parse(const json_t *json, bool starts, unsigned node_count,
               struct trigger *t, struct error *err)
 {
     size_t count = json_is_array(json) ? json_array_size(json) : 1;
+    bool captured = false;
 
     if (count == 0 || count > TRIGGER_CHAIN_MAX)
         return error_set(err, ERROR_CONFIG, "a chain has 1 to %d triggers",
@@ -119,6 +121,11 @@ trigger_parse(const json_t *json, bool starts, unsigned node_count,
                                starts && i + 1 == count ? &t->limit : NULL,
                                err) < 0)
             return count == 1 ? -1 : error_wrap(err, "trigger %zu", i + 1);
+        if (!captured && json_object_get(l->spec, "same") != NULL)
+            return error_set(
+                err, ERROR_CONFIG,
+                "same: no earlier trigger of the chain has 'capture'");
+        captured |= json_object_get(l->spec, "capture") != NULL;
     }
     return 0;
 }

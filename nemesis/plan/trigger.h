@@ -35,7 +35,7 @@ struct trigger_link {
     const json_t *spec;
     enum trigger_where where;
     node_set nodes; /* TRIGGER_AT_NODES */
-    int64_t after_ns;
+    int64_t after_ns, cooldown_ns;
     unsigned nth, every;
 };
 
@@ -52,6 +52,13 @@ json_t *trigger_read(const json_t *json, const char *key, unsigned node_count,
 
 /* Parses a result of trigger_read(), or NULL, and borrows it. */
 struct trigger trigger_of(const json_t *json);
+
+/* Returns the link of an "on" that has the limit. */
+static inline json_t *
+trigger_last_link(json_t *on)
+{
+    return json_is_array(on) ? json_array_get(on, json_array_size(on) - 1) : on;
+}
 
 /* Returns whether a link has "during: first-start". NULL is fine. */
 bool trigger_awaits_first_start(const json_t *json);

@@ -3,6 +3,7 @@
 # of all faults of its class (0: the first two faults), and at least 'window'.
 # With 'sparse', only the first workload has a row for each class. With 'vary',
 # the duration of each fault is drawn, also from below the failover time.
+# With 'walk', the first workload has a crash walk of at most that long.
 ci:
   description: Each class of faults and each workload once, briefly. For each change.
   sparse: true
@@ -14,10 +15,12 @@ nightly:
   description: Each workload under each class of faults, for some minutes.
   rounds: 3
   window: 2m
+  walk: 10m
   vary: true
 release-gate:
   description: Each workload under each class of faults, for ten minutes or more.
   rounds: 10
   window: 10m
+  walk: 30m
   vary: true
   release: true

@@ -27,6 +27,8 @@
 /* A digest covers the first 10,000 keys. */
 #define ETCD_DIGEST_PAGE_KEYS 500
 #define ETCD_DIGEST_PAGES 20
+#define ETCD_ELECTION "election-timeout"
+#define ETCD_HEARTBEATS 10 /* in an election timeout */
 #define ETCD_BUG "unsafe-no-fsync"
 
 /* ---- install ---- */
@@ -93,9 +95,12 @@ etcd_arguments(const struct system_node *n, const struct system_options *o,
     const char *address = service_node(n)->cluster_address;
     const json_t *own = json_object_get(n->system->params, "arguments");
     bool binary = json_object_get(n->system->params, "binary") != NULL;
+    json_auto_t *knobs = system_knobs(n->system);
+    char election[KNOB_VALUE_MAX + 1] = "";
     size_t i;
     json_t *word;
 
+    knob_value(knobs, ETCD_ELECTION, strlen(ETCD_ELECTION), election);
     buf_printf(out, "%s\n--name\n%s\n--data-dir\n" ETCD_DATA "\n",
                binary ? ETCD_BINARY : ETCD_PROGRAM, service_node(n)->name);
     buf_printf(out,
@@ -109,9 +114,10 @@ etcd_arguments(const struct system_node *n, const struct system_options *o,
     etcd_members(n->cluster, out);
     buf_printf(out,
                "--initial-cluster-state\nnew\n--initial-cluster-token\n%s\n"
-               "--heartbeat-interval\n250\n--election-timeout\n2500\n"
+               "--heartbeat-interval\n%ld\n--" ETCD_ELECTION "\n%s\n"
                "--pre-vote\n--logger\nzap\n--log-outputs\nstderr\n",
-               n->cluster->run_id);
+               n->cluster->run_id, strtol(election, NULL, 10) / ETCD_HEARTBEATS,
+               election);
     knobs_add_options(n->system, out);
     if (o->bug != NULL)
         buf_printf(out, "--%s\n", o->bug);
@@ -355,7 +361,9 @@ const struct system system_etcd = {
     .knobs = "{\"snapshot-count\": [100000, 1000, 100, 10],"
              " \"backend-batch-limit\": [10000, 100, 2],"
              " \"backend-batch-interval\": [\"100ms\", \"5ms\", \"2s\"],"
-             " \"max-snapshots\": [5, 1], \"max-wals\": [5, 1]}",
+             " \"max-snapshots\": [5, 1], \"max-wals\": [5, 1],"
+             " \"" ETCD_ELECTION "\": [2500, 500]}",
+    .timeout_knob = ETCD_ELECTION,
     .actions = etcd_actions,
     .act = etcd_act,
     .choose_program = etcd_choose_program,

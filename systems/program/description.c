@@ -35,7 +35,7 @@ static const char *const program_keys[] = {"client",     "description",
                                            "env",        "version",
                                            OWN_KEY,      ROLES_KEY,
                                            "init",       CONTAINER_KEYS,
-                                           NULL};
+                                           TIMEOUTS_KEY, NULL};
 
 static const char *const program_promises[] = {
     "remembers", "positions", "one_primary", "at_least_once", "eventual", NULL};

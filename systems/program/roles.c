@@ -23,11 +23,25 @@
 static const char *const roles_own[] = {"count",   "after", "clients", "helper",
                                         "aliases", "group", "init",    NULL};
 static const char *const roles_merged[] = {"env", "files", ACTIONS_KEY, NULL};
-static const char *const roles_top_only[] = {
-    "client",    "description", "packages", "capabilities",   "promises",
-    "directory", "recovery_s",  "nodes",    "isolation",      "tolerates",
-    "failover",  "deletes",     KNOBS_KEY,  CRASH_RULES_KEYS, NODE_SIZE_KEYS,
-    OWN_KEY,     ROLES_KEY,     NULL};
+static const char *const roles_top_only[] = {"client",
+                                             "description",
+                                             "packages",
+                                             "capabilities",
+                                             "promises",
+                                             "directory",
+                                             "recovery_s",
+                                             "nodes",
+                                             "isolation",
+                                             "tolerates",
+                                             "failover",
+                                             "deletes",
+                                             KNOBS_KEY,
+                                             CRASH_RULES_KEYS,
+                                             NODE_SIZE_KEYS,
+                                             OWN_KEY,
+                                             ROLES_KEY,
+                                             TIMEOUTS_KEY,
+                                             NULL};
 
 static bool
 roles_lists(const char *const words[], const char *word)

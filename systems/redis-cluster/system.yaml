@@ -13,7 +13,9 @@ ports: [6379]
 peer_port: 16379
 status: true
 data: [appendonlydir/*]
+timeouts: [cluster-node-timeout]
 knobs:
+  cluster-node-timeout: [2000, 700]
   cluster-require-full-coverage: ['yes', 'no']
   repl-backlog-size: [1mb, 16kb]
   repl-diskless-sync: ['yes', 'no']
@@ -22,7 +24,7 @@ install: ln -sf "$(command -v redis-check-rdb)" /data/opt/redis-server
 start:
   - exec /data/opt/redis-server --port {client_port} --protected-mode no --dir {data}
   - --appendonly yes --appendfsync always --save '' --repl-diskless-sync-delay 0
-  - --cluster-enabled yes --cluster-node-timeout 2000
+  - --cluster-enabled yes --cluster-node-timeout {cluster-node-timeout}
   - --cluster-announce-hostname {node} --cluster-preferred-endpoint-type hostname
   - --cluster-require-full-coverage {cluster-require-full-coverage}
   - --repl-backlog-size {repl-backlog-size} --repl-diskless-sync {repl-diskless-sync}

@@ -18,7 +18,9 @@ ports: [6379]
 peer_port: 16379
 status: true
 data: [appendonlydir/*]
+timeouts: [cluster-node-timeout]
 knobs:
+  cluster-node-timeout: [2000, 700]
   cluster-require-full-coverage: ['yes', 'no']
   repl-backlog-size: [10mb, 16kb]
   repl-diskless-sync: ['yes', 'no']
@@ -29,7 +31,7 @@ knobs:
 start:
   - exec valkey-server --port {client_port} --protected-mode no --dir {data}
   - --appendonly yes --appendfsync always --save '' --repl-diskless-sync-delay 0
-  - --cluster-enabled yes --cluster-node-timeout 2000
+  - --cluster-enabled yes --cluster-node-timeout {cluster-node-timeout}
   # Redirects then name a node.
   - --cluster-announce-hostname {node} --cluster-preferred-endpoint-type hostname
   - --cluster-require-full-coverage {cluster-require-full-coverage}

@@ -17,8 +17,10 @@ knobs:
   preAllocSize: [65536, 64] # KiB
   commitLogCount: [500, 50, 5]
   maxBatchSize: [1000, 10, 1]
+  tickTime: [500, 125] # ms
+timeouts: [tickTime]
 install:
-  - SETTINGS='snapCount={snapCount} preAllocSize={preAllocSize} commitLogCount={commitLogCount} maxBatchSize={maxBatchSize}'
+  - SETTINGS='snapCount={snapCount} preAllocSize={preAllocSize} commitLogCount={commitLogCount} maxBatchSize={maxBatchSize} tickTime={tickTime}'
   - sh /data/opt/start-zookeeper install {data} {node}
   - each: '{address}'
 start: exec sh /data/opt/start-zookeeper start {data}

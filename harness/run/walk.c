@@ -1,0 +1,284 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include "base/json-get.h"
+#include "base/paths.h"
+#include "base/yaml.h"
+#include "harness/run/walk.h"
+#include "nemesis/plan/schedule.h"
+#include "systems/knobs.h"
+
+#define WALK_REPEATS_MAX 40 /* of an episode */
+#define WALK_OPERATION_MS 4
+#define WALK_PATIENCE_FAILOVERS 4
+
+static json_t *
+walk_table(struct error *err)
+{
+    CLEANUP_FREE char *path = paths_data("scenarios/derived/walk.yaml");
+
+    return yaml_load_file(path, err);
+}
+
+static json_t *
+walk_duration(int64_t ms)
+{
+    return json_sprintf("%lldms", (long long)ms);
+}
+
+/* Returns a copy with each "$NAME" and "6T" replaced. */
+static json_t *
+walk_expand(const struct walk_spec *spec, json_t *template,
+            const json_t *values)
+{
+    const char *text =
+                   json_is_string(template) ? json_string_value(template) : "",
+               *key;
+    json_t *copy, *item;
+    char *unit;
+    long count = strtol(text, &unit, 10);
+    size_t i;
+
+    if (text[0] == '$')
+        return json_incref(json_object_get(values, text + 1));
+    if (strcmp(unit, "T") == 0)
+        return walk_duration(count * spec->failover_ns / NS_PER_MS);
+    copy = json_copy(template);
+    json_object_foreach (template, key, item)
+        json_object_set_new(copy, key, walk_expand(spec, item, values));
+    json_array_foreach (template, i, item)
+        json_array_set_new(copy, i, walk_expand(spec, item, values));
+    return copy;
+}
+
+static bool
+walk_allows(const struct walk_spec *spec, const json_t *table,
+            const json_t *step)
+{
+    const json_t *row =
+        json_get_path(table, "faults", json_get_text(step, "fault"));
+    CLEANUP_FREE char *action =
+        xasprintf("action:%s", json_get_text(step, "name"));
+
+    if (spec->kinds == NULL)
+        return row == NULL ||
+               system_tolerates(spec->system, json_get_text(row, "class"));
+    if (json_get_is(step, "fault", "action"))
+        return json_object_get(spec->kinds, action) != NULL;
+    return row == NULL ||
+           json_object_get(spec->kinds, json_get_text(row, "kind")) != NULL;
+}
+
+/* Appends the entries that crash a node. A single fault takes all operations.
+ */
+static void
+walk_add_crashes(const struct walk_spec *spec, const json_t *table,
+                 const char *during, json_t *faults)
+{
+    const json_t *rounds = json_object_get(table, "rounds");
+    size_t first = json_array_size(faults), i;
+    json_t *crash, *on = NULL;
+
+    for (size_t k = 0; on == NULL && k < json_array_size(rounds); k++)
+        json_array_foreach (
+            json_array_get(rounds, (spec->round + k) % json_array_size(rounds)),
+            i, crash) {
+            json_t *entry;
+
+            if (!walk_allows(spec, table, crash))
+                continue;
+            on = json_pack("{s:s, s:s*, s:i}", "crash_point", "*", "during",
+                           during, "limit",
+                           spec->limit > 0 ? (int)spec->limit
+                                           : TRIGGER_LIMIT_MAX);
+            entry = json_pack("{s:s, s:s, s:s, s:o}", "label", WALK_LABEL,
+                              "target", "event", "duration", "1ms", "on", on);
+            json_object_update_recursive(entry, crash);
+            json_array_append_new(faults, entry);
+        }
+    if (json_array_size(faults) == first + 1)
+        json_object_del(on, "operation");
+}
+
+static json_t *
+walk_assemble(const struct walk_spec *spec, const json_t *table,
+              json_t *episodes)
+{
+    json_t *schedule = json_deep_copy(json_object_get(table, "schedule"));
+    json_t *faults = json_array(), *episode;
+    const char *name;
+
+    json_object_foreach (episodes, name, episode)
+        json_array_extend(faults, json_object_get(episode, "steps"));
+    walk_add_crashes(spec, table, NULL, faults);
+    if (json_object_get(episodes, WALK_FIRST_START) != NULL)
+        walk_add_crashes(spec, table, WALK_FIRST_START, faults);
+    json_object_set_new(schedule, "faults", faults);
+    return schedule;
+}
+
+static int
+walk_check(struct walk_spec spec, const json_t *table, json_t *episodes,
+           struct error *err)
+{
+    CLEANUP(plan_release) struct plan plan = {0};
+    json_auto_t *schedule = NULL;
+
+    spec.limit = 1;
+    schedule = walk_assemble(&spec, table, episodes);
+    if (plan_build_for(spec.system, schedule, 0, 3600 * NS_PER_S,
+                       spec.node_count, &plan, err) < 0)
+        return -1;
+    if (plan.entry_count == 0)
+        return error_set(
+            err, ERROR_CONFIG,
+            "'tolerates' of the system lists neither crash nor power");
+    return plan_check_system(&plan, spec.system, err);
+}
+
+/* Adds the episode values["episode"] if it can be planned. Takes 'values'. */
+static void
+walk_add_episode(const struct walk_spec *spec, const json_t *table,
+                 const json_t *row, json_t *values, json_t *episodes)
+{
+    int64_t patience_ms =
+        json_get_int(values, "length") * WALK_OPERATION_MS +
+        WALK_PATIENCE_FAILOVERS * spec->failover_ns / NS_PER_MS;
+    size_t number = json_object_size(episodes) + 1, i;
+    json_auto_t *taken = values, *one = NULL;
+    struct error ignored = {0};
+    json_t *steps, *step;
+
+    json_object_update_new(taken,
+                           json_pack("{s:o, s:o, s:o}", "a",
+                                     json_sprintf("first-%zu", number), "b",
+                                     json_sprintf("second-%zu", number),
+                                     "patience", walk_duration(patience_ms)));
+    steps = walk_expand(spec, json_object_get(row, "steps"), taken);
+    one = json_pack("{s:{s:o, s:I, s:b, s:O*}}",
+                    json_get_text(taken, "episode"), "steps", steps,
+                    "patience_ms", (json_int_t)patience_ms, "opt_in",
+                    json_get_bool(row, "opt_in") ||
+                        json_object_get(taken, "extends") != NULL,
+                    "extends", json_object_get(taken, "extends"));
+    json_array_foreach (steps, i, step) {
+        if (!walk_allows(spec, table, step))
+            return;
+        json_object_set_new(trigger_last_link(json_object_get(step, "on")),
+                            "limit", json_integer(WALK_REPEATS_MAX));
+    }
+    if (walk_check(*spec, table, one, &ignored) == 0)
+        json_object_update(episodes, one);
+}
+
+static void
+walk_add_row(const struct walk_spec *spec, const json_t *table,
+             const char *name, const json_t *row, json_t *episodes)
+{
+    json_auto_t *actions =
+        json_get_bool(row, "actions") ? system_actions(spec->system) : NULL;
+    json_auto_t *lengths = json_copy(json_object_get(row, "lengths")),
+                *shorter = NULL;
+    size_t usual = json_array_size(lengths), i;
+    const char *action;
+    json_t *item;
+
+    if (actions == NULL && lengths == NULL)
+        walk_add_episode(spec, table, row, json_pack("{s:s}", "episode", name),
+                         episodes);
+    json_object_foreach (actions, action, item) {
+        if (!json_array_has(json_object_get(item, "except"), spec->workload))
+            walk_add_episode(
+                spec, table, row,
+                json_pack("{s:s++, s:s, s:s}", "episode", name, "-", action,
+                          "action", action, "target",
+                          json_get_string_or(item, "target", "one")),
+                episodes);
+    }
+    json_array_extend(lengths, json_object_get(row, "further_lengths"));
+    json_array_foreach (lengths, i, item) {
+        json_auto_t *previous = shorter;
+
+        shorter =
+            json_sprintf("%s/%lld", name, (long long)json_integer_value(item));
+        walk_add_episode(spec, table, row,
+                         json_pack("{s:O, s:O, s:O*}", "episode", shorter,
+                                   "length", item, "extends",
+                                   i < usual ? NULL : previous),
+                         episodes);
+    }
+}
+
+static json_t *
+walk_possible(const struct walk_spec *spec, const json_t *table,
+              struct error *err)
+{
+    int64_t nodes =
+        node_set_count(layout_targets(&spec->system->layout, spec->node_count));
+    json_t *episodes, *row;
+    const char *name;
+
+    if (table == NULL || walk_check(*spec, table, NULL, err) < 0)
+        return NULL;
+    episodes = json_object();
+    json_object_foreach (json_object_get(table, "episodes"), name, row) {
+        int64_t max = json_get_int(row, "max_nodes");
+
+        if (nodes >= json_get_int(row, "min_nodes") &&
+            (max == 0 || nodes <= max))
+            walk_add_row(spec, table, name, row, episodes);
+    }
+    return episodes;
+}
+
+json_t *
+walk_episodes(const struct walk_spec *spec, struct error *err)
+{
+    json_auto_t *table = walk_table(err);
+
+    return walk_possible(spec, table, err);
+}
+
+/* Adds the episodes that 'word' names; NULL names the usual ones. A name
+ * without a length means its usual lengths. */
+static int
+walk_choose(json_t *all, const char *word, json_t *chosen, struct error *err)
+{
+    CLEANUP(buf_release) struct buf names = {.max = ERROR_TEXT_MAX};
+    bool found = word == NULL;
+    const char *name;
+    json_t *episode;
+
+    json_object_foreach (all, name, episode) {
+        size_t len = strcspn(name, "/");
+        bool meant = word == NULL ||
+                     (strlen(word) == len && strncmp(word, name, len) == 0);
+
+        buf_printf(&names, "%s%s", names.len == 0 ? "" : ", ", name);
+        if ((meant && !json_get_bool(episode, "opt_in")) ||
+            (word != NULL && strcmp(word, name) == 0))
+            found |= json_object_set(chosen, name, episode) == 0;
+    }
+    return found
+               ? 0
+               : error_set(err, ERROR_CONFIG,
+                           "no episode '%.64s' for this system; there are: %s",
+                           word, buf_text(&names));
+}
+
+json_t *
+walk_schedule(const struct walk_spec *spec, const char *names,
+              struct error *err)
+{
+    json_auto_t *table = walk_table(err), *chosen = json_object();
+    json_auto_t *all = walk_possible(spec, table, err);
+    CLEANUP_FREE char *words = names == NULL ? NULL : xstrdup(names);
+    char *rest = words;
+
+    do {
+        if (all == NULL ||
+            walk_choose(all, strsep(&rest, "+"), chosen, err) < 0)
+            return NULL;
+    } while (rest != NULL);
+    return walk_assemble(spec, table, chosen);
+}

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Makes the schedule of a crash walk for a system from
+ * scenarios/derived/walk.yaml. nemesis/nemesis-walk.c runs it.
+ */
+#ifndef ORDEAL_HARNESS_RUN_WALK_H
+#define ORDEAL_HARNESS_RUN_WALK_H
+
+#include "systems/system.h"
+
+#define WALK_NAME "crash-points"
+#define WALK_FIRST_START "first-start"
+#define WALK_LABEL "crash" /* of the last entries, which crash the nodes */
+
+struct walk_spec {
+    const struct system *system;
+    unsigned node_count;
+    const char *workload;
+    int64_t failover_ns;
+    const json_t *kinds; /* of a hunt; NULL: what the system tolerates */
+    unsigned round;      /* from 0 */
+    unsigned limit;      /* of crashes by each fault; 0: the most */
+};
+
+/*
+ * Returns the episodes that the system can have, by name and in their order:
+ * {"steps", "patience_ms", "opt_in", "extends": the next shorter episode, for a
+ * further length}. NULL and a CONFIG error if it cannot have a walk.
+ */
+json_t *walk_episodes(const struct walk_spec *spec, struct error *err);
+
+/* Returns the schedule. 'names' are episodes joined by '+'; NULL means all but
+ * those that are opt-in. CONFIG errors. */
+json_t *walk_schedule(const struct walk_spec *spec, const char *names,
+                      struct error *err);
+
+#endif

@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The controls of a schedule. 'load' changes the clients' rate for its
+ * duration, and 'end-window' ends the window early.
+ */
+#include "config.h"
+
+#include <math.h>
+
+#include "base/json-get.h"
+#include "nemesis/fault/registry.h"
+
+#define CONTROL_RATE_MIN 0.001
+
+static int
+control_load_setup(struct fault *f, struct error *err)
+{
+    const json_t *given = json_object_get(f->params, "rate");
+    double *rate = f->state;
+
+    *rate = json_string_is(given, "max") ? INFINITY : json_number_value(given);
+    if (*rate >= CONTROL_RATE_MIN || json_string_is(given, "none"))
+        return 0;
+    return error_set(err, ERROR_CONFIG,
+                     "rate: must be 'none', 'max' or a positive number of "
+                     "operations per second");
+}
+
+static int
+control_load_inject(struct fault *f, struct error *err)
+{
+    f->world->set_rate(f->world->ctx, *(double *)f->state);
+    return 0;
+}
+
+static int
+control_load_heal(struct fault *f, struct error *err)
+{
+    f->world->set_rate(f->world->ctx, NAN);
+    return 0;
+}
+
+/* Idempotent, so it is the heal too. */
+static int
+control_end_window(struct fault *f, struct error *err)
+{
+    f->world->end_window(f->world->ctx);
+    return 0;
+}
+
+static int
+control_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
+              struct error *err)
+{
+    *ret = PROOF_CONFIRMED;
+    return 0;
+}
+
+const struct fault_ops control_load_ops = {
+    .name = "load",
+    .description = "clients fall silent, burst or change their rate",
+    .control = true,
+    .exclusive = true,
+    .keys = FAULT_KEYS("rate"),
+    .state_size = sizeof(double),
+    .setup = control_load_setup,
+    .inject = control_load_inject,
+    .prove = control_prove,
+    .heal = control_load_heal,
+};
+
+const struct fault_ops control_end_window_ops = {
+    .name = "end-window",
+    .description = "the window ends early",
+    .control = true,
+    .inject = control_end_window,
+    .prove = control_prove,
+    .heal = control_end_window,
+};

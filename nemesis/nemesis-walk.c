@@ -1,0 +1,388 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The crash walk: the triggers "crash_point" and "episode".
+ *
+ * A crash point is a class of file operation, with what preceded it
+ * (harness/datafs/board.h) and the state of its node. The trigger fires once
+ * for each point, so a restarted node gets one operation further each time.
+ *
+ * An episode brings nodes into a rare state, and names their points meanwhile.
+ * It starts when the cluster is steady. A crash hides the operations after it,
+ * so the episode is repeated until it reaches no new point. Then the next one
+ * has its turn, and the window ends after the last.
+ *
+ * Failure modes: a daemon that does not come back ends the window, and the
+ * checkers decide. A point whose fault missed the held call stays unvisited.
+ */
+#include "config.h"
+
+#include <string.h>
+
+#include "base/json-get.h"
+#include "base/log-template.h"
+#include "base/log.h"
+#include "harness/datafs/board.h"
+#include "nemesis/fault/registry.h"
+#include "nemesis/nemesis-internal.h"
+
+#define WALK_POINTS_MAX 4096
+#define WALK_POLL_NS (100 * NS_PER_MS)
+/* Background work may follow a recovery. */
+#define WALK_SETTLE_NS (300 * NS_PER_MS)
+/* For a cluster without faults to become steady. */
+#define WALK_PATIENCE_NS (10 * NS_PER_S)
+
+struct walk_node {
+    /* The point that it is about to crash at, and that fault; or NULL. */
+    json_t *claimed;
+    const struct plan_entry *entry;
+    bool dying;    /* its remaining calls are those of a killed daemon */
+    json_t *last;  /* of its latest crash, until it has recovered; or NULL */
+    uint64_t goal; /* the commit position at which it has caught up */
+};
+
+struct nemesis_walk {
+    json_t *points, *episodes;
+    json_t *skipped; /* {NAME: true} */
+    struct walk_node nodes[NODE_COUNT_MAX];
+    node_set members; /* have been primary or backup */
+    bool over;
+
+    /* The episode: its trigger, and its "on" while it runs. */
+    unsigned turn;
+    const json_t *spec;
+    node_set inside, spared;
+    unsigned crashes;
+    bool injected;
+
+    int64_t calm_ns, steady_ns; /* since when; 0: it is not */
+    int64_t look_ns;
+    uint64_t acknowledged; /* at 'calm_ns' */
+};
+
+static const struct plan_entry *
+walk_entry(const struct nemesis *n, const struct nemesis_trigger *t)
+{
+    return &n->options.plan->entries[t->entries[0]];
+}
+
+/* Returns the name of the episode that the trigger starts, or NULL. */
+static const char *
+walk_episode_of(const struct nemesis *n, const struct nemesis_trigger *t)
+{
+    return t->entry_count == 0
+               ? NULL
+               : json_get_string(walk_entry(n, t)->on, "episode");
+}
+
+static const char *
+walk_directory(const struct nemesis *n, unsigned node)
+{
+    return n->world.cluster->nodes[node].endpoint.directory;
+}
+
+void
+nemesis_walk_init(struct nemesis *n)
+{
+    json_t *name;
+    size_t i;
+
+    if (!nemesis_listens(n, &trigger_source_crash_point) &&
+        !nemesis_listens(n, &trigger_source_episode))
+        return;
+    n->walk = xcalloc(1, sizeof(*n->walk));
+    n->walk->points = json_object();
+    n->walk->episodes = json_object();
+    n->walk->skipped = json_object();
+    json_array_foreach (n->options.skipped_points, i, name)
+        json_object_set(n->walk->skipped, json_string_value(name), json_true());
+    for (i = 0; i < n->trigger_count; i++)
+        json_object_set_new(n->walk->episodes,
+                            walk_episode_of(n, &n->triggers[i]),
+                            json_string("not run"));
+    for (unsigned node = 0; node < n->world.cluster->node_count; node++)
+        board_set_context(walk_directory(n, node), "");
+}
+
+void
+nemesis_walk_release(struct nemesis *n)
+{
+    if (n->walk == NULL)
+        return;
+    json_decref(n->walk->points);
+    json_decref(n->walk->episodes);
+    json_decref(n->walk->skipped);
+    free(n->walk);
+}
+
+bool
+nemesis_walk_is_spare(const struct nemesis *n, const struct nemesis_trigger *t)
+{
+    return n->walk != NULL && (t->fired > 0 || !walk_entry(n, t)->required);
+}
+
+json_t *
+nemesis_walk_result(const struct nemesis *n)
+{
+    return n->walk == NULL
+               ? NULL
+               : json_pack("{s:O, s:O}", "episodes", n->walk->episodes,
+                           "points", n->walk->points);
+}
+
+/* ---- crash points ---- */
+
+static const char *
+walk_state(struct nemesis *n, unsigned node)
+{
+    struct target_view view;
+
+    if (n->start_ns == NEMESIS_NOT_OPEN_NS)
+        return "first-start";
+    if (node_set_has(n->walk->inside, node))
+        return json_get_text(n->walk->spec, "episode");
+    if (board_is_starting(walk_directory(n, node)))
+        return "restart";
+    view_get(n->world.view, &view);
+    return node_set_has(view.primaries, node) ? "primary" : "serving";
+}
+
+const char *
+nemesis_walk_offer(struct nemesis *n, const json_t *spec, unsigned node,
+                   const char *call)
+{
+    struct nemesis_walk *w = n->walk;
+    const struct role *role = layout_role(&n->world.system->layout, node);
+    const char *state = walk_state(n, node);
+    int64_t crashes_max = json_get_int(w->spec, "crashes");
+    /* Episodes such as "absence/500" and "absence/8000" share their points. */
+    CLEANUP_FREE char *name = xasprintf(
+        "%.*s%s%s: %s", (int)strcspn(state, "/"), state,
+        role == NULL ? "" : " of ", role == NULL ? "" : role->name, call);
+    void *point;
+
+    if (w->over || w->nodes[node].dying || w->nodes[node].claimed != NULL ||
+        node_set_has(w->spared, node) || (role != NULL && role->helper) ||
+        (crashes_max > 0 &&
+         (w->crashes >= crashes_max || !node_set_has(w->inside, node))) ||
+        json_object_get(w->skipped, name) != NULL ||
+        !log_line_matches(json_get_text(spec, "crash_point"), name,
+                          strlen(name)))
+        return NULL;
+    if (json_object_get(w->points, name) == NULL &&
+        json_object_size(w->points) < WALK_POINTS_MAX)
+        json_object_set_new(w->points, name, json_object());
+    point = json_object_iter_at(w->points, name);
+    for (unsigned i = 0; i < NODE_COUNT_MAX; i++)
+        if (w->nodes[i].claimed == json_object_iter_value(point))
+            return NULL;
+    return json_object_size(json_object_iter_value(point)) == 0
+               ? json_object_iter_key(point)
+               : NULL;
+}
+
+void
+nemesis_walk_claim(struct nemesis *n, unsigned node, const char *point,
+                   const struct plan_entry *e)
+{
+    struct nemesis_walk *w = n->walk;
+
+    w->nodes[node].claimed = json_object_get(w->points, point);
+    w->nodes[node].entry = e;
+    w->crashes += w->inside == 0 || node_set_has(w->inside, node);
+}
+
+static void
+walk_set_recovered(struct walk_node *node)
+{
+    json_object_set(TAKE(node->last), "recovered", json_true());
+}
+
+static void
+walk_step_node(struct nemesis *n, const struct nemesis_step *s, unsigned index)
+{
+    struct walk_node *node = &n->walk->nodes[index];
+    const struct nemesis_active *a = s->active;
+    bool begins = strcmp(s->stage, "journalled") == 0;
+    bool ends = strcmp(s->stage, "proved") == 0 || s->error != NULL;
+    bool kills = a != NULL && node_set_has(a->fault.targets, index) &&
+                 (s->entry->ops->hides & FAULT_HOLDS_DAEMON) != 0;
+
+    if (kills && (begins || ends))
+        node->dying = begins;
+    if (node->claimed == NULL)
+        return;
+    if (node->entry != s->entry) {
+        node->claimed = kills && begins ? NULL : node->claimed;
+    } else if (ends && s->error == NULL && a->last == PROOF_CONFIRMED) {
+        walk_set_recovered(node); /* far enough to reach this point */
+        node->last = TAKE(node->claimed);
+        json_object_update_new(
+            node->last,
+            json_pack("{s:I, s:s, s:s, s:b}", "id", (json_int_t)s->entry->id,
+                      "fault", s->entry->ops->name, "node",
+                      n->world.cluster->nodes[index].name, "recovered", false));
+    } else if (ends || (begins && a->hold == NULL)) {
+        node->claimed = NULL;
+    }
+}
+
+/* ---- episodes ---- */
+
+static void
+walk_end(struct nemesis *n)
+{
+    n->walk->over = true;
+    if (json_object_size(n->walk->episodes) > 0)
+        n->world.end_window(n->world.ctx);
+}
+
+static void
+walk_enter(struct nemesis *n, const struct nemesis_active *a)
+{
+    struct nemesis_walk *w = n->walk;
+    node_set targets = a->entry->ops->control ? 0 : a->fault.targets;
+
+    w->spared = json_get_is(w->spec, "crash", "others") ? targets : 0;
+    w->inside = w->spared != 0 || json_get_is(w->spec, "crash", "all")
+                    ? ~w->spared
+                    : targets;
+    for (unsigned i = 0; i < n->world.cluster->node_count; i++)
+        board_set_context(walk_directory(n, i), "");
+}
+
+void
+nemesis_walk_step(struct nemesis *n, const struct nemesis_step *s)
+{
+    struct nemesis_walk *w = n->walk;
+
+    if (w == NULL)
+        return;
+    pthread_mutex_lock(&n->lock);
+    w->calm_ns = w->steady_ns = 0;
+    for (unsigned i = 0; i < n->world.cluster->node_count; i++)
+        walk_step_node(n, s, i);
+    if (w->spec != NULL && s->entry->trigger == w->turn + 1) {
+        if (strcmp(s->stage, "journalled") == 0)
+            walk_enter(n, s->active);
+        w->injected |= strcmp(s->stage, "proved") == 0;
+    }
+    if (s->active != NULL && s->active->fault.exited != 0)
+        walk_end(n);
+    pthread_mutex_unlock(&n->lock);
+}
+
+/* Ends the run of an episode. Returns the one that runs next, or NULL. */
+static const char *
+walk_next(struct nemesis *n)
+{
+    struct nemesis_walk *w = n->walk;
+    int64_t elapsed_ns = nemesis_now_ns(n) - n->start_ns;
+
+    if (w->spec != NULL && w->crashes == 0)
+        json_object_set_new(
+            w->episodes, json_get_text(w->spec, "episode"),
+            json_string(w->injected ? "finished" : "not injected"));
+    w->spec = NULL;
+    w->inside = w->spared = w->crashes = 0;
+    w->injected = false;
+    for (; w->turn < n->trigger_count; w->turn++) {
+        const struct nemesis_trigger *t = &n->triggers[w->turn];
+        const char *name = walk_episode_of(n, t);
+
+        if (name == NULL || t->fired == t->entry_count)
+            continue;
+        if (elapsed_ns < walk_entry(n, t)->at_ns ||
+            elapsed_ns >= walk_entry(n, t)->until_ns)
+            return NULL;
+        if (json_get_is(w->episodes, name, "not run")) {
+            log_info("walk", "episode %.64s", name);
+            json_object_set_new(w->episodes, name, json_string("unfinished"));
+        }
+        if (json_get_is(w->episodes, name, "unfinished")) {
+            w->spec = walk_entry(n, t)->on;
+            return name;
+        }
+    }
+    if (json_object_size(w->episodes) > 0)
+        walk_end(n);
+    return NULL;
+}
+
+/* Returns the nodes that do not respond, lack their role or have to catch up.
+ */
+static node_set
+walk_unsteady(struct nemesis *n, const struct target_view *view)
+{
+    struct nemesis_walk *w = n->walk;
+    unsigned count = n->world.cluster->node_count;
+    node_set serving = view->primaries | view->backups;
+    node_set nodes = view->silent | (w->members & ~serving);
+
+    w->members |= serving;
+    for (unsigned i = 0; i < count; i++) {
+        node_set primary = view->primaries & view->shards[i];
+
+        if (w->calm_ns == 0 || w->nodes[i].goal == 0)
+            w->nodes[i].goal =
+                primary == 0 ? 0 : view->commit[node_set_at(primary, 0)];
+        if ((view->commit[i] > 0 && view->commit[i] < w->nodes[i].goal) ||
+            board_is_starting(walk_directory(n, i)))
+            nodes |= (node_set)1 << i;
+    }
+    return nodes & layout_targets(&n->world.system->layout, count);
+}
+
+/* With 'lock' held. Returns the episode to start now, or NULL. */
+static const char *
+walk_look(struct nemesis *n, const struct target_view *view, int64_t now_ns)
+{
+    struct nemesis_walk *w = n->walk;
+    node_set unsteady = walk_unsteady(n, view);
+    int64_t recovery_ns = n->world.system->recovery_ns;
+
+    if (w->calm_ns == 0) {
+        w->calm_ns = now_ns;
+        w->acknowledged = n->acknowledged;
+    }
+    if (unsteady != 0 || n->acknowledged == w->acknowledged ||
+        w->steady_ns == 0)
+        w->steady_ns = now_ns;
+    if (now_ns - w->steady_ns < WALK_SETTLE_NS &&
+        now_ns - w->calm_ns < WALK_PATIENCE_NS)
+        return NULL;
+    if ((unsteady & view->silent) != 0) {
+        if (now_ns - w->calm_ns >= recovery_ns)
+            walk_end(n);
+        return NULL;
+    }
+    for (unsigned i = 0; i < NODE_COUNT_MAX; i++)
+        if (!node_set_has(unsteady, i))
+            walk_set_recovered(&w->nodes[i]);
+    return walk_next(n);
+}
+
+int64_t
+nemesis_walk_tick(struct nemesis *n)
+{
+    struct trigger_event e = {.source = &trigger_source_episode};
+    int64_t now_ns = nemesis_now_ns(n);
+    struct target_view view;
+
+    if (n->walk == NULL || n->walk->over ||
+        n->active_count + n->pending_count > 0 ||
+        n->start_ns == NEMESIS_NOT_OPEN_NS)
+        return INT64_MAX;
+    if (now_ns < n->walk->look_ns)
+        return n->walk->look_ns;
+    if (!view_polls(n->world.view))
+        view_look(n->world.view);
+    view_get(n->world.view, &view);
+    pthread_mutex_lock(&n->lock);
+    if (n->shot_count == 0)
+        e.name = walk_look(n, &view, now_ns);
+    pthread_mutex_unlock(&n->lock);
+    if (e.name != NULL)
+        nemesis_note_event(n, &e);
+    return n->walk->look_ns = now_ns + WALK_POLL_NS;
+}

@@ -1,0 +1,82 @@
+# SPDX-License-Identifier: Apache-2.0
+# The crash walk (docs/HUNT.md#the-crash-walk). Steps are entries of a schedule.
+# "6T" is six failover times. $a and $b are labels of one episode.
+
+# A walk uses a fault if the system tolerates its class; in a hunt, if the hunt has its kind.
+faults:
+  kill: {class: crash, kind: kill}
+  power-cut: {class: power, kind: power-cut}
+  net-drop: {class: partition, kind: isolate}
+  member-replace: {class: membership, kind: member-replace}
+
+schedule:
+  start_after: 0s
+  max_concurrent: 16
+  optional: true
+  budget: {nodes_down: all}
+  share_nodes: [[net-drop, action, kill], [net-drop, action, power-cut]]
+
+# The crashes of each round of a hunt; a run has the first. A kill leaves the same
+# files before and after an fsync, and a power cut can lose most just before one.
+rounds:
+  - - {fault: kill, on: {operation: [create, mkdir, write, rename, link, unlink, rmdir, truncate, fallocate]}}
+    - {fault: power-cut, policy: torn-tail, on: {operation: fsync}}
+  - - {fault: power-cut, policy: tear, on: {operation: [create, mkdir, write, rename, link, unlink, rmdir, truncate, fallocate]}}
+    - {fault: kill, on: {operation: fsync}}
+  - - {fault: kill, on: {operation: write, occurrence: 2}}
+    - {fault: power-cut, policy: tear, on: {operation: fsync, occurrence: 2}}
+  - - {fault: power-cut, policy: drop, target: all}
+  - - {fault: kill, on: {operation: write, occurrence: 3}}
+    - {fault: power-cut, policy: subset, on: {operation: fsync, occurrence: 3}}
+
+# In this order. One with 'lengths' or 'actions' is an episode for each of them. A
+# length counts acknowledged operations, and adds 4 ms for each to $patience.
+episodes:
+  first-start:
+    opt_in: true
+    steps: [{fault: load, rate: max, duration: 100ms, on: {episode: $episode}}]
+  # Snapshots, new segments and compactions, with uncommitted entries in the log.
+  roll-over:
+    lengths: [1000]
+    steps:
+      - {fault: load, rate: max, duration: $patience, until: {event: ok, nth: $length}, on: {episode: $episode, crash: all}}
+  restart:
+    steps: [{fault: kill, duration: 10ms, on: {episode: $episode}}]
+  short-absence:
+    min_nodes: 3
+    steps: [{fault: kill, duration: 4T, until: {event: ok, nth: 20}, on: {episode: $episode}}]
+  # The deposed primary returns with a log suffix to truncate.
+  election:
+    min_nodes: 3
+    steps:
+      - {fault: net-drop, target: primary, duration: 6T, until: [{status: primary, node: others}, {event: ok, nth: 5}], on: {episode: $episode, crash: all}}
+  # The node falls behind the log that its peers keep, and needs a state transfer.
+  long-absence:
+    min_nodes: 3
+    lengths: [500, 8000]
+    further_lengths: [32000]
+    steps:
+      - {fault: kill, label: $a, duration: $patience, until: {event: ok, nth: $length}, on: {episode: $episode}}
+      - {fault: load, rate: max, duration: $patience, until: {fault: $a, step: healed}, on: {fault: $a}}
+  # A catch-up without a restart.
+  partition:
+    min_nodes: 2
+    steps: [{fault: net-drop, duration: 2T, on: {episode: $episode}}]
+  power-loss:
+    steps: [{fault: power-cut, target: all, duration: 10ms, on: {episode: $episode}}]
+  action:
+    actions: true
+    steps: [{fault: action, name: $action, target: $target, duration: 1ms, on: {episode: $episode, crash: all}}]
+  # The new member is in its first start, so only its peers crash.
+  member-change:
+    min_nodes: 3
+    steps: [{fault: member-replace, duration: 1T, on: {episode: $episode, crash: others}}]
+  # A backup catches up in the only quorum and crashes once. The primary goes, and
+  # the backup forms the only quorum with the node that was away meanwhile.
+  handover:
+    min_nodes: 3
+    max_nodes: 3
+    steps:
+      - {fault: kill, label: $a, target: one-backup, duration: 6T, until: {fault: $b}, on: {episode: $episode, crashes: 1}}
+      - {fault: kill, label: $b, target: one-backup, duration: 5T, until: {fault: crash, step: proved}, on: [{fault: $a}, {event: ok, nth: 20}]}
+      - {fault: kill, duration: 6T, until: [{status: primary}, {event: ok, nth: 10}], on: [{fault: $b}, {fault: crash, step: journalled}]}
