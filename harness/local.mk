@@ -58,9 +58,11 @@ libordeal_driver_a_SOURCES = \
 	%D%/hunt/swarm.c %D%/hunt/swarm.h \
 	%D%/hunt/swarm-space.c %D%/hunt/swarm-internal.h \
 	%D%/hunt/tally.h \
-	%D%/hunt/turns.c \
+	%D%/hunt/turns.c %D%/hunt/walk-rounds.c \
+	%D%/hunt/log-events.c %D%/hunt/moves.c %D%/hunt/sizes.c \
 	%D%/jobs/lane.c %D%/jobs/lane.h \
 	%D%/jobs/lanes-auto.c %D%/jobs/lanes-auto.h \
+	%D%/jobs/foreign-cpu.c %D%/jobs/foreign-cpu.h \
 	%D%/jobs/pool.c %D%/jobs/pool.h \
 	%D%/jobs/settle.c %D%/jobs/settle.h \
 	%D%/jobs/work-dir.c %D%/jobs/work-dir.h \
@@ -313,7 +315,7 @@ dist_nemeses_DATA = \
 deriveddir = $(pkgdatadir)/scenarios/derived
 dist_derived_DATA = scenarios/derived/fault-classes.yaml \
 	scenarios/derived/hunt.yaml scenarios/derived/sequences.yaml \
-	scenarios/derived/walk.yaml \
+	scenarios/derived/walk.yaml scenarios/derived/moves.yaml \
 	scenarios/derived/suites.yaml scenarios/derived/workloads.yaml
 suitesdir = $(pkgdatadir)/scenarios/suites
 dist_suites_DATA = scenarios/suites/ci.yaml scenarios/suites/machines.yaml \

@@ -14,6 +14,7 @@
 #include "base/text/quote.h"
 
 #define HUNT_FACT_MAX 4096
+#define HUNT_POINTS_SHOWN 3
 /* Fewer trials than this without a new event say nothing. */
 #define HUNT_PLATEAU_TRIALS 30
 
@@ -150,6 +151,55 @@ hunt_event_facts(const json_t *hunt, json_t *facts, struct buf *text)
     hunt_fact(facts, "growth", text);
 }
 
+static void
+hunt_walk_facts(const json_t *hunt, json_t *facts, struct buf *text)
+{
+    const json_t *walk = json_object_get(hunt, "crash_points");
+    const json_t *failed = json_object_get(walk, "failed");
+    int64_t seen = json_get_int(walk, "seen"),
+            visited = json_get_int(walk, "visited");
+    int64_t survived = json_get_int(walk, "survived");
+
+    if (seen == 0)
+        return;
+    buf_printf(text, "%" PRId64 " of %" PRId64 " crash points survived",
+               survived, seen);
+    if (json_get_int(walk, "earlier") > 0)
+        buf_printf(text, " (%" PRId64 " in earlier hunts only)",
+                   json_get_int(walk, "earlier"));
+    if (visited > survived)
+        buf_printf(text, ", %" PRId64 " in trials that did not pass",
+                   visited - survived);
+    if (seen > visited)
+        buf_printf(text, ", %" PRId64 " not visited", seen - visited);
+    buf_printf(text, "; in round %" PRId64, json_get_int(walk, "round"));
+    hunt_fact(facts, "walk", text);
+    for (size_t i = 0; i < json_array_size(failed) && i < HUNT_POINTS_SHOWN;
+         i++) {
+        buf_printf(text, "no recovery after: %s",
+                   json_string_value(json_array_get(failed, i)));
+        hunt_fact(facts, "walk", text);
+    }
+}
+
+static void
+hunt_setting_facts(const json_t *hunt, json_t *facts, struct buf *text)
+{
+    const json_t *lanes = json_object_get(hunt, "lanes");
+    const char *size;
+    json_t *runs;
+
+    json_object_foreach (json_object_get(hunt, "sizes"), size, runs)
+        buf_printf(text, "%s%s%s", text->len == 0 ? "also tried " : ", ", size,
+                   json_is_true(runs) ? "" : " (does not start)");
+    hunt_fact(facts, "nodes", text);
+    if (json_get_int(lanes, "samples") > 0)
+        buf_printf(text, "%.1f on average; limited by: %s",
+                   json_get_number(lanes, "mean"),
+                   json_get_text(lanes, "limit"));
+    hunt_fact(facts, "lanes", text);
+}
+
 json_t *
 hunt_report_coverage(const json_t *hunt)
 {
@@ -178,6 +228,8 @@ hunt_report_coverage(const json_t *hunt)
     hunt_fact(facts, "faults", &text);
     hunt_counts(&text, json_object_get(hunt, "errors"));
     hunt_fact(facts, "errors", &text);
+    hunt_setting_facts(hunt, facts, &text);
+    hunt_walk_facts(hunt, facts, &text);
     hunt_event_facts(hunt, facts, &text);
     json_object_foreach (json_object_get(hunt, "sometimes"), name, item) {
         if (!json_is_true(item))

@@ -7,15 +7,19 @@
 #include <string.h>
 
 #include "harness/hunt/catalogue.h"
+#include "harness/hunt/swarm-internal.h"
 #include "harness/hunt/tally.h"
 
 #define AIM_PAIRS_MIN 2
-#define AIM_PAIRS_MAX 4
+#define AIM_PAIRS_MAX 6
+#define AIM_FOLLOW_UP_SHARE 0.3
 /* An event that comes in this share of trials needs no particular plan. */
 #define AIM_COMMON 0.5
 /* Assumed occurrences in a trial of an event that every system has. */
 #define AIM_GENERAL_COUNT 6
 #define AIM_CLIENT_COUNT 100
+/* Labels of sequences end in their time, which is lower. */
+#define AIM_USE_MIN 10000000
 
 static double
 aim_frequency(const json_t *c, const json_t *event)
@@ -42,8 +46,9 @@ aim_next_event(const json_t *c, const struct swarm *s, const char *plan,
                       (0.7 + frequency) * (1 + rng_unit(rng) / 2) /
                       swarm_damping(s, key);
 
-        if (!s->first_start &&
-            json_get_is(json_object_get(event, "on"), "during", "first-start"))
+        if (json_get_bool(event, "echo") ||
+            (!s->first_start && json_get_is(json_object_get(event, "on"),
+                                            "during", "first-start")))
             continue;
         /* What came only once may follow the host's load, not the plan. */
         if (json_get_int(event, "seen") == 1)
@@ -52,8 +57,8 @@ aim_next_event(const json_t *c, const struct swarm *s, const char *plan,
         if (json_get_int(event, "multi_sector") > 0 ||
             json_get_path(s->table, "events", key, "reactions") != NULL)
             cost *= 0.55;
-        /* A restart repeats most of what a daemon does anyway. */
-        if (json_get_is(json_object_get(event, "on"), "during", "restart"))
+        /* Code that runs only after faults is tested least. */
+        if (json_get_bool(event, "routine"))
             cost *= 2.5;
         if (json_get_int(event, "hits") == 0)
             cost *= json_get_number(event, "tries") + 1;
@@ -98,6 +103,10 @@ aim_trigger(const json_t *event, const json_t *reaction, const struct swarm *s,
     if (json_object_get(on, "file") == NULL && rng_chance(rng, 0.3))
         json_object_set_new(on, "after",
                             swarm_duration(swarm_time_ms(s, rng, 0.002, 0.3)));
+    /* A crash loop must not spend the whole limit at one moment. */
+    if (rng_chance(rng, 0.6))
+        json_object_set_new(on, "cooldown",
+                            swarm_duration(swarm_time_ms(s, rng, 0.5, 2)));
     return on;
 }
 
@@ -109,7 +118,8 @@ aim_add(json_t *c, const char *key, const struct swarm *s, json_t *draft,
     json_t *event = json_get_path(c, "events", key);
     const json_t *reactions =
         json_get_path(s->table, "events", key, "reactions");
-    json_auto_t *label = json_sprintf("aim%" PRIu64, rng_below(rng, 100000));
+    int64_t use = AIM_USE_MIN + (int64_t)rng_below(rng, AIM_USE_MIN);
+    json_auto_t *label = json_sprintf(MOVES_FIRST_LABEL "-%" PRId64, use);
 
     if (reactions == NULL)
         reactions = json_get_path(
@@ -147,6 +157,9 @@ aim_add(json_t *c, const char *key, const struct swarm *s, json_t *draft,
                             json_string_value(label), json_string(key));
         json_object_set_new(json_object_get(draft, "features"), key,
                             json_true());
+        if (json_object_get(reaction, "target") == NULL &&
+            rng_chance(rng, AIM_FOLLOW_UP_SHARE))
+            moves_follow_up(s, draft, use, rng);
         return true;
     }
     return false;

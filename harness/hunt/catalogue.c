@@ -3,20 +3,15 @@
 #include "config.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
-#include "artifacts/bundle.h"
 #include "base/json-get.h"
-#include "base/log-template.h"
 #include "harness/hunt/catalogue.h"
 #include "harness/hunt/tally.h"
+#include "harness/run/walk.h"
 
-/* A log that floods is read up to here. */
-#define CATALOGUE_LINES_MAX 200000
 /* Of one trial: text that defeats the masking must not fill the catalogue. */
 #define CATALOGUE_NEW_MAX 200
-#define CATALOGUE_TEMPLATE_MIN 6
 
 /* The events of one trial: {KEY: {"on", "count"}}. */
 static void
@@ -49,37 +44,6 @@ catalogue_open(json_t *old, const struct swarm *s)
                 json_pack("{s:O, s:b}", "on", on, "general", 1));
     }
     return c;
-}
-
-/* "   12.345678s  n1   FILE   TEXT"; the console has Ordeal's own lines. */
-static void
-catalogue_read_logs(json_t *seen, const char *bundle, double from_s,
-                    double to_s)
-{
-    CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_LOGS, bundle);
-    CLEANUP_FREE char *line = NULL;
-    FILE *file = fopen(path, "re");
-    size_t size = 0;
-
-    for (unsigned n = 0; file != NULL && n < CATALOGUE_LINES_MAX &&
-                         getline(&line, &size, file) > 0;
-         n++) {
-        char name[64], template[LOG_TEMPLATE_MAX], key[LOG_TEMPLATE_MAX + 8];
-        char *end;
-        double at_s = strtod(line, &end);
-        int text = 0;
-
-        if (at_s < from_s || at_s > to_s ||
-            sscanf(end, "s %*s %63s %n", name, &text) != 1 || text == 0 ||
-            strcmp(name, "console.log") == 0)
-            continue;
-        log_template(end + text, strlen(end + text), template);
-        snprintf(key, sizeof(key), "log: %s", template);
-        if (strlen(template) >= CATALOGUE_TEMPLATE_MIN)
-            catalogue_count(seen, key, json_pack("{s:s}", "log", template), 1);
-    }
-    if (file != NULL)
-        fclose(file);
 }
 
 /* A class is one event for each phase of the daemon in which it came. */
@@ -133,13 +97,15 @@ catalogue_read_files(json_t *seen, const char *bundle, unsigned node,
 }
 
 /* plan.json has the labels, the manifest what was injected. */
-static void
-catalogue_count_hits(json_t *events, const json_t *aimed, const char *bundle,
+unsigned
+catalogue_count_hits(json_t *c, const json_t *draft, const char *bundle,
                      const json_t *manifest)
 {
+    const json_t *aimed = json_object_get(draft, "aimed");
     CLEANUP_FREE char *path = xasprintf("%s/plan.json", bundle);
     json_auto_t *plan = aimed == NULL ? NULL : json_load_file(path, 0, NULL);
     const json_t *planned = json_object_get(plan, "faults");
+    unsigned count = 0;
     json_t *fault;
     size_t i;
 
@@ -148,9 +114,12 @@ catalogue_count_hits(json_t *events, const json_t *aimed, const char *bundle,
             json_array_get(planned, (size_t)json_get_int(fault, "id") - 1);
         const char *key = json_get_text(aimed, json_get_text(entry, "label"));
 
-        if (json_is_integer(json_object_get(fault, "injected_ns")))
-            tally_add(json_object_get(events, key), "hits", 1);
+        if (key[0] == '\0' || json_object_get(fault, "injected_ns") == NULL)
+            continue;
+        tally_add(json_get_path(c, "events", key), "hits", 1);
+        count++;
     }
+    return count;
 }
 
 static void
@@ -179,13 +148,35 @@ catalogue_read(const char *bundle, const json_t *manifest, unsigned node_count,
 
         if (!json_get_is(phase, "phase", "load"))
             continue;
-        catalogue_read_logs(seen, bundle, from_s,
+        catalogue_read_logs(seen, bundle, manifest, from_s,
                             from_s +
                                 json_get_number(phase, "duration_ns") / 1e9);
         for (unsigned node = 1; node <= node_count; node++)
             catalogue_read_files(seen, bundle, node, from_s, first_start);
     }
     return seen;
+}
+
+/* Returns the draft without its aimed faults and crash points, which come last.
+ */
+static json_t *
+catalogue_plan_of(const json_t *draft)
+{
+    json_t *plan = json_deep_copy(draft), *entry;
+    json_t *faults = json_get_path(plan, "scenario", "nemesis", "faults");
+    size_t i;
+
+    json_array_foreach (faults, i, entry) {
+        const char *label = json_get_text(entry, "label");
+
+        if (json_get_path(draft, "aimed", label) != NULL ||
+            strcmp(label, WALK_LABEL) == 0)
+            break;
+    }
+    while (json_array_remove(faults, i) == 0)
+        continue;
+    json_object_del(json_object_get(plan, "scenario"), "skip_crash_points");
+    return plan;
 }
 
 unsigned
@@ -201,9 +192,8 @@ catalogue_learn(json_t *c, json_t *draft, const char *bundle,
     unsigned new_count = 0;
     const char *key;
 
-    catalogue_count_hits(events, json_object_get(draft, "aimed"), bundle,
-                         manifest);
-    json_object_set(json_object_get(c, "plans"), json_string_value(id), draft);
+    json_object_set_new(json_object_get(c, "plans"), json_string_value(id),
+                        catalogue_plan_of(draft));
     json_object_foreach (seen, key, now) {
         json_t *event = json_object_get(events, key);
 
@@ -212,6 +202,11 @@ catalogue_learn(json_t *c, json_t *draft, const char *bundle,
             json_object_set(events, key, event = now);
             new_count++;
         }
+        if (json_get_bool(now, "echo"))
+            json_object_set(event, "echo", json_true());
+        if (json_get_bool(now, "routine") ||
+            json_array_size(json_object_get(manifest, "faults")) == 0)
+            json_object_set(event, "routine", json_true());
         /* Each plan that reached it is equally likely to be the one kept. */
         if (event != NULL &&
             rng_below(rng, (uint64_t)tally_add(event, "seen", 1)) == 0) {
@@ -233,7 +228,7 @@ catalogue_summarize(const json_t *c, json_t *report)
     const char *key;
 
     json_object_foreach (json_object_get(c, "events"), key, event) {
-        if (json_get_bool(event, "general"))
+        if (json_get_bool(event, "general") || json_get_bool(event, "echo"))
             continue;
         seen++;
         if (json_get_int(event, "hits") == 0)

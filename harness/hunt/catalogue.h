@@ -3,12 +3,14 @@
  * What a hunt has learned about a system: the events that its trials produced
  * (log templates, classes of file operations), each with a plan that reached
  * it. Aimed trials take pairs of event and fault in turn, rare events first,
- * and append them to that plan. So the search reaches a recovery from a
- * recovery.
+ * and append them to that plan.
  *
  *   {"trials": N, "plans": {ID: draft},
  *    "events": {KEY: {"on": trigger, "seen": in so many trials, "plan": ID,
- *                     "count": in that plan's trial, "tries": N, "hits": N}}}
+ *                     "count": in that plan's trial, "tries": N, "hits": N,
+ *                     "routine": it also came without a fault,
+ *                     "echo": it answers polls, and gets no fault}},
+ *    "yields": swarm.h, "walk": walk-rounds.c}
  *
  * Threads: one.
  */
@@ -23,8 +25,16 @@
  * every system has. */
 json_t *catalogue_open(json_t *old, const struct swarm *s);
 
-/* Adds the events of a finished trial's window, and counts the hits of its
- * aimed faults. Returns the number of new events. */
+/* Adds the log events between these times of a trial to 'seen'. */
+void catalogue_read_logs(json_t *seen, const char *bundle,
+                         const json_t *manifest, double from_s, double to_s);
+
+/* Counts the hits of a trial's aimed faults, and returns their number. */
+unsigned catalogue_count_hits(json_t *catalogue, const json_t *draft,
+                              const char *bundle, const json_t *manifest);
+
+/* Adds the events of a finished trial's window. Returns the number of new
+ * events. */
 unsigned catalogue_learn(json_t *catalogue, json_t *draft, const char *bundle,
                          const json_t *manifest, struct rng *rng);
 

@@ -64,8 +64,9 @@ hunt_name_finding(json_t *finding, const json_t *manifest,
 static void
 hunt_put_fault(struct buf *out, const json_t *entry)
 {
-    static const char *const triggers[] = {"when",   "operation", "file", "log",
-                                           "status", "event",     "step"};
+    static const char *const triggers[] = {"when", "operation",  "file",
+                                           "log",  "status",     "event",
+                                           "step", "crash_point"};
     const json_t *on = json_object_get(entry, "on");
 
     buf_printf(out, "%s %s",
@@ -87,12 +88,16 @@ hunt_plan_text(const json_t *scenario)
 {
     CLEANUP(buf_release) struct buf text = {.max = 4096};
     const json_t *faults = json_get_path(scenario, "nemesis", "faults");
+    const char *episode = json_get_string(
+        json_object_get(json_array_get(faults, 0), "on"), "episode");
     size_t count = json_array_size(faults);
 
     buf_printf(&text, "%s, %" PRId64 " nodes, %.1f s",
                json_get_text(json_object_get(scenario, "workload"), "name"),
                json_get_int(scenario, "nodes"),
                (double)swarm_ms(scenario, "window") / 1e3);
+    if (episode != NULL)
+        return json_sprintf("%s: the episode %s", buf_text(&text), episode);
     if (count == 0 || count > HUNT_PLAN_FAULTS_SHOWN)
         buf_printf(&text, ", %zu faults", count);
     for (size_t i = 0; i < count && count <= HUNT_PLAN_FAULTS_SHOWN; i++) {

@@ -22,9 +22,12 @@ struct hunt {
     struct subject subject;
     struct swarm swarm;
     struct rng rng;
-    unsigned controls; /* workloads that have had their control trial */
-    unsigned drafts;   /* all but retries */
-    unsigned turn;     /* those that were no control */
+    unsigned controls;   /* workloads that have had their control trial */
+    unsigned drafts;     /* all but retries */
+    unsigned turn;       /* those that were no control */
+    unsigned rounds;     /* of the crash walk, that this process has ended */
+    double walk_debt;    /* lane time that the walk has had beyond its share */
+    struct lane *sizing; /* tries a cluster size; or NULL */
 
     int64_t reported_ns;  /* last time that all files were written */
     unsigned void_streak; /* trials in a row without a verdict */
@@ -47,6 +50,25 @@ const char *hunt_option(const struct hunt *h, const char *name);
 
 /* Returns the next trial that would end within 'left_ns', or NULL. */
 json_t *hunt_next_fitting_draft(struct hunt *h, int64_t left_ns);
+
+/* ---- walk-rounds.c ---- */
+
+/* Returns a trial of the crash walk, or NULL if it is not the walk's turn. */
+json_t *hunt_walk_next(struct hunt *h, int64_t left_ns);
+void hunt_walk_tick(struct hunt *h);
+/* Adds the crash points of a trial. Returns the number of new ones. */
+unsigned hunt_walk_learn(struct hunt *h, const json_t *draft,
+                         const char *bundle, bool violated);
+/* The catalogue is that of an earlier hunt, perhaps of another build. */
+void hunt_walk_inherit(struct hunt *h);
+void hunt_walk_summarize(struct hunt *h);
+
+/* ---- sizes.c ---- */
+
+/* Tries the next cluster size if that is due, and returns whether it does. */
+bool hunt_start_size(struct hunt *h);
+void hunt_watch_size(struct hunt *h);
+void hunt_end_size(struct hunt *h);
 
 /* ---- import.c ---- */
 

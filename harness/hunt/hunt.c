@@ -13,6 +13,7 @@
 #include "harness/gate/gaps.h"
 #include "harness/hunt/hunt-internal.h"
 #include "harness/ledger/fault-names.h"
+#include "harness/run/walk.h"
 
 #define HUNT_REPORT_NS (10 * NS_PER_S)
 /* A lane keeps its machines for so many trials. A process can load the driver
@@ -81,7 +82,7 @@ hunt_start(void *ctx)
     if (h->spent)
         return false;
     draft = hunt_next_excused(h);
-    if (draft == NULL && hunt_start_shrink(h))
+    if (draft == NULL && (hunt_start_shrink(h) || hunt_start_size(h)))
         return true;
     if (draft == NULL)
         draft = hunt_next_fitting_draft(h, first ? INT64_MAX
@@ -117,7 +118,12 @@ hunt_finished(void *ctx, const struct lane *l, const json_t *manifest)
 static void
 hunt_exited(void *ctx, const struct lane *l)
 {
-    hunt_end_shrink(ctx, l);
+    struct hunt *h = ctx;
+
+    if (l == h->sizing)
+        hunt_end_size(h);
+    else
+        hunt_end_shrink(h, l);
 }
 
 /* The retry of an excused finding gets the host to itself, after any shrink. */
@@ -143,6 +149,24 @@ hunt_print(const struct hunt *h, FILE *to,
 }
 
 static void
+hunt_count_lanes(struct hunt *h)
+{
+    json_t *lanes = tally_row(h->state, "lanes");
+    double mean = json_get_number(lanes, "mean");
+    const char *limit = hunt_has_one_cluster(h) ? "hosts"
+                        : h->pool.lanes_wanted != LANES_AUTO
+                            ? "--lanes"
+                            : h->pool.governor.limit;
+
+    if (h->spent || h->pool.stopping)
+        return;
+    mean += (h->pool.allowed - mean) / (double)tally_add(lanes, "samples", 1);
+    json_object_set_new(lanes, "mean", json_real(mean));
+    json_object_set_new(lanes, "limit",
+                        json_string(limit == NULL ? "cpu" : limit));
+}
+
+static void
 hunt_tick(void *ctx)
 {
     struct hunt *h = ctx;
@@ -154,6 +178,9 @@ hunt_tick(void *ctx)
         pool_stop(&h->pool);
     if (hunt_wants_host(h))
         h->pool.allowed = 1;
+    hunt_count_lanes(h);
+    hunt_walk_tick(h);
+    hunt_watch_size(h);
     if (pool_spent_ns(&h->pool) - h->reported_ns < HUNT_REPORT_NS)
         return;
     hunt_save(h, true);
@@ -174,6 +201,7 @@ hunt_search(struct hunt *h)
                     h->swarm.calibration.overhead_ns);
     /* Emulated machines that share a CPU miss their own timeouts. */
     h->pool.governor.greedy = (h->subject.provider->traits & NODE_MACHINE) == 0;
+    h->pool.governor.allowed += h->pool.governor.greedy;
     pool_run(&h->pool, &ops, h);
 }
 
@@ -274,6 +302,11 @@ hunt_never_ran(const struct hunt *h, const struct ledger_verdict *v)
     }
     json_object_set_new(asked, h->swarm.first_start ? "first-start" : NULL,
                         json_true());
+    json_object_set(asked, h->swarm.whole_walk ? WALK_NAME : NULL, json_true());
+    json_object_set(
+        tested, WALK_NAME,
+        json_boolean(json_get_int(json_object_get(h->state, "crash_points"),
+                                  "visited") > 0));
     json_object_update(asked, h->swarm.families);
     json_object_foreach (asked, name, item) {
         bool ran = json_get_bool(tested, name);
@@ -289,10 +322,11 @@ hunt_never_ran(const struct hunt *h, const struct ledger_verdict *v)
 static enum run_status
 hunt_decide(struct hunt *h)
 {
-    struct verdict_plan plan = {
-        .faults = json_object_size(h->swarm.kinds) > 0 || h->swarm.first_start,
-        .strict = json_get_bool(h->state, "strict"),
-        .unfinished = signals_came()};
+    struct verdict_plan plan = {.faults =
+                                    json_object_size(h->swarm.kinds) > 0 ||
+                                    h->swarm.first_start || h->swarm.whole_walk,
+                                .strict = json_get_bool(h->state, "strict"),
+                                .unfinished = signals_came()};
     CLEANUP(verdict_release) struct ledger_verdict v = {0};
     json_t *gaps = gaps_find(
         h->state, &h->pool.ledger, &plan,

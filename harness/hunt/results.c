@@ -125,6 +125,7 @@ hunt_count_trial(struct hunt *h, const struct ledger_trial *t, json_t *draft)
     bool found = ledger_trial_violates(t);
     bool whole = t->purpose == PURPOSE_SEARCH && t->state == LEDGER_FINISHED;
     json_auto_t *manifest = bundle_manifest(t->bundle);
+    unsigned new_count;
 
     if (!whole && !found)
         return;
@@ -134,6 +135,9 @@ hunt_count_trial(struct hunt *h, const struct ledger_trial *t, json_t *draft)
     hunt_add_coverage(h, t, manifest);
     hunt_retry_excused(h, t, draft);
     hunt_add_findings(h, t, manifest, draft);
+    tally_add(h->state, "aimed_faults",
+              catalogue_count_hits(h->catalogue, draft, t->bundle, manifest));
+    new_count = hunt_walk_learn(h, draft, t->bundle, found);
     if (whole && status != STATUS_PASSED && status != STATUS_VIOLATION) {
         hunt_add_problem(h, run_status_name(status), hunt_reason_of(t, status),
                          manifest == NULL || hunt_place_of(h, t->bundle) != NULL
@@ -144,10 +148,13 @@ hunt_count_trial(struct hunt *h, const struct ledger_trial *t, json_t *draft)
     } else {
         h->void_streak = 0;
     }
-    swarm_record(&h->swarm, draft, found);
-    /* The plan of a finding would lead aimed trials to it again. */
-    if (!found && draft != NULL &&
-        catalogue_learn(h->catalogue, draft, t->bundle, manifest, &h->rng) > 0)
+    swarm_record(&h->swarm, draft, status == STATUS_VIOLATION);
+    /* The plan of a new finding would lead aimed trials to it again. */
+    if (status != STATUS_VIOLATION && draft != NULL)
+        new_count +=
+            catalogue_learn(h->catalogue, draft, t->bundle, manifest, &h->rng);
+    swarm_record_yield(&h->swarm, draft, new_count > 0);
+    if (new_count > 0)
         json_object_set(json_object_get(h->state, "events"), "last_new_trial",
                         json_object_get(h->state, "trial_count"));
 }

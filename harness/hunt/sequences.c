@@ -11,6 +11,7 @@
 #include "base/json-get.h"
 #include "harness/hunt/swarm-internal.h"
 #include "harness/hunt/tally.h"
+#include "nemesis/fault/target.h"
 
 #define SEQUENCE_STEPS_MAX 4
 /* Lanes that draw at the same time must not all take the same turn. */
@@ -54,7 +55,7 @@ sequence_draw_kind(const struct swarm *s, const json_t *step, struct rng *rng)
     size_t i;
 
     json_array_foreach (json_object_get(step, "kinds"), i, kind) {
-        if (json_object_get(s->kinds, json_string_value(kind)) != NULL &&
+        if (swarm_kind(s, json_string_value(kind)) != NULL &&
             rng_below(rng, ++count) == 0)
             chosen = json_string_value(kind);
     }
@@ -78,6 +79,8 @@ sequence_fill_step(const struct swarm *s, const json_t *step, int64_t at_ms,
 {
     json_t *keys = swarm_fill(s, step, rng), *on = json_object_get(keys, "on");
     json_t *target = json_object_get(keys, "target");
+    struct error ignored = {0};
+    struct target_spec spec;
 
     sequence_rename(keys, "label", at_ms);
     sequence_rename(on, "fault", at_ms);
@@ -88,16 +91,18 @@ sequence_fill_step(const struct swarm *s, const json_t *step, int64_t at_ms,
     else if (json_object_get(keys, "then") != NULL)
         json_object_set_new(
             keys, "on", json_pack("[O, O]", on, json_object_get(keys, "then")));
-    if (!json_string_is(target, "event") && !swarm_has_target(s, target))
+    if (target != NULL && !swarm_has_target(s, target) &&
+        target_parse(json_string_value(target), 0, &spec, &ignored) == 0 &&
+        !target_needs_event(spec.kind))
         json_object_set_new(keys, "target", json_string("one"));
     json_object_del(keys, "kinds");
+    json_object_del(keys, "min_nodes");
     json_object_del(keys, "then");
     json_object_del(keys, "until");
     return keys;
 }
 
-/* Leaves out the steps and ends that are not possible; false if no step is. */
-static bool
+bool
 sequence_add(const struct swarm *s, json_t *draft, const json_t *steps,
              int64_t at_ms, struct rng *rng)
 {
@@ -109,7 +114,9 @@ sequence_add(const struct swarm *s, json_t *draft, const json_t *steps,
     json_array_foreach (steps, i, step) {
         const char *kind = sequence_draw_kind(s, step, rng);
 
-        if (kind == NULL)
+        if (kind == NULL ||
+            json_get_int(step, "min_nodes") >
+                json_get_int(json_object_get(draft, "scenario"), "nodes"))
             continue;
         if (swarm_add_fault(s, draft, kind,
                             sequence_fill_step(s, step, at_ms, &until, rng),
@@ -158,7 +165,7 @@ sequence_add_next(const struct swarm *s, json_t *draft, json_t *used, bool last,
 
 int64_t
 sequences_add(const struct swarm *s, json_t *draft, int64_t active_ms,
-              struct rng *rng)
+              bool composed, struct rng *rng)
 {
     json_t *faults = json_get_path(draft, "scenario", "nemesis", "faults");
     size_t count = json_object_size(json_object_get(s->sequences, "sequences"));
@@ -167,7 +174,9 @@ sequences_add(const struct swarm *s, json_t *draft, int64_t active_ms,
 
     while (count-- > 0 && at_ms < active_ms &&
            json_array_size(faults) + 2 * SEQUENCE_STEPS_MAX <= SWARM_DRAWN_MAX)
-        at_ms += sequence_add_next(s, draft, used, false, at_ms, rng);
+        at_ms += composed
+                     ? moves_add(s, draft, at_ms, rng)
+                     : sequence_add_next(s, draft, used, false, at_ms, rng);
     if (rng_chance(rng, SEQUENCE_LAST_SHARE))
         at_ms += sequence_add_next(s, draft, used, true, at_ms, rng);
     return at_ms;

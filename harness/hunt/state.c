@@ -15,6 +15,7 @@
 #include "harness/hunt/hunt-internal.h"
 #include "harness/jobs/work-dir.h"
 #include "harness/ledger/suspects.h"
+#include "systems/knobs.h"
 
 #define HUNT_FORMAT 1
 #define HUNT_CATALOGUE "catalogue.json"
@@ -70,6 +71,7 @@ hunt_save(struct hunt *h, bool all)
                                           &(struct verdict_plan){0}, &h->known,
                                           kept));
     }
+    hunt_walk_summarize(h);
     catalogue_summarize(h->catalogue, json_object_get(h->state, "events"));
     hunt_write_json(h, HUNT_FILE, h->state, JSON_INDENT(1));
     if (!all)
@@ -141,6 +143,8 @@ hunt_open_subject(struct hunt *h, struct error *err)
         known_load(&h->known, hunt_option(h, "known"), target.system,
                    clock_wall_ns(), err) < 0)
         return -1;
+    if ((h->subject.provider->traits & NODE_FILES) != 0)
+        h->subject.knobs = system_short_timeouts(h->subject.system);
     json_object_set_new(h->state, "system",
                         json_string(h->subject.system->name));
     json_object_set_new(h->state, "provider",
@@ -174,6 +178,7 @@ hunt_inherit(struct hunt *h)
             !json_get_is(old, "provider", h->subject.target.provider))
             continue;
         h->catalogue = hunt_load(dir, HUNT_CATALOGUE);
+        hunt_walk_inherit(h);
         json_object_set_new(h->state, "continues",
                             json_string(strrchr(dir, '/') + 1));
         json_array_foreach (json_object_get(old, "findings"), k, finding) {
@@ -262,6 +267,8 @@ hunt_open(struct hunt *h, struct error *err)
     h->pool.zero_ns = clock_now_ns(clock_monotonic()) -
                       json_get_int(h->state, "spent_ms") * NS_PER_MS;
     h->catalogue = catalogue_open(h->catalogue, &h->swarm);
+    h->swarm.yields = tally_row(h->catalogue, "yields");
+    h->swarm.sizes = tally_row(h->state, "sizes");
     process_start_ticks(getpid(), &ticks);
     json_object_update_new(h->state,
                            json_pack("{s:s, s:s, s:I, s:I}", "state", "running",

@@ -8,6 +8,7 @@
 #include "base/paths.h"
 #include "base/yaml.h"
 #include "harness/hunt/swarm-internal.h"
+#include "harness/run/walk.h"
 #include "harness/scenario/expectation.h"
 #include "nemesis/plan/schedule.h"
 #include "systems/knobs.h"
@@ -84,8 +85,8 @@ swarm_empty_draft(const struct swarm *s, const char *family,
 json_t *
 swarm_adopt(const struct swarm *s, const json_t *old)
 {
-    static const char *const kept[] = {"workload", "window", "links",
-                                       "nemesis"};
+    static const char *const kept[] = {"workload", "window", "links", "nemesis",
+                                       "skip_crash_points"};
     const json_t *from = json_object_get(old, "scenario");
     unsigned nodes = (unsigned)json_get_int(from, "nodes");
     const char *family = json_get_text(old, "family"), *name;
@@ -98,8 +99,7 @@ swarm_adopt(const struct swarm *s, const json_t *old)
         (!s->vary_nodes && nodes != s->subject->target.node_count))
         return NULL;
     json_object_foreach (json_object_get(old, "features"), name, value) {
-        if (strncmp(name, "kind ", 5) == 0 &&
-            json_object_get(s->kinds, name + 5) == NULL)
+        if (strncmp(name, "kind ", 5) == 0 && swarm_kind(s, name + 5) == NULL)
             return NULL;
     }
     json_object_foreach (chosen, name, value) {
@@ -113,6 +113,8 @@ swarm_adopt(const struct swarm *s, const json_t *old)
                             json_deep_copy(json_object_get(from, kept[i])));
     json_object_set_new(json_object_get(to, "system"), KNOBS_KEY,
                         json_deep_copy(chosen));
+    if (json_object_get(old, "leg") != NULL)
+        json_object_del(to, "liveness");
     json_object_update(json_object_get(draft, "features"),
                        json_object_get(old, "features"));
     return swarm_check(s, draft, &ignored) == 0 ? TAKE(draft) : NULL;
@@ -212,16 +214,22 @@ swarm_find_kinds(struct swarm *s, const char *wanted, struct error *err)
 {
     json_auto_t *names =
         json_pack("{s:n, s:n, s:n}", SWARM_ALL, "none", "first-start");
+    json_auto_t *point = json_pack("{s:s}", "crash_point", "*");
     json_t *kinds = json_object_get(s->table, "kinds"), *kind;
     const char *name;
 
     s->first_start = swarm_lists(wanted, "first-start");
+    s->whole_walk = swarm_lists(wanted, WALK_NAME);
+    s->can_walk = swarm_can_trigger(s, point);
+    if (s->can_walk)
+        json_object_set_new(names, WALK_NAME, json_null());
     swarm_add_actions(s, kinds);
     json_object_foreach (kinds, name, kind) {
         const char *class = json_get_text(kind, "class");
         const json_t *row = json_object_get(s->subject->classes, class);
-        bool promised = strcmp(class, "actions") == 0 ||
-                        (row != NULL && subject_tolerates(s->subject, class));
+        bool promised =
+            strcmp(class, "actions") == 0 ||
+            (row != NULL && system_tolerates(s->subject->system, class));
 
         if (!swarm_can_draw(s, json_object_get(kind, "entry")))
             json_object_set(kind, "entry", json_object_get(kind, "fallback"));
@@ -309,6 +317,7 @@ swarm_open(struct swarm *s, const struct subject *subject,
 {
     CLEANUP_FREE char *path = paths_data("scenarios/derived/hunt.yaml");
     CLEANUP_FREE char *other = paths_data("scenarios/derived/sequences.yaml");
+    CLEANUP_FREE char *moves = paths_data("scenarios/derived/moves.yaml");
 
     *s = (struct swarm){.subject = subject,
                         .calibration = calibration_assumed(subject),
@@ -320,7 +329,8 @@ swarm_open(struct swarm *s, const struct subject *subject,
                         .features = json_object(),
                         .vary_nodes = json_get_int(options, "nodes") == 0};
     s->sequences = s->table == NULL ? NULL : yaml_load_file(other, err);
-    if (s->sequences == NULL || swarm_find_families(s, options, err) < 0)
+    s->moves = s->sequences == NULL ? NULL : yaml_load_file(moves, err);
+    if (s->moves == NULL || swarm_find_families(s, options, err) < 0)
         return -1;
     swarm_find_targets(s);
     return swarm_find_kinds(
@@ -330,8 +340,8 @@ swarm_open(struct swarm *s, const struct subject *subject,
 void
 swarm_release(struct swarm *s)
 {
-    json_t *all[] = {s->table,   s->sequences, s->kinds,   s->families,
-                     s->targets, s->extra,     s->features};
+    json_t *all[] = {s->table,   s->sequences, s->kinds,    s->families,
+                     s->targets, s->extra,     s->features, s->moves};
 
     for (size_t i = 0; i < ARRAY_LEN(all); i++)
         json_decref(all[i]);

@@ -8,6 +8,7 @@
 
 #include "base/json-get.h"
 #include "harness/hunt/swarm-internal.h"
+#include "harness/hunt/tally.h"
 #include "nemesis/plan/schedule.h"
 #include "systems/knobs.h"
 #include "workloads/catalog.h"
@@ -129,9 +130,30 @@ swarm_trials(const struct swarm *s, const char *feature)
         json_array_get(json_object_get(s->features, feature), 0));
 }
 
-/* Draws a key of the map by its "weight"; NULL if the map is empty. 'in_turn'
- * prefers those that have had less than their share of the trials. */
-static const char *
+void
+swarm_record_yield(struct swarm *s, const json_t *draft, bool fruitful)
+{
+    json_t *choice;
+    size_t i;
+
+    json_array_foreach (json_object_get(draft, "choices"), i, choice) {
+        json_t *row = tally_row(s->yields, json_string_value(choice));
+
+        tally_add(row, "trials", 1);
+        tally_add(row, "fruitful", fruitful);
+    }
+}
+
+double
+swarm_yield(const struct swarm *s, const char *feature)
+{
+    const json_t *row = json_object_get(s->yields, feature);
+
+    return (json_get_number(row, "fruitful") + 1) /
+           (json_get_number(row, "trials") + 2);
+}
+
+const char *
 swarm_choose(const struct swarm *s, const json_t *map, const char *sort,
              bool in_turn, struct rng *rng)
 {
@@ -155,19 +177,25 @@ swarm_choose(const struct swarm *s, const json_t *map, const char *sort,
 
 /* ---- faults ---- */
 
+const json_t *
+swarm_kind(const struct swarm *s, const char *name)
+{
+    const json_t *load = json_get_path(s->table, "loads", name);
+
+    return load != NULL ? load : json_object_get(s->kinds, name);
+}
+
 static bool
 swarm_allows(const struct swarm *s, const json_t *draft, const json_t *kind)
 {
     const char *family = json_get_text(draft, "family");
-    json_t *name;
-    size_t i;
 
-    json_array_foreach (json_object_get(kind, "except"), i, name) {
-        if (json_string_is(name, family))
-            return false;
-    }
-    return kind != NULL && json_get_path(s->families, family, "exempt",
-                                         json_get_text(kind, "class")) == NULL;
+    return kind != NULL &&
+           !json_array_has(json_object_get(kind, "except"), family) &&
+           json_get_int(kind, "min_nodes") <=
+               json_get_int(json_object_get(draft, "scenario"), "nodes") &&
+           json_get_path(s->families, family, "exempt",
+                         json_get_text(kind, "class")) == NULL;
 }
 
 /* Kinds may share a node, unless they would undo each other. */
@@ -179,7 +207,8 @@ swarm_share_nodes(json_t *schedule)
     size_t i;
 
     json_array_foreach (json_object_get(schedule, "faults"), i, entry) {
-        if (json_object_get(seen, json_get_text(entry, "fault")) == NULL)
+        if (json_object_get(seen, json_get_text(entry, "fault")) == NULL &&
+            fault_find(json_get_text(entry, "fault")) != NULL)
             json_array_append(list, json_object_get(entry, "fault"));
         json_object_set(seen, json_get_text(entry, "fault"), entry);
     }
@@ -191,7 +220,7 @@ bool
 swarm_add_fault(const struct swarm *s, json_t *draft, const char *name,
                 json_t *keys, struct rng *rng)
 {
-    const json_t *kind = json_object_get(s->kinds, name);
+    const json_t *kind = swarm_kind(s, name);
     json_t *scenario = json_object_get(draft, "scenario");
     json_t *schedule = json_object_get(scenario, "nemesis");
     json_t *faults = json_object_get(schedule, "faults");
@@ -418,38 +447,75 @@ swarm_draw_rate(const struct swarm *s, json_t *workload, bool heavy,
         json_object_set_new(workload, "rate", json_integer((json_int_t)rate));
 }
 
-static void
-swarm_draw_knobs(const struct swarm *s, json_t *scenario, struct rng *rng)
+/* Prefers the values that have led to new events. Small thresholds and buffers
+ * make rare paths common; of other values the last counts as the least. */
+static size_t
+swarm_draw_value(const struct swarm *s, const char *name, const json_t *values,
+                 enum swarm_setting setting, struct rng *rng)
 {
-    json_auto_t *knobs = system_knobs(s->subject->system);
-    json_auto_t *chosen = json_object();
-    const char *name;
-    json_t *values;
+    size_t chosen = 0;
+    double sum = 0;
 
-    json_object_foreach (knobs, name, values) {
-        json_t *value = swarm_pick(values, rng);
+    for (size_t i = 0; setting != SWARM_DEFAULT && i < json_array_size(values);
+         i++) {
+        CLEANUP_FREE char *feature = xasprintf("knob %s %zu", name, i);
+        double weight = swarm_yield(s, feature);
 
-        if (value != json_array_get(values, 0))
-            json_object_set(chosen, name, value);
+        sum += weight;
+        if (setting == SWARM_DRAWN
+                ? rng_chance(rng, weight / sum)
+                : json_number_value(json_array_get(values, i)) <=
+                      json_number_value(json_array_get(values, chosen)))
+            chosen = i;
     }
-    if (json_object_size(chosen) > 0)
-        json_object_set(json_object_get(scenario, "system"), KNOBS_KEY, chosen);
+    return chosen;
 }
 
-/* Machines are too slow to replace for another size of cluster. */
-static unsigned
-swarm_draw_nodes(const struct swarm *s, struct rng *rng)
+/* Timeouts stay as the calibration had them. */
+static void
+swarm_draw_knobs(const struct swarm *s, json_t *draft,
+                 enum swarm_setting setting, struct rng *rng)
 {
-    unsigned usual = (unsigned)s->subject->target.node_count;
-    uint64_t allowed = s->subject->system->node_counts;
-    unsigned other = usual + 2;
+    json_auto_t *knobs = system_knobs(s->subject->system);
+    json_auto_t *timeouts = system_short_timeouts(s->subject->system);
+    json_t *choices = json_array(), *values;
+    const char *name;
 
-    return s->vary_nodes && usual == 3 &&
-                   (s->subject->provider->traits & NODE_MACHINE) == 0 &&
-                   (allowed == 0 || (allowed >> other & 1) != 0) &&
-                   rng_chance(rng, 0.15)
-               ? other
-               : usual;
+    json_object_set_new(draft, "choices", choices);
+    json_object_foreach (knobs, name, values) {
+        size_t i = swarm_draw_value(s, name, values, setting, rng);
+
+        if (json_object_get(timeouts, name) != NULL)
+            continue;
+        json_array_append_new(choices, json_sprintf("knob %s %zu", name, i));
+        if (i > 0)
+            json_object_set(
+                tally_row(json_get_path(draft, "scenario", "system"),
+                          KNOBS_KEY),
+                name, json_array_get(values, i));
+    }
+}
+
+static unsigned
+swarm_draw_nodes(const struct swarm *s, unsigned least, struct rng *rng)
+{
+    const json_t *weights = json_object_get(s->table, "sizes");
+    unsigned chosen = (unsigned)s->subject->target.node_count;
+    double sum = json_get_number(weights, "usual");
+    const char *size;
+    json_t *runs;
+
+    json_object_foreach (s->sizes, size, runs) {
+        double weight = json_get_number(weights, size);
+        unsigned count = (unsigned)strtoul(size, NULL, 10);
+
+        if (!json_is_true(runs) || count < least)
+            continue;
+        sum += weight;
+        if (rng_chance(rng, weight / sum))
+            chosen = count;
+    }
+    return chosen;
 }
 
 static int64_t
@@ -484,16 +550,18 @@ swarm_start_schedule(const struct swarm *s, json_t *scenario, struct rng *rng)
 
 /* Draws everything but the faults. */
 static json_t *
-swarm_draw_setting(const struct swarm *s, bool heavy, struct rng *rng)
+swarm_draw_setting(const struct swarm *s, bool heavy, unsigned nodes_min,
+                   struct rng *rng)
 {
     const char *family = swarm_choose(s, s->families, "workload", true, rng);
-    json_t *draft = swarm_empty_draft(s, family, swarm_draw_nodes(s, rng));
+    json_t *draft =
+        swarm_empty_draft(s, family, swarm_draw_nodes(s, nodes_min, rng));
     json_t *scenario = json_object_get(draft, "scenario");
     json_t *workload = json_object_get(scenario, "workload");
 
     swarm_draw_rate(s, workload, heavy, rng);
     swarm_vary_workload(s, workload, s->table, 0.5, rng);
-    swarm_draw_knobs(s, scenario, rng);
+    swarm_draw_knobs(s, draft, SWARM_DRAWN, rng);
     if ((s->subject->provider->traits & NODE_SWITCHED) != 0 &&
         rng_chance(rng, 0.33))
         json_object_set_new(
@@ -508,7 +576,7 @@ swarm_draw_independent(const struct swarm *s, struct rng *rng)
 {
     /* Some bugs need contention, and faults would only thin it out. */
     bool calm = json_object_size(s->kinds) == 0 || rng_chance(rng, 0.07);
-    json_t *draft = swarm_draw_setting(s, calm || rng_chance(rng, 0.2), rng);
+    json_t *draft = swarm_draw_setting(s, calm || rng_chance(rng, 0.2), 1, rng);
     int64_t active_ms = swarm_draw_active_ms(s, 5, 12, rng);
 
     swarm_set_window(draft, active_ms);
@@ -521,13 +589,17 @@ swarm_draw_independent(const struct swarm *s, struct rng *rng)
     }
     if (!calm)
         swarm_add_faults(s, draft, active_ms, rng);
+    if (!calm && rng_chance(rng, 0.25))
+        swarm_add_fault(
+            s, draft, rng_chance(rng, 0.5) ? "silence" : "burst",
+            swarm_fill(s, json_object_get(s->table, "load_changes"), rng), rng);
     return draft;
 }
 
 static json_t *
-swarm_draw_sequential(const struct swarm *s, struct rng *rng)
+swarm_draw_sequential(const struct swarm *s, bool composed, struct rng *rng)
 {
-    json_t *draft = swarm_draw_setting(s, rng_chance(rng, 0.15), rng);
+    json_t *draft = swarm_draw_setting(s, rng_chance(rng, 0.15), 3, rng);
     /* The sequences should outlast what a trial costs without them. */
     int64_t active_ms = swarm_draw_active_ms(s, 5, 16, rng) +
                         s->calibration.overhead_ns / NS_PER_MS;
@@ -535,7 +607,27 @@ swarm_draw_sequential(const struct swarm *s, struct rng *rng)
     swarm_vary_workload(s, json_get_path(draft, "scenario", "workload"),
                         s->sequences, 0.8, rng);
     swarm_set_window(draft, SWARM_SEQUENCES_MAX_MS);
-    swarm_set_window(draft, sequences_add(s, draft, active_ms, rng));
+    swarm_set_window(draft, sequences_add(s, draft, active_ms, composed, rng));
+    return draft;
+}
+
+json_t *
+swarm_draw_walk(const struct swarm *s, enum swarm_setting setting,
+                struct rng *rng)
+{
+    json_t *draft =
+        setting == SWARM_DRAWN
+            ? swarm_draw_setting(s, false, 1, rng)
+            : swarm_empty_draft(
+                  s, json_object_iter_key(json_object_iter(s->families)),
+                  (unsigned)s->subject->target.node_count);
+    json_t *workload = json_get_path(draft, "scenario", "workload");
+
+    if (setting == SWARM_DRAWN)
+        return draft;
+    swarm_draw_rate(s, workload, false, rng);
+    swarm_vary_workload(s, workload, json_object_get(s->table, "walk"), 1, rng);
+    swarm_draw_knobs(s, draft, setting, rng);
     return draft;
 }
 
@@ -554,18 +646,27 @@ swarm_draw_control(const struct swarm *s, const char *family, struct rng *rng)
     return draft;
 }
 
+enum swarm_sort { SWARM_INDEPENDENT, SWARM_LISTED, SWARM_COMPOSED };
+
 static json_t *
-swarm_draw_valid(const struct swarm *s,
-                 json_t *(*draw)(const struct swarm *, struct rng *),
-                 struct rng *rng, struct error *err)
+swarm_draw_valid(const struct swarm *s, enum swarm_sort sort, struct rng *rng,
+                 struct error *err)
 {
     struct error why = {0};
 
     for (unsigned i = 0; i < SWARM_TRIES; i++) {
-        json_auto_t *draft = draw(s, rng);
+        json_auto_t *draft =
+            sort == SWARM_INDEPENDENT
+                ? swarm_draw_independent(s, rng)
+                : swarm_draw_sequential(s, sort == SWARM_COMPOSED, rng);
 
         why = (struct error){0};
-        if (swarm_check(s, draft, &why) == 0)
+        /* Perhaps no sequence has the kinds of this hunt. */
+        if (sort != SWARM_INDEPENDENT &&
+            json_array_size(
+                json_get_path(draft, "scenario", "nemesis", "faults")) == 0)
+            sort = SWARM_INDEPENDENT;
+        else if (swarm_check(s, draft, &why) == 0)
             return TAKE(draft);
     }
     error_set(err, ERROR_CONFIG, "no trial can be planned: %s", why.text);
@@ -575,17 +676,17 @@ swarm_draw_valid(const struct swarm *s,
 json_t *
 swarm_draw(const struct swarm *s, struct rng *rng, struct error *err)
 {
-    return swarm_draw_valid(s, swarm_draw_independent, rng, err);
+    return swarm_draw_valid(s, SWARM_INDEPENDENT, rng, err);
 }
 
 json_t *
 swarm_draw_sequences(const struct swarm *s, struct rng *rng, struct error *err)
 {
-    json_t *draft = swarm_draw_valid(s, swarm_draw_sequential, rng, err);
+    return swarm_draw_valid(s, SWARM_LISTED, rng, err);
+}
 
-    if (draft == NULL || json_array_size(json_get_path(
-                             draft, "scenario", "nemesis", "faults")) > 0)
-        return draft;
-    json_decref(draft); /* no sequence has the kinds of this hunt */
-    return swarm_draw(s, rng, err);
+json_t *
+swarm_draw_moves(const struct swarm *s, struct rng *rng, struct error *err)
+{
+    return swarm_draw_valid(s, SWARM_COMPOSED, rng, err);
 }

@@ -22,12 +22,17 @@
 struct swarm {
     const struct subject *subject;
     struct calibration calibration;
-    json_t *table, *sequences;
+    json_t *table, *sequences, *moves;
     json_t *kinds, *families; /* those that are enabled and possible, by name */
     json_t *targets;          /* the possible ones */
     json_t *extra;            /* keys that every scenario gets */
     json_t *features;         /* {NAME: [trials, those with a finding]} */
+    /* Borrowed, or NULL: {FEATURE: {"trials", "fruitful": with new events}},
+     * and {SIZE: whether the system runs on so many nodes}. */
+    json_t *yields, *sizes;
     bool vary_nodes;
+    bool can_walk;    /* the nodes show their file operations */
+    bool whole_walk;  /* with all faults that the system tolerates */
     bool first_start; /* faults may hit the first start of a daemon */
 };
 
@@ -44,9 +49,21 @@ bool swarm_lists(const char *list, const char *name);
 
 /* Returns a draft that swarm_check() accepts, or NULL and the last reason. */
 json_t *swarm_draw(const struct swarm *s, struct rng *rng, struct error *err);
-/* The same, with the next fault sequences in place of independent faults. */
+/* The same, with fault sequences in place of independent faults: the next ones
+ * of the table, or composed ones. */
 json_t *swarm_draw_sequences(const struct swarm *s, struct rng *rng,
                              struct error *err);
+json_t *swarm_draw_moves(const struct swarm *s, struct rng *rng,
+                         struct error *err);
+
+enum swarm_setting {
+    SWARM_SMALL, /* the first workload, and the least value of each knob */
+    SWARM_DEFAULT,
+    SWARM_DRAWN,
+};
+/* Returns a draft without faults and window, for a crash walk. */
+json_t *swarm_draw_walk(const struct swarm *s, enum swarm_setting setting,
+                        struct rng *rng);
 /* Returns a draft of this workload under heavy load, without faults. */
 json_t *swarm_draw_control(const struct swarm *s, const char *family,
                            struct rng *rng);
@@ -76,6 +93,10 @@ int64_t swarm_ms(const json_t *object, const char *key); /* and back */
 
 /* Counts the draft's features. */
 void swarm_record(struct swarm *s, const json_t *draft, bool found);
+/* Counts whether the draft's knob values and episode have led to new events. */
+void swarm_record_yield(struct swarm *s, const json_t *draft, bool fruitful);
+/* Returns the estimated chance of that. */
+double swarm_yield(const struct swarm *s, const char *feature);
 /* Returns how many counted drafts had the feature. */
 double swarm_trials(const struct swarm *s, const char *feature);
 /* Returns 1, or less for a feature whose trials had findings. */

@@ -16,4 +16,13 @@ tally_add(json_t *object, const char *key, int64_t count)
     return sum;
 }
 
+/* Returns the object under the key, which it adds if necessary. */
+static inline json_t *
+tally_row(json_t *object, const char *key)
+{
+    if (!json_is_object(json_object_get(object, key)))
+        json_object_set_new(object, key, json_object());
+    return json_object_get(object, key);
+}
+
 #endif

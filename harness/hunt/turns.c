@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Which trial comes next: a retry, a control, or one of the three searches. */
+/* Which trial comes next: a retry, a control, the crash walk or a search. */
 #include "config.h"
 
 #include <string.h>
@@ -10,8 +10,11 @@
 #define HUNT_FIT_TRIES 12
 /* Trials that are drawn blind before the catalogue is used. */
 #define HUNT_BLIND_TRIALS 2
-/* Sequences, independent faults and aimed faults take these turns. */
-#define HUNT_TURNS "sisaasaiasa"
+/* Listed sequences, independent faults, moves and aimed faults take these
+ * turns. */
+#define HUNT_TURNS "sismasiamsa"
+/* One draft in so many is a control: in a row they can take a whole budget. */
+#define HUNT_CONTROL_TURN 4
 
 /* Many bugs need no fault, so each workload runs once without any. */
 static json_t *
@@ -37,7 +40,7 @@ hunt_next_control(struct hunt *h)
 }
 
 static json_t *
-hunt_next_draft(struct hunt *h)
+hunt_next_draft(struct hunt *h, int64_t left_ns)
 {
     const char *strategy =
         json_get_text(json_object_get(h->state, "options"), "strategy");
@@ -48,9 +51,11 @@ hunt_next_draft(struct hunt *h)
         draft = swarm_adopt(&h->swarm, json_array_get(h->retries, 0));
         json_array_remove(h->retries, 0);
     }
-    /* Controls get every other turn: in a row they can take a whole budget. */
-    if (draft == NULL && h->drafts++ % 2 == 0)
+    if (draft == NULL && h->drafts++ % HUNT_CONTROL_TURN == 0)
         draft = hunt_next_control(h);
+    if (draft == NULL &&
+        (h->swarm.whole_walk || strcmp(strategy, "swarm") != 0))
+        draft = hunt_walk_next(h, left_ns);
     if (draft != NULL)
         return draft;
     turn = strcmp(strategy, "swarm") == 0
@@ -58,6 +63,8 @@ hunt_next_draft(struct hunt *h)
                : HUNT_TURNS[h->turn++ % (sizeof(HUNT_TURNS) - 1)];
     if (turn == 's')
         return swarm_draw_sequences(&h->swarm, &h->rng, &h->pool.failure);
+    if (turn == 'm')
+        return swarm_draw_moves(&h->swarm, &h->rng, &h->pool.failure);
     if (turn == 'a' &&
         json_get_int(h->catalogue, "trials") >= HUNT_BLIND_TRIALS)
         draft = catalogue_aim(h->catalogue, &h->swarm, &h->rng);
@@ -69,7 +76,7 @@ json_t *
 hunt_next_fitting_draft(struct hunt *h, int64_t left_ns)
 {
     for (unsigned i = 0; i < HUNT_FIT_TRIES; i++) {
-        json_auto_t *draft = hunt_next_draft(h);
+        json_auto_t *draft = hunt_next_draft(h, left_ns);
         int64_t ms = swarm_ms(json_object_get(draft, "scenario"), "window");
 
         if (draft == NULL ||

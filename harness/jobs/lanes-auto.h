@@ -13,6 +13,7 @@
 
 #include "base/error.h"
 #include "base/host-load.h"
+#include "harness/jobs/foreign-cpu.h"
 
 /* Three machines each: a large host. */
 #define LANES_MAX 64
@@ -26,6 +27,12 @@ struct lanes_auto {
     bool greedy;
     unsigned allowed;
     unsigned running_sum, tick_count; /* of this interval */
+    /* If greedy: decaying sums of the lanes' own CPUs and of their number, and
+     * what limits them: "cpu", "other programs", "memory", "disk", "maximum".
+     */
+    struct foreign_cpu foreign;
+    double own_cpus, own_lanes;
+    const char *limit;
 };
 
 /* Parses "auto" or a number from 1 to LANES_MAX. CONFIG errors. */
@@ -50,5 +57,8 @@ lanes_auto_may_start(const struct lanes_auto *l, unsigned running)
 /* The rule: the lanes allowed after an interval with 'running' on average. */
 unsigned lanes_auto_decide(const struct lanes_auto *l,
                            const struct host_load *load, double running);
+/* The rule if it is greedy; it also reads l->foreign. */
+unsigned lanes_auto_fill(struct lanes_auto *l, const struct host_load *load,
+                         double running);
 
 #endif

@@ -45,6 +45,7 @@ pool_open(struct pool *p, const char *dir, struct error *err)
 void
 pool_release(struct pool *p)
 {
+    map_release(&p->governor.foreign.ticks);
     ledger_release(&p->ledger);
     cleanup_close_p(&p->lock_fd);
     free(p->dir);

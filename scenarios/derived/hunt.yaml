@@ -11,14 +11,16 @@ kinds:
   kill: {class: crash, weight: 12, targets: [primary, primary, one-backup, backups, all], entry: {fault: kill}}
   stop: {class: crash, weight: 2, entry: {fault: stop, timeout: 60s}}
   pause: {class: pause, weight: 7, targets: [primary, primary, backups], entry: {fault: pause}}
-  isolate: {class: partition, weight: 14, targets: [primary], entry: {fault: net-drop}, fallback: {fault: partition}}
+  isolate: {class: partition, weight: 14, min_nodes: 2, targets: [primary], entry: {fault: net-drop}, fallback: {fault: partition}}
   one-way:
+    min_nodes: 2
     class: partition
     weight: 5
     targets: [primary]
     entry: {fault: net-drop, direction: [in, out]}
     fallback: {fault: partition, shape: one_way, direction: [in, out]}
   split:
+    min_nodes: 2
     class: partition
     weight: 4
     entry: {fault: net-drop, target: all, shape: [halves, bridge, majorities-ring, majority, random]}
@@ -39,17 +41,20 @@ kinds:
       - {fault: clock-freeze}
       - {fault: clock-strobe}
   delay:
+    min_nodes: 2
     class: network
     weight: 4
     entry: {fault: net-delay, direction: [both, in, out], delay: {T: [0.1, 3], min: 50, max: 2000}}
     fallback: {fault: netem, delay: {T: [0.1, 3], min: 50, max: 2000}}
   flaky:
+    min_nodes: 2
     class: network
     weight: 2
     entry: [{fault: net-loss, loss: [0.1, 0.3, 0.6]}, {fault: net-reorder, reorder: 0.3}, {fault: net-duplicate, duplicate: 0.3}]
     fallback: {fault: netem, loss: [0.1, 0.3, 0.6]}
-  hold: {class: partition, weight: 5, targets: [primary], entry: {fault: net-hold, direction: [both, in, out, out], connections: [all, open]}}
-  reset: {class: network, weight: 2, entry: [{fault: net-reset}, {fault: net-drop-next, count: [1, 3]}]}
+  hold: {class: partition, weight: 5, min_nodes: 2, targets: [primary], entry: {fault: net-hold, direction: [both, in, out, out], connections: [all, open], frames: [all, data]}}
+  client-cut: {class: partition, weight: 2, except: [lock], targets: [primary, one], entry: {fault: net-drop, links: clients}}
+  reset: {class: network, weight: 2, min_nodes: 2, entry: [{fault: net-reset}, {fault: net-drop-next, count: [1, 3]}]}
   lost-response: {class: network, weight: 2, entry: {fault: net-drop-response, loss: [0.1, 0.4], then: [reset, silence]}}
   slow-disk:
     class: disk
@@ -57,11 +62,35 @@ kinds:
     entry: [{fault: disk-stall}, {fault: disk-slow, delay: {T: [0.02, 0.5], min: 10, max: 5000}}]
     fallback: {fault: fs-freeze}
   slow-io: {class: disk, weight: 2, entry: {fault: io-delay}}
-  member-replace: {class: membership, weight: 2, alone: true, entry: {fault: member-replace, target: [one, primary]}}
+  member-replace: {class: membership, weight: 2, alone: true, min_nodes: 3, entry: {fault: member-replace, target: [one, primary]}}
   upgrade: {class: upgrade, weight: 3, alone: true, entry: {fault: upgrade, target: [one, primary]}}
   disk-error: {class: disk-errors, weight: 4, entry: [{fault: disk-error, target: one, kind: [write, flush]}, {fault: disk-fill, target: one}]}
   io-error: {class: disk-errors, weight: 4, entry: {fault: io-error, error: [EIO, ENOSPC]}}
   corrupt: {class: corruption, weight: 4, entry: {fault: [file-truncate, file-flip], target: one}}
+
+# Changes of the load, which sequences use like kinds. A quarter of the swarm's trials
+# has one of the 'load_changes'.
+loads:
+  silence: {entry: {fault: load, rate: none}}
+  burst: {entry: {fault: load, rate: max}}
+load_changes:
+  duration: {T: [0.3, 2]}
+  on:
+    - {event: ok, every: [10, 40, 150], cooldown: {T: [3, 4]}, limit: 4}
+    - {event: unknown, cooldown: {T: [3, 4]}, limit: 4}
+    - {status: [primary, reachable, unreachable], cooldown: {T: [3, 4]}, limit: 4}
+
+# The weights of cluster sizes, in the order in which the hunt tries whether the system
+# runs on them. The system's usual size has the weight 'usual'.
+sizes: {usual: 60, '5': 10, '1': 6, '2': 3, '4': 3, '7': 1, '6': 1}
+
+# A crash walk needs writes, and clients that do not wait for a crashed node.
+walk:
+  workload:
+    - {clients: 12}
+    - {reader_percent: 10}
+    - {weights: {read: 20, write: 70, cas: 10}}
+    - {attempt_timeout_ms: {T: [1, 1], min: 500, max: 5000, unit: number}}
 
 # The targets of any kind; those named twice are twice as likely.
 targets: [primary, primary, one, one, one-backup, one-backup, backups, backups,

@@ -120,6 +120,15 @@ sequences:
         then: {status: primary, after: {T: [0.002, 0.6]}, limit: 4}
         duration: {T: [2, 3]}
         until: {status: primary}
+  # Figure 8 of the Raft paper: the third primary replicates only entries of an old term.
+  old-term-commit:
+    length: 10
+    steps:
+      - {kinds: [delay], target: all, direction: out, delay: {T: [0.05, 0.06], min: 50, max: 2000}, duration: {T: [4, 4]}, until: {fault: b}}
+      - {kinds: [isolate], label: a, target: primary, duration: {T: [4, 4]}, until: {fault: b}}
+      - {kinds: [isolate], label: b, target: event, on: {fault: a}, then: {status: primary}, duration: {T: [6, 6]}, until: {fault: c}}
+      - {kinds: [silence], on: {fault: b, after: {T: [0.2, 0.4]}}, duration: {T: [5, 5]}, until: {fault: c}}
+      - {kinds: [isolate], label: c, target: event, on: {fault: b}, then: {status: primary, after: {T: [0.3, 0.6]}}, duration: {T: [3, 3]}}
   # Election safety: a voter restarts, and a second candidate asks in that term.
   voter-restarts:
     length: 6.5

@@ -1,0 +1,268 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The crash walk of a hunt. A trial runs one leg: an episode in one setting. It
+ * skips the points that the round has visited, so lanes and later hunts share
+ * the work. The first round has each episode with small knob values, then with
+ * the defaults. Later rounds visit all points again, with other crashes and in
+ * drawn settings. The catalogue has the state:
+ *
+ *   {"round": N, "legs": {LEG: {"tries": N, "done", "fruitful"}},
+ *    "points": {NAME: {"round": 1 + that of its last visit, "survived",
+ *                      "failed": a violation followed it, "earlier": in a
+ * former hunt}}}
+ */
+#include "config.h"
+
+#include <math.h>
+#include <sys/param.h>
+
+#include "artifacts/bundle.h"
+#include "harness/hunt/hunt-internal.h"
+#include "harness/run/walk.h"
+
+#define ROUNDS_POINTS_MAX 4000
+#define ROUNDS_CRASHES_MAX 100 /* of a trial, by each fault */
+#define ROUNDS_TRIES_MAX 4
+/* The walk's share of the lanes' time, in a hunt's first round and later. */
+#define ROUNDS_FIRST_SHARE 0.5
+#define ROUNDS_LATER_SHARE 0.25
+/* A trial's window beyond its episode's own patience, in failover times. */
+#define ROUNDS_WINDOW_STEPS 40
+#define ROUNDS_WINDOW_MIN_MS 6000
+
+static json_t *
+rounds_part(const struct hunt *h, const char *name)
+{
+    return tally_row(tally_row(h->catalogue, "walk"), name);
+}
+
+static int64_t
+rounds_current(const struct hunt *h)
+{
+    return json_get_int(json_object_get(h->catalogue, "walk"), "round");
+}
+
+static struct walk_spec
+rounds_spec(const struct hunt *h, const json_t *draft)
+{
+    return (struct walk_spec){
+        .system = h->subject.system,
+        .node_count =
+            (unsigned)json_get_int(json_object_get(draft, "scenario"), "nodes"),
+        .workload = json_get_text(draft, "family"),
+        .failover_ns = calibration_step_ns(&h->swarm.calibration),
+        .kinds = h->swarm.whole_walk ? NULL : h->swarm.kinds,
+        .round = (unsigned)rounds_current(h),
+        .limit = ROUNDS_CRASHES_MAX};
+}
+
+/* Counts the lanes that run this leg; NULL: any. */
+static unsigned
+rounds_running(const struct hunt *h, const char *leg)
+{
+    unsigned count = 0;
+
+    for (const struct lane *l = h->pool.lanes; l < h->pool.lanes + LANES_MAX;
+         l++)
+        count += l->trial != NULL && json_object_get(l->ctx, "leg") != NULL &&
+                 (leg == NULL || json_get_is(l->ctx, "leg", leg));
+    return count;
+}
+
+/* A further length is tried if the one before it has led to new points. */
+static bool
+rounds_wants(const struct hunt *h, const json_t *episode,
+             enum swarm_setting setting)
+{
+    const char *shorter = json_get_string(episode, "extends");
+    CLEANUP_FREE char *leg = NULL;
+
+    if (shorter == NULL)
+        return !json_get_bool(episode, "opt_in") || h->swarm.first_start;
+    leg = xasprintf("%s %d", shorter, setting);
+    return json_is_true(json_get_path(rounds_part(h, "legs"), leg, "fruitful"));
+}
+
+/* Points of other episodes cannot come, but all are few enough to list. */
+static json_t *
+rounds_skipped(const struct hunt *h)
+{
+    json_t *names = json_array(), *point;
+    const char *name;
+
+    json_object_foreach (rounds_part(h, "points"), name, point) {
+        if (json_get_int(point, "round") > rounds_current(h) ||
+            json_get_bool(point, "failed"))
+            json_array_append_new(names, json_string(name));
+    }
+    return names;
+}
+
+/* Returns a draft of the setting's open leg with the fewest tries, or NULL. */
+static json_t *
+rounds_draft(struct hunt *h, enum swarm_setting setting, int64_t left_ms)
+{
+    json_auto_t *draft = swarm_draw_walk(&h->swarm, setting, &h->rng);
+    const struct walk_spec spec = rounds_spec(h, draft);
+    struct error ignored = {0};
+    json_auto_t *episodes = walk_episodes(&spec, &ignored);
+    json_t *scenario = json_object_get(draft, "scenario"), *episode;
+    int64_t fewest = ROUNDS_TRIES_MAX, window_ms;
+    const char *name, *best = NULL;
+
+    h->swarm.can_walk = episodes != NULL;
+    if (setting == SWARM_DEFAULT &&
+        json_array_size(json_object_get(draft, "choices")) == 0)
+        return NULL;
+    json_object_foreach (episodes, name, episode) {
+        CLEANUP_FREE char *leg = xasprintf("%s %d", name, setting);
+        const json_t *state = json_object_get(rounds_part(h, "legs"), leg);
+
+        if (json_get_bool(state, "done") ||
+            json_get_int(state, "tries") >= fewest ||
+            rounds_running(h, leg) > 0 || !rounds_wants(h, episode, setting))
+            continue;
+        fewest = json_get_int(state, "tries");
+        best = name;
+        json_object_set_new(draft, "leg", json_string(leg));
+    }
+    if (best == NULL)
+        return NULL;
+    window_ms = json_get_int(json_object_get(episodes, best), "patience_ms") +
+                ROUNDS_WINDOW_STEPS * spec.failover_ns / NS_PER_MS;
+    json_object_del(scenario, "liveness");
+    json_object_update_new(
+        scenario, json_pack("{s:o, s:o, s:o}", "window",
+                            swarm_duration(MIN(window_ms, left_ms)), "nemesis",
+                            walk_schedule(&spec, best, &ignored),
+                            "skip_crash_points", rounds_skipped(h)));
+    json_object_update_new(draft, json_pack("{s:s, s:i}", "episode", best,
+                                            "round", (int)spec.round));
+    return TAKE(draft);
+}
+
+static double
+rounds_share(const struct hunt *h)
+{
+    if (json_object_size(h->swarm.kinds) == 0)
+        return 1;
+    return h->rounds == 0 ? ROUNDS_FIRST_SHARE : ROUNDS_LATER_SHARE;
+}
+
+void
+hunt_walk_tick(struct hunt *h)
+{
+    h->walk_debt +=
+        rounds_running(h, NULL) - rounds_share(h) * pool_busy(&h->pool);
+}
+
+json_t *
+hunt_walk_next(struct hunt *h, int64_t left_ns)
+{
+    int64_t left_ms = (left_ns - h->swarm.calibration.overhead_ns) / NS_PER_MS;
+    double lanes = rounds_share(h) * h->pool.allowed;
+    json_t *draft = NULL;
+
+    if (left_ms < ROUNDS_WINDOW_MIN_MS ||
+        rounds_running(h, NULL) >=
+            (h->walk_debt > 0 ? floor(lanes) : ceil(lanes)))
+        return NULL;
+    for (unsigned i = 0; i < 2 && h->swarm.can_walk; i++) {
+        bool first = rounds_current(h) == 0;
+
+        draft = rounds_draft(h, first ? SWARM_SMALL : SWARM_DRAWN, left_ms);
+        if (draft == NULL && first)
+            draft = rounds_draft(h, SWARM_DEFAULT, left_ms);
+        if (draft != NULL || !h->swarm.can_walk ||
+            (first && rounds_running(h, NULL) > 0))
+            break;
+        tally_add(json_object_get(h->catalogue, "walk"), "round", 1);
+        json_object_clear(rounds_part(h, "legs"));
+        h->rounds++;
+    }
+    return draft;
+}
+
+unsigned
+hunt_walk_learn(struct hunt *h, const json_t *draft, const char *bundle,
+                bool violated)
+{
+    CLEANUP_FREE char *path =
+        xasprintf("%s/" BUNDLE_CRASH_POINTS, bundle == NULL ? "" : bundle);
+    json_auto_t *walk = json_load_file(path, 0, NULL);
+    json_t *points = rounds_part(h, "points"), *seen, *leg;
+    size_t before = json_object_size(points);
+    const char *name, *state;
+
+    json_object_foreach (json_object_get(walk, "points"), name, seen) {
+        json_t *point = json_object_size(points) < ROUNDS_POINTS_MAX
+                            ? tally_row(points, name)
+                            : json_object_get(points, name);
+
+        if (json_object_get(seen, "node") == NULL)
+            continue;
+        tally_add(h->state, "aimed_faults", 1);
+        json_object_set_new(
+            point, "round",
+            json_integer(MAX(json_get_int(point, "round"),
+                             json_get_int(draft, "round") + 1)));
+        if (json_get_bool(walk, "survived"))
+            json_object_update_new(point, json_pack("{s:b, s:b}", "survived",
+                                                    true, "earlier", false));
+        else if (violated && !json_get_bool(seen, "recovered"))
+            json_object_set(point, "failed", json_true());
+    }
+    leg = json_get_int(draft, "round") == rounds_current(h)
+              ? tally_row(rounds_part(h, "legs"), json_get_string(draft, "leg"))
+              : NULL;
+    state = json_get_text(json_object_get(walk, "episodes"),
+                          json_get_text(draft, "episode"));
+    tally_add(leg, "tries", 1);
+    if (strcmp(state, "finished") == 0 || strcmp(state, "not injected") == 0)
+        json_object_set(leg, "done", json_true());
+    if (json_object_size(points) > before)
+        json_object_set(leg, "fruitful", json_true());
+    /* A system without files has no crash points. */
+    if (json_object_size(points) == 0 && json_get_bool(walk, "survived") &&
+        h->rounds > 0)
+        h->swarm.can_walk = false;
+    return (unsigned)(json_object_size(points) - before);
+}
+
+void
+hunt_walk_inherit(struct hunt *h)
+{
+    const char *name;
+    json_t *point;
+
+    json_object_foreach (rounds_part(h, "points"), name, point) {
+        if (json_get_bool(point, "failed"))
+            json_object_clear(point);
+        json_object_set(point, "earlier", json_true());
+    }
+}
+
+void
+hunt_walk_summarize(struct hunt *h)
+{
+    json_t *sums =
+               json_pack("{s:I, s:i, s:i, s:i, s:i, s:[]}", "round",
+                         (json_int_t)rounds_current(h) + 1, "seen", 0,
+                         "visited", 0, "survived", 0, "earlier", 0, "failed"),
+           *point;
+    const char *name;
+
+    json_object_foreach (rounds_part(h, "points"), name, point) {
+        bool failed = json_get_bool(point, "failed");
+        bool survived = json_get_bool(point, "survived") && !failed;
+
+        tally_add(sums, "seen", 1);
+        tally_add(sums, "visited", json_get_int(point, "round") > 0);
+        tally_add(sums, "survived", survived);
+        tally_add(sums, "earlier", survived && json_get_bool(point, "earlier"));
+        if (failed)
+            json_array_append_new(json_object_get(sums, "failed"),
+                                  json_string(name));
+    }
+    json_object_set_new(h->state, "crash_points", sums);
+}
