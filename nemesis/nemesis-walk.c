@@ -24,6 +24,7 @@
 #include "harness/datafs/board.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/nemesis-internal.h"
+#include "nemesis/node/daemon.h"
 
 #define WALK_POINTS_MAX 4096
 #define WALK_POLL_NS (100 * NS_PER_MS)
@@ -43,7 +44,7 @@ struct walk_node {
 
 struct nemesis_walk {
     json_t *points, *episodes;
-    json_t *skipped; /* {NAME: true} */
+    json_t *skipped; /* {name or operation of a point: true} */
     struct walk_node nodes[NODE_COUNT_MAX];
     node_set members; /* have been primary or backup */
     bool over;
@@ -155,10 +156,12 @@ nemesis_walk_offer(struct nemesis *n, const json_t *spec, unsigned node,
     const struct role *role = layout_role(&n->world.system->layout, node);
     const char *state = walk_state(n, node);
     int64_t crashes_max = json_get_int(w->spec, "crashes");
+    CLEANUP_FREE char *operation =
+        xasprintf("%s%s%s", call, role == NULL ? "" : " on ",
+                  role == NULL ? "" : role->name);
     /* Episodes such as "absence/500" and "absence/8000" share their points. */
-    CLEANUP_FREE char *name = xasprintf(
-        "%.*s%s%s: %s", (int)strcspn(state, "/"), state,
-        role == NULL ? "" : " of ", role == NULL ? "" : role->name, call);
+    CLEANUP_FREE char *name =
+        xasprintf("%.*s: %s", (int)strcspn(state, "/"), state, operation);
     void *point;
 
     if (w->over || w->nodes[node].dying || w->nodes[node].claimed != NULL ||
@@ -166,17 +169,19 @@ nemesis_walk_offer(struct nemesis *n, const json_t *spec, unsigned node,
         (crashes_max > 0 &&
          (w->crashes >= crashes_max || !node_set_has(w->inside, node))) ||
         json_object_get(w->skipped, name) != NULL ||
+        json_object_get(w->skipped, operation) != NULL ||
         !log_line_matches(json_get_text(spec, "crash_point"), name,
                           strlen(name)))
         return NULL;
     if (json_object_get(w->points, name) == NULL &&
         json_object_size(w->points) < WALK_POINTS_MAX)
-        json_object_set_new(w->points, name, json_object());
+        json_object_set_new(w->points, name,
+                            json_pack("{s:s}", "operation", operation));
     point = json_object_iter_at(w->points, name);
     for (unsigned i = 0; i < NODE_COUNT_MAX; i++)
         if (w->nodes[i].claimed == json_object_iter_value(point))
             return NULL;
-    return json_object_size(json_object_iter_value(point)) == 0
+    return json_object_get(json_object_iter_value(point), "node") == NULL
                ? json_object_iter_key(point)
                : NULL;
 }
@@ -362,12 +367,30 @@ walk_look(struct nemesis *n, const struct target_view *view, int64_t now_ns)
     return walk_next(n);
 }
 
+/* Whether one of these nodes has a daemon that will not run again. */
+static bool
+walk_has_lost(struct nemesis *n, node_set nodes)
+{
+    for (unsigned i = 0; i < n->world.cluster->node_count; i++) {
+        const struct system_node node = world_node(&n->world, i);
+        struct process_id now = {0};
+        struct error ignored = {0};
+
+        if (node_set_has(nodes, i) && node.system->process != NULL &&
+            node.system->process->look(&node, &now, &ignored) == 0 &&
+            now.pid == 0)
+            return !system_may_restart(n->world.system);
+    }
+    return false;
+}
+
 int64_t
 nemesis_walk_tick(struct nemesis *n)
 {
     struct trigger_event e = {.source = &trigger_source_episode};
     int64_t now_ns = nemesis_now_ns(n);
     struct target_view view;
+    bool lost;
 
     if (n->walk == NULL || n->walk->over ||
         n->active_count + n->pending_count > 0 ||
@@ -378,8 +401,11 @@ nemesis_walk_tick(struct nemesis *n)
     if (!view_polls(n->world.view))
         view_look(n->world.view);
     view_get(n->world.view, &view);
+    lost = walk_has_lost(n, view.silent & n->walk->members);
     pthread_mutex_lock(&n->lock);
-    if (n->shot_count == 0)
+    if (lost)
+        walk_end(n);
+    else if (n->shot_count == 0)
         e.name = walk_look(n, &view, now_ns);
     pthread_mutex_unlock(&n->lock);
     if (e.name != NULL)

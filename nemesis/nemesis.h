@@ -59,7 +59,8 @@ struct nemesis_options {
     /* The window opens with nemesis_open_window(). Until then only triggers on
      * the first start fire. */
     bool early;
-    const json_t *skipped_points; /* names of crash points; or NULL */
+    const json_t
+        *skipped_points; /* names or operations of crash points; or NULL */
     /* What came of a fault of the plan, for people, as soon as that is known:
      * "7 kill n2 (primary): confirmed".  One thread at a time.  NULL: none. */
     void (*marked)(void *ctx, const char *text);

@@ -210,8 +210,9 @@ exits_excused(const struct table *t, const struct remark *ended,
     if ((!reported || crash_blames_disk(log)) &&
         host_was_full(t, ended->time_ns, ended, why))
         return true;
-    /* SIGBUS is how a write to a mapped file fails. */
-    if (signo == SIGBUS || (reported && !text_names_outage(text)) ||
+    /* SIGBUS is how a write to a mapped file fails. A FATAL line gives the
+     * reason of an exit, also if it is no crash report. */
+    if (signo == SIGBUS || (log != NULL && !text_names_outage(text)) ||
         (!text_names_timing(text) && exits_recurs(t, ended)))
         return false;
     return host_starved_exit(t, ended->time_ns, reported, why);

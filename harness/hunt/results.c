@@ -137,7 +137,7 @@ hunt_count_trial(struct hunt *h, const struct ledger_trial *t, json_t *draft)
     hunt_add_findings(h, t, manifest, draft);
     tally_add(h->state, "aimed_faults",
               catalogue_count_hits(h->catalogue, draft, t->bundle, manifest));
-    new_count = hunt_walk_learn(h, draft, t->bundle, found);
+    new_count = hunt_walk_learn(h, draft, t->bundle);
     if (whole && status != STATUS_PASSED && status != STATUS_VIOLATION) {
         hunt_add_problem(h, run_status_name(status), hunt_reason_of(t, status),
                          manifest == NULL || hunt_place_of(h, t->bundle) != NULL

@@ -2,14 +2,15 @@
 /*
  * The crash walk of a hunt. A trial runs one leg: an episode in one setting. It
  * skips the points that the round has visited, so lanes and later hunts share
- * the work. The first round has each episode with small knob values, then with
- * the defaults. Later rounds visit all points again, with other crashes and in
+ * the work. The first round passes over the episodes three times (enum
+ * rounds_pass). Later rounds visit all points again, with other crashes and in
  * drawn settings. The catalogue has the state:
  *
  *   {"round": N, "legs": {LEG: {"tries": N, "done", "fruitful"}},
- *    "points": {NAME: {"round": 1 + that of its last visit, "survived",
- *                      "failed": a violation followed it, "earlier": in a
- * former hunt}}}
+ *    "points": {NAME: {"operation", "round": 1 + that of its last visit,
+ *                      "survived",
+ *                      "failed": its node did not recover,
+ *                      "earlier": only a former hunt has survived it}}}
  */
 #include "config.h"
 
@@ -29,6 +30,15 @@
 /* A trial's window beyond its episode's own patience, in failover times. */
 #define ROUNDS_WINDOW_STEPS 40
 #define ROUNDS_WINDOW_MIN_MS 6000
+
+enum rounds_pass {
+    /* Small knob values, and only operations that no episode has visited. Most
+     * of an episode's points are routine, and would delay the rare ones. */
+    ROUNDS_NOVEL,
+    ROUNDS_SMALL,
+    ROUNDS_DEFAULT,
+    ROUNDS_DRAWN, /* the only pass of later rounds */
+};
 
 static json_t *
 rounds_part(const struct hunt *h, const char *name)
@@ -50,6 +60,9 @@ rounds_spec(const struct hunt *h, const json_t *draft)
         .node_count =
             (unsigned)json_get_int(json_object_get(draft, "scenario"), "nodes"),
         .workload = json_get_text(draft, "family"),
+        .deletes = h->subject.system->deletes &&
+                   json_number_value(json_get_path(
+                       draft, "scenario", "workload", "weights", "delete")) > 0,
         .failover_ns = calibration_step_ns(&h->swarm.calibration),
         .kinds = h->swarm.whole_walk ? NULL : h->swarm.kinds,
         .round = (unsigned)rounds_current(h),
@@ -71,38 +84,43 @@ rounds_running(const struct hunt *h, const char *leg)
 
 /* A further length is tried if the one before it has led to new points. */
 static bool
-rounds_wants(const struct hunt *h, const json_t *episode,
-             enum swarm_setting setting)
+rounds_wants(const struct hunt *h, const json_t *episode, enum rounds_pass pass)
 {
     const char *shorter = json_get_string(episode, "extends");
     CLEANUP_FREE char *leg = NULL;
 
     if (shorter == NULL)
         return !json_get_bool(episode, "opt_in") || h->swarm.first_start;
-    leg = xasprintf("%s %d", shorter, setting);
+    leg = xasprintf("%s %d", shorter, pass);
     return json_is_true(json_get_path(rounds_part(h, "legs"), leg, "fruitful"));
 }
 
 /* Points of other episodes cannot come, but all are few enough to list. */
 static json_t *
-rounds_skipped(const struct hunt *h)
+rounds_skipped(const struct hunt *h, bool by_operation)
 {
     json_t *names = json_array(), *point;
     const char *name;
 
     json_object_foreach (rounds_part(h, "points"), name, point) {
-        if (json_get_int(point, "round") > rounds_current(h) ||
-            json_get_bool(point, "failed"))
-            json_array_append_new(names, json_string(name));
+        const char *word =
+            by_operation ? json_get_string_or(point, "operation", name) : name;
+
+        if ((json_get_int(point, "round") > rounds_current(h) ||
+             json_get_bool(point, "failed")) &&
+            !json_array_has(names, word))
+            json_array_append_new(names, json_string(word));
     }
     return names;
 }
 
-/* Returns a draft of the setting's open leg with the fewest tries, or NULL. */
+/* Returns a draft of the pass's open leg with the fewest tries, or NULL. */
 static json_t *
-rounds_draft(struct hunt *h, enum swarm_setting setting, int64_t left_ms)
+rounds_draft(struct hunt *h, enum rounds_pass pass, int64_t left_ms)
 {
-    json_auto_t *draft = swarm_draw_walk(&h->swarm, setting, &h->rng);
+    static const enum swarm_setting settings[] = {SWARM_SMALL, SWARM_SMALL,
+                                                  SWARM_DEFAULT, SWARM_DRAWN};
+    json_auto_t *draft = swarm_draw_walk(&h->swarm, settings[pass], &h->rng);
     const struct walk_spec spec = rounds_spec(h, draft);
     struct error ignored = {0};
     json_auto_t *episodes = walk_episodes(&spec, &ignored);
@@ -111,16 +129,16 @@ rounds_draft(struct hunt *h, enum swarm_setting setting, int64_t left_ms)
     const char *name, *best = NULL;
 
     h->swarm.can_walk = episodes != NULL;
-    if (setting == SWARM_DEFAULT &&
+    if (pass == ROUNDS_DEFAULT &&
         json_array_size(json_object_get(draft, "choices")) == 0)
         return NULL;
     json_object_foreach (episodes, name, episode) {
-        CLEANUP_FREE char *leg = xasprintf("%s %d", name, setting);
+        CLEANUP_FREE char *leg = xasprintf("%s %d", name, pass);
         const json_t *state = json_object_get(rounds_part(h, "legs"), leg);
 
         if (json_get_bool(state, "done") ||
             json_get_int(state, "tries") >= fewest ||
-            rounds_running(h, leg) > 0 || !rounds_wants(h, episode, setting))
+            rounds_running(h, leg) > 0 || !rounds_wants(h, episode, pass))
             continue;
         fewest = json_get_int(state, "tries");
         best = name;
@@ -128,14 +146,17 @@ rounds_draft(struct hunt *h, enum swarm_setting setting, int64_t left_ms)
     }
     if (best == NULL)
         return NULL;
-    window_ms = json_get_int(json_object_get(episodes, best), "patience_ms") +
+    episode = json_object_get(episodes, best);
+    window_ms = json_get_int(episode, "patience_ms") +
                 ROUNDS_WINDOW_STEPS * spec.failover_ns / NS_PER_MS;
     json_object_del(scenario, "liveness");
     json_object_update_new(
-        scenario, json_pack("{s:o, s:o, s:o}", "window",
-                            swarm_duration(MIN(window_ms, left_ms)), "nemesis",
-                            walk_schedule(&spec, best, &ignored),
-                            "skip_crash_points", rounds_skipped(h)));
+        scenario,
+        json_pack("{s:o, s:o, s:o}", "window",
+                  swarm_duration(MIN(window_ms, left_ms)), "nemesis",
+                  walk_schedule(&spec, best, &ignored), "skip_crash_points",
+                  rounds_skipped(h, pass == ROUNDS_NOVEL &&
+                                        !json_get_bool(episode, "follow_up"))));
     json_object_update_new(draft, json_pack("{s:s, s:i}", "episode", best,
                                             "round", (int)spec.round));
     return TAKE(draft);
@@ -170,9 +191,11 @@ hunt_walk_next(struct hunt *h, int64_t left_ns)
     for (unsigned i = 0; i < 2 && h->swarm.can_walk; i++) {
         bool first = rounds_current(h) == 0;
 
-        draft = rounds_draft(h, first ? SWARM_SMALL : SWARM_DRAWN, left_ms);
-        if (draft == NULL && first)
-            draft = rounds_draft(h, SWARM_DEFAULT, left_ms);
+        if (!first)
+            draft = rounds_draft(h, ROUNDS_DRAWN, left_ms);
+        for (enum rounds_pass p = 0; first && draft == NULL && p < ROUNDS_DRAWN;
+             p++)
+            draft = rounds_draft(h, p, left_ms);
         if (draft != NULL || !h->swarm.can_walk ||
             (first && rounds_running(h, NULL) > 0))
             break;
@@ -184,8 +207,7 @@ hunt_walk_next(struct hunt *h, int64_t left_ns)
 }
 
 unsigned
-hunt_walk_learn(struct hunt *h, const json_t *draft, const char *bundle,
-                bool violated)
+hunt_walk_learn(struct hunt *h, const json_t *draft, const char *bundle)
 {
     CLEANUP_FREE char *path =
         xasprintf("%s/" BUNDLE_CRASH_POINTS, bundle == NULL ? "" : bundle);
@@ -199,6 +221,7 @@ hunt_walk_learn(struct hunt *h, const json_t *draft, const char *bundle,
                             ? tally_row(points, name)
                             : json_object_get(points, name);
 
+        json_object_set(point, "operation", json_object_get(seen, "operation"));
         if (json_object_get(seen, "node") == NULL)
             continue;
         tally_add(h->state, "aimed_faults", 1);
@@ -209,7 +232,7 @@ hunt_walk_learn(struct hunt *h, const json_t *draft, const char *bundle,
         if (json_get_bool(walk, "survived"))
             json_object_update_new(point, json_pack("{s:b, s:b}", "survived",
                                                     true, "earlier", false));
-        else if (violated && !json_get_bool(seen, "recovered"))
+        else if (json_get_bool(seen, "failed"))
             json_object_set(point, "failed", json_true());
     }
     leg = json_get_int(draft, "round") == rounds_current(h)

@@ -257,6 +257,7 @@ pool_start_command(struct pool *p, json_t *words, const char *stem,
     }
     l->weight = weight;
     l->is_command = true;
+    l->started_ns = clock_now_ns(clock_monotonic());
     l->ctx = ctx;
     return l;
 }

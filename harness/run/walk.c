@@ -26,7 +26,8 @@ walk_duration(int64_t ms)
     return json_sprintf("%lldms", (long long)ms);
 }
 
-/* Returns a copy with each "$NAME" and "6T" replaced. */
+/* Returns a copy with each "$NAME" and "6T" replaced. A key whose "$NAME" has
+ * no value is left out. */
 static json_t *
 walk_expand(const struct walk_spec *spec, json_t *template,
             const json_t *values)
@@ -44,8 +45,10 @@ walk_expand(const struct walk_spec *spec, json_t *template,
     if (strcmp(unit, "T") == 0)
         return walk_duration(count * spec->failover_ns / NS_PER_MS);
     copy = json_copy(template);
-    json_object_foreach (template, key, item)
-        json_object_set_new(copy, key, walk_expand(spec, item, values));
+    json_object_foreach (template, key, item) {
+        if (json_object_set_new(copy, key, walk_expand(spec, item, values)) < 0)
+            json_object_del(copy, key);
+    }
     json_array_foreach (template, i, item)
         json_array_set_new(copy, i, walk_expand(spec, item, values));
     return copy;
@@ -141,6 +144,7 @@ static void
 walk_add_episode(const struct walk_spec *spec, const json_t *table,
                  const json_t *row, json_t *values, json_t *episodes)
 {
+    static const char *const labels[] = {"a", "b", "c", "d", NULL};
     int64_t patience_ms =
         json_get_int(values, "length") * WALK_OPERATION_MS +
         WALK_PATIENCE_FAILOVERS * spec->failover_ns / NS_PER_MS;
@@ -149,18 +153,20 @@ walk_add_episode(const struct walk_spec *spec, const json_t *table,
     struct error ignored = {0};
     json_t *steps, *step;
 
-    json_object_update_new(taken,
-                           json_pack("{s:o, s:o, s:o}", "a",
-                                     json_sprintf("first-%zu", number), "b",
-                                     json_sprintf("second-%zu", number),
-                                     "patience", walk_duration(patience_ms)));
+    for (const char *const *label = labels; *label != NULL; label++)
+        json_object_set_new(taken, *label,
+                            json_sprintf("%s%zu", *label, number));
+    json_object_update_new(
+        taken, json_pack("{s:o, s:s*}", "patience", walk_duration(patience_ms),
+                         "delete", spec->deletes ? "delete" : NULL));
     steps = walk_expand(spec, json_object_get(row, "steps"), taken);
-    one = json_pack("{s:{s:o, s:I, s:b, s:O*}}",
+    one = json_pack("{s:{s:o, s:I, s:b, s:O*, s:b}}",
                     json_get_text(taken, "episode"), "steps", steps,
                     "patience_ms", (json_int_t)patience_ms, "opt_in",
                     json_get_bool(row, "opt_in") ||
                         json_object_get(taken, "extends") != NULL,
-                    "extends", json_object_get(taken, "extends"));
+                    "extends", json_object_get(taken, "extends"), "follow_up",
+                    json_get_bool(row, "follow_up"));
     json_array_foreach (steps, i, step) {
         if (!walk_allows(spec, table, step))
             return;

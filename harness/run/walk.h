@@ -16,6 +16,7 @@ struct walk_spec {
     const struct system *system;
     unsigned node_count;
     const char *workload;
+    bool deletes; /* the workload's mix has them */
     int64_t failover_ns;
     const json_t *kinds; /* of a hunt; NULL: what the system tolerates */
     unsigned round;      /* from 0 */
@@ -24,8 +25,9 @@ struct walk_spec {
 
 /*
  * Returns the episodes that the system can have, by name and in their order:
- * {"steps", "patience_ms", "opt_in", "extends": the next shorter episode, for a
- * further length}. NULL and a CONFIG error if it cannot have a walk.
+ * {"steps", "patience_ms", "opt_in", "follow_up", "extends": the next shorter
+ * episode, for a further length}. NULL and a CONFIG error if it cannot have a
+ * walk.
  */
 json_t *walk_episodes(const struct walk_spec *spec, struct error *err);
 

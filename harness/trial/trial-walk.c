@@ -21,6 +21,19 @@ walk_remark_episodes(struct trial *t, json_t *episodes)
         trial_remark(t, "the crash walk is incomplete: %s", buf_text(&open));
 }
 
+static bool
+walk_names_node(const json_t *analysis, const char *node)
+{
+    json_t *finding;
+    size_t i;
+
+    json_array_foreach (json_object_get(analysis, "findings"), i, finding) {
+        if (json_array_has(json_object_get(finding, "nodes"), node))
+            return true;
+    }
+    return false;
+}
+
 /* A lost write may stem from any crash, so only a run that was checked in full
  * says that points were survived. */
 int
@@ -43,12 +56,18 @@ trial_walk_report(struct trial *t, struct error *err)
         t->verdict.crash_points++;
         if (survived)
             json_object_set(point, "recovered", json_true());
-        else if (!json_get_bool(point, "recovered"))
-            trial_remark(t, "the last crash point of %s: %s before '%s'", node,
-                         json_get_text(point, "fault"), name);
+        if (json_get_bool(point, "recovered") ||
+            !walk_names_node(t->verdict.analysis, node))
+            continue;
+        json_object_set(point, "failed", json_true());
+        trial_remark(t,
+                     "%s did not recover from its %s at the crash point '%s'",
+                     node, json_get_text(point, "fault"), name);
     }
-    trial_remark(t, "%u of %zu crash points %s", t->verdict.crash_points,
-                 json_object_size(points), survived ? "survived" : "visited");
+    trial_remark(t, "%u of %zu crash points %s; %zu not visited",
+                 t->verdict.crash_points, json_object_size(points),
+                 survived ? "survived" : "visited",
+                 json_object_size(points) - t->verdict.crash_points);
     walk_remark_episodes(t, json_object_get(walk, "episodes"));
     json_object_set_new(walk, "ordeal-crash-points", json_integer(1));
     json_object_set_new(walk, "survived", json_boolean(survived));

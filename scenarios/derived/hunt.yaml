@@ -90,6 +90,7 @@ walk:
     - {clients: 12}
     - {reader_percent: 10}
     - {weights: {read: 20, write: 70, cas: 10}}
+    - {weights: {read: 20, write: 55, cas: 10, delete: 15}}
     - {attempt_timeout_ms: {T: [1, 1], min: 500, max: 5000, unit: number}}
 
 # The targets of any kind; those named twice are twice as likely.

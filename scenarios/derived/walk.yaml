@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # The crash walk (docs/HUNT.md#the-crash-walk). Steps are entries of a schedule.
-# "6T" is six failover times. $a and $b are labels of one episode.
+# "6T" is six failover times. $a to $d are labels of one episode.
 
 # A walk uses a fault if the system tolerates its class; in a hunt, if the hunt has its kind.
 faults:
@@ -30,7 +30,8 @@ rounds:
     - {fault: power-cut, policy: subset, on: {operation: fsync, occurrence: 3}}
 
 # In this order. One with 'lengths' or 'actions' is an episode for each of them. A
-# length counts acknowledged operations, and adds 4 ms for each to $patience.
+# length counts acknowledged operations, and adds 4 ms for each to $patience. One
+# with 'follow_up' goes on after the crash, so no other episode covers its points.
 episodes:
   first-start:
     opt_in: true
@@ -67,6 +68,15 @@ episodes:
   action:
     actions: true
     steps: [{fault: action, name: $action, target: $target, duration: 1ms, on: {episode: $episode, crash: all}}]
+  # No later write flushes what the action left behind. If the workload deletes, the
+  # last write is a tombstone.
+  idle-action:
+    actions: true
+    steps:
+      - {fault: load, label: $a, rate: 20, duration: 6T, until: {event: ok, function: $delete, nth: 3}, on: {episode: $episode, crash: all}}
+      - {fault: load, label: $b, rate: none, duration: 4T, until: {fault: $c, step: proved_healed}, on: {fault: $a, step: healed}}
+      - {fault: action, label: $d, name: $action, target: $target, duration: 1ms, on: {fault: $b, after: 100ms}}
+      - {fault: kill, label: $c, target: all, duration: 10ms, on: {fault: $d, step: proved, after: 20ms}}
   # The new member is in its first start, so only its peers crash.
   member-change:
     min_nodes: 3
@@ -74,6 +84,7 @@ episodes:
   # A backup catches up in the only quorum and crashes once. The primary goes, and
   # the backup forms the only quorum with the node that was away meanwhile.
   handover:
+    follow_up: true
     min_nodes: 3
     max_nodes: 3
     steps:

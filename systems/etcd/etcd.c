@@ -361,6 +361,7 @@ const struct system system_etcd = {
     .knobs = "{\"snapshot-count\": [100000, 1000, 100, 10],"
              " \"backend-batch-limit\": [10000, 100, 2],"
              " \"backend-batch-interval\": [\"100ms\", \"5ms\", \"2s\"],"
+             " \"experimental-compaction-batch-limit\": [1000, 1],"
              " \"max-snapshots\": [5, 1], \"max-wals\": [5, 1],"
              " \"" ETCD_ELECTION "\": [2500, 500]}",
     .timeout_knob = ETCD_ELECTION,

@@ -242,6 +242,8 @@ test_logs(void)
 #define BAD_WRITE LOG("n2", "panic", "panic: cannot sync the log")
 #define ASSERTION LOG("n2", "assertion", "Assertion timeout > 0 failed")
 #define TORN LOG("n2", "exception", "struct.error: unpack timed out")
+#define GIVES_UP                                                               \
+    AT("n2", "log", "'kind':'message','finding':false,'text':'FATAL bad WAL'")
 #define ENOSPC_AT(node) AT(node, "no_space", "")
 #define FILL "{'type':'fault','f':'disk-fill','fields':{'id':1}},"
 #define QUOTA                                                                  \
@@ -271,6 +273,7 @@ test_a_starved_or_full_host(void)
         {"unexpected_exit", "starved", SERVICES WRITE DIES TIMEOUT STARVED(4)},
         /* The host excuses only timing. */
         {"unexpected_exit", NULL, SERVICES WRITE DIES PANIC STARVED(4)},
+        {"unexpected_exit", NULL, SERVICES WRITE DIES GIVES_UP STARVED(4)},
         {"unexpected_exit", NULL, SERVICES WRITE DIES ASSERTION STARVED(4)},
         {"unexpected_exit", NULL, SERVICES WRITE DIES TORN STARVED(4)},
         {"unexpected_exit", NULL, SERVICES WRITE STARVED(20) SEGV},
