@@ -11,6 +11,7 @@ include tests/corpora/local.mk
 include tests/diagnosis/local.mk
 include tests/images/local.mk
 include tests/raft/local.mk
+include tests/real-bugs/local.mk
 include tests/released/local.mk
 include tests/schemas/local.mk
 include tests/ssh/local.mk

@@ -19,7 +19,10 @@ def attempt(question: dict) -> dict:
     try:
         with server:
             server.sendall(json.dumps({"function": question["function"], **args}).encode() + b"\n")
-            answer = json.loads(server.makefile("rb").readline())
+            reply = server.makefile("rb").readline()
+        if not reply:
+            return {"outcome": "unknown", "error": "connection_closed"}
+        answer = json.loads(reply)
     except (OSError, ValueError) as error:
         return {"outcome": "unknown", "error": type(error).__name__}
     if "result" in answer:

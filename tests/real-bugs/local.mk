@@ -1,0 +1,10 @@
+# SPDX-License-Identifier: Apache-2.0
+# Files are named one by one, so that binaries beside them stay out of archives.
+EXTRA_DIST += %D%/README.md \
+	%D%/etcd-revision.yaml %D%/etcd-snapshot-crash.yaml \
+	%D%/libraft-figure8.yaml %D%/ovsdb-twice.yaml \
+	%D%/zookeeper-epoch.yaml %D%/zookeeper-sync-exception.yaml \
+	%D%/libraft/bug %D%/libraft/client.py %D%/libraft/raftd.c \
+	%D%/libraft/system.yaml \
+	%D%/minio/client.py %D%/minio/policy.json %D%/minio/system.yaml \
+	%D%/ovsdb/client.py %D%/ovsdb/db.ovsschema %D%/ovsdb/system.yaml
