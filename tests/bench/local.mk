@@ -187,3 +187,11 @@ BENCH_HUNT =
 bench-hunt: all
 	$(srcdir)/%D%/bench-hunt ./ordeal$(EXEEXT) $(BENCH_HUNT)
 EXTRA_DIST += %D%/bench-hunt
+
+# 'make bench-hunt-real [BENCH_HUNT_REAL="--systems etcd --seed 2"]': the hunt on
+# the bugs of released systems in tests/real-bugs; up to 80 minutes.
+BENCH_HUNT_REAL =
+.PHONY: bench-hunt-real
+bench-hunt-real: all
+	$(srcdir)/%D%/bench-hunt-real ./ordeal$(EXEEXT) $(BENCH_HUNT_REAL)
+EXTRA_DIST += %D%/bench-hunt-real

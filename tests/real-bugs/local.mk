@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Files are named one by one, so that binaries beside them stay out of archives.
-EXTRA_DIST += %D%/README.md \
+EXTRA_DIST += %D%/README.md %D%/known/etcd.yaml %D%/known/zookeeper.yaml \
 	%D%/etcd-revision.yaml %D%/etcd-snapshot-crash.yaml \
 	%D%/libraft-figure8.yaml %D%/ovsdb-twice.yaml \
 	%D%/zookeeper-epoch.yaml %D%/zookeeper-sync-exception.yaml \
