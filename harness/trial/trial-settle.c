@@ -82,7 +82,7 @@ settle_agrees(struct trial *t, const struct operation *op, char ret[static 160])
         first = i == lowest ? digest : first;
         if (digest == first)
             continue;
-        snprintf(ret, 160, "%s and %s still answer a '%s' differently",
+        snprintf(ret, 160, "%.32s and %.32s still answer a '%s' differently",
                  c->nodes[lowest].name, c->nodes[i].name, op->function);
         return false;
     }
