@@ -28,7 +28,8 @@
 #define ETCD_DIGEST_PAGE_KEYS 500
 #define ETCD_DIGEST_PAGES 20
 #define ETCD_ELECTION "election-timeout"
-#define ETCD_HEARTBEATS 10 /* in an election timeout */
+#define ETCD_ELECTION_MS 2500 /* the first value of that knob */
+#define ETCD_HEARTBEATS 10    /* in an election timeout */
 #define ETCD_BUG "unsafe-no-fsync"
 
 /* ---- install ---- */
@@ -87,6 +88,29 @@ etcd_members(const struct cluster *c, struct buf *out)
     buf_puts(out, "\n");
 }
 
+/* Follows the knobs, and so overrides them. etcd refuses an election timeout of
+ * fewer than five heartbeats, so a heartbeat in 'arguments' rules out a short
+ * one. */
+static void
+etcd_add_timeouts(const struct system *s, struct buf *out)
+{
+    json_auto_t *knobs = system_knobs(s);
+    char text[KNOB_VALUE_MAX + 1] = "";
+    json_t *word;
+    size_t i;
+    long ms;
+
+    knob_value(knobs, ETCD_ELECTION, strlen(ETCD_ELECTION), text);
+    ms = strtol(text, NULL, 10);
+    json_array_foreach (json_object_get(s->params, "arguments"), i, word) {
+        if (ms < ETCD_ELECTION_MS && json_is_string(word) &&
+            strstr(json_string_value(word), "-heartbeat-interval") != NULL)
+            ms = ETCD_ELECTION_MS;
+    }
+    buf_printf(out, "--heartbeat-interval\n%ld\n--" ETCD_ELECTION "\n%ld\n",
+               ms / ETCD_HEARTBEATS, ms);
+}
+
 /* The whole command, a word a line. */
 static int
 etcd_arguments(const struct system_node *n, const struct system_options *o,
@@ -95,12 +119,9 @@ etcd_arguments(const struct system_node *n, const struct system_options *o,
     const char *address = service_node(n)->cluster_address;
     const json_t *own = json_object_get(n->system->params, "arguments");
     bool binary = json_object_get(n->system->params, "binary") != NULL;
-    json_auto_t *knobs = system_knobs(n->system);
-    char election[KNOB_VALUE_MAX + 1] = "";
     size_t i;
     json_t *word;
 
-    knob_value(knobs, ETCD_ELECTION, strlen(ETCD_ELECTION), election);
     buf_printf(out, "%s\n--name\n%s\n--data-dir\n" ETCD_DATA "\n",
                binary ? ETCD_BINARY : ETCD_PROGRAM, service_node(n)->name);
     buf_printf(out,
@@ -114,11 +135,10 @@ etcd_arguments(const struct system_node *n, const struct system_options *o,
     etcd_members(n->cluster, out);
     buf_printf(out,
                "--initial-cluster-state\nnew\n--initial-cluster-token\n%s\n"
-               "--heartbeat-interval\n%ld\n--" ETCD_ELECTION "\n%s\n"
                "--pre-vote\n--logger\nzap\n--log-outputs\nstderr\n",
-               n->cluster->run_id, strtol(election, NULL, 10) / ETCD_HEARTBEATS,
-               election);
+               n->cluster->run_id);
     knobs_add_options(n->system, out);
+    etcd_add_timeouts(n->system, out);
     if (o->bug != NULL)
         buf_printf(out, "--%s\n", o->bug);
     json_array_foreach ((json_t *)own, i, word) {

@@ -55,5 +55,7 @@ if have "etcd's knobs and actions" etcd; then
     check 'etcd passes under maintenance' "$ordeal" run ./s.yaml
     check 'its actions succeed' effects '[True] * 3'
     check 'and it takes snapshots' grep -q 'saved snapshot' runs/latest/nodes/n1/etcd.log
+    scenario '{name: etcd, knobs: {election-timeout: 500}, arguments: [--heartbeat-interval, "200"]}' compact
+    check "a short election timeout yields to the user's heartbeat" "$ordeal" run ./s.yaml
 fi
 done_testing
