@@ -125,16 +125,26 @@ template_ends_with(const char *word, size_t len, const char *const ends[])
 
 /* Returns whether the word is a number that names a state. Call it for each. */
 static bool
-template_is_state(struct template_out *o, const char *word, size_t len)
+template_is_state(struct template_out *o, const char *word, size_t len,
+                  const char *end)
 {
     static const char *const nouns[] = {"state", "role",  "status",
                                         "mode",  "phase", NULL};
     static const char *const links[] = {"from",   "to",      "is", "now",
                                         "change", "changed", NULL};
+    const char *next = word + len;
+    /* Of an address, a time or a fraction. */
+    bool is_part = end - next > 1 && (*next == '.' || *next == ':') &&
+                   isdigit((unsigned char)next[1]);
 
     if (o->at_state && len <= 2 && isdigit((unsigned char)word[0]) &&
-        isdigit((unsigned char)word[len - 1]))
+        isdigit((unsigned char)word[len - 1]) && !is_part) {
+        next += next < end && *next == ' ';
+        /* Only "->", "=>" and "to" lead to a second state. */
+        o->at_state = end - next > 1 &&
+                      (next[1] == '>' || strncasecmp(next, "to", 2) == 0);
         return true;
+    }
     o->at_state = o->keeps_states &&
                   (template_ends_with(word, len, nouns) ||
                    (o->at_state && template_ends_with(word, len, links)));
@@ -190,7 +200,7 @@ template_step(struct template_out *o, const struct template_text *t)
         while (n < left && template_in_word(t->at[n]))
             n++;
         template_put_word(o, t->at, n,
-                          !template_is_state(o, t->at, n) &&
+                          !template_is_state(o, t->at, n, t->end) &&
                               template_is_variable(o, t->at, n, t->end));
     } else if (c == '\033' && left > 1 && t->at[1] == '[') {
         for (n = 2; n < left && !isalpha((unsigned char)t->at[n]);)

@@ -36,6 +36,32 @@ test_samples(void)
                   samples[i][1]);
 }
 
+static void
+test_an_event_keeps_the_numbers_of_states(void)
+{
+    static const char *const rows[][2] = {
+        {"n2 state 2->3 in term 7", "state 2->3 in term #"},
+        {"Role changed from 1 to 2 at 17", "Role changed from 1 to 2 at #"},
+        {"peerState=4, 17 entries", "peerState=4, # entries"},
+        {"status 10.0.0.2 is down", "status # is down"},
+        {"mode 12:30:01 up", "mode # up"},
+        {"status 404 from n1", "status # from #"},
+        {"moved from 1 to 2", "moved from # to #"},
+    };
+    char text[LOG_TEMPLATE_MAX];
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        size_t len = strlen(rows[i][0]);
+
+        CHECK_STR(log_event_template(rows[i][0], len, text), rows[i][1]);
+        CHECK(log_line_matches(text, rows[i][0], len));
+        CHECK(log_line_matches(log_template(rows[i][0], len, text), rows[i][0],
+                               len));
+    }
+    CHECK(!log_line_matches("state 2->4 in term #", rows[0][0],
+                            strlen(rows[0][0])));
+}
+
 /* Mutated samples, in a block of their exact size for the sanitizer. */
 static void
 test_any_bytes_give_bounded_text(void)
@@ -52,6 +78,8 @@ test_any_bytes_give_bounded_text(void)
         for (size_t i = 0; i < len; i++)
             line[i] = rng_chance(&rng, 0.05) ? (char)rng_u64(&rng)
                                              : seed[i % strlen(seed)];
+        log_event_template(line, len, text);
+        CHECK(utf8_valid(text, strlen(text)));
         log_template(line, len, text);
         free(line);
         CHECK(utf8_valid(text, strlen(text)));
@@ -64,6 +92,7 @@ int
 main(void)
 {
     RUN(test_samples);
+    RUN(test_an_event_keeps_the_numbers_of_states);
     RUN(test_any_bytes_give_bounded_text);
     return tap_done();
 }
