@@ -16,6 +16,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -822,6 +823,9 @@ load_pace(struct load_client *c)
             return;
         }
         load_sleep(l, changes, c->due_ns);
+        /* A higher rate does not make up for the time before it. */
+        if (load_interval_ns(l) < interval_ns)
+            c->last_ns = MAX(c->last_ns, load_now(l) - load_interval_ns(l));
     }
 }
 
@@ -874,7 +878,8 @@ load_client_main(void *ctx)
     struct workload *w = l->o.workload;
 
     while (!load_over(l)) {
-        struct load_open *due = load_open_take_due(l, c->index);
+        struct load_open *due =
+            load_rate(l) < 0 ? NULL : load_open_take_due(l, c->index);
         struct workload_step step;
 
         if (due != NULL) {
@@ -888,8 +893,10 @@ load_client_main(void *ctx)
         pthread_mutex_unlock(&l->workload_lock);
         load_space(c, step.spacing_ns);
         load_wait_until(l, load_now(l) + step.pause_ns);
-        if (step.spacing_ns + step.pause_ns > 0)
+        if (step.spacing_ns + step.pause_ns > 0) {
+            load_keep_silent(l);
             c->due_ns = load_now(l);
+        }
         if (!load_over(l))
             load_run_step(c, &step);
     }

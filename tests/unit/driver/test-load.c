@@ -528,6 +528,23 @@ test_rate_is_kept(void)
     teardown(&f);
 }
 
+/* The first operation after the change was not due 2 s before it. */
+static void
+test_a_higher_rate_adds_no_latency(void)
+{
+    struct error err = {0};
+    struct fixture f;
+
+    setup(&f, 1, 0.1, NULL);
+    CHECK_OK(load_setup(f.load, in_ms(2000), &err), &err);
+    CHECK_OK(load_start(f.load, in_ms(2500), &err), &err);
+    clock_sleep_ns(clock_monotonic(), 2 * NS_PER_S);
+    load_set_rate(f.load, 50);
+    CHECK_OK(load_join(f.load, &err), &err);
+    CHECK(load_latency_ns(f.load, 100) < 1500 * NS_PER_MS);
+    teardown(&f);
+}
+
 static unsigned
 count_entries(const char *path)
 {
@@ -768,6 +785,7 @@ main(void)
     RUN(test_without_memory_doubt_ends_a_write);
     RUN(test_readers_ask_every_node_with_a_short_timeout);
     RUN(test_rate_is_kept);
+    RUN(test_a_higher_rate_adds_no_latency);
     RUN(test_waiting_counts);
     RUN(test_nothing_grows_with_time);
     RUN(test_cancel_ends_the_window);
