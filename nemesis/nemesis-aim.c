@@ -148,6 +148,8 @@ aim_not_found(struct nemesis *n, const struct fault_ops *ops,
                "'one', or at nodes by name";
     if (kind == TARGET_PRIMARY && (view->primaries & scope) == 0)
         return "no node says that it is primary";
+    if (kind >= TARGET_OTHERS && (scope & ~view->event) == 0)
+        return "its event was on all nodes that it can hit";
     if (kind == TARGET_OTHER_PRIMARY &&
         (view->primaries & scope & ~view->event) == 0)
         return "no other node is primary";
@@ -217,6 +219,8 @@ aim_at_service(const struct nemesis *n, const struct plan_entry *e,
     }
     if (spec->kind == TARGET_ALL)
         *spec = (struct target_spec){.kind = TARGET_NODES, .nodes = hosts};
+    if (spec->kind == TARGET_OTHERS)
+        spec->scope = hosts;
     if (spec->kind == TARGET_PRIMARY)
         return view->primary < 0 || (hosts >> view->primary & 1) != 0;
     if (spec->kind == TARGET_MINORITY || spec->kind == TARGET_MAJORITY)
@@ -298,15 +302,17 @@ nemesis_aim(struct nemesis *n, const struct nemesis_pending *p, bool hurry,
 
     if (reason != NULL)
         return reason;
-    if (e->ops->control) { /* it passes on the node of its event */
-        *ret = p->event_node != 0 ? p->event_node : 1;
+    if (e->ops->control) { /* it passes on the nodes of its event */
+        *ret = p->event_nodes != 0 ? p->event_nodes : 1;
         return NULL;
     }
+    if (target_needs_event(spec.kind) && p->event_nodes == 0)
+        return "its event has no node";
     if (spec.kind == TARGET_EVENT)
-        spec.nodes = p->event_node;
+        spec.nodes = p->event_nodes & -p->event_nodes;
     view_get(n->world.view, &view);
     view.last_returned = n->returned;
-    view.event = p->event_node;
+    view.event = p->event_nodes;
     aim_trust(n, &view);
     if (!aim_at_service(n, e, &spec, &view, &room))
         return "its service does not run on the nodes it needs";

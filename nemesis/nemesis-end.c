@@ -45,7 +45,7 @@ end_harms(const struct nemesis *n, const struct nemesis_active *a,
     const struct fault *f = &a->fault;
     uint64_t stations = nodes | ~(uint64_t)node_set_all(c->node_count);
 
-    if (a->ending || nodes == node_set_all(c->node_count))
+    if (a->ending || f->ops->control || nodes == node_set_all(c->node_count))
         return true;
     if (f->ops->touches == NULL)
         return (f->targets & nodes) != 0;

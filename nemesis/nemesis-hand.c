@@ -84,9 +84,9 @@ hand_entry(struct nemesis *n, const char *fault, const char *target,
         (w->provider != NULL &&
          plan_check_clock(&e, w->provider->ops, err) < 0))
         return -1;
-    if (e.spec.kind == TARGET_EVENT)
-        return error_set(err, ERROR_CONFIG,
-                         "target 'event': there is no event");
+    if (target_needs_event(e.spec.kind))
+        return error_set(err, ERROR_CONFIG, "target '%s': there is no event",
+                         e.target);
     json_incref(params);
     *ret = e;
     return 0;

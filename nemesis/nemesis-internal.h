@@ -63,7 +63,7 @@ struct nemesis_pending {
     int64_t try_ns;     /* the next look at the nodes */
     int64_t asked_ns;   /* when that was requested; 0: it has arrived */
     int64_t blocked_ns; /* when it last waited for other faults to end */
-    node_set event_node;
+    node_set event_nodes;
     struct nemesis_hold *hold;
     char cause[NEMESIS_CAUSE_MAX];
 };
@@ -147,6 +147,7 @@ struct nemesis {
     struct rng rng;
     size_t next; /* in the plan, of those with a moment */
     struct nemesis_outcome *outcomes;
+    size_t entry_count; /* of the plan; 0: faults come by hand */
     struct nemesis_pending pending[NEMESIS_PENDING_MAX];
     unsigned pending_count;
     /* In the order of their start.  Changes need 'lock', too. */

@@ -306,8 +306,7 @@ nemesis_record_line(struct nemesis *n, const struct nemesis_step *s,
     if (a != NULL && a->ending && s->result != NULL)
         json_object_set_new(line, "proven_ms",
                             json_integer(a->proven_ns / NS_PER_MS));
-    if (a != NULL && n->summary.planned > 0 &&
-        strcmp(s->stage, "injected") == 0)
+    if (a != NULL && n->entry_count > 0 && strcmp(s->stage, "injected") == 0)
         json_object_set_new(
             line, "late_us",
             json_integer((nemesis_now_ns(n) - a->start_ns) / NS_PER_US));
@@ -331,7 +330,7 @@ nemesis_record_outcome(struct nemesis *n, const struct nemesis_step *s)
 
     if (strcmp(s->stage, "injected") != 0 && strcmp(s->stage, "skipped") != 0)
         return;
-    if (n->summary.planned == 0) {
+    if (n->entry_count == 0) {
         if (s->error != NULL)
             snprintf(n->hand_error, sizeof(n->hand_error), "%s", s->error);
         return;
@@ -427,7 +426,7 @@ nemesis_mark(struct nemesis *n, const struct plan_entry *e,
     for (unsigned i = 0; a != NULL && i < c->node_count; i++)
         if (a->fault.targets >> i & 1)
             buf_printf(&text, " %s", c->nodes[i].name);
-    if (a == NULL)
+    if (a == NULL && !e->ops->control)
         buf_printf(&text, " %s", e->target);
     if (a != NULL && a->roles[0] != '\0')
         buf_printf(&text, " of %s", a->roles);
@@ -441,7 +440,8 @@ nemesis_mark(struct nemesis *n, const struct plan_entry *e,
 void
 nemesis_skip(struct nemesis *n, const struct plan_entry *e, const char *reason)
 {
-    nemesis_count(n, &n->summary.skipped);
+    if (!e->ops->control)
+        nemesis_count(n, &n->summary.skipped);
     nemesis_mark(n, e, NULL, "skipped", reason);
     nemesis_record(n, &(struct nemesis_step){
                           .entry = e, .stage = "skipped", .error = reason});

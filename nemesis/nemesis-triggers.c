@@ -56,12 +56,28 @@ cursor_nodes(struct nemesis *n, const struct nemesis_cursor *c,
     return view.primaries;
 }
 
+/* As strstr(), but "term" is not found in "determined". */
+static const char *
+cursor_find(const char *line, const char *prefix)
+{
+    size_t len = strlen(prefix);
+    const char *at = line;
+
+    for (; (at = strstr(at, prefix)) != NULL; at++)
+        if (!(at > line && isalpha((unsigned char)at[-1]) &&
+              isalpha((unsigned char)at[0])) &&
+            !(isalpha((unsigned char)at[len - 1]) &&
+              isalpha((unsigned char)at[len])))
+            break;
+    return at;
+}
+
 /* Copies the word that follows 'prefix' in the line. False: there is none. */
 static bool
 cursor_word(const char *line, const char *prefix,
             char ret[static NEMESIS_CAUSE_MAX])
 {
-    const char *at = strstr(line, prefix);
+    const char *at = cursor_find(line, prefix);
     int len = 0;
 
     if (at == NULL)
@@ -77,9 +93,11 @@ cursor_word(const char *line, const char *prefix,
     return len > 0;
 }
 
-/* Applies "same" and "capture" to a log line. Returns whether it counts. */
+/* Returns whether a log line counts under "same" and "capture". Copies the
+ * word of "capture". */
 static bool
-cursor_correlate(struct nemesis_cursor *c, const json_t *spec, const char *line)
+cursor_correlate(const struct nemesis_cursor *c, const json_t *spec,
+                 const char *line, char ret[static NEMESIS_CAUSE_MAX])
 {
     const char *same = json_get_string(spec, "same");
     const char *capture = json_get_string(spec, "capture");
@@ -88,7 +106,7 @@ cursor_correlate(struct nemesis_cursor *c, const json_t *spec, const char *line)
     if (same != NULL &&
         (!cursor_word(line, same, word) || strcmp(word, c->captured) != 0))
         return false;
-    return capture == NULL || cursor_word(line, capture, c->captured);
+    return capture == NULL || cursor_word(line, capture, ret);
 }
 
 /* Returns the last link if the event completes the chain, else NULL. */
@@ -99,6 +117,7 @@ cursor_advance(struct nemesis *n, struct nemesis_cursor *c,
     const struct trigger *t = &c->chain->trigger;
     const struct trigger_link *l = &t->links[c->link];
     const struct trigger_wait *w = &c->chain->waits[c->link];
+    char word[NEMESIS_CAUSE_MAX] = "";
 
     if (l->source != f->event->source || f->now_ns < c->from_ns)
         return NULL;
@@ -108,9 +127,11 @@ cursor_advance(struct nemesis *n, struct nemesis_cursor *c,
     if (l->where != TRIGGER_ANYWHERE &&
         (cursor_nodes(n, c, l) & f->event->nodes) == 0)
         return NULL;
-    if (!cursor_correlate(c, l->spec, f->event->name) || ++c->seen < l->nth ||
-        (c->seen - l->nth) % l->every != 0)
+    if (!cursor_correlate(c, l->spec, f->event->name, word) ||
+        ++c->seen < l->nth || (c->seen - l->nth) % l->every != 0)
         return NULL;
+    if (word[0] != '\0')
+        memcpy(c->captured, word, sizeof(word));
     c->from_ns = f->now_ns + l->cooldown_ns;
     if (t->count == 1)
         return l;
@@ -165,7 +186,7 @@ firing_start(struct nemesis *n, struct nemesis_trigger *t,
     *shot = (struct nemesis_pending){
         .entry = &n->options.plan->entries[t->entries[t->fired++]],
         .due_ns = f->now_ns + l->after_ns,
-        .event_node = f->event->nodes & -f->event->nodes,
+        .event_nodes = f->event->nodes,
     };
     firing_describe(n, f, l, shot->cause);
     n->woken = true;

@@ -304,8 +304,9 @@ nemesis_new(const struct nemesis_options *options)
     n->world.others = &n->others;
     n->world.view = view_new(&n->world, nemesis_note_status, n);
     n->options.world = &n->world;
-    n->summary.planned = (unsigned)options->plan->entry_count;
-    n->outcomes = xcalloc(n->summary.planned + 1, sizeof(*n->outcomes));
+    n->summary.planned = plan_fault_count(options->plan);
+    n->entry_count = options->plan->entry_count;
+    n->outcomes = xcalloc(n->entry_count + 1, sizeof(*n->outcomes));
     rng_init(&n->rng, options->plan->seed);
     pthread_mutex_init(&n->state, NULL);
     pthread_mutex_init(&n->lock, NULL);
@@ -330,7 +331,7 @@ nemesis_free(struct nemesis *n)
     for (unsigned k = 0; k < NEMESIS_ACTIVE_MAX; k++)
         for (unsigned i = 0; i < NODE_COUNT_MAX; i++)
             remote_close(&n->workers[k].remotes[i]);
-    for (unsigned i = 0; i < n->summary.planned; i++)
+    for (size_t i = 0; i < n->entry_count; i++)
         free(n->outcomes[i].why_not);
     free(n->outcomes);
     view_free(n->world.view);

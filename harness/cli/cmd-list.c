@@ -95,6 +95,8 @@ list_faults(struct listing *l)
         if (l->system == NULL || plan_check_system(&plan, l->system, &why) == 0)
             list_add(l, (*f)->name, text);
     }
+    for (const struct fault_ops *const *f = fault_controls(); *f != NULL; f++)
+        list_add(l, (*f)->name, (*f)->description);
 }
 
 static void

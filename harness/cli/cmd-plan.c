@@ -33,9 +33,9 @@ struct plan_options {
 static void
 plan_print_faults(const struct scenario *s, const struct plan *p)
 {
-    printf("%s: %u nodes, %lld s, seed %" PRIu64 ", %zu faults\n", s->id,
+    printf("%s: %u nodes, %lld s, seed %" PRIu64 ", %u faults\n", s->id,
            p->node_count, (long long)(p->window_ns / NS_PER_S), p->seed,
-           p->entry_count);
+           plan_fault_count(p));
     plan_print(p, stdout);
     if (p->beyond_budget)
         printf("beyond budget: it may break the durable state of %u of %u "

@@ -47,8 +47,7 @@ int deploy_wait_ready(const struct cluster *cluster,
                       const struct system *system, struct remote *remotes,
                       struct clock *clock, int64_t timeout_ns,
                       bool (*given_up)(void), struct error *err);
-/* The same after the last heal. It does not wait for a daemon that has exited.
- */
+/* The same after the last heal, without a wait for a daemon that has exited. */
 int deploy_wait_recovered(const struct cluster *cluster,
                           const struct system *system, struct remote *remotes,
                           int64_t timeout_ns, bool (*given_up)(void),

@@ -170,6 +170,8 @@ trial_plan_quorum(struct trial *t, struct error *err)
         return error_set(err, ERROR_CONFIG,
                          "liveness 'quorum' needs faults and at least 3 nodes");
     for (size_t i = 0; i < p->entry_count; i++) {
+        if (p->entries[i].ops->control)
+            continue;
         if (p->entries[i].to_end)
             return 0; /* the scenario says which faults stay */
         if (p->entries[i].on == NULL)
@@ -181,7 +183,8 @@ trial_plan_quorum(struct trial *t, struct error *err)
                          "or one with 'duration: end'");
     for (struct plan_entry *e = p->entries; e < p->entries + p->entry_count;
          e++)
-        e->to_end = e->on == NULL && e->at_ns + e->duration_ns > last_ns;
+        if (!e->ops->control)
+            e->to_end = e->on == NULL && e->at_ns + e->duration_ns > last_ns;
     return 0;
 }
 

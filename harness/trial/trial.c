@@ -30,7 +30,7 @@ trial_report_unfit(struct trial *t)
 
     if (t->plan.unfit[0] == '\0')
         return;
-    if (t->plan.entry_count == 0 ||
+    if (plan_fault_count(&t->plan) == 0 ||
         (s->evidence.faults == 0 && t->spec.window_ns >= s->window_ns))
         trial_mark(t, STATUS_INSUFFICIENT, "%s", t->plan.unfit);
     else

@@ -58,7 +58,8 @@ control_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 
 const struct fault_ops control_load_ops = {
     .name = "load",
-    .description = "clients fall silent, burst or change their rate",
+    .description = "clients fall silent, burst or change their rate (a "
+                   "control, for scenario files)",
     .control = true,
     .exclusive = true,
     .keys = FAULT_KEYS("rate"),
@@ -71,7 +72,7 @@ const struct fault_ops control_load_ops = {
 
 const struct fault_ops control_end_window_ops = {
     .name = "end-window",
-    .description = "the window ends early",
+    .description = "the window ends early (a control, for scenario files)",
     .control = true,
     .inject = control_end_window,
     .prove = control_prove,

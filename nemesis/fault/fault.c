@@ -67,7 +67,7 @@ fault_init(struct fault *f, const struct fault_ops *ops,
 static void
 fault_list(struct fault *f, bool in_force)
 {
-    if (f->world == NULL || f->world->others == NULL ||
+    if (f->world == NULL || f->world->others == NULL || f->ops->control ||
         (f->listed != 0) == in_force)
         return;
     if (in_force)

@@ -243,6 +243,7 @@ struct fault_ops {
 
 const struct fault_ops *fault_find(const char *name); /* NULL: none */
 const struct fault_ops *const *fault_all(void);       /* NULL-terminated */
+const struct fault_ops *const *fault_controls(void);  /* the same */
 /* As fault_find(), for an entry of a schedule, which may also be a control. */
 const struct fault_ops *fault_find_entry(const char *name);
 

@@ -110,6 +110,12 @@ fault_find_entry(const char *name)
 }
 
 const struct fault_ops *const *
+fault_controls(void)
+{
+    return registry_controls;
+}
+
+const struct fault_ops *const *
 fault_all(void)
 {
     return registry_faults;

@@ -126,6 +126,8 @@ plan_entry_read(const json_t *json, const struct plan *p, struct plan_entry *e,
 
         for (const struct fault_ops *const *f = fault_all(); *f != NULL; f++)
             suggest_consider(&close, (*f)->name);
+        for (const struct fault_ops *const *f = fault_controls(); *f; f++)
+            suggest_consider(&close, (*f)->name);
         return error_set(err, ERROR_CONFIG,
                          "fault: there is no fault '%.64s'%s", name,
                          close.text);

@@ -45,6 +45,16 @@ plan_limit(const struct plan *p, const struct fault_ops *ops)
     return limit;
 }
 
+unsigned
+plan_fault_count(const struct plan *p)
+{
+    unsigned count = 0;
+
+    for (size_t i = 0; i < p->entry_count; i++)
+        count += !p->entries[i].ops->control;
+    return count;
+}
+
 static unsigned
 entry_count_max(const struct plan *p, const struct plan_entry *e)
 {
@@ -68,6 +78,11 @@ plan_check_fit(const struct plan *p, const struct plan_entry *e,
 {
     unsigned count = entry_count_max(p, e), limit = plan_limit(p, e->ops);
 
+    if (e->ops->control && strcmp(e->target, "one") != 0 &&
+        e->spec.kind != TARGET_EVENT)
+        return error_set(err, ERROR_CONFIG,
+                         "'%s' acts on the whole run, and takes no target",
+                         e->ops->name);
     if (target_needs_event(e->spec.kind) && e->on == NULL)
         return error_set(err, ERROR_CONFIG,
                          "target '%s' is for faults with 'on' only", e->target);

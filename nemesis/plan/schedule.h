@@ -174,5 +174,7 @@ int plan_from_json(const json_t *json, struct plan *ret, struct error *err);
  * in a row that read the same share a line: "   1 to 30  from 0.0 s  ...".
  */
 void plan_print(const struct plan *p, FILE *file);
+/* Returns the number of entries that are not controls. */
+unsigned plan_fault_count(const struct plan *p);
 
 #endif

@@ -204,6 +204,9 @@ trigger_describe_link(const struct trigger_link *l, struct buf *out)
     }
     if (target_read(l->spec, "node", node, &ignored) == 0 && node[0] != '\0')
         buf_printf(out, " at %s", node);
+    if (l->cooldown_ns > 0)
+        buf_printf(out, " (cooldown %g ms)",
+                   (double)l->cooldown_ns / NS_PER_MS);
 }
 
 void

@@ -192,3 +192,6 @@ EXTRA_DIST += %D%/missing-evidence.sh %D%/odd-directory.sh
 TESTS += %D%/verdicts.sh %D%/gate-kills.py %D%/suspects.sh %D%/gate-gaps.sh
 EXTRA_DIST += %D%/suspects.sh %D%/gate-gaps.sh tests/lib/cases.sh
 EXTRA_DIST += %D%/verdicts.sh %D%/gate-kills.py tests/lib/lie-once.py
+
+TESTS += %D%/controls.sh
+EXTRA_DIST += %D%/controls.sh

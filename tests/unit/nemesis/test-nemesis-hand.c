@@ -159,6 +159,7 @@ test_what_cannot_be_is_refused(void)
     check_refused(&h, "smash", "n1", "{}", "there is no fault 'smash'");
     check_refused(&h, "kill", "n9", "{}", "target 'n9'");
     check_refused(&h, "kill", "event", "{}", "there is no event");
+    check_refused(&h, "kill", "others", "{}", "there is no event");
     check_refused(&h, "stop", "n1", "{\"x\":1}",
                   "unknown key 'x' (there are: timeout, service)");
     check_refused(&h, "null", "n1", "{\"x\":1}",

@@ -179,6 +179,113 @@ test_until_ends_a_fault_before_its_limit(void)
     finish(&f, "+pause@n1 +kill@n2 -kill@n2 +null@n3 -pause@n1 -null@n3");
 }
 
+static const char *const *script;
+
+/* At the first harm, n1, n2, n3, n1, ... log the lines of the script. */
+static void
+log_script(void *ctx)
+{
+    struct nemesis_fixture *f = ctx;
+
+    for (unsigned i = 0; *script != NULL; i++)
+        nemesis_note_log(f->nemesis, i % 3, *script++);
+}
+
+static void
+test_not_capture_and_same_choose_lines(void)
+{
+    static const struct {
+        const char *on, *lines[5], *story;
+    } cases[] = {
+        {"{'log':'vote','not':'pre-vote'}",
+         {"pre-vote for n3", "vote for n3"},
+         "+null@n2 -null@n2 "},
+        {"[{'log':'vote','capture':'term'},{'log':'leads','same':'t='}]",
+         {"vote in term 12.", "leads t=1", "leads t=\"12\""},
+         "+null@n3 -null@n3 "},
+        {"[{'log':'vote','capture':'term'},{'log':'leads','same':'term'}]",
+         {"vote determined, term 7", "leads, determined, term 8",
+          "leads term 7"},
+         "+null@n3 -null@n3 "},
+        /* A line that 'nth' passes over captures nothing. */
+        {"[{'log':'a','capture':'id'},"
+         "{'log':'b','same':'id','capture':'to','nth':2}]",
+         {"a id 1", "b id 1 to 2", "b id 1 to 3"},
+         "+null@n3 -null@n3 "},
+        {"[{'log':'a','capture':'id'},{'log':'b','same':'id'}]",
+         {"a", "b", "a id 1", "b id 11"},
+         ""},
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        CLEANUP_FREE char *schedule = xasprintf(
+            "{'start_after':'0s','max_concurrent':2,'share_nodes':"
+            "[['kill','null']],'faults':["
+            "{'fault':'kill','target':'n1','at':'1s'},"
+            "{'fault':'null','target':'event','duration':'1s','on':%s}]}",
+            cases[i].on);
+        CLEANUP_FREE char *expected =
+            xasprintf("+kill@n1 %s-kill@n1", cases[i].story);
+        struct nemesis_fixture f;
+
+        setup(&f, schedule);
+        script = cases[i].lines;
+        f.fake->before_harm = log_script;
+        fixture_open(&f);
+        nemesis_run(f.nemesis);
+        finish(&f, expected);
+    }
+}
+
+static void
+test_a_cooldown_ignores_events(void)
+{
+    struct nemesis_fixture f;
+
+    run(&f,
+        "{'start_after':'0s','max_concurrent':2,'faults':["
+        "{'fault':'null','target':'n1','at':['1s','4s','7s'],'duration':'2s'},"
+        "{'fault':'kill','target':'n2','duration':'1s',"
+        "'on':{'fault':'null','cooldown':'5s','limit':3}}]}");
+    finish(&f, "+null@n1 +kill@n2 -kill@n2 -null@n1 +null@n1 -null@n1 "
+               "+null@n1 +kill@n2 -kill@n2 -null@n1");
+}
+
+/* ---- controls ---- */
+
+static char steered[64];
+
+static void
+note_rate(void *ctx, double rate)
+{
+    size_t len = strlen(steered);
+
+    snprintf(steered + len, sizeof(steered) - len, "%g ", rate);
+}
+
+static void
+test_a_control_is_no_fault(void)
+{
+    struct nemesis_fixture f;
+
+    setup(&f,
+          "{'faults':["
+          "{'fault':'kill','target':'n1','at':'1s','duration':'9s'},"
+          "{'fault':'load','rate':'none','at':'2s'},"
+          "{'fault':'load','rate':'max','at':'5s'},"
+          "{'fault':'load','rate':2.5,'on':{'fault':'kill','step':'healed'}},"
+          "{'fault':'end-window','on':{'log':'never'}}]}");
+    f.fake->world.set_rate = note_rate;
+    fixture_open(&f);
+    nemesis_run(f.nemesis);
+    CHECK_STR(steered, "0 nan inf nan 2.5 nan ");
+    CHECK_INT(summary(&f).planned, 1);
+    CHECK_INT(summary(&f).injected, 1);
+    CHECK_INT(summary(&f).confirmed, 1);
+    CHECK_INT(summary(&f).skipped, 0);
+    finish(&f, "+kill@n1 -kill@n1");
+}
+
 /* ---- skipped faults ---- */
 
 static void
@@ -240,6 +347,36 @@ test_targets_from_the_past_of_the_run(void)
     nemesis_run(f.nemesis);
     finish(&f, "+kill@n1 +kill@n3 -kill@n3 -kill@n1 +null@n1 -null@n1 "
                "+pause@n1 -pause@n1 +stop@n3 -stop@n3");
+}
+
+/* n1 is the primary. */
+static void
+test_targets_beside_the_event(void)
+{
+    static const struct {
+        const char *first, *target, *hits;
+    } cases[] = {
+        {"'n2'", "others", "@n1@n3"},     {"['n1','n2']", "others", "@n3"},
+        {"'all'", "others", NULL},        {"'n2'", "other-backup", "@n3"},
+        {"'n2'", "other-primary", "@n1"}, {"'n1'", "other-primary", NULL}};
+
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        CLEANUP_FREE char *schedule =
+            xasprintf("{'budget':{'nodes_down':'all'},'faults':["
+                      "{'fault':'null','target':%s,'at':'4s'},{'fault':'kill',"
+                      "'target':'%s','on':{'fault':'null','step':'healed'}}]}",
+                      cases[i].first, cases[i].target);
+        CLEANUP_FREE char *text = NULL;
+        struct nemesis_fixture f;
+        const char *heal;
+
+        run(&f, schedule);
+        text = story(&f);
+        heal = strstr(text, "-kill");
+        CHECK_STR(heal == NULL ? "skipped" : heal + strlen("-kill"),
+                  cases[i].hits == NULL ? "skipped" : cases[i].hits);
+        fixture_teardown(&f);
+    }
 }
 
 static void
@@ -423,6 +560,16 @@ test_bad_triggers_say_what_is_wrong(void)
         {"'on':{'log':'a','nth':0}", "nth: not a whole number"},
         {"'until':{'log':'a','limit':2}", "until: unknown key 'limit'"},
         {"'until':{'fault':'cut'}", "no fault 'cut', and no such label"},
+        {"'on':{'log':'a','not':''}", "not: must be one line"},
+        {"'on':{'log':'a','capture':'x','same':'x'}", "no earlier trigger"},
+        {"'on':{'status':'term','not':'a'}", "unknown key 'not'"},
+        {"'on':{'log':'a','cooldown':5}", "cooldown: not a duration"},
+        {"'target':'others'", "'others' is for faults with 'on' only"},
+        {"'fault':'lod'", "did you mean 'load'"},
+        {"'fault':'load'", "rate: must be"},
+        {"'fault':'load','rate':0", "rate: must be"},
+        {"'fault':'load','rate':5,'target':'n2'", "takes no target"},
+        {"'fault':'end-window','rate':5", "'rate'"},
         {"'label':'pause'", "label: must have"},
         {"'optional':'yes'", "optional must be true or false"},
         {"'wait':5", "wait: not a duration"},
@@ -449,9 +596,13 @@ main(void)
     RUN(test_nth_counts_the_matching_lines);
     RUN(test_a_chain_waits_for_one_event_after_the_other);
     RUN(test_until_ends_a_fault_before_its_limit);
+    RUN(test_not_capture_and_same_choose_lines);
+    RUN(test_a_cooldown_ignores_events);
+    RUN(test_a_control_is_no_fault);
     RUN(test_a_required_fault_must_be_injected_once);
     RUN(test_a_node_under_two_faults_is_down_once);
     RUN(test_targets_from_the_past_of_the_run);
+    RUN(test_targets_beside_the_event);
     RUN(test_only_what_a_majority_needs_is_healed_first);
     RUN(test_no_fault_waits_for_the_proof_of_another);
     RUN(test_a_new_primary_starts_and_ends_faults);

@@ -7,6 +7,7 @@
 #include "base/yaml.h"
 #include "nemesis/fault/scope.h"
 #include "nemesis/plan/budget.h"
+#include "systems/knobs.h"
 #include "tests/lib/tap.h"
 
 #define TOP "client: c\ncapabilities: [register]\nstart: s\n"
@@ -67,6 +68,9 @@ test_wrong_descriptions_are_refused(void)
         {"roles: {a: {prots: [1]}}", "did you mean 'ports'"},
         {"roles: {a: {nodes: 2}}", "use 'count'"},
         {"roles: {a: {packages: [x]}}", "top level"},
+        {"roles: {a: {timeouts: [x]}}", "top level"},
+        {"ports: [1]\nknobs: {t: [9, 1]}\ntimeouts: t", "'timeouts' must be"},
+        {"ports: [1]\nknobs: {t: [9, 1]}\ntimeouts: [u]", "'timeouts' must be"},
         {"nodes: 3\nroles: {a: {}}", "'nodes' differs"},
         {"roles: {api: {after: [apj]}}", "did you mean 'api'"},
         {"roles: {a: {after: [b]}, b: {after: [a]}}", "cycle"},
@@ -107,6 +111,19 @@ test_roles_inherit_and_fill_32_nodes(void)
     CHECK_INT(system_at(s, 31)->ports[0], 1);
     CHECK_STR(system_at(s, 31)->services[0].name, "c");
     CHECK_INT(layout_host(&s->layout, "a-30"), 29);
+}
+
+static void
+test_short_timeouts_are_the_last_values(void)
+{
+    CLEANUP(system_free_p)
+    struct system *s = describe(STORE "knobs: {t: [9, 5, 1], u: [2, 3]}\n"
+                                      "timeouts: [t]\n");
+    json_auto_t *found = system_short_timeouts(s), *expected = parse("t: 1");
+    struct error err = {0};
+
+    CHECK_OK(system_check(s, &err), &err);
+    CHECK(json_equal(found, expected));
 }
 
 static int
@@ -254,6 +271,14 @@ test_targets_mean_roles_and_shards(void)
     CHECK_INT(reach(&c, "all of any shard", 2), VOLUMES);
     CHECK_INT(reach(&c, "backups of shard b", 1), 0x040);
     CHECK_INT(reach(&c, "one of shard z", 1), 0);
+    c.view.event = 0x008; /* the primary of shard a */
+    CHECK_INT(reach(&c, "others", 9), MASTERS | 0x1f0 | FILER);
+    CHECK_INT(reach(&c, "others of volume", 5), 0x1f0);
+    CHECK_INT(reach(&c, "others of shard a", 1), 0x010);
+    CHECK_INT(reach(&c, "other-primary", 1), 0x0a2);
+    CHECK_INT(reach(&c, "other-primary of shard a", 1), 0);
+    c.view.event = 0x010;
+    CHECK_INT(reach(&c, "other-backup of volume", 1), 0x140);
     plan_release(&c.plan);
 }
 
@@ -298,6 +323,7 @@ main(void)
 {
     RUN(test_wrong_descriptions_are_refused);
     RUN(test_roles_inherit_and_fill_32_nodes);
+    RUN(test_short_timeouts_are_the_last_values);
     RUN(test_impossible_targets_are_refused);
     RUN(test_a_plan_keeps_roles_and_budgets);
     RUN(test_targets_mean_roles_and_shards);
