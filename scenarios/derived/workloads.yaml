@@ -17,7 +17,10 @@ queue:
   promise: no message is lost or invented
   canary: {workload: {weights: {enqueue: 80, dequeue: 20}}}
 counter: {promise: no increment is lost or repeated}
-watch: {promise: watchers see every write in order, weight: 2}
+watch:
+  weight: 2
+  promise: watchers see every write in order
+  workload: {name: watch, clients: 8, rate: 40, weights: {write: 75, watch: 10, delete: 10, future: 5}}
 rw:
   promise: isolation of transactions on registers
   weak_canary:

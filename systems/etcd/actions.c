@@ -12,9 +12,7 @@
 
 #define ETCD_ACTION_NS (10 * NS_PER_S)
 
-/* A watch starts at the first revision of its key, which a compaction removes.
- */
-const char etcd_actions[] = "{\"compact\": {\"except\": [\"watch\"]},"
+const char etcd_actions[] = "{\"compact\": {},"
                             " \"defragment\": {},"
                             " \"move-leader\": {\"target\": \"primary\"}}";
 

@@ -58,7 +58,30 @@ revision_goes_back() {
     done
     return 1
 }
+
+# etcd issue 18089 needs a watch that starts at a compacted delete.
+cat >dropped.yaml <<'END'
+id: dropped
+system: {name: etcd, arguments: [--heartbeat-interval, "20", --election-timeout, "200"]}
+nodes: 1
+workload: {name: watch, clients: 16, rate: 100, keys: 1, key_writes: 16,
+           weights: {write: 30, delete: 20, watch: 50}}
+window: 10s
+nemesis:
+  start_after: 0s
+  optional: true
+  faults:
+    - {fault: action, name: compact, target: one, duration: 1ms,
+       on: {event: ok, function: write, every: 8, limit: 50}}
+END
+delete_is_dropped() {
+    for _ in 1 2 3; do
+        "$ordeal" run dropped.yaml 2>&1 | grep '^why .*list-append.* -[0-9]' && return
+    done
+    return 1
+}
 if affected etcd-server 3.4.23; then
+    check 'etcd: a watch drops a delete at the compacted revision' delete_is_dropped
     check 'etcd: a revision goes back after a delete' revision_goes_back
 fi
 

@@ -42,4 +42,28 @@ wait $!
 upgraded=$?
 check 'a member is upgraded and goes back' \
     sh -c "grep -q 'upgrade .*: confirmed' '$work/upgrade' && [ $upgraded = 0 ] || ! cat '$work/upgrade'"
+
+# watches WEIGHTS NEMESIS PATTERN: a run passes, and its history has the pattern.
+watches() {
+    cat >"$work/watches.yaml" <<END
+id: watches
+system: {name: etcd, arguments: [--heartbeat-interval, "20", --election-timeout, "200"]}
+nodes: 1
+workload: {name: watch, rate: 100, keys: 2, key_writes: 32,
+           weights: {write: 50, watch: 15, future: 15, $1}}
+window: 3s
+evidence: {operations: 50}
+$2
+END
+    (cd "$work" && "$ordeal" run watches.yaml --provider local --output watches &&
+        "$ordeal" history cat watches/latest >watches.txt &&
+        grep -q 'ahead=' watches.txt && grep -q "$3" watches.txt)
+}
+# Apart, because etcd 3.4.23 drops a delete at the compacted revision.
+check 'watchers see deletes' watches 'delete: 20' '' ' ok  *watch .*,-[0-9]'
+check 'watches go on after compactions' watches 'delete: 0' 'nemesis:
+  start_after: 0s
+  optional: true
+  faults: [{fault: action, name: compact, target: one, duration: 1ms,
+            on: {event: ok, function: write, every: 16, limit: 8}}]' ' action .*stage=healed'
 done_testing
