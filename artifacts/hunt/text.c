@@ -159,6 +159,7 @@ hunt_walk_facts(const json_t *hunt, json_t *facts, struct buf *text)
     int64_t seen = json_get_int(walk, "seen"),
             visited = json_get_int(walk, "visited");
     int64_t survived = json_get_int(walk, "survived");
+    int64_t undecided = visited - survived - (int64_t)json_array_size(failed);
 
     if (seen == 0)
         return;
@@ -167,9 +168,10 @@ hunt_walk_facts(const json_t *hunt, json_t *facts, struct buf *text)
     if (json_get_int(walk, "earlier") > 0)
         buf_printf(text, " (%" PRId64 " in earlier hunts only)",
                    json_get_int(walk, "earlier"));
-    if (visited > survived)
-        buf_printf(text, ", %" PRId64 " in trials that did not pass",
-                   visited - survived);
+    if (json_array_size(failed) > 0)
+        buf_printf(text, ", %zu failed", json_array_size(failed));
+    if (undecided > 0)
+        buf_printf(text, ", %" PRId64 " undecided", undecided);
     if (seen > visited)
         buf_printf(text, ", %" PRId64 " not visited", seen - visited);
     buf_printf(text, "; in round %" PRId64, json_get_int(walk, "round"));

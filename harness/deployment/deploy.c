@@ -10,6 +10,7 @@
 #include "base/arena.h"
 #include "base/file.h"
 #include "base/log.h"
+#include "harness/datafs/board.h"
 #include "harness/deployment/deploy.h"
 #include "harness/deployment/inventory.h"
 #include "harness/deployment/order.h"
@@ -305,6 +306,29 @@ deploy_wait_recovered(const struct cluster *cluster,
 
     return deploy_await(&wait, deploy_recovery_is_over, clock_monotonic(),
                         timeout_ns, err);
+}
+
+void
+deploy_retry_starts(const struct cluster *cluster, const struct system *system,
+                    struct remote *remotes, int64_t timeout_ns,
+                    bool (*given_up)(void))
+{
+    const struct deploy_wait w = {
+        .cluster = cluster, .system = system, .remotes = remotes};
+    node_set exited = deploy_exited(&w);
+    struct error ignored = {0}; /* the history has the outcome */
+    bool started = false;
+
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        struct system_node n = system_node(system, cluster, i, remotes);
+
+        if (node_set_has(exited, i) &&
+            board_is_starting(cluster->nodes[i].endpoint.directory))
+            started |= system_start_down(&n, &ignored) == 0;
+    }
+    if (started)
+        deploy_wait_recovered(cluster, system, remotes, timeout_ns, given_up,
+                              &ignored);
 }
 
 /* ---- installing and starting ---- */

@@ -52,6 +52,11 @@ int deploy_wait_recovered(const struct cluster *cluster,
                           const struct system *system, struct remote *remotes,
                           int64_t timeout_ns, bool (*given_up)(void),
                           struct error *err);
+/* Starts the daemons again that exited during their start, and waits as above.
+ * A starved host may explain one such exit, but not two in a row. */
+void deploy_retry_starts(const struct cluster *cluster,
+                         const struct system *system, struct remote *remotes,
+                         int64_t timeout_ns, bool (*given_up)(void));
 
 /* system->collect on every node into DIR/NODE/; failures become notes. */
 void deploy_collect(const struct cluster *cluster, const struct system *system,

@@ -36,6 +36,7 @@ struct monitor {
     struct crash_rules *rules;
     struct restarter *restarter; /* NULL: no exit is by design */
     struct host_watch *host;
+    atomic_bool starved;
     pthread_mutex_t lock; /* guards: */
     struct history_writer *history;
     struct assertions assertions;
@@ -116,6 +117,7 @@ monitor_console_line(struct monitor *m, unsigned node, const char *line,
     } else if (monitor_parse_exit(m, node, line, &note)) {
         monitor_restart(m, node, &note.fields);
         note_record(&note, m->history);
+        crashes_renew(m->nodes[node].crashes);
         if (!collected)
             json_object_set_new_nocheck(exits, line,
                                         json_integer(recorded + 1));
@@ -231,9 +233,17 @@ monitor_record(void *ctx, struct note *note)
 {
     struct monitor *m = ctx;
 
+    if (fields_get(&note->fields, "starved") != NULL)
+        atomic_store(&m->starved, true);
     pthread_mutex_lock(&m->lock);
     note_record(note, m->history);
     pthread_mutex_unlock(&m->lock);
+}
+
+bool
+monitor_was_starved(struct monitor *m)
+{
+    return atomic_load(&m->starved);
 }
 
 static void

@@ -33,6 +33,9 @@ void monitor_resume(struct monitor *m, struct history_writer *history);
 typedef void monitor_tap_fn(void *ctx, unsigned node, const char *line);
 void monitor_tap(struct monitor *m, monitor_tap_fn *tap, void *ctx);
 
+/* Whether the host has been starved at some time. */
+bool monitor_was_starved(struct monitor *m);
+
 /* Queries a node's status, and records it if it changed. */
 struct system_status monitor_sample(struct monitor *m, unsigned node,
                                     int64_t timeout_ns);

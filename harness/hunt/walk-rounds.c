@@ -95,23 +95,28 @@ rounds_wants(const struct hunt *h, const json_t *episode, enum rounds_pass pass)
     return json_is_true(json_get_path(rounds_part(h, "legs"), leg, "fruitful"));
 }
 
-/* Points of other episodes cannot come, but all are few enough to list. */
+/* Returns the points that the round has visited. An operation that has failed
+ * is skipped in all episodes, or it would end each of them. */
 static json_t *
 rounds_skipped(const struct hunt *h, bool by_operation)
 {
-    json_t *names = json_array(), *point;
+    json_auto_t *seen = json_object();
+    json_t *words = json_array(), *point;
     const char *name;
 
     json_object_foreach (rounds_part(h, "points"), name, point) {
-        const char *word =
-            by_operation ? json_get_string_or(point, "operation", name) : name;
+        bool failed = json_get_bool(point, "failed");
+        const char *word = by_operation || failed
+                               ? json_get_string_or(point, "operation", name)
+                               : name;
 
-        if ((json_get_int(point, "round") > rounds_current(h) ||
-             json_get_bool(point, "failed")) &&
-            !json_array_has(names, word))
-            json_array_append_new(names, json_string(word));
+        if ((json_get_int(point, "round") <= rounds_current(h) && !failed) ||
+            json_object_get(seen, word) != NULL)
+            continue;
+        json_object_set(seen, word, json_true());
+        json_array_append_new(words, json_string(word));
     }
-    return names;
+    return words;
 }
 
 /* Returns a draft of the pass's open leg with the fewest tries, or NULL. */
@@ -229,10 +234,10 @@ hunt_walk_learn(struct hunt *h, const json_t *draft, const char *bundle)
             point, "round",
             json_integer(MAX(json_get_int(point, "round"),
                              json_get_int(draft, "round") + 1)));
-        if (json_get_bool(walk, "survived"))
+        if (json_get_is(seen, "result", "survived"))
             json_object_update_new(point, json_pack("{s:b, s:b}", "survived",
                                                     true, "earlier", false));
-        else if (json_get_bool(seen, "failed"))
+        else if (json_get_is(seen, "result", "failed"))
             json_object_set(point, "failed", json_true());
     }
     leg = json_get_int(draft, "round") == rounds_current(h)
@@ -246,8 +251,7 @@ hunt_walk_learn(struct hunt *h, const json_t *draft, const char *bundle)
     if (json_object_size(points) > before)
         json_object_set(leg, "fruitful", json_true());
     /* A system without files has no crash points. */
-    if (json_object_size(points) == 0 && json_get_bool(walk, "survived") &&
-        h->rounds > 0)
+    if (json_object_size(points) == 0 && walk != NULL && h->rounds > 0)
         h->swarm.can_walk = false;
     return (unsigned)(json_object_size(points) - before);
 }

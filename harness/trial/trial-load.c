@@ -392,6 +392,10 @@ trial_await_recovery(struct trial *t)
     note_int(&note, "waited_ns", waited_ns);
     note_bool(&note, "serves", t->verdict.serves);
     note_record(&note, t->records.history);
+    if (!all && monitor_was_starved(t->deployment->monitor))
+        deploy_retry_starts(trial_cluster(t), trial_system(t),
+                            t->deployment->remotes, trial_recovery_ns(t),
+                            signals_hurry);
 }
 
 /* A scenario's own minimum of faults replaces the requirement of each. */

@@ -21,55 +21,87 @@ walk_remark_episodes(struct trial *t, json_t *episodes)
         trial_remark(t, "the crash walk is incomplete: %s", buf_text(&open));
 }
 
-static bool
-walk_names_node(const json_t *analysis, const char *node)
+/* What the analysis says about the crash points. */
+struct walk_evidence {
+    bool intact;   /* the final reads were complete, and no data was harmed */
+    bool serves;   /* all nodes came back */
+    bool outage;   /* some did not, and the host does not explain it */
+    json_t *nodes; /* whose daemon exited */
+};
+
+static struct walk_evidence
+walk_weigh(const struct trial *t)
 {
-    json_t *finding;
+    struct walk_evidence e = {.intact = t->verdict.complete_sweeps == 2,
+                              .nodes = json_array()};
+    json_t *item;
     size_t i;
 
-    json_array_foreach (json_object_get(analysis, "findings"), i, finding) {
-        if (json_array_has(json_object_get(finding, "nodes"), node))
-            return true;
+    json_array_foreach (json_object_get(t->verdict.analysis, "checkers"), i,
+                        item) {
+        bool valid = json_get_is(item, "verdict", "valid") ||
+                     json_get_is(item, "verdict", "not_applicable");
+
+        if (json_get_is(item, "checker", "availability"))
+            e.serves = valid;
+        else if (!json_get_is(item, "checker", "unexpected_exit") &&
+                 !json_get_is(item, "checker", "fatal_log"))
+            e.intact &= valid;
     }
-    return false;
+    json_array_foreach (json_object_get(t->verdict.analysis, "findings"), i,
+                        item) {
+        e.outage |= json_get_is(item, "checker", "availability");
+        if (json_get_is(item, "checker", "unexpected_exit"))
+            json_array_extend(e.nodes, json_object_get(item, "nodes"));
+    }
+    return e;
 }
 
-/* A lost write may stem from any crash, so only a run that was checked in full
- * says that points were survived. */
+/* A lost write may stem from any crash, so then no point was survived. */
+static const char *
+walk_result(const struct walk_evidence *e, const json_t *point)
+{
+    bool exited = json_array_has(e->nodes, json_get_text(point, "node"));
+
+    if (json_get_bool(point, "recovered") || (e->serves && !exited))
+        return e->intact ? "survived" : "undecided";
+    return exited || (e->outage && json_array_size(e->nodes) == 0)
+               ? "failed"
+               : "undecided";
+}
+
 int
 trial_walk_report(struct trial *t, struct error *err)
 {
     json_auto_t *walk =
         t->nemesis == NULL ? NULL : nemesis_walk_result(t->nemesis);
     json_t *points = json_object_get(walk, "points"), *point;
-    bool survived = json_get_is(t->verdict.analysis, "verdict", "valid") &&
-                    t->verdict.complete_sweeps == 2;
+    struct walk_evidence evidence;
+    unsigned survived = 0;
     const char *name;
 
     if (walk == NULL)
         return 0;
+    evidence = walk_weigh(t);
     json_object_foreach (points, name, point) {
-        const char *node = json_get_string(point, "node");
-
-        if (node == NULL)
+        if (json_object_get(point, "node") == NULL)
             continue;
+        json_object_set_new(point, "result",
+                            json_string(walk_result(&evidence, point)));
+        json_object_del(point, "recovered");
         t->verdict.crash_points++;
-        if (survived)
-            json_object_set(point, "recovered", json_true());
-        if (json_get_bool(point, "recovered") ||
-            !walk_names_node(t->verdict.analysis, node))
-            continue;
-        json_object_set(point, "failed", json_true());
-        trial_remark(t,
-                     "%s did not recover from its %s at the crash point '%s'",
-                     node, json_get_text(point, "fault"), name);
+        survived += json_get_is(point, "result", "survived");
+        if (json_get_is(point, "result", "failed"))
+            trial_remark(
+                t, "%s did not recover from its %s at the crash point '%s'",
+                json_get_text(point, "node"), json_get_text(point, "fault"),
+                name);
     }
-    trial_remark(t, "%u of %zu crash points %s; %zu not visited",
-                 t->verdict.crash_points, json_object_size(points),
-                 survived ? "survived" : "visited",
+    json_decref(evidence.nodes);
+    trial_remark(t, "%u of %zu crash points survived; %zu not visited",
+                 survived, json_object_size(points),
                  json_object_size(points) - t->verdict.crash_points);
     walk_remark_episodes(t, json_object_get(walk, "episodes"));
     json_object_set_new(walk, "ordeal-crash-points", json_integer(1));
-    json_object_set_new(walk, "survived", json_boolean(survived));
     return bundle_add_json(t->records.bundle, BUNDLE_CRASH_POINTS, walk, err);
 }

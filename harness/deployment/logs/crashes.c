@@ -198,6 +198,12 @@ crashes_line(struct crashes *c, const char *file, const char *line)
 }
 
 void
+crashes_renew(struct crashes *c)
+{
+    json_object_clear(c->counts[false]);
+}
+
+void
 crashes_idle(struct crashes *c)
 {
     for (struct crashes_file *f = c->files; f != NULL; f = f->next)

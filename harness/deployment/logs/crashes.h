@@ -29,6 +29,9 @@ struct crashes *crashes_new(const char *node, const struct crash_rules *rules,
 void crashes_free(struct crashes *c);
 
 void crashes_line(struct crashes *c, const char *file, const char *line);
+/* A daemon has ended. Routine reports of its life must not use up the limits
+ * for the one that explains the next exit. */
+void crashes_renew(struct crashes *c);
 /* Records the reports of logs that have been quiet. */
 void crashes_idle(struct crashes *c);
 
