@@ -27,6 +27,8 @@
 #include "nemesis/node/daemon.h"
 
 #define WALK_POINTS_MAX 4096
+/* A crash needs acknowledged operations to lose. */
+#define WALK_WARM_OPERATIONS 20
 #define WALK_POLL_NS (100 * NS_PER_MS)
 /* Background work may follow a recovery. */
 #define WALK_SETTLE_NS (300 * NS_PER_MS)
@@ -44,10 +46,12 @@ struct walk_node {
 
 struct nemesis_walk {
     json_t *points, *episodes;
-    json_t *skipped; /* {name or operation of a point: true} */
+    json_t *skipped; /* {name, operation or context of a point: true} */
+    json_t *covered; /* the same for classes and contexts that had a crash */
     struct walk_node nodes[NODE_COUNT_MAX];
-    node_set members; /* have been primary or backup */
-    bool over;
+    node_set members;  /* have been primary or backup */
+    node_set unsteady; /* at the last look */
+    bool warm, over;
 
     /* The episode: its trigger, and its "on" while it runs. */
     unsigned turn;
@@ -82,6 +86,24 @@ walk_directory(const struct nemesis *n, unsigned node)
     return n->world.cluster->nodes[node].endpoint.directory;
 }
 
+static void
+walk_reset_contexts(const struct nemesis *n)
+{
+    for (unsigned i = 0; i < n->world.cluster->node_count; i++)
+        board_set_context(walk_directory(n, i), "");
+}
+
+static void
+walk_cover(struct nemesis_walk *w, const char *operation, bool with_context)
+{
+    const char *context = board_context_of(operation);
+
+    json_object_setn_new(w->covered, operation, (size_t)(context - operation),
+                         json_true());
+    if (with_context)
+        json_object_set(w->covered, context, json_true());
+}
+
 void
 nemesis_walk_init(struct nemesis *n)
 {
@@ -95,14 +117,18 @@ nemesis_walk_init(struct nemesis *n)
     n->walk->points = json_object();
     n->walk->episodes = json_object();
     n->walk->skipped = json_object();
-    json_array_foreach (n->options.skipped_points, i, name)
+    n->walk->covered = json_object();
+    json_array_foreach (n->options.skipped_points, i, name) {
+        if (json_string_length(name) == 0)
+            continue;
         json_object_set(n->walk->skipped, json_string_value(name), json_true());
+        walk_cover(n->walk, json_string_value(name), true);
+    }
     for (i = 0; i < n->trigger_count; i++)
         json_object_set_new(n->walk->episodes,
                             walk_episode_of(n, &n->triggers[i]),
                             json_string("not run"));
-    for (unsigned node = 0; node < n->world.cluster->node_count; node++)
-        board_set_context(walk_directory(n, node), "");
+    n->walk->warm = n->options.early;
 }
 
 void
@@ -113,6 +139,7 @@ nemesis_walk_release(struct nemesis *n)
     json_decref(n->walk->points);
     json_decref(n->walk->episodes);
     json_decref(n->walk->skipped);
+    json_decref(n->walk->covered);
     free(n->walk);
 }
 
@@ -148,30 +175,59 @@ walk_state(struct nemesis *n, unsigned node)
     return node_set_has(view.primaries, node) ? "primary" : "serving";
 }
 
+/* Whether the plan leaves the point out. */
+static bool
+walk_skips(const struct nemesis_walk *w, const json_t *spec, const char *name,
+           const char *operation)
+{
+    const char *context = board_context_of(operation);
+
+    if (json_object_get(w->skipped, name) != NULL ||
+        json_object_get(w->skipped, operation) != NULL ||
+        json_object_get(w->skipped, context) != NULL)
+        return true;
+    if (json_get_bool(spec, "sparse") &&
+        json_object_get(w->covered, context) != NULL &&
+        json_object_getn(w->covered, operation,
+                         (size_t)(context - operation)) != NULL)
+        return true;
+    return !log_line_matches(json_get_text(spec, "crash_point"), name,
+                             strlen(name));
+}
+
+/* Whether the node may crash now. */
+static bool
+walk_may_crash(const struct nemesis_walk *w, unsigned node)
+{
+    int64_t crashes_max = json_get_int(w->spec, "crashes");
+
+    return w->warm && !w->over && !w->nodes[node].dying &&
+           w->nodes[node].claimed == NULL && !node_set_has(w->spared, node) &&
+           (crashes_max == 0 ||
+            (w->crashes < crashes_max && node_set_has(w->inside, node)));
+}
+
 const char *
 nemesis_walk_offer(struct nemesis *n, const json_t *spec, unsigned node,
                    const char *call)
 {
     struct nemesis_walk *w = n->walk;
     const struct role *role = layout_role(&n->world.system->layout, node);
-    const char *state = walk_state(n, node);
-    int64_t crashes_max = json_get_int(w->spec, "crashes");
+    const char *state = walk_state(n, node), *context = board_context_of(call);
+    /* An episode with a follow-up is dear: it has one point for each context.
+     */
+    bool follows =
+        json_object_get(w->spec, "crashes") != NULL && context[0] != '\0';
     CLEANUP_FREE char *operation =
-        xasprintf("%s%s%s", call, role == NULL ? "" : " on ",
-                  role == NULL ? "" : role->name);
+        xasprintf("%s%s%s", follows ? context : call,
+                  role == NULL ? "" : " on ", role == NULL ? "" : role->name);
     /* Episodes such as "absence/500" and "absence/8000" share their points. */
     CLEANUP_FREE char *name =
         xasprintf("%.*s: %s", (int)strcspn(state, "/"), state, operation);
     void *point;
 
-    if (w->over || w->nodes[node].dying || w->nodes[node].claimed != NULL ||
-        node_set_has(w->spared, node) || (role != NULL && role->helper) ||
-        (crashes_max > 0 &&
-         (w->crashes >= crashes_max || !node_set_has(w->inside, node))) ||
-        json_object_get(w->skipped, name) != NULL ||
-        json_object_get(w->skipped, operation) != NULL ||
-        !log_line_matches(json_get_text(spec, "crash_point"), name,
-                          strlen(name)))
+    if (!walk_may_crash(w, node) || (role != NULL && role->helper) ||
+        walk_skips(w, spec, name, operation))
         return NULL;
     if (json_object_get(w->points, name) == NULL &&
         json_object_size(w->points) < WALK_POINTS_MAX)
@@ -194,6 +250,9 @@ nemesis_walk_claim(struct nemesis *n, unsigned node, const char *point,
 
     w->nodes[node].claimed = json_object_get(w->points, point);
     w->nodes[node].entry = e;
+    /* A context that an episode has brought gets all of its operations. */
+    walk_cover(w, json_get_text(w->nodes[node].claimed, "operation"),
+               !node_set_has(w->inside, node));
     w->crashes += w->inside == 0 || node_set_has(w->inside, node);
 }
 
@@ -252,8 +311,7 @@ walk_enter(struct nemesis *n, const struct nemesis_active *a)
     w->inside = w->spared != 0 || json_get_is(w->spec, "crash", "all")
                     ? ~w->spared
                     : targets;
-    for (unsigned i = 0; i < n->world.cluster->node_count; i++)
-        board_set_context(walk_directory(n, i), "");
+    walk_reset_contexts(n);
 }
 
 void
@@ -343,9 +401,16 @@ static const char *
 walk_look(struct nemesis *n, const struct target_view *view, int64_t now_ns)
 {
     struct nemesis_walk *w = n->walk;
-    node_set unsteady = walk_unsteady(n, view);
+    node_set unsteady = w->unsteady = walk_unsteady(n, view);
     int64_t recovery_ns = n->world.system->recovery_ns;
 
+    if (!w->warm) {
+        w->warm = n->acknowledged >= WALK_WARM_OPERATIONS ||
+                  now_ns - n->start_ns >= WALK_PATIENCE_NS;
+        if (w->warm)
+            walk_reset_contexts(n);
+        return NULL;
+    }
     if (w->calm_ns == 0) {
         w->calm_ns = now_ns;
         w->acknowledged = n->acknowledged;
@@ -393,7 +458,7 @@ nemesis_walk_tick(struct nemesis *n)
     bool lost;
 
     if (n->walk == NULL || n->walk->over ||
-        n->active_count + n->pending_count > 0 ||
+        (n->walk->warm && n->active_count + n->pending_count > 0) ||
         n->start_ns == NEMESIS_NOT_OPEN_NS)
         return INT64_MAX;
     if (now_ns < n->walk->look_ns)
@@ -401,7 +466,7 @@ nemesis_walk_tick(struct nemesis *n)
     if (!view_polls(n->world.view))
         view_look(n->world.view);
     view_get(n->world.view, &view);
-    lost = walk_has_lost(n, view.silent & n->walk->members);
+    lost = walk_has_lost(n, view.silent & n->walk->unsteady);
     pthread_mutex_lock(&n->lock);
     if (lost)
         walk_end(n);

@@ -176,6 +176,7 @@ NIGHTLY_TRIALS = 100000
 NIGHTLY_SCHEDULES = 100000
 NIGHTLY_LOCAL_TESTS = tests/integration/oracles.sh \
 	tests/integration/command-line.sh \
+	tests/integration/crash-walk.sh \
 	tests/integration/gate-hunt.sh \
 	tests/integration/gate-kills.py \
 	tests/integration/gate-gaps.sh \

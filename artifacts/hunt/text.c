@@ -273,6 +273,8 @@ hunt_report_finding(const json_t *hunt, const json_t *finding)
                    json_get_int(shrunk, "failed"),
                    json_get_int(shrunk, "runs"));
     hunt_fact(facts, "recurs", &text);
+    buf_puts(&text, json_get_text(finding, "crash_point"));
+    hunt_fact(facts, "crashed at", &text);
     buf_puts(&text, json_get_text(finding, "plan"));
     hunt_fact(facts,
               json_get_bool(shrunk, "smaller") ? "shrunk to" : "scenario",

@@ -17,6 +17,7 @@
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
 #include "harness/run/parts.h"
+#include "harness/run/walk.h"
 #include "harness/scenario/catalog.h"
 #include "nemesis/plan/schedule.h"
 #include "systems/registry.h"
@@ -103,6 +104,7 @@ static void
 list_nemeses(struct listing *l)
 {
     list_files(l, catalog_nemeses(), "scenarios/nemesis", ".yaml");
+    list_add(l, WALK_NAME, "a crash at each class of file operation in turn");
 }
 
 static void

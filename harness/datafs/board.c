@@ -20,6 +20,7 @@
 /* After so many calls a class is routine, and no context for other calls. */
 #define BOARD_RARE_MAX 64
 #define BOARD_POINT_FILE_MAX 70
+#define BOARD_AFTER " after "
 
 /* ---- the file ---- */
 
@@ -271,6 +272,14 @@ board_find_class(struct board *b, enum file_operation operation,
     return c;
 }
 
+const char *
+board_context_of(const char *name)
+{
+    const char *after = strstr(name, BOARD_AFTER);
+
+    return after == NULL ? name + strlen(name) : after + 1;
+}
+
 static struct board_point
 board_reach(struct board *b, struct board_class *c, bool multi_sector)
 {
@@ -289,7 +298,7 @@ board_reach(struct board *b, struct board_class *c, bool multi_sector)
                  (len > BOARD_POINT_FILE_MAX ? len - BOARD_POINT_FILE_MAX : 0),
              tears ? " (multi-sector)" : "");
     snprintf(p.name, sizeof(p.name), "%.95s%s%.95s", own,
-             b->preceding[0] == '\0' ? "" : " after ", b->preceding);
+             b->preceding[0] == '\0' ? "" : BOARD_AFTER, b->preceding);
     if (c->operation != FILE_WRITE && c->operation != FILE_FSYNC &&
         c->counts[BOARD_SERVING] <= BOARD_RARE_MAX) {
         memcpy(b->preceding, own, sizeof(own));

@@ -51,6 +51,9 @@ struct board_point {
     unsigned occurrence;         /* from 1; 0: the call has no class */
 };
 
+/* Returns the end of a point's name: "after rename b.tmp", or "". */
+const char *board_context_of(const char *name);
+
 /* The calls that a rule applies to. */
 struct board_match {
     char file[FILE_PATTERN_MAX]; /* a glob; "": any */

@@ -2,7 +2,7 @@
 /*
  * Findings: violations grouped by signature. Signatures that first appear in
  * the same trial are one finding. 'ordeal shrink' repeats and shrinks one
- * finding at a time, on half of the lanes.
+ * finding at a time, on half of the lanes. One with a crash point needs none.
  */
 #include "config.h"
 
@@ -20,7 +20,7 @@
 /* Bounds the disk use of a system that fails in ever new ways. */
 #define HUNT_FINDINGS_MAX 100
 #define HUNT_PLAN_FAULTS_SHOWN 5
-/* A shrink gets a quarter of the budget, and needs time for so many runs. */
+/* All shrinks get a quarter of the budget. Each needs time for so many runs. */
 #define HUNT_SHRINK_SHARE 4
 #define HUNT_SHRINK_RUNS_MIN 4
 #define HUNT_SHRINK_LANES_MAX 16
@@ -186,6 +186,9 @@ hunt_keep_evidence(struct hunt *h, json_t *finding, const char *bundle,
                             : json_sprintf("finding-%" PRId64 "%s", number,
                                            strrchr(bundle, '/')));
     json_object_set(finding, "draft", draft);
+    json_object_del(finding, "crash_point");
+    json_object_set(finding, "crash_point",
+                    json_object_get(draft, "failed_point"));
     hunt_set_scenario(h, finding, scenario);
     text_plain(&line, title, strlen(title));
     if (!h->options->quiet && json_object_get(finding, "known") == NULL)
@@ -328,7 +331,9 @@ hunt_shrink_finding(struct hunt *h, json_t *finding, unsigned lanes)
         work_dir_last(output, "shrinks", "shrink.json");
     CLEANUP_FREE char *budget = NULL;
     CLEANUP_FREE char *count = xasprintf("%u", lanes);
-    int64_t budget_ms = json_get_int(h->state, "budget_ms") / HUNT_SHRINK_SHARE;
+    int64_t budget_ms =
+        json_get_int(h->state, "budget_ms") / HUNT_SHRINK_SHARE -
+        json_get_int(h->state, "shrink_ms");
     int64_t left_ms = pool_left_ns(&h->pool) / NS_PER_MS;
     int64_t run_ms =
         swarm_ms(json_get_path(finding, "draft", "scenario"), "window") +
@@ -336,7 +341,7 @@ hunt_shrink_finding(struct hunt *h, json_t *finding, unsigned lanes)
     int64_t least_ms = run_ms * HUNT_SHRINK_RUNS_MIN / lanes;
     json_t *words;
 
-    if (left_ms < least_ms)
+    if (left_ms < least_ms || budget_ms <= 0)
         return;
     budget_ms = budget_ms < 4 * least_ms ? 4 * least_ms : budget_ms;
     budget =
@@ -390,6 +395,8 @@ hunt_end_shrink(struct hunt *h, const struct lane *lane)
     json_t *finding = lane->ctx, *result = hunt_shrink_result(report);
 
     h->shrinking = false;
+    tally_add(h->state, "shrink_ms",
+              (clock_now_ns(clock_monotonic()) - lane->started_ns) / NS_PER_MS);
     if (report == NULL)
         json_object_set_new(result, "result", json_string(last));
     if (json_get_bool(result, "smaller"))
@@ -412,6 +419,7 @@ hunt_start_shrink(struct hunt *h)
     json_array_foreach (json_object_get(h->state, "findings"), i, finding) {
         if (!h->shrinking && json_object_get(finding, "bundle") != NULL &&
             json_object_get(finding, "known") == NULL &&
+            json_object_get(finding, "crash_point") == NULL &&
             !json_get_bool(json_object_get(finding, "shrunk"), "done"))
             hunt_shrink_finding(
                 h, finding,

@@ -56,9 +56,9 @@ json_t *hunt_next_fitting_draft(struct hunt *h, int64_t left_ns);
 /* Returns a trial of the crash walk, or NULL if it is not the walk's turn. */
 json_t *hunt_walk_next(struct hunt *h, int64_t left_ns);
 void hunt_walk_tick(struct hunt *h);
-/* Adds the crash points of a trial. Returns the number of new ones. */
-unsigned hunt_walk_learn(struct hunt *h, const json_t *draft,
-                         const char *bundle);
+/* Adds the crash points of a trial, and notes a "failed_point" in its draft.
+ * Returns the number of new ones. */
+unsigned hunt_walk_learn(struct hunt *h, json_t *draft, const char *bundle);
 /* The catalogue is that of an earlier hunt, perhaps of another build. */
 void hunt_walk_inherit(struct hunt *h);
 void hunt_walk_summarize(struct hunt *h);

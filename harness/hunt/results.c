@@ -134,10 +134,10 @@ hunt_count_trial(struct hunt *h, const struct ledger_trial *t, json_t *draft)
               run_status_name(found ? STATUS_VIOLATION : status), 1);
     hunt_add_coverage(h, t, manifest);
     hunt_retry_excused(h, t, draft);
-    hunt_add_findings(h, t, manifest, draft);
     tally_add(h->state, "aimed_faults",
               catalogue_count_hits(h->catalogue, draft, t->bundle, manifest));
     new_count = hunt_walk_learn(h, draft, t->bundle);
+    hunt_add_findings(h, t, manifest, draft);
     if (whole && status != STATUS_PASSED && status != STATUS_VIOLATION) {
         hunt_add_problem(h, run_status_name(status), hunt_reason_of(t, status),
                          manifest == NULL || hunt_place_of(h, t->bundle) != NULL

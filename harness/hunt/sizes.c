@@ -27,7 +27,6 @@ sizes_allow(const struct hunt *h, const char *size)
 
     return h->swarm.vary_nodes && h->subject.target.node_count == SIZES_USUAL &&
            (h->subject.provider->traits & NODE_MACHINE) == 0 &&
-           h->subject.provider->host_count == NULL &&
            count >= (quorum ? SIZES_USUAL : 1) &&
            (allowed == 0 || (allowed >> count & 1) != 0);
 }

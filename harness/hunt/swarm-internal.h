@@ -16,6 +16,10 @@ json_t *swarm_fill(const struct swarm *s, const json_t *template,
 json_t *swarm_empty_draft(const struct swarm *s, const char *family,
                           unsigned node_count);
 
+/* Prefers the values that have led to new events. Without 'rng' it takes the
+ * defaults. */
+void swarm_draw_knobs(const struct swarm *s, json_t *draft, struct rng *rng);
+
 /* Whether the system has this target, such as "primary". */
 bool swarm_has_target(const struct swarm *s, const json_t *target);
 

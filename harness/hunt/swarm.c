@@ -8,9 +8,7 @@
 
 #include "base/json-get.h"
 #include "harness/hunt/swarm-internal.h"
-#include "harness/hunt/tally.h"
 #include "nemesis/plan/schedule.h"
-#include "systems/knobs.h"
 #include "workloads/catalog.h"
 
 #define SWARM_TRIES 50
@@ -128,29 +126,6 @@ swarm_trials(const struct swarm *s, const char *feature)
 {
     return json_number_value(
         json_array_get(json_object_get(s->features, feature), 0));
-}
-
-void
-swarm_record_yield(struct swarm *s, const json_t *draft, bool fruitful)
-{
-    json_t *choice;
-    size_t i;
-
-    json_array_foreach (json_object_get(draft, "choices"), i, choice) {
-        json_t *row = tally_row(s->yields, json_string_value(choice));
-
-        tally_add(row, "trials", 1);
-        tally_add(row, "fruitful", fruitful);
-    }
-}
-
-double
-swarm_yield(const struct swarm *s, const char *feature)
-{
-    const json_t *row = json_object_get(s->yields, feature);
-
-    return (json_get_number(row, "fruitful") + 1) /
-           (json_get_number(row, "trials") + 2);
 }
 
 const char *
@@ -447,55 +422,6 @@ swarm_draw_rate(const struct swarm *s, json_t *workload, bool heavy,
         json_object_set_new(workload, "rate", json_integer((json_int_t)rate));
 }
 
-/* Prefers the values that have led to new events. Small thresholds and buffers
- * make rare paths common; of other values the last counts as the least. */
-static size_t
-swarm_draw_value(const struct swarm *s, const char *name, const json_t *values,
-                 enum swarm_setting setting, struct rng *rng)
-{
-    size_t chosen = 0;
-    double sum = 0;
-
-    for (size_t i = 0; setting != SWARM_DEFAULT && i < json_array_size(values);
-         i++) {
-        CLEANUP_FREE char *feature = xasprintf("knob %s %zu", name, i);
-        double weight = swarm_yield(s, feature);
-
-        sum += weight;
-        if (setting == SWARM_DRAWN
-                ? rng_chance(rng, weight / sum)
-                : json_number_value(json_array_get(values, i)) <=
-                      json_number_value(json_array_get(values, chosen)))
-            chosen = i;
-    }
-    return chosen;
-}
-
-/* Timeouts stay as the calibration had them. */
-static void
-swarm_draw_knobs(const struct swarm *s, json_t *draft,
-                 enum swarm_setting setting, struct rng *rng)
-{
-    json_auto_t *knobs = system_knobs(s->subject->system);
-    json_auto_t *timeouts = system_short_timeouts(s->subject->system);
-    json_t *choices = json_array(), *values;
-    const char *name;
-
-    json_object_set_new(draft, "choices", choices);
-    json_object_foreach (knobs, name, values) {
-        size_t i = swarm_draw_value(s, name, values, setting, rng);
-
-        if (json_object_get(timeouts, name) != NULL)
-            continue;
-        json_array_append_new(choices, json_sprintf("knob %s %zu", name, i));
-        if (i > 0)
-            json_object_set(
-                tally_row(json_get_path(draft, "scenario", "system"),
-                          KNOBS_KEY),
-                name, json_array_get(values, i));
-    }
-}
-
 static unsigned
 swarm_draw_nodes(const struct swarm *s, unsigned least, struct rng *rng)
 {
@@ -561,7 +487,7 @@ swarm_draw_setting(const struct swarm *s, bool heavy, unsigned nodes_min,
 
     swarm_draw_rate(s, workload, heavy, rng);
     swarm_vary_workload(s, workload, s->table, 0.5, rng);
-    swarm_draw_knobs(s, draft, SWARM_DRAWN, rng);
+    swarm_draw_knobs(s, draft, rng);
     if ((s->subject->provider->traits & NODE_SWITCHED) != 0 &&
         rng_chance(rng, 0.33))
         json_object_set_new(
@@ -612,22 +538,20 @@ swarm_draw_sequential(const struct swarm *s, bool composed, struct rng *rng)
 }
 
 json_t *
-swarm_draw_walk(const struct swarm *s, enum swarm_setting setting,
-                struct rng *rng)
+swarm_draw_walk(const struct swarm *s, bool drawn, struct rng *rng)
 {
     json_t *draft =
-        setting == SWARM_DRAWN
-            ? swarm_draw_setting(s, false, 1, rng)
-            : swarm_empty_draft(
-                  s, json_object_iter_key(json_object_iter(s->families)),
-                  (unsigned)s->subject->target.node_count);
+        drawn ? swarm_draw_setting(s, false, 1, rng)
+              : swarm_empty_draft(
+                    s, json_object_iter_key(json_object_iter(s->families)),
+                    (unsigned)s->subject->target.node_count);
     json_t *workload = json_get_path(draft, "scenario", "workload");
 
-    if (setting == SWARM_DRAWN)
+    if (drawn)
         return draft;
     swarm_draw_rate(s, workload, false, rng);
     swarm_vary_workload(s, workload, json_object_get(s->table, "walk"), 1, rng);
-    swarm_draw_knobs(s, draft, setting, rng);
+    swarm_draw_knobs(s, draft, NULL);
     return draft;
 }
 

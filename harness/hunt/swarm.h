@@ -56,14 +56,12 @@ json_t *swarm_draw_sequences(const struct swarm *s, struct rng *rng,
 json_t *swarm_draw_moves(const struct swarm *s, struct rng *rng,
                          struct error *err);
 
-enum swarm_setting {
-    SWARM_SMALL, /* the first workload, and the least value of each knob */
-    SWARM_DEFAULT,
-    SWARM_DRAWN,
-};
-/* Returns a draft without faults and window, for a crash walk. */
-json_t *swarm_draw_walk(const struct swarm *s, enum swarm_setting setting,
-                        struct rng *rng);
+/* Returns a draft without faults and window, for a crash walk. Unless it is
+ * 'drawn', it has the first workload and the default knob values. */
+json_t *swarm_draw_walk(const struct swarm *s, bool drawn, struct rng *rng);
+/* Gives each knob its largest value up to 'limit', or else its least one. Of
+ * values that are no numbers, the last counts as the least. */
+void swarm_shrink_knobs(const struct swarm *s, json_t *draft, double limit);
 /* Returns a draft of this workload under heavy load, without faults. */
 json_t *swarm_draw_control(const struct swarm *s, const char *family,
                            struct rng *rng);
@@ -93,10 +91,8 @@ int64_t swarm_ms(const json_t *object, const char *key); /* and back */
 
 /* Counts the draft's features. */
 void swarm_record(struct swarm *s, const json_t *draft, bool found);
-/* Counts whether the draft's knob values and episode have led to new events. */
+/* Counts whether the draft's knob values have led to new events. */
 void swarm_record_yield(struct swarm *s, const json_t *draft, bool fruitful);
-/* Returns the estimated chance of that. */
-double swarm_yield(const struct swarm *s, const char *feature);
 /* Returns how many counted drafts had the feature. */
 double swarm_trials(const struct swarm *s, const char *feature);
 /* Returns 1, or less for a feature whose trials had findings. */

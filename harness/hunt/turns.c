@@ -44,6 +44,8 @@ hunt_next_draft(struct hunt *h, int64_t left_ns)
 {
     const char *strategy =
         json_get_text(json_object_get(h->state, "options"), "strategy");
+    bool only_walks =
+        h->swarm.whole_walk && json_object_size(h->swarm.kinds) == 0;
     json_t *draft = NULL;
     char turn;
 
@@ -51,7 +53,7 @@ hunt_next_draft(struct hunt *h, int64_t left_ns)
         draft = swarm_adopt(&h->swarm, json_array_get(h->retries, 0));
         json_array_remove(h->retries, 0);
     }
-    if (draft == NULL && h->drafts++ % HUNT_CONTROL_TURN == 0)
+    if (draft == NULL && !only_walks && h->drafts++ % HUNT_CONTROL_TURN == 0)
         draft = hunt_next_control(h);
     if (draft == NULL &&
         (h->swarm.whole_walk || strcmp(strategy, "swarm") != 0))

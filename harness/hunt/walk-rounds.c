@@ -18,12 +18,15 @@
 #include <sys/param.h>
 
 #include "artifacts/bundle.h"
+#include "harness/datafs/board.h"
 #include "harness/hunt/hunt-internal.h"
 #include "harness/run/walk.h"
 
 #define ROUNDS_POINTS_MAX 4000
 #define ROUNDS_CRASHES_MAX 100 /* of a trial, by each fault */
 #define ROUNDS_TRIES_MAX 4
+/* A long episode crosses a threshold so often. Lower ones only slow it down. */
+#define ROUNDS_CROSSINGS 4
 /* The walk's share of the lanes' time, in a hunt's first round and later. */
 #define ROUNDS_FIRST_SHARE 0.5
 #define ROUNDS_LATER_SHARE 0.25
@@ -32,8 +35,9 @@
 #define ROUNDS_WINDOW_MIN_MS 6000
 
 enum rounds_pass {
-    /* Small knob values, and only operations that no episode has visited. Most
-     * of an episode's points are routine, and would delay the rare ones. */
+    /* Small knob values, and only classes or contexts that have had no crash.
+     * Most of an episode's points are routine, and would delay the rare ones.
+     */
     ROUNDS_NOVEL,
     ROUNDS_SMALL,
     ROUNDS_DEFAULT,
@@ -82,40 +86,44 @@ rounds_running(const struct hunt *h, const char *leg)
     return count;
 }
 
-/* A further length is tried if the one before it has led to new points. */
+/* A further length is tried if the one before it led to no new point: it may
+ * not have reached the system's thresholds. Small knob values need none. */
 static bool
 rounds_wants(const struct hunt *h, const json_t *episode, enum rounds_pass pass)
 {
     const char *shorter = json_get_string(episode, "extends");
-    CLEANUP_FREE char *leg = NULL;
+    CLEANUP_FREE char *name = NULL;
+    const json_t *leg;
 
     if (shorter == NULL)
         return !json_get_bool(episode, "opt_in") || h->swarm.first_start;
-    leg = xasprintf("%s %d", shorter, pass);
-    return json_is_true(json_get_path(rounds_part(h, "legs"), leg, "fruitful"));
+    name = xasprintf("%s %d", shorter, pass);
+    leg = json_object_get(rounds_part(h, "legs"), name);
+    return pass >= ROUNDS_DEFAULT && json_get_bool(leg, "done") &&
+           !json_get_bool(leg, "fruitful");
 }
 
-/* Returns the points that the round has visited. An operation that has failed
- * is skipped in all episodes, or it would end each of them. */
+/* Returns the points that the round has visited. The state on disk at a point
+ * that has failed would end every episode, so its whole context is skipped. */
 static json_t *
 rounds_skipped(const struct hunt *h, bool by_operation)
 {
-    json_auto_t *seen = json_object();
+    json_auto_t *set = json_object();
     json_t *words = json_array(), *point;
     const char *name;
 
     json_object_foreach (rounds_part(h, "points"), name, point) {
-        bool failed = json_get_bool(point, "failed");
-        const char *word = by_operation || failed
-                               ? json_get_string_or(point, "operation", name)
-                               : name;
+        const char *operation = json_get_string_or(point, "operation", name);
+        const char *context = board_context_of(operation);
 
-        if ((json_get_int(point, "round") <= rounds_current(h) && !failed) ||
-            json_object_get(seen, word) != NULL)
-            continue;
-        json_object_set(seen, word, json_true());
-        json_array_append_new(words, json_string(word));
+        if (json_get_bool(point, "failed"))
+            json_object_set(set, context[0] == '\0' ? operation : context,
+                            point);
+        else if (json_get_int(point, "round") > rounds_current(h))
+            json_object_set(set, by_operation && context != operation ? operation : name, point);
     }
+    json_object_foreach (set, name, point)
+        json_array_append_new(words, json_string(name));
     return words;
 }
 
@@ -123,10 +131,9 @@ rounds_skipped(const struct hunt *h, bool by_operation)
 static json_t *
 rounds_draft(struct hunt *h, enum rounds_pass pass, int64_t left_ms)
 {
-    static const enum swarm_setting settings[] = {SWARM_SMALL, SWARM_SMALL,
-                                                  SWARM_DEFAULT, SWARM_DRAWN};
-    json_auto_t *draft = swarm_draw_walk(&h->swarm, settings[pass], &h->rng);
-    const struct walk_spec spec = rounds_spec(h, draft);
+    json_auto_t *draft =
+        swarm_draw_walk(&h->swarm, pass == ROUNDS_DRAWN, &h->rng);
+    struct walk_spec spec = rounds_spec(h, draft);
     struct error ignored = {0};
     json_auto_t *episodes = walk_episodes(&spec, &ignored);
     json_t *scenario = json_object_get(draft, "scenario"), *episode;
@@ -152,16 +159,20 @@ rounds_draft(struct hunt *h, enum rounds_pass pass, int64_t left_ms)
     if (best == NULL)
         return NULL;
     episode = json_object_get(episodes, best);
+    spec.sparse = pass == ROUNDS_NOVEL && !json_get_bool(episode, "follow_up");
     window_ms = json_get_int(episode, "patience_ms") +
                 ROUNDS_WINDOW_STEPS * spec.failover_ns / NS_PER_MS;
+    if (pass <= ROUNDS_SMALL)
+        swarm_shrink_knobs(&h->swarm, draft,
+                           json_get_number(episode, "length") /
+                               ROUNDS_CROSSINGS);
     json_object_del(scenario, "liveness");
     json_object_update_new(
         scenario,
         json_pack("{s:o, s:o, s:o}", "window",
                   swarm_duration(MIN(window_ms, left_ms)), "nemesis",
                   walk_schedule(&spec, best, &ignored), "skip_crash_points",
-                  rounds_skipped(h, pass == ROUNDS_NOVEL &&
-                                        !json_get_bool(episode, "follow_up"))));
+                  rounds_skipped(h, spec.sparse)));
     json_object_update_new(draft, json_pack("{s:s, s:i}", "episode", best,
                                             "round", (int)spec.round));
     return TAKE(draft);
@@ -212,7 +223,7 @@ hunt_walk_next(struct hunt *h, int64_t left_ns)
 }
 
 unsigned
-hunt_walk_learn(struct hunt *h, const json_t *draft, const char *bundle)
+hunt_walk_learn(struct hunt *h, json_t *draft, const char *bundle)
 {
     CLEANUP_FREE char *path =
         xasprintf("%s/" BUNDLE_CRASH_POINTS, bundle == NULL ? "" : bundle);
@@ -239,6 +250,8 @@ hunt_walk_learn(struct hunt *h, const json_t *draft, const char *bundle)
                                                     true, "earlier", false));
         else if (json_get_is(seen, "result", "failed"))
             json_object_set(point, "failed", json_true());
+        if (json_get_is(seen, "result", "failed"))
+            json_object_set_new(draft, "failed_point", json_string(name));
     }
     leg = json_get_int(draft, "round") == rounds_current(h)
               ? tally_row(rounds_part(h, "legs"), json_get_string(draft, "leg"))

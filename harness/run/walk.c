@@ -94,6 +94,8 @@ walk_add_crashes(const struct walk_spec *spec, const json_t *table,
                            during, "limit",
                            spec->limit > 0 ? (int)spec->limit
                                            : TRIGGER_LIMIT_MAX);
+            if (spec->sparse)
+                json_object_set(on, "sparse", json_true());
             entry = json_pack("{s:s, s:s, s:s, s:o}", "label", WALK_LABEL,
                               "target", "event", "duration", "1ms", "on", on);
             json_object_update_recursive(entry, crash);
@@ -160,9 +162,10 @@ walk_add_episode(const struct walk_spec *spec, const json_t *table,
         taken, json_pack("{s:o, s:s*}", "patience", walk_duration(patience_ms),
                          "delete", spec->deletes ? "delete" : NULL));
     steps = walk_expand(spec, json_object_get(row, "steps"), taken);
-    one = json_pack("{s:{s:o, s:I, s:b, s:O*, s:b}}",
-                    json_get_text(taken, "episode"), "steps", steps,
-                    "patience_ms", (json_int_t)patience_ms, "opt_in",
+    one = json_pack("{s:{s:o, s:O*, s:I, s:b, s:O*, s:b}}",
+                    json_get_text(taken, "episode"), "steps", steps, "length",
+                    json_object_get(taken, "length"), "patience_ms",
+                    (json_int_t)patience_ms, "opt_in",
                     json_get_bool(row, "opt_in") ||
                         json_object_get(taken, "extends") != NULL,
                     "extends", json_object_get(taken, "extends"), "follow_up",

@@ -19,15 +19,16 @@ struct walk_spec {
     bool deletes; /* the workload's mix has them */
     int64_t failover_ns;
     const json_t *kinds; /* of a hunt; NULL: what the system tolerates */
+    bool sparse;         /* only classes and contexts that have had no crash */
     unsigned round;      /* from 0 */
     unsigned limit;      /* of crashes by each fault; 0: the most */
 };
 
 /*
  * Returns the episodes that the system can have, by name and in their order:
- * {"steps", "patience_ms", "opt_in", "follow_up", "extends": the next shorter
- * episode, for a further length}. NULL and a CONFIG error if it cannot have a
- * walk.
+ * {"steps", "length", "patience_ms", "opt_in", "follow_up", "extends": the next
+ * shorter episode, for a further length}. NULL and a CONFIG error if it cannot
+ * have a walk.
  */
 json_t *walk_episodes(const struct walk_spec *spec, struct error *err);
 

@@ -95,6 +95,9 @@ file_calls_parse_trigger(const json_t *spec, struct board_match *ret,
     if (multi_sector != NULL && !json_is_boolean(multi_sector))
         return error_set(err, ERROR_CONFIG,
                          "multi_sector: must be true or false");
+    if (json_object_get(spec, "sparse") != NULL &&
+        !json_is_boolean(json_object_get(spec, "sparse")))
+        return error_set(err, ERROR_CONFIG, "sparse: must be true or false");
     ret->occurrence = point == NULL ? 0 : occurrence;
     ret->after = side == 1;
     ret->multi_sector = json_is_true(multi_sector);
@@ -264,7 +267,8 @@ const struct trigger_source trigger_source_file = {
 };
 
 const struct trigger_source trigger_source_crash_point = {
-    .keys = FAULT_KEYS("crash_point", "operation", "during", "occurrence"),
+    .keys = FAULT_KEYS("crash_point", "operation", "during", "occurrence",
+                       "sparse"),
     .check = source_file_check,
     .check_provider = source_file_check_provider,
     .arm = source_file_arm,

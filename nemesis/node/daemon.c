@@ -22,6 +22,8 @@
 #include "nemesis/node/guest.h"
 
 #define DAEMON_POLL_NS (100 * NS_PER_MS)
+/* A look at a process starts a program, so one that is silent gets fewer. */
+#define DAEMON_SILENT_POLL_NS (500 * NS_PER_MS)
 /* A killed process is gone when its memory is: a moment, not a second. */
 #define DAEMON_END_TIMEOUT_NS (2 * NS_PER_S)
 /* For an earlier role to serve again; another fault may keep it from that. */
@@ -343,13 +345,18 @@ daemon_prove_node_up(struct fault *f, const struct daemon *hit, enum proof *ret,
     const struct daemon *d = daemon_to_restore(hit, &(struct daemon){0});
     unsigned i = d->n.index;
     struct process_id now = {0};
-    enum node_role role;
+    int64_t *look_ns =
+        &((struct daemon_fault *)f->state)->look_ns[i][d->number];
+    enum node_role role = daemon_role(f, i);
     bool other;
 
+    *ret = PROOF_MISMATCH;
+    if (role == ROLE_UNKNOWN && clock_now_ns(f->world->clock) < *look_ns)
+        return 0;
+    *look_ns = clock_now_ns(f->world->clock) + DAEMON_SILENT_POLL_NS;
     if (daemon_look(d, &now, err) < 0 ||
         (now.pid == 0 && daemon_start_late(f, i, err) < 0))
         return -1;
-    role = daemon_role(f, i);
     other = daemon_is_other(f, d, &now);
     json_object_set_new(
         f->evidence, d->label,

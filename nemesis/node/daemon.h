@@ -16,7 +16,8 @@ struct daemon_fault {
     struct process_id before[NODE_COUNT_MAX][SYSTEM_SERVICES_MAX];
     service_set acted[NODE_COUNT_MAX]; /* the act was reported done */
     bool started_late[NODE_COUNT_MAX]; /* it ended after its undo */
-    bool whole_node;                   /* it hits all services */
+    int64_t look_ns[NODE_COUNT_MAX][SYSTEM_SERVICES_MAX]; /* the next look */
+    bool whole_node; /* it hits all services */
 };
 
 /* One service on one node that a fault hits. */

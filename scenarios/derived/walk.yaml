@@ -29,18 +29,13 @@ rounds:
   - - {fault: kill, on: {operation: write, occurrence: 3}}
     - {fault: power-cut, policy: subset, on: {operation: fsync, occurrence: 3}}
 
-# In this order. One with 'lengths' or 'actions' is an episode for each of them. A
+# Cheap ones first. One with 'lengths' or 'actions' is an episode for each of them. A
 # length counts acknowledged operations, and adds 4 ms for each to $patience. One
 # with 'follow_up' goes on after the crash, so no other episode covers its points.
 episodes:
   first-start:
     opt_in: true
     steps: [{fault: load, rate: max, duration: 100ms, on: {episode: $episode}}]
-  # Snapshots, new segments and compactions, with uncommitted entries in the log.
-  roll-over:
-    lengths: [1000]
-    steps:
-      - {fault: load, rate: max, duration: $patience, until: {event: ok, nth: $length}, on: {episode: $episode, crash: all}}
   restart:
     steps: [{fault: kill, duration: 10ms, on: {episode: $episode}}]
   short-absence:
@@ -51,6 +46,27 @@ episodes:
     min_nodes: 3
     steps:
       - {fault: net-drop, target: primary, duration: 6T, until: [{status: primary, node: others}, {event: ok, nth: 5}], on: {episode: $episode, crash: all}}
+  # A catch-up without a restart.
+  partition:
+    min_nodes: 2
+    steps: [{fault: net-drop, duration: 2T, on: {episode: $episode}}]
+  power-loss:
+    steps: [{fault: power-cut, target: all, duration: 10ms, on: {episode: $episode}}]
+  # A backup catches up in the only quorum and crashes once. The primary goes, and
+  # the backup forms the only quorum with the node that was away meanwhile.
+  handover:
+    follow_up: true
+    min_nodes: 3
+    max_nodes: 3
+    steps:
+      - {fault: kill, label: $a, target: one-backup, duration: 6T, until: {fault: $b}, on: {episode: $episode, crashes: 1}}
+      - {fault: kill, label: $b, target: one-backup, duration: 5T, until: {fault: crash, step: proved}, on: [{fault: $a}, {event: ok, nth: 20}]}
+      - {fault: kill, duration: 6T, until: [{status: primary}, {event: ok, nth: 10}], on: [{fault: $b}, {fault: crash, step: journalled}]}
+  # Snapshots, new segments and compactions, with uncommitted entries in the log.
+  roll-over:
+    lengths: [1000]
+    steps:
+      - {fault: load, rate: max, duration: $patience, until: {event: ok, nth: $length}, on: {episode: $episode, crash: all}}
   # The node falls behind the log that its peers keep, and needs a state transfer.
   long-absence:
     min_nodes: 3
@@ -59,12 +75,6 @@ episodes:
     steps:
       - {fault: kill, label: $a, duration: $patience, until: {event: ok, nth: $length}, on: {episode: $episode}}
       - {fault: load, rate: max, duration: $patience, until: {fault: $a, step: healed}, on: {fault: $a}}
-  # A catch-up without a restart.
-  partition:
-    min_nodes: 2
-    steps: [{fault: net-drop, duration: 2T, on: {episode: $episode}}]
-  power-loss:
-    steps: [{fault: power-cut, target: all, duration: 10ms, on: {episode: $episode}}]
   action:
     actions: true
     steps: [{fault: action, name: $action, target: $target, duration: 1ms, on: {episode: $episode, crash: all}}]
@@ -81,13 +91,3 @@ episodes:
   member-change:
     min_nodes: 3
     steps: [{fault: member-replace, duration: 1T, on: {episode: $episode, crash: others}}]
-  # A backup catches up in the only quorum and crashes once. The primary goes, and
-  # the backup forms the only quorum with the node that was away meanwhile.
-  handover:
-    follow_up: true
-    min_nodes: 3
-    max_nodes: 3
-    steps:
-      - {fault: kill, label: $a, target: one-backup, duration: 6T, until: {fault: $b}, on: {episode: $episode, crashes: 1}}
-      - {fault: kill, label: $b, target: one-backup, duration: 5T, until: {fault: crash, step: proved}, on: [{fault: $a}, {event: ok, nth: 20}]}
-      - {fault: kill, duration: 6T, until: [{status: primary}, {event: ok, nth: 10}], on: [{fault: $b}, {fault: crash, step: journalled}]}

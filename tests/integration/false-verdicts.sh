@@ -147,6 +147,18 @@ part_starved_segv() {
     check 'the host was starved' json_is runs/segv/latest/analysis.json 'j["evidence"]["host"]["starved_seconds"] > 1'
 }
 
+# The server cannot start on its data, and says nothing.
+part_starved_start() {
+    "$ordeal" system new broken >out
+    sed -i '/^REGISTERS = /a if REGISTERS.values: os._exit(67)' broken/server.py
+    printf '%s\n' 'id: broken' 'system: ./broken' 'provider: local' 'nodes: 1' 'window: 6s' 'workload: register' \
+        'nemesis: {start_after: 0s, budget: {nodes_down: all}, faults: [{fault: kill, at: 3s, duration: 100ms}]}' >broken.yaml
+    starve runs/broken
+    check_status 'an exit at each start on a starved host is a violation' 1 \
+        env -u ORDEAL_IGNORE_STARVATION "$ordeal" run broken.yaml --output runs/broken
+    wait
+}
+
 part_own_load() {
     ends_under_load spins 'os._exit(1)' \
         "os.system('for i in \$(seq $((10 * $(nproc)))); do timeout 5 sh -c \"while :; do :; done\" & done')"
@@ -181,7 +193,7 @@ END
 }
 
 [ $# -gt 0 ] || set -- task_dies panic_install quota missed_bug dies_paused full_disk not_starved \
-    starved_segv own_load starved
+    starved_segv starved_start own_load starved
 for part; do
     "part_$part"
 done

@@ -193,5 +193,5 @@ TESTS += %D%/verdicts.sh %D%/gate-kills.py %D%/suspects.sh %D%/gate-gaps.sh
 EXTRA_DIST += %D%/suspects.sh %D%/gate-gaps.sh tests/lib/cases.sh
 EXTRA_DIST += %D%/verdicts.sh %D%/gate-kills.py tests/lib/lie-once.py
 
-TESTS += %D%/controls.sh
-EXTRA_DIST += %D%/controls.sh
+TESTS += %D%/controls.sh %D%/crash-walk.sh
+EXTRA_DIST += %D%/controls.sh %D%/crash-walk.sh

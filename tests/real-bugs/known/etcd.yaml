@@ -2,5 +2,8 @@
 # The findings of docs/FOUND.md that bench-hunt-real does not look for.
 - signature: "linearizable: lock*"
   link: https://github.com/etcd-io/etcd/issues/11456
+- signature: "list-append: *"
+  faults: [action]
+  link: https://github.com/etcd-io/etcd/issues/18089
 - signature: "linearizable: lease*"
   link: https://github.com/etcd-io/etcd/issues/12528

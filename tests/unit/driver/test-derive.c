@@ -264,15 +264,42 @@ test_lanes_follow_the_load(void)
     load.idle = 0.01;
     CHECK_INT(lanes_auto_decide(&l, &load, 2), 1);
     CHECK_INT(lanes_auto_decide(&l, &load, 3), 2); /* one has yet to end */
-    l.greedy = true;
-    CHECK_INT(lanes_auto_decide(&l, &load, 2), 1);
-    load.idle = 0.05;
-    CHECK_INT(lanes_auto_decide(&l, &load, 2), 2);
-    load.idle = 0.3;
-    CHECK_INT(lanes_auto_decide(&l, &load, 2), 3);
     load.idle = 0.9;
     load.memory_available_bytes = 4 * gib;
     CHECK_INT(lanes_auto_decide(&l, &load, 2), 2);
+}
+
+/* Returns the greedy lanes of four CPUs after ten seconds with four of them. */
+static unsigned
+fill(double own_cpus, double competing_cpus, double background_cpus,
+     const char *limit)
+{
+    const int64_t gib = INT64_C(1) << 30;
+    struct lanes_auto l = {.greedy = true,
+                           .allowed = 4,
+                           .idle_memory_bytes = 16 * gib,
+                           .foreign = {.competing_s = 10 * competing_cpus,
+                                       .background_s = 10 * background_cpus}};
+    const struct host_load load = {
+        .cpus = 4,
+        .span_ns = 10 * NS_PER_S,
+        .idle = 1 - (own_cpus + competing_cpus + background_cpus) / 4,
+        .memory_available_bytes = 15 * gib,
+        .disk_free_bytes = 50 * gib};
+    unsigned lanes = lanes_auto_fill(&l, &load, 4);
+
+    CHECK_STR(l.limit, limit);
+    return lanes;
+}
+
+static void
+test_greedy_lanes_follow_their_own_cpu_use(void)
+{
+    CHECK_INT(fill(1, 0, 0, "cpu"), 6); /* in steps */
+    CHECK_INT(fill(3.6, 0, 0, "cpu"), 4);
+    CHECK_INT(fill(2, 0, 2, "cpu"), 6);
+    CHECK_INT(fill(2, 2, 0, "other programs"), 4);
+    CHECK_INT(fill(0.01, 0, 0, "maximum"), 6);
 }
 
 /* ---- the end ---- */
@@ -484,6 +511,7 @@ main(void)
     RUN(test_budget);
     RUN(test_what_a_budget_leaves_out);
     RUN(test_lanes_follow_the_load);
+    RUN(test_greedy_lanes_follow_their_own_cpu_use);
     RUN(test_a_missed_canary_proves_nothing);
     RUN(test_a_budget_does_not_hide_a_missed_canary);
     RUN(test_faults_that_missed_their_aim_prove_nothing);

@@ -2,11 +2,13 @@
 /* What a hunt draws, learns and aims at, without a node. */
 #include "config.h"
 
+#include "artifacts/bundle.h"
 #include "base/arena.h"
 #include "base/file.h"
 #include "base/json-get.h"
 #include "harness/hunt/hunt-internal.h"
 #include "harness/run/parts.h"
+#include "harness/run/walk.h"
 #include "nemesis/fault/fault.h"
 #include "tests/lib/tap.h"
 
@@ -67,13 +69,13 @@ draw_many(struct fixture *f)
         json_array_foreach (faults_of(draft), k, entry) {
             const char *name = json_get_text(entry, "fault");
 
-            json_object_set_new(counts, name,
-                                json_integer(json_get_int(counts, name) + 1));
+            if (fault_find(name) != NULL) /* not a control */
+                tally_add(counts, name, 1);
             CHECK(strcmp(name, "member-replace") != 0 ||
                   json_get_int(json_get_path(draft, "scenario", "nemesis"),
                                "max_concurrent") == 1);
-            CHECK(!json_get_is(entry, "name", "compact") ||
-                  !json_get_is(draft, "family", "watch"));
+            CHECK(!json_get_is(entry, "links", "clients") ||
+                  !json_get_is(draft, "family", "lock"));
         }
     }
     return counts;
@@ -236,6 +238,7 @@ static void
 test_sequences_take_turns_without_a_primary_too(void)
 {
     static const char *const systems[] = {"etcd", "rabbitmq"};
+    json_auto_t *sizes = json_pack("{s:b}", "5", true);
 
     for (size_t i = 0; i < ARRAY_LEN(systems); i++) {
         struct fixture f;
@@ -243,6 +246,7 @@ test_sequences_take_turns_without_a_primary_too(void)
         json_t *table, *row;
 
         setup(&f, systems[i], "local", NULL);
+        f.swarm.sizes = sizes;
         table = json_object_get(f.swarm.sequences, "sequences");
         for (size_t k = 0; k < 2 * json_object_size(table); k++) {
             json_auto_t *draft = swarm_draw_sequences(&f.swarm, &f.rng, &f.err);
@@ -259,8 +263,133 @@ test_sequences_take_turns_without_a_primary_too(void)
     }
 }
 
+/* As above, a step of a move that cannot be planned would go unnoticed. */
 static void
-test_controls_get_every_other_turn(void)
+test_moves_compose_to_a_depth_of_five(void)
+{
+    json_auto_t *seen = json_object();
+    struct fixture f;
+    json_t *entry;
+    size_t k;
+
+    setup(&f, "nats", "local", NULL);
+    for (unsigned i = 0; i < DRAWS; i++) {
+        json_auto_t *draft = swarm_draw_moves(&f.swarm, &f.rng, &f.err);
+
+        CHECK(draft != NULL);
+        json_array_foreach (faults_of(draft), k, entry) {
+            const char *label = json_get_text(entry, "label");
+
+            json_object_setn_new(seen, label, strcspn(label, "-"), json_true());
+            json_object_set(seen, json_get_text(entry, "target"), json_true());
+            json_object_set(seen, json_get_text(entry, "rate"), json_true());
+            json_object_set(seen, json_get_text(entry, "links"), json_true());
+        }
+    }
+    CHECK(json_get_bool(seen, "move5") && !json_get_bool(seen, "move6"));
+    CHECK(json_get_bool(seen, "other-primary") &&
+          json_get_bool(seen, "other-backup"));
+    CHECK(json_get_bool(seen, "none") && json_get_bool(seen, "max"));
+    CHECK(json_get_bool(seen, "clients"));
+    teardown(&f);
+}
+
+/* An episode that cannot be planned is left out. */
+static void
+test_etcd_has_every_episode(void)
+{
+    static const char *const names[] = {
+        "first-start",    "roll-over/1000",
+        "restart",        "short-absence",
+        "election",       "long-absence/8000",
+        "partition",      "power-loss",
+        "action-compact", "idle-action-defragment",
+        "member-change",  "handover"};
+    struct walk_spec spec = {
+        .node_count = 3, .workload = "register", .failover_ns = NS_PER_S};
+    json_auto_t *three = NULL, *one = NULL;
+    struct fixture f;
+
+    setup(&f, "etcd", "local", NULL);
+    spec.system = f.subject.system;
+    three = walk_episodes(&spec, &f.err);
+    for (size_t i = 0; i < ARRAY_LEN(names); i++)
+        CHECK(json_object_get(three, names[i]) != NULL);
+    spec.node_count = 1;
+    one = walk_episodes(&spec, &f.err);
+    CHECK(json_object_get(one, "restart") != NULL);
+    CHECK(json_object_get(one, "election") == NULL);
+    teardown(&f);
+}
+
+/* Ends a leg of the walk with this point. Returns the next leg. */
+static json_t *
+walk_leg(struct hunt *h, json_t *draft, const char *name, const char *operation,
+         const char *result)
+{
+    json_auto_t *ended = draft,
+                *file = json_pack("{s:{s:s}, s:{s:{s:s, s:s, s:s}}}",
+                                  "episodes", json_get_text(draft, "episode"),
+                                  "finished", "points", name, "operation",
+                                  operation, "node", "n1", "result", result);
+    CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_CRASH_POINTS, dir);
+
+    CHECK_INT(json_dump_file(file, path, 0), 0);
+    hunt_walk_learn(h, ended, dir);
+    return hunt_walk_next(h, 3600 * NS_PER_S);
+}
+
+static bool
+skips(const json_t *draft, const char *word)
+{
+    return json_array_has(json_get_path(draft, "scenario", "skip_crash_points"),
+                          word);
+}
+
+static void
+test_the_walk_visits_new_operations_first(void)
+{
+    json_auto_t *catalogue = json_object(), *state = json_object(),
+                *draft = NULL;
+    struct fixture f;
+    struct hunt h;
+
+    setup(&f, "etcd", "local", "kill,isolate");
+    f.swarm.can_walk = true; /* also without FUSE */
+    h = (struct hunt){.swarm = f.swarm,
+                      .subject = f.subject,
+                      .rng = f.rng,
+                      .catalogue = catalogue,
+                      .state = state,
+                      .pool.allowed = 2};
+    draft = hunt_walk_next(&h, 3600 * NS_PER_S);
+    CHECK_INT(json_integer_value(json_get_path(draft, "scenario", "system",
+                                               "knobs", "snapshot-count")),
+              10);
+    draft = walk_leg(&h, draft, "restart: write a", "write a", "survived");
+    draft = walk_leg(&h, draft, "restart: write b", "write b", "failed");
+    CHECK(skips(draft, "write a") && skips(draft, "write b"));
+    while (!json_get_is(draft, "episode", "handover"))
+        draft = walk_leg(&h, draft, "restart: write a", "write a", "survived");
+    CHECK(!skips(draft, "write a"));
+    do
+        draft = walk_leg(&h, draft, "restart: write a", "write a", "survived");
+    while (!json_get_is(draft, "episode", "restart"));
+    CHECK(skips(draft, "restart: write a") && !skips(draft, "write a"));
+    CHECK(skips(draft, "write b"));
+    hunt_walk_summarize(&h);
+    CHECK_INT(
+        json_integer_value(json_get_path(state, "crash_points", "survived")),
+        1);
+    /* The next hunt may test a build with a fix. */
+    hunt_walk_inherit(&h);
+    draft = walk_leg(&h, draft, "restart: write a", "write a", "survived");
+    CHECK(!skips(draft, "write b"));
+    teardown(&f);
+}
+
+static void
+test_controls_get_every_fourth_turn(void)
 {
     struct fixture f;
     struct hunt h;
@@ -268,10 +397,13 @@ test_controls_get_every_other_turn(void)
     setup(&f, "etcd", "local", "kill");
     h = (struct hunt){.swarm = f.swarm, .rng = f.rng};
     CHECK(json_object_size(f.swarm.families) >= 4);
-    for (unsigned i = 0; i < 8; i++) {
+    for (unsigned i = 0; i < 16; i++) {
         json_auto_t *draft = hunt_next_fitting_draft(&h, INT64_MAX);
+        CLEANUP_FREE char *control =
+            xasprintf("control %s", json_get_text(draft, "family"));
 
-        CHECK_INT(json_array_size(faults_of(draft)) > 0, i % 2);
+        CHECK_INT(json_get_path(draft, "features", control) != NULL,
+                  i % 4 == 0);
     }
     teardown(&f);
 }
@@ -354,6 +486,34 @@ test_rare_events_come_first_with_their_plan(void)
     teardown(&f);
 }
 
+static void
+test_log_noise_is_no_event(void)
+{
+    CLEANUP(buf_release) struct buf log = {.max = 65536};
+    json_auto_t *catalogue = NULL, *draft = NULL, *report = json_object();
+    const json_t *events;
+    struct fixture f;
+
+    setup(&f, "etcd", "local", "kill");
+    catalogue = catalogue_open(NULL, &f.swarm);
+    draft = swarm_draw(&f.swarm, &f.rng, &f.err);
+    buf_puts(&log, "    0.500000s  n1   db.log           os.arch=amd64\n");
+    for (int second = 0; second < 9; second++)
+        buf_printf(&log, "    %d.600000s  n1   db.log           status asked\n",
+                   second);
+    buf_puts(&log,
+             "    8.700000s  n1   db.log           changed state 2->3\n"
+             "    8.700000s  n1   db.log           changed state 3->1\n"
+             "    8.800000s  n1   db.log            at Peer.run(Peer.java:7)\n"
+             "    8.800000s  n1   db.log           Caused by: Timeout\n");
+    learn(&f, catalogue, draft, buf_text(&log));
+    catalogue_summarize(catalogue, report);
+    events = json_object_get(report, "never_hit");
+    CHECK_INT(json_array_size(events), 2);
+    CHECK(json_array_has(events, "log: changed state 2->3"));
+    teardown(&f);
+}
+
 int
 main(void)
 {
@@ -369,9 +529,13 @@ main(void)
     RUN(test_what_causes_findings_is_drawn_less);
     RUN(test_every_step_of_a_sequence_is_planned);
     RUN(test_sequences_take_turns_without_a_primary_too);
-    RUN(test_controls_get_every_other_turn);
+    RUN(test_moves_compose_to_a_depth_of_five);
+    RUN(test_etcd_has_every_episode);
+    RUN(test_the_walk_visits_new_operations_first);
+    RUN(test_controls_get_every_fourth_turn);
     RUN(test_a_long_draft_does_not_end_the_hunt);
     RUN(test_rare_events_come_first_with_their_plan);
+    RUN(test_log_noise_is_no_event);
     dir_remove(dir, &ignored);
     return tap_done();
 }

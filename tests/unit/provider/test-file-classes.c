@@ -158,6 +158,35 @@ check_moments(size_t count, const char *expected)
 }
 
 static void
+test_a_crash_point_names_what_preceded_it(void)
+{
+    struct error err = {0};
+    CLEANUP_FREE char *own = xasprintf("%s/points", dir);
+    CLEANUP(board_close_p) struct board *b = NULL;
+    struct board_point p;
+
+    CHECK_OK(dir_make(own, 0700, &err), &err);
+    CHECK_OK(board_create(own, &err), &err);
+    b = board_open(own, &err);
+    CHECK(b != NULL);
+    board_note_start(own);
+    board_note_serving(own);
+    for (int i = 0; i < 346; i++)
+        board_count(b, FILE_CREATE, "db/1.snap", false);
+    board_count(b, FILE_RENAME, "db/7.tmp", false);
+    p = board_count(b, FILE_WRITE, "db/1.wal", false);
+    CHECK_STR(p.name, "write db/*.wal after rename db/*.tmp");
+    CHECK_INT(p.occurrence, 1);
+    p = board_count(b, FILE_CREATE, "db/2.snap", false);
+    CHECK_STR(p.name, "create db/*.snap after rename db/*.tmp");
+    CHECK_INT(p.occurrence, 1);
+    /* A routine operation is no context. */
+    p = board_count(b, FILE_WRITE, "db/2.wal", false);
+    CHECK_STR(p.name, "write db/*.wal after rename db/*.tmp");
+    CHECK_INT(p.occurrence, 2);
+}
+
+static void
 test_rare_operations_get_a_moment(void)
 {
     CLEANUP_FREE char *node = xasprintf("%s/nodes/n1", dir);
@@ -186,6 +215,7 @@ main(void)
     RUN(test_a_mask_matches_its_path);
     RUN(test_globs_match_whole_components);
     RUN(test_random_names_leave_space_for_rare_classes);
+    RUN(test_a_crash_point_names_what_preceded_it);
     RUN(test_rare_operations_get_a_moment);
     dir_remove(dir, &err);
     return tap_done();

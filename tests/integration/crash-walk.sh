@@ -1,0 +1,184 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+# The crash walk in run, gate and hunt, on a server that keeps a small file beside its log.
+set -u
+# shellcheck source=tests/lib/tap.sh disable=SC1091
+. "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
+# shellcheck source=tests/lib/cases.sh disable=SC1091
+. "$ORDEAL_SRCDIR/tests/lib/cases.sh"
+need_local_nodes
+need fuse
+cd "${work:?}" || exit 99
+export ORDEAL_OUTPUT=runs
+
+# ---- the parts of a case ----
+
+# The server replaces the file 'meta' at each start, and needs it whole.
+cat >meta.py <<'END'
+META = sys.argv[1] + "/meta"
+def save_meta(in_place):
+    name = META if in_place else META + ".tmp"
+    with open(name, "w") as file:
+        file.write("[1]")
+        file.flush()
+        if "unsynced" not in BUGS:
+            os.fsync(file.fileno())
+    os.rename(name, META)
+    os.fsync(os.open(sys.argv[1], os.O_RDONLY))
+for _ in range(8 * ("noisy" in BUGS)):
+    try:
+        raise EOFError
+    except EOFError:
+        print("WARN a peer has gone\n" + __import__("traceback").format_exc(), flush=True)
+if os.path.exists(META) and not os.path.getsize(META):
+    try:
+        raise EOFError
+    except EOFError:
+        print("WARN cannot load\n" + __import__("traceback").format_exc(), flush=True)
+        os._exit(1)
+if os.path.exists(META) and "forgets" in BUGS and os.path.exists(META + ".tmp"):
+    wal.truncate(0)
+    whole = ""
+save_meta("in-place" in BUGS)
+__import__("signal").signal(10, lambda *_: save_meta(True))
+END
+# prepare BUG...
+prepare() {
+    set_key capabilities '[set]'
+    set_key tolerates '[crash, power]'
+    set_key env "{BUG: '$*'}"
+    sed -i "/^wal.truncate/r $work/meta.py" kv/server.py
+}
+walk() {
+    step run run ./kv --nemesis "crash-points:episodes=$1"
+    cp runs/latest/crash-points.json points.json
+    cp runs/latest/manifest.json .
+}
+# hunt STEP ARGUMENT...
+hunt() {
+    hunt_step=$1
+    shift
+    step "$hunt_step" hunt ./kv --nemesis crash-points --lanes 1 --seed 1 --format json "$@"
+}
+
+# ---- the cases ----
+
+correct() {
+    prepare
+    walk restart+power-loss
+}
+in_place() {
+    prepare in-place
+    walk restart
+}
+# Its routine exceptions are of the same type as the fatal one.
+noisy() {
+    prepare in-place noisy
+    walk restart
+}
+forgets() {
+    prepare forgets
+    walk restart
+}
+first_start() {
+    prepare in-place
+    walk first-start
+}
+# Only the action writes its file in place.
+action() {
+    prepare
+    set_key actions '{rewrite: pkill -USR1 -x python3}'
+    walk action-rewrite
+}
+continued() {
+    prepare
+    hunt first --budget 15s
+    hunt second --budget 15s
+}
+hunted() {
+    prepare in-place
+    hunt hunt --budget 60s --max-findings 1
+}
+planned() {
+    prepare
+    step nightly plan nightly --system ./kv --provider local
+    step ci plan ci --system ./kv --provider local
+    step unknown run ./kv --nemesis crash-points:episodes=election
+    step mixed run ./kv --nemesis crash-points,kill
+    step machines run ./kv --nemesis crash-points --provider libvirt
+    set_key tolerates '[pause]'
+    step intolerant run ./kv --nemesis crash-points
+}
+# The server may have one node or several, but does not start with five.
+sizes() {
+    prepare
+    sed -i '/^nodes:/d' kv/system.yaml
+    set_key capabilities '[unique_ids]'
+    set_key start 'test {node_count} != 5 && exec python3 -S /data/opt/server.py {data} {node}'
+    sed -i 's/{"value": counts\[f\] .*/{"value": counts[f] * 10 + int(sys.argv[2][1])}/' kv/server.py
+    step hunt hunt ./kv --nemesis none --lanes 3 --budget 70s --format json
+}
+
+start continued
+for case in correct in_place noisy forgets first_start action planned hunted; do
+    start $case
+    wait $!
+done
+wait
+if [ -n "${ORDEAL_NIGHTLY-}" ]; then
+    start sizes
+    wait
+    check 'a hunt finds out which sizes start' json_is sizes/hunt.out \
+        'j["sizes"]["1"] and not j["sizes"]["5"] and not j["findings"]'
+fi
+
+# ---- the points ----
+
+# results CASE: prints the distinct results of its crash points.
+results() {
+    json "$1/points.json" '" ".join(sorted({p.get("result", "none") for p in j["points"].values()}))'
+}
+# has_failed CASE TEXT: exactly one point has failed, and its name starts with the text.
+has_failed() {
+    json_is "$1/points.json" \
+        "[n.startswith('$2') for n, p in j['points'].items() if p.get('result') == 'failed'] == [True]"
+}
+
+check 'a correct server passes' exits correct/run 0
+check 'and survives each point' [ "$(results correct)" = survived ]
+check 'the run says how many' grep -E '([0-9]+) of \1 crash points survived' correct/run.err
+check 'each episode has its own points' json_is correct/points.json \
+    'set(j["episodes"].values()) == {"finished"} and
+        {e + ": rename db/meta.tmp after create db/meta.tmp" for e in j["episodes"]} <= set(j["points"])'
+check 'both kills and power cuts hit them' json_is correct/points.json \
+    '{p["fault"] for p in j["points"].values()} == {"kill", "power-cut"}'
+
+check 'a file that is written in place is a violation' exits in_place/run 1
+check 'the walk names its crash point' has_failed in_place 'restart: write db/meta after'
+check 'and ends without waiting for the daemon' json_is in_place/manifest.json \
+    '[p["duration_ns"] for p in j["phases"] if p["phase"] == "load"][0] < 60e9'
+check 'an exit has its reason after many routine exceptions' json_is noisy/manifest.json \
+    '"EOFError" in j["findings"][0]["signature"]'
+check 'writes that a recovery loses are a violation' exits forgets/run 1
+check 'and then no point is survived' [ "$(results forgets)" = undecided ]
+check 'the first start can be walked' has_failed first_start 'first-start: write db/meta'
+check 'so can an action' has_failed action 'action-rewrite: write db/meta'
+
+check 'a hunt finds the file that is written in place' exits hunted/hunt 1
+check 'and lists the point' json_is hunted/hunt.out \
+    '["write db/meta" in name for name in j["crash_points"]["failed"]] == [True]'
+check 'a hunt of a correct server passes' exits continued/first 0
+check 'the next one goes on from there' python3 -c '
+import json
+first, second = (json.load(open(f"continued/{name}.out"))["crash_points"] for name in ("first", "second"))
+assert second["earlier"] > 0 or second["round"] > first["round"], (first, second)
+assert second["survived"] >= first["survived"] > 0, (first, second)'
+
+check 'the nightly has a walk' grep crash-points planned/nightly.out
+check 'the suite for each change has none' sh -c 'grep -q crash planned/ci.out && ! grep crash-points planned/ci.out'
+check 'an impossible episode is refused' grep "no episode 'election'.*there are: .*restart" planned/unknown.err
+check 'so are other faults' grep 'brings its own faults' planned/mixed.err
+check 'and virtual machines' grep 'needs local nodes' planned/machines.err
+check 'and a system that tolerates no crash' grep 'neither crash nor power' planned/intolerant.err
+check 'nothing is left' nothing_left
+done_testing
