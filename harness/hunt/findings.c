@@ -43,6 +43,7 @@ hunt_name_finding(json_t *finding, const json_t *manifest,
         if (json_get_is(checker, "checker", f->checker))
             crash = json_array_get(json_object_get(checker, "crashes"), 0);
     }
+    json_object_set_new(finding, "checker", json_string(f->checker));
     json_object_del(finding, "setting");
     json_object_set_new(finding, "setting", json_string(f->setting));
     json_object_set_new(
@@ -187,8 +188,10 @@ hunt_keep_evidence(struct hunt *h, json_t *finding, const char *bundle,
                                            strrchr(bundle, '/')));
     json_object_set(finding, "draft", draft);
     json_object_del(finding, "crash_point");
-    json_object_set(finding, "crash_point",
-                    json_object_get(draft, "failed_point"));
+    if (json_get_is(finding, "checker", "unexpected_exit") ||
+        json_get_is(finding, "checker", "availability"))
+        json_object_set(finding, "crash_point",
+                        json_object_get(draft, "failed_point"));
     hunt_set_scenario(h, finding, scenario);
     text_plain(&line, title, strlen(title));
     if (!h->options->quiet && json_object_get(finding, "known") == NULL)

@@ -78,11 +78,13 @@ hunt_add_coverage(struct hunt *h, const struct ledger_trial *t,
                   json_integer_value(item));
 }
 
-/* A finding that the host can explain gets its trial again, once. */
+/* A finding that the host can explain gets its trial again, once. The outage
+ * after a failed crash point needs no other explanation. */
 static void
 hunt_retry_excused(struct hunt *h, const struct ledger_trial *t, json_t *draft)
 {
     if (draft != NULL && ledger_trial_is_excused(t) &&
+        json_object_get(draft, "failed_point") == NULL &&
         tally_add(draft, "suspect", 1) == 1)
         json_array_append(h->excused, draft);
 }
@@ -133,10 +135,10 @@ hunt_count_trial(struct hunt *h, const struct ledger_trial *t, json_t *draft)
     tally_add(json_object_get(h->state, "trials"),
               run_status_name(found ? STATUS_VIOLATION : status), 1);
     hunt_add_coverage(h, t, manifest);
-    hunt_retry_excused(h, t, draft);
     tally_add(h->state, "aimed_faults",
               catalogue_count_hits(h->catalogue, draft, t->bundle, manifest));
     new_count = hunt_walk_learn(h, draft, t->bundle);
+    hunt_retry_excused(h, t, draft);
     hunt_add_findings(h, t, manifest, draft);
     if (whole && status != STATUS_PASSED && status != STATUS_VIOLATION) {
         hunt_add_problem(h, run_status_name(status), hunt_reason_of(t, status),

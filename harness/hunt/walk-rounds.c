@@ -120,30 +120,23 @@ rounds_skipped(const struct hunt *h, bool by_operation)
             json_object_set(set, context[0] == '\0' ? operation : context,
                             point);
         else if (json_get_int(point, "round") > rounds_current(h))
-            json_object_set(set, by_operation && context != operation ? operation : name, point);
+            json_object_set(
+                set, by_operation && context != operation ? operation : name,
+                point);
     }
     json_object_foreach (set, name, point)
         json_array_append_new(words, json_string(name));
     return words;
 }
 
-/* Returns a draft of the pass's open leg with the fewest tries, or NULL. */
-static json_t *
-rounds_draft(struct hunt *h, enum rounds_pass pass, int64_t left_ms)
+/* Returns the pass's open episode with the fewest tries, or NULL. */
+static const char *
+rounds_choose(const struct hunt *h, json_t *episodes, enum rounds_pass pass)
 {
-    json_auto_t *draft =
-        swarm_draw_walk(&h->swarm, pass == ROUNDS_DRAWN, &h->rng);
-    struct walk_spec spec = rounds_spec(h, draft);
-    struct error ignored = {0};
-    json_auto_t *episodes = walk_episodes(&spec, &ignored);
-    json_t *scenario = json_object_get(draft, "scenario"), *episode;
-    int64_t fewest = ROUNDS_TRIES_MAX, window_ms;
+    int64_t fewest = ROUNDS_TRIES_MAX;
     const char *name, *best = NULL;
+    json_t *episode;
 
-    h->swarm.can_walk = episodes != NULL;
-    if (pass == ROUNDS_DEFAULT &&
-        json_array_size(json_object_get(draft, "choices")) == 0)
-        return NULL;
     json_object_foreach (episodes, name, episode) {
         CLEANUP_FREE char *leg = xasprintf("%s %d", name, pass);
         const json_t *state = json_object_get(rounds_part(h, "legs"), leg);
@@ -154,15 +147,38 @@ rounds_draft(struct hunt *h, enum rounds_pass pass, int64_t left_ms)
             continue;
         fewest = json_get_int(state, "tries");
         best = name;
-        json_object_set_new(draft, "leg", json_string(leg));
     }
-    if (best == NULL)
+    return best;
+}
+
+/* Returns a draft of the pass's next leg, or NULL. */
+static json_t *
+rounds_draft(struct hunt *h, enum rounds_pass pass, int64_t left_ms)
+{
+    json_auto_t *draft =
+        swarm_draw_walk(&h->swarm, pass == ROUNDS_DRAWN, &h->rng);
+    struct walk_spec spec = rounds_spec(h, draft);
+    struct error ignored = {0};
+    json_auto_t *episodes = walk_episodes(&spec, &ignored);
+    const char *name = rounds_choose(h, episodes, pass);
+    json_t *scenario = json_object_get(draft, "scenario");
+    const json_t *episode = json_object_get(episodes, name);
+    bool follows = json_get_bool(episode, "follow_up");
+    int64_t window_ms = json_get_int(episode, "patience_ms") +
+                        ROUNDS_WINDOW_STEPS * spec.failover_ns / NS_PER_MS;
+    CLEANUP_FREE char *own = NULL;
+
+    h->swarm.can_walk = episodes != NULL;
+    if (name == NULL ||
+        (pass == ROUNDS_DEFAULT &&
+         json_array_size(json_object_get(draft, "choices")) == 0))
         return NULL;
-    episode = json_object_get(episodes, best);
-    spec.sparse = pass == ROUNDS_NOVEL && !json_get_bool(episode, "follow_up");
-    window_ms = json_get_int(episode, "patience_ms") +
-                ROUNDS_WINDOW_STEPS * spec.failover_ns / NS_PER_MS;
-    if (pass <= ROUNDS_SMALL)
+    /* A follow-up needs a cluster that lasts. It crashes at no routine point,
+     * and has the default knob values before the small ones. */
+    own = xasprintf("%s: ", name);
+    spec.points = follows ? own : NULL;
+    spec.sparse = pass == ROUNDS_NOVEL && !follows;
+    if (pass == ROUNDS_SMALL || spec.sparse)
         swarm_shrink_knobs(&h->swarm, draft,
                            json_get_number(episode, "length") /
                                ROUNDS_CROSSINGS);
@@ -171,10 +187,12 @@ rounds_draft(struct hunt *h, enum rounds_pass pass, int64_t left_ms)
         scenario,
         json_pack("{s:o, s:o, s:o}", "window",
                   swarm_duration(MIN(window_ms, left_ms)), "nemesis",
-                  walk_schedule(&spec, best, &ignored), "skip_crash_points",
+                  walk_schedule(&spec, name, &ignored), "skip_crash_points",
                   rounds_skipped(h, spec.sparse)));
-    json_object_update_new(draft, json_pack("{s:s, s:i}", "episode", best,
-                                            "round", (int)spec.round));
+    json_object_update_new(draft,
+                           json_pack("{s:s, s:o, s:i}", "episode", name, "leg",
+                                     json_sprintf("%s %d", name, pass), "round",
+                                     (int)spec.round));
     return TAKE(draft);
 }
 

@@ -90,7 +90,8 @@ walk_add_crashes(const struct walk_spec *spec, const json_t *table,
 
             if (!walk_allows(spec, table, crash))
                 continue;
-            on = json_pack("{s:s, s:s*, s:i}", "crash_point", "*", "during",
+            on = json_pack("{s:s, s:s*, s:i}", "crash_point",
+                           spec->points == NULL ? "*" : spec->points, "during",
                            during, "limit",
                            spec->limit > 0 ? (int)spec->limit
                                            : TRIGGER_LIMIT_MAX);

@@ -20,6 +20,7 @@ struct walk_spec {
     int64_t failover_ns;
     const json_t *kinds; /* of a hunt; NULL: what the system tolerates */
     bool sparse;         /* only classes and contexts that have had no crash */
+    const char *points;  /* a pattern for those to visit; NULL: all */
     unsigned round;      /* from 0 */
     unsigned limit;      /* of crashes by each fault; 0: the most */
 };
