@@ -342,7 +342,8 @@ walk_next(struct nemesis *n)
     struct nemesis_walk *w = n->walk;
     int64_t elapsed_ns = nemesis_now_ns(n) - n->start_ns;
 
-    if (w->spec != NULL && w->crashes == 0)
+    if (w->spec != NULL && w->crashes == 0 &&
+        n->triggers[w->turn].fired >= (size_t)json_get_int(w->spec, "repeats"))
         json_object_set_new(
             w->episodes, json_get_text(w->spec, "episode"),
             json_string(w->injected ? "finished" : "not injected"));

@@ -19,11 +19,15 @@ control_load_setup(struct fault *f, struct error *err)
     double *rate = f->state;
 
     *rate = json_string_is(given, "max") ? INFINITY : json_number_value(given);
-    if (*rate >= CONTROL_RATE_MIN || json_string_is(given, "none"))
+    if (json_string_is(given, "usual"))
+        *rate = NAN;
+    if (isnan(*rate) || *rate >= CONTROL_RATE_MIN ||
+        json_string_is(given, "none"))
         return 0;
-    return error_set(err, ERROR_CONFIG,
-                     "rate: must be 'none', 'max' or a positive number of "
-                     "operations per second");
+    return error_set(
+        err, ERROR_CONFIG,
+        "rate: must be 'usual', 'none', 'max' or a positive number of "
+        "operations per second");
 }
 
 static int

@@ -168,16 +168,17 @@ static int
 source_episode_check(const json_t *spec, struct error *err)
 {
     static const char *const nodes[] = {"targets", "others", "all", NULL};
-    unsigned crashes;
+    unsigned count;
 
     if (source_check_word(spec, "crash", nodes, err) < 0 ||
-        params_whole(spec, "crashes", 1, UINT32_MAX, &crashes, err) < 0)
+        params_whole(spec, "crashes", 1, UINT32_MAX, &count, err) < 0 ||
+        params_whole(spec, "repeats", 1, UINT32_MAX, &count, err) < 0)
         return -1;
     return source_check_text(spec, "episode", err);
 }
 
 const struct trigger_source trigger_source_episode = {
-    .keys = FAULT_KEYS("episode", "crash", "crashes"),
+    .keys = FAULT_KEYS("episode", "crash", "crashes", "repeats"),
     .check = source_episode_check,
     .matches = source_name_matches,
 };

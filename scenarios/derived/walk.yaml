@@ -79,11 +79,11 @@ episodes:
     actions: true
     steps: [{fault: action, name: $action, target: $target, duration: 1ms, on: {episode: $episode, crash: all}}]
   # No later write flushes what the action left behind. If the workload deletes, the
-  # last write is a tombstone.
+  # last write is a tombstone, unless one overtakes it: hence the repeats.
   idle-action:
     actions: true
     steps:
-      - {fault: load, label: $a, rate: 20, duration: 6T, until: {event: ok, function: $delete, nth: 3}, on: {episode: $episode, crash: all}}
+      - {fault: load, label: $a, rate: usual, duration: 6T, until: {event: ok, function: $delete}, on: {episode: $episode, crash: all, repeats: 6}}
       - {fault: load, label: $b, rate: none, duration: 4T, until: {fault: $c, step: proved_healed}, on: {fault: $a, step: healed}}
       - {fault: action, label: $d, name: $action, target: $target, duration: 1ms, on: {fault: $b, after: 100ms}}
       - {fault: kill, label: $c, target: all, duration: 10ms, on: {fault: $d, step: proved, after: 20ms}}
