@@ -204,11 +204,14 @@ rounds_share(const struct hunt *h)
     return h->rounds == 0 ? ROUNDS_FIRST_SHARE : ROUNDS_LATER_SHARE;
 }
 
+/* Shrinks have a share of their own. */
 void
 hunt_walk_tick(struct hunt *h)
 {
-    h->walk_debt +=
-        rounds_running(h, NULL) - rounds_share(h) * pool_busy(&h->pool);
+    h->walk_debt += rounds_running(h, NULL);
+    for (const struct lane *l = h->pool.lanes; l < h->pool.lanes + LANES_MAX;
+         l++)
+        h->walk_debt -= l->trial == NULL ? 0 : rounds_share(h);
 }
 
 json_t *

@@ -18,6 +18,8 @@
 #define LANES_BUSY_MAX 0.92
 /* Greedy lanes fill this share of the CPUs that other programs leave. */
 #define LANES_GREEDY_TARGET 0.92
+/* One heavy lane leaves gaps that a second one fills. */
+#define LANES_ROUNDING 0.7
 #define LANES_DECAY 0.7 /* from one interval to the next */
 #define LANES_GROWTH 1.5
 #define LANES_IO_PRESSURE_MAX 0.3
@@ -85,8 +87,9 @@ lanes_auto_fill(struct lanes_auto *l, const struct host_load *load,
         return l->allowed;
     l->own_cpus = LANES_DECAY * l->own_cpus + fmax(own, 0.01);
     l->own_lanes = LANES_DECAY * l->own_lanes + running;
-    lanes = round(LANES_GREEDY_TARGET * (load->cpus - competing) *
-                  l->own_lanes / l->own_cpus);
+    lanes =
+        floor(LANES_ROUNDING + LANES_GREEDY_TARGET * (load->cpus - competing) *
+                                   l->own_lanes / l->own_cpus);
     l->limit = lanes > most                 ? "maximum"
                : competing > load->cpus / 4 ? "other programs"
                                             : "cpu";

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The fault sequences that 'ordeal hunt' takes in turn (docs/HUNT.md). They use
-# only roles and status changes, so they apply to any system.
+# only roles and status changes, so they apply to any system. A sequence is
+# listed only if moves.yaml and the crash walk rarely or never produce it.
 #
 # A step is an entry of a schedule, written as in hunt.yaml. It is one of its
 # 'kinds'; 'then' is a second trigger after 'on'. The next sequence starts
@@ -17,11 +18,6 @@ workload:
   - {impatient_percent: [50, 100], impatient_timeout_ms: {T: [0.25, 0.8], min: 100, max: 5000, unit: number}}
 
 sequences:
-  # Split brain: the old primary keeps its clients while a new one is elected.
-  deposed-primary:
-    length: 4.5
-    steps:
-      - {kinds: [isolate, isolate, one-way], target: primary, duration: {T: [2, 4]}}
   # A lease that depends on the wall clock.
   deposed-primary-clock:
     length: 4
@@ -39,14 +35,7 @@ sequences:
     steps:
       - {kinds: [pause], label: a, target: primary, duration: {T: [2, 6]}}
       - {kinds: [isolate, one-way, delay], target: event, on: {fault: a, after: {T: [1, 2]}}, duration: {T: [1, 5]}}
-  # It returns with a divergent log suffix, and may be elected again.
-  primary-returns:
-    length: 7
-    restarts: 1
-    steps:
-      - {kinds: [isolate], label: a, target: primary, duration: {T: [3, 4]}, until: {status: primary, after: {T: [0.1, 1.5]}}}
-      - {kinds: [kill, isolate, pause], target: primary, on: {fault: a, step: healed, after: {T: [0.01, 1.5]}}, duration: {T: [1.5, 2.5]}}
-  # The same, but it restarts with that suffix on its disk.
+  # A deposed primary restarts with a divergent log suffix, and may be elected again.
   primary-restarts:
     length: 8
     restarts: 1
@@ -54,14 +43,7 @@ sequences:
       - {kinds: [isolate], label: a, target: primary, duration: {T: [1, 2.5]}}
       - {kinds: [kill, power-cut], label: b, target: event, on: {fault: a, after: {T: [0.2, 1]}}, duration: {T: [1, 3]}}
       - {kinds: [kill, isolate], target: primary, on: {fault: b, step: healed, after: {T: [0.5, 2]}}, duration: {T: [1.5, 2]}}
-  # An election while one voter lacks committed entries or is catching up.
-  stale-candidate:
-    length: 7
-    restarts: 1
-    steps:
-      - {kinds: [kill, stop, isolate, isolate, pause], label: a, target: one-backup, duration: {T: [1.5, 4]}}
-      - {kinds: [kill, isolate], target: primary, on: {fault: a, step: healed, after: {T: [0.002, 0.6]}}, duration: {T: [1.5, 2.5]}}
-  # The same, after the stale node has missed a whole term.
+  # An election while one voter has missed a whole term.
   missed-term:
     length: 10
     restarts: 1
@@ -69,13 +51,6 @@ sequences:
       - {kinds: [kill, stop, isolate], label: a, target: one-backup, duration: {T: [5, 6]}}
       - {kinds: [kill], target: primary, on: {fault: a, after: {T: [0.5, 1.5]}}, duration: {T: [0.05, 0.5]}}
       - {kinds: [kill, isolate], target: primary, on: {fault: a, step: healed, after: {T: [0.01, 1.5]}}, duration: {T: [1.5, 2.5]}}
-  # A crash during catch-up or state transfer.
-  interrupted-catch-up:
-    length: 6
-    restarts: 1
-    steps:
-      - {kinds: [kill, isolate, isolate], label: a, target: one-backup, duration: {T: [2, 4]}}
-      - {kinds: [kill, power-cut], target: event, on: {fault: a, step: healed, after: {T: [0.05, 1.5]}}, duration: {T: [0.02, 0.3]}}
   # A backup catches up, may be elected, and then serves one that is further behind.
   relayed-catch-up:
     min_nodes: 5
@@ -174,11 +149,3 @@ sequences:
         on: {fault: a, step: healed}
         then: {file: '*', operation: fsync, multi_sector: true, limit: 8}
         duration: {T: [0.02, 0.1]}
-  # A crash during recovery from a crash.
-  double-crash:
-    last: true
-    length: 3.5
-    restarts: 2
-    steps:
-      - {kinds: [power-cut, power-cut, kill], label: a, target: all, duration: {T: [0.02, 0.2]}}
-      - {kinds: [power-cut, kill], target: [all, all, event], on: {fault: a, step: healed, after: {T: [0.1, 2]}}, duration: {T: [0.02, 0.2]}}
