@@ -9,7 +9,7 @@
 #include "systems/knobs.h"
 
 #define WALK_REPEATS_MAX 40 /* of an episode */
-#define WALK_OPERATION_MS 4
+#define WALK_OPERATION_MS 10
 #define WALK_PATIENCE_FAILOVERS 4
 
 static json_t *

@@ -30,7 +30,7 @@ rounds:
     - {fault: power-cut, policy: subset, on: {operation: fsync, occurrence: 3}}
 
 # Cheap ones first. One with 'lengths' or 'actions' is an episode for each of them. A
-# length counts acknowledged operations, and adds 4 ms for each to $patience. One
+# length counts acknowledged operations, and adds 10 ms for each to $patience. One
 # with 'follow_up' goes on after the crash, so no other episode covers its points.
 episodes:
   first-start:
