@@ -26,6 +26,7 @@ struct hunt {
     unsigned drafts;     /* all but retries */
     unsigned turn;       /* those that were no control */
     unsigned rounds;     /* of the crash walk, that this process has ended */
+    bool walked_far;     /* beyond the first pass */
     double walk_debt;    /* lane time that the walk has had beyond its share */
     struct lane *sizing; /* tries a cluster size; or NULL */
 

@@ -13,6 +13,8 @@
 /* Listed sequences, independent faults, moves and aimed faults take these
  * turns. */
 #define HUNT_TURNS "sismasiamsa"
+/* Before that, each listed sequence gets an early try. */
+#define HUNT_FIRST_TURNS "sssassis"
 /* One draft in so many is a control: in a row they can take a whole budget. */
 #define HUNT_CONTROL_TURN 4
 
@@ -39,6 +41,16 @@ hunt_next_control(struct hunt *h)
     return NULL;
 }
 
+static char
+hunt_next_turn(struct hunt *h)
+{
+    unsigned turn = h->turn++;
+
+    return turn < strlen(HUNT_FIRST_TURNS)
+               ? HUNT_FIRST_TURNS[turn]
+               : HUNT_TURNS[turn % strlen(HUNT_TURNS)];
+}
+
 static json_t *
 hunt_next_draft(struct hunt *h, int64_t left_ns)
 {
@@ -60,9 +72,7 @@ hunt_next_draft(struct hunt *h, int64_t left_ns)
         draft = hunt_walk_next(h, left_ns);
     if (draft != NULL)
         return draft;
-    turn = strcmp(strategy, "swarm") == 0
-               ? 'i'
-               : HUNT_TURNS[h->turn++ % (sizeof(HUNT_TURNS) - 1)];
+    turn = strcmp(strategy, "swarm") == 0 ? 'i' : hunt_next_turn(h);
     if (turn == 's')
         return swarm_draw_sequences(&h->swarm, &h->rng, &h->pool.failure);
     if (turn == 'm')

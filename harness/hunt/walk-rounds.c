@@ -27,7 +27,7 @@
 #define ROUNDS_TRIES_MAX 4
 /* A long episode crosses a threshold so often. Lower ones only slow it down. */
 #define ROUNDS_CROSSINGS 4
-/* The walk's share of the lanes' time, in a hunt's first round and later. */
+/* The walk's share of the lanes' time, in a hunt's first pass and later. */
 #define ROUNDS_FIRST_SHARE 0.5
 #define ROUNDS_LATER_SHARE 0.25
 /* A trial's window beyond its episode's own patience, in failover times. */
@@ -182,6 +182,7 @@ rounds_draft(struct hunt *h, enum rounds_pass pass, int64_t left_ms)
         swarm_shrink_knobs(&h->swarm, draft,
                            json_get_number(episode, "length") /
                                ROUNDS_CROSSINGS);
+    h->walked_far |= pass != ROUNDS_NOVEL;
     json_object_del(scenario, "liveness");
     json_object_update_new(
         scenario,
@@ -201,7 +202,7 @@ rounds_share(const struct hunt *h)
 {
     if (json_object_size(h->swarm.kinds) == 0)
         return 1;
-    return h->rounds == 0 ? ROUNDS_FIRST_SHARE : ROUNDS_LATER_SHARE;
+    return h->walked_far ? ROUNDS_LATER_SHARE : ROUNDS_FIRST_SHARE;
 }
 
 /* Shrinks have a share of their own. */

@@ -50,8 +50,11 @@ episodes:
   partition:
     min_nodes: 2
     steps: [{fault: net-drop, duration: 2T, on: {episode: $episode}}]
+  # Right after an acknowledgement, which may have come before its fsync.
   power-loss:
-    steps: [{fault: power-cut, target: all, duration: 10ms, on: {episode: $episode}}]
+    steps:
+      - {fault: load, label: $a, rate: usual, duration: 2T, until: {event: ok, nth: 5}, on: {episode: $episode, crash: all, repeats: 4}}
+      - {fault: power-cut, target: all, policy: drop, duration: 10ms, on: {fault: $a, step: healed}}
   # A backup catches up in the only quorum and crashes once. The primary goes, and
   # the backup forms the only quorum with the node that was away meanwhile.
   handover:
