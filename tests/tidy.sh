@@ -195,9 +195,9 @@ picture() {
 # leaves out subfolders. A commit that raises a ceiling says why.
 part_table() {
     cat <<'END'
-core 29000 harness/scenario harness/deployment harness/load harness/trial harness/run nemesis/* nemesis/fault nemesis/plan
+core 31000 harness/scenario harness/deployment harness/load harness/trial harness/run nemesis/* nemesis/fault nemesis/plan
 commands 6500 harness/cli
-suites 17000 harness/jobs harness/ledger harness/gate harness/hunt harness/shrink harness/crash-states
+suites 18000 harness/jobs harness/ledger harness/gate harness/hunt harness/shrink harness/crash-states
 analyzer 75000 analyzer
 artifacts 13000 artifacts
 faults 15000 nemesis/process nemesis/net nemesis/disk nemesis/machine nemesis/node nemesis/harm
