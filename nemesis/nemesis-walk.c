@@ -28,7 +28,7 @@
 
 #define WALK_POINTS_MAX 4096
 /* A crash needs acknowledged operations to lose. */
-#define WALK_WARM_OPERATIONS 20
+#define WALK_WARM_OPERATIONS 40
 #define WALK_POLL_NS (100 * NS_PER_MS)
 /* Background work may follow a recovery. */
 #define WALK_SETTLE_NS (300 * NS_PER_MS)
@@ -58,7 +58,7 @@ struct nemesis_walk {
     const json_t *spec;
     node_set inside, spared;
     unsigned crashes;
-    bool injected;
+    bool injected, rehearses;
 
     int64_t calm_ns, steady_ns; /* since when; 0: it is not */
     int64_t look_ns;
@@ -180,8 +180,11 @@ static bool
 walk_skips(const struct nemesis_walk *w, const json_t *spec, const char *name,
            const char *operation)
 {
-    const char *context = board_context_of(operation);
+    const char *context = board_context_of(operation),
+               *unwanted = json_get_string(spec, "not");
 
+    if (unwanted != NULL && log_line_matches(unwanted, name, strlen(name)))
+        return true;
     if (json_object_get(w->skipped, name) != NULL ||
         json_object_get(w->skipped, operation) != NULL ||
         json_object_get(w->skipped, context) != NULL)
@@ -201,7 +204,7 @@ walk_may_crash(const struct nemesis_walk *w, unsigned node)
 {
     int64_t crashes_max = json_get_int(w->spec, "crashes");
 
-    return w->warm && !w->over && !w->nodes[node].dying &&
+    return w->warm && !w->over && !w->rehearses && !w->nodes[node].dying &&
            w->nodes[node].claimed == NULL && !node_set_has(w->spared, node) &&
            (crashes_max == 0 ||
             (w->crashes < crashes_max && node_set_has(w->inside, node)));
@@ -281,6 +284,8 @@ walk_step_node(struct nemesis *n, const struct nemesis_step *s, unsigned index)
     } else if (ends && s->error == NULL && a->last == PROOF_CONFIRMED) {
         walk_set_recovered(node); /* far enough to reach this point */
         node->last = TAKE(node->claimed);
+        log_info("walk", "%s: %s", n->world.cluster->nodes[index].name,
+                 json_get_text(node->last, "operation"));
         json_object_update_new(
             node->last,
             json_pack("{s:I, s:s, s:s, s:b}", "id", (json_int_t)s->entry->id,
@@ -342,14 +347,14 @@ walk_next(struct nemesis *n)
     struct nemesis_walk *w = n->walk;
     int64_t elapsed_ns = nemesis_now_ns(n) - n->start_ns;
 
-    if (w->spec != NULL && w->crashes == 0 &&
+    if (w->spec != NULL && w->crashes == 0 && !w->rehearses &&
         n->triggers[w->turn].fired >= (size_t)json_get_int(w->spec, "repeats"))
         json_object_set_new(
             w->episodes, json_get_text(w->spec, "episode"),
             json_string(w->injected ? "finished" : "not injected"));
     w->spec = NULL;
     w->inside = w->spared = w->crashes = 0;
-    w->injected = false;
+    w->injected = w->rehearses = false;
     for (; w->turn < n->trigger_count; w->turn++) {
         const struct nemesis_trigger *t = &n->triggers[w->turn];
         const char *name = walk_episode_of(n, t);
@@ -365,6 +370,7 @@ walk_next(struct nemesis *n)
         }
         if (json_get_is(w->episodes, name, "unfinished")) {
             w->spec = walk_entry(n, t)->on;
+            w->rehearses = (int64_t)t->fired < json_get_int(w->spec, "warm_up");
             return name;
         }
     }
@@ -467,7 +473,7 @@ nemesis_walk_tick(struct nemesis *n)
     if (!view_polls(n->world.view))
         view_look(n->world.view);
     view_get(n->world.view, &view);
-    lost = walk_has_lost(n, view.silent & n->walk->unsteady);
+    lost = n->walk->warm && walk_has_lost(n, view.silent & n->walk->unsteady);
     pthread_mutex_lock(&n->lock);
     if (lost)
         walk_end(n);

@@ -33,11 +33,12 @@ static const char *const register_actions[] = {"read", "write", "cas",
 static const int register_weights[] = {45, 30, 18, 7, 3};
 
 #define REGISTER_COLD_KEYS 16
-#define REGISTER_KEYS_MAX (2 * PLAIN_KEYS_MAX)
+#define REGISTER_KEYS_MAX (3 * PLAIN_KEYS_MAX)
 
 struct register_workload {
     struct plain plain;
     int64_t cold_keys, oldest; /* the ring follows the other keys */
+    int64_t frozen_keys;       /* follow the ring, and are written once */
     /* Last seen, and the one before. */
     int64_t seen[REGISTER_KEYS_MAX], before[REGISTER_KEYS_MAX];
 };
@@ -49,6 +50,7 @@ register_new(const json_t *params, uint64_t seed, unsigned client_count,
     struct register_workload *w = xcalloc(1, sizeof(*w));
     const struct generator_param own[] = {
         {"cold_keys", 0, PLAIN_KEYS_MAX, &w->cold_keys},
+        {"frozen_keys", 0, PLAIN_KEYS_MAX, &w->frozen_keys},
     };
     const struct plain_words words = {register_actions, register_weights,
                                       ARRAY_LEN(register_weights), own,
@@ -63,7 +65,7 @@ register_new(const json_t *params, uint64_t seed, unsigned client_count,
         free(w);
         return NULL;
     }
-    w->plain.key_next += w->cold_keys;
+    w->plain.key_next += w->cold_keys + w->frozen_keys;
     return &w->plain.base;
 }
 

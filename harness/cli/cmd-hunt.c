@@ -78,7 +78,7 @@ hunt_main(const struct command *self, int argc, char **argv)
         {"max-findings", 0, OPTION_UINT, &o.findings_max, "NUMBER",
          "stop at this many new findings"},
         {"resume", 0, OPTION_STRING, &o.resume, "DIR|last",
-         "continue a hunt, with its own options"},
+         "continue a hunt, with its own options except --lanes"},
         {"fresh", 0, OPTION_FLAG, &o.fresh, NULL,
          "ignore what earlier hunts of the system learned"},
         {"strategy", 0, OPTION_STRING, &strategy, "NAME",

@@ -19,6 +19,9 @@
 #define BOARD_SIBLINGS_MAX 24
 /* After so many calls a class is routine, and no context for other calls. */
 #define BOARD_RARE_MAX 64
+/* So many names are random if each differs from the last in so many places. */
+#define BOARD_RANDOM_NAMES 3
+#define BOARD_RANDOM_LETTERS 5
 #define BOARD_POINT_FILE_MAX 70
 #define BOARD_AFTER " after "
 
@@ -272,6 +275,53 @@ board_find_class(struct board *b, enum file_operation operation,
     return c;
 }
 
+static const char *
+board_extension(const char *path)
+{
+    const char *name = path + board_directory_length(path),
+               *dot = strrchr(name, '.');
+
+    return dot == NULL || dot == name || strlen(dot) > BOARD_RANDOM_LETTERS
+               ? ""
+               : dot;
+}
+
+static bool
+board_is_kin(const char *a, const char *b)
+{
+    size_t len = board_directory_length(a);
+
+    return strlen(a) == strlen(b) && len == board_directory_length(b) &&
+           memcmp(a, b, len) == 0 &&
+           strcmp(board_extension(a), board_extension(b)) == 0;
+}
+
+/* Whether the name is one of a family of random ones. */
+static bool
+board_is_random(struct board *b, enum file_operation operation,
+                const char *path, const char *mask)
+{
+    struct board_family *f = b->families;
+    unsigned unlike = 0;
+
+    while (f < b->families + BOARD_FAMILIES_MAX && f->last[0] != '\0' &&
+           !board_is_kin(f->last, path))
+        f++;
+    if (f == b->families + BOARD_FAMILIES_MAX ||
+        strlen(path) >= sizeof(f->last))
+        return false;
+    if (operation == FILE_CREATE && f->count < BOARD_RANDOM_NAMES) {
+        for (size_t i = 0; f->last[i] != '\0'; i++)
+            unlike += f->last[i] != path[i];
+        /* A fixed or numbered name comes back, and has its class. */
+        for (unsigned i = 0; i < b->class_count; i++)
+            unlike *= strcmp(b->classes[i].file, mask) != 0;
+        f->count += f->last[0] == '\0' || unlike >= BOARD_RANDOM_LETTERS;
+        snprintf(f->last, sizeof(f->last), "%s", path);
+    }
+    return f->count == BOARD_RANDOM_NAMES;
+}
+
 const char *
 board_context_of(const char *name)
 {
@@ -315,6 +365,11 @@ board_count(struct board *b, enum file_operation operation, const char *path,
     struct board_class *c;
 
     file_mask(path, file);
+    if (board_is_random(b, operation, path, file)) {
+        size_t len = board_directory_length(file);
+
+        snprintf(file + len, sizeof(file) - len, "*%s", board_extension(path));
+    }
     c = board_find_class(b, operation, file);
     if (c == NULL)
         return (struct board_point){.occurrence = 0};

@@ -21,6 +21,7 @@
 #include "harness/datafs/disk-model.h"
 #include "harness/datafs/operation.h"
 
+#define BOARD_FAMILIES_MAX 32
 #define BOARD_CLASSES_MAX 512
 #define BOARD_RULES_MAX 64
 #define BOARD_LINE_PATTERN_MAX 1025
@@ -53,6 +54,12 @@ struct board_point {
 
 /* Returns the end of a point's name: "after rename b.tmp", or "". */
 const char *board_context_of(const char *name);
+
+/* Names of one length and extension in one directory, as mkstemp(3) makes. */
+struct board_family {
+    char last[FILE_PATTERN_MAX]; /* the one that was created last */
+    unsigned count;              /* of those that were unlike the one before */
+};
 
 /* The calls that a rule applies to. */
 struct board_match {
@@ -98,6 +105,7 @@ struct board {
      */
     char preceding[FILE_PATTERN_MAX / 2];
     uint64_t context;
+    struct board_family families[BOARD_FAMILIES_MAX];
     unsigned class_count;
     struct board_class classes[BOARD_CLASSES_MAX];
     struct board_rule rules[BOARD_RULES_MAX];

@@ -292,6 +292,7 @@ derive_combined(struct derive *d, const char *family)
     return true;
 }
 
+/* It needs no crash point to pass: a system may write no file. */
 static void
 derive_walk(struct derive *d, const char *family)
 {
@@ -308,8 +309,7 @@ derive_walk(struct derive *d, const char *family)
         return;
     row = derive_add(d, family, WALK_NAME, d->walk_ns, 1);
     json_object_set_new(json_object_get(row, "scenario"), "nemesis", schedule);
-    json_object_set_new(json_get_path(row, "scenario", "evidence"),
-                        "crash_points", json_integer(1));
+    walk_adapt_workload(json_get_path(row, "scenario", "workload"));
     json_object_set_new(row, "class", json_string(WALK_NAME));
     json_object_set_new(row, "min_window", derive_duration(DERIVE_WALK_MIN_NS));
 }

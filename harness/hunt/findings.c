@@ -377,7 +377,7 @@ hunt_shrink_result(const json_t *report)
 
     json_array_foreach (json_object_get(report, "steps"), i, step) {
         if (json_get_int(json_object_get(report, "odds"), "runs") == 0 &&
-            (i == 0 || json_get_bool(step, "best")))
+            (json_get_bool(step, "original") || json_get_bool(step, "best")))
             odds = step;
     }
     return json_pack("{s:b, s:I, s:I, s:s}", "smaller",

@@ -183,6 +183,7 @@ rounds_draft(struct hunt *h, enum rounds_pass pass, int64_t left_ms)
                            json_get_number(episode, "length") /
                                ROUNDS_CROSSINGS);
     h->walked_far |= pass != ROUNDS_NOVEL;
+    walk_adapt_workload(json_object_get(scenario, "workload"));
     json_object_del(scenario, "liveness");
     json_object_update_new(
         scenario,

@@ -294,6 +294,7 @@ adhoc_set_walk(json_t *root, const struct adhoc_schedule *s,
                          ":episodes=NAME+NAME");
     json_object_set_new(
         root, "id", json_sprintf("%s-" WALK_NAME, json_get_text(root, "id")));
+    walk_adapt_workload(json_object_get(root, "workload"));
     json_object_set_new(json_object_get(root, "evidence"), "crash_points",
                         json_integer(1));
     return json_object_set_new(

@@ -319,6 +319,8 @@ run_print_verdict(const struct run *r, const json_t *suspects)
                        json_get_text(item, "checker"),
                        json_get_text(item, "reason"));
     }
+    for (size_t k = t->verdict.walk_from; k < t->verdict.walk_to; k++)
+        buf_printf(&out, "walk    %s\n", t->verdict.remarks[k]);
     if (t->spec.window_ns < r->scenario->window_ns)
         buf_printf(
             &out, "note    a shortened window never counts as gate evidence\n");

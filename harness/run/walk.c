@@ -72,8 +72,7 @@ walk_allows(const struct walk_spec *spec, const json_t *table,
            json_object_get(spec->kinds, json_get_text(row, "kind")) != NULL;
 }
 
-/* Appends the entries that crash a node. A single fault takes all operations.
- */
+/* Appends the entries that crash a node. A lone kind takes all operations. */
 static void
 walk_add_crashes(const struct walk_spec *spec, const json_t *table,
                  const char *during, json_t *faults)
@@ -102,7 +101,10 @@ walk_add_crashes(const struct walk_spec *spec, const json_t *table,
             json_object_update_recursive(entry, crash);
             json_array_append_new(faults, entry);
         }
-    if (json_array_size(faults) == first + 1)
+    if (json_equal(
+            json_get_path(json_array_get(faults, first), "fault"),
+            json_get_path(json_array_get(faults, json_array_size(faults) - 1),
+                          "fault")))
         json_object_del(on, "operation");
 }
 
@@ -239,6 +241,17 @@ walk_possible(const struct walk_spec *spec, const json_t *table,
             walk_add_row(spec, table, name, row, episodes);
     }
     return episodes;
+}
+
+void
+walk_adapt_workload(json_t *workload)
+{
+    struct error ignored = {0}; /* the schedule has it */
+    json_auto_t *table = walk_table(&ignored);
+
+    json_object_update_missing(
+        workload,
+        json_get_path(table, "workloads", json_get_text(workload, "name")));
 }
 
 json_t *

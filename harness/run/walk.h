@@ -38,4 +38,7 @@ json_t *walk_episodes(const struct walk_spec *spec, struct error *err);
 json_t *walk_schedule(const struct walk_spec *spec, const char *names,
                       struct error *err);
 
+/* Adds the parameters that a walk needs to a scenario's "workload". */
+void walk_adapt_workload(json_t *workload);
+
 #endif

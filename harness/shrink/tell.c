@@ -183,10 +183,11 @@ tell_steps(const struct search *s, unsigned *ret_runs)
         if (c->odds.runs == 0 && !c->refused)
             continue;
         *ret_runs += c->odds.runs;
-        json_array_append_new(steps, json_pack("{s:i, s:i, s:s, s:b}", "failed",
-                                               (int)c->odds.hits, "runs",
-                                               (int)c->odds.runs, "text", text,
-                                               "best", i == search_best(s)));
+        json_array_append_new(
+            steps,
+            json_pack("{s:i, s:i, s:s, s:b, s:b}", "failed", (int)c->odds.hits,
+                      "runs", (int)c->odds.runs, "text", text, "best",
+                      i == search_best(s), "original", i == 0));
     }
     return steps;
 }

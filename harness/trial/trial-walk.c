@@ -77,12 +77,13 @@ trial_walk_report(struct trial *t, struct error *err)
         t->nemesis == NULL ? NULL : nemesis_walk_result(t->nemesis);
     json_t *points = json_object_get(walk, "points"), *point;
     struct walk_evidence evidence;
-    unsigned survived = 0;
+    unsigned survived = 0, undecided = 0;
     const char *name;
 
     if (walk == NULL)
         return 0;
     evidence = walk_weigh(t);
+    t->verdict.walk_from = t->verdict.remark_count;
     json_object_foreach (points, name, point) {
         if (json_object_get(point, "node") == NULL)
             continue;
@@ -91,6 +92,7 @@ trial_walk_report(struct trial *t, struct error *err)
         json_object_del(point, "recovered");
         t->verdict.crash_points++;
         survived += json_get_is(point, "result", "survived");
+        undecided += json_get_is(point, "result", "undecided");
         if (json_get_is(point, "result", "failed"))
             trial_remark(
                 t, "%s did not recover from its %s at the crash point '%s'",
@@ -98,10 +100,12 @@ trial_walk_report(struct trial *t, struct error *err)
                 name);
     }
     json_decref(evidence.nodes);
-    trial_remark(t, "%u of %zu crash points survived; %zu not visited",
-                 survived, json_object_size(points),
-                 json_object_size(points) - t->verdict.crash_points);
+    trial_remark(
+        t, "%u of %zu crash points survived; %u undecided, %zu not visited",
+        survived, json_object_size(points), undecided,
+        json_object_size(points) - t->verdict.crash_points);
     walk_remark_episodes(t, json_object_get(walk, "episodes"));
+    t->verdict.walk_to = t->verdict.remark_count;
     json_object_set_new(walk, "ordeal-crash-points", json_integer(1));
     return bundle_add_json(t->records.bundle, BUNDLE_CRASH_POINTS, walk, err);
 }

@@ -69,12 +69,13 @@ struct trial_records {
 
 struct trial_verdict {
     struct scenario_evidence minimum;
-    unsigned complete_sweeps; /* of the two after the last heal */
-    unsigned crash_points;    /* visited */
-    bool serves;              /* clients could be served after the last heal */
-    bool failed;              /* a phase did */
-    bool hurried;             /* a signal has made it skip phases */
-    bool cut_short;           /* the rest of the evidence is not needed */
+    unsigned complete_sweeps;  /* of the two after the last heal */
+    unsigned crash_points;     /* visited */
+    size_t walk_from, walk_to; /* the remarks about them */
+    bool serves;               /* clients could be served after the last heal */
+    bool failed;               /* a phase did */
+    bool hurried;              /* a signal has made it skip phases */
+    bool cut_short;            /* the rest of the evidence is not needed */
     struct arena arena;
     struct report_reason reasons[TRIAL_REASONS_MAX];
     const char *remarks[TRIAL_REMARKS_MAX];

@@ -83,10 +83,11 @@ file_calls_parse_trigger(const json_t *spec, struct board_match *ret,
                                          NULL};
     const json_t *multi_sector = json_object_get(spec, "multi_sector");
     unsigned side = 0, phase = 0, occurrence = 1;
-    const char *point = NULL;
+    const char *point = NULL, *unwanted;
 
     if (file_calls_parse(spec, ret, err) < 0 ||
         params_string(spec, "crash_point", &point, err) < 0 ||
+        params_string(spec, "not", &unwanted, err) < 0 ||
         params_whole(spec, "occurrence", 1, FILE_OCCURRENCE_MAX, &occurrence,
                      err) < 0 ||
         params_choice(spec, "when", sides, &side, err) < 0 ||
@@ -268,7 +269,7 @@ const struct trigger_source trigger_source_file = {
 
 const struct trigger_source trigger_source_crash_point = {
     .keys = FAULT_KEYS("crash_point", "operation", "during", "occurrence",
-                       "sparse"),
+                       "sparse", "multi_sector", "not"),
     .check = source_file_check,
     .check_provider = source_file_check_provider,
     .arm = source_file_arm,

@@ -172,13 +172,14 @@ source_episode_check(const json_t *spec, struct error *err)
 
     if (source_check_word(spec, "crash", nodes, err) < 0 ||
         params_whole(spec, "crashes", 1, UINT32_MAX, &count, err) < 0 ||
+        params_whole(spec, "warm_up", 1, UINT32_MAX, &count, err) < 0 ||
         params_whole(spec, "repeats", 1, UINT32_MAX, &count, err) < 0)
         return -1;
     return source_check_text(spec, "episode", err);
 }
 
 const struct trigger_source trigger_source_episode = {
-    .keys = FAULT_KEYS("episode", "crash", "crashes", "repeats"),
+    .keys = FAULT_KEYS("episode", "crash", "crashes", "repeats", "warm_up"),
     .check = source_episode_check,
     .matches = source_name_matches,
 };

@@ -9,6 +9,10 @@ faults:
   net-drop: {class: partition, kind: isolate}
   member-replace: {class: membership, kind: member-replace}
 
+# Parameters of a walk's workload. Overwrites would hide the loss of old data.
+workloads:
+  register: {cold_keys: 12, frozen_keys: 4}
+
 schedule:
   start_after: 0s
   max_concurrent: 16
@@ -20,7 +24,8 @@ schedule:
 # files before and after an fsync, and a power cut can lose most just before one.
 rounds:
   - - {fault: kill, on: {operation: [create, mkdir, write, rename, link, unlink, rmdir, truncate, fallocate]}}
-    - {fault: power-cut, policy: torn-tail, on: {operation: fsync}}
+    - {fault: power-cut, policy: torn-tail, on: {operation: fsync, multi_sector: true}}
+    - {fault: power-cut, policy: drop, on: {operation: fsync, not: (multi-sector)}}
   - - {fault: power-cut, policy: tear, on: {operation: [create, mkdir, write, rename, link, unlink, rmdir, truncate, fallocate]}}
     - {fault: kill, on: {operation: fsync}}
   - - {fault: kill, on: {operation: write, occurrence: 2}}
@@ -65,11 +70,12 @@ episodes:
       - {fault: kill, label: $a, target: one-backup, duration: 6T, until: {fault: $b}, on: {episode: $episode, crashes: 1}}
       - {fault: kill, label: $b, target: one-backup, duration: 5T, until: {fault: crash, step: proved}, on: [{fault: $a}, {event: ok, nth: 20}]}
       - {fault: kill, duration: 6T, until: [{status: primary}, {event: ok, nth: 10}], on: [{fault: $b}, {fault: crash, step: journalled}]}
-  # Snapshots, new segments and compactions, with uncommitted entries in the log.
+  # Snapshots, new segments and compactions, with uncommitted entries in the log. The
+  # warm-up completes a cycle: early crashes would keep the old log from being deleted.
   roll-over:
     lengths: [1000]
     steps:
-      - {fault: load, rate: max, duration: $patience, until: {event: ok, nth: $length}, on: {episode: $episode, crash: all}}
+      - {fault: load, rate: max, duration: $patience, until: {event: ok, nth: $length}, on: {episode: $episode, crash: all, warm_up: 1}}
   # The node falls behind the log that its peers keep, and needs a state transfer.
   long-absence:
     min_nodes: 3

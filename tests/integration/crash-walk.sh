@@ -80,6 +80,28 @@ forgets() {
     prepare forgets
     walk restart
 }
+# At each compaction the server deletes its snapshot, and only then renames the new one.
+snapshot() {
+    set_key capabilities '[register]'
+    cat >insert.py <<'END'
+SNAPSHOT = sys.argv[1] + "/snapshot"
+if os.path.exists(SNAPSHOT):
+    values.update(json.load(open(SNAPSHOT)))
+def compact():
+    with open(SNAPSHOT + ".tmp", "w") as file:
+        json.dump(list(values.items()), file)
+        file.flush()
+        os.fsync(file.fileno())
+    if os.path.exists(SNAPSHOT):
+        os.unlink(SNAPSHOT)
+    os.rename(SNAPSHOT + ".tmp", SNAPSHOT)
+    os.fsync(os.open(sys.argv[1], os.O_RDONLY))
+    wal.truncate(0)
+END
+    sed -i '/^wal.truncate/r insert.py' kv/server.py
+    sed -i '/^def serve/a \    if os.path.getsize(PATH) > 6000: compact()' kv/server.py
+    walk roll-over
+}
 first_start() {
     prepare in-place
     walk first-start
@@ -106,6 +128,8 @@ planned() {
     step unknown run ./kv --nemesis crash-points:episodes=election
     step mixed run ./kv --nemesis crash-points,kill
     step machines run ./kv --nemesis crash-points --provider libvirt
+    set_key capabilities '[register]'
+    step registers plan nightly --system ./kv --provider local --write registers.yaml
     set_key tolerates '[pause]'
     step intolerant run ./kv --nemesis crash-points
 }
@@ -120,7 +144,7 @@ sizes() {
 }
 
 start continued
-for case in correct in_place noisy forgets first_start action planned hunted; do
+for case in correct in_place noisy forgets snapshot first_start action planned hunted; do
     start $case
     wait $!
 done
@@ -146,13 +170,14 @@ has_failed() {
 
 check 'a correct server passes' exits correct/run 0
 check 'and survives each point' [ "$(results correct)" = survived ]
-check 'the run says how many' grep -E '([0-9]+) of \1 crash points survived' correct/run.err
+check 'the run says how many' grep -E '([0-9]+) of \1 crash points survived' correct/run.out
 check 'each episode has its own points' json_is correct/points.json \
     'set(j["episodes"].values()) == {"finished"} and
         {e + ": rename db/meta.tmp after create db/meta.tmp" for e in j["episodes"]} <= set(j["points"])'
 check 'both kills and power cuts hit them' json_is correct/points.json \
     '{p["fault"] for p in j["points"].values()} == {"kill", "power-cut"}'
 
+check 'registers have keys that no overwrite repairs' grep frozen_keys planned/registers.yaml
 check 'a file that is written in place is a violation' exits in_place/run 1
 check 'the walk names its crash point' has_failed in_place 'restart: write db/meta after'
 check 'and ends without waiting for the daemon' json_is in_place/manifest.json \
@@ -161,6 +186,8 @@ check 'an exit has its reason after many routine exceptions' json_is noisy/manif
     '"EOFError" in j["findings"][0]["signature"]'
 check 'writes that a recovery loses are a violation' exits forgets/run 1
 check 'and then no point is survived' [ "$(results forgets)" = undecided ]
+check 'so is a lost snapshot, although most keys are overwritten' json_is snapshot/manifest.json \
+    '"linearizable" in [f["checker"] for f in j["findings"]]'
 check 'the first start can be walked' has_failed first_start 'first-start: write db/meta'
 check 'so can an action' has_failed action 'action-rewrite: write db/meta'
 

@@ -184,6 +184,16 @@ test_a_crash_point_names_what_preceded_it(void)
     p = board_count(b, FILE_WRITE, "db/2.wal", false);
     CHECK_STR(p.name, "write db/*.wal after rename db/*.tmp");
     CHECK_INT(p.occurrence, 2);
+    /* Fixed names stay apart, and random ones are one class. */
+    for (int i = 0; i < 3; i++) {
+        board_count(b, FILE_CREATE, "r/snapshot.new", false);
+        board_count(b, FILE_CREATE, "r/manifest.new", false);
+    }
+    board_count(b, FILE_CREATE, "r/qwxyzuiop.tmp", false);
+    board_count(b, FILE_CREATE, "r/mnvkjhgts.tmp", false);
+    board_count(b, FILE_CREATE, "r/plokimjun.tmp", false);
+    p = board_count(b, FILE_FSYNC, "r/snapshot.new", false);
+    CHECK_STR(p.name, "fsync r/snapshot.new after create r/*.tmp");
 }
 
 static void
