@@ -30,6 +30,7 @@
 /* A crash needs acknowledged operations to lose. */
 #define WALK_WARM_OPERATIONS 40
 #define WALK_POLL_NS (100 * NS_PER_MS)
+#define WALK_WATCH_NS NS_PER_S /* a look at a process starts a program */
 /* Background work may follow a recovery. */
 #define WALK_SETTLE_NS (300 * NS_PER_MS)
 /* For a cluster without faults to become steady. */
@@ -49,8 +50,7 @@ struct nemesis_walk {
     json_t *skipped; /* {name, operation or context of a point: true} */
     json_t *covered; /* the same for classes and contexts that had a crash */
     struct walk_node nodes[NODE_COUNT_MAX];
-    node_set members;  /* have been primary or backup */
-    node_set unsteady; /* at the last look */
+    node_set members; /* have been primary or backup */
     bool warm, over;
 
     /* The episode: its trigger, and its "on" while it runs. */
@@ -61,7 +61,7 @@ struct nemesis_walk {
     bool injected, rehearses;
 
     int64_t calm_ns, steady_ns; /* since when; 0: it is not */
-    int64_t look_ns;
+    int64_t look_ns, watch_ns;
     uint64_t acknowledged; /* at 'calm_ns' */
 };
 
@@ -408,7 +408,7 @@ static const char *
 walk_look(struct nemesis *n, const struct target_view *view, int64_t now_ns)
 {
     struct nemesis_walk *w = n->walk;
-    node_set unsteady = w->unsteady = walk_unsteady(n, view);
+    node_set unsteady = walk_unsteady(n, view);
     int64_t recovery_ns = n->world.system->recovery_ns;
 
     if (!w->warm) {
@@ -439,45 +439,67 @@ walk_look(struct nemesis *n, const struct target_view *view, int64_t now_ns)
     return walk_next(n);
 }
 
-/* Whether one of these nodes has a daemon that will not run again. */
+/* Whether a daemon will not run again. A system without 'status' shows it in no
+ * other way. */
 static bool
-walk_has_lost(struct nemesis *n, node_set nodes)
+walk_has_lost(struct nemesis *n)
 {
-    for (unsigned i = 0; i < n->world.cluster->node_count; i++) {
+    unsigned count = n->world.cluster->node_count;
+    node_set nodes = layout_targets(&n->world.system->layout, count);
+
+    for (unsigned i = 0; i < count; i++) {
         const struct system_node node = world_node(&n->world, i);
         struct process_id now = {0};
         struct error ignored = {0};
 
         if (node_set_has(nodes, i) && node.system->process != NULL &&
+            node.system->port_count > 0 &&
             node.system->process->look(&node, &now, &ignored) == 0 &&
             now.pid == 0)
-            return !system_may_restart(n->world.system);
+            return true;
     }
     return false;
+}
+
+/* Ends the walk at such a daemon, also while a control waits for operations. */
+static int64_t
+walk_watch_daemons(struct nemesis *n, int64_t now_ns)
+{
+    struct nemesis_walk *w = n->walk;
+
+    for (unsigned i = 0; i < n->active_count; i++)
+        if (!n->active[i]->entry->ops->control)
+            return INT64_MAX;
+    if (now_ns < w->watch_ns)
+        return w->watch_ns;
+    if (!system_may_restart(n->world.system) && walk_has_lost(n)) {
+        pthread_mutex_lock(&n->lock);
+        walk_end(n);
+        pthread_mutex_unlock(&n->lock);
+    }
+    return w->watch_ns = now_ns + WALK_WATCH_NS;
 }
 
 int64_t
 nemesis_walk_tick(struct nemesis *n)
 {
     struct trigger_event e = {.source = &trigger_source_episode};
-    int64_t now_ns = nemesis_now_ns(n);
+    int64_t now_ns = nemesis_now_ns(n), watch_ns;
     struct target_view view;
-    bool lost;
 
-    if (n->walk == NULL || n->walk->over ||
-        (n->walk->warm && n->active_count + n->pending_count > 0) ||
-        n->start_ns == NEMESIS_NOT_OPEN_NS)
+    if (n->walk == NULL || n->walk->over || n->start_ns == NEMESIS_NOT_OPEN_NS)
         return INT64_MAX;
+    watch_ns = walk_watch_daemons(n, now_ns);
+    if (n->walk->over ||
+        (n->walk->warm && n->active_count + n->pending_count > 0))
+        return watch_ns;
     if (now_ns < n->walk->look_ns)
         return n->walk->look_ns;
     if (!view_polls(n->world.view))
         view_look(n->world.view);
     view_get(n->world.view, &view);
-    lost = n->walk->warm && walk_has_lost(n, view.silent & n->walk->unsteady);
     pthread_mutex_lock(&n->lock);
-    if (lost)
-        walk_end(n);
-    else if (n->shot_count == 0)
+    if (n->shot_count == 0)
         e.name = walk_look(n, &view, now_ns);
     pthread_mutex_unlock(&n->lock);
     if (e.name != NULL)

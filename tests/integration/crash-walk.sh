@@ -180,8 +180,9 @@ check 'both kills and power cuts hit them' json_is correct/points.json \
 check 'registers have keys that no overwrite repairs' grep frozen_keys planned/registers.yaml
 check 'a file that is written in place is a violation' exits in_place/run 1
 check 'the walk names its crash point' has_failed in_place 'restart: write db/meta after'
-check 'and ends without waiting for the daemon' json_is in_place/manifest.json \
-    '[p["duration_ns"] for p in j["phases"] if p["phase"] == "load"][0] < 60e9'
+check 'and ends there, without finishing its episode' json_is in_place/manifest.json \
+    '[p["duration_ns"] for p in j["phases"] if p["phase"] == "load"][0] < 60e9 and
+        any(n.startswith("the crash walk is incomplete") for n in j["notes"])'
 check 'an exit has its reason after many routine exceptions' json_is noisy/manifest.json \
     '"EOFError" in j["findings"][0]["signature"]'
 check 'writes that a recovery loses are a violation' exits forgets/run 1
