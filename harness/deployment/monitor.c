@@ -117,10 +117,10 @@ monitor_console_line(struct monitor *m, unsigned node, const char *line,
     } else if (monitor_parse_exit(m, node, line, &note)) {
         monitor_restart(m, node, &note.fields);
         note_record(&note, m->history);
+        if (collected)
+            return;
         crashes_renew(m->nodes[node].crashes);
-        if (!collected)
-            json_object_set_new_nocheck(exits, line,
-                                        json_integer(recorded + 1));
+        json_object_set_new_nocheck(exits, line, json_integer(recorded + 1));
     }
 }
 
