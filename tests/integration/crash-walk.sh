@@ -114,8 +114,8 @@ action() {
 }
 continued() {
     prepare
-    hunt first --budget 15s
-    hunt second --budget 15s
+    hunt first --budget 25s
+    hunt second --budget 25s
 }
 hunted() {
     prepare in-place
@@ -143,11 +143,16 @@ sizes() {
     step hunt hunt ./kv --nemesis none --lanes 3 --budget 70s --format json
 }
 
+# in_turn CASE...: few at a time, since a starved host leaves points undecided.
+in_turn() {
+    for case; do
+        start "$case"
+        wait $!
+    done
+}
 start continued
-for case in correct in_place noisy forgets snapshot first_start action planned hunted; do
-    start $case
-    wait $!
-done
+in_turn correct in_place noisy forgets planned &
+in_turn snapshot first_start action hunted
 wait
 if [ -n "${ORDEAL_NIGHTLY-}" ]; then
     start sizes
