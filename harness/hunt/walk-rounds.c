@@ -271,10 +271,10 @@ hunt_walk_learn(struct hunt *h, json_t *draft, const char *bundle)
         if (json_get_is(seen, "result", "survived"))
             json_object_update_new(point, json_pack("{s:b, s:b}", "survived",
                                                     true, "earlier", false));
-        else if (json_get_is(seen, "result", "failed"))
+        if (json_get_is(seen, "result", "failed")) {
             json_object_set(point, "failed", json_true());
-        if (json_get_is(seen, "result", "failed"))
             json_object_set_new(draft, "failed_point", json_string(name));
+        }
     }
     leg = json_get_int(draft, "round") == rounds_current(h)
               ? tally_row(rounds_part(h, "legs"), json_get_string(draft, "leg"))
