@@ -133,7 +133,7 @@ template_is_state(struct template_out *o, const char *word, size_t len,
     static const char *const links[] = {"from",   "to",      "is", "now",
                                         "change", "changed", NULL};
     const char *next = word + len;
-    /* Of an address, a time or a fraction. */
+    /* The number begins an address, a time or a fraction. */
     bool is_part = end - next > 1 && (*next == '.' || *next == ':') &&
                    isdigit((unsigned char)next[1]);
 

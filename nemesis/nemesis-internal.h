@@ -147,7 +147,7 @@ struct nemesis {
     struct rng rng;
     size_t next; /* in the plan, of those with a moment */
     struct nemesis_outcome *outcomes;
-    size_t entry_count; /* of the plan; 0: faults come by hand */
+    size_t entry_count; /* the plan has so many; 0 in interactive use */
     struct nemesis_pending pending[NEMESIS_PENDING_MAX];
     unsigned pending_count;
     /* In the order of their start.  Changes need 'lock', too. */

@@ -24,7 +24,6 @@
 #include "harness/datafs/board.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/nemesis-internal.h"
-#include "nemesis/node/daemon.h"
 
 #define WALK_POINTS_MAX 4096
 /* A crash needs acknowledged operations to lose. */
@@ -217,8 +216,7 @@ nemesis_walk_offer(struct nemesis *n, const json_t *spec, unsigned node,
     struct nemesis_walk *w = n->walk;
     const struct role *role = layout_role(&n->world.system->layout, node);
     const char *state = walk_state(n, node), *context = board_context_of(call);
-    /* An episode with a follow-up is dear: it has one point for each context.
-     */
+    /* An episode with a follow-up is costly: one point for each context. */
     bool follows =
         json_object_get(w->spec, "crashes") != NULL && context[0] != '\0';
     CLEANUP_FREE char *operation =
@@ -439,32 +437,14 @@ walk_look(struct nemesis *n, const struct target_view *view, int64_t now_ns)
     return walk_next(n);
 }
 
-/* Whether a daemon will not run again. A system without 'status' shows it in no
- * other way. */
-static bool
-walk_has_lost(struct nemesis *n)
-{
-    unsigned count = n->world.cluster->node_count;
-    node_set nodes = layout_targets(&n->world.system->layout, count);
-
-    for (unsigned i = 0; i < count; i++) {
-        const struct system_node node = world_node(&n->world, i);
-        struct process_id now = {0};
-        struct error ignored = {0};
-
-        if (node_set_has(nodes, i) && node.system->process != NULL &&
-            node.system->port_count > 0 &&
-            node.system->process->look(&node, &now, &ignored) == 0 &&
-            now.pid == 0)
-            return true;
-    }
-    return false;
-}
-
-/* Ends the walk at such a daemon, also while a control waits for operations. */
+/* Ends the walk when a daemon has exited, also while a control waits for
+ * operations. A system without 'status' shows the exit in no other way. */
 static int64_t
 walk_watch_daemons(struct nemesis *n, int64_t now_ns)
 {
+    const struct fault_world *world = &n->world;
+    node_set targets =
+        layout_targets(&world->system->layout, world->cluster->node_count);
     struct nemesis_walk *w = n->walk;
 
     for (unsigned i = 0; i < n->active_count; i++)
@@ -472,7 +452,9 @@ walk_watch_daemons(struct nemesis *n, int64_t now_ns)
             return INT64_MAX;
     if (now_ns < w->watch_ns)
         return w->watch_ns;
-    if (!system_may_restart(n->world.system) && walk_has_lost(n)) {
+    if (!system_may_restart(world->system) &&
+        system_exited_nodes(world->system, world->cluster, world->remotes,
+                            targets) != 0) {
         pthread_mutex_lock(&n->lock);
         walk_end(n);
         pthread_mutex_unlock(&n->lock);

@@ -261,6 +261,25 @@ system_find_exited(const struct system_node *n,
     return false;
 }
 
+node_set
+system_exited_nodes(const struct system *s, const struct cluster *c,
+                    struct remote *remotes, node_set nodes)
+{
+    node_set exited = 0;
+
+    for (unsigned i = 0; i < c->node_count; i++) {
+        const struct system_node n = system_node(s, c, i, remotes);
+        struct process_id now = {0};
+        struct error ignored = {0};
+
+        if (node_set_has(nodes, i) && n.system->process != NULL &&
+            n.system->port_count > 0 &&
+            n.system->process->look(&n, &now, &ignored) == 0 && now.pid == 0)
+            exited |= (node_set)1 << i;
+    }
+    return exited;
+}
+
 bool
 system_tolerates(const struct system *s, const char *class)
 {

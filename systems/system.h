@@ -448,6 +448,9 @@ int system_stop_set(const struct system_node *n, service_set set,
 /* Whether a service of the node is down; 'ret' then quotes its log. */
 bool system_find_exited(const struct system_node *n,
                         char ret[static SYSTEM_MISSING_MAX]);
+/* Returns those of the nodes whose main daemon does not run. */
+node_set system_exited_nodes(const struct system *s, const struct cluster *c,
+                             struct remote *remotes, node_set nodes);
 /* Whether the system promises to survive the class of faults. */
 bool system_tolerates(const struct system *s, const char *class);
 /* Whether something other than a heal may start a daemon that has exited. */

@@ -211,7 +211,7 @@ exits_excused(const struct table *t, const struct remark *ended,
         host_was_full(t, ended->time_ns, ended, why))
         return true;
     /* SIGBUS is how a write to a mapped file fails. A FATAL line gives the
-     * reason of an exit, also if it is no crash report. */
+     * reason of an exit, even without a crash report. */
     if (signo == SIGBUS || (log != NULL && !text_names_outage(text)) ||
         (!text_names_timing(text) && exits_recurs(t, ended)))
         return false;

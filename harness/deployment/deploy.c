@@ -251,25 +251,6 @@ deploy_wait_ready(const struct cluster *cluster, const struct system *system,
     return deploy_await(&wait, deploy_is_over, clock, timeout_ns, err);
 }
 
-/* Returns the nodes whose main daemon does not run. */
-static node_set
-deploy_exited(const struct deploy_wait *w)
-{
-    node_set nodes = 0;
-
-    for (unsigned i = 0; i < w->cluster->node_count; i++) {
-        struct system_node n =
-            system_node(w->system, w->cluster, i, w->remotes);
-        struct process_id now = {0};
-        struct error ignored = {0};
-
-        if (n.system->process != NULL && n.system->port_count > 0 &&
-            n.system->process->look(&n, &now, &ignored) == 0 && now.pid == 0)
-            nodes |= (node_set)1 << i;
-    }
-    return nodes;
-}
-
 /* Without a daemon the system never serves in full. The other nodes still get
  * their time to elect a primary, which the final reads need. */
 static bool
@@ -285,7 +266,8 @@ deploy_recovery_is_over(void *ctx)
     if (system_may_restart(w->system) ||
         ++w->looks % (DEPLOY_PROCESS_POLL_NS / deploy_poll_ns(w->cluster)) != 0)
         return false;
-    exited = node_set_count(deploy_exited(w));
+    exited = node_set_count(
+        system_exited_nodes(w->system, w->cluster, w->remotes, ~(node_set)0));
     w->ended = exited > 0 && (2 * exited >= w->cluster->node_count ||
                               w->system->status == NULL ||
                               deploy_primaries(w->cluster, w->system,
@@ -313,9 +295,8 @@ deploy_retry_starts(const struct cluster *cluster, const struct system *system,
                     struct remote *remotes, int64_t timeout_ns,
                     bool (*given_up)(void))
 {
-    const struct deploy_wait w = {
-        .cluster = cluster, .system = system, .remotes = remotes};
-    node_set exited = deploy_exited(&w);
+    node_set exited =
+        system_exited_nodes(system, cluster, remotes, ~(node_set)0);
     struct error ignored = {0}; /* the history has the outcome */
     bool started = false;
 

@@ -47,8 +47,8 @@ events_first_fault_s(const json_t *manifest, const char *node)
     return first_s;
 }
 
-/* Parses "   12.345678s  n1   FILE   TEXT". Returns the text, or NULL if the
- * line is no event. The console has Ordeal's own lines. */
+/* Parses "   12.345678s  n1   FILE   TEXT". Returns the text, or NULL for a
+ * continuation line and for the console, which has Ordeal's own lines. */
 static const char *
 events_parse(const char *line, double *ret_s, unsigned *ret_node)
 {

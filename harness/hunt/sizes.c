@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The cluster sizes on which a system runs. Few systems state them, so the hunt
- * starts each size once. That run is no trial: a server may well crash without
- * peers. Machines are too slow to replace for another size.
+ * starts each size once. That run does not count as a trial: a server may crash
+ * without peers. Machines are too slow to replace for another size.
  */
 #include "config.h"
 

@@ -205,7 +205,7 @@ struct fault_ops {
      * daemon that a trigger holds in a call. */
     bool signals;
     /* A control steers the run and harms nothing. It is scheduled like a fault,
-     * but takes no node and is no evidence. */
+     * but takes no node and does not count as evidence. */
     bool control;
     /* The keys of its params; the dispatcher refuses others. NULL: none. */
     const char *const *keys;
