@@ -152,7 +152,7 @@ check-driver: all
 	ORDEAL_PROVIDER=local $(MAKE) $(AM_MAKEFLAGS) $(CHECK_PLAIN) \
 		TESTS='$(call in_set,$(DRIVER_TESTS))'
 # Those that failed, again (tests/check-all).
-.PHONY: check-again check-night-again
+.PHONY: check-again
 check-again:
 	ORDEAL_PROVIDER=local $(MAKE) $(AM_MAKEFLAGS) $(CHECK_PLAIN) \
 		TESTS='$(filter $(DRIVER_TESTS),$(AGAIN))'
@@ -171,7 +171,7 @@ check-e2e: all
 # them what mostly waits, on local nodes.  In the processor time that these leave,
 # random histories against brute force (NIGHTLY_TRIALS a model) and schedules of the
 # simulation that no night had before (NIGHTLY_SCHEDULES, from a seed that is
-# printed).  Last and alone, what runs several clusters at a time.
+# printed).  First, with only those beside it, what runs several clusters at a time.
 NIGHTLY_TRIALS = 100000
 NIGHTLY_SCHEDULES = 100000
 NIGHTLY_LOCAL_TESTS = tests/integration/oracles.sh \
@@ -206,14 +206,15 @@ list-nightly:
 		$(NIGHTLY_LANE_TESTS) $(NIGHTLY_LOCAL_TESTS) $(NIGHTLY_TESTS)
 check-nightly: all $(check_PROGRAMS)
 	$(srcdir)/tests/check-all $(srcdir) . night
-check-night-machines: AGAIN = $(NIGHTLY_KUBEVIRT_TESTS) $(NIGHTLY_E2E_TESTS)
-check-night-lanes: AGAIN = $(NIGHTLY_LANE_TESTS)
-check-night-local: AGAIN = $(NIGHTLY_LOCAL_TESTS)
-check-night-machines check-night-local check-night-lanes check-night-again:
-	ORDEAL_NIGHTLY=1 $(MAKE) $(AM_MAKEFLAGS) check-TESTS TESTS='$(AGAIN)'
+check-night-machines: TONIGHT = $(NIGHTLY_KUBEVIRT_TESTS) $(NIGHTLY_E2E_TESTS)
+check-night-lanes: TONIGHT = $(NIGHTLY_LANE_TESTS)
+check-night-local: TONIGHT = $(NIGHTLY_LOCAL_TESTS)
+check-night-machines check-night-local check-night-lanes:
+	ORDEAL_NIGHTLY=1 $(MAKE) $(AM_MAKEFLAGS) check-TESTS RECHECK_LOGS= \
+		TESTS='$(TONIGHT)'
 check-night-random:
 	ORDEAL_TRIALS=$(NIGHTLY_TRIALS) ORDEAL_TXN_TRIALS=$(NIGHTLY_TRIALS) \
 	ORDEAL_TEST_TRIALS=$(NIGHTLY_TRIALS) \
 	ORDEAL_PLATTER_TRIALS=$(NIGHTLY_TRIALS) \
 	ORDEAL_SEED=$$(date +%s) ORDEAL_SCHEDULES=$(NIGHTLY_SCHEDULES) \
-		$(MAKE) $(AM_MAKEFLAGS) check-TESTS TESTS='$(NIGHTLY_TESTS)'
+		$(MAKE) $(AM_MAKEFLAGS) check-TESTS RECHECK_LOGS= TESTS='$(NIGHTLY_TESTS)'

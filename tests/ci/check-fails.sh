@@ -13,12 +13,13 @@ cd "$work/build" || exit 99
 touch sanitizers/config.status
 echo '.DEFAULT: ; @:' >sanitizers/Makefile
 cat >Makefile <<'END'
-check-rest check-again check-night-machines check-night-again:
+check-rest check-again check-night-machines:
 	@sleep 0.05 # the results must be newer than the start of the check
 	@ORDEAL_BUILDDIR=$(CURDIR) sh "$(ORDEAL_SRCDIR)/build-aux/tap-driver.sh" \
 		--test-name tests/allocdb.sh --log-file t.log --trs-file t.trs -- sh t.sh
 	@sed -n 's/^:test-result: \(.*\)/# \1: 1/p' t.trs
 	@! grep -qE '^:test-result: (FAIL|ERROR)' t.trs
+list-nightly: ; @echo t.sh
 list-results: ; @echo t.trs $(FORGOTTEN)
 check-driver: program.o
 program.o: ; @test -z "$(BREAK_BUILD)"
@@ -63,8 +64,14 @@ check 'a broken ordeal image path fails the check' \
 second_time='check "it was tried before" test -e tried; touch tried'
 check 'a test that needs its retry passes and is named' \
     ends 0 '^unsteady.*tests/allocdb.sh' "$second_time"
-check 'it fails the nightly' ends 1 '^unsteady.*tests/allocdb.sh' "$second_time" night
-check 'a nightly without retries passes' ends 0 ' 0 failed' 'check "it holds" true' night
+check 'it fails the nightly' ends 1 ' 1 failed' "$second_time" night
+resumed() { (export RESUME=1 && ends 0 ' 0 failed' 'check "it holds" true' night); }
+check 'which can be resumed' resumed
+check 'and keeps no result that failed' test -z "$(grep '^resumed' output)"
+resumed >/dev/null
+check 'but one that passed, and says so' grep '^resumed: 1 test' output
+check 'a nightly passes' ends 0 ' 0 failed' 'check "it holds" true' night
+check 'and keeps no result of the last one' test -z "$(grep '^resumed' output)"
 check 'an unlisted skip in the retry fails' \
     ends 1 "$refused" "[ ! -e tried ] || need no-such-program; $second_time"
 check 'the quick check passes' ends 0 ' 0 failed' 'check "it holds" true' quick
