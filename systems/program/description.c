@@ -115,7 +115,9 @@ program_check_ports(const json_t *params, bool required, struct error *err)
     size_t i;
     json_t *port;
 
-    if (ports == NULL && !required)
+    /* With [] a role does without the ports of the top level. */
+    if (!required && (ports == NULL ||
+                      (json_is_array(ports) && json_array_size(ports) == 0)))
         return 0;
     if (json_array_size(ports) == 0 ||
         json_array_size(ports) > NODE_PORT_COUNT_MAX)

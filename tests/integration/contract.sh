@@ -128,6 +128,27 @@ wrong_list() {
     echo 'evidence: {faults: 1}' >>run.yaml
     step run run run.yaml
 }
+failing_mix() {
+    set_key actions '{flush: "echo no such table >&2; false"}'
+    scenario 'fault: action, name: flush, duration: 100ms'
+    step run run run.yaml
+}
+slow_setup() {
+    set_key capabilities '[register]'
+    set_key setup 'sleep 22'
+    try
+}
+portless_role() {
+    set_key capabilities '[register]'
+    sed -i '/^nodes:/d' kv/system.yaml
+    set_key roles '{db: {}, idle: {start: exec sleep 1000, ports: []}}'
+    step run run ./kv --nemesis none --time 2s
+}
+malformed_violation() {
+    set_key capabilities '[register]'
+    sed -i "s/^def attempt(.*/&\\n    return {'outcome': 'fail', 'error': 'x', 'violation': 'yes'}/" kv/client.py
+    step run run ./kv --nemesis none --time 2s
+}
 secret_action() {
     export CI_TOKEN=Zq7hunterXX41
     set_key env '{TOKEN: {secret: CI_TOKEN}}'
@@ -189,7 +210,8 @@ EOF
 }
 
 for case in complete broken combined idle_delete no_primary no_backup fixed_digest slow replica \
-    plans wrong_list secret_action secret_values secret_word secret_forms; do
+    plans wrong_list failing_mix slow_setup portless_role malformed_violation \
+    secret_action secret_values secret_word secret_forms; do
     start $case
 done
 wait
@@ -217,6 +239,9 @@ check 'digests that differ' says no_backup/test "^MISSING  'digest' at position 
 check 'a digest that never changes' says fixed_digest/test "^MISSING  'digest' was 'a'"
 check 'a slow action is no mistake' exits slow/test 0
 check 'and is named while it runs' says slow/test "^waiting  for action 'compact'"
+check 'so is a slow setup' says slow_setup/test "n1: the command 'setup' has not ended"
+check 'a role can drop the ports of the top level' exits portless_role/run 0
+check "a malformed 'violation' is named" says malformed_violation/run "'violation' must be true or false"
 
 for fault in member-replace partition one-backup backups flsh; do
     check "plan refuses $fault on one node" exits "plans/$fault" 64
@@ -230,6 +255,8 @@ check 'a fault that changed nothing leaves no dirty run' exits wrong_list/run 4
 for file in summary.md report.html; do
     check "$file has the cause" grep -q 'does not list itself' "wrong_list/runs/latest/$file"
 done
+check 'a mix whose injections all fail is insufficient' exits failing_mix/run 4
+check 'and has the error' says failing_mix/run 'no such table'
 
 check "an action's error is in the history" says secret_action/history 'db://u:\*\{13\}@h'
 check 'two secrets stay two values, and the generator gets them back' exits secret_values/run 0
