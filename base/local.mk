@@ -57,7 +57,7 @@ ORDEAL_BASE_LIBS = libordeal-base.a $(JANSSON_LIBS) $(ZSTD_LIBS) $(NETTLE_LIBS) 
 
 # Only the programs that read YAML link libyaml.
 noinst_LIBRARIES += libordeal-yaml.a
-libordeal_yaml_a_SOURCES = %D%/yaml.c %D%/yaml.h
+libordeal_yaml_a_SOURCES = %D%/yaml.c %D%/yaml.h %D%/text/yaml-write.c
 libordeal_yaml_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(YAML_CFLAGS)
 ORDEAL_YAML_LIBS = libordeal-yaml.a $(YAML_LIBS)
 

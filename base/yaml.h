@@ -10,6 +10,7 @@
 
 #include <jansson.h>
 
+#include "base/buf.h"
 #include "base/error.h"
 
 #define YAML_DEPTH_MAX 16
@@ -26,5 +27,10 @@ json_t *yaml_load_file_or_null(const char *path, struct error *err);
 /* A file of another tool. It may have anchors, aliases and merge keys, and each
  * scalar but null is the string that was written: 1.10 stays "1.10". */
 json_t *yaml_load_foreign(const char *path, struct error *err);
+
+/* Returns whether a list or a map stands on one line. */
+typedef bool yaml_fits_line(const json_t *value);
+/* Appends a document. Returns false if 'out' is too small. */
+bool yaml_write(const json_t *root, yaml_fits_line *fits, struct buf *out);
 
 #endif

@@ -50,7 +50,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/gate/screen.c %D%/gate/screen.h \
 	%D%/hunt/aim.c \
 	%D%/hunt/catalogue.c %D%/hunt/catalogue.h \
-	%D%/hunt/findings.c \
+	%D%/hunt/differences.c %D%/hunt/findings.c %D%/hunt/shrinks.c \
 	%D%/hunt/hunt.c %D%/hunt/hunt.h %D%/hunt/hunt-internal.h \
 	%D%/hunt/import.c %D%/hunt/results.c \
 	%D%/hunt/sequences.c \
@@ -97,9 +97,11 @@ libordeal_driver_a_SOURCES = \
 	%D%/scenario/claims.c %D%/scenario/claims.h \
 	%D%/scenario/expectation.c %D%/scenario/expectation.h \
 	%D%/scenario/failure.c %D%/scenario/failure.h \
+	%D%/scenario/readable.c %D%/scenario/readable.h \
 	%D%/scenario/scenario-compose.c %D%/scenario/scenario-compose.h \
 	%D%/scenario/scenario.c %D%/scenario/scenario.h \
 	%D%/scenario/yaml-line.c %D%/scenario/yaml-line.h \
+	%D%/shrink/happened.c %D%/shrink/happened.h \
 	%D%/shrink/odds.c %D%/shrink/odds.h \
 	%D%/shrink/repeat.c %D%/shrink/repeat.h \
 	%D%/shrink/search.c %D%/shrink/search.h \

@@ -175,6 +175,7 @@ check-e2e: all
 NIGHTLY_TRIALS = 100000
 NIGHTLY_SCHEDULES = 100000
 NIGHTLY_LOCAL_TESTS = tests/integration/oracles.sh \
+	tests/integration/causes.sh \
 	tests/integration/command-line.sh \
 	tests/integration/crash-walk.sh \
 	tests/integration/gate-hunt.sh \

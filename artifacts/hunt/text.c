@@ -9,6 +9,7 @@
 #include "artifacts/hunt/report.h"
 #include "artifacts/never-ran.h"
 #include "artifacts/suspects.h"
+#include "base/arena.h"
 #include "base/json-get.h"
 #include "base/process.h"
 #include "base/text/quote.h"
@@ -143,11 +144,15 @@ hunt_event_facts(const json_t *hunt, json_t *facts, struct buf *text)
     if (last == 0)
         buf_puts(text, "no event that earlier hunts had not seen");
     else
-        buf_printf(text, "the last new event came in trial %" PRId64 ": %s",
-                   last,
-                   2 * last + HUNT_PLATEAU_TRIALS > hunt_trials(hunt)
-                       ? "a longer hunt would reach more"
-                       : "the search has leveled off");
+        buf_printf(text,
+                   "the last new event came in trial %" PRId64 " of %" PRId64
+                   "%s",
+                   last, hunt_trials(hunt),
+                   4 * last > 3 * hunt_trials(hunt)
+                       ? ": a longer hunt would reach more"
+                   : 2 * last + HUNT_PLATEAU_TRIALS <= hunt_trials(hunt)
+                       ? ": the search has leveled off"
+                       : "");
     hunt_fact(facts, "growth", text);
 }
 
@@ -188,9 +193,19 @@ static void
 hunt_setting_facts(const json_t *hunt, json_t *facts, struct buf *text)
 {
     const json_t *lanes = json_object_get(hunt, "lanes");
-    const char *size;
-    json_t *runs;
+    const char *size, *name, *value;
+    json_t *runs, *values;
+    size_t i;
 
+    json_array_foreach (json_object_get(hunt, "off"), i, values)
+        buf_printf(text, "%s%s", i == 0 ? "" : "; ", json_string_value(values));
+    hunt_fact(facts, "off", text);
+    json_object_foreach (json_object_get(hunt, "knobs"), name, values)
+        json_object_foreach (values, value, runs)
+            if (json_integer_value(runs) == 0)
+                buf_printf(text, "%s%s=%s", text->len == 0 ? "" : ", ", name,
+                           value);
+    hunt_fact(facts, "untried", text);
     json_object_foreach (json_object_get(hunt, "sizes"), size, runs)
         buf_printf(text, "%s%s%s", text->len == 0 ? "also tried " : ", ", size,
                    json_is_true(runs) ? "" : " (does not start)");
@@ -251,6 +266,52 @@ hunt_report_coverage(const json_t *hunt)
     return facts;
 }
 
+/* A finding that is not shrunk says so, with the command that would do it. */
+static void
+hunt_shrink_facts(const json_t *hunt, const json_t *finding, json_t *facts,
+                  struct buf *text)
+{
+    const json_t *shrunk = json_object_get(finding, "shrunk");
+    CLEANUP_FREE char *bundle =
+        xasprintf("%s/%s", json_get_text(hunt, "directory"),
+                  json_get_text(finding, "bundle"));
+    json_t *item;
+    size_t i;
+
+    buf_puts(text, json_get_text(finding, "plan"));
+    hunt_fact(facts,
+              json_get_bool(shrunk, "smaller") ? "shrunk to" : "scenario",
+              text);
+    if (!json_get_bool(shrunk, "smaller") &&
+        json_object_get(finding, "bundle") != NULL &&
+        json_object_get(finding, "known") == NULL) {
+        buf_printf(text, "%s: ordeal shrink ",
+                   json_get_int(shrunk, "runs") > 0 &&
+                           json_get_int(shrunk, "failed") == 0
+                       ? "not repeated"
+                       : "not shrunk");
+        text_shell(text, bundle);
+    }
+    hunt_fact(facts, "shrink", text);
+    json_array_foreach (json_object_get(finding, "causes"), i, item) {
+        buf_printf(text, "%s: %" PRId64 " run%s without it passed",
+                   json_get_text(item, "fault"),
+                   json_get_int(item, "passed_without"),
+                   hunt_plural(json_get_int(item, "passed_without")));
+        hunt_fact(facts, "needs", text);
+    }
+    json_array_foreach (json_object_get(finding, "differences"), i, item) {
+        buf_printf(text,
+                   "%.200s (%" PRId64 " of %" PRId64 " failing, %" PRId64
+                   " of %" PRId64 " passing trials)",
+                   json_get_text(item, "event"), json_get_int(item, "failing"),
+                   json_get_int(item, "of_failing"),
+                   json_get_int(item, "passing"),
+                   json_get_int(item, "of_passing"));
+        hunt_fact(facts, "before it", text);
+    }
+}
+
 json_t *
 hunt_report_finding(const json_t *hunt, const json_t *finding)
 {
@@ -275,10 +336,7 @@ hunt_report_finding(const json_t *hunt, const json_t *finding)
     hunt_fact(facts, "recurs", &text);
     buf_puts(&text, json_get_text(finding, "crash_point"));
     hunt_fact(facts, "crashed at", &text);
-    buf_puts(&text, json_get_text(finding, "plan"));
-    hunt_fact(facts,
-              json_get_bool(shrunk, "smaller") ? "shrunk to" : "scenario",
-              &text);
+    hunt_shrink_facts(hunt, finding, facts, &text);
     buf_puts(&text, json_get_text(finding, "known"));
     hunt_fact(facts, "known", &text);
     json_array_foreach (json_object_get(finding, "signatures"), i, signature) {

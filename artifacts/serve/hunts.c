@@ -23,7 +23,11 @@ hunts_row(struct view *v, const char *name)
     buf_puts(v->out, "/\">");
     text_xml(v->out, json_get_string_or(hunt, "system", name));
     buf_puts(v->out, "</a></td><td>");
-    view_status(v, hunt_report_status(hunt));
+    /* A search that finds nothing has proven nothing. */
+    if (strcmp(hunt_report_status(hunt), "passed") == 0)
+        buf_puts(v->out, "finished");
+    else
+        view_status(v, hunt_report_status(hunt));
     buf_puts(v->out, "</td><td class=\"n\">");
     view_time(v->out, json_get_text(hunt, "started_at"));
     buf_puts(v->out, "</td><td>");

@@ -6,17 +6,20 @@
 #include "base/output.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
+#include "harness/jobs/lanes-auto.h"
 #include "harness/shrink/shrink.h"
 
 static int
 shrink_main(const struct command *self, int argc, char **argv)
 {
-    struct shrink_options o = {.lanes = 1, .budget_ns = 1800 * NS_PER_S};
+    struct shrink_options o = {.budget_ns = 1800 * NS_PER_S};
+    const char *lanes = "auto";
     const struct option_spec specs[] = {
         {"budget", 0, OPTION_DURATION, &o.budget_ns, "DURATION",
          "time limit, with the time before --resume (default: 30m)"},
-        {"lanes", 'l', OPTION_UINT, &o.lanes, "NUMBER",
-         "clusters at the same time (default: 1)"},
+        {"lanes", 'l', OPTION_STRING, &lanes, "NUMBER|auto",
+         "clusters at the same time (default: on local nodes as many as the "
+         "host carries, else 1)"},
         {"checker", 0, OPTION_STRING, &o.checker, "NAME",
          "only a violation that this checker finds counts (default: each that "
          "found one in the bundle)"},
@@ -45,8 +48,8 @@ shrink_main(const struct command *self, int argc, char **argv)
         return usage_error(
             self,
             "--resume keeps the system, provider and nodes of the first start");
-    if (o.lanes < 1 || o.lanes > SHRINK_LANES_MAX)
-        return usage_error(self, "--lanes: from 1 to %d", SHRINK_LANES_MAX);
+    if (lanes_parse(lanes, &o.lanes, &err) < 0)
+        return command_failed(self, &err);
     o.bundle = argv[0];
     o.output = output_directory(o.output);
     if (shrink_run(&o, &status, &err) < 0)

@@ -3,6 +3,7 @@
 #include "config.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <string.h>
 
 #include "base/json-get.h"
@@ -82,7 +83,7 @@ catalogue_count_class(json_t *seen, const json_t *class, bool in_window,
 
 static void
 catalogue_read_files(json_t *seen, const char *bundle, unsigned node,
-                     double from_s, bool first_start)
+                     double from_s, double until_s, bool first_start)
 {
     CLEANUP_FREE char *path =
         xasprintf("%s/nodes/n%u/file-operations.json", bundle, node);
@@ -90,10 +91,12 @@ catalogue_read_files(json_t *seen, const char *bundle, unsigned node,
     json_t *class;
     size_t i;
 
-    json_array_foreach (classes, i, class)
-        catalogue_count_class(seen, class,
-                              json_get_number(class, "last_ms") >= from_s * 1e3,
-                              first_start);
+    json_array_foreach (classes, i, class) {
+        if (json_get_number(class, "first_ms") <= until_s * 1e3)
+            catalogue_count_class(
+                seen, class, json_get_number(class, "last_ms") >= from_s * 1e3,
+                first_start);
+    }
 }
 
 /* plan.json has the labels, the manifest what was injected. */
@@ -136,10 +139,12 @@ catalogue_drop_unused_plans(json_t *c)
     json_object_set_new(c, "plans", used);
 }
 
-static json_t *
-catalogue_read(const char *bundle, const json_t *manifest, unsigned node_count,
-               bool first_start)
+json_t *
+catalogue_read(const char *bundle, const json_t *manifest, const json_t *draft,
+               bool first_start, double until_s)
 {
+    int64_t node_count =
+        json_get_int(json_object_get(draft, "scenario"), "nodes");
     json_t *seen = json_object(), *phase;
     size_t i;
 
@@ -148,11 +153,13 @@ catalogue_read(const char *bundle, const json_t *manifest, unsigned node_count,
 
         if (!json_get_is(phase, "phase", "load"))
             continue;
-        catalogue_read_logs(seen, bundle, manifest, from_s,
-                            from_s +
-                                json_get_number(phase, "duration_ns") / 1e9);
+        catalogue_read_logs(
+            seen, bundle, manifest, from_s,
+            fmin(until_s,
+                 from_s + json_get_number(phase, "duration_ns") / 1e9));
         for (unsigned node = 1; node <= node_count; node++)
-            catalogue_read_files(seen, bundle, node, from_s, first_start);
+            catalogue_read_files(seen, bundle, node, from_s, until_s,
+                                 first_start);
     }
     return seen;
 }
@@ -184,9 +191,7 @@ catalogue_learn(json_t *c, json_t *draft, const char *bundle,
                 const json_t *manifest, struct rng *rng)
 {
     json_auto_t *seen = catalogue_read(
-        bundle, manifest,
-        (unsigned)json_get_int(json_object_get(draft, "scenario"), "nodes"),
-        json_get_bool(c, "first_start"));
+        bundle, manifest, draft, json_get_bool(c, "first_start"), INFINITY);
     json_auto_t *id = json_sprintf("%" PRId64, tally_add(c, "trials", 1));
     json_t *events = json_object_get(c, "events"), *now;
     unsigned new_count = 0;

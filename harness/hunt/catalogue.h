@@ -29,6 +29,10 @@ json_t *catalogue_open(json_t *old, const struct swarm *s);
 void catalogue_read_logs(json_t *seen, const char *bundle,
                          const json_t *manifest, double from_s, double to_s);
 
+/* Returns the events of a trial's window up to that time: {KEY: event}. */
+json_t *catalogue_read(const char *bundle, const json_t *manifest,
+                       const json_t *draft, bool first_start, double until_s);
+
 /* Counts the hits of a trial's aimed faults, and returns their number. */
 unsigned catalogue_count_hits(json_t *catalogue, const json_t *draft,
                               const char *bundle, const json_t *manifest);

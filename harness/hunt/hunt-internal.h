@@ -33,7 +33,7 @@ struct hunt {
     int64_t reported_ns;  /* last time that all files were written */
     unsigned void_streak; /* trials in a row without a verdict */
     bool shrinking;
-    bool spent; /* no trial would end within the budget */
+    bool spent; /* no trial would end in time, or it has enough findings */
 };
 
 /* ---- state.c ---- */
@@ -92,9 +92,26 @@ const char *hunt_place_of(const struct hunt *h, const char *bundle);
 /* Groups the findings of a trial. 'manifest' and 'draft' may be NULL. */
 void hunt_add_findings(struct hunt *h, const struct ledger_trial *t,
                        const json_t *manifest, json_t *draft);
-/* Decides again for the whole ledger which findings are known. */
+/* Groups the whole ledger again, and decides which findings are known. */
 void hunt_weigh_findings(struct hunt *h);
+/* The finding has got its "needs" and "shows". It may be gone afterwards. */
+void hunt_regroup(struct hunt *h, json_t *finding);
+/* Returns the signature that the finding is named after. */
+const char *hunt_lead(const json_t *finding);
 
+/* ---- differences.c ---- */
+
+/* Counts the events before the anomaly in a trial of the finding. */
+void hunt_note_precursors(json_t *finding, const char *bundle,
+                          const json_t *manifest, const json_t *draft);
+/* Sets its "differences". */
+void hunt_find_differences(json_t *finding, const json_t *catalogue);
+
+/* ---- shrinks.c ---- */
+
+/* Makes the scenario of the bundle the finding's. */
+void hunt_take_scenario(struct hunt *h, json_t *finding, const char *bundle,
+                        const json_t *manifest);
 /* Starts the shrink of a finding if one needs it, and returns whether it did.
  */
 bool hunt_start_shrink(struct hunt *h);

@@ -2,6 +2,7 @@
 /* The loop of a hunt: idle lanes get the next trial until the budget ends. */
 #include "config.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -80,7 +81,7 @@ hunt_start(void *ctx)
     json_auto_t *draft = NULL;
 
     if (h->spent)
-        return false;
+        return hunt_start_shrink(h);
     draft = hunt_next_excused(h);
     if (draft == NULL && (hunt_start_shrink(h) || hunt_start_size(h)))
         return true;
@@ -101,7 +102,7 @@ hunt_start(void *ctx)
                           .further_trials = reuse ? HUNT_MACHINE_TRIALS - 1 : 0,
                           .ctx = draft}) == NULL;
     if (h->spent)
-        return false;
+        return hunt_start_shrink(h);
     draft = NULL;
     hunt_save(h, false);
     return true;
@@ -173,10 +174,14 @@ hunt_tick(void *ctx)
     int64_t max =
         json_get_int(json_object_get(h->state, "options"), "findings_max");
 
-    if (h->void_streak >= VERDICT_VOID_STREAK_MAX ||
-        (max > 0 && hunt_report_new_count(h->state) >= max))
+    if (h->void_streak >= VERDICT_VOID_STREAK_MAX)
         pool_stop(&h->pool);
-    if (hunt_wants_host(h))
+    /* An interrupted shrink goes on, with all lanes. */
+    if (max > 0 && hunt_report_new_count(h->state) >= max && !h->spent) {
+        pool_interrupt(&h->pool, SIGTERM);
+        h->spent = true;
+    }
+    if (hunt_wants_host(h) && !h->spent)
         h->pool.allowed = 1;
     hunt_count_lanes(h);
     hunt_walk_tick(h);

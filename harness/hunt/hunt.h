@@ -37,8 +37,9 @@ struct hunt_options {
     unsigned lanes;    /* or LANES_AUTO */
     uint64_t seed;
     uint64_t findings_max; /* it ends at so many; 0: at its budget */
-    bool fresh;            /* ignore earlier hunts */
-    bool strict;           /* suspects fail it; a resumed hunt stays so */
+    bool no_shrink;
+    bool fresh;  /* ignore earlier hunts */
+    bool strict; /* suspects fail it; a resumed hunt stays so */
     bool quiet, as_json;
     bool silent; /* it prints no report either */
 };

@@ -150,6 +150,7 @@ hunt_count_trial(struct hunt *h, const struct ledger_trial *t, json_t *draft)
     } else {
         h->void_streak = 0;
     }
+    swarm_record_knobs(&h->swarm, draft, tally_row(h->state, "knobs"));
     swarm_record(&h->swarm, draft, status == STATUS_VIOLATION);
     /* The plan of a new finding would lead aimed trials to it again. */
     if (status != STATUS_VIOLATION && draft != NULL)
@@ -172,6 +173,7 @@ const char *
 hunt_place_of(const struct hunt *h, const char *bundle)
 {
     static const char *const lists[] = {"findings", "problems"};
+    static const char *const maps[] = {"variants", "suspect_bundles"};
     const char *run = strrchr(bundle, '/') + 1;
     const char *signature;
     json_t *item;
@@ -182,11 +184,12 @@ hunt_place_of(const struct hunt *h, const char *bundle)
             if (hunt_is_place_of(json_get_string(item, "bundle"), run))
                 return json_get_string(item, "bundle");
         }
-    json_object_foreach (json_object_get(h->state, "suspect_bundles"),
-                         signature, item) {
-        if (hunt_is_place_of(json_string_value(item), run))
-            return json_string_value(item);
-    }
+    for (size_t k = 0; k < ARRAY_LEN(maps); k++)
+        json_object_foreach (json_object_get(h->state, maps[k]), signature,
+                             item) {
+            if (hunt_is_place_of(json_string_value(item), run))
+                return json_string_value(item);
+        }
     return NULL;
 }
 

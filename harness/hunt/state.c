@@ -65,7 +65,11 @@ hunt_save(struct hunt *h, bool all)
                         json_integer(pool_spent_ns(&h->pool) / NS_PER_MS));
     if (all) {
         json_auto_t *kept = hunt_report_suspect_bundles(h->state);
+        json_t *finding;
+        size_t i;
 
+        json_array_foreach (json_object_get(h->state, "findings"), i, finding)
+            hunt_find_differences(finding, h->catalogue);
         json_object_set_new(h->state, "suspects",
                             suspects_list(&h->pool.ledger,
                                           &(struct verdict_plan){0}, &h->known,
@@ -278,6 +282,7 @@ hunt_open(struct hunt *h, struct error *err)
     json_object_del(h->state, "status");
     json_object_del(h->state, "never_ran");
     json_object_del(h->state, "gaps");
+    json_object_set_new(h->state, "off", swarm_unused_options(&h->swarm));
     json_object_set_new(h->state, "roles", gaps_roles(&h->subject));
     json_object_update_missing_new(
         h->state, json_pack("{s:{}, s:{}}", "errors", "suspect_bundles"));

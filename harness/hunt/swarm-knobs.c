@@ -92,3 +92,26 @@ swarm_record_yield(struct swarm *s, const json_t *draft, bool fruitful)
         tally_add(row, "fruitful", fruitful);
     }
 }
+
+void
+swarm_record_knobs(const struct swarm *s, const json_t *draft, json_t *counts)
+{
+    json_auto_t *knobs = draft == NULL ? NULL : swarm_knobs(s);
+    json_t *values, *value;
+    const char *name;
+    size_t i;
+
+    json_object_foreach (knobs, name, values) {
+        const json_t *chosen =
+            json_get_path(draft, "scenario", "system", KNOBS_KEY, name);
+
+        json_array_foreach (values, i, value) {
+            CLEANUP_FREE char *text =
+                json_dumps(value, JSON_ENCODE_ANY | JSON_REAL_PRECISION(15));
+
+            tally_add(tally_row(counts, name),
+                      json_is_string(value) ? json_string_value(value) : text,
+                      chosen == NULL ? i == 0 : json_equal(chosen, value));
+        }
+    }
+}

@@ -244,6 +244,37 @@ swarm_find_kinds(struct swarm *s, const char *wanted, struct error *err)
     return swarm_check_list("nemesis", wanted, names, err);
 }
 
+json_t *
+swarm_unused_options(const struct swarm *s)
+{
+    CLEANUP(buf_release) struct buf names = {.max = ERROR_TEXT_MAX};
+    json_auto_t *seen = json_object();
+    json_t *options = json_array(), *kind;
+    const char *name;
+
+    json_object_foreach (s->kinds, name, kind)
+        json_object_set(seen, json_get_text(kind, "class"), kind);
+    json_object_foreach (json_object_get(s->table, "kinds"), name, kind) {
+        const char *class = json_get_text(kind, "class");
+
+        if (json_object_get(seen, class) != NULL ||
+            !swarm_can_draw(s, json_object_get(kind, "entry")))
+            continue;
+        json_object_set(seen, class, kind);
+        buf_printf(&names, ",%s", class);
+    }
+    buf_puts(&names, s->can_walk && !s->first_start ? ",first-start" : "");
+    if (names.len > 0)
+        json_array_append_new(
+            options, json_sprintf("--nemesis %s", buf_text(&names) + 1));
+    if (s->can_walk && !json_get_is(s->extra, "disk_model", "posix"))
+        json_array_append_new(options, json_string("--disk-model posix"));
+    if (s->subject->target.node_count > 2 &&
+        !json_get_is(s->extra, "liveness", "quorum"))
+        json_array_append_new(options, json_string("--liveness quorum"));
+    return options;
+}
+
 static int
 swarm_find_families(struct swarm *s, const json_t *options, struct error *err)
 {

@@ -93,6 +93,11 @@ int64_t swarm_ms(const json_t *object, const char *key); /* and back */
 void swarm_record(struct swarm *s, const json_t *draft, bool found);
 /* Counts whether the draft's knob values have led to new events. */
 void swarm_record_yield(struct swarm *s, const json_t *draft, bool fruitful);
+/* Counts the draft's knob values in {NAME: {VALUE: trials}}, which has all. */
+void swarm_record_knobs(const struct swarm *s, const json_t *draft,
+                        json_t *counts);
+/* Returns the options that would widen the search, as a list of texts. */
+json_t *swarm_unused_options(const struct swarm *s);
 /* Returns how many counted drafts had the feature. */
 double swarm_trials(const struct swarm *s, const char *feature);
 /* Returns 1, or less for a feature whose trials had findings. */

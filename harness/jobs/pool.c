@@ -173,6 +173,8 @@ pool_words(const struct job *job)
     lane_add_option(words, "provider", job->target.provider);
     lane_add_option(words, "nodes", job->target.node_count > 0 ? nodes : NULL);
     lane_add_option(words, "bug", job->bug);
+    if (job->stop)
+        json_array_append_new(words, json_string("--stop-on-violation"));
     return words;
 }
 

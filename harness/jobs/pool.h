@@ -50,6 +50,7 @@ struct job {
     const char *output, *seed, *bug, *plan, *clients;
     int64_t window_ns;
     struct target target;
+    bool stop; /* on a violation */
     /* Later jobs with the same options may reuse its process and its nodes. */
     unsigned further_trials;
     /* Instead of 'ordeal run': lane_fork(). It prints the same lines of JSON.

@@ -7,6 +7,7 @@
 #include "config.h"
 
 #include <assert.h>
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -23,10 +24,20 @@
 #define SEARCH_NEEDED 2.0 /* faults that matter, as long as none is known */
 #define SEARCH_CERTAIN 0.999
 #define SEARCH_RESTARTS_MAX 2u /* of the search for fewer faults */
+#define SEARCH_FEW 3u          /* faults, which are left out one by one */
+#define SEARCH_IDLE_MS 1000u
+#define SEARCH_LEAD_MS 1500u /* of operations, for the first fault to harm */
+/* Faults are repeated until a run should fail this often. */
+#define SEARCH_GOAL 0.9
+#define SEARCH_REPEATS_MAX 6
 
 /* Of a long plan its begin is tried first: so many faults, then four times as
  * many. */
 #define SEARCH_BEGIN_FAULTS 16u
+
+/* Before either, so many of its last faults, with those that were active then.
+ */
+static const unsigned search_lasts[] = {1, 3, 8};
 
 /* Then all faults.  Runs after it take as long as the first of these that
  * fails. */
@@ -44,8 +55,10 @@ struct search {
     size_t start, trail; /* where SEARCH_FAULTS began, and how far it came */
     unsigned restarts;
     enum search_stage stage;
-    size_t step; /* within the stage */
-    bool hurried;
+    size_t step;                 /* within the stage */
+    struct search_fault *faults; /* or NULL */
+    unsigned repeats_max;
+    bool tight, minimal, hurried;
     double worth; /* odds below do not count as a failure */
     double *need; /* of each fault: the odds that it is needed */
 };
@@ -57,6 +70,7 @@ search_copy(const struct search *s, const struct search_case *from)
 {
     struct search_case c = {.gap_ms = from->gap_ms,
                             .tail_ms = from->tail_ms,
+                            .lead_ms = from->lead_ms,
                             .nodes = from->nodes,
                             .clients = from->clients};
 
@@ -80,8 +94,8 @@ search_same(const struct search *s, const struct search_case *a,
             const struct search_case *b)
 {
     return a->gap_ms == b->gap_ms && a->tail_ms == b->tail_ms &&
-           a->nodes == b->nodes && a->clients == b->clients &&
-           b->stage != SEARCH_CONFIRM &&
+           a->lead_ms == b->lead_ms && a->nodes == b->nodes &&
+           a->clients == b->clients && b->stage != SEARCH_CONFIRM &&
            memcmp(a->ms, b->ms, s->fault_count * sizeof(*a->ms)) == 0;
 }
 
@@ -127,6 +141,16 @@ search_new(const struct search_case *whole, size_t fault_count)
 }
 
 void
+search_describe(struct search *s, const struct search_fault *faults, bool tight,
+                bool repeatable)
+{
+    s->faults = xcalloc(s->fault_count + 1, sizeof(*faults));
+    memcpy(s->faults, faults, s->fault_count * sizeof(*faults));
+    s->tight = tight;
+    s->repeats_max = repeatable ? SEARCH_REPEATS_MAX : 1;
+}
+
+void
 search_free(struct search *s)
 {
     if (s == NULL)
@@ -135,6 +159,7 @@ search_free(struct search *s)
         free(s->cases[i].ms);
     free(s->cases);
     free(s->need);
+    free(s->faults);
     free(s);
 }
 
@@ -151,11 +176,61 @@ search_shorter(uint32_t ms, uint32_t parts)
     return ms < SEARCH_MS_MIN ? ms : SEARCH_MS_MIN;
 }
 
+/* Cuts the time before the first fault, and returns whether there was any. */
+static bool
+search_cut_lead(const struct search *s, struct search_case *c)
+{
+    int64_t first_ms = UINT32_MAX;
+
+    for (size_t i = 0; i < s->fault_count; i++)
+        if (c->ms[i] > 0 && s->faults[i].begun_ms < first_ms)
+            first_ms = s->faults[i].begun_ms;
+    if (first_ms == UINT32_MAX || first_ms < c->lead_ms + 2 * SEARCH_LEAD_MS)
+        return false;
+    c->lead_ms = (uint32_t)first_ms - SEARCH_LEAD_MS;
+    return true;
+}
+
+static bool
+search_propose_last(struct search *s, struct search_case *c)
+{
+    int64_t from_ms = INT64_MAX;
+    bool smaller = false;
+
+    for (unsigned n = 0; n < search_lasts[s->step]; n++) {
+        int64_t before_ms = -1;
+
+        for (size_t i = 0; i < s->fault_count; i++)
+            if (!s->faults[i].control && s->faults[i].begun_ms < from_ms &&
+                s->faults[i].begun_ms > before_ms)
+                before_ms = s->faults[i].begun_ms;
+        from_ms = before_ms;
+    }
+    for (size_t i = 0; i < s->fault_count; i++) {
+        if (s->faults[i].healed_ms < from_ms) {
+            c->ms[i] = 0;
+            smaller = true;
+        }
+    }
+    if (smaller)
+        search_cut_lead(s, c);
+    return smaller;
+}
+
 static bool
 search_propose_base(struct search *s, struct search_case *c)
 {
-    size_t level = s->step, begin = SEARCH_BEGIN_FAULTS;
+    size_t lasts = s->faults == NULL ? 0 : ARRAY_LEN(search_lasts);
+    size_t level, begin = SEARCH_BEGIN_FAULTS;
 
+    for (; s->step < lasts; s->step++)
+        if (search_propose_last(s, c))
+            return true;
+    level = s->step - lasts;
+    if (s->tight) {
+        s->worth = SEARCH_WORTH_LAST;
+        return level == 0;
+    }
     for (; begin < s->fault_count / 2 && level > 0; level--)
         begin *= 4;
     if (begin >= s->fault_count / 2)
@@ -182,6 +257,41 @@ search_propose_tail(struct search *s, struct search_case *c)
     c->tail_ms /= 2;
     if (c->tail_ms < SEARCH_TAIL_MIN_MS)
         c->tail_ms = SEARCH_TAIL_MIN_MS;
+    return true;
+}
+
+static bool
+search_propose_kinds(struct search *s, struct search_case *c)
+{
+    size_t left = search_faults_left(s, s->best);
+
+    for (; s->faults != NULL && left > SEARCH_FEW && s->step < s->fault_count;
+         s->step++) {
+        size_t count = 0;
+
+        for (size_t i = 0; i < s->fault_count; i++)
+            count += c->ms[i] > 0 && s->faults[i].kind == s->step;
+        if (count < 2 || count == left)
+            continue;
+        for (size_t i = 0; i < s->fault_count; i++)
+            c->ms[i] *= s->faults[i].kind != s->step;
+        return true;
+    }
+    return false;
+}
+
+static bool
+search_propose_idle(struct search *s, struct search_case *c)
+{
+    if (s->faults == NULL)
+        return false;
+    if (s->step == 0 && search_cut_lead(s, c))
+        return true;
+    s->step += s->step == 0;
+    if (s->step > 1 || c->gap_ms != SEARCH_GAP_WHOLE ||
+        search_faults_left(s, s->best) < 2)
+        return false;
+    c->gap_ms = SEARCH_IDLE_MS;
     return true;
 }
 
@@ -343,7 +453,7 @@ search_propose_without(struct search *s, struct search_case *c)
 static bool
 search_propose_confirm(struct search *s, struct search_case *c)
 {
-    (void)c;
+    c->repeats = search_repeats(s);
     return s->step == 0;
 }
 
@@ -352,7 +462,9 @@ typedef bool search_propose(struct search *s, struct search_case *c);
 static search_propose *const search_stages[SEARCH_DONE] = {
     [SEARCH_BASE] = search_propose_base,
     [SEARCH_TAIL] = search_propose_tail,
+    [SEARCH_KINDS] = search_propose_kinds,
     [SEARCH_FAULTS] = search_propose_faults,
+    [SEARCH_IDLE] = search_propose_idle,
     [SEARCH_OTHER] = search_propose_other,
     [SEARCH_DURATIONS] = search_propose_durations,
     [SEARCH_GAPS] = search_propose_gaps,
@@ -376,7 +488,7 @@ enum odds_answer
 search_answer(const struct search *s, size_t number)
 {
     const struct search_case *c = search_case(s, number);
-    bool last = s->stage == SEARCH_BASE && c->gap_ms == SEARCH_GAP_WHOLE;
+    bool last = s->stage == SEARCH_BASE && number == 0;
     bool sure = last || s->stage >= SEARCH_WITHOUT;
 
     if (c->refused)
@@ -390,8 +502,7 @@ static bool
 search_answered(const struct search *s)
 {
     if (s->stage == SEARCH_CONFIRM)
-        return s->cases[s->question].odds.runs >=
-                   (s->hurried ? SEARCH_HURRIED_RUNS : SEARCH_CONFIRM_RUNS) ||
+        return s->cases[s->question].odds.runs >= search_confirm_runs(s) ||
                s->cases[s->question].refused;
     return search_answer(s, s->question) != ODDS_OPEN;
 }
@@ -442,12 +553,15 @@ search_confirmed(struct search *s)
 {
     const struct search_case *best = &s->cases[s->best];
 
-    if (search_answer(s, s->question) != ODDS_GONE)
+    if (search_answer(s, s->question) != ODDS_GONE) {
         s->step++;
-    else if (best->stage == SEARCH_BASE)
+    } else if (best->stage == SEARCH_BASE) {
         search_enter(s, SEARCH_LOST);
-    else
+    } else {
+        s->minimal &=
+            search_faults_left(s, best->from) == search_faults_left(s, s->best);
         s->best = best->from;
+    }
 }
 
 static void
@@ -488,6 +602,7 @@ search_propose_next(struct search *s)
         return;
     }
     free(c.ms);
+    s->minimal |= s->stage == SEARCH_FAULTS;
     search_enter(s, s->stage == SEARCH_BASE ? SEARCH_LOST : s->stage + 1);
 }
 
@@ -521,18 +636,47 @@ search_refuse(struct search *s, size_t number)
 }
 
 void
-search_hurry(struct search *s)
+search_hurry(struct search *s, unsigned repeats)
 {
     if (s->best == SEARCH_CASE_NONE || s->stage >= SEARCH_CONFIRM)
         return;
     search_enter(s, SEARCH_CONFIRM);
     s->hurried = true;
+    s->repeats_max = (unsigned)fmin(s->repeats_max, fmax(repeats, 1));
 }
 
 bool
 search_hurried(const struct search *s)
 {
     return s->hurried;
+}
+
+bool
+search_is_minimal(const struct search *s)
+{
+    return s->minimal && s->stage != SEARCH_LOST;
+}
+
+unsigned
+search_confirm_runs(const struct search *s)
+{
+    return s->hurried ? SEARCH_HURRIED_RUNS : SEARCH_CONFIRM_RUNS;
+}
+
+unsigned
+search_repeats(const struct search *s)
+{
+    struct odds o = {0};
+
+    if (s->repeats_max > 1 && s->best != SEARCH_CASE_NONE &&
+        search_faults_left(s, s->best) > 0)
+        o = s->cases[s->best].odds;
+    /* It was chosen for failing, so its odds count one pass more. */
+    if (o.hits == o.runs || o.hits >= SEARCH_GOAL * o.runs)
+        return 1;
+    return (unsigned)fmin(
+        s->repeats_max,
+        ceil(log(1 - SEARCH_GOAL) / log(1 - o.hits / (o.runs + 1.0))));
 }
 
 enum search_stage

@@ -38,7 +38,9 @@
 enum search_stage {
     SEARCH_BASE,      /* does it come back, with less idle time? */
     SEARCH_TAIL,      /* less time after the last fault */
+    SEARCH_KINDS,     /* without all faults of a kind */
     SEARCH_FAULTS,    /* fewer faults */
+    SEARCH_IDLE,      /* less idle time between those that are left */
     SEARCH_OTHER,     /* does it fail in another way? Then fewer faults again */
     SEARCH_DURATIONS, /* shorter ones */
     SEARCH_GAPS,
@@ -54,11 +56,20 @@ struct search_case {
     uint32_t *ms;     /* how long each fault lasts; 0: it is left out */
     uint32_t gap_ms;  /* idle time left between faults, or SEARCH_GAP_WHOLE */
     uint32_t tail_ms; /* the window goes on so long after the last fault */
+    uint32_t lead_ms; /* cut from the start of the window */
     unsigned nodes, clients;
+    unsigned repeats;        /* of its faults in one run; 0 is once, too */
     enum search_stage stage; /* for which it first came up */
     size_t from;             /* the case that it is a smaller one of */
     bool refused;            /* it cannot be run */
     struct odds odds;
+};
+
+/* What the failing run has shown of a fault. */
+struct search_fault {
+    unsigned kind; /* the index of the first of its kind */
+    bool control;
+    int64_t begun_ms, healed_ms; /* in the window */
 };
 
 struct search;
@@ -66,6 +77,14 @@ struct search;
 /* The whole plan: its 'ms' are copied, the rest of what search_next sets is
  * ignored. */
 struct search *search_new(const struct search_case *whole, size_t fault_count);
+/*
+ * Call it first, or never: shrinks of format 1 search without it. The faults
+ * (copied) just before the anomaly are then tried first. A plan that is 'tight'
+ * keeps its timing. The faults of one that is 'repeatable' are repeated in the
+ * result if they seldom fail.
+ */
+void search_describe(struct search *s, const struct search_fault *faults,
+                     bool tight, bool repeatable);
 void search_free(struct search *s); /* NULL is fine */
 
 /* The number of the case to run next; SEARCH_CASE_NONE: it is over. */
@@ -75,9 +94,16 @@ size_t search_next(struct search *s);
 void search_result(struct search *s, size_t number, bool failed);
 /* It cannot be run at all: the answer is that the failure is gone. */
 void search_refuse(struct search *s, size_t number);
-/* No time is left for more: on to SEARCH_CONFIRM, unless nothing failed yet. */
-void search_hurry(struct search *s);
+/* No time is left for more: on to SEARCH_CONFIRM, unless nothing failed yet.
+ * Its runs have time for so many repeats. */
+void search_hurry(struct search *s, unsigned repeats);
 bool search_hurried(const struct search *s);
+/* Whether each fault that is left has been tried without. */
+bool search_is_minimal(const struct search *s);
+/* Returns how many runs will confirm the result. */
+unsigned search_confirm_runs(const struct search *s);
+/* Returns how often the best case would repeat its faults. */
+unsigned search_repeats(const struct search *s);
 
 enum search_stage search_stage(const struct search *s);
 size_t search_case_count(const struct search *s);

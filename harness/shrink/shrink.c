@@ -8,6 +8,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "artifacts/bundle.h"
@@ -19,8 +20,10 @@
 #include "base/log.h"
 #include "base/print.h"
 #include "base/rng.h"
+#include "base/text/quote.h"
 #include "harness/jobs/pool.h"
 #include "harness/jobs/work-dir.h"
+#include "harness/scenario/readable.h"
 #include "harness/shrink/repeat.h"
 #include "harness/shrink/search.h"
 #include "harness/shrink/shrink.h"
@@ -31,9 +34,14 @@
 /* Runs of one case without a verdict, before it counts as one that cannot be
  * run. */
 #define SHRINK_VOID_MAX 3u
-/* Runs that the result is confirmed with in haste, and those under way. */
-#define SHRINK_RESERVE_RUNS 7
+/* Runs that the result is confirmed with in haste. */
+#define SHRINK_RESERVE_RUNS 5u
+#define SHRINK_RESERVE_SHARE 4
+/* A check during the run costs CPU time, which pays only in a longer window. */
+#define SHRINK_STOP_MS 15000
+#define SHRINK_FIRST_LANES 3
 #define SHRINK_SCENARIO "shrunk.yaml"
+#define SHRINK_CANDIDATE "candidate.yaml"
 #define SHRINK_TEXT_BYTES_MAX (8u << 20)
 
 /* The context of a lane is the path of its plan (owned), or NULL. */
@@ -46,6 +54,7 @@ struct shrink {
     int64_t run_ns; /* how long the last run took */
     size_t asked, void_case;
     unsigned void_count;
+    bool runs_to_end; /* another finding might stop a run too early */
 };
 
 /* ---- the directory ---- */
@@ -99,8 +108,8 @@ shrink_open_new(struct shrink *s, struct error *err)
     CLEANUP_FREE char *dir = NULL;
     const char *id;
 
-    s->state =
-        shrink_state_new(o->bundle, o->checker, &o->target, wall_ns, err);
+    s->state = shrink_state_new(o->bundle, o->checker, o->signature, &o->target,
+                                wall_ns, err);
     if (s->state == NULL)
         return -1;
     if (o->signature != NULL) {
@@ -109,7 +118,6 @@ shrink_open_new(struct shrink *s, struct error *err)
         struct ledger_trial t = {.bundle = o->bundle};
 
         ledger_trial_read(&t, manifest, &a);
-        json_object_set_new(s->state, "signature", json_string(o->signature));
         if (json_object_get(s->state, "signature") == NULL ||
             !shrink_failed(s, &t))
             return error_set(err, ERROR_CONFIG,
@@ -163,24 +171,39 @@ shrink_open(struct shrink *s, struct error *err)
 
 /* ---- one run ---- */
 
-/* Writes the files of a case: a scenario to confirm it, or else a plan. */
+/* The scenario of a case, below its story. */
 static int
+shrink_write_scenario(struct shrink *s, const char *name, const json_t *plan,
+                      const struct search_case *c, const char *story,
+                      struct error *err)
+{
+    json_auto_t *small = smaller_scenario(json_object_get(s->state, "scenario"),
+                                          plan, c->clients, c->repeats);
+    CLEANUP(buf_release) struct buf text = {.max = SHRINK_TEXT_BYTES_MAX};
+    CLEANUP_FREE char *path = xasprintf("%s/%s", s->pool.dir, name);
+
+    readable_scenario(small, json_get_string(s->state, "anomaly"), story,
+                      &text);
+    return file_write_atomic(path, buf_text(&text), text.len, 0644, err);
+}
+
+/* Writes the file of a case: a scenario to confirm it, or else a plan. Returns
+ * its window in ms. */
+static int64_t
 shrink_write_case(struct shrink *s, const struct search_case *c,
                   const char *file, struct error *err)
 {
     json_auto_t *plan = smaller_plan(json_object_get(s->state, "plan"), c, err);
-    json_auto_t *small = NULL;
 
     if (plan == NULL)
         return -1;
-    /* Who is hit is drawn anew in each run. */
     json_object_set_new(plan, "seed",
                         json_integer((json_int_t)(rng_fresh_seed() >> 16)));
-    if (c->stage != SEARCH_CONFIRM)
-        return shrink_write(s, file, plan, err);
-    small = smaller_scenario(json_object_get(s->state, "scenario"), plan,
-                             c->clients);
-    return shrink_write(s, SHRINK_SCENARIO, small, err);
+    return (c->stage == SEARCH_CONFIRM
+                ? shrink_write_scenario(s, SHRINK_CANDIDATE, plan, c, "", err)
+                : shrink_write(s, file, plan, err)) < 0
+               ? -1
+               : json_get_int(plan, "window_ms");
 }
 
 /* Fewer nodes than a fault names: refused without a run. */
@@ -203,11 +226,11 @@ shrink_start_case(struct shrink *s, size_t number)
     const char *file = arena_printf(&a, "plan-%zu.json", s->pool.ledger.count);
     CLEANUP_FREE char *plan =
         whole ? NULL : xasprintf("%s/%s", s->pool.dir, file);
-    const struct job job = {
+    struct job job = {
         .purpose = PURPOSE_SHRINK,
         .row = (int64_t)number + 1,
         .scenario = arena_printf(&a, "%s/%s", s->pool.dir,
-                                 whole ? SHRINK_SCENARIO : "scenario.yaml"),
+                                 whole ? SHRINK_CANDIDATE : "scenario.yaml"),
         .output = s->runs,
         .seed = arena_printf(&a, "%" PRIu64, rng_fresh_seed() >> 16),
         .bug = json_get_string(json_object_get(s->state, "options"), "bug"),
@@ -216,11 +239,13 @@ shrink_start_case(struct shrink *s, size_t number)
         .target.uri = s->options->target.uri,
         .ctx = plan};
     struct error err = {0};
+    int64_t window_ms = shrink_write_case(s, c, file, &err);
 
-    if (shrink_write_case(s, c, file, &err) < 0) {
+    if (window_ms < 0) {
         pool_fail(&s->pool, &err);
         return false;
     }
+    job.stop = !whole && window_ms > SHRINK_STOP_MS && !s->runs_to_end;
     if (pool_start(&s->pool, &job) == NULL)
         return false;
     plan = NULL;
@@ -286,7 +311,9 @@ shrink_count(struct shrink *s, const struct ledger_trial *t)
                   json_pack("{s:I, s:b, s:s}", "case", (json_int_t)t->row - 1,
                             "failed", (int)failed, "trial", t->id));
     if (failed)
-        json_object_set_new(s->state, "failed_bundle", json_string(t->bundle));
+        json_object_update_new(
+            s->state, json_pack("{s:s*, s:I}", "failed_bundle", t->bundle,
+                                "failed_case", (json_int_t)t->row - 1));
     shrink_save(s);
     shrink_remove_bundle(failed ? json_string_value(before) : t->bundle);
 }
@@ -345,6 +372,8 @@ shrink_finished(void *ctx, const struct lane *l, const json_t *manifest)
         unlink(plan);
     if (repeat_counts(l->trial)) {
         s->run_ns = clock_now_ns(clock_monotonic()) - l->started_ns;
+        s->runs_to_end |=
+            ledger_trial_violates(l->trial) && !shrink_failed(s, l->trial);
         s->void_count = 0;
         shrink_count(s, l->trial);
         return;
@@ -361,14 +390,39 @@ shrink_tick(void *ctx)
 {
     struct shrink *s = ctx;
     int64_t left_ns = s->options->budget_ns - pool_spent_ns(&s->pool);
+    /* A few lanes more save the confirmation a round. */
+    unsigned lanes = s->pool.allowed < SHRINK_FIRST_LANES ||
+                             s->pool.lanes_wanted != LANES_AUTO
+                         ? s->pool.allowed
+                         : MAX(s->pool.allowed, SHRINK_RESERVE_RUNS);
+    int64_t round_ns = s->run_ns * ((SHRINK_RESERVE_RUNS + lanes - 1) / lanes);
+    /* The runs under way end first. Fewer faults matter more than repeats. */
     int64_t reserve_ns =
-        s->run_ns * SHRINK_RESERVE_RUNS / (int64_t)s->options->lanes;
+        s->run_ns +
+        MAX(round_ns, MIN(round_ns * search_repeats(s->search),
+                          s->options->budget_ns / SHRINK_RESERVE_SHARE));
 
     if (left_ns <= 0)
         pool_stop(&s->pool);
+    else if (search_stage(s->search) == SEARCH_CONFIRM)
+        s->pool.allowed = lanes;
     else if (left_ns < reserve_ns && search_stage(s->search) < SEARCH_CONFIRM &&
              search_best(s->search) != SEARCH_CASE_NONE)
-        shrink_answer(s, json_pack("{s:b}", "hurry", 1));
+        shrink_answer(
+            s, json_pack("{s:b, s:I}", "hurry", 1, "repeats",
+                         (json_int_t)((left_ns - s->run_ns / 2) / round_ns)));
+}
+
+static bool
+shrink_is_confirmed_soon(const struct shrink *s)
+{
+    unsigned runs = search_case(s->search, s->asked)->odds.runs;
+
+    for (size_t i = 0; i < LANES_MAX; i++)
+        runs += s->pool.lanes[i].trial != NULL &&
+                s->pool.lanes[i].trial->row == (int64_t)s->asked + 1;
+    return search_stage(s->search) == SEARCH_CONFIRM &&
+           runs >= search_confirm_runs(s->search);
 }
 
 static bool
@@ -378,7 +432,34 @@ shrink_start(void *ctx)
 
     while (s->asked != SEARCH_CASE_NONE && !shrink_is_plan(s, s->asked))
         shrink_refuse(s, s->asked);
-    return s->asked != SEARCH_CASE_NONE && shrink_start_case(s, s->asked);
+    return s->asked != SEARCH_CASE_NONE && !shrink_is_confirmed_soon(s) &&
+           shrink_start_case(s, s->asked);
+}
+
+static bool
+shrink_is_result(const struct shrink *s, int64_t number)
+{
+    return (size_t)number == search_best(s->search) ||
+           (size_t)number == search_confirm(s->search);
+}
+
+/* Returns the signatures that failing runs of the result have shown. */
+static json_t *
+shrink_signatures(const struct shrink *s)
+{
+    json_t *signatures = json_array();
+
+    for (size_t i = 0; i < s->pool.ledger.count; i++) {
+        const struct ledger_trial *t = s->pool.ledger.trials[i];
+
+        if (!shrink_is_result(s, t->row - 1) || !shrink_failed(s, t))
+            continue;
+        for (const struct ledger_finding *f = t->findings;
+             f < t->findings + t->finding_count; f++)
+            if (!f->excused && !json_array_has(signatures, f->signature))
+                json_array_append_new(signatures, json_string(f->signature));
+    }
+    return signatures;
 }
 
 static json_t *
@@ -387,36 +468,46 @@ shrink_report(struct shrink *s)
     json_t *report = tell_report(s->search, s->state);
     const char *bug =
         json_get_string(json_object_get(s->state, "options"), "bug");
+    CLEANUP(buf_release) struct buf again = {.max = SHRINK_TEXT_BYTES_MAX};
 
     json_object_set_new(report, "directory", json_string(s->pool.dir));
     json_object_set(report, "failed_bundle",
                     json_object_get(s->state, "failed_bundle"));
-    if (search_best(s->search) != SEARCH_CASE_NONE)
-        json_object_set_new(
-            report, "again",
-            json_sprintf("ordeal run %s/" SHRINK_SCENARIO "%s%s", s->pool.dir,
-                         bug == NULL ? "" : " --bug ", bug == NULL ? "" : bug));
+    if (search_best(s->search) == SEARCH_CASE_NONE)
+        return report;
+    if (strpbrk(s->pool.dir, " \t\n\"'\\$`&|;<>()*?[]{}#~!") != NULL)
+        text_shell(&again, s->pool.dir);
+    else
+        buf_puts(&again, s->pool.dir);
+    json_object_set_new(
+        report, "again",
+        json_sprintf("ordeal run %s/" SHRINK_SCENARIO "%s%s", buf_text(&again),
+                     bug == NULL ? "" : " --bug ", bug == NULL ? "" : bug));
+    json_object_set_new(report, "signatures", shrink_signatures(s));
     return report;
 }
 
-/* The report, as comment, above what it is about. */
-static int
-shrink_write_scenario(struct shrink *s, const json_t *report,
-                      const char *comment, struct error *err)
+/* What a run of the result showed, and then the report. */
+static void
+shrink_put_story(const struct shrink *s, const json_t *report, struct buf *out)
 {
-    size_t best = search_best(s->search);
-    json_auto_t *small = NULL;
-    CLEANUP_FREE char *json = NULL, *path = NULL, *text = NULL;
+    json_auto_t *manifest =
+        bundle_manifest(json_get_string(s->state, "failed_bundle"));
+    const json_t *diagnosis = json_object_get(manifest, "diagnosis");
+    json_t *step;
+    size_t i;
 
-    if (best == SEARCH_CASE_NONE)
-        return 0;
-    small = smaller_scenario(json_object_get(s->state, "scenario"),
-                             json_object_get(report, "plan"),
-                             search_case(s->search, best)->clients);
-    json = json_dumps(small, JSON_INDENT(2));
-    path = xasprintf("%s/" SHRINK_SCENARIO, s->pool.dir);
-    text = xasprintf("%s%s\n", comment, json);
-    return file_write_atomic(path, text, strlen(text), 0644, err);
+    if (diagnosis != NULL && json_object_get(s->state, "failed_case") != NULL &&
+        shrink_is_result(s, json_get_int(s->state, "failed_case"))) {
+        buf_printf(out, "In one run: %s\n",
+                   json_get_text(diagnosis, "headline"));
+        json_array_foreach (json_object_get(diagnosis, "steps"), i, step)
+            buf_printf(out, "%8.3f s  %s\n",
+                       json_get_number(step, "time_ns") / 1e9,
+                       json_get_text(step, "text"));
+        buf_puts(out, "\n");
+    }
+    tell_report_text(report, out);
 }
 
 /* What is known so far: the scenario, and the report in both forms. */
@@ -424,25 +515,29 @@ static int
 shrink_write_result(struct shrink *s, const json_t *report, struct error *err)
 {
     CLEANUP_FREE char *path = xasprintf("%s/report.txt", s->pool.dir);
-    struct buf text, comment;
-    int result;
+    CLEANUP_FREE char *candidate =
+        xasprintf("%s/" SHRINK_CANDIDATE, s->pool.dir);
+    CLEANUP(buf_release) struct buf text = {.max = SHRINK_TEXT_BYTES_MAX};
+    CLEANUP(buf_release) struct buf story = {.max = SHRINK_TEXT_BYTES_MAX};
+    size_t result = search_confirm(s->search) != SEARCH_CASE_NONE
+                        ? search_confirm(s->search)
+                        : search_best(s->search);
 
-    buf_init(&text, SHRINK_TEXT_BYTES_MAX);
-    buf_init(&comment, SHRINK_TEXT_BYTES_MAX);
-    tell_report_text(report, "", &text);
-    tell_report_text(report, "# ", &comment);
-    result = file_write_atomic(path, buf_text(&text), text.len, 0644, err);
-    if (result == 0)
-        result = shrink_write_scenario(s, report, buf_text(&comment), err);
-    if (result == 0)
-        result = shrink_write(s, "report.json", report, err);
-    if (result == 0 && s->options->as_json)
+    unlink(candidate);
+    tell_report_text(report, &text);
+    shrink_put_story(s, report, &story);
+    if (file_write_atomic(path, buf_text(&text), text.len, 0644, err) < 0 ||
+        (result != SEARCH_CASE_NONE &&
+         shrink_write_scenario(
+             s, SHRINK_SCENARIO, json_object_get(report, "plan"),
+             search_case(s->search, result), buf_text(&story), err) < 0) ||
+        shrink_write(s, "report.json", report, err) < 0)
+        return -1;
+    if (s->options->as_json)
         print_json(stdout, report);
-    else if (result == 0)
+    else
         fputs(buf_text(&text), stdout);
-    buf_release(&text);
-    buf_release(&comment);
-    return result;
+    return 0;
 }
 
 static int
@@ -468,6 +563,20 @@ shrink_finish(struct shrink *s, enum run_status *ret, struct error *err)
     return 0;
 }
 
+/* Other nodes than local ones are scarce, or miss their timeouts under load. */
+static void
+shrink_set_lanes(struct shrink *s)
+{
+    bool local =
+        json_get_is(json_object_get(s->state, "scenario"), "provider", "local");
+
+    s->pool.lanes_wanted =
+        s->options->lanes == LANES_AUTO && !local ? 1 : s->options->lanes;
+    lanes_auto_init(&s->pool.governor, s->pool.dir, 0);
+    s->pool.governor.greedy = true;
+    s->pool.governor.allowed = SHRINK_FIRST_LANES;
+}
+
 int
 shrink_run(const struct shrink_options *options, enum run_status *ret,
            struct error *err)
@@ -479,9 +588,9 @@ shrink_run(const struct shrink_options *options, enum run_status *ret,
     int result;
 
     pool_init(&s.pool);
-    s.pool.lanes_wanted = (unsigned)options->lanes;
     result = shrink_open(&s, err);
     if (result == 0) {
+        shrink_set_lanes(&s);
         shrink_catch_up(&s);
         pool_run(&s.pool, &ops, &s);
         result = shrink_finish(&s, ret, err);

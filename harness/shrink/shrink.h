@@ -25,8 +25,6 @@
 #include "base/error.h"
 #include "harness/run/target.h"
 
-#define SHRINK_LANES_MAX 16
-
 struct shrink_options {
     const char *bundle;  /* or NULL: */
     const char *resume;  /* a directory of one, or "last" */
@@ -35,7 +33,7 @@ struct shrink_options {
     const char *signature; /* only this finding counts; NULL: any */
     struct target target;  /* overrides the bundle's */
     int64_t budget_ns;     /* for this and what it continues */
-    uint64_t lanes;
+    unsigned lanes;        /* or LANES_AUTO */
     bool quiet, as_json;
 };
 

@@ -7,12 +7,16 @@
 #include "config.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/arena.h"
 #include "base/cleanup.h"
 #include "base/json-get.h"
 #include "harness/shrink/smaller.h"
+#include "nemesis/fault/registry.h"
 #include "nemesis/plan/schedule.h"
+
+#define SMALLER_OPERATIONS 20
 
 /* When the last of them has ended; of one that waits, when it waits no more. */
 static json_int_t
@@ -52,6 +56,44 @@ smaller_whole(const json_t *plan, unsigned clients)
     return whole;
 }
 
+/* Whether the trigger, or a link of it, names a fault that is not there. */
+static bool
+smaller_is_missing(const json_t *faults, const json_t *link)
+{
+    const char *name = json_get_string(link, "fault");
+    json_t *other;
+    size_t i;
+
+    json_array_foreach ((json_t *)link, i, other) {
+        if (smaller_is_missing(faults, other))
+            return true;
+    }
+    json_array_foreach ((json_t *)faults, i, other) {
+        if (json_get_is(other, "label", name) ||
+            json_get_is(other, "fault", name))
+            return false;
+    }
+    return name != NULL;
+}
+
+/* A trigger that waits for a fault that was left out waits for some operations
+ * instead, so that the first fault of a sequence can go without the others. */
+static void
+smaller_mend(const json_t *faults, json_t *fault)
+{
+    json_t *on = json_object_get(fault, "on"),
+           *until = json_object_get(fault, "until");
+    json_auto_t *limit =
+        json_incref(json_object_get(trigger_last_link(on), "limit"));
+
+    if (smaller_is_missing(faults, on))
+        json_object_set_new(fault, "on",
+                            json_pack("{s:s, s:i, s:O*}", "event", "ok", "nth",
+                                      SMALLER_OPERATIONS, "limit", limit));
+    if (smaller_is_missing(faults, until))
+        json_object_del(fault, "until");
+}
+
 /* The faults that are left, copied, with the durations of the case. */
 static json_t *
 smaller_faults(const json_t *plan, const struct search_case *c)
@@ -74,6 +116,8 @@ smaller_faults(const json_t *plan, const struct search_case *c)
         json_object_set_new(copy, "id",
                             json_integer((json_int_t)json_array_size(left)));
     }
+    json_array_foreach (left, i, fault)
+        smaller_mend(left, fault);
     return left;
 }
 
@@ -122,6 +166,24 @@ smaller_squeeze(json_t *faults, json_int_t gap)
     }
 }
 
+static void
+smaller_cut_lead(json_t *faults, json_int_t lead_ms)
+{
+    json_t *fault;
+    size_t i;
+
+    json_array_foreach (faults, i, fault) {
+        json_int_t at_ms = MAX(json_get_int(fault, "at_ms") - lead_ms, 0);
+
+        json_object_set_new(fault, "at_ms", json_integer(at_ms));
+        if (json_object_get(fault, "until_ms") != NULL)
+            json_object_set_new(
+                fault, "until_ms",
+                json_integer(
+                    MAX(json_get_int(fault, "until_ms") - lead_ms, at_ms)));
+    }
+}
+
 void
 smaller_set_nodes(json_t *plan, unsigned nodes)
 {
@@ -142,12 +204,11 @@ smaller_plan(const json_t *plan, const struct search_case *c, struct error *err)
     struct plan checked = {0};
     json_int_t window;
 
+    smaller_cut_lead(faults, c->lead_ms);
     if (c->gap_ms != SEARCH_GAP_WHOLE)
         smaller_squeeze(faults, c->gap_ms);
     window = smaller_end(faults) + c->tail_ms;
-    if (c->gap_ms == SEARCH_GAP_WHOLE &&
-        window > json_get_int(plan, "window_ms"))
-        window = json_get_int(plan, "window_ms");
+    window = MIN(window, json_get_int(plan, "window_ms") - c->lead_ms);
     json_object_set_new(small, "window_ms", json_integer(window));
     json_object_set_new(small, "faults", faults);
     if (c->nodes != json_get_int(plan, "nodes"))
@@ -162,6 +223,13 @@ smaller_plan(const json_t *plan, const struct search_case *c, struct error *err)
 
 /* ---- a scenario ---- */
 
+static json_t *
+smaller_duration(json_int_t ms)
+{
+    return ms % 1000 == 0 ? json_sprintf("%llds", (long long)ms / 1000)
+                          : json_sprintf("%lldms", (long long)ms);
+}
+
 /* Faults that wait for the same events are one entry. */
 static bool
 smaller_joins(json_t *entries, const json_t *fault, json_int_t *trigger)
@@ -175,105 +243,143 @@ smaller_joins(json_t *entries, const json_t *fault, json_int_t *trigger)
         return false;
     }
     json_object_set_new(on, "limit",
-                        json_integer(json_get_int(on, "limit") + 1));
+                        json_integer(MAX(json_get_int(on, "limit"), 1) + 1));
     return true;
 }
 
+/* Returns the trigger without its defaults. Later repeats come 'late_ms' later.
+ */
 static json_t *
-smaller_entry(const json_t *fault)
+smaller_trigger(const json_t *trigger, json_int_t late_ms)
 {
+    json_t *copy = json_deep_copy(trigger), *last = trigger_last_link(copy);
+
+    json_object_del(last, "limit");
+    if (json_get_int(last, "every") == 1)
+        json_object_del(last, "every");
+    if (json_get_is(last, "after", "0ms"))
+        json_object_del(last, "after");
+    /* A call that is held for its fault would go on. */
+    if (late_ms > 0 && json_object_get(last, "after") == NULL &&
+        json_object_get(last, "fault") != NULL)
+        json_object_set_new(last, "after", smaller_duration(late_ms));
+    return copy;
+}
+
+/* Each repeat has other delays: the first one's as they are, then some percent
+ * more or less. */
+static json_t *
+smaller_entry(const json_t *fault, unsigned repeat)
+{
+    static const json_int_t percents[] = {100, 100, 80, 100, 65, 90};
+    json_int_t late_ms = repeat % 2 * 10 * repeat;
     json_t *entry =
         json_pack("{s:O, s:O}", "fault", json_object_get(fault, "fault"),
                   "target", json_object_get(fault, "target"));
     json_t *on = json_object_get(fault, "on");
 
-    if (on == NULL) {
-        json_object_set_new(
-            entry, "at",
-            json_sprintf("%lldms", (long long)json_get_int(fault, "at_ms")));
-    } else {
-        on = json_deep_copy(on);
-        json_object_set_new(trigger_last_link(on), "limit", json_integer(1));
-        json_object_set_new(entry, "on", on);
-    }
+    json_object_update(entry, json_object_get(fault, "params"));
+    if (on == NULL)
+        json_object_set_new(entry, "at",
+                            smaller_duration(json_get_int(fault, "at_ms")));
+    else
+        json_object_set_new(entry, "on", smaller_trigger(on, late_ms));
     json_object_set_new(
         entry, "duration",
-        json_sprintf("%lldms", (long long)json_get_int(fault, "duration_ms")));
-    if (json_get_bool(fault, "to_end"))
-        json_object_set_new(entry, "duration", json_string("end"));
-    if (json_object_get(fault, "wait_ms") != NULL)
-        json_object_set_new(
-            entry, "wait",
-            json_sprintf("%lldms", (long long)json_get_int(fault, "wait_ms")));
-    json_object_set(entry, "label", json_object_get(fault, "label"));
+        json_get_bool(fault, "to_end")
+            ? json_string("end")
+            : smaller_duration(
+                  MAX(1, json_get_int(fault, "duration_ms") *
+                             percents[repeat % ARRAY_LEN(percents)] / 100)));
     json_object_set(entry, "until", json_object_get(fault, "until"));
-    json_object_update(entry, json_object_get(fault, "params"));
+    if (json_object_get(fault, "wait_ms") != NULL)
+        json_object_set_new(entry, "wait",
+                            smaller_duration(json_get_int(fault, "wait_ms")));
+    json_object_set(entry, "label", json_object_get(fault, "label"));
+    if (fault_find(json_get_text(fault, "fault")) == NULL)
+        json_object_del(entry, "target"); /* a control */
     return entry;
 }
 
-/* Whether it waits for a fault that was left out, and so never starts. */
-static bool
-smaller_is_orphan(const json_t *plan, const json_t *fault)
+/* Triggers that begin to listen at different times get a track each. */
+static json_t *
+smaller_block(const json_t *plan, unsigned repeat)
 {
-    const char *name = json_get_string(json_object_get(fault, "on"), "fault");
-    json_t *other;
-    size_t i;
+    json_auto_t *tracks = json_array();
+    json_t *track = json_pack("{s:s, s:[]}", "start_after", "0s", "faults"),
+           *fault;
+    json_t *first = json_object_get(track, "faults");
+    json_int_t trigger = 0, listen_ms = -1;
+    size_t i, timed = 0;
 
-    json_array_foreach (json_object_get(plan, "faults"), i, other) {
-        if (json_get_is(other, "label", name) ||
-            json_get_is(other, "fault", name))
-            return false;
+    json_array_append_new(tracks, track);
+    json_array_foreach (json_object_get(plan, "faults"), i, fault) {
+        json_int_t at_ms = json_get_int(fault, "at_ms");
+
+        if (json_object_get(fault, "on") == NULL) {
+            json_array_insert_new(first, timed++, smaller_entry(fault, repeat));
+            continue;
+        }
+        if (at_ms != listen_ms) {
+            if (listen_ms >= 0)
+                json_array_append_new(
+                    tracks,
+                    track = json_pack("{s:n, s:[]}", "start_after", "faults"));
+            json_object_set_new(track, "start_after",
+                                smaller_duration(listen_ms = at_ms));
+        }
+        if (!smaller_joins(json_object_get(track, "faults"), fault, &trigger))
+            json_array_append_new(json_object_get(track, "faults"),
+                                  smaller_entry(fault, repeat));
     }
-    return name != NULL;
+    return json_array_size(tracks) == 1
+               ? json_incref(track)
+               : json_pack("{s:s, s:O}", "start_after", "0s", "tracks", tracks);
 }
 
 static json_t *
-smaller_schedule(const json_t *plan)
+smaller_schedule(const json_t *plan, unsigned repeats)
 {
-    json_t *entries = json_array(), *fault, *schedule;
-    json_int_t trigger = 0, listen_ms = -1;
-    size_t i;
+    json_t *schedule = json_pack(
+        "{s:O, s:{s:O}, s:b, s:O*}", "max_concurrent",
+        json_object_get(plan, "max_concurrent"), "budget", "nodes_down",
+        json_object_get(plan, "nodes_down_max"), "optional", true,
+        "share_nodes", json_object_get(plan, "share_nodes"));
+    json_t *phases = repeats > 1 ? json_array() : NULL;
 
-    json_array_foreach (json_object_get(plan, "faults"), i, fault) {
-        if (listen_ms < 0 && json_object_get(fault, "on") != NULL)
-            listen_ms = json_get_int(fault, "at_ms");
-        if (!smaller_is_orphan(plan, fault) &&
-            !smaller_joins(entries, fault, &trigger))
-            json_array_append_new(entries, smaller_entry(fault));
-    }
-    schedule = json_pack("{s:O, s:{s:O, s:O}, s:o}", "max_concurrent",
-                         json_object_get(plan, "max_concurrent"), "budget",
-                         "nodes_down", json_object_get(plan, "nodes_down_max"),
-                         "durability", json_object_get(plan, "durability_max"),
-                         "faults", entries);
+    json_object_set(json_object_get(schedule, "budget"), "durability",
+                    json_object_get(plan, "durability_max"));
     json_object_update(json_object_get(schedule, "budget"),
                        json_object_get(plan, "budget"));
-    json_object_set_new(schedule, "optional", json_true());
-    if (listen_ms >= 0)
-        json_object_set_new(schedule, "start_after",
-                            json_sprintf("%lldms", (long long)listen_ms));
     if (json_get_bool(plan, "beyond_budget"))
         json_object_set_new(schedule, "beyond_budget", json_true());
-    if (json_object_get(plan, "share_nodes") != NULL)
-        json_object_set(schedule, "share_nodes",
-                        json_object_get(plan, "share_nodes"));
+    for (unsigned i = 0; phases != NULL && i < repeats; i++) {
+        json_t *phase =
+            json_pack("{s:o}", "length",
+                      smaller_duration(json_get_int(plan, "window_ms")));
+
+        json_object_update_new(phase, smaller_block(plan, i));
+        json_array_append_new(phases, phase);
+    }
+    json_object_update_new(
+        schedule, phases == NULL ? smaller_block(plan, 0)
+                                 : json_pack("{s:s, s:o}", "start_after", "0s",
+                                             "phases", phases));
     return schedule;
 }
 
 json_t *
-smaller_scenario(const json_t *scenario, const json_t *plan, unsigned clients)
+smaller_scenario(const json_t *scenario, const json_t *plan, unsigned clients,
+                 unsigned repeats)
 {
     /* What a whole run must show, or is expected to, holds of no small one. */
-    static const char *const others[] = {"evidence", "expect", "failure"};
+    static const char *const others[] = {"evidence", "expect", "failure",
+                                         "description", "nemesis"};
     json_t *small = json_deep_copy(scenario);
     json_t *workload = json_object_get(small, "workload");
 
     for (size_t i = 0; i < ARRAY_LEN(others); i++)
         json_object_del(small, others[i]);
-    json_object_set_new(
-        small, "description",
-        json_sprintf("What is left of %s, and shows its failure.",
-                     json_get_string(scenario, "id")));
     workload = json_is_string(workload) ? json_pack("{s:O}", "name", workload)
                                         : json_incref(workload);
     json_object_set_new(workload, "clients", json_integer(clients));
@@ -281,7 +387,8 @@ smaller_scenario(const json_t *scenario, const json_t *plan, unsigned clients)
     json_object_set(small, "nodes", json_object_get(plan, "nodes"));
     json_object_set_new(
         small, "window",
-        json_sprintf("%lldms", (long long)json_get_int(plan, "window_ms")));
-    json_object_set_new(small, "nemesis", smaller_schedule(plan));
+        smaller_duration(json_get_int(plan, "window_ms") * MAX(repeats, 1)));
+    if (json_array_size(json_object_get(plan, "faults")) > 0)
+        json_object_set_new(small, "nemesis", smaller_schedule(plan, repeats));
     return small;
 }

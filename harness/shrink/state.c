@@ -12,9 +12,15 @@
 #include "base/json-get.h"
 #include "base/rng.h"
 #include "base/yaml.h"
+#include "harness/shrink/happened.h"
 #include "harness/shrink/smaller.h"
 #include "harness/shrink/state.h"
+#include "nemesis/fault/registry.h"
 #include "nemesis/plan/schedule.h"
+
+#define SHRINK_FORMAT 2
+/* In a shorter plan the timing is likelier to matter than to waste time. */
+#define SHRINK_TIGHT_MS 20000
 
 static json_t *
 shrink_load_json(const char *dir, const char *name, struct error *err)
@@ -146,8 +152,44 @@ shrink_plan(const char *bundle, uint64_t node_count, struct error *err)
     return json;
 }
 
+/* Replaces the state's plan by what happened. */
+static void
+shrink_start_from_run(json_t *state, const json_t *manifest)
+{
+    const char *signature = json_get_string(state, "signature");
+    const json_t *plan = json_object_get(state, "plan");
+    json_auto_t *findings = json_array();
+    json_auto_t *happened = NULL;
+    json_t *finding;
+    size_t i;
+
+    json_array_foreach (json_object_get(manifest, "findings"), i, finding) {
+        if (signature == NULL
+                ? json_array_has(json_object_get(state, "checkers"),
+                                 json_get_text(finding, "checker"))
+                : json_get_is(finding, "signature", signature) ||
+                      json_get_is(finding, "former", signature))
+            json_array_append(findings, finding);
+    }
+    happened = happened_plan(json_get_text(state, "bundle"), plan, findings);
+    json_object_set_new(state, "before",
+                        json_pack("{s:O, s:O, s:O, s:O}", "faults",
+                                  json_object_get(happened, "faults"),
+                                  "window_ms",
+                                  json_object_get(plan, "window_ms"), "nodes",
+                                  json_object_get(plan, "nodes"), "clients",
+                                  json_object_get(state, "clients")));
+    json_object_del(happened, "faults");
+    json_object_update(state, happened);
+    json_object_set(state, "anomaly",
+                    json_object_get(signature == NULL
+                                        ? json_object_get(manifest, "diagnosis")
+                                        : json_array_get(findings, 0),
+                                    "anomaly"));
+}
+
 json_t *
-shrink_state_new(const char *bundle, const char *checker,
+shrink_state_new(const char *bundle, const char *checker, const char *signature,
                  const struct target *target, int64_t wall_ns,
                  struct error *err)
 {
@@ -157,6 +199,7 @@ shrink_state_new(const char *bundle, const char *checker,
     CLEANUP_FREE char *path = realpath(bundle, NULL);
     const char *clients = json_get_string(options, "clients");
     char started[21];
+    json_t *state;
 
     if (manifest == NULL)
         return NULL;
@@ -168,23 +211,28 @@ shrink_state_new(const char *bundle, const char *checker,
     if (target->node_count != 0)
         json_object_set(scenario, "nodes", json_object_get(plan, "nodes"));
     clock_format_utc(wall_ns, started);
-    return json_pack(
+    state = json_pack(
         "{s:i, s:s, s:s, s:s, s:s, s:O, s:O, s:O, s:o, s:i, s:O, s:i, s:[], "
         "s:[]}",
-        "ordeal-shrink", 1, "version", PACKAGE_VERSION, "state", "running",
-        "started_at", started, "bundle", path == NULL ? bundle : path,
-        "scenario", scenario, "plan", plan, "checkers", checkers, "seed",
+        "ordeal-shrink", SHRINK_FORMAT, "version", PACKAGE_VERSION, "state",
+        "running", "started_at", started, "bundle",
+        path == NULL ? bundle : path, "scenario", scenario, "plan", plan,
+        "checkers", checkers, "seed",
         json_sprintf("%" PRIu64, rng_fresh_seed()), "clients",
         clients == NULL ? 1 : (int)strtoul(clients, NULL, 10), "options",
         options, "spent_ms", 0, "answers", "running");
+    json_object_set_new(state, "signature", json_string(signature));
+    shrink_start_from_run(state, manifest);
+    return state;
 }
 
 json_t *
 shrink_state_load(const char *dir, struct error *err)
 {
     json_t *state = shrink_load_json(dir, SHRINK_FILE, err);
+    int64_t format = json_get_int(state, "ordeal-shrink");
 
-    if (state == NULL || json_get_int(state, "ordeal-shrink") == 1)
+    if (state == NULL || format == 1 || format == SHRINK_FORMAT)
         return state;
     error_set(err, ERROR_CONFIG,
               "%s/" SHRINK_FILE
@@ -212,7 +260,7 @@ shrink_tell(struct search *search, const json_t *answer)
 
     search_next(search);
     if (json_get_bool(answer, "hurry")) {
-        search_hurry(search);
+        search_hurry(search, (unsigned)json_get_int(answer, "repeats"));
         return true;
     }
     if (number >= search_case_count(search))
@@ -222,6 +270,47 @@ shrink_tell(struct search *search, const json_t *answer)
     else
         search_result(search, number, json_get_bool(answer, "failed"));
     return true;
+}
+
+/* A crash point is visited only once, and a fault that lasts to the end leaves
+ * no time for a repeat. */
+static void
+shrink_describe(struct search *search, const json_t *plan, const json_t *times)
+{
+    const json_t *faults = json_object_get(plan, "faults");
+    CLEANUP_FREE struct search_fault *all =
+        xcalloc(json_array_size(faults) + 1, sizeof(*all));
+    bool tight = json_get_int(plan, "window_ms") <= SHRINK_TIGHT_MS;
+    bool repeatable = true;
+    json_t *fault;
+    size_t i;
+
+    json_array_foreach ((json_t *)faults, i, fault) {
+        const json_t *on = json_object_get(fault, "on"),
+                     *time = json_array_get(times, i);
+        const char *kind = json_get_text(fault, "fault");
+
+        while (all[i].kind < i &&
+               !json_get_is(json_array_get(faults, all[i].kind), "fault", kind))
+            all[i].kind++;
+        all[i].control = fault_find(kind) == NULL;
+        all[i].begun_ms = json_integer_value(json_array_get(time, 0));
+        all[i].healed_ms = json_integer_value(json_array_get(time, 1));
+        /* The last runs of an episode bring the crash points of any crash. */
+        if (json_object_get(on, "episode") != NULL &&
+            !json_equal(on, json_object_get(
+                                json_array_get(faults, i + 1 +
+                                                           (size_t)json_get_int(
+                                                               on, "warm_up")),
+                                "on")))
+            all[i].healed_ms = INT64_MAX;
+        tight |= on != NULL;
+        repeatable &= json_object_get(on, "crash_point") == NULL &&
+                      json_object_get(on, "episode") == NULL &&
+                      !json_get_is(on, "during", "first-start") &&
+                      !json_get_bool(fault, "to_end");
+    }
+    search_describe(search, all, tight, repeatable);
 }
 
 struct search *
@@ -236,6 +325,8 @@ shrink_state_search(const json_t *state, struct error *err)
     size_t i;
 
     free(whole.ms);
+    if (json_get_int(state, "ordeal-shrink") > 1)
+        shrink_describe(search, plan, json_object_get(state, "times"));
     json_array_foreach (json_object_get(state, "answers"), i, answer) {
         if (shrink_tell(search, answer))
             continue;

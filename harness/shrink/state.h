@@ -3,14 +3,15 @@
  * What a shrink knows, as the JSON that is its shrink.json: written whole and
  * atomically after each run, so that one that was killed goes on.
  *
- *   {"ordeal-shrink": 1, "version", "state": "running|interrupted|finished",
- *    "started_at", "bundle", "scenario": an object, "plan": plan.json,
- *    "checkers": those that count, "signature": the only one that does,
- *    "seed": a text, "clients",
- *    "options": {"system", "provider", "bug", "rate"}, "spent_ms",
+ *   {"ordeal-shrink": 2, "version", "state": "running|interrupted|finished",
+ *    "started_at", "bundle", "scenario": an object,
+ *    "plan", "times": what happened (happened.h); in format 1 the run's
+ * plan.json, "before": the size of the run, "anomaly": its name, "checkers":
+ * those that count, "signature": the only one that does, "seed": a text,
+ * "clients", "options": {"system", "provider", "bug", "rate"}, "spent_ms",
  *    "failed_bundle": the last one,
  *    "answers": [{"case", "failed", "trial"} | {"case", "refused"} |
- *                {"hurry"}, ...],
+ *                {"hurry", "repeats"}, ...],
  *    "running": [{"pid", "start_ticks"}, ...]}
  *
  * The search is not in it: it follows from the answers.
@@ -31,11 +32,12 @@
 
 /*
  * Of a finished bundle with a violation; 'checker' NULL: any that found one
- * there counts.  New reference; CONFIG: what the bundle lacks.
+ * there counts; 'signature' NULL: any finding.  New reference; CONFIG: what the
+ * bundle lacks.
  */
 json_t *shrink_state_new(const char *bundle, const char *checker,
-                         const struct target *target, int64_t wall_ns,
-                         struct error *err);
+                         const char *signature, const struct target *target,
+                         int64_t wall_ns, struct error *err);
 
 /* CONFIG: none, or of another format. */
 json_t *shrink_state_load(const char *dir, struct error *err);

@@ -9,6 +9,7 @@
 #include "base/json-get.h"
 #include "harness/shrink/smaller.h"
 #include "harness/shrink/tell.h"
+#include "nemesis/fault/registry.h"
 #include "nemesis/plan/schedule.h"
 
 #define TELL_BYTES_MAX (1u << 20)
@@ -91,9 +92,14 @@ tell_changes(struct buf *out, const struct search *s,
 {
     if (c->stage == SEARCH_CONFIRM)
         buf_puts(out, ", the result as a scenario");
+    if (c->repeats > 1)
+        buf_printf(out, ", %u times in a row", c->repeats);
     tell_faults(out, ", without ", s, c, from, tell_is_gone);
     tell_left(out, s, c);
     tell_faults(out, ", less time for ", s, c, from, tell_is_shorter);
+    if (c->lead_ms != from->lead_ms)
+        buf_printf(out, ", %.1f s earlier",
+                   (c->lead_ms - from->lead_ms) / 1000.0);
     if (c->gap_ms != from->gap_ms)
         buf_printf(out, ", at most %g s between faults", c->gap_ms / 1000.0);
     if (c->tail_ms != from->tail_ms)
@@ -138,12 +144,28 @@ tell_odds(struct odds o)
                      (int)o.runs, "low", low, "high", high);
 }
 
+/* Returns the kind of each fault of the plan that is no control. */
+static json_t *
+tell_kinds(const json_t *plan)
+{
+    json_t *kinds = json_array(), *fault;
+    size_t i;
+
+    json_array_foreach (json_object_get(plan, "faults"), i, fault) {
+        if (fault_find(json_get_text(fault, "fault")) != NULL)
+            json_array_append(kinds, json_object_get(fault, "fault"));
+    }
+    return kinds;
+}
+
 static json_t *
 tell_size(const json_t *plan, unsigned clients)
 {
+    json_auto_t *kinds = tell_kinds(plan);
+
     return json_pack("{s:i, s:O, s:O, s:i}", "faults",
-                     (int)json_array_size(json_object_get(plan, "faults")),
-                     "window_ms", json_object_get(plan, "window_ms"), "nodes",
+                     (int)json_array_size(kinds), "window_ms",
+                     json_object_get(plan, "window_ms"), "nodes",
                      json_object_get(plan, "nodes"), "clients", (int)clients);
 }
 
@@ -203,9 +225,35 @@ tell_result(json_t *report, const struct search *s, const json_t *plan)
     json_object_set_new(report, "after", tell_size(small, best->clients));
     json_object_set_new(report, "plan", small);
     json_object_set_new(report, "needed", tell_needed(s));
-    if (confirm != SEARCH_CASE_NONE)
-        json_object_set_new(report, "odds",
-                            tell_odds(search_case(s, confirm)->odds));
+    if (search_is_minimal(s))
+        json_object_set_new(report, "needs", tell_kinds(small));
+    if (confirm == SEARCH_CASE_NONE)
+        return;
+    json_object_set_new(report, "odds",
+                        tell_odds(search_case(s, confirm)->odds));
+    json_object_set_new(report, "repeats",
+                        json_integer(search_case(s, confirm)->repeats));
+}
+
+/* "Shrunk" means smaller, and seen to fail. */
+static const char *
+tell_outcome(const struct search *s, const json_t *report)
+{
+    const json_t *odds = json_object_get(report, "odds");
+    const json_t *before = json_object_get(report, "before");
+    const json_t *after = json_object_get(report, "after");
+    int64_t fewer =
+        json_get_int(before, "faults") - json_get_int(after, "faults");
+
+    if (after == NULL)
+        return search_case(s, 0)->odds.hits > 0 ? "not shrunk" : "not repeated";
+    if (json_get_int(odds, "runs") > 0 && json_get_int(odds, "failed") == 0)
+        return "not repeated";
+    return fewer > 0 || (json_get_int(before, "faults") <= TELL_LEFT_MAX &&
+                         json_get_int(after, "window_ms") <
+                             json_get_int(before, "window_ms"))
+               ? "shrunk"
+               : "not shrunk";
 }
 
 json_t *
@@ -230,6 +278,12 @@ tell_report(const struct search *s, const json_t *state)
 
     if (search_best(s) != SEARCH_CASE_NONE)
         tell_result(report, s, plan);
+    json_object_set(report, "before", json_object_get(state, "before"));
+    json_object_set_new(report, "outcome",
+                        json_string(tell_outcome(s, report)));
+    if (search_stage(s) == SEARCH_DONE &&
+        !json_get_is(report, "outcome", "shrunk"))
+        json_object_set(report, "result", json_object_get(report, "outcome"));
     return report;
 }
 
@@ -298,16 +352,19 @@ tell_odds_text(const json_t *report, struct buf *out)
     }
 }
 
-static void
-tell_whole_text(const json_t *report, struct buf *out)
+void
+tell_report_text(const json_t *report, struct buf *out)
 {
     static const char *const last[][2] = {
         {"again", "again"}, {"bundle", "failed_bundle"}, {"more", "directory"}};
     json_t *checkers = json_object_get(report, "checkers"), *name;
     size_t i;
 
-    buf_printf(out, "result  %s\nfailure found by %s",
-               json_get_string(report, "result"),
+    buf_printf(out, "result  %s", json_get_text(report, "outcome"));
+    if (!json_equal(json_object_get(report, "result"),
+                    json_object_get(report, "outcome")))
+        buf_printf(out, " (%s)", json_get_text(report, "result"));
+    buf_printf(out, "\nfailure found by %s",
                json_array_size(checkers) > 1 ? "any of " : "");
     json_array_foreach (checkers, i, name)
         buf_printf(out, "%s%s", i == 0 ? "" : ", ", json_string_value(name));
@@ -316,6 +373,10 @@ tell_whole_text(const json_t *report, struct buf *out)
     if (json_object_get(report, "after") != NULL) {
         tell_size_text("after", json_object_get(report, "after"), out);
         tell_plan_text(report, out);
+        if (json_get_int(report, "repeats") > 1)
+            buf_printf(out,
+                       "repeats %lld times in each run, with other delays\n",
+                       (long long)json_get_int(report, "repeats"));
         tell_odds_text(report, out);
     }
     buf_printf(out, "runs    %lld in %lld s\n",
@@ -327,19 +388,4 @@ tell_whole_text(const json_t *report, struct buf *out)
         if (text != NULL)
             buf_printf(out, "%-8s%s\n", last[i][0], text);
     }
-}
-
-void
-tell_report_text(const json_t *report, const char *prefix, struct buf *out)
-{
-    struct buf whole;
-
-    buf_init(&whole, TELL_BYTES_MAX);
-    tell_whole_text(report, &whole);
-    for (const char *line = buf_text(&whole), *end; *line != '\0';
-         line = end + 1) {
-        end = strchr(line, '\n');
-        buf_printf(out, "%s%.*s\n", prefix, (int)(end - line), line);
-    }
-    buf_release(&whole);
 }

@@ -18,8 +18,6 @@ char *tell_case(const struct search *s, size_t number);
 
 /* The report as JSON (docs/SHRINK.md).  New reference. */
 json_t *tell_report(const struct search *s, const json_t *state);
-/* Lines of text, each after 'prefix'. */
-void tell_report_text(const json_t *report, const char *prefix,
-                      struct buf *out);
+void tell_report_text(const json_t *report, struct buf *out);
 
 #endif

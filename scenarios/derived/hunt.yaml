@@ -68,6 +68,20 @@ kinds:
   io-error: {class: disk-errors, weight: 4, entry: {fault: io-error, error: [EIO, ENOSPC]}}
   corrupt: {class: corruption, weight: 4, entry: {fault: [file-truncate, file-flip], target: one}}
 
+# For grouping findings: faults that can do the same harm, and those whose harm
+# includes that of others. A finding that needs one is not new when it comes with another.
+alike:
+  - [net-drop, partition, pause, net-hold, net-delay, net-loss, net-reorder, net-duplicate, net-reset, net-drop-next, netem]
+  - [kill, stop]
+  - [clock-bump, clock-freeze, clock-strobe]
+  - [io-delay, disk-stall, disk-slow, fs-freeze]
+  - [io-error, disk-error, disk-fill]
+  - [file-flip, file-truncate]
+includes:
+  power-cut: [kill]
+  member-replace: [kill]
+  upgrade: [kill]
+
 # Changes of the load, which sequences use like kinds. A quarter of the swarm's trials
 # has one of the 'load_changes'.
 loads:

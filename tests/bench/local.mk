@@ -195,3 +195,11 @@ BENCH_HUNT_REAL =
 bench-hunt-real: all
 	$(srcdir)/%D%/bench-hunt-real ./ordeal$(EXEEXT) $(BENCH_HUNT_REAL)
 EXTRA_DIST += %D%/bench-hunt-real
+
+# 'make bench-shrink [BENCH_SHRINK="--bugs torn-tail --seconds 300"]': shrinks of the
+# hunt's findings in tests/raft; about half an hour.
+BENCH_SHRINK =
+.PHONY: bench-shrink
+bench-shrink: all
+	$(srcdir)/%D%/bench-shrink ./ordeal$(EXEEXT) $(BENCH_SHRINK)
+EXTRA_DIST += %D%/bench-shrink

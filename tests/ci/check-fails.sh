@@ -64,7 +64,7 @@ check 'a broken ordeal image path fails the check' \
 second_time='check "it was tried before" test -e tried; touch tried'
 check 'a test that needs its retry passes and is named' \
     ends 0 '^unsteady.*tests/allocdb.sh' "$second_time"
-check 'it fails the nightly' ends 1 ' 1 failed' "$second_time" night
+check 'it fails the nightly' ends 1 '^FAIL: .*tried before' "$second_time" night
 resumed() { (export RESUME=1 && ends 0 ' 0 failed' 'check "it holds" true' night); }
 check 'which can be resumed' resumed
 check 'and keeps no result that failed' test -z "$(grep '^resumed' output)"

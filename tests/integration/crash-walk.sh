@@ -119,7 +119,7 @@ continued() {
 }
 hunted() {
     prepare in-place
-    hunt hunt --budget 60s --max-findings 1
+    hunt hunt --budget 60s --max-findings 1 --no-shrink
 }
 planned() {
     prepare

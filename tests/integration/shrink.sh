@@ -30,7 +30,7 @@ kill -KILL "$first"
 wait "$first" 2>/dev/null
 state=$(echo "$ORDEAL_OUTPUT"/shrinks/*/shrink.json)
 check 'it can be read' json_is "$state" \
-    'j["state"] == "running" and len(j["plan"]["faults"]) == 1'
+    'j["state"] == "running" and j["before"]["faults"] == 1'
 for run in $(json "$state" '" ".join(str(r["pid"]) for r in j["running"])'); do
     # shellcheck disable=SC2046 # the reaping parent, and the driver below it
     kill -KILL $(ps -o pid= --ppid "$run") "$run"

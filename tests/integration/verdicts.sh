@@ -78,7 +78,7 @@ outage() {
         return {"outcome": "fail", "error": "busy"}' kv/server.py
     child='until [ -s {data}/wal ]; do sleep 0.1; done; kill -SEGV \$\$'
     set_key start "sh -c \"$child\" & exec python3 -S /data/opt/server.py {data}"
-    step hunt hunt ./kv --nemesis none --seed 1 --lanes 1 --budget 30s --max-findings 1
+    step hunt hunt ./kv --nemesis none --seed 1 --lanes 1 --budget 30s --max-findings 1 --no-shrink
 }
 forgotten() {
     set_key capabilities '[register]'

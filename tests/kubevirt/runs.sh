@@ -37,7 +37,7 @@ check_status 'a planted bug is found' 1 \
     run reservation_contention-control --window 15s --bug double-allocation
 check 'three trials on the same machines' "$ORDEAL_BUILDDIR/test-trials" kubevirt 3 15
 check_status 'a hunt finds a planted bug' 1 "$ordeal" hunt replica --bug forget-operations \
-    --provider kubevirt --nemesis crash --budget 20m --lanes 1 --max-findings 1 --quiet
+    --provider kubevirt --nemesis crash --budget 20m --lanes 1 --max-findings 1 --no-shrink --quiet
 # As they ship, with all the evidence that they ask for.
 for scenario in reservation_contention-crash-restart failover_read_fences-partition-heal; do
     check_status "$scenario" 0 run "$scenario" --window 120s

@@ -7,8 +7,10 @@
 
 #include "base/arena.h"
 #include "base/clock.h"
+#include "base/json-get.h"
 #include "base/rng.h"
 #include "base/yaml.h"
+#include "harness/scenario/readable.h"
 #include "harness/scenario/scenario.h"
 #include "harness/shrink/smaller.h"
 #include "nemesis/plan/schedule.h"
@@ -95,11 +97,26 @@ check_small(const json_t *small, const struct search_case *c, size_t count)
     CHECK_INT(json_array_size(faults), k);
 }
 
+/* Takes the scenario, and returns what its file reads back as. */
+static json_t *
+as_written(json_t *scenario)
+{
+    CLEANUP(buf_release) struct buf text = {.max = SCENARIO_BYTES_MAX};
+    struct error err = {0};
+
+    CHECK(readable_scenario(scenario, "G1c: <a> read",
+                            "a\nid: b\r\x1b\xe2\x80\xa8id: c\xff", &text));
+    json_decref(scenario);
+    scenario = yaml_load_text("small", buf_text(&text), text.len, &err);
+    CHECK_OK(scenario == NULL ? -1 : 0, &err);
+    return scenario;
+}
+
 /* The scenario, planned with any seed, has the same faults at the same time. */
 static void
 check_scenario(const json_t *scenario, const json_t *small)
 {
-    json_auto_t *one = smaller_scenario(scenario, small, 2);
+    json_auto_t *one = as_written(smaller_scenario(scenario, small, 2, 1));
     struct error err = {0};
     struct scenario *s = scenario_from_json("small", one, &err);
     json_auto_t *again = NULL;
@@ -111,7 +128,39 @@ check_scenario(const json_t *scenario, const json_t *small)
     again = plan_of(one, 99, s->window_ns);
     CHECK(json_equal(json_object_get(again, "faults"),
                      json_object_get(small, "faults")));
+    json_decref(one);
+    json_decref(again);
+    one = as_written(smaller_scenario(scenario, small, 2, 6));
+    again = plan_of(one, 99, 6 * s->window_ns);
+    CHECK_INT(json_array_size(json_object_get(again, "faults")),
+              6 * json_array_size(json_object_get(small, "faults")));
     scenario_free(s);
+}
+
+/* Triggers keep the time from which they listen, and labels get names. */
+static void
+test_triggers(void)
+{
+    static const char text[] =
+        "{id: t, workload: register, window: 20s, nemesis: {phases: ["
+        "{length: 5s, faults: [{fault: pause, label: a-1, target: primary, "
+        "on: {event: ok}}]},"
+        "{faults: [{fault: kill, label: b-2, on: {fault: a-1, limit: 2}}]}]}}";
+    struct error err = {0};
+    json_auto_t *scenario = yaml_load_text("test", text, strlen(text), &err);
+    json_auto_t *plan = plan_of(scenario, 1, 20 * NS_PER_S);
+    json_auto_t *one = as_written(smaller_scenario(scenario, plan, 2, 1));
+    json_auto_t *again = plan_of(one, 1, 20 * NS_PER_S);
+    const json_t *faults = json_object_get(again, "faults");
+
+    CHECK(json_get_is(one, "id", "g1c-a-read-after-pause-and-kill"));
+    CHECK_INT(json_array_size(faults), 3);
+    CHECK_INT(value_of(faults, 2, "at_ms"),
+              value_of(json_object_get(plan, "faults"), 2, "at_ms"));
+    CHECK(json_get_is(json_array_get(faults, 0), "label", "pause-primary"));
+    CHECK(json_get_is(json_object_get(json_array_get(faults, 2), "on"), "fault",
+                      "pause-primary"));
+    CHECK(json_object_get(json_array_get(faults, 2), "label") == NULL);
 }
 
 static void
@@ -160,6 +209,7 @@ int
 main(void)
 {
     RUN(test_small_plans);
+    RUN(test_triggers);
     RUN(test_fewer_nodes);
     return tap_done();
 }

@@ -312,6 +312,61 @@ test_long_plan(void)
     search_free(s);
 }
 
+/* Two of twelve faults are needed, and four kinds of them are not. */
+static void
+test_kinds_and_repeats(void)
+{
+    struct search_fault faults[12];
+    unsigned repeated = 0;
+    struct rng rng;
+
+    rng_init(&rng, 3);
+    for (unsigned i = 0; i < 40; i++) {
+        struct truth t = {.fault_count = 12,
+                          .needed = {[2] = 100, [7] = 100},
+                          .odds = i < 20 ? 1 : 0.5};
+        struct search *s;
+
+        for (unsigned k = 0; k < t.fault_count; k++) {
+            t.ms[k] = 1000;
+            faults[k] =
+                (struct search_fault){k % 5, false, k * 2000, k * 2000 + 1000};
+        }
+        s = search_of(t.ms, t.fault_count, 3, 1);
+        search_describe(s, faults, true, true);
+        truth_search(&t, s, &rng);
+        CHECK(search_is_minimal(s));
+        if (t.odds == 1) {
+            CHECK_INT(search_case(s, search_confirm(s))->repeats, 1);
+            CHECK(search_case(s, 0)->odds.hits > 0);
+            CHECK(search_case_count(s) < 35);
+        }
+        repeated += search_case(s, search_confirm(s))->repeats > 1;
+        search_free(s);
+    }
+    CHECK(repeated >= 12);
+}
+
+/* The last fault is enough, and comes early in a run of its own. */
+static void
+test_last_faults_first(void)
+{
+    struct truth t = {.fault_count = 30};
+    struct search_fault faults[30];
+    const struct search_case *first;
+    struct search *s;
+
+    for (unsigned k = 0; k < t.fault_count; k++) {
+        t.ms[k] = 1000;
+        faults[k] = (struct search_fault){0, false, k * 2000, k * 2000 + 1000};
+    }
+    s = search_of(t.ms, t.fault_count, 3, 1);
+    search_describe(s, faults, false, true);
+    first = search_case(s, search_next(s));
+    CHECK(first->ms[28] == 0 && first->ms[29] > 0 && first->lead_ms > 55000);
+    search_free(s);
+}
+
 /* A search that is told the same again asks the same again, wherever it was
  * killed. */
 static void
@@ -354,12 +409,12 @@ test_hurry(void)
     struct rng rng;
 
     rng_init(&rng, 1);
-    search_hurry(s); /* nothing is known yet */
+    search_hurry(s, 1); /* nothing is known yet */
     CHECK_INT(search_stage(s), SEARCH_BASE);
     for (unsigned i = 0; i < 2; i++)
         search_result(s, search_next(s), true);
     search_next(s);
-    search_hurry(s);
+    search_hurry(s, 1);
     CHECK_INT(search_stage(s), SEARCH_CONFIRM);
     CHECK_INT(truth_search(&t, s, &rng), 7); /* five, and one a lane */
     CHECK_INT(search_stage(s), SEARCH_DONE);
@@ -409,6 +464,8 @@ main(void)
 {
     RUN(test_late_failure);
     RUN(test_long_plan);
+    RUN(test_kinds_and_repeats);
+    RUN(test_last_faults_first);
     RUN(test_goes_on);
     RUN(test_hurry);
     RUN(test_not_confirmed);
