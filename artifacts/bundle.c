@@ -327,47 +327,6 @@ bundle_set_status(struct bundle *b, const json_t *status, struct error *err)
     return bundle_add_json(b, BUNDLE_STATUS, status, err);
 }
 
-static int
-bundle_append_line(const char *path, const char *line, struct error *err)
-{
-    CLEANUP_CLOSE int fd =
-        open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-    off_t size = fd < 0 ? -1 : lseek(fd, 0, SEEK_END);
-    int saved;
-
-    if (size < 0)
-        return error_errno(err, ERROR_ENVIRONMENT, errno, "%s", path);
-    if (file_write_all(fd, line, strlen(line)) == 0)
-        return 0;
-    saved = errno;
-    if (ftruncate(fd, size) < 0)
-        return error_errno(err, ERROR_ENVIRONMENT, saved,
-                           "%s: a line was written only in part", path);
-    return error_errno(err, ERROR_ENVIRONMENT, saved, "%s: write", path);
-}
-
-int
-bundle_append_json(struct bundle *b, const char *name, const json_t *json,
-                   struct error *err)
-{
-    CLEANUP_FREE char *path = bundle_path(b, name, err);
-    CLEANUP_FREE char *text = json_dumps(json, JSON_COMPACT);
-    CLEANUP_FREE char *line = NULL;
-    int status;
-
-    if (path == NULL)
-        return -1;
-    if (text == NULL)
-        return error_set(err, ERROR_BUG, "'%s': a line is not JSON", name);
-    line = xasprintf("%s\n", text);
-    if (bundle_refuse_secret(name, line, strlen(line), err) < 0)
-        return -1;
-    pthread_mutex_lock(&b->lock);
-    status = bundle_append_line(path, line, err);
-    pthread_mutex_unlock(&b->lock);
-    return status;
-}
-
 /* ---- the end ---- */
 
 static int

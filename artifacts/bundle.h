@@ -5,7 +5,7 @@
  *   RUNS/current -> SCENARIO/20260131T235959Z-5f0c     from new to finish
  *   RUNS/latest  -> the same                           from finish on
  *   RUNS/SCENARIO/20260131T235959Z-5f0c/
- *       status.json events.jsonl faults.jsonl ...      while the run goes on
+ *       status.json faults.jsonl ...                   while the run goes on
  *       manifest.json                                  last: now it is whole
  *
  * (Nothing is added to a finished bundle: that fails, and changes nothing.)
@@ -19,7 +19,7 @@
  * bundle is finished is removed and named under "withheld".  Known secrets
  * are overwritten in all other files (artifacts/scrub.h).
  *
- * Threads: bundle_append_json and bundle_set_status from any; the rest from
+ * Threads: bundle_set_status from any; the rest from
  * one thread at a time.
  */
 #ifndef ORDEAL_ARTIFACTS_BUNDLE_H
@@ -32,7 +32,6 @@
 #define BUNDLE_SCHEMA_VERSION 1
 #define BUNDLE_MANIFEST "manifest.json"
 #define BUNDLE_HISTORY HISTORY_FILE_NAME
-#define BUNDLE_EVENTS "events.jsonl" /* the machine's log */
 #define BUNDLE_CRASH_POINTS "crash-points.json"
 #define BUNDLE_FAULTS "faults.jsonl"
 #define BUNDLE_STATUS "status.json"
@@ -66,10 +65,6 @@ int bundle_add(struct bundle *b, const char *name, const void *data, size_t len,
                struct error *err);
 int bundle_add_json(struct bundle *b, const char *name, const json_t *json,
                     struct error *err);
-
-/* One more line of a JSONL file, in one write(2). */
-int bundle_append_json(struct bundle *b, const char *name, const json_t *json,
-                       struct error *err);
 
 /* Replaces status.json: readers see the old one or the new one, whole. */
 int bundle_set_status(struct bundle *b, const json_t *status,

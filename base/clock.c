@@ -39,29 +39,6 @@ clock_monotonic(void)
     return &clock;
 }
 
-static int64_t
-virtual_now_ns(struct clock *c)
-{
-    return ((struct clock_virtual *)c)->now_ns;
-}
-
-static void
-virtual_sleep_until_ns(struct clock *c, int64_t until_ns)
-{
-    struct clock_virtual *v = (struct clock_virtual *)c;
-
-    if (until_ns > v->now_ns)
-        v->now_ns = until_ns;
-}
-
-void
-clock_virtual_init(struct clock_virtual *v, int64_t start_ns)
-{
-    v->clock.now_ns = virtual_now_ns;
-    v->clock.sleep_until_ns = virtual_sleep_until_ns;
-    v->now_ns = start_ns;
-}
-
 int64_t
 clock_now_ns(struct clock *c)
 {

@@ -22,13 +22,6 @@ struct clock {
 /* CLOCK_MONOTONIC.  Shared by all threads. */
 struct clock *clock_monotonic(void);
 
-/* A clock that moves only when slept on.  Not for several threads. */
-struct clock_virtual {
-    struct clock clock;
-    int64_t now_ns;
-};
-void clock_virtual_init(struct clock_virtual *v, int64_t start_ns);
-
 int64_t clock_now_ns(struct clock *c);
 void clock_sleep_ns(struct clock *c, int64_t duration_ns);
 

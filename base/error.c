@@ -58,21 +58,3 @@ error_wrap(struct error *err, const char *fmt, ...)
     snprintf(err->text + used, sizeof(err->text) - used, ": %s", old);
     return -1;
 }
-
-const char *
-error_kind_name(enum error_kind kind)
-{
-    switch (kind) {
-    case ERROR_NONE:
-        return "none";
-    case ERROR_CONFIG:
-        return "config";
-    case ERROR_ENVIRONMENT:
-        return "environment";
-    case ERROR_TRANSIENT:
-        return "transient";
-    case ERROR_BUG:
-        return "bug";
-    }
-    return "?";
-}

@@ -42,6 +42,4 @@ int error_errno(struct error *err, enum error_kind kind, int code,
 /* Puts "context: " in front of what the error says.  Returns -1. */
 int error_wrap(struct error *err, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
-const char *error_kind_name(enum error_kind kind);
-
 #endif

@@ -578,12 +578,6 @@ disk_take(struct disk *d, const struct image *image)
 }
 
 bool
-disk_taking(const struct disk *d)
-{
-    return d->taking;
-}
-
-bool
 disk_idle(const struct disk *d)
 {
     return !d->busy && !d->taking;

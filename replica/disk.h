@@ -86,7 +86,6 @@ void disk_kick(struct disk *d);
  * until 'taken'.
  */
 void disk_take(struct disk *d, const struct image *image);
-bool disk_taking(const struct disk *d);
 
 bool disk_idle(const struct disk *d);
 uint64_t disk_log_bytes(const struct disk *d); /* as of the last batch */

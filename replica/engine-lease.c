@@ -443,22 +443,6 @@ engine_lease_get_lease(const struct engine *engine, struct id128 id,
     return true;
 }
 
-void
-engine_lease_count(const struct engine *engine, struct engine_lease_counts *ret)
-{
-    const struct engine_lease *e = lease_engine(engine);
-
-    *ret = (struct engine_lease_counts){
-        .resources = e->resource_map.count,
-        .leases = e->lease_map.count,
-        .members = e->member_count,
-        .operations = operations_count(&e->s.operations),
-        .scheduled = e->due.count,
-        .retired_watermark = e->retired_watermark,
-        .refusals = e->s.refusals,
-    };
-}
-
 static void
 lease_engine_metrics(const struct engine *engine, struct buf *out)
 {

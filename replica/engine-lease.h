@@ -67,13 +67,6 @@ bool engine_lease_get_resource(const struct engine *e, struct id128 id,
 bool engine_lease_get_lease(const struct engine *e, struct id128 id,
                             struct lease_view *ret, bool *ret_retired);
 
-struct engine_lease_counts {
-    uint32_t resources, leases, members, operations, scheduled;
-    uint64_t retired_watermark, refusals;
-};
-void engine_lease_count(const struct engine *e,
-                        struct engine_lease_counts *ret);
-
 /* The JSON half (engine-lease-json.c). */
 int lease_json_parse(const json_t *request, struct buf *out, struct error *err);
 bool lease_json_query(const struct engine *e, const char *kind, struct id128 id,

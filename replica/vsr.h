@@ -328,9 +328,6 @@ struct vsr_actions {
 void vsr_actions_init(struct vsr_actions *a);
 void vsr_actions_release(struct vsr_actions *a);
 
-const char *vsr_action_type_name(unsigned type);
-const char *vsr_outcome_name(unsigned outcome); /* "not_primary", ... */
-
 /* ---- configuration, life ----------------------------------------------- */
 
 /* One wrong line each, for tests: the simulation must catch every one. */
@@ -361,8 +358,6 @@ enum vsr_mutation {
     VSR_MUTATION_COUNT_OLD_LIFE,   /* rule 11: a vote of a lost disk counts */
     VSR_MUTATION_COUNT,
 };
-
-const char *vsr_mutation_name(unsigned mutation);
 
 struct vsr_config {
     uint8_t replica, replica_count; /* count odd, 3..VSR_REPLICAS_MAX */

@@ -17,6 +17,7 @@ include tests/schemas/local.mk
 include tests/ssh/local.mk
 include tests/kubevirt/local.mk
 EXTRA_DIST += %D%/lib/tap.h %D%/lib/host.h %D%/lib/host.py %D%/lib/probe
+EXTRA_DIST += %D%/lib/virtual-clock.h
 EXTRA_DIST += %D%/tidy.sh %D%/timed %D%/allowed-skips %D%/older-python
 EXTRA_DIST += %D%/older-javascript %D%/eslint.json
 EXTRA_DIST += %D%/histories/answers.txt %D%/histories/runs \

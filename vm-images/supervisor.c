@@ -107,19 +107,6 @@ supervisor_open(struct supervisor *s, const char *socket_path,
     return 0;
 }
 
-void
-supervisor_close(struct supervisor *s)
-{
-    for (unsigned i = 0; i < SUPERVISOR_CLIENTS_MAX; i++)
-        client_drop(&s->clients[i]);
-    for (; s->service_count > 0; s->service_count--)
-        munmap(s->services[s->service_count - 1].state,
-               sizeof(struct shim_state));
-    if (s->listen_fd >= 0)
-        close(s->listen_fd);
-    s->listen_fd = -1;
-}
-
 static void
 client_drop(struct client *c)
 {

@@ -86,7 +86,6 @@ int supervisor_open(struct supervisor *s, const char *socket_path,
                     const char *log_dir,
                     void (*say)(const char *fmt, ...) PRINTF_LIKE(1, 2),
                     struct error *err);
-void supervisor_close(struct supervisor *s);
 
 unsigned supervisor_poll_fill(const struct supervisor *s,
                               struct pollfd ret[static SUPERVISOR_POLL_MAX]);

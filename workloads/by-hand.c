@@ -8,7 +8,6 @@
 #include "workloads/by-hand.h"
 #include "workloads/generator.h"
 
-#define BY_HAND_KEY_MAX 24
 #define BY_HAND_LIST_MAX 4
 
 /*

@@ -176,17 +176,6 @@ generator_command_add(struct generator_command *c, const char *key,
     c->args[c->arg_count++].value = value;
 }
 
-int64_t
-generator_command_arg(const struct generator_command *c, const char *key)
-{
-    unsigned i = 0;
-
-    while (i < c->arg_count && strcmp(c->args[i].key, key) != 0)
-        i++;
-    assert(i < c->arg_count);
-    return c->args[i].value;
-}
-
 void
 generator_command_step(const struct generator_command *c, struct arena *a,
                        struct workload_step *ret)

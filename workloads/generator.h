@@ -80,10 +80,6 @@ struct generator_command {
 void generator_command_add(struct generator_command *c, const char *key,
                            int64_t value);
 
-/* The value of an argument that the command has. */
-int64_t generator_command_arg(const struct generator_command *c,
-                              const char *key);
-
 /* Fills a zeroed step: to the primary. */
 void generator_command_step(const struct generator_command *c, struct arena *a,
                             struct workload_step *ret);

@@ -18,7 +18,6 @@
 #include "base/cleanup.h"
 
 #define COBRA_NUMBER 8
-#define COBRA_SESSIONS_MAX 100000
 
 /* Numbers that follow the letter; 0: it is none. */
 static unsigned

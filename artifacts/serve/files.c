@@ -66,8 +66,8 @@ json_t *
 files_list(int dir, const char *bundle, bool *ret_finished)
 {
     static const char *const own[] = {
-        BUNDLE_EVENTS,   BUNDLE_FAULTS, "plan.json",
-        "scenario.yaml", BUNDLE_STATUS, "system.json",
+        BUNDLE_FAULTS, "plan.json",   "scenario.yaml",
+        BUNDLE_STATUS, "system.json",
     };
     CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_MANIFEST, bundle);
     CLEANUP_CLOSE int fd = files_open(dir, path);

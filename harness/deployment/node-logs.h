@@ -18,7 +18,6 @@
 #include "artifacts/bundle.h"
 #include "harness/provider/provider.h"
 
-#define NODE_LOGS_FILE BUNDLE_LOGS
 #define NODE_LOGS_BYTES_MAX (64u << 20)
 
 struct node_logs;

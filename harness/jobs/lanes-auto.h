@@ -4,7 +4,7 @@
  * It adds lanes in steps while the host has CPU and memory for them, and
  * takes one away while the host is overloaded. It never ends a run.
  *
- *   lanes_auto_init -> (lanes_auto_tick -> lanes_auto_may_start)*
+ *   lanes_auto_init -> (lanes_auto_tick, then read 'allowed')*
  *
  * Threads: one.
  */
@@ -46,13 +46,6 @@ void lanes_auto_init(struct lanes_auto *l, const char *dir, int64_t settle_ns);
 
 /* Call it a few times a second with the number of lanes at work. */
 void lanes_auto_tick(struct lanes_auto *l, unsigned running);
-
-/* Always true when no lane runs. */
-static inline bool
-lanes_auto_may_start(const struct lanes_auto *l, unsigned running)
-{
-    return running < l->allowed;
-}
 
 /* The rule: the lanes allowed after an interval with 'running' on average. */
 unsigned lanes_auto_decide(const struct lanes_auto *l,

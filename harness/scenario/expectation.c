@@ -150,20 +150,3 @@ expectation_missed(const json_t *expectation, const json_t *checkers)
     }
     return NULL;
 }
-
-const char *
-expectation_false_alarm(const json_t *expectation, const json_t *checkers)
-{
-    size_t i;
-    json_t *checker;
-
-    json_array_foreach ((json_t *)checkers, i, checker) {
-        const char *name = json_get_string(checker, "checker");
-
-        if (name != NULL && expectation_is_invalid(checker) &&
-            !expectation_names(expectation, "must", name) &&
-            !expectation_names(expectation, "may", name))
-            return name;
-    }
-    return NULL;
-}

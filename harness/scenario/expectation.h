@@ -51,8 +51,4 @@ bool expectation_item_fired(const json_t *item, const json_t *checkers);
 const char *expectation_missed(const json_t *expectation,
                                const json_t *checkers);
 
-/* The first that fired and is in neither list; NULL: none. */
-const char *expectation_false_alarm(const json_t *expectation,
-                                    const json_t *checkers);
-
 #endif

@@ -29,7 +29,6 @@
 #define DISK_ORDER_TIMEOUT_NS (10 * NS_PER_S)
 /* A disk that was stalled has a queue to work off. */
 #define DISK_HEALED_PROBE_NS (8 * NS_PER_S)
-#define DISK_POLL_NS (200 * NS_PER_MS)
 
 bool
 disk_available(const struct fault_world *w)

@@ -31,7 +31,6 @@
 /* A guest under load gives its memory back slowly. */
 #define VM_BALLOON_NS (15 * NS_PER_S)
 #define VM_BALLOON_MIB_MIN 64
-#define VM_MEMINFO_BYTES_MAX 4096
 
 struct vm_state {
     unsigned mib;

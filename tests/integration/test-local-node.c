@@ -84,7 +84,8 @@ shell(unsigned node, const char *script)
 
     exec_result_init(&result);
     if (remote_exec(&f.remotes[node], argv, NULL, &result, &f.err) < 0)
-        snprintf(text, sizeof(text), "%s", error_kind_name(f.err.kind));
+        snprintf(text, sizeof(text), "%s",
+                 f.err.kind == ERROR_TRANSIENT ? "transient" : f.err.text);
     else
         snprintf(text, sizeof(text), "%d%s:%s", result.status, result.signal,
                  buf_text(&result.out));
@@ -247,7 +248,7 @@ test_power_off_is_silent_and_keeps_the_data(void)
     CHECK_OK(provider_power_off(&f.provider, 0, &f.err), &f.err);
     CHECK_INT(poll(&pfd, 1, 200), 0);
     close(pfd.fd);
-    CHECK_STR(shell(0, "true"), error_kind_name(ERROR_TRANSIENT));
+    CHECK_STR(shell(0, "true"), "transient");
     copy = xasprintf("%s/copy", f.dir);
     CHECK_OK(remote_get(&f.remotes[0], "/data/file", copy, 5, &f.err), &f.err);
     CHECK(remote_get(&f.remotes[0], "/etc/passwd", copy, 65536, &f.err) < 0);
@@ -283,7 +284,7 @@ check_cut(enum cut_policy policy, const char *left)
     CHECK_STR(shell(0, written), "0:");
     CHECK_OK(machine_cut(&f.provider, 0, &spec, &result, &f.err), &f.err);
     CHECK((result.lost_sectors > 0) == (policy == CUT_DROP));
-    CHECK_STR(shell(0, "true"), error_kind_name(ERROR_TRANSIENT));
+    CHECK_STR(shell(0, "true"), "transient");
     CHECK_OK(provider_power_on(&f.provider, 0, &f.err), &f.err);
     CHECK_STR(shell(0, "cd /data; tail -n 9 flushed not both replaced"), left);
     CHECK_STR(shell(0, "rm /data/flushed /data/not /data/both; sync"), "0:");

@@ -14,6 +14,7 @@
 #define ORDEAL_TESTS_FAKE_REMOTE_H
 
 #include "nemesis/fault/fault.h"
+#include "tests/lib/virtual-clock.h"
 
 #define FAKE_RULES_MAX 32
 #define FAKE_TIMERS_MAX 4

@@ -12,6 +12,7 @@
 #include "artifacts/bundle.h"
 #include "base/arena.h"
 #include "base/history.h"
+#include "tests/lib/virtual-clock.h"
 
 #define SAMPLE_CLIENTS 8u
 #define SAMPLE_INTERVAL_NS (NS_PER_MS / 2) /* between two attempts */

@@ -199,9 +199,30 @@ sim_mutation_name(unsigned mutation)
         [SIM_BUG_OVERSPEND] = "bug-overspend",
         [SIM_BUG_OVERCOMMIT] = "bug-overcommit",
         [SIM_BUG_STALE_CAS] = "bug-stale-cas",
+        [VSR_MUTATION_NONE] = "none",
+        [VSR_MUTATION_COMMIT_OLD_VIEW] = "commit-old-view",
+        [VSR_MUTATION_ACK_UNSYNCED] = "ack-unsynced",
+        [VSR_MUTATION_PRIMARY_UNSYNCED] = "primary-unsynced",
+        [VSR_MUTATION_MINORITY_COMMIT] = "minority-commit",
+        [VSR_MUTATION_SKIP_PREV_CHECK] = "skip-prev-check",
+        [VSR_MUTATION_COUNT_STALE_TAIL] = "count-stale-tail",
+        [VSR_MUTATION_LOWER_VIEW] = "lower-view",
+        [VSR_MUTATION_SPEAK_BEFORE_DURABLE] = "speak-before-durable",
+        [VSR_MUTATION_FORGET_VIEW] = "forget-view",
+        [VSR_MUTATION_LEAD_AGAIN] = "lead-again",
+        [VSR_MUTATION_OWN_LOG] = "own-log",
+        [VSR_MUTATION_LONGEST_LOG] = "longest-log",
+        [VSR_MUTATION_COMMIT_UNMATCHED] = "commit-unmatched",
+        [VSR_MUTATION_APPLY_TWICE] = "apply-twice",
+        [VSR_MUTATION_READ_UNCONFIRMED] = "read-unconfirmed",
+        [VSR_MUTATION_READ_BEFORE_NOOP] = "read-before-noop",
+        [VSR_MUTATION_OLD_ROUND] = "old-round",
+        [VSR_MUTATION_READY_EARLY] = "ready-early",
+        [VSR_MUTATION_VOTE_UNRECOVERED] = "vote-unrecovered",
+        [VSR_MUTATION_STALE_TRANSFER] = "stale-transfer",
+        [VSR_MUTATION_SERVE_UNOPENED] = "serve-unopened",
+        [VSR_MUTATION_COUNT_OLD_LIFE] = "count-old-life",
     };
-    if (mutation < VSR_MUTATION_COUNT)
-        return vsr_mutation_name(mutation);
     return mutation < SIM_MUTATION_COUNT ? names[mutation] : "?";
 }
 

@@ -450,6 +450,21 @@ complete_read(struct sim *s, unsigned i, uint8_t client, uint64_t attempt,
     reply(s, i, client, attempt, outcome, &answer);
 }
 
+static const char *
+outcome_name(unsigned outcome)
+{
+    static const char *const names[] = {
+        [VSR_COMMITTED] = "committed",
+        [VSR_REFUSED_NOT_PRIMARY] = "not_primary",
+        [VSR_REFUSED_NOT_READY] = "not_ready",
+        [VSR_REFUSED_OVERLOADED] = "overloaded",
+        [VSR_REFUSED_EXHAUSTED] = "exhausted",
+        [VSR_REFUSED_TOO_LARGE] = "too_large",
+        [VSR_UNKNOWN_LEADERSHIP_LOST] = "leadership_lost",
+    };
+    return outcome < ARRAY_LEN(names) ? names[outcome] : "?";
+}
+
 static void
 complete(struct sim *s, unsigned i, const struct vsr_action *a)
 {
@@ -464,7 +479,7 @@ complete(struct sim *s, unsigned i, const struct vsr_action *a)
         return;
     }
     sim_say(s, (int)i, "completes client %u attempt %llu: %s", client,
-            (ull)attempt, vsr_outcome_name(a->outcome));
+            (ull)attempt, outcome_name(a->outcome));
     if (a->outcome == VSR_COMMITTED && reading && fresh)
         oracle_read(s, i, floor);
     else if (a->outcome == VSR_COMMITTED && !reading && fresh)

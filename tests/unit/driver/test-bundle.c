@@ -572,9 +572,9 @@ static void
 test_manifest(void)
 {
     static const char *const expected[] = {
-        "events.jsonl",   "faults.jsonl", "junit.xml",   "nodes/n1/daemon.log",
-        "nodes/n1/empty", "plan.json",    "report.html", "repro.sh",
-        "status.json",    "summary.md",
+        "faults.jsonl",   "junit.xml",   "nodes/n1/daemon.log",
+        "nodes/n1/empty", "plan.json",   "report.html",
+        "repro.sh",       "status.json", "summary.md",
     };
     struct fixture f;
     struct run_report r = violation_report();
@@ -584,9 +584,7 @@ test_manifest(void)
     setup(&f);
     CHECK_OK(bundle_add_json(f.bundle, "plan.json", json, &f.err), &f.err);
     CHECK_OK(bundle_set_status(f.bundle, json, &f.err), &f.err);
-    CHECK_OK(bundle_append_json(f.bundle, BUNDLE_EVENTS, json, &f.err), &f.err);
-    CHECK_OK(bundle_append_json(f.bundle, BUNDLE_EVENTS, json, &f.err), &f.err);
-    CHECK_OK(bundle_append_json(f.bundle, BUNDLE_FAULTS, json, &f.err), &f.err);
+    CHECK_OK(bundle_add_json(f.bundle, BUNDLE_FAULTS, json, &f.err), &f.err);
     json_decref(json);
     log = bundle_path(f.bundle, "nodes/n1/daemon.log", &f.err);
     CHECK(log != NULL);
@@ -615,25 +613,6 @@ test_manifest(void)
     check_with_sha256sum(&f, files);
     json_decref(manifest);
     report_release(&r);
-    teardown(&f);
-}
-
-static void
-test_lines_are_appended_whole(void)
-{
-    struct fixture f;
-    CLEANUP_FREE char *text = NULL;
-    json_t *json = json_pack("{s:i,s:s}", "n", 1, "text", "a\nb");
-
-    setup(&f);
-    CHECK_OK(bundle_append_json(f.bundle, "events.jsonl", json, &f.err),
-             &f.err);
-    CHECK_OK(bundle_append_json(f.bundle, "events.jsonl", json, &f.err),
-             &f.err);
-    text = get_file(&f, "events.jsonl");
-    CHECK_STR(text, "{\"n\":1,\"text\":\"a\\nb\"}\n"
-                    "{\"n\":1,\"text\":\"a\\nb\"}\n");
-    json_decref(json);
     teardown(&f);
 }
 
@@ -871,7 +850,6 @@ test_secrets_never_enter(void)
     CHECK(bundle_add(f.bundle, "key", ARMOUR, strlen(ARMOUR), &f.err) < 0);
     CHECK(strstr(f.err.text, "'key' is kept out of the bundle") != NULL);
     CHECK(bundle_add_json(f.bundle, "k.json", json, &f.err) < 0);
-    CHECK(bundle_append_json(f.bundle, "k.jsonl", json, &f.err) < 0);
     json_decref(json);
     /* Collected by others, and across the border of two reads. */
     memset(big, 'x', 299999);
@@ -951,43 +929,38 @@ test_repro(void)
 /* ---- threads ---- */
 
 static void *
-append_main(void *arg)
+status_main(void *arg)
 {
     struct fixture *f = arg;
     json_t *json = json_pack("{s:s}", "text", "a line that is all there");
     struct error err;
     void *ret = f;
 
-    for (int i = 0; i < 200; i++)
-        if (bundle_append_json(f->bundle, "events.jsonl", json, &err) < 0 ||
-            (i % 50 == 0 && bundle_set_status(f->bundle, json, &err) < 0))
+    for (int i = 0; i < 20; i++)
+        if (bundle_set_status(f->bundle, json, &err) < 0)
             ret = NULL;
     json_decref(json);
     return ret;
 }
 
 static void
-test_threads_append(void)
+test_threads_set_status(void)
 {
     struct fixture f;
     pthread_t threads[4];
     CLEANUP_FREE char *text = NULL;
-    int lines = 0;
 
     setup(&f);
     for (size_t i = 0; i < ARRAY_LEN(threads); i++)
-        CHECK(pthread_create(&threads[i], NULL, append_main, &f) == 0);
+        CHECK(pthread_create(&threads[i], NULL, status_main, &f) == 0);
     for (size_t i = 0; i < ARRAY_LEN(threads); i++) {
         void *ret;
 
         pthread_join(threads[i], &ret);
         CHECK(ret != NULL);
     }
-    text = get_file(&f, "events.jsonl");
-    for (const char *p = text; *p != '\0'; p = strchr(p, '\n') + 1, lines++)
-        CHECK_INT(strncmp(p, "{\"text\":\"a line that is all there\"}\n", 36),
-                  0);
-    CHECK_INT(lines, 800);
+    text = get_file(&f, BUNDLE_STATUS);
+    CHECK(strstr(text, "a line that is all there") != NULL);
     teardown(&f);
 }
 
@@ -1004,7 +977,6 @@ main(void)
     RUN(test_new_and_links);
     RUN(test_names_stay_inside);
     RUN(test_manifest);
-    RUN(test_lines_are_appended_whole);
     RUN(test_every_difference_is_named);
     RUN(test_state_of_a_bundle);
     RUN(test_a_dead_drivers_bundle_is_finished);
@@ -1014,6 +986,6 @@ main(void)
     RUN(test_parts_of_secrets_are_redacted);
     RUN(test_escape_sequences_are_stripped);
     RUN(test_repro);
-    RUN(test_threads_append);
+    RUN(test_threads_set_status);
     return tap_done();
 }

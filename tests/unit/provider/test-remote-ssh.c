@@ -9,6 +9,7 @@
 #include "tests/lib/sshd.h"
 #include "tests/lib/tap.h"
 #include "tests/lib/tunnel.h"
+#include "tests/lib/virtual-clock.h"
 
 static struct sshd sshd;
 
