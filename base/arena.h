@@ -40,6 +40,7 @@ _Noreturn void arena_out_of_memory(size_t size);
 void *xcalloc(size_t count, size_t size);
 void *xrealloc(void *p, size_t size);
 char *xstrdup(const char *s);
+#define xstrdup_or_null(s) ((s) == NULL ? NULL : xstrdup(s))
 char *xasprintf(const char *fmt, ...) PRINTF_LIKE(1, 2);
 
 #endif

@@ -63,4 +63,11 @@ tree_is(const struct tree *t, const char *text)
 /* With all that hangs below it. */
 struct tree tree_copy(struct arena *a, const struct tree *t);
 
+/* NULL counts as nil. */
+static inline bool
+tree_is_nil(const struct tree *t)
+{
+    return t == NULL || t->kind == TREE_NIL;
+}
+
 #endif

@@ -84,20 +84,14 @@ credentials_time(const char *text, int64_t *ret_wall_ns)
     return true;
 }
 
-static char *
-credentials_copy(const char *text)
-{
-    return text == NULL ? NULL : xstrdup(text);
-}
-
 static void
 credentials_set(struct credentials *ret, const char *token,
                 const char *certificate, const char *key)
 {
     ret->header =
         token == NULL ? NULL : xasprintf("Authorization: Bearer %s", token);
-    ret->certificate_pem = credentials_copy(certificate);
-    ret->key_pem = credentials_copy(key);
+    ret->certificate_pem = xstrdup_or_null(certificate);
+    ret->key_pem = xstrdup_or_null(key);
 }
 
 /* ---- a program ---- */
@@ -266,9 +260,9 @@ credentials_from_program(struct credential_source *s, bool refused,
     }
     if (rc == 0)
         *ret = (struct credentials){
-            .header = credentials_copy(s->printed.header),
-            .certificate_pem = credentials_copy(s->printed.certificate_pem),
-            .key_pem = credentials_copy(s->printed.key_pem)};
+            .header = xstrdup_or_null(s->printed.header),
+            .certificate_pem = xstrdup_or_null(s->printed.certificate_pem),
+            .key_pem = xstrdup_or_null(s->printed.key_pem)};
     pthread_mutex_unlock(&s->lock);
     return rc;
 }
@@ -295,7 +289,7 @@ credentials_token(const struct kubeconfig *c, char **ret, struct error *err)
     size_t len;
 
     if (c->token_file == NULL) {
-        *ret = credentials_copy(c->token);
+        *ret = xstrdup_or_null(c->token);
         return 0;
     }
     *ret = file_read(c->token_file, CREDENTIALS_TOKEN_BYTES_MAX, &len, err);

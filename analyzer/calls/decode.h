@@ -56,13 +56,6 @@ model_plain_end(const struct record *end)
     }
 }
 
-/* NULL counts as nil. */
-static inline bool
-tree_is_nil(const struct tree *t)
-{
-    return t == NULL || t->kind == TREE_NIL;
-}
-
 /* NULL: no list, or no such item. */
 static inline const struct tree *
 tree_item(const struct tree *t, uint32_t i)
@@ -156,6 +149,12 @@ static inline int64_t
 model_get64(const uint32_t *words)
 {
     return (int64_t)((uint64_t)words[0] | (uint64_t)words[1] << 32);
+}
+
+static inline int64_t
+call_number(const struct calls *c, uint32_t call, uint32_t at)
+{
+    return model_get64(call_list(c, call) + at);
 }
 
 static inline void

@@ -122,12 +122,6 @@ op_map_meaning(const char *name)
     return strpbrk(name, "/.") != NULL ? (int)KEY_NOTHING : -1;
 }
 
-static bool
-is_nil(const struct tree *t)
-{
-    return t == NULL || t->kind == TREE_NIL;
-}
-
 static enum op_map_status PRINTF_LIKE(2, 3)
     op_map_wrong(struct op_map_scratch *s, const char *fmt, ...)
 {
@@ -175,7 +169,7 @@ op_map_pick_other(const struct tree *key, const struct tree *value,
         return;
     /* A literal reading keeps an explicit nil. */
     if (s->file != NULL && found[KEY_VALUE] != NULL &&
-        is_nil(found[KEY_VALUE]) && !is_nil(value) &&
+        tree_is_nil(found[KEY_VALUE]) && !tree_is_nil(value) &&
         (meaning == KEY_VALUE || meaning == KEY_ARGUMENT)) {
         names_add(s->file->reshaped, key->text);
         s->held_back |= s->file->reading.literal;
@@ -189,16 +183,17 @@ op_map_pick_other(const struct tree *key, const struct tree *value,
     if (meaning == KEY_TYPE && !op_map_type(value, &type))
         meaning = KEY_F;
     if (meaning == KEY_VALUE && value->kind == TREE_BOOL &&
-        !is_nil(found[KEY_VALUE]))
+        !tree_is_nil(found[KEY_VALUE]))
         meaning = KEY_SUCCESS;
     if (meaning == KEY_ARGUMENT && s->argument_count < OP_MAP_ARGUMENTS_MAX) {
         s->arguments[2 * s->argument_count] = *key;
         s->arguments[2 * s->argument_count++ + 1] = *value;
-    } else if (meaning >= 0 && meaning < KEY_COUNT && is_nil(found[meaning])) {
+    } else if (meaning >= 0 && meaning < KEY_COUNT &&
+               tree_is_nil(found[meaning])) {
         found[meaning] = value;
-    } else if (!is_nil(value) && s->strange_count < OP_MAP_ARGUMENTS_MAX) {
+    } else if (!tree_is_nil(value) && s->strange_count < OP_MAP_ARGUMENTS_MAX) {
         s->strange[s->strange_count++] = key;
-    } else if (!is_nil(value) && s->file != NULL) {
+    } else if (!tree_is_nil(value) && s->file != NULL) {
         names_add(s->file->unjudged.names, key->text);
     }
 }
@@ -454,7 +449,7 @@ op_map_called(struct op_map_scratch *s, const struct tree *const *found,
         return;
     }
     s->spread = op_map_spread(ret->function, args, &ret->key);
-    if (!answer && is_nil(ret->value))
+    if (!answer && tree_is_nil(ret->value))
         ret->value = &s->spread;
 }
 

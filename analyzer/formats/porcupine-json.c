@@ -78,12 +78,6 @@ field(const struct tree *map, const char *names)
     return NULL;
 }
 
-static bool
-is_nil(const struct tree *t)
-{
-    return t == NULL || t->kind == TREE_NIL;
-}
-
 /* ---- reading ---- */
 
 static struct operation *
@@ -152,7 +146,7 @@ time_of(const struct tree *t, long double *ret)
 static bool
 is_no_time(const struct tree *t)
 {
-    return is_nil(t) || t->kind == TREE_BOOL || t->kind == TREE_REAL ||
+    return tree_is_nil(t) || t->kind == TREE_BOOL || t->kind == TREE_REAL ||
            ((t->kind == TREE_STRING || t->kind == TREE_KEYWORD) &&
             strpbrk(t->text, "0123456789") == NULL);
 }
@@ -260,7 +254,7 @@ operation_name(const struct tree *op, bool arguments)
     static const char *const by_place[] = {"read", "write", "cas"};
     int64_t n;
 
-    if (is_nil(op))
+    if (tree_is_nil(op))
         return NULL;
     if (op->kind == TREE_BOOL)
         return op->truth ? "get" : "put";
@@ -293,7 +287,7 @@ is_unknown(const struct tree *key)
 
     for (size_t k = 0; !found && k < ARRAY_LEN(known); k++)
         found = names_have(known[k], key->text);
-    return !found && !is_nil(key + 1);
+    return !found && !tree_is_nil(key + 1);
 }
 
 static bool
@@ -343,7 +337,7 @@ input_of(struct operations *all, const struct operation *o, struct record *r,
     if (r->function == NULL)
         return false;
     r->key = field(in, key_names);
-    r->value = is_nil(value) ? first : value;
+    r->value = tree_is_nil(value) ? first : value;
     if (field(in, "amount") != NULL) /* {from, to, amount}, or alone */
         r->value = first != NULL ? in : field(in, "amount");
     if (args != NULL) {
@@ -437,7 +431,7 @@ output_of(const struct operation *o, const struct tree *nil, struct record *r)
     enum record_type type;
 
     r->type = RECORD_OK;
-    if (!outcome_of(status, txn, &r->type) && !is_nil(status))
+    if (!outcome_of(status, txn, &r->type) && !tree_is_nil(status))
         r->type = status->kind == TREE_STRING ? RECORD_INFO : RECORD_OK;
     if (r->type == RECORD_OK && out->kind == TREE_STRING &&
         outcome_of(out, txn, &type))
@@ -447,7 +441,8 @@ output_of(const struct operation *o, const struct tree *nil, struct record *r)
         r->type =
             names_have(NAMES_TRYING, r->function) ? RECORD_FAIL : RECORD_INFO;
     if (is_truth(field(said, "unknown"), true) ||
-        (!is_nil(error) && (error->kind != TREE_STRING || error->count > 0) &&
+        (!tree_is_nil(error) &&
+         (error->kind != TREE_STRING || error->count > 0) &&
          !(outcome_of(error, false, &type) && type == RECORD_OK)))
         r->type = RECORD_INFO;
     r->value = answer_of(o, nil);

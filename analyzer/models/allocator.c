@@ -35,7 +35,7 @@ allocator_ticks(const struct calls *c, uint32_t *ret_count)
         if (c->function[i] != KERNEL_TICK || !value_to_int(c, c->a[i], &slot)) {
             continue;
         }
-        told = kernel_number(c, i, KERNEL_SLOT);
+        told = call_number(c, i, KERNEL_SLOT);
         slot = told > slot ? told : slot;
         highest = slot > highest ? slot : highest;
         ticks[count++] = (struct allocator_tick){c->invoke[i], highest};

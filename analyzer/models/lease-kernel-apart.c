@@ -78,8 +78,8 @@ kernel_strange(const struct calls *c, uint32_t call)
     struct model_stake stake = {.subject = VALUE_ABSENT};
 
     kernel_stake(c, call, &stake);
-    return stake.shakes_all || kernel_number(c, call, KERNEL_SLOT) >= 0 ||
-           kernel_number(c, call, KERNEL_UPPER) >= 0 ||
+    return stake.shakes_all || call_number(c, call, KERNEL_SLOT) >= 0 ||
+           call_number(c, call, KERNEL_UPPER) >= 0 ||
            (c->b[call] != VALUE_ABSENT && !value_to_int(c, c->b[call], &lease));
 }
 

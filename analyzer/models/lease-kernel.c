@@ -57,7 +57,7 @@ kernel_expirable(const struct calls *c, uint32_t call, const uint32_t *record)
 {
     return record[KERNEL_RECORD_STATE] == KERNEL_RESERVED &&
            model_get64(record + KERNEL_RECORD_DEADLINE) <=
-               kernel_number(c, call, KERNEL_UPPER);
+               call_number(c, call, KERNEL_UPPER);
 }
 
 /* It has its name, or will never have one. */
@@ -338,8 +338,8 @@ static int64_t
 kernel_deadline(const struct calls *c, uint32_t call,
                 const struct model_state *s)
 {
-    int64_t told = kernel_number(c, call, KERNEL_RESERVE_DEADLINE);
-    int64_t ttl = kernel_number(c, call, KERNEL_RESERVE_TTL);
+    int64_t told = call_number(c, call, KERNEL_RESERVE_DEADLINE);
+    int64_t ttl = call_number(c, call, KERNEL_RESERVE_TTL);
     int64_t now = model_get64(s->words + KERNEL_STATE_TOLD), sum;
 
     if (told >= 0) {
@@ -648,7 +648,7 @@ kernel_get_lease(const struct calls *c, uint32_t call,
 static bool
 kernel_told(const struct calls *c, uint32_t call, struct model_state *out)
 {
-    int64_t slot = kernel_number(c, call, KERNEL_SLOT);
+    int64_t slot = call_number(c, call, KERNEL_SLOT);
 
     if (slot < 0) {
         return true;
@@ -735,7 +735,7 @@ kernel_pure(const struct calls *c, uint32_t call)
         return c->complete[call] != CALL_OPEN && c->result[call] != KERNEL_OK;
     }
     /* An answer may show that a lease has expired. */
-    if (kernel_number(c, call, KERNEL_UPPER) >= 0) {
+    if (call_number(c, call, KERNEL_UPPER) >= 0) {
         return c->function[call] == KERNEL_TICK;
     }
     if (c->function[call] == KERNEL_GET) {

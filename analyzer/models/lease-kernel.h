@@ -114,12 +114,6 @@ kernel_word(const struct calls *c, uint32_t call, uint32_t at)
     return call_list(c, call)[at];
 }
 
-static inline int64_t
-kernel_number(const struct calls *c, uint32_t call, uint32_t at)
-{
-    return model_get64(call_list(c, call) + at);
-}
-
 /* ---- words of a state (lease-kernel.c) ---- */
 
 enum {

@@ -47,15 +47,6 @@ multi_register_initial(const struct calls *c)
     return c->initial == VALUE_ABSENT ? VALUE_NIL : c->initial;
 }
 
-static void
-multi_register_init(const struct calls *c, uint32_t key,
-                    struct model_state *out)
-{
-    (void)c;
-    (void)key;
-    model_state_resize(out, 0);
-}
-
 /* Where the pair of 'key' is, or belongs. */
 static uint32_t
 multi_register_at(const struct model_state *s, uint32_t key, bool *ret_there)
@@ -258,7 +249,7 @@ const struct model_ops model_multi_register = {
     .decode = multi_register_decode,
     .prepare = multi_register_prepare,
     .initial = model_initial_value,
-    .init = multi_register_init,
+    .init = model_init_empty,
     .step = multi_register_step,
     .pure = multi_register_pure,
     .touches = multi_register_touches,

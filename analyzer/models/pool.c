@@ -194,12 +194,6 @@ pool_init(const struct calls *c, uint32_t key, struct model_state *out)
     model_put64(out->words, 0);
 }
 
-static int64_t
-pool_number(const struct calls *c, uint32_t call, uint32_t at)
-{
-    return model_get64(call_list(c, call) + at);
-}
-
 /* Where the record is, or belongs. */
 static uint32_t
 pool_find(const struct model_state *s, uint32_t kind, uint32_t name,
@@ -292,7 +286,7 @@ pool_create(const struct calls *c, uint32_t call, struct model_state *out)
         return false;
     }
     uint32_t *record = pool_insert(out, at, POOL_RECORD, c->a[call]);
-    model_put64(record + POOL_TOTAL, pool_number(c, call, CALL_QUANTITY));
+    model_put64(record + POOL_TOTAL, call_number(c, call, CALL_QUANTITY));
     return true;
 }
 
@@ -301,11 +295,11 @@ static bool
 pool_place_refused(const struct calls *c, uint32_t call, bool pool, bool hold,
                    enum pool_code *ret)
 {
-    int64_t slot = pool_number(c, call, CALL_SLOT);
+    int64_t slot = call_number(c, call, CALL_SLOT);
 
     *ret = POOL_OK;
-    if (pool_number(c, call, CALL_QUANTITY) == 0 ||
-        (slot >= 0 && pool_number(c, call, CALL_DEADLINE) <= slot)) {
+    if (call_number(c, call, CALL_QUANTITY) == 0 ||
+        (slot >= 0 && call_number(c, call, CALL_DEADLINE) <= slot)) {
         *ret = POOL_INVALID;
     } else if (slot < 0 && c->result[call] == POOL_INVALID) {
         *ret = POOL_INVALID; /* perhaps the slot was that of the deadline */
@@ -323,13 +317,13 @@ pool_place(const struct calls *c, uint32_t call, struct model_state *out)
     bool pool_there, hold_there, open = c->complete[call] == CALL_OPEN;
     uint32_t pool = pool_find(out, POOL_RECORD, c->a[call], &pool_there);
     uint32_t at = pool_find(out, HOLD_RECORD, c->b[call], &hold_there);
-    int64_t quantity = pool_number(c, call, CALL_QUANTITY), least, most, left;
+    int64_t quantity = call_number(c, call, CALL_QUANTITY), least, most, left;
     enum pool_code code;
 
     if (pool_place_refused(c, call, pool_there, hold_there, &code)) {
         return open || c->result[call] == code;
     }
-    pool_taken(out, pool, pool_number(c, call, CALL_SLOT), &least, &most);
+    pool_taken(out, pool, call_number(c, call, CALL_SLOT), &least, &most);
     left = model_get64(out->words + pool + POOL_TOTAL) - quantity;
     if (!open && c->result[call] == POOL_SHORT) {
         return most > left;
@@ -340,7 +334,7 @@ pool_place(const struct calls *c, uint32_t call, struct model_state *out)
     uint32_t *record = pool_insert(out, at, HOLD_RECORD, c->b[call]);
     record[HOLD_POOL] = c->a[call];
     model_put64(record + HOLD_QUANTITY, quantity);
-    model_put64(record + HOLD_DEADLINE, pool_number(c, call, CALL_DEADLINE));
+    model_put64(record + HOLD_DEADLINE, call_number(c, call, CALL_DEADLINE));
     return true;
 }
 
@@ -365,7 +359,7 @@ static bool
 pool_command_held(const struct calls *c, uint32_t call, uint32_t at,
                   struct model_state *out)
 {
-    int64_t slot = pool_number(c, call, CALL_SLOT);
+    int64_t slot = call_number(c, call, CALL_SLOT);
     int64_t deadline = model_get64(out->words + at + HOLD_DEADLINE);
     bool early =
         slot < 0 ? deadline > model_get64(out->words) : slot < deadline;
@@ -429,7 +423,7 @@ pool_command(const struct calls *c, uint32_t call, struct model_state *out)
 static bool
 pool_get(const struct calls *c, uint32_t call, const struct model_state *in)
 {
-    int64_t slot = pool_number(c, call, CALL_SLOT), consumed, held = 0;
+    int64_t slot = call_number(c, call, CALL_SLOT), consumed, held = 0;
     int64_t silent = 0; /* of the held: those that may have expired in this
                            slot, by a confirm that nobody was answered */
     bool there;
@@ -439,8 +433,8 @@ pool_get(const struct calls *c, uint32_t call, const struct model_state *in)
         return !there && c->result[call] == 0;
     }
     consumed = model_get64(in->words + at + POOL_CONSUMED);
-    if (pool_number(c, call, CALL_CONSUMED) != consumed ||
-        pool_number(c, call, CALL_QUANTITY) !=
+    if (call_number(c, call, CALL_CONSUMED) != consumed ||
+        call_number(c, call, CALL_QUANTITY) !=
             model_get64(in->words + at + POOL_TOTAL)) {
         return false;
     }
@@ -457,8 +451,8 @@ pool_get(const struct calls *c, uint32_t call, const struct model_state *in)
             silent = pool_sum(silent, model_get64(record + HOLD_QUANTITY));
         }
     }
-    return pool_number(c, call, CALL_HELD) <= held &&
-           pool_number(c, call, CALL_HELD) >= held - silent;
+    return call_number(c, call, CALL_HELD) <= held &&
+           call_number(c, call, CALL_HELD) >= held - silent;
 }
 
 static bool
@@ -466,7 +460,7 @@ pool_get_hold(const struct calls *c, uint32_t call,
               const struct model_state *in)
 {
     const uint32_t *list = call_list(c, call), *record;
-    int64_t slot = pool_number(c, call, CALL_SLOT), deadline;
+    int64_t slot = call_number(c, call, CALL_SLOT), deadline;
     bool there;
     uint32_t at = pool_find(in, HOLD_RECORD, c->b[call], &there);
 
@@ -476,9 +470,9 @@ pool_get_hold(const struct calls *c, uint32_t call,
     record = in->words + at;
     deadline = model_get64(record + HOLD_DEADLINE);
     if (record[HOLD_POOL] != list[CALL_POOL] ||
-        deadline != pool_number(c, call, CALL_DEADLINE) ||
+        deadline != call_number(c, call, CALL_DEADLINE) ||
         model_get64(record + HOLD_QUANTITY) !=
-            pool_number(c, call, CALL_QUANTITY)) {
+            call_number(c, call, CALL_QUANTITY)) {
         return false;
     }
     if (record[HOLD_STATE] != HOLD_HELD) {
@@ -493,7 +487,7 @@ static bool
 pool_step_get(const struct calls *c, uint32_t call,
               const struct model_state *in)
 {
-    int64_t slot = pool_number(c, call, CALL_SLOT);
+    int64_t slot = call_number(c, call, CALL_SLOT);
 
     if (slot < 0) {
         return true;
@@ -507,7 +501,7 @@ static bool
 pool_step(const struct calls *c, uint32_t call, const struct model_state *in,
           struct model_state *out)
 {
-    int64_t slot = pool_number(c, call, CALL_SLOT);
+    int64_t slot = call_number(c, call, CALL_SLOT);
     bool open = c->complete[call] == CALL_OPEN;
 
     model_state_copy(out, in);
@@ -587,15 +581,15 @@ pool_describe_get(const struct calls *c, uint32_t call, struct buf *out)
         uint32_t state = call_list(c, call)[CALL_STATE];
 
         buf_printf(out, ": %" PRId64 " %s until %" PRId64,
-                   pool_number(c, call, CALL_QUANTITY),
+                   call_number(c, call, CALL_QUANTITY),
                    state <= HOLD_EXPIRED ? hold_states[state] : "(other)",
-                   pool_number(c, call, CALL_DEADLINE));
+                   call_number(c, call, CALL_DEADLINE));
     } else {
         buf_printf(out, ": %" PRId64 " held, %" PRId64 " consumed",
-                   pool_number(c, call, CALL_HELD),
-                   pool_number(c, call, CALL_CONSUMED));
+                   call_number(c, call, CALL_HELD),
+                   call_number(c, call, CALL_CONSUMED));
     }
-    buf_printf(out, " in slot %" PRId64, pool_number(c, call, CALL_SLOT));
+    buf_printf(out, " in slot %" PRId64, call_number(c, call, CALL_SLOT));
 }
 
 static void
@@ -609,20 +603,20 @@ pool_describe(const struct calls *c, uint32_t call, struct buf *out)
                                         "confirm hold", "release hold",
                                         "expire hold"};
     uint8_t function = c->function[call];
-    int64_t slot = pool_number(c, call, CALL_SLOT);
+    int64_t slot = call_number(c, call, CALL_SLOT);
     uint32_t code = c->result[call];
 
     buf_printf(out, "%s ", words[function]);
     model_words_value(c, function == POOL_CREATE ? c->a[call] : c->b[call],
                       out);
     if (function == POOL_CREATE) {
-        buf_printf(out, " of %" PRId64, pool_number(c, call, CALL_QUANTITY));
+        buf_printf(out, " of %" PRId64, call_number(c, call, CALL_QUANTITY));
     } else if (function == POOL_PLACE) {
         buf_printf(out, " of %" PRId64 " in ",
-                   pool_number(c, call, CALL_QUANTITY));
+                   call_number(c, call, CALL_QUANTITY));
         model_words_value(c, c->a[call], out);
         buf_printf(out, " until slot %" PRId64,
-                   pool_number(c, call, CALL_DEADLINE));
+                   call_number(c, call, CALL_DEADLINE));
     }
     if (c->complete[call] == CALL_OPEN) {
         buf_puts(out, " (unknown)");

@@ -178,12 +178,6 @@ quota_init(const struct calls *c, uint32_t key, struct model_state *out)
 }
 
 static int64_t
-quota_number(const struct calls *c, uint32_t call, uint32_t at)
-{
-    return model_get64(call_list(c, call) + at);
-}
-
-static int64_t
 quota_refilled(const struct quota *q, int64_t from, int64_t slots)
 {
     int64_t more, sum;
@@ -217,16 +211,16 @@ static bool
 quota_create(const struct calls *c, uint32_t call, struct quota *q)
 {
     bool open = c->complete[call] == CALL_OPEN;
-    bool late = open || quota_number(c, call, QUOTA_SLOT) < 0;
-    int64_t initial = quota_number(c, call, QUOTA_INITIAL);
+    bool late = open || call_number(c, call, QUOTA_SLOT) < 0;
+    int64_t initial = call_number(c, call, QUOTA_INITIAL);
 
     if ((q->flags & QUOTA_THERE) != 0) {
         return open || c->result[call] == QUOTA_EXISTS;
     }
     *q = (struct quota){
         .flags = QUOTA_THERE | (late ? QUOTA_LATE : 0),
-        .limit = quota_number(c, call, QUOTA_LIMIT),
-        .refill = quota_number(c, call, QUOTA_REFILL),
+        .limit = call_number(c, call, QUOTA_LIMIT),
+        .refill = call_number(c, call, QUOTA_REFILL),
         .since = q->since,
         .low = initial,
         .high = initial,
@@ -257,7 +251,7 @@ static bool
 quota_told(const struct calls *c, uint32_t call, int64_t *ret)
 {
     *ret = call_list_count(c, call) > QUOTA_BALANCE
-               ? quota_number(c, call, QUOTA_BALANCE)
+               ? call_number(c, call, QUOTA_BALANCE)
                : -1;
     return *ret >= 0;
 }
@@ -280,7 +274,7 @@ static bool
 quota_debit(const struct calls *c, uint32_t call, struct quota *q)
 {
     bool open = c->complete[call] == CALL_OPEN;
-    int64_t amount = quota_number(c, call, QUOTA_AMOUNT);
+    int64_t amount = call_number(c, call, QUOTA_AMOUNT);
     uint32_t code = c->result[call];
     bool refused = !open && code == QUOTA_SHORT;
 
@@ -290,7 +284,7 @@ quota_debit(const struct calls *c, uint32_t call, struct quota *q)
     if (!open && code != QUOTA_OK && !refused) {
         return false;
     }
-    if (quota_number(c, call, QUOTA_SLOT) < 0) {
+    if (call_number(c, call, QUOTA_SLOT) < 0) {
         return quota_debit_some_time(q, amount, refused) || open;
     }
     int64_t told;
@@ -310,10 +304,10 @@ quota_debit(const struct calls *c, uint32_t call, struct quota *q)
 static bool
 quota_get(const struct calls *c, uint32_t call, struct quota q)
 {
-    int64_t slot = quota_number(c, call, QUOTA_SLOT);
-    int64_t since = quota_number(c, call, QUOTA_SINCE);
-    struct quota shown = {.limit = quota_number(c, call, QUOTA_LIMIT),
-                          .refill = quota_number(c, call, QUOTA_REFILL)};
+    int64_t slot = call_number(c, call, QUOTA_SLOT);
+    int64_t since = call_number(c, call, QUOTA_SINCE);
+    struct quota shown = {.limit = call_number(c, call, QUOTA_LIMIT),
+                          .refill = call_number(c, call, QUOTA_REFILL)};
 
     if (c->result[call] == 0 || (q.flags & QUOTA_THERE) == 0) {
         return c->result[call] == 0 && (q.flags & QUOTA_THERE) == 0;
@@ -323,7 +317,7 @@ quota_get(const struct calls *c, uint32_t call, struct quota q)
         return slot < 0;
     }
     int64_t balance = quota_refilled(
-        &shown, quota_number(c, call, QUOTA_BALANCE), slot - since);
+        &shown, call_number(c, call, QUOTA_BALANCE), slot - since);
     return quota_advance(&q, slot) && balance >= q.low && balance <= q.high;
 }
 
@@ -332,7 +326,7 @@ quota_step(const struct calls *c, uint32_t call, const struct model_state *in,
            struct model_state *out)
 {
     struct quota q = quota_read(in);
-    int64_t slot = quota_number(c, call, QUOTA_SLOT);
+    int64_t slot = call_number(c, call, QUOTA_SLOT);
     bool legal = true;
 
     if (c->function[call] == QUOTA_GET) {
@@ -386,8 +380,8 @@ quota_describe_get(const struct calls *c, uint32_t call, struct buf *out)
     }
     buf_printf(
         out, ": %" PRId64 " stored in slot %" PRId64 ", in slot %" PRId64,
-        quota_number(c, call, QUOTA_BALANCE),
-        quota_number(c, call, QUOTA_SINCE), quota_number(c, call, QUOTA_SLOT));
+        call_number(c, call, QUOTA_BALANCE), call_number(c, call, QUOTA_SINCE),
+        call_number(c, call, QUOTA_SLOT));
 }
 
 static void
@@ -398,19 +392,19 @@ quota_describe(const struct calls *c, uint32_t call, struct buf *out)
         return;
     }
     bool create = c->function[call] == QUOTA_CREATE;
-    int64_t slot = quota_number(c, call, QUOTA_SLOT);
+    int64_t slot = call_number(c, call, QUOTA_SLOT);
     uint32_t code = c->result[call];
 
     if (create) {
         buf_puts(out, "create bucket");
         model_words_key(c, call, out);
         buf_printf(out, " with %" PRId64 " of %" PRId64 ", %" PRId64 " a slot",
-                   quota_number(c, call, QUOTA_INITIAL),
-                   quota_number(c, call, QUOTA_LIMIT),
-                   quota_number(c, call, QUOTA_REFILL));
+                   call_number(c, call, QUOTA_INITIAL),
+                   call_number(c, call, QUOTA_LIMIT),
+                   call_number(c, call, QUOTA_REFILL));
     } else {
         buf_printf(out, "debit %" PRId64 " from",
-                   quota_number(c, call, QUOTA_AMOUNT));
+                   call_number(c, call, QUOTA_AMOUNT));
         model_words_key(c, call, out);
     }
     if (c->complete[call] == CALL_OPEN) {

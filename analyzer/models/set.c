@@ -95,14 +95,6 @@ set_decode(struct calls *c, const struct record *invoke,
     return model_plain_end(end);
 }
 
-static void
-set_init(const struct calls *c, uint32_t key, struct model_state *out)
-{
-    (void)c;
-    (void)key;
-    model_state_resize(out, 0);
-}
-
 static bool
 set_step_one(const struct calls *c, uint32_t call, const struct model_state *in,
              struct model_state *out)
@@ -303,7 +295,7 @@ const struct model_ops model_set = {
     .mute = 1u << SET_ADD | 1u << SET_REMOVE,
     .pairs = true,
     .decode = set_decode,
-    .init = set_init,
+    .init = model_init_empty,
     .step = set_step,
     .apply = set_apply,
     .pure = set_pure,

@@ -18,6 +18,7 @@
 #include "base/log.h"
 #include "base/print.h"
 #include "base/self.h"
+#include "base/text/quote.h"
 #include "harness/cli/commands.h"
 #include "harness/deployment/clusters.h"
 #include "harness/deployment/control.h"
@@ -282,9 +283,9 @@ ssh_proxy_command(const struct cluster *c, const struct node *node,
     CLEANUP(buf_release) struct buf words = {.max = ret->max};
     CLEANUP_FREE char *self = self_program();
 
-    remote_quote(&words, self);
+    text_shell(&words, self);
     buf_puts(&words, " dial --cluster ");
-    remote_quote(&words, c->runtime_dir);
+    text_shell(&words, c->runtime_dir);
     buf_printf(&words, " %s %u", node->name, node->endpoint.port);
     buf_puts(ret, "ProxyCommand=");
     for (const char *p = buf_text(&words); *p != '\0'; p++)
@@ -392,7 +393,7 @@ exec_main(const struct command *self, int argc, char **argv)
     buf_puts(&line, "exec");
     for (int i = first; i < c.count; i++) {
         buf_puts(&line, " ");
-        remote_quote(&line, argv[i]);
+        text_shell(&line, argv[i]);
     }
     status = node == NULL     ? EXIT_USAGE
              : line.truncated ? usage_error(self, "the command is too long")

@@ -34,12 +34,6 @@
 
 /* ---- the list of changes ---- */
 
-static const char *
-change_copy(const char *text)
-{
-    return text == NULL ? NULL : xstrdup(text);
-}
-
 void
 changes_add(struct tree *t, const struct tree_change *c)
 {
@@ -47,9 +41,9 @@ changes_add(struct tree *t, const struct tree_change *c)
     struct tree_file *const files[] = {c->file, c->parent, c->to};
 
     *new = *c;
-    new->name = change_copy(c->name);
-    new->to_name = change_copy(c->to_name);
-    new->target = change_copy(c->target);
+    new->name = xstrdup_or_null(c->name);
+    new->to_name = xstrdup_or_null(c->to_name);
+    new->target = xstrdup_or_null(c->target);
     for (size_t i = 0; i < ARRAY_LEN(files); i++)
         if (files[i] != NULL)
             files[i]->references++;

@@ -203,12 +203,6 @@ matrix_row_windows(struct matrix_row *row, const json_t *run,
     return 0;
 }
 
-static char *
-matrix_copy(const char *text)
-{
-    return text == NULL ? NULL : xstrdup(text);
-}
-
 /* The consequences of an expected violation, such as an outage after a crash.
  */
 static int
@@ -245,12 +239,12 @@ matrix_row_fill(const json_t *run, const struct scenario *s, int64_t window_ns,
     *ret = (struct matrix_row){
         .scenario = xstrdup(json_get_string_or(run, "scenario", s->id)),
         .definition = json_is_object(named) ? json_incref(named) : NULL,
-        .class = matrix_copy(class),
-        .canary = matrix_copy(canary),
+        .class = xstrdup_or_null(class),
+        .canary = xstrdup_or_null(canary),
         .system = xstrdup(s->system),
         .workload = xstrdup(s->workload),
         .provider = xstrdup(s->provider),
-        .bug = matrix_copy(json_get_string(run, "bug")),
+        .bug = xstrdup_or_null(json_get_string(run, "bug")),
         .window_ns = s->window_ns,
         .full_window_ns = s->window_ns,
         .faults = s->schedule != NULL,

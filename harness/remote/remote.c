@@ -176,20 +176,3 @@ remote_become(struct remote *r, const char *command, struct error *err)
     r->ops->become(r, command, err);
     return error_wrap(err, "node '%s'", r->endpoint.node);
 }
-
-/*
- * In single quotes a POSIX shell interprets nothing but the closing quote;
- * a quote in the word closes, stands escaped, and opens again.
- */
-void
-remote_quote(struct buf *out, const char *word)
-{
-    buf_puts(out, "'");
-    for (const char *p = word; *p != '\0'; p++) {
-        if (*p == '\'')
-            buf_puts(out, "'\\''");
-        else
-            buf_append(out, p, 1);
-    }
-    buf_puts(out, "'");
-}

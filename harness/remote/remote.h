@@ -139,7 +139,4 @@ int remote_become(struct remote *r, const char *command, struct error *err);
 int remote_learn_host_key(const struct endpoint *e, struct clock *clock,
                           int64_t deadline_ns, char **ret, struct error *err);
 
-/* 'word' quoted for a POSIX shell, appended to 'out'. */
-void remote_quote(struct buf *out, const char *word);
-
 #endif

@@ -36,6 +36,7 @@
 #include "base/file.h"
 #include "base/limits.h"
 #include "base/log.h"
+#include "base/text/quote.h"
 #include "harness/remote/remote.h"
 
 /* libssh2 refuses payloads above 40000 bytes; a command fits one packet. */
@@ -635,7 +636,7 @@ ssh_exec(struct remote *r, const char *const argv[],
     buf_puts(&command, "exec");
     for (size_t i = 0; argv[i] != NULL; i++) {
         buf_puts(&command, " ");
-        remote_quote(&command, argv[i]);
+        text_shell(&command, argv[i]);
     }
     if (command.truncated)
         return error_set(err, ERROR_CONFIG,

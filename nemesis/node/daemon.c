@@ -476,3 +476,11 @@ daemon_undo_restart(const struct fault_world *w, const json_t *record,
 {
     return daemon_restart(w, nodes, err);
 }
+
+int
+daemon_prove_outage(struct fault *f, enum fault_phase phase, enum proof *ret,
+                    struct error *err)
+{
+    return phase == FAULT_EFFECT ? daemon_prove_down(f, ret, err)
+                                 : daemon_prove_up(f, ret, err);
+}

@@ -74,6 +74,9 @@ int daemon_prove_down(struct fault *f, enum proof *ret, struct error *err);
  * hides the daemon, only what this one did to it is asked for.
  */
 int daemon_prove_up(struct fault *f, enum proof *ret, struct error *err);
+/* The first for the effect, the second for the heal. */
+int daemon_prove_outage(struct fault *f, enum fault_phase phase,
+                        enum proof *ret, struct error *err);
 
 /* Starts each service that does not run, on all nodes at once but in the order
  * of their roles; for undos. */

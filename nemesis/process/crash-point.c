@@ -136,14 +136,6 @@ crash_inject(struct fault *f, struct error *err)
     return wait.failed ? -1 : 0;
 }
 
-static int
-crash_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
-            struct error *err)
-{
-    return phase == FAULT_EFFECT ? daemon_prove_down(f, ret, err)
-                                 : daemon_prove_up(f, ret, err);
-}
-
 /* A daemon that still runs is told that it need not end any more. */
 static void
 crash_take_back(const struct fault_world *w, node_set nodes)
@@ -187,7 +179,7 @@ const struct fault_ops fault_crash_point_ops = {
     .setup = crash_setup,
     .available = crash_available,
     .inject = crash_inject,
-    .prove = crash_prove,
+    .prove = daemon_prove_outage,
     .heal = crash_heal,
     .undo = crash_undo,
 };

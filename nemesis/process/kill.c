@@ -28,14 +28,6 @@ kill_inject(struct fault *f, struct error *err)
 }
 
 static int
-kill_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
-           struct error *err)
-{
-    return phase == FAULT_EFFECT ? daemon_prove_down(f, ret, err)
-                                 : daemon_prove_up(f, ret, err);
-}
-
-static int
 kill_heal(struct fault *f, struct error *err)
 {
     return daemon_bring_back(f, f->targets, err);
@@ -53,7 +45,7 @@ const struct fault_ops fault_kill_ops = {
     .state_size = sizeof(struct daemon_fault),
     .available = daemon_available,
     .inject = kill_inject,
-    .prove = kill_prove,
+    .prove = daemon_prove_outage,
     .heal = kill_heal,
     .undo = daemon_undo_restart,
 };

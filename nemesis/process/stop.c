@@ -68,14 +68,6 @@ stop_inject(struct fault *f, struct error *err)
 }
 
 static int
-stop_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
-           struct error *err)
-{
-    return phase == FAULT_EFFECT ? daemon_prove_down(f, ret, err)
-                                 : daemon_prove_up(f, ret, err);
-}
-
-static int
 stop_heal(struct fault *f, struct error *err)
 {
     return daemon_bring_back(f, f->targets, err);
@@ -93,7 +85,7 @@ const struct fault_ops fault_stop_ops = {
     .setup = stop_setup,
     .available = daemon_available,
     .inject = stop_inject,
-    .prove = stop_prove,
+    .prove = daemon_prove_outage,
     .heal = stop_heal,
     .undo = daemon_undo_restart,
 };

@@ -8,6 +8,7 @@
 
 #include "base/file.h"
 #include "base/limits.h"
+#include "base/text/quote.h"
 #include "systems/compose/import.h"
 #include "systems/oci/oci.h"
 #include "systems/system.h"
@@ -151,7 +152,7 @@ import_health_wait(const json_t *check)
             json_is_array(test) ? json_array_get(test, i) : test);
 
         buf_puts(&text, " ");
-        remote_quote(&text, word == NULL ? "" : word);
+        text_shell(&text, word == NULL ? "" : word);
     }
     buf_puts(&text, "; do sleep 1; done");
     return import_literal(buf_text(&text));

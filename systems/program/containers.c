@@ -18,6 +18,7 @@
 #include "base/json-get.h"
 #include "base/log.h"
 #include "base/self.h"
+#include "base/text/quote.h"
 #include "systems/oci/enter.h"
 #include "systems/oci/oci.h"
 #include "systems/oci/source.h"
@@ -211,7 +212,7 @@ container_option(struct buf *out, const char *option, const char *fmt, ...)
         arena_out_of_memory(0);
     va_end(args);
     buf_printf(out, " \\\n    --%s ", option);
-    remote_quote(out, value);
+    text_shell(out, value);
 }
 
 /* A secret is passed by its name alone. */
@@ -257,7 +258,7 @@ container_write_script(const struct container *c, struct buf *out,
     buf_puts(out, "#!/bin/sh\n[ $# != 0 ] || set --");
     json_array_foreach (c->words, i, item) {
         buf_puts(out, " ");
-        remote_quote(out, json_is_string(item) ? json_string_value(item) : "");
+        text_shell(out, json_is_string(item) ? json_string_value(item) : "");
     }
     buf_puts(out,
              "\n[ ! -e " ENVIRONMENT_SECRETS_FILE

@@ -236,7 +236,7 @@ static void
 environment_export(struct buf *out, const char *name, const char *value)
 {
     buf_printf(out, "export %s=", name);
-    remote_quote(out, value);
+    text_shell(out, value);
     buf_puts(out, "\n");
 }
 

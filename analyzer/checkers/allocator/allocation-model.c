@@ -81,12 +81,6 @@ allocation_word(const struct calls *c, uint32_t call, uint32_t at)
     return call_list(c, call)[at];
 }
 
-static int64_t
-allocation_number(const struct calls *c, uint32_t call, uint32_t at)
-{
-    return model_get64(call_list(c, call) + at);
-}
-
 /* ---- the tables of a state ---- */
 
 static uint32_t
@@ -268,8 +262,8 @@ code_of_room(const struct calls *c, uint32_t call, const struct model_state *s)
                                       allocation_limit(c, PARAM_BUCKET)};
     struct rules_room used = {0};
     int64_t round = allocation_limit(c, PARAM_TTL) + 1;
-    int64_t deadline = model_get64(s->words + STATE_SLOT) +
-                       allocation_number(c, call, WORD_AMOUNT);
+    int64_t deadline =
+        model_get64(s->words + STATE_SLOT) + call_number(c, call, WORD_AMOUNT);
 
     if (!allocation_flag(c, ALLOCATION_WHOLE)) {
         return CODE_OK;
@@ -321,12 +315,11 @@ code_of_command(const struct calls *c, uint32_t call,
         return CODE_RESERVATION_NOT_FOUND;
     }
     lease = s->words + at;
-    return rules_command((enum function)c->function[call],
-                         (enum state)lease[LEASE_STATE],
-                         c->lists[lease[LEASE_CALL] + 1 + WORD_HOLDER] ==
-                             allocation_word(c, call, WORD_HOLDER),
-                         model_get64(lease + LEASE_EPOCH) ==
-                             allocation_number(c, call, WORD_AMOUNT));
+    return rules_command(
+        (enum function)c->function[call], (enum state)lease[LEASE_STATE],
+        c->lists[lease[LEASE_CALL] + 1 + WORD_HOLDER] ==
+            allocation_word(c, call, WORD_HOLDER),
+        model_get64(lease + LEASE_EPOCH) == call_number(c, call, WORD_AMOUNT));
 }
 
 bool
@@ -347,8 +340,8 @@ do_reserve(const struct calls *c, uint32_t call, struct model_state *s,
            int64_t *ret_deadline)
 {
     uint32_t number = allocation_word(c, call, WORD_MAKES), at;
-    int64_t deadline = model_get64(s->words + STATE_SLOT) +
-                       allocation_number(c, call, WORD_AMOUNT);
+    int64_t deadline =
+        model_get64(s->words + STATE_SLOT) + call_number(c, call, WORD_AMOUNT);
     uint32_t lease[LEASE_WORDS] = {number, c->list[call], STATE_RESERVED};
 
     if (number == ALLOCATION_NONE || state_lease(s, number, &at)) {
@@ -407,17 +400,16 @@ result_is_told(const struct calls *c, uint32_t call, const struct result *r)
     uint32_t lease = allocation_word(c, call, WORD_TOLD);
 
     if (c->result[call] != r->code ||
-        !told_number(allocation_number(c, call, WORD_SLOT), r->slot)) {
+        !told_number(call_number(c, call, WORD_SLOT), r->slot)) {
         return false;
     }
     if (r->code != CODE_OK || function == FUNCTION_CREATE_RESOURCE) {
         return true;
     }
     return (lease == ALLOCATION_NONE || lease == r->lease) &&
-           told_number(allocation_number(c, call, WORD_EPOCH), r->epoch) &&
+           told_number(call_number(c, call, WORD_EPOCH), r->epoch) &&
            (function > FUNCTION_RESERVE_BUNDLE ||
-            told_number(allocation_number(c, call, WORD_DEADLINE),
-                        r->deadline));
+            told_number(call_number(c, call, WORD_DEADLINE), r->deadline));
 }
 
 static void
@@ -566,8 +558,8 @@ static bool
 step_tick(const struct calls *c, uint32_t call, struct model_state *s)
 {
     int64_t now = model_get64(s->words + STATE_SLOT);
-    int64_t to = allocation_number(c, call, WORD_AMOUNT);
-    int64_t told = allocation_number(c, call, WORD_SLOT);
+    int64_t to = call_number(c, call, WORD_AMOUNT);
+    int64_t told = call_number(c, call, WORD_SLOT);
 
     if (c->complete[call] == CALL_OPEN && to <= now) {
         return false;
@@ -609,7 +601,7 @@ step_expiry(const struct calls *c, uint32_t call, struct model_state *s)
         return false;
     }
     if (c->function[call] == ALLOCATION_ROW &&
-        (allocation_number(c, call, WORD_ROW_DEADLINE) != deadline ||
+        (call_number(c, call, WORD_ROW_DEADLINE) != deadline ||
          !same_members(c, call, WORD_ROW_MEMBERS, lease))) {
         return false;
     }
@@ -706,7 +698,7 @@ allocation_apply(const struct calls *c, uint32_t call, struct model_state *s)
         return step_expiry(c, call, s);
     case FUNCTION_GET_RESOURCE:
     case FUNCTION_GET_LEASE:
-        return told_number(allocation_number(c, call, WORD_SLOT),
+        return told_number(call_number(c, call, WORD_SLOT),
                            model_get64(s->words + STATE_SLOT)) &&
                (c->function[call] == FUNCTION_GET_LEASE
                     ? step_get_lease(c, call, s)

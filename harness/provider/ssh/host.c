@@ -15,6 +15,7 @@
 
 #include "base/file.h"
 #include "base/process.h"
+#include "base/text/quote.h"
 #include "harness/provider/ssh/host.h"
 #include "vm-images/architecture.h"
 #include "vm-images/host-wire.h"
@@ -109,7 +110,7 @@ static void
 ssh_set(struct buf *script, const char *name, const char *value)
 {
     buf_printf(script, "%s=", name);
-    remote_quote(script, value);
+    text_shell(script, value);
     buf_puts(script, "\n");
 }
 
@@ -163,9 +164,9 @@ ssh_words(struct arena *a, const struct ssh_hosts *h, unsigned node,
         words[n++] =
             arena_printf(a, "-oUserKnownHostsFile=\"%s\"", s->known_hosts);
     buf_puts(&command, "exec sh -c ");
-    remote_quote(&command, ssh_as_root);
+    text_shell(&command, ssh_as_root);
     buf_puts(&command, " ordeal /bin/sh -c ");
-    remote_quote(&command, buf_text(script));
+    text_shell(&command, buf_text(script));
     words[n++] = "--";
     words[n++] = s->hosts[node];
     words[n++] = arena_strdup(a, buf_text(&command));
@@ -243,7 +244,7 @@ ssh_host_command(struct arena *a, const struct ssh_hosts *h, unsigned node,
     ssh_begin(&script, h);
     script.max = 4 * SSH_TEXT_MAX;
     buf_printf(&script, "own; exec \"$d/ordeal-host\" %s ", verb);
-    remote_quote(&script, argument);
+    text_shell(&script, argument);
     return ssh_words(a, h, node, &script, terminal);
 }
 
