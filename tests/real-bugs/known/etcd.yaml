@@ -7,3 +7,6 @@
   link: https://github.com/etcd-io/etcd/issues/18089
 - signature: "linearizable: lease*"
   link: https://github.com/etcd-io/etcd/issues/12528
+- signature: stale_read
+  faults: [net-drop]
+  link: https://github.com/etcd-io/etcd/issues/20418
