@@ -15,6 +15,7 @@
 struct history_filter {
     const char *operation; /* the id's last hex digits, ".." in front or not */
     const char *node, *function;
+    const char *key; /* of an invocation, and so of its completion */
     bool process_set;
     uint32_t process;
     unsigned kinds; /* 1 << enum event_kind; 0: all */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Both commands are one pass over the reader: cat prints as it goes and needs
- * no memory; stat keeps a small table per function and, to say which
- * ambiguities were resolved, 24 bytes per operation.
+ * Both commands are one pass over the reader: cat prints as it goes and keeps
+ * the key of each open attempt; stat keeps a small table per function and, to
+ * say which ambiguities were resolved, 24 bytes per operation.
  *
  * Damage, a full pipe or a broken line ends the pass with an error after what
  * was good has been printed.  A history without a seal is said to be one.
@@ -19,6 +19,7 @@
 #include "base/arena.h"
 #include "base/array.h"
 #include "base/buf.h"
+#include "base/json-get.h"
 #include "base/map.h"
 #include "base/print.h"
 #include "base/value-text.h"
@@ -88,8 +89,11 @@ filter_operation(const char *digits, struct id128 id)
 
 static bool
 filter_passes(const struct history_filter *f, const struct event *e,
-              int64_t since_ns)
+              int64_t since_ns, const json_t *key)
 {
+    if (f->key != NULL && !json_get_is(key, "text", f->key) &&
+        !json_get_is(key, "key", f->key))
+        return false;
     if (f->kinds != 0 && !(f->kinds & 1u << e->kind))
         return false;
     if (f->function != NULL && strcmp(f->function, e->function) != 0)
@@ -106,8 +110,36 @@ filter_passes(const struct history_filter *f, const struct event *e,
 
 /* ---- cat ---- */
 
+/* Returns {"key", "text"} of the event's attempt, or NULL. 'open' has those of
+ * the attempts that are not complete, by process. */
+static json_t *
+cat_key(json_t *open, const struct event *e, struct buf *scratch)
+{
+    const struct value *value = fields_get(&e->fields, "key");
+    json_t *key;
+    char process[16];
+
+    if (e->kind == EVENT_NOTE || e->kind == EVENT_FAULT)
+        return NULL;
+    snprintf(process, sizeof(process), "%" PRIu32, e->process);
+    key = json_incref(json_object_get(open, process));
+    json_object_del(open, process);
+    if (e->kind != EVENT_INVOKE)
+        return key;
+    json_decref(key);
+    if (value == NULL)
+        return NULL;
+    buf_reset(scratch);
+    value_text(scratch, value);
+    key = json_pack("{s:o, s:s}", "key", value_to_json(value), "text",
+                    buf_text(scratch));
+    json_object_set(open, process, key);
+    return key;
+}
+
 static void
-line_event(struct buf *line, const struct event *e, int64_t since_ns)
+line_event(struct buf *line, const struct event *e, int64_t since_ns,
+           const json_t *key)
 {
     bool negative = since_ns < 0;
     uint64_t us = (negative ? -(uint64_t)since_ns : (uint64_t)since_ns) /
@@ -132,6 +164,8 @@ line_event(struct buf *line, const struct event *e, int64_t since_ns)
     if (e->position.known)
         buf_printf(line, " @%" PRIu64 "/%" PRIu64, e->position.term,
                    e->position.index);
+    if (key != NULL && fields_get(&e->fields, "key") == NULL)
+        buf_printf(line, " key=%s", json_get_text(key, "text"));
     for (size_t i = 0; i < e->fields.count; i++) {
         buf_printf(line, " %s=", e->fields.items[i].key);
         value_text(line, &e->fields.items[i].value);
@@ -145,8 +179,8 @@ line_event(struct buf *line, const struct event *e, int64_t since_ns)
 
 /* Numbers stand in front when a place is shown: witnesses name them. */
 static int
-cat_put(FILE *out, const struct event *e, int64_t since_ns, bool json,
-        const struct history_filter *filter, struct buf *line,
+cat_put(FILE *out, const struct event *e, int64_t since_ns, const json_t *key,
+        bool json, const struct history_filter *filter, struct buf *line,
         struct error *err)
 {
     bool place = filter->event_set;
@@ -155,6 +189,7 @@ cat_put(FILE *out, const struct event *e, int64_t since_ns, bool json,
     if (json) {
         json_t *object = event_to_json(e);
 
+        json_object_set(object, "key", json_object_get(key, "key"));
         status = json_dumpf(object, out, JSON_COMPACT);
         json_decref(object);
     } else {
@@ -162,7 +197,7 @@ cat_put(FILE *out, const struct event *e, int64_t since_ns, bool json,
         if (place)
             buf_printf(line, "%c %8" PRIu64 " ",
                        e->index == filter->event ? '>' : ' ', e->index);
-        line_event(line, e, since_ns);
+        line_event(line, e, since_ns, key);
         status = fputs(buf_text(line), out);
     }
     return status < 0 || putc('\n', out) == EOF ? print_finish(out, err) : 0;
@@ -189,21 +224,24 @@ cat_events(FILE *out, struct history_reader *r, bool json,
            const struct history_filter *filter, struct buf *line,
            struct error *err)
 {
+    json_auto_t *open = json_object();
     struct event e;
     int64_t zero_ns = 0;
     uint64_t printed = 0;
     int status;
 
     while ((status = history_next(r, &e, err)) > 0) {
+        json_auto_t *key = cat_key(open, &e, line);
+
         if (e.index == 0)
             zero_ns = cat_zero(r, &e);
         if (filter->event_set && e.index > filter->event + HISTORY_AROUND)
             return 1;
         if ((filter->event_set && e.index + HISTORY_AROUND < filter->event) ||
-            !filter_passes(filter, &e, cat_since(&e, zero_ns)))
+            !filter_passes(filter, &e, cat_since(&e, zero_ns), key))
             continue;
-        if (cat_put(out, &e, cat_since(&e, zero_ns), json, filter, line, err) <
-            0)
+        if (cat_put(out, &e, cat_since(&e, zero_ns), key, json, filter, line,
+                    err) < 0)
             return -1;
         if (++printed == filter->limit)
             return 1;

@@ -13,7 +13,7 @@
 #include "harness/cli/commands.h"
 
 struct history_command {
-    const char *operation, *node, *function, *kind, *to, *as, *format;
+    const char *operation, *node, *function, *key, *kind, *to, *as, *format;
     const char *ignore[2];
     uint64_t process, limit, event;
     int64_t from_ns, to_ns, at_ns;
@@ -28,6 +28,7 @@ history_run_cat(const struct command *self, const struct history_command *c,
         .operation = c->operation,
         .node = c->node,
         .function = c->function,
+        .key = c->key,
         .process_set = c->process != UINT64_MAX,
         .process = (uint32_t)c->process,
         .from_set = c->from_ns >= 0,
@@ -88,6 +89,8 @@ history_main(const struct command *self, int argc, char **argv)
          "cat: invoke, ok, fail, unknown, fault, note"},
         {"function", 'f', OPTION_STRING, &c.function, "NAME",
          "cat: only this function"},
+        {"key", 0, OPTION_STRING, &c.key, "KEY",
+         "cat: only operations on this key"},
         {"from", 0, OPTION_DURATION, &c.from_ns, "DURATION",
          "cat: from this time on"},
         {"until", 0, OPTION_DURATION, &c.to_ns, "DURATION",

@@ -367,6 +367,36 @@ test_cat_filters(void)
     teardown(&f);
 }
 
+/* A completion has the key of its invocation, and of no earlier one. */
+static void
+test_cat_keys(void)
+{
+    static const char history[] =
+        FIRST "{\"time\":1,\"type\":\"invoke\",\"process\":0,\"f\":\"read\","
+              "\"fields\":{\"key\":7}}\n"
+              "{\"time\":2,\"type\":\"invoke\",\"process\":1,\"f\":\"read\","
+              "\"fields\":{\"key\":\"a b\"}}\n"
+              "{\"time\":3,\"type\":\"ok\",\"process\":0,\"f\":\"read\","
+              "\"fields\":{\"value\":5}}\n"
+              "{\"time\":4,\"type\":\"fail\",\"process\":1,\"f\":\"read\"}\n"
+              "{\"time\":5,\"type\":\"invoke\",\"process\":0,\"f\":\"drain\"}\n"
+              "{\"time\":6,\"type\":\"ok\",\"process\":0,\"f\":\"drain\"}\n";
+    struct fixture f;
+    CLEANUP_FREE char *text = NULL, *json = NULL;
+
+    setup(&f);
+    put_text(f.text, history);
+    CHECK_INT(count_of(&f, &(struct history_filter){.key = "7"}), 2);
+    CHECK_INT(count_of(&f, &(struct history_filter){.key = "a b"}), 2);
+    CHECK_INT(count_of(&f, &(struct history_filter){.key = "5"}), 0);
+    text = cat_of(&f, false, &(struct history_filter){.kinds = 1u << EVENT_OK});
+    CHECK(strstr(text, " key=7 value=5\n") != NULL);
+    CHECK(strstr(text, "drain\n") != NULL);
+    json = cat_of(&f, true, &(struct history_filter){.key = "7"});
+    CHECK(strstr(json, "\"fields\":{\"value\":5},\"key\":7}") != NULL);
+    teardown(&f);
+}
+
 /* Around a place; times count from the run's begin where the history knows it.
  */
 static void
@@ -525,6 +555,7 @@ main(void)
     RUN(test_broken_lines_are_named);
     RUN(test_cat_lines);
     RUN(test_cat_filters);
+    RUN(test_cat_keys);
     RUN(test_cat_places);
     RUN(test_stat);
     RUN(test_stat_without_memory);
