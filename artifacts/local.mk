@@ -16,13 +16,14 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/junit.c \
 	%D%/manifest.c %D%/manifest.h \
 	%D%/page/cycle.c \
+	%D%/page/excerpt.c \
 	%D%/page/ladder.c \
 	%D%/page/logs.c \
 	%D%/page/page.c %D%/page/page.h \
-	%D%/page/picture.c \
 	%D%/page/plots.c \
 	%D%/page/recall.c %D%/page/recall.h \
 	%D%/page/service.c \
+	%D%/page/timeline.c %D%/page/timeline.h \
 	%D%/page/violation.c \
 	%D%/report.c %D%/report.h \
 	%D%/repro.c \
@@ -38,13 +39,15 @@ libordeal_artifacts_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) \
 ORDEAL_ARTIFACTS_LIBS = libordeal-artifacts.a $(ORDEAL_ANALYZER_LIBS)
 
 # What the report's page brings along, as strings.
-PAGE_PARTS = %D%/page/page.css %D%/page/page.js %D%/page/uPlot.iife.js \
-	%D%/page/uPlot.min.css
+PAGE_PARTS = %D%/page/page.css %D%/page/page.js %D%/page/timeline.js \
+	%D%/page/cycle.js %D%/page/uPlot.iife.js %D%/page/uPlot.min.css
 %D%/page/parts.h: $(PAGE_PARTS) %D%/page/embed.sh
 	$(AM_V_GEN)$(MKDIR_P) %D%/page && \
 	$(SHELL) $(srcdir)/%D%/page/embed.sh \
+		cycle_js=$(srcdir)/%D%/page/cycle.js \
 		page_css=$(srcdir)/%D%/page/page.css \
 		page_js=$(srcdir)/%D%/page/page.js \
+		timeline_js=$(srcdir)/%D%/page/timeline.js \
 		uplot_css=$(srcdir)/%D%/page/uPlot.min.css \
 		uplot_js=$(srcdir)/%D%/page/uPlot.iife.js >$@.new && mv $@.new $@
 %D%/page/libordeal_artifacts_a-page.$(OBJEXT): %D%/page/parts.h

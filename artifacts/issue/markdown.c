@@ -10,6 +10,7 @@
 #include "artifacts/bundle.h"
 #include "artifacts/faults.h"
 #include "artifacts/issue/issue.h"
+#include "artifacts/page/page.h"
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/text/quote.h"
@@ -234,6 +235,9 @@ markdown_event(const struct event *e, int64_t zero_ns, struct buf *out)
     markdown_put(out, " ", e->function, " | ");
     markdown_put(out, "", e->node == NULL ? "" : e->node, " | ");
     markdown_put(out, "", json_object_size(fields) > 0 && text ? text : "", "");
+    if (e->position.known)
+        buf_printf(out, " at position %" PRIu64 "/%" PRIu64, e->position.term,
+                   e->position.index);
     markdown_put(out, " ", e->error == NULL ? "" : e->error, " | ");
     markdown_put(out, "", fields_text(&e->fields, "request"), " |\n");
 }
@@ -286,6 +290,7 @@ static void
 markdown_observed(const struct issue *issue, const json_t *checker,
                   struct buf *out)
 {
+    CLEANUP(buf_release) struct buf lines = {.max = REPORT_TEXT_BYTES_MAX};
     json_t *reason;
     size_t i;
 
@@ -297,8 +302,12 @@ markdown_observed(const struct issue *issue, const json_t *checker,
         buf_puts(out, "\nFrom the log:\n\n");
     report_quote(checker, "    ", out);
     markdown_witness(issue, json_get_path(checker, "witness", "events"), out);
-    buf_puts(out,
-             "\n`bundle/report.html` in the archive has plots and logs.\n");
+    page_excerpt(issue->bundle, issue->manifest, &lines);
+    if (lines.len > 0)
+        buf_puts(out, "\nAll nodes up to the violation (`>`):\n\n");
+    for (char *rest = lines.data; rest != NULL && *rest != '\0';)
+        buf_printf(out, "    %s\n", strsep(&rest, "\n"));
+    buf_puts(out, "\n`bundle/report.html` in the archive has the timeline.\n");
 }
 
 static bool

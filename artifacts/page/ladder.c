@@ -59,8 +59,7 @@ ladder_picked(const struct ladder_pick *pick, uint64_t event)
                    compare_u32) != NULL;
 }
 
-/* "resource 3, holder 6": the fields as a person reads them. */
-static const char *
+const char *
 ladder_fields(struct arena *a, const struct event *e)
 {
     struct buf text;
@@ -80,6 +79,14 @@ ladder_fields(struct arena *a, const struct event *e)
         arena_printf(a, "%s%s", buf_text(&text), text.truncated ? " ..." : "");
     buf_release(&text);
     return ret;
+}
+
+const char *
+ladder_position(struct arena *a, const struct event *e)
+{
+    return e->position.known ? arena_printf(a, " @%" PRIu64 "/%" PRIu64,
+                                            e->position.term, e->position.index)
+                             : "";
 }
 
 static struct ladder_operation *
@@ -139,6 +146,7 @@ ladder_invoke(struct ladder_pick *pick, const struct event *e,
         .node = arena_strdup(&l->arena, e->node == NULL ? "" : e->node),
         .error = "",
         .answer = "",
+        .position = "",
         .outcome = (enum recall_outcome)a.outcome,
     };
 }
@@ -155,6 +163,7 @@ ladder_complete(struct ladder *l, const struct event *e)
             a->error =
                 arena_strdup(&l->arena, e->error == NULL ? "" : e->error);
             a->answer = ladder_fields(&l->arena, e);
+            a->position = ladder_position(&l->arena, e);
         }
 }
 

@@ -13,12 +13,12 @@
 
 #include "analyzer/table/outline.h"
 #include "artifacts/diagnosis/diagnosis.h"
-#include "artifacts/faults.h"
-#include "artifacts/page/page.h"
+#include "artifacts/page/timeline.h"
 #include "base/file.h"
 #include "base/text/quote.h"
+#include "base/text/redact.h"
 
-/* Made from page.css, page.js and uPlot's files by the build. */
+/* Made from page.css, the scripts and uPlot's files by the build. */
 #include "artifacts/page/parts.h"
 #include "artifacts/suspects.h"
 #include "base/json-get.h"
@@ -34,16 +34,53 @@ page_time(struct buf *out, int64_t time_ns)
     buf_printf(out, "%.3f s", (double)time_ns / 1e9);
 }
 
+void
+page_put(struct page *p, const char *before, const char *text,
+         const char *after)
+{
+    buf_puts(p->out, before);
+    text_xml(p->out, text);
+    buf_puts(p->out, after);
+}
+
+void
+page_put_pre(struct page *p, const char *text)
+{
+    page_put(p, "<pre tabindex=\"0\">", text, "</pre>\n");
+}
+
+void
+page_put_json(struct buf *out, json_t *json)
+{
+    CLEANUP_FREE char *text =
+        json_dumps(json, JSON_COMPACT | JSON_ENSURE_ASCII | JSON_ENCODE_ANY);
+
+    for (const char *p = text == NULL ? "null" : text; *p != '\0'; p++)
+        if (*p == '<')
+            buf_puts(out, "\\u003c");
+        else
+            buf_append(out, p, 1);
+    json_decref(json);
+}
+
+json_t *
+page_string(const char *text)
+{
+    CLEANUP(buf_release) struct buf plain = {.max = 4 * PAGE_WORDS_MAX};
+    CLEANUP_FREE char *copy = xstrdup(text);
+
+    redact(copy, strlen(copy));
+    text_plain(&plain, copy, PAGE_WORDS_MAX);
+    return json_string(buf_text(&plain));
+}
+
 static void
 put_row(struct page *p, const char *name, const char *value)
 {
     if (value == NULL || *value == '\0')
         return;
-    buf_puts(p->out, "<dt>");
-    text_xml(p->out, name);
-    buf_puts(p->out, "</dt><dd>");
-    text_xml(p->out, value);
-    buf_puts(p->out, "</dd>\n");
+    page_put(p, "<dt>", name, "");
+    page_put(p, "</dt><dd>", value, "</dd>\n");
 }
 
 /* ---- sections ---- */
@@ -76,13 +113,13 @@ put_head(struct page *p, const char *script)
     buf_puts(p->out, "<!DOCTYPE html>\n<html lang=\"en\"><head><meta "
                      "charset=\"utf-8\">\n");
     put_policy(p, script);
-    buf_puts(p->out, "<meta name=\"viewport\" "
-                     "content=\"width=device-width,initial-scale=1\">\n"
-                     "<title>");
-    text_xml(p->out, status);
-    buf_puts(p->out, ": ");
-    text_xml(p->out, json_get_string_or(p->manifest, "scenario", "?"));
-    buf_puts(p->out, "</title>\n<style>\n");
+    page_put(p,
+             "<meta name=\"viewport\" "
+             "content=\"width=device-width,initial-scale=1\">\n"
+             "<title>",
+             status, "");
+    page_put(p, ": ", json_get_string_or(p->manifest, "scenario", "?"),
+             "</title>\n<style>\n");
     buf_puts(p->out, part_uplot_css);
     buf_puts(p->out, part_page_css);
     buf_puts(p->out, "</style></head><body><main>\n");
@@ -104,24 +141,18 @@ put_verdict(struct page *p)
     const json_t *reason;
     size_t i;
 
-    buf_puts(p->out, "<header><h1 id=\"verdict\"><span class=\"badge ");
-    text_xml(p->out, status);
+    page_put(p, "<header><h1 id=\"verdict\"><span class=\"badge ", status, "");
     buf_printf(p->out, "\"><span aria-hidden=\"true\">%s</span> ",
                status_sign(status));
     text_xml(p->out, status);
-    buf_puts(p->out, "</span> ");
-    text_xml(p->out, json_get_text(p->diagnosis, "headline"));
-    buf_puts(p->out, "</h1>\n<p class=\"dim\">");
-    text_xml(p->out, json_get_string_or(m, "scenario", "?"));
-    buf_puts(p->out, " \xc2\xb7 ");
-    text_xml(p->out, json_get_string_or(m, "system", "?"));
-    if (json_get_string(m, "bug") != NULL) {
-        buf_puts(p->out, " with the planted bug ");
-        text_xml(p->out, json_get_text(m, "bug"));
-    }
-    buf_puts(p->out, " \xc2\xb7 run ");
-    text_xml(p->out, json_get_string_or(m, "run", "?"));
-    buf_puts(p->out, "</p></header>\n");
+    page_put(p, "</span> ", json_get_text(p->diagnosis, "headline"), "");
+    page_put(p, "</h1>\n<p class=\"dim\">",
+             json_get_string_or(m, "scenario", "?"), "");
+    page_put(p, " \xc2\xb7 ", json_get_string_or(m, "system", "?"), "");
+    if (json_get_string(m, "bug") != NULL)
+        page_put(p, " with the planted bug ", json_get_text(m, "bug"), "");
+    page_put(p, " \xc2\xb7 run ", json_get_string_or(m, "run", "?"),
+             "</p></header>\n");
     if (json_get_is(m, "status", "passed"))
         buf_puts(p->out, "<p>Every checker is satisfied, every heal is proven, "
                          "and the evidence is enough.</p>\n");
@@ -129,11 +160,9 @@ put_verdict(struct page *p)
     json_array_foreach ((json_t *)reasons, i, reason) {
         if (json_get_is(reason, "status", "violation"))
             continue;
-        buf_puts(p->out, "<p><strong>");
-        text_xml(p->out, json_get_string_or(reason, "status", "?"));
-        buf_puts(p->out, "</strong> ");
-        text_xml(p->out, json_get_text(reason, "text"));
-        buf_puts(p->out, "</p>\n");
+        page_put(p, "<p><strong>", json_get_string_or(reason, "status", "?"),
+                 "");
+        page_put(p, "</strong> ", json_get_text(reason, "text"), "</p>\n");
     }
 }
 
@@ -147,84 +176,20 @@ put_over_time(struct page *p)
         p->out,
         "<h2 id=\"time\">Over time</h2>\n<div id=\"plots\"><noscript><p>The "
         "plots need JavaScript.</p></noscript></div>\n");
-    if (p->recall->problem[0] != '\0') {
-        buf_puts(p->out, "<p><strong>The history could not be read to its "
-                         "end:</strong> ");
-        text_xml(p->out, p->recall->problem);
-        buf_puts(p->out, "</p>\n");
-    }
+    if (p->recall->problem[0] != '\0')
+        page_put(p,
+                 "<p><strong>The history could not be read to its "
+                 "end:</strong> ",
+                 p->recall->problem, "</p>\n");
     buf_puts(p->out, "<h2 id=\"service\">Service</h2>\n");
     page_service(p);
     json_array_foreach (json_get_path(p->analysis, "evidence", "errors"), i,
                         item) {
-        buf_puts(p->out,
-                 i == 0 ? "<p id=\"errors\">Most frequent errors: " : ", ");
-        text_xml(p->out, json_get_text(item, "error"));
+        page_put(p, i == 0 ? "<p id=\"errors\">Most frequent errors: " : ", ",
+                 json_get_text(item, "error"), "");
         buf_printf(p->out, " (%" PRId64 ")", json_get_int(item, "count"));
     }
     buf_puts(p->out, i > 0 ? ".</p>\n" : "");
-}
-
-static void
-put_fault_row(struct page *p, const json_t *fault)
-{
-    CLEANUP_FREE char *place = faults_place(fault);
-    const json_t *nodes = json_object_get(fault, "nodes"), *node;
-    static const char *const times[] = {"injected_ns", "healed_ns"};
-    size_t i;
-
-    buf_printf(p->out, "<tr><td class=\"n\">%" JSON_INTEGER_FORMAT "</td><td>",
-               (long long)json_get_int(fault, "id"));
-    text_xml(p->out, json_get_string_or(fault, "fault", "?"));
-    buf_puts(p->out, "</td><td>");
-    json_array_foreach ((json_t *)nodes, i, node) {
-        buf_puts(p->out, i > 0 ? " " : "");
-        text_xml(p->out, json_is_string(node) ? json_string_value(node) : "?");
-    }
-    text_xml(p->out, place);
-    buf_puts(p->out,
-             json_get_bool(fault, "primary") ? " (primary)</td>" : "</td>");
-    for (i = 0; i < ARRAY_LEN(times); i++) {
-        const json_t *time = json_object_get(fault, times[i]);
-
-        buf_puts(p->out, "<td class=\"n\">");
-        if (json_is_integer(time))
-            page_time(p->out, json_integer_value(time));
-        buf_puts(p->out, "</td>");
-    }
-    buf_puts(p->out, "<td>");
-    text_xml(p->out, json_get_string_or(fault, "effect", "not proven"));
-    buf_puts(p->out, "</td><td>");
-    text_xml(p->out, json_get_string_or(fault, "heal", "not proven"));
-    buf_puts(p->out, "</td></tr>\n");
-}
-
-#define PAGE_FAULTS_SHOWN_MAX 500u
-
-static void
-put_faults(struct page *p)
-{
-    const json_t *faults = json_object_get(p->manifest, "faults"), *fault;
-    size_t i;
-
-    if (json_array_size(faults) == 0)
-        return;
-    buf_puts(p->out,
-             "<h2 id=\"faults\">Faults</h2>\n<div class=\"scroll\" "
-             "tabindex=\"0\" role=\"region\" aria-label=\"faults\"><table>"
-             "<thead><tr><th>number</th><th>fault</th><th>nodes</th><th>"
-             "injected</th><th>healed</th><th>effect</th><th>heal</th></tr>"
-             "</thead><tbody>\n");
-    json_array_foreach ((json_t *)faults, i, fault) {
-        if (i < PAGE_FAULTS_SHOWN_MAX)
-            put_fault_row(p, fault);
-    }
-    buf_puts(p->out, "</tbody></table></div>\n");
-    if (i > PAGE_FAULTS_SHOWN_MAX)
-        buf_printf(p->out,
-                   "<p class=\"dim\">The first %u of %zu; all stand in "
-                   "faults.jsonl.</p>\n",
-                   PAGE_FAULTS_SHOWN_MAX, i);
 }
 
 static void
@@ -240,8 +205,7 @@ put_evidence(struct page *p)
              "<th>what</th><th>is</th><th>needed</th><th>enough</th></tr>"
              "</thead><tbody>\n");
     json_array_foreach ((json_t *)all, i, item) {
-        buf_puts(p->out, "<tr><td>");
-        text_xml(p->out, json_get_string_or(item, "name", "?"));
+        page_put(p, "<tr><td>", json_get_string_or(item, "name", "?"), "");
         buf_printf(p->out,
                    "</td><td class=\"n\">%" JSON_INTEGER_FORMAT
                    "</td><td class=\"n\">%" JSON_INTEGER_FORMAT
@@ -275,15 +239,16 @@ put_checkers(struct page *p)
                      "<th>checker</th><th>verdict</th><th>reason</th></tr>"
                      "</thead><tbody>\n");
     json_array_foreach ((json_t *)all, i, checker) {
-        buf_puts(p->out, "<tr><td class=\"n\">");
-        text_xml(p->out, json_get_string_or(checker, "checker", "?"));
+        page_put(p, "<tr><td class=\"n\">",
+                 json_get_string_or(checker, "checker", "?"), "");
         buf_printf(p->out, "</td><td class=\"n\">%s</td><td>",
                    verdict_words(checker));
-        text_xml(p->out, json_get_string_or(
-                             checker, "reason",
-                             json_get_text(json_object_get(checker, "witness"),
-                                           "text")));
-        buf_puts(p->out, "</td></tr>\n");
+        page_put(
+            p, "",
+            json_get_string_or(
+                checker, "reason",
+                json_get_text(json_object_get(checker, "witness"), "text")),
+            "</td></tr>\n");
     }
     buf_puts(p->out, "</tbody></table>\n");
 }
@@ -301,16 +266,13 @@ put_claims(struct page *p)
                      "claim</th><th>in this run</th><th>why</th></tr></thead>"
                      "<tbody>\n");
     json_array_foreach ((json_t *)all, i, claim) {
-        buf_puts(p->out, "<tr><td>");
-        text_xml(p->out, json_get_string_or(claim, "claim", "?"));
+        page_put(p, "<tr><td>", json_get_string_or(claim, "claim", "?"), "");
         buf_printf(p->out, "</td><td class=\"n\">%s ",
                    json_get_is(claim, "shown", "held")       ? "\xe2\x9c\x93"
                    : json_get_is(claim, "shown", "violated") ? "\xe2\x9c\x97"
                                                              : "?");
         text_xml(p->out, json_get_string_or(claim, "shown", "?"));
-        buf_puts(p->out, "</td><td>");
-        text_xml(p->out, json_get_text(claim, "text"));
-        buf_puts(p->out, "</td></tr>\n");
+        page_put(p, "</td><td>", json_get_text(claim, "text"), "</td></tr>\n");
     }
     buf_puts(p->out, "</tbody></table>\n<p class=\"dim\">One run proves no "
                      "claim: a gate weighs all that are needed.</p>\n");
@@ -321,12 +283,9 @@ put_claims(struct page *p)
 static void
 gap_item(struct page *p, const char *what, const char *why)
 {
-    buf_puts(p->out, "<li>");
-    text_xml(p->out, what);
-    if (*why != '\0') {
-        buf_puts(p->out, ": ");
-        text_xml(p->out, why);
-    }
+    page_put(p, "<li>", what, "");
+    if (*why != '\0')
+        page_put(p, ": ", why, "");
     buf_puts(p->out, "</li>\n");
 }
 
@@ -412,9 +371,8 @@ put_environment(struct page *p)
     buf_puts(p->out, "</dl>\n");
     json_array_foreach (json_object_get(m, "notes"), i, note) {
         buf_puts(p->out, i == 0 ? "<h3>Notes</h3>\n" : "");
-        buf_puts(p->out, "<p>");
-        text_xml(p->out, json_is_string(note) ? json_string_value(note) : "?");
-        buf_puts(p->out, "</p>\n");
+        page_put(p, "<p>", json_is_string(note) ? json_string_value(note) : "?",
+                 "</p>\n");
     }
 }
 
@@ -442,10 +400,9 @@ put_again(struct page *p)
             text_shell(&line, text);
     }
     buf_puts(p->out, "<h2 id=\"again\">To run it again</h2>\n<p><code>repro.sh"
-                     "</code> in this directory, or</p>\n<pre "
-                     "tabindex=\"0\">");
-    text_xml(p->out, buf_text(&line));
-    buf_puts(p->out, "</pre>\n<p class=\"dim\">The seed fixes the faults and "
+                     "</code> in this directory, or</p>\n");
+    page_put_pre(p, buf_text(&line));
+    buf_puts(p->out, "<p class=\"dim\">The seed fixes the faults and "
                      "what clients ask, not how the machines share their "
                      "time: a rare violation may need several runs. "
                      "<code>repro.sh --repeat 20</code> says how often it "
@@ -469,35 +426,73 @@ page_zero(const struct page *p, const struct table *t)
                                : t->first_ns - json_get_int(phase, "start_ns");
 }
 
+static void
+page_init(struct page *p, const char *dir, const json_t *manifest)
+{
+    CLEANUP_FREE char *analysis = xasprintf("%s/analysis.json", dir);
+    struct error problem = {0};
+    struct table *table;
+
+    *p = (struct page){
+        .dir = dir,
+        .history = xasprintf("%s/" HISTORY_FILE_NAME, dir),
+        .manifest = manifest,
+        .analysis = json_load_file(analysis, 0, NULL),
+        .diagnosis = json_incref(json_object_get(manifest, "diagnosis")),
+        .findings = json_array(),
+    };
+    table = outline_read(p->history, false, &problem);
+    p->zero_ns = page_zero(p, table);
+    if (p->diagnosis == NULL) /* the bundle of an earlier release */
+        p->diagnosis = diagnosis_new(
+            p->history, p->zero_ns, json_object_get(manifest, "checkers"),
+            p->analysis, json_object_get(manifest, "faults"));
+    p->recall = recall_from(table, &problem, p->zero_ns);
+    page_find_lead(p);
+}
+
+static void
+page_release(struct page *p)
+{
+    ladder_free_p(&p->lead.ladder);
+    recall_free(p->recall);
+    json_decref(p->findings);
+    json_decref(p->diagnosis);
+    json_decref(p->analysis);
+    free(p->history);
+}
+
+void
+page_excerpt(const char *dir, const json_t *manifest, struct buf *out)
+{
+    CLEANUP(page_release) struct page p;
+    CLEANUP(timeline_release) struct timeline timeline;
+
+    page_init(&p, dir, manifest);
+    timeline_init(&timeline, &p, false);
+    if (p.diagnosis != NULL)
+        timeline_text(&timeline, false, TIMELINE_LINES_MAX, out);
+}
+
 void
 page_render(const char *dir, const json_t *manifest, struct buf *out)
 {
-    CLEANUP_FREE char *history = xasprintf("%s/" HISTORY_FILE_NAME, dir);
-    CLEANUP_FREE char *analysis = xasprintf("%s/analysis.json", dir);
-    CLEANUP_FREE char *script = xasprintf("%s%s", part_uplot_js, part_page_js);
-    struct page p = {
-        .dir = dir,
-        .history = history,
-        .manifest = manifest,
-        .analysis = json_load_file(analysis, 0, NULL),
-        .out = out,
-    };
-    struct error problem = {0};
-    struct table *table = outline_read(history, false, &problem);
+    CLEANUP_FREE char *script =
+        xasprintf("%s%s%s%s", part_uplot_js, part_timeline_js, part_cycle_js,
+                  part_page_js);
+    CLEANUP(page_release) struct page p;
+    CLEANUP(timeline_release) struct timeline timeline;
 
-    p.zero_ns = page_zero(&p, table);
-    p.diagnosis = json_incref(json_object_get(manifest, "diagnosis"));
-    if (p.diagnosis == NULL) /* the bundle of an earlier release */
-        p.diagnosis = diagnosis_new(
-            history, p.zero_ns, json_object_get(manifest, "checkers"),
-            p.analysis, json_object_get(manifest, "faults"));
-    p.recall = recall_from(table, &problem, p.zero_ns);
+    page_init(&p, dir, manifest);
+    timeline_init(&timeline, &p, p.diagnosis != NULL);
+    p.timeline = &timeline;
+    p.out = out;
     put_head(&p, script);
     put_verdict(&p);
     page_violation(&p);
     suspects_html(out, json_object_get(manifest, "suspects"));
     put_over_time(&p);
-    put_faults(&p);
+    buf_puts(out, "<div id=\"faults\"></div>\n");
     put_not_proven(&p);
     put_evidence(&p);
     put_checkers(&p);
@@ -509,7 +504,4 @@ page_render(const char *dir, const json_t *manifest, struct buf *out)
     buf_puts(out, "</script>\n<script>");
     buf_puts(out, script);
     buf_puts(out, "</script></body></html>\n");
-    recall_free(p.recall);
-    json_decref(p.diagnosis);
-    json_decref(p.analysis);
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * report.html: one file, no network, of a few hundred kilobytes whatever the
- * history's size.  What is said stands in it as plain HTML and SVG; plots are
- * drawn by a script that finds its numbers in the page.
+ * report.html: one file, no network, of a few megabytes at most whatever the
+ * history's size.  What is said stands in it as plain HTML and SVG; the
+ * timeline and the plots are drawn by scripts that find their data in the page.
  *
  *   bundle (manifest, analysis, history, logs) --page_render--> report.html
  *
@@ -22,10 +22,15 @@
 
 #define PAGE_FILE "report.html"
 #define PAGE_BYTES_MAX (5u << 20)
+#define PAGE_WORDS_MAX 400u /* bytes of an operation or a log line */
 
 /* The report of the bundle in 'dir'; 'manifest' is the one of the bundle, or
  * what it is going to be.  Whatever is missing there is missing here. */
 void page_render(const char *dir, const json_t *manifest, struct buf *out);
+
+/* Appends the timeline up to the violation as at most 20 lines of plain text;
+ * nothing if there is none. */
+void page_excerpt(const char *dir, const json_t *manifest, struct buf *out);
 
 /* What the page brings along, for other pages that look like it. */
 struct page_parts {
@@ -34,17 +39,6 @@ struct page_parts {
 extern const struct page_parts page_parts;
 
 /* ---- what the parts of the page share ---- */
-
-struct page {
-    const char *dir;
-    char *history;
-    const json_t *manifest;
-    json_t *analysis;  /* or NULL */
-    json_t *diagnosis; /* or NULL */
-    struct recall *recall;
-    int64_t zero_ns; /* of the run, on the history's clock */
-    struct buf *out;
-};
 
 /* A violation as the page tells it: the operations that prove it. */
 struct page_finding {
@@ -57,9 +51,35 @@ struct page_finding {
     unsigned subject; /* the operation that is wrong: index in the ladder */
 };
 
+struct page {
+    const char *dir;
+    char *history;
+    const json_t *manifest;
+    json_t *analysis;  /* or NULL */
+    json_t *diagnosis; /* or NULL */
+    struct recall *recall;
+    int64_t zero_ns;          /* of the run, on the history's clock */
+    struct page_finding lead; /* without a violation its ladder is empty */
+    struct timeline *timeline;
+    json_t *findings;    /* their operations, for timeline.js */
+    const json_t *quote; /* the stack that the first screen shows */
+    struct buf *out;
+};
+
 /* "4.217 s" */
 void page_time(struct buf *out, int64_t time_ns);
+/* Appends 'text' as text between two pieces of HTML. */
+void page_put(struct page *p, const char *before, const char *text,
+              const char *after);
+void page_put_pre(struct page *p, const char *text);
+/* Takes 'json'. No '<' in the result ends the element that it stands in. */
+void page_put_json(struct buf *out, json_t *json);
+/* Returns any bytes as one line of bounded length, without secrets. */
+json_t *page_string(const char *text);
 
+/* Returns whether the proof needs the operation, which else is context. */
+bool page_is_proof(const struct page_finding *f,
+                   const struct ladder_operation *o);
 /* The entry of the core that tells of an operation, or NULL. */
 const json_t *page_core_entry(const struct page_finding *f,
                               const struct ladder_operation *o);
@@ -75,18 +95,17 @@ void page_operation_words(struct buf *out, const struct page_finding *f,
 /* Whether the fault was in force at any moment of that time. */
 bool page_fault_covers(const json_t *fault, int64_t from_ns, int64_t to_ns);
 
-/* picture.c: the operations, their attempts, faults and primaries, as SVG. */
-void page_picture(struct page *p, const struct page_finding *f);
+/* violation.c: sets p->lead. */
+void page_find_lead(struct page *p);
 /* violation.c: the first screen when there is one, and the other findings. */
 void page_violation(struct page *p);
 /* cycle.c: the n of the name Tn that the witness gives an operation, or 0. */
 long page_transaction(const struct page_finding *f,
                       const struct ladder_operation *o);
-/* cycle.c: each anomaly type of transactions, with its graph. */
+/* cycle.c: each anomaly type of transactions, with its transactions. */
 void page_anomalies(struct page *p);
-/* logs.c: the rarest lines that a node logged around these moments. */
-void page_logs(struct page *p, const char *node, const int64_t *moments_ns,
-               size_t count);
+/* logs.c: the end of a node's logs, for a bundle without nodes.log. */
+void page_logs_untimed(struct page *p, const char *node);
 /* plots.c: the numbers of the plots as one JSON object; time without service
  * and to recover as HTML. */
 void page_plots(struct page *p);

@@ -2,26 +2,16 @@
 /*
  * The plots of report.html, drawn with uPlot from the numbers in the page's
  * element "data".  All have one time axis: zooming one zooms the others.
- * Below each stand the faults that were in force and who was primary.
+ * Below each stand when any fault was active and who was primary.
  */
 "use strict";
 (() => {
-  /**
-   * @typedef {{from: number|null, to: number|null, fault: string,
-   *            nodes: string[]|null}} Fault
-   * @typedef {{time: number, primary: string, term: number}} View
-   * @typedef {{count: number, time: number[], latency: number[],
-   *            outcome: number[], function: number[], node: number[],
-   *            event: number[]}} Points
-   * @typedef {{end: number, total: number, points: Points,
-   *            buckets: Object<string, any>, functions: string[],
-   *            nodes: string[], faults: Fault[], views: View[],
-   *            host: any[][],
-   *            violation: {time: number|null, anomaly: string}}} Data
-   */
   const place = document.getElementById("plots");
-  /** @type {Data} */
   const data = JSON.parse(document.getElementById("data").textContent);
+  const faults = data.timeline.moments.filter(m => m[1] === "fault")
+    .map(([from, , , text, { to }]) =>
+      ({ from: from / 1e9, to: to === null ? data.end : to / 1e9, text }));
+  const violated = data.timeline.findings[0]?.[1] ?? null;
   const OUTCOMES = ["ok", "fail", "unknown"];
   const LANE = 15;
   /** @type {any[]} */
@@ -89,14 +79,11 @@
   /** @param {any} u */
   const lanes = u => {
     u.ctx.save();
-    for (const f of data.faults)
-      if (f.from !== null)
-        stretch(u, f.from, f.to === null ? data.end : f.to, 0,
-                f.fault + " " + (f.nodes || []).join(" "), "fault");
-    data.views.forEach((v, i) => {
+    for (const f of faults) stretch(u, f.from, f.to, 0, "", "fault");
+    data.views.forEach(([time, primary], i) => {
       const next = data.views[i + 1];
-      stretch(u, v.time, next ? next.time : data.end, 1,
-              "primary " + v.primary, "view");
+      stretch(u, time / 1e9, next ? next[0] / 1e9 : data.end, 1,
+              "primary " + primary, "view");
     });
     u.ctx.restore();
   };
@@ -104,16 +91,16 @@
   /** Marks the time of the violation. @param {any} u */
   const violation = u => {
     const { left, top, width, height } = u.bbox, ratio = devicePixelRatio;
-    const x = u.valToPos(data.violation.time, "x", true), ctx = u.ctx;
+    const x = u.valToPos(violated / 1e9, "x", true), ctx = u.ctx;
     const late = x > left + width / 2;
-    if (data.violation.time === null || x < left || x > left + width) return;
+    if (violated === null || x < left || x > left + width) return;
     ctx.save();
     ctx.fillStyle = colour("bad");
     ctx.fillRect(x - ratio, top, 2 * ratio, height);
     ctx.font = "bold " + 12 * ratio + "px system-ui, sans-serif";
     ctx.textAlign = late ? "right" : "left";
     ctx.textBaseline = "bottom";
-    ctx.fillText(data.violation.anomaly, x, top - 2 * ratio);
+    ctx.fillText(data.anomaly, x, top - 2 * ratio);
     ctx.restore();
   };
 
@@ -241,9 +228,9 @@
     ? "" : +v.toPrecision(4) + unit;
 
   const points = () => {
-    const p = data.points, read = element("div", "", "read dim");
-    const columns = [p.time].concat(OUTCOMES.map((_, o) =>
-      p.latency.map((l, i) => p.outcome[i] === o ? Math.max(l, 0.001) : null)));
+    const rows = data.points, read = element("div", "", "read dim");
+    const columns = [rows.map(row => row[0])].concat(OUTCOMES.map((_, o) =>
+      rows.map(row => row[2] === o ? Math.max(row[1], 0.001) : null)));
     plot("Latency of attempts",
          "Square: ok. Cross: fail, it certainly did not happen. Triangle: " +
          "unknown.",
@@ -255,16 +242,18 @@
            value: value(" ms"),
          })), { distr: 3 }, " ms", {
            setCursor: [u => {
-             const i = u.cursor.idx;
-             read.textContent = i === null || i === undefined ? "" :
-               data.functions[p.function[i]] + " on " + data.nodes[p.node[i]] +
-               ": " + OUTCOMES[p.outcome[i]] + " after " + p.latency[i] +
-               " ms; ordeal history cat --event " + p.event[i];
+             const row = rows[u.cursor.idx];
+             read.textContent = !row ? "" :
+               data.functions[row[3]] + " on " + data.nodes[row[4]] + ": " +
+               OUTCOMES[row[2]] + " after " + row[1] +
+               " ms; ordeal history cat --event " + row[5] +
+               faults.filter(f => f.from <= row[0] && row[0] <= f.to)
+                 .map(f => "; " + f.text).join("");
            }],
          });
     place.append(read);
-    if (p.count < data.total)
-      place.append(element("p", p.count + " of " + data.total + " attempts: " +
+    if (rows.length < data.total)
+      place.append(element("p", rows.length + " of " + data.total + " attempts: " +
         "of those that would be drawn at one place, one is.", "dim"));
   };
 
@@ -326,10 +315,6 @@
          });
     place.append(read);
   };
-
-  /* What cannot be explained is at the right end of a wide picture. */
-  for (const picture of document.querySelectorAll(".scroll"))
-    picture.scrollLeft = picture.scrollWidth;
 
   const buttons = element("div", "", "buttons");
   for (const [name, key, act] of actions) {

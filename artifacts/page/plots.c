@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "artifacts/page/page.h"
+#include "artifacts/page/timeline.h"
 #include "base/clock.h"
 #include "base/compare.h"
 #include "base/json-get.h"
@@ -27,7 +27,7 @@
                 */
 #define POINT_OUTCOMES 3u
 #define BUCKETS_MAX 300u
-#define FAULTS_MAX 2000u
+#define FAULTS_MAX 500u
 #define VIEWS_MAX 2000u
 
 /* ---- points ---- */
@@ -83,62 +83,7 @@ points_choose(const struct recall *r, unsigned columns, uint8_t *keep)
     return count;
 }
 
-static void
-points_column(struct buf *out, const struct recall *r, const uint8_t *keep,
-              const char *name, double (*value)(const struct recall_attempt *),
-              int digits)
-{
-    const char *separator = "";
-
-    buf_printf(out, "\"%s\":[", name);
-    for (size_t i = 0; i < r->count; i++) {
-        struct recall_attempt a;
-
-        if (!keep[i])
-            continue;
-        a = recall_attempt(r, i);
-        buf_printf(out, "%s%.*f", separator, digits, value(&a));
-        separator = ",";
-    }
-    buf_puts(out, "]");
-}
-
-static double
-point_time(const struct recall_attempt *a)
-{
-    return (double)a->start_ns / 1e9;
-}
-
-static double
-point_latency(const struct recall_attempt *a)
-{
-    return (double)(a->end_ns - a->start_ns) / 1e6;
-}
-
-static double
-point_outcome(const struct recall_attempt *a)
-{
-    return a->outcome;
-}
-
-static double
-point_function(const struct recall_attempt *a)
-{
-    return a->function;
-}
-
-static double
-point_node(const struct recall_attempt *a)
-{
-    return a->node;
-}
-
-static double
-point_event(const struct recall_attempt *a)
-{
-    return a->from;
-}
-
+/* Each row is: time, latency, outcome, function, node, event. */
 static void
 put_points(struct buf *out, const struct recall *r)
 {
@@ -154,20 +99,17 @@ put_points(struct buf *out, const struct recall *r)
     if (r->count > POINTS_MAX)
         while ((count = points_choose(r, columns, keep)) > POINTS_MAX)
             columns = columns * 3 / 4;
-    buf_printf(out, "\"total\":%zu,\"points\":{\"count\":%zu,", r->count,
-               count);
-    points_column(out, r, keep, "time", point_time, 4);
-    buf_puts(out, ",");
-    points_column(out, r, keep, "latency", point_latency, 3);
-    buf_puts(out, ",");
-    points_column(out, r, keep, "outcome", point_outcome, 0);
-    buf_puts(out, ",");
-    points_column(out, r, keep, "function", point_function, 0);
-    buf_puts(out, ",");
-    points_column(out, r, keep, "node", point_node, 0);
-    buf_puts(out, ",");
-    points_column(out, r, keep, "event", point_event, 0);
-    buf_puts(out, "},\n");
+    buf_printf(out, "\"total\":%zu,\"points\":[", r->count);
+    for (size_t i = 0; i < r->count; i++)
+        if (keep[i]) {
+            const struct recall_attempt a = recall_attempt(r, i);
+
+            buf_printf(out, "[%.4f,%.3f,%u,%u,%u,%" PRIu32 "]%s",
+                       (double)a.start_ns / 1e9,
+                       (double)(a.end_ns - a.start_ns) / 1e6, a.outcome,
+                       a.function, a.node, a.from, --count > 0 ? "," : "");
+        }
+    buf_puts(out, "],\n");
 }
 
 /* ---- buckets ---- */
@@ -274,21 +216,6 @@ put_buckets(struct buf *out, const struct recall *r)
 
 /* ---- what stands under the plots ---- */
 
-/* JSON in a page: no '<' ends the element that it stands in. */
-static void
-put_json(struct buf *out, json_t *json)
-{
-    CLEANUP_FREE char *text =
-        json_dumps(json, JSON_COMPACT | JSON_ENSURE_ASCII | JSON_ENCODE_ANY);
-
-    for (const char *p = text == NULL ? "null" : text; *p != '\0'; p++)
-        if (*p == '<')
-            buf_puts(out, "\\u003c");
-        else
-            buf_append(out, p, 1);
-    json_decref(json);
-}
-
 static json_t *
 names_json(const struct recall_names *names)
 {
@@ -300,32 +227,13 @@ names_json(const struct recall_names *names)
 }
 
 static json_t *
-seconds_json(const json_t *ns)
+faults_json(const json_t *faults)
 {
-    return json_is_integer(ns) ? json_real((double)json_integer_value(ns) / 1e9)
-                               : json_null();
-}
+    json_t *first = json_array();
 
-static json_t *
-faults_json(const struct page *p)
-{
-    const json_t *faults = json_object_get(p->manifest, "faults"), *fault;
-    json_t *ret = json_array();
-    size_t i;
-
-    json_array_foreach ((json_t *)faults, i, fault) {
-        json_t *nodes = json_object_get(fault, "nodes");
-
-        if (i < FAULTS_MAX)
-            json_array_append_new(
-                ret,
-                json_pack(
-                    "{s:o, s:o, s:s, s:O?}", "from",
-                    seconds_json(json_object_get(fault, "injected_ns")), "to",
-                    seconds_json(json_object_get(fault, "healed_ns")), "fault",
-                    json_get_string_or(fault, "fault", "?"), "nodes", nodes));
-    }
-    return ret;
+    for (size_t i = 0; i < json_array_size(faults) && i < FAULTS_MAX; i++)
+        json_array_append(first, json_array_get(faults, i));
+    return json_pack("[o, I]", first, (json_int_t)json_array_size(faults));
 }
 
 static json_t *
@@ -334,11 +242,9 @@ views_json(const struct recall *r)
     json_t *ret = json_array();
 
     for (size_t i = 0; i < r->view_count && i < VIEWS_MAX; i++)
-        json_array_append_new(ret,
-                              json_pack("{s:f, s:s, s:I}", "time",
-                                        (double)r->views[i].time_ns / 1e9,
-                                        "primary", r->views[i].primary, "term",
-                                        (json_int_t)r->views[i].term));
+        json_array_append_new(ret, json_pack("[I, s]",
+                                             (json_int_t)r->views[i].time_ns,
+                                             r->views[i].primary));
     return ret;
 }
 
@@ -379,17 +285,16 @@ page_plots(struct page *p)
     put_buckets(out, p->recall);
     put_host(out, p->recall);
     buf_puts(out, "\"functions\":");
-    put_json(out, names_json(&p->recall->functions));
+    page_put_json(out, names_json(&p->recall->functions));
     buf_puts(out, ",\"nodes\":");
-    put_json(out, names_json(&p->recall->nodes));
+    page_put_json(out, names_json(&p->recall->nodes));
+    buf_puts(out, ",\"timeline\":");
+    timeline_json(p->timeline, out);
     buf_puts(out, ",\"faults\":");
-    put_json(out, faults_json(p));
-    buf_puts(out, ",\"violation\":");
-    put_json(out,
-             json_pack("{s:o, s:s}", "time",
-                       seconds_json(json_object_get(p->diagnosis, "time_ns")),
-                       "anomaly", json_get_text(p->diagnosis, "anomaly")));
+    page_put_json(out, faults_json(json_object_get(p->manifest, "faults")));
+    buf_puts(out, ",\"anomaly\":");
+    page_put_json(out, page_string(json_get_text(p->diagnosis, "anomaly")));
     buf_puts(out, ",\"views\":");
-    put_json(out, views_json(p->recall));
+    page_put_json(out, views_json(p->recall));
     buf_puts(out, "}\n");
 }

@@ -23,7 +23,7 @@ names_number(struct recall_names *names, const char *name)
 }
 
 /* Times are data: the difference may overflow. */
-static int64_t
+int64_t
 recall_time(const struct recall *r, uint32_t event)
 {
     return (int64_t)((uint64_t)table_time(r->table, event) -
@@ -107,40 +107,68 @@ recall_attempt(const struct recall *r, size_t i)
     };
 }
 
-static void
-recall_role(struct recall *r, const struct remark *e, int64_t time_ns)
+struct recall_claim
+recall_claim(const struct recall *r, const struct remark *e)
 {
-    struct recall_role role = {
-        time_ns, names_number(&r->nodes, r->table->names[e->node]),
-        fields_number(&e->fields, "role") == 1};
+    const struct fields *f = &e->fields;
+    struct recall_claim c = {NULL, RECALL_PRIMARY, fields_number(f, "term"),
+                             fields_text(f, "group"), fields_text(f, "shard")};
 
-    if (r->is_primary[role.node] == role.primary)
-        return;
-    r->is_primary[role.node] = role.primary;
-    ARRAY_GROW(r->roles, r->role_count, r->role_cap, 64);
-    r->roles[r->role_count++] = role;
+    if (remark_is_note(e, "status"))
+        c.role = fields_number(f, "role") & 3;
+    if (remark_is_note(e, "status") || remark_is_note(e, "primary"))
+        c.node = r->table->names[e->node];
+    if (remark_is_note(e, "view"))
+        fields_string(f, "primary", &c.node);
+    return c;
+}
+
+/* A deposed primary claims its role until it hears of its successor. */
+static bool
+recall_leads(const struct recall *r, const struct recall_claim *c)
+{
+    for (const struct recall_claim *o = r->claims;
+         c->role == RECALL_PRIMARY && o < r->claims + r->nodes.count; o++)
+        if (o->role == RECALL_PRIMARY && o->term > c->term &&
+            strcmp(o->group, c->group) == 0 && strcmp(o->shard, c->shard) == 0)
+            return false;
+    return c->role == RECALL_PRIMARY;
 }
 
 static void
-recall_views_from_roles(struct recall *r)
+recall_view(struct recall *r, int64_t time_ns)
 {
-    bool primary[RECALL_NAMES_MAX] = {false};
+    CLEANUP(buf_release) struct buf names = {.max = 256};
+    struct recall_view view = {time_ns, 0, "none"}, last = view;
 
-    for (size_t i = 0; i < r->role_count; i++) {
-        CLEANUP(buf_release) struct buf names = {.max = 256};
+    for (unsigned k = 0; k < r->nodes.count; k++)
+        if (recall_leads(r, &r->claims[k])) {
+            view.term = names.len == 0 ? r->claims[k].term : 0;
+            buf_printf(&names, "%s%s", names.len > 0 ? "+" : "",
+                       r->nodes.names[k]);
+            view.primary = buf_text(&names);
+        }
+    if (r->view_count > 0)
+        last = r->views[r->view_count - 1];
+    if (last.term == view.term && strcmp(last.primary, view.primary) == 0)
+        return;
+    view.primary = arena_strdup(&r->arena, view.primary);
+    ARRAY_GROW(r->views, r->view_count, r->view_cap, 64);
+    r->views[r->view_count++] = view;
+}
 
-        primary[r->roles[i].node] = r->roles[i].primary;
-        for (unsigned k = 0; k < r->nodes.count; k++)
-            if (primary[k])
-                buf_printf(&names, "%s%s", names.len > 0 ? "+" : "",
-                           r->nodes.names[k]);
-        ARRAY_GROW(r->views, r->view_count, r->view_cap, 64);
-        r->views[r->view_count++] = (struct recall_view){
-            .time_ns = r->roles[i].time_ns,
-            .primary = names.len == 0
-                           ? "none"
-                           : arena_strdup(&r->arena, buf_text(&names))};
+static void
+recall_role(struct recall *r, struct recall_claim c, int64_t time_ns)
+{
+    struct recall_role role = {time_ns, names_number(&r->nodes, c.node),
+                               c.role == RECALL_PRIMARY};
+
+    if ((r->claims[role.node].role == RECALL_PRIMARY) != role.primary) {
+        ARRAY_GROW(r->roles, r->role_count, r->role_cap, 64);
+        r->roles[r->role_count++] = role;
     }
+    r->claims[role.node] = c;
+    recall_view(r, time_ns);
 }
 
 static void
@@ -169,21 +197,15 @@ recall_host(struct recall *r, const struct fields *f, int64_t time_ns)
 static void
 recall_note(struct recall *r, const struct remark *e, int64_t time_ns)
 {
-    struct recall_view view = {.time_ns = time_ns};
+    struct recall_claim claim = recall_claim(r, e);
 
     if (strcmp(e->function, "host") == 0)
         recall_host(r, &e->fields, time_ns);
-    if (strcmp(e->function, "status") == 0)
-        recall_role(r, e, time_ns);
+    if (claim.node != NULL)
+        recall_role(r, claim, time_ns);
     if (strcmp(e->function, "phase") == 0 && r->final_ns == INT64_MAX &&
         strcmp(fields_text(&e->fields, "name"), "sweep") == 0)
         r->final_ns = time_ns;
-    if (strcmp(e->function, "view") != 0 ||
-        !fields_string(&e->fields, "primary", &view.primary))
-        return;
-    fields_int(&e->fields, "term", &view.term);
-    ARRAY_GROW(r->views, r->view_count, r->view_cap, 64);
-    r->views[r->view_count++] = view;
 }
 
 struct recall *
@@ -205,8 +227,6 @@ recall_from(struct table *t, const struct error *problem, int64_t zero_ns)
     for (uint32_t i = 0; i < t->remark_count; i++)
         if (!t->remarks[i].fault)
             recall_note(r, &t->remarks[i], recall_time(r, t->remarks[i].event));
-    if (r->view_count == 0)
-        recall_views_from_roles(r);
     return r;
 }
 

@@ -4,7 +4,8 @@
  * was primary when, and of a few operations everything.
  *
  *   outline_read(history) -> recall_from -> plots
- *                                '-> ladder_new(events of a witness) -> picture
+ *                                '-> ladder_new(events of a witness) ->
+ * timeline
  *
  * A history that is damaged is recalled up to there, and 'problem' says so.
  *
@@ -18,6 +19,7 @@
 #include "base/arena.h"
 #include "base/history.h"
 
+struct remark;
 struct table;
 
 #define RECALL_NONE UINT64_MAX
@@ -48,7 +50,15 @@ struct recall_view {
     const char *primary;
 };
 
-/* A node's status began or ceased to say that it is the primary. */
+/* What a note "status", "primary" or "view" says of a node. */
+struct recall_claim {
+    const char *node; /* NULL: the note is none of these */
+    enum { RECALL_DOWN, RECALL_PRIMARY, RECALL_BACKUP, RECALL_OTHER } role;
+    int64_t term;
+    const char *group, *shard;
+};
+
+/* By its claims, a node began or ceased to be a primary. */
 struct recall_role {
     int64_t time_ns;
     uint8_t node;
@@ -69,12 +79,12 @@ struct recall {
     /* Each recall_attempt(), for random access; only recall_new() makes it. */
     struct recall_attempt *attempts;
     struct recall_names functions, nodes, shards;
-    /* From responses with terms, or else from the roles: "n1+n3", term 0. */
+    /* Who claims its shard's highest term. Several are "n1+n3", term 0. */
     struct recall_view *views;
     size_t view_count, view_cap;
     struct recall_role *roles;
     size_t role_count, role_cap;
-    bool is_primary[RECALL_NAMES_MAX]; /* by the last role of each node */
+    struct recall_claim claims[RECALL_NAMES_MAX]; /* the last of each node */
     struct recall_host *hosts;
     size_t host_count, host_cap;
     int64_t end_ns;    /* of the last event */
@@ -96,6 +106,9 @@ void recall_free(struct recall *r);
 void recall_free_p(struct recall **r);
 
 struct recall_attempt recall_attempt(const struct recall *r, size_t i);
+struct recall_claim recall_claim(const struct recall *r,
+                                 const struct remark *e);
+int64_t recall_time(const struct recall *r, uint32_t event);
 
 /* ---- a few operations with all their attempts ---- */
 
@@ -105,7 +118,7 @@ struct recall_attempt recall_attempt(const struct recall *r, size_t i);
 struct ladder_attempt {
     uint64_t from, to; /* events; to is RECALL_NONE: never answered */
     int64_t from_ns, to_ns;
-    const char *node, *error, *answer; /* "" when there is none */
+    const char *node, *error, *answer, *position; /* "" when there is none */
     enum recall_outcome outcome;
 };
 
@@ -129,5 +142,10 @@ struct ladder {
 struct ladder *ladder_new(const struct recall *r, const char *history,
                           const uint64_t *events, size_t event_count);
 void ladder_free_p(struct ladder **l);
+
+/* "resource 3, holder 6": the fields as a person reads them. */
+const char *ladder_fields(struct arena *a, const struct event *e);
+/* " @2/41" for term 2 and index 41, or "". */
+const char *ladder_position(struct arena *a, const struct event *e);
 
 #endif

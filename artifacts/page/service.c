@@ -164,8 +164,8 @@ service_heal(struct page *p, const struct service *s, const json_t *fault)
 
     buf_printf(p->out, "<tr><td>%" JSON_INTEGER_FORMAT " ",
                (long long)json_get_int(fault, "id"));
-    text_xml(p->out, json_get_string_or(fault, "fault", "?"));
-    buf_puts(p->out, "</td><td class=\"n\">");
+    page_put(p, "", json_get_string_or(fault, "fault", "?"),
+             "</td><td class=\"n\">");
     page_time(p->out, healed);
     buf_puts(p->out, "</td>");
     if (healed > s->to_ns || healed < s->from_ns)

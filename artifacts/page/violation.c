@@ -11,7 +11,7 @@
 
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/faults.h"
-#include "artifacts/page/page.h"
+#include "artifacts/page/timeline.h"
 #include "artifacts/report.h"
 #include "base/clock.h"
 #include "base/json-get.h"
@@ -19,8 +19,10 @@
 
 #define FINDINGS_MAX 8u
 #define FINDING_EVENTS_MAX 256u
-#define WORDS_MAX 400u
-#define MOMENTS_MAX 16u
+#define CARD_LOG_LINES 9u
+#define TIMELINE_HTML                                                          \
+    "<div id=\"timeline\"><noscript><p>The timeline needs JavaScript.</p>"     \
+    "</noscript></div>\n"
 
 const json_t *
 page_core_entry(const struct page_finding *f, const struct ladder_operation *o)
@@ -38,6 +40,14 @@ page_core_entry(const struct page_finding *f, const struct ladder_operation *o)
                 return entry;
     }
     return NULL;
+}
+
+bool
+page_is_proof(const struct page_finding *f, const struct ladder_operation *o)
+{
+    const json_t *flag = json_object_get(page_core_entry(f, o), "contradicts");
+
+    return !json_is_false(flag);
 }
 
 const struct ladder_attempt *
@@ -72,13 +82,12 @@ page_operation_words(struct buf *out, const struct page_finding *f,
     const json_t *entry = page_core_entry(f, o);
     const struct ladder_attempt *last = page_attempt(f, o);
 
-    if (entry != NULL) {
+    if (entry != NULL)
         buf_puts(out, json_get_string_or(entry, "text", o->function));
-        return;
-    }
-    buf_printf(out, "%s %s", o->function, o->asked);
-    if (last->answer[0] != '\0')
-        buf_printf(out, ": %s", last->answer);
+    else
+        buf_printf(out, "%s %s%s%s", o->function, o->asked,
+                   last->answer[0] != '\0' ? ": " : "", last->answer);
+    buf_puts(out, last->position);
 }
 
 bool
@@ -144,6 +153,63 @@ finding_make(struct page *p, const json_t *checker, bool steps,
             ret->subject = i;
 }
 
+void
+page_find_lead(struct page *p)
+{
+    const char *name = json_get_string(p->diagnosis, "checker");
+    json_t *checker, *lead = NULL;
+    size_t i;
+
+    json_array_foreach (json_object_get(p->manifest, "checkers"), i, checker)
+        if (json_get_is(checker, "checker", name))
+            lead = checker;
+    finding_make(p, lead, true, &p->lead);
+}
+
+static json_t *
+finding_attempts(const struct ladder_operation *o)
+{
+    json_t *ret = json_array();
+
+    for (const struct ladder_attempt *a = o->attempts;
+         a < o->attempts + o->count; a++)
+        json_array_append_new(
+            ret,
+            json_pack("[I, I, i, o, o, o, s, I, I]", (json_int_t)a->from_ns,
+                      (json_int_t)a->to_ns, (int)a->outcome,
+                      page_string(a->node), page_string(a->error),
+                      page_string(a->answer), a->position, (json_int_t)a->from,
+                      (json_int_t)a->to));
+    return ret;
+}
+
+/* timeline.js draws the operations, and lists their attempts in the element.
+ * It names the columns of these rows. */
+static void
+finding_draw(struct page *p, const struct page_finding *f)
+{
+    json_t *all = json_array();
+
+    for (unsigned i = 0; i < f->ladder->count; i++) {
+        const struct ladder_operation *o = f->ladder->operations[i];
+        CLEANUP(buf_release) struct buf words = {.max = PAGE_WORDS_MAX};
+
+        page_operation_words(&words, f, o);
+        json_array_append_new(
+            all, json_pack("[I, i, o, o, o, b, b, i, o]",
+                           (json_int_t)page_client(f, o),
+                           (int)page_transaction(f, o),
+                           page_string(buf_text(&words)),
+                           page_string(o->function), page_string(o->asked),
+                           i == f->subject, page_is_proof(f, o),
+                           (int)o->left_out, finding_attempts(o)));
+    }
+    buf_puts(p->out, "<div class=\"attempts\"></div>\n");
+    json_array_append_new(
+        p->findings,
+        json_pack("[o, O?]", all, json_object_get(f->diagnosis, "time_ns")));
+}
+
 /* ---- the first screen ---- */
 
 static void
@@ -157,12 +223,11 @@ violation_what(struct page *p, const struct page_finding *f)
 {
     const struct ladder_operation *o = f->ladder->operations[f->subject];
     const struct ladder_attempt *a = page_attempt(f, o);
-    CLEANUP(buf_release) struct buf words = {.max = WORDS_MAX};
+    CLEANUP(buf_release) struct buf words = {.max = PAGE_WORDS_MAX};
 
     page_operation_words(&words, f, o);
     violation_row(p, "wrong", "observed");
-    buf_puts(p->out, "<strong>");
-    text_xml(p->out, buf_text(&words));
+    page_put(p, "<strong>", buf_text(&words), "");
     buf_printf(p->out,
                "</strong><br><span class=\"dim\">#%u below, client %" PRId64
                ", ",
@@ -186,8 +251,11 @@ violation_steps(struct page *p, const struct page_finding *f)
     json_array_foreach ((json_t *)f->core, i, step) {
         buf_puts(p->out, "<span class=\"dim when\">");
         page_time(p->out, json_get_int(step, "time_ns"));
-        buf_puts(p->out, "</span> ");
-        text_xml(p->out, json_get_text(step, "text"));
+        page_put(p, "</span> ", json_get_text(step, "text"), "");
+        for (unsigned k = 0; k < f->ladder->count; k++)
+            if (page_core_entry(f, f->ladder->operations[k]) == step)
+                buf_puts(p->out,
+                         page_attempt(f, f->ladder->operations[k])->position);
         buf_puts(p->out, "<br>");
     }
     buf_puts(p->out, "</dd>\n");
@@ -199,13 +267,9 @@ violation_why(struct page *p, const struct page_finding *f)
     const char *due = f->modeled ? json_get_string(p->analysis, "due") : NULL;
 
     violation_row(p, "due", due != NULL ? "expected" : "proof");
-    if (due != NULL) {
-        buf_puts(p->out, "<strong>");
-        text_xml(p->out, due);
-        buf_puts(p->out, "</strong><br>");
-    }
-    text_xml(p->out, json_get_text(f->diagnosis, "witness"));
-    buf_puts(p->out, "</dd>\n");
+    if (due != NULL)
+        page_put(p, "<strong>", due, "</strong><br>");
+    page_put(p, "", json_get_text(f->diagnosis, "witness"), "</dd>\n");
 }
 
 static void
@@ -216,12 +280,11 @@ violation_fault_words(struct page *p, const json_t *fault)
     const json_t *healed = json_object_get(fault, "healed_ns");
     size_t i;
 
-    buf_puts(p->out, "<strong>");
-    text_xml(p->out, json_get_string_or(fault, "fault", "?"));
-    buf_puts(p->out, "</strong> on");
+    page_put(p, "<strong>", json_get_string_or(fault, "fault", "?"),
+             "</strong> on");
     json_array_foreach ((json_t *)nodes, i, node) {
-        buf_puts(p->out, i == 0 ? " " : ", ");
-        text_xml(p->out, json_is_string(node) ? json_string_value(node) : "?");
+        page_put(p, i == 0 ? " " : ", ",
+                 json_is_string(node) ? json_string_value(node) : "?", "");
     }
     text_xml(p->out, place);
     if (json_get_bool(fault, "primary"))
@@ -232,9 +295,8 @@ violation_fault_words(struct page *p, const json_t *fault)
         buf_puts(p->out, " to ");
         page_time(p->out, json_integer_value(healed));
     }
-    buf_puts(p->out, " (effect ");
-    text_xml(p->out, json_get_string_or(fault, "effect", "not proven"));
-    buf_puts(p->out, ")");
+    page_put(p, " (effect ", json_get_string_or(fault, "effect", "not proven"),
+             ")");
 }
 
 static void
@@ -244,6 +306,11 @@ violation_cause(struct page *p, const json_t *diagnosis)
     const char *node = json_get_string(diagnosis, "node");
     const struct recall_view *view = NULL;
 
+    if (json_is_integer(json_object_get(diagnosis, "agreed_position"))) {
+        violation_row(p, "agreed", "agreed");
+        buf_printf(p->out, "last at position <strong>%" PRId64 "</strong></dd>",
+                   json_get_int(diagnosis, "agreed_position"));
+    }
     violation_row(p, "fault", "fault");
     if (json_is_object(fault))
         violation_fault_words(p, fault);
@@ -256,12 +323,9 @@ violation_cause(struct page *p, const json_t *diagnosis)
         if (p->recall->views[i].time_ns <= json_get_int(diagnosis, "time_ns"))
             view = &p->recall->views[i];
     violation_row(p, "node", "node");
-    buf_puts(p->out, "<strong>");
-    text_xml(p->out, node);
-    buf_puts(p->out, "</strong>");
+    page_put(p, "<strong>", node, "</strong>");
     if (view != NULL && strcmp(view->primary, "none") != 0) {
-        buf_puts(p->out, "; the primary was ");
-        text_xml(p->out, view->primary);
+        page_put(p, "; the primary was ", view->primary, "");
         if (view->term > 0)
             buf_printf(p->out, ", in term %" PRId64, view->term);
         buf_puts(p->out, ", since ");
@@ -270,57 +334,35 @@ violation_cause(struct page *p, const json_t *diagnosis)
     buf_puts(p->out, "</dd>\n");
 }
 
-/* Shows the logs of the node to blame and of the node that showed it. An outage
- * without such a node gets those of the last primary, or else of a node that
- * its fault hit. */
 static void
 violation_logs(struct page *p, const struct page_finding *f)
 {
-    const char *node = json_get_text(f->diagnosis, "node"), *other = "";
-    int64_t moments[MOMENTS_MAX] = {json_get_int(f->diagnosis, "time_ns")};
-    const json_t *healed = json_get_path(f->diagnosis, "fault", "healed_ns");
-    const json_t *hit = json_array_get(
-                     json_get_path(f->diagnosis, "fault", "nodes"), 0),
-                 *step;
-    size_t count = 1, i;
+    CLEANUP(buf_release) struct buf lines = {.max = PAGE_BYTES_MAX};
+    const char *node = json_get_string(f->diagnosis, "node");
 
-    json_array_foreach (json_object_get(f->diagnosis, "steps"), i, step) {
-        if (count + 1 < MOMENTS_MAX && json_object_get(step, "event") != NULL)
-            moments[count++] = json_get_int(step, "time_ns");
-    }
-    if (f->ladder->count > 0)
-        other = page_attempt(f, f->ladder->operations[f->subject])->node;
-    for (i = 0;
-         node[0] == '\0' && f->ladder->count == 0 && i < p->recall->role_count;
-         i++)
-        if (p->recall->roles[i].primary &&
-            p->recall->roles[i].time_ns <= moments[0])
-            other = p->recall->nodes.names[p->recall->roles[i].node];
-    if (f->ladder->count == 0 && json_is_integer(healed))
-        moments[count++] = json_integer_value(healed);
-    if (node[0] == '\0' && other[0] == '\0' && json_is_string(hit))
-        other = json_string_value(hit);
-    if (node[0] == '\0' && other[0] == '\0')
-        return;
+    timeline_text(p->timeline, true, CARD_LOG_LINES, &lines);
     violation_row(p, "logged", "log");
-    if (node[0] != '\0')
-        page_logs(p, node, moments, count);
-    if (other[0] != '\0' && strcmp(other, node) != 0)
-        page_logs(p, other, moments, count);
+    if (lines.len > 0)
+        page_put_pre(p, buf_text(&lines));
+    else if (p->timeline->logs == NULL && node != NULL)
+        page_logs_untimed(p, node);
+    else
+        buf_puts(p->out, "no lines until then");
     buf_puts(p->out, "</dd>\n");
 }
 
+/* Several checkers may report one crash; its stack is shown once. */
 static void
 violation_quote(struct page *p, const json_t *checker)
 {
     CLEANUP(buf_release) struct buf quote = {.max = PAGE_BYTES_MAX};
+    const json_t *lines = json_object_get(
+        json_array_get(json_object_get(checker, "crashes"), 0), "quote");
 
     report_quote(checker, "", &quote);
-    if (quote.len == 0)
-        return;
-    buf_puts(p->out, "<pre tabindex=\"0\">");
-    text_xml(p->out, buf_text(&quote));
-    buf_puts(p->out, "</pre>\n");
+    if (quote.len > 0 && !json_equal(lines, p->quote))
+        page_put_pre(p, buf_text(&quote));
+    p->quote = p->quote ?: lines;
 }
 
 static void
@@ -343,57 +385,7 @@ violation_card(struct page *p, const struct page_finding *f)
     buf_puts(p->out, "</dl>\n");
 }
 
-/* ---- the operations as a table ---- */
-
-static void
-attempts_row(struct page *p, const struct ladder_attempt *a)
-{
-    static const char *const words[] = {"\xe2\x9c\x93 ok", "\xe2\x9c\x97 fail",
-                                        "? unknown", "? never answered"};
-
-    buf_puts(p->out, "<td>");
-    text_xml(p->out, a->node);
-    buf_puts(p->out, "</td><td class=\"n\">");
-    page_time(p->out, a->from_ns);
-    buf_puts(p->out, "</td><td class=\"n\">");
-    if (a->to != RECALL_NONE)
-        buf_printf(p->out, "%.1f ms", (double)(a->to_ns - a->from_ns) / 1e6);
-    buf_printf(p->out, "</td><td>%s ", words[a->outcome]);
-    text_xml(p->out, a->error);
-    buf_puts(p->out, "</td><td class=\"w\">");
-    text_xml(p->out, a->answer);
-    buf_printf(p->out, "</td><td class=\"n\">%" PRIu64, a->from);
-    if (a->to != RECALL_NONE)
-        buf_printf(p->out, " to %" PRIu64, a->to);
-    buf_puts(p->out, "</td></tr>\n");
-}
-
-static void
-attempts_table(struct page *p, const struct page_finding *f)
-{
-    const struct ladder *l = f->ladder;
-
-    buf_puts(p->out,
-             "<details><summary>Every attempt of these operations</summary>"
-             "<table><thead><tr><th>operation</th><th>attempt</th><th>node"
-             "</th><th>from</th><th>took</th><th>outcome</th><th>answer</th>"
-             "<th>events</th></tr></thead><tbody>\n");
-    for (unsigned i = 0; i < l->count; i++) {
-        const struct ladder_operation *o = l->operations[i];
-
-        for (unsigned k = 0; k < o->count; k++) {
-            buf_puts(p->out, "<tr><td class=\"w\">");
-            if (k == 0) {
-                buf_printf(p->out, "#%u %s ", i + 1, o->function);
-                text_xml(p->out, o->asked);
-            }
-            buf_printf(p->out, "</td><td class=\"n\">%u</td>",
-                       k + 1 + (k > 0 ? o->left_out : 0));
-            attempts_row(p, &o->attempts[k]);
-        }
-    }
-    buf_puts(p->out, "</tbody></table></details>\n");
-}
+/* ---- below the first screen ---- */
 
 static void
 because_table(struct page *p, const struct page_finding *f)
@@ -405,9 +397,7 @@ because_table(struct page *p, const struct page_finding *f)
         return;
     buf_puts(p->out, "<details><summary>Why this order</summary><ul>\n");
     json_array_foreach ((json_t *)edges, i, edge) {
-        buf_puts(p->out, "<li>");
-        text_xml(p->out, json_get_text(edge, "text"));
-        buf_puts(p->out, "</li>\n");
+        page_put(p, "<li>", json_get_text(edge, "text"), "</li>\n");
     }
     buf_puts(p->out, "</ul></details>\n");
 }
@@ -415,12 +405,10 @@ because_table(struct page *p, const struct page_finding *f)
 static void
 finding_body(struct page *p, const struct page_finding *f)
 {
-    page_picture(p, f);
+    finding_draw(p, f);
     if (f->ladder->left_out > 0)
         buf_printf(p->out, "<p class=\"dim\">The last %u of %u operations.</p>",
                    f->ladder->count, f->ladder->count + f->ladder->left_out);
-    if (f->ladder->count > 0)
-        attempts_table(p, f);
     because_table(p, f);
 }
 
@@ -431,13 +419,13 @@ finding_other(struct page *p, const json_t *checker)
     struct page_finding f;
 
     finding_make(p, checker, false, &f);
-    buf_puts(p->out, "<details class=\"finding\"><summary>");
-    text_xml(p->out, f.diagnosis == p->diagnosis
-                         ? "The checker's proof"
-                         : json_get_text(f.diagnosis, "headline"));
-    buf_puts(p->out, "</summary>\n<p>");
-    text_xml(p->out, json_get_text(f.diagnosis, "witness"));
-    buf_puts(p->out, "</p>\n");
+    page_put(p, "<details class=\"finding\"><summary>",
+             f.diagnosis == p->diagnosis
+                 ? "The checker's proof"
+                 : json_get_text(f.diagnosis, "headline"),
+             "");
+    page_put(p, "</summary>\n<p>", json_get_text(f.diagnosis, "witness"),
+             "</p>\n");
     violation_quote(p, checker);
     finding_body(p, &f);
     buf_puts(p->out, "</details>\n");
@@ -449,22 +437,21 @@ page_violation(struct page *p)
 {
     const json_t *checkers = json_object_get(p->manifest, "checkers"), *checker;
     const char *leading = json_get_text(p->diagnosis, "checker");
-    struct page_finding f;
+    const struct page_finding *f = &p->lead;
     unsigned count = 0;
     size_t i;
 
-    json_array_foreach ((json_t *)checkers, i, checker) {
-        if (p->diagnosis == NULL || !json_get_is(checker, "checker", leading))
-            continue;
-        finding_make(p, checker, true, &f);
+    if (f->checker == NULL) {
+        buf_puts(p->out, "<h2>Timeline</h2>\n" TIMELINE_HTML);
+    } else {
         buf_puts(p->out, "<section id=\"violation\">\n");
-        violation_card(p, &f);
-        finding_body(p, &f);
+        violation_card(p, f);
+        buf_puts(p->out, TIMELINE_HTML);
+        finding_body(p, f);
         page_anomalies(p);
-        if (f.core != NULL && !f.modeled)
-            finding_other(p, checker);
+        if (f->core != NULL && !f->modeled)
+            finding_other(p, f->checker);
         buf_puts(p->out, "</section>\n");
-        ladder_free_p(&f.ladder);
     }
     json_array_foreach ((json_t *)checkers, i, checker) {
         if (!json_get_is(checker, "verdict", "invalid") ||

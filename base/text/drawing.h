@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The SVG bars that show a finding, in report.html and in the page of
- * 'ordeal check --html'.  The caller's style sheet gives them their colours.
+ * The SVG bars that show a finding, in the page of 'ordeal check --html'.  The
+ * caller's style sheet gives them their colours.
  *
  * Threads: pure functions.
  */
@@ -10,7 +10,7 @@
 
 #include "base/buf.h"
 
-/* Of both pages' monospace font, at most. */
+/* Of the page's monospace font, at most. */
 #define DRAWING_LETTER_WIDTH 7.3
 
 struct drawing_bar {

@@ -153,17 +153,25 @@ run_compare_expectation(const struct run *r, struct buf *out)
     }
 }
 
+/* Returns the columns for a labelled text, or SIZE_MAX without a terminal. */
+static size_t
+run_width(void)
+{
+    struct winsize size = {0};
+
+    return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 &&
+                   size.ws_col > 4 * RUN_INDENT
+               ? size.ws_col - RUN_INDENT - strlen(" ...")
+               : SIZE_MAX;
+}
+
 /* Appends a labelled text. A terminal gets it wrapped to its width and cut
  * after a few lines; a file gets one whole line. */
 static void
 run_put_text(struct buf *out, const char *label, const char *text)
 {
-    struct winsize size = {0};
-    size_t width = SIZE_MAX;
+    size_t width = run_width();
 
-    if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 &&
-        size.ws_col > 4 * RUN_INDENT)
-        width = size.ws_col - RUN_INDENT - strlen(" ...");
     for (unsigned line = 1; *text != '\0'; line++) {
         size_t len = strlen(text);
         bool last = line == RUN_WRAPPED_LINES_MAX;
@@ -236,6 +244,27 @@ run_put_reasons(const struct trial *t, struct buf *out)
     run_put_text(out, "types", i > 1 ? buf_text(&others) : "");
 }
 
+/* A terminal gets each line cut to its width. */
+static void
+run_put_timeline(const struct trial *t, struct buf *out)
+{
+    CLEANUP(buf_release) struct buf lines = {.max = REPORT_TEXT_BYTES_MAX};
+
+    if (json_object_get(t->verdict.manifest, "diagnosis") != NULL)
+        page_excerpt(bundle_dir(t->records.bundle), t->verdict.manifest,
+                     &lines);
+    for (char *rest = lines.data; rest != NULL && *rest != '\0';) {
+        const char *line = strsep(&rest, "\n");
+        size_t len = strnlen(line, run_width());
+
+        while ((line[len] & 0xc0) == 0x80)
+            len--;
+        buf_printf(out, "%-*s%.*s%s\n", RUN_INDENT,
+                   line == lines.data ? "nodes" : "", (int)len, line,
+                   line[len] != '\0' ? " ..." : "");
+    }
+}
+
 /* Names each key of system.yaml that can declare a finding intended, once. */
 static void
 run_put_hints(const struct trial *t, struct buf *out)
@@ -300,6 +329,7 @@ run_print_verdict(const struct run *r, const json_t *suspects)
     buf_printf(&out, "%-7s %s  (seed %" PRIu64 ")\n", run_status_name(status),
                r->scenario->id, r->spec.seed);
     run_put_reasons(t, &out);
+    run_put_timeline(t, &out);
     run_put_hints(t, &out);
     suspects_text(&out, suspects, RUN_INDENT);
     if (strict && status != STATUS_VIOLATION)

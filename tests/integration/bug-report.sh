@@ -52,6 +52,9 @@ bundle=$(readlink -f "$ORDEAL_OUTPUT/latest")
 check 'by recover, not by its driver' json_is "$bundle/status.json" 'j["state"] == "recovered"'
 rm short.yaml plan.json
 check_status 'its repro.sh finds the violation' 1 env -C / "$bundle/repro.sh"
+sed -n '/^nodes /,/^[a-z]/p' "$work/out" | grep ' s  ' >"$work/timeline"
+check 'its verdict has a timeline of at most twenty lines' test "$(wc -l <"$work/timeline")" -le 20
+check 'with all nodes' test "$(grep -o ' s  n[123] ' "$work/timeline" | sort -u | wc -l)" = 3
 check 'with the plan' has_plan "$ORDEAL_OUTPUT/latest"
 bundle=$(readlink -f "$ORDEAL_OUTPUT/latest")
 check 'the manifest has version and hash' json_is "$bundle/manifest.json" \
@@ -66,7 +69,7 @@ check "the bundle's scenario loads from another directory" "$ordeal" plan "$bund
 check_status 'an unset secret is refused' 64 env -u KV_SECRET "$ordeal" report "$bundle" --issue
 check 'and leaves no file' [ -z "$(ls)" ]
 check_status 'the report is written' 0 "$ordeal" report "$bundle" --issue --output bug
-for text in 'Version: kv 1.2.3' '## Steps' '## Expected' '## Observed' '## Frequency' \
+for text in 'Version: kv 1.2.3' '## Steps' '## Expected' '## Observed' '## Frequency' 'All nodes up to' \
     'SEND &lt;b>\|read' 'token.txt is left out'; do
     check "it has: $text" grep -qF "$text" bug.md
 done

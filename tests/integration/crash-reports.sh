@@ -57,6 +57,7 @@ check_status 'a daemon that lives on has a violation' 1 run kv 2s
 cp out told
 check 'the first lines name the exception' grep "^why .*fatal_log: n1 logged 'KeyError: 17' at commit (server.py:" told
 check 'and quote its stack' grep '^  *| *return {}\[17\]' told
+check 'once' test "$(grep -c 'return {}\[17\]' told)" = 1
 check 'as the summary, JUnit and the report do' test "$(cd runs/latest && grep -l 'return {}\[17\]' summary.md junit.xml report.html | wc -l)" = 3
 check 'each crash has a signature' json_is "$manifest" '
 sorted((c["checker"], x["line"], x["frame"]) for c in j["checkers"] for x in c.get("crashes", [])) == [

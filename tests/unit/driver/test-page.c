@@ -85,7 +85,7 @@ test_violation(void)
     teardown(&f);
 }
 
-/* Of the node that answered, up to then. */
+/* The first screen has those of all nodes, up to then. */
 static void
 test_logs(void)
 {
@@ -106,9 +106,17 @@ test_logs(void)
     manifest = json_load_file(manifest_path, 0, NULL);
     buf_init(&out, PAGE_BYTES_MAX);
     page_render(f.dir, manifest, &out);
-    CHECK(strstr(buf_text(&out), "it &lt;began&gt;") != NULL);
-    CHECK(strstr(buf_text(&out), "another node") == NULL);
+    free(f.page);
+    f.page = buf_take(&out);
+    CHECK(says_in(&f, "logged", "it &lt;began&gt;"));
+    CHECK(says_in(&f, "logged", "another node"));
+    CHECK(!says_in(&f, "logged", "much later"));
+    CHECK(says(&f, "much later"));
+    buf_init(&out, PAGE_BYTES_MAX);
+    page_excerpt(f.dir, manifest, &out);
+    CHECK(strstr(buf_text(&out), "n1  | another node\n") != NULL);
     CHECK(strstr(buf_text(&out), "much later") == NULL);
+    CHECK_INT((long long)count(buf_text(&out), "\n>"), 1);
     buf_release(&out);
     json_decref(manifest);
     teardown(&f);

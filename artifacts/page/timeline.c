@@ -1,0 +1,324 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Collects the moments of a bundle. Whatever it lacks has none. */
+#include "config.h"
+
+#include <inttypes.h>
+#include <math.h>
+
+#include "analyzer/table/outline.h"
+#include "artifacts/faults.h"
+#include "artifacts/page/timeline.h"
+#include "base/array.h"
+#include "base/json-get.h"
+
+/* On each side of the violation. */
+#define TIMELINE_ATTEMPTS_NEAR 800u
+
+struct moment *
+timeline_add(struct timeline *t, enum moment_kind kind, int64_t time_ns,
+             const char *node, const char *text)
+{
+    struct moment m = {.time_ns = time_ns,
+                       .cost = INFINITY,
+                       .node = node,
+                       .text = text,
+                       .kind = kind};
+
+    for (unsigned i = 0; i < t->anchor_count; i++)
+        m.cost = fmin(m.cost,
+                      fabs((double)time_ns - (double)t->anchors_ns[i]) / 1e9);
+    m.far = m.cost > TIMELINE_NEAR_S && kind > MOMENT_PRIMARY;
+    ARRAY_GROW(t->moments, t->count, t->cap, 1024);
+    t->moments[t->count] = m;
+    return &t->moments[t->count++];
+}
+
+static void
+timeline_anchor(struct timeline *t, const json_t *time)
+{
+    if (json_is_integer(time) && t->anchor_count < TIMELINE_ANCHORS_MAX)
+        t->anchors_ns[t->anchor_count++] = json_integer_value(time);
+}
+
+/* An outage begins at the diagnosis's time and ends at its event. */
+static void
+timeline_anchors(struct timeline *t)
+{
+    const struct page *p = t->page;
+    const json_t *event = json_object_get(p->diagnosis, "event"), *step;
+    uint64_t index = (uint64_t)json_integer_value(event);
+    size_t i;
+
+    timeline_anchor(t, json_object_get(p->diagnosis, "time_ns"));
+    if (json_is_integer(event) && index < p->recall->table->event_count)
+        t->anchors_ns[t->anchor_count++] =
+            recall_time(p->recall, (uint32_t)index);
+    json_array_foreach (json_object_get(p->diagnosis, "steps"), i, step)
+        timeline_anchor(t, json_object_get(step, "time_ns"));
+    if (t->anchor_count == 0)
+        t->anchors_ns[t->anchor_count++] = p->recall->end_ns;
+    for (i = 0; i < t->anchor_count; i++)
+        if (t->anchors_ns[i] > t->until_ns)
+            t->until_ns = t->anchors_ns[i];
+    if (p->lead.ladder->count == 0)
+        timeline_anchor(t, json_get_path(p->diagnosis, "fault", "healed_ns"));
+}
+
+static void
+timeline_add_witness(struct timeline *t)
+{
+    const struct page_finding *f = &t->page->lead;
+
+    for (unsigned i = 0; i < f->ladder->count; i++) {
+        const struct ladder_operation *o = f->ladder->operations[i];
+        const struct ladder_attempt *a = page_attempt(f, o);
+        CLEANUP(buf_release) struct buf words = {.max = PAGE_WORDS_MAX};
+        struct moment *m;
+
+        buf_printf(&words, "client %" PRId64 ": ", page_client(f, o));
+        page_operation_words(&words, f, o);
+        m = timeline_add(t, MOMENT_WITNESS, a->to_ns, a->node,
+                         arena_strdup(&t->arena, buf_text(&words)));
+        m->cost = i == f->subject ? -1 : m->cost * !page_is_proof(f, o);
+    }
+    if (f->ladder->count == 0 && f->diagnosis != NULL)
+        timeline_add(t, MOMENT_WITNESS, t->until_ns,
+                     json_get_text(f->diagnosis, "node"),
+                     json_get_text(f->diagnosis, "anomaly"))
+            ->cost = -1;
+}
+
+/* ---- faults ---- */
+
+/* Keeps under the fault's id the set of links ("n1>n2") that its proof names.
+ * Probes come last: they tell no direction. */
+static void
+timeline_see_proof(void *by_id, const json_t *line, json_t *fault)
+{
+    json_t *evidence = json_object_get(line, "evidence"), *value;
+    json_auto_t *links = json_object();
+    char id[24], a[16], way[8], b[16], link[32];
+    const char *key;
+
+    json_object_update(links, json_object_get(evidence, "frames_matched_hit"));
+    json_object_foreach (json_object_get(evidence, "packets"), key, value)
+        if (sscanf(key, "%15s drop %7s %15s", a, way, b) == 3) {
+            snprintf(link, sizeof(link), "%s>%s", way[0] == 't' ? a : b,
+                     way[0] == 't' ? b : a);
+            json_object_set(links, link, value);
+        }
+    if (json_object_size(links) == 0)
+        json_object_foreach (json_object_get(evidence, "probes"), key, value)
+            if (json_string_is(value, "cut"))
+                json_object_set(links, key, value);
+    snprintf(id, sizeof(id), "%" PRId64, json_get_int(fault, "id"));
+    if (json_object_size(links) > 0 && json_object_get(by_id, id) == NULL)
+        json_object_set(by_id, id, links);
+}
+
+/* Returns the links with "n1<>n2" for both directions, and appends them. */
+static json_t *
+timeline_links(struct timeline *t, json_t *links, struct buf *words)
+{
+    json_t *ret = json_array(), *value;
+    const char *key;
+
+    json_object_foreach (links, key, value) {
+        int len = (int)strcspn(key, ">");
+        const char *to = key + len + (key[len] != '\0');
+        const char *back = arena_printf(&t->arena, "%s>%.*s", to, len, key);
+
+        if (json_object_get(links, back) != NULL && strcmp(back, key) < 0)
+            continue;
+        value = json_sprintf("%.*s%s>%s", len, key,
+                             json_object_get(links, back) ? "<" : "", to);
+        buf_printf(words, "%s %s", json_array_size(ret) ? "" : ", links",
+                   json_string_value(value));
+        json_array_append_new(ret, value);
+    }
+    return ret;
+}
+
+static void
+timeline_add_fault(struct timeline *t, const json_t *fault, json_t *by_id)
+{
+    CLEANUP(buf_release) struct buf words = {.max = PAGE_WORDS_MAX};
+    CLEANUP_FREE char *place = faults_place(fault);
+    json_t *nodes = json_object_get(fault, "nodes"), *node, *links;
+    json_t *healed = json_object_get(fault, "healed_ns");
+    const char *name = json_get_string_or(fault, "fault", "?");
+    const char *id =
+        arena_printf(&t->arena, "%" PRId64, json_get_int(fault, "id"));
+    struct moment *m;
+    size_t i;
+
+    buf_printf(&words, "%s of", name);
+    json_array_foreach (nodes, i, node)
+        buf_printf(&words, " %s", json_string_value(node) ?: "?");
+    buf_puts(&words, place);
+    if (json_is_integer(healed))
+        buf_printf(&words, " until %.3f s", json_number_value(healed) / 1e9);
+    links = timeline_links(t, json_object_get(by_id, id), &words);
+    m = timeline_add(t, MOMENT_FAULT, json_get_int(fault, "injected_ns"), "",
+                     arena_strdup(&t->arena, buf_text(&words)));
+    m->more = json_pack("{s:s, s:O?, s:O?, s:o}", "fault", name, "to", healed,
+                        "nodes", nodes, "links", links);
+    if (page_fault_covers(fault, t->anchors_ns[0], t->until_ns))
+        m->cost = fmin(m->cost, 0.001);
+    if (json_equal(json_object_get(fault, "id"),
+                   json_get_path(t->page->diagnosis, "fault", "id")))
+        m->cost = 0;
+    m->far = m->cost > 2 * TIMELINE_NEAR_S;
+}
+
+/* ---- notes ---- */
+
+/* 'last' has the role and term of each node so far. */
+static void
+timeline_add_role(struct timeline *t, const struct remark *e, json_t *last)
+{
+    static const char *const names[] = {"unreachable", "primary", "backup",
+                                        "neither primary nor backup"};
+    struct recall_claim c = recall_claim(t->page->recall, e);
+    int64_t commit = fields_number(&e->fields, "commit");
+    const char *text;
+
+    if (c.node == NULL)
+        return;
+    text = names[c.role];
+    if (c.term > 0)
+        text = arena_printf(&t->arena, "%s in term %" PRId64, text, c.term);
+    timeline_add(t,
+                 json_get_is(last, c.node, text) ? MOMENT_SAMPLE
+                 : c.role == RECALL_PRIMARY      ? MOMENT_PRIMARY
+                                                 : MOMENT_ROLE,
+                 recall_time(t->page->recall, e->event), c.node,
+                 commit <= 0 ? text
+                             : arena_printf(&t->arena, "%s, commit %" PRId64,
+                                            text, commit))
+        ->more = json_pack("[i, I, I]", (int)c.role, (json_int_t)c.term,
+                           (json_int_t)commit);
+    json_object_set_new(last, c.node, json_string(text));
+}
+
+static void
+timeline_add_note(struct timeline *t, const struct remark *e)
+{
+    const struct page *p = t->page;
+    const struct fields *f = &e->fields;
+    const char *node = e->node == 0 ? "" : p->recall->table->names[e->node];
+    const json_t *agreed = json_object_get(p->diagnosis, "agreed_position");
+    int64_t time_ns = recall_time(p->recall, e->event);
+    int64_t index = fields_number(f, "index");
+    const char *how = fields_get(f, "signal") != NULL ? "signal" : "status";
+    bool whole = fields_get(f, "process") == NULL;
+    bool last = json_is_integer(agreed) && json_integer_value(agreed) == index;
+    struct moment *m;
+
+    if (remark_is_note(e, "exit"))
+        timeline_add(t, MOMENT_PROCESS, time_ns, node,
+                     arena_printf(&t->arena, "%s exited, %s %" PRId64,
+                                  fields_text(f, whole ? "service" : "process"),
+                                  how, fields_number(f, how)))
+            ->more = json_boolean(whole);
+    if (!remark_is_note(e, "digest"))
+        return;
+    m = timeline_add(t, MOMENT_DIGEST, time_ns, node,
+                     arena_printf(&t->arena,
+                                  "digest %s at position %" PRId64 "%s",
+                                  fields_text(f, "digest"), index,
+                                  last ? ", the last agreed" : ""));
+    m->far = !json_get_is(p->diagnosis, "checker", "replica_divergence");
+    m->cost = last ? fmin(m->cost, 0.1) : m->cost;
+}
+
+/* ---- other attempts ---- */
+
+struct timeline_attempts {
+    struct timeline *timeline;
+    uint32_t first; /* attempt */
+    size_t base;    /* its moment */
+};
+
+static void
+timeline_visit(void *arg, const struct event *e, uint32_t attempt)
+{
+    const struct timeline_attempts *near = arg;
+    struct timeline *t = near->timeline;
+    struct recall_attempt a;
+    struct moment *m;
+
+    if (attempt == TABLE_NONE ||
+        attempt - near->first >= 2 * TIMELINE_ATTEMPTS_NEAR)
+        return;
+    a = recall_attempt(t->page->recall, attempt);
+    if (e->kind == EVENT_INVOKE)
+        timeline_add(t, MOMENT_CLIENT, a.start_ns,
+                     t->page->recall->nodes.names[a.node], e->function)
+            ->more = json_pack("[I, i, I]", (json_int_t)a.end_ns, a.outcome,
+                               (json_int_t)a.from);
+    m = &t->moments[near->base + attempt - near->first];
+    m->text = arena_printf(&t->arena, "%s%s %s%s%s", m->text,
+                           e->kind == EVENT_INVOKE ? "" : ":", e->error ?: "",
+                           ladder_fields(&t->arena, e),
+                           ladder_position(&t->arena, e));
+}
+
+static void
+timeline_add_attempts(struct timeline *t)
+{
+    const struct recall *r = t->page->recall;
+    struct timeline_attempts near = {t, 0, t->count};
+
+    while (near.first + TIMELINE_ATTEMPTS_NEAR < r->count &&
+           recall_attempt(r, near.first + TIMELINE_ATTEMPTS_NEAR).start_ns <
+               t->anchors_ns[0])
+        near.first++;
+    outline_visit(r->table, t->page->history, timeline_visit, &near);
+}
+
+/* ---- the whole ---- */
+
+int
+timeline_compare_cost(const void *a, const void *b)
+{
+    const struct moment *x = a, *y = b;
+
+    return (x->cost > y->cost) - (x->cost < y->cost);
+}
+
+void
+timeline_init(struct timeline *t, const struct page *p, bool clients)
+{
+    const struct table *table = p->recall->table;
+    json_auto_t *links = json_object(), *roles = json_object();
+    json_t *fault;
+    size_t i;
+
+    *t = (struct timeline){.page = p};
+    timeline_anchors(t);
+    timeline_add_witness(t);
+    json_decref(faults_fold(p->dir, timeline_see_proof, links));
+    json_array_foreach (json_object_get(p->manifest, "faults"), i, fault)
+        if (json_is_integer(json_object_get(fault, "injected_ns")))
+            timeline_add_fault(t, fault, links);
+    for (i = 0; i < table->remark_count; i++) {
+        timeline_add_role(t, &table->remarks[i], roles);
+        timeline_add_note(t, &table->remarks[i]);
+    }
+    timeline_add_logs(t);
+    if (clients)
+        timeline_add_attempts(t);
+    if (t->count > 0)
+        qsort(t->moments, t->count, sizeof(*t->moments), timeline_compare_cost);
+}
+
+void
+timeline_release(struct timeline *t)
+{
+    for (size_t i = 0; i < t->count; i++)
+        json_decref(t->moments[i].more);
+    free(t->moments);
+    free(t->logs);
+    arena_release(&t->arena);
+}
