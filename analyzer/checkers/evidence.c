@@ -371,7 +371,8 @@ static void
 evidence_terms(const struct table *t, json_t *ret)
 {
     struct map seen = {0};
-    json_int_t views = 0;
+    CLEANUP_FREE bool *backup = xcalloc(t->name_count, sizeof(*backup));
+    json_int_t views = 0, promotions = 0;
     uint64_t last = 0;
 
     for (uint32_t i = 0; i < t->answer_count; i++) {
@@ -387,8 +388,8 @@ evidence_terms(const struct table *t, json_t *ret)
     for (uint32_t i = 0; i < t->remark_count; i++) {
         int64_t term;
 
-        if (t->remarks[i].fault ||
-            strcmp(t->remarks[i].function, "view") != 0 ||
+        promotions += remark_promotes(&t->remarks[i], backup);
+        if (!remark_is_note(&t->remarks[i], "view") ||
             !fields_int(&t->remarks[i].fields, "term", &term))
             continue;
         *map_put(&seen, (struct id128){0, (uint64_t)term}) = 0;
@@ -399,7 +400,7 @@ evidence_terms(const struct table *t, json_t *ret)
                         json_integer((json_int_t)seen.count));
     json_object_set_new(
         ret, "leader_changes",
-        json_integer(seen.count > 0 ? (json_int_t)seen.count - 1 : 0));
+        json_integer(seen.count > promotions ? seen.count - 1 : promotions));
     map_release(&seen);
 }
 

@@ -265,6 +265,20 @@ remark_is_note(const struct remark *r, const char *name)
     return !r->fault && strcmp(r->function, name) == 0;
 }
 
+/* Returns whether a backup reports itself as the primary. 'backup' has for each
+ * name whether that node is one; call this with all remarks in their order. */
+static inline bool
+remark_promotes(const struct remark *r, bool *backup)
+{
+    int64_t role = remark_is_note(r, "status")
+                       ? fields_number(&r->fields, "role")
+                       : remark_is_note(r, "primary");
+    bool promotes = role == 1 && backup[r->node];
+
+    backup[r->node] = role == 2 || (role != 1 && backup[r->node]);
+    return promotes;
+}
+
 /* Returns when the wait that a note reports ("waited_ns") began. */
 static inline int64_t
 remark_began_ns(const struct remark *r)

@@ -463,12 +463,35 @@ test_leaders_without_terms(void)
     builder_release(&b);
 }
 
+/* No response has a term. A promotion counts once, whichever note shows it. */
+static void
+test_leaders_by_status(void)
+{
+    struct builder b;
+
+    builder_init(&b, META_STORE);
+    remark(&b, EVENT_NOTE, "status", "n1", "{'role':1}");
+    remark(&b, EVENT_NOTE, "status", "n2", "{'role':2}");
+    remark(&b, EVENT_NOTE, "status", "n3", "{'role':2}");
+    remark(&b, EVENT_NOTE, "primary", "n2", "{'term':2}");
+    remark(&b, EVENT_NOTE, "status", "n2", "{'role':1}");
+    remark(&b, EVENT_NOTE, "status", "n1", "{'role':1}");
+    remark(&b, EVENT_NOTE, "status", "n3", "{'role':0}");
+    remark(&b, EVENT_NOTE, "status", "n3", "{'role':1}");
+    judge(&b, NULL);
+    CHECK_INT(json_integer_value(json_object_get(
+                  json_object_get(b.result, "evidence"), "leader_changes")),
+              2);
+    builder_release(&b);
+}
+
 int
 main(void)
 {
     RUN(test_retries_execute_again);
     RUN(test_positions_of_registers);
     RUN(test_leaders_without_terms);
+    RUN(test_leaders_by_status);
     RUN(test_overspend);
     RUN(test_a_repetition_spends_nothing);
     RUN(test_overcommit);
