@@ -73,9 +73,10 @@ report_quote_reason(const json_t *checkers, const struct report_reason *reason,
 
 /* False when the verdict asks for no status. */
 static bool
-report_judge_checker(const json_t *checker, struct arena *a,
-                     struct report_reason *ret)
+report_judge_checker(const struct run_report *r, const json_t *checker,
+                     struct arena *a, struct report_reason *ret)
 {
+    const json_t *diagnosis = json_object_get(r->analysis, "diagnosis");
     const char *name = json_get_string_or(checker, "checker", "(no name)");
     const char *verdict =
         json_get_string_or(checker, "verdict", "(no verdict)");
@@ -86,7 +87,10 @@ report_judge_checker(const json_t *checker, struct arena *a,
     *ret = (struct report_reason){.cause = CAUSE_CHECKER, .name = name};
     if (strcmp(verdict, "invalid") == 0) {
         ret->status = STATUS_VIOLATION;
-        if (json_get_path(checker, "witness", "text") != NULL)
+        if (json_get_is(diagnosis, "checker", name) &&
+            json_object_get(diagnosis, "steps") != NULL)
+            reason = json_get_text(diagnosis, "witness");
+        else if (json_get_path(checker, "witness", "text") != NULL)
             reason = diagnosis_witness(a, checker);
         if (strcmp(name, "linearizable") == 0)
             name = "not linearizable";
@@ -123,7 +127,8 @@ report_judge(const struct run_report *r, struct arena *a,
             .status = STATUS_UNKNOWN,
             .text = "no checker has a verdict on this run"};
     json_array_foreach ((json_t *)r->checkers, i, checker) {
-        if (count < max && report_judge_checker(checker, a, &reasons[count]) &&
+        if (count < max &&
+            report_judge_checker(r, checker, a, &reasons[count]) &&
             !(reasons[count].status == STATUS_UNKNOWN && report_never_began(r)))
             count++;
     }

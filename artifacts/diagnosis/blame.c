@@ -2,32 +2,55 @@
 /*
  * Chooses the fault to blame, in this order: one that was active on the node or
  * being injected there, a recent one on the node, one that was active
- * elsewhere, the last one before.
+ * elsewhere, the last one before. One run cannot prove it to be the cause.
  */
 #include "config.h"
-
-#include <string.h>
 
 #include "artifacts/diagnosis/inquiry.h"
 #include "artifacts/faults.h"
 #include "base/json-get.h"
 
-/* A deposed primary can serve for this long after its fault was healed. */
-#define BLAME_RECENT_NS (30 * NS_PER_S)
 /* After this long, a later fault of the primary is the more likely cause. */
 #define BLAME_FRESH_NS (10 * NS_PER_S)
 
-static bool
+bool
+blame_lists(const char *list, const char *name)
+{
+    CLEANUP_FREE char *all = xasprintf(", %s, ", list);
+    CLEANUP_FREE char *wanted = xasprintf(", %s, ", name);
+
+    return strstr(all, wanted) != NULL;
+}
+
+struct fault_span
+blame_span(const json_t *fault)
+{
+    static const char *const kinds[] = {
+        [DESTROYS_MEMORY] = "kill, stop, crash-point, upgrade, vm-evict",
+        [DESTROYS_DISK] =
+            "power-cut, vm-reset, vm-nmi, vm-stop, vm-kill, vm-replace, "
+            "vm-rollback, member-replace, data-rollback, file-truncate, "
+            "file-flip, file-rollback, disk-corrupt, disk-stale, disk-error, "
+            "disk-lying-flush, io-error"};
+    const json_t *begun = json_object_get(fault, "begun_ns");
+    const json_t *healed = json_object_get(fault, "healed_ns");
+    struct fault_span f = {.json = fault, .destroys = DESTROYS_DISK};
+
+    f.from_ns = json_get_int(fault, "injected_ns");
+    f.begun_ns = begun != NULL ? json_integer_value(begun) : f.from_ns;
+    f.to_ns = json_is_integer(healed) ? json_integer_value(healed) : INT64_MAX;
+    f.node_count = json_array_size(json_object_get(fault, "nodes"));
+    while (f.destroys != DESTROYS_NOTHING &&
+           !blame_lists(kinds[f.destroys], json_get_text(fault, "fault")))
+        f.destroys--;
+    return f;
+}
+
+bool
 blame_hits(const struct fault_span *f, const char *node)
 {
-    json_t *name;
-    size_t i;
-
-    json_array_foreach (json_object_get(f->json, "nodes"), i, name) {
-        if (json_string_is(name, node))
-            return true;
-    }
-    return node == NULL;
+    return node == NULL ||
+           json_array_has(json_object_get(f->json, "nodes"), node);
 }
 
 const struct fault_span *
@@ -47,77 +70,33 @@ blame_active(const struct inquiry *q, const char *node, int64_t from_ns,
     return first;
 }
 
-/* Returns the fault on the node that ended last in the span. */
-static const struct fault_span *
-blame_ended(const struct inquiry *q, const char *node, int64_t from_ns,
-            int64_t to_ns)
-{
-    const struct fault_span *last = NULL;
-
-    for (size_t i = 0; i < q->fault_count; i++) {
-        const struct fault_span *f = &q->faults[i];
-
-        if (f->to_ns >= from_ns && f->to_ns <= to_ns &&
-            (last == NULL || f->to_ns > last->to_ns) && blame_hits(f, node))
-            last = f;
-    }
-    return last;
-}
-
-/* A fault can act before its injection has returned. */
-static const struct fault_span *
-blame_begun(const struct inquiry *q, const char *node, int64_t time_ns)
-{
-    for (size_t i = 0; i < q->fault_count; i++) {
-        const struct fault_span *f = &q->faults[i];
-        const json_t *begun = json_object_get(f->json, "begun_ns");
-
-        if (begun != NULL && json_integer_value(begun) <= time_ns &&
-            time_ns < f->from_ns && blame_hits(f, node))
-            return f;
-    }
-    return NULL;
-}
-
 const struct fault_span *
 blame(const struct inquiry *q, const char *node, int64_t from_ns, int64_t to_ns)
 {
-    const struct fault_span *f = blame_active(q, node, from_ns, to_ns), *other;
+    const struct fault_span *own = blame_active(q, node, from_ns, to_ns);
+    const struct fault_span *other = blame_active(q, NULL, from_ns, to_ns);
+    const struct fault_span *last = NULL;
 
-    if (f == NULL)
-        f = blame_begun(q, node, to_ns);
-    if (f != NULL)
-        return f;
-    f = blame_ended(q, node, from_ns - BLAME_RECENT_NS, from_ns);
-    other = blame_active(q, NULL, from_ns, to_ns);
-    if (other == NULL)
-        other = blame_ended(q, NULL, INT64_MIN, from_ns);
-    return f == NULL || (f->to_ns < from_ns - BLAME_FRESH_NS &&
-                         json_get_bool(other->json, "primary"))
-               ? other
-               : f;
-}
-
-const struct fault_span *
-blame_in_shard(const struct inquiry *q, const char *node, const char *shard,
-               int64_t from_ns, int64_t to_ns)
-{
-    const struct fault_span *best = blame(q, node, from_ns, to_ns);
-    CLEANUP_FREE char *wanted = NULL;
-
-    if (shard == NULL || best == NULL || blame_hits(best, node))
-        return best;
-    wanted = xasprintf(", %s, ", shard);
-    for (size_t i = 0; i < q->fault_count; i++) {
-        const struct fault_span *f = &q->faults[i];
-        CLEANUP_FREE char *shards =
-            xasprintf(", %s, ", json_get_text(f->json, "shard"));
-
-        if (f->from_ns <= to_ns && f->to_ns >= from_ns &&
-            strstr(shards, wanted) != NULL)
+    if (own != NULL)
+        return own;
+    for (const struct fault_span *f = q->faults; f < q->faults + q->fault_count;
+         f++) {
+        if (f->begun_ns <= to_ns && to_ns < f->from_ns && blame_hits(f, node))
             return f;
+        if (f->to_ns <= from_ns && (last == NULL || f->to_ns > last->to_ns))
+            last = f;
+        if (f->to_ns <= from_ns && f->to_ns >= from_ns - BLAME_RECENT_NS &&
+            (own == NULL || f->to_ns > own->to_ns) && blame_hits(f, node))
+            own = f;
     }
-    return best;
+    other = other != NULL ? other : last;
+    /* A backup that lost no state soon catches up. */
+    return own == NULL || (json_get_bool(other->json, "primary") &&
+                           (own->to_ns < from_ns - BLAME_FRESH_NS ||
+                            (own->destroys == DESTROYS_NOTHING &&
+                             !json_get_bool(own->json, "primary"))))
+               ? other
+               : own;
 }
 
 const char *
@@ -132,8 +111,7 @@ void
 blame_put_fault(const struct fault_span *f, const char *node, struct buf *out)
 {
     json_t *nodes = json_object_get(f->json, "nodes"), *name;
-    bool own =
-        node != NULL && json_array_size(nodes) == 1 && blame_hits(f, node);
+    bool own = node != NULL && f->node_count == 1 && blame_hits(f, node);
     CLEANUP_FREE char *place = faults_place(f->json);
     size_t i;
 
@@ -148,20 +126,26 @@ blame_put_fault(const struct fault_span *f, const char *node, struct buf *out)
 }
 
 void
-blame_put(struct diagnosis *d)
+blame_put(struct diagnosis *d, const char *relation)
 {
-    const char *relation;
-
     if (d->fault == NULL) {
         buf_puts(&d->headline, "without any fault");
         return;
     }
-    relation = blame_relation(d->fault, d->time_ns);
+    if (d->possible_faults > 1) {
+        buf_printf(&d->headline, "likely because of one of %u faults",
+                   d->possible_faults);
+        return;
+    }
     /* Only a lost write or an outage may precede its cause. */
-    if (strncmp(d->anomaly, "lost ", 5) != 0 && d->rank != RANK_OUTAGE &&
-        d->time_ns < d->fault->from_ns)
-        relation = "during";
+    if (relation == NULL)
+        relation = strncmp(d->anomaly, "lost ", 5) != 0 &&
+                           d->rank != RANK_OUTAGE &&
+                           d->time_ns < d->fault->from_ns
+                       ? "during"
+                       : blame_relation(d->fault, d->time_ns);
     buf_printf(&d->headline, "%s ", relation);
     blame_put_fault(d->fault, d->node, &d->headline);
-    buf_printf(&d->headline, " at %.1f s", (double)d->fault->from_ns / 1e9);
+    buf_printf(&d->headline, " at %.1f s (likely cause)",
+               (double)d->fault->from_ns / 1e9);
 }

@@ -58,14 +58,16 @@ static json_t *
 diagnosis_to_json(struct diagnosis *d)
 {
     return json_pack(
-        "{s:o, s:o, s:s, s:I, s:o?, s:s?, s:O?, s:o?, s:o, s:o*}", "anomaly",
-        diagnosis_line(d->anomaly), "headline",
+        "{s:o, s:o, s:s, s:I, s:o?, s:s?, s:O?, s:o?, s:o, s:o*, s:o*, s:o*}",
+        "anomaly", diagnosis_line(d->anomaly), "headline",
         diagnosis_line(buf_text(&d->headline)), "checker",
         json_get_text(d->checker, "checker"), "count", (json_int_t)d->count,
         "time_ns", d->time_ns < 0 ? NULL : json_integer(d->time_ns), "node",
         d->node, "fault", d->fault == NULL ? NULL : d->fault->json, "event",
         d->event < 0 ? NULL : json_integer(d->event), "witness",
-        diagnosis_line(d->witness), "steps", TAKE(d->steps));
+        diagnosis_line(d->witness), "steps", TAKE(d->steps), "possible_faults",
+        d->possible_faults > 1 ? json_integer(d->possible_faults) : NULL,
+        "agreed_position", TAKE(d->agreed_position));
 }
 
 static void
@@ -79,14 +81,9 @@ diagnosis_open(struct inquiry *q, const json_t *faults)
     q->model = q->recall->model;
     q->faults = xcalloc(json_array_size(faults) + 1, sizeof(*q->faults));
     json_array_foreach ((json_t *)faults, i, fault) {
-        const json_t *healed = json_object_get(fault, "healed_ns");
-
-        if (json_is_integer(json_object_get(fault, "injected_ns")))
-            q->faults[q->fault_count++] = (struct fault_span){
-                json_get_int(fault, "injected_ns"),
-                json_is_integer(healed) ? json_integer_value(healed)
-                                        : INT64_MAX,
-                fault};
+        if (json_is_integer(json_object_get(fault, "injected_ns")) &&
+            !json_get_is(fault, "fault", "null"))
+            q->faults[q->fault_count++] = blame_span(fault);
     }
 }
 
@@ -114,6 +111,7 @@ diagnosis_new(const char *history, int64_t zero_ns, const json_t *checkers,
             diagnosis_open(&q, faults);
         d.witness = diagnosis_witness(&q.arena, checker);
         diagnosis_identify(&q, &d);
+        diagnosis_collect(&q, &d);
         if (!diagnosis_from_losses(&q, &d)) {
             diagnosis_name(&q, &d);
             diagnosis_from_witness(&q, &d);
@@ -127,6 +125,7 @@ diagnosis_new(const char *history, int64_t zero_ns, const json_t *checkers,
         }
         json_array_append_new(all, diagnosis_to_json(&d));
         buf_release(&d.headline);
+        map_release(&d.events);
     }
     if (q.recall == NULL)
         return NULL;

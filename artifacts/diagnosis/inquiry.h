@@ -10,10 +10,16 @@
 #include "base/map.h"
 
 #define HEADLINE_BYTES_MAX 2048
+/* A deposed primary can serve for this long after its fault was healed. */
+#define BLAME_RECENT_NS (30 * NS_PER_S)
+
+enum destroys { DESTROYS_NOTHING, DESTROYS_MEMORY, DESTROYS_DISK };
 
 struct fault_span {
-    int64_t from_ns, to_ns;
+    int64_t begun_ns, from_ns, to_ns; /* it can act before it is injected */
     const json_t *json;
+    size_t node_count;
+    enum destroys destroys;
 };
 
 struct inquiry {
@@ -30,6 +36,7 @@ struct inquiry {
 struct diagnosis {
     const json_t *checker;
     const char *witness; /* its text */
+    struct map events;   /* of the witness */
     const char *id;      /* of the checker's anomaly */
     enum anomaly found;  /* the same; FOUND_NONE for a user's checker */
     const char *anomaly; /* its name */
@@ -38,8 +45,9 @@ struct diagnosis {
     int64_t time_ns, event;         /* -1: unknown */
     const char *node;               /* NULL: unknown */
     const struct fault_span *fault; /* NULL: none */
+    unsigned possible_faults;       /* if above 1, 'fault' is just one */
     struct buf headline;
-    json_t *steps; /* or NULL */
+    json_t *steps, *agreed_position; /* or NULL */
 };
 
 static inline const char *
@@ -48,17 +56,31 @@ inquiry_node(const struct inquiry *q, const struct recall_attempt *a)
     return q->recall->nodes.names[a->node];
 }
 
+static inline bool
+diagnosis_shows(const struct diagnosis *d, const struct recall_attempt *a)
+{
+    return map_get(&d->events, map_key(a->from)) != MAP_NONE ||
+           map_get(&d->events, map_key(a->to)) != MAP_NONE;
+}
+
 /* names.c: sets the id, and from it the name and the rank. */
 void diagnosis_identify(struct inquiry *q, struct diagnosis *d);
 void diagnosis_name(struct inquiry *q, struct diagnosis *d);
 
-/* witness.c: fills in the rest from the checker's witness. */
+/* witness.c: collects the events of the witness; fills in the rest by them. */
+void diagnosis_collect(const struct inquiry *q, struct diagnosis *d);
 void diagnosis_from_witness(struct inquiry *q, struct diagnosis *d);
 
 /* losses.c: fills in everything if the violation is one of lost writes. */
 bool diagnosis_from_losses(struct inquiry *q, struct diagnosis *d);
 
 /* ---- blame.c ---- */
+
+struct fault_span blame_span(const json_t *fault);
+
+/* Returns whether the name is in a list such as "a, b". */
+bool blame_lists(const char *list, const char *name);
+bool blame_hits(const struct fault_span *f, const char *node);
 
 /* Returns the first fault on the node that is active in the span, or NULL. */
 const struct fault_span *blame_active(const struct inquiry *q, const char *node,
@@ -69,12 +91,6 @@ const struct fault_span *blame_active(const struct inquiry *q, const char *node,
 const struct fault_span *blame(const struct inquiry *q, const char *node,
                                int64_t from_ns, int64_t to_ns);
 
-/* The same for a node of a shard (or NULL): faults on the node come first, then
- * those on its shard. */
-const struct fault_span *blame_in_shard(const struct inquiry *q,
-                                        const char *node, const char *shard,
-                                        int64_t from_ns, int64_t to_ns);
-
 /* Returns "before", "during" or "after". */
 const char *blame_relation(const struct fault_span *f, int64_t time_ns);
 
@@ -82,8 +98,8 @@ const char *blame_relation(const struct fault_span *f, int64_t time_ns);
 void blame_put_fault(const struct fault_span *f, const char *node,
                      struct buf *out);
 
-/* Appends "during its partition at 8.0 s" to the headline. */
-void blame_put(struct diagnosis *d);
+/* Appends "during its kill at 8.0 s (likely cause)"; 'relation' may be NULL. */
+void blame_put(struct diagnosis *d, const char *relation);
 
 /* ---- lost writes ---- */
 
@@ -101,10 +117,12 @@ struct losses {
     size_t count, cap;
     bool exact; /* false: more may be lost */
     bool by_position;
+    bool doubtful; /* the witness's read may be only stale */
 };
 
 /* lost-values.c: by the values of registers, sets, lists and queues. */
-void losses_by_value(struct inquiry *q, struct losses *ret);
+void losses_by_value(struct inquiry *q, const struct diagnosis *d,
+                     struct losses *ret);
 
 /* lost-positions.c: by log positions that were acknowledged twice. */
 void losses_by_position(struct inquiry *q, struct losses *ret);

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Explains lost writes. They are grouped by the node that acknowledged them and
- * the fault to blame, and the first write of the largest group is the example.
+ * the fault to blame. The example is a write of the largest group, if possible
+ * that of the checker's witness.
+ *
+ * A fault that destroys state after a write was last seen is blamed before one
+ * that only delays or cuts. If several are possible, the headline names none.
  */
 #include "config.h"
-
-#include <stdlib.h>
 
 #include "artifacts/diagnosis/inquiry.h"
 #include "base/json-get.h"
@@ -14,63 +16,100 @@
 #define LOSSES_SHARDS_MAX 4 /* named in a headline */
 #define LOSSES_FAILOVER_STEPS_MAX 2
 
+/* A fault that destroys nothing can lose a write only by a failover. */
+static bool
+losses_can_cause(const struct inquiry *q, const struct loss *l,
+                 const struct fault_span *f)
+{
+    const struct recall_attempt *all = q->recall->attempts, *w = &all[l->write];
+    bool hits =
+        blame_hits(f, inquiry_node(q, w)) ||
+        (w->shard != 0 && blame_lists(json_get_text(f->json, "shard"),
+                                      q->recall->shards.names[w->shard - 1]));
+
+    if (f->begun_ns > all[l->missed].end_ns)
+        return false;
+    if (f->destroys == DESTROYS_NOTHING)
+        return (hits || (w->shard == 0 && json_get_bool(f->json, "primary"))) &&
+               f->to_ns >= w->start_ns &&
+               !blame_hits(f, inquiry_node(q, &all[l->missed]));
+    return f->from_ns >= (l->seen == MAP_NONE ? w : &all[l->seen])->start_ns &&
+           (hits || w->shard == 0);
+}
+
+/* Of *ret_count equally possible faults, returns the one that destroys most. */
 static const struct fault_span *
-losses_blame(const struct inquiry *q, const struct loss *l)
+losses_blame(const struct inquiry *q, const struct loss *l, unsigned *ret_count)
 {
     const struct recall_attempt *all = q->recall->attempts, *w = &all[l->write];
     const char *node = inquiry_node(q, w);
-    const char *shard =
-        w->shard == 0 ? NULL : q->recall->shards.names[w->shard - 1];
-    const struct fault_span *f = blame_active(q, node, w->end_ns, w->end_ns);
+    const struct fault_span *best = NULL, *f;
     int64_t from_ns = l->seen == MAP_NONE ? w->start_ns : all[l->seen].start_ns;
     int64_t to_ns = all[l->missed].end_ns;
 
-    return f != NULL ? f
-                     : blame_in_shard(q, node, shard, from_ns,
-                                      to_ns > from_ns ? to_ns : from_ns);
+    for (f = q->faults, *ret_count = 0; f < q->faults + q->fault_count; f++)
+        if (losses_can_cause(q, l, f) &&
+            ((*ret_count)++ == 0 || f->destroys > best->destroys))
+            best = f;
+    if (best != NULL && best->destroys != DESTROYS_NOTHING)
+        return best;
+    *ret_count = 1;
+    f = blame_active(q, node, w->end_ns, w->end_ns);
+    if (f == NULL)
+        f = blame(q, node, from_ns, to_ns > from_ns ? to_ns : from_ns);
+    return f != NULL && (best == NULL || blame_hits(f, node)) ? f : best;
 }
 
+/* Any read that lacks a lost element stands for the first one. */
 static bool
-losses_by_node(const struct fault_span *f)
+losses_in_witness(const struct inquiry *q, const struct diagnosis *d,
+                  const struct loss *l)
 {
-    return json_array_size(json_object_get(f->json, "nodes")) == 1;
+    return diagnosis_shows(d, &q->recall->attempts[l->write]) &&
+           (d->found == FOUND_LOST ||
+            diagnosis_shows(d, &q->recall->attempts[l->missed]));
 }
 
-/* Returns the first loss of the largest group, and the size of the group. */
+/* Returns the best loss of the largest group, and the size of the group. Groups
+ * with several possible faults come last. */
 static const struct loss *
-losses_example(const struct inquiry *q, const struct losses *all,
-               uint32_t *ret_size)
+losses_example(const struct inquiry *q, const struct diagnosis *d,
+               const struct losses *all, uint32_t *ret_size)
 {
-    CLEANUP(map_release) struct map groups = {0};
-    CLEANUP_FREE uint32_t *sizes = xcalloc(all->count, sizeof(*sizes));
-    CLEANUP_FREE size_t *firsts = xcalloc(all->count, sizeof(*firsts));
-    uint32_t largest = 0;
+    struct group {
+        const struct loss *best;
+        uint32_t size, merit;
+    };
+    CLEANUP(map_release) struct map keys = {0};
+    CLEANUP_FREE struct group *groups = xcalloc(all->count, sizeof(*groups));
+    struct group *largest = groups, *g;
+    size_t most = 0;
 
-    for (size_t i = 0; i < all->count; i++) {
-        const struct loss *l = &all->items[i], *first;
+    for (const struct loss *l = all->items; l < all->items + all->count; l++) {
         const struct recall_attempt *w = &q->recall->attempts[l->write];
-        const struct fault_span *f = losses_blame(q, l);
+        unsigned possible;
+        const struct fault_span *f = losses_blame(q, l, &possible);
         struct id128 key = {0};
-        uint32_t group;
+        /* A loss with a rival explains more; one in the witness has a proof. */
+        uint32_t merit =
+            2u * (l->rival != MAP_NONE) + losses_in_witness(q, d, l);
+        size_t bonus = possible == 1 ? all->count : 0;
 
         /* Only a fault of one node makes that node special. */
         if (f != NULL)
             key = (struct id128){
-                .hi = (uint64_t)(f - q->faults) + 1,
-                .lo = (uint64_t)(losses_by_node(f) ? w->node : 0) << 8 |
+                .hi = (uint64_t)(f - q->faults + 1) * 2 + (possible > 1),
+                .lo = (uint64_t)(f->node_count == 1 ? w->node : 0) << 8 |
                       (uint8_t)blame_relation(f, w->end_ns)[0]};
-        group = map_intern(&groups, key);
-        first = &all->items[firsts[group]];
-        /* A loss with a rival explains more. */
-        if (sizes[group]++ == 0 ||
-            ((l->rival == MAP_NONE) == (first->rival == MAP_NONE)
-                 ? l->write < first->write
-                 : l->rival != MAP_NONE))
-            firsts[group] = i;
-        largest = sizes[group] > sizes[largest] ? group : largest;
+        g = &groups[map_intern(&keys, key)];
+        if (g->size++ == 0 || merit > g->merit ||
+            (merit == g->merit && l->write < g->best->write))
+            *g = (struct group){l, g->size, merit};
+        largest = g->size + bonus > most ? g : largest;
+        most = largest == g ? g->size + bonus : most;
     }
-    *ret_size = sizes[largest];
-    return &all->items[firsts[largest]];
+    *ret_size = largest->size;
+    return largest->best;
 }
 
 /* Inserts the step in the order of time. Takes 'text'. */
@@ -115,27 +154,30 @@ losses_fault_step(json_t *steps, const struct fault_span *f, int64_t time_ns,
                 NULL, NULL);
 }
 
-/* Adds the last failovers in the span, when a status first showed them. With
+/* Adds the first failovers in the span, when a note first showed them. With
  * shards, only the reader's node is known to belong to the write's shard. */
 static void
-losses_failover_steps(const struct recall *r, json_t *steps, int64_t from_ns,
+losses_failover_steps(const struct inquiry *q, json_t *steps, int64_t from_ns,
                       const struct recall_attempt *missed)
 {
+    const struct table *t = q->recall->table;
+    CLEANUP_FREE bool *backup = xcalloc(t->name_count, sizeof(*backup));
     unsigned count = 0;
 
-    for (size_t i = r->role_count;
-         i-- > 1 && count < LOSSES_FAILOVER_STEPS_MAX;) {
-        const struct recall_role *role = &r->roles[i];
+    for (const struct remark *r = t->remarks; r < t->remarks + t->remark_count;
+         r++) {
+        const char *node = t->names[r->node];
+        int64_t time_ns = r->time_ns - q->zero_ns;
 
-        if (!role->primary || role->time_ns < from_ns ||
-            role->time_ns > missed->end_ns ||
-            (r->shards.count > 0 && role->node != missed->node))
-            continue;
-        losses_step(steps, role->time_ns,
-                    json_sprintf("%s reported that it had become the primary",
-                                 r->nodes.names[role->node]),
-                    NULL, NULL);
-        count++;
+        if (remark_promotes(r, backup) && time_ns >= from_ns &&
+            time_ns <= missed->end_ns &&
+            (q->recall->shards.count == 0 ||
+             strcmp(node, inquiry_node(q, missed)) == 0) &&
+            count++ < LOSSES_FAILOVER_STEPS_MAX)
+            losses_step(steps, time_ns,
+                        json_sprintf(
+                            "%s reported that it had become the primary", node),
+                        NULL, NULL);
     }
 }
 
@@ -143,9 +185,10 @@ static json_t *
 losses_steps(const struct inquiry *q, const struct diagnosis *d,
              const struct loss *l)
 {
+    int64_t from_ns = q->recall->attempts[l->write].end_ns;
     int64_t to_ns = q->recall->attempts[l->missed].end_ns;
     json_t *steps = json_array();
-    unsigned others = 0;
+    unsigned others[2] = {0}; /* by whether they can be the cause */
 
     losses_attempt_step(q, steps, l->write, "acknowledged ", l->what);
     losses_attempt_step(q, steps, l->rival, "acknowledged ", l->rival_what);
@@ -153,13 +196,13 @@ losses_steps(const struct inquiry *q, const struct diagnosis *d,
         losses_attempt_step(q, steps, l->seen, "served ",
                             "the last read that saw it");
     losses_attempt_step(q, steps, l->missed, "", l->symptom);
-    losses_failover_steps(q->recall, steps, d->time_ns,
-                          &q->recall->attempts[l->missed]);
+    losses_failover_steps(q, steps, from_ns, &q->recall->attempts[l->missed]);
     for (size_t i = 0; i < q->fault_count; i++) {
         const struct fault_span *f = &q->faults[i];
 
-        if (f != d->fault && (f->from_ns > to_ns || f->to_ns < d->time_ns ||
-                              ++others >= LOSSES_FAULT_STEPS_MAX))
+        if (f != d->fault &&
+            (f->from_ns > to_ns || f->to_ns < from_ns ||
+             ++others[losses_can_cause(q, l, f)] >= LOSSES_FAULT_STEPS_MAX))
             continue;
         losses_fault_step(steps, f, f->from_ns, "began");
         if (f == d->fault && f->to_ns < to_ns)
@@ -197,22 +240,33 @@ losses_put_shards(const struct inquiry *q, const struct losses *all,
 }
 
 static void
-losses_explain(const struct inquiry *q, const struct losses *all,
-               struct diagnosis *d)
+losses_explain(struct inquiry *q, const struct losses *all, struct diagnosis *d)
 {
     uint32_t size;
-    const struct loss *l = losses_example(q, all, &size);
+    const struct loss *l = losses_example(q, d, all, &size);
     const struct recall_attempt *w = &q->recall->attempts[l->write];
     const struct recall_attempt *missed = &q->recall->attempts[l->missed];
     bool update;
 
+    d->time_ns = (all->doubtful ? missed : w)->end_ns;
+    d->event = missed->from;
+    d->node = inquiry_node(q, all->doubtful ? missed : w);
+    d->fault = losses_blame(q, l, &d->possible_faults);
+    d->steps = losses_steps(q, d, l);
+    if (!losses_in_witness(q, d, l))
+        d->witness = arena_printf(
+            &q->arena, "%s acknowledged %s (event %u), and %s %s (event %u)",
+            inquiry_node(q, w), l->what, w->from, inquiry_node(q, missed),
+            l->symptom, missed->from);
+    if (all->doubtful) {
+        d->rank = RANK_SYMPTOM;
+        d->anomaly = "stale read or lost write";
+        buf_printf(&d->headline, "%s on %s at %.1f s, ", d->anomaly, d->node,
+                   (double)d->time_ns / 1e9);
+        return;
+    }
     d->rank = all->by_position ? RANK_LOG : RANK_LOSS;
     d->count = (int64_t)all->count;
-    d->time_ns = w->end_ns;
-    d->event = missed->from;
-    d->node = inquiry_node(q, w);
-    d->fault = losses_blame(q, l);
-    d->steps = losses_steps(q, d, l);
     /* A concurrent writer overwrote it, and no fault explains that. */
     update = l->rival != MAP_NONE &&
              blame_active(q, NULL, w->start_ns, missed->end_ns) == NULL &&
@@ -224,7 +278,7 @@ losses_explain(const struct inquiry *q, const struct losses *all,
                all->count, all->count == 1 ? "" : "s");
     losses_put_shards(q, all, &d->headline);
     buf_puts(&d->headline, "; ");
-    if (d->fault == NULL || size == 1) {
+    if (d->fault == NULL || size == 1 || d->possible_faults > 1) {
         buf_printf(&d->headline, "%s was acknowledged by %s at %.1f s, ",
                    all->count == 1 ? "it" : "one", d->node,
                    (double)w->end_ns / 1e9);
@@ -233,10 +287,9 @@ losses_explain(const struct inquiry *q, const struct losses *all,
             buf_puts(&d->headline, "all were acknowledged ");
         else
             buf_printf(&d->headline, "%u were acknowledged ", size);
-        if (losses_by_node(d->fault))
+        if (d->fault->node_count == 1)
             buf_printf(&d->headline, "by %s ", d->node);
     }
-    blame_put(d);
 }
 
 bool
@@ -251,9 +304,11 @@ diagnosis_from_losses(struct inquiry *q, struct diagnosis *d)
         losses_by_position(q, &all);
     else if (strcmp(checker, "linearizable") == 0 ||
              strncmp(checker, "list-append", 11) == 0 || d->found == FOUND_LOST)
-        losses_by_value(q, &all);
-    if (all.count > 0)
+        losses_by_value(q, d, &all);
+    if (all.count > 0) {
         losses_explain(q, &all, d);
+        blame_put(d, NULL);
+    }
     free(all.items);
     return all.count > 0;
 }

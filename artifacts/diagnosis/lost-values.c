@@ -4,9 +4,11 @@
  * value once; one that repeats is left out.
  *
  * An element of a set, list or queue is lost if the final reads lack it. A
- * write to a register is lost if a read returns an older value, no later read
- * returns the write, and more than a lagging reader explains that: see
- * values_is_loss().
+ * write to a register is missed if a read returns an older value, no later read
+ * returns the write, and more than a lagging reader explains that. It is lost
+ * if no acknowledged write had replaced it, and the loss lasts: a final read
+ * misses it, or reads go on missing writes while no fault is active and no
+ * missed write ever comes back. Otherwise the read may be only stale.
  */
 #include "config.h"
 
@@ -20,8 +22,8 @@
 #define VALUES_TEXT_MAX 64
 /* Bounds the work for one read or one loss. */
 #define VALUES_WALK_MAX 256
-/* A node's role is sampled once a second. */
-#define VALUES_ROLE_LAG_NS (2 * NS_PER_S)
+/* A new primary serves stale reads for less than this while it catches up. */
+#define VALUES_LASTING_NS NS_PER_S
 
 enum shape { SHAPE_REGISTER, SHAPE_SET, SHAPE_LIST, SHAPE_QUEUE };
 
@@ -31,7 +33,8 @@ struct write {
     uint32_t attempt, seen, missed; /* MAP_NONE: none */
     uint32_t instead;               /* the write that 'missed' returned */
     int64_t done_ns;                /* it took effect by then */
-    bool repeated;
+    bool repeated, replaced;
+    bool missed_long, missed_finally;
 };
 
 struct key {
@@ -57,6 +60,8 @@ struct values {
     struct write *writes;
     struct request *requests; /* by attempt */
     size_t key_cap, write_cap;
+    int64_t missing_ns; /* since when reads miss writes without a fault */
+    bool came_back;     /* a missed write was read later */
 };
 
 static uint64_t
@@ -140,36 +145,24 @@ values_write(struct values *s, uint32_t key, const struct value *v,
 
 /* ---- registers ---- */
 
-/* Returns when the node became the primary that it is at that time, or -1. */
-static int64_t
-values_primary_since(const struct recall *r, uint8_t node, int64_t time_ns)
-{
-    int64_t since_ns = -1;
-
-    for (size_t i = 0; i < r->role_count && r->roles[i].time_ns <= time_ns; i++)
-        if (r->roles[i].node == node)
-            since_ns = r->roles[i].primary ? r->roles[i].time_ns : -1;
-    return since_ns;
-}
-
-/* A read that misses a write shows a loss if it is final, or if its node is
- * healthy and the write's node had a fault or was replaced as the primary. */
+/* A read that misses a write may show a loss if it is final, if state was
+ * destroyed between the two, or if its node had no fault since the write, and
+ * the write's node had a recent one. */
 static bool
-values_is_loss(const struct inquiry *q, const struct recall_attempt *write,
-               const struct recall_attempt *read)
+values_may_be_loss(const struct inquiry *q, const struct recall_attempt *write,
+                   const struct recall_attempt *read)
 {
-    int64_t old_ns, new_ns;
-
     if (read->start_ns >= q->recall->final_ns)
         return true;
-    if (blame_active(q, inquiry_node(q, read), read->start_ns, read->end_ns))
-        return false;
-    if (blame_active(q, inquiry_node(q, write), write->start_ns, read->end_ns))
-        return true;
-    old_ns = values_primary_since(q->recall, write->node, write->end_ns);
-    new_ns = values_primary_since(q->recall, read->node,
-                                  read->end_ns + VALUES_ROLE_LAG_NS);
-    return old_ns >= 0 && new_ns > old_ns;
+    for (size_t i = 0; i < q->fault_count; i++)
+        if (q->faults[i].destroys != DESTROYS_NOTHING &&
+            q->faults[i].from_ns >= write->start_ns &&
+            q->faults[i].begun_ns <= read->end_ns)
+            return true;
+    return !blame_active(q, inquiry_node(q, read), write->start_ns,
+                         read->end_ns) &&
+           blame_active(q, inquiry_node(q, write),
+                        write->start_ns - BLAME_RECENT_NS, read->end_ns);
 }
 
 /* The attempt found the register with this write, or empty (MAP_NONE). */
@@ -179,6 +172,7 @@ values_observe(struct values *s, uint32_t key, uint32_t found, uint32_t attempt)
     const struct recall_attempt *read = &s->attempts[attempt];
     uint32_t at = s->keys[key].last_write;
     int64_t done_ns = INT64_MIN;
+    bool replaced = false;
 
     if (found != MAP_NONE) {
         struct write *w = &s->writes[found];
@@ -191,21 +185,43 @@ values_observe(struct values *s, uint32_t key, uint32_t found, uint32_t attempt)
         for (uint32_t k = found;
              k != MAP_NONE && s->writes[k].missed != MAP_NONE &&
              s->attempts[s->writes[k].missed].end_ns < read->start_ns;
-             k = s->writes[k].previous)
+             k = s->writes[k].previous) {
             s->writes[k].missed = MAP_NONE;
+            s->came_back = true;
+        }
     }
     for (unsigned n = 0; at != MAP_NONE && at != found && n < VALUES_WALK_MAX;
          n++, at = s->writes[at].previous) {
         struct write *w = &s->writes[at];
         const struct recall_attempt *a = &s->attempts[w->attempt];
 
-        if (w->missed == MAP_NONE && a->wrote && !w->repeated &&
-            a->start_ns > done_ns && a->end_ns < read->start_ns &&
-            values_is_loss(s->q, a, read)) {
+        if (!a->wrote || a->end_ns >= read->start_ns)
+            continue;
+        w->replaced = replaced;
+        replaced = true;
+        if (w->repeated || a->start_ns <= done_ns ||
+            !values_may_be_loss(s->q, a, read))
+            continue;
+        if (w->missed == MAP_NONE) {
             w->missed = attempt;
             w->instead = found;
         }
+        if (a->end_ns > s->missing_ns ||
+            blame_active(s->q, NULL, s->missing_ns, read->end_ns) != NULL)
+            s->missing_ns = read->end_ns;
+        w->missed_long |= read->start_ns - s->missing_ns >= VALUES_LASTING_NS;
+        w->missed_finally = read->start_ns >= s->q->recall->final_ns;
     }
+}
+
+static bool
+values_is_lost(const struct values *s, const struct write *w)
+{
+    return s->shape != SHAPE_REGISTER ||
+           (!w->replaced &&
+            (w->missed_finally || (w->missed_long && !s->came_back)) &&
+            (w->seen == MAP_NONE ||
+             s->attempts[w->seen].start_ns < s->q->recall->final_ns));
 }
 
 static void
@@ -338,43 +354,45 @@ values_invoke(struct values *s, const struct event *e, uint32_t attempt)
 {
     const char *claim = fields_text(&e->fields, "claim");
     uint32_t key = values_key(s, fields_get(&e->fields, "key"));
+    bool deletes =
+        s->shape == SHAPE_REGISTER && strcmp(e->function, "delete") == 0;
 
     s->requests[attempt] = (struct request){
         .key = key,
         .expected = values_find(s, key, fields_get(&e->fields, "expected")),
         .weak = claim[0] != '\0' && strcmp(claim, "linearizable") != 0,
     };
-    s->keys[key].deleted |= strcmp(e->function, "delete") == 0;
-    if (s->shape == SHAPE_LIST)
+    s->keys[key].deleted |= deletes;
+    if (deletes) /* it writes a value that no read returns */
+        values_write(
+            s, key,
+            &(struct value){.type = VALUE_INT, .integer = INT64_MIN + attempt},
+            attempt);
+    else if (s->shape == SHAPE_LIST)
         values_transaction(s, e, attempt);
     else if (s->shape != SHAPE_REGISTER || strcmp(e->function, "append") != 0)
         values_write(s, key, fields_get(&e->fields, "value"), attempt);
 }
 
 static void
-values_respond(struct values *s, const struct event *e, uint32_t attempt)
+values_visit(void *arg, const struct event *e, uint32_t attempt)
 {
     const struct value *v = fields_get(&e->fields, "value");
-    const struct request *p = &s->requests[attempt];
+    struct values *s = arg;
 
+    if (e->kind == EVENT_INVOKE)
+        values_invoke(s, e, attempt);
+    if (e->kind != EVENT_OK || attempt == TABLE_NONE)
+        return;
     if (s->shape == SHAPE_REGISTER)
         values_register(s, e, attempt);
     else if (s->shape == SHAPE_LIST)
         values_transaction(s, e, attempt);
     else if (strcmp(e->function, "dequeue") == 0)
-        values_see(s, p->key, v, attempt);
+        values_see(s, s->requests[attempt].key, v, attempt);
     else if (strcmp(e->function, "read") == 0 ||
              strcmp(e->function, "drain") == 0)
-        values_read(s, p->key, v, attempt);
-}
-
-static void
-values_visit(void *arg, const struct event *e, uint32_t attempt)
-{
-    if (e->kind == EVENT_INVOKE)
-        values_invoke(arg, e, attempt);
-    else if (e->kind == EVENT_OK && attempt != TABLE_NONE)
-        values_respond(arg, e, attempt);
+        values_read(s, s->requests[attempt].key, v, attempt);
 }
 
 static const char *
@@ -405,6 +423,10 @@ values_loss(struct values *s, uint32_t at)
                                            : "served the first read without it",
     };
 
+    if (w->value.type == VALUE_INT &&
+        w->value.integer == INT64_MIN + w->attempt)
+        loss.what = arena_printf(a, "the delete of key %s",
+                                 values_text(s, &s->keys[w->key].name));
     if (rival != MAP_NONE)
         loss.rival_what = arena_printf(
             a, "the concurrent append of %s to key %s, which survived",
@@ -419,8 +441,9 @@ values_loss(struct values *s, uint32_t at)
     return loss;
 }
 
-static bool
-values_shape(const char *model, enum shape *ret)
+void
+losses_by_value(struct inquiry *q, const struct diagnosis *d,
+                struct losses *ret)
 {
     static const struct {
         const char *model;
@@ -430,29 +453,26 @@ values_shape(const char *model, enum shape *ret)
         {"kv", SHAPE_REGISTER},       {"set-full", SHAPE_SET},
         {"list-append", SHAPE_LIST},  {"total-queue", SHAPE_QUEUE},
     };
-
-    for (size_t i = 0; i < ARRAY_LEN(shapes); i++)
-        if (strncmp(model, shapes[i].model, strlen(shapes[i].model)) == 0) {
-            *ret = shapes[i].shape;
-            return true;
-        }
-    return false;
-}
-
-void
-losses_by_value(struct inquiry *q, struct losses *ret)
-{
     struct values s = {.q = q, .attempts = q->recall->attempts};
 
     s.requests = xcalloc(q->recall->count + 1, sizeof(*s.requests));
-    if (values_shape(q->model, &s.shape))
-        outline_visit(q->recall->table, q->history, values_visit, &s);
+    for (size_t i = 0; i < ARRAY_LEN(shapes); i++)
+        if (strncmp(q->model, shapes[i].model, strlen(shapes[i].model)) == 0) {
+            s.shape = shapes[i].shape;
+            outline_visit(q->recall->table, q->history, values_visit, &s);
+        }
     ret->exact = s.shape != SHAPE_REGISTER;
     for (uint32_t i = 0; ret->exact && i < s.write_ids.count; i++)
         if (s.attempts[s.writes[i].attempt].wrote)
             s.writes[i].missed = values_first_miss(&s, &s.writes[i]);
+    ret->doubtful = d->found == FOUND_STALE_READ;
     for (uint32_t i = 0; i < s.write_ids.count; i++)
-        if (s.writes[i].missed != MAP_NONE) {
+        if (s.writes[i].missed != MAP_NONE && values_is_lost(&s, &s.writes[i]))
+            ret->doubtful = false;
+    for (uint32_t i = 0; i < s.write_ids.count; i++)
+        if (s.writes[i].missed != MAP_NONE &&
+            (ret->doubtful ? diagnosis_shows(d, &s.attempts[s.writes[i].missed])
+                           : values_is_lost(&s, &s.writes[i]))) {
             ARRAY_GROW(ret->items, ret->count, ret->cap, 64);
             ret->items[ret->count++] = values_loss(&s, i);
         }

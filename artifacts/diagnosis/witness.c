@@ -12,42 +12,24 @@
 #include "artifacts/diagnosis/inquiry.h"
 #include "base/json-get.h"
 
-/* The digests around a divergence that decide which node is wrong. */
-#define WITNESS_DIGESTS_MAX 256
-#define WITNESS_DIGESTS_BEFORE 64 /* events */
 /* An attempt that waited long, as for a lock, took effect near its end. */
 #define WITNESS_EFFECT_NS (2 * NS_PER_S)
 
 struct witness {
-    struct map events;
-    int64_t first, last;
-    json_t *notes, *digests; /* as JSON events */
+    json_t *notes;       /* as JSON events */
     json_t *unreachable; /* its keys are the nodes whose last status is that */
 };
 
 static void
-witness_add(struct witness *w, const json_t *event)
+witness_add(struct diagnosis *d, const json_t *event)
 {
-    int64_t number = json_integer_value(event);
-
-    if (!json_is_integer(event))
-        return;
-    *map_put(&w->events, map_key((uint64_t)number)) = 1;
-    w->first = number < w->first ? number : w->first;
-    w->last = number > w->last ? number : w->last;
+    if (json_is_integer(event))
+        *map_put(&d->events, map_key((uint64_t)json_integer_value(event))) = 1;
 }
 
-static bool
-witness_has(const struct witness *w, uint64_t event)
-{
-    return map_get(&w->events, map_key(event)) != MAP_NONE;
-}
-
-/* A core also says which calls are only context, and which attempt responded.
- */
-static void
-witness_collect(const struct inquiry *q, const struct diagnosis *d,
-                struct witness *w)
+/* A core also says which calls are only context, and which attempt answered. */
+void
+diagnosis_collect(const struct inquiry *q, struct diagnosis *d)
 {
     const json_t *checker = d->checker;
     /* The second writer is wrong, even if a read proves it first. */
@@ -58,7 +40,7 @@ witness_collect(const struct inquiry *q, const struct diagnosis *d,
     if (!diagnosis_has_core(q->analysis, checker)) {
         json_array_foreach (json_get_path(checker, "witness", "events"), i,
                             item)
-            witness_add(w, item);
+            witness_add(d, item);
         return;
     }
     json_array_foreach (json_object_get(q->analysis, "core"), i, item) {
@@ -66,16 +48,15 @@ witness_collect(const struct inquiry *q, const struct diagnosis *d,
                 ? !json_get_is(item, "function", "cas")
                 : json_is_false(json_object_get(item, "contradicts")))
             continue;
-        witness_add(w, json_object_get(item, "line"));
-        witness_add(w, json_object_get(item, "end_line"));
+        witness_add(d, json_object_get(item, "line"));
+        witness_add(d, json_object_get(item, "end_line"));
     }
 }
 
 /* ---- operations ---- */
 
 static bool
-witness_operations(const struct inquiry *q, const struct witness *w,
-                   struct diagnosis *d)
+witness_operations(const struct inquiry *q, struct diagnosis *d)
 {
     const struct recall_attempt *wrong = NULL, *write = NULL;
     const struct recall *r = q->recall;
@@ -87,7 +68,7 @@ witness_operations(const struct inquiry *q, const struct witness *w,
         const struct recall_attempt *a = &r->attempts[i];
 
         if (a->outcome != RECALL_OK || (a->cached && !retries) ||
-            !(witness_has(w, a->from) || witness_has(w, a->to)))
+            !diagnosis_shows(d, a))
             continue;
         if (wrong == NULL || a->to > wrong->to)
             wrong = a;
@@ -113,11 +94,14 @@ witness_operations(const struct inquiry *q, const struct witness *w,
 /* ---- notes ---- */
 
 static void
-witness_read_notes(const struct inquiry *q, struct witness *w)
+witness_read_notes(const struct inquiry *q, const struct diagnosis *d,
+                   struct witness *w)
 {
     const struct table *t = q->recall->table;
 
-    for (uint32_t i = 0; i < t->remark_count; i++) {
+    for (uint32_t i = 0;
+         i < t->remark_count && json_array_size(w->notes) < d->events.count;
+         i++) {
         const struct remark *r = &t->remarks[i];
         const struct event e = {.index = r->event,
                                 .time_ns = r->time_ns - q->zero_ns,
@@ -129,58 +113,59 @@ witness_read_notes(const struct inquiry *q, struct witness *w)
 
         if (r->fault)
             continue;
-        if (witness_has(w, e.index))
+        if (map_get(&d->events, map_key(e.index)) != MAP_NONE)
             json_array_append_new(w->notes, event_to_json(&e));
-        if (strcmp(e.function, "status") == 0 && e.node != NULL &&
-            (int64_t)e.index < w->last) {
+        if (strcmp(e.function, "status") == 0 && e.node != NULL) {
             json_object_del(w->unreachable, e.node);
             if (fields_number(&e.fields, "role") == 0)
                 json_object_set_new(w->unreachable, e.node, json_true());
         }
-        if (strcmp(e.function, "digest") == 0 &&
-            (int64_t)e.index + WITNESS_DIGESTS_BEFORE >= w->first &&
-            json_array_size(w->digests) < WITNESS_DIGESTS_MAX)
-            json_array_append_new(w->digests, event_to_json(&e));
     }
 }
 
-static bool
-witness_same_shard(const json_t *a, const json_t *b)
+/* Returns how many more digests contradict 'a' than 'b' from the position in
+ * 'fields' on. Notes the last earlier position at which the two agreed. */
+static int
+witness_vote(const struct table *t, const json_t *fields, const char *a,
+             const char *b, struct diagnosis *d)
 {
-    a = json_object_get(a, "fields");
-    b = json_object_get(b, "fields");
-    return strcmp(json_get_text(a, "group"), json_get_text(b, "group")) == 0 &&
-           strcmp(json_get_text(a, "shard"), json_get_text(b, "shard")) == 0;
-}
+    CLEANUP(map_release) struct map positions = {0};
+    json_auto_t *all = json_array(); /* for each position, digests by node */
+    int64_t diverged = json_get_int(fields, "index"), agreed = -1;
+    int lead = 0;
 
-/* Counts the node's digests that another node contradicts and none confirms. */
-static unsigned
-witness_outvoted(const json_t *digests, const char *node)
-{
-    unsigned count = 0;
-    json_t *own, *other;
-    size_t i, k;
+    for (const struct remark *r = t->remarks; r < t->remarks + t->remark_count;
+         r++) {
+        uint32_t at;
 
-    json_array_foreach ((json_t *)digests, i, own) {
-        bool differs = false, agrees = false;
-
-        if (!json_get_is(own, "node", node))
+        if (!remark_is_note(r, "digest") ||
+            strcmp(fields_text(&r->fields, "group"),
+                   json_get_text(fields, "group")) != 0 ||
+            strcmp(fields_text(&r->fields, "shard"),
+                   json_get_text(fields, "shard")) != 0)
             continue;
-        json_array_foreach ((json_t *)digests, k, other) {
-            bool same = json_equal(json_get_path(own, "fields", "digest"),
-                                   json_get_path(other, "fields", "digest"));
-
-            if (json_get_is(other, "node", node) ||
-                !witness_same_shard(own, other) ||
-                !json_equal(json_get_path(own, "fields", "index"),
-                            json_get_path(other, "fields", "index")))
-                continue;
-            agrees |= same;
-            differs |= !same;
-        }
-        count += differs && !agrees;
+        at = map_intern(&positions,
+                        map_key((uint64_t)fields_number(&r->fields, "index")));
+        if (at == json_array_size(all))
+            json_array_append_new(all, json_object());
+        json_object_set_new(json_array_get(all, at), t->names[r->node],
+                            json_string(fields_text(&r->fields, "digest")));
     }
-    return count;
+    for (uint32_t i = 0; i < positions.count; i++) {
+        json_t *at = json_array_get(all, i), *digest;
+        json_t *x = json_object_get(at, a), *y = json_object_get(at, b);
+        int64_t position = (int64_t)positions.keys[i].lo;
+        const char *node;
+
+        if (position < diverged && position > agreed && x != y &&
+            json_equal(x, y))
+            agreed = position;
+        json_object_foreach (position < diverged ? NULL : at, node, digest)
+            lead += (x != NULL && !json_equal(x, digest)) -
+                    (y != NULL && !json_equal(y, digest));
+    }
+    d->agreed_position = agreed < 0 ? NULL : json_integer(agreed);
+    return lead;
 }
 
 /* A node that no fault has hit and that was the only primary so far has the
@@ -200,19 +185,20 @@ witness_is_reference(const struct inquiry *q, const char *node, int64_t time_ns)
 /* Returns the node that differs from such a primary, or else the one that the
  * others outvote, or NULL. */
 static const char *
-witness_diverged(const struct inquiry *q, const struct witness *w)
+witness_diverged(const struct inquiry *q, const struct witness *w,
+                 struct diagnosis *d)
 {
     const char *a = json_get_text(json_array_get(w->notes, 0), "node");
     const char *b = json_get_text(json_array_get(w->notes, 1), "node");
-    unsigned of_a = witness_outvoted(w->digests, a);
-    unsigned of_b = witness_outvoted(w->digests, b);
+    const json_t *f = json_object_get(json_array_get(w->notes, 0), "fields");
+    int lead = witness_vote(q->recall->table, f, a, b, d);
     int64_t time_ns = json_get_int(json_array_get(w->notes, 1), "time");
 
     if (witness_is_reference(q, a, time_ns))
         return b;
     if (witness_is_reference(q, b, time_ns))
         return a;
-    return of_a > of_b || strcmp(a, b) == 0 ? a : of_b > of_a ? b : NULL;
+    return lead > 0 || strcmp(a, b) == 0 ? a : lead < 0 ? b : NULL;
 }
 
 static bool
@@ -256,7 +242,7 @@ witness_outage(const struct inquiry *q, const struct witness *w,
     for (size_t i = 0; i < r->count; i++) {
         const struct recall_attempt *a = &r->attempts[i];
 
-        if (a->wrote && a->to < w->last && a->end_ns > last_ns &&
+        if (a->wrote && a->to < d->event && a->end_ns > last_ns &&
             (d->node == NULL || strcmp(inquiry_node(q, a), d->node) == 0))
             last_ns = a->end_ns;
     }
@@ -300,14 +286,14 @@ witness_notes(struct inquiry *q, struct witness *w, struct diagnosis *d)
     const json_t *note;
     const char *node;
 
-    witness_read_notes(q, w);
+    witness_read_notes(q, d, w);
     /* Of two claims or digests the second one is the contradiction. */
     note = json_array_get(w->notes, 0);
     if (json_get_is(note, "f", "primary") || json_get_is(note, "f", "digest"))
         note = json_array_get(w->notes, json_array_size(w->notes) - 1);
     if (note == NULL)
         return;
-    node = json_get_is(note, "f", "digest") ? witness_diverged(q, w)
+    node = json_get_is(note, "f", "digest") ? witness_diverged(q, w, d)
                                             : json_get_string(note, "node");
     d->node = node == NULL ? NULL : arena_strdup(&q->arena, node);
     d->time_ns = json_get_int(note, "time");
@@ -319,46 +305,34 @@ witness_notes(struct inquiry *q, struct witness *w, struct diagnosis *d)
         d->fault = blame(q, d->node, d->time_ns, d->time_ns);
 }
 
-/* The last write of a busy client comes just before the fault that stalls it.
- */
-static bool
-witness_stalls_at_fault(const struct diagnosis *d)
-{
-    return witness_is_stall(d) && d->fault != NULL &&
-           d->time_ns < d->fault->from_ns &&
-           d->fault->from_ns - d->time_ns < NS_PER_S;
-}
-
 void
 diagnosis_from_witness(struct inquiry *q, struct diagnosis *d)
 {
-    json_auto_t *notes = json_array(), *digests = json_array(),
-                *unreachable = json_object();
-    struct witness w = {.first = INT64_MAX,
-                        .notes = notes,
-                        .digests = digests,
-                        .unreachable = unreachable};
+    json_auto_t *notes = json_array(), *unreachable = json_object();
+    struct witness w = {.notes = notes, .unreachable = unreachable};
 
-    witness_collect(q, d, &w);
-    if (!witness_operations(q, &w, d))
+    if (!witness_operations(q, d))
         witness_notes(q, &w, d);
     if (d->node != NULL && d->node[0] == '\0')
         d->node = NULL;
     buf_puts(&d->headline, d->anomaly);
     if (d->node != NULL)
         buf_printf(&d->headline, " on %s", d->node);
-    if (witness_stalls_at_fault(d)) {
-        buf_puts(&d->headline, " since ");
-        blame_put_fault(d->fault, d->node, &d->headline);
-        buf_printf(&d->headline, " at %.1f s", (double)d->fault->from_ns / 1e9);
+    /* A busy client's last write comes just before the fault that stalls it. */
+    if (witness_is_stall(d) && d->fault != NULL &&
+        d->time_ns < d->fault->from_ns &&
+        d->fault->from_ns - d->time_ns < NS_PER_S) {
+        blame_put(d, " since");
     } else if (d->time_ns >= 0) {
         buf_printf(&d->headline, " %s %.1f s, ",
                    witness_is_stall(d) ? "since" : "at",
                    (double)d->time_ns / 1e9);
-        blame_put(d);
+        blame_put(d, NULL);
     }
     if (d->count > 1)
-        buf_printf(&d->headline, " (%" PRId64 " found)", d->count);
+        buf_printf(&d->headline, "; %" PRId64 " found", d->count);
+    if (d->agreed_position != NULL)
+        buf_printf(&d->headline, "; last seen to agree at position %lld",
+                   json_integer_value(d->agreed_position));
     witness_put_crash(&w, &d->headline);
-    map_release(&w.events);
 }

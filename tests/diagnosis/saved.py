@@ -77,7 +77,8 @@ def unpack(name: str, bundle: str) -> None:
 
 
 def problems(bundle: str, anomaly: str, node: str, fault: str) -> list[str]:
-    found = json.loads(read(bundle, "manifest.json")).get("diagnosis")
+    manifest = json.loads(read(bundle, "manifest.json"))
+    found = manifest.get("diagnosis")
     if found is None:
         return ["no violation"]
     headline, page = found["headline"], html.unescape(read(bundle, "report.html"))
@@ -89,6 +90,8 @@ def problems(bundle: str, anomaly: str, node: str, fault: str) -> list[str]:
         "fault": re.sub("<.*?>", "", card["fault"]).startswith(fault),
         "report.html": headline in page.split("</h1>")[0],
         "summary.md": headline in read(bundle, "summary.md").replace("\\", "")[:1000],
+        "reason": "steps" not in found or any(
+            found["witness"] in reason["text"] for reason in manifest["reasons"]),
         "junit.xml": headline in html.unescape(read(bundle, "junit.xml"))}
     return [f"{what} is wrong: {headline}" for what, right in shown.items() if not right]
 

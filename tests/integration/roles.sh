@@ -53,7 +53,7 @@ run() {
     cat >run.yaml <<END
 id: shop
 system: {name: ./shop, knobs: {bug: $1}}
-workload: {name: register, rate: 60, clients: 2, keys: 2, weights: {read: 80, write: 20, cas: 0, cas_old: 0}, cold_keys: 8}
+workload: {name: register, rate: 60, clients: 2, keys: 2, weights: {read: 80, write: 20, cas: 0, cas_old: 0}, cold_keys: 64}
 window: $2
 nemesis: {max_concurrent: 2, faults: [$3]}
 END

@@ -111,6 +111,19 @@ headline(const char *checkers, const char *faults)
     return json_get_text(found, "headline");
 }
 
+static bool
+has_step(const char *text)
+{
+    json_t *step;
+    size_t i;
+
+    json_array_foreach (json_object_get(found, "steps"), i, step) {
+        if (json_get_is(step, "text", text))
+            return true;
+    }
+    return false;
+}
+
 /* The witness and the last fault belong to another node than most losses. */
 static void
 test_lost_elements(void)
@@ -130,7 +143,7 @@ test_lost_elements(void)
                        "[" FAULT("partition", "n3", 8,
                                  12) "," FAULT("partition", "n2", 40, 43) "]"),
               "3 acknowledged writes lost; 2 were acknowledged by n3 during "
-              "its partition at 8.0 s");
+              "its partition at 8.0 s (likely cause)");
     diagnosis_put_steps(found, "", &steps);
     CHECK_STR(buf_text(&steps),
               "   8.000 s  the partition of n3 began\n"
@@ -151,11 +164,156 @@ test_failover(void)
     put(9, "n1", "write", "2");
     put(10, "n1", "write", "3");
     get(11, "n2", "1");
+    get(13, "n2", "1");
     CHECK_STR(
         headline("[" INVALID("linearizable", "stale-read", "6,8") "]",
                  "[" FAULT("partition", "n1", 3, 8) "]"),
-        "at least 2 acknowledged writes lost; all were acknowledged by n1 "
-        "after its partition at 3.0 s");
+        "at least 1 acknowledged write lost; it was acknowledged by n1 at "
+        "10.0 s, after its partition at 3.0 s (likely cause)");
+    CHECK(has_step("n1 acknowledged the write of 3 to key 0"));
+}
+
+/* A new primary serves one read before it has applied its log. */
+static void
+test_one_older_read_proves_no_loss(void)
+{
+    begin("cas-register");
+    note(1, "n2", "status", "{'role':2}");
+    put(2, "n1", "write", "1");
+    put(3, "n1", "write", "2");
+    note(5, "n2", "primary", "{'term':2}");
+    get(6, "n2", "1");
+    put(7, "n2", "write", "3");
+    CHECK_STR(headline("[" INVALID("linearizable", "stale-read", "3,6") "]",
+                       "[" FAULT("kill", "n1", 4, 8) "]"),
+              "stale read or lost write on n2 at 6.0 s, during the kill of n1 "
+              "at 4.0 s (likely cause)");
+    CHECK(has_step("n2 reported that it had become the primary"));
+}
+
+/* The node serves before the heal of its power cut is recorded. */
+static void
+test_older_read_after_a_power_cut(void)
+{
+    begin("cas-register");
+    put(1, "n1", "write", "1");
+    put(2, "n1", "write", "2");
+    get(4, "n1", "1");
+    CHECK_STR(headline("[" INVALID("linearizable", "stale-read", "2,4") "]",
+                       "[" FAULT("power-cut", "n1", 3, 5) "]"),
+              "stale read or lost write on n1 at 4.0 s, during its power-cut "
+              "at 3.0 s (likely cause)");
+}
+
+static void
+test_a_write_that_comes_back_is_not_lost(void)
+{
+    begin("cas-register");
+    put(1, "n1", "write", "1");
+    put(2, "n1", "write", "2");
+    get(6, "n2", "1");
+    get(8, "n2", "1");
+    get(9, "n2", "2");
+    CHECK_STR(headline("[" INVALID("linearizable", "stale-read", "2,4") "]",
+                       "[" FAULT("kill", "n1", 3, 4) "]"),
+              "stale read on n2 at 6.0 s, after the kill of n1 at 3.0 s "
+              "(likely cause)");
+}
+
+/* The checker's witness has the first write that the read misses. */
+static void
+test_replaced_writes_do_not_count(void)
+{
+    begin("cas-register");
+    put(1, "n1", "write", "1");
+    put(2, "n1", "write", "2");
+    put(3, "n1", "write", "3");
+    call(4, "n1", "delete", "{'key':0,'mutation':true}", "{}");
+    note(8, NULL, "phase", "{'name':'sweep'}");
+    get(9, "n1", "1");
+    CHECK_STR(headline("[" INVALID("linearizable", "stale-read", "2,9") "]",
+                       "[" FAULT("power-cut", "n1", 5, 6) "]"),
+              "at least 1 acknowledged write lost; it was acknowledged by n1 "
+              "at 4.0 s, before its power-cut at 5.0 s (likely cause)");
+    CHECK_STR(json_get_text(found, "witness"),
+              "n1 acknowledged the delete of key 0 (event 6), and n1 found the "
+              "older value 1 (event 9)");
+}
+
+static void
+test_the_example_is_that_of_the_witness(void)
+{
+    begin("set-full");
+    put(1, "n1", "add", "1");
+    put(2, "n1", "add", "2");
+    get(9, "n1", "[]");
+    headline("[" INVALID("set-full", "lost", "2,4") "]",
+             "[" FAULT("kill", "n1", 5, 6) "]");
+    CHECK(has_step("n1 acknowledged the add of 2 to key 0"));
+}
+
+#define DELAY(from, to) FAULT("net-delay", "n1", from, to) ","
+#define KILL_AND_CUT                                                           \
+    FAULT("kill", "n1", 10, 11) "," FAULT("power-cut", "n1", 20, 21)
+
+static void
+test_a_delay_loses_nothing(void)
+{
+    begin("set-full");
+    put(1, "n1", "add", "1");
+    get(30, "n1", "[]");
+    CHECK_STR(headline("[" INVALID("set-full", "lost", "0,2") "]",
+                       "[" DELAY(1, 2) DELAY(3, 4) DELAY(5, 6) DELAY(7, 8)
+                           FAULT("power-cut", "n1", 20, 21) "]"),
+              "1 acknowledged write lost; it was acknowledged by n1 at 1.0 s, "
+              "before its power-cut at 20.0 s (likely cause)");
+    CHECK(has_step("the power-cut of n1 began"));
+}
+
+static void
+test_kill_or_power_cut(void)
+{
+    begin("set-full");
+    put(1, "n1", "add", "1");
+    get(30, "n1", "[]");
+    CHECK_STR(headline("[" INVALID("set-full", "lost", "0,2") "]",
+                       "[" DELAY(2, 3) DELAY(4, 5) DELAY(6, 7) KILL_AND_CUT
+                       "]"),
+              "1 acknowledged write lost; it was acknowledged by n1 at 1.0 s, "
+              "likely because of one of 2 faults");
+    CHECK_INT(json_get_int(found, "possible_faults"), 2);
+    CHECK(has_step("the kill of n1 began"));
+    CHECK(has_step("the power-cut of n1 began"));
+}
+
+/* Only the power cut explains the loss of the last element. */
+static void
+test_a_write_after_the_kill_shows_the_power_cut(void)
+{
+    begin("set-full");
+    put(1, "n1", "add", "1");
+    put(2, "n1", "add", "2");
+    put(15, "n1", "add", "3");
+    get(30, "n1", "[]");
+    CHECK_STR(
+        headline("[" INVALID("set-full", "lost", "0,6") "]",
+                 "[" KILL_AND_CUT "]"),
+        "3 acknowledged writes lost; one was acknowledged by n1 at 15.0 s, "
+        "before its power-cut at 20.0 s (likely cause)");
+}
+
+static void
+test_a_failover_outweighs_the_pause_of_a_backup(void)
+{
+    begin("allocator");
+    get(6, "n2", "0");
+    CHECK_STR(
+        headline("[" INVALID("stale_read", "stale-read", "0") "]",
+                 "[" FAULT("pause", "n2", 1,
+                           2) ",{'fault':'kill','nodes':['n1'],"
+                              "'primary':true,'injected_ns':3000000000}]"),
+        "stale read on n2 at 6.0 s, during the kill of n1 at 3.0 s "
+        "(likely cause)");
 }
 
 static void
@@ -167,7 +325,8 @@ test_stale_read_is_no_loss(void)
     get(6, "n1", "1");
     CHECK_STR(headline("[" INVALID("linearizable", "stale-read", "2,4") "]",
                        "[" FAULT("partition", "n1", 3, 8) "]"),
-              "stale read on n1 at 6.0 s, during its partition at 3.0 s");
+              "stale read on n1 at 6.0 s, during its partition at 3.0 s "
+              "(likely cause)");
 }
 
 static void
@@ -198,7 +357,7 @@ test_lost_log_entry(void)
                                                       "lost-write", "2") "]",
                        "[" FAULT("partition", "n1", 3, 8) "]"),
               "at least 1 acknowledged write lost; it was acknowledged by n1 "
-              "at 5.0 s, during its partition at 3.0 s");
+              "at 5.0 s, during its partition at 3.0 s (likely cause)");
     CHECK(diagnosis_of(found, "double_allocation") != NULL);
 }
 
@@ -227,8 +386,8 @@ test_crash_leads_its_outage(void)
             "[" INVALID("availability", "no-recovery",
                         "2") "," INVALID("unexpected_exit", "crash", "1,0") "]",
             "[" FAULT("kill", "n3", 3, 4) "," FAULT("pause", "n1", 5, 7) "]"),
-        "crash on n3 at 6.0 s, after its kill at 3.0 s: assert(i < n) at "
-        "apply (log.c:9)");
+        "crash on n3 at 6.0 s, after its kill at 3.0 s (likely cause): "
+        "assert(i < n) at apply (log.c:9)");
 }
 
 /* The node comes from its status, whatever the note's text says. */
@@ -256,13 +415,14 @@ test_no_progress(void)
     CHECK_STR(headline("[" INVALID("availability", "no-progress", "4") "]",
                        "[" FAULT("kill", "n2", 5, 6) "," FAULT("kill", "n3", 9,
                                                                10) "]"),
-              "no progress since 4.0 s, before the kill of n2 at 5.0 s");
+              "no progress since 4.0 s, before the kill of n2 at 5.0 s (likely "
+              "cause)");
     begin("cas-register");
     put(4.5, "n1", "write", "1");
     note(30, NULL, "progress", "{}");
     CHECK_STR(headline("[" INVALID("availability", "no-progress", "2") "]",
                        "[" FAULT("kill", "n2", 5, 6) "]"),
-              "no progress since the kill of n2 at 5.0 s");
+              "no progress since the kill of n2 at 5.0 s (likely cause)");
 }
 
 static void
@@ -278,11 +438,38 @@ test_divergence_blames_the_minority(void)
         "replica divergence on n1 at 5.0 s, without any fault");
 }
 
+static void
+test_divergence_has_the_last_agreement(void)
+{
+    begin("cas-register");
+    note(1, "n1", "digest", "{'index':3,'digest':'x'}");
+    note(1, "n2", "digest", "{'index':3,'digest':'x'}");
+    note(2, "n2", "digest", "{'index':7,'digest':'y'}");
+    note(2, "n3", "digest", "{'index':7,'digest':'y'}");
+    note(5, "n1", "digest", "{'index':9,'digest':'b'}");
+    note(5, "n2", "digest", "{'index':9,'digest':'a'}");
+    CHECK_STR(
+        headline("[" INVALID("replica_divergence", "divergence", "4,5") "]",
+                 "[]"),
+        "replica divergence at 5.0 s, without any fault; last seen to agree at "
+        "position 3");
+    CHECK_INT(json_get_int(found, "agreed_position"), 3);
+}
+
 int
 main(void)
 {
     RUN(test_lost_elements);
     RUN(test_failover);
+    RUN(test_one_older_read_proves_no_loss);
+    RUN(test_older_read_after_a_power_cut);
+    RUN(test_a_write_that_comes_back_is_not_lost);
+    RUN(test_replaced_writes_do_not_count);
+    RUN(test_the_example_is_that_of_the_witness);
+    RUN(test_a_delay_loses_nothing);
+    RUN(test_kill_or_power_cut);
+    RUN(test_a_write_after_the_kill_shows_the_power_cut);
+    RUN(test_a_failover_outweighs_the_pause_of_a_backup);
     RUN(test_stale_read_is_no_loss);
     RUN(test_lost_update);
     RUN(test_lost_log_entry);
@@ -291,6 +478,7 @@ main(void)
     RUN(test_no_recovery_of_one_node);
     RUN(test_no_progress);
     RUN(test_divergence_blames_the_minority);
+    RUN(test_divergence_has_the_last_agreement);
     json_decref(found);
     return tap_done();
 }
