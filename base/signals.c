@@ -54,6 +54,12 @@ signals_came(void)
     return signals > 0;
 }
 
+bool
+signals_urgent(void)
+{
+    return signals_due_ns != 0;
+}
+
 static bool
 signals_late_by(int64_t ns)
 {

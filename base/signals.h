@@ -23,6 +23,9 @@ int signals_count(void);
 /* Whether any came: the 'given_up' of waits. */
 bool signals_came(void);
 
+/* Whether one came that is not SIGNALS_PATIENT. */
+bool signals_urgent(void);
+
 /* Whether the first came so long ago that heals are given up, too. */
 bool signals_overdue(void);
 

@@ -315,8 +315,9 @@ trial_phase_load(struct trial *t, struct error *err)
     }
     if (signals_came()) {
         trial_mark_insufficient(
-            t, CAUSE_INTERRUPTED,
-            "interrupted by a signal: the window was cut short");
+            t, CAUSE_INTERRUPTED, "%s: the window was cut short",
+            signals_urgent() ? "interrupted by a signal"
+                             : "the calibration is complete");
         load_cancel(t->load);
     }
     if (trial_is_frozen(t))

@@ -35,5 +35,12 @@ for output in "$ORDEAL_OUTPUT" "$ORDEAL_OUTPUT/gates/g/calibration"; do
     check "and finishes the run in ${output#"$work"/}" \
         json_is "$bundle/manifest.json" 'j["status"] == "infra"'
 done
+
+# A calibration ends the window of its run with SIGUSR1.
+"$ordeal" run register-crash-restart --provider local -o calibrated >run.out 2>&1 &
+until grep -qs '"load"' calibrated/current/status.json || ! kill -0 $!; do sleep 0.1; done
+kill -USR1 $!
+wait
+check 'its report speaks of no signal' grep 'the calibration is complete' calibrated/latest/summary.md
 check 'nothing is left' [ ! -e "$work/ordeal-$(id -u)" ]
 done_testing
