@@ -114,13 +114,14 @@ hunt_names_its_bug(const char *checker)
 
 static json_t *
 hunt_finding_of(const struct hunt *h, const json_t *kinds,
-                const struct ledger_finding *f, const char *signature)
+                const struct ledger_finding *f, const char *key,
+                const char *signature)
 {
     json_t *finding;
     size_t i;
 
     json_array_foreach (json_object_get(h->state, "findings"), i, finding) {
-        if (json_array_has(json_object_get(finding, "signatures"), signature) &&
+        if (json_array_has(json_object_get(finding, key), signature) &&
             (hunt_names_its_bug(f->checker) || hunt_suffice(h, kinds, finding)))
             return finding;
     }
@@ -226,13 +227,17 @@ hunt_add_finding(struct hunt *h, struct hunt_intake *in,
 {
     struct known_match match = known_find(&h->known, in->trial, f);
     bool known = match.fit == KNOWN_ACCEPTED, was_known;
-    json_t *listed = hunt_finding_of(h, in->kinds, f, f->signature);
-    json_t *finding = listed != NULL || f->former == NULL
-                          ? listed
-                          : hunt_finding_of(h, in->kinds, f, f->former);
+    json_t *listed =
+        hunt_finding_of(h, in->kinds, f, "signatures", f->signature);
+    json_t *finding =
+        listed != NULL || f->former == NULL
+            ? listed
+            : hunt_finding_of(h, in->kinds, f, "signatures", f->former);
     char number[24];
 
     in->new_crash |= hunt_is_crash(f) && !known;
+    if (finding == NULL && !known && !hunt_names_its_bug(f->checker))
+        finding = hunt_finding_of(h, in->kinds, f, "shows", f->signature);
     if (finding == NULL && (finding = hunt_group(h, in, f, known)) == NULL)
         return;
     if (listed == NULL)
@@ -352,14 +357,18 @@ hunt_lead(const json_t *finding)
                                   json_object_get(finding, "signatures"), 0)));
 }
 
-/* Whether the shrunk scenario of 'a' shows the bug of 'b'. */
+/* Whether the shrunk scenario of 'a' shows the bug of 'b'. If 'b' is not shrunk
+ * yet, its trials without the needed faults become a finding again. */
 static bool
 hunt_covers(const struct hunt *h, const json_t *a, const json_t *b)
 {
-    return a != b && json_object_get(a, "needs") != NULL &&
-           json_object_get(b, "needs") != NULL &&
-           json_array_has(json_object_get(a, "shows"), hunt_lead(b)) &&
-           hunt_suffice(h, json_object_get(b, "needs"), a);
+    if (a == b || json_object_get(b, "known") != NULL ||
+        !json_array_has(json_object_get(a, "shows"), hunt_lead(b)))
+        return false;
+    return json_object_get(b, "needs") != NULL
+               ? hunt_suffice(h, json_object_get(b, "needs"), a)
+               : !hunt_names_its_bug(json_get_text(a, "checker")) &&
+                     !hunt_names_its_bug(json_get_text(b, "checker"));
 }
 
 /* The directory of 'from' stays. */

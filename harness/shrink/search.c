@@ -10,6 +10,7 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/arena.h"
 #include "base/array.h"
@@ -36,8 +37,8 @@
 #define SEARCH_BEGIN_FAULTS 16u
 
 /* Before either, so many of its last faults, with those that were active then.
- */
-static const unsigned search_lasts[] = {1, 3, 8};
+ * 0 is the first fault alone: a loss may show much later. */
+static const unsigned search_lasts[] = {1, 0, 3, 8};
 
 /* Then all faults.  Runs after it take as long as the first of these that
  * fails. */
@@ -194,20 +195,22 @@ search_cut_lead(const struct search *s, struct search_case *c)
 static bool
 search_propose_last(struct search *s, struct search_case *c)
 {
-    int64_t from_ms = INT64_MAX;
+    int64_t from_ms = INT64_MAX, to_ms = INT64_MAX;
     bool smaller = false;
 
     for (unsigned n = 0; n < search_lasts[s->step]; n++) {
         int64_t before_ms = -1;
 
         for (size_t i = 0; i < s->fault_count; i++)
-            if (!s->faults[i].control && s->faults[i].begun_ms < from_ms &&
-                s->faults[i].begun_ms > before_ms)
-                before_ms = s->faults[i].begun_ms;
+            if (!s->faults[i].control && s->faults[i].begun_ms < from_ms)
+                before_ms = MAX(before_ms, s->faults[i].begun_ms);
         from_ms = before_ms;
     }
+    for (size_t i = 0; search_lasts[s->step] == 0 && i < s->fault_count; i++)
+        if (!s->faults[i].control)
+            from_ms = to_ms = MIN(to_ms, s->faults[i].begun_ms);
     for (size_t i = 0; i < s->fault_count; i++) {
-        if (s->faults[i].healed_ms < from_ms) {
+        if (s->faults[i].healed_ms < from_ms || s->faults[i].begun_ms > to_ms) {
             c->ms[i] = 0;
             smaller = true;
         }
@@ -654,7 +657,8 @@ search_hurried(const struct search *s)
 bool
 search_is_minimal(const struct search *s)
 {
-    return s->minimal && s->stage != SEARCH_LOST;
+    return s->stage != SEARCH_LOST && s->best != SEARCH_CASE_NONE &&
+           (s->minimal || search_faults_left(s, s->best) <= 1);
 }
 
 unsigned

@@ -98,7 +98,7 @@ void search_refuse(struct search *s, size_t number);
  * Its runs have time for so many repeats. */
 void search_hurry(struct search *s, unsigned repeats);
 bool search_hurried(const struct search *s);
-/* Whether each fault that is left has been tried without. */
+/* Whether at most one fault is left, or each has been tried without. */
 bool search_is_minimal(const struct search *s);
 /* Returns how many runs will confirm the result. */
 unsigned search_confirm_runs(const struct search *s);

@@ -75,11 +75,11 @@ unshrunk() {
 }
 one_bug() {
     prepare forgets
-    hunt --budget 5m --nemesis crash,pause --lanes 4
+    hunt --budget 5m --nemesis crash,pause --strategy swarm
 }
 two_bugs() {
     prepare forgets sleeps
-    hunt --budget 16m --nemesis crash,pause --lanes 4 --max-findings 2
+    hunt --budget 16m --nemesis crash,pause --strategy swarm --max-findings 2
 }
 
 start shrinks
@@ -88,8 +88,8 @@ start unshrunk
 wait
 for case in ${ORDEAL_NIGHTLY:+one_bug two_bugs}; do
     start "$case"
+    wait
 done
-wait
 
 # ---- the points ----
 

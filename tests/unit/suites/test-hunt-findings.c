@@ -108,6 +108,24 @@ test_two_anomalies_of_one_bug(void)
 }
 
 static void
+test_anomalies_of_a_shrunk_scenario(void)
+{
+    for (int early = 0; early < 2; early++) {
+        CLEANUP(hunt_close) struct hunt h;
+
+        hunt_begin(&h);
+        trial(&h, "pause", NULL, STALE, NULL);
+        if (early)
+            trial(&h, "net-drop", NULL, SPLIT, NULL);
+        shrunk(&h, 0, "pause", STALE, SPLIT);
+        trial(&h, "net-drop", NULL, SPLIT, NULL);
+        CHECK_INT(finding_count(&h), 1);
+        trial(&h, "kill", NULL, SPLIT, NULL);
+        CHECK_INT(finding_count(&h), 2);
+    }
+}
+
+static void
 test_a_kill_suffices_for_what_a_power_cut_showed(void)
 {
     CLEANUP(hunt_close) struct hunt h;
@@ -166,6 +184,7 @@ main(void)
 {
     RUN(test_one_anomaly_of_two_bugs);
     RUN(test_two_anomalies_of_one_bug);
+    RUN(test_anomalies_of_a_shrunk_scenario);
     RUN(test_a_kill_suffices_for_what_a_power_cut_showed);
     RUN(test_two_bugs_in_one_trial);
     RUN(test_differences);
