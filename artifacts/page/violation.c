@@ -311,7 +311,10 @@ violation_cause(struct page *p, const json_t *diagnosis)
         buf_printf(p->out, "last at position <strong>%" PRId64 "</strong></dd>",
                    json_get_int(diagnosis, "agreed_position"));
     }
-    violation_row(p, "fault", "fault");
+    violation_row(p, "fault", json_is_object(fault) ? "likely cause" : "fault");
+    if (json_get_int(diagnosis, "possible_faults") > 1)
+        buf_printf(p->out, "one of %" PRId64 " faults, such as ",
+                   json_get_int(diagnosis, "possible_faults"));
     if (json_is_object(fault))
         violation_fault_words(p, fault);
     else

@@ -26,7 +26,7 @@ check 'and its JUnit' sh -c "grep -A1 'name=\"hunt\"' job*/gates/*/junit.xml | g
 echo none >raft/bug
 sed -i 's/^ELECTION = .*/&\nBOOT = time.monotonic()/
     s/^    def campaign.*/&\n        if self.leader and self.deadline < BOOT + 10:\n            return/' raft/server.py
-"$ordeal" hunt ./raft --budget 1s --lanes 1 --fresh --format json >late.json 2>late.err
+"$ordeal" hunt ./raft --budget 80s --lanes 1 --fresh --format json >late.json 2>late.err
 check 'a failover that is impossible at first is measured later' json_is late.json \
     'j["calibration"]["failover_ns"] > 0'
 check 'nothing is left' nothing_left
