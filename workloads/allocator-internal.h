@@ -67,7 +67,11 @@ struct allocator_client {
 
 struct allocator {
     struct workload base;
-    const struct allocator_family *family;
+    struct allocator_phase phases[ALLOCATOR_PHASES_MAX];
+    unsigned phase_count;
+    /* Client 0 does nothing but tick and read: it is never held up by a command
+     * that the system does not take. */
+    bool timekeeper;
     unsigned client_count, setup_count;
     int64_t resources, holders, ttl_min, ttl_max;
     int64_t tick_every, tick_spacing_ms, duplicate_percent;

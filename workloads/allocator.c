@@ -5,6 +5,9 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/json-get.h"
+#include "base/paths.h"
+#include "base/yaml.h"
 #include "workloads/allocator-internal.h"
 
 #define ALLOCATOR_NAME(name, word) #word,
@@ -25,7 +28,6 @@ const char *const allocator_checkers[] = {
 static int
 allocator_params(struct allocator *w, const json_t *params, struct error *err)
 {
-    const struct allocator_family *f = w->family;
     const struct generator_param known[] = {
         {"resources", 1, ALLOCATOR_RESOURCES_MAX, &w->resources},
         {"holders", 1, CLIENT_COUNT_MAX, &w->holders},
@@ -42,53 +44,60 @@ allocator_params(struct allocator *w, const json_t *params, struct error *err)
         GENERATOR_IMPATIENT_PARAMS(&w->base),
     };
 
-    if (generator_params(f->ops->name, params, known, ARRAY_LEN(known),
-                         w->mixes, f->phase_count, err) < 0)
+    if (generator_params(w->base.ops->name, params, known, ARRAY_LEN(known),
+                         w->mixes, w->phase_count, err) < 0)
         return -1;
     if (w->ttl_min > w->ttl_max)
         return error_set(err, ERROR_CONFIG,
                          "%s: 'ttl_min' is greater than 'ttl_max'",
-                         f->ops->name);
+                         w->base.ops->name);
     return 0;
 }
 
-static void
-allocator_defaults(struct allocator *w)
+static int
+allocator_defaults(struct allocator *w, struct error *err)
 {
-    const struct allocator_family *f = w->family;
+    CLEANUP_FREE char *path = paths_data("workloads/allocator-families.yaml");
+    json_auto_t *families = yaml_load_file(path, err);
+    const json_t *family = json_object_get(families, w->base.ops->name);
+    const json_t *phases = json_object_get(family, "phases");
 
-    w->resources = f->resources;
-    w->holders = f->holders == 0 ? (int64_t)w->client_count : f->holders;
-    w->ttl_min = f->ttl_min;
-    w->ttl_max = f->ttl_max;
-    w->tick_every = f->tick_every;
+    if (families == NULL)
+        return -1;
+    w->phase_count = (unsigned)json_array_size(phases);
+    if (w->phase_count == 0 || w->phase_count > ALLOCATOR_PHASES_MAX)
+        return error_set(err, ERROR_CONFIG, "%s: %s must have 1 to %d phases",
+                         path, w->base.ops->name, ALLOCATOR_PHASES_MAX);
+    w->holders = w->client_count;
     w->tick_spacing_ms = -1; /* each phase its own */
-    w->duplicate_percent = f->duplicate_percent;
-    w->reader_percent = f->reader_percent;
-    w->stray_percent = f->stray_percent;
-    w->window_slots = f->window_slots;
-    w->attempt_timeout_ms = f->attempt_timeout_ms;
-    w->give_up_ms = f->give_up_ms;
-    for (unsigned i = 0; i < f->phase_count; i++)
-        generator_mix_init(&w->mixes[i], action_names, f->phases[i].weights,
+    w->timekeeper = json_get_bool(family, "timekeeper");
+    for (unsigned i = 0; i < w->phase_count; i++) {
+        const json_t *phase = json_array_get(phases, i);
+        struct allocator_phase *p = &w->phases[i];
+
+        p->ticks = (unsigned)json_get_int(phase, "ticks");
+        p->tick_spacing_ms = (int)json_get_int(phase, "tick_spacing_ms");
+        for (unsigned k = 0; k < ALLOCATOR_ACTION_COUNT; k++)
+            p->weights[k] = (int)json_get_int(json_object_get(phase, "weights"),
+                                              action_names[k]);
+        generator_mix_init(&w->mixes[i], action_names, p->weights,
                            ALLOCATOR_ACTION_COUNT);
+    }
+    return allocator_params(w, json_object_get(family, "defaults"), err);
 }
 
-struct workload *
-allocator_new(const struct allocator_family *family, const json_t *params,
+static struct workload *
+allocator_new(const struct workload_ops *ops, const json_t *params,
               uint64_t seed, unsigned client_count, struct error *err)
 {
     struct allocator *w;
 
     assert(client_count > 0 && client_count <= CLIENT_COUNT_MAX);
-    assert(family->phase_count > 0 &&
-           family->phase_count <= ALLOCATOR_PHASES_MAX);
     w = xcalloc(1, sizeof(*w) + client_count * sizeof(w->clients[0]));
-    w->base.ops = family->ops;
-    w->family = family;
+    w->base.ops = ops;
     w->client_count = client_count;
-    allocator_defaults(w);
-    if (allocator_params(w, params, err) < 0) {
+    if (allocator_defaults(w, err) < 0 ||
+        allocator_params(w, params, err) < 0) {
         free(w);
         return NULL;
     }
@@ -386,7 +395,7 @@ allocator_choose(struct allocator *w, unsigned client)
         ALLOCATOR_READ_RESOURCE, ALLOCATOR_READ_ELSEWHERE, ALLOCATOR_READ_ANY,
         ALLOCATOR_READ_HANDED};
     struct allocator_client *cc = &w->clients[client];
-    bool reads_only = cc->reader || (client == 0 && w->family->timekeeper);
+    bool reads_only = cc->reader || (client == 0 && w->timekeeper);
     enum allocator_action action = (enum allocator_action)generator_mix_choose(
         &w->mixes[w->phase], &cc->rng);
 
@@ -401,7 +410,7 @@ static void
 allocator_advance(struct allocator *w, struct arena *a,
                   struct workload_step *ret)
 {
-    const struct allocator_phase *phase = &w->family->phases[w->phase];
+    const struct allocator_phase *phase = &w->phases[w->phase];
 
     generator_tick_step(w->slot, 1,
                         w->tick_spacing_ms >= 0 ? w->tick_spacing_ms
@@ -413,7 +422,7 @@ allocator_advance(struct allocator *w, struct arena *a,
     if (++w->phase_ticks < phase->ticks)
         return;
     w->phase_ticks = 0;
-    w->phase = (w->phase + 1) % w->family->phase_count;
+    w->phase = (w->phase + 1) % w->phase_count;
 }
 
 void
@@ -481,3 +490,41 @@ allocator_sweep(struct workload *base, unsigned *cursor, struct arena *a,
                          ret);
     return true;
 }
+
+#define FAMILY(family, text)                                                   \
+    static struct workload *family##_new(const json_t *params, uint64_t seed,  \
+                                         unsigned client_count,                \
+                                         struct error *err)                    \
+    {                                                                          \
+        return allocator_new(&workload_##family##_ops, params, seed,           \
+                             client_count, err);                               \
+    }                                                                          \
+    const struct workload_ops workload_##family##_ops = {                      \
+        .name = #family,                                                       \
+        .description = text,                                                   \
+        .new_ = family##_new,                                                  \
+        .capability = "allocator",                                             \
+        .model = "allocator",                                                  \
+        .checkers = allocator_checkers,                                        \
+        .setup = allocator_setup,                                              \
+        .next = allocator_next,                                                \
+        .done = allocator_done,                                                \
+        .sweep = allocator_sweep,                                              \
+        .free = allocator_free}
+
+FAMILY(reservation_contention,
+       "clients compete for a few leased resources, retry, repeat "
+       "and use stale epochs on purpose");
+FAMILY(ambiguous_write_retry,
+       "clients with short timeouts retry indeterminate mutations, "
+       "and repeat acknowledged ones");
+FAMILY(failover_read_fences,
+       "linearizable, fenced and stale reads at every node, also "
+       "after own writes");
+FAMILY(expiration_and_recovery, "short leases that expire during failovers");
+FAMILY(lease_safety,
+       "bundles are revoked and reclaimed under holders that keep "
+       "using stale epochs");
+FAMILY(retry_pressure,
+       "a small dedupe table is filled; clients repeat operations "
+       "within the dedupe window, and after it");

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Workloads of the capability "allocator".  They differ in how often they do
- * what, and in nothing else: a family is a table (struct allocator_family), and
- * its file is the table.
+ * what, and in nothing else: a family is a table of allocator-families.yaml.
  *
  * Each client has its own stream and remembers its own commands; what is
  * believed about leases is common.  It is a guess that steers the mix: no
@@ -51,29 +50,6 @@ struct allocator_phase {
     int tick_spacing_ms;
 };
 
-struct allocator_family {
-    const struct workload_ops *ops;
-    const struct allocator_phase *phases;
-    unsigned phase_count;
-    /* Defaults of the parameters (docs/WORKLOADS.md). */
-    int resources;
-    int holders; /* 0: as many as clients */
-    int ttl_min, ttl_max;
-    int tick_every; /* steps of client 0 */
-    int duplicate_percent;
-    int reader_percent; /* clients that only read; never client 0 */
-    int stray_percent;  /* of the ticks that advance: sent to any node */
-    int window_slots;   /* of the system's dedupe table */
-    int attempt_timeout_ms, give_up_ms; /* 0: the runner's */
-    /* Client 0 does nothing but tick and read: it is never held up by a
-     * command that the system does not take. */
-    bool timekeeper;
-};
-
-struct workload *allocator_new(const struct allocator_family *family,
-                               const json_t *params, uint64_t seed,
-                               unsigned client_count, struct error *err);
-
 /* The callbacks of all families. */
 bool allocator_setup(struct workload *w, struct arena *a,
                      struct workload_step *ret);
@@ -87,12 +63,5 @@ void allocator_free(struct workload *w);
 
 /* Every checker of an allocator's history. */
 extern const char *const allocator_checkers[];
-
-/* What all families have in common. */
-#define ALLOCATOR_WORKLOAD_OPS                                                 \
-    .capability = "allocator", .model = "allocator",                           \
-    .checkers = allocator_checkers, .setup = allocator_setup,                  \
-    .next = allocator_next, .done = allocator_done, .sweep = allocator_sweep,  \
-    .free = allocator_free
 
 #endif

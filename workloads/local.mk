@@ -6,16 +6,12 @@ libordeal_workloads_a_SOURCES = \
 	%D%/allocator-internal.h \
 	%D%/allocator.c \
 	%D%/allocator.h \
-	%D%/ambiguous-write-retry.c \
 	%D%/bank.c %D%/kv.c %D%/txn.c \
 	%D%/block-register.c \
 	%D%/by-hand.c %D%/by-hand.h \
 	%D%/catalog.c %D%/catalog.h \
-	%D%/expiration-and-recovery.c \
-	%D%/failover-read-fences.c \
 	%D%/generator.c \
 	%D%/generator.h \
-	%D%/lease-safety.c \
 	%D%/lock.c \
 	%D%/own/arguments.c %D%/own/check.c %D%/own/command.c \
 	%D%/own/declared.c %D%/own/generated.c %D%/own/own.c %D%/own/own.h \
@@ -24,9 +20,9 @@ libordeal_workloads_a_SOURCES = \
 	%D%/queue.c %D%/quota.c \
 	%D%/register.c \
 	%D%/registry.c \
-	%D%/reservation-contention.c \
-	%D%/retry-pressure.c \
 	%D%/set.c %D%/unique-ids.c %D%/counter.c %D%/slots.c %D%/watch.c \
 	%D%/workload.h
 libordeal_workloads_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
-ORDEAL_WORKLOADS_LIBS = libordeal-workloads.a
+ORDEAL_WORKLOADS_LIBS = libordeal-workloads.a $(ORDEAL_YAML_LIBS)
+workloadsdir = $(pkgdatadir)/workloads
+dist_workloads_DATA = %D%/allocator-families.yaml
