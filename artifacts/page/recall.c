@@ -256,9 +256,3 @@ recall_free(struct recall *r)
     arena_release(&r->arena);
     free(r);
 }
-
-void
-recall_free_p(struct recall **r)
-{
-    recall_free(*r);
-}

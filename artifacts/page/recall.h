@@ -103,7 +103,6 @@ struct recall *recall_from(struct table *t, const struct error *problem,
  */
 struct recall *recall_new(const char *history, int64_t zero_ns);
 void recall_free(struct recall *r);
-void recall_free_p(struct recall **r);
 
 struct recall_attempt recall_attempt(const struct recall *r, size_t i);
 struct recall_claim recall_claim(const struct recall *r,
