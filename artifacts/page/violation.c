@@ -312,13 +312,13 @@ violation_cause(struct page *p, const json_t *diagnosis)
                    json_get_int(diagnosis, "agreed_position"));
     }
     violation_row(p, "fault", json_is_object(fault) ? "likely cause" : "fault");
-    if (json_get_int(diagnosis, "possible_faults") > 1)
-        buf_printf(p->out, "one of %" PRId64 " faults, such as ",
-                   json_get_int(diagnosis, "possible_faults"));
     if (json_is_object(fault))
         violation_fault_words(p, fault);
     else
         buf_puts(p->out, "<strong>none</strong> until then");
+    if (json_get_int(diagnosis, "possible_faults") > 1)
+        buf_printf(p->out, "; one of %" PRId64 " possible faults",
+                   json_get_int(diagnosis, "possible_faults"));
     buf_puts(p->out, "</dd>\n");
     if (node == NULL)
         return;
