@@ -59,7 +59,7 @@ COMPARATOR(differences_compare, struct difference, DESC(weight) || ASC(order));
 void
 hunt_find_differences(json_t *finding, const json_t *catalogue)
 {
-    struct difference all[DIFFERENCES_EVENTS_MAX];
+    struct difference all[DIFFERENCES_EVENTS_MAX] = {0};
     double failing = json_get_number(finding, "compared");
     double passing = json_get_number(catalogue, "trials");
     json_t *list = json_array(), *count;
