@@ -164,8 +164,8 @@ losses_failover_steps(const struct inquiry *q, json_t *steps, int64_t from_ns,
     CLEANUP_FREE bool *backup = xcalloc(t->name_count, sizeof(*backup));
     unsigned count = 0;
 
-    for (const struct remark *r = t->remarks; r < t->remarks + t->remark_count;
-         r++) {
+    for (uint32_t i = 0; i < t->remark_count; i++) {
+        const struct remark *r = &t->remarks[i];
         const char *node = t->names[r->node];
         int64_t time_ns = r->time_ns - q->zero_ns;
 
