@@ -534,6 +534,7 @@ schedule_check_backups(const struct planner *p, struct error *err)
         return 0;
     for (size_t i = 0; i < p->entry_count; i++)
         if (p->entries[i].fault.spec.kind != TARGET_ONE_BACKUP &&
+            p->entries[i].fault.spec.kind != TARGET_OTHER_BACKUP &&
             p->entries[i].fault.spec.kind != TARGET_FURTHEST_BEHIND)
             return 0;
     return error_set(err, ERROR_CONFIG,

@@ -109,7 +109,7 @@ plans() {
     members "$listed" false false
     set_key actions '{flush: sync}'
     for fault in member-replace partition 'kill, target: one-backup' 'kill, target: backups' \
-        'action, name: flsh'; do
+        'action, name: flsh' 'kill, on: {event: ok}, target: other-backup'; do
         scenario "fault: $fault"
         step "${fault##* }" plan run.yaml
     done
@@ -243,7 +243,7 @@ check 'so is a slow setup' says slow_setup/test "n1: the command 'setup' has not
 check 'a role can drop the ports of the top level' exits portless_role/run 0
 check "a malformed 'violation' is named" says malformed_violation/run "'violation' must be true or false"
 
-for fault in member-replace partition one-backup backups flsh; do
+for fault in member-replace partition one-backup backups flsh other-backup; do
     check "plan refuses $fault on one node" exits "plans/$fault" 64
 done
 check 'a run refuses to replace all members' exits plans/all 64
