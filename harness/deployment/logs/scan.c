@@ -239,10 +239,17 @@ scan_line(struct log_scan *s, const char *line)
 {
     struct log_draft *d = &s->draft;
     const char *bare = line;
+    unsigned stray = d->stray;
 
     if (s->syntax != NULL &&
         !s->syntax->next(d, log_skip_prefix(line, d->prefix)))
         scan_end(s);
+    /* Another thread's fatal line in a stack is no part of that report. */
+    if (d->unfinished && d->stray > stray &&
+        crash_rules_fatal(s->rules, line)) {
+        scan_single_line(s, line);
+        return;
+    }
     if (s->syntax == NULL)
         bare = scan_learn_prefix(d, line);
     for (size_t i = 0; s->syntax == NULL && i < ARRAY_LEN(scan_syntaxes); i++) {

@@ -71,6 +71,16 @@ test_samples(void)
 #define TRACEBACK                                                              \
     "Traceback (most recent call last):\n  File \"a.py\", line 1, in f\n"
 
+/* It is a finding of its own, which a known exception does not excuse. */
+static void
+test_a_fatal_line_inside_a_traceback(void)
+{
+    CHECK_STR(scan("{\"fatal\":[\"^BUG: \"]}",
+                   TRACEBACK "BUG: page 17 is torn\nKeyError: 7\n"),
+              ">>> fatal | BUG: page 17 is torn |\n"
+              ">>> exception | KeyError: 7 | f (a.py:1)\n");
+}
+
 static void
 test_patterns_of_the_system(void)
 {
@@ -216,6 +226,7 @@ main(int argc, char *argv[])
         return 1;
     RUN(test_samples);
     RUN(test_patterns_of_the_system);
+    RUN(test_a_fatal_line_inside_a_traceback);
     RUN(test_wrong_rules_are_refused);
     RUN(test_a_quiet_log_ends_only_a_whole_report);
     RUN(test_damaged_logs);
