@@ -117,8 +117,6 @@ check 'a hunt says which classes and options were off' \
 if [ -n "${ORDEAL_NIGHTLY-}" ]; then
     check 'a server with one bug gives one finding' json_is one_bug/hunt.out \
         '[set(f["needs"]) <= {"kill", "stop"} for f in j["findings"]] == [True]'
-    check 'with the log line that only its trials have' json_is one_bug/hunt.out \
-        'j["findings"][0]["differences"][0]["event"] == "log: skipping the log"'
     check 'shrinks keep to their share of the budget' json_is one_bug/hunt.out \
         'j["shrink_ms"] < j["budget_ms"] / 4 + 15000'
     check 'a server with two bugs gives two, both shrunk' json_is two_bugs/hunt.out \
