@@ -52,7 +52,7 @@ failover_read_fences:
                 read_own: 20, read_handed: 16, repeat: 4}
 
 # Leases that live for a second or two, on resources that others wait for: most
-# expire, many of them while there is no primary, so that the first tick of the
+# expire, many of them during a failover, so that the first tick of the
 # next one finds a crowd that is due.  Late expiry is legal, early is not.
 #
 # Three phases: leases are taken, time runs and they are read, holders come too

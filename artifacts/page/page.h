@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * report.html: one file, no network, of a few megabytes at most whatever the
- * history's size.  What is said stands in it as plain HTML and SVG; the
+ * history's size.  Text and tables are static HTML and SVG; the
  * timeline and the plots are drawn by scripts that find their data in the page.
  *
  *   bundle (manifest, analysis, history, logs) --page_render--> report.html

@@ -19,7 +19,7 @@
 
 #define TIMELINE_LINES_MAX 20u
 #define TIMELINE_ANCHORS_MAX 16u
-/* What is farther from the violation is no part of an excerpt. */
+/* An excerpt prefers events within so many seconds of the violation. */
 #define TIMELINE_NEAR_S 5.0
 
 enum moment_kind {

@@ -144,7 +144,7 @@ tell_odds(struct odds o)
                      (int)o.runs, "low", low, "high", high);
 }
 
-/* Returns the kind of each fault of the plan that is no control. */
+/* Returns the kind of each fault of the plan, without the controls. */
 static json_t *
 tell_kinds(const json_t *plan)
 {

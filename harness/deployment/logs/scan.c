@@ -244,7 +244,7 @@ scan_line(struct log_scan *s, const char *line)
     if (s->syntax != NULL &&
         !s->syntax->next(d, log_skip_prefix(line, d->prefix)))
         scan_end(s);
-    /* Another thread's fatal line in a stack is no part of that report. */
+    /* A fatal line interleaved with a stack trace is its own finding. */
     if (d->unfinished && d->stray > stray &&
         crash_rules_fatal(s->rules, line)) {
         scan_single_line(s, line);
