@@ -356,22 +356,24 @@ nemesis_record_event(struct nemesis *n, const struct nemesis_step *s)
         nemesis_note_event(n, &e);
 }
 
-/* A control leaves only notes, so that no reader takes it for a fault. */
+/* A control leaves only notes, so that no reader takes it for a fault. It holds
+ * all the time between them: its end is noted at the last step before it. */
 static int
 nemesis_record_control(struct nemesis *n, const struct nemesis_step *s,
                        struct error *err)
 {
+    bool ends = strcmp(s->stage, "proved_before_heal") == 0;
     CLEANUP(arena_release) struct arena a = {0};
     struct event note = {.process = HISTORY_PROCESS_NONE,
                          .kind = EVENT_NOTE,
                          .function = "control"};
 
     if (n->options.history == NULL ||
-        (strcmp(s->stage, "injected") != 0 && strcmp(s->stage, "healed") != 0))
+        (!ends && strcmp(s->stage, "injected") != 0))
         return 0;
     fields_set_int(&a, &note.fields, "id", (int64_t)s->entry->id);
     fields_set_string(&a, &note.fields, "name", s->entry->ops->name);
-    fields_set_string(&a, &note.fields, "stage", s->stage);
+    fields_set_string(&a, &note.fields, "stage", ends ? "healed" : s->stage);
     return history_append(n->options.history, &note, HISTORY_BUFFERED, err);
 }
 
