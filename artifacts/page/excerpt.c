@@ -84,18 +84,22 @@ excerpt_compare_time(const void *a, const void *b)
 }
 
 /* Fills 'ret' with candidates whose cost is their turn; returns how many.
- * A crash's stack is left out, for it is quoted beside the excerpt. */
+ * The stacks of crashes are left out, for they are quoted beside the excerpt.
+ */
 static size_t
 excerpt_choose(const struct timeline *t, bool logs_only, struct moment *ret)
 {
     json_auto_t *nodes = json_object(), *kinds = json_object(),
                 *templates = json_object();
     CLEANUP(buf_release) struct buf quote = {.max = REPORT_TEXT_BYTES_MAX};
+    const json_t *checkers = json_object_get(t->page->manifest, "checkers");
     size_t count = 0;
     int64_t late_ns;
 
     report_quote(t->page->lead.checker, "", &quote);
     late_ns = quote.len > 0 ? EXCERPT_CRASH_LATE_NS : EXCERPT_LATE_NS;
+    for (size_t i = 0; i < json_array_size(checkers); i++)
+        report_quote(json_array_get(checkers, i), "", &quote);
     for (size_t i = 0; i < t->count; i++) {
         const struct moment *m = &t->moments[i];
         json_int_t n;
