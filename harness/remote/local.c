@@ -127,18 +127,21 @@ local_is_gone(void *ctx)
     return !local_find_process(l->dir, &pid) || pid != l->pid;
 }
 
-/* The kernel ends the programs of a node before its first process. */
+/* The kernel ends the programs of a node before its first process, and from
+ * then on lets nsenter start none. */
 static bool
 local_went_off(const struct remote *r, pid_t pid,
                const struct process_result *result)
 {
     struct local_look look = {.dir = r->endpoint.directory, .pid = pid};
     int64_t now_ns = clock_now_ns(clock_monotonic());
+    bool ending =
+        result->signo == SIGKILL ||
+        strncmp(buf_text(&result->err), "nsenter: ", strlen("nsenter: ")) == 0;
 
     if (result->status == 0)
         return false;
-    return clock_poll(clock_monotonic(),
-                      now_ns + (result->signo == SIGKILL ? LOCAL_END_NS : 0),
+    return clock_poll(clock_monotonic(), now_ns + (ending ? LOCAL_END_NS : 0),
                       LOCAL_END_POLL_NS, local_is_gone, &look);
 }
 

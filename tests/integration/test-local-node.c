@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/socket.h>
@@ -231,6 +232,37 @@ test_dials_tell_the_truth(void)
 }
 
 /* As a machine without power: no connection is closed in good order. */
+static void *
+power_off_soon(void *delay_us)
+{
+    struct error err = {0};
+
+    usleep((useconds_t)(uintptr_t)delay_us);
+    provider_power_off(&f.provider, 0, &err);
+    return NULL;
+}
+
+/* Also if the node's namespaces end just as the command enters them. */
+static void
+test_a_command_during_a_power_off_has_not_failed(void)
+{
+    setup();
+    for (uintptr_t delay_us = 0; delay_us < 4000; delay_us += 100) {
+        pthread_t thread;
+        const char *result;
+
+        CHECK_INT(
+            pthread_create(&thread, NULL, power_off_soon, (void *)delay_us), 0);
+        do
+            result = shell(0, "true");
+        while (strcmp(result, "0:") == 0);
+        CHECK_STR(result, "transient");
+        pthread_join(thread, NULL);
+        CHECK_OK(provider_power_on(&f.provider, 0, &f.err), &f.err);
+    }
+    teardown();
+}
+
 static void
 test_power_off_is_silent_and_keeps_the_data(void)
 {
@@ -646,6 +678,7 @@ main(void)
     RUN(test_files_go_into_the_node);
     RUN(test_dials_tell_the_truth);
     RUN(test_power_off_is_silent_and_keeps_the_data);
+    RUN(test_a_command_during_a_power_off_has_not_failed);
     RUN_IF("fuse", test_a_power_cut_loses_what_was_not_flushed);
     RUN_IF("fuse", test_a_synchronous_disk_loses_nothing);
     RUN_IF("fuse", test_the_end_of_a_data_process_is_told);
