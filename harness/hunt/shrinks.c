@@ -222,9 +222,11 @@ hunt_take_shrunk(struct hunt *h, json_t *finding, const json_t *report)
     struct error ignored = {0}; /* the finding keeps its scenario */
     CLEANUP_FREE char *text =
         file_read(path, SCENARIO_BYTES_MAX, NULL, &ignored);
-    json_auto_t *scenario = yaml_load_file(path, &ignored);
+    json_auto_t *scenario =
+        text == NULL ? NULL
+                     : yaml_load_text(path, text, strlen(text), &ignored);
 
-    if (scenario == NULL || text == NULL)
+    if (scenario == NULL)
         return;
     hunt_set_scenario(h, finding, text);
     json_object_set_new(
