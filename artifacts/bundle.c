@@ -473,6 +473,18 @@ bundle_manifest(const char *dir)
     return path == NULL ? NULL : json_load_file(path, 0, NULL);
 }
 
+const char *
+bundle_option(const json_t *manifest, const char *name)
+{
+    CLEANUP_FREE char *option = xasprintf("--%s", name);
+    const json_t *words = json_object_get(manifest, "options");
+
+    for (size_t i = 0; i < json_array_size(words); i += 2)
+        if (json_string_is(json_array_get(words, i), option))
+            return json_string_value(json_array_get(words, i + 1));
+    return NULL;
+}
+
 enum bundle_state
 bundle_state(const char *dir, char **ret_phase)
 {

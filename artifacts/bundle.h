@@ -82,6 +82,8 @@ int bundle_finish(struct bundle *b, const struct run_report *report,
 
 /* Returns its manifest as a new reference, or NULL. 'dir' may be NULL. */
 json_t *bundle_manifest(const char *dir);
+/* Returns the value of the run's option --NAME, or NULL. */
+const char *bundle_option(const json_t *manifest, const char *name);
 
 enum bundle_state {
     BUNDLE_FOREIGN,   /* no run of ours made this directory */

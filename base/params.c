@@ -111,11 +111,19 @@ int
 params_choice(const json_t *object, const char *key, const char *const words[],
               unsigned *ret, struct error *err)
 {
-    CLEANUP(buf_release) struct buf list = {.max = 256};
     const char *text = NULL;
 
     if (params_string(object, key, &text, err) < 0)
         return -1;
+    return params_word(key, text, words, ret, err);
+}
+
+int
+params_word(const char *key, const char *text, const char *const words[],
+            unsigned *ret, struct error *err)
+{
+    CLEANUP(buf_release) struct buf list = {.max = 256};
+
     if (text == NULL)
         return 0;
     for (unsigned i = 0; words[i] != NULL; i++) {

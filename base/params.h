@@ -32,5 +32,8 @@ int params_string(const json_t *object, const char *key, const char **ret,
 /* *ret is the place of the word in 'words' (NULL-terminated). */
 int params_choice(const json_t *object, const char *key,
                   const char *const words[], unsigned *ret, struct error *err);
+/* The same for the value of an option, which is NULL if it was not given. */
+int params_word(const char *key, const char *text, const char *const words[],
+                unsigned *ret, struct error *err);
 
 #endif

@@ -10,7 +10,6 @@
 #include "base/print.h"
 #include "harness/cli/commands.h"
 #include "harness/crash-states/crash-states.h"
-#include "harness/datafs/disk-model.h"
 #include "harness/provider/supervise.h"
 
 #define CRASH_STATES_DEFAULT 20
@@ -64,16 +63,6 @@ crash_tell(void *ctx, const json_t *state)
     fflush(stdout);
 }
 
-/* Returns the model's number; -1 for NULL, -2 for an unknown name. */
-static int
-crash_find_model(const char *name)
-{
-    for (int i = 0; name != NULL && DISK_MODEL_NAMES[i] != NULL; i++)
-        if (strcmp(name, DISK_MODEL_NAMES[i]) == 0)
-            return i;
-    return name == NULL ? -1 : -2;
-}
-
 static int
 crash_child(void *arg)
 {
@@ -97,7 +86,6 @@ crash_main(const struct command *self, int argc, char **argv)
                                     .count = CRASH_STATES_DEFAULT,
                                     .tell = crash_tell,
                                     .ctx = &c}};
-    const char *model = NULL;
     uint64_t moments = 0;
     const struct option_spec specs[] = {
         {"at", 0, OPTION_DURATION, &c.o.at_ns, "TIME",
@@ -108,7 +96,7 @@ crash_main(const struct command *self, int argc, char **argv)
          "operation in turn"},
         {"each-class", 0, OPTION_FLAG, &c.o.each_class, NULL,
          "instead of --at: one moment of each class of file operation"},
-        {"disk-model", 0, OPTION_STRING, &model, "ext4|posix",
+        {"disk-model", 0, OPTION_STRING, &c.o.disk_model, "ext4|posix",
          "what a flush makes durable (default: as in the run)"},
         {"node", 0, OPTION_STRING, &c.o.node, "NODE",
          "only this node loses power (default: all)"},
@@ -130,9 +118,6 @@ crash_main(const struct command *self, int argc, char **argv)
     if ((moments > 0) + (c.o.at_ns >= 0) + c.o.each_class > 1)
         return usage_error(
             self, "--at, --moments and --each-class exclude each other");
-    c.o.disk_model = crash_find_model(model);
-    if (c.o.disk_model < -1)
-        return usage_error(self, "--disk-model: ext4 or posix");
     c.o.moments = (unsigned)moments;
     c.o.bundle = argv[0];
     return supervise_main(crash_child, &c);

@@ -10,35 +10,27 @@
 #include "base/rng.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
+#include "harness/datafs/disk-model.h"
 #include "harness/hunt/hunt.h"
 #include "harness/jobs/lanes-auto.h"
 
 #define HUNT_BUDGET_NS (3600 * NS_PER_S)
 
 static int
-hunt_choice(const char *option, const char *word, const char *const words[],
-            unsigned *ret, struct error *err)
-{
-    json_auto_t *given = json_pack("{s:s*}", option, word);
-
-    return params_choice(given, option, words, ret, err);
-}
-
-static int
 hunt_command(const struct command *self, struct hunt_options *o,
              const char *lanes, const char *strategy)
 {
     static const char *const strategies[] = {HUNT_STRATEGIES, NULL};
-    static const char *const models[] = {"ext4", "posix", NULL};
     static const char *const liveness[] = {"healed", "quorum", NULL};
     enum run_status status = STATUS_INTERNAL;
     unsigned stage = HUNT_AIMED, unused = 0;
     struct error err = {0};
 
     if (lanes_parse(lanes, &o->lanes, &err) < 0 ||
-        hunt_choice("--strategy", strategy, strategies, &stage, &err) < 0 ||
-        hunt_choice("--disk-model", o->disk_model, models, &unused, &err) < 0 ||
-        hunt_choice("--liveness", o->liveness, liveness, &unused, &err) < 0)
+        params_word("--strategy", strategy, strategies, &stage, &err) < 0 ||
+        params_word("--disk-model", o->disk_model, DISK_MODEL_NAMES, &unused,
+                    &err) < 0 ||
+        params_word("--liveness", o->liveness, liveness, &unused, &err) < 0)
         return command_failed(self, &err);
     o->strategy = stage;
     o->output = output_directory(o->output);

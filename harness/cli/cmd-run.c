@@ -242,6 +242,8 @@ run_main(const struct command *self, int argc, char **argv)
         {"liveness", 0, OPTION_STRING, &o->liveness, "healed|quorum",
          "quorum: a majority must accept writes while the last faults stay on "
          "the other nodes"},
+        {"disk-model", 0, OPTION_STRING, &o->disk_model, "ext4|posix",
+         "what a power cut of a local node keeps (default: the scenario's)"},
         {"record-disks", 0, OPTION_FLAG, &o->record_disks, NULL,
          "record what local nodes write and flush, for 'ordeal crash-states'"},
         {"stop-on-violation", 0, OPTION_FLAG, &o->stop, NULL,

@@ -17,6 +17,7 @@
 #include "base/arena.h"
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/params.h"
 #include "base/process.h"
 #include "base/self.h"
 #include "base/signals.h"
@@ -43,7 +44,6 @@ struct crash {
     struct scenario *scenario;
     struct system *system;
     char run_id[64]; /* of the run: data know whose they are */
-    enum disk_model disk_model;
     int64_t at_ns;
     json_t *tried; /* at this moment: the lists of the cuts, and their state */
     int64_t first_ns, last_ns; /* when writes were acknowledged */
@@ -84,10 +84,11 @@ crash_find_system(struct crash *c, struct error *err)
     if (manifest == NULL || params == NULL)
         return -1;
     c->scenario = scenario_load(path, err);
-    if (c->scenario == NULL)
+    if (c->scenario == NULL ||
+        params_word("--disk-model",
+                    c->o->disk_model ?: bundle_option(manifest, "disk-model"),
+                    DISK_MODEL_NAMES, &c->scenario->disk_model, err) < 0)
         return -1;
-    c->disk_model = c->o->disk_model < 0 ? c->scenario->disk_model
-                                         : (enum disk_model)c->o->disk_model;
     c->provider = provider == NULL ? NULL : provider_find(provider);
     if (system == NULL || id == NULL || c->provider == NULL || workload == NULL)
         return error_set(err, ERROR_CONFIG, "%s: not the bundle of a run",
@@ -212,7 +213,7 @@ crash_remake(struct crash *c, size_t index, const char *node, uint64_t state,
     CLEANUP_FREE char *to = xasprintf("%s/data", above);
     CLEANUP_FREE char *policy =
         xasprintf("%d", (int)(cut ? crash_policy(state) : CUT_KEEP));
-    CLEANUP_FREE char *model = xasprintf("%d", (int)c->disk_model);
+    CLEANUP_FREE char *model = xasprintf("%d", (int)c->scenario->disk_model);
     const char *const argv[] = {program, "--remake", log,   at,  policy,
                                 seed,    to,         model, NULL};
     const struct process_options o = {.output_max = CRASH_LIST_BYTES_MAX};
@@ -380,9 +381,10 @@ crash_state(struct crash *c, json_t *moment, uint64_t state, bool *ret_bad,
             struct error *err)
 {
     const json_t *nodes = json_object_get(c->meta, "nodes");
-    json_auto_t *tell = json_pack(
-        "{s:I, s:s, s:s, s:[]}", "state", (json_int_t)state, "result",
-        "recovers", "disk_model", DISK_MODEL_NAMES[c->disk_model], "lost");
+    json_auto_t *tell =
+        json_pack("{s:I, s:s, s:s, s:[]}", "state", (json_int_t)state, "result",
+                  "recovers", "disk_model",
+                  DISK_MODEL_NAMES[c->scenario->disk_model], "lost");
     CLEANUP(buf_release) struct buf lists = {.max = CRASH_LIST_BYTES_MAX};
     const json_t *node;
     size_t i;

@@ -20,9 +20,9 @@ struct crash_options {
     int64_t at_ns;    /* of the run; negative: its last acknowledged moment */
     unsigned moments; /* instead: so many, by classes of file operations */
     bool each_class;  /* instead: one moment of each class */
-    int disk_model;   /* enum disk_model; -1: the run's */
-    const char *node; /* which alone loses power; NULL: all do */
-    uint64_t first, count; /* states of each by their numbers, from 1 */
+    const char *disk_model; /* NULL: the run's */
+    const char *node;       /* which alone loses power; NULL: all do */
+    uint64_t first, count;  /* states of each by their numbers, from 1 */
     /* What became of each, as soon as that is known:
      * {"state","at_ns","disk_model","lost_changes","lost_sectors","lost",
      * "result","why"} with the results "recovers", "does not serve",

@@ -11,6 +11,7 @@
 
 #include "analyzer/analyzer.h"
 #include "analyzer/anomaly.h"
+#include "artifacts/bundle.h"
 #include "artifacts/issue/issue.h"
 #include "base/json-get.h"
 #include "base/yaml.h"
@@ -72,12 +73,9 @@ build_subject(const char *bundle, const json_t *manifest, struct arena *a)
     struct error ignored = {0}; /* such trials share the default's subject */
     json_auto_t *scenario = NULL;
     json_t *word;
-    size_t i;
 
-    json_array_foreach (json_object_get(manifest, "options"), i, word) {
-        if (json_string_is(word, "--system"))
-            return LEDGER_GIVEN_SYSTEM;
-    }
+    if (bundle_option(manifest, "system") != NULL)
+        return LEDGER_GIVEN_SYSTEM;
     scenario = yaml_load_file(path, &ignored);
     word = json_object_get(scenario, "system");
     return build_digest(a, json_is_object(word)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/file.h"
+#include "base/params.h"
 #include "base/signals.h"
 #include "harness/deployment/readiness.h"
 #include "harness/run/adhoc.h"
@@ -70,6 +71,9 @@ run_apply_options(struct run *r, struct error *err)
                              "--liveness: '%s' is neither healed nor quorum",
                              o->liveness);
     }
+    if (params_word("--disk-model", o->disk_model, DISK_MODEL_NAMES,
+                    &s->disk_model, err) < 0)
+        return -1;
     if (o->rate >= 0)
         s->rate = o->rate;
     r->spec = (struct trial_spec){
@@ -83,6 +87,7 @@ run_apply_options(struct run *r, struct error *err)
         .keep_memory = o->keep_memory,
         .ctx = r,
         .system_option = target.system,
+        .disk_model_option = o->disk_model,
         .provider_option = o->target.provider,
         .scenario_is_file =
             o->scenario == NULL || scenario_is_file(o->scenario),

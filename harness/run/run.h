@@ -55,10 +55,11 @@ struct run_options {
     bool keep;          /* leave the cluster up */
     bool stop;          /* at the first violation all nodes stand still */
     bool keep_memory;   /* of machines that stand still */
-    const char *liveness; /* "healed", "quorum"; NULL: the scenario's */
-    bool record_disks;    /* for 'ordeal crash-states' */
-    bool quiet;           /* no progress */
-    bool as_json;         /* tell begin and end as lines of JSON */
+    const char *liveness;   /* "healed", "quorum"; NULL: the scenario's */
+    const char *disk_model; /* NULL: the scenario's */
+    bool record_disks;      /* for 'ordeal crash-states' */
+    bool quiet;             /* no progress */
+    bool as_json;           /* tell begin and end as lines of JSON */
     bool strict;       /* a suspect that is not known makes the exit status 1 */
     const char *known; /* file of known findings; NULL: the system's */
     /* Returns the suspects of a manifest that are not known; 'system' is named

@@ -63,18 +63,14 @@ shrink_checkers(const json_t *manifest, const char *only, struct error *err)
 static json_t *
 shrink_options(const json_t *manifest, const struct target *target)
 {
-    static const char *const keys[] = {"system", "provider", "bug",
-                                       "rate",   "clients",  "liveness"};
-    const json_t *words = json_object_get(manifest, "options");
+    static const char *const keys[] = {"system",    "provider", "bug",
+                                       "rate",      "clients",  "liveness",
+                                       "disk-model"};
     json_t *options = json_object();
 
-    for (size_t i = 0; i + 1 < json_array_size(words); i += 2) {
-        const char *word = json_string_value(json_array_get(words, i));
-
-        for (size_t k = 0; word != NULL && k < ARRAY_LEN(keys); k++)
-            if (strncmp(word, "--", 2) == 0 && strcmp(word + 2, keys[k]) == 0)
-                json_object_set(options, keys[k], json_array_get(words, i + 1));
-    }
+    for (size_t i = 0; i < ARRAY_LEN(keys); i++)
+        json_object_set_new(options, keys[i],
+                            json_string(bundle_option(manifest, keys[i])));
     if (target->system != NULL)
         json_object_set_new(options, "system", json_string(target->system));
     if (target->provider != NULL)
@@ -88,9 +84,12 @@ shrink_set_options(json_t *scenario, const json_t *options)
     const char *rate = json_get_string(options, "rate");
     json_t *workload = json_object_get(scenario, "workload");
 
-    if (json_object_get(options, "liveness") != NULL)
-        json_object_set(scenario, "liveness",
-                        json_object_get(options, "liveness"));
+    json_object_update_new(
+        scenario, json_pack("{s:O*, s:O*, s:O*, s:O*}", "system",
+                            json_object_get(options, "system"), "provider",
+                            json_object_get(options, "provider"), "liveness",
+                            json_object_get(options, "liveness"), "disk_model",
+                            json_object_get(options, "disk-model")));
     if (rate == NULL)
         return;
     if (json_is_string(workload)) {
@@ -106,14 +105,8 @@ shrink_scenario(const char *bundle, const json_t *options, struct error *err)
     CLEANUP_FREE char *path = xasprintf("%s/scenario.yaml", bundle);
     json_t *scenario = yaml_load_file(path, err);
 
-    if (scenario == NULL)
-        return NULL;
-    if (json_object_get(options, "system") != NULL)
-        json_object_set(scenario, "system", json_object_get(options, "system"));
-    if (json_object_get(options, "provider") != NULL)
-        json_object_set(scenario, "provider",
-                        json_object_get(options, "provider"));
-    shrink_set_options(scenario, options);
+    if (scenario != NULL)
+        shrink_set_options(scenario, options);
     return scenario;
 }
 

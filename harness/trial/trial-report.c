@@ -28,7 +28,7 @@
 #include "harness/trial/trial-internal.h"
 
 #define TRIAL_ANALYSE_DEADLINE_NS (240 * NS_PER_S)
-#define TRIAL_OPTION_WORDS_MAX 18
+#define TRIAL_OPTION_WORDS_MAX 20
 
 /* A file of this host, where it is there and says anything. */
 static int
@@ -320,6 +320,10 @@ trial_repeat_options(const struct trial *t, struct arena *a, const char **words)
     if (o->scenario->quorum_liveness) {
         words[count++] = "--liveness";
         words[count++] = "quorum";
+    }
+    if (o->disk_model_option != NULL) {
+        words[count++] = "--disk-model";
+        words[count++] = o->disk_model_option;
     }
     if (o->plan != NULL) {
         words[count++] = "--plan";

@@ -55,7 +55,7 @@ struct trial_spec {
     void (*frozen)(struct trial *t, uint64_t event);
     void *ctx; /* the owner's */
     /* For repro.sh: options of the command line, NULL where none was given. */
-    const char *system_option, *provider_option;
+    const char *system_option, *provider_option, *disk_model_option;
     bool scenario_is_file;
 };
 

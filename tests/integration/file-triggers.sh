@@ -97,6 +97,10 @@ sed '/^disk_model:/d' "$scenarios/no-dir-fsync.yaml" >"$work/s.yaml"
 check 'and the bug does not show under ext4' raft no-dir-fsync "$work/s.yaml" --record-disks
 check_status 'unless crash-states tries that run under POSIX' 1 \
     "$ordeal" crash-states "$bundle" --disk-model posix -n 1
+check_status "or the run has '--disk-model posix'" 1 \
+    raft no-dir-fsync "$work/s.yaml" --disk-model posix --record-disks
+check 'which its repro.sh has too' grep -e "--disk-model.*posix" "$bundle/repro.sh"
+check_status 'and crash-states takes from it' 1 "$ordeal" crash-states "$bundle" -n 1
 
 # This server refuses a directory that has files but no log.
 sed -i 's/os.makedirs(directory, exist_ok=True)/&; assert os.path.exists(directory + "\/log") or not os.listdir(directory)/' \
