@@ -8,10 +8,13 @@
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 need_vm
 
-# Two clusters of emulated machines at a time are slow to fail over.  On two cores
-# they answer so little between partitions that such a run is insufficient.
-window=15s nemesis=partition-heal
-[ "${ORDEAL_PROVIDER-}" = local ] || window=40s nemesis=crash-restart
+# Emulated machines are slow to fail over.  With less than a core each they answer so
+# little that a run with faults is insufficient, so a small host goes on in one lane.
+window=15s nemesis=partition-heal lanes=2
+if [ "${ORDEAL_PROVIDER-}" != local ]; then
+    window=40s nemesis=crash-restart
+    [ "$(nproc)" -ge 6 ] || lanes=1
+fi
 cat >"$work/suite.yaml" <<END
 id: short
 description: a few rows
@@ -35,7 +38,7 @@ state=$(echo "$work"/runs/gates/short-*/gate.json)
 check 'a killed gate has rows that are running' json_is "$state" \
     '"running" in [r["state"] for r in j["rows"]]'
 
-check_status 'it is continued to its end' 0 "$ordeal" gate --resume last --lanes 2
+check_status 'it is continued to its end' 0 "$ordeal" gate --resume last --lanes $lanes
 sed 's/^/# /' "${state%/*}/summary.md"
 check 'each row is done and passed' json_is "$state" \
     'all((r["state"], r["status"]) == ("done", "passed") for r in j["rows"])'
