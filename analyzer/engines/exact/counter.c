@@ -26,6 +26,7 @@
 #include "analyzer/calls/functions.h"
 #include "analyzer/engines/exact.h"
 #include "analyzer/engines/exact/counter-totals.h"
+#include "base/buf.h"
 #include "base/heap.h"
 
 struct counter {
@@ -148,6 +149,23 @@ counter_fewest(const struct counter *k, __int128 seen, struct counter_bound *b)
     return taken;
 }
 
+/* Names the last addition that would explain the excess by being applied twice.
+ * Equal amounts tell nothing. */
+static void
+counter_put_excess(const struct counter *k, uint32_t read, __int128 excess,
+                   struct buf *out)
+{
+    for (uint32_t i = k->add_count;
+         k->amount == 0 && i-- > 0 && out->len == 0;) {
+        uint32_t call = k->by_invoke[i];
+
+        if (k->c->invoke[call] < k->c->complete[read] &&
+            counter_amount(k, call) == excess)
+            buf_printf(out, "; the excess is the amount of '%s' (line %u)",
+                       exact_call(k->c, call).text, k->c->line[call]);
+    }
+}
+
 /*
  * With the read those sure additions that are needed, whatever the others did;
  * counted from an earlier read if they are fewer then.  None can be left out:
@@ -156,6 +174,7 @@ counter_fewest(const struct counter *k, __int128 seen, struct counter_bound *b)
 static void
 counter_invalid(struct counter *k, uint32_t read, bool high)
 {
+    CLEANUP(buf_release) struct buf excess = {.max = 512};
     struct counter_bound b = {0}, best = {0};
     int64_t sign = counter_sign(high);
     __int128 seen = sign * (__int128)counter_seen(k, read);
@@ -184,14 +203,16 @@ counter_invalid(struct counter *k, uint32_t read, bool high)
     exact_list_add(&best.sure, best.base);
     exact_list_add(&best.sure, read);
     bool none = best.base == EXACT_NONE;
+    if (high)
+        counter_put_excess(k, read, best.bound - seen, &excess);
     exact_invalid(
         exact_found(k->d, high ? FOUND_COUNTER_HIGH : FOUND_COUNTER_LOW),
         best.sure.items, best.sure.count,
-        "'%s' is too %s: %s%s%sit cannot be %s %" PRId64,
+        "'%s' is too %s: %s%s%sit cannot be %s %" PRId64 "%s",
         exact_call(k->c, read).text, high ? "high" : "low",
         none ? "" : "after '", none ? "" : exact_call(k->c, best.base).text,
         none ? "" : "' ", high ? "above" : "below",
-        (int64_t)(sign * best.bound));
+        (int64_t)(sign * best.bound), buf_text(&excess));
     k->d->core_firm = xcalloc(k->d->core_count, sizeof(*k->d->core_firm));
     memset(k->d->core_firm, true, k->d->core_count);
     exact_list_release(&best.sure);
