@@ -38,17 +38,14 @@ int history_filter_kinds(struct history_filter *filter, const char *text,
 int history_cat(FILE *out, const char *path, bool json,
                 const struct history_filter *filter, struct error *err);
 
-/* Functions by outcome, errors, ambiguities, faults, span and rate. */
-int history_stat(FILE *out, const char *path, bool json, struct error *err);
-
 /*
- * The same as JSON: {"events","seconds","attempts_per_second","sealed",
- * "dropped_bytes","operations","ambiguous","resolved",
+ * Functions by outcome, errors, ambiguities, faults, span and rate. As JSON:
+ * {"events","seconds","attempts_per_second","sealed","dropped_bytes",
+ * "operations","ambiguous","resolved",
  * "functions":{NAME:{"attempts","ok","fail","unknown","open"}},
  * "errors":{CLASS:{"fail","unknown"}},"faults":{NAME:{STAGE:count}}}.
- * New reference; NULL and err, also on damage.
  */
-json_t *history_stat_json(const char *path, struct error *err);
+int history_stat(FILE *out, const char *path, bool json, struct error *err);
 
 /* Writes a history of any format ('read_as'; NULL: detected) in the format 'as'
  * (NULL: "jsonl"), without the fields in the NULL-terminated list 'ignore'. */

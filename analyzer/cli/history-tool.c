@@ -610,24 +610,6 @@ stat_free(struct stat_state *s)
     free(s);
 }
 
-json_t *
-history_stat_json(const char *path, struct error *err)
-{
-    struct history_reader *r = history_reader_open(path, err);
-    struct stat_state *s;
-    json_t *json = NULL;
-    int status;
-
-    if (r == NULL)
-        return NULL;
-    s = stat_new(r, &status, err);
-    if (status == 0)
-        json = stat_json(s, r);
-    stat_free(s);
-    history_reader_free(r);
-    return json;
-}
-
 int
 history_stat(FILE *out, const char *path, bool json, struct error *err)
 {

@@ -475,9 +475,6 @@ test_stat(void)
         "kill", "injected", 1, "proved", 0, "healed", 0, "proved_healed", 0);
     CHECK(json != NULL && json_equal(json, expected));
     json_decref(json);
-    json = history_stat_json(f.text, &f.err);
-    CHECK(json != NULL && json_equal(json, expected));
-    json_decref(json);
     json_decref(expected);
     free(text);
     teardown(&f);
@@ -498,7 +495,11 @@ test_stat_without_memory(void)
 
     setup(&f);
     put_text(f.text, text);
-    json = history_stat_json(f.text, &f.err);
+    out = open_memstream(&printed, &len);
+    CHECK_OK(history_stat(out, f.text, true, &f.err), &f.err);
+    fclose(out);
+    json = json_loads(printed, 0, NULL);
+    free(printed);
     CHECK_INT(json_integer_value(json_object_get(json, "operations")), 2);
     CHECK_INT(json_integer_value(json_object_get(json, "ambiguous")), 0);
     json_decref(json);
