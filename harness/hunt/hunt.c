@@ -336,6 +336,7 @@ hunt_decide(struct hunt *h)
     json_t *gaps = gaps_find(
         h->state, &h->pool.ledger, &plan,
         h->subject.system->status != NULL &&
+            json_object_size(json_object_get(h->state, "workloads")) > 0 &&
             json_object_size(json_object_get(h->state, "faults")) > 0);
 
     /* A short search may miss the primary or a role by chance. */
