@@ -182,6 +182,7 @@ NIGHTLY_LOCAL_TESTS = tests/integration/oracles.sh \
 	tests/integration/gate-hunt.sh \
 	tests/integration/gate-kills.py \
 	tests/integration/gate-gaps.sh \
+	tests/integration/own-gate.sh tests/integration/ci-jobs.sh \
 	tests/integration/own-workloads.sh \
 	test-provider-kubevirt \
 	tests/corpora/corpora.sh \

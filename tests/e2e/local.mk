@@ -12,8 +12,7 @@ ONE_LANE_DRIVER_TESTS = \
 	%D%/system-crashes.sh \
 	%D%/unprivileged.sh
 # Several clusters of machines at a time: by night they run while nothing else does.
-NIGHTLY_LANE_TESTS = %D%/gate.sh tests/integration/own-gate.sh \
-	tests/integration/ci-jobs.sh
+NIGHTLY_LANE_TESTS = %D%/gate.sh
 NIGHTLY_E2E_TESTS = $(ONE_LANE_DRIVER_TESTS) \
 	tests/images/machines.sh \
 	%D%/bare-debian.sh \

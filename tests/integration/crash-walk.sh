@@ -140,7 +140,14 @@ sizes() {
     set_key capabilities '[unique_ids]'
     set_key start 'test {node_count} != 5 && exec python3 -S /data/opt/server.py {data} {node}'
     sed -i 's/{"value": counts\[f\] .*/{"value": counts[f] * 10 + int(sys.argv[2][1])}/' kv/server.py
-    step hunt hunt ./kv --nemesis none --lanes 3 --budget 70s --format json
+    "${ordeal:?}" hunt ./kv --nemesis none --lanes 3 --budget 8m --format json >hunt.out 2>hunt.err &
+    hunt=$!
+    # The second size has its turn after ten trials.
+    while kill -0 $hunt && ! json_is runs/hunts/*-*/hunt.json '"1" in j["sizes"]'; do
+        sleep 3
+    done >/dev/null 2>&1
+    kill $hunt
+    wait $hunt
 }
 
 # in_turn CASE...: few at a time, since a starved host leaves points undecided.

@@ -175,7 +175,7 @@ test_provider_kubevirt_CPPFLAGS = $(libordeal_kube_a_CPPFLAGS)
 test_provider_kubevirt_LDADD = $(ORDEAL_PROVIDER_LIBS)
 
 TESTS += %D%/own-gate.sh
-EXTRA_DIST += %D%/own-gate.sh
+EXTRA_DIST += %D%/own-gate.sh %D%/ci-jobs.sh
 TESTS += %D%/serve.sh
 EXTRA_DIST += %D%/serve.sh tests/lib/synthetic_runs.py
 TESTS += %D%/runs.sh
