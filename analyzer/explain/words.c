@@ -255,7 +255,7 @@ text_headline(struct story *s)
 
     if (c->function[s->last] != REGISTER_READ)
         return false;
-    s->anomaly = FOUND_STALE_READ;
+    s->anomaly = s->firm_count == 1 ? FOUND_NONE : FOUND_STALE_READ;
     subject(s, "register");
     buf_printf(&s->out, " was read as %s by client %u",
                story_value(s, c->result[s->last]), story_client(s, s->last));

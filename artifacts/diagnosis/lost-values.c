@@ -3,7 +3,8 @@
  * Follows each acknowledged value through the history. Workloads write each
  * value once; one that repeats is left out.
  *
- * An element of a set, list or queue is lost if the final reads lack it. A
+ * An element of a set, list or queue is lost if the final reads lack it, and so
+ * is a piece appended to a text, unless a write may have replaced the text. A
  * write to a register is missed if a read returns an older value, no later read
  * returns the write, and more than a lagging reader explains that. It is lost
  * if no acknowledged write had replaced it, and the loss lasts: a final read
@@ -14,6 +15,7 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "artifacts/diagnosis/inquiry.h"
 #include "base/array.h"
@@ -33,7 +35,7 @@ struct write {
     uint32_t attempt, seen, missed; /* MAP_NONE: none */
     uint32_t instead;               /* the write that 'missed' returned */
     int64_t done_ns;                /* it took effect by then */
-    bool repeated, replaced;
+    bool repeated, replaced, piece;
     bool missed_long, missed_finally;
 };
 
@@ -61,6 +63,7 @@ struct values {
     struct request *requests; /* by attempt */
     size_t key_cap, write_cap;
     int64_t missing_ns; /* since when reads miss writes without a fault */
+    size_t piece_len;   /* of the longest piece that was appended */
     bool came_back;     /* a missed write was read later */
 };
 
@@ -113,7 +116,7 @@ values_find(const struct values *s, uint32_t key, const struct value *v)
 
 static void
 values_write(struct values *s, uint32_t key, const struct value *v,
-             uint32_t attempt)
+             uint32_t attempt, bool piece)
 {
     const struct recall_attempt *a = &s->attempts[attempt];
     uint32_t count = s->write_ids.count, at;
@@ -134,13 +137,17 @@ values_write(struct values *s, uint32_t key, const struct value *v,
     s->writes[at] = (struct write){
         .value = values_keep(s, v),
         .key = key,
-        .previous = s->keys[key].last_write,
+        .piece = piece,
+        .previous = piece ? MAP_NONE : s->keys[key].last_write,
         .attempt = attempt,
         .seen = MAP_NONE,
         .missed = MAP_NONE,
         .done_ns = a->wrote ? a->end_ns : INT64_MAX,
     };
-    s->keys[key].last_write = at;
+    if (!piece)
+        s->keys[key].last_write = at;
+    else if (v->type == VALUE_STRING)
+        s->piece_len = MAX(s->piece_len, MIN(v->string.len, VALUES_TEXT_MAX));
 }
 
 /* ---- registers ---- */
@@ -217,7 +224,11 @@ values_observe(struct values *s, uint32_t key, uint32_t found, uint32_t attempt)
 static bool
 values_is_lost(const struct values *s, const struct write *w)
 {
-    return s->shape != SHAPE_REGISTER ||
+    for (uint32_t at = s->keys[w->key].last_write; w->piece && at != MAP_NONE;
+         at = s->writes[at].previous)
+        if (s->writes[at].done_ns >= s->attempts[w->attempt].start_ns)
+            return false;
+    return s->shape != SHAPE_REGISTER || w->piece ||
            (!w->replaced &&
             (w->missed_finally || (w->missed_long && !s->came_back)) &&
             (w->seen == MAP_NONE ||
@@ -269,6 +280,26 @@ values_read(struct values *s, uint32_t key, const struct value *v,
     k->reads[k->count++] = attempt;
 }
 
+/* Splits a text into the longest pieces that were written. */
+static void
+values_pieces(struct values *s, uint32_t key, const struct value *v,
+              uint32_t attempt)
+{
+    size_t len = v != NULL && v->type == VALUE_STRING ? v->string.len : 0;
+
+    values_read(s, key, NULL, attempt);
+    for (size_t at = 0; at < len;) {
+        struct value piece = *v;
+
+        piece.string.text += at;
+        piece.string.len = MIN(len - at, s->piece_len);
+        while (piece.string.len > 1 && values_find(s, key, &piece) == MAP_NONE)
+            piece.string.len--;
+        values_see(s, key, &piece, attempt);
+        at += MAX(piece.string.len, 1);
+    }
+}
+
 /* A transaction is a list of [function, key, value]. */
 static void
 values_transaction(struct values *s, const struct event *e, uint32_t attempt)
@@ -286,7 +317,7 @@ values_transaction(struct values *s, const struct event *e, uint32_t attempt)
         part = op->list.items;
         appends = strcmp(part[0].string.text, "append") == 0;
         if (appends && e->kind == EVENT_INVOKE)
-            values_write(s, values_key(s, &part[1]), &part[2], attempt);
+            values_write(s, values_key(s, &part[1]), &part[2], attempt, false);
         else if (!appends && e->kind == EVENT_OK)
             values_read(s, values_key(s, &part[1]), &part[2], attempt);
     }
@@ -367,11 +398,13 @@ values_invoke(struct values *s, const struct event *e, uint32_t attempt)
         values_write(
             s, key,
             &(struct value){.type = VALUE_INT, .integer = INT64_MIN + attempt},
-            attempt);
+            attempt, false);
     else if (s->shape == SHAPE_LIST)
         values_transaction(s, e, attempt);
-    else if (s->shape != SHAPE_REGISTER || strcmp(e->function, "append") != 0)
-        values_write(s, key, fields_get(&e->fields, "value"), attempt);
+    else
+        values_write(s, key, fields_get(&e->fields, "value"), attempt,
+                     s->shape == SHAPE_REGISTER &&
+                         strcmp(e->function, "append") == 0);
 }
 
 static void
@@ -384,6 +417,9 @@ values_visit(void *arg, const struct event *e, uint32_t attempt)
         values_invoke(s, e, attempt);
     if (e->kind != EVENT_OK || attempt == TABLE_NONE)
         return;
+    if (s->piece_len > 0 && !s->attempts[attempt].wrote &&
+        !s->requests[attempt].weak)
+        values_pieces(s, s->requests[attempt].key, v, attempt);
     if (s->shape == SHAPE_REGISTER)
         values_register(s, e, attempt);
     else if (s->shape == SHAPE_LIST)
@@ -416,7 +452,8 @@ values_loss(struct values *s, uint32_t at)
         .seen = w->seen,
         .missed = w->missed,
         .rival = rival == MAP_NONE ? MAP_NONE : s->writes[rival].attempt,
-        .what = arena_printf(a, "the %s of %s to key %s", verbs[s->shape],
+        .what = arena_printf(a, "the %s of %s to key %s",
+                             verbs[w->piece ? SHAPE_LIST : s->shape],
                              values_text(s, &w->value),
                              values_text(s, &s->keys[w->key].name)),
         .symptom = s->shape == SHAPE_QUEUE ? "drained the queue without it"
@@ -432,7 +469,7 @@ values_loss(struct values *s, uint32_t at)
             a, "the concurrent append of %s to key %s, which survived",
             values_text(s, &s->writes[rival].value),
             values_text(s, &s->keys[w->key].name));
-    if (s->shape == SHAPE_REGISTER)
+    if (s->shape == SHAPE_REGISTER && !w->piece)
         loss.symptom =
             w->instead == MAP_NONE
                 ? "found the key empty"
@@ -462,8 +499,9 @@ losses_by_value(struct inquiry *q, const struct diagnosis *d,
             outline_visit(q->recall->table, q->history, values_visit, &s);
         }
     ret->exact = s.shape != SHAPE_REGISTER;
-    for (uint32_t i = 0; ret->exact && i < s.write_ids.count; i++)
-        if (s.attempts[s.writes[i].attempt].wrote)
+    for (uint32_t i = 0; i < s.write_ids.count; i++)
+        if ((ret->exact || s.writes[i].piece) &&
+            s.attempts[s.writes[i].attempt].wrote)
             s.writes[i].missed = values_first_miss(&s, &s.writes[i]);
     ret->doubtful = d->found == FOUND_STALE_READ;
     for (uint32_t i = 0; i < s.write_ids.count; i++)
@@ -471,8 +509,10 @@ losses_by_value(struct inquiry *q, const struct diagnosis *d,
             ret->doubtful = false;
     for (uint32_t i = 0; i < s.write_ids.count; i++)
         if (s.writes[i].missed != MAP_NONE &&
-            (ret->doubtful ? diagnosis_shows(d, &s.attempts[s.writes[i].missed])
-                           : values_is_lost(&s, &s.writes[i]))) {
+            (ret->doubtful
+                 ? !s.writes[i].piece &&
+                       diagnosis_shows(d, &s.attempts[s.writes[i].missed])
+                 : values_is_lost(&s, &s.writes[i]))) {
             ARRAY_GROW(ret->items, ret->count, ret->cap, 64);
             ret->items[ret->count++] = values_loss(&s, i);
         }

@@ -220,6 +220,31 @@ test_a_write_that_comes_back_is_not_lost(void)
               "(likely cause)");
 }
 
+static const char *
+appends(const char *then, const char *last)
+{
+    begin("kv");
+    put(1, "n1", "append", "'x1'");
+    put(2, "n1", "append", "'x12'");
+    get(3, "n1", "'x1x12'");
+    put(6, "n2", then, "'x3'");
+    note(8, NULL, "phase", "{'name':'sweep'}");
+    get(9, "n2", last);
+    return headline("[" INVALID("linearizable", "stale-read", "4,9") "]",
+                    "[" FAULT("power-cut", "n1", 4, 5) "]");
+}
+
+static void
+test_a_lost_append(void)
+{
+    CHECK_STR(appends("append", "'x1x3'"),
+              "at least 1 acknowledged write lost; it was acknowledged by n1 "
+              "at 2.0 s, before its power-cut at 4.0 s (likely cause)");
+    CHECK(has_step("n1 acknowledged the append of x12 to key 0"));
+    CHECK(strstr(appends("append", "'x1x12x3'"), "lost") == NULL);
+    CHECK(strstr(appends("put", "'x3'"), "lost") == NULL);
+}
+
 /* The checker's witness has the first write that the read misses. */
 static void
 test_replaced_writes_do_not_count(void)
@@ -464,6 +489,7 @@ main(void)
     RUN(test_one_older_read_proves_no_loss);
     RUN(test_older_read_after_a_power_cut);
     RUN(test_a_write_that_comes_back_is_not_lost);
+    RUN(test_a_lost_append);
     RUN(test_replaced_writes_do_not_count);
     RUN(test_the_example_is_that_of_the_witness);
     RUN(test_a_delay_loses_nothing);
