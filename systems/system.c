@@ -205,14 +205,6 @@ system_stop_set(const struct system_node *n, service_set set,
     return 0;
 }
 
-int
-system_stop(const struct system_node *n, int64_t timeout_ns, struct error *err)
-{
-    return n->service != NULL || n->system->service_count == 1
-               ? n->system->ops->stop(n, timeout_ns, err)
-               : system_stop_set(n, SERVICE_SET_ALL, timeout_ns, err);
-}
-
 /* A system's only daemon may write to a log of its own choice, but not to those
  * of commands. */
 static void

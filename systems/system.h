@@ -437,11 +437,8 @@ int system_init(const struct system_node *n, bool of_cluster,
 /* Repeats the setup that follows the first start, if it did not succeed.  A
  * role that has never been started is started. */
 int system_resume_setup(const struct system_node *n, struct error *err);
-/* Graceful, in the opposite order; waits for the end of each. */
-int system_stop(const struct system_node *n, int64_t timeout_ns,
-                struct error *err);
-/* The same for the services that are down, and for those of the set that run.
- * These two ignore n->service. */
+/* Starts the services that are down; stops those of the set, gracefully and in
+ * the opposite order.  These two ignore n->service. */
 int system_start_down(const struct system_node *n, struct error *err);
 int system_stop_set(const struct system_node *n, service_set set,
                     int64_t timeout_ns, struct error *err);

@@ -7,9 +7,6 @@
 #   build-image.sh --init FILE --svc FILE path [PACKAGE...]
 #       prints where it is, or fails
 #
-#   build-image.sh --init FILE --svc FILE tree IMAGE
-#       prints a directory that holds the root of that image, made when missing
-#
 # With names of packages it is the image that has these (with-packages.sh).  The
 # option --architecture NAME is that of FILEs and guests, the host's by default.
 #
@@ -332,22 +329,6 @@ root_unpack() {
     rmdir "$2/lost+found"
 }
 
-# tree IMAGE
-tree() {
-    local image=$1
-    [ -e "$image/root.img" ] || die "'$image' is no image"
-    if [ ! -e "$image/tree" ]; then
-        need_tool fakeroot:fakeroot debugfs:e2fsprogs
-        PATH=$PATH:/usr/sbin:/sbin
-        begin
-        [ -e "$image/tree" ] || {
-            root_unpack "$image/root.img" "$work/root"
-            mv -T "$work/root" "$image/tree"
-        }
-    fi
-    printf '%s\n' "$image/tree"
-}
-
 make_manifest() {
     local name version sha arch comma=''
     printf '{\n "hash": "%s",\n "recipe": "%s",\n "kernel": "%s",\n' \
@@ -489,7 +470,7 @@ fi
 recipe=$(recipe_hash)
 verb=${1:-}
 [ $# = 0 ] || shift
-[ "$verb" = tree ] || names_check "$@"
+names_check "$@"
 case $verb in
 build)
     build "$@"
@@ -502,10 +483,7 @@ path)
     touch -c "$link/." 2>/dev/null || true
     readlink -f "$link"
     ;;
-tree)
-    tree "${1:?expected an image}"
-    ;;
 *)
-    die "expected 'build', 'path' or 'tree'"
+    die "expected 'build' or 'path'"
     ;;
 esac

@@ -36,7 +36,6 @@
 /* A slow mirror may take minutes; the work itself takes seconds. */
 #define BUILD_TIMEOUT_NS (30 * 60 * NS_PER_S)
 #define PATH_TIMEOUT_NS (30 * NS_PER_S)
-#define TREE_TIMEOUT_NS (10 * 60 * NS_PER_S)
 #define END_TIMEOUT_NS (10 * NS_PER_S)
 
 /* A progress line, and a path. */
@@ -358,12 +357,6 @@ image_build_with(const char *const packages[], struct error *err)
     return recipe_run(&ask, BUILD_TIMEOUT_NS, true, &nothing, err);
 }
 
-int
-image_build(struct error *err)
-{
-    return image_build_with(NULL, err);
-}
-
 /* Runs the recipe for the one directory that it names. */
 static int
 recipe_ask(const struct request *ask, int64_t timeout_ns, char **ret_dir,
@@ -412,15 +405,6 @@ image_provide(const char *const packages[], char **ret_dir, struct error *err)
     if (image_build_with(packages, err) < 0)
         return -1;
     return image_path_with(packages, ret_dir, err);
-}
-
-int
-image_tree(const char *dir, char **ret_tree, struct error *err)
-{
-    const char *const arguments[] = {dir, NULL};
-    struct request ask = {.verb = "tree", .arguments = arguments};
-
-    return recipe_ask(&ask, TREE_TIMEOUT_NS, ret_tree, err);
 }
 
 static uint64_t

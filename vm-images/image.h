@@ -37,13 +37,8 @@ struct image_list {
     size_t count;
 };
 
-/*
- * Builds the image of this program's recipe unless it is there.  Progress goes
- * to the log.  At most half an hour.
- */
-int image_build(struct error *err);
-
-/* Its directory; the caller frees.  Fails when it was not built yet. */
+/* The directory of the recipe's image; the caller frees.  Fails when it was not
+ * built yet. */
 int image_path(char **ret_dir, struct error *err);
 
 /*
@@ -51,7 +46,8 @@ int image_path(char **ret_dir, struct error *err);
  * any order.  The image then holds Debian's essential packages, these, and what
  * they depend on, installed as apt does it: /usr/bin/etcd is there, and so are
  * users, alternatives and files in /etc.  Without packages (NULL, or none) it
- * is the image that the functions above build and find.
+ * is the recipe's image.  A build logs its progress, and takes at most half an
+ * hour.
  */
 int image_build_with(const char *const packages[], struct error *err);
 int image_path_with(const char *const packages[], char **ret_dir,
@@ -63,15 +59,6 @@ int image_path_with(const char *const packages[], char **ret_dir,
  */
 int image_provide(const char *const packages[], char **ret_dir,
                   struct error *err);
-
-/*
- * The root of an image as a directory of this host, for processes in
- * namespaces: "DIR/tree", unpacked when it is asked for first; the caller
- * frees. It is shared as the image is: mount it read-only, or below an overlay.
- * All files belong to who unpacked it.  /data, /dev, /proc, /run, /sys and /tmp
- * are there to mount on.
- */
-int image_tree(const char *dir, char **ret_tree, struct error *err);
 
 /* All images in the cache.  None is success. */
 int image_list_read(struct image_list *ret, struct error *err);

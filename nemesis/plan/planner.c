@@ -517,14 +517,6 @@ planner_release(struct planner *p)
 }
 
 int
-plan_build(const json_t *schedule, uint64_t seed, int64_t window_ns,
-           unsigned node_count, struct plan *ret, struct error *err)
-{
-    return plan_build_for(NULL, schedule, seed, window_ns, node_count, ret,
-                          err);
-}
-
-int
 plan_build_for(const struct system *s, const json_t *schedule, uint64_t seed,
                int64_t window_ns, unsigned node_count, struct plan *ret,
                struct error *err)

@@ -96,10 +96,8 @@ struct plan {
 /*
  * ERROR_CONFIG names the key and the value at fault; params are checked by the
  * faults themselves.  'schedule' NULL or without faults: an empty plan.
+ * 's' is the system whose roles it may name, or NULL.
  */
-int plan_build(const json_t *schedule, uint64_t seed, int64_t window_ns,
-               unsigned node_count, struct plan *ret, struct error *err);
-/* The same with the roles of a system. */
 int plan_build_for(const struct system *s, const json_t *schedule,
                    uint64_t seed, int64_t window_ns, unsigned node_count,
                    struct plan *ret, struct error *err);

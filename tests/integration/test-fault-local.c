@@ -360,7 +360,7 @@ drive(const char *fault)
 
     if (provider_attach(&provider, f.deployment.runtime_dir, clock_monotonic(),
                         &err) < 0 ||
-        plan_build(schedule, 1, WINDOW_NS, NODES, &plan, &err) < 0)
+        plan_build_for(NULL, schedule, 1, WINDOW_NS, NODES, &plan, &err) < 0)
         _exit(2);
     for (unsigned i = 0; i < NODES; i++)
         provider_remote(&provider, i, &remotes[i]);

@@ -68,8 +68,9 @@ fixture_setup(struct nemesis_fixture *f, const char *schedule, unsigned nodes,
              f->dir);
     snprintf(f->history_path, sizeof(f->history_path), "%s/history", f->dir);
     snprintf(f->faults_path, sizeof(f->faults_path), "%s/faults.jsonl", f->dir);
-    CHECK_OK(plan_build(json, 11, window_ns, nodes, &f->plan, &f->err),
-             &f->err);
+    CHECK_OK(
+        plan_build_for(NULL, json, 11, window_ns, nodes, &f->plan, &f->err),
+        &f->err);
     json_decref(json);
     f->fake->before_harm = fixture_before_harm;
     f->fake->ctx = f;

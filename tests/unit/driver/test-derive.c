@@ -106,8 +106,8 @@ check_plan(const struct subject *s, const json_t *run, const char *window)
     int64_t window_ns;
 
     CHECK(duration_parse(window, &window_ns));
-    CHECK_OK(plan_build(schedule, 5, window_ns, (unsigned)s->target.node_count,
-                        &plan, &err),
+    CHECK_OK(plan_build_for(NULL, schedule, 5, window_ns,
+                            (unsigned)s->target.node_count, &plan, &err),
              &err);
     CHECK_OK(plan_check_system(&plan, s->system, &err), &err);
     CHECK(schedule == NULL ||

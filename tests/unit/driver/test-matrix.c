@@ -203,8 +203,8 @@ check_short_row(const struct matrix_row *row, const json_t *state, size_t i)
     struct plan plan = {0};
 
     CHECK_INT(row->window_ns, 20 * NS_PER_S);
-    CHECK_OK(plan_build(s->schedule, seed, row->window_ns,
-                        (unsigned)s->node_count, &plan, &err),
+    CHECK_OK(plan_build_for(NULL, s->schedule, seed, row->window_ns,
+                            (unsigned)s->node_count, &plan, &err),
              &err);
     count_faults(&plan, &faults, &primary);
     printf("# %s: operations %" PRIu64 ", faults %" PRIu64 " of %" PRIu64

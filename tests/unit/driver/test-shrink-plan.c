@@ -44,8 +44,8 @@ plan_of(const json_t *scenario, uint64_t seed, int64_t window_ns)
     struct plan plan;
     json_t *json;
 
-    CHECK_OK(plan_build(json_object_get(scenario, "nemesis"), seed, window_ns,
-                        3, &plan, &err),
+    CHECK_OK(plan_build_for(NULL, json_object_get(scenario, "nemesis"), seed,
+                            window_ns, 3, &plan, &err),
              &err);
     json = plan_to_json(&plan);
     plan_release(&plan);

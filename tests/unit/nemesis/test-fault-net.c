@@ -364,8 +364,9 @@ test_a_plan(void)
 
     CHECK(schedule != NULL && fd >= 0);
     close(fd);
-    CHECK_OK(plan_build(schedule, 3, 8 * NS_PER_S, NS_NODES, &plan, &err),
-             &err);
+    CHECK_OK(
+        plan_build_for(NULL, schedule, 3, 8 * NS_PER_S, NS_NODES, &plan, &err),
+        &err);
     json_decref(schedule);
     CHECK(plan.entry_count >= 4);
     CHECK_OK(nemesis_check(&cluster.world, &plan, &err), &err);

@@ -583,7 +583,7 @@ test_bad_triggers_say_what_is_wrong(void)
         struct error err = {0};
         struct plan plan;
 
-        CHECK_INT(plan_build(json, 1, WINDOW_NS, 3, &plan, &err), -1);
+        CHECK_INT(plan_build_for(NULL, json, 1, WINDOW_NS, 3, &plan, &err), -1);
         printf("# %s\n", err.text);
         CHECK(strstr(err.text, cases[i].says) != NULL);
     }

@@ -23,7 +23,7 @@ build(const char *schedule, uint64_t seed, struct plan *plan)
     json_t *json = json_loads(schedule, 0, NULL);
 
     CHECK(json != NULL);
-    CHECK_OK(plan_build(json, seed, WINDOW_NS, 5, plan, &err), &err);
+    CHECK_OK(plan_build_for(NULL, json, seed, WINDOW_NS, 5, plan, &err), &err);
     json_decref(json);
 }
 
@@ -159,8 +159,10 @@ test_longer_window_keeps_the_beginning(void)
     struct error err = {0};
     json_t *json = json_loads(mixed, 0, NULL);
 
-    CHECK_OK(plan_build(json, 9, 60 * NS_PER_S, 5, &shorter, &err), &err);
-    CHECK_OK(plan_build(json, 9, 600 * NS_PER_S, 5, &longer, &err), &err);
+    CHECK_OK(plan_build_for(NULL, json, 9, 60 * NS_PER_S, 5, &shorter, &err),
+             &err);
+    CHECK_OK(plan_build_for(NULL, json, 9, 600 * NS_PER_S, 5, &longer, &err),
+             &err);
     json_decref(json);
     CHECK(shorter.entry_count > 5);
     CHECK(longer.entry_count > shorter.entry_count);
@@ -196,7 +198,7 @@ test_no_schedule_is_an_empty_plan(void)
     struct plan p;
     struct error err = {0};
 
-    CHECK_OK(plan_build(NULL, 1, WINDOW_NS, 3, &p, &err), &err);
+    CHECK_OK(plan_build_for(NULL, NULL, 1, WINDOW_NS, 3, &p, &err), &err);
     CHECK_INT(p.entry_count, 0);
     plan_release(&p);
     build("{\"faults\":[]}", 1, &p);
@@ -216,7 +218,7 @@ outline(const char *schedule, int64_t window_ns, char *ret, size_t size)
     size_t used = 0;
 
     CHECK(json != NULL);
-    CHECK_OK(plan_build(json, 5, window_ns, 3, &p, &err), &err);
+    CHECK_OK(plan_build_for(NULL, json, 5, window_ns, 3, &p, &err), &err);
     json_decref(json);
     ret[0] = '\0';
     for (size_t i = 0; i < p.entry_count; i++) {
@@ -490,7 +492,7 @@ test_bad_schedules_say_what_is_wrong(void)
 
         CHECK(json != NULL);
         printf("# %s\n", bad_schedules[i].schedule);
-        CHECK_INT(plan_build(json, 1, WINDOW_NS, 5, &p, &err), -1);
+        CHECK_INT(plan_build_for(NULL, json, 1, WINDOW_NS, 5, &p, &err), -1);
         CHECK_INT(err.kind, ERROR_CONFIG);
         printf("#   %s\n", err.text);
         CHECK(strstr(err.text, bad_schedules[i].says) != NULL);
@@ -647,13 +649,13 @@ test_a_server_alone(void)
     struct error err = {0};
     struct plan plan;
 
-    CHECK_OK(plan_build(json, 7, WINDOW_NS, 1, &plan, &err), &err);
+    CHECK_OK(plan_build_for(NULL, json, 7, WINDOW_NS, 1, &plan, &err), &err);
     CHECK(plan.entry_count > 10);
     for (size_t i = 0; i < plan.entry_count; i++)
         CHECK_STR(plan.entries[i].ops->name, "kill");
     plan_release(&plan);
     json_array_remove(faults, 1);
-    CHECK_INT(plan_build(json, 7, WINDOW_NS, 1, &plan, &err), -1);
+    CHECK_INT(plan_build_for(NULL, json, 7, WINDOW_NS, 1, &plan, &err), -1);
     CHECK(strstr(err.text, "one node has no peers") != NULL);
     json_decref(json);
 }

@@ -103,23 +103,6 @@ test_path_with_packages(void)
     teardown();
 }
 
-static void
-test_tree(void)
-{
-    CLEANUP_FREE char *tree = NULL;
-    struct error err;
-
-    CHECK(setup());
-    CHECK(image_tree(cache, &tree, &err) < 0);
-    CHECK(strstr(err.text, "is no image") != NULL);
-    CHECK(put("root.img", "", 0644));
-    CHECK(put("tree/usr/bin/etcd", "", 0755));
-    CHECK_OK(image_tree(cache, &tree, &err), &err);
-    CHECK(tree != NULL && strncmp(tree, cache, strlen(cache)) == 0);
-    CHECK_STR(tree + strlen(cache), "/tree");
-    teardown();
-}
-
 /* Builds with another program as apt-cache, which leads to nothing. */
 static bool
 build_fails(const char *apt_cache, struct error *err)
@@ -131,7 +114,7 @@ build_fails(const char *apt_cache, struct error *err)
     if (!put("bin/apt-cache", apt_cache, 0755))
         return false;
     setenv("PATH", front, 1);
-    result = image_build(err);
+    result = image_build_with(NULL, err);
     setenv("PATH", path, 1);
     return result < 0;
 }
@@ -182,7 +165,6 @@ main(void)
     RUN(test_empty_cache);
     RUN(test_list_passes_over_what_is_no_image);
     RUN(test_path_with_packages);
-    RUN(test_tree);
     RUN(test_build_without_package_lists);
     RUN(test_build_without_tmpdir);
     return tap_done();

@@ -203,11 +203,11 @@ test_stop_and_signal(void)
     setup(&f);
     CHECK_OK(system_replica.process->signal(&f.node, 9, &err), &err);
     CHECK_STR(f.commands[0], "svc signal replica 9");
-    CHECK_OK(system_stop(&f.node, 2500 * NS_PER_MS, &err), &err);
+    CHECK_OK(f.node.system->ops->stop(&f.node, 2500 * NS_PER_MS, &err), &err);
     CHECK_STR(f.commands[1], "svc stop replica --timeout 3");
     f.svc_exit = 1;
     f.svc_says = "still running\n";
-    CHECK_INT(system_stop(&f.node, NS_PER_S, &err), -1);
+    CHECK_INT(f.node.system->ops->stop(&f.node, NS_PER_S, &err), -1);
     CHECK(strstr(err.text, "still running") != NULL);
     teardown(&f);
 }
