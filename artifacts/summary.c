@@ -174,6 +174,9 @@ summary_core(const struct run_report *r, struct buf *out)
 
     if (json_array_size(core) == 0 || json_array_size(core) > SUMMARY_CORE_MAX)
         return;
+    if (json_get_path(r->analysis, "diagnosis", "steps") != NULL)
+        buf_puts(out, "\nThe checker's proof may be about another write than "
+                      "the steps above.\n");
     buf_puts(out, "\nNo order explains these calls:\n\n");
     json_array_foreach ((json_t *)core, i, call) {
         buf_printf(out, "%zu. client %" JSON_INTEGER_FORMAT ": ", i + 1,

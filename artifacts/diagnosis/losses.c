@@ -42,6 +42,7 @@ static const struct fault_span *
 losses_blame(const struct inquiry *q, const struct loss *l, unsigned *ret_count)
 {
     const struct recall_attempt *all = q->recall->attempts, *w = &all[l->write];
+    const struct recall *r = q->recall;
     const char *node = inquiry_node(q, w);
     const struct fault_span *best = NULL, *f;
     int64_t from_ns = l->seen == MAP_NONE ? w->start_ns : all[l->seen].start_ns;
@@ -57,6 +58,12 @@ losses_blame(const struct inquiry *q, const struct loss *l, unsigned *ret_count)
     f = blame_active(q, node, w->end_ns, w->end_ns);
     if (f == NULL)
         f = blame(q, node, from_ns, to_ns > from_ns ? to_ns : from_ns);
+    /* The writer's node lost it by itself, if no other was primary since. */
+    if (f != NULL && best == NULL && f->destroys == DESTROYS_NOTHING &&
+        w->node == all[l->missed].node &&
+        (r->view_count == 0 ||
+         r->views[r->view_count - 1].time_ns < f->begun_ns))
+        return NULL;
     return f != NULL && (best == NULL || blame_hits(f, node)) ? f : best;
 }
 
@@ -305,10 +312,16 @@ diagnosis_from_losses(struct inquiry *q, struct diagnosis *d)
     else if (strcmp(checker, "linearizable") == 0 ||
              strncmp(checker, "list-append", 11) == 0 || d->found == FOUND_LOST)
         losses_by_value(q, d, &all);
-    if (all.count > 0) {
+    if (all.count > 0 && all.doubtful &&
+        losses_blame(q, all.items, &(unsigned){0}) == NULL)
+        all.count = 0;
+    if (all.count > 0)
         losses_explain(q, &all, d);
+    if (all.count > 0 && d->fault == NULL &&
+        blame(q, NULL, 0, recall_time(q->recall, (uint32_t)d->event)) != NULL)
+        buf_puts(&d->headline, "without a fault that can lose it");
+    else if (all.count > 0)
         blame_put(d, NULL);
-    }
     free(all.items);
     return all.count > 0;
 }

@@ -247,9 +247,9 @@ values_register(struct values *s, const struct event *e, uint32_t attempt)
     if (s->attempts[attempt].wrote) {
         if (p->expected != MAP_NONE)
             values_observe(s, p->key, p->expected, attempt);
-    } else if (!p->weak &&
-               (found != MAP_NONE || (reads && !s->keys[p->key].deleted &&
-                                      (v == NULL || v->type == VALUE_NULL)))) {
+    } else if (!p->weak && (found != MAP_NONE ||
+                            (!s->keys[p->key].deleted &&
+                             (v == NULL ? reads : v->type == VALUE_NULL)))) {
         values_observe(s, p->key, found, attempt);
     }
 }

@@ -58,7 +58,7 @@ diagnosis_collect(const struct inquiry *q, struct diagnosis *d)
 static bool
 witness_operations(const struct inquiry *q, struct diagnosis *d)
 {
-    const struct recall_attempt *wrong = NULL, *write = NULL;
+    const struct recall_attempt *wrong = NULL, *write = NULL, *first = NULL;
     const struct recall *r = q->recall;
     /* A retry that is served from memory only repeats an earlier response. */
     bool retries = json_get_is(d->checker, "checker", "duplicate_execution");
@@ -70,6 +70,7 @@ witness_operations(const struct inquiry *q, struct diagnosis *d)
         if (a->outcome != RECALL_OK || (a->cached && !retries) ||
             !diagnosis_shows(d, a))
             continue;
+        first = first ?: a;
         if (wrong == NULL || a->to > wrong->to)
             wrong = a;
         if (write == NULL && a->wrote)
@@ -88,6 +89,16 @@ witness_operations(const struct inquiry *q, struct diagnosis *d)
     d->fault =
         blame(q, d->node, write->start_ns > from_ns ? write->start_ns : from_ns,
               wrong->end_ns);
+    /* What destroyed the node's state within the witness outweighs a fault
+     * that destroyed none and is over. */
+    for (size_t i = q->fault_count; i-- > 0 && d->fault != NULL &&
+                                    d->fault->destroys == DESTROYS_NOTHING &&
+                                    d->fault->to_ns < write->start_ns;)
+        if (q->faults[i].destroys != DESTROYS_NOTHING &&
+            blame_hits(&q->faults[i], d->node) &&
+            q->faults[i].from_ns >= first->start_ns &&
+            q->faults[i].begun_ns <= wrong->end_ns)
+            d->fault = &q->faults[i];
     return true;
 }
 

@@ -8,6 +8,7 @@
 
 #include "analyzer/table/outline.h"
 #include "artifacts/bundle.h"
+#include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/faults.h"
 #include "artifacts/issue/issue.h"
 #include "artifacts/page/page.h"
@@ -213,7 +214,9 @@ markdown_expected(const struct issue *issue, struct buf *out)
         else
             markdown_put(out, "* The history passes the check ", name, ".\n");
     }
-    if (due != NULL)
+    /* The steps of a loss may be about another write than the core. */
+    if (due != NULL &&
+        json_get_path(issue->manifest, "diagnosis", "steps") == NULL)
         markdown_put(out, "* Expected in place of the wrong response: ", due,
                      "\n");
 }
@@ -291,7 +294,11 @@ markdown_observed(const struct issue *issue, const json_t *checker,
                   struct buf *out)
 {
     CLEANUP(buf_release) struct buf lines = {.max = REPORT_TEXT_BYTES_MAX};
-    json_t *reason;
+    const json_t *diagnosis =
+        diagnosis_of(json_object_get(issue->manifest, "diagnosis"),
+                     json_get_text(checker, "checker"));
+    json_auto_t *events = json_array();
+    json_t *reason, *step;
     size_t i;
 
     buf_puts(out, "\n## Observed behaviour\n\n");
@@ -301,7 +308,13 @@ markdown_observed(const struct issue *issue, const json_t *checker,
     if (json_object_get(checker, "crashes") != NULL)
         buf_puts(out, "\nFrom the log:\n\n");
     report_quote(checker, "    ", out);
-    markdown_witness(issue, json_get_path(checker, "witness", "events"), out);
+    json_array_foreach (json_object_get(diagnosis, "steps"), i, step)
+        json_array_append(events, json_object_get(step, "event"));
+    markdown_witness(issue,
+                     json_array_size(events) > 0
+                         ? events
+                         : json_get_path(checker, "witness", "events"),
+                     out);
     page_excerpt(issue->bundle, issue->manifest, &lines);
     if (lines.len > 0)
         buf_puts(out, "\nAll nodes up to the violation (`>`):\n\n");

@@ -75,7 +75,8 @@ timeline_add_witness(struct timeline *t)
         CLEANUP(buf_release) struct buf words = {.max = PAGE_WORDS_MAX};
         struct moment *m;
 
-        buf_printf(&words, "client %" PRId64 ": ", page_client(f, o));
+        if (json_object_get(f->diagnosis, "steps") == NULL)
+            buf_printf(&words, "client %" PRId64 ": ", page_client(f, o));
         page_operation_words(&words, f, o);
         m = timeline_add(t, MOMENT_WITNESS, a->to_ns, a->node,
                          arena_strdup(&t->arena, buf_text(&words)));

@@ -315,7 +315,7 @@ violation_cause(struct page *p, const json_t *diagnosis)
     if (json_is_object(fault))
         violation_fault_words(p, fault);
     else
-        buf_puts(p->out, "<strong>none</strong> until then");
+        buf_puts(p->out, "<strong>none</strong> that can have caused it");
     if (json_get_int(diagnosis, "possible_faults") > 1)
         buf_printf(p->out, "; one of %" PRId64 " possible faults",
                    json_get_int(diagnosis, "possible_faults"));

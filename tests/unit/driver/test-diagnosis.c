@@ -220,6 +220,47 @@ test_a_write_that_comes_back_is_not_lost(void)
               "(likely cause)");
 }
 
+static void
+test_a_pause_of_the_only_node_loses_nothing(void)
+{
+    begin("cas-register");
+    put(3, "n1", "write", "1");
+    note(8, NULL, "phase", "{'name':'sweep'}");
+    get(9, "n1", "null");
+    CHECK_STR(headline("[" INVALID("linearizable", "stale-read", "0,3") "]",
+                       "[" FAULT("pause", "n1", 1, 2) "]"),
+              "at least 1 acknowledged write lost; it was acknowledged by n1 "
+              "at 3.0 s, without a fault that can lose it");
+}
+
+static void
+test_a_refused_cas_misses_a_write(void)
+{
+    begin("cas-register");
+    put(1, "n1", "write", "1");
+    call(4, "n1", "cas", "{'key':0,'expected':1,'value':2,'mutation':true}",
+         "{'code':'value_mismatch','value':null}");
+    note(8, NULL, "phase", "{'name':'sweep'}");
+    get(9, "n1", "null");
+    headline("[" INVALID("linearizable", "refused-cas", "0,2") "]",
+             "[" FAULT("power-cut", "n1", 2, 3) "]");
+    CHECK_INT(json_get_int(found, "event"), 2);
+}
+
+static void
+test_a_power_cut_outweighs_a_later_pause(void)
+{
+    begin("counter");
+    put(1, "n1", "add", "5");
+    get(7, "n1", "0");
+    CHECK_STR(
+        headline("[" INVALID("linearizable", "counter-too-low", "0,2") "]",
+                 "[" FAULT("power-cut", "n1", 2, 3) "," FAULT("pause", "n1", 4,
+                                                              5) "]"),
+        "counter too low on n1 at 7.0 s, after its power-cut at 2.0 s "
+        "(likely cause)");
+}
+
 static const char *
 appends(const char *then, const char *last)
 {
@@ -489,6 +530,9 @@ main(void)
     RUN(test_one_older_read_proves_no_loss);
     RUN(test_older_read_after_a_power_cut);
     RUN(test_a_write_that_comes_back_is_not_lost);
+    RUN(test_a_pause_of_the_only_node_loses_nothing);
+    RUN(test_a_refused_cas_misses_a_write);
+    RUN(test_a_power_cut_outweighs_a_later_pause);
     RUN(test_a_lost_append);
     RUN(test_replaced_writes_do_not_count);
     RUN(test_the_example_is_that_of_the_witness);
