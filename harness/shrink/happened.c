@@ -25,6 +25,7 @@ struct happened {
     json_t *times;                 /* of the entries that are left */
     json_t *points;                /* {ID: the name of its crash point} */
     int64_t window_ns, anomaly_ns; /* when each began */
+    int64_t suspect;               /* the id of the likely cause, or 0 */
     bool has_primary;
 };
 
@@ -93,7 +94,7 @@ happened_read(struct happened *h, const char *bundle, const json_t *findings)
 }
 
 static json_t *
-happened_points(const char *bundle)
+happened_points(const char *bundle, int64_t *suspect)
 {
     CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_CRASH_POINTS, bundle);
     json_auto_t *walk = json_load_file(path, 0, NULL);
@@ -105,6 +106,8 @@ happened_points(const char *bundle)
             xasprintf("%lld", (long long)json_get_int(point, "id"));
 
         json_object_set_new(points, id, json_string(name));
+        if (json_get_is(point, "result", "failed"))
+            *suspect = json_get_int(point, "id");
     }
     return points;
 }
@@ -220,10 +223,11 @@ happened_entry(const struct happened *h, const json_t *planned,
     json_array_append_new(
         h->times,
         json_pack(
-            "[I, I]",
+            "[I, I, b]",
             (json_int_t)MAX(e->begun_ns - h->window_ns, 0) / NS_PER_MS,
             (json_int_t)MAX(MAX(e->healed_ns, e->begun_ns) - h->window_ns, 0) /
-                NS_PER_MS));
+                NS_PER_MS,
+            json_get_int(planned, "id") == h->suspect));
     /* An event may have ended it, or the early end of the run. */
     if (e->healed_ns > 0 && !json_get_bool(entry, "to_end") &&
         json_object_get(entry, "until") == NULL)
@@ -249,12 +253,16 @@ happened_plan(const char *bundle, const json_t *plan, const json_t *findings)
         xcalloc(json_array_size(planned) + 1, sizeof(*entries));
     json_auto_t *faults = faults_fold(bundle, NULL, NULL),
                 *times = json_array();
-    json_auto_t *points = happened_points(bundle),
+    json_auto_t *manifest = bundle_manifest(bundle);
+    int64_t suspect =
+        json_get_int(json_get_path(manifest, "diagnosis", "fault"), "id");
+    json_auto_t *points = happened_points(bundle, &suspect),
                 *small = json_deep_copy(plan);
     struct happened h = {.entries = entries,
                          .count = json_array_size(planned),
                          .times = times,
                          .faults = faults,
+                         .suspect = suspect,
                          .points = points};
     CLEANUP(plan_release) struct plan checked = {0};
     json_t *left = json_object_get(small, "faults"), *entry;

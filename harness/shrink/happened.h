@@ -17,8 +17,8 @@
 #include <jansson.h>
 
 /*
- * Returns {"plan", "times": [[BEGUN_MS, HEALED_MS], ...] for each of its
- * faults, "faults": how many the run had}, a new reference. If the history
+ * Returns {"plan", "times": [[BEGUN_MS, HEALED_MS, SUSPECT], ...] for each of
+ * its faults, "faults": how many the run had}, a new reference. If the history
  * cannot be read or the result is invalid, it has the run's plan and no times.
  * 'findings' are those of the manifest that count, and the earliest is the
  * anomaly.

@@ -36,9 +36,14 @@
  * many. */
 #define SEARCH_BEGIN_FAULTS 16u
 
-/* Before either, so many of its last faults, with those that were active then.
- * 0 is the first fault alone: a loss may show much later. */
-static const unsigned search_lasts[] = {1, 0, 3, 8};
+/* Before either, guesses: so many of its last faults, with those that were
+ * active then. 0 is one alone: the suspect, or the first, for a loss may show
+ * much later. A crash point may exist only after earlier crashes: 'loose'. */
+static const struct {
+    unsigned count;
+    bool suspect, loose;
+} search_lasts[] = {{0, true, false},  {0, true, true},  {1, false, false},
+                    {0, false, false}, {3, false, true}, {8, false, false}};
 
 /* Then all faults.  Runs after it take as long as the first of these that
  * fails. */
@@ -51,7 +56,7 @@ static const struct {
 
 struct search {
     struct search_case *cases;
-    size_t count, capacity, fault_count;
+    size_t count, capacity, fault_count, guess_count;
     size_t best, question;
     size_t start, trail; /* where SEARCH_FAULTS began, and how far it came */
     unsigned restarts;
@@ -73,7 +78,8 @@ search_copy(const struct search *s, const struct search_case *from)
                             .tail_ms = from->tail_ms,
                             .lead_ms = from->lead_ms,
                             .nodes = from->nodes,
-                            .clients = from->clients};
+                            .clients = from->clients,
+                            .loose = from->loose};
 
     c.ms = xcalloc(s->fault_count + 1, sizeof(*c.ms));
     memcpy(c.ms, from->ms, s->fault_count * sizeof(*c.ms));
@@ -96,7 +102,8 @@ search_same(const struct search *s, const struct search_case *a,
 {
     return a->gap_ms == b->gap_ms && a->tail_ms == b->tail_ms &&
            a->lead_ms == b->lead_ms && a->nodes == b->nodes &&
-           a->clients == b->clients && b->stage != SEARCH_CONFIRM &&
+           a->clients == b->clients && a->loose == b->loose &&
+           b->stage != SEARCH_CONFIRM &&
            memcmp(a->ms, b->ms, s->fault_count * sizeof(*a->ms)) == 0;
 }
 
@@ -139,16 +146,6 @@ search_new(const struct search_case *whole, size_t fault_count)
     c.from = SEARCH_CASE_NONE;
     search_number(s, &c);
     return s;
-}
-
-void
-search_describe(struct search *s, const struct search_fault *faults, bool tight,
-                bool repeatable)
-{
-    s->faults = xcalloc(s->fault_count + 1, sizeof(*faults));
-    memcpy(s->faults, faults, s->fault_count * sizeof(*faults));
-    s->tight = tight;
-    s->repeats_max = repeatable ? SEARCH_REPEATS_MAX : 1;
 }
 
 void
@@ -198,7 +195,7 @@ search_propose_last(struct search *s, struct search_case *c)
     int64_t from_ms = INT64_MAX, to_ms = INT64_MAX;
     bool smaller = false;
 
-    for (unsigned n = 0; n < search_lasts[s->step]; n++) {
+    for (unsigned n = 0; n < search_lasts[s->step].count; n++) {
         int64_t before_ms = -1;
 
         for (size_t i = 0; i < s->fault_count; i++)
@@ -206,18 +203,43 @@ search_propose_last(struct search *s, struct search_case *c)
                 before_ms = MAX(before_ms, s->faults[i].begun_ms);
         from_ms = before_ms;
     }
-    for (size_t i = 0; search_lasts[s->step] == 0 && i < s->fault_count; i++)
-        if (!s->faults[i].control)
+    for (size_t i = 0; search_lasts[s->step].count == 0 && i < s->fault_count;
+         i++)
+        if (search_lasts[s->step].suspect ? s->faults[i].suspect
+                                          : !s->faults[i].control)
             from_ms = to_ms = MIN(to_ms, s->faults[i].begun_ms);
-    for (size_t i = 0; i < s->fault_count; i++) {
+    for (size_t i = 0; from_ms != INT64_MAX && i < s->fault_count; i++) {
         if (s->faults[i].healed_ms < from_ms || s->faults[i].begun_ms > to_ms) {
             c->ms[i] = 0;
             smaller = true;
+        } else {
+            c->loose |=
+                search_lasts[s->step].loose && s->faults[i].at_crash_point;
         }
     }
     if (smaller)
         search_cut_lead(s, c);
     return smaller;
+}
+
+void
+search_describe(struct search *s, const struct search_fault *faults, bool tight,
+                bool repeatable)
+{
+    s->faults = xcalloc(s->fault_count + 1, sizeof(*faults));
+    memcpy(s->faults, faults, s->fault_count * sizeof(*faults));
+    s->tight = tight;
+    s->repeats_max = repeatable ? SEARCH_REPEATS_MAX : 1;
+    for (s->step = 0; s->step < ARRAY_LEN(search_lasts); s->step++) {
+        struct search_case c = search_copy(s, &s->cases[0]);
+
+        if (search_propose_last(s, &c))
+            search_number(s, &c);
+        else
+            free(c.ms);
+    }
+    s->step = 0;
+    s->guess_count = s->count;
 }
 
 static bool
@@ -226,7 +248,7 @@ search_propose_base(struct search *s, struct search_case *c)
     size_t lasts = s->faults == NULL ? 0 : ARRAY_LEN(search_lasts);
     size_t level, begin = SEARCH_BEGIN_FAULTS;
 
-    for (; s->step < lasts; s->step++)
+    for (; s->step < lasts; s->step++, c->loose = false)
         if (search_propose_last(s, c))
             return true;
     level = s->step - lasts;
@@ -610,8 +632,31 @@ search_propose_next(struct search *s)
 }
 
 size_t
+search_guess_count(const struct search *s)
+{
+    return s->stage == SEARCH_BASE ? s->guess_count : 0;
+}
+
+/* A guess that fails does not wait for smaller ones that have passed twice. */
+static void
+search_take_guess(struct search *s)
+{
+    for (size_t i = 1; i <= search_guess_count(s); i++) {
+        size_t number = i % s->guess_count;
+        struct odds o = s->cases[number].odds;
+        enum odds_answer answer = search_answer(s, number);
+
+        if (answer == ODDS_OFTEN)
+            s->question = number;
+        if (answer != ODDS_GONE && (o.hits > 0 || o.runs < 2))
+            return;
+    }
+}
+
+size_t
 search_next(struct search *s)
 {
+    search_take_guess(s);
     while (s->stage < SEARCH_DONE) {
         if (s->question == SEARCH_CASE_NONE)
             search_propose_next(s);

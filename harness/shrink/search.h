@@ -61,6 +61,7 @@ struct search_case {
     unsigned repeats;        /* of its faults in one run; 0 is once, too */
     enum search_stage stage; /* for which it first came up */
     size_t from;             /* the case that it is a smaller one of */
+    bool loose;              /* a crash point stands for its whole class */
     bool refused;            /* it cannot be run */
     struct odds odds;
 };
@@ -68,7 +69,7 @@ struct search_case {
 /* What the failing run has shown of a fault. */
 struct search_fault {
     unsigned kind; /* the index of the first of its kind */
-    bool control;
+    bool control, at_crash_point, suspect;
     int64_t begun_ms, healed_ms; /* in the window */
 };
 
@@ -89,6 +90,8 @@ void search_free(struct search *s); /* NULL is fine */
 
 /* The number of the case to run next; SEARCH_CASE_NONE: it is over. */
 size_t search_next(struct search *s);
+/* Until a case fails, those below this number are worth a run too. Else 0. */
+size_t search_guess_count(const struct search *s);
 /* A run of that case, which need not be the one last asked for, came to this.
  */
 void search_result(struct search *s, size_t number, bool failed);

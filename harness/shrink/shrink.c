@@ -6,6 +6,7 @@
 #include "config.h"
 
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
@@ -40,6 +41,7 @@
 /* A check during the run costs CPU time, which pays only in a longer window. */
 #define SHRINK_STOP_MS 15000
 #define SHRINK_FIRST_LANES 3
+#define SHRINK_RUNS_PER_HIT 5 /* further ones, for a guess that has failed */
 #define SHRINK_SCENARIO "shrunk.yaml"
 #define SHRINK_CANDIDATE "candidate.yaml"
 #define SHRINK_TEXT_BYTES_MAX (8u << 20)
@@ -345,7 +347,9 @@ shrink_void(struct shrink *s, const struct ledger_trial *t)
     size_t number = (size_t)t->row - 1;
     struct error err = {0};
 
-    s->void_count = number == s->void_case ? s->void_count + 1 : 1;
+    s->void_count = number == s->void_case || search_guess_count(s->search) > 0
+                        ? s->void_count + 1
+                        : 1;
     s->void_case = number;
     if (s->void_count < SHRINK_VOID_MAX)
         return;
@@ -413,16 +417,40 @@ shrink_tick(void *ctx)
                          (json_int_t)((left_ns - s->run_ns / 2) / round_ns)));
 }
 
-static bool
-shrink_is_confirmed_soon(const struct shrink *s)
+/* Counts those that are under way too. */
+static int
+shrink_runs(const struct shrink *s, size_t number)
 {
-    unsigned runs = search_case(s->search, s->asked)->odds.runs;
+    int runs = (int)search_case(s->search, number)->odds.runs;
 
     for (size_t i = 0; i < LANES_MAX; i++)
         runs += s->pool.lanes[i].trial != NULL &&
-                s->pool.lanes[i].trial->row == (int64_t)s->asked + 1;
-    return search_stage(s->search) == SEARCH_CONFIRM &&
-           runs >= search_confirm_runs(s->search);
+                s->pool.lanes[i].trial->row == (int64_t)number + 1;
+    return runs;
+}
+
+/* The open guesses take turns, and so does the whole plan if it is short. */
+static size_t
+shrink_choose(const struct shrink *s)
+{
+    size_t count = search_guess_count(s->search), chosen = s->asked;
+    bool is_short = json_get_int(json_object_get(s->state, "plan"),
+                                 "window_ms") <= SHRINK_TIGHT_MS;
+    int least = INT_MAX;
+
+    for (size_t i = 1; count > 0 && i < count + is_short; i++) {
+        size_t n = i % count;
+        int turn =
+            shrink_runs(s, n) -
+            SHRINK_RUNS_PER_HIT * (int)search_case(s->search, n)->odds.hits;
+
+        if (turn < least && search_answer(s->search, n) == ODDS_OPEN &&
+            shrink_is_plan(s, n)) {
+            least = turn;
+            chosen = n;
+        }
+    }
+    return chosen;
 }
 
 static bool
@@ -432,8 +460,10 @@ shrink_start(void *ctx)
 
     while (s->asked != SEARCH_CASE_NONE && !shrink_is_plan(s, s->asked))
         shrink_refuse(s, s->asked);
-    return s->asked != SEARCH_CASE_NONE && !shrink_is_confirmed_soon(s) &&
-           shrink_start_case(s, s->asked);
+    return s->asked != SEARCH_CASE_NONE &&
+           (search_stage(s->search) != SEARCH_CONFIRM ||
+            shrink_runs(s, s->asked) < (int)search_confirm_runs(s->search)) &&
+           shrink_start_case(s, shrink_choose(s));
 }
 
 static bool

@@ -12,6 +12,7 @@
 #include "base/arena.h"
 #include "base/cleanup.h"
 #include "base/json-get.h"
+#include "harness/datafs/board.h"
 #include "harness/shrink/smaller.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/plan/schedule.h"
@@ -56,42 +57,60 @@ smaller_whole(const json_t *plan, unsigned clients)
     return whole;
 }
 
-/* Whether the trigger, or a link of it, names a fault that is not there. */
+/* Whether a link, or a chain, names a fault that is not there, or only such as
+ * wait for the trigger 'on' themselves. */
 static bool
-smaller_is_missing(const json_t *faults, const json_t *link)
+smaller_is_missing(const json_t *faults, const json_t *link, const json_t *on)
 {
     const char *name = json_get_string(link, "fault");
     json_t *other;
     size_t i;
 
     json_array_foreach ((json_t *)link, i, other) {
-        if (smaller_is_missing(faults, other))
+        if (smaller_is_missing(faults, other, on))
             return true;
     }
     json_array_foreach ((json_t *)faults, i, other) {
-        if (json_get_is(other, "label", name) ||
-            json_get_is(other, "fault", name))
+        if ((json_get_is(other, "label", name) ||
+             json_get_is(other, "fault", name)) &&
+            !json_equal(json_object_get(other, "on"), on))
             return false;
     }
     return name != NULL;
 }
 
 /* A trigger that waits for a fault that was left out waits for some operations
- * instead, so that the first fault of a sequence can go without the others. */
+ * instead, so that the first fault of a sequence can go without the others. One
+ * that goes on to a file operation waits only for that. */
 static void
 smaller_mend(const json_t *faults, json_t *fault)
 {
     json_t *on = json_object_get(fault, "on"),
            *until = json_object_get(fault, "until");
-    json_auto_t *limit =
-        json_incref(json_object_get(trigger_last_link(on), "limit"));
+    const json_t *last = trigger_last_link(on);
 
-    if (smaller_is_missing(faults, on))
+    if (smaller_is_missing(faults, on, on))
         json_object_set_new(fault, "on",
-                            json_pack("{s:s, s:i, s:O*}", "event", "ok", "nth",
-                                      SMALLER_OPERATIONS, "limit", limit));
-    if (smaller_is_missing(faults, until))
+                            json_object_get(last, "file") != NULL
+                                ? json_deep_copy(last)
+                                : json_pack("{s:s, s:i, s:O*}", "event", "ok",
+                                            "nth", SMALLER_OPERATIONS, "limit",
+                                            json_object_get(last, "limit")));
+    if (smaller_is_missing(faults, until, NULL))
         json_object_del(fault, "until");
+}
+
+/* Of "STATE: CLASS after CONTEXT" the class is left. */
+static void
+smaller_loosen(json_t *on)
+{
+    const char *class = strstr(json_get_text(on, "crash_point"), ": ");
+    const char *end = class == NULL ? NULL : board_context_of(class);
+
+    if (class != NULL)
+        json_object_set_new(on, "crash_point",
+                            json_stringn(class + 2, (size_t)(end - class - 2 -
+                                                             (*end != '\0'))));
 }
 
 /* The faults that are left, copied, with the durations of the case. */
@@ -99,6 +118,7 @@ static json_t *
 smaller_faults(const json_t *plan, const struct search_case *c)
 {
     json_t *left = json_array(), *fault;
+    json_auto_t *unmended = NULL;
     size_t i;
 
     json_array_foreach (json_object_get(plan, "faults"), i, fault) {
@@ -107,6 +127,8 @@ smaller_faults(const json_t *plan, const struct search_case *c)
         if (c->ms[i] == 0)
             continue;
         copy = json_deep_copy(fault);
+        if (c->loose)
+            smaller_loosen(json_object_get(copy, "on"));
         /* It may need a fault that was left out. */
         json_object_del(copy, "required");
         if (c->ms[i] != json_get_int(fault, "duration_ms"))
@@ -116,8 +138,9 @@ smaller_faults(const json_t *plan, const struct search_case *c)
         json_object_set_new(copy, "id",
                             json_integer((json_int_t)json_array_size(left)));
     }
+    unmended = json_deep_copy(left);
     json_array_foreach (left, i, fault)
-        smaller_mend(left, fault);
+        smaller_mend(unmended, fault);
     return left;
 }
 

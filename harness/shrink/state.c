@@ -19,8 +19,6 @@
 #include "nemesis/plan/schedule.h"
 
 #define SHRINK_FORMAT 2
-/* In a shorter plan the timing is likelier to matter than to waste time. */
-#define SHRINK_TIGHT_MS 20000
 
 static json_t *
 shrink_load_json(const char *dir, const char *name, struct error *err)
@@ -287,8 +285,10 @@ shrink_describe(struct search *search, const json_t *plan, const json_t *times)
                !json_get_is(json_array_get(faults, all[i].kind), "fault", kind))
             all[i].kind++;
         all[i].control = fault_find(kind) == NULL;
+        all[i].at_crash_point = json_object_get(on, "crash_point") != NULL;
         all[i].begun_ms = json_integer_value(json_array_get(time, 0));
         all[i].healed_ms = json_integer_value(json_array_get(time, 1));
+        all[i].suspect = json_is_true(json_array_get(time, 2));
         /* The last runs of an episode bring the crash points of any crash. */
         if (json_object_get(on, "episode") != NULL &&
             !json_equal(on, json_object_get(
@@ -298,7 +298,7 @@ shrink_describe(struct search *search, const json_t *plan, const json_t *times)
                                 "on")))
             all[i].healed_ms = INT64_MAX;
         tight |= on != NULL;
-        repeatable &= json_object_get(on, "crash_point") == NULL &&
+        repeatable &= !all[i].at_crash_point &&
                       json_object_get(on, "episode") == NULL &&
                       !json_get_is(on, "during", "first-start") &&
                       !json_get_bool(fault, "to_end");

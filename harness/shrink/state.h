@@ -29,6 +29,8 @@
 #include "harness/shrink/search.h"
 
 #define SHRINK_FILE "shrink.json"
+/* In a shorter plan the timing is likelier to matter than to waste time. */
+#define SHRINK_TIGHT_MS 20000
 
 /*
  * Of a finished bundle with a violation; 'checker' NULL: any that found one

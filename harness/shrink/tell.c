@@ -109,6 +109,8 @@ tell_changes(struct buf *out, const struct search *s,
     if (c->clients != from->clients)
         buf_printf(out, ", %u client%s", c->clients,
                    c->clients == 1 ? "" : "s");
+    if (c->loose != from->loose)
+        buf_puts(out, ", crash points in any state");
     if (c->refused)
         buf_puts(out, ", which cannot be run");
 }
@@ -245,8 +247,11 @@ tell_outcome(const struct search *s, const json_t *report)
     int64_t fewer =
         json_get_int(before, "faults") - json_get_int(after, "faults");
 
+    for (size_t i = 0; after == NULL && i < search_case_count(s); i++)
+        if (search_case(s, i)->odds.hits > 0)
+            return "not shrunk";
     if (after == NULL)
-        return search_case(s, 0)->odds.hits > 0 ? "not shrunk" : "not repeated";
+        return json_get_int(report, "runs") > 0 ? "not repeated" : "not shrunk";
     if (json_get_int(odds, "runs") > 0 && json_get_int(odds, "failed") == 0)
         return "not repeated";
     return fewer > 0 || (json_get_int(before, "faults") <= TELL_LEFT_MAX &&

@@ -163,6 +163,44 @@ test_triggers(void)
     CHECK(json_object_get(json_array_get(faults, 2), "label") == NULL);
 }
 
+/* Returns the trigger of the plan's second fault, when only that is left. */
+static json_t *
+trigger_alone(const char *on, bool loose)
+{
+    CLEANUP_FREE char *text = xasprintf(
+        "{nemesis: {faults: [{fault: pause, label: a, at: 1s, duration: 1s},"
+        "{fault: kill, label: a, target: event, duration: 1s, on: %s}]}}",
+        on);
+    struct error err = {0};
+    json_auto_t *scenario = yaml_load_text("test", text, strlen(text), &err);
+    json_auto_t *plan = plan_of(scenario, 1, 20 * NS_PER_S), *small = NULL;
+    struct search_case c = smaller_whole(plan, 1);
+    json_t *fault;
+    size_t i;
+
+    json_array_foreach (json_object_get(plan, "faults"), i, fault)
+        c.ms[i] *= json_get_is(fault, "fault", "kill");
+    c.loose = loose;
+    small = smaller_plan(plan, &c, &err);
+    free(c.ms);
+    return json_incref(json_object_get(
+        json_array_get(json_object_get(small, "faults"), 0), "on"));
+}
+
+static void
+test_a_fault_that_is_left_alone_can_fire(void)
+{
+    const char *point = "{crash_point: 'restart: fsync log after the start'}";
+    json_auto_t *chain = trigger_alone("[{fault: a}, {file: log}]", false);
+    json_auto_t *exact = trigger_alone(point, false);
+    json_auto_t *loose = trigger_alone(point, true);
+
+    CHECK(json_get_is(chain, "file", "log"));
+    CHECK_STR(json_get_text(exact, "crash_point"),
+              "restart: fsync log after the start");
+    CHECK_STR(json_get_text(loose, "crash_point"), "fsync log");
+}
+
 static void
 test_small_plans(void)
 {
@@ -208,6 +246,7 @@ test_fewer_nodes(void)
 int
 main(void)
 {
+    RUN(test_a_fault_that_is_left_alone_can_fire);
     RUN(test_small_plans);
     RUN(test_triggers);
     RUN(test_fewer_nodes);

@@ -329,8 +329,9 @@ test_kinds_and_repeats(void)
 
         for (unsigned k = 0; k < t.fault_count; k++) {
             t.ms[k] = 1000;
-            faults[k] =
-                (struct search_fault){k % 5, false, k * 2000, k * 2000 + 1000};
+            faults[k] = (struct search_fault){.kind = k % 5,
+                                              .begun_ms = k * 2000,
+                                              .healed_ms = k * 2000 + 1000};
         }
         s = search_of(t.ms, t.fault_count, 3, 1);
         search_describe(s, faults, true, true);
@@ -358,12 +359,28 @@ test_last_faults_first(void)
 
     for (unsigned k = 0; k < t.fault_count; k++) {
         t.ms[k] = 1000;
-        faults[k] = (struct search_fault){0, false, k * 2000, k * 2000 + 1000};
+        faults[k] = (struct search_fault){
+            .kind = 0, .begun_ms = k * 2000, .healed_ms = k * 2000 + 1000};
     }
     s = search_of(t.ms, t.fault_count, 3, 1);
     search_describe(s, faults, false, true);
     first = search_case(s, search_next(s));
     CHECK(first->ms[28] == 0 && first->ms[29] > 0 && first->lead_ms > 55000);
+    /* A later guess is taken when it has failed twice, and the others passed.
+     */
+    CHECK_INT(search_guess_count(s), 5);
+    for (size_t run = 0; run < 6; run++) {
+        CHECK(search_best(s) == SEARCH_CASE_NONE);
+        search_result(s, 1 + run % 3, run % 3 == 2);
+        search_next(s);
+    }
+    CHECK_INT(search_best(s), 3);
+    search_free(s);
+    faults[9].suspect = true;
+    s = search_of(t.ms, t.fault_count, 3, 1);
+    search_describe(s, faults, false, true);
+    first = search_case(s, search_next(s));
+    CHECK(first->ms[8] == 0 && first->ms[9] > 0 && first->ms[29] == 0);
     search_free(s);
 }
 
