@@ -238,6 +238,12 @@ hunt_report_coverage(const json_t *hunt)
                    " earlier trials count only for their findings",
                    json_get_int(hunt, "other_build_trials"));
     hunt_fact(facts, "builds", &text);
+    if (json_object_size(json_object_get(hunt, "variants")) >
+        json_array_size(json_object_get(hunt, "findings")))
+        buf_printf(&text,
+                   "trials with other faults may show other bugs: %s/variants",
+                   json_get_text(hunt, "directory"));
+    hunt_fact(facts, "variants", &text);
     hunt_counts(&text, json_object_get(hunt, "workloads"));
     hunt_fact(facts, "workloads", &text);
     hunt_counts(&text, json_object_get(hunt, "faults"));

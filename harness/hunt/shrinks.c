@@ -61,9 +61,10 @@ hunt_plan_text(const json_t *scenario, const json_t *faults, size_t count)
     bool listed = count > 0 && faults != NULL &&
                   json_array_size(faults) <= HUNT_PLAN_FAULTS_SHOWN;
 
-    buf_printf(&text, "%s, %" PRId64 " nodes, %.1f s",
+    buf_printf(&text, "%s, %" PRId64 " node%s, %.1f s",
                json_get_text(json_object_get(scenario, "workload"), "name"),
                json_get_int(scenario, "nodes"),
+               json_get_int(scenario, "nodes") == 1 ? "" : "s",
                (double)swarm_ms(scenario, "window") / 1e3);
     if (!listed)
         buf_printf(&text, ", %zu fault%s", count, count == 1 ? "" : "s");
