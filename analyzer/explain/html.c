@@ -10,79 +10,11 @@
 
 #include "analyzer/explain/explain.h"
 #include "analyzer/explain/html.h"
+#include "analyzer/explain/parts.h"
 #include "analyzer/explain/words.h"
 #include "base/text/quote.h"
 
 #define PAGE_EDGES_MAX 64u
-
-static const char style[] =
-    ":root{color-scheme:light dark;--bg:#fcfcfa;--fg:#1c2127;--dim:#5b6570;"
-    "--line:#d9dde1;--lane:#f1f3f4;--bad:#a8201a;--badbg:#fbe3e0;"
-    "--ctx:#1d4f91;--ctxbg:#e3edf9;--oth:#c3cad1;--good:#1d6b3a;"
-    "--flow:#aebbc7;--stuck:#76879a}\n"
-    "@media(prefers-color-scheme:dark){:root{--bg:#15181c;--fg:#e6e9ec;"
-    "--dim:#9aa5b1;--line:#333a42;--lane:#1c2126;--bad:#ff8a80;"
-    "--badbg:#4a1f1c;--ctx:#8ab8f5;--ctxbg:#1c324d;--oth:#4a545e;"
-    "--good:#7fd6a0;--flow:#3f4b57;--stuck:#64778a}}\n"
-    "*{box-sizing:border-box}a{color:var(--ctx)}"
-    "body{margin:0;background:var(--bg);color:var(--fg);"
-    "font:16px/1.5 system-ui,sans-serif}"
-    "main{max-width:1040px;margin:0 auto;padding:28px 24px 60px}"
-    "h1{font-size:1.5rem;line-height:1.3;margin:.5rem 0 .4rem;"
-    "font-weight:650;text-wrap:balance}"
-    "h2{font-size:1.05rem;margin:2.2rem 0 .6rem;padding-top:.9rem;"
-    "border-top:1px solid var(--line)}"
-    ".file{color:var(--dim);font-size:.9rem;overflow-wrap:anywhere}"
-    ".verdict{display:inline-block;font-weight:750;letter-spacing:.06em;"
-    "padding:.15rem .7rem;border:2px solid;border-radius:3px}"
-    ".invalid{color:var(--bad)}.valid{color:var(--good)}"
-    ".unknown{color:var(--ctx)}"
-    ".note,.lead{color:var(--dim);margin:.3rem 0}.lead{max-width:75ch}"
-    ".scroll{overflow-x:auto;border:1px solid var(--line);border-radius:4px;"
-    "margin:.6rem 0}"
-    "svg{display:block}"
-    "svg text{font:12px ui-monospace,SFMono-Regular,Menlo,Consolas,"
-    "'DejaVu Sans Mono',monospace;fill:var(--fg)}"
-    "svg text.who,svg text.axis{fill:var(--dim)}"
-    "svg text.tag{text-anchor:middle;font-size:11px;font-weight:700}"
-    ".lane{fill:var(--lane)}"
-    ".bar rect,.bar path{stroke-width:1.5}"
-    ".firm rect,.firm path{fill:var(--badbg);stroke:var(--bad)}"
-    ".firm rect.edge{fill:var(--bad)}.firm text{font-weight:700}"
-    ".context rect,.context path{fill:url(#hatch);stroke:var(--ctx);"
-    "stroke-dasharray:5 3}"
-    ".bar:hover rect,.bar:hover path,.bar:focus rect,.bar:focus path"
-    "{stroke-width:3.5}.bar:focus{outline:2px solid var(--fg);"
-    "outline-offset:2px}"
-    ".other rect,.other path{fill:var(--oth);stroke:none;opacity:.75}"
-    ".why{fill:none;stroke:var(--dim);stroke-width:1.6;"
-    "stroke-dasharray:2 3}"
-    ".flow{fill:var(--flow)}.stuck{fill:var(--stuck)}"
-    ".mark.firm{fill:var(--bad)}.mark.context{fill:var(--ctx)}"
-    ".views>input{position:absolute;opacity:0}"
-    ".views>label{display:inline-block;padding:.2rem .8rem;cursor:pointer;"
-    "border:1px solid var(--line);border-radius:3px;margin-right:.3rem;"
-    "font-size:.9rem}"
-    ".views>div{display:none}"
-    "#v1:checked~.v1,#v2:checked~.v2,#v3:checked~.v3{display:block}"
-    "#v1:checked~label[for=v1],#v2:checked~label[for=v2],"
-    "#v3:checked~label[for=v3]{background:var(--fg);color:var(--bg);"
-    "font-weight:600}"
-    "#v1:focus-visible~label[for=v1],#v2:focus-visible~label[for=v2],"
-    "#v3:focus-visible~label[for=v3]{outline:3px solid var(--ctx);"
-    "outline-offset:1px}"
-    "table{border-collapse:collapse;width:100%;font-size:.92rem}"
-    "th,td{text-align:left;vertical-align:top;padding:.32rem .7rem .32rem 0;"
-    "border-bottom:1px solid var(--line)}"
-    "th{color:var(--dim);font-weight:600}"
-    "td.n{font-weight:700;white-space:nowrap}td.w{font-family:ui-monospace,"
-    "Menlo,Consolas,'DejaVu Sans Mono',monospace;overflow-wrap:anywhere}"
-    "tr:target td{background:var(--ctxbg)}"
-    ".key{display:flex;flex-wrap:wrap;gap:.3rem 1.4rem;font-size:.88rem;"
-    "color:var(--dim);margin:.3rem 0;align-items:center}"
-    ".key svg{display:inline-block;vertical-align:-4px;margin-right:.4rem}"
-    "dl{display:grid;grid-template-columns:max-content 1fr;gap:.2rem 1.2rem;"
-    "margin:0}dt{color:var(--dim)}dd{margin:0;overflow-wrap:anywhere}\n";
 
 /* ---- text from outside ---- */
 
@@ -142,7 +74,7 @@ put_head(struct page *page, const char *title)
     buf_puts(page->out, ": ");
     text_xml(page->out, title);
     buf_puts(page->out, "</title>\n<style>\n");
-    buf_puts(page->out, style);
+    buf_puts(page->out, part_html_css);
     buf_printf(page->out,
                "</style></head><body><main>\n<span class=\"verdict %s\">%s "
                "%s</span>\n<p class=\"file\">",

@@ -23,3 +23,12 @@ bin_SCRIPTS += ordeal-verify
 CLEANFILES += ordeal-verify
 ordeal-verify: %D%/ordeal-verify Makefile
 	$(AM_V_GEN)sed 's/@[V]ERSION@/$(VERSION)/' $< >$@ && chmod 755 $@
+
+%D%/parts.h: %D%/html.css artifacts/page/embed.sh
+	$(AM_V_GEN)$(MKDIR_P) %D% && \
+	$(SHELL) $(srcdir)/artifacts/page/embed.sh \
+		html_css=$(srcdir)/%D%/html.css >$@.new && mv $@.new $@
+%D%/libordeal_analyzer_a-html.$(OBJEXT): %D%/parts.h
+BUILT_SOURCES += %D%/parts.h
+CLEANFILES += %D%/parts.h
+EXTRA_DIST += %D%/html.css

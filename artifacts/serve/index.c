@@ -21,6 +21,7 @@
 #include <sys/stat.h>
 
 #include "artifacts/bundle.h"
+#include "artifacts/serve/index-sql.h"
 #include "artifacts/serve/index.h"
 #include "base/arena.h"
 #include "base/array.h"
@@ -49,44 +50,7 @@ struct scan {
     unsigned dirs;
 };
 
-static const char index_tables[] =
-    "PRAGMA foreign_keys = ON;"
-    "CREATE TABLE IF NOT EXISTS run(id INTEGER PRIMARY KEY, path TEXT UNIQUE,"
-    " stamp TEXT, status TEXT, scenario TEXT, system TEXT, workload TEXT,"
-    " provider TEXT, bug TEXT, seed TEXT, reason TEXT, phase TEXT, fault TEXT,"
-    " started TEXT, ended TEXT, ok INTEGER, failed INTEGER, unknown INTEGER,"
-    " doubtful INTEGER, resolved INTEGER, rate REAL, recovery REAL,"
-    " bytes INTEGER, files INTEGER);"
-    "CREATE INDEX IF NOT EXISTS run_started ON run(started);"
-    "CREATE INDEX IF NOT EXISTS run_scenario ON run(scenario, started);"
-    "CREATE TABLE IF NOT EXISTS checker(run INTEGER REFERENCES run(id) ON"
-    " DELETE CASCADE, checker TEXT, verdict TEXT, reason TEXT,"
-    " PRIMARY KEY(run, checker)) WITHOUT ROWID;"
-    "CREATE INDEX IF NOT EXISTS checker_name ON checker(checker, verdict);";
-
-/* ?1 path, ?2 stamp, ?3 the manifest.  A manifest.json of another program has
- * no scenario. */
-static const char index_add_finished[] =
-    "INSERT INTO run SELECT NULL, ?1, ?2,"
-    " CASE WHEN m->>'scenario' IS NULL OR m->>'ordeal' IS NULL THEN 'foreign'"
-    "  WHEN m->>'status' IN ('passed', 'insufficient', 'unknown', 'infra',"
-    "  'dirty', 'internal', 'violation') THEN m->>'status' ELSE 'damaged' END,"
-    " m->>'scenario', m->>'system', m->>'workload', m->>'provider', m->>'bug',"
-    " m->>'seed', coalesce(m->>'$.diagnosis.headline',"
-    "  (SELECT group_concat(value->>'checker', ', ')"
-    "   FROM json_each(m, '$.checkers') WHERE value->>'verdict' = 'invalid'),"
-    "  m->>'$.reasons[0].text'), NULL, NULL, m->>'started_at', m->>'ended_at',"
-    " (SELECT sum(value->>'ok') FROM json_each(m, '$.attempts')),"
-    " (SELECT sum(value->>'fail') FROM json_each(m, '$.attempts')),"
-    " (SELECT sum(value->>'unknown') FROM json_each(m, '$.attempts')),"
-    " m->>'ambiguous', m->>'resolved',"
-    " (SELECT sum(value->>'ok') FROM json_each(m, '$.attempts')) * 1e9 /"
-    "  (SELECT max(value->>'duration_ns') FROM json_each(m, '$.phases')"
-    "   WHERE value->>'phase' = 'load'),"
-    " (SELECT max(value->>'recovery_seconds')"
-    "  FROM json_each(m, '$.checkers') WHERE value->>'verdict' = 'valid'),"
-    " (SELECT sum(value->>'size') FROM json_each(m, '$.files')),"
-    " json_array_length(m, '$.files') FROM (SELECT ?3 AS m)";
+/* ?1 path, ?3 the manifest. */
 static const char index_add_checkers[] =
     "INSERT OR IGNORE INTO checker SELECT (SELECT id FROM run WHERE path = ?1),"
     " value->>'checker', value->>'verdict',"
@@ -183,7 +147,7 @@ index_connect(struct runs_index *x)
     if (sqlite3_open(x->file, &x->db) != SQLITE_OK)
         return -1;
     sqlite3_busy_timeout(x->db, INDEX_BUSY_MS);
-    return sqlite3_exec(x->db, index_tables, NULL, NULL, NULL) == SQLITE_OK
+    return sqlite3_exec(x->db, part_tables_sql, NULL, NULL, NULL) == SQLITE_OK
                ? 0
                : -1;
 }
@@ -327,7 +291,7 @@ index_add_manifest(struct runs_index *x, const struct found *f,
     const char *checkers[] = {f->path, manifest};
     struct error damaged = {0};
 
-    if (index_do(x, index_add_finished, run, 3, &damaged) == 0 &&
+    if (index_do(x, part_add_sql, run, 3, &damaged) == 0 &&
         index_do(x, index_add_checkers, checkers, 2, &damaged) == 0)
         return 0;
     if (damaged.code != SQLITE_ERROR) { /* of SQLite, not of the manifest */

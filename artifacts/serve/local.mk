@@ -23,6 +23,12 @@ ORDEAL_SERVE_LIBS = libordeal-serve.a $(ORDEAL_ARTIFACTS_LIBS) \
 		serve_css=$(srcdir)/%D%/serve.css \
 		serve_js=$(srcdir)/%D%/serve.js >$@.new && mv $@.new $@
 %D%/libordeal_serve_a-serve.$(OBJEXT): %D%/parts.h
-BUILT_SOURCES += %D%/parts.h
-CLEANFILES += %D%/parts.h
-EXTRA_DIST += %D%/serve.css %D%/serve.js
+%D%/index-sql.h: %D%/index-tables.sql %D%/index-add.sql artifacts/page/embed.sh
+	$(AM_V_GEN)$(MKDIR_P) %D% && \
+	$(SHELL) $(srcdir)/artifacts/page/embed.sh \
+		tables_sql=$(srcdir)/%D%/index-tables.sql \
+		add_sql=$(srcdir)/%D%/index-add.sql >$@.new && mv $@.new $@
+%D%/libordeal_serve_a-index.$(OBJEXT): %D%/index-sql.h
+BUILT_SOURCES += %D%/parts.h %D%/index-sql.h
+CLEANFILES += %D%/parts.h %D%/index-sql.h
+EXTRA_DIST += %D%/serve.css %D%/serve.js %D%/index-tables.sql %D%/index-add.sql

@@ -1,0 +1,14 @@
+-- SPDX-License-Identifier: Apache-2.0
+PRAGMA foreign_keys = ON;
+CREATE TABLE IF NOT EXISTS run(id INTEGER PRIMARY KEY, path TEXT UNIQUE,
+ stamp TEXT, status TEXT, scenario TEXT, system TEXT, workload TEXT,
+ provider TEXT, bug TEXT, seed TEXT, reason TEXT, phase TEXT, fault TEXT,
+ started TEXT, ended TEXT, ok INTEGER, failed INTEGER, unknown INTEGER,
+ doubtful INTEGER, resolved INTEGER, rate REAL, recovery REAL,
+ bytes INTEGER, files INTEGER);
+CREATE INDEX IF NOT EXISTS run_started ON run(started);
+CREATE INDEX IF NOT EXISTS run_scenario ON run(scenario, started);
+CREATE TABLE IF NOT EXISTS checker(run INTEGER REFERENCES run(id) ON
+ DELETE CASCADE, checker TEXT, verdict TEXT, reason TEXT,
+ PRIMARY KEY(run, checker)) WITHOUT ROWID;
+CREATE INDEX IF NOT EXISTS checker_name ON checker(checker, verdict);
