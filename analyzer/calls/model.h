@@ -21,7 +21,6 @@ struct engine_ops;
 struct problem;
 
 /* A state is a string of words; equal states have equal words. */
-#define MODEL_STATE_WORDS_MAX 65536
 struct model_state {
     uint32_t count, cap;
     uint32_t *words;

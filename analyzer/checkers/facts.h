@@ -139,9 +139,6 @@ struct lease_outlook {
     bool may_be_gone; /* ended so long ago that it may be retired */
 };
 #define STATE_BIT(state) (1u << (state))
-#define STATES_HELD                                                            \
-    (STATE_BIT(STATE_RESERVED) | STATE_BIT(STATE_ACTIVE) |                     \
-     STATE_BIT(STATE_REVOKING))
 #define STATES_ENDED                                                           \
     (STATE_BIT(STATE_RELEASED) | STATE_BIT(STATE_EXPIRED) |                    \
      STATE_BIT(STATE_REVOKED))

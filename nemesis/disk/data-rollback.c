@@ -100,15 +100,6 @@ backup_test(const struct fault_world *w, node_set nodes,
     return 0;
 }
 
-static bool
-backup_is_gone(void *ctx)
-{
-    struct process_id now = {0};
-    struct error ignored = {0};
-
-    return daemon_look(ctx, &now, &ignored) == 0 && now.pid == 0;
-}
-
 /* A service that does not run needs no signal. */
 static int
 backup_signal_node(void *ctx, unsigned node, struct error *err)
@@ -122,14 +113,14 @@ backup_signal_node(void *ctx, unsigned node, struct error *err)
         struct error why = {0};
 
         if (w->system->process->signal(&d->n, step->signo, &why) < 0 &&
-            !backup_is_gone(d)) {
+            !daemon_is_gone(d)) {
             *err = why;
             return -1;
         }
         if (step->signo == SIGKILL &&
             !clock_poll(w->clock,
                         clock_now_ns(w->clock) + FAULT_HEAL_TIMEOUT_NS,
-                        BACKUP_POLL_NS, backup_is_gone, d))
+                        BACKUP_POLL_NS, daemon_is_gone, d))
             return error_set(err, ERROR_TRANSIENT, "'%s' does not end",
                              d->label);
     }

@@ -203,15 +203,6 @@ io_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 
 /* ---- heal ---- */
 
-static bool
-io_has_ended(void *ctx)
-{
-    struct process_id now = {0};
-    struct error ignored = {0};
-
-    return daemon_look(ctx, &now, &ignored) == 0 && now.pid == 0;
-}
-
 static int
 io_kill(const struct fault_world *w, unsigned node, struct error *err)
 {
@@ -224,7 +215,7 @@ io_kill(const struct fault_world *w, unsigned node, struct error *err)
         w->system->process->signal(&d->n, SIGKILL, &ended);
         if (!clock_poll(w->clock,
                         clock_now_ns(w->clock) + FAULT_EXEC_TIMEOUT_NS,
-                        IO_POLL_NS, io_has_ended, d))
+                        IO_POLL_NS, daemon_is_gone, d))
             return error_set(err, ERROR_ENVIRONMENT,
                              "node '%s': the daemon does not end", d->label);
     }

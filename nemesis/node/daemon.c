@@ -484,3 +484,12 @@ daemon_prove_outage(struct fault *f, enum fault_phase phase, enum proof *ret,
     return phase == FAULT_EFFECT ? daemon_prove_down(f, ret, err)
                                  : daemon_prove_up(f, ret, err);
 }
+
+bool
+daemon_is_gone(void *ctx)
+{
+    struct process_id now = {0};
+    struct error ignored = {0};
+
+    return daemon_look(ctx, &now, &ignored) == 0 && now.pid == 0;
+}
