@@ -60,9 +60,10 @@ losses_blame(const struct inquiry *q, const struct loss *l, unsigned *ret_count)
         f = blame(q, node, from_ns, to_ns > from_ns ? to_ns : from_ns);
     /* The writer's node lost it by itself, if no other was primary since. */
     if (f != NULL && best == NULL && f->destroys == DESTROYS_NOTHING &&
-        w->node == all[l->missed].node &&
-        (r->view_count == 0 ||
-         r->views[r->view_count - 1].time_ns < f->begun_ns))
+        w->node == all[l->missed].node && w->shard == 0 &&
+        (r->view_count == 0
+             ? r->nodes.count == 1
+             : r->views[r->view_count - 1].time_ns < f->begun_ns))
         return NULL;
     return f != NULL && (best == NULL || blame_hits(f, node)) ? f : best;
 }

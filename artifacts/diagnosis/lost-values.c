@@ -121,7 +121,9 @@ values_write(struct values *s, uint32_t key, const struct value *v,
     const struct recall_attempt *a = &s->attempts[attempt];
     uint32_t count = s->write_ids.count, at;
 
-    if (v == NULL || (v->type != VALUE_INT && v->type != VALUE_STRING) ||
+    if (v == NULL ||
+        (v->type == VALUE_STRING ? piece && v->string.len > VALUES_TEXT_MAX
+                                 : piece || v->type != VALUE_INT) ||
         (a->outcome != RECALL_UNKNOWN && a->outcome != RECALL_OPEN &&
          !a->wrote))
         return;
@@ -144,10 +146,10 @@ values_write(struct values *s, uint32_t key, const struct value *v,
         .missed = MAP_NONE,
         .done_ns = a->wrote ? a->end_ns : INT64_MAX,
     };
-    if (!piece)
+    if (piece)
+        s->piece_len = MAX(s->piece_len, v->string.len);
+    else
         s->keys[key].last_write = at;
-    else if (v->type == VALUE_STRING)
-        s->piece_len = MAX(s->piece_len, MIN(v->string.len, VALUES_TEXT_MAX));
 }
 
 /* ---- registers ---- */
