@@ -272,7 +272,7 @@ text_headline(struct story *s)
                        story_client(s, s->other));
         else
             register_before(s, s->other);
-        buf_puts(&s->out, ", which cannot both be");
+        buf_puts(&s->out, ", and no order explains both");
     } else {
         story_unordered(s);
     }

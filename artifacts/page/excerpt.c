@@ -109,7 +109,9 @@ excerpt_choose(const struct timeline *t, bool logs_only, struct moment *ret)
             m->kind == MOMENT_CLIENT || (logs_only && m->kind != MOMENT_LOG) ||
             (m->kind == MOMENT_LOG &&
              excerpt_count(templates, m->template, "") > 1) ||
-            (m->kind == MOMENT_LOG && strstr(buf_text(&quote), m->text)))
+            (m->kind == MOMENT_LOG &&
+             (strstr(buf_text(&quote), m->text) ||
+              m->text[strspn(m->text, " ~^")] == '\0')))
             continue;
         first = excerpt_count(nodes, 0, m->node) == 1;
         if (m->far && !first)
