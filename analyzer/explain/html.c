@@ -130,24 +130,7 @@ put_timeline(struct page *page)
         buf_puts(page->out, ".</p>\n");
     }
     buf_release(&size);
-    buf_puts(
-        page->out,
-        "<svg width=\"0\" height=\"0\" aria-hidden=\"true\" "
-        "style=\"position:absolute\"><defs><pattern id=\"hatch\" width=\"7\" "
-        "height=\"7\" patternUnits=\"userSpaceOnUse\" "
-        "patternTransform=\"rotate(45)\"><rect width=\"7\" height=\"7\" "
-        "style=\"fill:var(--ctxbg);stroke:none\"/><path d=\"M0 0V7\" "
-        "style=\"stroke:var(--ctx);stroke-width:1;opacity:.35\"/></pattern>"
-        "<marker id=\"tip\" viewBox=\"0 0 8 8\" refX=\"7\" refY=\"4\" "
-        "markerWidth=\"7\" markerHeight=\"7\" orient=\"auto\"><path d=\"M0 "
-        "0L8 4L0 8Z\" style=\"fill:var(--dim)\"/></marker></defs></svg>\n"
-        "<h2 id=\"timeline\">Timeline</h2>\n<div class=\"views\">"
-        "<input type=\"radio\" name=\"v\" id=\"v1\" checked><label "
-        "for=\"v1\">Order of events</label>"
-        "<input type=\"radio\" name=\"v\" id=\"v2\"><label for=\"v2\">To "
-        "scale</label>"
-        "<input type=\"radio\" name=\"v\" id=\"v3\"><label for=\"v3\">Calls "
-        "around it</label>\n<div class=\"v1\">");
+    buf_puts(page->out, part_timeline_head);
     svg_logical(page);
     buf_puts(page->out, "</div><div class=\"v2\">");
     svg_places(page);

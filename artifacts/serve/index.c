@@ -50,24 +50,6 @@ struct scan {
     unsigned dirs;
 };
 
-/* ?1 path, ?3 the manifest. */
-static const char index_add_checkers[] =
-    "INSERT OR IGNORE INTO checker SELECT (SELECT id FROM run WHERE path = ?1),"
-    " value->>'checker', value->>'verdict',"
-    " coalesce(nullif(value->>'reason', ''), value->>'$.witness.text')"
-    " FROM json_each(?2, '$.checkers') WHERE value->>'checker' IS NOT NULL";
-
-/* ?1 path, ?2 status, ?3 status.json, ?4 name of the run: a time */
-static const char index_add_unfinished[] =
-    "INSERT INTO run(path, stamp, status, scenario, system, seed, phase, fault,"
-    " ok, failed, unknown, started) SELECT ?1, '', ?2, s->>'scenario',"
-    " s->>'system', s->>'seed', s->>'phase',"
-    " nullif(s->>'$.faults.current', ''), s->>'$.attempts.ok',"
-    " s->>'$.attempts.fail', s->>'$.attempts.unknown',"
-    " strftime('%Y-%m-%dT%H:%M:%SZ', substr(?4, 1, 4) || '-' ||"
-    "  substr(?4, 5, 2) || '-' || substr(?4, 7, 2) || 'T' || substr(?4, 10, 2)"
-    "  || ':' || substr(?4, 12, 2) || ':' || substr(?4, 14, 2))"
-    " FROM (SELECT ?3 AS s)";
 static const char index_add_damaged[] =
     "INSERT INTO run(path, stamp, status, reason) VALUES(?1, ?2, 'damaged',"
     " 'its manifest cannot be read')";
@@ -292,7 +274,7 @@ index_add_manifest(struct runs_index *x, const struct found *f,
     struct error damaged = {0};
 
     if (index_do(x, part_add_sql, run, 3, &damaged) == 0 &&
-        index_do(x, index_add_checkers, checkers, 2, &damaged) == 0)
+        index_do(x, part_checkers_sql, checkers, 2, &damaged) == 0)
         return 0;
     if (damaged.code != SQLITE_ERROR) { /* of SQLite, not of the manifest */
         *err = damaged;
@@ -320,7 +302,7 @@ index_add_status(struct runs_index *x, const struct found *f, const char *dir,
 
     if (text == NULL || state == BUNDLE_FOREIGN)
         return 0;
-    return index_do(x, index_add_unfinished, texts, 4, err);
+    return index_do(x, part_unfinished_sql, texts, 4, err);
 }
 
 static int

@@ -23,12 +23,16 @@ ORDEAL_SERVE_LIBS = libordeal-serve.a $(ORDEAL_ARTIFACTS_LIBS) \
 		serve_css=$(srcdir)/%D%/serve.css \
 		serve_js=$(srcdir)/%D%/serve.js >$@.new && mv $@.new $@
 %D%/libordeal_serve_a-serve.$(OBJEXT): %D%/parts.h
-%D%/index-sql.h: %D%/index-tables.sql %D%/index-add.sql artifacts/page/embed.sh
+INDEX_SQL = %D%/index-tables.sql %D%/index-add.sql %D%/index-checkers.sql \
+	%D%/index-unfinished.sql
+%D%/index-sql.h: $(INDEX_SQL) artifacts/page/embed.sh
 	$(AM_V_GEN)$(MKDIR_P) %D% && \
 	$(SHELL) $(srcdir)/artifacts/page/embed.sh \
 		tables_sql=$(srcdir)/%D%/index-tables.sql \
+		checkers_sql=$(srcdir)/%D%/index-checkers.sql \
+		unfinished_sql=$(srcdir)/%D%/index-unfinished.sql \
 		add_sql=$(srcdir)/%D%/index-add.sql >$@.new && mv $@.new $@
 %D%/libordeal_serve_a-index.$(OBJEXT): %D%/index-sql.h
 BUILT_SOURCES += %D%/parts.h %D%/index-sql.h
 CLEANFILES += %D%/parts.h %D%/index-sql.h
-EXTRA_DIST += %D%/serve.css %D%/serve.js %D%/index-tables.sql %D%/index-add.sql
+EXTRA_DIST += %D%/serve.css %D%/serve.js $(INDEX_SQL)
