@@ -21,7 +21,8 @@
  * its faults, "faults": how many the run had}, a new reference. If the history
  * cannot be read or the result is invalid, it has the run's plan and no times.
  * 'findings' are those of the manifest that count, and the earliest is the
- * anomaly.
+ * anomaly. The suspect is the fault at the failed crash point, or else the
+ * likely cause.
  */
 json_t *happened_plan(const char *bundle, const json_t *plan,
                       const json_t *findings);
