@@ -237,7 +237,7 @@ power_off_soon(void *delay_us)
 {
     struct error err = {0};
 
-    usleep((useconds_t)(uintptr_t)delay_us);
+    clock_sleep_ns(clock_monotonic(), (int64_t)(uintptr_t)delay_us * 1000);
     provider_power_off(&f.provider, 0, &err);
     return NULL;
 }
