@@ -308,12 +308,6 @@ calls_free(struct calls *c)
     free(c);
 }
 
-void
-calls_free_p(struct calls **p)
-{
-    calls_free(*p);
-}
-
 /* ---- the processes with an open call ---- */
 
 /* Where the slot of a process stands; NONE: it has no open call. */

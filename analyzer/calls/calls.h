@@ -135,7 +135,6 @@ struct calls_options {
 /* NULL and CONFIG when 'initial' makes no sense to the model. */
 struct calls *calls_new(const struct calls_options *options, struct error *err);
 void calls_free(struct calls *c);
-void calls_free_p(struct calls **p);
 
 /* A record_sink; 'arg' is the struct calls.  CONFIG with "LINE: what is wrong":
  * a process with two calls at once, a completion without invocation, contents

@@ -25,6 +25,12 @@
 #include "analyzer/explain/check.h"
 #include "tests/lib/random-models.h"
 
+static void
+calls_free_p(struct calls **p)
+{
+    calls_free(*p);
+}
+
 #define LIMIT_S_DEFAULT 10
 
 struct bench {

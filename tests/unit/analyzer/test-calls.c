@@ -6,6 +6,12 @@
 #include "base/rng.h"
 #include "tests/lib/tap.h"
 
+static void
+calls_free_p(struct calls **p)
+{
+    calls_free(*p);
+}
+
 /* ---- a tiny model: put K V, get K ---- */
 
 enum { TINY_PUT, TINY_GET };
