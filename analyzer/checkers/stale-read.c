@@ -146,6 +146,9 @@ by_value(struct checker_run *run, uint32_t answer)
 
     if (!read_contradicts(run->facts, answer, &c))
         return;
+    /* At a position that is not behind, the state is wrong and not old. */
+    if (t->promises.positions && answer_applied(t, a) != INDEX_NONE)
+        checker_rule(run, FOUND_WRONG_STATE);
     read = describe_answer(t, answer);
     at = describe_position(t, answer_applied(t, a));
     id = describe_id(

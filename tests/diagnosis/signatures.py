@@ -68,6 +68,10 @@ def recorded_runs(work: str) -> Iterator[Point]:
         unpack(name, f"{work}/{name}")
         result = check("plain", f"{work}/{name}")
         yield f"saved run {name}", unmatched(result, released) + steady(result, f"{work}/{name}")
+    yield "a read is stale only if its position is behind", differ(
+        [[one for one in signatures(check("plain", f"{work}/{name}")) if "stale_read" in one]
+         for name in ("stale-read", "partial-bundle")],
+        [["stale_read"], ["stale_read: wrong state"]])
     with tarfile.open(f"{RELEASED}/9d9eafcd/histories.tar.xz") as tar:
         tar.extractall(f"{work}/released")
     for name, said in json.loads(read(RELEASED, "9d9eafcd/findings.json")).items():
