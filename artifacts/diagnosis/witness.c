@@ -17,6 +17,7 @@
 
 struct witness {
     json_t *notes;       /* as JSON events */
+    bool by_vote;        /* the majority that names the node may be wrong */
     json_t *unreachable; /* its keys are the nodes whose last status is that */
 };
 
@@ -196,7 +197,7 @@ witness_is_reference(const struct inquiry *q, const char *node, int64_t time_ns)
 /* Returns the node that differs from such a primary, or else the one that the
  * others outvote, or NULL. */
 static const char *
-witness_diverged(const struct inquiry *q, const struct witness *w,
+witness_diverged(const struct inquiry *q, struct witness *w,
                  struct diagnosis *d)
 {
     const char *a = json_get_text(json_array_get(w->notes, 0), "node");
@@ -209,6 +210,7 @@ witness_diverged(const struct inquiry *q, const struct witness *w,
         return b;
     if (witness_is_reference(q, b, time_ns))
         return a;
+    w->by_vote = strcmp(a, b) != 0;
     return lead > 0 || strcmp(a, b) == 0 ? a : lead < 0 ? b : NULL;
 }
 
@@ -328,7 +330,8 @@ diagnosis_from_witness(struct inquiry *q, struct diagnosis *d)
         d->node = NULL;
     buf_puts(&d->headline, d->anomaly);
     if (d->node != NULL)
-        buf_printf(&d->headline, " on %s", d->node);
+        buf_printf(&d->headline,
+                   w.by_vote ? " of %s from the majority" : " on %s", d->node);
     /* A busy client's last write comes just before the fault that stalls it. */
     if (witness_is_stall(d) && d->fault != NULL &&
         d->time_ns < d->fault->from_ns &&

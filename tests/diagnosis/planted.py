@@ -87,11 +87,9 @@ BUGS = {
 }
 # These act on each read or each write, with an effect only on the nodes of the fault.
 UNLOGGED = {"stale-read", "no-fsync", "unchecked-log"}
-# NEEDSWORK: a known defect of the diagnosis. This bug acts on both survivors of a crash. Their
-# digests outvote the crashed node, which is correct, and the diagnosis blames that node. The
-# test fails if the diagnosis makes any other mistake, and also once it no longer makes this one.
+# This bug acts on both survivors of a crash. Their digests outvote the crashed node, which is
+# correct, so the headline may say only that it differs from the majority.
 OUTVOTED = "lost-write-on-failover"
-KNOWN_DEFECT = "known defect: the outvoted, correct node is blamed"
 
 
 def run(name: str, seed: int) -> str:
@@ -129,7 +127,7 @@ def mistake(name: str, bundle: str, manifest: Json) -> str:
     faults = [f for f in manifest["faults"] if f.get("injected_ns") is not None]
     everywhere = acts(name, bundle, faults)
     times = [time for time, node in everywhere if node == found["node"]]
-    outvoted = (name == OUTVOTED and found["anomaly"] == DIVERGENCE and not times
+    outvoted = (name == OUTVOTED and "from the majority" in found["headline"] and not times
                 and [found["node"]] == faults[-1]["nodes"])
     if outvoted:
         times = [time for time, _ in everywhere]
@@ -144,7 +142,7 @@ def mistake(name: str, bundle: str, manifest: Json) -> str:
     cause = causes[-1]["id"] if causes else None
     if (found["fault"] or {}).get("id") != cause:
         return f"the bug acted after fault {cause}"
-    return KNOWN_DEFECT if outvoted else ""
+    return ""
 
 
 def minimum(seeds: int, rate: float) -> int:
@@ -158,16 +156,15 @@ def minimum(seeds: int, rate: float) -> int:
 
 
 def verdicts(name: str, bundles: list[str]) -> list[tuple[str, bool]]:
-    points, anomalies, mistakes = [], [], []
+    points, anomalies = [], []
     for seed, bundle in enumerate(bundles, 1):
         with open(os.path.join(bundle, "manifest.json")) as file:
             manifest = json.load(file)
         if "diagnosis" in manifest:
             wrong = mistake(name, bundle, manifest)
             points.append((f"{name}, seed {seed}: {manifest['diagnosis']['headline']}"
-                           + (wrong and ": " + wrong), wrong in ("", KNOWN_DEFECT)))
+                           + (wrong and ": " + wrong), not wrong))
             anomalies.append(manifest["diagnosis"]["anomaly"])
-            mistakes.append(wrong)
     found, least = len(anomalies), minimum(len(bundles), BUGS[name].rate)
     points.append((f"{name} is found with {found} of {len(bundles)} seeds, at least {least}",
                    found >= least))
@@ -175,8 +172,6 @@ def verdicts(name: str, bundles: list[str]) -> list[tuple[str, bool]]:
     if others:
         points.append((f"{name} is a {usual} in {anomalies.count(usual)} of those, at least half",
                        2 * anomalies.count(usual) >= found))
-    if name == OUTVOTED:
-        points.append((f"{name} still has its {KNOWN_DEFECT}", KNOWN_DEFECT in mistakes))
     return points
 
 

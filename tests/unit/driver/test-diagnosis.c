@@ -501,7 +501,8 @@ test_divergence_blames_the_minority(void)
     CHECK_STR(
         headline("[" INVALID("replica_divergence", "divergence", "0,1") "]",
                  "[]"),
-        "replica divergence on n1 at 5.0 s, without any fault");
+        "replica divergence of n1 from the majority at 5.0 s, without any "
+        "fault");
 }
 
 static void
