@@ -143,11 +143,11 @@ sizes() {
     "${ordeal:?}" hunt ./kv --nemesis none --lanes 3 --budget 8m --format json >hunt.out 2>hunt.err &
     hunt=$!
     # The second size has its turn after ten trials.
-    while kill -0 $hunt && ! json_is runs/hunts/*-*/hunt.json '"1" in j["sizes"]'; do
+    while kill -0 "$hunt" && ! json_is runs/hunts/*-*/hunt.json '"1" in j["sizes"]'; do
         sleep 3
     done >/dev/null 2>&1
-    kill $hunt
-    wait $hunt
+    kill "$hunt"
+    wait "$hunt"
 }
 
 # in_turn CASE...: few at a time, since a starved host leaves points undecided.
