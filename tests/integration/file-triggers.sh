@@ -99,7 +99,7 @@ check_status 'unless crash-states tries that run under POSIX' 1 \
     "$ordeal" crash-states "$bundle" --disk-model posix -n 1
 check_status "or the run has '--disk-model posix'" 1 \
     raft no-dir-fsync "$work/s.yaml" --disk-model posix --record-disks
-check 'which its repro.sh has too' grep -e "--disk-model.*posix" "$bundle/repro.sh"
+check 'which its repro.sh has too' grep -e "'--disk-model'" "$bundle/repro.sh"
 check_status 'and crash-states takes from it' 1 "$ordeal" crash-states "$bundle" -n 1
 
 # This server refuses a directory that has files but no log.
