@@ -87,7 +87,9 @@ junit_checker(struct junit *j, const json_t *checker)
                          json_get_text(checker, "checker"));
 
         diagnosis_put_steps(diagnosis, "", &text);
-        buf_puts(&text, json_get_string_or(witness, "text", reason));
+        buf_puts(&text, json_object_get(diagnosis, "witness_events") != NULL
+                            ? json_get_text(diagnosis, "witness")
+                            : json_get_string_or(witness, "text", reason));
         if (json_object_get(checker, "crashes") != NULL)
             buf_puts(&text, "\n");
         report_quote(checker, "", &text);

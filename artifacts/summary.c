@@ -144,17 +144,11 @@ summary_block(struct buf *out, const char *text)
 }
 
 static void
-summary_witness(const json_t *checker, struct buf *out)
+summary_proof(const char *text, const json_t *events, struct buf *out)
 {
-    const json_t *witness = json_object_get(checker, "witness");
-    const json_t *events = json_object_get(witness, "events");
     size_t count = json_array_size(events);
-    CLEANUP(arena_release) struct arena arena = {0};
 
-    buf_puts(out, "\n### ");
-    text_markdown(out, json_get_string_or(checker, "checker", "(no name)"));
-    buf_puts(out, "\n\n");
-    summary_block(out, diagnosis_witness(&arena, checker));
+    summary_block(out, text);
     if (count == 0)
         return;
     buf_puts(out, "\nEvents of the history:");
@@ -172,11 +166,10 @@ summary_core(const struct run_report *r, struct buf *out)
     const char *due = json_get_string(r->analysis, "due");
     size_t i;
 
-    if (json_array_size(core) == 0 || json_array_size(core) > SUMMARY_CORE_MAX)
+    if (json_array_size(core) == 0 ||
+        json_array_size(core) > SUMMARY_CORE_MAX ||
+        json_get_path(r->analysis, "diagnosis", "witness_events") != NULL)
         return;
-    if (json_get_path(r->analysis, "diagnosis", "steps") != NULL)
-        buf_puts(out, "\nThe checker's proof may be about another write than "
-                      "the steps above.\n");
     buf_puts(out, "\nNo order explains these calls:\n\n");
     json_array_foreach ((json_t *)core, i, call) {
         buf_printf(out, "%zu. client %" JSON_INTEGER_FORMAT ": ", i + 1,
@@ -215,17 +208,27 @@ summary_anomalies(const struct run_report *r, struct buf *out)
 static void
 summary_witnesses(const struct run_report *r, struct buf *out)
 {
-    bool any = false;
+    CLEANUP(arena_release) struct arena arena = {0};
+    size_t start = out->len, i;
     json_t *checker;
-    size_t i;
 
     json_array_foreach ((json_t *)r->checkers, i, checker) {
+        const char *name = json_get_string_or(checker, "checker", "(no name)");
+        const json_t *own =
+            diagnosis_of(json_object_get(r->analysis, "diagnosis"), name);
+
         if (!json_get_is(checker, "verdict", "invalid"))
             continue;
-        if (!any)
-            buf_puts(out, "\n## Witnesses\n");
-        any = true;
-        summary_witness(checker, out);
+        buf_puts(out, out->len == start ? "\n## Witnesses\n\n### " : "\n### ");
+        text_markdown(out, name);
+        buf_puts(out, "\n\n");
+        if (json_object_get(own, "witness_events") != NULL) {
+            summary_proof(json_get_text(own, "witness"),
+                          json_object_get(own, "witness_events"), out);
+            buf_puts(out, "\nA further violation, with other operations:\n\n");
+        }
+        summary_proof(diagnosis_witness(&arena, checker),
+                      json_get_path(checker, "witness", "events"), out);
     }
 }
 

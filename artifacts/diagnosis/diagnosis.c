@@ -58,7 +58,8 @@ static json_t *
 diagnosis_to_json(struct diagnosis *d)
 {
     return json_pack(
-        "{s:o, s:o, s:s, s:I, s:o?, s:s?, s:O?, s:o?, s:o, s:o*, s:o*, s:o*}",
+        "{s:o, s:o, s:s, s:I, s:o?, s:s?, s:O?, s:o?, s:o, s:o*, s:o*, s:o*, "
+        "s:o*}",
         "anomaly", diagnosis_line(d->anomaly), "headline",
         diagnosis_line(buf_text(&d->headline)), "checker",
         json_get_text(d->checker, "checker"), "count", (json_int_t)d->count,
@@ -67,7 +68,8 @@ diagnosis_to_json(struct diagnosis *d)
         d->event < 0 ? NULL : json_integer(d->event), "witness",
         diagnosis_line(d->witness), "steps", TAKE(d->steps), "possible_faults",
         d->possible_faults > 1 ? json_integer(d->possible_faults) : NULL,
-        "agreed_position", TAKE(d->agreed_position));
+        "agreed_position", TAKE(d->agreed_position), "witness_events",
+        TAKE(d->own_events));
 }
 
 static void
@@ -161,6 +163,17 @@ diagnosis_of(const json_t *diagnosis, const char *checker)
             return other;
     }
     return json_get_is(diagnosis, "checker", checker) ? diagnosis : NULL;
+}
+
+const char *
+diagnosis_anomaly(const json_t *manifest, const json_t *finding)
+{
+    const json_t *own = diagnosis_of(json_object_get(manifest, "diagnosis"),
+                                     json_get_text(finding, "checker"));
+
+    return json_get_string_or(json_object_get(own, "steps") == NULL ? finding
+                                                                    : own,
+                              "anomaly", "violation");
 }
 
 int64_t

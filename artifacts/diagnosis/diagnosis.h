@@ -32,6 +32,10 @@ void diagnosis_attach(json_t *analysis, const char *bundle_dir,
  * checker, or NULL. */
 const json_t *diagnosis_of(const json_t *diagnosis, const char *checker);
 
+/* Returns the name of a finding's anomaly. A checker calls a loss by the read
+ * that shows it; the diagnosis knows whether it lasted. */
+const char *diagnosis_anomaly(const json_t *manifest, const json_t *finding);
+
 /* Returns whether the analysis has the whole core of this checker. */
 bool diagnosis_has_core(const json_t *analysis, const json_t *checker);
 

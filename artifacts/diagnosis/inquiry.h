@@ -48,6 +48,7 @@ struct diagnosis {
     unsigned possible_faults;       /* if above 1, 'fault' is just one */
     struct buf headline;
     json_t *steps, *agreed_position; /* or NULL */
+    json_t *own_events; /* of a witness other than the checker's, or NULL */
 };
 
 static inline const char *

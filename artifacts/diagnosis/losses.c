@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Explains lost writes. They are grouped by the node that acknowledged them and
- * the fault to blame. The example is a write of the largest group, if possible
- * that of the checker's witness.
+ * the fault to blame. The example is the write of the checker's witness, unless
+ * a larger group has a single fault to blame.
  *
  * A fault that destroys state after a write was last seen is blamed before one
  * that only delays or cuts. If several are possible, the headline names none.
@@ -91,6 +91,7 @@ losses_example(const struct inquiry *q, const struct diagnosis *d,
     CLEANUP(map_release) struct map keys = {0};
     CLEANUP_FREE struct group *groups = xcalloc(all->count, sizeof(*groups));
     struct group *largest = groups, *g;
+    const struct loss *proven = NULL;
     size_t most = 0;
 
     for (const struct loss *l = all->items; l < all->items + all->count; l++) {
@@ -115,9 +116,10 @@ losses_example(const struct inquiry *q, const struct diagnosis *d,
             *g = (struct group){l, g->size, merit};
         largest = g->size + bonus > most ? g : largest;
         most = largest == g ? g->size + bonus : most;
+        proven = proven == NULL && merit % 2 == 1 ? l : proven;
     }
-    *ret_size = largest->size;
-    return largest->best;
+    *ret_size = most > all->count ? largest->size : 1;
+    return most > all->count || proven == NULL ? largest->best : proven;
 }
 
 /* Inserts the step in the order of time. Takes 'text'. */
@@ -261,11 +263,13 @@ losses_explain(struct inquiry *q, const struct losses *all, struct diagnosis *d)
     d->node = inquiry_node(q, all->doubtful ? missed : w);
     d->fault = losses_blame(q, l, &d->possible_faults);
     d->steps = losses_steps(q, d, l);
-    if (!losses_in_witness(q, d, l))
+    if (!losses_in_witness(q, d, l)) {
+        d->own_events = json_pack("[i, i]", (int)w->from, (int)missed->from);
         d->witness = arena_printf(
             &q->arena, "%s acknowledged %s (event %u), and %s %s (event %u)",
             inquiry_node(q, w), l->what, w->from, inquiry_node(q, missed),
             l->symptom, missed->from);
+    }
     if (all->doubtful) {
         d->rank = RANK_SYMPTOM;
         d->anomaly = "stale read or lost write";
@@ -305,6 +309,7 @@ diagnosis_from_losses(struct inquiry *q, struct diagnosis *d)
 {
     const char *checker = json_get_text(d->checker, "checker");
     struct losses all = {0};
+    bool explained;
 
     /* Only the checkers prove a violation; the losses explain theirs. */
     if (strcmp(checker, "lost_write") == 0 ||
@@ -313,16 +318,18 @@ diagnosis_from_losses(struct inquiry *q, struct diagnosis *d)
     else if (strcmp(checker, "linearizable") == 0 ||
              strncmp(checker, "list-append", 11) == 0 || d->found == FOUND_LOST)
         losses_by_value(q, d, &all);
-    if (all.count > 0 && all.doubtful &&
-        losses_blame(q, all.items, &(unsigned){0}) == NULL)
-        all.count = 0;
-    if (all.count > 0)
+    explained =
+        all.count > 0 &&
+        (!all.doubtful || losses_blame(q, all.items, &(unsigned){0}) != NULL);
+    if (explained)
         losses_explain(q, &all, d);
-    if (all.count > 0 && d->fault == NULL &&
+    free(all.items);
+    if (!explained)
+        return false;
+    if (d->fault == NULL &&
         blame(q, NULL, 0, recall_time(q->recall, (uint32_t)d->event)) != NULL)
         buf_puts(&d->headline, "without a fault that can lose it");
-    else if (all.count > 0)
+    else
         blame_put(d, NULL);
-    free(all.items);
-    return all.count > 0;
+    return true;
 }

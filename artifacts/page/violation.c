@@ -419,16 +419,18 @@ finding_body(struct page *p, const struct page_finding *f)
 static void
 finding_other(struct page *p, const json_t *checker)
 {
+    CLEANUP(arena_release) struct arena a = {0};
     struct page_finding f;
 
     finding_make(p, checker, false, &f);
     page_put(p, "<details class=\"finding\"><summary>",
-             f.diagnosis == p->diagnosis
+             f.diagnosis != p->diagnosis
+                 ? json_get_text(f.diagnosis, "headline")
+             : json_object_get(f.diagnosis, "witness_events") == NULL
                  ? "The checker's proof"
-                 : json_get_text(f.diagnosis, "headline"),
+                 : "A further violation, with other operations",
              "");
-    page_put(p, "</summary>\n<p>", json_get_text(f.diagnosis, "witness"),
-             "</p>\n");
+    page_put(p, "</summary>\n<p>", diagnosis_witness(&a, checker), "</p>\n");
     violation_quote(p, checker);
     finding_body(p, &f);
     buf_puts(p->out, "</details>\n");

@@ -400,6 +400,31 @@ test_summary_of_little(void)
                  "## To run it again\n\n    ./repro.sh\n");
 }
 
+/* The checker met another lost write first than the one that the story tells.
+ */
+static void
+test_summary_proves_its_story(void)
+{
+    json_auto_t *checkers = json_pack("[{s:s, s:s, s:{s:s, s:[i]}}]", "checker",
+                                      "linearizable", "verdict", "invalid",
+                                      "witness", "text", "of x4", "events", 40);
+    json_auto_t *analysis = json_pack(
+        "{s:[{s:i, s:s}], s:{s:s, s:s, s:[], s:[i, i]}}", "core", "line", 40,
+        "text", "append x4", "diagnosis", "checker", "linearizable", "witness",
+        "of x8", "steps", "witness_events", 251, 414);
+    struct run_report r = {
+        .scenario = "x", .checkers = checkers, .analysis = analysis};
+    CLEANUP(buf_release) struct buf out = {.max = REPORT_TEXT_BYTES_MAX};
+
+    summary_render(&r, &out);
+    CHECK(strstr(buf_text(&out), "append x4") == NULL);
+    CHECK(
+        strstr(buf_text(&out),
+               "    of x8\n\nEvents of the history: 251 414\n\n"
+               "A further violation, with other operations:\n\n    of x4\n") !=
+        NULL);
+}
+
 /* The few calls that show it; long reasons are cut in front. */
 static void
 test_summary_of_a_core(void)
@@ -973,6 +998,7 @@ main(void)
     RUN(test_summary);
     RUN(test_summary_of_little);
     RUN(test_summary_of_a_core);
+    RUN(test_summary_proves_its_story);
     RUN(test_judging);
     RUN(test_new_and_links);
     RUN(test_names_stay_inside);

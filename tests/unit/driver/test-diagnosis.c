@@ -151,6 +151,26 @@ test_lost_elements(void)
               "  11.000 s  n3 served the last read that saw it\n"
               "  12.000 s  the partition of n3 was healed\n"
               "  13.000 s  n1 served the first read without it\n");
+    CHECK_INT(json_array_size(json_object_get(found, "witness_events")), 2);
+}
+
+/* Where no group has one fault to blame, the story is that of the witness. */
+static void
+test_story_of_the_witness(void)
+{
+    begin("set-full");
+    put(1, "n1", "add", "1");
+    put(9, "n1", "add", "2");
+    put(10, "n1", "add", "3");
+    note(44, NULL, "phase", "{'name':'sweep'}");
+    get(45, "n1", "[]");
+    headline(
+        "[" INVALID("set-full", "lost", "0,7") "]",
+        "[" FAULT("kill", "n1", 2, 3) "," FAULT("kill", "n1", 12, 13) "," FAULT(
+            "power-cut", "n1", 20, 21) "," FAULT("power-cut", "n1", 30,
+                                                 31) "]");
+    CHECK(has_step("n1 acknowledged the add of 1 to key 0"));
+    CHECK(json_object_get(found, "witness_events") == NULL);
 }
 
 /* A deposed primary takes writes after the heal. */
@@ -527,6 +547,7 @@ int
 main(void)
 {
     RUN(test_lost_elements);
+    RUN(test_story_of_the_witness);
     RUN(test_failover);
     RUN(test_one_older_read_proves_no_loss);
     RUN(test_older_read_after_a_power_cut);
