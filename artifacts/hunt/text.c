@@ -419,10 +419,6 @@ hunt_report_text(const json_t *hunt, struct buf *out)
     if (strcmp(status, "passed") != 0)
         buf_printf(out, "%s: ", status);
     hunt_report_headline(hunt, out);
-    if (strcmp(status, "violation") == 0 &&
-        json_object_size(json_object_get(hunt, "workloads")) == 0)
-        buf_puts(out, "; the search never ran");
-    else
-        never_ran_put(out, hunt);
+    never_ran_put(out, hunt);
     buf_puts(out, "\n");
 }

@@ -260,9 +260,9 @@ hunt_tested(const struct hunt *h, const struct ledger_verdict *v)
         const struct ledger_trial *t = h->pool.ledger.trials[i];
         enum run_status status = verdict_of_trial(t, NULL, &h->known).status;
 
-        if (t->purpose != PURPOSE_SEARCH ||
-            (status != STATUS_VIOLATION &&
-             (status != STATUS_PASSED || !v->counts[i])))
+        if (status != STATUS_VIOLATION &&
+            (t->purpose != PURPOSE_SEARCH || status != STATUS_PASSED ||
+             !v->counts[i]))
             continue;
         json_object_set_new(tested, t->workload, json_true());
         /* An imported trial has no workload, but the hunt has their sums. */
