@@ -199,9 +199,8 @@ static const struct anomaly_info anomalies[FOUND_COUNT] = {
                               RANK_CAUSE, NULL},
     [FOUND_STALE_FENCED_READ] = {"stale-fenced-read", "stale fenced read", NULL,
                                  RANK_CAUSE, NULL},
-    /* It keeps its released name, so any other anomaly leads the report. */
     [FOUND_WRONG_STATE] = {"wrong-state", "wrong state", "stale read",
-                           RANK_OUTAGE, NULL},
+                           RANK_MISNAMED, NULL},
 };
 
 const struct anomaly_info *

@@ -128,6 +128,7 @@ enum rank {
     RANK_SYMPTOM,
     RANK_UNSPECIFIC,
     RANK_OUTAGE,
+    RANK_MISNAMED, /* it keeps a released name that says too little */
 };
 
 struct anomaly_info {
