@@ -4,7 +4,8 @@
  *
  * A crash point is a class of file operation, with what preceded it
  * (harness/datafs/board.h) and the state of its node. The trigger fires once
- * for each point, so a restarted node gets one operation further each time.
+ * for each point, unless it has "revisit". So a restarted node gets one
+ * operation further each time.
  *
  * An episode brings nodes into a rare state, and names their points meanwhile.
  * It starts when the cluster is steady. A crash hides the operations after it,
@@ -238,7 +239,9 @@ nemesis_walk_offer(struct nemesis *n, const json_t *spec, unsigned node,
     for (unsigned i = 0; i < NODE_COUNT_MAX; i++)
         if (w->nodes[i].claimed == json_object_iter_value(point))
             return NULL;
-    return json_object_get(json_object_iter_value(point), "node") == NULL
+    return json_get_bool(spec, "revisit") ||
+                   json_object_get(json_object_iter_value(point), "node") ==
+                       NULL
                ? json_object_iter_key(point)
                : NULL;
 }

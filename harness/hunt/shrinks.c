@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "artifacts/diagnosis/diagnosis.h"
 #include "base/file.h"
 #include "base/text/quote.h"
 #include "base/yaml.h"
@@ -107,8 +108,7 @@ hunt_take_scenario(struct hunt *h, json_t *finding, const char *bundle,
     json_auto_t *scenario = yaml_load_file(path, &ignored);
 
     if (scenario == NULL ||
-        !readable_scenario(scenario,
-                           json_get_string_or(finding, "anomaly", "violation"),
+        !readable_scenario(scenario, diagnosis_anomaly(manifest, finding),
                            story, &text))
         return;
     hunt_set_scenario(h, finding, buf_text(&text));

@@ -31,6 +31,7 @@
 /* Faults are repeated until a run should fail this often. */
 #define SEARCH_GOAL 0.9
 #define SEARCH_REPEATS_MAX 6
+#define SEARCH_VISITS 8 /* of a loose case */
 
 /* Of a long plan its begin is tried first: so many faults, then four times as
  * many. */
@@ -38,7 +39,8 @@
 
 /* Before either, guesses: so many of its last faults, with those that were
  * active then. 0 is one alone: the suspect, or the first, for a loss may show
- * much later. A crash point may exist only after earlier crashes: 'loose'. */
+ * much later. A crash point may exist only after earlier crashes, or do harm
+ * only now and then: 'loose'. */
 static const struct {
     unsigned count;
     bool suspect, loose;
@@ -84,6 +86,12 @@ search_copy(const struct search *s, const struct search_case *from)
     c.ms = xcalloc(s->fault_count + 1, sizeof(*c.ms));
     memcpy(c.ms, from->ms, s->fault_count * sizeof(*c.ms));
     return c;
+}
+
+unsigned
+search_times(const struct search_case *c)
+{
+    return MAX(c->repeats, 1) * (c->loose ? SEARCH_VISITS : 1);
 }
 
 static size_t
@@ -213,13 +221,12 @@ search_propose_last(struct search *s, struct search_case *c)
             c->ms[i] = 0;
             smaller = true;
         } else {
-            c->loose |=
-                search_lasts[s->step].loose && s->faults[i].at_crash_point;
+            c->loose |= search_lasts[s->step].loose && s->faults[i].walks;
         }
     }
     if (smaller)
         search_cut_lead(s, c);
-    return smaller;
+    return smaller || c->loose;
 }
 
 void
@@ -623,6 +630,11 @@ search_propose_next(struct search *s)
     c.stage = s->stage;
     c.from = from;
     if (search_stages[s->stage](s, &c)) {
+        bool walks = false;
+
+        for (size_t i = 0; c.loose && i < s->fault_count; i++)
+            walks |= c.ms[i] > 0 && s->faults[i].walks;
+        c.loose = walks;
         s->question = search_number(s, &c);
         return;
     }

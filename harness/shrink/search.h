@@ -61,19 +61,24 @@ struct search_case {
     unsigned repeats;        /* of its faults in one run; 0 is once, too */
     enum search_stage stage; /* for which it first came up */
     size_t from;             /* the case that it is a smaller one of */
-    bool loose;              /* a crash point stands for its whole class */
-    bool refused;            /* it cannot be run */
+    /* A crash point stands for its whole class, and has several visits. So has
+     * an episode. */
+    bool loose;
+    bool refused; /* it cannot be run */
     struct odds odds;
 };
 
 /* What the failing run has shown of a fault. */
 struct search_fault {
-    unsigned kind; /* the index of the first of its kind */
-    bool control, at_crash_point, suspect;
-    int64_t begun_ms, healed_ms; /* in the window */
+    unsigned kind;                /* the index of the first of its kind */
+    bool control, suspect, walks; /* at a crash point, or in an episode */
+    int64_t begun_ms, healed_ms;  /* in the window */
 };
 
 struct search;
+
+/* Returns how often one run of the case can inject its core. */
+unsigned search_times(const struct search_case *c);
 
 /* The whole plan: its 'ms' are copied, the rest of what search_next sets is
  * ignored. */

@@ -43,10 +43,9 @@
 #define SHRINK_FIRST_LANES 3
 #define SHRINK_RUNS_PER_HIT 5 /* further ones, for a guess that has failed */
 #define SHRINK_SCENARIO "shrunk.yaml"
-#define SHRINK_CANDIDATE "candidate.yaml"
 #define SHRINK_TEXT_BYTES_MAX (8u << 20)
 
-/* The context of a lane is the path of its plan (owned), or NULL. */
+/* The context of a lane is the path of its case's file (owned). */
 struct shrink {
     const struct shrink_options *options;
     struct pool pool;
@@ -179,8 +178,8 @@ shrink_write_scenario(struct shrink *s, const char *name, const json_t *plan,
                       const struct search_case *c, const char *story,
                       struct error *err)
 {
-    json_auto_t *small = smaller_scenario(json_object_get(s->state, "scenario"),
-                                          plan, c->clients, c->repeats);
+    json_auto_t *small =
+        smaller_scenario(json_object_get(s->state, "scenario"), plan, c);
     CLEANUP(buf_release) struct buf text = {.max = SHRINK_TEXT_BYTES_MAX};
     CLEANUP_FREE char *path = xasprintf("%s/%s", s->pool.dir, name);
 
@@ -189,10 +188,10 @@ shrink_write_scenario(struct shrink *s, const char *name, const json_t *plan,
     return file_write_atomic(path, buf_text(&text), text.len, 0644, err);
 }
 
-/* Writes the file of a case: a scenario to confirm it, or else a plan. Returns
- * its window in ms. */
+/* Writes the file of a case: a whole scenario, or else a plan. Returns its
+ * window in ms. */
 static int64_t
-shrink_write_case(struct shrink *s, const struct search_case *c,
+shrink_write_case(struct shrink *s, const struct search_case *c, bool whole,
                   const char *file, struct error *err)
 {
     json_auto_t *plan = smaller_plan(json_object_get(s->state, "plan"), c, err);
@@ -201,9 +200,8 @@ shrink_write_case(struct shrink *s, const struct search_case *c,
         return -1;
     json_object_set_new(plan, "seed",
                         json_integer((json_int_t)(rng_fresh_seed() >> 16)));
-    return (c->stage == SEARCH_CONFIRM
-                ? shrink_write_scenario(s, SHRINK_CANDIDATE, plan, c, "", err)
-                : shrink_write(s, file, plan, err)) < 0
+    return (whole ? shrink_write_scenario(s, file, plan, c, "", err)
+                  : shrink_write(s, file, plan, err)) < 0
                ? -1
                : json_get_int(plan, "window_ms");
 }
@@ -224,33 +222,34 @@ shrink_start_case(struct shrink *s, size_t number)
 {
     CLEANUP(arena_release) struct arena a = {0};
     const struct search_case *c = search_case(s->search, number);
-    bool whole = c->stage == SEARCH_CONFIRM;
-    const char *file = arena_printf(&a, "plan-%zu.json", s->pool.ledger.count);
-    CLEANUP_FREE char *plan =
-        whole ? NULL : xasprintf("%s/%s", s->pool.dir, file);
+    bool whole = c->stage == SEARCH_CONFIRM || c->loose;
+    const char *file = arena_printf(&a, "case-%zu.%s", s->pool.ledger.count,
+                                    whole ? "yaml" : "json");
+    CLEANUP_FREE char *path = xasprintf("%s/%s", s->pool.dir, file);
     struct job job = {
         .purpose = PURPOSE_SHRINK,
         .row = (int64_t)number + 1,
-        .scenario = arena_printf(&a, "%s/%s", s->pool.dir,
-                                 whole ? SHRINK_CANDIDATE : "scenario.yaml"),
+        .scenario =
+            whole ? path : arena_printf(&a, "%s/scenario.yaml", s->pool.dir),
         .output = s->runs,
         .seed = arena_printf(&a, "%" PRIu64, rng_fresh_seed() >> 16),
         .bug = json_get_string(json_object_get(s->state, "options"), "bug"),
-        .plan = plan,
+        .plan = whole ? NULL : path,
         .clients = arena_printf(&a, "%u", c->clients),
         .target.uri = s->options->target.uri,
-        .ctx = plan};
+        .ctx = path};
     struct error err = {0};
-    int64_t window_ms = shrink_write_case(s, c, file, &err);
+    int64_t window_ms = shrink_write_case(s, c, whole, file, &err);
 
     if (window_ms < 0) {
         pool_fail(&s->pool, &err);
         return false;
     }
-    job.stop = !whole && window_ms > SHRINK_STOP_MS && !s->runs_to_end;
+    job.stop = c->stage != SEARCH_CONFIRM && window_ms > SHRINK_STOP_MS &&
+               !s->runs_to_end;
     if (pool_start(&s->pool, &job) == NULL)
         return false;
-    plan = NULL;
+    path = NULL;
     shrink_save(s);
     return true;
 }
@@ -369,11 +368,10 @@ shrink_void(struct shrink *s, const struct ledger_trial *t)
 static void
 shrink_finished(void *ctx, const struct lane *l, const json_t *manifest)
 {
-    CLEANUP_FREE char *plan = l->ctx;
+    CLEANUP_FREE char *path = l->ctx;
     struct shrink *s = ctx;
 
-    if (plan != NULL)
-        unlink(plan);
+    unlink(path);
     if (repeat_counts(l->trial)) {
         s->run_ns = clock_now_ns(clock_monotonic()) - l->started_ns;
         s->runs_to_end |=
@@ -545,15 +543,12 @@ static int
 shrink_write_result(struct shrink *s, const json_t *report, struct error *err)
 {
     CLEANUP_FREE char *path = xasprintf("%s/report.txt", s->pool.dir);
-    CLEANUP_FREE char *candidate =
-        xasprintf("%s/" SHRINK_CANDIDATE, s->pool.dir);
     CLEANUP(buf_release) struct buf text = {.max = SHRINK_TEXT_BYTES_MAX};
     CLEANUP(buf_release) struct buf story = {.max = SHRINK_TEXT_BYTES_MAX};
     size_t result = search_confirm(s->search) != SEARCH_CASE_NONE
                         ? search_confirm(s->search)
                         : search_best(s->search);
 
-    unlink(candidate);
     tell_report_text(report, &text);
     shrink_put_story(s, report, &story);
     if (file_write_atomic(path, buf_text(&text), text.len, 0644, err) < 0 ||

@@ -391,27 +391,59 @@ smaller_schedule(const json_t *plan, unsigned repeats)
     return schedule;
 }
 
+/* Crash points and episodes are repeated by their triggers, not in phases.
+ * Returns whether the plan has any. */
+static bool
+smaller_revisit(json_t *plan, unsigned times)
+{
+    json_t *all = json_array(), *fault;
+    bool any = false;
+    size_t i;
+
+    json_array_foreach (json_object_get(plan, "faults"), i, fault) {
+        json_t *on = json_object_get(fault, "on");
+        bool point = json_object_get(on, "crash_point") != NULL;
+        bool episode = json_object_get(on, "episode") != NULL;
+
+        if (point)
+            json_object_set(on, "revisit", json_true());
+        if (episode)
+            json_object_set_new(
+                on, "repeats",
+                json_integer(MAX(json_get_int(on, "repeats"), 1) * times));
+        for (unsigned k = point || episode ? times : 1; k > 0; k--)
+            json_array_append(all, fault);
+        any |= point || episode;
+    }
+    json_object_set_new(plan, "faults", all);
+    return any;
+}
+
 json_t *
-smaller_scenario(const json_t *scenario, const json_t *plan, unsigned clients,
-                 unsigned repeats)
+smaller_scenario(const json_t *scenario, const json_t *once,
+                 const struct search_case *c)
 {
     /* What a whole run must show, or is expected to, holds of no small one. */
     static const char *const others[] = {"evidence", "expect", "failure",
                                          "description", "nemesis"};
     json_t *small = json_deep_copy(scenario);
     json_t *workload = json_object_get(small, "workload");
+    json_auto_t *plan = json_deep_copy(once);
+    unsigned times = search_times(c);
+    unsigned phases =
+        times > 1 && smaller_revisit(plan, times) ? 1 : c->repeats;
 
     for (size_t i = 0; i < ARRAY_LEN(others); i++)
         json_object_del(small, others[i]);
     workload = json_is_string(workload) ? json_pack("{s:O}", "name", workload)
                                         : json_incref(workload);
-    json_object_set_new(workload, "clients", json_integer(clients));
+    json_object_set_new(workload, "clients", json_integer(c->clients));
     json_object_set_new(small, "workload", workload);
     json_object_set(small, "nodes", json_object_get(plan, "nodes"));
     json_object_set_new(
         small, "window",
-        smaller_duration(json_get_int(plan, "window_ms") * MAX(repeats, 1)));
+        smaller_duration(json_get_int(plan, "window_ms") * MAX(c->repeats, 1)));
     if (json_array_size(json_object_get(plan, "faults")) > 0)
-        json_object_set_new(small, "nemesis", smaller_schedule(plan, repeats));
+        json_object_set_new(small, "nemesis", smaller_schedule(plan, phases));
     return small;
 }

@@ -25,10 +25,10 @@ struct search_case smaller_whole(const json_t *plan, unsigned clients);
 json_t *smaller_plan(const json_t *plan, const struct search_case *c,
                      struct error *err);
 
-/* The scenario with the plan's faults in place of its own, 'repeats' times. New
- * reference. */
+/* The scenario with the plan's faults in place of its own, repeated as the
+ * case says. New reference. */
 json_t *smaller_scenario(const json_t *scenario, const json_t *plan,
-                         unsigned clients, unsigned repeats);
+                         const struct search_case *c);
 
 /* Sets the plan's node count, and lowers budgets that exceed it. */
 void smaller_set_nodes(json_t *plan, unsigned nodes);

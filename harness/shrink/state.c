@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "artifacts/bundle.h"
+#include "artifacts/diagnosis/diagnosis.h"
 #include "base/arena.h"
 #include "base/clock.h"
 #include "base/file.h"
@@ -172,11 +173,11 @@ shrink_start_from_run(json_t *state, const json_t *manifest)
                                   json_object_get(state, "clients")));
     json_object_del(happened, "faults");
     json_object_update(state, happened);
-    json_object_set(state, "anomaly",
-                    json_object_get(signature == NULL
-                                        ? json_object_get(manifest, "diagnosis")
-                                        : json_array_get(findings, 0),
-                                    "anomaly"));
+    json_object_set_new(
+        state, "anomaly",
+        json_string(diagnosis_anomaly(
+            manifest, signature == NULL ? json_object_get(manifest, "diagnosis")
+                                        : json_array_get(findings, 0))));
 }
 
 json_t *
@@ -263,8 +264,8 @@ shrink_tell(struct search *search, const json_t *answer)
     return true;
 }
 
-/* A crash point is visited only once, and a fault that lasts to the end leaves
- * no time for a repeat. */
+/* A daemon has one first start, and a fault that lasts to the end leaves no
+ * time for a repeat. */
 static void
 shrink_describe(struct search *search, const json_t *plan, const json_t *times)
 {
@@ -285,7 +286,8 @@ shrink_describe(struct search *search, const json_t *plan, const json_t *times)
                !json_get_is(json_array_get(faults, all[i].kind), "fault", kind))
             all[i].kind++;
         all[i].control = fault_find(kind) == NULL;
-        all[i].at_crash_point = json_object_get(on, "crash_point") != NULL;
+        all[i].walks = json_object_get(on, "crash_point") != NULL ||
+                       json_object_get(on, "episode") != NULL;
         all[i].begun_ms = json_integer_value(json_array_get(time, 0));
         all[i].healed_ms = json_integer_value(json_array_get(time, 1));
         all[i].suspect = json_is_true(json_array_get(time, 2));
@@ -298,9 +300,7 @@ shrink_describe(struct search *search, const json_t *plan, const json_t *times)
                                 "on")))
             all[i].healed_ms = INT64_MAX;
         tight |= on != NULL;
-        repeatable &= !all[i].at_crash_point &&
-                      json_object_get(on, "episode") == NULL &&
-                      !json_get_is(on, "during", "first-start") &&
+        repeatable &= !json_get_is(on, "during", "first-start") &&
                       !json_get_bool(fault, "to_end");
     }
     search_describe(search, all, tight, repeatable);

@@ -110,7 +110,7 @@ tell_changes(struct buf *out, const struct search *s,
         buf_printf(out, ", %u client%s", c->clients,
                    c->clients == 1 ? "" : "s");
     if (c->loose != from->loose)
-        buf_puts(out, ", crash points in any state");
+        buf_printf(out, ", in any state, up to %u times", search_times(c));
     if (c->refused)
         buf_puts(out, ", which cannot be run");
 }
@@ -229,12 +229,11 @@ tell_result(json_t *report, const struct search *s, const json_t *plan)
     json_object_set_new(report, "needed", tell_needed(s));
     if (search_is_minimal(s))
         json_object_set_new(report, "needs", tell_kinds(small));
-    if (confirm == SEARCH_CASE_NONE)
-        return;
-    json_object_set_new(report, "odds",
-                        tell_odds(search_case(s, confirm)->odds));
-    json_object_set_new(report, "repeats",
-                        json_integer(search_case(s, confirm)->repeats));
+    if (confirm != SEARCH_CASE_NONE) {
+        best = search_case(s, confirm);
+        json_object_set_new(report, "odds", tell_odds(best->odds));
+    }
+    json_object_set_new(report, "repeats", json_integer(search_times(best)));
 }
 
 /* "Shrunk" means smaller, and seen to fail. */
@@ -379,8 +378,7 @@ tell_report_text(const json_t *report, struct buf *out)
         tell_size_text("after", json_object_get(report, "after"), out);
         tell_plan_text(report, out);
         if (json_get_int(report, "repeats") > 1)
-            buf_printf(out,
-                       "repeats %lld times in each run, with other delays\n",
+            buf_printf(out, "repeats up to %lld times in each run\n",
                        (long long)json_get_int(report, "repeats"));
         tell_odds_text(report, out);
     }

@@ -81,7 +81,7 @@ file_calls_parse_trigger(const json_t *spec, struct board_match *ret,
     /* In the order of enum board_phase, from BOARD_FIRST_START. */
     static const char *const phases[] = {"first-start", "serving", "restart",
                                          NULL};
-    const json_t *multi_sector = json_object_get(spec, "multi_sector");
+    static const char *const flags[] = {"multi_sector", "sparse", "revisit"};
     unsigned side = 0, phase = 0, occurrence = 1;
     const char *point = NULL, *unwanted;
 
@@ -93,15 +93,13 @@ file_calls_parse_trigger(const json_t *spec, struct board_match *ret,
         params_choice(spec, "when", sides, &side, err) < 0 ||
         params_choice(spec, "during", phases, &phase, err) < 0)
         return -1;
-    if (multi_sector != NULL && !json_is_boolean(multi_sector))
-        return error_set(err, ERROR_CONFIG,
-                         "multi_sector: must be true or false");
-    if (json_object_get(spec, "sparse") != NULL &&
-        !json_is_boolean(json_object_get(spec, "sparse")))
-        return error_set(err, ERROR_CONFIG, "sparse: must be true or false");
+    for (size_t i = 0; i < ARRAY_LEN(flags); i++)
+        if (!json_is_boolean(json_object_get(spec, flags[i]) ?: json_false()))
+            return error_set(err, ERROR_CONFIG, "%s: must be true or false",
+                             flags[i]);
     ret->occurrence = point == NULL ? 0 : occurrence;
     ret->after = side == 1;
-    ret->multi_sector = json_is_true(multi_sector);
+    ret->multi_sector = json_get_bool(spec, "multi_sector");
     ret->phases = json_object_get(spec, "during") != NULL
                       ? 1u << (BOARD_FIRST_START + phase)
                       : 1u << BOARD_SERVING | 1u << BOARD_RESTART;
@@ -269,7 +267,7 @@ const struct trigger_source trigger_source_file = {
 
 const struct trigger_source trigger_source_crash_point = {
     .keys = FAULT_KEYS("crash_point", "operation", "during", "occurrence",
-                       "sparse", "multi_sector", "not"),
+                       "sparse", "revisit", "multi_sector", "not"),
     .check = source_file_check,
     .check_provider = source_file_check_provider,
     .arm = source_file_arm,

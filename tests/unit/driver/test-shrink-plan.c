@@ -16,6 +16,8 @@
 #include "nemesis/plan/schedule.h"
 #include "tests/lib/tap.h"
 
+#define REPEATS(n) (&(struct search_case){.clients = 2, .repeats = (n)})
+
 static const char scenario_text[] =
     "id: twelve\n"
     "workload: reservation_contention\n"
@@ -116,7 +118,8 @@ as_written(json_t *scenario)
 static void
 check_scenario(const json_t *scenario, const json_t *small)
 {
-    json_auto_t *one = as_written(smaller_scenario(scenario, small, 2, 1));
+    json_auto_t *one =
+        as_written(smaller_scenario(scenario, small, REPEATS(1)));
     struct error err = {0};
     struct scenario *s = scenario_from_json("small", one, &err);
     json_auto_t *again = NULL;
@@ -130,7 +133,7 @@ check_scenario(const json_t *scenario, const json_t *small)
                      json_object_get(small, "faults")));
     json_decref(one);
     json_decref(again);
-    one = as_written(smaller_scenario(scenario, small, 2, 6));
+    one = as_written(smaller_scenario(scenario, small, REPEATS(6)));
     again = plan_of(one, 99, 6 * s->window_ns);
     CHECK_INT(json_array_size(json_object_get(again, "faults")),
               6 * json_array_size(json_object_get(small, "faults")));
@@ -149,7 +152,7 @@ test_triggers(void)
     struct error err = {0};
     json_auto_t *scenario = yaml_load_text("test", text, strlen(text), &err);
     json_auto_t *plan = plan_of(scenario, 1, 20 * NS_PER_S);
-    json_auto_t *one = as_written(smaller_scenario(scenario, plan, 2, 1));
+    json_auto_t *one = as_written(smaller_scenario(scenario, plan, REPEATS(1)));
     json_auto_t *again = plan_of(one, 1, 20 * NS_PER_S);
     const json_t *faults = json_object_get(again, "faults");
 
@@ -201,6 +204,31 @@ test_a_fault_that_is_left_alone_can_fire(void)
     CHECK_STR(json_get_text(loose, "crash_point"), "fsync log");
 }
 
+/* Phases cannot repeat them: a point has one visit, and an episode one turn. */
+static void
+test_crash_points_and_episodes_are_repeated(void)
+{
+    static const char text[] =
+        "{id: t, workload: register, window: 9s, nemesis: {faults: ["
+        "{fault: kill, target: event, on: {crash_point: 'fsync log'}},"
+        "{fault: pause, on: {episode: nap}}]}}";
+    struct error err = {0};
+    json_auto_t *scenario = yaml_load_text("test", text, strlen(text), &err);
+    json_auto_t *plan = plan_of(scenario, 1, 9 * NS_PER_S);
+    json_auto_t *three =
+        as_written(smaller_scenario(scenario, plan, REPEATS(3)));
+    json_auto_t *again = plan_of(three, 1, 27 * NS_PER_S);
+    const json_t *faults = json_object_get(again, "faults");
+
+    CHECK(json_get_is(three, "window", "27s"));
+    CHECK_INT(json_array_size(faults), 6);
+    CHECK(json_is_true(
+        json_get_path(json_array_get(faults, 2), "on", "revisit")));
+    CHECK_INT(json_integer_value(
+                  json_get_path(json_array_get(faults, 5), "on", "repeats")),
+              3);
+}
+
 static void
 test_small_plans(void)
 {
@@ -247,6 +275,7 @@ int
 main(void)
 {
     RUN(test_a_fault_that_is_left_alone_can_fire);
+    RUN(test_crash_points_and_episodes_are_repeated);
     RUN(test_small_plans);
     RUN(test_triggers);
     RUN(test_fewer_nodes);
