@@ -84,6 +84,11 @@ static const struct by_hand {
     {"counter", "read", false, "key", "get"},
     {"slots", "allocate", true, "", NULL},
     {"slots", "free", true, "value", NULL},
+    {"log", "send", true, "key value", "put"},
+    {"log", "poll", false, "key offset", NULL},
+    {"monotonic", "inc", true, "counter", NULL},
+    {"monotonic", "read", false, "", NULL},
+    {"long_fork", "txn", true, "<value", NULL},
 };
 
 static const struct by_hand *

@@ -12,7 +12,7 @@ libordeal_workloads_a_SOURCES = \
 	%D%/catalog.c %D%/catalog.h \
 	%D%/generator.c \
 	%D%/generator.h \
-	%D%/lock.c \
+	%D%/lock.c %D%/log.c %D%/long-fork.c %D%/monotonic.c \
 	%D%/own/arguments.c %D%/own/check.c %D%/own/command.c \
 	%D%/own/declared.c %D%/own/generated.c %D%/own/own.c %D%/own/own.h \
 	%D%/plain.c %D%/plain.h \

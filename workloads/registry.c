@@ -29,6 +29,9 @@ const struct workload_ops *const workload_registry[] = {
     &workload_unique_ids_ops,
     &workload_counter_ops,
     &workload_slots_ops,
+    &workload_log_ops,
+    &workload_monotonic_ops,
+    &workload_long_fork_ops,
     NULL,
 };
 

@@ -153,6 +153,9 @@ extern const struct workload_ops workload_bank_ops;
 extern const struct workload_ops workload_queue_ops;
 extern const struct workload_ops workload_watch_ops;
 extern const struct workload_ops workload_unique_ids_ops;
+extern const struct workload_ops workload_log_ops;
+extern const struct workload_ops workload_monotonic_ops;
+extern const struct workload_ops workload_long_fork_ops;
 extern const struct workload_ops workload_counter_ops;
 extern const struct workload_ops workload_slots_ops;
 

@@ -86,7 +86,12 @@ enum monotonic_function {
 
 /* kafka.  list: KAFKA_MESSAGE_WORDS a message: KAFKA_SENT or KAFKA_POLLED, key,
  * offset (or ABSENT) and value. */
-enum { KAFKA_SENT, KAFKA_POLLED, KAFKA_MESSAGE_WORDS = 4 };
+enum {
+    KAFKA_SENT,
+    KAFKA_POLLED,
+    KAFKA_SEEK, /* no message: the poll begins at this offset */
+    KAFKA_MESSAGE_WORDS = 4
+};
 enum kafka_function {
     KAFKA_TXN,       /* sends and polls */
     KAFKA_FAILED,    /* the same, and it certainly did not happen */

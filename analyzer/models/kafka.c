@@ -7,9 +7,16 @@
  *   poll  [[:poll]]             answered [[:poll {5 [[2 17] [3 18]]}]]
  *   txn   both; assign, subscribe [5 6]: what is polled from now on
  *
+ * Ordeal's workload "log" names the key, and each poll its first offset:
+ *
+ *   send  key 5, value 17       answered 2
+ *   poll  key 5, offset 2       answered [[2 17] [3 18]]
+ *
  * A guarantee over the whole history, so exact engines only.
  */
 #include "config.h"
+
+#include <string.h>
 
 #include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
@@ -73,6 +80,46 @@ kafka_operation(struct calls *c, const struct tree *op, bool answered,
         kafka_add(c, w, KAFKA_SENT, a, NULL, value);
     }
     return true;
+}
+
+static bool
+kafka_is_plain(const struct record *invoke)
+{
+    return invoke->key != NULL && invoke->value->kind != TREE_LIST &&
+           strcmp(invoke->function, "txn") != 0;
+}
+
+static enum decoded
+kafka_decode_plain(struct calls *c, const struct record *invoke,
+                   const struct record *end, struct call *ret,
+                   struct error *err)
+{
+    const struct tree *answer =
+        model_ended(end) == ENDED_OK ? end->value : NULL;
+    const struct tree *from = tree_get(invoke->value, "offset");
+    CLEANUP(model_words_release) struct model_words w = {0};
+    bool good = true;
+    int64_t offset;
+
+    ret->used |= USED_ANSWER;
+    if (strcmp(invoke->function, "send") == 0) {
+        good = answer == NULL || tree_whole(answer, &offset);
+        kafka_add(c, &w, KAFKA_SENT, invoke->key, answer, invoke->value);
+    } else if (answer != NULL) {
+        if (from != NULL) {
+            kafka_add(c, &w, KAFKA_SEEK, invoke->key, from, NULL);
+        }
+        good = kafka_polled(c, invoke->key, answer, &w);
+    }
+    ret->list = model_words_list(c, &w);
+    if (!good) {
+        return model_bad_value(c, end,
+                               "a send returns its offset, and a poll "
+                               "[[offset value] ...]",
+                               err);
+    }
+    ret->function = model_ended(end) == ENDED_FAIL ? KAFKA_FAILED : KAFKA_TXN;
+    return model_ended(end) == ENDED_OPEN ? DECODED_OPEN : DECODED_CALL;
 }
 
 static enum decoded
@@ -140,7 +187,9 @@ kafka_decode(struct calls *c, const struct record *invoke,
     }
     switch (ret->function) {
     case KAFKA_TXN:
-        return kafka_decode_txn(c, invoke, end, ret, err);
+        return kafka_is_plain(invoke)
+                   ? kafka_decode_plain(c, invoke, end, ret, err)
+                   : kafka_decode_txn(c, invoke, end, ret, err);
     case KAFKA_FAILED:
         return DECODED_DROP; /* no operation on the logs */
     default:
@@ -161,10 +210,14 @@ kafka_describe(const struct calls *c, uint32_t call, struct buf *out)
     }
     for (uint32_t i = 0; i < count; i += KAFKA_MESSAGE_WORDS) {
         buf_puts(out, i == 0 ? "" : ", ");
-        buf_puts(out, list[i] == KAFKA_SENT ? "send " : "poll ");
+        buf_puts(out, list[i] == KAFKA_SENT   ? "send "
+                      : list[i] == KAFKA_SEEK ? "seek "
+                                              : "poll ");
         model_words_value(c, list[i + 1], out);
-        buf_puts(out, " ");
-        model_words_value(c, list[i + 3], out);
+        if (list[i] != KAFKA_SEEK) {
+            buf_puts(out, " ");
+            model_words_value(c, list[i + 3], out);
+        }
         if (list[i + 2] != VALUE_ABSENT) {
             buf_puts(out, " at ");
             model_words_value(c, list[i + 2], out);

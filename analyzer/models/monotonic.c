@@ -44,14 +44,21 @@ monotonic_row(const struct tree *t)
     return value != NULL ? value : tree_get(t, "value");
 }
 
-/* One number, or {key number ...}. */
+static bool
+monotonic_has_pairs(const struct tree *answer)
+{
+    return answer->kind == TREE_LIST && answer->count > 0 &&
+           tree_is_pair(&answer->items[0]);
+}
+
+/* One number, {key number ...} or [[key number] ...]. */
 static bool
 monotonic_values(struct calls *c, const struct tree *answer,
                  struct model_words *w)
 {
     uint32_t value;
 
-    if (answer->kind != TREE_MAP) {
+    if (answer->kind != TREE_MAP && !monotonic_has_pairs(answer)) {
         model_words_add(w, VALUE_ABSENT);
         if (!monotonic_value(c, answer, &value)) {
             return false;
@@ -60,10 +67,15 @@ monotonic_values(struct calls *c, const struct tree *answer,
         return true;
     }
     for (uint32_t i = 0; i < answer->count; i++) {
-        if (!monotonic_value(c, &answer->items[2 * i + 1], &value)) {
+        const struct tree *pair =
+            answer->kind == TREE_MAP          ? &answer->items[2 * i]
+            : tree_is_pair(&answer->items[i]) ? answer->items[i].items
+                                              : NULL;
+
+        if (pair == NULL || !monotonic_value(c, &pair[1], &value)) {
             return false;
         }
-        model_words_add(w, value_number(c, &answer->items[2 * i]));
+        model_words_add(w, value_number(c, &pair[0]));
         model_words_add(w, value);
     }
     return true;
@@ -110,8 +122,12 @@ monotonic_decode(struct calls *c, const struct record *invoke,
         return DECODED_DROP; /* no value is known */
     }
     /* A map repeats the keys that were asked for. */
-    ret->used |= USED_ANSWER | (end->value->kind == TREE_MAP ? USED_VALUE : 0);
-    if (ret->function == MONOTONIC_READ && end->value->kind == TREE_LIST) {
+    ret->used |= USED_ANSWER | (end->value->kind == TREE_MAP ||
+                                        monotonic_has_pairs(end->value)
+                                    ? USED_VALUE
+                                    : 0);
+    if (ret->function == MONOTONIC_READ && end->value->kind == TREE_LIST &&
+        !monotonic_has_pairs(end->value)) {
         ret->function = MONOTONIC_SCAN;
         good = monotonic_scan(c, end->value, &w);
     } else if (ret->function == MONOTONIC_ADD) {

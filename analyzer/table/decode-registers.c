@@ -45,7 +45,12 @@ static const struct register_function {
     {"generate", FUNCTION_GENERATE},
     {"allocate", FUNCTION_ALLOCATE},
     {"free", FUNCTION_FREE},
+    {"send", FUNCTION_ADD},
+    {"poll", FUNCTION_READ},
+    {"inc", FUNCTION_ADD},
 };
+/* The last ones may mean something else in a user's workload. */
+#define REGISTER_STOCK_ONLY 3
 
 static void
 register_push(struct table *t, uint64_t hi, uint64_t lo)
@@ -95,17 +100,18 @@ decode_register_invocation(struct table *t, const struct event *e,
                            struct invocation *ret)
 {
     static const char *const keys[] = {"key", "expected", "value"};
+    size_t count = ARRAY_LEN(register_functions) -
+                   (t->promises.own ? REGISTER_STOCK_ONLY : 0);
     size_t i = 0;
 
-    while (i < ARRAY_LEN(register_functions) &&
-           strcmp(register_functions[i].name, e->function) != 0)
+    while (i < count && strcmp(register_functions[i].name, e->function) != 0)
         i++;
-    if (i == ARRAY_LEN(register_functions) && !t->promises.own) {
+    if (i == count && !t->promises.own) {
         table_cut(t, "event %u: unknown function '%.40s'", (uint32_t)e->index,
                   e->function);
         return -1;
     }
-    if (i == ARRAY_LEN(register_functions) || t->promises.no_model)
+    if (i == count || t->promises.no_model)
         ret->function = fields_flag(&e->fields, "mutation") ? FUNCTION_WRITE
                                                             : FUNCTION_READ;
     else

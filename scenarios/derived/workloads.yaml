@@ -31,6 +31,13 @@ bank:
   canary:
     does: sent transfers that create money
     tamper: {function: transfer, args: {from: null}}
+log: {promise: "no message is lost, moved or skipped", weight: 2}
+monotonic: {promise: values only grow}
+long_fork:
+  promise: reads agree on the order of writes
+  canary:
+    does: reported committed writes as aborted
+    tamper: {function: txn, how: deny}
 unique_ids:
   promise: ids are unique
   canary:

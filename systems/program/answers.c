@@ -89,7 +89,9 @@ answers_needs_value(const char *capability, const struct operation *op,
 {
     if (answers_reads(capability, op, "register") ||
         answers_reads(capability, op, "locked_register") ||
-        strcmp(op->function, "get") == 0 ||
+        answers_reads(capability, op, "monotonic") ||
+        strcmp(op->function, "inc") == 0 || strcmp(op->function, "send") == 0 ||
+        strcmp(op->function, "poll") == 0 || strcmp(op->function, "get") == 0 ||
         strcmp(op->function, "generate") == 0)
         return true;
     if (strcmp(op->function, "read") != 0 &&

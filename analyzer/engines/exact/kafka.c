@@ -119,7 +119,8 @@ collect(struct kafka *k)
                     function == KAFKA_TXN && k->c->complete[call] != CALL_OPEN,
             };
             value_to_int(k->c, list[w + 2], &m.offset);
-            k->all[k->count++] = m;
+            k->all[k->count] = m;
+            k->count += list[w] != KAFKA_SEEK;
         }
     }
     settle_open(k);
@@ -257,6 +258,7 @@ values_are_right(struct kafka *k, const struct message *offsets)
 struct place {
     uint32_t process, key, call;
     int64_t offset;
+    bool seeks; /* 'offset' is the one before that which a poll asked for */
 };
 
 struct places {
@@ -277,7 +279,7 @@ place_of(struct places *all, uint32_t process, uint32_t key)
     *number = all->count;
     ARRAY_GROW(all->items, all->count, all->cap, 64);
     all->items[all->count] =
-        (struct place){process, key, EXACT_NONE, OFFSET_UNKNOWN};
+        (struct place){process, key, EXACT_NONE, OFFSET_UNKNOWN, false};
     return &all->items[all->count++];
 }
 
@@ -320,6 +322,12 @@ message_goes_on(struct kafka *k, const struct message *offsets, uint32_t call,
     if (!value_to_int(k->c, message[2], &offset)) {
         return;
     }
+    if (message[0] == KAFKA_SEEK) {
+        place->offset = offset == OFFSET_UNKNOWN ? offset : offset - 1;
+        place->call = call;
+        place->seeks = true;
+        return;
+    }
     if (place->offset != OFFSET_UNKNOWN && offset <= place->offset) {
         const uint32_t core[] = {place->call, call};
         exact_invalid(
@@ -332,7 +340,15 @@ message_goes_on(struct kafka *k, const struct message *offsets, uint32_t call,
     skipped = sent || place->offset == OFFSET_UNKNOWN
                   ? NULL
                   : left_out(k, offsets, message[1], place->offset, offset);
-    if (skipped != NULL) {
+    if (skipped != NULL && place->seeks) {
+        const uint32_t core[] = {call, skipped->call};
+        exact_invalid(exact_found(k->d, FOUND_POLL_SKIP), core, 2,
+                      "a poll of key %s from offset %lld began at offset %lld, "
+                      "and left out offset %lld",
+                      exact_value(k->c, message[1]).text,
+                      (long long)place->offset + 1, (long long)offset,
+                      (long long)skipped->offset);
+    } else if (skipped != NULL) {
         const uint32_t core[] = {place->call, call, skipped->call};
         exact_invalid(exact_found(k->d, FOUND_POLL_SKIP), core, 3,
                       "a process polled offset %lld of key %s after offset "
@@ -342,6 +358,7 @@ message_goes_on(struct kafka *k, const struct message *offsets, uint32_t call,
     }
     place->offset = offset;
     place->call = call;
+    place->seeks = false;
 }
 
 /* From now on the process begins anew with each key it did not keep. */
