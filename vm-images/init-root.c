@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/mount.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 
 #include "base/file.h"
@@ -61,9 +62,12 @@ run_fill(int below)
 void
 root_prepare(void)
 {
+    /* As under Docker; a container's user cannot raise the hard limit. */
+    const struct rlimit files = {.rlim_cur = 65536, .rlim_max = 524288};
     int run = open("/run", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
     umask(022);
+    setrlimit(RLIMIT_NOFILE, &files);
     clearenv();
     setenv("PATH", "/usr/sbin:/usr/bin:/sbin:/bin", 1);
     setenv("HOME", "/root", 1);

@@ -283,8 +283,7 @@ static void
 child_become(void *ctx, int output_fd)
 {
     const struct start *start = ctx;
-    const struct rlimit core = {.rlim_cur = CORE_BYTES_MAX,
-                                .rlim_max = CORE_BYTES_MAX};
+    struct rlimit core = {0};
     int in, out, report_fd = start->report_fd;
 
     process_child_prepare();
@@ -293,6 +292,10 @@ child_become(void *ctx, int output_fd)
     signal(SIGHUP, SIG_DFL);
     signal(SIGINT, SIG_DFL);
     signal(SIGQUIT, SIG_DFL);
+    /* Scripts may raise it, and 'set -e' ends one that cannot. */
+    getrlimit(RLIMIT_CORE, &core);
+    core.rlim_cur =
+        core.rlim_max < CORE_BYTES_MAX ? core.rlim_max : CORE_BYTES_MAX;
     if (setrlimit(RLIMIT_CORE, &core) < 0)
         child_fail(report_fd, "core limit");
     if (chdir(start->dir) < 0)

@@ -17,7 +17,7 @@
 #include "nemesis/fault/fault.h"
 
 #define GUEST_ARGS_MAX 64 /* above the stations, and the patterns of "data" */
-#define GUEST_BUSYBOX "/bin/busybox"
+#define GUEST_BUSYBOX "busybox"
 
 /* What the remote's shell and exec answer when a program is not there. */
 #define GUEST_NO_PROGRAM 127
@@ -30,7 +30,7 @@ int guest_exec(struct remote *r, const char *const argv[], const char *input,
  * no: what comes next shows it. */
 bool guest_each_runs(const struct fault_world *w, const char *const argv[]);
 
-/* "/bin/busybox sh -c TEXT NAME ARG...": NAME is what ps shows. */
+/* "busybox sh -c TEXT NAME ARG...": NAME is what ps shows. */
 struct guest_script {
     const char *name, *text;
 };

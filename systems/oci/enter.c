@@ -13,6 +13,8 @@
 #include <ftw.h>
 #include <getopt.h>
 #include <glob.h>
+#include <linux/rtnetlink.h>
+#include <net/if.h>
 #include <sched.h>
 #include <stdarg.h>
 #include <sys/file.h>
@@ -30,6 +32,7 @@
 #define ENTER_RUN_DIR "/run/ordeal/containers"
 #define ENTER_DISK_DIR "/data/opt/.ordeal/changes"
 #define ENTER_ASSERTIONS "/run/ordeal-assertions"
+#define ENTER_PRELOAD "/etc/ld.so.preload"
 #define ENTER_LOW_PORTS "/proc/sys/net/ipv4/ip_unprivileged_port_start"
 #define ENTER_FAILED 125
 
@@ -46,6 +49,7 @@ struct enter {
     struct enter_volume *volumes;
     size_t volume_count;
     struct arena arena;
+    bool preloads; /* ENTER_PRELOAD is ours */
 };
 
 static void enter_need(bool done, const char *fmt, ...) PRINTF_LIKE(2, 3);
@@ -305,6 +309,11 @@ enter_preload_clock(struct enter *e)
 
     if (getenv(WALLCLOCK_SERVICE) == NULL || !enter_fits_clock())
         return;
+    if (e->preloads) {
+        CLEANUP_CLOSE int fd = open(ENTER_PRELOAD, O_WRONLY | O_CLOEXEC);
+
+        (void)!write(fd, WALLCLOCK_LIBRARY, strlen(WALLCLOCK_LIBRARY));
+    }
     enter_set_env(e, WALLCLOCK_SERVICE);
     enter_set_env(e, "ASAN_OPTIONS");
     enter_set_env(e, arena_printf(&e->arena, "%s%s" WALLCLOCK_LIBRARY,
@@ -387,12 +396,45 @@ enter_allow_low_ports(void)
     (void)!write(fd, "0", 1);
 }
 
+/* Docker's name of the interface. It fails if the node has an eth0 already. */
+static void
+enter_name_interface(void)
+{
+    CLEANUP_CLOSE int fd =
+        socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
+    const struct {
+        struct nlmsghdr header;
+        struct ifinfomsg link;
+        struct rtattr list, name;
+        char text[8];
+    } request = {{sizeof(request), RTM_NEWLINKPROP, NLM_F_REQUEST, 0, 0},
+                 {.ifi_index = (int)if_nametoindex("cluster")},
+                 {RTA_LENGTH(RTA_LENGTH(8)), IFLA_PROP_LIST | NLA_F_NESTED},
+                 {RTA_LENGTH(8), IFLA_ALT_IFNAME},
+                 "eth0"};
+
+    (void)!write(fd, &request, sizeof(request));
+}
+
+/* Covers the image's /etc/NAME with a file of this text. */
+static void
+enter_cover(struct enter *e, int root, const char *run, const char *name,
+            const char *text)
+{
+    const char *path = arena_printf(&e->arena, "%s/%s", run, name);
+    CLEANUP_CLOSE int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+
+    enter_need(fd >= 0 && write(fd, text, strlen(text)) >= 0, "'%s'", path);
+    enter_bind(e, root, path, arena_printf(&e->arena, "/etc/%s", name), false);
+}
+
 static void
 enter_container(struct enter *e)
 {
     const char *run = enter_make_dir(e, ENTER_RUN_DIR, e->name), *path;
     CLEANUP_CLOSE int lock = open(ENTER_RUN_DIR, O_RDONLY | O_CLOEXEC);
     CLEANUP_CLOSE int root = -1, dir = -1, tmp = -1;
+    struct stat st;
 
     enter_need(lock >= 0 && flock(lock, LOCK_EX) == 0, "locking '%s'", run);
     path = enter_mount_root(e, run);
@@ -403,8 +445,19 @@ enter_container(struct enter *e)
                    sethostname(e->hostname, strlen(e->hostname)) == 0,
                "setting the host name");
     root = open(path, O_PATH | O_CLOEXEC);
+    if (e->hostname != NULL)
+        enter_cover(e, root, run, "hostname",
+                    arena_printf(&e->arena, "%s\n", e->hostname));
+    /* Entrypoints replace LD_PRELOAD; enter_preload_clock() fills the file. */
+    e->preloads =
+        getenv(WALLCLOCK_SERVICE) != NULL && path_exists(WALLCLOCK_LIBRARY) &&
+        (stat(arena_printf(&e->arena, "%s" ENTER_PRELOAD, path), &st) < 0 ||
+         st.st_size == 0);
+    if (e->preloads)
+        enter_cover(e, root, run, "ld.so.preload", "");
     enter_bind_all(e, root);
     enter_allow_low_ports();
+    enter_name_interface();
     tmp = in_root_make_dir(root, "/tmp");
     dir = in_root_make_dir(root, e->dir);
     enter_need(dir >= 0, "the working directory '%s'", e->dir);

@@ -40,6 +40,16 @@ manifest_fits_host(const json_t *platform)
 
 /* ---- one of several images ---- */
 
+/* Whether it needs more than the architecture's baseline: "amd64/v3". */
+static bool
+manifest_is_extended(const json_t *entry)
+{
+    const char *variant =
+        json_get_string_or(json_object_get(entry, "platform"), "variant", "v1");
+
+    return strcmp(variant, "v1") != 0 && strcmp(variant, "v8") != 0;
+}
+
 static json_t *
 manifest_names(const json_t *entry)
 {
@@ -107,9 +117,11 @@ manifest_select(const json_t *list, const char *tag, struct error *err)
             continue;
         fits = true;
         match = manifest_match(entry, tag == NULL ? "" : tag, &all);
-        if (tag != NULL && match < best)
+        if ((tag != NULL && match < best) ||
+            (found != NULL && match == best && manifest_is_extended(entry)))
             continue;
-        if (found == NULL || (tag != NULL && match > best)) {
+        if (found == NULL || (tag != NULL && match > best) ||
+            (manifest_is_extended(found) && !manifest_is_extended(entry))) {
             found = entry;
             best = match;
             several = false;

@@ -248,8 +248,7 @@ program_put(const struct system_node *n, const char *from, const char *to,
     program_learn_keys(from);
     return service_make_dirs(n, dirs, err) < 0
                ? -1
-               : remote_put(n->remote, from, to,
-                            (st.st_mode & 0100) != 0 ? 0755 : 0644, err);
+               : remote_put(n->remote, from, to, st.st_mode & 0755, err);
 }
 
 int
@@ -285,7 +284,7 @@ program_share(const struct cluster *c, const char *from, const char *key,
         "rm -rf \"$2.new\" && mkdir \"$2.new\"\n"
         "cp -rlH \"$1\" \"$2.new\" 2>/dev/null ||\n"
         "{ rm -rf \"$2.new\" && mkdir \"$2.new\" &&\n"
-        "cp -rH \"$1\" \"$2.new\"; } || exit\n"
+        "cp -aH \"$1\" \"$2.new\"; } || exit\n"
         "find \"$2.new\" -type d ! -perm -u+w -exec chmod u+w {} + &&\n"
         "mv \"$2.new\" \"$2\"\n";
     CLEANUP_FREE char *to = xasprintf("%s/%s", c->shared_dir, key);

@@ -168,7 +168,7 @@ replica_arguments(const struct system_node *n, const struct system_options *o,
     const struct cluster *c = n->cluster;
 
     if (replica_preload(n) != NULL)
-        buf_puts(out, "/bin/busybox\nenv\nLD_PRELOAD=" REPLICA_PRELOAD "\n");
+        buf_puts(out, "busybox\nenv\nLD_PRELOAD=" REPLICA_PRELOAD "\n");
     buf_printf(
         out,
         REPLICA_BINARY "\n--node\n%s\n--cluster\n%s\n--data\n%s\n--listen\n"

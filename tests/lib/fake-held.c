@@ -215,7 +215,7 @@ fake_netem_exec(struct fake *f, struct fake_node *n, const char *const argv[],
         fake_tc(f, n, argv, ret);
         return true;
     }
-    if (strcmp(argv[0], "/bin/busybox") != 0 ||
+    if (strcmp(argv[0], "busybox") != 0 ||
         strcmp(argv[4], "ordeal-netem-ping") != 0)
         return strcmp(argv[0], "modprobe") == 0;
     sent = (unsigned)strtoul(argv[5], NULL, 10);
@@ -233,7 +233,7 @@ bool
 fake_file_exec(struct fake_node *n, const char *const argv[],
                struct exec_result *ret)
 {
-    const char *script = strcmp(argv[0], "/bin/busybox") == 0 ? argv[4] : "";
+    const char *script = strcmp(argv[0], "busybox") == 0 ? argv[4] : "";
 
     if (strcmp(argv[0], "sha256sum") == 0) {
         for (int i = 0; i < 64; i++)

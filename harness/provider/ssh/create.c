@@ -144,7 +144,7 @@ ssh_ping_peers(struct ssh *s, unsigned node, struct error *err)
     for (unsigned i = node + 1; i < h->cluster->node_count; i++) {
         CLEANUP_FREE char *script =
             xasprintf("for try in 1 2 3 4 5; do\n"
-                      "  /bin/busybox ping -c 1 -W 1 -s 1252 %s && exit\n"
+                      "  busybox ping -c 1 -W 1 -s 1252 %s && exit\n"
                       "done; exit 1\n",
                       h->cluster->nodes[i].cluster_address);
 

@@ -146,6 +146,7 @@ ssh_words(struct arena *a, const struct ssh_hosts *h, unsigned node,
                                         "-oForwardX11=no",
                                         "-oClearAllForwardings=yes",
                                         "-oControlMaster=no",
+                                        "-oControlPath=none",
                                         "-oRemoteCommand=none",
                                         "-oConnectTimeout=20",
                                         "-oServerAliveInterval=5",
@@ -310,7 +311,7 @@ ssh_host_probe(struct ssh_hosts *h, unsigned node, const char *const *packages,
 
     ssh_begin(&script, h);
     buf_printf(&script,
-               "lacks= fix= tools='/bin/busybox:busybox ip:iproute2 "
+               "lacks= fix= tools='busybox:busybox ip:iproute2 "
                "/sbin/tc:iproute2 nft:nftables%s'\n",
                h->settings.data_image ? " mke2fs:e2fsprogs" : "");
     for (size_t i = 0; packages != NULL && packages[i] != NULL; i++)

@@ -63,7 +63,7 @@ static void
 test_a_preloaded_library_is_put_and_named(void)
 {
     static const char words[] =
-        "svc start replica --log /data/log/replica.log -- /bin/busybox env "
+        "svc start replica --log /data/log/replica.log -- busybox env "
         "LD_PRELOAD=/data/opt/preload.so /data/opt/ordeal-replica --node n2 ";
     CLEANUP_FREE char *library = NULL, *params = NULL;
     struct error err = {0};
