@@ -57,5 +57,6 @@ EXTRA_DIST += CHANGELOG.md HACKING.md docs/dev/ARCHITECTURE.md docs/dev/GUEST.md
 	docs/RESULTS.md docs/SERVE.md docs/TROUBLESHOOTING.md docs/TUTORIAL.md \
 	docs/CLIENTS.md docs/FOUND.md docs/GATE.md docs/OWN-SYSTEM.md docs/SCENARIOS.md \
 	docs/ROLES.md \
-	docs/HUNT.md docs/IMAGES.md docs/OWN-WORKLOADS.md docs/SYSTEMS.md docs/TERMS.md \
+	docs/HUNT.md docs/IMAGES.md docs/OWN-WORKLOADS.md docs/PROTOCOLS.md \
+	docs/SYSTEMS.md docs/TERMS.md \
 	docs/WORKLOADS.md .ci/run

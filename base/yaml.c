@@ -10,6 +10,7 @@
 #include <string.h>
 #include <yaml.h>
 
+#include "base/arena.h"
 #include "base/file.h"
 #include "base/limits.h"
 #include "base/yaml.h"
@@ -166,6 +167,36 @@ yaml_merge(struct yaml_source *s, const yaml_mark_t *mark, json_t *object,
     return ok;
 }
 
+/* Marks a key whose value has the tag !reset or !override. False: it has
+ * another local tag. */
+static bool
+yaml_take_reset(const yaml_event_t *event, const char *key, json_t *object)
+{
+    const char *tag = event->type == YAML_ALIAS_EVENT
+                          ? NULL
+                          : (const char *)event->data.scalar.tag;
+    CLEANUP_FREE char *mark = NULL;
+
+    if (tag == NULL || tag[0] != '!' || tag[1] == '\0')
+        return true;
+    mark = xasprintf("!%s", key);
+    json_object_set_new(object, mark, json_string(tag + 1));
+    return strcmp(tag, "!reset") == 0 || strcmp(tag, "!override") == 0;
+}
+
+/* The value of a variable, whose name has capitals, stays as it was written. */
+static bool
+yaml_is_capital_boolean(const char *key, const yaml_event_t *event)
+{
+    static const char *const words[] = {"True", "TRUE", "False", "FALSE"};
+    bool found = false;
+
+    for (size_t i = 0; i < ARRAY_LEN(words); i++)
+        found |= strcmp((const char *)event->data.scalar.value, words[i]) == 0;
+    return found && event->data.scalar.style == YAML_PLAIN_SCALAR_STYLE &&
+           key[strspn(key, "abcdefghijklmnopqrstuvwxyz_")] == '\0';
+}
+
 /* One 'key: value' whose key event was read; false on failure. */
 static bool
 yaml_pair(struct yaml_source *s, const yaml_event_t *key_event, json_t *object,
@@ -189,7 +220,18 @@ yaml_pair(struct yaml_source *s, const yaml_event_t *key_event, json_t *object,
     }
     if (!yaml_event_next(s, &event))
         return false;
+    if (s->anchors != NULL && !yaml_take_reset(&event, key, object)) {
+        yaml_fail(s, &event.start_mark,
+                  "of tags only !reset and !override are supported");
+        yaml_event_delete(&event);
+        return false;
+    }
     value = yaml_node(s, &event);
+    if (s->anchors == NULL && json_is_string(value) &&
+        yaml_is_capital_boolean(key, &event)) {
+        json_decref(value);
+        value = json_boolean(event.data.scalar.value[0] == 'T');
+    }
     yaml_event_delete(&event);
     if (value != NULL && s->anchors != NULL && strcmp(key, "<<") == 0)
         return yaml_merge(s, &key_event->start_mark, merged, value);
@@ -245,15 +287,10 @@ static json_t *
 yaml_note_anchor(struct yaml_source *s, const yaml_event_t *event, json_t *json,
                  unsigned node_count)
 {
-    /* The events of scalars, sequences and maps all begin with these two. */
+    /* The events of scalars, sequences and maps all begin with anchor and tag.
+     */
     const char *anchor = (const char *)event->data.scalar.anchor;
-    const char *tag = (const char *)event->data.scalar.tag;
 
-    if (tag != NULL && tag[0] == '!' && tag[1] != '\0') {
-        json_decref(json);
-        return yaml_fail(s, &event->start_mark,
-                         "tags such as !reset are not supported");
-    }
     if (anchor != NULL)
         json_object_set_new(s->anchors, anchor,
                             json_pack("[O, i]", json, (int)node_count));

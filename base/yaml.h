@@ -25,7 +25,8 @@ json_t *yaml_load_text(const char *name, const char *text, size_t len,
 json_t *yaml_load_file_or_null(const char *path, struct error *err);
 
 /* A file of another tool. It may have anchors, aliases and merge keys, and each
- * scalar but null is the string that was written: 1.10 stays "1.10". */
+ * scalar but null is the string that was written: 1.10 stays "1.10". Beside a
+ * KEY with the tag !reset or !override stands "!KEY", with that word. */
 json_t *yaml_load_foreign(const char *path, struct error *err);
 
 /* Returns whether a list or a map stands on one line. */

@@ -67,7 +67,6 @@ libordeal_driver_a_SOURCES = \
 	%D%/jobs/settle.c %D%/jobs/settle.h \
 	%D%/jobs/work-dir.c %D%/jobs/work-dir.h \
 	%D%/ledger/builds.c %D%/ledger/builds.h \
-	%D%/ledger/fault-names.c %D%/ledger/fault-names.h \
 	%D%/ledger/known.c %D%/ledger/known.h \
 	%D%/ledger/suspects.c %D%/ledger/suspects.h \
 	%D%/ledger/ledger.c %D%/ledger/ledger.h \
@@ -164,6 +163,7 @@ ordeal_SOURCES = \
 	%D%/cli/commands.h \
 	%D%/cli/complete.c %D%/cli/complete.h \
 	%D%/cli/main.c \
+	%D%/cli/import.c %D%/cli/import.h \
 	%D%/cli/target-options.c %D%/cli/target-options.h
 ordeal_CPPFLAGS = $(libordeal_driver_a_CPPFLAGS) $(EDIT_CFLAGS)
 ordeal_LDADD = $(EDIT_LIBS) libordeal-driver.a $(ORDEAL_SERVE_LIBS) $(ORDEAL_NEMESIS_LIBS) \
@@ -228,45 +228,45 @@ dist_payments_DATA = systems/example/payments/system.yaml \
 	systems/example/payments/api.py systems/example/payments/checker.py \
 	systems/example/payments/client.py systems/example/payments/db.py
 galeradir = $(pkgdatadir)/systems/galera
-dist_galera_DATA = systems/galera/system.yaml systems/galera/client.py \
+dist_galera_DATA = systems/galera/system.yaml \
 	systems/galera/start.sh
 # Galera executes it.
 dist_galera_SCRIPTS = systems/galera/state.pl
 mongodbdir = $(pkgdatadir)/systems/mongodb
-dist_mongodb_DATA = systems/mongodb/system.yaml systems/mongodb/client.py \
+dist_mongodb_DATA = systems/mongodb/system.yaml \
 	systems/mongodb/initiate.py
 mongodbw1dir = $(pkgdatadir)/systems/mongodb-w1
 dist_mongodbw1_DATA = systems/mongodb-w1/system.yaml
 natsdir = $(pkgdatadir)/systems/nats
-dist_nats_DATA = systems/nats/system.yaml systems/nats/client.py \
+dist_nats_DATA = systems/nats/system.yaml \
 	systems/nats/start.sh
 natssynceddir = $(pkgdatadir)/systems/nats-synced
 dist_natssynced_DATA = systems/nats-synced/system.yaml
 patronidir = $(pkgdatadir)/systems/patroni
-dist_patroni_DATA = systems/patroni/system.yaml systems/patroni/client.py \
+dist_patroni_DATA = systems/patroni/system.yaml \
 	systems/patroni/node.py
 patronistrictdir = $(pkgdatadir)/systems/patroni-strict
 dist_patronistrict_DATA = systems/patroni-strict/system.yaml
 patronietcd3dir = $(pkgdatadir)/systems/patroni-etcd3
 dist_patronietcd3_DATA = systems/patroni-etcd3/system.yaml
 rabbitmqdir = $(pkgdatadir)/systems/rabbitmq
-dist_rabbitmq_DATA = systems/rabbitmq/system.yaml systems/rabbitmq/client.py \
+dist_rabbitmq_DATA = systems/rabbitmq/system.yaml \
 	systems/rabbitmq/start.sh systems/rabbitmq/definitions.json
 rabbitmqmirroreddir = $(pkgdatadir)/systems/rabbitmq-mirrored
 dist_rabbitmqmirrored_DATA = systems/rabbitmq-mirrored/system.yaml
 redisdir = $(pkgdatadir)/systems/redis
-dist_redis_DATA = systems/redis/system.yaml systems/redis/client.sh \
+dist_redis_DATA = systems/redis/system.yaml \
 	systems/redis/start.sh
 redisclusterdir = $(pkgdatadir)/systems/redis-cluster
 dist_rediscluster_DATA = systems/redis-cluster/system.yaml
 seaweedfsdir = $(pkgdatadir)/systems/seaweedfs
-dist_seaweedfs_DATA = systems/seaweedfs/system.yaml systems/seaweedfs/client.py
+dist_seaweedfs_DATA = systems/seaweedfs/system.yaml
 valkeyclusterdir = $(pkgdatadir)/systems/valkey-cluster
 dist_valkeycluster_DATA = systems/valkey-cluster/system.yaml \
-	systems/valkey-cluster/client.py systems/valkey-cluster/migrate-slots.sh
+	systems/valkey-cluster/migrate-slots.sh
 zookeeperdir = $(pkgdatadir)/systems/zookeeper
 dist_zookeeper_DATA = systems/zookeeper/system.yaml \
-	systems/zookeeper/client.py systems/zookeeper/start.sh
+	systems/zookeeper/start.sh
 zookeeperplaindir = $(pkgdatadir)/systems/zookeeper-plain
 dist_zookeeperplain_DATA = systems/zookeeper-plain/system.yaml
 nemesesdir = $(pkgdatadir)/scenarios/nemesis

@@ -251,6 +251,25 @@ aim_survey(struct nemesis *n, const struct fault_ops *ops,
     return NULL;
 }
 
+/* The first fault of its kind goes to the groups that get operations. */
+static node_set
+aim_turn_of(const struct nemesis *n, const struct plan_entry *e, node_set scope)
+{
+    const struct plan *plan = n->options.plan;
+    const struct layout *l = &n->options.world->system->layout;
+    node_set turn = aim_turn(n, e->id, scope), serving = 0;
+
+    for (const struct plan_entry *before = plan->entries;
+         before < plan->entries + plan->entry_count; before++)
+        if (before->id < e->id && before->ops == e->ops)
+            return turn;
+    for (const struct role *r = l->roles; r < l->roles + l->role_count; r++)
+        if (r->clients)
+            serving |= layout_named(l, r->group) & scope;
+    return serving == 0 || (turn & serving) != 0 ? turn
+                                                 : aim_turn(n, e->id, serving);
+}
+
 static bool
 aim_resolve(const struct aim_room *room, const struct plan_entry *e,
             struct target_spec spec, node_set exclude, node_set *ret)
@@ -263,7 +282,7 @@ aim_resolve(const struct aim_room *room, const struct plan_entry *e,
         .node_count = plan->node_count,
         .exclude = exclude,
         .limit = plan->node_count,
-        .turn = aim_turn(n, e->id, target_scope(&spec, plan->node_count)),
+        .turn = aim_turn_of(n, e, target_scope(&spec, plan->node_count)),
         .fits = aim_fits,
         .ctx = room,
         .rng = &rng};

@@ -193,24 +193,12 @@ http_receive(struct http *h, int64_t deadline_ns)
     return p->state == HTTP_AT_ERROR ? HTTP_MALFORMED : HTTP_ANSWERED;
 }
 
-static void
-http_conclude(const struct http *h, enum http_outcome outcome,
-              struct http_reply *ret)
-{
-    *ret = (struct http_reply){
-        .outcome = outcome,
-        .status = outcome == HTTP_ANSWERED ? h->parser.status : 0,
-        .body = buf_text(&h->body),
-        .body_len = h->body.len};
-}
-
 void
 http_call(struct http *h, const struct http_request *request,
           struct http_reply *ret)
 {
     int64_t now_ns = clock_now_ns(clock_monotonic());
     int64_t deadline_ns = now_ns + request->timeout_ns;
-    enum http_state until = request->stream ? HTTP_AT_BODY : HTTP_AT_END;
     enum http_outcome outcome;
 
     assert(request->timeout_ns > 0 && request->path[0] == '/');
@@ -222,24 +210,15 @@ http_call(struct http *h, const struct http_request *request,
     outcome = http_connect(h, request, now_ns);
     if (outcome == HTTP_ANSWERED)
         outcome = http_send(h, request, deadline_ns);
-    while (outcome == HTTP_ANSWERED && h->parser.state < until)
+    while (outcome == HTTP_ANSWERED && h->parser.state < HTTP_AT_END)
         outcome = http_receive(h, deadline_ns);
     if (outcome != HTTP_ANSWERED)
         http_abort(h);
-    http_conclude(h, outcome, ret);
-}
-
-void
-http_continue(struct http *h, int64_t timeout_ns, struct http_reply *ret)
-{
-    enum http_outcome outcome =
-        h->busy == NULL
-            ? HTTP_RESET
-            : http_receive(h, clock_now_ns(clock_monotonic()) + timeout_ns);
-
-    if (outcome != HTTP_ANSWERED && outcome != HTTP_TIMEOUT)
-        http_abort(h);
-    http_conclude(h, outcome, ret);
+    *ret = (struct http_reply){
+        .outcome = outcome,
+        .status = outcome == HTTP_ANSWERED ? h->parser.status : 0,
+        .body = buf_text(&h->body),
+        .body_len = h->body.len};
 }
 
 const char *

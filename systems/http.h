@@ -39,7 +39,6 @@ struct http_request {
     const char *body;   /* JSON: makes it a POST; NULL: a GET */
     int64_t timeout_ns; /* from dialing to the last byte */
     size_t body_max;    /* 0: HTTP_BODY_BYTES_MAX */
-    bool stream;        /* returns after the head; http_continue() reads on */
 };
 
 struct http_reply {
@@ -57,13 +56,6 @@ void http_free(struct http *h); /* NULL is fine */
 /* Always fills *ret. */
 void http_call(struct http *h, const struct http_request *request,
                struct http_reply *ret);
-
-/*
- * Waits for more of a stream; the reply has the whole body so far. HTTP_TIMEOUT
- * leaves the stream open, HTTP_RESET says that it has ended. The next
- * http_call() ends it.
- */
-void http_continue(struct http *h, int64_t timeout_ns, struct http_reply *ret);
 
 const char *http_outcome_name(enum http_outcome outcome); /* "timeout", ... */
 

@@ -13,7 +13,15 @@ layout_inherit(const json_t *description, const json_t *keys, const char *key)
 {
     const json_t *own = json_object_get(keys, key);
 
-    return own != NULL ? own : json_object_get(description, key);
+    return own != NULL || json_get_bool(keys, "job")
+               ? own
+               : json_object_get(description, key);
+}
+
+bool
+role_is_helper(const json_t *keys)
+{
+    return json_get_bool(keys, "helper") || json_get_bool(keys, "job");
 }
 
 static void
@@ -35,7 +43,8 @@ layout_add(struct layout *l, const json_t *description, const char *name,
                        .port = (uint16_t)json_integer_value(port),
                        .peer_port = (uint16_t)json_integer_value(
                            peer_port != NULL ? peer_port : port),
-                       .helper = json_get_bool(keys, "helper"),
+                       .helper = role_is_helper(keys),
+                       .job = json_get_bool(keys, "job"),
                        .clients = json_get_bool(keys, "clients")};
     snprintf(r->name, sizeof(r->name), "%s", name);
     snprintf(r->group, sizeof(r->group), "%s",

@@ -63,12 +63,16 @@ struct role {
     node_set after;           /* must serve before it starts; transitive */
     uint16_t port, peer_port; /* 0: none */
     bool helper, clients;
+    bool job; /* a helper that runs once */
 };
 
 struct layout {
     struct role roles[NODE_COUNT_MAX];
     unsigned role_count, node_count;
 };
+
+/* 'keys' are those of a role. */
+bool role_is_helper(const json_t *keys);
 
 /* Reads ROLES_KEY of a description, which may be wrong: roles that do not fit
  * are left out. */

@@ -11,18 +11,12 @@ libordeal_systems_a_SOURCES = \
 	%D%/compose/compose.h %D%/compose/import.h \
 	%D%/compose/import.c \
 	%D%/compose/load.c \
-	%D%/compose/mounts.c \
-	%D%/compose/notes.c \
-	%D%/compose/topology.c \
 	%D%/compose/variables.c \
-	%D%/compose/write.c \
 	%D%/crash-rules.c %D%/crash-rules.h \
 	%D%/custom/custom.c \
 	%D%/etcd/actions.c \
-	%D%/etcd/client.c %D%/etcd/client.h \
 	%D%/etcd/etcd.c %D%/etcd/etcd.h \
-	%D%/etcd/locks.c %D%/etcd/members.c %D%/etcd/stores.c %D%/etcd/txns.c \
-	%D%/etcd/watches.c \
+	%D%/etcd/members.c \
 	%D%/http.c %D%/http.h \
 	%D%/http-parser.c %D%/http-parser.h \
 	%D%/keeper.h \
@@ -47,6 +41,7 @@ libordeal_systems_a_SOURCES = \
 	%D%/program/members.c \
 	%D%/program/prepared.c \
 	%D%/program/program.c %D%/program/program.h \
+	%D%/program/protocol.c %D%/program/protocol.h \
 	%D%/program/roles.c \
 	%D%/program/services.c \
 	%D%/program/serving.c \
@@ -70,3 +65,21 @@ ordeal_enter_SOURCES = %D%/oci/enter.c %D%/oci/enter.h %D%/oci/enter-user.c \
 	$(GUEST_BASE)
 ordeal_enter_CFLAGS = $(GUEST_COMPILE)
 ordeal_enter_LDFLAGS = $(GUEST_LINK)
+
+protocolsdir = $(pkgdatadir)/systems/protocols
+dist_protocols_DATA = \
+	%D%/protocols/amqp_client.py %D%/protocols/attempt.py \
+	%D%/protocols/client.py %D%/protocols/etcd_client.py \
+	%D%/protocols/etcd_watch.py %D%/protocols/http_client.py \
+	%D%/protocols/mongodb_client.py %D%/protocols/mysql_client.py \
+	%D%/protocols/nats_client.py %D%/protocols/postgres_client.py \
+	%D%/protocols/protocols.yaml %D%/protocols/redis_client.py \
+	%D%/protocols/s3_client.py %D%/protocols/sql.py %D%/protocols/web.py \
+	%D%/protocols/zookeeper_client.py
+composedir = $(pkgdatadir)/systems/compose
+dist_compose_DATA = \
+	%D%/compose/clients.py %D%/compose/known.py %D%/compose/mounts.py \
+	%D%/compose/project.py %D%/compose/topology.py %D%/compose/translate.py \
+	%D%/compose/unread.py %D%/compose/values.py
+ocidir = $(pkgdatadir)/systems/oci
+dist_oci_DATA = %D%/oci/in-image.py

@@ -6,6 +6,7 @@
 #include "systems/allocdb/allocdb.h"
 #include "systems/etcd/etcd.h"
 #include "systems/program/program.h"
+#include "systems/program/protocol.h"
 #include "systems/registry.h"
 
 const struct system_entry system_registry[] = {
@@ -40,10 +41,12 @@ system_new(const char *name, const json_t *params, struct error *err)
     if (!described)
         *s = *builtin;
     s->params = params == NULL ? json_object() : json_deep_copy(params);
-    if (described)
+    if (described) {
+        protocol_add_defaults(s->params);
         program_describe(s, name);
-    else if (json_object_get(params, "binary") != NULL)
+    } else if (json_object_get(params, "binary") != NULL) {
         s->packages = NULL; /* the user's program replaces the package */
+    }
     return s;
 }
 

@@ -276,8 +276,12 @@ bool
 system_tolerates(const struct system *s, const char *class)
 {
     const json_t *list = json_object_get(s->params, "tolerates");
+    bool some = s->parts == NULL;
 
-    return list == NULL || json_array_has(list, class);
+    for (unsigned i = 0; !some && i < s->layout.role_count; i++)
+        some =
+            !s->parts[i].role->helper && system_tolerates(&s->parts[i], class);
+    return some && (list == NULL || json_array_has(list, class));
 }
 
 bool

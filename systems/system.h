@@ -194,6 +194,7 @@ struct system_exits {
 /* For a shell on a node: where a daemon's own words are, of whatever system. */
 #define SYSTEM_LOGS "/data/log/*.log"
 #define SYSTEM_MISSING_MAX 256
+#define SYSTEM_RESTARTS_MAX 20 /* of a role with "restart", in one wait */
 #define SYSTEM_OTHER_PROGRAM "other_binary"
 
 /* A daemon that svc runs under one name, with all of its processes. */

@@ -10,6 +10,7 @@ include tests/ci/local.mk
 include tests/corpora/local.mk
 include tests/diagnosis/local.mk
 include tests/images/local.mk
+include tests/protocols/local.mk
 include tests/raft/local.mk
 include tests/real-bugs/local.mk
 include tests/released/local.mk
@@ -190,7 +191,7 @@ NIGHTLY_LOCAL_TESTS = tests/integration/oracles.sh \
 	tests/ssh/hosts.sh \
 	test-fault-fabric tests/integration/mongodb.sh \
 	tests/e2e/shrink.sh \
-	tests/images/real.sh \
+	tests/images/real.sh tests/protocols/servers.sh \
 	tests/integration/diagnosis.sh \
 	tests/integration/file-triggers.sh \
 	tests/integration/roles.sh \

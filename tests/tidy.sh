@@ -195,7 +195,7 @@ picture() {
 # leaves out subfolders. A commit that raises a ceiling says why.
 part_table() {
     cat <<'END'
-core 31000 harness/scenario harness/deployment harness/load harness/trial harness/run nemesis/* nemesis/fault nemesis/plan
+core 31500 harness/scenario harness/deployment harness/load harness/trial harness/run nemesis/* nemesis/fault nemesis/plan
 commands 6500 harness/cli
 suites 19500 harness/jobs harness/ledger harness/gate harness/hunt harness/shrink harness/crash-states
 analyzer 75000 analyzer

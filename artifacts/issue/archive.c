@@ -229,7 +229,7 @@ pack_relocate_value(struct pack *p, json_t *value)
     json_string_set(value, path);
 }
 
-/* Systems share client programs: "python3 ../nats/client.py". */
+/* Systems may share a client program: "python3 ../kv/client.py". */
 static void
 pack_relocate_client(struct pack *p, json_t *client)
 {

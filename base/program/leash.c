@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * ordeal-leash PID PROGRAM ARG...: runs a client program of a user's
+ * ordeal-leash PID HOSTS PROGRAM ARG...: runs a client program of a user's
  * (base/program/talk.h) in the network of process PID (0: this one's),
  * and takes it with it when the driver is gone, however that ended.
  *
@@ -22,6 +22,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/wait.h>
@@ -56,6 +57,32 @@ leash_join(const char *pid)
         leash_fail("joining the users of the clients' host (setns)");
     if (setns(net, CLONE_NEWNET) < 0)
         leash_fail("joining the network of the clients' host (setns)");
+}
+
+/* Gives the program an /etc/hosts of its own, where this process may mount. The
+ * file is made on a file system that covers /tmp for a moment. */
+static void
+leash_add_hosts(const char *lines)
+{
+    FILE *from, *to;
+
+    if (unshare(CLONE_NEWNS) < 0 ||
+        mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) < 0 ||
+        mount("hosts", "/tmp", "tmpfs", 0, NULL) < 0)
+        return;
+    from = fopen("/etc/hosts", "re");
+    to = fopen("/tmp/hosts", "we");
+    if (to != NULL) {
+        fputs(lines, to);
+        for (int c; from != NULL && (c = getc(from)) != EOF;)
+            putc(c, to);
+        if (fclose(to) == 0)
+            mount("/tmp/hosts", "/etc/hosts", NULL, MS_BIND, NULL);
+    }
+    if (from != NULL)
+        fclose(from);
+    if (umount2("/tmp", MNT_DETACH) < 0)
+        leash_fail("uncovering /tmp");
 }
 
 static void
@@ -119,17 +146,19 @@ main(int argc, char *argv[])
     pid_t parent = getpid(), pid;
     int status = 0;
 
-    if (argc < 3 || fcntl(LEASH_FD, F_SETFD, FD_CLOEXEC) < 0) {
+    if (argc < 4 || fcntl(LEASH_FD, F_SETFD, FD_CLOEXEC) < 0) {
         fprintf(stderr, "ordeal-leash is started by ordeal alone\n");
         return 2;
     }
     close_range(LEASH_FD + 1, ~0U, 0);
     if (strcmp(argv[1], "0") != 0)
         leash_join(argv[1]);
+    if (argv[2][0] != '\0')
+        leash_add_hosts(argv[2]);
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     pid = fork();
     if (pid == 0)
-        leash_become(parent, argv + 2);
+        leash_become(parent, argv + 3);
     if (pid < 0)
         leash_fail("fork");
     setpgid(pid, pid); /* whoever is first */

@@ -191,14 +191,15 @@ talk_start(struct talk *t, const char *const argv[], const char *directory,
 {
     CLEANUP_FREE char *program = self_find_program(LEASH_PROGRAM);
     CLEANUP_FREE char *pid = xasprintf("%d", (int)network);
-    const char *words[TALK_WORDS_MAX + 3] = {program, pid};
+    const char *words[TALK_WORDS_MAX + 4] = {program, pid,
+                                             t->hosts == NULL ? "" : t->hosts};
     int in[2] = {-1, -1}, out[2] = {-1, -1}, error[2] = {-1, -1};
     int leash[2] = {-1, -1}, rc = 0;
 
     assert(t->pid == 0);
     for (int i = 0; argv[i] != NULL; i++) {
         assert(i < TALK_WORDS_MAX);
-        words[i + 2] = argv[i];
+        words[i + 3] = argv[i];
     }
     if (talk_pipe(in, 1) < 0 || talk_pipe(out, 0) < 0 ||
         talk_pipe(error, 0) < 0 || talk_pipe(leash, 1) < 0)

@@ -43,6 +43,8 @@ struct talk {
     int in, out, err, leash;
     int input; /* borrowed; standard input of the next start. -1: a pipe */
     int log;   /* -1: what it says is dropped */
+    /* Borrowed; lines that precede the program's /etc/hosts. NULL: none. */
+    const char *hosts;
     size_t logged;
     struct buf read; /* from its output, not yet asked for */
     bool cut;        /* talk_wait() has dropped old output */

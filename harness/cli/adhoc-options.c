@@ -33,6 +33,7 @@ adhoc_is_system_path(const char *path)
             json_object_get(root, "workload") == NULL &&
             (json_object_get(root, "name") != NULL ||
              json_object_get(root, "client") != NULL ||
+             json_object_get(root, "protocol") != NULL ||
              json_object_get(root, "binary") != NULL));
 }
 

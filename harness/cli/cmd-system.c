@@ -16,10 +16,10 @@
 #include "base/paths.h"
 #include "base/signals.h"
 #include "harness/cli/commands.h"
+#include "harness/cli/import.h"
 #include "harness/deployment/deployment.h"
 #include "harness/run/parts.h"
 #include "harness/run/system-test.h"
-#include "systems/compose/compose.h"
 #include "systems/program/containers.h"
 
 #define SYSTEM_FILE_BYTES_MAX (1u << 20)
@@ -129,33 +129,22 @@ system_load(const char *dir, struct error *err)
     return system;
 }
 
-/* The notes stay with the file, as comments. */
 static int
 system_write_import(const char *dir, const struct compose_result *r,
                     struct error *err)
 {
     CLEANUP_FREE char *path = xasprintf("%s/system.yaml", dir);
     CLEANUP_FREE char *client = xasprintf("%s/client.py", dir);
-    CLEANUP(buf_release) struct buf text = {.max = SIZE_MAX / 2};
 
     if (path_exists(path))
         return error_set(err, ERROR_CONFIG,
                          "'%s' exists; remove it, or name another directory "
                          "with --output",
                          path);
-    buf_puts(&text, "# Imported from a compose file. docs/IMAGES.md and "
-                    "docs/ROLES.md explain the keys.\n");
-    for (const char *line = buf_text(&r->notes); *line != '\0';) {
-        size_t len = strcspn(line, "\n");
-
-        buf_printf(&text, "# %.*s\n", (int)len, line);
-        line += len + (line[len] != '\0');
-    }
-    buf_puts(&text, buf_text(&r->yaml));
-    if (!path_exists(client) &&
+    if (r->question != NULL && !path_exists(client) &&
         system_write_file(dir, "", "client.py", err) < 0)
         return -1;
-    return file_write_atomic(path, text.data, text.len, 0644, err);
+    return import_save(dir, r, err);
 }
 
 static int
@@ -163,16 +152,15 @@ system_import(const struct command *self, struct compose_options *o)
 {
     CLEANUP(compose_result_release) struct compose_result r = {0};
     CLEANUP(system_free_p) struct system *system = NULL;
-    CLEANUP_FREE char *first = xstrdup(o->files[0]);
+    CLEANUP_FREE char *first = compose_find(o->files[0]);
     struct error err = {0};
-    int result = 0;
 
+    if (first == NULL)
+        first = xstrdup(o->files[0]);
     if (o->output == NULL)
         o->output = dirname(first);
-    else if (o->output[0] != '\0')
-        result = dir_make(o->output, 0777, &err);
-    if (result == 0 && compose_import(o, &r, &err) < 0)
-        err.kind = ERROR_CONFIG;
+    if (o->output[0] == '\0' || dir_make(o->output, 0777, &err) == 0)
+        compose_import(o, &r, &err);
     if (err.kind != ERROR_NONE || system_write_import(o->output, &r, &err) < 0)
         return command_failed(self, &err);
     printf("%sWrote %s/system.yaml.\n", buf_text(&r.notes), o->output);
@@ -184,9 +172,11 @@ system_import(const struct command *self, struct compose_options *o)
         error_wrap(&err, "edit the result before it can run");
     if (system == NULL)
         return command_failed(self, &err);
-    printf("Make client.py send your system's requests (docs/CLIENTS.md), "
-           "then:\n  ordeal system test %s\n",
-           o->output);
+    if (r.question != NULL)
+        printf("It is not complete: %s\nOr make client.py send your system's "
+               "requests (docs/CLIENTS.md).\n",
+               r.question);
+    printf("Next:\n  ordeal system test %s\n", o->output);
     return 0;
 }
 
@@ -208,14 +198,17 @@ system_pull(const struct command *self, const char *dir)
 
 static int
 system_try(const struct command *self, const char *dir, const char *provider,
-           uint64_t node_count)
+           uint64_t node_count, const char *connect)
 {
     /* One that ships has a name alone. */
-    CLEANUP_FREE char *path = strchr(dir, '/') == NULL && path_exists(dir)
-                                  ? xasprintf("./%s", dir)
-                                  : xstrdup(dir);
     struct error err = {0};
-    int status = system_test(path, provider, (unsigned)node_count, &err);
+    CLEANUP_FREE char *path =
+        import_is_compose(dir) ? import_for_run(dir, connect, &err)
+        : strchr(dir, '/') == NULL && path_exists(dir) ? xasprintf("./%s", dir)
+                                                       : xstrdup(dir);
+    int status = path == NULL
+                     ? -1
+                     : system_test(path, provider, (unsigned)node_count, &err);
 
     return status < 0 ? command_failed(self, &err) : status;
 }
@@ -239,6 +232,8 @@ system_main(const struct command *self, int argc, char **argv)
          "the provider for 'test' (default: local)"},
         {"output", 'o', OPTION_STRING, &compose.output, "DIR",
          "where 'import' writes (default: beside the compose file)"},
+        {"connect", 0, OPTION_STRING, &compose.connect, "URL",
+         IMPORT_CONNECT_HELP},
         {"profile", 0, OPTION_LIST, &profiles, "NAME",
          "'import' also takes the services of this profile; repeatable"},
         {"env-file", 0, OPTION_STRING, &compose.env_file, "FILE",
@@ -255,7 +250,7 @@ system_main(const struct command *self, int argc, char **argv)
         return system_create(self, argv[1], example);
     if (count == 2 && strcmp(argv[0], "test") == 0)
         return system_try(self, argv[1], provider == NULL ? "local" : provider,
-                          node_count);
+                          node_count, compose.connect);
     if (count >= 2 && strcmp(argv[0], "import") == 0) {
         argv[count] = NULL;
         compose.files = (const char *const *)argv + 1;

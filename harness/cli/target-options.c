@@ -7,6 +7,8 @@
 
 #include "base/arena.h"
 #include "base/file.h"
+#include "harness/cli/commands.h"
+#include "harness/cli/import.h"
 #include "harness/cli/target-options.h"
 #include "harness/deployment/deployment.h"
 #include "harness/run/parts.h"
@@ -29,12 +31,46 @@ target_system_path(const char *name)
     return path;
 }
 
+/* Replaces a compose file, as --system or as an operand, by its import. */
+static int
+target_import(const struct command *command, struct target *target,
+              const char *connect, char **argv, int count)
+{
+    static char imported[PATH_MAX];
+    const char **word = NULL;
+    CLEANUP_FREE char *dir = NULL;
+    struct error err = {0};
+
+    if (target->system != NULL && import_is_compose(target->system))
+        word = &target->system;
+    for (int i = 0; i < count; i++) {
+        if (!import_is_compose(argv[i]))
+            continue;
+        if (word != NULL)
+            return usage_error(command,
+                               "give one compose file, or their directory; "
+                               "'ordeal system import' merges several");
+        word = (const char **)&argv[i];
+    }
+    if (word == NULL)
+        return connect == NULL
+                   ? 0
+                   : usage_error(command, "--connect needs a compose file");
+    dir = import_for_run(*word, connect, &err);
+    if (dir == NULL)
+        return command_failed(command, &err);
+    snprintf(imported, sizeof(imported), "%s", dir);
+    *word = imported;
+    return 0;
+}
+
 enum options_outcome
 target_options_parse(const struct command *command,
                      const struct option_spec *specs, unsigned spec_count,
                      struct target *target, int argc, char **argv,
                      int *ret_count, int *ret_exit_status)
 {
+    const char *connect = NULL;
     const struct option_spec shared[] = {
         {"system", 0, OPTION_STRING, &target->system, "NAME|FILE",
          "the system under test: one that ships, or the path of yours"},
@@ -44,6 +80,7 @@ target_options_parse(const struct command *command,
         {"nodes", 'n', OPTION_UINT, &target->node_count, "NUMBER",
          "cluster size (default: 3, or what scenario or system require)"},
         {"uri", 0, OPTION_STRING, &target->uri, "URI", PROVIDER_URI_HELP},
+        {"connect", 0, OPTION_STRING, &connect, "URL", IMPORT_CONNECT_HELP},
     };
     unsigned count = ARRAY_LEN(shared) + spec_count;
     CLEANUP_FREE struct option_spec *all = xcalloc(count, sizeof(*all));
@@ -55,9 +92,11 @@ target_options_parse(const struct command *command,
                             ret_exit_status);
     if (target->system != NULL)
         target->system = target_system_path(target->system);
-    if (outcome != OPTIONS_OK || target->node_count <= NODE_COUNT_MAX)
+    if (outcome != OPTIONS_OK)
         return outcome;
     *ret_exit_status =
-        usage_error(command, "--nodes: at most %d", NODE_COUNT_MAX);
-    return OPTIONS_BAD;
+        target->node_count > NODE_COUNT_MAX
+            ? usage_error(command, "--nodes: at most %d", NODE_COUNT_MAX)
+            : target_import(command, target, connect, argv, *ret_count);
+    return *ret_exit_status == 0 ? OPTIONS_OK : OPTIONS_BAD;
 }

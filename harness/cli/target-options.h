@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The options --system, --provider, --nodes and --uri, which every command that
- * starts a cluster takes. */
+/* The options --system, --provider, --nodes, --uri and --connect, which every
+ * command that starts a cluster takes. */
 #ifndef ORDEAL_HARNESS_CLI_TARGET_OPTIONS_H
 #define ORDEAL_HARNESS_CLI_TARGET_OPTIONS_H
 

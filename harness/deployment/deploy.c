@@ -9,6 +9,7 @@
 
 #include "base/arena.h"
 #include "base/file.h"
+#include "base/json-get.h"
 #include "base/log.h"
 #include "harness/datafs/board.h"
 #include "harness/deployment/deploy.h"
@@ -21,6 +22,10 @@
 #define DEPLOY_POLL_LOCAL_NS (40 * NS_PER_MS)
 /* A program on each node costs more than a question over the network. */
 #define DEPLOY_PROCESS_POLL_NS NS_PER_S
+/* A wait that lasts so long says what it is for. */
+#define DEPLOY_SLOW_NS (10 * NS_PER_S)
+/* A role with "restart" has started when it has run for so long. */
+#define DEPLOY_CALM_NS (2 * NS_PER_S)
 /* For the roles that a role starts after; machines may be emulated. */
 #define DEPLOY_ORDER_TIMEOUT_NS (120 * NS_PER_S)
 
@@ -86,6 +91,20 @@ deploy_init_cluster_one(void *arg)
     struct deploy_job *job = arg;
 
     job->result = system_init(&job->node, true, &job->err);
+    return NULL;
+}
+
+static void *
+deploy_flush_one(void *arg)
+{
+    struct deploy_job *job = arg;
+    /* The file system of a local node gets no sync(2), which would flush the
+     * host; it takes an fsync of its root for one. */
+    const char *const argv[] = {
+        "sync", job->node.cluster->shared_dir[0] != '\0' ? "/data" : NULL,
+        NULL};
+
+    job->result = remote_run(job->node.remote, argv, &job->err);
     return NULL;
 }
 
@@ -164,7 +183,9 @@ struct deploy_wait {
     /* Not NULL: it waits for the next step, not for all nodes to serve. */
     const struct order *order;
     struct order_step step;
-    unsigned looks;
+    unsigned looks, restarts[NODE_COUNT_MAX];
+    int64_t started_ns; /* when the wait began, or the last restart */
+    bool told;
     bool stopped;
     bool ended;                       /* a daemon did; 'missing' says whose */
     char missing[SYSTEM_MISSING_MAX]; /* what the last look found wanting */
@@ -176,13 +197,34 @@ deploy_has_ended(struct deploy_wait *w, unsigned i)
 {
     struct system_node node = system_node(w->system, w->cluster, i, w->remotes);
     char what[SYSTEM_MISSING_MAX];
+    struct error ignored = {0};
 
     if ((w->order != NULL && !node_set_has(w->order->started, i)) ||
         !system_find_exited(&node, what))
         return false;
-    snprintf(w->missing, sizeof(w->missing), "%.8s: %.240s",
-             w->cluster->nodes[i].name, what);
+    if (json_get_bool(node.system->params, "restart") &&
+        w->restarts[i]++ < SYSTEM_RESTARTS_MAX &&
+        system_start_down(&node, &ignored) == 0) {
+        w->started_ns = clock_now_ns(clock_monotonic());
+        return false;
+    }
+    snprintf(w->missing, sizeof(w->missing), "%.8s: %.180s%s",
+             w->cluster->nodes[i].name, what,
+             node.system->role != NULL && node.system->port_count == 0
+                 ? "; a role that runs once needs 'job: true'"
+                 : "");
     return true;
+}
+
+static bool
+deploy_is_calm(const struct deploy_wait *w)
+{
+    bool restarts = false;
+
+    for (unsigned i = 0; i < w->cluster->node_count; i++)
+        restarts |= json_get_bool(system_at(w->system, i)->params, "restart");
+    return !restarts ||
+           clock_now_ns(clock_monotonic()) - w->started_ns >= DEPLOY_CALM_NS;
 }
 
 static int64_t
@@ -207,6 +249,13 @@ deploy_is_over(void *ctx)
                              w->missing)
                 : system_ready(w->system, w->cluster, DEPLOY_STATUS_TIMEOUT_NS,
                                w->missing);
+    if (!ready && !w->told && w->system->parts != NULL &&
+        clock_now_ns(clock_monotonic()) - w->started_ns > DEPLOY_SLOW_NS) {
+        log_info("system", "still waiting: %s", w->missing);
+        w->told = true;
+    }
+    if (ready && w->order == NULL && w->remotes != NULL && !deploy_is_calm(w))
+        ready = false;
     if (w->remotes == NULL ||
         (ready ? w->order != NULL ||
                      (w->system->service_count == 1 && w->system->parts == NULL)
@@ -216,7 +265,7 @@ deploy_is_over(void *ctx)
         return ready;
     for (unsigned i = 0; !w->ended && i < w->cluster->node_count; i++)
         w->ended = deploy_has_ended(w, i);
-    return ready || w->ended;
+    return (ready && deploy_is_calm(w)) || w->ended;
 }
 
 static int
@@ -225,6 +274,7 @@ deploy_await(struct deploy_wait *w, bool (*is_over)(void *),
 {
     const char *name = w->system->name;
 
+    w->started_ns = clock_now_ns(clock_monotonic());
     if (!clock_poll(clock, clock_now_ns(clock) + timeout_ns,
                     deploy_poll_ns(w->cluster), is_over, w))
         return error_set(err, ERROR_ENVIRONMENT,
@@ -418,6 +468,15 @@ deploy_restart(const struct cluster *cluster, const struct system *system,
 {
     return deploy_in_order(cluster, system, remotes, given_up,
                            deploy_restart_one, err);
+}
+
+int
+deploy_flush(const struct cluster *cluster, const struct system *system,
+             struct remote *remotes, bool (*given_up)(void), struct error *err)
+{
+    return deploy_some(cluster, system, NULL, remotes, given_up,
+                       node_set_all(cluster->node_count), deploy_flush_one,
+                       err);
 }
 
 void

@@ -33,6 +33,11 @@ int deploy_restart(const struct cluster *cluster, const struct system *system,
                    struct remote *remotes, bool (*given_up)(void),
                    struct error *err);
 
+/* Makes durable what all nodes have written. */
+int deploy_flush(const struct cluster *cluster, const struct system *system,
+                 struct remote *remotes, bool (*given_up)(void),
+                 struct error *err);
+
 /* A new instance of what deploy_start() installed, for any process that knows
  * the cluster.  NULL and err: it is not known. */
 struct system *deploy_system(const struct cluster *cluster, struct error *err);

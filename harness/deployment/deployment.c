@@ -13,6 +13,7 @@
 #include "harness/provider/cluster.h"
 #include "harness/provider/runtime-dir.h"
 #include "systems/program/containers.h"
+#include "systems/program/protocol.h"
 
 #define DEPLOYMENT_CONNECT_NS                                                  \
     (120 * NS_PER_S) /* emulated guests, busy host                             \
@@ -50,7 +51,8 @@ deployment_fetch_images(const struct deployment_spec *s, json_t *params,
     struct node_size size;
     unsigned mib;
 
-    if (containers_fetch(s->system, false, s->cancelled, &mib, err) < 0)
+    if (protocol_probe(s->system, err) < 0 ||
+        containers_fetch(s->system, false, s->cancelled, &mib, err) < 0)
         return -1;
     if (mib == 0 || (s->provider->traits & NODE_KERNEL) == 0)
         return 0;

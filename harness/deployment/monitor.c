@@ -36,7 +36,7 @@ struct monitor {
     struct crash_rules *rules;
     struct restarter *restarter; /* NULL: no exit is by design */
     struct host_watch *host;
-    atomic_bool starved;
+    atomic_bool starved, started;
     pthread_mutex_t lock; /* guards: */
     struct history_writer *history;
     struct assertions assertions;
@@ -82,7 +82,10 @@ monitor_parse_exit(const struct monitor *m, unsigned node, const char *line,
     note_int(ret, signalled ? "signal" : "status", number);
     if (strstr(how, "asked to stop") != NULL)
         note_bool(ret, "stopping", true);
-    if (crash_rules_by_design(m->rules, signalled, number))
+    if (crash_rules_by_design(m->rules, signalled, number) ||
+        (!m->started &&
+         json_get_bool(system_at(m->deployment->spec.system, node)->params,
+                       "restart")))
         note_bool(ret, "by_design", true);
     return true;
 }
@@ -238,6 +241,12 @@ monitor_record(void *ctx, struct note *note)
     pthread_mutex_lock(&m->lock);
     note_record(note, m->history);
     pthread_mutex_unlock(&m->lock);
+}
+
+void
+monitor_end_start(struct monitor *m)
+{
+    atomic_store(&m->started, true);
 }
 
 bool

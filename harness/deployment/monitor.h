@@ -33,6 +33,9 @@ void monitor_resume(struct monitor *m, struct history_writer *history);
 typedef void monitor_tap_fn(void *ctx, unsigned node, const char *line);
 void monitor_tap(struct monitor *m, monitor_tap_fn *tap, void *ctx);
 
+/* From now on a role with "restart" does not exit by design. */
+void monitor_end_start(struct monitor *m);
+
 /* Whether the host has been starved at some time. */
 bool monitor_was_starved(struct monitor *m);
 

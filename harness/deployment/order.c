@@ -18,7 +18,8 @@ order_startable(const struct order *o, int64_t timeout_ns,
 
         if ((r->nodes & o->started) != 0 || (r->after & ~o->initialised) != 0)
             continue;
-        if (system_nodes_serve(o->system, o->cluster, r->after, SYSTEM_SERVES,
+        if (system_nodes_serve(o->system, o->cluster, r->after,
+                               r->job ? SYSTEM_LISTENS : SYSTEM_SERVES,
                                timeout_ns, why))
             nodes |= r->nodes;
         else

@@ -13,8 +13,8 @@
 #include "base/signals.h"
 #include "harness/gate/gaps.h"
 #include "harness/hunt/hunt-internal.h"
-#include "harness/ledger/fault-names.h"
 #include "harness/run/walk.h"
+#include "nemesis/plan/fault-names.h"
 
 #define HUNT_REPORT_NS (10 * NS_PER_S)
 /* A lane keeps its machines for so many trials. A process can load the driver

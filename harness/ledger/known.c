@@ -11,8 +11,8 @@
 #include "base/params.h"
 #include "base/suggest.h"
 #include "base/yaml.h"
-#include "harness/ledger/fault-names.h"
 #include "harness/ledger/known.h"
+#include "nemesis/plan/fault-names.h"
 
 char *
 known_path(const char *system)

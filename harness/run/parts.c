@@ -244,7 +244,8 @@ parts_system(const struct scenario *s, struct error *err)
     else if (system == NULL)
         error_set(err, ERROR_CONFIG,
                   "'%s' is no system that ships, so 'client' must be the "
-                  "command that runs its client program",
+                  "command that runs its client program, or 'protocol' its "
+                  "protocol",
                   s->system);
     else if (parts_check_description(system, err) == 0)
         return TAKE(system);

@@ -158,9 +158,10 @@ system_look_process(struct system_test *t, unsigned role)
 /* ---- what clients ask ---- */
 
 static void
-system_count(struct system_test *t, const char *function,
+system_count(struct system_test *t, const char *function, unsigned node,
              const struct attempt_result *r)
 {
+    const struct role *role = layout_role(&t->system->layout, node);
     unsigned i = 0;
     bool answered;
 
@@ -184,8 +185,10 @@ system_count(struct system_test *t, const char *function,
     t->functions[i].answered += answered;
     t->functions[i].ok += r->kind == EVENT_OK;
     if (r->kind != EVENT_OK)
-        snprintf(t->functions[i].last, sizeof(t->functions[i].last), "%s: %s",
-                 event_kind_name(r->kind), r->error);
+        snprintf(t->functions[i].last, sizeof(t->functions[i].last),
+                 "%s: %s%s%s", event_kind_name(r->kind), r->error,
+                 role == NULL ? "" : ", from the role ",
+                 role == NULL ? "" : role->name);
 }
 
 /* False: it is no use to ask more. */
@@ -210,7 +213,7 @@ system_ask_one(struct system_test *t, struct load *load,
     /* Eventually consistent nodes would seem to contradict each other. */
     t->node = answer.node +
               (!t->system->promises.eventual || answer.result.kind != EVENT_OK);
-    system_count(t, step->op.function, &answer.result);
+    system_count(t, step->op.function, answer.node, &answer.result);
     if (step->op.mutation && answer.result.kind == EVENT_OK)
         system_sample_digest(t);
     return t->in_vain < SYSTEM_IN_VAIN && !signals_came();

@@ -405,6 +405,30 @@ scenario_read_program(json_t *params, const char *file, struct error *err)
     return 0;
 }
 
+static const char *
+scenario_protocol(const json_t *params)
+{
+    return json_get_string_or(json_object_get(params, "protocol"), "name",
+                              json_get_string(params, "protocol"));
+}
+
+/* Whether a file with a "protocol" describes a system, and does not only change
+ * the options of another. */
+static bool
+scenario_has_own_protocol(const json_t *params)
+{
+    CLEANUP_FREE char *other =
+        scenario_system_file(json_get_text(params, "name"));
+
+    return json_object_get(params, "protocol") != NULL &&
+           (other == NULL ||
+            (!scenario_is_file(json_get_text(params, "name")) &&
+             scenario_protocol(params) != NULL &&
+             (json_object_get(params, "start") != NULL ||
+              json_object_get(params, "image") != NULL ||
+              json_object_get(params, "roles") != NULL)));
+}
+
 static json_t *
 scenario_load_system(const char *file, struct error *err)
 {
@@ -418,6 +442,8 @@ scenario_load_system(const char *file, struct error *err)
     params = yaml_load_file(file, err);
     if (params == NULL)
         return NULL;
+    if (!json_object_get(params, "client") && scenario_has_own_protocol(params))
+        json_object_set_new(params, "client", json_string(""));
     if (!json_is_object(params))
         result = error_set(err, ERROR_CONFIG, "%s: a system is a map", file);
     else if (json_object_get(params, "client") != NULL)
@@ -441,6 +467,25 @@ scenario_add_workloads(json_t *params, json_t *own, const char *here)
             json_object_set_new(one, "directory", json_string(here));
     }
     json_object_update_missing(added, json_object_get(params, "workloads"));
+}
+
+/* Options that the user leaves out keep their values. A client program and a
+ * protocol replace one another. */
+static void
+scenario_change_protocol(json_t *params, json_t *own)
+{
+    json_t *given = json_object_get(own, "protocol");
+    const char *name = scenario_protocol(params),
+               *wanted = scenario_protocol(own);
+
+    if (json_object_get(own, "client") != NULL)
+        json_object_del(params, "protocol");
+    else if (given != NULL && json_object_get(params, "client") != NULL)
+        json_object_set_new(params, "client", json_string(""));
+    if (name == NULL || (wanted != NULL && strcmp(wanted, name) != 0))
+        return;
+    json_object_update_missing(given, json_object_get(params, "protocol"));
+    json_object_set_new(given, "name", json_string(name));
 }
 
 /*
@@ -470,6 +515,7 @@ scenario_change_system(json_t *params, json_t *own)
     /* Knobs that the user leaves out keep their values. */
     json_object_update_missing(json_object_get(own, "knobs"),
                                json_object_get(params, "knobs"));
+    scenario_change_protocol(params, own);
     json_object_update(params, own);
 }
 
@@ -496,7 +542,7 @@ scenario_load_changed(const char *file, struct error *err)
 {
     json_t *own = scenario_load_system(file, err);
     const char *name = json_get_string(own, "name");
-    CLEANUP_FREE char *ships = NULL;
+    CLEANUP_FREE char *ships = NULL, *ships_as = NULL;
     json_t *params;
 
     if (name == NULL || json_object_get(own, "client") != NULL)
@@ -505,7 +551,19 @@ scenario_load_changed(const char *file, struct error *err)
     if (ships == NULL)
         return scenario_without_client(own, file, err);
     params = scenario_load_system(ships, err);
+    ships_as = xstrdup(name);
     json_object_del(own, "name");
+    if (params != NULL && json_get_string(own, "image") != NULL &&
+        !scenario_is_file(ships_as) && json_object_get(own, "start") == NULL &&
+        json_object_get(own, "roles") == NULL) {
+        error_set(err, ERROR_CONFIG,
+                  "'image': the commands of %s run on the node, not in an "
+                  "image; give 'binary', or describe a system with 'image' and "
+                  "'protocol' (docs/IMAGES.md)",
+                  ships_as);
+        yaml_locate_error(file, err);
+        json_decref(TAKE(params));
+    }
     if (params != NULL)
         scenario_change_system(params, own);
     json_decref(own);

@@ -129,6 +129,57 @@ remark_containers(struct trial *t)
     }
 }
 
+/* Names the groups that a kind of fault could hit, and never did. */
+static void
+remark_spared(struct trial *t, const struct plan_entry *e, node_set could)
+{
+    const struct layout *l = &trial_system(t)->layout;
+    CLEANUP(buf_release) struct buf names = {.max = REPORT_TEXT_BYTES_MAX};
+    node_set hit = 0;
+    json_t *fault;
+    size_t i;
+
+    json_array_foreach (
+        json_get_path(t->verdict.analysis, "evidence", "faults"), i, fault) {
+        for (unsigned n = 0; n < l->node_count; n++)
+            if (json_get_is(fault, "fault", e->ops->name) &&
+                json_array_has(json_object_get(fault, "nodes"),
+                               t->deployment->provider.cluster.nodes[n].name))
+                hit |= layout_group(l, l->node_count, n);
+    }
+    for (could &= hit == 0 ? 0 : ~hit; could != 0;) {
+        unsigned first = node_set_at(could, 0);
+
+        buf_printf(&names, "%s%s", names.len == 0 ? "" : ", ",
+                   layout_role(l, first)->group);
+        could &= ~layout_group(l, l->node_count, first);
+    }
+    if (names.len > 0)
+        trial_remark(t, "no '%s' hit %s", e->ops->name, buf_text(&names));
+}
+
+static void
+remark_groups(struct trial *t)
+{
+    const struct system *s = trial_system(t);
+    const struct plan_entry *all = t->plan.entries;
+
+    for (size_t i = 0; s->parts != NULL && i < t->plan.entry_count; i++) {
+        node_set could = 0;
+        bool first = true;
+
+        for (size_t k = 0; first && k < t->plan.entry_count; k++) {
+            if (all[k].ops != all[i].ops)
+                continue;
+            first = k >= i;
+            if (all[k].spec.kind == TARGET_ONE && !all[k].ops->control)
+                could |= plan_hosts(&all[k], s) & all[k].spec.scope;
+        }
+        if (first)
+            remark_spared(t, &all[i], could);
+    }
+}
+
 static void
 remark_sometimes(struct trial *t, json_t *sometimes)
 {
@@ -166,6 +217,7 @@ trial_remark_analysis(struct trial *t)
     remark_clients(t);
     remark_host(t);
     remark_containers(t);
+    remark_groups(t);
     json_array_foreach (json_object_get(t->verdict.analysis, "checkers"), i,
                         checker)
         remark_sometimes(t, json_object_get(checker, "sometimes"));

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/signals.h"
 #include "base/text/redact.h"
+#include "harness/deployment/deploy.h"
 #include "harness/deployment/keeper.h"
 #include "harness/deployment/monitor.h"
 #include "harness/deployment/note.h"
@@ -336,13 +337,20 @@ trial_phase_provision(struct trial *t, struct error *err)
 static int
 trial_start_system(struct trial *t, struct error *err)
 {
+    struct deployment *d = t->deployment;
+
     for (size_t i = 0; i < t->plan.entry_count; i++)
         if (trigger_awaits_first_start(t->plan.entries[i].on))
             return trial_first_start(t, TRIAL_READY_TIMEOUT_NS, err);
-    if (deployment_install(t->deployment, t->workload->ops->capability,
-                           t->spec.bug, t->spec.seed, err) < 0)
+    if (deployment_install(d, t->workload->ops->capability, t->spec.bug,
+                           t->spec.seed, err) < 0 ||
+        deployment_wait_ready(d, TRIAL_READY_TIMEOUT_NS, err) < 0)
         return -1;
-    return deployment_wait_ready(t->deployment, TRIAL_READY_TIMEOUT_NS, err);
+    /* Entrypoints install a system in its first start, and do not flush. */
+    return json_object_get(d->spec.system->params, "client") == NULL
+               ? 0
+               : deploy_flush(&d->provider.cluster, d->spec.system, d->remotes,
+                              d->spec.cancelled, err);
 }
 
 static int
@@ -356,6 +364,7 @@ trial_phase_deploy(struct trial *t, struct error *err)
                              &t->since.clock);
     if (trial_start_system(t, err) < 0)
         return -1;
+    monitor_end_start(d->monitor);
     if (t->verdict.cut_short)
         return 0;
     primaries = deployment_primaries(d);

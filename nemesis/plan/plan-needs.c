@@ -6,10 +6,12 @@
  */
 #include "config.h"
 
+#include <pthread.h>
 #include <string.h>
 
 #include "base/json-get.h"
 #include "nemesis/fault/registry.h"
+#include "nemesis/plan/fault-names.h"
 #include "nemesis/plan/schedule.h"
 #include "systems/knobs.h"
 
@@ -69,6 +71,42 @@ plan_part_has(const struct plan_entry *e, const struct system *part)
             json_object_get(actions, json_get_text(e->params, "name")) != NULL);
 }
 
+static json_t *plan_fault_names;
+
+static void
+plan_load_fault_names(void)
+{
+    struct error ignored = {0}; /* then no role is spared */
+
+    plan_fault_names = fault_names_load(&ignored);
+}
+
+/* A role with its own "tolerates" is spared the other classes, unless the
+ * target names it. */
+static bool
+plan_spares(const struct plan_entry *e, const struct system *s,
+            const struct role *r)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    json_t *list = json_get_path(s->params, ROLES_KEY, r->name, "tolerates");
+    json_t *class;
+    size_t i;
+
+    if (list == NULL || e->ops == &fault_action_ops || e->ops->control ||
+        (e->spec.nodes & r->nodes) != 0 ||
+        (e->spec.scope != layout_targets(&s->layout, s->layout.node_count) &&
+         (e->spec.scope & r->nodes) != 0))
+        return false;
+    pthread_once(&once, plan_load_fault_names);
+    json_array_foreach (list, i, class) {
+        if (json_is_string(class) &&
+            json_get_path(plan_fault_names, json_string_value(class),
+                          e->ops->name) != NULL)
+            return false;
+    }
+    return true;
+}
+
 node_set
 plan_hosts(const struct plan_entry *e, const struct system *s)
 {
@@ -77,7 +115,7 @@ plan_hosts(const struct plan_entry *e, const struct system *s)
     for (unsigned i = 0; i < s->layout.role_count; i++) {
         const struct system *part = &s->parts[i];
 
-        if (plan_part_has(e, part))
+        if (plan_part_has(e, part) && !plan_spares(e, s, part->role))
             hosts |= part->role->nodes &
                      system_service_nodes(part,
                                           system_select(part, plan_service(e)));

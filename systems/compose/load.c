@@ -226,6 +226,10 @@ load_merge(json_t *base, json_t *over)
     json_t *value;
 
     json_object_foreach (over, key, value) {
+        if (key[0] == '!')
+            json_object_del(base, key + 1);
+    }
+    json_object_foreach (over, key, value) {
         json_t *old = json_object_get(base, key);
         bool whole = key[0] == '/' || strcmp(key, "command") == 0 ||
                      strcmp(key, "entrypoint") == 0 || strcmp(key, "test") == 0;
@@ -266,17 +270,24 @@ load_parse(struct load *l, const char *path)
     root = yaml_load_foreign(path, l->err);
     if (root == NULL)
         return NULL;
+    json_array_append_new(l->m->files, json_string(path));
     json_object_foreach_safe(root, next, name, value)
     {
-        if (strncmp(name, "x-", 2) == 0)
+        if (strncmp(name, "x-", 2) == 0 && strcmp(name, "x-ordeal") != 0)
             json_object_del(root, name);
     }
+    value = json_object_get(root, "name");
+    if (l->depth == 0 && json_is_string(value) && !l->m->named &&
+        import_interpolate(l->m, value, l->err) == 0)
+        json_object_set(l->m->variables, "COMPOSE_PROJECT_NAME", value);
+    json_object_del(root, "name");
     if (import_interpolate(l->m, root, l->err) < 0) {
         error_wrap(l->err, "%s", path);
         return NULL;
     }
     json_object_foreach (json_object_get(root, "services"), name, value) {
-        if (load_normalize(l->m, directory, value, l->err) < 0) {
+        if (name[0] != '!' && !json_is_null(value) &&
+            load_normalize(l->m, directory, value, l->err) < 0) {
             error_wrap(l->err, "%s: services: %.64s", path, name);
             return NULL;
         }
@@ -359,14 +370,33 @@ load_file(struct load *l, const char *path)
             return -1;
         json_object_set_new(services, name, whole);
     }
-    if (l->depth > 0)
-        json_object_del(root, "name");
     load_merge(l->m->project, root);
     return 0;
+}
+
+/* Removes the marks of base/yaml.h, and what !reset names. */
+static void
+load_drop_marks(json_t *map)
+{
+    json_auto_t *before = json_copy(map);
+    const char *key;
+    json_t *value;
+
+    json_object_foreach (before, key, value) {
+        load_drop_marks(value);
+        if (key[0] != '!')
+            continue;
+        if (json_string_is(value, "reset"))
+            json_object_del(map, key + 1);
+        json_object_del(map, key);
+    }
 }
 
 int
 import_load(struct import *m, const char *path, struct error *err)
 {
-    return load_file(&(struct load){.m = m, .err = err}, path);
+    if (load_file(&(struct load){.m = m, .err = err}, path) < 0)
+        return -1;
+    load_drop_marks(m->project);
+    return 0;
 }

@@ -28,7 +28,7 @@ variables_is_secret(const char *name, const char *value)
     static const char *const signs[] = {"PASS", "SECRET", "TOKEN", "KEY"};
 
     for (size_t i = 0; i < ARRAY_LEN(signs); i++)
-        if (strcasestr(name, signs[i]) && strlen(value) >= REDACT_SECRET_MIN)
+        if (strcasestr(name, signs[i]) && value[0] != '\0')
             return true;
     return false;
 }
@@ -40,8 +40,8 @@ import_variable(struct import *m, const char *name)
 
     if (value == NULL)
         return json_get_string(m->variables, name);
-    if (variables_is_secret(name, value))
-        json_object_set_new(m->secrets, name, json_string(value));
+    if (variables_is_secret(name, value) && strlen(value) >= REDACT_SECRET_MIN)
+        json_array_append_new(m->secrets, json_pack("[s,s,n]", name, value));
     return value;
 }
 
@@ -196,7 +196,8 @@ env_read_plain(const char *at, struct buf *out)
 }
 
 static const char *
-env_read_line(struct import *m, const char *at, json_t *into, struct error *err)
+env_read_line(struct import *m, const char *path, const char *at, json_t *into,
+              struct error *err)
 {
     CLEANUP(buf_release) struct buf raw = {.max = VARIABLES_FILE_BYTES_MAX};
     json_auto_t *value = json_string("");
@@ -225,9 +226,10 @@ env_read_line(struct import *m, const char *at, json_t *into, struct error *err)
     if (at == NULL || expand_string(m, into, buf_text(&raw), value, err) < 0)
         return NULL;
     json_object_set(into, name, value);
-    if (variables_is_secret(name, json_get_text(into, name)))
-        json_object_set_new(m->file_secrets, json_get_text(into, name),
-                            json_string(name));
+    if (variables_is_secret(name, json_string_value(value)) &&
+        (into != m->variables || getenv(name) == NULL))
+        json_array_append_new(m->secrets,
+                              json_pack("[s,O,s]", name, value, path));
     return at;
 }
 
@@ -248,7 +250,8 @@ import_read_env(struct import *m, const char *path, json_t *into,
                          path);
     at += strncmp(at, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
     while (*(at += strspn(at, " \t\r\n")) != '\0') {
-        const char *end = *at == '#' ? at : env_read_line(m, at, into, err);
+        const char *end =
+            *at == '#' ? at : env_read_line(m, path, at, into, err);
         unsigned line = 1;
 
         if (end != NULL) {
@@ -260,4 +263,29 @@ import_read_env(struct import *m, const char *path, json_t *into,
         return error_wrap(err, "%s:%u", path, line);
     }
     return 0;
+}
+
+/* A file with one line, as the "secrets" of a compose file name, is the value.
+ */
+char *
+compose_read_secret(const char *path, const char *name, struct error *err)
+{
+    CLEANUP(import_release) struct import m = {.variables = json_object()};
+    CLEANUP_FREE char *text =
+        file_read(path, VARIABLES_FILE_BYTES_MAX, NULL, err);
+    size_t len = text == NULL ? 0 : strcspn(text, "\r\n");
+    struct error ignored = {0};
+
+    if (text == NULL) {
+        err->kind = ERROR_CONFIG;
+        return NULL;
+    }
+    import_read_env(&m, path, m.variables, &ignored);
+    if (json_get_string(m.variables, name) != NULL)
+        return xstrdup(json_get_string(m.variables, name));
+    if (strstr(basename(path), ".env") == NULL &&
+        text[len + strspn(text + len, "\r\n")] == '\0')
+        return xasprintf("%.*s", (int)len, text);
+    error_set(err, ERROR_CONFIG, "'%s' has no line %s=VALUE", path, name);
+    return NULL;
 }

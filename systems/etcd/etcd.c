@@ -9,16 +9,18 @@
  */
 #include "config.h"
 
-#include <assert.h>
 #include <inttypes.h>
+#include <openssl/evp.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/json-get.h"
 #include "systems/crash-rules.h"
-#include "systems/etcd/client.h"
+#include "systems/etcd/etcd.h"
+#include "systems/http.h"
 #include "systems/knobs.h"
 #include "systems/own.h"
+#include "systems/program/program.h"
 #include "systems/service.h"
 
 #define ETCD_PROGRAM "/usr/bin/etcd" /* of Debian's package */
@@ -186,6 +188,27 @@ etcd_choose_program(const struct system_node *n, bool other, struct error *err)
 
 /* ---- what a member says ---- */
 
+uint64_t
+etcd_number(const json_t *object, const char *key)
+{
+    return strtoull(json_get_text(object, key), NULL, 10);
+}
+
+/* Returns the key that follows 'last'; both are in base64. */
+static json_t *
+etcd_next_key(struct arena *a, const char *last)
+{
+    size_t len = strlen(last);
+    unsigned char *key = arena_alloc(a, len + 1);
+    unsigned char *text = arena_alloc(a, len + 8);
+    int size = EVP_DecodeBlock(key, (const unsigned char *)last, (int)len);
+
+    size = size < 0 ? 0 : size - (int)(len - strcspn(last, "="));
+    key[size] = 0;
+    EVP_EncodeBlock(text, key, size + 1);
+    return json_string((const char *)text);
+}
+
 json_t *
 etcd_ask(const struct cluster *c, unsigned node, const char *path,
          const char *body, int64_t timeout_ns, struct error *err)
@@ -261,10 +284,10 @@ etcd_digest(const struct cluster *c, unsigned node, int64_t timeout_ns,
 
     for (unsigned page = 0; last != NULL && page < ETCD_DIGEST_PAGES; page++) {
         json_auto_t *range = json_pack(
-            "{s:o, s:s, s:I, s:i, s:b}", "key",
-            etcd_base64(arena_printf(&a, "%s\x01", last)), "range_end",
-            "AA==" /* to the end */, "revision", (json_int_t)ret->index,
-            "limit", ETCD_DIGEST_PAGE_KEYS, "serializable", true);
+            "{s:o, s:s, s:I, s:i, s:b}", "key", etcd_next_key(&a, last),
+            "range_end", "AA==" /* to the end */, "revision",
+            (json_int_t)ret->index, "limit", ETCD_DIGEST_PAGE_KEYS,
+            "serializable", true);
         CLEANUP_FREE char *body = json_dumps(range, JSON_COMPACT);
         json_auto_t *json =
             etcd_ask(c, node, "/v3/kv/range", body, timeout_ns, err);
@@ -278,7 +301,7 @@ etcd_digest(const struct cluster *c, unsigned node, int64_t timeout_ns,
         json_array_foreach (json_object_get(json, "kvs"), i, kv)
             hash = etcd_hash_key(hash, kv);
         last = json_get_bool(json, "more")
-                   ? etcd_plain(&a, json_get_string(kv, "key"))
+                   ? arena_strdup(&a, json_get_text(kv, "key"))
                    : NULL;
     }
     snprintf(ret->text, sizeof(ret->text), "%016" PRIx64, hash);
@@ -303,28 +326,22 @@ etcd_ready(const struct system *system, const struct cluster *c,
     return true;
 }
 
-/* The names, and who serves them, in the same order. */
 static const char *const etcd_capabilities[] = {
     "register", "lock", "lease", "locked_register", "append",  "set",
     "watch",    "bank", "queue", "unique_ids",      "counter", "slots",
     "kv",       "rw",   NULL};
-static etcd_invoke_function *const etcd_invokes[] = {
-    etcd_invoke_register,   etcd_invoke_lock,    etcd_invoke_lease,
-    etcd_invoke_lock,       etcd_invoke_append,  etcd_invoke_set,
-    etcd_invoke_watch,      etcd_invoke_bank,    etcd_invoke_queue,
-    etcd_invoke_unique_ids, etcd_invoke_counter, etcd_invoke_slots,
-    etcd_invoke_kv,         etcd_invoke_rw};
 
+/* Its clients are those of "protocol: etcd". */
 static struct client *
 etcd_open_client(const struct system *system, const struct cluster *c,
                  const char *capability, uint64_t client_id, struct error *err)
 {
-    size_t i = 0;
+    json_auto_t *params = json_pack("{s:s, s:[i]}", "protocol", "etcd", "ports",
+                                    ETCD_CLIENT_PORT);
 
-    while (capability != NULL && strcmp(etcd_capabilities[i], capability) != 0)
-        i++;
-    assert(i < ARRAY_LEN(etcd_invokes));
-    return etcd_client_new(c, etcd_invokes[i], client_id, err);
+    return program_client_new(
+        &(struct system){.params = params}, c,
+        capability == NULL ? etcd_capabilities[0] : capability, client_id, err);
 }
 
 static const char *const etcd_packages[] = {"etcd-server", NULL};
@@ -359,6 +376,7 @@ static const struct system_ops etcd_ops = {
     .ready = etcd_ready,
     .client_new = etcd_open_client,
     .collect = service_collect_selected,
+    .reset = program_reset,
 };
 
 const struct system system_etcd = {

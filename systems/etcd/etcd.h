@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* etcd 3.4 and later: what its operations (etcd.c) and its client share. */
+/* etcd 3.4 and later: what the files of this system share. */
 #ifndef ORDEAL_SYSTEMS_ETCD_ETCD_H
 #define ORDEAL_SYSTEMS_ETCD_ETCD_H
 

@@ -4,14 +4,22 @@
 # what its defaults hold.
 name: galera
 description: MariaDB with Galera, multi-primary
-client: /usr/bin/python3 client.py # with Debian's python3-pymysql
+protocol:
+  name: mysql
+  user: client
+  password: client
+  database: t
+  prefix: ''
+  topology: multi-primary
+  isolation: repeatable-read
+  append: read-modify-write
 capabilities: [append, rw, register, set]
 isolation: snapshot-isolation
 packages: [mariadb-server, galera-4]
 files:
   /data/opt/start-galera: start.sh
   /data/opt/wsrep_sst_ordeal: state.pl
-ports: [3306]
+deletes: false
 peer_port: 4567
 prepare: sh /data/opt/start-galera prepare {data}
 knobs:
@@ -21,4 +29,3 @@ actions:
 start:
   - APPLIERS={wsrep-slave-threads} exec sh /data/opt/start-galera start {data} {node} {address}
   - each: '{address}'
-status: serves # it names no primary

@@ -3,11 +3,9 @@
 # acknowledged may be rolled back (https://www.mongodb.com/docs/manual/core/replica-set-rollbacks/).
 name: mongodb-w1
 description: a MongoDB replica set with w=1 writes and local reads
-client: /usr/bin/python3 ../mongodb/client.py 1 local
-capabilities: [register, set]
+protocol: {name: mongodb, database: t, write_concern: 1, read_concern: local}
 packages: [python3-pymongo]
 files: {/data/opt/initiate.py: ../mongodb/initiate.py}
-ports: [27017]
 install: >-
   command -v mongod >/dev/null || { echo "there is no mongod, and Debian has none:
   install MongoDB's package, or name yours in a file (docs/SYSTEMS.md)" >&2; exit 1; }
@@ -17,8 +15,6 @@ start: >-
 setup:
   - /usr/bin/python3 /data/opt/initiate.py {cluster} {node}
   - each: '{address}'
-status: true
-promises: [one_primary]
 memory_mib: 1024
 data_disk_mib: 1536
 recovery_s: 90

@@ -3,11 +3,10 @@
 # of a subject is the value of its key.
 name: nats
 description: NATS JetStream with its default fsync interval
-client: python3 client.py
-capabilities: [register, set]
+protocol: {name: nats, stream: r, create: false}
+capabilities: [register, set, log]
 packages: [nats-server]
 files: {/data/opt/start-nats: start.sh}
-ports: [4222]
 peer_port: 6222
 data: ['jetstream/$G/streams/r/msgs/*.blk']
 start:
@@ -18,5 +17,3 @@ setup:
   - each: '{address}'
 actions:
   step-down: {run: sh /data/opt/start-nats step-down, target: one-backup} # one node alone cannot
-status: true
-promises: [positions]

@@ -379,6 +379,8 @@ oci_open(const struct oci_request *r, struct oci_image *ret, struct error *err)
         found = j.record == NULL ? cache_read(&j, ret, err)
                                  : cache_find_recorded(&j, ret);
     }
+    if (found == 0 && r->offline && j.path == NULL)
+        found = error_set(err, ERROR_ENVIRONMENT, "it is not in the cache");
     if (found == 0)
         found = cache_fill(&j, ret, err);
     return found < 0 ? error_wrap(err, "image '%.120s'", r->reference) : 0;

@@ -23,6 +23,7 @@ struct oci_request {
     const char *directory;  /* of relative paths */
     bool pull;              /* asks the registry although the image is cached */
     bool (*given_up)(void); /* true ends the call; NULL: never */
+    bool offline;           /* fails rather than ask a registry */
 };
 
 struct oci_image {

@@ -5,12 +5,10 @@
 # ../patroni-strict waits for a standby.
 name: patroni
 description: PostgreSQL with Patroni and asynchronous replication
-client: /usr/bin/python3 client.py # with Debian's python3-psycopg2
-capabilities: [register, append, rw, bank, set, queue, unique_ids]
-deletes: true
+protocol: {name: postgres, user: client, database: t, prefix: ''}
+capabilities: [register, append, rw, bank, set, queue, unique_ids, monotonic, long_fork]
 packages: [patroni, python3-etcd, postgresql, etcd-server]
 files: {/data/opt/node.py: node.py}
-ports: [5432]
 peer_port: 2380
 prepare: /usr/bin/python3 /data/opt/node.py prepare {data}
 start:
@@ -35,5 +33,3 @@ actions:
 memory_mib: 448
 data_disk_mib: 640
 recovery_s: 240 # a former primary fetches what it missed, and syncs each file twice
-status: true
-promises: [one_primary]

@@ -27,6 +27,7 @@
 #include "systems/own.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
+#include "systems/program/protocol.h"
 
 /* An interpreter on a busy host takes its time. */
 #define PROGRAM_START_TIMEOUT_NS (20 * NS_PER_S)
@@ -47,6 +48,7 @@ struct program_client {
     uint64_t client_id;
     int from; /* dial()'s */
     struct talk talk;
+    char *hosts;         /* talk.hosts */
     struct dial_way way; /* to the node named first, when it was started */
     bool greeted;        /* the program that runs has answered its first line */
     struct buf answer;
@@ -122,6 +124,23 @@ program_nodes(const struct program_client *pc, unsigned first)
     return nodes;
 }
 
+static json_t *
+program_greeting(const struct program_client *pc, unsigned node)
+{
+    json_t *greeting =
+        json_pack("{s:i, s:I, s:s?, s:o}", "protocol", PROGRAM_PROTOCOL,
+                  "client", (json_int_t)pc->client_id, "capability",
+                  pc->capability, "nodes", program_nodes(pc, node));
+    node_set servers = layout_clients(&pc->layout, pc->cluster->node_count);
+
+    if (protocol_name(pc->params) == NULL)
+        return greeting;
+    json_object_set_new(greeting, "options", protocol_options(pc->params));
+    json_object_set_new(greeting, "servers",
+                        json_integer(node_set_count(servers)));
+    return greeting;
+}
+
 /* One line there, one back.  Takes 'question'. */
 static enum talk_outcome
 program_talk(struct program_client *pc, json_t *question, int64_t timeout_ns)
@@ -156,12 +175,8 @@ program_greet(struct program_client *pc, unsigned node, struct error *err)
 {
     int64_t deadline_ns =
         clock_now_ns(clock_monotonic()) + PROGRAM_START_TIMEOUT_NS;
-    enum talk_outcome outcome = program_talk(
-        pc,
-        json_pack("{s:i, s:I, s:s?, s:o}", "protocol", PROGRAM_PROTOCOL,
-                  "client", (json_int_t)pc->client_id, "capability",
-                  pc->capability, "nodes", program_nodes(pc, node)),
-        PROGRAM_START_TIMEOUT_NS);
+    enum talk_outcome outcome =
+        program_talk(pc, program_greeting(pc, node), PROGRAM_START_TIMEOUT_NS);
     json_auto_t *json = NULL;
     char what[200];
 
@@ -194,15 +209,12 @@ program_greet(struct program_client *pc, unsigned node, struct error *err)
 static int
 program_launch(struct program_client *pc, unsigned node, struct error *err)
 {
-    CLEANUP_FREE char *command =
-        environment_command(pc->params, json_get_text(pc->params, "client"));
+    CLEANUP_FREE char *own = NULL, *command = NULL;
     const char *directory = json_get_string(pc->params, "directory");
     /* Some SDKs truncate the file, so each program gets its own. */
     static const char script[] =
         "export ANTITHESIS_SDK_LOCAL_OUTPUT=\"$1/" SYSTEM_CLIENTS_DIR
         "/" PROGRAM_ASSERTIONS "$$\"; exec sh -c \"$2\"";
-    const char *const argv[] = {
-        "sh", "-c", script, "sh", pc->cluster->runtime_dir, command, NULL};
 
     if (pc->talk.pid != 0)
         return 0;
@@ -212,7 +224,15 @@ program_launch(struct program_client *pc, unsigned node, struct error *err)
             "%s has no address that a program on this host can reach",
             pc->cluster->nodes[node].name);
     pc->greeted = false;
-    return talk_start(&pc->talk, argv, directory, pc->way.network, err);
+    own = protocol_name(pc->params) != NULL
+              ? protocol_command(pc->params)
+              : xstrdup(json_get_text(pc->params, "client"));
+    command = environment_command(pc->params, own);
+    return talk_start(&pc->talk,
+                      (const char *const[]){"sh", "-c", script, "sh",
+                                            pc->cluster->runtime_dir, command,
+                                            NULL},
+                      directory, pc->way.network, err);
 }
 
 static int
@@ -495,6 +515,7 @@ program_free(struct client *c)
     talk_release(&pc->talk);
     buf_release(&pc->answer);
     json_decref(pc->params);
+    free(pc->hosts);
     free(pc);
 }
 
@@ -533,6 +554,7 @@ program_open(const struct system *s, const struct cluster *c,
     }
     /* A status program lives as long as the cluster, not the instance. */
     pc->params = json_incref(s->params);
+    pc->talk.hosts = pc->hosts = environment_host_names(s, c, from);
     if ((id == 0 ? program_start : program_launch)(pc, node, err) == 0)
         return &pc->base;
     program_free(&pc->base);

@@ -67,9 +67,11 @@ container_open_image(const struct system *s, const json_t *keys, bool pull,
                      bool (*given_up)(void), struct oci_image *ret,
                      struct error *err)
 {
-    const struct oci_request request = {json_get_text(keys, "image"),
-                                        json_get_string(s->params, "directory"),
-                                        pull, given_up};
+    const struct oci_request request = {
+        .reference = json_get_text(keys, "image"),
+        .directory = json_get_string(s->params, "directory"),
+        .pull = pull,
+        .given_up = given_up};
 
     return oci_open(&request, ret, err);
 }
@@ -212,7 +214,7 @@ container_option(struct buf *out, const char *option, const char *fmt, ...)
         arena_out_of_memory(0);
     va_end(args);
     buf_printf(out, " \\\n    --%s ", option);
-    text_shell(out, value);
+    environment_quote(out, value);
 }
 
 /* A secret is passed by its name alone. */
@@ -255,14 +257,15 @@ container_write_script(const struct container *c, struct buf *out,
     json_t *item;
     size_t i;
 
-    buf_puts(out, "#!/bin/sh\n[ $# != 0 ] || set --");
+    buf_puts(out,
+             "#!/bin/sh\n[ ! -e " ENVIRONMENT_SECRETS_FILE
+             " ] || . " ENVIRONMENT_SECRETS_FILE "\n[ $# != 0 ] || set --");
     json_array_foreach (c->words, i, item) {
         buf_puts(out, " ");
-        text_shell(out, json_is_string(item) ? json_string_value(item) : "");
+        environment_quote(out,
+                          json_is_string(item) ? json_string_value(item) : "");
     }
-    buf_puts(out,
-             "\n[ ! -e " ENVIRONMENT_SECRETS_FILE
-             " ] || . " ENVIRONMENT_SECRETS_FILE "\nexec " CONTAINER_ENTER);
+    buf_puts(out, "\nexec " CONTAINER_ENTER);
     container_option(out, "tree", "%s", c->tree);
     container_option(out, "name", "%s", c->name);
     container_option(out, "user", "%u:%u", c->user.uid, c->user.gid);

@@ -14,6 +14,7 @@
 #include "systems/program/containers.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
+#include "systems/program/protocol.h"
 
 #define PROGRAM_SERVES "serves"
 
@@ -35,7 +36,8 @@ static const char *const program_keys[] = {"client",     "description",
                                            "env",        "version",
                                            OWN_KEY,      ROLES_KEY,
                                            "init",       CONTAINER_KEYS,
-                                           TIMEOUTS_KEY, NULL};
+                                           TIMEOUTS_KEY, PROTOCOL_KEY,
+                                           "restart",    NULL};
 
 static const char *const program_promises[] = {
     "remembers", "positions", "one_primary", "at_least_once", "eventual", NULL};
@@ -229,11 +231,14 @@ program_check_top(const json_t *params, struct error *err)
         params_whole(params, "nodes", 1, NODE_COUNT_MAX, &nodes, err) < 0 ||
         provider_node_size(params, &size, err) < 0)
         return -1;
+    if (protocol_check(params, err) < 0)
+        return -1;
     if (json_string_length(json_object_get(params, "client")) == 0 &&
-        !own_replaces_client(params))
+        protocol_name(params) == NULL && !own_replaces_client(params))
         return error_set(err, ERROR_CONFIG,
                          "'client' must be the command that runs the clients' "
-                         "program, for example: python3 client.py");
+                         "program, for example: python3 client.py; or name a "
+                         "'protocol'");
     if (json_array_size(json_object_get(params, "capabilities")) == 0 &&
         json_object_get(params, OWN_KEY) == NULL)
         return error_set(err, ERROR_CONFIG,
@@ -244,6 +249,7 @@ program_check_top(const json_t *params, struct error *err)
         program_check_strings(params, "promises", err) < 0 ||
         program_check_promises(params, err) < 0 ||
         program_check_flag(params, "deletes", err) < 0 ||
+        program_check_flag(params, "restart", err) < 0 ||
         program_check_flag(params, "failover", err) < 0)
         return -1;
     return program_check_command(params, params, "init", false, err);

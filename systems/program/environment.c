@@ -9,11 +9,13 @@
 #include "base/params.h"
 #include "base/text/quote.h"
 #include "base/text/redact.h"
+#include "systems/compose/compose.h"
 #include "systems/knobs.h"
 #include "systems/own.h"
 #include "systems/program/containers.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
+#include "systems/program/protocol.h"
 #include "systems/service.h"
 
 #define ENVIRONMENT_SAVED "secrets.json" /* in the runtime directory */
@@ -52,12 +54,35 @@ environment_is_name(const char *name)
     return name[0] != '\0' && !isdigit((unsigned char)name[0]);
 }
 
+/* Puts the secret of a "file" into this process's environment. */
 static int
-environment_check_secret(const json_t *value, struct error *err)
+environment_read_secret(const json_t *params, const json_t *value,
+                        struct error *err)
 {
-    static const char *const keys[] = {"secret", NULL};
+    const char *file = json_get_text(value, "file");
     const char *variable = json_get_text(value, "secret");
-    const char *secret = environment_secret(value);
+    const char *old = environment_secret(value);
+    CLEANUP_FREE char *path = xasprintf(
+        "%s/%s",
+        file[0] == '/' ? "" : json_get_string_or(params, "directory", "."),
+        file + (file[0] == '/'));
+    CLEANUP_FREE char *secret = NULL;
+
+    /* A copy of the description may come without the file. */
+    if (file[0] == '\0' || (old != NULL && !path_exists(path)))
+        return 0;
+    secret = compose_read_secret(path, variable, err);
+    if (secret != NULL && (old == NULL || strcmp(old, secret) != 0))
+        setenv(variable, secret, 1);
+    return secret == NULL ? -1 : 0;
+}
+
+int
+environment_check_secret(const json_t *params, const json_t *value,
+                         struct error *err)
+{
+    static const char *const keys[] = {"secret", "file", NULL};
+    const char *variable = json_get_text(value, "secret"), *secret;
 
     if (params_check_keys(value, keys, err) < 0)
         return error_wrap(err, "a map is {secret: VARIABLE}, and text that "
@@ -66,10 +91,13 @@ environment_check_secret(const json_t *value, struct error *err)
         return error_set(err, ERROR_CONFIG,
                          "'secret' must be the name of a variable in ordeal's "
                          "environment, without $");
+    if (environment_read_secret(params, value, err) < 0)
+        return -1;
+    secret = environment_secret(value);
     if (secret == NULL)
         return error_set(err, ERROR_CONFIG,
                          "$%s is not set in ordeal's environment", variable);
-    if (strlen(secret) < REDACT_SECRET_MIN)
+    if (strlen(secret) < REDACT_SECRET_MIN && !json_object_get(value, "file"))
         return error_set(err, ERROR_CONFIG,
                          "$%s is shorter than %d characters, so it cannot be "
                          "told from other text in logs",
@@ -101,7 +129,7 @@ environment_check(const json_t *params, struct error *err)
             return error_set(err, ERROR_CONFIG,
                              "env: '%s' must be text in quotes", name);
         if (json_is_object(value) && !json_object_get(value, "each") &&
-            environment_check_secret(value, err) < 0)
+            environment_check_secret(params, value, err) < 0)
             return error_wrap(err, "env: %s", name);
     }
     words_place_any(&place, &none);
@@ -170,20 +198,49 @@ environment_secrets(const json_t *params)
     return secrets;
 }
 
+/* Adds each reference among the values of the map, and of maps in it. */
+static void
+environment_find_secrets(json_t *map, json_t *found)
+{
+    const char *name;
+    json_t *value;
+
+    json_object_foreach (map, name, value) {
+        if (json_get_string(value, "secret") != NULL)
+            json_array_append(found, value);
+        else
+            environment_find_secrets(value, found);
+    }
+}
+
+static json_t *
+environment_references(const json_t *params)
+{
+    json_t *found = json_array(), *role;
+    const char *name;
+
+    environment_find_secrets(json_object_get(params, "env"), found);
+    environment_find_secrets(json_object_get(params, PROTOCOL_KEY), found);
+    json_object_foreach (json_object_get(params, ROLES_KEY), name, role)
+        environment_find_secrets(json_object_get(role, "env"), found);
+    return found;
+}
+
 /* Returns {VARIABLE: SECRET} of all roles: two may give a NAME two values. */
 static json_t *
 environment_all_secrets(const json_t *params)
 {
+    json_auto_t *references = environment_references(params);
     json_t *secrets = json_object(), *value;
-    const char *name;
+    struct error ignored = {0}; /* environment_check() reports it */
+    size_t i;
 
-    json_object_foreach (json_object_get(params, "env"), name, value) {
+    json_array_foreach (references, i, value) {
+        environment_read_secret(params, value, &ignored);
         if (environment_secret(value) != NULL)
             json_object_set_new(secrets, json_get_text(value, "secret"),
                                 json_string_nocheck(environment_secret(value)));
     }
-    json_object_foreach (json_object_get(params, ROLES_KEY), name, value)
-        json_object_update_new(secrets, environment_all_secrets(value));
     return secrets;
 }
 
@@ -232,11 +289,30 @@ environment_save(const struct cluster *c, const json_t *params,
 
 /* ---- on a node ---- */
 
+void
+environment_quote(struct buf *out, const char *text)
+{
+    for (const char *at = text; (at = strstr(at, ENVIRONMENT_REFERENCE));) {
+        CLEANUP_FREE char *before = xasprintf("%.*s", (int)(at - text), text);
+        CLEANUP_FREE char *name = NULL;
+
+        at += strlen(ENVIRONMENT_REFERENCE);
+        name = xasprintf("%.*s", (int)strcspn(at, "}"), at);
+        if (!environment_is_name(name) || at[strlen(name)] != '}')
+            continue;
+        text_shell(out, before);
+        buf_printf(out, "\"$%s\"", name);
+        text = at + strlen(name) + 1;
+    }
+    text_shell(out, text);
+}
+
 static void
-environment_export(struct buf *out, const char *name, const char *value)
+environment_export(struct buf *out, const char *name, const char *value,
+                   void (*quote)(struct buf *, const char *))
 {
     buf_printf(out, "export %s=", name);
-    text_shell(out, value);
+    quote(out, value);
     buf_puts(out, "\n");
 }
 
@@ -247,33 +323,70 @@ environment_hosts_line(const struct system *s, const struct node *n,
 {
     const struct role *r = layout_role(&s->layout, n->index);
     const char *line = arena_printf(a, "%s %s", n->cluster_address, n->name);
-    json_t *alias;
+    const char *role;
+    json_t *keys, *alias;
     size_t i;
 
     if (r == NULL)
         return line;
+    json_object_foreach (json_object_get(s->params, ROLES_KEY), role, keys) {
+        if (json_array_has(json_object_get(keys, "aliases"), n->name))
+            line = n->cluster_address;
+    }
     line = arena_printf(a, "%s %s-%u", line, r->name, role_number(r, n->index));
-    if (role_number(r, n->index) > 1)
-        return line;
-    line = arena_printf(a, "%s %s", line, r->name);
+    if (role_number(r, n->index) == 1)
+        line = arena_printf(a, "%s %s", line, r->name);
     json_array_foreach (json_get_path(s->params, ROLES_KEY, r->name, "aliases"),
-                        i, alias)
-        line = arena_printf(a, "%s %s", line, json_string_value(alias));
+                        i, alias) {
+        const char *name = json_string_value(alias);
+        int len = (int)strcspn(name, "{");
+
+        if (name[len] != '\0')
+            line = arena_printf(a, "%s %.*s%u", line, len, name,
+                                role_number(r, n->index));
+        else if (role_number(r, n->index) == 1)
+            line = arena_printf(a, "%s %s", line, name);
+    }
     return line;
+}
+
+/* Where ports are forwarded, an address does not tell the nodes apart. */
+char *
+environment_host_names(const struct system *s, const struct cluster *c,
+                       int from)
+{
+    struct buf text = {.max = SIZE_MAX / 2};
+    CLEANUP(arena_release) struct arena a = {0};
+
+    for (unsigned i = 0; i < c->node_count; i++) {
+        const struct system *part = system_at(s, i);
+        struct dial_way way = {0};
+
+        if (part->port_count > 0 &&
+            dial_find_way(c->dialer, i, part->ports[0], from, &way) &&
+            way.port == part->ports[0])
+            buf_printf(
+                &text, "%s%s\n", way.address,
+                strchr(environment_hosts_line(s, &c->nodes[i], &a), ' '));
+    }
+    return buf_take(&text);
 }
 
 int
 environment_put(const struct system_node *n, bool install, struct error *err)
 {
-    /* A node whose /etc/hosts is read-only does without the names. */
-    static const char script[] = "exec 3>&2 2>/dev/null\n"
-                                 "new=$(grep -v ' # ordeal$' /etc/hosts; "
-                                 "printf '%s # ordeal\\n' \"$@\")\n"
-                                 "[ \"$new\" = \"$(cat /etc/hosts)\" ] || "
-                                 "printf '%s\\n' \"$new\" >/etc/hosts\n"
-                                 "exec 2>&3\n"
-                                 "[ -d /run/ordeal ] || mkdir /run/ordeal\n"
-                                 "umask 077; cat >" ENVIRONMENT_SECRETS_FILE;
+    /* The host may be called n1 too. A node whose /etc/hosts is read-only does
+     * without the names. */
+    static const char script[] =
+        "exec 3>&2 2>/dev/null\n"
+        "new=$(sed -E '/ # ordeal$/d; :a; "
+        "s/[ \t]n[0-9]{1,2}([ \t]|$)/\\1/; ta' /etc/hosts; "
+        "printf '%s # ordeal\\n' \"$@\")\n"
+        "[ \"$new\" = \"$(cat /etc/hosts)\" ] || "
+        "printf '%s\\n' \"$new\" >/etc/hosts\n"
+        "exec 2>&3\n"
+        "[ -d /run/ordeal ] || mkdir /run/ordeal\n"
+        "umask 077; cat >" ENVIRONMENT_SECRETS_FILE;
     const struct cluster *c = n->cluster;
     json_auto_t *secrets = environment_secrets(n->system->params);
     const char *argv[5 + NODE_COUNT_MAX] = {"sh", "-c", script, "environment"};
@@ -292,7 +405,7 @@ environment_put(const struct system_node *n, bool install, struct error *err)
     if (n->index == 0 && environment_save(c, n->system->params, err) < 0)
         return -1;
     json_object_foreach (secrets, name, secret)
-        environment_export(&text, name, json_string_value(secret));
+        environment_export(&text, name, json_string_value(secret), text_shell);
     for (unsigned i = 0; i < c->node_count; i++)
         argv[4 + i] = environment_hosts_line(n->system, &c->nodes[i], &a);
     if (text.truncated)
@@ -339,6 +452,8 @@ environment_begin(struct buf *out, const json_t *params,
     const char *name;
     json_t *value;
 
+    if (environment_has_secrets(params))
+        buf_puts(out, ". " ENVIRONMENT_SECRETS_FILE "\n");
     json_object_foreach (json_object_get(params, "env"), name, value) {
         CLEANUP(buf_release) struct buf text = {.max = WORDS_COMMAND_MAX};
 
@@ -347,12 +462,10 @@ environment_begin(struct buf *out, const json_t *params,
         if (environment_fill(&text, name, value, place, err) < 0)
             return -1;
         if (environment_is_for_shell(params, name))
-            environment_export(out, name, buf_text(&text));
+            environment_export(out, name, buf_text(&text), environment_quote);
     }
     if (containers_exist(params))
         buf_puts(out, "PATH=$PATH:" PROGRAM_SCRIPTS "\n");
-    if (environment_has_secrets(params))
-        buf_puts(out, ". " ENVIRONMENT_SECRETS_FILE "\n");
     buf_puts(out, program_find_binary(params));
     return out->truncated ? error_set(err, ERROR_CONFIG, "'env' is too long")
                           : 0;

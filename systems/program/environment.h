@@ -3,8 +3,9 @@
  * What the commands of a description find around them: the variables of "env",
  * and node names that resolve.
  *
- * A secret, "NAME: {secret: VARIABLE}", comes from the driver's environment. It
- * reaches a node on standard input, and stays in a file in its memory.
+ * A secret, "NAME: {secret: VARIABLE}", comes from the driver's environment, or
+ * from its "file". It reaches a node on standard input, and stays in a file in
+ * its memory.
  */
 #ifndef ORDEAL_SYSTEMS_PROGRAM_ENVIRONMENT_H
 #define ORDEAL_SYSTEMS_PROGRAM_ENVIRONMENT_H
@@ -13,8 +14,13 @@
 #include "systems/words.h"
 
 #define ENVIRONMENT_SECRETS_FILE "/run/ordeal/secrets" /* on a node */
+#define ENVIRONMENT_REFERENCE "${secret:"
 
 int environment_check(const json_t *params, struct error *err);
+
+/* Of a reference to a secret. */
+int environment_check_secret(const json_t *params, const json_t *value,
+                             struct error *err);
 
 /* Makes the secrets known to base/text/redact.h. */
 void environment_hide(const json_t *params);
@@ -28,6 +34,13 @@ int environment_put(const struct system_node *n, bool install,
 /* Returns the node's line of /etc/hosts. */
 const char *environment_hosts_line(const struct system *s, const struct node *n,
                                    struct arena *a);
+
+/* Returns the lines of /etc/hosts for a program on that host of clients. */
+char *environment_host_names(const struct system *s, const struct cluster *c,
+                             int from);
+
+/* Adds the text as a word for a shell, which expands its ${secret:NAME}. */
+void environment_quote(struct buf *out, const char *text);
 
 /* Adds the value of a variable that is no secret. */
 int environment_fill(struct buf *out, const char *name, const json_t *value,

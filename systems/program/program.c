@@ -219,6 +219,7 @@ program_run_setup(const struct system_node *n, const char *path,
                   struct error *err)
 {
     static const char rest[] =
+        "rm -f \"$1.ended\"\n"
         "setsid sh -c 'echo $2 2>/dev/null >/proc/self/autogroup\n"
         "    busybox renice -n $2 -p $$\n"
         "    exec sh -e \"$1\"' setup \"$1\" $nice & setup=$!\n"
@@ -265,10 +266,20 @@ program_setup(const struct system_node *n, const char *from, struct error *err)
         return -1;
     if (there.status != 0)
         return 0;
-    if ((strcmp(from, PROGRAM_SETUP_BEGUN) != 0 &&
-         remote_run(n->remote, begin, err) < 0) ||
-        program_run_setup(n, PROGRAM_SETUP_BEGUN, err) < 0)
+    if (strcmp(from, PROGRAM_SETUP_BEGUN) != 0 &&
+        remote_run(n->remote, begin, err) < 0)
         return -1;
+    for (unsigned i = 0; program_run_setup(n, PROGRAM_SETUP_BEGUN, err) < 0;
+         i++) {
+        char exited[SYSTEM_MISSING_MAX];
+
+        if (!json_get_bool(n->system->params, "restart") ||
+            i == SYSTEM_RESTARTS_MAX || !system_find_exited(n, exited))
+            return -1;
+        *err = (struct error){0};
+        if (service_start_selected(n, err) < 0)
+            return -1;
+    }
     return remote_run(n->remote, end, err);
 }
 
@@ -389,7 +400,7 @@ program_collect(const struct system_node *n, const char *dir, struct error *err)
 
 /* ---- as a system ---- */
 
-static int
+int
 program_reset(const struct cluster *c, struct error *err)
 {
     CLEANUP_FREE char *logs =

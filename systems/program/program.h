@@ -135,6 +135,9 @@ struct client *program_client_new(const struct system *s,
                                   const char *capability, uint64_t client_id,
                                   struct error *err);
 
+/* system_ops.reset */
+int program_reset(const struct cluster *c, struct error *err);
+
 /* One that asks as the driver does, of that node alone. */
 struct client *program_status_client_new(const struct system *s,
                                          const struct cluster *c, unsigned node,

@@ -15,33 +15,26 @@
 #include "systems/crash-rules.h"
 #include "systems/knobs.h"
 #include "systems/own.h"
+#include "systems/program/containers.h"
 #include "systems/program/program.h"
+#include "systems/program/protocol.h"
 
 #define ROLES_HOST_MAX 253 /* RFC 1035 */
+#define ROLES_IDLE "exec sleep 100000000"
 
 /* Keys that place a role in the cluster; its part does not get them. */
-static const char *const roles_own[] = {"count",   "after", "clients", "helper",
-                                        "aliases", "group", "init",    NULL};
+static const char *const roles_own[] = {"count",  "after",   "clients",
+                                        "helper", "aliases", "group",
+                                        "init",   "job",     NULL};
 static const char *const roles_merged[] = {"env", "files", ACTIONS_KEY, NULL};
-static const char *const roles_top_only[] = {"client",
-                                             "description",
-                                             "packages",
-                                             "capabilities",
-                                             "promises",
-                                             "directory",
-                                             "recovery_s",
-                                             "nodes",
-                                             "isolation",
-                                             "tolerates",
-                                             "failover",
-                                             "deletes",
-                                             KNOBS_KEY,
-                                             CRASH_RULES_KEYS,
-                                             NODE_SIZE_KEYS,
-                                             OWN_KEY,
-                                             ROLES_KEY,
-                                             TIMEOUTS_KEY,
-                                             NULL};
+static const char *const roles_top_only[] = {
+    "client",    PROTOCOL_KEY,     "description",
+    "packages",  "capabilities",   "promises",
+    "directory", "recovery_s",     "nodes",
+    "isolation", "failover",       "deletes",
+    KNOBS_KEY,   CRASH_RULES_KEYS, NODE_SIZE_KEYS,
+    OWN_KEY,     ROLES_KEY,        TIMEOUTS_KEY,
+    NULL};
 
 static bool
 roles_lists(const char *const words[], const char *word)
@@ -59,6 +52,13 @@ roles_params(const struct system *whole, const struct role *r)
     json_t *params = json_deep_copy(whole->params), *value;
     const char *key;
 
+    if (r->port == 0)
+        json_object_del(params, "status");
+    if (r->job) {
+        json_object_del(params, "ports");
+        json_object_set_new(params, "start", json_string(ROLES_IDLE));
+        json_object_set_new(params, "setup", json_string("in-image"));
+    }
     json_object_foreach (json_get_path(whole->params, ROLES_KEY, r->name), key,
                          value) {
         if (roles_lists(roles_own, key) ||
@@ -201,11 +201,13 @@ roles_check_aliases(const struct layout *l, json_t *taken, const char *role,
         const char *name = json_string_value(alias);
         size_t len = json_string_length(alias);
         const struct role *r = layout_find(l, role, strlen(role));
+        const char *rest = len == 0 ? "" : name + strspn(name, letters);
 
         good = good && len > 0 && len <= ROLES_HOST_MAX &&
-               strspn(name, letters) == len;
-        /* It may repeat a name that the node has anyway. */
-        if (good && strcmp(name, role) != 0 &&
+               (rest[0] == '\0' ||
+                (rest != name && strcmp(rest, "{role_number}") == 0));
+        /* It may repeat a name that the node has anyway, or take "n1". */
+        if (good && strcmp(name, role) != 0 && !roles_is_node_name(name) &&
             (r == NULL ||
              layout_host(l, name) != (int)node_set_at(r->nodes, 0)) &&
             roles_claim_host(l, taken, name, err) < 0)
@@ -244,6 +246,7 @@ roles_check_keys(const struct system *s, const char *name, const json_t *keys,
         params_whole(keys, "count", 1, NODE_COUNT_MAX, count, err) < 0 ||
         program_check_flag(keys, "clients", err) < 0 ||
         program_check_flag(keys, "helper", err) < 0 ||
+        program_check_flag(keys, "job", err) < 0 ||
         params_string(keys, "group", &group, err) < 0 ||
         roles_check_after(json_object_get(s->params, ROLES_KEY), &s->layout,
                           json_object_get(keys, "after"), err) < 0)
@@ -298,6 +301,10 @@ roles_check_part(const struct system *part, struct error *err)
                               json_get_path(part->params, ROLES_KEY, r->name),
                               "init", false, err) < 0)
         return -1;
+    if (r->job && !container_is(part->params) &&
+        json_get_path(part->params, ROLES_KEY, r->name, "setup") == NULL)
+        return error_set(err, ERROR_CONFIG,
+                         "a 'job' needs an 'image', or its command as 'setup'");
     if ((r->after & r->nodes) != 0)
         return error_set(err, ERROR_CONFIG,
                          "'after' has a cycle: the role waits for itself");

@@ -2,15 +2,12 @@
 # RabbitMQ with quorum queues: what was confirmed is delivered at least once.
 name: rabbitmq
 description: RabbitMQ with quorum queues
-client: /usr/bin/python3 client.py # with Debian's python3-amqp
-capabilities: [queue]
-promises: [at_least_once]
+protocol: {name: amqp, user: client, password: client}
 packages: [rabbitmq-server]
 memory_mib: 512
 files:
   /data/opt/start-rabbitmq: start.sh
   /data/opt/definitions.json: definitions.json
-ports: [5672]
 peer_port: 25672
 install:
   - sh /data/opt/start-rabbitmq install {data} {address}
@@ -19,5 +16,4 @@ start: exec sh /data/opt/start-rabbitmq start {data} {address}
 setup:
   - sh /data/opt/start-rabbitmq wait {data} {address}
   - each: '{address}'
-status: serves # it names no primary
 recovery_s: 240 # a killed node needs minutes to start on a busy host

@@ -5,14 +5,10 @@
 # "Redis Sentinel": asynchronous replication).
 name: redis
 description: Redis with Sentinel and asynchronous replication
-client: sh client.sh
-capabilities: [register, kv]
-deletes: true
+protocol: redis
+capabilities: [register, kv, log]
 packages: [redis-tools]  # has the server, too; redis-server would start one here
 files: {/data/opt/start-redis: start.sh}
-ports: [6379]
-status: true
-promises: [one_primary]
 data: [appendonlydir/*]
 install:
   - ln -sf "$(command -v redis-check-rdb)" /data/opt/redis-server;

@@ -6,9 +6,21 @@
 #   binary: PATH   # weed, or a directory with bin/weed
 name: seaweedfs
 description: SeaweedFS with three masters, three volume servers and a filer
-client: python3 client.py
-capabilities: [register, set]
-deletes: true
+protocol:
+  name: http
+  headers: {Accept: application/json}
+  status:
+    master: {path: /cluster/status, succeeded: /Leader, primary: /IsLeader}
+    volume: {method: HEAD, path: /healthz}
+    filer: {method: HEAD, path: /healthz}
+  requests:
+    register: # a file
+      read: {path: '/register/{key}', value: body, absent: [404]}
+      write: {method: PUT, path: '/register/{key}', body: '{value}'}
+      delete: {method: DELETE, path: '/register/{key}'}
+    set: # a directory
+      add: {method: PUT, path: '/set/{key}/{value}', body: '{value}'}
+      read: {path: '/set/{key}/?limit=100000', value: /Entries/*/FullPath, match: '([^/]*)$', absent: [404, missing]}
 install: >-
   command -v weed >/dev/null || { echo "there is no weed, and Debian has none:
   name SeaweedFS's program in a file (docs/SYSTEMS.md)" >&2; exit 1; }
@@ -26,7 +38,6 @@ roles:
       - -defaultReplication=001 -volumeSizeLimitMB={volumeSizeLimitMB} -telemetry=false
     ports: [9333]
     peer_port: 19333
-    status: true
     actions:
       vacuum:
         run: busybox wget -qO- 'http://{address}:{client_port}/vol/vacuum?garbageThreshold=0.01'
@@ -40,7 +51,6 @@ roles:
       - -preStopSeconds=0
     ports: [8080]
     peer_port: 18080
-    status: serves
     data: ['*.dat', '*.idx']
   filer:
     after: [volume]
@@ -50,7 +60,6 @@ roles:
       - -saveToFilerLimit={saveToFilerLimit}
     ports: [8888]
     peer_port: 18888
-    status: serves
 version: weed version
 # Neither the filer's store nor the volumes fsync by default.
 tolerates: [crash, partition, pause, clock, network, disk]

@@ -16,7 +16,7 @@ own_slots() {
 }
 
 # Prints "SLOT ID HOST PORT" for up to four slots with keys and four others.
-# client.py names the shards by slots 0, 5461 and 10923, so these stay.
+# The protocol's shard_slots name the shards, so these stay.
 choose_moves() {
     {
         cli -r 4 randomkey | sed -n 's/^./cluster keyslot &/p' | cli

@@ -45,6 +45,8 @@ main(int argc, char **argv)
 
     if (argc < 5 || argc > 4 + NODE_COUNT_MAX)
         return 64;
+    snprintf(cluster.runtime_dir, sizeof(cluster.runtime_dir), "%s.clients",
+             argv[1]);
     forwards_init(&ports, true);
     cluster.dialer = &ports.dialer;
     for (int i = 4; i < argc; i++) {

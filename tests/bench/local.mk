@@ -171,7 +171,8 @@ BENCH_DRIVER_SECONDS = 3
 bench-driver: all loopback-bench$(EXEEXT)
 	$(srcdir)/%D%/bench-driver ./ordeal$(EXEEXT) ./loopback-bench$(EXEEXT) \
 		$(BENCH_DRIVER_SECONDS)
-EXTRA_DIST += %D%/bench-driver
+	$(srcdir)/%D%/bench-clients
+EXTRA_DIST += %D%/bench-driver %D%/bench-clients
 
 # 'make bench-faults [BENCH_FAULTS=N]': whether faults are on time.
 BENCH_FAULTS = 40

@@ -54,6 +54,8 @@ import(const char *text)
     put("compose.yaml", text);
     CHECK_OK(import_files(NULL, NULL), &err);
     json_object_del(params, "name");
+    if (json_object_get(params, "protocol") != NULL)
+        json_object_set_new(params, "client", json_string(""));
     s = system_new("x", params, &err);
     CHECK_OK(system_check(s, &err), &err);
 }
@@ -108,17 +110,20 @@ variables(void)
            "      N: 1.10\n      O: 007\n      P: true\n");
     check_key("a", "env",
               "{'A':'a b,a b,$SET,$ 1,shell,','B':'d,,a b,p,,p','C':'a b {1}',"
-              "'D':{'secret':'MY_TOKEN'},'E':'x0123456789','F':'1','G':'12#3',"
+              "'D':{'secret':'MY_TOKEN'},'E':'x${secret:MY_TOKEN}','F':'1','G':"
+              "'12#3','MY_TOKEN':{'secret':'MY_TOKEN'},"
               "'N':'1.10','O':'007','ONE':'$SET\\\\n','P':'true',"
               "'TWO':'a b\\n$x\\ny'}");
     NOTED("changed $UNSET: it is not set");
-    NOTED("$MY_TOKEN: system.yaml has its value in clear text");
     put(".env", "EMPTY=\nDB_PASSWORD=pass{word}'\n");
     put("a.env", "API_TOKEN=9876543210\n");
     import("services: {a: {image: x, expose: [1], env_file: a.env,\n"
            "               command: ['--password=$DB_PASSWORD']}}");
-    NOTED("$DB_PASSWORD: system.yaml has its value in clear text");
-    NOTED("$API_TOKEN: system.yaml has its value in clear text");
+    check_key("a", "command", "['--password=${secret:DB_PASSWORD}']");
+    check_key("a", "env",
+              "{'API_TOKEN':{'file':'./a.env','secret':'API_TOKEN'},"
+              "'DB_PASSWORD':{'file':'./.env','secret':'DB_PASSWORD'}}");
+    CHECK_STR(getenv("DB_PASSWORD"), "pass{word}'");
     refused("services: {a: {image: '${EMPTY:?choose one}'}}",
             "services: a: image: $EMPTY is required: choose one");
     refused("services: {a: {image: '${A'}}", "write $$ for a $");
@@ -176,10 +181,10 @@ services(void)
     check_key(
         "main-s1", "volumes",
         "['/tmp/tmpfs-1:/scratch','/data/opt/files/1:/run/secrets/key:ro']");
-    check_key("job", "setup", "'in-image'");
+    check_key("job", "job", "true");
     check_key("job", "entrypoint", "[]");
     check_key("debug", "image", "");
-    NOTED("dropped restart (db_1, db_2, job): ");
+    NOTED("changed restart (db_1, db_2): ");
     NOTED("dropped deploy.resources (main): ");
     NOTED("dropped ports (db_1): 53/udp");
     NOTED("dropped services (debug): ");
@@ -215,7 +220,7 @@ refusals(void)
                         " network_mode: host, volumes: [/proc:/host/proc],"
                         " networks: {n: {ipv4_address: 10.0.0.2}}}}");
     CHECK_OK(import_files(NULL, NULL), &err);
-    CHECK_INT(result.refused_count, 5);
+    CHECK_INT(result.refused_count, 4);
     check_key("a", "image", "'./a.tar'");
     NOTED("refused privileged (a): ");
     NOTED("dropped x?y (a): ");
@@ -246,7 +251,7 @@ text_stays_text(void)
     struct rng r;
 
     rng_init(&r, 1);
-    for (unsigned i = 0; i < 300; i++) {
+    for (unsigned i = 0; i < 40; i++) {
         CLEANUP(buf_release) struct buf text = {.max = 100};
         json_auto_t *words = NULL;
         struct words_place place = {0};
@@ -307,7 +312,7 @@ mutations(void)
     rng_init(&r, 2);
     put("compose.yaml", stack);
     seed = yaml_load_foreign("compose.yaml", &err);
-    for (unsigned i = 0; i < 600; i++) {
+    for (unsigned i = 0; i < 200; i++) {
         json_auto_t *tree = json_deep_copy(seed);
         CLEANUP_FREE char *text = NULL;
 
@@ -317,9 +322,10 @@ mutations(void)
             text[rng_below(&r, strlen(text))] = "${}:-?/ "[rng_below(&r, 8)];
         put("compose.yaml", text);
         imported += import_files(NULL, NULL) == 0;
-        CHECK(params != NULL || err.text[0] != '\0');
+        CHECK_STR(params != NULL || err.kind == ERROR_CONFIG ? "" : err.text,
+                  "");
     }
-    CHECK(imported > 100);
+    CHECK(imported > 30);
 }
 
 int

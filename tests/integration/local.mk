@@ -55,8 +55,8 @@ test_replica_recovery_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
 test_replica_recovery_LDADD = libordeal-base.a $(JANSSON_LIBS)
 EXTRA_test_replica_recovery_DEPENDENCIES = ordeal-replica
 
-TESTS += %D%/mongodb-errors.py %D%/crash-reports.sh
-EXTRA_DIST += %D%/mongodb-errors.py %D%/crash-reports.sh %D%/false-verdicts.sh
+TESTS += %D%/crash-reports.sh
+EXTRA_DIST += %D%/crash-reports.sh %D%/false-verdicts.sh
 TESTS += %D%/logs-to-the-end.sh
 EXTRA_DIST += %D%/logs-to-the-end.sh
 EXTRA_DIST += %D%/diagnosis.sh %D%/threads.sh %D%/threads.yaml

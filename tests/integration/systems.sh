@@ -9,8 +9,9 @@ need_local_nodes
 
 # needs_of FILE: a system's packages, its client's, and a server that Debian lacks.
 needs_of() {
-    sed -n -e 's/^packages: \[\([^]]*\)\].*/\1/p' \
-        -e "s/^client: .* with Debian's \(python3-[a-z0-9-]*\).*/\1/p" "$1" |
+    sed -nE -e 's/^packages: \[([^]]*)\].*/\1/p' -e 's/^(protocol: (\{name: )?|  name: )//; T' \
+        -e 's/^postgres.*/python3-psycopg2/p; s/^(mysql|mongo).*/python3-py\1/p' \
+        -e 's/^(amqp|redis).*/python3-\1/p; s/^zookeeper.*/python3-kazoo/p' "$1" |
         tr -d , | sed 's/[^ ][^ ]*/package:&/g'
     sed -n 's/.*there is no \([a-z]*\), and Debian has none.*/\1/p' "$1"
 }
@@ -18,10 +19,8 @@ needs_of() {
 for file in "$ORDEAL_SRCDIR"/systems/*/system.yaml; do
     dir=${file%/*}
     # These have another one's programs, or need several nodes and have their own test.
-    if grep -qE '^client: .* \.\./|^roles:' "$file"; then
-        workload=$(sed -n 's/^capabilities: \[\([a-z_]*\).*/\1/p' "$file")
-        check "${dir##*/} has a plan" "$ordeal" plan "$workload-control" \
-            --system "${dir##*/}"
+    if grep -qE '^[^#]*: \.\./|^roles:' "$file"; then
+        check "${dir##*/} has a plan" "$ordeal" plan "${dir##*/}" --nemesis none
         continue
     fi
     # shellcheck disable=SC2046 # a need is one word

@@ -257,10 +257,6 @@ UNIT_TESTS += test-allocdb
 test_allocdb_SOURCES = %D%/systems/test-allocdb.c tests/lib/eof-server.h
 test_allocdb_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
 test_allocdb_LDADD = $(ORDEAL_SYSTEMS_LIBS) $(ORDEAL_PROVIDER_LIBS)
-UNIT_TESTS += test-etcd-client
-test_etcd_client_SOURCES = %D%/systems/test-etcd-client.c tests/lib/toy-server.h
-test_etcd_client_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
-test_etcd_client_LDADD = $(ORDEAL_SYSTEMS_LIBS) $(ORDEAL_PROVIDER_LIBS)
 
 UNIT_TESTS += test-image test-image-config test-image-supervisor
 test_image_SOURCES = %D%/provider/test-image.c

@@ -19,14 +19,14 @@ static const char *const check_generated_keys[] = {
     "generator", "description", "checker",   "model", "params",
     "canary",    "timeout",     "directory", NULL};
 static const char *const check_command_keys[] = {
-    "command", "description", "parallel", "inconclusive",
-    "timeout", "directory",   NULL};
+    "command", "description", "parallel",  "inconclusive",
+    "image",   "timeout",     "directory", NULL};
 
 static int
 check_values(const json_t *one, struct error *err)
 {
-    static const char *const texts[] = {"description", "checker", "generator",
-                                        "model", "directory"};
+    static const char *const texts[] = {"description", "checker",   "generator",
+                                        "model",       "directory", "image"};
     const json_t *params = json_object_get(one, "params");
     int64_t timeout_ns = 1;
 

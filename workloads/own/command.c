@@ -15,10 +15,13 @@
 #include "base/params.h"
 #include "base/program/talk.h"
 #include "base/signals.h"
+#include "base/text/quote.h"
 #include "base/text/redact.h"
 #include "base/text/terminal.h"
+#include "systems/oci/oci.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
+#include "systems/program/protocol.h"
 #include "workloads/own/own.h"
 #include "workloads/plain.h"
 
@@ -41,6 +44,8 @@ struct command_client {
     const struct system *system;
     const struct cluster *cluster;
     uint64_t id;
+    char *hosts;
+    struct oci_image image; /* zeroed: the command runs on this host */
 };
 
 /* ---- the command line ---- */
@@ -74,6 +79,12 @@ own_command_check(const struct system *s, const json_t *declaration,
         return error_set(err, ERROR_CONFIG,
                          "'inconclusive' must be a list of exit statuses from "
                          "1 to 255");
+    if (json_get_string(declaration, "image") != NULL &&
+        oci_check(json_get_string(declaration, "image"),
+                  json_get_string_or(declaration, "directory",
+                                     json_get_string(s->params, "directory")),
+                  err) < 0)
+        return error_wrap(err, "'image'");
     words_place_any(&place, &none);
     if (params_whole(declaration, "parallel", 1, CLIENT_COUNT_MAX, &parallel,
                      err) < 0 ||
@@ -84,6 +95,23 @@ own_command_check(const struct system *s, const json_t *declaration,
     return 0;
 }
 
+static void
+command_enter_image(const struct command_client *c, const char *command,
+                    struct buf *out)
+{
+    CLEANUP_FREE char *program = protocol_python("oci/in-image.py", "");
+    const char *name;
+    json_t *value;
+
+    buf_puts(out, program);
+    text_shell(out, c->image.root);
+    buf_puts(out, " ");
+    text_shell(out, command);
+    json_object_foreach (json_object_get(c->system->params, "env"), name, value)
+        if (json_object_get(value, "secret") != NULL)
+            buf_printf(out, " %s", name);
+}
+
 /* Writes the script of one run. *ret is the way to its node. */
 static int
 command_script(const struct command_client *c, const struct operation *op,
@@ -92,6 +120,7 @@ command_script(const struct command_client *c, const struct operation *op,
 {
     const struct cluster *cluster = c->cluster;
     node_set nodes = layout_clients(&c->system->layout, cluster->node_count);
+    CLEANUP(buf_release) struct buf text = {.max = WORDS_COMMAND_MAX};
     const char *comma = "";
 
     buf_puts(out, "exec 2>&1 </dev/null\nexport ORDEAL_ENDPOINTS=");
@@ -117,9 +146,15 @@ command_script(const struct command_client *c, const struct operation *op,
                ret->address, ret->port, fields_number(&op->args, "run"),
                (c->workload->seed + (uint64_t)fields_number(&op->args, "run")) %
                    INT32_MAX);
-    return command_fill(c->system, c->workload->own.base.own,
-                        program_place(cluster, node, c->system->params), out,
-                        err);
+    if (command_fill(c->system, c->workload->own.base.own,
+                     program_place(cluster, node, c->system->params), &text,
+                     err) < 0)
+        return -1;
+    if (c->image.root == NULL)
+        buf_puts(out, buf_text(&text));
+    else
+        command_enter_image(c, buf_text(&text), out);
+    return 0;
 }
 
 /* ---- one run ---- */
@@ -272,6 +307,7 @@ command_invoke(struct client *base, const struct operation *op, unsigned node,
     (void)load_timeout_ns; /* other phases ask for shorter ones */
     *ret = (struct attempt_result){.kind = EVENT_UNKNOWN, .redirect = -1};
     talk_init(&talk, NULL, &err);
+    talk.hosts = c->hosts;
     /* A run may take long, and the user wants the end. */
     if (signals_came()) {
         ret->kind = EVENT_FAIL;
@@ -295,8 +331,12 @@ command_invoke(struct client *base, const struct operation *op, unsigned node,
 }
 
 static void
-command_client_free(struct client *c)
+command_client_free(struct client *base)
 {
+    struct command_client *c = (struct command_client *)base;
+
+    oci_release(&c->image);
+    free(c->hosts);
     free(c);
 }
 
@@ -308,16 +348,25 @@ command_client_new(struct workload *w, const struct system *s,
                                           .free = command_client_free};
     CLEANUP_FREE char *dir =
         xasprintf("%s/" SYSTEM_CLIENTS_DIR, w->cluster->runtime_dir);
+    const struct oci_request request = {
+        .reference = json_get_string(w->own, "image"),
+        .directory = own_directory((struct own *)w),
+        .given_up = signals_came};
+    struct oci_image image = {0};
     struct command_client *c;
 
-    if (dir_make(dir, 0700, err) < 0)
+    if (dir_make(dir, 0700, err) < 0 ||
+        (request.reference != NULL && oci_open(&request, &image, err) < 0))
         return NULL;
     c = xcalloc(1, sizeof(*c));
     *c = (struct command_client){.base.ops = &ops,
                                  .workload = (struct command *)w,
                                  .system = s,
                                  .cluster = w->cluster,
-                                 .id = client_id};
+                                 .id = client_id,
+                                 .image = image};
+    c->hosts = environment_host_names(
+        s, w->cluster, cluster_client_host(w->cluster, client_id));
     return &c->base;
 }
 

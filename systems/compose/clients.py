@@ -1,0 +1,210 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Who is the system, who gets its operations, by which protocol and as which user."""
+
+import re
+from typing import Any, NamedTuple
+from urllib.parse import parse_qsl, unquote, urlsplit
+
+import known
+import topology
+from project import (WARNING, Json, Project, Refusal, Service, is_true, mapping, names_of,
+                     node_count, text, typed)
+from values import Values
+
+EXAMPLE = "--connect PROTOCOL://[USER@]SERVICE[:PORT][/DATABASE]"
+PROMISES = {
+    "amqp": "each confirmed message is delivered at least once",
+    "postgres": "strictly serializable transactions, and no acknowledged commit is lost",
+    "mysql": "strictly serializable transactions, and no acknowledged commit is lost"}
+PROMISE = "linearizable operations, and no acknowledged write is lost"
+
+
+class Choice(NamedTuple):
+    group: list[Service]  # the system
+    protocol: Json | None
+    question: str  # if there is no protocol
+
+
+def settings_of(project: Project) -> str:
+    return "\n".join(f"{one.image}\n{one.settings}" for one in project.services)
+
+
+def choose_group(project: Project) -> list[list[Service]]:
+    """Returns the groups that can be the system. What a replicated group uses is its coordinator
+    or its store; a single service that uses a server is its application or its proxy."""
+    groups = [group for group in project.groups() if any(one.ports for one in group)]
+
+    def serves(group: list[Service], user: list[Service]) -> bool:
+        stateful = user[0].protocol or user[0].evidence or any(
+            re.fullmatch(images, user[0].base) for images in known.CLIENT_PORTS)
+        coordinates = group[0].protocol in ("zookeeper", "etcd", "http")
+        return user is not group and user[0].flavor != "sentinel" and bool(
+            stateful or (node_count(user) > 1 and (coordinates or not group[0].protocol))) and any(
+            a.uses(b) and not b.uses(a) for a in user for b in group) and not (
+            group[0].protocol and not coordinates and not user[0].protocol and user[0].evidence)
+
+    top = [group for group in groups if not any(serves(group, user) for user in groups)] or groups
+    top = [group for group in top if group[0].flavor == "mongos"] or top
+    spoken = [group for group in top if group[0].protocol]
+    replicated = [group for group in top if node_count(group) > 1]
+    return [group for group in replicated if group in spoken] or (
+        spoken if len(top) == len(spoken) or not any(
+            re.fullmatch(images, group[0].base) for group in replicated
+            for images in known.CLIENT_PORTS) else []) or replicated or top
+
+
+def login(group: list[Service], sources: str, values: Values) -> Any:
+    """'sources' are variables, each also with _FILE, and patterns of settings."""
+    for source in sources.split():
+        for service in group:
+            if source.isupper() and text(service.env.get(source)):
+                return values.option(service, service.env[source], source)
+            volumes = service.role.get("volumes", [])
+            target = text(service.env.get(source + "_FILE"))
+            for copy, path in service.role.get("files", {}).items():
+                if target and any(one.startswith(f"{copy}:{target}") for one in volumes):
+                    return {"secret": source, "file": path}
+            if not source.isupper() and (found := re.search(source, service.settings)):
+                named = re.fullmatch(r"\$\{?(\w+)\}?", found[1])
+                value = text(service.env.get(named[1])) if named else found[1]
+                return values.option(service, value)
+    return None
+
+
+def describe_protocol(group: list[Service], server: known.Known, values: Values) -> Json:
+    settings = "\n".join(f"{one.image}\n{one.settings}" for one in group)
+    protocol: Json = {"name": server.protocol, **server.options}
+    for option, sources in server.logins.items():
+        if (value := login(group, sources, values)) is not None:
+            protocol[option] = value
+    if server.protocol in ("etcd", "mongodb") and "password" in protocol:
+        protocol.setdefault("user", "root")
+    if server.protocol == "mysql" and re.search("wsrep|galera|xtradb", settings, re.I):
+        protocol.update(topology="multi-primary", isolation="repeatable-read")
+    if server.protocol == "redis" and re.search(r"cluster-enabled\W+yes|_NODES=", settings):
+        protocol["topology"] = "cluster"
+    if group[0].flavor == "mongos":
+        protocol["topology"] = "routers"
+    return protocol
+
+
+def warn(group: list[Service], protocol: Json) -> None:
+    """Of what the file's authors do by hand after 'docker compose up'."""
+    project, name = group[0].project, protocol["name"]
+    everything, own = settings_of(project), "\n".join(one.settings for one in group)
+    missing = ""
+    if protocol.get("topology") == "cluster" and not re.search(
+            r"--cluster\W+create|CLUSTER_CREATOR|cluster meet|trib", everything, re.I):
+        missing = "forms the cluster; add 'init: in-image redis-cli --cluster create ...'"
+    if name == "mongodb" and "replSet" in everything and not re.search(
+            "initiate|REPLICA_SET_MODE", everything, re.I):
+        missing = "calls rs.initiate(); add it as 'init', with in-image"
+    if name == "nats" and not re.search(r"-js\b|jetstream", own, re.I):
+        missing = "enables JetStream, which the clients need; add --jetstream"
+    if group[0].base.startswith("cockroach") and "--join" in own and not re.search(
+            r"\binit\b", everything):
+        missing = "runs 'cockroach init'; add it as 'init', with in-image"
+    if missing:
+        project.note(WARNING, f"services: nothing in the file {missing}", group[0].name)
+    if re.search(r"tls-port|tlsMode\W+require|certs-dir|client.urls\W+https", own, re.I) and (
+            "tls" not in protocol):
+        project.note(WARNING, "services: it seems to need TLS; set the protocol's option 'tls'",
+                     group[0].name)
+
+
+def keep_joined(group: list[Service], server: known.Known) -> list[Service]:
+    """Servers that know nothing of one another would contradict each other."""
+    project = group[0].project
+    if node_count(group) == 1 or group[0].flavor == "mongos" or re.search(
+            server.replicated, settings_of(project), re.I):
+        return group
+    first = next((one for one in group if re.search("primary|master|source|coordinator", one.name)),
+                 group[0])
+    project.note(WARNING, "services: nothing in the file joins them, so only "
+                 f"{first.name} gets operations; --connect {first.name} gives them to all",
+                 ", ".join(one.name for one in group))
+    return [first]
+
+
+def follow_url(project: Project, url: str, protocols: Json, values: Values) -> Choice:
+    parts = urlsplit(url if "://" in url else f"//{url}")
+    name = parts.netloc.rsplit("@", 1)[-1].split(":")[0]
+    service = project.find(name)
+    scheme = {"postgresql": "postgres", "mongo": "mongodb"}.get(parts.scheme, parts.scheme)
+    if service is None or service.job:
+        raise Refusal(f"--connect: no service '{name}'; there are {names_of(project.services)}")
+    if scheme and (scheme not in protocols or scheme == "http"):
+        raise Refusal(f"--connect: no protocol '{scheme}'; there are "
+                      + ", ".join(sorted(set(protocols) - {"http"})))
+    if parts.password:
+        raise Refusal("--connect: others can read a password there; write ?password=VARIABLE, "
+                      "and export the variable")
+    found = topology.server_of(service)
+    server = found[0] if found and scheme in ("", found[0].protocol) else None
+    if scheme and not server:
+        plain = [one for one in known.SERVERS if one.protocol == scheme and not one.options]
+        server = [*plain, known.Known(scheme, "", protocols[scheme]["system"]["ports"][0])][0]
+    try:
+        port = parts.port or (server.port if server and server.protocol != service.protocol else 0)
+    except ValueError as error:
+        raise Refusal(f"--connect: {error}") from error
+    for one in service.group:
+        one.helper, one.evidence = False, "--connect"
+        one.ports = list(dict.fromkeys([port or next(iter(one.ports), 0), *one.ports]))
+    if service.ports[0] == 0:
+        raise Refusal(f"--connect: {name} has no port; write {name}:PORT")
+    if server is None:
+        return Choice(service.group, None, f"name the protocol of {name}: {EXAMPLE}")
+    # A proxy has the logins of the servers behind it.
+    behind = [one for one in project.services if one.protocol == server.protocol]
+    protocol = describe_protocol(service.group + behind, server, values)
+    if parts.username:
+        protocol["access_key" if scheme == "s3" else "user"] = unquote(parts.username)
+    if parts.path.strip("/"):
+        key = {"s3": "bucket", "amqp": "vhost"}.get(server.protocol, "database")
+        protocol[key] = unquote(parts.path[1:])
+    for key, value in parse_qsl(parts.query):
+        secret = key in ("password", "secret_key", "token")
+        protocol[key] = {"secret": value} if secret else typed({key: value})[key]
+    return Choice(service.group, protocol, "")
+
+
+def choose(project: Project, values: Values) -> Choice:
+    given = project.given
+    if given.get("connect"):
+        return follow_url(project, given["connect"], given["protocols"], values)
+    marked = [one for one in project.services if is_true(one.own.get("clients"))]
+    groups = [marked] if marked else choose_group(project)
+    if not groups:
+        return Choice([], None, f"no service has a port; name the one that clients use: {EXAMPLE}")
+    if len(groups) > 1:
+        options = " or ".join(f"--connect {group[0].name}" for group in groups)
+        return Choice([one for group in groups for one in group], None,
+                      f"several services can be the system; choose one: {options}")
+    group, found = groups[0], topology.server_of(groups[0][0])
+    if not found or not group[0].protocol:
+        return Choice(group, None, f"Ordeal knows no protocol of {names_of(group)}; name it, or "
+                      f"another service: {EXAMPLE}")
+    protocol = describe_protocol(group, found[0], values)
+    warn(group, protocol)
+    return Choice(group if marked else keep_joined(group, found[0]), protocol, "")
+
+
+def fails_over(choice: Choice) -> bool:
+    found = topology.server_of(choice.group[0])
+    return node_count(choice.group) > 1 and (found is None or bool(
+        re.search(found[0].fails_over, settings_of(choice.group[0].project), re.I)))
+
+
+def promise(choice: Choice) -> str:
+    protocol, found = mapping(choice.protocol), topology.server_of(choice.group[0])
+    words = PROMISES.get(protocol.get("name", ""), PROMISE)
+    if protocol.get("isolation", "serializable") != "serializable":
+        words = (f"transactions at {protocol['isolation']}, linearizable registers, and no "
+                 "acknowledged commit is lost")
+    caveat = found[0].caveat if found and found[0].protocol == protocol.get("name") else ""
+    if caveat == known.ASYNCHRONOUS and protocol.get("topology") == "multi-primary":
+        caveat = "Galera's reads can be stale, unless wsrep_sync_wait is set."
+    elif caveat == known.ASYNCHRONOUS and not fails_over(choice):
+        caveat = "Only the primary gets operations, and no replica takes over."
+    return f"{words}. {caveat}".rstrip()

@@ -1,0 +1,221 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A compose project as import.c hands it over, and the notes that its import makes."""
+
+import os
+import re
+import shlex
+from functools import cached_property
+from typing import Any
+
+Json = dict[str, Any]
+
+REFUSED = "refused"  # the system may not work without it
+DROPPED = "dropped"
+CHANGED = "changed"
+WARNING = "warning"
+NAME_MAX = 24  # of 32, so that a suffix fits
+FILE_BYTES_MAX = 1 << 16  # of a mounted file that is searched for settings
+FILES_MAX = 40  # of a mounted directory
+TEXTS = "command start setup user password database access_key secret_key token".split()
+
+
+class Refusal(Exception):
+    """The project cannot be imported."""
+
+
+def mapping(value: Any) -> Json:
+    return value if isinstance(value, dict) else {}
+
+
+def sequence(value: Any) -> list[Any]:
+    return value if isinstance(value, list) else []
+
+
+def text(value: Any) -> str:
+    return value if isinstance(value, str) else ""
+
+
+def is_true(value: Any) -> bool:
+    """YAML 1.1 has several words for it."""
+    return value is True or text(value).lower() in ("true", "yes", "on")
+
+
+def typed(value: Any) -> Any:
+    """The scalars of a compose file arrive as text."""
+    if isinstance(value, dict):
+        return {key: item if key in TEXTS else typed(item) for key, item in value.items()}
+    if isinstance(value, list):
+        return list(map(typed, value))
+    if re.fullmatch("0|[1-9][0-9]{0,9}", text(value)):
+        return int(value)
+    return {"true": True, "false": False}.get(text(value), value)
+
+
+def valid_name(name: str, most: int = NAME_MAX) -> str:
+    start = "" if re.match("[A-Za-z]", name) else "s"
+    return start + re.sub("[^a-z0-9]", "-", name[:most].lower())
+
+
+def mentions(settings: str, host: str) -> bool:
+    return bool(re.search(rf"(?<![\w.-]){re.escape(host)}(?![\w-]|\.\d)", settings))
+
+
+def read_settings(path: str) -> str:
+    """Returns the text of a mounted file, or of the small files in a mounted directory."""
+    try:
+        names = [os.path.join(path, name) for name in sorted(os.listdir(path))[:FILES_MAX]]
+    except (OSError, ValueError):
+        names = [path]
+    texts = []
+    for name in filter(os.path.isfile, names):
+        try:
+            with open(name, "rb") as file:
+                data = file.read(FILE_BYTES_MAX)
+        except OSError:
+            continue
+        if b"\0" not in data:
+            texts.append(re.sub(r"(?m)^\s*#.*", "", data.decode(errors="replace")))
+    return "\n".join(texts)
+
+
+class Service:
+    def __init__(self, project: "Project", name: str, keys: Json) -> None:
+        self.project, self.name, self.keys = project, name, keys
+        self.image = text(keys.get("image"))
+        self.config: Json = mapping(project.images.get(self.image))  # {}: not at hand
+        self.env: Json = mapping(keys.get("environment"))
+        self.own: Json = mapping(keys.get("x-ordeal"))  # keys of its role, from the user
+        self.depends: Json = dict(mapping(keys.get("depends_on")))
+        for link in sequence(keys.get("links")):
+            self.depends.setdefault(text(link).split(":")[0], {})
+        self.role: Json = {}
+        self.role_name = ""
+        self.count = 1
+        self.ports: list[int] = []
+        self.protocol = ""  # that it serves
+        self.evidence = ""  # for the protocol
+        self.flavor = ""  # the part that it plays, among services of one image
+        self.group: list[Service] = [self]  # its replicas, with itself
+        self.shares: list[str] = []  # the volumes that it fills for others, as a job
+        self.fetches: dict[str, Service] = {}  # those that a job fills for it
+        self.job = self.helper = False
+
+    def note(self, fate: str, what: str) -> None:
+        self.project.note(fate, what, self.name)
+
+    @cached_property
+    def repository(self) -> str:
+        """The image without its tag: versions may be mixed."""
+        return re.sub("[:@][^/]*$", "", self.image)
+
+    @cached_property
+    def base(self) -> str:
+        return re.sub(r"\.(tar|tgz|tar\.\w+)$", "", self.repository.rsplit("/", 1)[-1]).lower()
+
+    @cached_property
+    def command(self) -> str:
+        """The entrypoint and the command that the file gives."""
+        parts = [self.keys.get(key) for key in ("entrypoint", "command")]
+        return " ".join(part if isinstance(part, str) else shlex.join(map(text, sequence(part)))
+                        for part in parts if part)
+
+    @cached_property
+    def mounted(self) -> str:
+        project = self.project.keys
+        sources = [text(mapping(volume).get("source"))
+                   for volume in mapping(self.keys.get("volumes")).values()
+                   if mapping(volume).get("type") == "bind"]
+        texts = [read_settings(source) for source in sources if self.project.is_near(source)]
+        for grant in sequence(self.keys.get("configs")):
+            name = text(mapping(grant).get("source"))
+            config = mapping(mapping(project.get("configs")).get(name))
+            texts.append(text(config.get("content")) or read_settings(text(config.get("file"))))
+        return "\n".join(texts)
+
+    @cached_property
+    def settings(self) -> str:
+        """All that configures it, as one text."""
+        check = mapping(self.keys.get("healthcheck")).get("test")
+        return "\n".join([self.command, *(f"{key}={value}" for key, value in self.env.items()),
+                          text(check), *map(text, sequence(check)), self.mounted])
+
+    @cached_property
+    def hosts(self) -> list[str]:
+        """Its host names, its own name first."""
+        names = [self.name, text(self.keys.get("container_name")), text(self.keys.get("hostname"))]
+        for network in mapping(self.keys.get("networks")).values():
+            names += map(text, sequence(mapping(network).get("aliases")))
+        return [name for name in dict.fromkeys(names) if name]
+
+    @cached_property
+    def addresses(self) -> list[str]:
+        networks = mapping(self.keys.get("networks")).values()
+        return list(filter(None, (text(mapping(one).get("ipv4_address")) for one in networks)))
+
+    def uses(self, other: "Service") -> bool:
+        return other is not self and (other.name in self.depends or any(
+            mentions(self.settings, host) for host in other.hosts + other.addresses))
+
+    def is_awaited(self, condition: str) -> bool:
+        return any(mapping(other.depends.get(self.name)).get("condition") == condition
+                   for other in self.project.services)
+
+
+class Project:
+    def __init__(self, given: Json) -> None:
+        self.given = given
+        self.keys: Json = given["project"]
+        self.name: str = given["name"]
+        self.directory: str = given["directory"]
+        self.output: str = given["output"]
+        self.images: Json = given["images"]
+        self.notes: dict[str, dict[str, dict[str, None]]] = {
+            fate: {} for fate in (REFUSED, DROPPED, CHANGED, WARNING)}
+        for fate, service, what in given["notes"]:
+            self.note(fate, what, service)
+        self.services = [Service(self, name, keys) for name, keys in self.keys["services"].items()]
+        self.left_out: list[str] = []
+        self.new_files: dict[str, str] = {}  # path: text
+
+    def note(self, fate: str, what: str, service: str | None = None) -> None:
+        """'what' is "KEY: REASON"."""
+        services = self.notes[fate].setdefault(what, {})
+        if service:
+            services[service] = None
+
+    def find(self, name: str) -> Service | None:
+        return next((service for service in self.services if service.name == name), None)
+
+    def groups(self) -> list[list[Service]]:
+        """Those that take faults."""
+        return [service.group for service in self.services
+                if service.group[0] is service and not service.helper and not service.job]
+
+    def relative(self, path: str) -> str:
+        """Returns the path as seen from the result; absolute if they share only the root."""
+        if os.path.commonpath([path, self.output]) == "/":
+            return path
+        seen = os.path.relpath(path, self.output)
+        return seen if seen.split("/")[0] in (".", "..") else f"./{seen}"
+
+    def is_near(self, path: str) -> bool:
+        """Whether the path belongs to the project, and not to the host."""
+        return path.startswith("/") and (
+            os.path.commonpath([path, self.directory]) != "/" or self.relative(path)[0] == ".")
+
+    def note_lines(self) -> list[str]:
+        lines = []
+        for fate, notes in self.notes.items():
+            for what, services in notes.items():
+                key, colon, reason = what.partition(": ")
+                names = f" ({', '.join(services)})" if services else ""
+                lines.append(f"{fate} {key}{names}{colon}{reason}")
+        return lines
+
+
+def node_count(group: list[Service]) -> int:
+    return sum(service.count for service in group)
+
+
+def names_of(services: list[Service]) -> str:
+    return ", ".join(one.name + (f" x{one.count}" if one.count > 1 else "") for one in services)

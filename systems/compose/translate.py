@@ -1,0 +1,208 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Translates a merged compose project into a system (docs/IMAGES.md).
+
+import.c writes the project to standard input, and reads {"system", "notes", ...} or {"error"}.
+"""
+
+import json
+import os
+import re
+import sys
+from typing import Any
+
+import clients
+import mounts
+import topology
+import unread
+from project import (CHANGED, DROPPED, REFUSED, WARNING, Json, Project, Refusal, Service, is_true,
+                     mapping, names_of, sequence, text, typed, valid_name)
+from values import Values
+
+SHARING_PORT = 64999  # on which a job serves the volumes that it has filled
+HEALTH_TRIES = 120  # of a health check that no service waits for
+IDLE = "exec sleep 100000000"
+ORDER = ("count group job helper clients after aliases ports image entrypoint command hostname env "
+         "user working_dir stop_signal volumes files restart start setup").split()
+
+
+def image_of(service: Service) -> str:
+    """A built image gets a path: a registry may have a stranger's of that name."""
+    project, image = service.project, service.image
+    if path := project.given["paths"].get(image):
+        return project.relative(path[0]) + str(path[1])
+    builder = next((one for one in project.services if one.keys.get("build") and (
+        one.image == image if image else one.keys["build"] == service.keys.get("build"))), None)
+    if builder is None:
+        if not image:
+            raise Refusal("it has no 'image'")
+        return image
+    name = builder.image.rsplit("/", 1)[-1]
+    if any(one.image.endswith(f"/{name}") for one in project.services if one.image != image):
+        name = builder.image
+    name = valid_name(name.removesuffix(":latest") or builder.name, 100)
+    archive = project.relative(f"{project.directory}/{name}.tar")
+    if not os.path.exists(f"{project.directory}/{name}.tar"):
+        service.note(REFUSED, f"build: build the image, and 'docker save' it as {archive}")
+    return archive
+
+
+def add_text(service: Service, values: Values) -> None:
+    keys, role = service.keys, service.role
+    for name, value in service.env.items():
+        if value is None:
+            service.project.note(DROPPED, f"${name}: it is not set")
+        elif not isinstance(value, str):
+            raise Refusal(f"environment: '{name}' must be text")
+        else:
+            converted = values.variable(service, name, value)
+            role.setdefault("env", {})[name] = converted
+    for key in ("entrypoint", "command", "hostname"):
+        if isinstance(keys.get(key), str):
+            role[key] = values.template(service, keys[key])
+        elif isinstance(keys.get(key), list):
+            if not all(isinstance(word, str) for word in keys[key]):
+                raise Refusal(f"'{key}': each item must be text; put text with ': ' in quotes")
+            role[key] = [values.template(service, word) for word in keys[key]]
+    role.update({key: keys[key] for key in ("user", "working_dir", "stop_signal") if keys.get(key)})
+    values.check_files(service)
+    if re.search(r"(advertis|announce)\S*[= ]\S*(localhost|127\.0\.0\.1|host\.docker\.internal)",
+                 service.settings, re.I):
+        service.note(WARNING, "services: it advertises localhost, at which no client reaches it; "
+                     "advertise its name")
+
+
+def health_test(service: Service, values: Values) -> str:
+    """Returns the command of the file's health check, or else of the image's; "" without one."""
+    check = mapping(service.keys.get("healthcheck"))
+    test = check.get("test")
+    if test is None and service.is_awaited("service_healthy"):
+        test = mapping(service.config.get("Healthcheck")).get("Test")
+    words = ["CMD-SHELL", test] if isinstance(test, str) else list(map(text, sequence(test)))
+    if is_true(check.get("disable")) or len(words) < 2:
+        return ""
+    quoted = " ".join(values.shell_word(service, word) for word in words[1:])
+    return f"in-image {quoted}" if words[0] == "CMD" else f"in-image /bin/sh -c {quoted}"
+
+
+def add_life_cycle(service: Service, values: Values) -> None:
+    role, restart = service.role, text(service.keys.get("restart"))
+    restarts = restart.startswith(("on-failure", "always", "unless-stopped"))
+    fetch = [f"[ -e {{data}}/{name} ] || {{ busybox wget -Y off -qO- http://{job.role_name}:"
+             f"{SHARING_PORT}/{name}.tar | tar -xC {{data}}; sync; }};"
+             for name, job in service.fetches.items()]
+    if service.job:
+        role["job"] = True
+        if restarts or fetch or service.shares:
+            role["setup"] = [*fetch, "until in-image; do sleep 1; done" if restarts else "in-image",
+                             *(f"&& tar -C {{data}} -cf {{data}}/{name}.tar {name}"
+                               for name in service.shares)]
+        if service.shares:
+            role["start"] = f"exec busybox httpd -f -p {SHARING_PORT} -h {{data}}"
+        service.note(CHANGED, "services: it is a 'job', which runs once and takes no faults")
+        return
+    if not service.ports and (len(service.group) == 1 or service.helper):
+        role["start"] = [*fetch, f"in-image && {IDLE}"]
+        service.note(CHANGED, "services: it has no ports, so it may end with status 0")
+    elif fetch:
+        role["start"] = [*fetch, "exec in-image"]
+    if service.helper:
+        role["helper"] = True
+    if restarts:
+        role["restart"] = True
+        service.note(CHANGED, "restart: it applies until all nodes serve; later exits are findings")
+    test = health_test(service, values)
+    if test and service.is_awaited("service_healthy"):
+        role["setup"] = f"until {test}; do sleep 1; done"
+    elif test:  # it may set something up, or need a service that starts later
+        role["setup"] = (f"for try in $(seq {HEALTH_TRIES}); do {test} && break; sleep 1; "
+                         "done >/dev/null 2>&1 &")
+    if test:
+        service.note(CHANGED, "healthcheck: 'setup' repeats its test until it first succeeds")
+    elif service.is_awaited("service_healthy"):
+        service.note(WARNING, "healthcheck: it has none, so others wait for its port")
+
+
+def role_of(service: Service) -> Json:
+    role = {key: service.role[key] for key in ORDER if service.role.get(key) is not None
+            and (service.role[key] != [] or key in ("entrypoint", "command"))}
+    for key in ("start", "setup"):
+        if isinstance(role.get(key), list) and len(role[key]) == 1:
+            role[key] = role[key][0]
+    return {**role, **typed(service.own)}
+
+
+def summarize(project: Project, choice: clients.Choice, protocol: Any) -> list[str]:
+    group, services = choice.group, project.services
+    name = protocol if isinstance(protocol, str) else mapping(protocol).get("name")
+    user = mapping(protocol).get("user") or mapping(protocol).get("access_key")
+    how = "client.py" if not name else name + (
+        f", known by {group[0].evidence}" if choice.protocol == protocol and group else "")
+    rows = {
+        "system": f"{names_of(group[0].group if choice.protocol else group)} ({how})"
+                  if group else "",
+        "clients": ", ".join(f"{one.name}:{one.ports[0]}" for one in group if one.ports)
+                   + (f", as {user}" if isinstance(user, str) else ""),
+        "faults": names_of([one for one in services if not one.job and not one.helper]),
+        "helpers": names_of([one for one in services if one.helper]),
+        "jobs": names_of([one for one in services if one.job]),
+        "left out": ", ".join(project.left_out),
+        "promise": clients.promise(choice) if group else ""}
+    return [f"{word:<9}{line}" for word, line in rows.items() if line]
+
+
+def translate(given: Json) -> Json:
+    project = Project(given)
+    values = Values(project)
+    topology.find(project)
+    for service in project.services:
+        try:
+            service.role["image"] = image_of(service)
+            add_text(service, values)
+        except Refusal as error:
+            raise Refusal(f"services: {service.name}: {error}") from None
+        mounts.add(service)
+    choice = clients.choose(project, values)
+    for service in project.services:
+        add_life_cycle(service, values)
+        if service in choice.group and service.ports:
+            service.role["clients"] = True
+    topology.fit_ports(project)
+    unread.note_all(project)
+
+    name = valid_name(project.name)
+    system: Json = {"name": name + "-compose" * (name in given["built_in"])}
+    own = typed(mapping(project.keys.get("x-ordeal")))
+    if choice.protocol and (given.get("connect") or not given["has_client"]):
+        system["protocol"] = choice.protocol
+        if not clients.fails_over(choice):
+            system["failover"] = False
+    if isinstance(own.get("protocol"), dict) and own["protocol"].get(
+            "name", mapping(choice.protocol).get("name")) == mapping(choice.protocol).get("name"):
+        own["protocol"] = {**mapping(choice.protocol), **own["protocol"]}
+    system.update(own)
+    if "client" in system:
+        system.pop("protocol", None)
+    answered = "protocol" in system or "client" in system or given["has_client"]
+    if "protocol" not in system:
+        system.setdefault("client", "python3 client.py")
+        system.setdefault("capabilities", ["register"])
+    system["roles"] = {service.role_name: role_of(service) for service in project.services}
+    lines = project.note_lines() + summarize(project, choice, system.get("protocol"))
+    # They go to a terminal and into comments, which several characters end.
+    notes = "".join(re.sub("[^ -~]", "?", line) + "\n" for line in lines)
+    return {"system": system, "notes": notes, "refused": len(project.notes[REFUSED]),
+            "question": "" if answered and choice.group else re.sub("[^ -~]", "?", choice.question),
+            "files": project.new_files,
+            "images": [one.image for one in project.services if one.image == one.role["image"]]}
+
+
+def main() -> None:
+    try:
+        result = translate(json.load(sys.stdin))
+    except Refusal as error:
+        result = {"error": str(error)}
+    json.dump(result, sys.stdout)
+
+
+if __name__ == "__main__":
+    main()

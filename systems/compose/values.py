@@ -1,0 +1,93 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The project's text as system.yaml has it: templates escaped, secrets referred to by name, and
+fixed addresses replaced."""
+
+import re
+from typing import Any
+
+from project import CHANGED, REFUSED, WARNING, Json, Project, Service, mentions
+
+SECRET_MIN = 8  # a shorter one cannot be told from other text
+REFERENCE = re.compile(r"\$\{secret:(\w+)\}")
+
+
+def literal(text: str) -> str:
+    """Returns a template that stands for the text (systems/words.h)."""
+    return re.sub(r"\{(?=\{)|(?<!\$)\{(?=[A-Za-z])", "{{", text)
+
+
+class Values:
+    def __init__(self, project: Project) -> None:
+        self.project = project
+        written = ""
+        for path in project.given["files"]:
+            with open(path, errors="replace") as file:
+                written += file.read()
+        self.secrets: dict[str, Json] = {}  # by value
+        names: dict[str, str] = {}
+        for name, value, path in project.given["secrets"]:
+            if len(value) >= SECRET_MIN and value in written or not re.fullmatch(r"\w+", name):
+                continue  # the compose file has it for all to read
+            if names.setdefault(name, value) != value:
+                project.note(CHANGED, f"${name}: it has several values, so system.yaml has all but "
+                             "the first in clear text")
+            elif value not in self.secrets:
+                self.secrets[value] = {"secret": name}
+                if path:
+                    self.secrets[value]["file"] = project.relative(path)
+
+    def whole(self, name: str, value: str) -> Json | None:
+        """A short value such as "admin" is the secret only where a secret is expected."""
+        secret = self.secrets.get(value)
+        if secret and len(value) < SECRET_MIN:
+            if not re.search("PASS|SECRET|TOKEN|KEY|^$", name, re.I):
+                return None
+            self.project.note(WARNING, f"${secret['secret']}: it has fewer than {SECRET_MIN} "
+                              "characters, so logs are not redacted")
+        return secret
+
+    def option(self, service: Service, value: str, name: str = "") -> Any:
+        return self.whole(name, value) or value
+
+    def template(self, service: Service, text: str) -> str:
+        for value, secret in self.secrets.items():
+            if len(value) >= SECRET_MIN and value in text:
+                text = text.replace(value, f"${{secret:{secret['secret']}}}")
+                service.role.setdefault("env", {}).setdefault(secret["secret"], secret)
+            elif mentions(text, value) and re.search(
+                    rf"(pass\w*|secret|token|auth)\W+{re.escape(value)}|:{re.escape(value)}@",
+                    text, re.I):
+                service.note(CHANGED, f"${secret['secret']}: it is too short to be told from "
+                             "other text, so system.yaml has it in clear text")
+        text = literal(text)
+        for other in self.project.services:
+            for address in other.addresses:
+                if mentions(text, address):
+                    text = re.sub(rf"(?<![\w.]){re.escape(address)}(?!\w|\.\d)",
+                                  f"{{{other.role_name}.address}}", text)
+                    service.note(CHANGED, "networks.ipv4_address: the node's own replaces each "
+                                 "use of it")
+        if mentions(text, "eth0"):
+            service.note(CHANGED, "eth0: a node's interface is named 'cluster'")
+        return re.sub(r"(?<![\w.-])eth0(?![\w-])", "cluster", text)
+
+    def variable(self, service: Service, name: str, value: str) -> Any:
+        return (re.fullmatch(r"[A-Za-z_]\w*", name) and self.whole(name, value)) or self.template(
+            service, value)
+
+    def shell_word(self, service: Service, word: str) -> str:
+        quoted = "'" + self.template(service, word).replace("'", "'\\''") + "'"
+        return REFERENCE.sub("'\"$\\1\"'", quoted)
+
+    def check_files(self, service: Service) -> None:
+        """Mounted files are copied as they are."""
+        for other in self.project.services:
+            for address in other.addresses:
+                if mentions(service.mounted, address):
+                    service.note(REFUSED, f"networks.ipv4_address: a mounted file has {address}; "
+                                 f"write {other.name} there")
+        if service.addresses and re.search(
+                re.escape(service.addresses[0].rsplit(".", 2)[0]) + r"\.\d+\.0/\d",
+                service.settings):
+            service.note(WARNING, "networks: its settings name the subnet; nodes are in "
+                         "10.77.0.0/24")

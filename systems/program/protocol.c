@@ -1,0 +1,296 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include <pthread.h>
+#include <string.h>
+
+#include "base/json-get.h"
+#include "base/log.h"
+#include "base/params.h"
+#include "base/paths.h"
+#include "base/process.h"
+#include "base/suggest.h"
+#include "base/text/quote.h"
+#include "base/yaml.h"
+#include "systems/program/environment.h"
+#include "systems/program/protocol.h"
+
+#define PROTOCOL_PROBE_NS (60 * NS_PER_S)
+#define PROTOCOL_BAD_OPTION 64 /* the exit status of client.py */
+#define PROTOCOL_WORDS_MAX 32
+
+static json_t *protocols;
+
+static void
+protocol_load(void)
+{
+    CLEANUP_FREE char *path = paths_data("systems/protocols/protocols.yaml");
+    struct error err = {0};
+
+    protocols = yaml_load_file(path, &err);
+    if (protocols == NULL)
+        log_warning("system", "%s", err.text);
+}
+
+json_t *
+protocol_table(void)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+    pthread_once(&once, protocol_load);
+    return protocols;
+}
+
+const char *
+protocol_name(const json_t *params)
+{
+    const json_t *given = json_object_get(params, PROTOCOL_KEY);
+
+    return json_is_object(given) ? json_get_string(given, "name")
+                                 : json_string_value(given);
+}
+
+static json_t *
+protocol_entry(const json_t *params, const char *key)
+{
+    const char *name = protocol_name(params);
+
+    return name == NULL ? NULL : json_get_path(protocol_table(), name, key);
+}
+
+json_t *
+protocol_options(const json_t *params)
+{
+    json_t *options = json_deep_copy(protocol_entry(params, "options"));
+
+    json_object_update_existing(options, json_object_get(params, PROTOCOL_KEY));
+    return options;
+}
+
+/* ---- defaults ---- */
+
+/* Returns "status" for a declared status request, or NULL. */
+static json_t *
+protocol_http_status(const json_t *request)
+{
+    if (json_object_get(request, "path") == NULL)
+        return NULL;
+    return json_object_get(request, "role") ||
+                   json_object_get(request, "primary")
+               ? json_true()
+               : json_string("serves");
+}
+
+/* What the declared requests of "http" offer. */
+static void
+protocol_add_declared(json_t *defaults, const json_t *options)
+{
+    json_auto_t *capabilities = json_array();
+    const char *name;
+    json_t *functions;
+
+    json_object_foreach (json_object_get(options, "requests"), name,
+                         functions) {
+        json_array_append_new(capabilities, json_string(name));
+        if (json_object_get(functions, "delete") != NULL)
+            json_object_set_new(defaults, "deletes", json_true());
+        json_object_set(defaults, "capabilities", capabilities);
+    }
+    json_object_set_new(
+        defaults, "status",
+        protocol_http_status(json_object_get(options, "status")));
+}
+
+/* Ports and status belong to the roles that get operations. */
+static void
+protocol_add_to_roles(json_t *params, json_t *defaults, const json_t *options)
+{
+    static const char *const keys[] = {"ports", "status"};
+    json_t *roles = json_object_get(params, ROLES_KEY), *role;
+    bool chosen = false;
+    const char *name;
+
+    json_object_foreach (roles, name, role)
+        chosen |= json_get_bool(role, "clients");
+    json_object_foreach (roles, name, role) {
+        bool serves = json_object_get(role, "clients") != NULL
+                          ? json_get_bool(role, "clients")
+                          : !chosen && !role_is_helper(role);
+
+        if (json_object_get(role, "status") == NULL)
+            json_object_set_new(
+                role, "status",
+                protocol_http_status(json_get_path(options, "status", name)));
+        for (size_t i = 0; serves && i < ARRAY_LEN(keys); i++)
+            if (!json_object_get(role, keys[i]) &&
+                !json_object_get(params, keys[i]))
+                json_object_set(role, keys[i],
+                                json_object_get(defaults, keys[i]));
+    }
+    for (size_t i = 0; roles != NULL && i < ARRAY_LEN(keys); i++)
+        json_object_del(defaults, keys[i]);
+}
+
+void
+protocol_add_defaults(json_t *params)
+{
+    json_auto_t *defaults = json_deep_copy(protocol_entry(params, "system"));
+    json_auto_t *options = protocol_options(params);
+    const char *option;
+    json_t *values;
+
+    json_object_foreach (protocol_entry(params, "choices"), option, values) {
+        json_auto_t *more = json_deep_copy(
+            json_object_get(values, json_get_text(options, option)));
+
+        json_object_update(defaults, more);
+    }
+    protocol_add_declared(defaults, options);
+    protocol_add_to_roles(params, defaults, options);
+    json_object_update_missing(params, defaults);
+}
+
+/* ---- check ---- */
+
+static void
+protocol_list_keys(json_t *map, const char *ret[static PROTOCOL_WORDS_MAX + 1])
+{
+    size_t count = 0;
+    const char *key;
+    json_t *unused;
+
+    json_object_foreach (map, key, unused)
+        if (count < PROTOCOL_WORDS_MAX)
+            ret[count++] = key;
+    ret[count] = NULL;
+}
+
+static int
+protocol_check_option(const json_t *params, const char *option, json_t *value,
+                      struct error *err)
+{
+    static const char *const types[] = {
+        [JSON_OBJECT] = "a map",           [JSON_ARRAY] = "a list",
+        [JSON_STRING] = "text, in quotes", [JSON_INTEGER] = "a whole number",
+        [JSON_TRUE] = "true or false",     [JSON_FALSE] = "true or false"};
+    json_t *usual = json_object_get(protocol_entry(params, "options"), option);
+    json_t *values = json_object_get(protocol_entry(params, "choices"), option);
+    const char *words[PROTOCOL_WORDS_MAX + 1], *key;
+    unsigned ignored;
+    json_t *item;
+
+    if (values != NULL) {
+        protocol_list_keys(values, words);
+        return params_choice(json_object_get(params, PROTOCOL_KEY), option,
+                             words, &ignored, err);
+    }
+    if (json_is_string(usual) && json_is_object(value))
+        return environment_check_secret(params, value, err) < 0
+                   ? error_wrap(err, "'%s'", option)
+                   : 0;
+    json_object_foreach (value, key, item) {
+        if (json_object_get(item, "secret") != NULL &&
+            environment_check_secret(params, item, err) < 0)
+            return error_wrap(err, "'%s': %.80s", option, key);
+    }
+    if (json_typeof(usual) == json_typeof(value) ||
+        (json_is_boolean(usual) && json_is_boolean(value)) ||
+        (strcmp(option, "tls") == 0 && json_is_object(value)) ||
+        (strcmp(option, "write_concern") == 0 && json_is_integer(value)))
+        return 0;
+    return error_set(err, ERROR_CONFIG, "'%s' must be %s", option,
+                     types[json_typeof(usual)]);
+}
+
+int
+protocol_check(const json_t *params, struct error *err)
+{
+    json_t *given = json_object_get(params, PROTOCOL_KEY), *value;
+    const char *words[PROTOCOL_WORDS_MAX + 2] = {"name"}, *option;
+    const char *name = protocol_name(params);
+    unsigned ignored;
+
+    if (given == NULL)
+        return 0;
+    if (json_get_text(params, "client")[0] != '\0')
+        return error_set(err, ERROR_CONFIG,
+                         "'protocol' replaces 'client'; remove one of them");
+    protocol_list_keys(protocol_table(), words + 1);
+    if (name == NULL)
+        return error_set(err, ERROR_CONFIG,
+                         "'protocol' must be a name, or a map with 'name' and "
+                         "the options");
+    if (params_word(PROTOCOL_KEY, name, words + 1, &ignored, err) < 0)
+        return -1;
+    protocol_list_keys(protocol_entry(params, "options"), words + 1);
+    if (json_is_object(given) && params_check_keys(given, words, err) < 0)
+        return error_wrap(err, PROTOCOL_KEY);
+    json_object_foreach (given, option, value) {
+        if (strcmp(option, "name") != 0 &&
+            protocol_check_option(params, option, value, err) < 0)
+            return error_wrap(err, PROTOCOL_KEY);
+    }
+    if (strcmp(name, "http") == 0 &&
+        json_object_size(json_object_get(given, "requests")) == 0)
+        return error_set(err, ERROR_CONFIG,
+                         "protocol: 'http' needs 'requests' "
+                         "(docs/PROTOCOLS.md)");
+    return 0;
+}
+
+/* ---- the program ---- */
+
+/* Debian's packages are for Debian's interpreter. */
+char *
+protocol_python(const char *program, const char *arguments)
+{
+    CLEANUP_FREE char *relative = xasprintf("systems/%s", program);
+    CLEANUP_FREE char *path = paths_data(relative);
+    struct buf out = {.max = SIZE_MAX / 2};
+
+    buf_printf(&out, "exec %spython3 -B ",
+               access("/usr/bin/python3", X_OK) == 0 ? "/usr/bin/" : "");
+    text_shell(&out, path);
+    buf_printf(&out, " %s", arguments);
+    return buf_take(&out);
+}
+
+char *
+protocol_command(const json_t *params)
+{
+    return protocol_python("protocols/client.py", protocol_name(params));
+}
+
+int
+protocol_probe(const struct system *s, struct error *err)
+{
+    CLEANUP(process_result_release) struct process_result r;
+    json_auto_t *greeting = NULL;
+    CLEANUP_FREE char *command = NULL, *script = NULL, *line = NULL;
+    const char *said;
+
+    process_result_init(&r);
+    if (protocol_name(s->params) == NULL)
+        return 0;
+    greeting = json_pack("{s:o}", "options", protocol_options(s->params));
+    line = json_dumps(greeting, JSON_COMPACT);
+    command = protocol_command(s->params);
+    script = xasprintf("%s --check", command);
+    if (process_run((const char *const[]){"sh", "-c", script, NULL},
+                    &(struct process_options){
+                        .input = line,
+                        .input_len = strlen(line),
+                        .directory = json_get_string(s->params, "directory"),
+                        .output_max = 65536},
+                    clock_now_ns(clock_monotonic()) + PROTOCOL_PROBE_NS, &r,
+                    err) < 0)
+        return error_wrap(err, PROTOCOL_KEY);
+    if (r.status == 0)
+        return 0;
+    said = r.err.len < 2 ? NULL : memrchr(r.err.data, '\n', r.err.len - 1);
+    said = said == NULL ? buf_text(&r.err) : said + 1;
+    return error_set(
+        err, r.status == PROTOCOL_BAD_OPTION ? ERROR_CONFIG : ERROR_ENVIRONMENT,
+        "protocol %s: %.*s", protocol_name(s->params), (int)strcspn(said, "\n"),
+        said);
+}

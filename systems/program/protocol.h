@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The key "protocol" of a description (docs/PROTOCOLS.md): a client program of
+ * systems/protocols, with its options and its defaults for the other keys.
+ *
+ * 'params' is the description. Threads: any.
+ */
+#ifndef ORDEAL_SYSTEMS_PROGRAM_PROTOCOL_H
+#define ORDEAL_SYSTEMS_PROGRAM_PROTOCOL_H
+
+#include "systems/system.h"
+
+#define PROTOCOL_KEY "protocol"
+
+/* Returns protocols.yaml, which is read-only. */
+json_t *protocol_table(void);
+
+/* NULL: it has none. */
+const char *protocol_name(const json_t *params);
+
+/* Adds the keys that the description leaves out. Idempotent. */
+void protocol_add_defaults(json_t *params);
+
+int protocol_check(const json_t *params, struct error *err);
+
+/* Returns all options, with secrets still as references; a new object. */
+json_t *protocol_options(const json_t *params);
+
+/* Returns the shell command that becomes a Python program of systems/. */
+char *protocol_python(const char *program, const char *arguments);
+
+/* Returns the shell command of the client program. */
+char *protocol_command(const json_t *params);
+
+/* Lets the client program check its driver and its options. */
+int protocol_probe(const struct system *s, struct error *err);
+
+#endif

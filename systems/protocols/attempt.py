@@ -1,0 +1,117 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What the clients of all protocols share: an attempt's deadline and outcome, sockets and TLS."""
+
+import select
+import socket
+import time
+from typing import Any
+
+Message = dict[str, Any]
+
+
+class BadOption(Exception):
+    """The user's options cannot work."""
+
+
+class Failed(Exception):
+    """The attempt certainly had no effect. With again=False a retry would fail too."""
+
+    def __init__(self, error: str, again: bool = True) -> None:
+        super().__init__(error)
+        self.again = again
+
+
+class Indeterminate(Exception):
+    """The attempt may have taken effect, or may do so later."""
+
+
+def error_name(error: Exception) -> str:
+    return "timeout" if isinstance(error, socket.timeout) else "reset"
+
+
+def is_idle(connection: Any) -> bool:
+    """A kept connection is readable only if the server has closed it, or has written unasked."""
+    return not select.select([connection], [], [], 0)[0]
+
+
+class Tls:
+    """The option 'tls'. Certificates are always verified."""
+
+    def __init__(self, option: Any) -> None:
+        import ssl  # it is slow to load
+
+        given = {} if option is True else option
+        for key, value in given.items():
+            if key not in ("ca", "cert", "key", "name") or not isinstance(value, str):
+                raise BadOption(f"tls: '{key}': it takes the files ca, cert and key, and a name")
+        self.ca, self.cert, self.key = (given.get(key) for key in ("ca", "cert", "key"))
+        self.template = given.get("name")
+        try:
+            self.context = ssl.create_default_context(cafile=self.ca)
+        except OSError as error:
+            raise BadOption(f"tls: ca: '{self.ca}': {error.strerror}") from error
+        try:
+            if self.cert:
+                self.context.load_cert_chain(self.cert, self.key, password=lambda: "")
+        except OSError as error:
+            raise BadOption(f"tls: cert and key: '{self.cert}': {error.strerror}") from error
+
+    def name(self, node: Message) -> str:
+        """Returns the name that the node's certificate must have."""
+        role = node.get("role", node["node"])
+        return str(self.template or role).replace("{node}", node["node"]).replace("{role}", role)
+
+    def wrap(self, plain: socket.socket, node: Message) -> socket.socket:
+        try:
+            return self.context.wrap_socket(plain, server_hostname=self.name(node))
+        except OSError as error:
+            why = getattr(error, "verify_message", None) or getattr(error, "reason", None)
+            raise Failed(f"tls: {why}" if why else error_name(error)) from error
+
+
+class Client:
+    """A protocol implements attempt(), which returns the result or raises the outcome."""
+
+    def __init__(self, greeting: Message, options: Message) -> None:
+        self.capability: str = greeting.get("capability") or ""
+        self.nodes: list[Message] = greeting.get("nodes", [])
+        self.options = options
+        self.tls = Tls(options["tls"]) if options.get("tls", False) is not False else None
+        self.request: Message = {}
+        self.deadline = 0.0
+        self.facts: Message = {}  # further keys of the response: position, term, served_by
+        self.sent: list[str] = []  # the statements of this attempt, which bug reports quote
+
+    def attempt(self, function: str, args: Message) -> Message:
+        raise NotImplementedError
+
+    def left(self) -> float:
+        """Returns the seconds until the attempt's deadline."""
+        return max(self.deadline - time.monotonic(), 0.001)
+
+    def dial(self, node: Message, secure: bool = True) -> socket.socket:
+        try:
+            plain = socket.create_connection((node["host"], node["port"]), self.left())
+        except OSError as error:
+            raise Failed("refused" if isinstance(error, ConnectionRefusedError)
+                         else "no_connection") from error
+        plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        return self.tls.wrap(plain, node) if self.tls and secure else plain
+
+    def respond(self, request: Message) -> Message:
+        self.request, self.facts, self.sent = request, {}, []
+        self.deadline = time.monotonic() + request["timeout_ms"] / 1000
+        try:
+            result = self.attempt(request["function"], request["args"])
+            response: Message = {"outcome": "ok", "result": result}
+        except Failed as error:
+            response = {"outcome": "fail", "error": str(error)}
+            if not error.again:
+                response["again"] = False
+        except Indeterminate as error:
+            response = {"outcome": "unknown", "error": str(error)}
+        if "error" in response:
+            self.facts.pop("position", None)
+        if self.sent:
+            response["request"] = "; ".join(self.sent)
+        return {"id": request["id"], **response, **self.facts}

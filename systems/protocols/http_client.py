@@ -1,0 +1,245 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Requests that system.yaml declares (docs/PROTOCOLS.md). What it does not declare is
+indeterminate."""
+
+import base64
+import json
+import re
+from collections.abc import Callable
+from typing import Any
+from urllib.parse import quote, urlsplit
+
+from attempt import BadOption, Failed, Indeterminate, Message
+from web import Response, WebClient, encode
+
+PLACEHOLDER = re.compile(r"\{\{|\{(\w+)(?:\|(\w+))?\}")
+FILTERS: dict[str, Callable[[Any], str]] = {
+    "base64": lambda value: encode(text_of(value)), "text": lambda value: text_of(value)}
+POINTERS = ("value", "version", "succeeded", "position", "term", "role", "primary", "commit")
+STATUSES = ("ok", "fail", "absent", "mismatch")
+KEYS = ("method", "path", "headers", "body", "json", "decode", "match", "result",
+        *POINTERS, *STATUSES)
+MISSING = "missing"  # among statuses: a response without the pointer's target
+NOTHING = object()
+
+
+def text_of(value: Any) -> str:
+    return value if isinstance(value, str) else json.dumps(value, separators=(",", ":"))
+
+
+def fill(template: str, values: Message, escape: Callable[[str], str] = str) -> str:
+    def one(found: re.Match[str]) -> str:
+        if found[1] is None:
+            return "{"
+        if found[1] not in values:
+            raise Failed(f"no argument {{{found[1]}}}", again=False)
+        return escape(FILTERS[found[2] or "text"](values[found[1]]))
+    return PLACEHOLDER.sub(one, template)
+
+
+def fill_json(template: Any, values: Message) -> Any:
+    """A string that is one placeholder keeps the argument's type."""
+    if isinstance(template, dict):
+        return {fill(key, values): fill_json(item, values) for key, item in template.items()}
+    if isinstance(template, list):
+        return [fill_json(item, values) for item in template]
+    if not isinstance(template, str):
+        return template
+    whole = template[:1] + template[-1:] == "{}" and template[1:-1] in values
+    return values[template[1:-1]] if whole else fill(template, values)
+
+
+def follow(document: Any, steps: list[str]) -> Any:
+    """A JSON pointer (RFC 6901), in which * stands for each item of a list."""
+    for index, step in enumerate(steps):
+        if isinstance(document, list) and step == "*":
+            items = [follow(item, steps[index + 1:]) for item in document]
+            return NOTHING if NOTHING in items else items
+        if isinstance(document, list) and step.isdigit() and int(step) < len(document):
+            document = document[int(step)]
+        elif isinstance(document, dict):
+            document = document.get(step.replace("~1", "/").replace("~0", "~"), NOTHING)
+        else:
+            return NOTHING
+    return document
+
+
+def pick(response: Response, pointer: str) -> Any:
+    if pointer == "body":
+        return response.body.decode(errors="replace").strip()
+    if pointer.startswith("header:"):
+        return response.headers.get(pointer[len("header:"):].strip(), NOTHING)
+    return follow(json.loads(response.body), pointer.split("/")[1:] if pointer != "/" else [])
+
+
+def check_templates(template: Any) -> None:
+    for found in PLACEHOLDER.finditer(json.dumps(template)):
+        if found[2] and found[2] not in FILTERS:
+            raise BadOption(f"{found[0]}: the filters are base64 and text")
+
+
+def check(declared: Any) -> None:
+    if not isinstance(declared, dict) or not str(declared.get("path")).startswith("/"):
+        raise BadOption("it must be a map with a 'path' that begins with /")
+    for key, value in declared.items():
+        if key not in KEYS:
+            raise BadOption(f"unknown key '{key}'; there are {', '.join(KEYS)}")
+        if key in ("headers", "result") and not isinstance(value, dict):
+            raise BadOption(f"'{key}' must be a map")
+        if key in ("method", "body", "match") and not isinstance(value, str):
+            raise BadOption(f"'{key}' must be text; text that begins with {{ needs quotes")
+        if key in STATUSES and not (isinstance(value, list) and all(
+                one == MISSING or one in range(100, 600) for one in value)):
+            raise BadOption(f"'{key}' must be a list of HTTP statuses, such as [404]")
+        for pointer in value.values() if key == "result" else [value] if key in POINTERS else []:
+            if not re.match("body$|header:.|/", str(pointer)):
+                raise BadOption(f"'{key}' must be body, header:NAME, or a JSON pointer: /a/0/b")
+    if not re.fullmatch(r"[!-~]+", declared["path"]):
+        raise BadOption("'path' must be percent-encoded")
+    if not re.fullmatch("[A-Za-z]+", declared.get("method", "GET")):
+        raise BadOption("'method' must be a word, such as PUT")
+    if declared.get("decode", "base64") != "base64":
+        raise BadOption("'decode' must be base64")
+    if "body" in declared and "json" in declared:
+        raise BadOption("it has 'body' or 'json', not both")
+    try:
+        if "match" in declared and re.compile(declared["match"]).groups != 1:
+            raise BadOption("'match' must have one group")
+    except re.error as error:
+        raise BadOption(f"'match': {error}") from error
+    check_templates(declared)
+
+
+def check_all(where: str, functions: Any) -> None:
+    if not isinstance(functions, dict) or not functions:
+        raise BadOption(f"{where} must be a map of functions to their requests")
+    for function, declared in functions.items():
+        try:
+            check(declared)
+            if function in ("read", "get") and not {"value", "result"} & set(declared):
+                raise BadOption("'value' must say where the response has the value")
+            if function == "cas" and not {"mismatch", "succeeded"} & set(declared):
+                raise BadOption("'mismatch' or 'succeeded' must say when it did not swap")
+            if "{version}" in str(declared) and "version" not in functions.get("read", {}):
+                raise BadOption("{version} needs a 'read' with a 'version'")
+        except BadOption as error:
+            raise BadOption(f"{where}: {function}: {error}") from None
+
+
+class Protocol(WebClient):
+    def __init__(self, greeting: Message, options: Message) -> None:
+        super().__init__(greeting, options)
+        for workload, functions in options["requests"].items():
+            check_all(f"requests: {workload}", functions)
+        self.statuses = options["status"]  # by role
+        if "path" in self.statuses:
+            self.statuses = {"all": self.statuses}
+        if self.statuses:
+            check_all("status", self.statuses)
+        self.functions = options["requests"].get(self.capability, {})
+        self.headers = {name: str(value) for name, value in options["headers"].items()}
+        if options["user"]:
+            login = encode(f"{options['user']}:{options['password']}")
+            self.headers["Authorization"] = f"Basic {login}"
+
+    def exchange(self, declared: Message, values: Message) -> Response:
+        """Returns a response whose status is declared, and is no failure."""
+        headers, body = dict(self.headers), None
+        if "json" in declared:
+            headers["Content-Type"] = "application/json"
+            body = text_of([fill_json(declared["json"], values)])[1:-1]
+        elif "body" in declared:
+            body = fill(declared["body"], values)
+        for name, value in declared.get("headers", {}).items():
+            headers[name] = fill(str(value), values)
+        method = declared.get("method", "GET" if body is None else "POST").upper()
+        path = fill(declared["path"], values, lambda text: quote(text, safe=""))
+        self.sent.append(f"{method} {path} {body or ''}".rstrip())
+        response = self.send(method, path, None if body is None else body.encode(), headers)
+        if response.status in declared.get("fail", []):
+            if leader := urlsplit(response.headers.get("Location", "")).netloc:
+                self.facts["redirect"] = leader
+            raise Failed(f"http_{response.status}")
+        if response.status not in (*declared.get("ok", range(200, 300)),
+                                   *declared.get("absent", []), *declared.get("mismatch", [])):
+            raise Indeterminate(f"http_{response.status}")
+        return response
+
+    def need(self, declared: Message, response: Response, key: str, optional: str = "") -> Any:
+        """Returns the pointer's target; None if it is missing, and the list 'optional' says so."""
+        found = pick(response, declared[key])
+        if found is not NOTHING:
+            return found
+        if MISSING not in declared.get(optional, []):
+            raise Indeterminate(f"no {declared[key]} in the response")
+        return None
+
+    def decoded(self, declared: Message, value: Any) -> Any:
+        if isinstance(value, list):
+            return [self.decoded(declared, item) for item in value]
+        if isinstance(value, str) and "decode" in declared:
+            value = base64.b64decode(value, validate=True).decode()
+        if isinstance(value, str) and "match" in declared:
+            if not (found := re.search(declared["match"], value)):
+                raise Indeterminate("the value does not match")
+            return found[1]
+        return value
+
+    def interpret(self, function: str, declared: Message, response: Response) -> Message:
+        if response.status in declared.get("mismatch", []) or (
+                response.status in declared.get("absent", []) and function == "cas"):
+            return {"code": "value_mismatch"}
+        if response.status in declared.get("absent", []):
+            return {"value": None} if "value" in declared else {}
+        if "succeeded" in declared:
+            succeeded = self.need(declared, response, "succeeded", "mismatch")
+            if succeeded in (None, False, 0, "", "false"):
+                if function != "cas":
+                    raise Indeterminate("not_succeeded")
+                return {"code": "value_mismatch"}
+        result: Message = {"code": "ok"} if function == "cas" else {}
+        if "value" in declared:
+            value = self.need(declared, response, "value", "absent")
+            result["value"] = self.decoded(declared, value)
+        for name in declared.get("result", {}):
+            result[name] = self.need(declared["result"], response, name)
+        if "role" in declared:
+            result["role"] = str(self.need(declared, response, "role"))
+        if "primary" in declared:
+            result["role"] = "primary" if pick(response, declared["primary"]) is True else "backup"
+        for key in ("position", "term", "commit"):
+            if key in declared:
+                (result if function == "status" else self.facts)[key] = int(
+                    self.need(declared, response, key))
+        return result
+
+    def swap_version(self, declared: Message, values: Message) -> Message:
+        """A compare-and-set by version: a read comes first, and a lost race is a failure."""
+        read = self.functions["read"]
+        try:
+            response = self.exchange(read, values)
+            value = self.interpret("read", read, response)["value"]
+            if value is None or text_of(value) != text_of(values["expected"]):
+                return {"code": "value_mismatch", "value": value}
+            values["version"] = self.need(read, response, "version")
+        except (Indeterminate, ValueError, TypeError) as error:
+            raise Failed(str(error)) from error
+        result = self.interpret("cas", declared, self.exchange(declared, values))
+        if result["code"] != "ok":
+            raise Failed("conflict")
+        return result
+
+    def attempt(self, function: str, args: Message) -> Message:
+        declared = self.functions.get(function)
+        if function == "status":
+            declared = self.statuses.get(self.request.get("role")) or self.statuses.get("all")
+        if declared is None:
+            raise Failed("not_declared", again=False)
+        values = {"node": self.request["node"], "operation": self.request.get("operation", ""),
+                  **args}
+        try:
+            if function == "cas" and "{version}" in str(declared):
+                return self.swap_version(declared, values)
+            return self.interpret(function, declared, self.exchange(declared, values))
+        except (ValueError, TypeError) as error:
+            raise Indeterminate("malformed_reply") from error

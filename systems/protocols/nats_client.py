@@ -1,0 +1,176 @@
+# SPDX-License-Identifier: Apache-2.0
+"""NATS JetStream, in one stream. A register is the last message of its subject, a log all
+messages of one, and an element of a set a message with a subject of its own."""
+
+import base64
+import json
+import os
+import re
+from typing import Any
+
+from attempt import BadOption, Client, Failed, Indeterminate, Message, error_name, is_idle
+
+# Refused before the cluster was asked (processJetStreamMsg in nats-server's stream.go,
+# processClusteredInboundMsg in its jetstream_cluster.go).
+DEFINITE = {10070, 10060, 10054}
+WRONG_LAST_SEQUENCE, NO_MESSAGE, NO_STREAM = 10071, 10037, 10059
+REPLICAS_MAX = 5
+
+
+class Connection:
+    """Request and reply, in NATS's text protocol."""
+
+    def __init__(self, client: Client) -> None:
+        self.socket = client.dial(client.request, secure=False)
+        self.input = self.socket.makefile("rb")
+        self.name = json.loads(self.input.readline()[len("INFO"):]).get("server_name")
+        if client.tls:
+            self.socket = client.tls.wrap(self.socket, client.request)
+            self.input = self.socket.makefile("rb")
+        self.inbox = f"_INBOX.{os.urandom(8).hex()}"
+        self.count = 0
+        login = {word: str(client.options[key]) for key, word in
+                 (("user", "user"), ("password", "pass"), ("token", "auth_token"))
+                 if client.options[key]}
+        hello = json.dumps({"verbose": False, "headers": True, "no_responders": True, **login})
+        self.socket.sendall(f"CONNECT {hello}\r\nSUB {self.inbox}.* 1\r\nPING\r\n".encode())
+        while not (line := self.input.readline()).startswith(b"PONG"):
+            if not line or line.startswith(b"-ERR"):
+                raise Failed(line.decode(errors="replace")[4:].strip("' \r\n") or "reset")
+
+    def close(self) -> None:
+        self.input.close()
+        self.socket.close()
+
+    def ask(self, subject: str, text: str, headers: str = "") -> Message:
+        """Returns the reply, or {} if nobody listens to the subject."""
+        self.count += 1
+        inbox = f"{self.inbox}.{self.count}"
+        head = f"NATS/1.0\r\n{headers}\r\n\r\n" if headers else ""
+        verb = f"HPUB {subject} {inbox} {len(head)}" if head else f"PUB {subject} {inbox}"
+        self.socket.sendall(f"{verb} {len(head) + len(text)}\r\n{head}{text}\r\n".encode())
+        while words := self.input.readline().split():
+            if words[0] == b"PING":
+                self.socket.sendall(b"PONG\r\n")
+            elif words[0] in (b"MSG", b"HMSG"):
+                message = self.input.read(int(words[-1]) + 2)[:-2]
+                if len(message) != int(words[-1]):
+                    break
+                if words[1] != inbox.encode():  # a second reply to an earlier request
+                    continue
+                if words[0] == b"HMSG" and message.startswith(b"NATS/1.0 503"):
+                    return {}
+                return dict(json.loads(message[int(words[-2]) if words[0] == b"HMSG" else 0:]))
+        raise ConnectionResetError
+
+
+def code_of(reply: Message) -> Any:
+    return reply.get("error", {}).get("err_code")
+
+
+def error_of(reply: Message) -> str:
+    description = reply.get("error", {}).get("description")
+    return f"nats_{code_of(reply)}: {description}" if reply else "no_responders"
+
+
+class Protocol(Client):
+    def __init__(self, greeting: Message, options: Message) -> None:
+        super().__init__(greeting, options)
+        self.stream = str(options["stream"])
+        if not re.fullmatch(r"[\w-]+", self.stream, re.ASCII):
+            raise BadOption("'stream' must be letters, digits, _ and -")
+        self.replicas = min(greeting.get("servers", 1), REPLICAS_MAX)
+        self.connections: dict[str, Connection] = {}
+        self.server: Any = None
+        self.publishing = False
+
+    def api(self, name: str, request: Message | None) -> Message:
+        text = "" if request is None else json.dumps(request)
+        return dict(self.server.ask(f"$JS.API.STREAM.{name}.{self.stream}", text))
+
+    def publish(self, subject: str, text: object, headers: str = "") -> int:
+        self.publishing = True
+        self.sent.append(f"PUB {self.stream}.{subject} {text} {headers}".rstrip())
+        reply = self.server.ask(f"{self.stream}.{subject}", str(text), headers)
+        if "seq" in reply and code_of(reply) is None:
+            self.facts["position"] = reply["seq"]
+            return int(reply["seq"])
+        if code_of(reply) == WRONG_LAST_SEQUENCE:
+            raise Failed("conflict")
+        definite = code_of(reply) in DEFINITE or not reply
+        raise (Failed if definite else Indeterminate)(error_of(reply))
+
+    def get(self, **which: Any) -> tuple[int | None, int]:
+        """Returns the value of a message and its sequence number."""
+        reply = self.api("MSG.GET", which)
+        if code_of(reply) == NO_MESSAGE:
+            return None, 0
+        if "message" not in reply:
+            raise Failed(error_of(reply))
+        return int(base64.b64decode(reply["message"]["data"])), reply["message"]["seq"]
+
+    def register(self, function: str, args: Message) -> Message:
+        if function == "write":
+            self.publish(args["key"], args["value"])
+            return {}
+        value, sequence = self.get(last_by_subj=f"{self.stream}.{args['key']}")
+        if function == "read":
+            return {"value": value}
+        if value != args["expected"]:
+            return {"code": "value_mismatch", "value": value}
+        self.publish(args["key"], args["value"], f"Nats-Expected-Last-Subject-Sequence: {sequence}")
+        return {"code": "ok"}
+
+    def set(self, function: str, args: Message) -> Message:
+        """The leader lists the subjects. It may be deposed or behind, so it must know a message
+        that was acknowledged just now."""
+        if function == "add":
+            self.publish(f"{args['key']}.{args['value']}", "")
+            return {}
+        now = self.server.ask(f"{self.stream}.now", "")
+        if "seq" not in now:
+            raise Failed(error_of(now))
+        state = self.api("INFO", {"subjects_filter": f"{self.stream}.{args['key']}.*"}).get("state")
+        if state is None or state["last_seq"] < now["seq"]:
+            raise Failed("no_leader")
+        return {"value": [int(subject.split(".")[2]) for subject, count
+                          in state.get("subjects", {}).items() for _ in range(count)]}
+
+    def log(self, function: str, args: Message) -> Message:
+        if function == "send":
+            return {"value": self.publish(f"log.{args['key']}", args["value"])}
+        found, offset, half = [], max(args["offset"], 1), self.left() / 2
+        while self.left() > half:  # a poll may return a prefix
+            value, offset = self.get(seq=offset, next_by_subj=f"{self.stream}.log.{args['key']}")
+            if value is None:
+                break
+            found.append([offset, value])
+            offset += 1
+        return {"value": found}
+
+    def status(self, function: str, args: Message) -> Message:
+        """The stream's leader responds, and says who it is."""
+        stream = self.api("INFO", None)
+        if code_of(stream) == NO_STREAM and self.options["create"]:
+            stream = self.api("CREATE", {"name": self.stream, "subjects": [f"{self.stream}.>"],
+                                         "storage": "file", "num_replicas": self.replicas})
+        leader = stream.get("cluster", {"leader": self.server.name}).get("leader")
+        if "state" not in stream or leader is None:
+            raise Failed(error_of(stream) if "error" in stream or not stream else "no_leader")
+        return {"role": "primary" if leader == self.server.name else "backup"}
+
+    def attempt(self, function: str, args: Message) -> Message:
+        node, self.publishing = self.request["node"], False
+        self.server = self.connections.pop(node, None)
+        try:
+            if self.server and not is_idle(self.server.socket):
+                self.server.close()
+                self.server = None
+            self.server = self.connections[node] = self.server or Connection(self)
+            self.server.socket.settimeout(self.left())
+            return dict(getattr(self, self.capability or "status")(function, args))
+        except (OSError, ValueError) as error:
+            if node in self.connections:
+                self.connections.pop(node).close()
+            name = error_name(error) if isinstance(error, OSError) else "malformed_reply"
+            raise (Indeterminate if self.publishing else Failed)(name) from error

@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: Apache-2.0
+# The values of 'protocol' in a system.yaml (docs/PROTOCOLS.md). NAME_client.py is the program.
+#   system   defaults for the keys of a system.yaml
+#   options  the options, with their defaults
+#   choices  the values that an option may have, each with further defaults of the system
+postgres:
+  system:
+    ports: [5432]
+    capabilities: [register, append, rw, bank, set, queue, counter, unique_ids, monotonic, long_fork]
+    deletes: true
+  options:
+    user: postgres
+    password: ''
+    database: postgres
+    prefix: ordeal_
+    isolation: serializable
+    topology: single-primary
+    tls: false
+  choices:
+    isolation:
+      serializable: {}
+      repeatable-read: {isolation: snapshot-isolation}
+      read-committed:
+        isolation: read-committed
+        capabilities: [register, append, rw, bank, set, queue, counter, unique_ids, monotonic]
+    topology:
+      single-primary: {status: true, promises: [one_primary]}
+      multi-primary: {status: serves}
+mysql:
+  system:
+    ports: [3306]
+    capabilities: [register, append, rw, bank, set, queue, counter, unique_ids, monotonic, long_fork]
+    deletes: true
+  options:
+    user: root
+    password: ''
+    database: ordeal
+    prefix: ordeal_
+    isolation: serializable
+    append: atomic
+    topology: single-primary
+    tls: false
+  choices:
+    isolation:
+      serializable: {}
+      repeatable-read: {isolation: read-committed} # it permits lost updates
+      read-committed:
+        isolation: read-committed
+        capabilities: [register, append, rw, bank, set, queue, counter, unique_ids, monotonic]
+    append: {atomic: {}, read-modify-write: {}}
+    topology:
+      single-primary: {status: true, promises: [one_primary]}
+      multi-primary: {status: serves}
+redis:
+  system: {ports: [6379], capabilities: [register, kv, set, counter, log], deletes: true, status: true}
+  options: {user: '', password: '', wait: 0, topology: single-primary, shard_slots: [], tls: false}
+  choices:
+    topology: {single-primary: {promises: [one_primary]}, cluster: {}}
+etcd:
+  system:
+    ports: [2379]
+    capabilities:
+      [register, lock, lease, locked_register, append, set, watch, bank, queue, unique_ids, counter,
+       slots, kv, rw]
+    deletes: true
+    status: true
+    promises: [positions]
+  options: {user: '', password: '', tls: false}
+mongodb:
+  system: {ports: [27017], capabilities: [register, set]}
+  options:
+    user: ''
+    password: ''
+    auth_database: admin
+    database: ordeal
+    write_concern: majority
+    read_concern: linearizable
+    topology: single-primary
+    tls: false
+  choices:
+    read_concern: {linearizable: {}, majority: {}, local: {}}
+    topology:
+      single-primary: {status: true, promises: [one_primary]}
+      routers: {status: serves}
+s3:
+  system: {ports: [9000], capabilities: [register, set, slots], deletes: true, status: serves}
+  options: {access_key: '', secret_key: '', bucket: ordeal, region: us-east-1, tls: false}
+nats:
+  system: {ports: [4222], capabilities: [set, register, log], status: true, promises: [positions]}
+  options: {user: '', password: '', token: '', stream: ordeal, create: true, tls: false}
+zookeeper:
+  system:
+    ports: [2181]
+    capabilities: [register, append, set, lock, unique_ids]
+    status: true
+    promises: [positions]
+  options: {user: '', password: '', sync: true, tls: false}
+amqp:
+  system: {ports: [5672], capabilities: [queue], status: serves, promises: [at_least_once]}
+  options: {user: guest, password: guest, vhost: /, queue_type: quorum, tls: false}
+  choices:
+    queue_type: {quorum: {}, classic: {}}
+http:
+  system: {}
+  options: {user: '', password: '', headers: {}, requests: {}, status: {}, tls: false}

@@ -1,0 +1,121 @@
+# SPDX-License-Identifier: Apache-2.0
+"""S3: a register is an object, and a set is the listing of a prefix. Compare-and-set is a PUT
+with If-Match, and a slot is taken by a PUT with If-None-Match. botocore signs the requests."""
+
+from urllib.parse import quote, urlencode
+from xml.etree import ElementTree
+
+from botocore.auth import S3SigV4Auth
+from botocore.awsrequest import AWSRequest
+from botocore.credentials import Credentials
+
+from attempt import Failed, Indeterminate, Message
+from web import Headers, Response, WebClient
+
+# Errors of S3's API reference that reject a request before it is executed, and MinIO's of a server
+# that is starting. SlowDown and InternalError can follow a partial write.
+DEFINITE = {"AccessDenied", "ConditionalRequestConflict", "InvalidAccessKeyId", "InvalidBucketName",
+            "NoSuchBucket", "NoSuchKey", "NotImplemented", "PreconditionFailed",
+            "RequestTimeTooSkewed", "SignatureDoesNotMatch", "XMinioServerNotInitialized"}
+SLOTS = 64
+
+
+def texts(body: bytes, name: str) -> list[str]:
+    try:
+        return [element.text or "" for element in ElementTree.fromstring(body).iter()
+                if element.tag.rsplit("}", 1)[-1] == name]
+    except ElementTree.ParseError:
+        return []
+
+
+class Protocol(WebClient):
+    def __init__(self, greeting: Message, options: Message) -> None:
+        super().__init__(greeting, options)
+        keys = Credentials(str(options["access_key"]), str(options["secret_key"]))
+        self.signer = S3SigV4Auth(keys, "s3", options["region"]) if keys.access_key else None
+
+    def signed(self, method: str, path: str, body: bytes | None, headers: Headers) -> Response:
+        path = f"/{quote(str(self.options['bucket']), safe='')}{path}"
+        self.sent.append(" ".join([method, path, *(f"{k}: {v}" for k, v in headers.items())]))
+        if self.signer:
+            request = AWSRequest(method, f"http://{self.authority()}{path}", headers, body)
+            self.signer.add_auth(request)
+            headers = dict(request.headers)
+        return self.send(method, path, body, headers)
+
+    def call(self, method: str, path: str, body: bytes | None = None, **headers: str) -> Response:
+        """Creates the bucket if the server has none."""
+        try:
+            response = self.signed(method, path, body, headers)
+            if response.status == 404 and texts(response.body, "Code") == ["NoSuchBucket"]:
+                try:
+                    self.signed("PUT", "", None, {})
+                except Indeterminate as error:
+                    raise Failed(str(error)) from error
+                response = self.signed(method, path, body, headers)
+            if response.status in (200, 204):
+                return response
+            code = next(iter(texts(response.body, "Code")), f"http_{response.status}")
+            if code in DEFINITE:
+                raise Failed(code, again=code != "NotImplemented")
+            raise Indeterminate(code)
+        except Indeterminate as error:
+            if method == "GET":
+                raise Failed(str(error)) from error
+            raise
+
+    def listing(self, prefix: str) -> list[str]:
+        names: list[str] = []
+        query = {"list-type": "2", "prefix": prefix}
+        while True:
+            body = self.call("GET", "?" + urlencode(query, quote_via=quote)).body
+            names += [key[len(prefix):] for key in texts(body, "Key")]
+            if texts(body, "IsTruncated") == ["false"]:
+                return names
+            if not texts(body, "NextContinuationToken"):
+                raise Failed("malformed_reply")
+            query["continuation-token"] = texts(body, "NextContinuationToken")[0]
+
+    def register(self, function: str, args: Message) -> Message:
+        path = f"/register/{args['key']}"
+        if function == "delete":
+            self.call("DELETE", path)
+            return {}
+        if function == "write":
+            self.call("PUT", path, b"%d" % args["value"])
+            return {}
+        value, etag = None, ""
+        try:
+            found = self.call("GET", path)
+            value, etag = found.body.decode(errors="replace"), found.headers.get("ETag", "")
+        except Failed as error:
+            if str(error) != "NoSuchKey":
+                raise
+        if function == "read":
+            return {"value": value}
+        if value != str(args["expected"]):
+            return {"code": "value_mismatch", "value": value}
+        self.call("PUT", path, b"%d" % args["value"], **{"If-Match": etag})
+        return {"code": "ok"}
+
+    def set(self, function: str, args: Message) -> Message:
+        if function == "read":
+            return {"value": self.listing(f"set/{args['key']}/")}
+        self.call("PUT", f"/set/{args['key']}/{args['value']}", b"x")
+        return {}
+
+    def slots(self, function: str, args: Message) -> Message:
+        if function == "free":
+            self.call("DELETE", f"/slots/{args['value']}")
+            return {}
+        taken = self.listing("slots/")
+        slot = next((slot for slot in range(SLOTS) if str(slot) not in taken), None)
+        if slot is not None:
+            self.call("PUT", f"/slots/{slot}", b"x", **{"If-None-Match": "*"})
+        return {"value": slot}
+
+    def attempt(self, function: str, args: Message) -> Message:
+        if function == "status":
+            self.listing("status/")
+            return {}
+        return dict(getattr(self, self.capability)(function, args))

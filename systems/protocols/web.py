@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: Apache-2.0
+"""HTTP for the protocols that use it: a kept connection to each node. No request is sent twice,
+and no redirect is followed."""
+
+import base64
+import http.client
+from typing import NamedTuple
+
+from attempt import Client, Failed, Indeterminate, Message, error_name, is_idle
+
+Headers = dict[str, str]
+
+
+class Response(NamedTuple):
+    status: int
+    headers: http.client.HTTPMessage
+    body: bytes
+
+
+def encode(text: object) -> str:
+    return base64.b64encode(str(text).encode()).decode()
+
+
+class WebClient(Client):
+    def __init__(self, greeting: Message, options: Message) -> None:
+        super().__init__(greeting, options)
+        self.connections: dict[str, http.client.HTTPConnection] = {}
+
+    def authority(self) -> str:
+        host = self.tls.name(self.request) if self.tls else self.request["host"]
+        return f"{host}:{self.request['port']}"
+
+    def connect(self) -> http.client.HTTPConnection:
+        connection = http.client.HTTPConnection(self.authority())
+        connection.auto_open = 0
+        connection.sock = self.dial(self.request)
+        return connection
+
+    def begin(self, connection: http.client.HTTPConnection, method: str, path: str,
+              body: bytes | None, headers: Headers) -> http.client.HTTPResponse:
+        """Sends the request, and reads the head of the response."""
+        try:
+            connection.sock.settimeout(self.left())
+            connection.request(method, path, body, headers)
+            return connection.getresponse()
+        except (OSError, http.client.HTTPException) as error:
+            connection.close()
+            raise Indeterminate(
+                error_name(error) if isinstance(error, OSError) else "malformed_reply") from error
+        except ValueError as error:  # a line break in a header: nothing was sent
+            connection.close()
+            raise Failed("invalid_header", again=False) from error
+
+    def send(self, method: str, path: str, body: bytes | None, headers: Headers) -> Response:
+        connection = self.connections.pop(self.request["node"], None)
+        if connection and not (connection.sock and is_idle(connection.sock)):
+            connection.close()
+            connection = None
+        connection = connection or self.connect()
+        response = self.begin(connection, method, path, body, headers)
+        try:
+            whole = response.read()
+        except (OSError, http.client.HTTPException) as error:
+            connection.close()
+            raise Indeterminate(error_name(error)) from error
+        self.connections[self.request["node"]] = connection
+        return Response(response.status, response.headers, whole)

@@ -1,0 +1,192 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+# Compose files as people have them: what the import makes of them, and that they start.
+# shellcheck disable=SC2016 # '$' in quotes is for compose files and containers
+set -u
+# shellcheck source=tests/lib/tap.sh
+. "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
+# shellcheck source=tests/images/lib.sh
+. "$ORDEAL_SRCDIR/tests/images/lib.sh"
+ordeal=${ordeal:?}
+cd "${work:?}" || exit 99
+export ORDEAL_PROVIDER=local
+
+mkdir -p box/tmp
+image_add_shell box
+tar -C box -cf layer.tar .
+image_save box.tar '{"Env":["PATH=/bin"],"Cmd":["httpd","-f","-p","7000","-h","/tmp"],
+    "ExposedPorts":{"7000/tcp":{}},"Healthcheck":{"Test":["CMD-SHELL","nc 127.0.0.1 7000 </dev/null"]}}' layer.tar
+box='image: ../box.tar' serve='exec httpd -f -p 7000 -h /tmp'
+
+# project NAME LINE...: a directory with a compose file of these lines, after 'services:'.
+project() {
+    cd "$work" && mkdir "$1" && cd "$1" || exit 99
+    shift
+    printf '%s\n' services: "$@" >compose.yaml
+}
+# imports STATUS PATTERN...: system.yaml, with its notes, has each pattern, and none after a !.
+imports() {
+    rm -f system.yaml client.py
+    "$ordeal" system import "${from:-compose.yaml}" >said 2>&1
+    [ $? = "$1" ] || ! cat said || return
+    shift
+    for pattern; do
+        case $pattern in
+        !*) ! grep -E -e "${pattern#!}" system.yaml ;;
+        *) grep -qE -e "$pattern" system.yaml ;;
+        esac || ! echo "wrong: $pattern" || ! cat system.yaml || return
+    done
+}
+# runs COMMAND: all services start, and the test command passes.
+runs() {
+    printf 'x-ordeal:\n  client: ""\n  capabilities: []\n  workloads: {test: {command: "%s"}}\n' "$1" >>compose.yaml
+    "$ordeal" run compose.yaml --nemesis none --time 1s --quiet
+}
+own() {
+    cd "$work" && mkdir "$1" && cd "$1" || exit 99
+    printf 'name: %s\n' "$1" >system.yaml
+    shift
+    printf '%s\n' "$@" >>system.yaml
+}
+
+# ---- the import ----
+
+project bystanders '  kv1: {image: "kv:1", expose: [7000]}' '  kv2: {image: "kv:1", expose: [7000]}' \
+    '  loadgen: {image: "kv-load:1", entrypoint: sleep infinity}' \
+    '  grafana: {image: "localhost:1/grafana", ports: ["3000:3000"]}'
+check 'load and dashboards take no faults' imports 0 '^# faults +kv1, kv2$' '^# helpers +loadgen$' \
+    '^# left out +grafana$'
+sed -i "s|image: \"kv[^,]*\"|$box|" compose.yaml
+check_status 'a run asks for an unknown protocol' 64 "$ordeal" run compose.yaml
+check '... by one option' grep -e '--connect PROTOCOL://' "$work/err"
+
+project coordinator '  zk: {image: "zookeeper:3.9", ports: ["2181:2181"]}' \
+    '  mq1: {image: "mq:1", ports: ["9092:9092"], depends_on: [zk]}' \
+    '  mq2: {image: "mq:1", ports: ["9093:9092"], depends_on: [zk]}'
+check 'a coordinator gets no operations' imports 0 '^# clients +mq1:9092, mq2:9092$'
+
+project groups '  db-primary: {image: "db:1", ports: ["7000"]}' \
+    '  db-standby: {image: "db:1", environment: {SOURCE: db-primary}}'
+check 'replicas with names of their own are a group' imports 0 'services \(db-primary, db-standby\).*group'
+
+project built '  db1: {image: "a-very-long-name-of-a-platform-server:dev", build: ./a, expose: [7000]}' \
+    '  db2: {image: "a-very-long-name-of-a-platform-server:dev", expose: [7000]}' \
+    '  proxy: {image: "a-very-long-name-of-a-platform-proxy:dev", build: ./b}'
+check 'each built image has an archive of its own' imports 64 'build \(db1, db2\).*server-dev.tar' \
+    'build \(proxy\).*proxy-dev.tar' '!image: .*:dev'
+
+project scripts '  db: {image: "postgres:16", volumes: ["./initdata:/docker-entrypoint-initdb.d"]}'
+mkdir initdata && echo 'SELECT 1;' >initdata/schema.sql
+check 'a directory of scripts is copied' imports 0 '/data/opt/files/1"?: "?./initdata' 'name: "?postgres'
+
+project override '  db: {image: "db:1", ports: [7000, 7001], user: a, environment: {FSYNC: always}}'
+printf 'services:\n  db: {environment: {FSYNC: never}, ports: !override [7002], user: !reset null}\n' \
+    >compose.override.yaml
+check 'an override file is named' imports 0 'dropped compose.override.yaml' always
+from=. check 'a directory includes it' imports 0 never '\[7002\]' '!user:'
+unset from
+
+project health '  rs1: {image: "doc:1", ports: [7000], healthcheck: {test: ctl status || ctl initiate}}' \
+    '  rs2: {image: "doc:1", ports: [7000]}'
+check 'a health check that nobody awaits runs too' imports 0 'ctl initiate'
+
+project secrets '  db: {image: "redis:7", command: "redis-server --requirepass ${DB_PASSWORD}"}'
+echo 'DB_PASSWORD=correct-horse-7' >.env
+check 'a secret of .env is referred to' imports 0 '!correct-horse' 'secret: "?DB_PASSWORD.*\.env'
+
+own capital 'client: x' 'capabilities: [register]' 'start: x' 'ports: [7000]' 'status: True'
+check 'True is a boolean' "$ordeal" plan . --nemesis none
+own portless 'client: x' 'capabilities: [register]' 'start: x' 'status: true' \
+    'roles: {db: {ports: [7000]}, worker: {}}'
+check 'a role without ports inherits no status' "$ordeal" plan . --nemesis none
+printf 'name: redis\nimage: ../box.tar\n' >shipped.yaml
+check_status 'a shipped system refuses an image' 64 "$ordeal" plan ./shipped.yaml
+check '... and says why' grep "'image': the commands of redis run on the node" "$work/err"
+printf '%s\n' 'id: one' 'system: etcd' 'nodes: 1' 'workload: register' \
+    'nemesis: {budget: {nodes_down: all}, faults: [{fault: member-replace, at: 2s}]}' >one.yaml
+check_status 'the only member cannot be replaced' 64 "$ordeal" plan ./one.yaml
+
+# ---- what starts ----
+
+need_local_nodes
+need fuse
+get='busybox wget -qO-' reach='busybox nc {address} 7000 </dev/null'
+
+project exposed "  ring1: {$box}" "  ring2: {$box}"
+check "a service has its image's port, and clients resolve its name" \
+    runs 'busybox nc ring2 7000 </dev/null'
+
+project job "  db: {$box, ports: [7000]}" \
+    "  create-topics: {$box, command: 'sh -c \"sleep 1; echo created\"', depends_on: [db]}" \
+    "  once: {$box, command: 'true'}"
+check 'services that end with 0 are no findings' runs "sleep 1; $reach"
+
+project jepsen "  control: {$box, command: sleep 1000}" \
+    "  n2: {$box, expose: [7000], command: 'sh -c \"echo two >/tmp/i; $serve\"'}" \
+    "  n1: {$box, expose: [7000], command: 'sh -c \"echo one >/tmp/i; $serve\"'}" \
+    "  n7: {$box, expose: [7000], hostname: n3, command: 'sh -c \"echo three >/tmp/i; $serve\"'}"
+check 'n1 is the service n1' runs "$get http://n1:7000/i | grep one && $get http://n3:7000/i | grep three"
+
+project addresses "  db1: {$box, networks: {lab: {ipv4_address: 192.0.2.11}}}" \
+    "  db2: {$box, expose: [7000], environment: {JOIN: 192.0.2.11}," \
+    "    command: 'sh -c \"until nc \$\$JOIN 7000 </dev/null; do sleep 0.1; done; $serve\"'}"
+check 'a fixed address reaches its service' runs "$reach"
+
+project restart "  db: {$box, ports: [7000], command: 'sh -c \"sleep 1; $serve\"'}" \
+    "  worker: {$box, restart: on-failure, command: 'sh -c \"nc db 7000 </dev/null && exec sleep 1000\"'}"
+check 'restart stands in for an order of start' runs "$reach"
+
+project node "  db:" "    $box" '    ports: [7000]' '    hostname: db.example' \
+    '    volumes: ["./cluster.key:/etc/cluster.key:ro"]' '    configs: [{source: c, target: /etc/c}]' \
+    '    environment: {URL: "db://u:${DB_PASSWORD}@db"}' \
+    "    command: [sh, -c, 'stat -c %a /etc/cluster.key | grep 400 && sh /etc/c && $serve']" \
+    'configs:' '  c:' '    content: |' '      set -e; ifconfig eth0; grep db.example /etc/hostname' \
+    '      ulimit -c unlimited; echo "$$URL" | grep :correct-horse-.@'
+echo key >cluster.key && chmod 400 cluster.key
+echo 'DB_PASSWORD=correct-horse-7' >.env
+check 'a container has modes, inline configs, eth0, its host name and its secret' runs "$reach"
+check '... which no record has' sh -c '! grep -r correct-horse-7 "$ORDEAL_OUTPUT" "$ORDEAL_CACHE_DIR/imports"'
+
+project certs "  certs: {$box, command: 'sh -c \"echo ca >/certs/ca.crt\"', volumes: ['certs:/certs']}" \
+    "  db: {$box, ports: [7000], command: 'sh -c \"cat /certs/ca.crt && $serve\"'," \
+    "    volumes: ['certs:/certs:ro'], depends_on: {certs: {condition: service_completed_successfully}}}"
+check 'a volume that a job has filled' runs "$reach"
+
+project named "  db: {$box, ports: [7000], deploy: {replicas: 2}," \
+    "    environment: {PEERS: 'shop-db-1,shop-db-2', CLUSTER: '\${COMPOSE_PROJECT_NAME}'}," \
+    "    command: 'sh -c \"echo \$\$CLUSTER >/tmp/i; $serve\"'}" 'name: shop'
+check "the project's name and its containers' names" runs "$get http://shop-db-2:7000/i | grep -x shop"
+
+project primary "  primary: {$box, ports: ['7000:7000']}" \
+    "  replica: {$box, ports: ['7001:7000'], depends_on: {primary: {condition: service_healthy}}}"
+check "a replica waits for its primary, by the image's health check" runs "$reach"
+
+own formed 'protocol:' '  name: http' '  status: {path: /formed}' \
+    '  requests: {register: {read: {path: /none, value: body, absent: [404]}}}' 'roles:' \
+    "  db: {$box, ports: [7000], command: 'sh -c \"httpd -p 7000 -h /tmp; nc -l -p 7001; : >/tmp/formed; sleep 1000\"'}" \
+    "  init: {$box, job: true, after: [db], command: 'sh -c \"until echo | nc db 7001; do sleep 1; done\"'}"
+sed -i 's/^  init:/  former:/' system.yaml
+check 'a job forms the cluster that its status waits for' sh -c '"$1" up . && "$1" down' sh "$ordeal"
+
+own inside 'nodes: 1' 'ports: [7000]' "start: exec busybox httpd -f -p 7000 -h /tmp" \
+    "workloads: {test: {$box, command: 'test ! -e /usr/bin/python3 && nc n1 7000 </dev/null'}}"
+check 'a test command runs in an image' "$ordeal" run . --nemesis none --time 1s --quiet
+
+own first-start 'nodes: 1' 'ports: [7000]' \
+    'start: cd {data}; [ -e rules ] || { true >rules; sync rules; echo all >>rules; }; exec busybox httpd -f -p 7000' \
+    "workloads: {login: {command: 'r=\$($get http://n1:7000/rules) || exit 75; [ \"\$r\" = all ]', inconclusive: [75]}}"
+check 'a power cut does not take what the first start wrote' \
+    "$ordeal" run . --nemesis power-cut:policy=drop --time 5s --quiet
+
+# victims: the nodes that kills hit.
+victims() {
+    "$ordeal" run . --nemesis kill --time "$1" --seed 1 >said 2>&1
+    json "$work/runs/latest/analysis.json" '" ".join(n for f in j["evidence"]["faults"] for n in f["nodes"])'
+}
+own spared 'start: exec sleep 1000' 'workloads: {test: {command: "busybox nc db 7000 </dev/null; sleep 0.1"}}' 'roles:' \
+    '  db: {start: exec busybox httpd -f -p 7000, ports: [7000]}' '  a: {}' '  b: {}' '  c: {}'
+check 'the first kill hits the role that serves' [ "$(victims 5s)" = n1 ]
+check '... and the verdict names the others' grep "no 'kill' hit a, b, c" said
+sed -i 's/ports: \[7000\]/&, tolerates: [pause]/' system.yaml
+check 'a role is spared what it does not tolerate' sh -c "echo '$(victims 5s)' | grep '^n[234]$'"
+done_testing

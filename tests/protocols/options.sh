@@ -1,0 +1,40 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+# What the key 'protocol' supplies, and that mistakes in it are named before a node is made.
+set -u
+# shellcheck source=tests/lib/tap.sh
+. "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
+ordeal=${ordeal:?}
+cd "${work:?}" || exit 99
+export ORDEAL_PROVIDER=local
+
+# refused WORDS PROTOCOL [LINE]
+refused() {
+    printf 'name: mine\nstart: exec false\nprotocol: %s\n%s\n' "$2" "${3-}" >mine.yaml
+    "$ordeal" run ./mine.yaml --nemesis none --time 1s >said 2>&1
+    grep -F -e "$1" said || ! cat said
+}
+check 'an unknown protocol' refused 'postgres, mysql' postgress
+check 'an unknown option' refused "'pasword'" '{name: redis, pasword: x}'
+check 'an unknown level' refused 'serializable, repeatable-read' '{name: mysql, isolation: snapshot}'
+check 'a number for text' refused "'password' must be text" '{name: redis, password: 007}'
+check 'a secret that is not set' refused 'UNSET_PASSWORD is not set' \
+    '{name: redis, password: {secret: UNSET_PASSWORD}}'
+echo 'OTHER=value' >.env
+check 'a file without the secret' refused 'has no line DB=VALUE' \
+    '{name: redis, password: {secret: DB, file: .env}}'
+check 'a client beside it' refused "'protocol' replaces 'client'" redis 'client: ./client'
+check 'http without requests' refused "needs 'requests'" http
+
+printf 'name: patroni\nprotocol: {isolation: read-committed}\n' >changed.yaml
+check 'a file changes one option of a system' "$ordeal" plan ./changed.yaml --nemesis none
+
+need_local_nodes
+check 'a read without a value' refused "read: 'value' must say" \
+    '{name: http, requests: {register: {read: {path: /}}}}' 'ports: [80]'
+check 'a missing certificate' refused "ca: 'absent.pem'" '{name: etcd, tls: {ca: absent.pem}}'
+mkdir hidden
+echo 'raise ModuleNotFoundError(name="kazoo")' >hidden/kazoo.py
+export PYTHONPATH="$work/hidden"
+check 'a missing driver, with its package' refused 'apt-get install python3-kazoo' zookeeper
+done_testing
