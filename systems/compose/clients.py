@@ -7,11 +7,12 @@ from urllib.parse import parse_qsl, unquote, urlsplit
 
 import known
 import topology
-from project import (WARNING, Json, Project, Refusal, Service, is_true, mapping, names_of,
+from project import (CHANGED, WARNING, Json, Project, Refusal, Service, is_true, mapping, names_of,
                      node_count, text, typed)
 from values import Values
 
 EXAMPLE = "--connect PROTOCOL://[USER@]SERVICE[:PORT][/DATABASE]"
+COORDINATORS = ("zookeeper", "etcd", "http")
 PROMISES = {
     "amqp": "each confirmed message is delivered at least once",
     "postgres": "strictly serializable transactions, and no acknowledged commit is lost",
@@ -32,12 +33,13 @@ def settings_of(project: Project) -> str:
 def choose_group(project: Project) -> list[list[Service]]:
     """Returns the groups that can be the system. What a replicated group uses is its coordinator
     or its store; a single service that uses a server is its application or its proxy."""
-    groups = [group for group in project.groups() if any(one.ports for one in group)]
+    groups = [group for group in project.groups()
+              if any(one.ports for one in group) and group[0].flavor != "agent"]
 
     def serves(group: list[Service], user: list[Service]) -> bool:
         stateful = user[0].protocol or user[0].evidence or any(
             re.fullmatch(images, user[0].base) for images in known.CLIENT_PORTS)
-        coordinates = group[0].protocol in ("zookeeper", "etcd", "http")
+        coordinates = group[0].protocol in COORDINATORS
         return user is not group and user[0].flavor != "sentinel" and bool(
             stateful or (node_count(user) > 1 and (coordinates or not group[0].protocol))) and any(
             a.uses(b) and not b.uses(a) for a in user for b in group) and not (
@@ -102,7 +104,7 @@ def warn(group: list[Service], protocol: Json) -> None:
     if name == "nats" and not re.search(r"-js\b|jetstream", own, re.I):
         missing = "enables JetStream, which the clients need; add --jetstream"
     if group[0].base.startswith("cockroach") and "--join" in own and not re.search(
-            r"\binit\b", everything):
+            r"\binit\b|COCKROACH_INIT", everything):
         missing = "runs 'cockroach init'; add it as 'init', with in-image"
     if missing:
         project.note(WARNING, f"services: nothing in the file {missing}", group[0].name)
@@ -110,6 +112,29 @@ def warn(group: list[Service], protocol: Json) -> None:
             "tls" not in protocol):
         project.note(WARNING, "services: it seems to need TLS; set the protocol's option 'tls'",
                      group[0].name)
+    if name == "postgres" and not {"password", "topology"} & set(protocol) and "trust" not in own:
+        group[0].note(WARNING, "services: the file has no password; if clients need one, use "
+                      f"--connect '{group[0].name}?password=VARIABLE'")
+    for one in group:
+        for image, present, absent, advice in known.OBSTACLES:
+            if re.fullmatch(image, one.base) and re.search(present, one.settings) and not re.search(
+                    absent, one.settings):
+                one.note(WARNING, f"services: {advice}")
+    for users in project.groups():
+        if name in COORDINATORS and node_count(users) > 1 and not users[0].ports and any(
+                users[0].uses(one) for one in group):
+            project.note(WARNING, "services: they may be the system, and the other its coordinator;"
+                         f" then use --connect {users[0].name}:PORT", names_of(users))
+
+
+def with_data(group: list[Service]) -> list[Service]:
+    """A witness only votes. That of repmgr takes writes, and would pass for a second primary."""
+    kept = [one for one in group if not any(
+        re.fullmatch(known.VOTERS, word) for word in topology.words_of(one.name))] or group
+    for one in group:
+        if one not in kept:
+            one.note(CHANGED, "services: it looks like a witness, so it gets no operations")
+    return kept
 
 
 def keep_joined(group: list[Service], server: known.Known) -> list[Service]:
@@ -166,7 +191,7 @@ def follow_url(project: Project, url: str, protocols: Json, values: Values) -> C
     for key, value in parse_qsl(parts.query):
         secret = key in ("password", "secret_key", "token")
         protocol[key] = {"secret": value} if secret else typed({key: value})[key]
-    return Choice(service.group, protocol, "")
+    return Choice(with_data(service.group), protocol, "")
 
 
 def choose(project: Project, values: Values) -> Choice:
@@ -187,7 +212,7 @@ def choose(project: Project, values: Values) -> Choice:
                       f"another service: {EXAMPLE}")
     protocol = describe_protocol(group, found[0], values)
     warn(group, protocol)
-    return Choice(group if marked else keep_joined(group, found[0]), protocol, "")
+    return Choice(group if marked else keep_joined(with_data(group), found[0]), protocol, "")
 
 
 def fails_over(choice: Choice) -> bool:

@@ -18,6 +18,7 @@ class Known(NamedTuple):
     logins: dict[str, str] = {}  # option: variables, or settings with a group, the best first
     options: dict[str, Any] = {}
     caveat: str = ""
+    variables: str = NEVER  # of a compose file, which only the server reads
 
 
 PORT = r"[ =:'\"]+(\d+)"
@@ -40,15 +41,17 @@ SERVERS = [
           "|REPMGR_|spilo|pg_autoctl|PRIMARY_HOST|MASTER_HOST", "patroni|repmgr|spilo|pg_autoctl",
           {"user": "PATRONI_SUPERUSER_USERNAME POSTGRES_USER POSTGRESQL_USERNAME POSTGRESQL_USER",
            "password": "PATRONI_SUPERUSER_PASSWORD PGPASSWORD_SUPERUSER POSTGRES_PASSWORD "
-                       "POSTGRESQL_PASSWORD",
-           "database": "POSTGRES_DB POSTGRESQL_DATABASE POSTGRES_USER"}, caveat=ASYNCHRONOUS),
+                       rf"POSTGRESQL_PASSWORD superuser:\s+(?:username.*\s+)?password:{VALUE}",
+           "database": "POSTGRES_DB POSTGRESQL_DATABASE POSTGRES_USER"}, caveat=ASYNCHRONOUS,
+          variables="PATRONI_(NAME|POSTGRESQL_.*)"),
     Known("mysql", "tidb", 4000,
           options={"topology": "multi-primary", "isolation": "repeatable-read"}),
     Known("mysql", "(community-|mysql-)server|mysql|mariadb(-galera)?|percona(-server|-xtradb.*)?",
           3306, r"\b(mysqld|mariadbd)\b", "MYSQL_MAJOR|MARIADB_VERSION",
           rf"(?:--port|MYSQL_TCP_PORT|M(?:YSQL|ARIADB)_PORT_NUMBER|\nport){PORT}",
           r"CHANGE\s+(MASTER|REPLICATION)|REPLICATION_MODE|MASTER_HOST|wsrep.cluster.address"
-          "|GALERA_CLUSTER_ADDRESS|CLUSTER_JOIN|group.replication|createCluster",
+          r"|GALERA_CLUSTER_ADDRESS|CLUSTER_JOIN|START\s+GROUP_REPLICATION|createCluster"
+          r"|bootstrap.group\W+(on|1)",
           "group.replication|createCluster|orchestrator|auto_failover|galera|wsrep|xtradb",
           {"password": "MYSQL_ROOT_PASSWORD MARIADB_ROOT_PASSWORD MYSQL_MASTER_ROOT_PASSWORD"},
           caveat=ASYNCHRONOUS),
@@ -64,7 +67,7 @@ SERVERS = [
     Known("etcd", "etcd", 2379, r"\betcd\b", NEVER,
           r"listen.client.urls[ =:'\"]+\w+://[^:\s]*:(\d+)",
           "initial.cluster|discovery", logins={"password": "ETCD_ROOT_PASSWORD"},
-          caveat="A lock with a TTL can have two holders."),
+          caveat="A lock with a TTL can have two holders.", variables="ETCD_LISTEN_.*"),
     Known("mongodb", "mongo|mongodb(-community-server|-enterprise-server|-sharded)?"
           "|percona-server-mongodb", 27017, r"\bmongo[ds]\b", "MONGO_VERSION",
           rf"(?:--port|MONGODB_PORT_NUMBER|\n\s+port){PORT}", "replSet|REPLICA_SET|mongos",
@@ -112,6 +115,15 @@ SERVERS = [
           caveat="Clients read with ?consistent; Consul's default reads can be stale."),
 ]
 
+# What keeps clients from a server: its image, settings with it, settings without it, advice.
+OBSTACLES = [
+    ("(community|mysql)-server", "", r"ROOT_HOST|root\W*@\W*%",
+     "this image admits root only from localhost; set MYSQL_ROOT_HOST to %"),
+    ("consul", r"\bagent\b", r"-client\b|client_addr|CONSUL_CLIENT_|\baddresses\b",
+     "it serves only on localhost; add -client=0.0.0.0"),
+    (".*", r"wsrep.new.cluster|(?m:gcomm://['\"]?( |$))", "grastate",
+     "each start founds a new Galera cluster, so a restart splits it from the others")]
+
 # Ports that name a protocol when nothing else does. 9000 is too common.
 TELLING_PORTS = {5432, 3306, 6379, 2379, 27017, 4222, 2181, 5672}
 
@@ -124,6 +136,11 @@ CLIENT_PORTS = {
 # Services of a server's image that play another part.
 FLAVORS = (r"(sentinel)|\b(mongos)\b|(--configsvr)|--replSet[ ='\"]+([\w-]+)"
            r"|^'?(?:weed )?(master|volume|filer|s3|webdav)\b|(yb-master)")
+CONSUL_SERVER = r"(?<!\w)-(server|dev|bootstrap)\b|\bserver\W+true|AGENT_MODE=server"
+CONSUL_GOSSIP = 8301
+UNFORMED = r"--join|replSet|cluster-enabled\W+yes|(REDIS|VALKEY)_NODES"  # until a command forms it
+VOTERS = "witness|arbiter|arbitrator|garbd?"  # members without the data
+PROXIES = "proxy|pgpool|pgbouncer|pgcat|nginx|maxscale|router|envoy|traefik"
 TOOLS = (r"\b(psql|pg_dump|pgbench|(redis|valkey)-(cli|benchmark)|mongo(sh|import|restore)?"
          r"|mysql(sh|admin)?|etcdctl|mc|rabbitmq(ctl|admin)|kafka-topics(\.sh)?|cqlsh)(?![\w:/.-])"
          r"|^'?(\S*cockroach )?(init|sql)\b")
@@ -134,7 +151,8 @@ OBSERVERS = (
     "|promtail|tempo|opentelemetry.*|otel.*|telegraf|kibana|.*dashboards?|adminer|pgadmin.*|pgweb"
     "|phpmyadmin|mongo-express|mongoclient|redis-?insight|redis-commander|.*[-_]ui|kafdrop|akhq"
     "|console|kafka-manager|cmak|.*control-center|portainer.*|dozzle|etcdkeeper|etcd-?browser|e3w"
-    "|zoonavigator.*|zkui|.*surveyor|pmm-.*|cerebro|elasticvue|.*monitor(ing)?|netdata|watchtower")
+    "|zoonavigator.*|zkui|.*surveyor|pmm-.*|cerebro|elasticvue|.*monitor(ing)?|netdata|watchtower"
+    "|pushgateway|.*-(vision|visualizer|viewer)")
 DRIVERS = ("workload|bench|benchmark|loadgen|load|generator|client|cli|tests?|tester|tools|toolbox"
            "|control|debug|box|producer|consumer")
 IDLE = r"^(\S*sh -c )?['\"]?(exec )?(sleep (inf\w*|\d{3,})|tail -[fF] /dev/null)"

@@ -7,6 +7,8 @@ import shlex
 from functools import cached_property
 from typing import Any
 
+import known
+
 Json = dict[str, Any]
 
 REFUSED = "refused"  # the system may not work without it
@@ -16,6 +18,9 @@ WARNING = "warning"
 NAME_MAX = 24  # of 32, so that a suffix fits
 FILE_BYTES_MAX = 1 << 16  # of a mounted file that is searched for settings
 FILES_MAX = 40  # of a mounted directory
+SCRIPT = r"\.(sh|bash|js|sql|py)$"
+RUN_BY_IMAGES = r"\.d/|/docker-entrypoint|^/entrypoint|/s?bin/|^/opt/bitnami/"
+SWARM_SLOT = r"\{\{ *\.Task\.Slot *\}\}"
 TEXTS = "command start setup user password database access_key secret_key token".split()
 
 
@@ -60,13 +65,13 @@ def mentions(settings: str, host: str) -> bool:
     return bool(re.search(rf"(?<![\w.-]){re.escape(host)}(?![\w-]|\.\d)", settings))
 
 
-def read_settings(path: str) -> str:
-    """Returns the text of a mounted file, or of the small files in a mounted directory."""
+def read_settings(path: str, target: str) -> dict[str, str]:
+    """Returns a mounted file, or the small files in a mounted directory, by their new paths."""
     try:
         names = [os.path.join(path, name) for name in sorted(os.listdir(path))[:FILES_MAX]]
     except (OSError, ValueError):
         names = [path]
-    texts = []
+    texts = {}
     for name in filter(os.path.isfile, names):
         try:
             with open(name, "rb") as file:
@@ -74,8 +79,9 @@ def read_settings(path: str) -> str:
         except OSError:
             continue
         if b"\0" not in data:
-            texts.append(re.sub(r"(?m)^\s*#.*", "", data.decode(errors="replace")))
-    return "\n".join(texts)
+            texts[target + name[len(path):]] = re.sub(r"(?m)^\s*#.*", "",
+                                                      data.decode(errors="replace"))
+    return texts
 
 
 class Service:
@@ -120,24 +126,50 @@ class Service:
                         for part in parts if part)
 
     @cached_property
-    def mounted(self) -> str:
-        project = self.project.keys
-        sources = [text(mapping(volume).get("source"))
-                   for volume in mapping(self.keys.get("volumes")).values()
-                   if mapping(volume).get("type") == "bind"]
-        texts = [read_settings(source) for source in sources if self.project.is_near(source)]
+    def mounted(self) -> dict[str, str]:
+        """The texts of its files, by their paths in the container."""
+        project, texts = self.project.keys, {}
+        for target, volume in mapping(self.keys.get("volumes")).items():
+            source = text(mapping(volume).get("source"))
+            if mapping(volume).get("type") == "bind" and self.project.is_near(source):
+                texts.update(read_settings(source, target))
         for grant in sequence(self.keys.get("configs")):
             name = text(mapping(grant).get("source"))
             config = mapping(mapping(project.get("configs")).get(name))
-            texts.append(text(config.get("content")) or read_settings(text(config.get("file"))))
-        return "\n".join(texts)
+            target = text(mapping(grant).get("target")) or name
+            texts.update({target: text(config["content"])} if "content" in config
+                         else read_settings(text(config.get("file")), target))
+        return texts
+
+    def named_scripts(self, start: str) -> list[str]:
+        """Returns the paths of the mounted scripts that a text names, also through others."""
+        texts, found = [start], []
+        for one in texts:
+            for path, script in self.mounted.items():
+                directory, name = os.path.split(path)
+                if path not in found and (re.search(SCRIPT, name) or "." not in name) and (
+                        mentions(one, name) or f"{directory}/*" in one):
+                    found.append(path)
+                    texts.append(script)
+        return found
+
+    @cached_property
+    def scripts(self) -> str:
+        """Those that its command runs."""
+        return "\n".join(self.mounted[path] for path in self.named_scripts(self.command)
+                         ).replace("\\\n", " ")
 
     @cached_property
     def settings(self) -> str:
-        """All that configures it, as one text."""
+        """All that configures it, as one text. Scripts that people run by hand do not."""
         check = mapping(self.keys.get("healthcheck")).get("test")
-        return "\n".join([self.command, *(f"{key}={value}" for key, value in self.env.items()),
-                          text(check), *map(text, sequence(check)), self.mounted])
+        parts = [self.command, *(f"{key}={value}" for key, value in self.env.items()),
+                 text(check), *map(text, sequence(check))]
+        stock = any(re.fullmatch(server.images, self.base) for server in known.SERVERS)
+        active = [path for path in self.mounted
+                  if not (stock and re.search(SCRIPT, path)) or re.search(RUN_BY_IMAGES, path)]
+        active += self.named_scripts("\n".join(parts + [self.mounted[path] for path in active]))
+        return "\n".join(parts + [one for path, one in self.mounted.items() if path in active])
 
     @cached_property
     def hosts(self) -> list[str]:
@@ -145,7 +177,7 @@ class Service:
         names = [self.name, text(self.keys.get("container_name")), text(self.keys.get("hostname"))]
         for network in mapping(self.keys.get("networks")).values():
             names += map(text, sequence(mapping(network).get("aliases")))
-        return [name for name in dict.fromkeys(names) if name]
+        return [re.sub(SWARM_SLOT, "{role_number}", name) for name in dict.fromkeys(names) if name]
 
     @cached_property
     def addresses(self) -> list[str]:

@@ -59,16 +59,28 @@ def server_of(service: Service) -> tuple[known.Known, str] | None:
     program = " ".join([service.command, *map(text, sequence(config.get("Entrypoint"))),
                         *map(text, sequence(config.get("Cmd")))])
     variables = [text(one).split("=")[0] for one in sequence(config.get("Env"))]
-    for server in known.SERVERS:
+
+    def starts(command: str, programs: str) -> bool:
+        return bool(re.match(rf"(\S*(entrypoint|tini)\S* )?(?!'?-)\S*?({programs})( |'|$)",
+                             command))
+
+    if starts(service.command, known.PROXIES):
+        return None
+    # One image may have several servers.
+    servers = [one for one in known.SERVERS if starts(service.command, one.programs)]
+    for server in servers or known.SERVERS:
         if re.fullmatch(server.images, service.base):
             return server, "its image"
-    for server in known.SERVERS:
-        if any(re.fullmatch(server.markers, name) for name in variables) or re.match(
-                rf"(\S*(entrypoint|tini)\S* )?'?\S*?{server.programs}( |'|$)", program.strip()):
+    for server in servers or known.SERVERS:
+        if any(re.fullmatch(server.markers, name) for name in variables) or starts(
+                program.strip(), server.programs):
             return server, "its program"
     if any(re.fullmatch(images, service.base) for images in known.CLIENT_PORTS) or re.search(
-            "proxy|pgpool|pgbouncer|pgcat|nginx|maxscale|router|envoy|traefik", service.base):
+            known.PROXIES, service.base):
         return None
+    for server in known.SERVERS:
+        if any(re.fullmatch(server.variables, name) for name in service.env):
+            return server, "its variables"
     for server in known.SERVERS:
         if server.port in known.TELLING_PORTS and server.port in (
                 service.ports or image_ports(service)):
@@ -77,10 +89,15 @@ def server_of(service: Service) -> tuple[known.Known, str] | None:
 
 
 def runs_a_tool(service: Service) -> bool:
-    """A server's image with the command of its client, and nothing that starts the server."""
+    """A server's image with its client or a script, and nothing that starts the server."""
     found = server_of(service)
     starts = found and re.search(rf"(^|[;&|'\"]|exec|\n)\s*\S*?({found[0].programs}(?![:@.-])"
                                  r"|entrypoint|run\.sh)", service.command)
+    if found and found[0].programs != known.NEVER and service.scripts and re.search(
+            r"\.(ba)?sh\b", service.command) and not re.search(
+            rf"{found[0].programs}(?![:@.-])|entrypoint|run\.sh|\bexec\b|\$\{{?@",
+            f"{service.command}\n{service.scripts}"):
+        return True
     return bool(re.search(known.TOOLS, service.command)) and not starts
 
 
@@ -100,6 +117,23 @@ def is_job(service: Service) -> bool:
     return (named and not like_the_others) or runs_a_tool(service)
 
 
+def port_of(service: Service, server: known.Known) -> int | None:
+    """Returns the port that its settings name. Only some images read a variable such as REDIS_PORT,
+    so that counts if the file lists its port, and not the usual one."""
+    moved = re.search(server.moved, "\n" + service.settings, re.I)
+    if moved and 0 < int(moved[1]) < 65536:
+        return int(moved[1])
+    values = [service.env.get(f"{word.upper()}_PORT") for word in words_of(service.base)]
+    return next((port for port in service.ports
+                 if str(port) in values and server.port not in service.ports), None)
+
+
+def is_consul_client(service: Service) -> bool:
+    servers = [one for one in service.project.services
+               if one.base == "consul" and re.search(known.CONSUL_SERVER, one.settings)]
+    return service.base == "consul" and bool(servers) and service not in servers
+
+
 def identify(service: Service) -> None:
     read_count(service)
     service.ports = tcp_ports(service, sequence(service.keys.get("ports"))
@@ -109,19 +143,29 @@ def identify(service: Service) -> None:
     if service.job or not found or runs_a_tool(service) or re.match(known.IDLE, service.command):
         return
     server, service.evidence = found
-    flavor = re.search(known.FLAVORS, service.command) or re.search("(sentinel)", service.base)
+    starts = re.finditer(rf"(?m)^\s*(exec +)?\S*{server.programs} .*", service.scripts)
+    command = "\n".join([service.command, *[start[0] for start in starts][-1:]])
+    flavor = re.search(known.FLAVORS, command) or re.search("(sentinel)", service.base)
     service.flavor = flavor[flavor.lastindex or 0] if flavor else ""
     if not service.flavor and "sentinel" in words_of(service.name) + words_of(service.command):
         service.flavor = "sentinel"
-    moved = re.search(server.moved, "\n" + service.settings, re.I)
-    port = int(moved[1]) if moved and 0 < int(moved[1]) < 65536 else server.port
+    if shard := text(service.env.get("PATRONI_CITUS_GROUP")):
+        service.flavor = f"citus-{shard}"
+    if is_consul_client(service):
+        service.flavor, service.ports = "agent", [known.CONSUL_GOSSIP]
+        service.note(CHANGED, "services: it is no Consul server, so it gets no operations")
+        return
+    moved = port_of(service, server)
+    port = moved or server.port
     if service.flavor in ("sentinel", "master", "volume", "webdav", "yb-master") or (
             server.port == 8333 and not re.search(r"(^'?(weed )?| -)s3\b", service.command)):
         if not service.ports and service.flavor == "sentinel":
             service.ports = [port if moved else 26379]
         return
-    if not moved and re.search("--(shard|config)svr", service.command):
-        port = 27019 if "--configsvr" in service.command else 27018
+    if not moved and re.search("--(shard|config)svr", command):
+        port = 27019 if "--configsvr" in command else 27018
+    if service.ports and not moved and port not in service.ports:
+        service.note(WARNING, f"ports: {port} is not listed, but is taken for the clients' port")
     service.protocol = server.protocol
     service.ports = [port, *(other for other in service.ports if other != port)]
 
@@ -182,6 +226,8 @@ def note_groups(project: Project) -> None:
         stems = {stem_of(service.name) for service in group}
         name = text(group[0].own.get("group")) or (
             stems.pop() if len(stems) == 1 else shared or group[0].protocol or min(stems))
+        if name in taken and group[0].flavor and not group[0].own.get("group"):
+            name = valid_name(group[0].flavor.lstrip("-"))
         while name in taken or name in RESERVED:  # 'after' would mean the whole group
             name = f"{name[:24]}-group" if not name.endswith("-group") else f"g{name}"
         taken.add(name)
@@ -350,6 +396,22 @@ def add_order(service: Service) -> None:
             service.role.setdefault("after", []).append(other.role_name)
 
 
+def let_jobs_form(project: Project) -> None:
+    """Some clusters serve only after a job has formed them. If the job waits for a proxy or the
+    like, that must not wait for the cluster."""
+    for job in (one for one in project.services if one.job):
+        for between in (one for one in ancestors(job) if not one.job):
+            for server in project.services:
+                how = mapping(between.depends.get(server.name)).get("condition")
+                if server.role_name in between.role.get("after", []) and server.protocol and (
+                        how != "service_healthy" and re.search(known.UNFORMED, server.settings)):
+                    between.role["after"].remove(server.role_name)
+                    between.note(DROPPED, f"depends_on: {job.name} waits for it, and may have to "
+                                 "form the cluster first")
+                    if server.role_name not in job.role["after"]:
+                        job.role["after"].append(server.role_name)
+
+
 def find(project: Project) -> None:
     for service in project.services:
         identify(service)
@@ -368,3 +430,4 @@ def find(project: Project) -> None:
         else:
             guess_ports(service)
         add_order(service)
+    let_jobs_form(project)

@@ -69,6 +69,12 @@ def add_text(service: Service, values: Values) -> None:
                  service.settings, re.I):
         service.note(WARNING, "services: it advertises localhost, at which no client reaches it; "
                      "advertise its name")
+    addresses = ["0.0.0.0", *(one for other in service.project.services for one in other.addresses)]
+    for address in re.findall(r"(?i)(?:advertis|announce)\S*[= ]\S*?\b(\d+\.\d+\.\d+\.\d+)",
+                              service.settings):
+        if address not in addresses and not address.startswith("127."):
+            service.note(WARNING, f"services: it advertises {address}, which is no node; advertise "
+                         "its name")
 
 
 def health_test(service: Service, values: Values) -> str:

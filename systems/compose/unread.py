@@ -3,7 +3,7 @@
 
 from typing import Any
 
-from project import DROPPED, REFUSED, Project, mapping, sequence, text
+from project import DROPPED, REFUSED, Project, Service, mapping, sequence, text
 
 # Keys, their fate and the reason. Without a fate they are read; the last rule is for all others.
 Rules = list[tuple[str, str, str]]
@@ -50,13 +50,26 @@ def check(project: Project, service: str | None, prefix: str, keys: Any, rules: 
             project.note(DROPPED if harmless else fate, f"{prefix}{key}: {reason}", service)
 
 
+def needless(service: Service) -> Rules:
+    """Of keys that are refused elsewhere."""
+    rules = []
+    search = service.keys.get("dns_search")
+    domains = tuple(f".{text(domain)}" for domain in sequence(search) or [search])
+    if not any(host.endswith(domains) for one in service.project.services for host in one.hosts):
+        rules.append(("dns_search dns_opt", DROPPED, "no node's name needs it"))
+    if service.evidence == "its image" and not (
+            service.scripts or service.keys.get("entrypoint") or service.keys.get("build")):
+        rules.append(("privileged", DROPPED, "this server needs no privileges"))
+    return rules
+
+
 def note_all(project: Project) -> None:
     check(project, None, "", project.keys, TOP)
     for name, volume in mapping(project.keys.get("volumes")).items():
         check(project, name, "volumes.", volume, VOLUME)
     for service in project.services:
         name, keys = service.name, service.keys
-        check(project, name, "", keys, SERVICE)
+        check(project, name, "", keys, needless(service) + SERVICE)
         check(project, name, "deploy.", keys.get("deploy"), DEPLOY)
         for key, rules in (("networks", NETWORK), ("volumes", MOUNT)):
             for item in mapping(keys.get(key)).values():

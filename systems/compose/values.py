@@ -9,6 +9,9 @@ from project import CHANGED, REFUSED, WARNING, Json, Project, Service, mentions
 
 SECRET_MIN = 8  # a shorter one cannot be told from other text
 REFERENCE = re.compile(r"\$\{secret:(\w+)\}")
+SWARM = re.compile(r"\{\{ *\.((?:Task|Service|Node)\.[\w.]+) *\}\}")
+SWARM_NAMES = {"Task.Slot": "{role_number}", "Task.Name": "{host}", "Service.Name": "{role}",
+               "Node.Hostname": "{host}"}
 
 
 def literal(text: str) -> str:
@@ -59,7 +62,14 @@ class Values:
                     text, re.I):
                 service.note(CHANGED, f"${secret['secret']}: it is too short to be told from "
                              "other text, so system.yaml has it in clear text")
-        text = literal(text)
+        parts = SWARM.split(text)
+        for name in parts[1::2]:
+            if name in SWARM_NAMES:
+                service.note(CHANGED, f"{name}: Swarm's template becomes {SWARM_NAMES[name]}")
+            else:
+                service.note(REFUSED, f"{name}: only Swarm fills this template in")
+        text = "".join(SWARM_NAMES.get(part, part) if index % 2 else literal(part)
+                       for index, part in enumerate(parts))
         for other in self.project.services:
             for address in other.addresses:
                 if mentions(text, address):
@@ -83,7 +93,7 @@ class Values:
         """Mounted files are copied as they are."""
         for other in self.project.services:
             for address in other.addresses:
-                if mentions(service.mounted, address):
+                if mentions("\n".join(service.mounted.values()), address):
                     service.note(REFUSED, f"networks.ipv4_address: a mounted file has {address}; "
                                  f"write {other.name} there")
         if service.addresses and re.search(

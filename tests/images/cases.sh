@@ -94,6 +94,67 @@ project secrets '  db: {image: "redis:7", command: "redis-server --requirepass $
 echo 'DB_PASSWORD=correct-horse-7' >.env
 check 'a secret of .env is referred to' imports 0 '!correct-horse' 'secret: "?DB_PASSWORD.*\.env'
 
+mongo='image: "mongo:7", volumes: ["./s:/s"]'
+project by-hand "  m1: {$mongo, command: --replSet rs}" "  m2: {$mongo, command: --replSet rs}"
+mkdir s && echo 'mongosh --host m1 --eval "rs.initiate()"' >s/form.sh
+check 'a script that nothing runs forms no cluster' imports 0 'warning.*rs.initiate'
+echo "  former: {$mongo, entrypoint: sh /s/form.sh}" >>compose.yaml
+check '... and a service that runs it is a job' imports 0 '!warning' '^# jobs +former$'
+
+project scripted "  front: {$mongo, entrypoint: sh /s/front.sh}" "  a1: {$mongo, entrypoint: sh /s/a.sh}" \
+    "  a2: {$mongo, command: mongod --shardsvr --replSet a}"
+mkdir s && echo 'exec mongos --configdb c/c1' >s/front.sh
+printf 'mongod --shardsvr \\\n  --replSet a &\nmongosh --eval "rs.initiate()"; wait\n' >s/a.sh
+check "a script tells a service's part" imports 0 '^# clients +front:27017$' 'services \(a1, a2\).*group'
+
+project moved '  r: {image: "bitnami/redis:6", environment: {REDIS_PORT: 7001}, ports: ["7001:7001"]}'
+check 'a variable moves the port that is listed' imports 0 '^# clients +r:7001$'
+sed -i s/REDIS_PORT/OTHER/ compose.yaml
+check '... and a port that is not listed is named' imports 0 'warning ports \(r\): 6379'
+
+project one-image '  dcs: {image: patroni, command: etcd}' '  lb: {image: patroni, command: haproxy, ports: [5000]}' \
+    '  pg: {image: patroni, scale: 2, depends_on: [dcs]}'
+check 'one image has several servers' imports 0 '^# clients +pg:5432$' 'has no password'
+
+project shards '  front: {image: patroni, scale: 2, environment: {PATRONI_CITUS_GROUP: 0}}' \
+    '  work: {image: patroni, scale: 2, environment: {PATRONI_CITUS_GROUP: 1}}'
+check 'shards are no replicas' imports 0 '!group:'
+check '... so the import asks' grep -e '--connect front or --connect work' said
+
+project unlisted '  etcd: {image: "etcd:3"}' '  db: {image: "ours:1", scale: 3, depends_on: [etcd]}'
+check 'replicas without ports may be the system' imports 0 'warning.*--connect db:PORT'
+sed -i 's/scale: 3/&, environment: {PATRONI_NAME: x}/' compose.yaml
+check '... as their variables can tell' imports 0 '^# clients +db:5432$'
+
+project swarm '  db: {image: "db:1", scale: 2, expose: [7000], hostname: "db_{{.Task.Slot}}"}'
+check "Swarm's templates are filled in" imports 0 "hostname: '?db_\{role_number\}" 'aliases.*db_\{role_number\}'
+sed -i s/Task.Slot/Node.ID/ compose.yaml
+check '... or refused' imports 64 'refused Node.ID'
+
+pg='image: "postgresql-repmgr:16", environment: {REPMGR_PRIMARY_HOST: pg1}'
+project witness "  pg1: {$pg}" "  pg2: {$pg}" "  pg-witness: {$pg}"
+check 'a witness gets no operations' imports 0 '^# clients +pg1:5432, pg2:5432$'
+
+project agents '  c: {image: consul, scale: 3, command: agent -server -retry-join c}' \
+    '  edge: {image: consul, command: agent -retry-join c}'
+check 'nor does an agent' imports 0 '^# clients +c:8500$' 'warning services \(c\).*only on localhost'
+
+mysql='image: mysql/mysql-server, command: --plugin-load=group_replication.so'
+project unstarted "  db1: {$mysql}" "  db2: {$mysql}"
+check 'a plugin joins nothing' imports 0 'nothing in the file joins them' MYSQL_ROOT_HOST
+
+project behind '  db: {image: cockroach, scale: 3, command: start --insecure --join=db}' \
+    '  lb: {image: haproxy, ports: [26257], depends_on: [db]}' \
+    '  init: {image: cockroach, command: init --insecure --host=db, depends_on: [lb]}'
+check 'a job does not wait for the cluster that it forms' imports 0 'after: \[lb, db\]' '!after: \[db\]'
+
+project habits '  db: {image: mariadb, privileged: true, dns_search: lab.example,' \
+    '    command: "--wsrep-cluster-address=gcomm:// --advertise=192.0.2.1"}' '  pushgateway: {image: pushgateway}'
+check 'keys that a server does not need are dropped' imports 0 'dropped privileged' 'dropped dns_search' \
+    'advertises 192.0.2.1' 'new Galera cluster' '^# left out +pushgateway$'
+echo '  other: {image: "other:1", privileged: true, hostname: x.lab.example}' >>compose.yaml
+check '... and others refused' imports 64 'refused privileged \(other\)' 'refused dns_search'
+
 own capital 'client: x' 'capabilities: [register]' 'start: x' 'ports: [7000]' 'status: True'
 check 'True is a boolean' "$ordeal" plan . --nemesis none
 own portless 'client: x' 'capabilities: [register]' 'start: x' 'status: true' \
