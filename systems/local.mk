@@ -58,7 +58,7 @@ libordeal_systems_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) \
 	$(CRYPTO_CFLAGS) $(ARCHIVE_CFLAGS) $(YAML_CFLAGS)
 # Of the providers only the size of nodes.
 ORDEAL_SYSTEMS_LIBS = libordeal-systems.a libordeal-provider.a libordeal-datafs.a \
-	$(ARCHIVE_LIBS)
+	$(ARCHIVE_LIBS) $(ORDEAL_YAML_LIBS)
 
 pkglibexec_PROGRAMS += ordeal-enter
 ordeal_enter_SOURCES = %D%/oci/enter.c %D%/oci/enter.h %D%/oci/enter-user.c \

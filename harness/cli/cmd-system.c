@@ -164,6 +164,10 @@ system_import(const struct command *self, struct compose_options *o)
     if (err.kind != ERROR_NONE || system_write_import(o->output, &r, &err) < 0)
         return command_failed(self, &err);
     printf("%sWrote %s/system.yaml.\n", buf_text(&r.notes), o->output);
+    if (r.question != NULL)
+        printf("It is not complete: %s\nOr make client.py send your system's "
+               "requests (docs/CLIENTS.md).\n",
+               r.question);
     fflush(stdout);
     if (r.refused_count > 0)
         error_set(&err, ERROR_CONFIG,
@@ -172,10 +176,6 @@ system_import(const struct command *self, struct compose_options *o)
         error_wrap(&err, "edit the result before it can run");
     if (system == NULL)
         return command_failed(self, &err);
-    if (r.question != NULL)
-        printf("It is not complete: %s\nOr make client.py send your system's "
-               "requests (docs/CLIENTS.md).\n",
-               r.question);
     printf("Next:\n  ordeal system test %s\n", o->output);
     return 0;
 }

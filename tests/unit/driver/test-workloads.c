@@ -4,7 +4,8 @@
 
 #include "analyzer/calls/model.h"
 #include "analyzer/checkers/checker.h"
-#include "systems/etcd/etcd.h"
+#include "base/json-get.h"
+#include "systems/program/protocol.h"
 #include "tests/lib/fake-system.h"
 #include "tests/lib/tap.h"
 #include "workloads/workload.h"
@@ -166,6 +167,20 @@ test_steps_are_well_formed(void)
     }
 }
 
+static bool
+a_protocol_serves(const char *capability)
+{
+    const char *name;
+    json_t *entry;
+
+    json_object_foreach (protocol_table(), name, entry) {
+        if (json_array_has(json_get_path(entry, "system", "capabilities"),
+                           capability))
+            return true;
+    }
+    return false;
+}
+
 static void
 test_they_are_judged(void)
 {
@@ -175,7 +190,7 @@ test_they_are_judged(void)
         CHECK(workload_find(ops->name) == ops);
         CHECK(model_find(ops->model) != NULL);
         CHECK(system_serves(&system_replica, ops->capability) ||
-              system_serves(&system_etcd, ops->capability));
+              a_protocol_serves(ops->capability));
         for (unsigned c = 0; ops->checkers[c] != NULL; c++)
             CHECK(checker_find(ops->checkers[c]) != NULL ||
                   strcmp(ops->checkers[c], ops->model) == 0);
