@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Explains lost writes. They are grouped by the node that acknowledged them and
- * the fault to blame. The example is the write of the checker's witness, unless
- * a larger group has a single fault to blame.
+ * the fault to blame. The example is a write of the largest group, if possible
+ * that of the checker's witness.
  *
  * A fault that destroys state after a write was last seen is blamed before one
  * that only delays or cuts. If several are possible, the headline names none.
@@ -118,8 +118,8 @@ losses_example(const struct inquiry *q, const struct diagnosis *d,
         most = largest == g ? g->size + bonus : most;
         proven = proven == NULL && merit % 2 == 1 ? l : proven;
     }
-    *ret_size = most > all->count ? largest->size : 1;
-    return most > all->count || proven == NULL ? largest->best : proven;
+    *ret_size = largest->size;
+    return most > 1 || proven == NULL ? largest->best : proven;
 }
 
 /* Inserts the step in the order of time. Takes 'text'. */
