@@ -99,6 +99,7 @@ log_sweep(struct workload *base, unsigned *cursor, struct arena *a,
     if (!plain_sweep_key((struct plain *)base, cursor, &key))
         return false;
     log_poll(key, 0, a, ret);
+    fields_set_bool(a, &ret->op.args, "final-read", true);
     return true;
 }
 

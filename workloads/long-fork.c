@@ -30,6 +30,7 @@ fork_new(const json_t *params, uint64_t seed, unsigned client_count,
         return NULL;
     }
     p->key_next = 0;
+    p->base.vacuous = "no read saw any write";
     return &p->base;
 }
 
@@ -62,6 +63,20 @@ fork_next(struct workload *base, unsigned client, struct arena *a,
     fields_set_list(a, &ret->op.args, "value", &write, 1);
 }
 
+static void
+fork_done(struct workload *w, unsigned client, const struct operation *op,
+          const struct attempt_result *r)
+{
+    const struct value *steps = fields_get(&r->fields, "value");
+
+    (void)client;
+    if (op->mutation || r->kind != EVENT_OK || steps == NULL)
+        return;
+    for (size_t i = 0; steps->type == VALUE_LIST && i < steps->list.count; i++)
+        if (steps->list.items[i].list.items[2].type != VALUE_NULL)
+            w->vacuous = NULL;
+}
+
 /* A read may lag, so one of the newest group says all. */
 static bool
 fork_sweep(struct workload *base, unsigned *cursor, struct arena *a,
@@ -83,7 +98,7 @@ const struct workload_ops workload_long_fork_ops = {
     .new_ = fork_new,
     .setup = plain_no_setup,
     .next = fork_next,
-    .done = plain_done,
+    .done = fork_done,
     .sweep = fork_sweep,
     .free = plain_free,
 };

@@ -25,6 +25,14 @@ monotonic_new(const json_t *params, uint64_t seed, unsigned client_count,
     return NULL;
 }
 
+static void
+monotonic_read(const struct plain *p, struct arena *a,
+               struct workload_step *ret)
+{
+    plain_read("read", a, ret);
+    fields_set_int(a, &ret->op.args, "counters", p->keys);
+}
+
 /* Not "key": a history is checked key by key, and reads span all counters. */
 static void
 monotonic_next(struct workload *base, unsigned client, struct arena *a,
@@ -33,7 +41,7 @@ monotonic_next(struct workload *base, unsigned client, struct arena *a,
     struct plain *p = (struct plain *)base;
 
     if (plain_action(p, client) == MONOTONIC_READ) {
-        plain_read("read", a, ret);
+        monotonic_read(p, a, ret);
         return;
     }
     plain_mutation(p, client, "inc", ret);
@@ -44,8 +52,7 @@ static bool
 monotonic_sweep(struct workload *w, unsigned *cursor, struct arena *a,
                 struct workload_step *ret)
 {
-    (void)w;
-    plain_read("read", a, ret);
+    monotonic_read((struct plain *)w, a, ret);
     return (*cursor)++ == 0;
 }
 

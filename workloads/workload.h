@@ -109,6 +109,8 @@ struct workload {
     bool deletes;
     /* Nothing changes any more: what is read now is final. */
     bool settled;
+    /* Not NULL: why the responses so far could show no violation. */
+    const char *vacuous;
     /* The isolation that transactions are judged at; NULL: the system's. */
     const char *level;
 

@@ -90,6 +90,7 @@ enum {
     KAFKA_SENT,
     KAFKA_POLLED,
     KAFKA_SEEK, /* no message: the poll begins at this offset */
+    KAFKA_END,  /* none either: the poll has read the log to its end */
     KAFKA_MESSAGE_WORDS = 4
 };
 enum kafka_function {

@@ -110,6 +110,9 @@ kafka_decode_plain(struct calls *c, const struct record *invoke,
             kafka_add(c, &w, KAFKA_SEEK, invoke->key, from, NULL);
         }
         good = kafka_polled(c, invoke->key, answer, &w);
+        if (from != NULL && invoke->final) {
+            kafka_add(c, &w, KAFKA_END, invoke->key, NULL, NULL);
+        }
     }
     ret->list = model_words_list(c, &w);
     if (!good) {
@@ -200,6 +203,10 @@ kafka_decode(struct calls *c, const struct record *invoke,
 static void
 kafka_describe(const struct calls *c, uint32_t call, struct buf *out)
 {
+    static const char *const words[] = {[KAFKA_SENT] = "send ",
+                                        [KAFKA_POLLED] = "poll ",
+                                        [KAFKA_SEEK] = "seek ",
+                                        [KAFKA_END] = "the end of "};
     const uint32_t *list = call_list(c, call);
     uint32_t count = call_list_count(c, call);
 
@@ -210,11 +217,9 @@ kafka_describe(const struct calls *c, uint32_t call, struct buf *out)
     }
     for (uint32_t i = 0; i < count; i += KAFKA_MESSAGE_WORDS) {
         buf_puts(out, i == 0 ? "" : ", ");
-        buf_puts(out, list[i] == KAFKA_SENT   ? "send "
-                      : list[i] == KAFKA_SEEK ? "seek "
-                                              : "poll ");
+        buf_puts(out, words[list[i]]);
         model_words_value(c, list[i + 1], out);
-        if (list[i] != KAFKA_SEEK) {
+        if (list[i] < KAFKA_SEEK) {
             buf_puts(out, " ");
             model_words_value(c, list[i + 3], out);
         }

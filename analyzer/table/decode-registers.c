@@ -45,9 +45,9 @@ static const struct register_function {
     {"generate", FUNCTION_GENERATE},
     {"allocate", FUNCTION_ALLOCATE},
     {"free", FUNCTION_FREE},
-    {"send", FUNCTION_ADD},
-    {"poll", FUNCTION_READ},
-    {"inc", FUNCTION_ADD},
+    {"send", FUNCTION_SEND},
+    {"poll", FUNCTION_POLL},
+    {"inc", FUNCTION_INC},
 };
 /* The last ones may mean something else in a user's workload. */
 #define REGISTER_STOCK_ONLY 3

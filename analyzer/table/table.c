@@ -78,6 +78,9 @@ static const char *const function_names[FUNCTION_COUNT] = {
     [FUNCTION_ALLOCATE] = "allocate",
     [FUNCTION_FREE] = "free",
     [FUNCTION_WATCH] = "watch",
+    [FUNCTION_SEND] = "send",
+    [FUNCTION_INC] = "inc",
+    [FUNCTION_POLL] = "poll",
 };
 
 const char *

@@ -74,6 +74,8 @@ enum function {
     FUNCTION_GENERATE,
     FUNCTION_ALLOCATE,
     FUNCTION_FREE,
+    FUNCTION_SEND,
+    FUNCTION_INC,
     /* Before: mutations; after: reads. */
     FUNCTION_TICK,
     FUNCTION_GET_RESOURCE,
@@ -84,8 +86,9 @@ enum function {
     FUNCTION_GET_BLOCK,
     FUNCTION_READ, /* of registers: decode-registers.c */
     FUNCTION_WATCH,
+    FUNCTION_POLL,
 };
-#define FUNCTION_COUNT 37
+#define FUNCTION_COUNT 40
 
 enum code {
     CODE_OK,

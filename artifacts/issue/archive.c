@@ -341,6 +341,28 @@ pack_repro(struct pack *p)
     pack_entry(p, "repro.sh", S_IFREG | 0755, buf_text(&text), text.len);
 }
 
+/* The reader of the archive has no file of ours, and takes it from .env or from
+ * the environment. */
+static void
+pack_learn_secret(struct pack *p, json_t *value)
+{
+    const char *variable = json_get_string(value, "secret"), *name;
+    const char *secret = variable == NULL ? NULL : getenv(variable);
+    json_t *inner;
+
+    if (secret != NULL)
+        redact_add(secret, strlen(secret));
+    else if (variable != NULL && p->err->kind == ERROR_NONE)
+        error_set(p->err, ERROR_CONFIG,
+                  "set $%s as for the run: files that hold this secret "
+                  "must be found and left out",
+                  variable);
+    if (variable != NULL)
+        json_string_set(json_object_get(value, "file"), ".env");
+    json_object_foreach (value, name, inner)
+        pack_learn_secret(p, inner);
+}
+
 static void
 pack_learn_secrets(struct pack *p, const json_t *keys)
 {
@@ -349,18 +371,9 @@ pack_learn_secrets(struct pack *p, const json_t *keys)
 
     json_object_foreach (json_object_get(keys, "roles"), name, value)
         pack_learn_secrets(p, value);
-    json_object_foreach (json_object_get(keys, "env"), name, value) {
-        const char *variable = json_get_string(value, "secret");
-        const char *secret = variable == NULL ? NULL : getenv(variable);
-
-        if (secret != NULL)
-            redact_add(secret, strlen(secret));
-        else if (variable != NULL && p->err->kind == ERROR_NONE)
-            error_set(p->err, ERROR_CONFIG,
-                      "set $%s as for the run: files that hold this secret "
-                      "must be found and left out",
-                      variable);
-    }
+    json_object_foreach (json_object_get(keys, "env"), name, value)
+        pack_learn_secret(p, value);
+    pack_learn_secret(p, json_object_get(keys, "protocol"));
 }
 
 static void

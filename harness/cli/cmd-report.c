@@ -17,6 +17,7 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "harness/cli/commands.h"
+#include "systems/program/environment.h"
 
 /* What is known of a run without a manifest. */
 static json_t *
@@ -66,6 +67,8 @@ report_issue(const struct command *self, const char *dir, const char *to)
                   json_get_text(manifest, "run"));
     const char *prefix = to == NULL ? usual : to;
     const char *name = to == NULL ? usual : basename(to);
+    CLEANUP_FREE char *system = xasprintf("%s/system.json", dir);
+    json_auto_t *params = json_load_file(system, 0, NULL);
     struct error err = {0};
     json_t *caveat;
     size_t i;
@@ -79,6 +82,7 @@ report_issue(const struct command *self, const char *dir, const char *to)
     if (!isalnum((unsigned char)name[0]) || name[strspn(name, allowed)] != '\0')
         return usage_error(self, "with --issue, --output must end in a name of "
                                  "letters, digits, '.', '_' and '-'");
+    environment_hide(params); /* it reads the secrets that files have */
     if (issue_write(dir, manifest, prefix, caveats, &err) < 0)
         return command_failed(self, &err);
     json_array_foreach (caveats, i, caveat)

@@ -23,7 +23,7 @@
 /* A program on each node costs more than a question over the network. */
 #define DEPLOY_PROCESS_POLL_NS NS_PER_S
 /* A wait that lasts so long says what it is for. */
-#define DEPLOY_SLOW_NS (10 * NS_PER_S)
+#define DEPLOY_SLOW_NS (15 * NS_PER_S)
 /* A role with "restart" has started when it has run for so long. */
 #define DEPLOY_CALM_NS (2 * NS_PER_S)
 /* For the roles that a role starts after; machines may be emulated. */
@@ -249,7 +249,7 @@ deploy_is_over(void *ctx)
                              w->missing)
                 : system_ready(w->system, w->cluster, DEPLOY_STATUS_TIMEOUT_NS,
                                w->missing);
-    if (!ready && !w->told && w->system->parts != NULL &&
+    if (!ready && !w->told &&
         clock_now_ns(clock_monotonic()) - w->started_ns > DEPLOY_SLOW_NS) {
         log_info("system", "still waiting: %s", w->missing);
         w->told = true;
@@ -282,7 +282,8 @@ deploy_await(struct deploy_wait *w, bool (*is_over)(void *),
                          (long long)(timeout_ns / NS_PER_S), w->missing);
     if (w->stopped)
         return error_set(err, ERROR_ENVIRONMENT,
-                         "interrupted while waiting for %s", name);
+                         "interrupted while waiting for %s%s%s", name,
+                         w->missing[0] == '\0' ? "" : ": ", w->missing);
     if (w->ended)
         return error_set(err, ERROR_ENVIRONMENT, "%s: %s", name, w->missing);
     return 0;

@@ -52,10 +52,11 @@ system_tell_ports(struct system_test *t, const char *why)
     if (signals_came() ||
         remote_exec(&t->deployment.remotes[node], argv, NULL, &said, &err) < 0)
         return;
-    printf("waiting  %s\n         %s listens on%s%s         (on 127.0.0.1 only "
-           "itself reaches it: use 0.0.0.0 or {address})\n",
-           why, c->nodes[node].name, said.out.len == 0 ? " no port\n" : ":\n",
-           buf_text(&said.out));
+    printf("waiting  %s\n         %s listens on%s%s", why, c->nodes[node].name,
+           said.out.len == 0 ? " no port\n" : ":\n", buf_text(&said.out));
+    if (strstr(buf_text(&said.out), "127.0.0.1:") != NULL)
+        printf("         (on 127.0.0.1 only itself reaches it: use 0.0.0.0 or "
+               "{address})\n");
     fflush(stdout);
 }
 

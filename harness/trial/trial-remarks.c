@@ -214,6 +214,8 @@ trial_remark_analysis(struct trial *t)
                         "empty: an SDK that buffers "
                         "its output, such as version 0.4.5 for C++, loses "
                         "failed assertions");
+    if (t->workload != NULL && t->workload->vacuous != NULL)
+        trial_mark(t, STATUS_INSUFFICIENT, "%s", t->workload->vacuous);
     remark_clients(t);
     remark_host(t);
     remark_containers(t);

@@ -160,6 +160,13 @@ plan_check_hosts(const struct plan_entry *e, const struct system *s,
     if (spec.scope != 0 && (spec.nodes & ~hosts) == 0 &&
         target_count_max(&spec, count, count) > 0)
         return 0;
+    for (unsigned i = 0; i < s->layout.role_count; i++)
+        if (plan_part_has(e, &s->parts[i]) &&
+            plan_spares(e, s, s->parts[i].role))
+            return error_set(err, ERROR_CONFIG,
+                             "fault '%s': target '%s' needs the role %s, whose "
+                             "'tolerates' spares it",
+                             e->ops->name, e->target, s->parts[i].name);
     return error_set(
         err, ERROR_CONFIG,
         "fault '%s': target '%s' means no node that has %s%.40s%s%s (%s%s)",

@@ -18,7 +18,7 @@ struct import {
     json_t *variables; /* of .env; the environment overrides it */
     bool named;        /* the project has its name, which no file changes */
     json_t *files;     /* the paths of all compose files */
-    json_t *secrets;   /* variables that look like it: [NAME, VALUE, FILE] */
+    json_t *secrets;   /* each variable may be one: [NAME, VALUE, FILE] */
     json_t *project;   /* the merged files */
     json_t *notes;     /* [FATE, SERVICE, "KEY: REASON"] */
 };

@@ -188,6 +188,9 @@ def translate(given: Json) -> Json:
     system.update(own)
     if "client" in system:
         system.pop("protocol", None)
+    if isinstance(mapping(system.get("protocol")).get("password"), str):
+        project.note(CHANGED, "password: the project has it in clear text, and so do system.yaml "
+                     "and bundles")
     answered = "protocol" in system or "client" in system or given["has_client"]
     if "protocol" not in system:
         system.setdefault("client", "python3 client.py")

@@ -8,10 +8,23 @@ from typing import Any
 from project import CHANGED, REFUSED, WARNING, Json, Project, Service, mentions
 
 SECRET_MIN = 8  # a shorter one cannot be told from other text
+SECRET_NAMES = "PASS|SECRET|TOKEN|KEY|CREDENTIAL|(^|_)(PWD|AUTH)$|PW$"
+URL_LOGIN = r"://[^/\s:]*:[^/\s]+@"
 REFERENCE = re.compile(r"\$\{secret:(\w+)\}")
 SWARM = re.compile(r"\{\{ *\.((?:Task|Service|Node)\.[\w.]+) *\}\}")
 SWARM_NAMES = {"Task.Slot": "{role_number}", "Task.Name": "{host}", "Service.Name": "{role}",
                "Node.Hostname": "{host}"}
+
+
+def is_secret(name: str, value: str, settings: str) -> bool:
+    """By its name, as a URL with a password, or by the place where it is used."""
+    return bool(value and (re.search(SECRET_NAMES, name, re.I) or re.search(URL_LOGIN, value)
+                           or stands_as_secret(value, settings)))
+
+
+def stands_as_secret(value: str, text: str) -> bool:
+    return bool(re.search(rf"((pass\w*|secret|token|auth|pwd|_key)[ =:'\"]+|://[^/\s]*:(?=\S*@))"
+                          rf"{re.escape(value)}(?![\w-])", text, re.I))
 
 
 def literal(text: str) -> str:
@@ -28,10 +41,16 @@ class Values:
                 written += file.read()
         self.secrets: dict[str, Json] = {}  # by value
         names: dict[str, str] = {}
+        settings = "\n".join(one.settings for one in project.services)
         for name, value, path in project.given["secrets"]:
+            if name == "PWD" or not is_secret(name, value, settings):
+                continue
             if len(value) >= SECRET_MIN and value in written or not re.fullmatch(r"\w+", name):
                 continue  # the compose file has it for all to read
-            if names.setdefault(name, value) != value:
+            if len(value) < SECRET_MIN and not path:
+                project.note(WARNING, f"${name}: it has fewer than {SECRET_MIN} characters, so "
+                             "system.yaml and bundles have it in clear text")
+            elif names.setdefault(name, value) != value:
                 project.note(CHANGED, f"${name}: it has several values, so system.yaml has all but "
                              "the first in clear text")
             elif value not in self.secrets:
@@ -43,7 +62,7 @@ class Values:
         """A short value such as "admin" is the secret only where a secret is expected."""
         secret = self.secrets.get(value)
         if secret and len(value) < SECRET_MIN:
-            if not re.search("PASS|SECRET|TOKEN|KEY|^$", name, re.I):
+            if not re.search(f"{SECRET_NAMES}|^$", name, re.I):
                 return None
             self.project.note(WARNING, f"${secret['secret']}: it has fewer than {SECRET_MIN} "
                               "characters, so logs are not redacted")
@@ -57,9 +76,7 @@ class Values:
             if len(value) >= SECRET_MIN and value in text:
                 text = text.replace(value, f"${{secret:{secret['secret']}}}")
                 service.role.setdefault("env", {}).setdefault(secret["secret"], secret)
-            elif mentions(text, value) and re.search(
-                    rf"(pass\w*|secret|token|auth)\W+{re.escape(value)}|:{re.escape(value)}@",
-                    text, re.I):
+            elif stands_as_secret(value, text):
                 service.note(CHANGED, f"${secret['secret']}: it is too short to be told from "
                              "other text, so system.yaml has it in clear text")
         parts = SWARM.split(text)

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/file.h"
-#include "base/text/redact.h"
 #include "systems/compose/import.h"
 
 #define VARIABLES_TEXT_MAX 65536
@@ -22,17 +21,6 @@ struct expansion {
     struct error *err;
 };
 
-static bool
-variables_is_secret(const char *name, const char *value)
-{
-    static const char *const signs[] = {"PASS", "SECRET", "TOKEN", "KEY"};
-
-    for (size_t i = 0; i < ARRAY_LEN(signs); i++)
-        if (strcasestr(name, signs[i]) && value[0] != '\0')
-            return true;
-    return false;
-}
-
 const char *
 import_variable(struct import *m, const char *name)
 {
@@ -40,8 +28,7 @@ import_variable(struct import *m, const char *name)
 
     if (value == NULL)
         return json_get_string(m->variables, name);
-    if (variables_is_secret(name, value) && strlen(value) >= REDACT_SECRET_MIN)
-        json_array_append_new(m->secrets, json_pack("[s,s,n]", name, value));
+    json_array_append_new(m->secrets, json_pack("[s,s,n]", name, value));
     return value;
 }
 
@@ -226,8 +213,7 @@ env_read_line(struct import *m, const char *path, const char *at, json_t *into,
     if (at == NULL || expand_string(m, into, buf_text(&raw), value, err) < 0)
         return NULL;
     json_object_set(into, name, value);
-    if (variables_is_secret(name, json_string_value(value)) &&
-        (into != m->variables || getenv(name) == NULL))
+    if (into != m->variables || getenv(name) == NULL)
         json_array_append_new(m->secrets,
                               json_pack("[s,O,s]", name, value, path));
     return at;

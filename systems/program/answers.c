@@ -108,6 +108,33 @@ answers_needs_value(const char *capability, const struct operation *op,
     return false;
 }
 
+/* Adds [counter, null] for each counter that the read lacks. */
+static struct value
+answers_all_counters(struct arena *a, const struct value *read, int64_t count)
+{
+    size_t known = read == NULL ? 0 : read->list.count, all = known;
+    struct value *items =
+        arena_alloc(a, (known + (size_t)count + 1) * sizeof(*items));
+
+    for (size_t i = 0; i < known; i++)
+        items[i] = read->list.items[i];
+    for (int64_t counter = 0; counter < count; counter++) {
+        struct value *pair = arena_alloc(a, 2 * sizeof(*pair));
+        bool found = false;
+
+        pair[0] = (struct value){.type = VALUE_INT, .integer = counter};
+        pair[1] = (struct value){.type = VALUE_NULL};
+        for (size_t i = 0; !found && i < known; i++)
+            found = items[i].type == VALUE_LIST && items[i].list.count > 0 &&
+                    value_equal(items[i].list.items, pair);
+        if (!found)
+            items[all++] = (struct value){.type = VALUE_LIST,
+                                          .list = {.items = pair, .count = 2}};
+    }
+    return (struct value){.type = VALUE_LIST,
+                          .list = {.items = items, .count = all}};
+}
+
 const char *
 program_take_value(const char *capability, const struct operation *op,
                    struct arena *a, struct fields *result)
@@ -129,6 +156,11 @@ program_take_value(const char *capability, const struct operation *op,
                "read";
     if (value == NULL && answers_reads(capability, op, "bank"))
         return "its 'value' must be a list of [account, balance]";
+    if (answers_reads(capability, op, "monotonic") &&
+        (value == NULL || value->type == VALUE_LIST))
+        fields_set(a, result, "value",
+                   answers_all_counters(a, value,
+                                        fields_number(&op->args, "counters")));
     if (value == NULL && answers_reads(capability, op, "counter"))
         fields_set_int(a, result, "value", 0);
     if (value == NULL && answers_reads(capability, op, "set"))

@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include <ctype.h>
+#include <openssl/evp.h>
 #include <string.h>
 
 #include "base/file.h"
@@ -244,6 +245,27 @@ environment_all_secrets(const json_t *params)
     return secrets;
 }
 
+/* The client of "http" sends it, and servers log their requests. */
+static void
+environment_hide_login(const json_t *protocol)
+{
+    const char *password =
+        environment_secret(json_object_get(protocol, "password"));
+    const json_t *user = json_object_get(protocol, "user");
+    const char *name = json_is_string(user) ? json_string_value(user)
+                                            : environment_secret(user);
+    CLEANUP_FREE char *login = NULL, *encoded = NULL;
+
+    if (password == NULL || name == NULL ||
+        !json_get_is(protocol, "name", "http"))
+        return;
+    login = xasprintf("%s:%s", name, password);
+    encoded = xcalloc(2, strlen(login) + 4);
+    EVP_EncodeBlock((unsigned char *)encoded, (unsigned char *)login,
+                    (int)strlen(login));
+    redact_add(encoded, strlen(encoded));
+}
+
 void
 environment_hide(const json_t *params)
 {
@@ -258,6 +280,7 @@ environment_hide(const json_t *params)
         json_object_foreach (json_object_get(params, named[i]), name, unused)
             redact_keep(name);
     environment_hide_all(secrets);
+    environment_hide_login(json_object_get(params, PROTOCOL_KEY));
 }
 
 void

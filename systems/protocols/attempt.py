@@ -45,6 +45,8 @@ class Tls:
             if key not in ("ca", "cert", "key", "name") or not isinstance(value, str):
                 raise BadOption(f"tls: '{key}': it takes the files ca, cert and key, and a name")
         self.ca, self.cert, self.key = (given.get(key) for key in ("ca", "cert", "key"))
+        if self.key and not self.cert:
+            raise BadOption("tls: 'key' needs 'cert'")
         self.template = given.get("name")
         try:
             self.context = ssl.create_default_context(cafile=self.ca)
@@ -66,7 +68,7 @@ class Tls:
             return self.context.wrap_socket(plain, server_hostname=self.name(node))
         except OSError as error:
             why = getattr(error, "verify_message", None) or getattr(error, "reason", None)
-            raise Failed(f"tls: {why}" if why else error_name(error)) from error
+            raise Failed(f"tls: {why or error_name(error) + ' in the handshake'}") from error
 
 
 class Client:

@@ -38,7 +38,7 @@ class Protocol(SqlClient):
         link = self.dial(self.request, secure=False)  # TLS begins after the server's greeting
         self.connection = pymysql.Connection(
             host=self.tls.name(self.request) if self.tls else self.request["host"],
-            user=self.options["user"], password=str(self.options["password"]),
+            user=self.options["user"], password=self.options["password"].encode(),
             ssl=self.tls and self.tls.context, read_timeout=self.left(), write_timeout=self.left(),
             client_flag=pymysql.constants.CLIENT.FOUND_ROWS, defer_connect=True)
         self.connection.connect(link)

@@ -140,7 +140,7 @@ class Protocol(Client):
         if function == "send":
             return {"value": self.publish(f"log.{args['key']}", args["value"])}
         found, offset, half = [], max(args["offset"], 1), self.left() / 2
-        while self.left() > half:  # a poll may return a prefix
+        while self.left() > half or "final-read" in args:  # others may return a prefix
             value, offset = self.get(seq=offset, next_by_subj=f"{self.stream}.log.{args['key']}")
             if value is None:
                 break

@@ -48,8 +48,8 @@ class Protocol(SqlClient):
 
     def __init__(self, greeting: Message, options: Message) -> None:
         super().__init__(greeting, options)
-        # One that has timed out is kept: the server may still wait for a standby, and would keep
-        # each connection that was given up.
+        # One whose commit has timed out is kept: the server may still wait for a standby, and
+        # would keep each connection that was given up.
         self.connections: dict[str, Any] = {}
         self.connection: Any = None
 
@@ -114,7 +114,8 @@ class Protocol(SqlClient):
         return {"role": "primary", "term": int(self.ask(TIMELINE)[0][0], 16), "term_unique": False}
 
     def begin(self, function: str, args: Message) -> Message:
-        begin = f"BEGIN ISOLATION LEVEL {self.level}"
+        # The server looks for deadlocks only after a second, and attempts would queue up.
+        begin = f"BEGIN ISOLATION LEVEL {self.level}; SET LOCAL lock_timeout = '250ms'"
         if self.single_primary:
             self.facts["term"] = int(self.ask(f"{begin}; {TIMELINE}")[0][0], 16)
         else:
@@ -122,9 +123,10 @@ class Protocol(SqlClient):
         return self.run(function, args)
 
     def attempt(self, function: str, args: Message) -> Message:
-        committing = False
+        begun = committing = False
         try:
             self.reach()
+            begun = True
             if function == "status":
                 return self.status()
             try:
@@ -143,6 +145,8 @@ class Protocol(SqlClient):
                 self.ask("ROLLBACK")
             raise
         except TimeoutError:
+            if begun and not committing:  # it would keep its locks
+                self.connections.pop(self.request["node"]).close()
             raise (Indeterminate if committing else Failed)("timeout") from None
         except psycopg2.Error as error:
             if error.pgcode is None or self.connection.closed:

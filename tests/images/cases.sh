@@ -155,6 +155,11 @@ check 'keys that a server does not need are dropped' imports 0 'dropped privileg
 echo '  other: {image: "other:1", privileged: true, hostname: x.lab.example}' >>compose.yaml
 check '... and others refused' imports 64 'refused privileged \(other\)' 'refused dns_search'
 
+project unnamed '  db: {image: "redis:7", command: "redis-server --requirepass ${RP}",' \
+    '    environment: {A: "db://app:${B}@db/x", C: "${DSN}", MODE: "${MODE}"}}'
+printf 'RP=hidden-one\nB=hidden-two\nDSN=db://app:hidden-3@db\nMODE=standalone\n' >.env
+check '... also where only its use or its form tells' imports 0 '!hidden' 'MODE: "?standalone'
+
 own capital 'client: x' 'capabilities: [register]' 'start: x' 'ports: [7000]' 'status: True'
 check 'True is a boolean' "$ordeal" plan . --nemesis none
 own portless 'client: x' 'capabilities: [register]' 'start: x' 'status: true' \

@@ -9,6 +9,7 @@
  *   polled, its send failed       an aborted message is seen, or one never sent
  *   sent and acknowledged, never polled, though a later offset was
  *                                 a message is lost
+ *   acknowledged before a final poll, and beyond its end
  *   polled by the transaction that sent it
  *   a process sends to a lower offset than before
  *   a process that assigned its keys polls an offset again, or leaves one out
@@ -120,7 +121,7 @@ collect(struct kafka *k)
             };
             value_to_int(k->c, list[w + 2], &m.offset);
             k->all[k->count] = m;
-            k->count += list[w] != KAFKA_SEEK;
+            k->count += list[w] < KAFKA_SEEK;
         }
     }
     settle_open(k);
@@ -309,6 +310,38 @@ left_out(const struct kafka *k, const struct message *offsets, uint32_t key,
     return NULL;
 }
 
+/* A final poll has ended at 'place'. */
+static void
+nothing_follows(struct kafka *k, const struct message *offsets,
+                const struct place *place)
+{
+    uint32_t low = 0, high = k->count;
+
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        const struct message *m = &offsets[middle];
+        if (m->key < place->key ||
+            (m->key == place->key && m->offset <= place->offset)) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    for (; low < k->count && offsets[low].key == place->key; low++) {
+        const struct message *m = &offsets[low];
+        const uint32_t core[] = {m->call, place->call};
+
+        if (m->sent && k->c->complete[m->call] < k->c->invoke[place->call]) {
+            exact_invalid(exact_found(k->d, FOUND_LOST), core, 2,
+                          "lost: message %s was acknowledged at offset %lld, "
+                          "but the final poll of key %s ends before that",
+                          value_text(k, m).text, (long long)m->offset,
+                          exact_value(k->c, m->key).text);
+            return;
+        }
+    }
+}
+
 /* What a process polls goes on where it was, and so does what it sends. */
 static void
 message_goes_on(struct kafka *k, const struct message *offsets, uint32_t call,
@@ -319,6 +352,9 @@ message_goes_on(struct kafka *k, const struct message *offsets, uint32_t call,
     bool sent = message[0] == KAFKA_SENT;
     const struct message *skipped;
 
+    if (message[0] == KAFKA_END && place->call == call) {
+        nothing_follows(k, offsets, place);
+    }
     if (!value_to_int(k->c, message[2], &offset)) {
         return;
     }
