@@ -18,6 +18,7 @@
 #include <string.h>
 #include <sys/random.h>
 #include <sys/stat.h>
+#include <time.h>
 
 #include "base/arena.h"
 #include "base/clock.h"
@@ -28,6 +29,7 @@
 
 /* "/var/tmp/ordeal-1000" fits; socket paths below it stay under 108. */
 #define RUNTIME_BASE_MAX 32
+#define RUNTIME_MARK_S 3
 #define RUNTIME_TRIES 16
 
 int
@@ -235,16 +237,30 @@ runtime_dir_owner_is_decided(void *pid)
     return !process_is_dying(*(int *)pid);
 }
 
+/* A directory that has just been made gets its owner in a moment. */
+static bool
+runtime_dir_is_made(void *path)
+{
+    CLEANUP_FREE char *owner_path = xasprintf("%s/owner", (char *)path);
+    struct stat st;
+
+    return path_exists(owner_path) || stat(path, &st) < 0 ||
+           time(NULL) - st.st_mtime > RUNTIME_MARK_S;
+}
+
 bool
 runtime_dir_owner(const char *path, int *ret_pid)
 {
     CLEANUP_FREE char *owner_path = xasprintf("%s/owner", path);
     struct error err = {0};
-    CLEANUP_FREE char *text = file_read(owner_path, 256, NULL, &err);
+    CLEANUP_FREE char *text = NULL;
     struct clock *clock = clock_monotonic();
     uint64_t noted, ticks;
     int pid;
 
+    clock_poll(clock, clock_now_ns(clock) + RUNTIME_MARK_S * NS_PER_S,
+               5 * NS_PER_MS, runtime_dir_is_made, (void *)path);
+    text = file_read(owner_path, 256, NULL, &err);
     if (text == NULL || sscanf(text, "%d %" SCNu64, &pid, &noted) != 2)
         return false;
     /* A busy host needs a moment to end a driver that was killed. */

@@ -197,6 +197,39 @@ test_runtime_dir_follows_tmpdir_when_it_can(void)
     unsetenv("TMPDIR");
 }
 
+/* 'ordeal recover' would remove it. */
+static void
+test_a_new_runtime_dir_is_not_taken_for_a_dead_one(void)
+{
+    char dirs[RUNTIME_DIR_COUNT_MAX][RUNTIME_DIR_SIZE];
+    unsigned made = 0, dead = 0;
+    pid_t maker;
+    int pid;
+
+    setenv("TMPDIR", scratch, 1);
+    maker = fork();
+    for (int i = 0; maker == 0 && i < 30; i++)
+        runtime_dir_create("test", dirs[0], &err);
+    while (maker == 0)
+        pause();
+    while (made < 30) {
+        made = 0;
+        for (size_t i = runtime_dir_list(dirs, ARRAY_LEN(dirs)); i-- > 0;) {
+            if (strstr(dirs[i], scratch) == NULL)
+                continue;
+            made++;
+            dead += !runtime_dir_owner(dirs[i], &pid);
+        }
+    }
+    kill(maker, SIGKILL);
+    waitpid(maker, NULL, 0);
+    for (size_t i = runtime_dir_list(dirs, ARRAY_LEN(dirs)); i-- > 0;)
+        if (strstr(dirs[i], scratch) != NULL)
+            runtime_dir_remove(dirs[i], &err);
+    unsetenv("TMPDIR");
+    CHECK_INT(dead, 0);
+}
+
 /* With a TMPDIR of its own, 'ordeal down' must not mean a cluster in /tmp. */
 static void
 test_clusters_of_another_tmpdir_are_not_meant(void)
@@ -763,6 +796,7 @@ main(void)
     RUN(test_a_process_that_nobody_reaped_is_none);
     RUN(test_runtime_dir_is_private_and_short);
     RUN(test_runtime_dir_follows_tmpdir_when_it_can);
+    RUN(test_a_new_runtime_dir_is_not_taken_for_a_dead_one);
     RUN(test_clusters_of_another_tmpdir_are_not_meant);
     RUN(test_runtime_dirs_of_a_session_are_listed);
     RUN(test_an_owner_that_died_is_known);
