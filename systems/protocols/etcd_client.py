@@ -19,7 +19,7 @@ from typing import Any
 
 from attempt import Failed, Indeterminate, Message
 from etcd_watch import Watches
-from web import WebClient, encode
+from web import WebClient, compact, encode
 
 # Errors before the request is proposed (processInternalRaftRequestOnce in v3_server.go), and a
 # lease that does not exist: the text, Ordeal's name, and whether a retry can succeed.
@@ -85,7 +85,7 @@ class Protocol(WebClient):
 
     def post(self, path: str, body: Message, headers: dict[str, str] | None = None) -> Message:
         status, _, data = self.send(
-            "POST", "/v3/" + path, json.dumps(body, separators=(",", ":")).encode(),
+            "POST", "/v3/" + path, compact(body).encode(),
             self.headers() if headers is None else headers)
         if status == 200:
             return dict(json.loads(data))

@@ -10,7 +10,7 @@ from typing import Any
 from urllib.parse import quote, urlsplit
 
 from attempt import BadOption, Failed, Indeterminate, Message
-from web import Response, WebClient, encode
+from web import Response, WebClient, compact, encode
 
 PLACEHOLDER = re.compile(r"\{\{|\{(\w+)(?:\|(\w+))?\}")
 FILTERS: dict[str, Callable[[Any], str]] = {
@@ -24,7 +24,7 @@ NOTHING = object()
 
 
 def text_of(value: Any) -> str:
-    return value if isinstance(value, str) else json.dumps(value, separators=(",", ":"))
+    return str(value) if type(value) in (str, int) else compact(value)
 
 
 def fill(template: str, values: Message, escape: Callable[[str], str] = str) -> str:
@@ -34,7 +34,7 @@ def fill(template: str, values: Message, escape: Callable[[str], str] = str) -> 
         if found[1] not in values:
             raise Failed(f"no argument {{{found[1]}}}", again=False)
         return escape(FILTERS[found[2] or "text"](values[found[1]]))
-    return PLACEHOLDER.sub(one, template)
+    return PLACEHOLDER.sub(one, template) if "{" in template else template
 
 
 def fill_json(template: Any, values: Message) -> Any:
@@ -147,7 +147,7 @@ class Protocol(WebClient):
         headers, body = dict(self.headers), None
         if "json" in declared:
             headers["Content-Type"] = "application/json"
-            body = text_of([fill_json(declared["json"], values)])[1:-1]
+            body = compact(fill_json(declared["json"], values))
         elif "body" in declared:
             body = fill(declared["body"], values)
         for name, value in declared.get("headers", {}).items():
@@ -160,8 +160,8 @@ class Protocol(WebClient):
             if leader := urlsplit(response.headers.get("Location", "")).netloc:
                 self.facts["redirect"] = leader
             raise Failed(f"http_{response.status}")
-        if response.status not in (*declared.get("ok", range(200, 300)),
-                                   *declared.get("absent", []), *declared.get("mismatch", [])):
+        if response.status not in declared.get("ok", range(200, 300)) and response.status not in (
+                *declared.get("absent", []), *declared.get("mismatch", [])):
             raise Indeterminate(f"http_{response.status}")
         return response
 

@@ -4,11 +4,13 @@ and no redirect is followed."""
 
 import base64
 import http.client
+import json
 from typing import NamedTuple
 
 from attempt import Client, Failed, Indeterminate, Message, error_name, is_idle
 
 Headers = dict[str, str]
+compact = json.JSONEncoder(separators=(",", ":")).encode  # json.dumps() would make one each time
 
 
 class Response(NamedTuple):
