@@ -287,8 +287,7 @@ static json_t *
 yaml_note_anchor(struct yaml_source *s, const yaml_event_t *event, json_t *json,
                  unsigned node_count)
 {
-    /* The events of scalars, sequences and maps all begin with anchor and tag.
-     */
+    /* The events of scalars, sequences and maps all begin with it. */
     const char *anchor = (const char *)event->data.scalar.anchor;
 
     if (anchor != NULL)

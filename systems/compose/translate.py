@@ -7,6 +7,7 @@ import.c writes the project to standard input, and reads {"system", "notes", ...
 import json
 import os
 import re
+import shlex
 import sys
 from typing import Any
 
@@ -128,13 +129,34 @@ def add_life_cycle(service: Service, values: Values) -> None:
         service.note(WARNING, "healthcheck: it has none, so others wait for its port")
 
 
+def own_keys(project: Project, keys: Any) -> Json:
+    """The paths of x-ordeal start at the project, and those of system.yaml beside that file."""
+    own: Json = typed(mapping(keys))
+    if project.output == project.directory:
+        return own
+    here = project.relative(project.directory)
+    tls = mapping(mapping(own.get("protocol")).get("tls"))
+    paths = [(own, "binary"), (own, "other_binary"), (tls, "ca"), (tls, "cert"), (tls, "key")]
+    paths += [(own["files"], key) for key in mapping(own.get("files"))]
+    paths += [(mapping(value), "file") for key in ("env", "protocol")
+              for value in mapping(own.get(key)).values()]
+    for parent, key in paths:
+        if text(parent.get(key)):
+            parent[key] = os.path.join(here, parent[key])
+    if text(own.get("client")):
+        own["client"] = f"cd {shlex.quote(here)} && {own['client']}"
+    for workload in map(mapping, mapping(own.get("workloads")).values()):
+        workload["directory"] = os.path.join(project.directory, text(workload.get("directory")))
+    return own
+
+
 def role_of(service: Service) -> Json:
     role = {key: service.role[key] for key in ORDER if service.role.get(key) is not None
             and (service.role[key] != [] or key in ("entrypoint", "command"))}
     for key in ("start", "setup"):
         if isinstance(role.get(key), list) and len(role[key]) == 1:
             role[key] = role[key][0]
-    return {**role, **typed(service.own)}
+    return {**role, **own_keys(service.project, service.own)}
 
 
 def summarize(project: Project, choice: clients.Choice, protocol: Any) -> list[str]:
@@ -177,7 +199,7 @@ def translate(given: Json) -> Json:
 
     name = valid_name(project.name)
     system: Json = {"name": name + "-compose" * (name in given["built_in"])}
-    own = typed(mapping(project.keys.get("x-ordeal")))
+    own = own_keys(project, project.keys.get("x-ordeal"))
     if choice.protocol and (given.get("connect") or not given["has_client"]):
         system["protocol"] = choice.protocol
         if not clients.fails_over(choice):

@@ -20,6 +20,7 @@ files:
   /data/opt/start-galera: start.sh
   /data/opt/wsrep_sst_ordeal: state.pl
 deletes: false
+ports: [3306]
 peer_port: 4567
 prepare: sh /data/opt/start-galera prepare {data}
 knobs:
@@ -29,3 +30,4 @@ actions:
 start:
   - APPLIERS={wsrep-slave-threads} exec sh /data/opt/start-galera start {data} {node} {address}
   - each: '{address}'
+status: serves # it names no primary

@@ -4,8 +4,10 @@
 name: mongodb-w1
 description: a MongoDB replica set with w=1 writes and local reads
 protocol: {name: mongodb, database: t, write_concern: 1, read_concern: local}
+capabilities: [register, set]
 packages: [python3-pymongo]
 files: {/data/opt/initiate.py: ../mongodb/initiate.py}
+ports: [27017]
 install: >-
   command -v mongod >/dev/null || { echo "there is no mongod, and Debian has none:
   install MongoDB's package, or name yours in a file (docs/SYSTEMS.md)" >&2; exit 1; }
@@ -15,6 +17,8 @@ start: >-
 setup:
   - /usr/bin/python3 /data/opt/initiate.py {cluster} {node}
   - each: '{address}'
+status: true
+promises: [one_primary]
 memory_mib: 1024
 data_disk_mib: 1536
 recovery_s: 90

@@ -7,8 +7,10 @@
 name: mongodb
 description: a MongoDB replica set with majority writes and linearizable reads
 protocol: {name: mongodb, database: t}
+capabilities: [register, set]
 packages: [python3-pymongo]
 files: {/data/opt/initiate.py: initiate.py}
+ports: [27017]
 install: >-
   command -v mongod >/dev/null || { echo "there is no mongod, and Debian has none:
   install MongoDB's package, or name yours in a file (docs/SYSTEMS.md)" >&2; exit 1; }
@@ -18,6 +20,7 @@ start: >-
 setup:
   - /usr/bin/python3 /data/opt/initiate.py {cluster} {node}
   - each: '{address}'
+status: true
 promises: [one_primary, positions]
 memory_mib: 1024
 data_disk_mib: 1536

@@ -9,6 +9,7 @@ protocol: {name: nats, stream: r, create: false}
 capabilities: [set]
 packages: [nats-server]
 files: {/data/opt/start-nats: ../nats/start.sh}
+ports: [4222]
 peer_port: 6222
 data: ['jetstream/$G/streams/r/msgs/*.blk']
 install: sh /data/opt/start-nats need 2.10.27
@@ -20,3 +21,5 @@ setup:
   - each: '{address}'
 actions:
   step-down: {run: sh /data/opt/start-nats step-down, target: one-backup} # one node alone cannot
+status: true
+promises: [positions]

@@ -7,6 +7,7 @@ protocol: {name: nats, stream: r, create: false}
 capabilities: [register, set, log]
 packages: [nats-server]
 files: {/data/opt/start-nats: start.sh}
+ports: [4222]
 peer_port: 6222
 data: ['jetstream/$G/streams/r/msgs/*.blk']
 start:
@@ -17,3 +18,5 @@ setup:
   - each: '{address}'
 actions:
   step-down: {run: sh /data/opt/start-nats step-down, target: one-backup} # one node alone cannot
+status: true
+promises: [positions]

@@ -7,8 +7,10 @@ name: patroni
 description: PostgreSQL with Patroni and asynchronous replication
 protocol: {name: postgres, user: client, database: t, prefix: ''}
 capabilities: [register, append, rw, bank, set, queue, unique_ids, monotonic, long_fork]
+deletes: true
 packages: [patroni, python3-etcd, postgresql, etcd-server]
 files: {/data/opt/node.py: node.py}
+ports: [5432]
 peer_port: 2380
 prepare: /usr/bin/python3 /data/opt/node.py prepare {data}
 start:
@@ -33,3 +35,5 @@ actions:
 memory_mib: 448
 data_disk_mib: 640
 recovery_s: 240 # a former primary fetches what it missed, and syncs each file twice
+status: true
+promises: [one_primary]

@@ -4,11 +4,14 @@
 name: rabbitmq-mirrored
 description: RabbitMQ with classic mirrored queues
 protocol: {name: amqp, user: client, password: client, queue_type: classic}
+capabilities: [queue]
+promises: [at_least_once]
 packages: [rabbitmq-server]
 memory_mib: 512
 files:
   /data/opt/start-rabbitmq: ../rabbitmq/start.sh
   /data/opt/definitions.json: ../rabbitmq/definitions.json
+ports: [5672]
 peer_port: 25672
 install:
   - sh /data/opt/start-rabbitmq install {data} {address}
@@ -17,4 +20,5 @@ start: exec sh /data/opt/start-rabbitmq start {data} {address}
 setup:
   - sh /data/opt/start-rabbitmq wait {data} {address}
   - each: '{address}'
+status: serves # it names no primary
 recovery_s: 240 # a killed node needs minutes to start on a busy host

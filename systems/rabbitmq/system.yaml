@@ -3,11 +3,14 @@
 name: rabbitmq
 description: RabbitMQ with quorum queues
 protocol: {name: amqp, user: client, password: client}
+capabilities: [queue]
+promises: [at_least_once]
 packages: [rabbitmq-server]
 memory_mib: 512
 files:
   /data/opt/start-rabbitmq: start.sh
   /data/opt/definitions.json: definitions.json
+ports: [5672]
 peer_port: 25672
 install:
   - sh /data/opt/start-rabbitmq install {data} {address}
@@ -16,4 +19,5 @@ start: exec sh /data/opt/start-rabbitmq start {data} {address}
 setup:
   - sh /data/opt/start-rabbitmq wait {data} {address}
   - each: '{address}'
+status: serves # it names no primary
 recovery_s: 240 # a killed node needs minutes to start on a busy host

@@ -4,12 +4,14 @@ name: redis-cluster
 description: Redis Cluster with three shards and asynchronous replication
 protocol: {name: redis, topology: cluster, shard_slots: [0, 5461, 10923]}
 capabilities: [register, set, kv, counter]
+deletes: true
 packages: [redis-tools]  # has the server, too; redis-server would start one here
 files: {/data/opt/migrate-slots: ../valkey-cluster/migrate-slots.sh}
 roles:
   server: {count: 6}
 ports: [6379]
 peer_port: 16379
+status: true
 data: [appendonlydir/*]
 timeouts: [cluster-node-timeout]
 knobs:

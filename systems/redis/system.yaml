@@ -7,8 +7,12 @@ name: redis
 description: Redis with Sentinel and asynchronous replication
 protocol: redis
 capabilities: [register, kv, log]
+deletes: true
 packages: [redis-tools]  # has the server, too; redis-server would start one here
 files: {/data/opt/start-redis: start.sh}
+ports: [6379]
+status: true
+promises: [one_primary]
 data: [appendonlydir/*]
 install:
   - ln -sf "$(command -v redis-check-rdb)" /data/opt/redis-server;

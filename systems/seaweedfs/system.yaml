@@ -21,6 +21,8 @@ protocol:
     set: # a directory
       add: {method: PUT, path: '/set/{key}/{value}', body: '{value}'}
       read: {path: '/set/{key}/?limit=100000', value: /Entries/*/FullPath, match: '([^/]*)$', absent: [404, missing]}
+capabilities: [register, set]
+deletes: true
 install: >-
   command -v weed >/dev/null || { echo "there is no weed, and Debian has none:
   name SeaweedFS's program in a file (docs/SYSTEMS.md)" >&2; exit 1; }
@@ -38,6 +40,7 @@ roles:
       - -defaultReplication=001 -volumeSizeLimitMB={volumeSizeLimitMB} -telemetry=false
     ports: [9333]
     peer_port: 19333
+    status: true
     actions:
       vacuum:
         run: busybox wget -qO- 'http://{address}:{client_port}/vol/vacuum?garbageThreshold=0.01'
@@ -51,6 +54,7 @@ roles:
       - -preStopSeconds=0
     ports: [8080]
     peer_port: 18080
+    status: serves
     data: ['*.dat', '*.idx']
   filer:
     after: [volume]
@@ -60,6 +64,7 @@ roles:
       - -saveToFilerLimit={saveToFilerLimit}
     ports: [8888]
     peer_port: 18888
+    status: serves
 version: weed version
 # Neither the filer's store nor the volumes fsync by default.
 tolerates: [crash, partition, pause, clock, network, disk]

@@ -9,12 +9,14 @@ name: valkey-cluster
 description: Valkey Cluster with three shards and asynchronous replication
 protocol: {name: redis, topology: cluster, shard_slots: [0, 5461, 10923]}
 capabilities: [register, set, kv, counter]
+deletes: true
 packages: [valkey-server]
 files: {/data/opt/migrate-slots: migrate-slots.sh}
 roles:
   server: {count: 6}
 ports: [6379]
 peer_port: 16379
+status: true
 data: [appendonlydir/*]
 timeouts: [cluster-node-timeout]
 knobs:

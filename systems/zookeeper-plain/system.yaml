@@ -8,6 +8,7 @@ capabilities: [register, set]
 packages: [libzookeeper-java, libslf4j-java, openjdk-17-jre-headless]
 memory_mib: 384
 files: {/data/opt/start-zookeeper: ../zookeeper/start.sh}
+ports: [2181]
 peer_port: 2888
 data: ['version-2/log.*']
 knobs:
@@ -21,4 +22,5 @@ install:
   - each: '{address}'
 start: exec sh /data/opt/start-zookeeper start {data}
 setup: until echo srvr | busybox nc 127.0.0.1 2181 | grep -q Mode; do sleep 0.5; done; sync
+status: true
 promises: [eventual, positions]

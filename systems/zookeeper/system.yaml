@@ -4,10 +4,12 @@
 name: zookeeper
 description: ZooKeeper with a sync before each read
 protocol: zookeeper
+capabilities: [register, append, set, lock, unique_ids]
 # Not the package 'zookeeper': it brings a desktop's libraries.
 packages: [libzookeeper-java, libslf4j-java, openjdk-17-jre-headless]
 memory_mib: 384
 files: {/data/opt/start-zookeeper: start.sh}
+ports: [2181]
 peer_port: 2888
 data: ['version-2/log.*']
 knobs:
@@ -24,3 +26,5 @@ install:
 start: exec sh /data/opt/start-zookeeper start {data}
 # Else a power cut may take the first snapshot, without which no log is read.
 setup: until echo srvr | busybox nc 127.0.0.1 2181 | grep -q Mode; do sleep 0.5; done; sync
+status: true
+promises: [positions]

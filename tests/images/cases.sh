@@ -182,6 +182,10 @@ project exposed "  ring1: {$box}" "  ring2: {$box}"
 check "a service has its image's port, and clients resolve its name" \
     runs 'busybox nc ring2 7000 </dev/null'
 
+project beside "  db: {$box, x-ordeal: {files: {/data/opt/note: ./test.sh}}}"
+echo "$reach" | sed 's/{address}/db/' >test.sh
+check 'the paths of x-ordeal are beside the compose file' runs 'sh test.sh'
+
 project job "  db: {$box, ports: [7000]}" \
     "  create-topics: {$box, command: 'sh -c \"sleep 1; echo created\"', depends_on: [db]}" \
     "  once: {$box, command: 'true'}"
