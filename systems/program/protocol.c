@@ -250,7 +250,7 @@ protocol_python(const char *program, const char *arguments)
     CLEANUP_FREE char *path = paths_data(relative);
     struct buf out = {.max = SIZE_MAX / 2};
 
-    buf_printf(&out, "exec %spython3 -B ",
+    buf_printf(&out, "exec %spython3 -BXutf8 ",
                access("/usr/bin/python3", X_OK) == 0 ? "/usr/bin/" : "");
     text_shell(&out, path);
     buf_printf(&out, " %s", arguments);

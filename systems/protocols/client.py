@@ -38,7 +38,7 @@ def load(name: str) -> Any:
     other = shutil.which("python3")
     if other not in (None, sys.executable) and SECOND_PYTHON not in os.environ:
         os.environ[SECOND_PYTHON] = "1"
-        os.execv(str(other), [str(other), "-B", *sys.argv])
+        os.execv(str(other), [str(other), "-BXutf8", *sys.argv])
     package, project = DRIVERS[module]
     print(f"it needs the driver {module} on this host: apt-get install {package}, "
           f"or pip install {project}", file=sys.stderr)
