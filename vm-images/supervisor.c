@@ -18,15 +18,18 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/mount.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <sys/wait.h>
+#include <time.h>
 
 #include "base/buf.h"
 #include "base/clock.h"
@@ -47,6 +50,7 @@
 #define ORPHANS_TIMEOUT_NS (5 * NS_PER_S)
 
 /* Cores are taken into the bundle, which has the same limit per file. */
+#define SUPERVISOR_PIDS_SKIPPED_MAX 20000
 #define CORE_BYTES_MAX (64u << 20)
 
 struct request {
@@ -74,6 +78,32 @@ boot_id_read(char ret[static 40])
     snprintf(ret, 40, "%.36s", text == NULL ? "" : text);
 }
 
+/*
+ * Every boot would give out the same few pids, so a stale pid file would name a
+ * living process, and PostgreSQL for one then refuses to start. A child does
+ * it, because a local node's sandbox covers /proc/sys with a read-only mount.
+ */
+static void
+supervisor_skip_pids(void)
+{
+    static const char path[] = "/proc/sys/kernel/ns_last_pid";
+    pid_t child = fork();
+    struct timespec now;
+
+    if (child > 0)
+        waitpid(child, NULL, 0);
+    if (child != 0)
+        return;
+    if (access(path, W_OK) < 0 && unshare(CLONE_NEWNS) == 0 &&
+        mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0)
+        umount2("/proc/sys", MNT_DETACH);
+    /* The clock's microseconds; a guest has no entropy yet. */
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    dprintf(open(path, O_WRONLY), "%d",
+            1000 + (int)(now.tv_nsec / 1000 % SUPERVISOR_PIDS_SKIPPED_MAX));
+    _exit(0);
+}
+
 int
 supervisor_open(struct supervisor *s, const char *socket_path,
                 const char *log_dir,
@@ -86,6 +116,8 @@ supervisor_open(struct supervisor *s, const char *socket_path,
     assert(strlen(socket_path) < sizeof(address.sun_path));
     *s = (struct supervisor){.listen_fd = -1, .log_dir = log_dir, .say = say};
     boot_id_read(s->boot_id);
+    if (getpid() == 1)
+        supervisor_skip_pids();
     memcpy(address.sun_path, socket_path, strlen(socket_path) + 1);
     fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0)

@@ -248,6 +248,12 @@ own first-start 'nodes: 1' 'ports: [7000]' \
 check 'a power cut does not take what the first start wrote' \
     "$ordeal" run . --nemesis power-cut:policy=drop --time 5s --quiet
 
+own pids 'nodes: 1' 'ports: [7000]' 'start: echo $$ >>/data/log/pids.log; exec busybox httpd -f -p 7000' \
+    "workloads: {test: {command: '$reach || exit 75', inconclusive: [75]}}"
+"$ordeal" run . --nemesis power-cut --time 5s --quiet >said 2>&1
+check 'a stale pid file names none of the first processes of the next boot' \
+    awk '$1 < 1000 { exit 1 }' "$work/runs/latest/nodes/n1/pids.log"
+
 # victims: the nodes that kills hit.
 victims() {
     "$ordeal" run . --nemesis kill --time "$1" --seed 1 >said 2>&1
