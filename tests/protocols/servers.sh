@@ -13,7 +13,7 @@ printf 'name: mongodb\nbinary: ./mongodb\n' >mongodb.yaml
 printf 'name: zookeeper\n' >zookeeper.yaml
 printf 'name: rabbitmq\nnodes: 1\n' >rabbitmq.yaml
 export TEST_PASSWORD=correct-horse-7 ORDEAL_PROVIDER=local
-wanted=" $* "
+wanted=" $* " pace=7
 
 # detected FILE WORKLOAD
 detected() {
@@ -35,7 +35,8 @@ server() {
     check "$name lacks nothing" "$ordeal" system test "./$name.yaml"
     for workload in $workloads; do
         check "$name: $workload survives kills" "$ordeal" run "./$name.yaml" \
-            --workload "$workload" --nemesis kill --time 20s --rate 40
+            --workload "$workload" --nemesis kill:duration=1s --time "$((3 * pace))s" --nemesis-interval "${pace}s" \
+            --rate 40
         check "$name: the canary of $workload is detected" detected "./$name.yaml" "$workload"
     done
     check "$name: no bundle has the password" sh -c "! grep -rlF '$TEST_PASSWORD' runs"
@@ -50,9 +51,10 @@ server etcd-gateway - register etcd
 server consul consul register
 server mongodb mongodb set package:python3-pymongo
 server minio minio-server 'register set' package:python3-botocore
-server seaweedfs-s3 seaweedfs set package:python3-botocore
 server nats - log package:nats-server
 server zookeeper - register package:libzookeeper-java package:libslf4j-java \
     package:openjdk-17-jre-headless package:python3-kazoo
 server rabbitmq - queue package:rabbitmq-server package:python3-amqp
+pace=30 # after each start it waits 15 s for its volume servers
+server seaweedfs-s3 seaweedfs set package:python3-botocore
 done_testing
