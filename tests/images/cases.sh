@@ -176,7 +176,7 @@ check_status 'the only member cannot be replaced' 64 "$ordeal" plan ./one.yaml
 
 need_local_nodes
 need fuse
-get='busybox wget -qO-' reach='busybox nc {address} 7000 </dev/null'
+get='timeout 5 busybox wget -qO-' reach='timeout 5 busybox nc {address} 7000 </dev/null'
 
 project exposed "  ring1: {$box}" "  ring2: {$box}"
 check "a service has its image's port, and clients resolve its name" \
@@ -259,7 +259,7 @@ victims() {
     "$ordeal" run . --nemesis kill --time "$1" --seed 1 >said 2>&1
     json "$work/runs/latest/analysis.json" '" ".join(n for f in j["evidence"]["faults"] for n in f["nodes"])'
 }
-own spared 'start: exec sleep 1000' 'workloads: {test: {command: "busybox nc db 7000 </dev/null; sleep 0.1"}}' 'roles:' \
+own spared 'start: exec sleep 1000' 'workloads: {test: {command: "timeout 5 busybox nc db 7000 </dev/null; sleep 0.1"}}' 'roles:' \
     '  db: {start: exec busybox httpd -f -p 7000, ports: [7000]}' '  a: {}' '  b: {}' '  c: {}'
 check 'the first kill hits the role that serves' [ "$(victims 5s)" = n1 ]
 check '... and the verdict names the others' grep "no 'kill' hit a, b, c" said
