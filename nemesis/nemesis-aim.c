@@ -259,9 +259,10 @@ aim_turn_of(const struct nemesis *n, const struct plan_entry *e, node_set scope)
     const struct layout *l = &n->options.world->system->layout;
     node_set turn = aim_turn(n, e->id, scope), serving = 0;
 
-    for (const struct plan_entry *before = plan->entries;
-         before < plan->entries + plan->entry_count; before++)
-        if (before->id < e->id && before->ops == e->ops)
+    if (plan->entry_count == 0) /* faults by hand */
+        return turn;
+    for (size_t i = 0; i < plan->entry_count; i++)
+        if (plan->entries[i].id < e->id && plan->entries[i].ops == e->ops)
             return turn;
     for (const struct role *r = l->roles; r < l->roles + l->role_count; r++)
         if (r->clients)
