@@ -51,7 +51,7 @@ AM_TESTS_ENVIRONMENT = \
 EXTRA_DIST += bootstrap build-packages LICENSE README.md .clang-format \
 	tests/check-all
 EXTRA_DIST += CHANGELOG.md HACKING.md docs/dev/ARCHITECTURE.md docs/dev/GUEST.md \
-	docs/dev/DEPENDENCIES.md docs/PROVIDERS.md docs/REPLICA-API.md \
+	docs/dev/DEPENDENCIES.md docs/PROVIDERS.md docs/dev/REPLICA-API.md \
 	docs/BENCHMARKS.md docs/CI.md docs/ci/Jenkinsfile docs/ci/github.yml docs/ci/gitlab.yml \
 	docs/ci/ordeal-nightly.service docs/ci/ordeal-nightly.timer \
 	docs/RESULTS.md docs/SERVE.md docs/TROUBLESHOOTING.md docs/TUTORIAL.md \

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The bytes of a history file, shared by writer, reader and their tests.
- * docs/HISTORY-FORMAT.md is the reference; this header only names its numbers.
- * Not for use outside base/history-*.c and tests.
+ * docs/dev/HISTORY-FORMAT.md is the reference; this header only names its
+ * numbers. Not for use outside base/history-*.c and tests.
  *
  *   file header | META | EVENTS ... EVENTS | SEAL
  *

@@ -61,7 +61,7 @@ libordeal_yaml_a_SOURCES = %D%/yaml.c %D%/yaml.h %D%/text/yaml-write.c
 libordeal_yaml_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(YAML_CFLAGS)
 ORDEAL_YAML_LIBS = libordeal-yaml.a $(YAML_LIBS)
 
-EXTRA_DIST += docs/HISTORY-FORMAT.md
+EXTRA_DIST += docs/dev/HISTORY-FORMAT.md
 
 pkglibexec_PROGRAMS += ordeal-leash
 ordeal_leash_SOURCES = %D%/program/leash.c %D%/program/talk.h

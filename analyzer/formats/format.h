@@ -161,8 +161,9 @@ int format_read(const char *path, const char *from,
                 record_sink *sink, void *arg, struct error *err);
 
 /*
- * Writers: the same records out again.  "jsonl" (ours, docs/HISTORY-FORMAT.md),
- * "edn" and "json" (Jepsen op maps).  What was read comes back the same.
+ * Writers: the same records out again.  "jsonl" (ours,
+ * docs/dev/HISTORY-FORMAT.md), "edn" and "json" (Jepsen op maps).  What was
+ * read comes back the same.
  */
 struct record_writer;
 struct record_writer *record_writer_new(FILE *out, const char *format,

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Measures the host once a second while a deployment runs, as notes "host"
- * (docs/HISTORY-FORMAT.md). The analyzer decides which findings they explain.
+ * (docs/dev/HISTORY-FORMAT.md). The analyzer decides which findings they
+ * explain.
  *
  * Threads: one of its own, which calls 'record'.
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A daemon of the user's that speaks the replica's HTTP API
- * (docs/REPLICA-API.md), described by a YAML file (docs/SYSTEMS.md): which
+ * (docs/dev/REPLICA-API.md), described by a YAML file (docs/SYSTEMS.md): which
  * program it is, with which words it starts, and what clients may ask of it.
  * Everything else (svc, status, digests, clients) is as for the replica.
  *

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What the replica's HTTP API tells the harness (docs/REPLICA-API.md,
+ * What the replica's HTTP API tells the harness (docs/dev/REPLICA-API.md,
  * "Status"), from the driver: any daemon that speaks it is asked like this.
  */
 #include "config.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The reference replica as a system under test: shared by its operations
- * (replica.c) and its client (client.c).  docs/REPLICA-API.md is what both
+ * (replica.c) and its client (client.c).  docs/dev/REPLICA-API.md is what both
  * speak.
  */
 #ifndef ORDEAL_SYSTEMS_REPLICA_REPLICA_H
@@ -41,7 +41,7 @@ int replica_collect(const struct system_node *n, const char *dir,
 
 /*
  * A client of every capability: which one it is the daemon's engine decides
- * (functions, arguments and results in docs/HISTORY-FORMAT.md).  Error
+ * (functions, arguments and results in docs/dev/HISTORY-FORMAT.md).  Error
  * classes of attempts, beside the replica's own codes: "refused" (fail: no
  * connection, nothing left), "timeout", "reset" and "malformed_reply"
  * (unknown).  Borrows the cluster.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Our own binary history (docs/HISTORY-FORMAT.md), or the bundle it is in.  It
- * is read by base/history.h, which needs a file: what is compressed, or
+ * Our own binary history (docs/dev/HISTORY-FORMAT.md), or the bundle it is in.
+ * It is read by base/history.h, which needs a file: what is compressed, or
  * comes through a pipe, goes to a temporary file first.
  */
 #include "config.h"
