@@ -2,7 +2,7 @@
 /*
  * Headlines: the broken guarantee in the words of the data type.  Each model
  * family has a few sentences for the cores that occur most, every one of which
- * says only what the core's being contradictory implies (docs/EXPLANATIONS.md);
+ * says only what the core's being contradictory implies;
  * what fits none of them is said in general.
  */
 #include "config.h"
