@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
 
@@ -15,6 +17,20 @@ output_directory(const char *given)
     if (given != NULL)
         return given;
     return env != NULL && env[0] != '\0' ? env : "runs";
+}
+
+int
+output_latest(const char *given, char **ret)
+{
+    static char path[PATH_MAX];
+    char real[PATH_MAX];
+
+    snprintf(path, sizeof(path), "%s/latest", output_directory(given));
+    if (realpath(path, real) == NULL)
+        return 0;
+    fprintf(stderr, "using the latest bundle: %s\n", real);
+    *ret = path;
+    return 1;
 }
 
 bool

@@ -24,6 +24,7 @@
 #include "base/json-get.h"
 #include "base/map.h"
 #include "base/options.h"
+#include "base/output.h"
 #include "base/print.h"
 
 #define CLI_EXIT_UNKNOWN 2
@@ -45,7 +46,7 @@ struct cli {
 
 static const struct command cli_command = {
     .name = "check",
-    .synopsis = "HISTORY|BUNDLE... [options]",
+    .synopsis = "[HISTORY|BUNDLE...] [options]",
     .summary = "check a history or a bundle offline",
     .details =
         "Reads histories of our runs, Jepsen, Maelstrom, Knossos, Elle,\n"
@@ -507,7 +508,7 @@ analyzer_cli(int argc, char **argv)
         cli_list_registry(&cli);
     if (cli.list || cli.list_models || cli.list_formats)
         return 0;
-    if (count == 0)
+    if (count == 0 && (count = output_latest(NULL, argv)) == 0)
         return usage_error(&cli_command, "which history?");
     cli_catch_signals(&cli);
     for (int i = 0; i < count; i++)

@@ -37,6 +37,38 @@ adhoc_is_system_path(const char *path)
              json_object_get(root, "binary") != NULL));
 }
 
+bool
+adhoc_is_system(const char *word)
+{
+    return scenario_is_file(word)
+               ? adhoc_is_system_path(word)
+               : parts_has_system(word) || target_system_path(word) != word;
+}
+
+bool
+adhoc_is_suite(const char *word)
+{
+    struct error ignored = {0};
+    json_auto_t *suite = suite_load(word, &ignored);
+
+    return suite != NULL;
+}
+
+const char *
+adhoc_take_suite(struct target *target, char **argv, int count)
+{
+    int at =
+        count > 0 && (adhoc_is_suite(argv[0]) || !adhoc_is_system(argv[0]));
+
+    if (count > 2 || at >= count || target->system != NULL ||
+        !adhoc_is_system(argv[at]))
+        return NULL;
+    target->system = target_system_path(argv[at]);
+    if (target->provider == NULL && target->uri == NULL)
+        target->provider = TARGET_LOCAL;
+    return count == 1 ? "ci" : argv[1 - at];
+}
+
 static bool
 adhoc_is_scenario(const char *word)
 {
@@ -57,8 +89,7 @@ adhoc_field(const char *word, struct adhoc *a, struct target *target)
     /* A few names are those of a scenario and of a system. */
     if (!adhoc_is_given(a) && adhoc_is_scenario(word))
         return NULL;
-    if (target->system == NULL &&
-        (parts_has_system(word) || target_system_path(word) != word))
+    if (target->system == NULL && adhoc_is_system(word))
         return &target->system;
     if (parts_check_workload_name(word, &ignored) == 0)
         return &a->workload;

@@ -27,6 +27,17 @@
 int adhoc_take_operands(const struct command *command, struct adhoc *a,
                         struct target *target, char **argv, int *count);
 
+/* Return whether an operand names a suite; a system. */
+bool adhoc_is_suite(const char *word);
+bool adhoc_is_system(const char *word);
+
+/*
+ * For the operands SYSTEM, SYSTEM SUITE or SUITE SYSTEM: moves the system into
+ * 'target', on local nodes by default, and returns the suite ("ci" by default).
+ * Returns NULL for other operands. A name of both kinds is a suite.
+ */
+const char *adhoc_take_suite(struct target *target, char **argv, int count);
+
 /* Returns whether an option asks for an ad hoc scenario. */
 bool adhoc_is_given(const struct adhoc *a);
 

@@ -14,7 +14,7 @@ check_main(const struct command *self, int argc, char **argv)
 
 const struct command command_check = {
     .name = "check",
-    .synopsis = "HISTORY|BUNDLE... [options]",
+    .synopsis = "[HISTORY|BUNDLE...] [options]",
     .summary = "check a history or a bundle offline",
     .run = check_main,
 };

@@ -7,6 +7,7 @@
 
 #include "artifacts/status.h"
 #include "base/json-get.h"
+#include "base/output.h"
 #include "base/print.h"
 #include "harness/cli/commands.h"
 #include "harness/crash-states/crash-states.h"
@@ -111,7 +112,7 @@ crash_main(const struct command *self, int argc, char **argv)
     if (options_parse(self, specs, ARRAY_LEN(specs), false, argc, argv, &count,
                       &exit_status) != OPTIONS_OK)
         return exit_status;
-    if (count != 1)
+    if (count != 1 && (count > 1 || output_latest(NULL, argv) == 0))
         return usage_error(self, "which bundle?");
     if (moments > CRASH_MOMENTS_MAX)
         return usage_error(self, "--moments: at most %d", CRASH_MOMENTS_MAX);
@@ -125,7 +126,7 @@ crash_main(const struct command *self, int argc, char **argv)
 
 const struct command command_crash_states = {
     .name = "crash-states",
-    .synopsis = "BUNDLE [options]",
+    .synopsis = "[BUNDLE] [options]",
     .summary = "restart a system on the disk states that a power cut may leave",
     .details =
         "For runs with --record-disks. Between two flushes a disk may have "

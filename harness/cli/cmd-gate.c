@@ -9,6 +9,7 @@
 #include "base/output.h"
 #include "base/rng.h"
 #include "base/self.h"
+#include "harness/cli/adhoc-options.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
 #include "harness/gate/claims.h"
@@ -22,11 +23,14 @@
 
 /* Zero, or the exit status for words that do not go together. */
 static int
-gate_check(const struct command *self, const struct gate_options *o, int count,
-           const char *tests, const char *write_tests)
+gate_check(const struct command *self, struct gate_options *o, char **argv,
+           int count, const char *tests, const char *write_tests)
 {
-    if (count > 1 || (count == 1 && o->resume != NULL))
+    o->suite = adhoc_take_suite(&o->target, argv, count);
+    if ((count > 1 && o->suite == NULL) || (count > 0 && o->resume != NULL))
         return usage_error(self, "give one suite, or one gate to resume");
+    if (o->suite == NULL)
+        o->suite = count == 1 ? argv[0] : GATE_SUITE;
     if (write_tests != NULL && tests == NULL)
         return usage_error(
             self, "--write-tests needs --tests, the tree that was tested");
@@ -112,12 +116,11 @@ gate_main(const struct command *self, int argc, char **argv)
     if (target_options_parse(self, specs, ARRAY_LEN(specs), &o.target, argc,
                              argv, &count, &exit_status) != OPTIONS_OK)
         return exit_status;
-    exit_status = gate_check(self, &o, count, tests, write_tests);
+    exit_status = gate_check(self, &o, argv, count, tests, write_tests);
     if (exit_status != 0)
         return exit_status;
     if (lanes != NULL && lanes_parse(lanes, &o.lanes, &err) < 0)
         return usage_error(self, "%s", err.text);
-    o.suite = count == 1 ? argv[0] : GATE_SUITE;
     o.output = output_directory(o.output);
     results = tests == NULL ? NULL : claims_tests(tests, commit, &err);
     o.tests = results;
@@ -134,11 +137,14 @@ gate_main(const struct command *self, int argc, char **argv)
 
 const struct command command_gate = {
     .name = "gate",
-    .synopsis = "[SUITE] [--system NAME|DIR] [--budget DURATION] [options]",
+    .synopsis = "SYSTEM [SUITE] [--budget DURATION] [options]\n"
+                "       ordeal gate [SUITE] [--system NAME|DIR] [options]",
     .summary = "run a suite of tests in parallel, with one exit status",
     .details =
+        "The first form runs on local nodes, and its default SUITE is ci. The "
+        "second\nruns on virtual machines by default.\n\n"
         "SUITE is ci, smoke, nightly, " GATE_SUITE " (the default), another "
-        "that ships, or a file.\nWith --system these four are derived from "
+        "that ships, or a file.\nFor a system these four are derived from "
         "what the system serves and promises:\neach workload under each class "
         "of faults, and canaries that must be detected.\n'ordeal plan SUITE' "
         "prints the rows. A run that ends as 'infra' is retried once.\nCtrl-C "

@@ -9,6 +9,7 @@
 
 #include "analyzer/history-tool.h"
 #include "artifacts/status.h"
+#include "base/output.h"
 #include "base/text/terminal.h"
 #include "harness/cli/commands.h"
 
@@ -118,7 +119,7 @@ history_main(const struct command *self, int argc, char **argv)
                       &exit_status) != OPTIONS_OK)
         return exit_status;
     signal(SIGPIPE, SIG_DFL); /* '| head' has enough: nothing went wrong */
-    if (count != 2)
+    if (count != 2 && (count != 1 || output_latest(NULL, &argv[1]) == 0))
         return usage_error(self, "say what to do with which file: 'cat FILE', "
                                  "'stat FILE' or 'convert FILE'");
     if (strcmp(argv[0], "cat") == 0)
@@ -135,7 +136,7 @@ history_main(const struct command *self, int argc, char **argv)
 
 const struct command command_history = {
     .name = "history",
-    .synopsis = "cat|stat|convert FILE [options]",
+    .synopsis = "cat|stat|convert [FILE] [options]",
     .summary = "inspect a history, or convert it",
     .details = "FILE is a history (binary or JSONL) or a bundle. 'cat' prints "
                "one line an event,\n'stat' counts, 'convert' writes JSONL to "

@@ -96,15 +96,16 @@ plan_scenario(const char *name, const struct plan_options *o, struct error *err)
     return result;
 }
 
-/* A suite wins over a scenario of that name; a file is what it holds. */
+/* A suite wins over a scenario of that name; a file is what it holds. A system
+ * alone means a suite only with an option that is for suites. */
 static bool
-plan_is_suite(const char *name)
+plan_is_suite(struct matrix_options *m, bool wanted, char **argv, int count)
 {
-    struct error err = {0};
-    json_t *suite = name == NULL ? NULL : suite_load(name, &err);
-
-    json_decref(suite);
-    return name == NULL || suite != NULL;
+    if (count == 2 || wanted)
+        m->suite = adhoc_take_suite(&m->target, argv, count);
+    if (m->suite == NULL && count == 1)
+        m->suite = argv[0];
+    return count == 0 || (m->suite != NULL && adhoc_is_suite(m->suite));
 }
 
 static int
@@ -148,29 +149,29 @@ plan_main(const struct command *self, int argc, char **argv)
     };
     struct error err = {0};
     int count, exit_status;
+    bool wanted;
 
     if (target_options_parse(self, specs, ARRAY_LEN(specs), &o.target, argc,
                              argv, &count, &exit_status) != OPTIONS_OK)
         return exit_status;
     signal(SIGPIPE, SIG_DFL); /* '| head' has enough: nothing went wrong */
-    if (adhoc_is_given(&o.adhoc) || count > 1 ||
-        !plan_is_suite(count == 1 ? argv[0] : NULL))
-        return suite.budget_ns != 0 || suite.measure || suite.write != NULL
-                   ? usage_error(self, "--budget, --measure and --write are "
-                                       "for a suite ('ordeal list suites')")
-                   : plan_one(self, &o, argv, count);
+    wanted = suite.budget_ns != 0 || suite.measure || suite.write != NULL;
+    suite.matrix =
+        (struct matrix_options){.target = o.target, .window_ns = o.window_ns};
+    if (adhoc_is_given(&o.adhoc) ||
+        !plan_is_suite(&suite.matrix, wanted, argv, count))
+        return wanted ? usage_error(self, "--budget, --measure and --write are "
+                                          "for a suite ('ordeal list suites')")
+                      : plan_one(self, &o, argv, count);
     if (o.seed != UINT64_MAX)
         return usage_error(self, "--seed is for one scenario");
-    suite.matrix = (struct matrix_options){.suite = count == 1 ? argv[0] : NULL,
-                                           .target = o.target,
-                                           .window_ns = o.window_ns};
     suite.as_json = o.as_json;
     return plan_suite(&suite, &err) < 0 ? command_failed(self, &err) : 0;
 }
 
 const struct command command_plan = {
     .name = "plan",
-    .synopsis = "[SUITE | SCENARIO [--seed N] | SYSTEM] [options]",
+    .synopsis = "[SUITE | SCENARIO [--seed N] | SYSTEM [SUITE]] [options]",
     .summary = "print a suite's runs, or the numbered faults of a scenario",
     .details = "Without SUITE: every scenario that ships.  A row is RUNNABLE, "
                "or BLOCKED with\nthe reason; 'ordeal doctor' prints the fix. "

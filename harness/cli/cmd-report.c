@@ -16,6 +16,7 @@
 #include "base/arena.h"
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/output.h"
 #include "harness/cli/commands.h"
 #include "systems/program/environment.h"
 
@@ -113,7 +114,7 @@ report_main(const struct command *self, int argc, char **argv)
     if (options_parse(self, specs, ARRAY_LEN(specs), false, argc, argv, &count,
                       &status) != OPTIONS_OK)
         return status;
-    if (count != 1)
+    if (count != 1 && (count > 1 || output_latest(NULL, argv) == 0))
         return usage_error(self, "one bundle, please");
     state = bundle_state(argv[0], &phase);
     if (state == BUNDLE_FOREIGN)
@@ -135,10 +136,10 @@ report_main(const struct command *self, int argc, char **argv)
 
 const struct command command_report = {
     .name = "report",
-    .synopsis = "BUNDLE [options]",
+    .synopsis = "[BUNDLE] [options]",
     .summary = "write a bug report from a bundle, or its report.html again",
     .details = "A run writes report.html by itself; this makes it for bundles "
                "that have none.\nThe page is one file that opens without a "
-               "network.",
+               "network. The default BUNDLE is runs/latest.",
     .run = report_main,
 };

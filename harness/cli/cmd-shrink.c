@@ -3,11 +3,23 @@
 #include "config.h"
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/output.h"
+#include "harness/cli/adhoc-options.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
 #include "harness/jobs/lanes-auto.h"
 #include "harness/shrink/shrink.h"
+
+/* Any other directory is taken for a bundle. */
+static bool
+shrink_is_system(const char *word)
+{
+    CLEANUP_FREE char *own = xasprintf("%s/system.yaml", word);
+    CLEANUP_FREE char *inside = xasprintf("%s/.", word);
+
+    return path_exists(inside) ? path_exists(own) : adhoc_is_system(word);
+}
 
 static int
 shrink_main(const struct command *self, int argc, char **argv)
@@ -40,6 +52,12 @@ shrink_main(const struct command *self, int argc, char **argv)
     if (target_options_parse(self, specs, ARRAY_LEN(specs), &o.target, argc,
                              argv, &count, &exit_status) != OPTIONS_OK)
         return exit_status;
+    if (count > 0 && o.target.system == NULL && shrink_is_system(argv[0])) {
+        o.target.system = target_system_path(*argv);
+        argv[0] = argv[--count];
+    }
+    if (count == 0 && o.resume == NULL)
+        count = output_latest(o.output, argv);
     if (count + (o.resume != NULL) != 1)
         return usage_error(self, "one bundle, or one shrink to resume");
     if (o.resume != NULL &&
@@ -59,7 +77,7 @@ shrink_main(const struct command *self, int argc, char **argv)
 
 const struct command command_shrink = {
     .name = "shrink",
-    .synopsis = "BUNDLE | --resume DIR|last [options]",
+    .synopsis = "[SYSTEM] [BUNDLE] | --resume DIR|last [options]",
     .summary = "find the few faults that a run's violation needs",
     .details =
         "Runs the scenario of BUNDLE again and again with fewer and shorter "
@@ -68,6 +86,7 @@ const struct command command_shrink = {
         "Failures are random: a smaller plan is discarded\nonly after several "
         "runs without it (docs/SHRINK.md). The exit status is 0 when the\n"
         "violation is shrunk, 2 when it did not come back, 4 when time ran "
-        "out.",
+        "out. The default BUNDLE is runs/latest;\na SYSTEM replaces the one "
+        "that it ran on.",
     .run = shrink_main,
 };
