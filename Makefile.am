@@ -58,5 +58,13 @@ EXTRA_DIST += CHANGELOG.md HACKING.md docs/dev/ARCHITECTURE.md docs/dev/GUEST.md
 	docs/CLIENTS.md docs/FOUND.md docs/GATE.md docs/OWN-SYSTEM.md docs/SCENARIOS.md \
 	docs/ROLES.md \
 	docs/HUNT.md docs/IMAGES.md docs/OWN-WORKLOADS.md docs/PROTOCOLS.md \
-	docs/SYSTEMS.md docs/TERMS.md \
+	docs/SYSTEMS.md docs/SYSTEM-YAML.md docs/INSTALL.md docs/CONCEPTS.md \
+	docs/COMPARISON.md docs/dev/README.md docs/dev/ALLOCATOR.md \
+	docs/dev/ALLOCDB.md docs/dev/ANOMALIES.md docs/dev/CLAIMS.md \
+	docs/dev/COMPOSE.md docs/dev/DATAFS.md docs/dev/EXTENDING.md \
+	docs/dev/FAULT-PROOFS.md docs/dev/HOST-LOAD.md docs/dev/ISOLATION.md \
+	docs/dev/KUBEVIRT-OBJECTS.md docs/dev/MODEL-RULES.md \
+	docs/dev/OUTPUT-FILES.md docs/dev/PERFORMANCE.md docs/dev/READERS.md \
+	docs/dev/REPLICA-SYSTEM.md docs/dev/SEARCH.md \
+	docs/dev/SHIPPED-SYSTEMS.md docs/dev/SOUNDNESS.md docs/dev/TESTING.md \
 	docs/WORKLOADS.md .ci/run
