@@ -134,7 +134,8 @@ knobs_check(const struct system *s, struct error *err)
     json_object_foreach (all, name, values) {
         if (s->knobs != NULL && json_object_get(own, name) == NULL)
             return error_set(err, ERROR_CONFIG,
-                             "system %s has no knob '%.64s' (docs/SYSTEMS.md)",
+                             "system %s has no knob '%.64s' "
+                             "(docs/SYSTEM-YAML.md)",
                              s->name, name);
         if (knob_check(name, values, err) < 0)
             return -1;

@@ -13,5 +13,5 @@ kernel=linux-image-cloud-$(dpkg --print-architecture 2>/dev/null)
 ! apt-cache show "$kernel" 2>/dev/null | grep -q '^Package: ' || exit 0
 echo "building the guest image needs Debian, and this host is ${PRETTY_NAME:-another system}." \
     "These work here: local nodes (--provider local), ordeal-check, and an image" \
-    "that was built on Debian (ORDEAL_IMAGE=DIRECTORY; see docs/PROVIDERS.md)" >&2
+    "that was built on Debian (ORDEAL_IMAGE=DIRECTORY; see docs/INSTALL.md)" >&2
 exit 1

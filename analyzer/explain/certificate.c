@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Certificates: docs/CERTIFICATE.md.  Orders are written as they go, so that
- * one of ten million calls needs no more memory than it has already.
+ * Certificates: docs/dev/CERTIFICATE.md.  Orders are written as they go, so
+ * that one of ten million calls needs no more memory than it has already.
  *
  * Failure modes: the history cannot be read again, or the file not be written.
  */

@@ -52,7 +52,7 @@ int explain_core_history(const struct calls *c, const struct check_result *r,
                          const char *path, const char *from, FILE *out,
                          const char *format, struct error *err);
 
-/* docs/CERTIFICATE.md. */
+/* docs/dev/CERTIFICATE.md. */
 int explain_certificate(const struct calls *c, const struct check_result *r,
                         const char *history, FILE *out, struct error *err);
 

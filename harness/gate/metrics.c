@@ -208,7 +208,8 @@ gate_metrics(struct buf *out, const json_t *state)
              "How long the row's last run took.", row_seconds);
     put_rows(out, state, "ordeal_gate_row_ambiguous_operations",
              "Operations with an indeterminate attempt.", row_ambiguous);
-    put_metric(out, "ordeal_gate_claims", "Claims by state (docs/GATE.md).");
+    put_metric(out, "ordeal_gate_claims",
+               "Claims by state (docs/dev/CLAIMS.md).");
     for (i = 0; i < ARRAY_LEN(states); i++)
         put_sample(out, "ordeal_gate_claims", state, "state", states[i],
                    count_of(claims, "state", states[i]));

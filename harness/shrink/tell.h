@@ -16,7 +16,7 @@
  * caller frees. */
 char *tell_case(const struct search *s, size_t number);
 
-/* The report as JSON (docs/SHRINK.md).  New reference. */
+/* The report as JSON (docs/dev/OUTPUT-FILES.md).  New reference. */
 json_t *tell_report(const struct search *s, const json_t *state);
 void tell_report_text(const json_t *report, struct buf *out);
 

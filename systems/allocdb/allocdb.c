@@ -71,7 +71,7 @@ allocdb_check_layout(const json_t *layout, struct error *err)
             json_integer_value(value) > UINT32_MAX)
             return error_set(err, ERROR_CONFIG,
                              "system allocdb: 'layout': '%s' is not one of "
-                             "its numbers (docs/SYSTEMS.md)",
+                             "its numbers (docs/dev/ALLOCDB.md)",
                              key);
     }
     return 0;

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# A system of yours: docs/CLIENTS.md explains each key.
+# A system of yours: docs/SYSTEM-YAML.md explains each key.
 name: example
 description: a small replicated key-value server in Python
 client: python3 client.py        # runs here, and answers lines with lines

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The keys of a system.yaml (docs/CLIENTS.md), checked before anything starts.
+ * The keys of a system.yaml (docs/SYSTEM-YAML.md), checked before a start.
  */
 #include "config.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A register that keeps the greatest number ever written to it.  A state is
- * that number, as a value number.  docs/MODELS.md names it as the example.
+ * that number, as a value number.  docs/dev/EXTENDING.md names it.
  */
 #include "config.h"
 
