@@ -97,10 +97,11 @@ class Node:
         except (OSError, AMQPError) as error:
             raise self.failure(error) from error
 
-    def acknowledge(self, message: Any) -> None:
-        """And all before it. If this is lost, they come again."""
+    def acknowledge(self, messages: list[Any], only: bool) -> None:
+        """If this is lost, they come again. Without 'only', it covers all earlier deliveries."""
         try:
-            self.ask("basic_ack", message.delivery_tag, multiple=True)
+            for message in messages if only else messages[-1:]:
+                self.ask("basic_ack", message.delivery_tag, multiple=not only)
         except (OSError, AMQPError):
             self.close()
 
@@ -128,6 +129,10 @@ class Protocol(Client):
         node.deadline = self.deadline
         return node
 
+    def acknowledge(self, node: Node, messages: list[Any]) -> None:
+        """What a failed drain has taken on the same channel must be able to come back."""
+        node.acknowledge(messages, only=any(node in drain.taken for drain in self.drains.values()))
+
     def drain(self, queue: str) -> list[int]:
         """A majority knows all that a quorum queue holds; a classic one needs every node."""
         drain, missing = self.drains.setdefault(queue, Drain()), 0
@@ -151,7 +156,7 @@ class Protocol(Client):
             raise Failed("more_may_come")
         del self.drains[queue]
         for node, messages in drain.taken.items():
-            node.acknowledge(messages[-1])
+            self.acknowledge(node, messages)
         return [int(message.body) for messages in drain.taken.values() for message in messages]
 
     def attempt(self, function: str, args: Message) -> Message:
@@ -163,6 +168,6 @@ class Protocol(Client):
         elif function == "dequeue":
             if not (message := node.get(str(args["key"]))):
                 return {"value": None}
-            node.acknowledge(message)
+            self.acknowledge(node, [message])
             return {"value": int(message.body)}
         return {}

@@ -1,15 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 """MongoDB: a register is a document, and so is each element of a set."""
 
+import socket
 from typing import Any
 
 import pymongo
 import pymongo.errors
 
-from attempt import Client, Failed, Indeterminate, Message
+from attempt import Client, Failed, Indeterminate, Message, Tls
 
 # Refused before anything was done: NotWritablePrimary, NotPrimaryNoSecondaryOk,
-# NotPrimaryOrSecondary, Unauthorized, AuthenticationFailed. Not as write concern errors.
+# NotPrimaryOrSecondary, Unauthorized, AuthenticationFailed (execCommandDatabase in
+# service_entry_point_common.cpp). Not as write concern errors, and not from a router, which can
+# report the last of its own tries.
 DEFINITE = (10107, 13435, 13436, 13, 18)
 
 
@@ -31,10 +34,30 @@ def term_of(hello: Message) -> Message:
     return {"term": int(str(hello["electionId"])[-8:], 16)} if "electionId" in hello else {}
 
 
+class NamedContext:
+    """Replaces pymongo's SSLContext, which can verify only the name that it connects to."""
+
+    check_hostname = verify_mode = True
+
+    def __init__(self, tls: Tls, node: Message) -> None:
+        self.tls, self.node = tls, node
+        self.refusal = ""  # of the last handshake, which may be that of pymongo's own thread
+
+    def wrap_socket(self, plain: socket.socket, **_options: Any) -> socket.socket:
+        try:
+            secure = self.tls.wrap(plain, self.node)
+        except Failed as error:
+            self.refusal = str(error)
+            raise ConnectionError(self.refusal) from error
+        self.refusal = ""
+        return secure
+
+
 class Protocol(Client):
     def __init__(self, greeting: Message, options: Message) -> None:
         super().__init__(greeting, options)
         self.clients: dict[str, tuple[int, Any]] = {}  # by node, with their timeouts
+        self.contexts: dict[str, NamedContext] = {}
         self.database: Any = None
         self.standalone = False
 
@@ -50,10 +73,10 @@ class Protocol(Client):
         if options["user"]:
             more.update(username=options["user"], password=str(options["password"]),
                         authSource=options["auth_database"])
-        if self.tls:  # pymongo can verify only the name that it connects to
-            files = {"tlsCAFile": self.tls.ca, "tlsCertificateKeyFile": self.tls.cert}
-            more.update({key: path for key, path in files.items() if path},
-                        tls=True, tlsAllowInvalidHostnames=True)
+        if self.tls:  # pymongo has no option for a context; MongoClient() calls this function
+            context = self.contexts[node] = NamedContext(self.tls, self.request)
+            pymongo.client_options.get_ssl_context = lambda *_args, **_options: context
+            more.update(tls=True)
         concern = str(options["write_concern"])
         client = pymongo.MongoClient(
             self.request["host"], self.request["port"], directConnection=True, retryWrites=False,
@@ -120,7 +143,8 @@ class Protocol(Client):
             client = self.reach()
             hello = client.admin.command("ismaster")
         except pymongo.errors.PyMongoError as error:
-            raise Failed(name_of(error)) from error
+            context = self.contexts.get(self.request["node"])
+            raise Failed(context and context.refusal or name_of(error)) from error
         if function == "status" and "primary" not in hello and not hello["ismaster"]:
             raise Failed("no_primary")
         if function == "status":
@@ -134,6 +158,7 @@ class Protocol(Client):
             return dict(getattr(self, function)(args))
         except pymongo.errors.PyMongoError as error:
             # A write concern error comes after the write.
-            definite = function == "read" or (code_of(error) in DEFINITE and not isinstance(
-                error, pymongo.errors.WriteConcernError))
+            definite = function == "read" or (
+                code_of(error) in DEFINITE and hello.get("msg") != "isdbgrid"
+                and not isinstance(error, pymongo.errors.WriteConcernError))
             raise (Failed if definite else Indeterminate)(name_of(error)) from error

@@ -11,9 +11,9 @@ import pymysql.constants.CLIENT
 from attempt import Failed, Indeterminate, Message, is_idle
 from sql import SqlClient
 
-# At COMMIT these say that the transaction was rolled back: ER_LOCK_DEADLOCK (also Galera's
-# failed certification), ER_CHECKREAD, ER_LOCK_WAIT_TIMEOUT. Galera's 1047 and 1180 do not.
-DEFINITE = {1213, 1020, 1205}
+# At COMMIT only ER_LOCK_DEADLOCK, which is also Galera's failed certification, says that the
+# transaction was rolled back. A lock wait timeout (1205) says so only of one statement.
+DEFINITE = {1213}
 NO_DATABASE, NO_TABLE, SYNTAX, NO_PRIVILEGE = 1049, 1146, 1064, 1227
 
 
@@ -95,6 +95,7 @@ class Protocol(SqlClient):
             name = self.options["database"].replace("`", "``").replace("%", "%%")
             self.ask(f"CREATE DATABASE IF NOT EXISTS `{name}`")
             self.connection.select_db(self.options["database"])
+        self.ask("SET autocommit = 0")  # pymysql trusts the greeting, which precedes init_connect
         self.ask(f"SET SESSION TRANSACTION ISOLATION LEVEL {self.level}")
 
     def begin(self, function: str, args: Message, new: bool) -> Message:

@@ -10,10 +10,7 @@ from typing import Any
 
 from attempt import BadOption, Client, Failed, Indeterminate, Message, error_name, is_idle
 
-# Refused before the cluster was asked (processJetStreamMsg in nats-server's stream.go,
-# processClusteredInboundMsg in its jetstream_cluster.go).
-DEFINITE = {10070, 10060, 10054}
-WRONG_LAST_SEQUENCE, NO_MESSAGE, NO_STREAM = 10071, 10037, 10059
+TOO_LARGE, WRONG_LAST_SEQUENCE, NO_MESSAGE, NO_STREAM = 10054, 10071, 10037, 10059
 REPLICAS_MAX = 5
 
 
@@ -73,6 +70,16 @@ def error_of(reply: Message) -> str:
     return f"nats_{code_of(reply)}: {description}" if reply else "no_responders"
 
 
+def is_overtaken(reply: Message, expected: int) -> bool:
+    """The subject has a later message than the expected one. The same code with an earlier one
+    comes from a deposed leader, whose successor also got the message, or from a leader that cannot
+    read its store (processJetStreamMsg in nats-server's stream.go)."""
+    if code_of(reply) != WRONG_LAST_SEQUENCE:
+        return False
+    last = re.search(r": ([0-9]+)$", reply["error"].get("description", ""))
+    return last is not None and int(last[1]) > expected
+
+
 class Protocol(Client):
     def __init__(self, greeting: Message, options: Message) -> None:
         super().__init__(greeting, options)
@@ -88,16 +95,19 @@ class Protocol(Client):
         text = "" if request is None else json.dumps(request)
         return dict(self.server.ask(f"$JS.API.STREAM.{name}.{self.stream}", text))
 
-    def publish(self, subject: str, text: object, headers: str = "") -> int:
+    def publish(self, subject: str, text: object, after: int | None = None) -> int:
+        """'after' is the sequence number that the subject's last message must have."""
+        headers = "" if after is None else f"Nats-Expected-Last-Subject-Sequence: {after}"
         self.publishing = True
         self.sent.append(f"PUB {self.stream}.{subject} {text} {headers}".rstrip())
         reply = self.server.ask(f"{self.stream}.{subject}", str(text), headers)
         if "seq" in reply and code_of(reply) is None:
             self.facts["position"] = reply["seq"]
             return int(reply["seq"])
-        if code_of(reply) == WRONG_LAST_SEQUENCE:
+        if after is not None and is_overtaken(reply, after):
             raise Failed("conflict")
-        definite = code_of(reply) in DEFINITE or not reply
+        # The size is checked before the proposal (processClusteredInboundMsg).
+        definite = code_of(reply) == TOO_LARGE or not reply
         raise (Failed if definite else Indeterminate)(error_of(reply))
 
     def get(self, **which: Any) -> tuple[int | None, int]:
@@ -118,7 +128,7 @@ class Protocol(Client):
             return {"value": value}
         if value != args["expected"]:
             return {"code": "value_mismatch", "value": value}
-        self.publish(args["key"], args["value"], f"Nats-Expected-Last-Subject-Sequence: {sequence}")
+        self.publish(args["key"], args["value"], sequence)
         return {"code": "ok"}
 
     def set(self, function: str, args: Message) -> Message:

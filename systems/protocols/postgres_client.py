@@ -12,10 +12,12 @@ import psycopg2.extensions
 from attempt import Failed, Indeterminate, Message
 from sql import SqlClient
 
-# At COMMIT these say that the transaction was rolled back (appendix A of PostgreSQL's manual):
+# At COMMIT these say that the transaction was rolled back (CommitTransaction in xact.c):
 # serialization_failure, deadlock_detected, and the class of violated constraints. 40003,
 # statement_completion_unknown, does not.
 DEFINITE = ("40001", "40P01", "23")
+# YugabyteDB also says 40001 of a transaction that it no longer knows, which may have committed.
+FORGOTTEN = ("expired", "recently aborted")
 UNDEFINED_TABLE = "42P01"
 
 # WAL files are named after the timeline, which each new primary begins. A standby refuses this.
@@ -36,6 +38,13 @@ def error_name(error: Any) -> str:
         if sign in str(error):
             return "no_session: " + str(error).split(sign)[1].splitlines()[0]
     return "error_no_answer"
+
+
+def is_rollback(error: Any) -> bool:
+    if not (error.pgcode or "").startswith(DEFINITE):
+        return False
+    text = f"{error.diag.message_primary} {error.diag.message_detail}".lower()
+    return not any(words in text for words in FORGOTTEN)
 
 
 class Protocol(SqlClient):
@@ -151,7 +160,7 @@ class Protocol(SqlClient):
         except psycopg2.Error as error:
             if error.pgcode is None or self.connection.closed:
                 self.connections.pop(self.request["node"], None)
-            definite = not committing or (error.pgcode or "").startswith(DEFINITE)
+            definite = not committing or is_rollback(error)
             raise (Failed if definite else Indeterminate)(error_name(error)) from error
         if self.connection.notices:  # its wait for the standby was cancelled
             raise Indeterminate("not_replicated")

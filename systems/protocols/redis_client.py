@@ -12,7 +12,8 @@ import redis
 
 from attempt import Client, Failed, Indeterminate, Message, is_idle
 
-# Errors before the command is executed (processCommand in server.c).
+# Errors before the command is executed (processCommand in server.c). A script gets them from
+# each of its calls (scriptCall in script.c), so the write must stay the last call of CAS.
 DEFINITE = {"BUSY", "CLUSTERDOWN", "LOADING", "MASTERDOWN", "MISCONF", "NOAUTH", "NOPERM",
             "NOREPLICAS", "OOM", "READONLY", "TRYAGAIN"}
 REDIRECTS_MAX = 4

@@ -13,10 +13,12 @@ from attempt import Failed, Indeterminate, Message
 from web import Headers, Response, WebClient
 
 # Errors of S3's API reference that reject a request before it is executed, and MinIO's of a server
-# that is starting. SlowDown and InternalError can follow a partial write.
-DEFINITE = {"AccessDenied", "ConditionalRequestConflict", "InvalidAccessKeyId", "InvalidBucketName",
-            "NoSuchBucket", "NoSuchKey", "NotImplemented", "PreconditionFailed",
+# that is starting. SlowDown and InternalError can follow a partial write. So can AccessDenied,
+# which MinIO also makes of a drive's error (putObject in erasure-object.go, toObjectErr).
+DEFINITE = {"InvalidAccessKeyId", "InvalidBucketName", "NoSuchBucket", "NotImplemented",
             "RequestTimeTooSkewed", "SignatureDoesNotMatch", "XMinioServerNotInitialized"}
+# By header: the errors that say that its condition was false.
+UNMET = {"If-Match": {"PreconditionFailed", "NoSuchKey"}, "If-None-Match": {"PreconditionFailed"}}
 SLOTS = 64
 
 
@@ -56,7 +58,7 @@ class Protocol(WebClient):
             if response.status in (200, 204):
                 return response
             code = next(iter(texts(response.body, "Code")), f"http_{response.status}")
-            if code in DEFINITE:
+            if code in DEFINITE or any(code in UNMET[header] for header in headers):
                 raise Failed(code, again=code != "NotImplemented")
             raise Indeterminate(code)
         except Indeterminate as error:
@@ -95,6 +97,8 @@ class Protocol(WebClient):
             return {"value": value}
         if value != str(args["expected"]):
             return {"code": "value_mismatch", "value": value}
+        if not etag:  # a server may take an empty If-Match for none
+            raise Failed("no_etag")
         self.call("PUT", path, b"%d" % args["value"], **{"If-Match": etag})
         return {"code": "ok"}
 
