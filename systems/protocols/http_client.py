@@ -5,48 +5,19 @@ indeterminate."""
 import base64
 import json
 import re
-from collections.abc import Callable
 from typing import Any
 from urllib.parse import quote, urlsplit
 
 from attempt import BadOption, Failed, Indeterminate, Message
-from web import Response, WebClient, compact, encode
+from templates import Template, json_pieces, text_of, text_pieces
+from web import Response, WebClient, encode
 
-PLACEHOLDER = re.compile(r"\{\{|\{(\w+)(?:\|(\w+))?\}")
-FILTERS: dict[str, Callable[[Any], str]] = {
-    "base64": lambda value: encode(text_of(value)), "text": lambda value: text_of(value)}
 POINTERS = ("value", "version", "succeeded", "position", "term", "role", "primary", "commit")
 STATUSES = ("ok", "fail", "absent", "mismatch")
 KEYS = ("method", "path", "headers", "body", "json", "decode", "match", "result",
         *POINTERS, *STATUSES)
 MISSING = "missing"  # among statuses: a response without the pointer's target
 NOTHING = object()
-
-
-def text_of(value: Any) -> str:
-    return str(value) if type(value) in (str, int) else compact(value)
-
-
-def fill(template: str, values: Message, escape: Callable[[str], str] = str) -> str:
-    def one(found: re.Match[str]) -> str:
-        if found[1] is None:
-            return "{"
-        if found[1] not in values:
-            raise Failed(f"no argument {{{found[1]}}}", again=False)
-        return escape(FILTERS[found[2] or "text"](values[found[1]]))
-    return PLACEHOLDER.sub(one, template) if "{" in template else template
-
-
-def fill_json(template: Any, values: Message) -> Any:
-    """A string that is one placeholder keeps the argument's type."""
-    if isinstance(template, dict):
-        return {fill(key, values): fill_json(item, values) for key, item in template.items()}
-    if isinstance(template, list):
-        return [fill_json(item, values) for item in template]
-    if not isinstance(template, str):
-        return template
-    whole = template[:1] + template[-1:] == "{}" and template[1:-1] in values
-    return values[template[1:-1]] if whole else fill(template, values)
 
 
 def follow(document: Any, steps: list[str]) -> Any:
@@ -72,10 +43,17 @@ def pick(response: Response, pointer: str) -> Any:
     return follow(json.loads(response.body), pointer.split("/")[1:] if pointer != "/" else [])
 
 
-def check_templates(template: Any) -> None:
-    for found in PLACEHOLDER.finditer(json.dumps(template)):
-        if found[2] and found[2] not in FILTERS:
-            raise BadOption(f"{found[0]}: the filters are base64 and text")
+class Request:
+    """The parsed templates of a declared request."""
+
+    def __init__(self, declared: Message) -> None:
+        self.path = Template(text_pieces(declared["path"], lambda text: quote(text, safe="")))
+        self.body = (Template(json_pieces(declared["json"])) if "json" in declared else
+                     Template(text_pieces(declared["body"])) if "body" in declared else None)
+        self.method: str = declared.get("method", "POST" if self.body else "GET").upper()
+        self.fixed_headers = {"Content-Type": "application/json"} if "json" in declared else {}
+        self.headers = {name: Template(text_pieces(str(value)))
+                        for name, value in declared.get("headers", {}).items()}
 
 
 def check(declared: Any) -> None:
@@ -107,10 +85,10 @@ def check(declared: Any) -> None:
             raise BadOption("'match' must have one group")
     except re.error as error:
         raise BadOption(f"'match': {error}") from error
-    check_templates(declared)
 
 
-def check_all(where: str, functions: Any) -> None:
+def prepare(where: str, functions: Any) -> None:
+    """Checks each declared request, and adds its Request as 'parsed'."""
     if not isinstance(functions, dict) or not functions:
         raise BadOption(f"{where} must be a map of functions to their requests")
     for function, declared in functions.items():
@@ -122,6 +100,7 @@ def check_all(where: str, functions: Any) -> None:
                 raise BadOption("'mismatch' or 'succeeded' must say when it did not swap")
             if "{version}" in str(declared) and "version" not in functions.get("read", {}):
                 raise BadOption("{version} needs a 'read' with a 'version'")
+            declared["parsed"] = Request(declared)
         except BadOption as error:
             raise BadOption(f"{where}: {function}: {error}") from None
 
@@ -130,12 +109,12 @@ class Protocol(WebClient):
     def __init__(self, greeting: Message, options: Message) -> None:
         super().__init__(greeting, options)
         for workload, functions in options["requests"].items():
-            check_all(f"requests: {workload}", functions)
+            prepare(f"requests: {workload}", functions)
         self.statuses = options["status"]  # by role
         if "path" in self.statuses:
             self.statuses = {"all": self.statuses}
         if self.statuses:
-            check_all("status", self.statuses)
+            prepare("status", self.statuses)
         self.functions = options["requests"].get(self.capability, {})
         self.headers = {name: str(value) for name, value in options["headers"].items()}
         if options["user"]:
@@ -144,16 +123,12 @@ class Protocol(WebClient):
 
     def exchange(self, declared: Message, values: Message) -> Response:
         """Returns a response whose status is declared, and is no failure."""
-        headers, body = dict(self.headers), None
-        if "json" in declared:
-            headers["Content-Type"] = "application/json"
-            body = compact(fill_json(declared["json"], values))
-        elif "body" in declared:
-            body = fill(declared["body"], values)
-        for name, value in declared.get("headers", {}).items():
-            headers[name] = fill(str(value), values)
-        method = declared.get("method", "GET" if body is None else "POST").upper()
-        path = fill(declared["path"], values, lambda text: quote(text, safe=""))
+        request: Request = declared["parsed"]
+        headers = self.headers | request.fixed_headers
+        for name, value in request.headers.items():
+            headers[name] = value.fill(values)
+        method, path = request.method, request.path.fill(values)
+        body = request.body.fill(values) if request.body else None
         self.sent.append(f"{method} {path} {body or ''}".rstrip())
         response = self.send(method, path, None if body is None else body.encode(), headers)
         if response.status in declared.get("fail", []):

@@ -2,7 +2,7 @@
 """HTTP for the protocols that use it: a kept connection to each node. No request is sent twice,
 and no redirect is followed."""
 
-import base64
+import binascii
 import http.client
 import json
 from typing import NamedTuple
@@ -20,7 +20,7 @@ class Response(NamedTuple):
 
 
 def encode(text: object) -> str:
-    return base64.b64encode(str(text).encode()).decode()
+    return binascii.b2a_base64(str(text).encode(), newline=False).decode()
 
 
 class WebClient(Client):
