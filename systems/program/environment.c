@@ -169,6 +169,22 @@ environment_hide_encoded(const char *secret)
     redact_add_form(buf_text(&text), text.len);
 }
 
+/* Python's repr() and C's quoting escape a backslash, perhaps a quote, and
+ * perhaps each byte beyond ASCII. */
+static void
+environment_hide_escaped(const char *secret, const char *escaped, bool bytes)
+{
+    CLEANUP(buf_release) struct buf text = {.max = 4 * strlen(secret) + 1};
+
+    for (const char *at = secret; *at != '\0'; at++) {
+        if (bytes && (unsigned char)*at >= 0x80)
+            buf_printf(&text, "\\x%02x", (unsigned char)*at);
+        else
+            buf_printf(&text, strchr(escaped, *at) ? "\\%c" : "%c", *at);
+    }
+    redact_add_form(buf_text(&text), text.len);
+}
+
 static void
 environment_hide_all(json_t *secrets)
 {
@@ -181,6 +197,9 @@ environment_hide_all(json_t *secrets)
         environment_hide_quoted(secret, JSON_ENSURE_ASCII, false, true);
         environment_hide_quoted(secret, JSON_ENSURE_ASCII, true, true);
         environment_hide_encoded(json_string_value(secret));
+        for (int form = 0; form < 4; form++)
+            environment_hide_escaped(json_string_value(secret),
+                                     form & 1 ? "\\'" : "\\", form & 2);
     }
 }
 

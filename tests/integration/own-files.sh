@@ -27,6 +27,7 @@ check 'an unknown template' refused '{n1.adress}' "env: {A: '{n1.adress}'}"
 export ORDEAL_PROVIDER=local
 need local-nodes
 export CI_TOKEN="t0k'en \"<&>_$$-0123456789abcdef"
+export CI_PIN="4'7\"1\\1ä9"
 # The daemon prints the secret, a key of the user's, and one that it makes itself.
 key() {
     printf -- '-----BEGIN %s KEY-----\n' PRIVATE
@@ -41,12 +42,14 @@ cat /data/opt/k.pem
 rev /data/opt/made.rev | sed 's/^/INFO tls: /' >/data/log/other.log
 printf '\033[31mtoken\033[0m %s\033]0;title\007\n' "$TOKEN" >>/data/log/other.log
 echo "$PLAIN $PORT $(getent hosts n2 | tr -s ' ') ${#TOKEN}" >/data/log/facts.log
+python3 -c 'import os; print([os.environ["PIN"], os.environb[b"PIN"]])' >/data/log/repr.log
 exec python3 /data/opt/server.py "$@"
 END
 cat head.yaml - >kv/system.yaml <<'END'
 files: {/data/opt/server.py: server.py, /data/opt/start.sh: start.sh, /data/opt/k.pem: k.pem, /data/opt/made.rev: made.rev}
 env:
   TOKEN: {secret: CI_TOKEN}
+  PIN: {secret: CI_PIN}
   PLAIN: "it's $HOME {node_number} {node_index} {n3.address}"
   PORT: 7000
 install: test -n "$TOKEN"
@@ -72,6 +75,7 @@ check 'env, templates and node names' grep -qxF \
     "it's \$HOME 1 0 10.77.0.13 7000 10.77.0.12 n2 ${#CI_TOKEN}" runs/latest/nodes/n1/facts.log
 "$ordeal" history convert runs/latest >history.jsonl
 check 'no secret is in the bundle' no_secret runs/latest/ history.jsonl verdict
+check "nor in Python's repr()" grep -x "\['[*]*', b'[*]*'\]" runs/latest/nodes/n1/repr.log
 check 'though nodes and clients printed them' sh -c \
     'grep -q "INFO tls: \*\{64\}" runs/latest/nodes.log && grep -q "\*\{20\}" runs/latest/clients/*.log history.jsonl'
 check_status 'the bundle agrees with its manifest' 0 "$ordeal" check runs/latest
