@@ -1165,7 +1165,7 @@ load_setup(struct load *l, int64_t deadline_ns, struct error *err)
             if (load_check(l, err) < 0)
                 return -1;
             return error_set(err, ERROR_TRANSIENT,
-                             "setup: '%s' was not answered (last error: %s)",
+                             "setup: '%s' did not succeed (last error: %s)",
                              step.op.function,
                              p.result.error ? p.result.error : "none");
         }

@@ -448,7 +448,7 @@ system_ask_variant(struct system_test *t, const char *workload,
             t->functions[i].asked > before->functions[i].asked &&
             t->functions[i].answered == before->functions[i].answered)
             return error_set(err, ERROR_ENVIRONMENT,
-                             "'%s' was not answered (%s)", t->functions[i].name,
+                             "'%s' never succeeded (%s)", t->functions[i].name,
                              t->functions[i].last);
     return 0;
 }
@@ -540,9 +540,8 @@ system_tell_function(struct system_test *t, unsigned i)
                      answered < asked ? "; the last other: " : "",
                      answered < asked ? last : "");
     else
-        system_point(t, false,
-                     "'%s': %u of %u were answered; the last other: %s", name,
-                     ok == 0 ? 0 : answered, asked, last);
+        system_point(t, false, "'%s': %u of %u succeeded; the last error: %s",
+                     name, ok, asked, last);
 }
 
 static int

@@ -43,7 +43,7 @@ check 'a function' without "'cas': 0 of" 's/^\( *\)if function == "cas"/\1assert
 check 'an answer that cannot be' without "responses to 'register' contradict each other: key" \
     's/^\( *\)found = .*/&\n\1found = found and 7/'
 check 'peers' without "A server without peers needs 'nodes: 1'" "s/^  - each: '{address}'/  - '{address}'/"
-check 'answers, and soon' without "'write': 0 of 5 were" \
+check 'answers, and soon' without "'write': 0 of 5 succeeded; the last error: " \
     's/^def attempt.*/&\n    return {"outcome": "unknown", "error": "late"}/'
 check 'a store may do without compare-and-set' sh -c 'rm -rf plain; cp -r kv plain; sed -i "s/^def attempt.*/&\n    if question[\"function\"] == \"cas\":\n        return {\"outcome\": \"fail\", \"error\": \"unsupported\", \"again\": False}/" plain/client.py
     "$1" system test ./plain' sh "$ordeal"
