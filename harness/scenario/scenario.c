@@ -436,7 +436,13 @@ scenario_load_system(const char *file, struct error *err)
     int result = 0;
 
     if (!path_exists(file)) {
-        error_set(err, ERROR_CONFIG, "no file '%s'", file);
+        CLEANUP_FREE char *imports = cache_path("imports/");
+
+        error_set(err, ERROR_CONFIG, "no file '%s'%s", file,
+                  strncmp(file, imports, strlen(imports)) != 0
+                      ? ""
+                      : "; it was imported from a compose file, and 'ordeal "
+                        "plan COMPOSE-FILE' imports it again");
         return NULL;
     }
     params = yaml_load_file(file, err);

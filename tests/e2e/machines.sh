@@ -21,6 +21,7 @@ check 'and two backups' test "$(grep -c backup "$work/out")" = 2
 check_status 'exec runs a program' 0 "$ordeal" exec n2 -- cat /proc/sys/kernel/hostname
 check 'on that node' grep -qx n2 "$work/out"
 check_status 'its exit status comes back' 7 "$ordeal" exec n1 -- sh -c 'exit 7'
+check 'a guest may open as many files as a container' test "$("$ordeal" exec n1 -- sh -c 'ulimit -Hn')" -ge 524288
 check_status 'ssh takes a command, too' 0 "$ordeal" ssh n3 'hostname; true'
 check 'on that node' grep -qx n3 "$work/out"
 check_status 'logs prints the daemon log' 0 "$ordeal" logs n1

@@ -216,6 +216,10 @@ echo key >cluster.key && chmod 400 cluster.key
 echo 'DB_PASSWORD=correct-horse-7' >.env
 check 'a container has modes, inline configs, eth0, its host name and its secret' runs "$reach"
 check '... which no record has' sh -c '! grep -r correct-horse-7 "$ORDEAL_OUTPUT" "$ORDEAL_CACHE_DIR/imports"'
+rm -r "$ORDEAL_CACHE_DIR/imports"
+check 'without the cache, repro.sh says how to import again' \
+    sh -c 'ORDEAL=$0 "$ORDEAL_OUTPUT/latest/repro.sh" 2>&1 | grep "ordeal plan COMPOSE-FILE"' "$ordeal"
+check '... and then it runs' sh -c '"$0" plan compose.yaml && ORDEAL=$0 "$ORDEAL_OUTPUT/latest/repro.sh"' "$ordeal"
 
 project certs "  certs: {$box, command: 'sh -c \"echo ca >/certs/ca.crt\"', volumes: ['certs:/certs']}" \
     "  db: {$box, ports: [7000], command: 'sh -c \"cat /certs/ca.crt && $serve\"'," \
@@ -241,6 +245,26 @@ check 'a job forms the cluster that its status waits for' sh -c '"$1" up . && "$
 own inside 'nodes: 1' 'ports: [7000]' "start: exec busybox httpd -f -p 7000 -h /tmp" \
     "workloads: {test: {$box, command: 'test ! -e /usr/bin/python3 && nc n1 7000 </dev/null'}}"
 check 'a test command runs in an image' "$ordeal" run . --nemesis none --time 1s --quiet
+
+# The host is called n1, as Jepsen's are, and its cache is on another file system.
+own host 'nodes: 1' 'ports: [7000]' 'roles:' '  plain: {start: getent ahostsv4 n1 >/data/log/name.log; exec sleep 1000}' \
+    "  db: {image: ./old.tar, ports: [7000], command: 'sh -c \"stat -c %h,%Y /old >/tmp/i; $serve\"'}" \
+    "workloads: {test: {command: '$get http://db:7000/i | grep -x 2,1577836800'}}"
+sed -i '/^nodes:/d; /^ports:/d' system.yaml
+touch -d @1577836800 old && ln old link && tar -cf old-layer.tar old link
+image_save old.tar '{"Env":["PATH=/bin"]}' ../layer.tar old-layer.tar
+mkdir cache && printf '%s\n' '127.0.0.1 localhost' '127.0.1.1 n1' >hosts
+check 'an image keeps links and times across file systems' env ORDEAL_CACHE_DIR="$PWD/cache" unshare -rm sh -c \
+    'mount -t tmpfs none cache && mount --bind hosts /etc/hosts && "$0" run . --nemesis none --time 1s --quiet' "$ordeal"
+check "n1 is the node, and not the host's loopback" \
+    [ "$(cut -d ' ' -f 1 "$work"/runs/latest/nodes/n?/name.log | sort -u)" = 10.77.0.11 ]
+
+own preload 'nodes: 1' 'ports: [7000]' 'image: ./glibc.tar' "workloads: {test: {command: '$reach'}}" \
+    "command: [sh, -c, 'httpd -p 7000; LD_PRELOAD= exec /usr/bin/sleep 1000']"
+image_add glibc /usr/bin/sleep && tar -C glibc -cf glibc-layer.tar .
+image_save glibc.tar '{"Env":["PATH=/bin"]}' ../layer.tar glibc-layer.tar
+check 'a clock fault reaches a daemon whose entrypoint replaces LD_PRELOAD' \
+    "$ordeal" run . --nemesis clock-bump --time 5s --quiet
 
 own first-start 'nodes: 1' 'ports: [7000]' \
     'start: cd {data}; [ -e rules ] || { true >rules; sync rules; echo all >>rules; }; exec busybox httpd -f -p 7000' \

@@ -205,7 +205,7 @@ blob(struct entry *ret, const char *text, size_t len)
 }
 
 /* An index of platforms below a name, or the same image as 'docker save' has
- * it. The second layer is empty. */
+ * it. The second layer is empty. Only the baseline platform has its blobs. */
 static struct entry
 make_image(bool saved)
 {
@@ -230,7 +230,9 @@ make_image(bool saved)
         blob(&e[4],
              arena_printf(&arena,
                           "{\"manifests\":[{\"digest\":\"x\",\"platform\":"
-                          "{\"os\":\"unknown\"}},{\"digest\":\"%s\"}]}",
+                          "{\"os\":\"unknown\"}},{\"digest\":\"y\","
+                          "\"platform\":{\"variant\":\"v4\"}},"
+                          "{\"digest\":\"%s\"}]}",
                           manifest),
              0);
 

@@ -84,6 +84,7 @@ Host *
     UserKnownHostsFile $work/known_hosts
     GlobalKnownHostsFile /dev/null
     StrictHostKeyChecking no
+    ControlPath $work/master-%n
 END
 chmod 600 included ssh_config
 for h in h1 h2 h3; do "$switch" on "$work" $h || bail_out "$h: $(cat $h/log)"; done
@@ -172,6 +173,8 @@ cp fewer_hosts fewer_hosts.before
 settings 'known_hosts: fewer_hosts'
 on h1 mount -n --bind "$work/passwd" "$(command -v nft)"
 : >h3/disk/no-sudo
+# The user's own connection has accepted the key, and must not vouch for it.
+check 'the user has a master connection' ssh -F ssh_config -fNM h2
 check_status 'up fails on hosts that are not fit' 3 "$ordeal" up
 check 'it names a missing program' says "host 'h1': it lacks nft"
 check 'an unknown key' says "host 'h2': its host key, or that of its jump host, is not in known_hosts"
@@ -179,6 +182,7 @@ check 'and a sudo with a password' says "host 'h3': the user must be root"
 check 'the key was not added' cmp fewer_hosts fewer_hosts.before
 on h1 umount -n "$(command -v nft)"
 rm h3/disk/no-sudo
+ssh -F ssh_config -q -O exit h2
 
 # ---- runs ----
 
