@@ -17,6 +17,7 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/manifest.c %D%/manifest.h \
 	%D%/page/cycle.c \
 	%D%/page/excerpt.c \
+	%D%/page/fault-moments.c \
 	%D%/page/ladder.c \
 	%D%/page/logs.c \
 	%D%/page/page.c %D%/page/page.h \

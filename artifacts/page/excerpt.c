@@ -87,7 +87,8 @@ excerpt_compare_time(const void *a, const void *b)
  * The stacks of crashes are left out, for they are quoted beside the excerpt.
  */
 static size_t
-excerpt_choose(const struct timeline *t, bool logs_only, struct moment *ret)
+excerpt_choose(const struct timeline *t, enum moment_kind only,
+               struct moment *ret)
 {
     json_auto_t *nodes = json_object(), *kinds = json_object(),
                 *templates = json_object();
@@ -106,7 +107,8 @@ excerpt_choose(const struct timeline *t, bool logs_only, struct moment *ret)
         bool first;
 
         if ((m->time_ns - late_ns > t->until_ns && m->kind != MOMENT_WITNESS) ||
-            m->kind == MOMENT_CLIENT || (logs_only && m->kind != MOMENT_LOG) ||
+            m->kind == MOMENT_CLIENT ||
+            (only != MOMENT_KIND_COUNT && m->kind != only) ||
             (m->kind == MOMENT_LOG &&
              excerpt_count(templates, m->template, "") > 1) ||
             (m->kind == MOMENT_LOG &&
@@ -129,11 +131,11 @@ excerpt_choose(const struct timeline *t, bool logs_only, struct moment *ret)
 }
 
 void
-timeline_text(const struct timeline *t, bool logs_only, unsigned lines,
+timeline_text(const struct timeline *t, enum moment_kind only, unsigned lines,
               struct buf *out)
 {
     CLEANUP_FREE struct moment *chosen = xcalloc(t->count + 1, sizeof(*chosen));
-    size_t count = excerpt_choose(t, logs_only, chosen);
+    size_t count = excerpt_choose(t, only, chosen);
 
     qsort(chosen, count, sizeof(*chosen), timeline_compare_cost);
     count = count < lines ? count : lines;
@@ -145,7 +147,7 @@ timeline_text(const struct timeline *t, bool logs_only, unsigned lines,
 
         buf_printf(out, "%c%8.3f s  %-3s ", m->cost < 0 ? '>' : ' ',
                    (double)m->time_ns / 1e9, json_string_value(node));
-        if (logs_only) {
+        if (only == MOMENT_LOG) {
             text_plain(out, m->file, PAGE_WORDS_MAX);
             buf_puts(out, " ");
         }

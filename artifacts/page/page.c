@@ -471,7 +471,7 @@ page_excerpt(const char *dir, const json_t *manifest, struct buf *out)
     page_init(&p, dir, manifest);
     timeline_init(&timeline, &p, false);
     if (p.diagnosis != NULL)
-        timeline_text(&timeline, false, TIMELINE_LINES_MAX, out);
+        timeline_text(&timeline, MOMENT_KIND_COUNT, TIMELINE_LINES_MAX, out);
 }
 
 void

@@ -6,7 +6,6 @@
 #include <math.h>
 
 #include "analyzer/table/outline.h"
-#include "artifacts/faults.h"
 #include "artifacts/page/timeline.h"
 #include "base/array.h"
 #include "base/json-get.h"
@@ -87,89 +86,6 @@ timeline_add_witness(struct timeline *t)
                      json_get_text(f->diagnosis, "node"),
                      json_get_text(f->diagnosis, "anomaly"))
             ->cost = -1;
-}
-
-/* ---- faults ---- */
-
-/* Keeps under the fault's id the set of links ("n1>n2") that its proof names.
- * Probes come last: they tell no direction. */
-static void
-timeline_see_proof(void *by_id, const json_t *line, json_t *fault)
-{
-    json_t *evidence = json_object_get(line, "evidence"), *value;
-    json_auto_t *links = json_object();
-    char id[24], a[16], way[8], b[16], link[32];
-    const char *key;
-
-    json_object_update(links, json_object_get(evidence, "frames_matched_hit"));
-    json_object_foreach (json_object_get(evidence, "packets"), key, value)
-        if (sscanf(key, "%15s drop %7s %15s", a, way, b) == 3) {
-            snprintf(link, sizeof(link), "%s>%s", way[0] == 't' ? a : b,
-                     way[0] == 't' ? b : a);
-            json_object_set(links, link, value);
-        }
-    if (json_object_size(links) == 0)
-        json_object_foreach (json_object_get(evidence, "probes"), key, value)
-            if (json_string_is(value, "cut"))
-                json_object_set(links, key, value);
-    snprintf(id, sizeof(id), "%" PRId64, json_get_int(fault, "id"));
-    if (json_object_size(links) > 0 && json_object_get(by_id, id) == NULL)
-        json_object_set(by_id, id, links);
-}
-
-/* Returns the links with "n1<>n2" for both directions, and appends them. */
-static json_t *
-timeline_links(struct timeline *t, json_t *links, struct buf *words)
-{
-    json_t *ret = json_array(), *value;
-    const char *key;
-
-    json_object_foreach (links, key, value) {
-        int len = (int)strcspn(key, ">");
-        const char *to = key + len + (key[len] != '\0');
-        const char *back = arena_printf(&t->arena, "%s>%.*s", to, len, key);
-
-        if (json_object_get(links, back) != NULL && strcmp(back, key) < 0)
-            continue;
-        value = json_sprintf("%.*s%s>%s", len, key,
-                             json_object_get(links, back) ? "<" : "", to);
-        buf_printf(words, "%s %s", json_array_size(ret) ? "" : ", links",
-                   json_string_value(value));
-        json_array_append_new(ret, value);
-    }
-    return ret;
-}
-
-static void
-timeline_add_fault(struct timeline *t, const json_t *fault, json_t *by_id)
-{
-    CLEANUP(buf_release) struct buf words = {.max = PAGE_WORDS_MAX};
-    CLEANUP_FREE char *place = faults_place(fault);
-    json_t *nodes = json_object_get(fault, "nodes"), *node, *links;
-    json_t *healed = json_object_get(fault, "healed_ns");
-    const char *name = json_get_string_or(fault, "fault", "?");
-    const char *id =
-        arena_printf(&t->arena, "%" PRId64, json_get_int(fault, "id"));
-    struct moment *m;
-    size_t i;
-
-    buf_printf(&words, "%s of", name);
-    json_array_foreach (nodes, i, node)
-        buf_printf(&words, " %s", json_string_value(node) ?: "?");
-    buf_puts(&words, place);
-    if (json_is_integer(healed))
-        buf_printf(&words, " until %.3f s", json_number_value(healed) / 1e9);
-    links = timeline_links(t, json_object_get(by_id, id), &words);
-    m = timeline_add(t, MOMENT_FAULT, json_get_int(fault, "injected_ns"), "",
-                     arena_strdup(&t->arena, buf_text(&words)));
-    m->more = json_pack("{s:s, s:O?, s:O?, s:o}", "fault", name, "to", healed,
-                        "nodes", nodes, "links", links);
-    if (page_fault_covers(fault, t->anchors_ns[0], t->until_ns))
-        m->cost = fmin(m->cost, 0.001);
-    if (json_equal(json_object_get(fault, "id"),
-                   json_get_path(t->page->diagnosis, "fault", "id")))
-        m->cost = 0;
-    m->far = m->cost > 2 * TIMELINE_NEAR_S;
 }
 
 /* ---- notes ---- */
@@ -292,18 +208,13 @@ void
 timeline_init(struct timeline *t, const struct page *p, bool clients)
 {
     const struct table *table = p->recall->table;
-    json_auto_t *links = json_object(), *roles = json_object();
-    json_t *fault;
-    size_t i;
+    json_auto_t *roles = json_object();
 
     *t = (struct timeline){.page = p};
     timeline_anchors(t);
     timeline_add_witness(t);
-    json_decref(faults_fold(p->dir, timeline_see_proof, links));
-    json_array_foreach (json_object_get(p->manifest, "faults"), i, fault)
-        if (json_is_integer(json_object_get(fault, "injected_ns")))
-            timeline_add_fault(t, fault, links);
-    for (i = 0; i < table->remark_count; i++) {
+    timeline_add_faults(t);
+    for (size_t i = 0; i < table->remark_count; i++) {
         timeline_add_role(t, &table->remarks[i], roles);
         timeline_add_note(t, &table->remarks[i]);
     }

@@ -68,14 +68,17 @@ struct moment *timeline_add(struct timeline *t, enum moment_kind kind,
 
 int timeline_compare_cost(const void *a, const void *b);
 
+/* fault-moments.c: adds the faults that were injected. */
+void timeline_add_faults(struct timeline *t);
+
 /* logs.c: adds the lines of nodes.log. */
 void timeline_add_logs(struct timeline *t);
 
 /* excerpt.c: appends the moments as a JSON object of bounded size. */
 void timeline_json(const struct timeline *t, struct buf *out);
 /* excerpt.c: appends at most 'lines' lines of plain text up to the violation,
- * with something of each node. */
-void timeline_text(const struct timeline *t, bool logs_only, unsigned lines,
-                   struct buf *out);
+ * with something of each node. 'only' is a kind, or MOMENT_KIND_COUNT. */
+void timeline_text(const struct timeline *t, enum moment_kind only,
+                   unsigned lines, struct buf *out);
 
 #endif

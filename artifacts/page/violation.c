@@ -20,6 +20,7 @@
 #define FINDINGS_MAX 8u
 #define FINDING_EVENTS_MAX 256u
 #define CARD_LOG_LINES 9u
+#define CARD_FAULT_LINES 3u
 #define TIMELINE_HTML                                                          \
     "<div id=\"timeline\"><noscript><p>The timeline needs JavaScript.</p>"     \
     "</noscript></div>\n"
@@ -338,12 +339,25 @@ violation_cause(struct page *p, const json_t *diagnosis)
 }
 
 static void
+violation_faults(struct page *p)
+{
+    CLEANUP(buf_release) struct buf lines = {.max = PAGE_BYTES_MAX};
+
+    timeline_text(p->timeline, MOMENT_FAULT, CARD_FAULT_LINES, &lines);
+    if (lines.len == 0)
+        return;
+    violation_row(p, "near", "nearest faults");
+    page_put_pre(p, buf_text(&lines));
+    buf_puts(p->out, "</dd>\n");
+}
+
+static void
 violation_logs(struct page *p, const struct page_finding *f)
 {
     CLEANUP(buf_release) struct buf lines = {.max = PAGE_BYTES_MAX};
     const char *node = json_get_string(f->diagnosis, "node");
 
-    timeline_text(p->timeline, true, CARD_LOG_LINES, &lines);
+    timeline_text(p->timeline, MOMENT_LOG, CARD_LOG_LINES, &lines);
     violation_row(p, "logged", "log");
     if (lines.len > 0)
         page_put_pre(p, buf_text(&lines));
@@ -384,6 +398,7 @@ violation_card(struct page *p, const struct page_finding *f)
         buf_puts(p->out, "</dd>\n");
     }
     violation_cause(p, f->diagnosis);
+    violation_faults(p);
     violation_logs(p, f);
     buf_puts(p->out, "</dl>\n");
 }
