@@ -667,7 +667,8 @@ system_test_main(void *arg)
         return EXIT_INFRA;
     }
     printf("%s\n", t->wrong == 0 ? "Nothing is missing."
-                                 : "Something is missing (docs/CLIENTS.md).");
+                                 : "Something is missing "
+                                   "(docs/SYSTEM-YAML.md).");
     return t->wrong == 0 ? 0 : EXIT_INFRA;
 }
 
