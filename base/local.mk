@@ -61,6 +61,9 @@ libordeal_yaml_a_SOURCES = %D%/yaml.c %D%/yaml.h %D%/text/yaml-write.c
 libordeal_yaml_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(YAML_CFLAGS)
 ORDEAL_YAML_LIBS = libordeal-yaml.a $(YAML_LIBS)
 
+guessesdir = $(pkgdatadir)/base
+dist_guesses_DATA = %D%/guesses.json
+
 EXTRA_DIST += docs/dev/HISTORY-FORMAT.md
 
 pkglibexec_PROGRAMS += ordeal-leash

@@ -14,13 +14,18 @@
 #include "base/options.h"
 #include "base/suggest.h"
 
-/* Jepsen's and Maelstrom's spellings, for each command that has the option. */
+/* Other commands', Jepsen's and Maelstrom's spellings. The first row counts
+ * whose option the command has. */
 static const struct {
     const char *alias, *name;
+    char letter;
 } options_aliases[] = {
-    {"time", "window"},         {"time-limit", "window"},
-    {"concurrency", "clients"}, {"test-count", "repeat"},
-    {"node-count", "nodes"},
+    {"time", "window", 0},       {"time", "budget", 0},
+    {"time-limit", "window", 0}, {"time-limit", "budget", 0},
+    {"duration", "window", 0},   {"duration", "budget", 0},
+    {"budget", "window", 0},     {"jobs", "lanes", 'j'},
+    {"faults", "nemesis", 0},    {"concurrency", "clients", 0},
+    {"test-count", "repeat", 0}, {"node-count", "nodes", 0},
 };
 
 int
@@ -40,17 +45,33 @@ usage_error(const struct command *command, const char *fmt, ...)
     return EX_USAGE;
 }
 
-/* Returns the option with this long name, which may be an alias. */
+/* Returns the option with this letter; without one, with this name. */
 static const struct option_spec *
-options_named(const struct option_spec *specs, unsigned count, const char *name)
+options_named(const struct option_spec *specs, unsigned count, const char *name,
+              char letter)
 {
     for (unsigned i = 0; i < count; i++)
-        if (strcmp(specs[i].name, name) == 0)
+        if (letter != 0 ? specs[i].letter == letter
+                        : strcmp(specs[i].name, name) == 0)
             return &specs[i];
-    for (size_t i = 0; i < ARRAY_LEN(options_aliases); i++)
-        if (strcmp(options_aliases[i].alias, name) == 0)
-            return options_named(specs, count, options_aliases[i].name);
+    for (size_t k = 0; k < ARRAY_LEN(options_aliases); k++)
+        for (unsigned i = 0; i < count; i++)
+            if ((letter != 0 ? options_aliases[k].letter == letter
+                             : strcmp(options_aliases[k].alias, name) == 0) &&
+                strcmp(specs[i].name, options_aliases[k].name) == 0)
+                return &specs[i];
     return NULL;
+}
+
+static void
+options_print(char letter, const char *name, const char *argument)
+{
+    char left[64];
+
+    snprintf(left, sizeof(left), "%s--%s%s%s",
+             letter == 0 ? "    " : (char[]){'-', letter, ',', ' ', '\0'}, name,
+             argument == NULL ? "" : " ", argument == NULL ? "" : argument);
+    printf("  %-26s ", left);
 }
 
 static void
@@ -64,26 +85,18 @@ options_help(const struct command *command, const struct option_spec *specs,
         printf("\n%s\n", command->details);
     printf("\noptions:\n");
     for (unsigned i = 0; i < spec_count; i++) {
-        char left[64];
         const struct option_spec *s = &specs[i];
 
-        if (s->letter != 0)
-            snprintf(left, sizeof(left), "-%c, --%s%s%s", s->letter, s->name,
-                     s->argument == NULL ? "" : " ",
-                     s->argument == NULL ? "" : s->argument);
-        else
-            snprintf(left, sizeof(left), "    --%s%s%s", s->name,
-                     s->argument == NULL ? "" : " ",
-                     s->argument == NULL ? "" : s->argument);
-        printf("  %-26s %s\n", left, s->help);
+        options_print(s->letter, s->name, s->argument);
+        puts(s->help);
         for (size_t k = 0; k < ARRAY_LEN(options_aliases); k++) {
             const char *alias = options_aliases[k].alias;
 
-            snprintf(left, sizeof(left), "    --%s %s", alias,
-                     s->argument == NULL ? "" : s->argument);
-            if (options_named(specs, spec_count, alias) == s &&
-                strcmp(alias, s->name) != 0)
-                printf("  %-26s the same as --%s\n", left, s->name);
+            if (strcmp(options_aliases[k].name, s->name) != 0 ||
+                options_named(specs, spec_count, alias, 0) != s)
+                continue;
+            options_print(options_aliases[k].letter, alias, s->argument);
+            printf("the same as --%s\n", s->name);
         }
     }
     printf("  %-26s %s\n", "-h, --help", "this text");
@@ -118,29 +131,20 @@ options_store(const struct option_spec *spec, const char *text)
     return false;
 }
 
-static const struct option_spec *
-options_find(const struct option_spec *specs, unsigned count, const char *arg,
-             size_t len)
-{
-    CLEANUP_FREE char *name = xasprintf("%.*s", (int)len - 2, arg + 2);
-
-    for (unsigned i = 0; arg[1] != '-' && i < count; i++)
-        if (arg[1] == specs[i].letter)
-            return &specs[i];
-    return options_named(specs, count, name);
-}
-
 static void
 options_refuse(const struct command *command, const struct option_spec *specs,
                unsigned count, const char *arg)
 {
     CLEANUP_FREE char *word = xasprintf("%.*s", (int)strcspn(arg, "="), arg);
-    struct suggestion s = {.word = word + strspn(word, "-"), .prefix = "--"};
+    struct suggestion s = {.word = word + strspn(word, "-"),
+                           .guesses = "options",
+                           .parts = true,
+                           .prefix = "--"};
 
     for (unsigned i = 0; i < count; i++)
         suggest_consider(&s, specs[i].name);
     for (size_t i = 0; i < ARRAY_LEN(options_aliases); i++)
-        if (options_named(specs, count, options_aliases[i].alias) != NULL)
+        if (options_named(specs, count, options_aliases[i].alias, 0) != NULL)
             suggest_consider(&s, options_aliases[i].alias);
     usage_error(command, "unknown option '%s'%s", word, s.text);
 }
@@ -153,7 +157,9 @@ options_take(const struct command *command, const struct option_spec *specs,
     const char *arg = argv[*i];
     /* The value of a letter may follow it at once: -j4. */
     size_t len = arg[1] == '-' ? strcspn(arg, "=") : 2;
-    const struct option_spec *spec = options_find(specs, spec_count, arg, len);
+    CLEANUP_FREE char *name = xasprintf("%.*s", (int)len - 2, arg + 2);
+    const struct option_spec *spec =
+        options_named(specs, spec_count, name, arg[1] == '-' ? '\0' : arg[1]);
     const char *text = arg[len] == '\0' ? NULL : arg + len + (arg[len] == '=');
 
     if (spec == NULL) {
@@ -179,8 +185,9 @@ options_take(const struct command *command, const struct option_spec *specs,
         return false;
     }
     if (!options_store(spec, text)) {
-        usage_error(command, "--%s: '%s' is no %s", spec->name, text,
-                    spec->argument);
+        usage_error(command, "--%s: '%s' is no %s%s", spec->name, text,
+                    spec->argument,
+                    spec->type == OPTION_DURATION ? " (90s, 5m, 2h)" : "");
         return false;
     }
     return true;

@@ -20,16 +20,18 @@ output_directory(const char *given)
 }
 
 int
-output_latest(const char *given, char **ret)
+output_latest(const char *given, char **argv, int count)
 {
     static char path[PATH_MAX];
     char real[PATH_MAX];
+    bool named = count == 1 && realpath(*argv, real) == NULL &&
+                 (!strcasecmp(*argv, "last") || !strcasecmp(*argv, "latest"));
 
     snprintf(path, sizeof(path), "%s/latest", output_directory(given));
-    if (realpath(path, real) == NULL)
-        return 0;
+    if (count > 1 || (count == 1 && !named) || realpath(path, real) == NULL)
+        return count;
     fprintf(stderr, "using the latest bundle: %s\n", real);
-    *ret = path;
+    argv[0] = path;
     return 1;
 }
 

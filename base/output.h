@@ -8,9 +8,9 @@
 /* 'given' may be NULL.  Borrowed from it, the environment, or static. */
 const char *output_directory(const char *given);
 
-/* For a command without a bundle: stores the path of the latest in *ret, names
- * it on standard error, and returns 1. Returns 0 if there is none. */
-int output_latest(const char *given, char **ret);
+/* No operand, "last" and "latest" mean the latest bundle, if there is one: puts
+ * it into argv[0], and names it on standard error. Returns the new count. */
+int output_latest(const char *given, char **argv, int count);
 
 /* Returns whether that directory has an entry of this name for itself. */
 bool output_name_is_reserved(const char *name);

@@ -2,10 +2,13 @@
 #include "config.h"
 
 #include <ctype.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/arena.h"
+#include "base/paths.h"
 #include "base/suggest.h"
 
 #define SUGGEST_EDITS_MAX 3u
@@ -39,6 +42,40 @@ suggest_edits(const char *a, size_t a_len, const char *b, size_t b_len)
     return d[a_len][b_len];
 }
 
+static bool
+suggest_has(const char *list, char between, const char *word)
+{
+    CLEANUP_FREE char *all = xasprintf("%c%s%c", between, list, between);
+    CLEANUP_FREE char *one = xasprintf("%c%s%c", between, word, between);
+
+    return strstr(all, one) != NULL;
+}
+
+/* Returns whether the word means the candidate. Advice outranks any typo. */
+static bool
+suggest_guess(struct suggestion *s, const char *candidate)
+{
+    CLEANUP_FREE char *path = paths_data("base/guesses.json");
+    json_auto_t *all = json_load_file(path, 0, NULL);
+    const char *words;
+    json_t *value;
+
+    json_object_foreach (json_object_get(all, s->guesses), words, value) {
+        CLEANUP_FREE char *pattern = xasprintf("@(%s)", words);
+        const char *answer = json_string_value(value);
+
+        if (answer == NULL || fnmatch(pattern, s->word, FNM_EXTMATCH) != 0)
+            continue;
+        if (answer[0] != ';' && suggest_has(answer, ' ', candidate))
+            return true;
+        if (answer[0] == ';' && s->text[0] == '\0') {
+            snprintf(s->text, sizeof(s->text), "%s", answer);
+            s->cost = 1;
+        }
+    }
+    return false;
+}
+
 void
 suggest_consider(struct suggestion *s, const char *candidate)
 {
@@ -47,13 +84,18 @@ suggest_consider(struct suggestion *s, const char *candidate)
 
     if (len > SUGGEST_WORD_MAX || other > SUGGEST_WORD_MAX)
         return;
-    edits = suggest_edits(s->word, len, candidate, other);
+    edits = s->guesses != NULL && suggest_guess(s, candidate)
+                ? 0
+                : suggest_edits(s->word, len, candidate, other);
     /* An abbreviation ranks between one edit and two. */
     if (edits > 1 && len >= SUGGEST_PREFIX_MIN &&
         strncmp(s->word, candidate, len) == 0)
         cost = 3;
     else if (edits <= MIN(len / 3, SUGGEST_EDITS_MAX))
         cost = 2 * edits;
+    else if (s->parts && (suggest_has(s->word, '-', candidate) ||
+                          suggest_has(candidate, '-', s->word)))
+        cost = 2 * SUGGEST_EDITS_MAX + 1;
     else
         return;
     if (s->text[0] != '\0' && cost >= s->cost)

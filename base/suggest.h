@@ -10,11 +10,16 @@
 #define ORDEAL_BASE_SUGGEST_H
 
 #include <jansson.h>
+#include <stdbool.h>
 
 #define SUGGEST_WORD_MAX 80 /* longer words get no suggestion */
 
 struct suggestion {
     const char *word;
+    /* A table of guesses.json, or NULL. It maps patterns of other tools' words
+     * to the candidates that they mean, or to ';' and advice. */
+    const char *guesses;
+    bool parts;         /* "a-b" is close to "a" and "b" */
     const char *prefix; /* printed before the match, "--"; NULL: none */
     unsigned cost;      /* of the match */
     char text[SUGGEST_WORD_MAX + 32]; /* "; did you mean 'x'?", or "" */

@@ -13,6 +13,7 @@
 #include "base/arena.h"
 #include "base/file.h"
 #include "base/limits.h"
+#include "base/paths.h"
 #include "base/yaml.h"
 
 struct yaml_source {
@@ -410,6 +411,14 @@ yaml_load_file(const char *path, struct error *err)
     CLEANUP_FREE char *text = file_read(path, SCENARIO_BYTES_MAX, &len, err);
 
     return text == NULL ? NULL : yaml_load_text(path, text, len, err);
+}
+
+json_t *
+yaml_load_data(const char *relative, struct error *err)
+{
+    CLEANUP_FREE char *path = paths_data(relative);
+
+    return yaml_load_file(path, err);
 }
 
 json_t *

@@ -23,6 +23,8 @@ json_t *yaml_load_text(const char *name, const char *text, size_t len,
 /* The same, but a file with only comments is JSON's null. All errors are
  * CONFIG. */
 json_t *yaml_load_file_or_null(const char *path, struct error *err);
+/* As yaml_load_file(), for a file that ships (paths_data). */
+json_t *yaml_load_data(const char *relative, struct error *err);
 
 /* A file of another tool. It may have anchors, aliases and merge keys, and each
  * scalar but null is the string that was written: 1.10 stays "1.10". Beside a

@@ -316,6 +316,7 @@ dist_nemeses_DATA = \
 	scenarios/nemesis/power-cut.yaml
 deriveddir = $(pkgdatadir)/scenarios/derived
 dist_derived_DATA = scenarios/derived/fault-classes.yaml \
+	scenarios/derived/fault-names.yaml \
 	scenarios/derived/hunt.yaml scenarios/derived/sequences.yaml \
 	scenarios/derived/walk.yaml scenarios/derived/moves.yaml \
 	scenarios/derived/suites.yaml scenarios/derived/workloads.yaml

@@ -196,7 +196,7 @@ picture() {
 part_table() {
     cat <<'END'
 core 31500 harness/scenario harness/deployment harness/load harness/trial harness/run nemesis/* nemesis/fault nemesis/plan
-commands 6500 harness/cli
+commands 7000 harness/cli
 suites 19500 harness/jobs harness/ledger harness/gate harness/hunt harness/shrink harness/crash-states
 analyzer 75000 analyzer
 artifacts 13000 artifacts

@@ -508,7 +508,7 @@ analyzer_cli(int argc, char **argv)
         cli_list_registry(&cli);
     if (cli.list || cli.list_models || cli.list_formats)
         return 0;
-    if (count == 0 && (count = output_latest(NULL, argv)) == 0)
+    if ((count = output_latest(NULL, argv, count)) == 0)
         return usage_error(&cli_command, "which history?");
     cli_catch_signals(&cli);
     for (int i = 0; i < count; i++)

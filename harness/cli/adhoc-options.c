@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/file.h"
 #include "base/suggest.h"
 #include "base/yaml.h"
 #include "harness/cli/adhoc-options.h"
@@ -40,16 +41,18 @@ adhoc_is_system_path(const char *path)
 bool
 adhoc_is_system(const char *word)
 {
-    return scenario_is_file(word)
-               ? adhoc_is_system_path(word)
-               : parts_has_system(word) || target_system_path(word) != word;
+    CLEANUP_FREE char *own = xasprintf("%s/system.yaml", word);
+    CLEANUP_FREE char *dir = xasprintf("%s/.", word);
+
+    return path_exists(own) || parts_has_system(word) ||
+           (scenario_is_file(word) && !path_exists(dir) &&
+            adhoc_is_system_path(word));
 }
 
 bool
 adhoc_is_suite(const char *word)
 {
-    struct error ignored = {0};
-    json_auto_t *suite = suite_load(word, &ignored);
+    json_auto_t *suite = suite_load(word, &(struct error){0});
 
     return suite != NULL;
 }
@@ -57,16 +60,16 @@ adhoc_is_suite(const char *word)
 const char *
 adhoc_take_suite(struct target *target, char **argv, int count)
 {
-    int at =
-        count > 0 && (adhoc_is_suite(argv[0]) || !adhoc_is_system(argv[0]));
+    bool first = count > 0 && !adhoc_is_suite(argv[0]) &&
+                 (adhoc_is_system(argv[0]) || adhoc_is_system_path(argv[0]));
 
-    if (count > 2 || at >= count || target->system != NULL ||
-        !adhoc_is_system(argv[at]))
+    if (count > 2 || target->system != NULL ||
+        (!first && (count < 2 || !adhoc_is_system(argv[1]))))
         return NULL;
-    target->system = target_system_path(argv[at]);
+    target->system = target_system_path(argv[!first]);
     if (target->provider == NULL && target->uri == NULL)
         target->provider = TARGET_LOCAL;
-    return count == 1 ? "ci" : argv[1 - at];
+    return count == 1 ? "ci" : argv[first];
 }
 
 static bool
@@ -100,9 +103,13 @@ static int
 adhoc_check_scenario(const struct command *command, const char *word,
                      const struct adhoc *a)
 {
-    struct suggestion s = {.word = word};
+    struct suggestion s = {.word = word, .guesses = "systems"};
 
     if (!scenario_is_file(word) && !adhoc_is_scenario(word)) {
+        if (adhoc_is_suite(word))
+            return usage_error(command,
+                               "'%s' is a suite: use 'ordeal gate SYSTEM %s'",
+                               word, word);
         suggest_consider_all(&s, parts_system_names());
         suggest_consider_all(&s, catalog_families());
         if (strcmp(command->name, "plan") == 0)

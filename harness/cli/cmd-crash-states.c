@@ -112,7 +112,7 @@ crash_main(const struct command *self, int argc, char **argv)
     if (options_parse(self, specs, ARRAY_LEN(specs), false, argc, argv, &count,
                       &exit_status) != OPTIONS_OK)
         return exit_status;
-    if (count != 1 && (count > 1 || output_latest(NULL, argv) == 0))
+    if (output_latest(NULL, argv, count) != 1)
         return usage_error(self, "which bundle?");
     if (moments > CRASH_MOMENTS_MAX)
         return usage_error(self, "--moments: at most %d", CRASH_MOMENTS_MAX);

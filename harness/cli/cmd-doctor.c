@@ -51,6 +51,8 @@ doctor_child(void *arg)
         print_json(stdout, o->rows);
     else if (good)
         printf("everything a run needs is here\n");
+    else if (provider_find(o->provider)->traits & NODE_MACHINE)
+        printf("--provider local needs no virtual machines\n");
     json_decref(o->rows);
     return good ? 0 : EXIT_INFRA;
 }

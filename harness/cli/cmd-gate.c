@@ -2,22 +2,26 @@
 /* 'ordeal gate': a whole suite over lanes. */
 #include "config.h"
 
-#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
-#include "base/arena.h"
+#include "base/json-get.h"
 #include "base/output.h"
 #include "base/rng.h"
 #include "base/self.h"
+#include "base/yaml.h"
 #include "harness/cli/adhoc-options.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
 #include "harness/gate/claims.h"
+#include "harness/gate/derive.h"
 #include "harness/gate/gate.h"
 #include "harness/gate/matrix.h"
 #include "harness/gate/test-results.h"
 #include "harness/hunt/hunt.h"
 #include "harness/ledger/known.h"
+#include "harness/run/parts.h"
+#include "nemesis/plan/fault-names.h"
 
 #define GATE_SUITE "release-gate"
 
@@ -26,7 +30,14 @@ static int
 gate_check(const struct command *self, struct gate_options *o, char **argv,
            int count, const char *tests, const char *write_tests)
 {
+    struct suggestion s = {.word = argv[0], .guesses = "systems"};
+
     o->suite = adhoc_take_suite(&o->target, argv, count);
+    if (count > 0 && o->target.system == NULL && !adhoc_is_suite(argv[0]) &&
+        !adhoc_is_system(argv[0]))
+        suggest_consider_all(&s, parts_system_names());
+    if (s.text[0] != '\0')
+        return usage_error(self, "no suite or system '%s'%s", s.word, s.text);
     if ((count > 1 && o->suite == NULL) || (count > 0 && o->resume != NULL))
         return usage_error(self, "give one suite, or one gate to resume");
     if (o->suite == NULL)
@@ -39,6 +50,40 @@ gate_check(const struct command *self, struct gate_options *o, char **argv,
                                  "out the suite and --only");
     if (o->repeat < 1 || o->repeat > MATRIX_ROWS_MAX)
         return usage_error(self, "--repeat: from 1 to %d", MATRIX_ROWS_MAX);
+    return 0;
+}
+
+/* Sets 'only' to the classes that are named, or that have a named fault. */
+static int
+gate_choose_classes(const struct command *self, struct gate_options *o,
+                    const char *list, struct buf *only)
+{
+    json_auto_t *names = fault_names_load(&(struct error){0});
+    json_auto_t *all = yaml_load_data("scenarios/derived/fault-classes.yaml",
+                                      &(struct error){0});
+    CLEANUP_FREE char *words = fault_names_translate(list, "hunt");
+    const char *class, *fault;
+    json_t *unused;
+
+    if (o->only != NULL || !derive_applies(o->suite, &o->target))
+        return usage_error(self, "--nemesis needs a derived suite, as in "
+                                 "'ordeal gate ./kv', and no --only");
+    buf_puts(only, "*-@(");
+    for (char *rest = words, *word; (word = strsep(&rest, ",")) != NULL;) {
+        size_t before = only->len;
+
+        json_object_foreach (all, class, unused)
+            json_object_foreach (json_object_get(names, word), fault, unused)
+                if (json_object_get(all, word) != NULL
+                        ? strcmp(word, class) == 0
+                        : json_get_path(names, class, fault) != NULL)
+                    buf_printf(only, "%s|", class);
+        if (only->len == before)
+            return usage_error(self, "--nemesis: no class of a gate has '%s'%s",
+                               word, fault_names_suggest(word).text);
+    }
+    buf_puts(only, ")");
+    o->only = buf_text(only);
     return 0;
 }
 
@@ -62,10 +107,30 @@ gate_run_hunt(const struct gate_hunt_order *order, struct error *err)
 }
 
 static int
+gate_start(const struct command *self, struct gate_options *o,
+           const char *tests, const char *write_tests)
+{
+    enum run_status status = STATUS_INTERNAL;
+    const char *commit = getenv("ORDEAL_COMMIT"); /* the build knows it */
+    struct error err = {0};
+    json_auto_t *results =
+        tests == NULL ? NULL : claims_tests(tests, commit, &err);
+
+    o->tests = results;
+    if ((tests != NULL && results == NULL) ||
+        (write_tests != NULL ? test_results_write(write_tests, results, &err)
+                             : gate_run(o, &status, &err)) < 0)
+        return command_failed(self, &err);
+    return write_tests != NULL ? 0 : run_status_exit(status);
+}
+
+static int
 gate_main(const struct command *self, int argc, char **argv)
 {
     CLEANUP_FREE char *tree = self_build_tree();
-    const char *tests = tree, *write_tests = NULL, *lanes = NULL;
+    const char *tests = tree, *write_tests = NULL, *lanes = NULL,
+               *nemesis = NULL;
+    CLEANUP(buf_release) struct buf only = {.max = SIZE_MAX / 2};
     struct gate_options o = {.lanes = GATE_LANES_DEFAULT,
                              .repeat = 1,
                              .seed = GATE_SEED_ANY,
@@ -90,6 +155,8 @@ gate_main(const struct command *self, int argc, char **argv)
          "(default: 1)"},
         {"only", 0, OPTION_STRING, &o.only, "PATTERN",
          "only runs of such scenarios ('*-clock'); counts for no release"},
+        {"nemesis", 0, OPTION_STRING, &nemesis, "NAME,...",
+         "only the rows of these classes, or of those with these faults"},
         {"resume", 0, OPTION_STRING, &o.resume, "DIR|last",
          "continue an interrupted gate"},
         {"tests", 0, OPTION_STRING, &tests, "DIR|FILE",
@@ -107,32 +174,19 @@ gate_main(const struct command *self, int argc, char **argv)
         {"format", 0, OPTION_FORMAT, &o.as_json, "text|json",
          "how to print the result"},
     };
-    enum run_status status = STATUS_INTERNAL;
-    const char *commit = getenv("ORDEAL_COMMIT"); /* the build knows it */
     struct error err = {0};
-    int count, exit_status, result;
-    json_auto_t *results = NULL;
+    int count, status;
 
     if (target_options_parse(self, specs, ARRAY_LEN(specs), &o.target, argc,
-                             argv, &count, &exit_status) != OPTIONS_OK)
-        return exit_status;
-    exit_status = gate_check(self, &o, argv, count, tests, write_tests);
-    if (exit_status != 0)
-        return exit_status;
+                             argv, &count, &status) != OPTIONS_OK ||
+        (status = gate_check(self, &o, argv, count, tests, write_tests)) != 0 ||
+        (nemesis != NULL &&
+         (status = gate_choose_classes(self, &o, nemesis, &only)) != 0))
+        return status;
     if (lanes != NULL && lanes_parse(lanes, &o.lanes, &err) < 0)
         return usage_error(self, "%s", err.text);
     o.output = output_directory(o.output);
-    results = tests == NULL ? NULL : claims_tests(tests, commit, &err);
-    o.tests = results;
-    if (tests != NULL && results == NULL)
-        result = -1;
-    else if (write_tests != NULL)
-        result = test_results_write(write_tests, results, &err);
-    else
-        result = gate_run(&o, &status, &err);
-    if (result < 0)
-        return command_failed(self, &err);
-    return write_tests != NULL ? 0 : run_status_exit(status);
+    return gate_start(self, &o, tests, write_tests);
 }
 
 const struct command command_gate = {

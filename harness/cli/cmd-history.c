@@ -119,7 +119,7 @@ history_main(const struct command *self, int argc, char **argv)
                       &exit_status) != OPTIONS_OK)
         return exit_status;
     signal(SIGPIPE, SIG_DFL); /* '| head' has enough: nothing went wrong */
-    if (count != 2 && (count != 1 || output_latest(NULL, &argv[1]) == 0))
+    if (count == 0 || output_latest(NULL, argv + 1, count - 1) != 1)
         return usage_error(self, "say what to do with which file: 'cat FILE', "
                                  "'stat FILE' or 'convert FILE'");
     if (strcmp(argv[0], "cat") == 0)

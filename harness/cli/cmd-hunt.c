@@ -13,6 +13,7 @@
 #include "harness/datafs/disk-model.h"
 #include "harness/hunt/hunt.h"
 #include "harness/jobs/lanes-auto.h"
+#include "nemesis/plan/fault-names.h"
 
 #define HUNT_BUDGET_NS (3600 * NS_PER_S)
 
@@ -24,6 +25,8 @@ hunt_command(const struct command *self, struct hunt_options *o,
     static const char *const liveness[] = {"healed", "quorum", NULL};
     enum run_status status = STATUS_INTERNAL;
     unsigned stage = HUNT_AIMED, unused = 0;
+    CLEANUP_FREE char *nemesis =
+        o->nemesis == NULL ? NULL : fault_names_translate(o->nemesis, "hunt");
     struct error err = {0};
 
     if (lanes_parse(lanes, &o->lanes, &err) < 0 ||
@@ -33,6 +36,7 @@ hunt_command(const struct command *self, struct hunt_options *o,
         params_word("--liveness", o->liveness, liveness, &unused, &err) < 0)
         return command_failed(self, &err);
     o->strategy = stage;
+    o->nemesis = nemesis;
     o->output = output_directory(o->output);
     if (o->resume == NULL && o->budget_ns == 0)
         o->budget_ns = HUNT_BUDGET_NS;
@@ -57,7 +61,7 @@ hunt_main(const struct command *self, int argc, char **argv)
         {"workload", 0, OPTION_STRING, &o.workload, "NAME,...",
          "only these (default: all that the system serves)"},
         {"nemesis", 0, OPTION_STRING, &o.nemesis, "NAME,...",
-         "only these kinds or classes of faults; 'default' is all that the "
+         "only these faults, kinds or classes; 'default' is all that the "
          "promises must survive"},
         {"disk-model", 0, OPTION_STRING, &o.disk_model, "ext4|posix",
          "what a power cut of a local node keeps"},

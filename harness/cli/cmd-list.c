@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "base/json-get.h"
-#include "base/paths.h"
 #include "base/print.h"
 #include "base/suggest.h"
 #include "base/yaml.h"
@@ -19,6 +18,7 @@
 #include "harness/run/parts.h"
 #include "harness/run/walk.h"
 #include "harness/scenario/catalog.h"
+#include "nemesis/plan/fault-names.h"
 #include "nemesis/plan/schedule.h"
 #include "systems/registry.h"
 #include "workloads/catalog.h"
@@ -48,9 +48,8 @@ list_files(struct listing *l, json_t *names, const char *dir,
     json_array_foreach (names, i, name) {
         CLEANUP_FREE char *relative =
             xasprintf("%s/%s%s", dir, json_string_value(name), suffix);
-        CLEANUP_FREE char *path = paths_data(relative);
         struct error err = {0};
-        json_auto_t *file = yaml_load_file(path, &err);
+        json_auto_t *file = yaml_load_data(relative, &err);
 
         list_add(l, json_string_value(name),
                  json_get_string_or(file, "description", err.text));
@@ -101,6 +100,23 @@ list_faults(struct listing *l)
 }
 
 static void
+list_classes(struct listing *l)
+{
+    json_auto_t *names = fault_names_load(&(struct error){0});
+    const char *name, *fault;
+    json_t *faults, *unused;
+
+    json_object_foreach (names, name, faults) {
+        CLEANUP(buf_release) struct buf text = {.max = ERROR_TEXT_MAX};
+
+        json_object_foreach (faults, fault, unused)
+            buf_printf(&text, "%s%s", text.len == 0 ? "" : ", ", fault);
+        if (strcmp(buf_text(&text), name) != 0)
+            list_add(l, name, buf_text(&text));
+    }
+}
+
+static void
 list_nemeses(struct listing *l)
 {
     list_files(l, catalog_nemeses(), "scenarios/nemesis", ".yaml");
@@ -144,6 +160,7 @@ static const struct list_kind {
     {"systems", "what can be tested: ordeal run SYSTEM", list_systems},
     {"workloads", "what clients do: --workload NAME", list_workloads},
     {"faults", "kinds of faults: --nemesis NAME,NAME", list_faults},
+    {"classes", "names for groups of faults: --nemesis NAME", list_classes},
     {"nemeses", "fault schedules: --nemesis NAME", list_nemeses},
     {"scenarios", "complete tests: ordeal run SCENARIO", list_scenarios},
     {"suites", "lists of scenarios: ordeal gate SUITE", list_suites},
@@ -216,7 +233,7 @@ list_main(const struct command *self, int argc, char **argv)
     CLEANUP(system_free_p) struct system *system = NULL;
     json_auto_t *rows = json_array();
     struct error err = {0};
-    struct suggestion s = {0};
+    struct suggestion s = {.guesses = "lists", .parts = true};
     int count, exit_status;
 
     if (options_parse(self, specs, ARRAY_LEN(specs), false, argc, argv, &count,
@@ -239,7 +256,8 @@ list_main(const struct command *self, int argc, char **argv)
 
 const struct command command_list = {
     .name = "list",
-    .synopsis = "systems|workloads|faults|nemeses|scenarios|suites [options]",
+    .synopsis =
+        "systems|workloads|faults|classes|nemeses|scenarios|suites [options]",
     .summary = "list systems, workloads, faults, nemeses, scenarios or suites",
     .run = list_main,
 };

@@ -49,24 +49,19 @@ plan_print_faults(const struct scenario *s, const struct plan *p)
 static int
 plan_scenario(const char *name, const struct plan_options *o, struct error *err)
 {
+    CLEANUP(scenario_free_p)
     struct scenario *s = name == NULL
                              ? adhoc_scenario(&o->adhoc, &o->target, err)
                              : scenario_load_for(name, o->target.system, err);
-    struct plan plan = {0};
+    CLEANUP(plan_release) struct plan plan = {0};
     CLEANUP(system_free_p) struct system *system = NULL;
-    json_t *json;
     int result;
 
-    if (s == NULL)
+    if (s == NULL || (name != NULL && target_apply(&o->target, s, err) < 0))
         return -1;
-    if (name != NULL && target_apply(&o->target, s, err) < 0) {
-        scenario_free(s);
-        return -1;
-    }
     if (parts_check(s, err) < 0 ||
         (system = system_new(s->system, s->system_params, err)) == NULL) {
         scenario_locate_error(s, err);
-        scenario_free(s);
         return -1;
     }
     result = plan_build_for(system, s->schedule,
@@ -81,9 +76,9 @@ plan_scenario(const char *name, const struct plan_options *o, struct error *err)
         error_wrap(err, "nemesis");
         scenario_locate_error(s, err);
     } else if (o->as_json) {
-        json = plan_to_json(&plan);
+        json_auto_t *json = plan_to_json(&plan);
+
         print_json(stdout, json);
-        json_decref(json);
     } else {
         plan_print_faults(s, &plan);
     }
@@ -91,8 +86,6 @@ plan_scenario(const char *name, const struct plan_options *o, struct error *err)
         log_warning("plan", "%s", plan.unfit);
     if (result == 0 && o->as_json && plan.overflow[0] != '\0')
         log_warning("plan", "%s", plan.overflow);
-    plan_release(&plan);
-    scenario_free(s);
     return result;
 }
 

@@ -25,13 +25,11 @@ static json_t *
 report_unfinished(const char *dir)
 {
     CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_STATUS, dir);
-    json_t *status = json_load_file(path, 0, NULL);
-    json_t *ret = json_pack("{s:s, s:O*, s:O*}", "status", "unfinished",
-                            "scenario", json_object_get(status, "scenario"),
-                            "system", json_object_get(status, "system"));
+    json_auto_t *status = json_load_file(path, 0, NULL);
 
-    json_decref(status);
-    return ret;
+    return json_pack("{s:s, s:O*, s:O*}", "status", "unfinished", "scenario",
+                     json_object_get(status, "scenario"), "system",
+                     json_object_get(status, "system"));
 }
 
 /* "-": standard output. */
@@ -39,21 +37,16 @@ static int
 report_elsewhere(const char *dir, const char *to, struct error *err)
 {
     CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_MANIFEST, dir);
-    json_t *manifest = json_load_file(path, 0, NULL);
-    struct buf text;
-    int status = 0;
+    json_auto_t *manifest = json_load_file(path, 0, NULL);
+    CLEANUP(buf_release) struct buf text = {.max = PAGE_BYTES_MAX};
 
     if (manifest == NULL)
         manifest = report_unfinished(dir);
-    buf_init(&text, PAGE_BYTES_MAX);
     page_render(dir, manifest, &text);
-    if (strcmp(to, "-") == 0)
-        fputs(buf_text(&text), stdout);
-    else
-        status = file_write_atomic(to, buf_text(&text), text.len, 0644, err);
-    buf_release(&text);
-    json_decref(manifest);
-    return status;
+    if (strcmp(to, "-") != 0)
+        return file_write_atomic(to, buf_text(&text), text.len, 0644, err);
+    fputs(buf_text(&text), stdout);
+    return 0;
 }
 
 static int
@@ -114,7 +107,7 @@ report_main(const struct command *self, int argc, char **argv)
     if (options_parse(self, specs, ARRAY_LEN(specs), false, argc, argv, &count,
                       &status) != OPTIONS_OK)
         return status;
-    if (count != 1 && (count > 1 || output_latest(NULL, argv) == 0))
+    if (output_latest(NULL, argv, count) != 1)
         return usage_error(self, "one bundle, please");
     state = bundle_state(argv[0], &phase);
     if (state == BUNDLE_FOREIGN)

@@ -3,23 +3,12 @@
 #include "config.h"
 
 #include "base/clock.h"
-#include "base/file.h"
 #include "base/output.h"
 #include "harness/cli/adhoc-options.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
 #include "harness/jobs/lanes-auto.h"
 #include "harness/shrink/shrink.h"
-
-/* Any other directory is taken for a bundle. */
-static bool
-shrink_is_system(const char *word)
-{
-    CLEANUP_FREE char *own = xasprintf("%s/system.yaml", word);
-    CLEANUP_FREE char *inside = xasprintf("%s/.", word);
-
-    return path_exists(inside) ? path_exists(own) : adhoc_is_system(word);
-}
 
 static int
 shrink_main(const struct command *self, int argc, char **argv)
@@ -52,12 +41,12 @@ shrink_main(const struct command *self, int argc, char **argv)
     if (target_options_parse(self, specs, ARRAY_LEN(specs), &o.target, argc,
                              argv, &count, &exit_status) != OPTIONS_OK)
         return exit_status;
-    if (count > 0 && o.target.system == NULL && shrink_is_system(argv[0])) {
+    if (count > 0 && o.target.system == NULL && adhoc_is_system(argv[0])) {
         o.target.system = target_system_path(*argv);
         argv[0] = argv[--count];
     }
-    if (count == 0 && o.resume == NULL)
-        count = output_latest(o.output, argv);
+    if (o.resume == NULL)
+        count = output_latest(o.output, argv, count);
     if (count + (o.resume != NULL) != 1)
         return usage_error(self, "one bundle, or one shrink to resume");
     if (o.resume != NULL &&

@@ -117,9 +117,8 @@ complete_listed(struct completing *c, const char *kind)
 
     complete_ask(argv, ARRAY_LEN(argv) - (kind == NULL), &text);
     rows = json_loads(buf_text(&text), 0, NULL);
-    json_array_foreach (rows, i, row) {
+    json_array_foreach (rows, i, row)
         complete_add(c, json_get_string(row, "name"));
-    }
 }
 
 /* ---- what there is ---- */
@@ -131,9 +130,8 @@ complete_nodes(struct completing *c)
     json_t *name;
     size_t i;
 
-    json_array_foreach (json_object_get(state, "nodes"), i, name) {
+    json_array_foreach (json_object_get(state, "nodes"), i, name)
         complete_add(c, json_string_value(name));
-    }
 }
 
 static void
@@ -145,13 +143,6 @@ complete_clusters(struct completing *c)
     for (size_t i = 0; i < count; i++)
         complete_add(c, all[i].name);
     free(all);
-}
-
-static void
-complete_workloads(struct completing *c)
-{
-    for (size_t i = 0; workload_registry[i] != NULL; i++)
-        complete_add(c, workload_registry[i]->name);
 }
 
 /* Words between commas and blanks, each with what belongs around it. */
@@ -263,15 +254,19 @@ static bool
 complete_from_lists(struct completing *c, const char *word)
 {
     static const char *const lists[][2] = {
-        {"run", "scenarios"},    {"run", "systems"},
-        {"plan", "scenarios"},   {"plan", "suites"},
-        {"gate", "suites"},      {"up", "systems"},
-        {"list", NULL},          {"--system", "systems"},
-        {"--nemesis", "faults"}, {"--nemesis", "nemeses"}};
+        {"run", "scenarios"},     {"run", "systems"},
+        {"plan", "scenarios"},    {"plan", "suites"},
+        {"gate", "suites"},       {"up", "systems"},
+        {"list", NULL},           {"--system", "systems"},
+        {"--nemesis", "faults"},  {"--nemesis", "nemeses"},
+        {"--nemesis", "classes"}, {"gate", "systems"},
+        {"hunt", "systems"},      {"plan", "systems"},
+        {"load", "workloads"},    {"--workload", "workloads"}};
     bool found = false;
 
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
-        if (strcmp(word, lists[i][0]) != 0)
+        if (strcmp(strcmp(word, "--faults") == 0 ? "--nemesis" : word,
+                   lists[i][0]) != 0)
             continue;
         complete_listed(c, lists[i][1]);
         found = true;
@@ -294,7 +289,6 @@ complete_value(struct completing *c)
     } options[] = {{"--target", targets, complete_nodes},
                    {"--node", NULL, complete_nodes},
                    {"--cluster", NULL, complete_clusters},
-                   {"--workload", NULL, complete_workloads},
                    {"--format", formats, NULL}};
     const char *before = complete_word(c, c->count - 1);
 
@@ -317,10 +311,9 @@ complete_operand(struct completing *c)
         const char *command;
         void (*add)(struct completing *c);
     } operands[] = {
-        {"fault", complete_fault},   {"load", complete_workloads},
-        {"logs", complete_nodes},    {"ssh", complete_nodes},
-        {"exec", complete_nodes},    {"use", complete_clusters},
-        {"ask", complete_ask_words},
+        {"fault", complete_fault},  {"logs", complete_nodes},
+        {"ssh", complete_nodes},    {"exec", complete_nodes},
+        {"use", complete_clusters}, {"ask", complete_ask_words},
     };
 
     for (size_t i = 0; i < ARRAY_LEN(operands); i++)

@@ -15,6 +15,7 @@
 #include "base/print.h"
 #include "base/suggest.h"
 #include "base/text/terminal.h"
+#include "harness/cli/adhoc-options.h"
 #include "harness/cli/commands.h"
 
 #define MAIN_ADDRESS(name) &command_##name,
@@ -36,6 +37,7 @@ main_help(void)
     printf("\nexamples:\n"
            "    ordeal run etcd --workload register --nemesis partition,kill\n"
            "    ordeal system new kv && ordeal run ./kv\n"
+           "    ordeal gate ./kv\n"
            "    ordeal check store/latest\n"
            "\n'ordeal help COMMAND' prints the options of a command.\n"
            "\nExit status: 0 passed, 1 violation, 2 unknown, 3 infra, 4 "
@@ -73,27 +75,20 @@ main_options(int argc, char **argv)
     return i;
 }
 
-/* Jepsen's commands, and other first guesses. */
-static const char *const main_guesses[][2] = {
-    {"test", "run"}, {"test-all", "gate"},  {"analyze", "check"},
-    {"ls", "list"},  {"new", "system new"}, {"init", "system new"},
-    {"start", "up"}, {"stop", "down"},      {"version", "--version"},
-};
-
 static int
 main_dispatch(int argc, char **argv)
 {
-    struct suggestion s = {.word = argv[0]};
+    struct suggestion s = {
+        .word = argv[0], .guesses = "commands", .parts = true};
 
     for (size_t i = 0; command_all[i] != NULL; i++) {
         if (strcmp(argv[0], command_all[i]->name) == 0)
             return command_all[i]->run(command_all[i], argc, argv);
         suggest_consider(&s, command_all[i]->name);
     }
-    for (size_t i = 0; i < ARRAY_LEN(main_guesses); i++)
-        if (strcmp(argv[0], main_guesses[i][0]) == 0)
-            s = suggest(main_guesses[i][1],
-                        (const char *const[]){main_guesses[i][1], NULL});
+    if (s.text[0] == '\0' && adhoc_is_system(argv[0]))
+        snprintf(s.text, sizeof(s.text), "; did you mean 'run %.80s'?",
+                 argv[0]);
     fprintf(stderr, "ordeal: unknown %s '%s'%s\n",
             argv[0][0] == '-' ? "option" : "command", argv[0],
             s.text[0] == '\0' ? "; see 'ordeal --help'" : s.text);

@@ -5,15 +5,17 @@
  */
 #include "config.h"
 
+#include <sys/param.h>
+
 #include "base/json-get.h"
 #include "base/params.h"
-#include "base/paths.h"
 #include "base/yaml.h"
 #include "harness/gate/derive.h"
 #include "harness/gate/gaps.h"
 #include "harness/run/walk.h"
 #include "nemesis/plan/schedule.h"
 
+#define DERIVE_TABLE "scenarios/derived/suites.yaml"
 #define DERIVE_QUIET_NS (2 * NS_PER_S)
 #define DERIVE_CALM_WINDOW_NS (8 * NS_PER_S)
 #define DERIVE_DISK_MIB 256 /* a machine's data disk, by default */
@@ -35,34 +37,19 @@ struct derive {
     json_t *runs;
 };
 
-static json_t *
-derive_specs(struct error *err)
-{
-    CLEANUP_FREE char *path = paths_data("scenarios/derived/suites.yaml");
-
-    return yaml_load_file(path, err);
-}
-
 bool
 derive_applies(const char *suite, const struct target *target)
 {
     struct error ignored = {0}; /* loading the suite reports it */
-    json_auto_t *specs = derive_specs(&ignored);
+    json_auto_t *specs = yaml_load_data(DERIVE_TABLE, &ignored);
     json_auto_t *root = json_pack("{s:s, s:s}", "id", "x", "workload", "x");
+    CLEANUP(scenario_free_p)
     struct scenario *s = scenario_from_json("", root, &ignored);
-    bool applies = s != NULL && suite != NULL && target->system != NULL &&
-                   json_object_get(specs, suite) != NULL &&
-                   scenario_use_system(s, target->system, &ignored) == 0 &&
-                   !system_is_reference(s->system);
 
-    scenario_free(s);
-    return applies;
-}
-
-static int64_t
-derive_max(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
+    return s != NULL && suite != NULL && target->system != NULL &&
+           json_object_get(specs, suite) != NULL &&
+           scenario_use_system(s, target->system, &ignored) == 0 &&
+           !system_is_reference(s->system);
 }
 
 /* Rounds up to 100 ms. */
@@ -88,12 +75,12 @@ static void
 derive_rate(const struct derive *d, json_t *workload)
 {
     int64_t throughput = (int64_t)d->calibration->throughput;
-    int64_t rate = derive_max(json_get_int(workload, "rate"), throughput / 10);
+    int64_t rate = MAX(json_get_int(workload, "rate"), throughput / 10);
 
     if (json_object_get(workload, "rate") == NULL)
         return;
     rate = rate > DERIVE_RATE_MAX ? DERIVE_RATE_MAX : rate;
-    rate = rate > throughput / 2 ? derive_max(throughput / 2, 2) : rate;
+    rate = rate > throughput / 2 ? MAX(throughput / 2, 2) : rate;
     json_object_set_new(workload, "rate", json_integer(rate));
 }
 
@@ -137,10 +124,10 @@ static json_t *
 derive_add_faults(struct derive *d, const char *family, const char *class,
                   json_t *schedule, size_t count, int64_t count_min)
 {
-    int64_t planned = derive_max(
-        derive_max(count_min, json_get_int(d->spec, "rounds") * (int64_t)count),
-        d->window_ns / d->period_ns);
-    int64_t window_ns = derive_max(derive_window(d, planned), d->window_ns);
+    int64_t planned =
+        MAX(MAX(count_min, json_get_int(d->spec, "rounds") * (int64_t)count),
+            d->window_ns / d->period_ns);
+    int64_t window_ns = MAX(derive_window(d, planned), d->window_ns);
     json_t *row = derive_add(d, family, class, window_ns, planned);
     json_t *evidence = json_get_path(row, "scenario", "evidence");
 
@@ -334,8 +321,8 @@ derive_rollback(const struct derive *d, json_t *scenario)
     if ((d->subject->provider->traits & NODE_KERNEL) != 0)
         json_object_set_new(
             scenario, "data_disk_mib",
-            json_integer(2 * derive_max(d->subject->system->size.data_disk_mib,
-                                        DERIVE_DISK_MIB)));
+            json_integer(2 * MAX(d->subject->system->size.data_disk_mib,
+                                 DERIVE_DISK_MIB)));
     json_object_set_new(
         scenario, "nemesis",
         json_pack("{s:b, s:{s:s}, s:[{s:s, s:s, s:o, s:o, s:o}]}",
@@ -418,7 +405,7 @@ json_t *
 derive_suite(const char *suite, const struct subject *s,
              const struct calibration *c, struct error *err)
 {
-    json_auto_t *specs = derive_specs(err);
+    json_auto_t *specs = yaml_load_data(DERIVE_TABLE, err);
     struct derive d = {.subject = s,
                        .calibration = c,
                        .spec = json_object_get(specs, suite),
@@ -429,7 +416,7 @@ derive_suite(const char *suite, const struct subject *s,
         return NULL;
     d.period_ns = derive_whole_seconds(
         d.hold_ns * (json_get_bool(d.spec, "vary") ? 4 : 3) / 3 +
-        derive_max(c->scale_ns, c->start_ns) + NS_PER_S / 2);
+        MAX(c->scale_ns, c->start_ns) + NS_PER_S / 2);
     d.runs = json_array();
     derive_rows(&d);
     return json_pack("{s:s, s:s, s:b, s:s, s:s, s:I, s:o}", "id", suite,

@@ -182,11 +182,8 @@ gate_derive(struct gate *g, struct error *err)
         return -1;
     if (gate_state_next(g->state) == NULL)
         return error_set(
-            err, ERROR_ENVIRONMENT, "%s%s",
-            gate_row_reason(json_array_get(gate_state_rows(g->state), 0)),
-            (s.provider->traits & NODE_MACHINE) == 0
-                ? ""
-                : "; --provider local needs no virtual machines");
+            err, ERROR_ENVIRONMENT, "%s",
+            gate_row_reason(json_array_get(gate_state_rows(g->state), 0)));
     if (json_object_set_new(g->state, "pending", gate_pending(g->options)) < 0)
         return error_set(err, ERROR_CONFIG, "an option is not UTF-8");
     return 0;

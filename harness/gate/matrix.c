@@ -30,9 +30,7 @@ matrix_blocked(const struct scenario *s)
 {
     struct error err = {0};
 
-    if (parts_check(s, &err) < 0)
-        return xstrdup(err.text);
-    return NULL;
+    return parts_check(s, &err) < 0 ? xstrdup(err.text) : NULL;
 }
 
 bool
@@ -47,7 +45,7 @@ static char *
 matrix_blocked_plan(const struct scenario *s, int64_t window_ns)
 {
     struct error err = {0};
-    struct plan plan = {0};
+    CLEANUP(plan_release) struct plan plan = {0};
     CLEANUP(system_free_p)
     struct system *system = system_new(s->system, s->system_params, &err);
 
@@ -56,7 +54,6 @@ matrix_blocked_plan(const struct scenario *s, int64_t window_ns)
                        (unsigned)s->node_count, &plan, &err) == 0 &&
         plan_check_system(&plan, system, &err) == 0)
         plan_check_provider(&plan, provider_find(s->provider), &err);
-    plan_release(&plan);
     return err.kind == ERROR_NONE ? NULL : xstrdup(err.text);
 }
 
@@ -382,8 +379,16 @@ matrix_block_unready(struct matrix *m)
         if (row->blocked != NULL)
             continue;
         if (json_object_get(asked, row->provider) == NULL) {
-            readiness_quick(provider_find(row->provider), NULL, &err);
-            json_object_set_new(asked, row->provider, json_string(err.text));
+            const struct provider_ops *ops = provider_find(row->provider);
+            bool hint = readiness_quick(ops, NULL, &err) < 0 &&
+                        (ops->traits & NODE_MACHINE) != 0;
+
+            json_object_set_new(
+                asked, row->provider,
+                json_sprintf(
+                    "%s%s", err.text,
+                    hint ? "; --provider local needs no virtual machines"
+                         : ""));
         }
         if (json_string_length(json_object_get(asked, row->provider)) > 0)
             row->blocked = matrix_text(asked, row->provider);

@@ -99,7 +99,7 @@ gate_state_only(json_t *state, const char *pattern)
         const json_t *scenario =
             json_object_get(json_array_get(rows, i), "scenario");
 
-        if (fnmatch(pattern, json_string_value(scenario), 0) != 0)
+        if (fnmatch(pattern, json_string_value(scenario), FNM_EXTMATCH) != 0)
             json_array_remove(rows, i);
     }
     json_object_set_new(state, "release", json_false());

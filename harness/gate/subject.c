@@ -241,13 +241,11 @@ int
 subject_open(struct subject *s, const struct target *target, struct error *err)
 {
     json_auto_t *root = json_pack("{s:s, s:s}", "id", "x", "workload", "x");
+    CLEANUP(scenario_free_p)
     struct scenario *probe = scenario_from_json("--system", root, err);
-    int result;
 
     *s = (struct subject){.target = *target, .families = json_object()};
-    result = probe == NULL ? -1 : subject_resolve(s, probe, err);
-    scenario_free(probe);
-    return result;
+    return probe == NULL ? -1 : subject_resolve(s, probe, err);
 }
 
 void

@@ -5,17 +5,18 @@
 #include <string.h>
 
 #include "base/json-get.h"
-#include "base/paths.h"
 #include "base/yaml.h"
 #include "harness/hunt/swarm-internal.h"
 #include "harness/run/walk.h"
 #include "harness/scenario/expectation.h"
+#include "nemesis/plan/fault-names.h"
 #include "nemesis/plan/schedule.h"
 #include "systems/knobs.h"
 #include "workloads/workload.h"
 
 /* Enough draws to meet a possible variant of a kind. */
 #define SWARM_PROBES 8
+#define SWARM_FAULT_WEIGHT 4 /* that of a typical kind */
 #define SWARM_ACTION_WEIGHT 4
 #define SWARM_ALL "default"
 
@@ -154,8 +155,10 @@ swarm_check_list(const char *option, const char *list, const json_t *names,
         return 0;
     json_object_foreach ((json_t *)names, name, value)
         buf_printf(&all, "%s%s", all.len == 0 ? "" : ", ", name);
-    return error_set(err, ERROR_CONFIG, "--%s: no '%.40s' here; there are: %s",
-                     option, word, buf_text(&all));
+    return error_set(
+        err, ERROR_CONFIG, "--%s: no '%.40s' here; there are: %s%s", option,
+        word, buf_text(&all),
+        strcmp(option, "nemesis") == 0 ? fault_names_suggest(word).text : "");
 }
 
 static bool
@@ -209,6 +212,29 @@ swarm_add_actions(const struct swarm *s, json_t *kinds)
     }
 }
 
+/* Enables those variants of a kind whose fault the list names. */
+static void
+swarm_narrow_kind(struct swarm *s, const char *name, json_t *kind,
+                  const char *wanted, json_t *names)
+{
+    json_t *entry = json_object_get(kind, "entry");
+    json_auto_t *named = json_array();
+
+    for (size_t i = 0; i == 0 || i < json_array_size(entry); i++) {
+        json_t *one = json_is_array(entry) ? json_array_get(entry, i) : entry;
+        const char *fault = json_get_text(one, "fault");
+
+        if (swarm_lists(wanted, fault) && swarm_can_draw(s, one)) {
+            json_array_append(named, one);
+            json_object_set_new(names, fault, json_null());
+        }
+    }
+    if (json_array_size(named) > 0 && json_object_get(s->kinds, name) == NULL) {
+        json_object_set(kind, "entry", named);
+        json_object_set(s->kinds, name, kind);
+    }
+}
+
 static int
 swarm_find_kinds(struct swarm *s, const char *wanted, struct error *err)
 {
@@ -240,6 +266,16 @@ swarm_find_kinds(struct swarm *s, const char *wanted, struct error *err)
         if (swarm_lists(wanted, name) || swarm_lists(wanted, class) ||
             (promised && swarm_lists(wanted, SWARM_ALL)))
             json_object_set(s->kinds, name, kind);
+        swarm_narrow_kind(s, name, kind, wanted, names);
+    }
+    /* A fault that no kind has is a kind of its own. */
+    for (const struct fault_ops *const *f = fault_all(); *f != NULL; f++) {
+        json_auto_t *own = json_pack("{s:s, s:i, s:o}", "class", (*f)->name,
+                                     "weight", SWARM_FAULT_WEIGHT, "entry",
+                                     fault_names_entry((*f)->name));
+
+        if (json_object_get(names, (*f)->name) == NULL)
+            swarm_narrow_kind(s, (*f)->name, own, wanted, names);
     }
     return swarm_check_list("nemesis", wanted, names, err);
 }
@@ -346,21 +382,23 @@ int
 swarm_open(struct swarm *s, const struct subject *subject,
            const json_t *options, struct error *err)
 {
-    CLEANUP_FREE char *path = paths_data("scenarios/derived/hunt.yaml");
-    CLEANUP_FREE char *other = paths_data("scenarios/derived/sequences.yaml");
-    CLEANUP_FREE char *moves = paths_data("scenarios/derived/moves.yaml");
-
     *s = (struct swarm){.subject = subject,
                         .calibration = calibration_assumed(subject),
-                        .table = yaml_load_file(path, err),
+                        .table =
+                            yaml_load_data("scenarios/derived/hunt.yaml", err),
                         .kinds = json_object(),
                         .families = json_object(),
                         .targets = json_array(),
                         .extra = json_incref(json_object_get(options, "extra")),
                         .features = json_object(),
                         .vary_nodes = json_get_int(options, "nodes") == 0};
-    s->sequences = s->table == NULL ? NULL : yaml_load_file(other, err);
-    s->moves = s->sequences == NULL ? NULL : yaml_load_file(moves, err);
+    s->sequences =
+        s->table == NULL
+            ? NULL
+            : yaml_load_data("scenarios/derived/sequences.yaml", err);
+    s->moves = s->sequences == NULL
+                   ? NULL
+                   : yaml_load_data("scenarios/derived/moves.yaml", err);
     if (s->moves == NULL || swarm_find_families(s, options, err) < 0)
         return -1;
     swarm_find_targets(s);

@@ -84,8 +84,7 @@ known_read_faults(const json_t *entry, json_t **names, struct known_entry *e,
                   struct error *err)
 {
     json_auto_t *faults = known_list(entry, "faults");
-    json_t *item, *kinds;
-    const char *name;
+    json_t *item;
     size_t i;
 
     e->faults = json_object();
@@ -101,8 +100,7 @@ known_read_faults(const json_t *entry, json_t **names, struct known_entry *e,
         if (json_object_set(e->faults, close.word,
                             json_object_get(*names, close.word)) == 0)
             continue;
-        json_object_foreach (*names, name, kinds)
-            suggest_consider(&close, name);
+        close = fault_names_suggest(close.word);
         return error_set(err, ERROR_CONFIG,
                          "'faults': no fault or class '%.60s'%s", close.word,
                          close.text);

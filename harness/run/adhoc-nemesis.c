@@ -9,11 +9,12 @@
 #include <sys/param.h>
 
 #include "base/json-get.h"
-#include "base/suggest.h"
+#include "base/yaml.h"
 #include "harness/run/adhoc.h"
 #include "harness/run/walk.h"
 #include "harness/scenario/catalog.h"
 #include "harness/scenario/scenario-compose.h"
+#include "nemesis/plan/fault-names.h"
 #include "nemesis/plan/schedule.h"
 
 #define ADHOC_INTERVAL_NS (8 * NS_PER_S)
@@ -33,29 +34,6 @@ static const struct {
     {"kill", "crash", true},        {"partition", "partition", true},
     {"pause", "pause", true},       {"power-cut", "power", true},
     {"clock-bump", "clock", false}, {"member-replace", "membership", false},
-};
-
-/* Jepsen's names. */
-static const struct {
-    const char *word, *ours;
-} adhoc_synonyms[] = {
-    {"none", "control"},      {"crash", "kill"},
-    {"packet", "net-loss"},   {"member", "member-replace"},
-    {"bitflip", "file-flip"}, {"truncate", "file-truncate"},
-};
-
-/* Parameters that a fault requires, or without which it rarely finds a bug. */
-static const struct {
-    const char *kind, *params;
-} adhoc_defaults[] = {
-    /* A quorum hides the lost writes of one node. */
-    {"power-cut", "target=all:duration=1s:policy=tear:flush_latency=5ms"},
-    {"net-delay", "delay=200ms"},
-    {"net-loss", "loss=0.3"},
-    {"net-duplicate", "duplicate=0.3"},
-    {"net-corrupt", "corrupt=0.3"},
-    {"net-reorder", "reorder=0.3"},
-    {"net-rate", "rate=1000000"},
 };
 
 struct adhoc_schedule {
@@ -112,76 +90,111 @@ adhoc_set_params(json_t *entry, const char *text, struct error *err)
     return 0;
 }
 
-static int
-adhoc_add_kind(struct adhoc_schedule *s, const char *kind, const char *params,
-               struct error *err)
+/* Adds the entry if system, nodes and provider support it. */
+static bool
+adhoc_try_entry(struct adhoc_schedule *s, json_t *entry)
 {
-    json_t *entry = json_pack("{s:s}", "fault", kind);
+    json_auto_t *one = json_pack("{s:{s:s}, s:[O]}", "budget", "nodes_down",
+                                 "all", "faults", entry);
+    CLEANUP(plan_release) struct plan p = {0};
+    struct error why = {0};
 
-    json_array_append_new(s->kinds, entry);
-    for (size_t i = 0; i < ARRAY_LEN(adhoc_defaults); i++)
-        if (strcmp(kind, adhoc_defaults[i].kind) == 0)
-            adhoc_set_params(entry, adhoc_defaults[i].params, err);
-    return adhoc_set_params(entry, params, err);
+    return plan_build_for(s->system, one, 0, 60 * NS_PER_S, s->node_count, &p,
+                          &why) == 0 &&
+           plan_check_system(&p, s->system, &why) == 0 &&
+           plan_check_provider(&p, s->provider, &why) == 0 &&
+           json_array_append(s->kinds, entry) == 0;
 }
 
 static void
 adhoc_add_supported(struct adhoc_schedule *s, bool all)
 {
     for (size_t i = 0; i < ARRAY_LEN(adhoc_usual); i++) {
-        json_auto_t *one =
-            json_pack("{s:{s:s}, s:[{s:s}]}", "budget", "nodes_down", "all",
-                      "faults", "fault", adhoc_usual[i].kind);
-        CLEANUP(plan_release) struct plan p = {0};
-        struct error why = {0};
+        json_auto_t *entry = fault_names_entry(adhoc_usual[i].kind);
 
         if ((all || adhoc_usual[i].standard) &&
-            system_tolerates(s->system, adhoc_usual[i].class) &&
-            plan_build_for(s->system, one, 0, 60 * NS_PER_S, s->node_count, &p,
-                           &why) == 0 &&
-            plan_check_system(&p, s->system, &why) == 0 &&
-            plan_check_provider(&p, s->provider, &why) == 0)
-            adhoc_add_kind(s, adhoc_usual[i].kind, NULL, &why);
+            system_tolerates(s->system, adhoc_usual[i].class))
+            adhoc_try_entry(s, entry);
     }
 }
 
-static int
-adhoc_unknown_word(const char *word, struct error *err)
+/* Adds each variant of a hunt's template, with the first of each choice. */
+static bool
+adhoc_try_template(struct adhoc_schedule *s, json_t *template)
 {
-    struct suggestion s = {.word = word};
+    json_auto_t *entry = fault_names_entry(json_get_text(template, "fault"));
+    bool added = false;
+    const char *key;
+    json_t *value;
+    size_t i;
 
-    for (const struct fault_ops *const *f = fault_all(); *f != NULL; f++)
-        suggest_consider(&s, (*f)->name);
-    suggest_consider(&s, WALK_NAME);
-    suggest_consider_all(&s, catalog_nemeses());
+    json_array_foreach (template, i, value)
+        added |= adhoc_try_template(s, value);
+    json_object_foreach (template, key, value) {
+        if (json_object_get(entry, key) == NULL && !json_is_object(value))
+            json_object_set(entry, key,
+                            json_is_array(value) ? json_array_get(value, 0)
+                                                 : value);
+    }
+    return json_is_object(template) ? adhoc_try_entry(s, entry) : added;
+}
+
+/* Adds the faults of a class or of a hunt's kind; else the word is unknown. */
+static int
+adhoc_add_class(struct adhoc_schedule *s, const char *word, struct error *err)
+{
+    json_auto_t *hunt = yaml_load_data("scenarios/derived/hunt.yaml", err);
+    size_t before = json_array_size(s->kinds);
+    struct suggestion close = fault_names_suggest(word);
+    bool known = false;
+    const char *name;
+    json_t *kind;
+
+    json_object_foreach (json_object_get(hunt, "kinds"), name, kind) {
+        if (strcmp(name, word) != 0 && !json_get_is(kind, "class", word))
+            continue;
+        known = true;
+        if (!adhoc_try_template(s, json_object_get(kind, "entry")))
+            adhoc_try_template(s, json_object_get(kind, "fallback"));
+    }
+    if (known)
+        return json_array_size(s->kinds) > before
+                   ? 0
+                   : error_set(err, ERROR_CONFIG,
+                               "no fault of '%s' applies to this system on "
+                               "provider '%s' ('ordeal list classes')",
+                               word, s->provider->name);
+    suggest_consider(&close, WALK_NAME);
+    suggest_consider_all(&close, catalog_nemeses());
     return error_set(err, ERROR_CONFIG,
                      "no fault or nemesis '%.80s' ('ordeal list faults', "
                      "'ordeal list nemeses')%s",
-                     word, s.text);
+                     word, close.text);
 }
 
 static int
 adhoc_add_word(struct adhoc_schedule *s, char *params, struct error *err)
 {
-    const char *word = strsep(&params, ":");
+    CLEANUP_FREE char *word =
+        fault_names_translate(strsep(&params, ":"), "run");
+    size_t at = json_array_size(s->kinds);
     struct error none = {0};
     json_auto_t *block = NULL;
 
-    for (size_t i = 0; i < ARRAY_LEN(adhoc_synonyms); i++)
-        if (strcmp(word, adhoc_synonyms[i].word) == 0)
-            word = adhoc_synonyms[i].ours;
     if (strcmp(word, WALK_NAME) == 0)
         return error_set(err, ERROR_CONFIG,
                          "'" WALK_NAME
                          "' brings its own faults; name no other");
     buf_printf(&s->id, "-%s", word);
     if (fault_find(word) != NULL)
-        return adhoc_add_kind(s, word, params, err);
-    if (strcmp(word, "all") == 0) {
+        json_array_append_new(s->kinds, fault_names_entry(word));
+    else if (strcmp(word, "all") == 0)
         adhoc_add_supported(s, true);
-    } else if ((block = scenario_nemesis(word, &none)) == NULL) {
-        return adhoc_unknown_word(word, err);
-    }
+    else if ((block = scenario_nemesis(word, &none)) == NULL &&
+             adhoc_add_class(s, word, err) < 0)
+        return -1;
+    if (json_array_size(s->kinds) == at + 1 && strcmp(word, "all") != 0)
+        return adhoc_set_params(json_array_get(s->kinds, at), params, err);
     if (params != NULL)
         return error_set(err, ERROR_CONFIG,
                          "'%s' is no single fault, and takes no parameters",

@@ -51,7 +51,7 @@ parts_has_system(const char *name)
 int
 parts_check_system_name(const char *name, struct error *err)
 {
-    struct suggestion s = {.word = name};
+    struct suggestion s = {.word = name, .guesses = "systems"};
 
     if (scenario_is_file(name) || parts_has_system(name))
         return 0;
@@ -67,7 +67,7 @@ parts_check_system_name(const char *name, struct error *err)
 static int
 parts_refuse_workload(json_t *own, const char *name, struct error *err)
 {
-    struct suggestion s = {.word = name};
+    struct suggestion s = {.word = name, .guesses = "workloads"};
     const char *key;
     json_t *one;
 

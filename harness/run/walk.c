@@ -2,23 +2,15 @@
 #include "config.h"
 
 #include "base/json-get.h"
-#include "base/paths.h"
 #include "base/yaml.h"
 #include "harness/run/walk.h"
 #include "nemesis/plan/schedule.h"
 #include "systems/knobs.h"
 
+#define WALK_TABLE "scenarios/derived/walk.yaml"
 #define WALK_REPEATS_MAX 40 /* of an episode */
 #define WALK_OPERATION_MS 10
 #define WALK_PATIENCE_FAILOVERS 4
-
-static json_t *
-walk_table(struct error *err)
-{
-    CLEANUP_FREE char *path = paths_data("scenarios/derived/walk.yaml");
-
-    return yaml_load_file(path, err);
-}
 
 static json_t *
 walk_duration(int64_t ms)
@@ -247,7 +239,7 @@ void
 walk_adapt_workload(json_t *workload)
 {
     struct error ignored = {0}; /* the schedule has it */
-    json_auto_t *table = walk_table(&ignored);
+    json_auto_t *table = yaml_load_data(WALK_TABLE, &ignored);
 
     json_object_update_missing(
         workload,
@@ -257,7 +249,7 @@ walk_adapt_workload(json_t *workload)
 json_t *
 walk_episodes(const struct walk_spec *spec, struct error *err)
 {
-    json_auto_t *table = walk_table(err);
+    json_auto_t *table = yaml_load_data(WALK_TABLE, err);
 
     return walk_possible(spec, table, err);
 }
@@ -293,7 +285,8 @@ json_t *
 walk_schedule(const struct walk_spec *spec, const char *names,
               struct error *err)
 {
-    json_auto_t *table = walk_table(err), *chosen = json_object();
+    json_auto_t *table = yaml_load_data(WALK_TABLE, err),
+                *chosen = json_object();
     json_auto_t *all = walk_possible(spec, table, err);
     CLEANUP_FREE char *words = names == NULL ? NULL : xstrdup(names);
     char *rest = words;

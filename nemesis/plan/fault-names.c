@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <string.h>
+
 #include "base/json-get.h"
-#include "base/paths.h"
 #include "base/yaml.h"
 #include "nemesis/fault/fault.h"
 #include "nemesis/plan/fault-names.h"
+
+#define FAULT_NAMES_TABLE "scenarios/derived/fault-names.yaml"
 
 /* 'value' is a fault's name, an entry of a schedule, or a list of these. */
 static void
@@ -25,22 +28,14 @@ fault_names_add(json_t *names, const char *name, const json_t *value)
         fault_names_add(names, name, item);
 }
 
-static json_t *
-fault_names_table(const char *name, struct error *err)
-{
-    CLEANUP_FREE char *path = paths_data(name);
-
-    return yaml_load_file(path, err);
-}
-
 json_t *
 fault_names_load(struct error *err)
 {
     json_auto_t *classes =
-        fault_names_table("scenarios/derived/fault-classes.yaml", err);
+        yaml_load_data("scenarios/derived/fault-classes.yaml", err);
     json_auto_t *hunt =
         classes == NULL ? NULL
-                        : fault_names_table("scenarios/derived/hunt.yaml", err);
+                        : yaml_load_data("scenarios/derived/hunt.yaml", err);
     json_t *names, *item;
     const char *name;
 
@@ -61,4 +56,43 @@ fault_names_load(struct error *err)
         fault_names_add(names, json_get_text(item, "class"), entries);
     }
     return names;
+}
+
+char *
+fault_names_translate(const char *list, const char *command)
+{
+    json_auto_t *table = yaml_load_data(FAULT_NAMES_TABLE, &(struct error){0});
+    CLEANUP(buf_release) struct buf ours = {.max = SIZE_MAX / 2};
+    CLEANUP_FREE char *copy = xstrdup(list);
+
+    for (char *rest = copy, *word; (word = strsep(&rest, ", ")) != NULL;)
+        buf_printf(
+            &ours, "%s%s",
+            json_get_string_or(json_object_get(table, command), word, word),
+            rest == NULL ? "" : ",");
+    return xstrdup(buf_text(&ours));
+}
+
+json_t *
+fault_names_entry(const char *fault)
+{
+    json_auto_t *table = yaml_load_data(FAULT_NAMES_TABLE, &(struct error){0});
+    json_t *entry = json_pack("{s:s}", "fault", fault);
+
+    json_object_update(entry, json_get_path(table, "defaults", fault));
+    return entry;
+}
+
+struct suggestion
+fault_names_suggest(const char *word)
+{
+    json_auto_t *names = fault_names_load(&(struct error){0});
+    struct suggestion s = {.word = word, .guesses = "faults", .parts = true};
+    const char *name;
+    json_t *unused;
+
+    json_object_foreach (json_object_get(names, word) ? NULL : names, name,
+                         unused)
+        suggest_consider(&s, name);
+    return s;
 }

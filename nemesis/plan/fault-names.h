@@ -6,11 +6,21 @@
 #include <jansson.h>
 
 #include "base/error.h"
+#include "base/suggest.h"
 
 /*
  * Returns {NAME: {FAULT: true}} for each fault, each class of a gate, and each
  * class and kind of a hunt. New reference; NULL if a table cannot be read.
  */
 json_t *fault_names_load(struct error *err);
+
+/* Replaces the synonyms in a list, for "run" or "hunt". The caller frees. */
+char *fault_names_translate(const char *list, const char *command);
+
+/* Returns a new entry of a schedule, with the fault's default parameters. */
+json_t *fault_names_entry(const char *fault);
+
+/* Suggests one of the names; nothing if the word is one. */
+struct suggestion fault_names_suggest(const char *word);
 
 #endif

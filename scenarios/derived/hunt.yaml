@@ -66,7 +66,7 @@ kinds:
   upgrade: {class: upgrade, weight: 3, alone: true, entry: {fault: upgrade, target: [one, primary]}}
   disk-error: {class: disk-errors, weight: 4, entry: [{fault: disk-error, target: one, kind: [write, flush]}, {fault: disk-fill, target: one}]}
   io-error: {class: disk-errors, weight: 4, entry: {fault: io-error, error: [EIO, ENOSPC]}}
-  corrupt: {class: corruption, weight: 4, entry: {fault: [file-truncate, file-flip], target: one}}
+  corrupt: {class: corruption, weight: 4, entry: [{fault: file-truncate, target: one}, {fault: file-flip, target: one}]}
 
 # For grouping findings: faults that can do the same harm, and those whose harm
 # includes that of others. A finding that needs one is not new when it comes with another.

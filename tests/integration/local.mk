@@ -102,8 +102,8 @@ TESTS += %D%/allocdb.sh
 EXTRA_DIST += %D%/allocdb.sh %D%/mongodb.sh %D%/seaweedfs.sh \
 	%D%/shipped-clients.sh %D%/valkey-cluster.sh
 
-TESTS += %D%/bad-input.sh %D%/command-line.sh
-EXTRA_DIST += %D%/bad-input.sh %D%/command-line.sh
+TESTS += %D%/bad-input.sh %D%/command-line.sh %D%/first-guesses.sh
+EXTRA_DIST += %D%/bad-input.sh %D%/command-line.sh %D%/first-guesses.sh
 
 check_PROGRAMS += test-fabric
 TESTS += test-fabric

@@ -1,0 +1,135 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+# The commands share their operands and names, and other tools' words get a pointer. No node starts.
+# shellcheck source=tests/lib/tap.sh
+. "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
+cd "$work" || exit 99
+unset ORDEAL_PROVIDER ORDEAL_OUTPUT ORDEAL_IMAGE
+export ORDEAL_CACHE_DIR="$work/no-image"
+"$ordeal" system new kv >/dev/null
+
+# prints STATUS PATTERN WORD...: ordeal ends with that status, and a line matches.
+prints() {
+    expected=$1 pattern=$2
+    shift 2
+    "$ordeal" "$@" >out 2>&1 </dev/null
+    got=$?
+    cat out
+    [ "$got" = "$expected" ] && grep -qE -- "$pattern" out
+}
+# points PATTERN WORD...: the usage error has that pointer.
+points() {
+    pointer=$1
+    shift
+    check "$* -> $pointer" prints 64 "; .*$pointer" "$@"
+}
+# plans EXPRESSION WORD...: it is true of the JSON 'j' that 'ordeal plan' prints.
+plans() {
+    expression=$1
+    shift
+    "$ordeal" plan --format json "$@" >plan.json && json_is plan.json "$expression"
+}
+# injects 'FAULT...' NAMES: these are the faults of a run with that --nemesis.
+injects() {
+    check "--nemesis $2 is $1" plans "{e['fault'] for e in j['faults']} == set('$1'.split())" \
+        ./kv --faults "$2" --seed 1
+}
+completes() {
+    word=$1
+    shift
+    "$ordeal" shell --complete -- "$@" | grep -x -- "$word"
+}
+
+# ---- the system's position ----
+check 'a gate of a system is the suite ci' prints 64 "'ordeal plan ci --system ./kv'" gate ./kv --only none
+for words in 'kv smoke' 'smoke kv'; do
+    # shellcheck disable=SC2086
+    check "gate $words" prints 64 "'ordeal plan smoke --system ./kv'" gate $words --only none
+done
+check 'its rows are on local nodes' plans "{r['provider'] for r in j} == {'local'}" ./kv ci
+check "a suite's option makes a system mean ci" plans "j[0]['canary']" ./kv --budget 5m
+check 'with --system they stay on virtual machines, and name local nodes' plans \
+    "j[0]['provider'] == 'libvirt' and '--provider local' in j[0]['reason']" ci --system ./kv
+check 'the gate names them once' prints 3 '^[^;]*(;[^-]*)?; --provider local needs no virtual machines$' \
+    gate ci --system ./kv
+check 'so does the doctor' prints 3 '^--provider local' doctor --quick
+check 'a name of a suite and a system stays the suite' plans "j[0]['system'] == 'replica'" allocdb
+points "'patroni'" plan postgres
+points "'patroni'" gate postgres
+points "'galera'" hunt mysql:8
+points 'compose file' run kafka
+points "'register'" run ./kv --workload lin-kv
+mkdir empty
+check 'a directory without a system' prints 64 'system.yaml' gate ./empty
+points "'run ./kv'" ./kv
+check 'run ci' prints 64 'ordeal gate SYSTEM ci' run ci
+
+# ---- time and lanes ----
+for option in --time --duration --time-limit; do
+    check "hunt $option" prints 64 "--budget: 'soon'" hunt ./kv "$option" soon
+    check "shrink $option" prints 64 "--budget: 'soon'" shrink "$option" soon
+    check "gate $option stays the window" prints 64 "--window: 'soon'" gate ./kv "$option" soon
+done
+check 'run --budget' prints 64 "--window: 'soon'" run ./kv --budget soon
+for command in hunt gate plan shrink; do
+    check "$command -j" prints 0 '^  -j, --jobs .*the same as --lanes' "$command" -j4 --jobs 4 --help
+done
+
+# ---- faults ----
+injects net-drop isolate
+injects power-cut power
+injects io-delay disk
+injects 'net-loss net-reorder net-duplicate' flaky
+check 'a kind keeps its parameters, and takes more' plans \
+    "j['faults'][0]['params']['links'] == 'clients' and j['faults'][0]['target'] == 'n2'" \
+    ./kv --nemesis client-cut:target=n2
+check 'a class without a possible fault' prints 64 "no fault of 'slow-disk' applies" plan ./kv --nemesis slow-disk
+for name in $("$ordeal" list classes | cut -d' ' -f1); do
+    "$ordeal" plan etcd --nemesis "$name" 2>&1 | grep 'no fault or nemesis'
+done >unknown
+check 'a run knows each class and kind' sh -c '! grep . unknown'
+# The first unknown name is refused, so those before it were accepted.
+check 'a hunt knows faults and synonyms' prints 64 "no 'kil' here.*did you mean 'kill'" \
+    hunt ./kv --faults net-drop,net-loss,net-corrupt,clock-drift,packet,all,kil
+check 'but no fault that its nodes cannot have' prints 64 "no 'vm-reset' here" hunt ./kv --nemesis vm-reset
+check 'a gate takes the class of a fault' prints 64 "called '\*-@\(disk\|" gate ./kv --nemesis disk-stall
+points "'partition'" gate ./kv --nemesis crash,partiton
+points "'clock'" run ./kv --nemesis clock-skew
+points "'clock'" hunt ./kv --nemesis clock-skew
+points "'partition'" run ./kv --nemesis network-partition
+points target=primary run ./kv --nemesis kill-leader
+
+# ---- the latest bundle ----
+check 'without a run there is no default' prints 64 'which history' check
+mkdir runs
+cp -r --no-preserve=mode "$ORDEAL_SRCDIR/tests/released/9d9eafcd/bundle-violation" runs/one
+ln -s one runs/latest
+check 'check' prints 1 '^using the latest bundle: .*/runs/one$' check
+check 'report' prints 0 '^runs/latest/report.html$' report
+check 'report last' prints 0 '^runs/latest/report.html$' report last
+check 'history' prints 0 '^events ' history stat
+check 'crash-states' prints 64 'runs/latest' crash-states
+check 'shrink' prints 64 '^using the latest' shrink ./kv --lanes none
+
+# ---- other tools' words ----
+points repro.sh replay
+points "'check'" explain
+points report.html show
+points report.html open
+points "'system test'" validate
+points completion.bash completion
+points "'status'" ps
+points "'fault inject'" kill n1
+points --list-bugs list bugs
+points 'check --list' list checkers
+points 'local, libvirt' list providers
+points "'--stop-on-violation'" run ./kv -x
+points "'--max-findings'" hunt ./kv -x
+points "'--nodes'" run ./kv --num-nodes 5
+points "'ordeal plan'" run ./kv --dry-run
+points --lanes run ./kv -j 4
+
+check 'completion: systems' completes etcd hunt et
+check 'completion: classes' completes network gate --faults net
+check 'completion: aliases' completes --jobs hunt --j
+done_testing
