@@ -119,6 +119,7 @@ struct losses {
     bool exact; /* false: more may be lost */
     bool by_position;
     bool doubtful; /* the witness's read may be only stale */
+    bool observed; /* the writes were read, but never acknowledged */
 };
 
 /* lost-values.c: by the values of registers, sets, lists and queues. */

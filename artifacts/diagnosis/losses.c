@@ -191,6 +191,14 @@ losses_failover_steps(const struct inquiry *q, json_t *steps, int64_t from_ns,
     }
 }
 
+static const char *
+losses_verb(const struct inquiry *q, const struct loss *l)
+{
+    enum recall_outcome outcome = q->recall->attempts[l->write].outcome;
+
+    return outcome == RECALL_OK ? "acknowledged " : "did not confirm ";
+}
+
 static json_t *
 losses_steps(const struct inquiry *q, const struct diagnosis *d,
              const struct loss *l)
@@ -200,7 +208,7 @@ losses_steps(const struct inquiry *q, const struct diagnosis *d,
     json_t *steps = json_array();
     unsigned others[2] = {0}; /* by whether they can be the cause */
 
-    losses_attempt_step(q, steps, l->write, "acknowledged ", l->what);
+    losses_attempt_step(q, steps, l->write, losses_verb(q, l), l->what);
     losses_attempt_step(q, steps, l->rival, "acknowledged ", l->rival_what);
     if (l->seen != l->write)
         losses_attempt_step(q, steps, l->seen, "served ",
@@ -258,6 +266,8 @@ losses_explain(struct inquiry *q, const struct losses *all, struct diagnosis *d)
     const struct recall_attempt *missed = &q->recall->attempts[l->missed];
     bool update;
 
+    if (all->observed) /* the last read vouches for it */
+        w = &q->recall->attempts[l->seen];
     d->time_ns = (all->doubtful ? missed : w)->end_ns;
     d->event = missed->from;
     d->node = inquiry_node(q, all->doubtful ? missed : w);
@@ -266,9 +276,10 @@ losses_explain(struct inquiry *q, const struct losses *all, struct diagnosis *d)
     if (!losses_in_witness(q, d, l)) {
         d->own_events = json_pack("[i, i]", (int)w->from, (int)missed->from);
         d->witness = arena_printf(
-            &q->arena, "%s acknowledged %s (event %u), and %s %s (event %u)",
-            inquiry_node(q, w), l->what, w->from, inquiry_node(q, missed),
-            l->symptom, missed->from);
+            &q->arena, "%s %s%s (event %u), and %s %s (event %u)",
+            inquiry_node(q, w), all->observed ? "returned " : "acknowledged ",
+            l->what, w->from, inquiry_node(q, missed), l->symptom,
+            missed->from);
     }
     if (all->doubtful) {
         d->rank = RANK_SYMPTOM;
@@ -279,6 +290,13 @@ losses_explain(struct inquiry *q, const struct losses *all, struct diagnosis *d)
     }
     d->rank = all->by_position ? RANK_LOG : RANK_LOSS;
     d->count = (int64_t)all->count;
+    if (all->observed) {
+        d->anomaly = "lost write";
+        buf_printf(&d->headline,
+                   "lost write: %s was last read on %s at %.1f s, ", l->what,
+                   d->node, (double)w->end_ns / 1e9);
+        return;
+    }
     /* A concurrent writer overwrote it, and no fault explains that. */
     update = l->rival != MAP_NONE &&
              blame_active(q, NULL, w->start_ns, missed->end_ns) == NULL &&

@@ -4,7 +4,8 @@
  * value once; one that repeats is left out.
  *
  * An element of a set, list or queue is lost if the final reads lack it, and so
- * is a piece appended to a text, unless a write may have replaced the text. A
+ * is a piece appended to a text, unless a write may have replaced the text; an
+ * indeterminate append counts once it was read, if no other loss is found. A
  * write to a register is missed if a read returns an older value, no later read
  * returns the write, and more than a lagging reader explains that. It is lost
  * if no acknowledged write had replaced it, and the loss lasts: a final read
@@ -480,6 +481,24 @@ values_loss(struct values *s, uint32_t at)
     return loss;
 }
 
+static void
+values_add_observed(struct values *s, struct losses *ret)
+{
+    for (uint32_t i = 0; i < s->write_ids.count; i++) {
+        struct write *w = &s->writes[i];
+
+        if (!w->piece || w->seen == MAP_NONE || s->attempts[w->attempt].wrote)
+            continue;
+        w->missed = values_first_miss(s, w);
+        if (w->missed == MAP_NONE || !values_is_lost(s, w))
+            continue;
+        ARRAY_GROW(ret->items, ret->count, ret->cap, 64);
+        ret->items[ret->count++] = values_loss(s, i);
+        ret->observed = true;
+        ret->doubtful = false;
+    }
+}
+
 void
 losses_by_value(struct inquiry *q, const struct diagnosis *d,
                 struct losses *ret)
@@ -518,6 +537,8 @@ losses_by_value(struct inquiry *q, const struct diagnosis *d,
             ARRAY_GROW(ret->items, ret->count, ret->cap, 64);
             ret->items[ret->count++] = values_loss(&s, i);
         }
+    if (ret->count == 0)
+        values_add_observed(&s, ret);
     for (uint32_t i = 0; i < s.key_ids.count; i++)
         free(s.keys[i].reads);
     map_release(&s.key_ids);

@@ -15,8 +15,8 @@
 
 #define CUT_LIST_BYTES_MAX (16u << 20)
 
-/* Keeps under the fault's id its "cause", its first "evidence", and the set of
- * "links" ("n1>n2") that a proof names. Probes come last: they tell no
+/* Keeps under the fault's id its "params", "cause", first "evidence", and the
+ * set of "links" ("n1>n2") that a proof names. Probes come last: they tell no
  * direction. */
 static void
 timeline_see_stage(void *by_id, const json_t *line, json_t *fault)
@@ -26,6 +26,7 @@ timeline_see_stage(void *by_id, const json_t *line, json_t *fault)
     char id[24], a[16], way[8], b[16], link[32];
     const char *key;
 
+    (void)fault;
     json_object_update(links, json_object_get(evidence, "frames_matched_hit"));
     json_object_foreach (json_object_get(evidence, "packets"), key, value)
         if (sscanf(key, "%15s drop %7s %15s", a, way, b) == 3) {
@@ -37,8 +38,9 @@ timeline_see_stage(void *by_id, const json_t *line, json_t *fault)
         json_object_foreach (json_object_get(evidence, "probes"), key, value)
             if (json_string_is(value, "cut"))
                 json_object_set(links, key, value);
-    snprintf(id, sizeof(id), "%" PRId64, json_get_int(fault, "id"));
-    seen = json_pack("{s:O*, s:O*, s:O*}", "cause",
+    snprintf(id, sizeof(id), "%" PRId64, json_get_int(line, "id"));
+    seen = json_pack("{s:O*, s:O*, s:O*, s:O*}", "params",
+                     json_object_get(line, "params"), "cause",
                      json_object_get(line, "cause"), "evidence", evidence,
                      "links", json_object_size(links) > 0 ? links : NULL);
     json_object_update(seen, json_object_get(by_id, id));
@@ -109,7 +111,7 @@ timeline_add_fault(struct timeline *t, const json_t *fault, json_t *by_id)
     CLEANUP_FREE char *place = faults_place(fault);
     json_t *nodes = json_object_get(fault, "nodes"), *node, *links;
     json_t *healed = json_object_get(fault, "healed_ns");
-    const char *name = json_get_string_or(fault, "fault", "?");
+    const char *name = json_get_string_or(fault, "fault", "?"), *key;
     const json_t *seen = json_object_get(
         by_id, arena_printf(&t->arena, "%" PRId64, json_get_int(fault, "id")));
     struct moment *m;
@@ -119,6 +121,12 @@ timeline_add_fault(struct timeline *t, const json_t *fault, json_t *by_id)
     json_array_foreach (nodes, i, node)
         buf_printf(&words, " %s", json_string_value(node) ?: "?");
     buf_puts(&words, place);
+    json_object_foreach (json_object_get(seen, "params"), key, node) {
+        if (json_is_number(node))
+            buf_printf(&words, " %s=%.15g", key, json_number_value(node));
+        else if (json_is_string(node))
+            buf_printf(&words, " %s=%.40s", key, json_string_value(node));
+    }
     if (json_is_integer(healed))
         buf_printf(&words, " until %.3f s", json_number_value(healed) / 1e9);
     links = timeline_links(t, json_object_get(seen, "links"), &words);

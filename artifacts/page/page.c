@@ -136,10 +136,8 @@ status_sign(const char *status)
 static void
 put_verdict(struct page *p)
 {
-    const json_t *m = p->manifest, *reasons = json_object_get(m, "reasons");
+    const json_t *m = p->manifest;
     const char *status = json_get_string_or(m, "status", "unfinished");
-    const json_t *reason;
-    size_t i;
 
     page_put(p, "<header><h1 id=\"verdict\"><span class=\"badge ", status, "");
     buf_printf(p->out, "\"><span aria-hidden=\"true\">%s</span> ",
@@ -156,8 +154,16 @@ put_verdict(struct page *p)
     if (json_get_is(m, "status", "passed"))
         buf_puts(p->out, "<p>Every checker is satisfied, every heal is proven, "
                          "and the evidence is enough.</p>\n");
-    /* What a checker found stands below, with its picture. */
-    json_array_foreach ((json_t *)reasons, i, reason) {
+}
+
+/* A violation has its own section, which these must not push off the screen. */
+static void
+put_other_reasons(struct page *p)
+{
+    const json_t *reason;
+    size_t i;
+
+    json_array_foreach (json_object_get(p->manifest, "reasons"), i, reason) {
         if (json_get_is(reason, "status", "violation"))
             continue;
         page_put(p, "<p><strong>", json_get_string_or(reason, "status", "?"),
@@ -489,7 +495,11 @@ page_render(const char *dir, const json_t *manifest, struct buf *out)
     p.out = out;
     put_head(&p, script);
     put_verdict(&p);
+    if (p.lead.checker == NULL)
+        put_other_reasons(&p);
     page_violation(&p);
+    if (p.lead.checker != NULL)
+        put_other_reasons(&p);
     suspects_html(out, json_object_get(manifest, "suspects"));
     put_over_time(&p);
     buf_puts(out, "<div id=\"faults\"></div>\n");

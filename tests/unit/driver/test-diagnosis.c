@@ -306,6 +306,27 @@ test_a_lost_append(void)
     CHECK(strstr(appends("put", "'x3'"), "lost") == NULL);
 }
 
+static void
+test_a_lost_append_that_was_only_read(void)
+{
+    struct event e = {
+        .function = "append", .node = "n1", .attempt = 1, .operation.hi = 1};
+
+    begin("kv");
+    put(1, "n1", "append", "'x1'");
+    event(e, 2, "{'key':0,'value':'x2','mutation':true}");
+    e.kind = EVENT_UNKNOWN;
+    event(e, 2.5, "{}");
+    get(3, "n1", "'x1x2'");
+    note(8, NULL, "phase", "{'name':'sweep'}");
+    get(9, "n2", "'x1'");
+    CHECK_STR(headline("[" INVALID("linearizable", "stale-read", "4,7") "]",
+                       "[" FAULT("power-cut", "n1", 4, 5) "]"),
+              "lost write: the append of x2 to key 0 was last read on n1 at "
+              "3.0 s, before its power-cut at 4.0 s (likely cause)");
+    CHECK(has_step("n1 did not confirm the append of x2 to key 0"));
+}
+
 /* The checker's witness has the first write that the read misses. */
 static void
 test_replaced_writes_do_not_count(void)
@@ -556,6 +577,7 @@ main(void)
     RUN(test_a_refused_cas_misses_a_write);
     RUN(test_a_power_cut_outweighs_a_later_pause);
     RUN(test_a_lost_append);
+    RUN(test_a_lost_append_that_was_only_read);
     RUN(test_replaced_writes_do_not_count);
     RUN(test_the_example_is_that_of_the_witness);
     RUN(test_a_delay_loses_nothing);
