@@ -220,13 +220,6 @@ dist_families_DATA = \
 	scenarios/families/unique_ids.yaml \
 	scenarios/families/watch.yaml \
 	scenarios/families/whole_lists.yaml
-exampledir = $(pkgdatadir)/systems/example
-dist_example_DATA = systems/example/system.yaml systems/example/client.py \
-	systems/example/server.py
-paymentsdir = $(exampledir)/payments
-dist_payments_DATA = systems/example/payments/system.yaml \
-	systems/example/payments/api.py systems/example/payments/checker.py \
-	systems/example/payments/client.py systems/example/payments/db.py
 galeradir = $(pkgdatadir)/systems/galera
 dist_galera_DATA = systems/galera/system.yaml \
 	systems/galera/start.sh

@@ -84,3 +84,4 @@ dist_compose_DATA = \
 	%D%/compose/unread.py %D%/compose/values.py
 ocidir = $(pkgdatadir)/systems/oci
 dist_oci_DATA = %D%/oci/in-image.py
+include systems/example/local.mk

@@ -14,7 +14,9 @@
 
 #include "base/file.h"
 #include "base/paths.h"
+#include "base/process.h"
 #include "base/signals.h"
+#include "base/yaml.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/import.h"
 #include "harness/deployment/deployment.h"
@@ -23,92 +25,111 @@
 #include "systems/program/containers.h"
 
 #define SYSTEM_FILE_BYTES_MAX (1u << 20)
-
-#define SYSTEM_EXAMPLE_FILES_MAX 5
-
-static const struct system_example {
-    const char *name;
-    struct {
-        const char *path, *about; /* below systems/example */
-    } files[SYSTEM_EXAMPLE_FILES_MAX];
-} system_examples[] = {
-    {"kv",
-     {{"system.yaml", "how it is installed and started"},
-      {"server.py", "the system itself"},
-      {"client.py", "how clients send requests (docs/CLIENTS.md)"}}},
-    {"payments",
-     {{"payments/system.yaml", "its roles and its workload"},
-      {"payments/api.py", "the service"},
-      {"payments/db.py", "its database"},
-      {"payments/client.py", "how clients send requests (docs/CLIENTS.md)"},
-      {"payments/checker.py", "its invariant (docs/OWN-WORKLOADS.md)"}}},
-};
+#define SYSTEM_BUILD_NS (300 * NS_PER_S)
+#define SYSTEM_EXAMPLES "systems/example"
 
 /* ---- new ---- */
 
-/* "name: example" becomes that of the new one. */
+/* Copies a file that ships into 'dir'. A line "KEY: example" gets 'value'. */
 static int
-system_write_file(const char *dir, const char *name, const char *file,
-                  struct error *err)
+system_copy(const char *dir, const char *folder, const char *file,
+            const char *value, struct error *err)
 {
-    static const char mark[] = "\nname: example\n";
-    CLEANUP_FREE char *relative = xasprintf("systems/example/%s", file);
+    static const char mark[] = ": example\n";
+    CLEANUP_FREE char *relative = xasprintf("%s/%s", folder, file);
     CLEANUP_FREE char *from = paths_data(relative);
     CLEANUP_FREE char *to = xasprintf("%s%s", dir, strrchr(relative, '/'));
     CLEANUP_FREE char *text = file_read(from, SYSTEM_FILE_BYTES_MAX, NULL, err);
-    CLEANUP_FREE char *renamed = NULL;
+    CLEANUP_FREE char *copy = NULL;
     const char *at = text == NULL ? NULL : strstr(text, mark);
 
     if (text == NULL)
         return -1;
-    if (at != NULL)
-        renamed = xasprintf("%.*s\nname: %s\n%s", (int)(at - text), text, name,
-                            at + strlen(mark));
-    else
-        renamed = xstrdup(text);
-    return file_write_atomic(to, renamed, strlen(renamed), 0644, err);
+    copy = at == NULL ? xstrdup(text)
+                      : xasprintf("%.*s: %s\n%s", (int)(at - text), text, value,
+                                  at + strlen(mark));
+    return file_write_atomic(to, copy, strlen(copy),
+                             strncmp(copy, "#!", 2) == 0 ? 0755 : 0644, err);
+}
+
+/* Returns the entry of examples.yaml that an option chooses. */
+static json_t *
+system_choose(json_t *map, const char *option, const char *word,
+              struct error *err)
+{
+    CLEANUP(buf_release) struct buf words = {.max = ERROR_TEXT_MAX};
+    const char *key;
+    json_t *entry;
+
+    json_object_foreach (map, key, entry) {
+        if (strcmp(key, word) == 0)
+            return entry;
+        buf_printf(&words, "%s%s", words.len == 0 ? "" : " or ", key);
+    }
+    if (map != NULL)
+        error_set(err, ERROR_CONFIG, "%s is %s, not '%s'", option,
+                  buf_text(&words), word);
+    return NULL;
+}
+
+/* 'dir' has a '/', as the name of a system on the command line must. */
+static int
+system_fill(const char *dir, json_t *files, struct error *err)
+{
+    CLEANUP_FREE char *schemas = xasprintf("%s/.schemas", dir);
+    CLEANUP_FREE char *build = xasprintf("%s/build.sh", dir);
+    json_auto_t *path = json_string(dir);
+    CLEANUP_FREE char *quoted = json_dumps(path, JSON_ENCODE_ANY);
+    const char *name = strrchr(dir, '/') + 1, *file;
+    json_t *about;
+
+    if (mkdir(dir, 0777) < 0 || mkdir(schemas, 0777) < 0)
+        return error_errno(err, ERROR_CONFIG, errno, "%s", dir);
+    if (system_copy(schemas, "docs/schemas", "system.json", "", err) < 0 ||
+        system_copy(schemas, "docs/schemas", "scenario.json", "", err) < 0)
+        return -1;
+    json_object_foreach (files, file, about)
+        if (system_copy(dir, SYSTEM_EXAMPLES, file,
+                        strstr(file, "system.yaml") ? name : quoted, err) < 0)
+            return -1;
+    return path_exists(build) ? process_must((const char *[]){build, NULL},
+                                             SYSTEM_BUILD_NS, err)
+                              : 0;
 }
 
 static int
-system_create(const struct command *self, const char *path, const char *example)
+system_create(const struct command *self, const char *path, const char *example,
+              const char *language)
 {
-    const struct system_example *e = system_examples;
-    CLEANUP_FREE char *dir = xstrdup(path);
-    const char *name;
     struct error err = {0};
-    size_t count = 0;
+    CLEANUP_FREE char *table = paths_data(SYSTEM_EXAMPLES "/examples.yaml");
+    CLEANUP_FREE char *option = xasprintf("--lang of %s", example);
+    CLEANUP_FREE char *given = xstrdup(path), *dir = NULL;
+    json_auto_t *all = yaml_load_file(table, &err);
+    json_t *files = system_choose(all, "--example", example, &err), *about;
+    const char *name, *file;
 
-    while (strcmp(e->name, example) != 0)
-        if (++e == system_examples + ARRAY_LEN(system_examples))
-            return usage_error(self, "--example is kv or payments, not '%s'",
-                               example);
-    while (strlen(dir) > 1 && dir[strlen(dir) - 1] == '/')
-        dir[strlen(dir) - 1] = '\0';
-    name = strrchr(dir, '/') == NULL ? dir : strrchr(dir, '/') + 1;
+    if ((files = system_choose(files, option, language, &err)) == NULL)
+        return command_failed(self, &err);
+    while (strlen(given) > 1 && given[strlen(given) - 1] == '/')
+        given[strlen(given) - 1] = '\0';
+    dir = xasprintf("%s%s", strchr(given, '/') == NULL ? "./" : "", given);
+    name = strrchr(dir, '/') + 1;
     if (name[0] == '\0' || strlen(name) > 32 ||
         strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-") != strlen(name))
         return usage_error(self,
                            "'%s': a name has at most 32 small letters, "
                            "digits and -",
                            name);
-    if (mkdir(dir, 0777) < 0) {
-        error_errno(&err, ERROR_CONFIG, errno, "%s", dir);
+    if (system_fill(dir, files, &err) < 0)
         return command_failed(self, &err);
-    }
-    for (; count < ARRAY_LEN(e->files) && e->files[count].path != NULL; count++)
-        if (system_write_file(dir, name, e->files[count].path, &err) < 0)
-            return command_failed(self, &err);
-    printf("%s is a system that runs; now make it yours:\n", dir);
-    for (size_t i = 0; i < count; i++) {
-        const char *slash = strchr(e->files[i].path, '/');
-
-        printf("  %-13s %s\n", slash == NULL ? e->files[i].path : slash + 1,
-               e->files[i].about);
-    }
-    printf("Try it:    ordeal system test %s%s\n"
-           "Break it:  ordeal run %s%s\n",
-           strchr(dir, '/') == NULL ? "./" : "", dir,
-           strchr(dir, '/') == NULL ? "./" : "", dir);
+    printf("%s is a system that runs; now make it yours:\n", given);
+    json_object_foreach (files, file, about)
+        printf("  %-13s %s\n",
+               strchr(file, '/') == NULL ? file : strchr(file, '/') + 1,
+               json_string_value(about));
+    printf("Try it:    ordeal system test %s\nBreak it:  ordeal run %s\n", dir,
+           dir);
     return 0;
 }
 
@@ -142,7 +163,7 @@ system_write_import(const char *dir, const struct compose_result *r,
                          "with --output",
                          path);
     if (r->question != NULL && !path_exists(client) &&
-        system_write_file(dir, "", "client.py", err) < 0)
+        system_copy(dir, SYSTEM_EXAMPLES, "client.py", "", err) < 0)
         return -1;
     return import_save(dir, r, err);
 }
@@ -217,15 +238,17 @@ static int
 system_main(const struct command *self, int argc, char **argv)
 {
     const char *provider = deployment_provider_wanted();
-    const char *example = system_examples[0].name;
+    const char *example = "kv", *language = "python";
     char systems[] = "systems";
     uint64_t node_count = 0;
     struct compose_options compose = {0};
     struct option_list profiles = {0};
     const struct option_spec specs[] = {
         {"example", 0, OPTION_STRING, &example, "NAME",
-         "what 'new' writes: kv (default), or payments, which has roles and "
-         "its own workload"},
+         "what 'new' writes: kv (default), a sharded store; raft, a replicated "
+         "one; or payments, which has roles and its own workload"},
+        {"lang", 0, OPTION_STRING, &language, "NAME",
+         "the language of kv: python (default), go, rust or java"},
         {"nodes", 0, OPTION_UINT, &node_count, "N",
          "how many nodes 'test' makes (default: 3, or what the system says)"},
         {"provider", 0, OPTION_STRING, &provider, "NAME",
@@ -247,7 +270,7 @@ system_main(const struct command *self, int argc, char **argv)
     if (node_count > NODE_COUNT_MAX)
         return usage_error(self, "--nodes: at most %d", NODE_COUNT_MAX);
     if (count == 2 && strcmp(argv[0], "new") == 0)
-        return system_create(self, argv[1], example);
+        return system_create(self, argv[1], example, language);
     if (count == 2 && strcmp(argv[0], "test") == 0)
         return system_try(self, argv[1], provider == NULL ? "local" : provider,
                           node_count, compose.connect);
@@ -273,7 +296,7 @@ const struct command command_system = {
         "create a system of your own from a template, or test what you have",
     .details =
         "'new' makes the directory NAME with a small key-value server "
-        "in Python and its\nclient, to be changed.  'test' installs and "
+        "and its client,\nfor you to change.  'test' installs and "
         "starts what DIR describes, asks each\nnode all that workloads "
         "ask, kills one and starts it, and says what is missing.\n"
         "'import' writes a system.yaml for compose files, and names each "

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-# A system of yours: docs/SYSTEM-YAML.md explains each key.
+# yaml-language-server: $schema=.schemas/system.json
 name: example
-description: a small replicated key-value server in Python
+description: a small sharded key-value server in Python
 client: python3 client.py        # runs here, and answers lines with lines
 capabilities: [register]         # which workloads it can serve
 packages: [python3]              # Debian's, for virtual machines

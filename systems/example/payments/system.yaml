@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
+# yaml-language-server: $schema=.schemas/system.json
 # A service with its database, and a workload of its own: docs/OWN-WORKLOADS.md.
 name: example
 description: a payment service with its database, in Python

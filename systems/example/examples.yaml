@@ -1,0 +1,38 @@
+# SPDX-License-Identifier: Apache-2.0
+# What 'ordeal system new' copies: example, language, file below this directory, and
+# what the file is for. It also copies the schemas, and runs a build.sh.
+kv:
+  python:
+    system.yaml: how it is installed and started (docs/SYSTEM-YAML.md)
+    server.py: the system itself
+    client.py: how clients send requests (docs/CLIENTS.md)
+  go:
+    go/system.yaml: how it is installed and started (docs/SYSTEM-YAML.md)
+    go/server.go: the system itself
+    go/client.go: how clients send requests (docs/CLIENTS.md)
+    go/build.sh: compiles both; run it after each change
+  rust:
+    rust/system.yaml: how it is installed and started (docs/SYSTEM-YAML.md)
+    rust/server.rs: the system itself
+    rust/client.rs: how clients send requests (docs/CLIENTS.md)
+    rust/build.sh: compiles both; run it after each change
+  java:
+    java/system.yaml: how it is installed and started (docs/SYSTEM-YAML.md)
+    java/Server.java: the system itself
+    java/Client.java: how clients send requests (docs/CLIENTS.md)
+    java/build.sh: compiles both; run it after each change
+raft:
+  python:
+    raft/system.yaml: its start, knobs and actions (docs/SYSTEM-YAML.md)
+    raft/server.py: elections, replication and the state machine
+    raft/storage.py: its write-ahead log and snapshots
+    raft/ctl.py: the commands of its actions
+    raft/client.py: how clients send requests (docs/CLIENTS.md)
+    raft/failover.yaml: a scenario (docs/SCENARIOS.md)
+payments:
+  python:
+    payments/system.yaml: its roles and its workload
+    payments/api.py: the service
+    payments/db.py: its database
+    payments/client.py: how clients send requests (docs/CLIENTS.md)
+    payments/checker.py: its invariant (docs/OWN-WORKLOADS.md)
