@@ -259,7 +259,7 @@ aim_turn_of(const struct nemesis *n, const struct plan_entry *e, node_set scope)
     const struct layout *l = &n->options.world->system->layout;
     node_set turn = aim_turn(n, e->id, scope), serving = 0;
 
-    if (plan->entry_count == 0) /* faults by hand */
+    if (plan->entry_count == 0) /* interactive faults have no plan */
         return turn;
     for (size_t i = 0; i < plan->entry_count; i++)
         if (plan->entries[i].id < e->id && plan->entries[i].ops == e->ops)

@@ -91,7 +91,7 @@ def describe_protocol(group: list[Service], server: known.Known, values: Values)
 
 
 def warn(group: list[Service], protocol: Json) -> None:
-    """Of what the file's authors do by hand after 'docker compose up'."""
+    """Warns of a cluster that nothing in the file forms, as its authors do that by hand."""
     project, name = group[0].project, protocol["name"]
     everything, own = settings_of(project), "\n".join(one.settings for one in group)
     missing = ""

@@ -161,7 +161,7 @@ class Service:
 
     @cached_property
     def settings(self) -> str:
-        """All that configures it, as one text. Scripts that people run by hand do not."""
+        """Returns its whole configuration as one text, without scripts that are run by hand."""
         check = mapping(self.keys.get("healthcheck")).get("test")
         parts = [self.command, *(f"{key}={value}" for key, value in self.env.items()),
                  text(check), *map(text, sequence(check))]

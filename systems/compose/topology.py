@@ -321,7 +321,7 @@ def add_aliases(project: Project) -> None:
             if owner:
                 wanted.append((owner, host))
             elif any(mentions(one.settings, host) for one in project.services):
-                service.note(REFUSED, f"extra_hosts: '{host}' is no node, and nodes reach only "
+                service.note(REFUSED, f"extra_hosts: '{host}' is not a node; nodes reach only "
                              "one another")
             else:
                 service.note(DROPPED, "extra_hosts: nothing uses them")

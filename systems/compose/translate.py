@@ -74,8 +74,8 @@ def add_text(service: Service, values: Values) -> None:
     for address in re.findall(r"(?i)(?:advertis|announce)\S*[= ]\S*?\b(\d+\.\d+\.\d+\.\d+)",
                               service.settings):
         if address not in addresses and not address.startswith("127."):
-            service.note(WARNING, f"services: it advertises {address}, which is no node; advertise "
-                         "its name")
+            service.note(WARNING, f"services: it advertises {address}, which is not a node; "
+                         "advertise its name")
 
 
 def health_test(service: Service, values: Values) -> str:
