@@ -9,7 +9,6 @@
 #include "base/output.h"
 #include "base/rng.h"
 #include "base/self.h"
-#include "base/yaml.h"
 #include "harness/cli/adhoc-options.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
@@ -53,34 +52,37 @@ gate_check(const struct command *self, struct gate_options *o, char **argv,
     return 0;
 }
 
-/* Sets 'only' to the classes that are named, or that have a named fault. */
+/* Sets 'only' to the canaries, and the classes of the named faults. */
 static int
 gate_choose_classes(const struct command *self, struct gate_options *o,
                     const char *list, struct buf *only)
 {
     json_auto_t *names = fault_names_load(&(struct error){0});
-    json_auto_t *all = yaml_load_data("scenarios/derived/fault-classes.yaml",
-                                      &(struct error){0});
+    CLEANUP(subject_release) struct subject s = {0};
     CLEANUP_FREE char *words = fault_names_translate(list, "hunt");
     const char *class, *fault;
-    json_t *unused;
+    struct error err = {0};
+    json_t *row, *unused;
 
     if (o->only != NULL || !derive_applies(o->suite, &o->target))
         return usage_error(self, "--nemesis needs a derived suite, as in "
                                  "'ordeal gate ./kv', and no --only");
-    buf_puts(only, "*-@(");
+    if (subject_open(&s, &o->target, &err) < 0)
+        return command_failed(self, &err);
+    buf_puts(only, "*-@(canary");
     for (char *rest = words, *word; (word = strsep(&rest, ",")) != NULL;) {
         size_t before = only->len;
+        const json_t *exact = json_object_get(s.classes, word);
 
-        json_object_foreach (all, class, unused)
+        json_object_foreach (s.classes, class, row)
             json_object_foreach (json_object_get(names, word), fault, unused)
-                if (json_object_get(all, word) != NULL
-                        ? strcmp(word, class) == 0
-                        : json_get_path(names, class, fault) != NULL)
-                    buf_printf(only, "%s|", class);
+                if ((exact == NULL || exact == row) &&
+                    !json_object_get(row, "untested") &&
+                    json_get_path(names, class, fault))
+                    buf_printf(only, "|%s", class);
         if (only->len == before)
-            return usage_error(self, "--nemesis: no class of a gate has '%s'%s",
-                               word, fault_names_suggest(word).text);
+            return usage_error(self, "--nemesis: no row has '%s'%s", word,
+                               fault_names_suggest(word).text);
     }
     buf_puts(only, ")");
     o->only = buf_text(only);

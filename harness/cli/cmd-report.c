@@ -13,7 +13,6 @@
 #include "artifacts/bundle.h"
 #include "artifacts/issue/issue.h"
 #include "artifacts/page/page.h"
-#include "base/arena.h"
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/output.h"

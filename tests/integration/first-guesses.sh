@@ -92,7 +92,8 @@ check 'a run knows each class and kind' sh -c '! grep . unknown'
 check 'a hunt knows faults and synonyms' prints 64 "no 'kil' here.*did you mean 'kill'" \
     hunt ./kv --faults net-drop,net-loss,net-corrupt,clock-drift,packet,all,kil
 check 'but no fault that its nodes cannot have' prints 64 "no 'vm-reset' here" hunt ./kv --nemesis vm-reset
-check 'a gate takes the class of a fault' prints 64 "called '\*-@\(disk\|" gate ./kv --nemesis disk-stall
+check 'a gate takes faults and classes that it has rows for' prints 64 "no row has 'disk-stall'" \
+    gate ./kv --nemesis net-drop,power,disk-stall
 points "'partition'" gate ./kv --nemesis crash,partiton
 points "'clock'" run ./kv --nemesis clock-skew
 points "'clock'" hunt ./kv --nemesis clock-skew
