@@ -9,7 +9,6 @@
 #include "config.h"
 
 #include <assert.h>
-#include <curl/curl.h>
 #include <jansson.h>
 #include <string.h>
 
@@ -18,6 +17,7 @@
 #include "base/json-get.h"
 #include "kubevirt/registry-login.h"
 #include "kubevirt/registry.h"
+#include "kubevirt/transport.h"
 
 #define REGISTRY_ANSWER_BYTES_MAX (1u << 20)
 #define REGISTRY_TIMEOUT_S 1800L
@@ -121,14 +121,20 @@ registry_on_body(char *data, size_t size, size_t count, void *ctx)
     return size * count;
 }
 
-static char *
-registry_header(CURL *easy, const char *name)
+/* Keeps the first Location and WWW-Authenticate of an answer. */
+static size_t
+registry_on_header(char *data, size_t size, size_t count, void *ctx)
 {
-    struct curl_header *h;
+    struct registry *r = ctx;
+    CLEANUP_FREE char *line = xasprintf("%.*s", (int)(size * count), data);
+    char **to = strncasecmp(line, "Location:", 9) == 0 ? &r->location
+                : strncasecmp(line, "WWW-Authenticate:", 17) == 0
+                    ? &r->challenge
+                    : NULL;
 
-    return curl_easy_header(easy, name, 0, CURLH_HEADER, -1, &h) == CURLHE_OK
-               ? xstrdup(h->value)
-               : NULL;
+    if (to != NULL && *to == NULL)
+        sscanf(line, "%*[^:]: %m[^\r\n]", to);
+    return size * count;
 }
 
 /* A refused option would be our mistake, and shows as a failed request. */
@@ -138,13 +144,15 @@ registry_set(struct registry *r, const struct registry_request *q,
 {
     curl_easy_reset(r->easy);
     curl_easy_setopt(r->easy, CURLOPT_URL, q->url);
-    curl_easy_setopt(r->easy, CURLOPT_PROTOCOLS_STR, "http,https");
+    curl_easy_setopt(r->easy, CURLOPT_PROTOCOLS_STR, TRANSPORT_PROTOCOLS);
     curl_easy_setopt(r->easy, CURLOPT_CUSTOMREQUEST, q->method);
     curl_easy_setopt(r->easy, CURLOPT_NOBODY,
                      strcmp(q->method, "HEAD") == 0 ? 1L : 0L);
     curl_easy_setopt(r->easy, CURLOPT_HTTPHEADER, headers);
     curl_easy_setopt(r->easy, CURLOPT_WRITEFUNCTION, registry_on_body);
     curl_easy_setopt(r->easy, CURLOPT_WRITEDATA, &r->body);
+    curl_easy_setopt(r->easy, CURLOPT_HEADERFUNCTION, registry_on_header);
+    curl_easy_setopt(r->easy, CURLOPT_HEADERDATA, r);
     curl_easy_setopt(r->easy, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(r->easy, CURLOPT_TIMEOUT, REGISTRY_TIMEOUT_S);
     if (registry_is_local(r->host))
@@ -178,6 +186,8 @@ registry_send(struct registry *r, const struct registry_request *q,
     if (r->authorization != NULL)
         headers = curl_slist_append(headers, r->authorization);
     buf_reset(&r->body);
+    free(TAKE(r->location));
+    free(TAKE(r->challenge));
     registry_set(r, q, headers);
     code = curl_easy_perform(r->easy);
     curl_slist_free_all(headers);
@@ -185,10 +195,6 @@ registry_send(struct registry *r, const struct registry_request *q,
         return error_set(err, ERROR_ENVIRONMENT, "registry '%s': %s", r->host,
                          curl_easy_strerror(code));
     curl_easy_getinfo(r->easy, CURLINFO_RESPONSE_CODE, &r->status);
-    free(r->location);
-    free(r->challenge);
-    r->location = registry_header(r->easy, "Location");
-    r->challenge = registry_header(r->easy, "WWW-Authenticate");
     return 0;
 }
 

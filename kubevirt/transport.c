@@ -138,7 +138,7 @@ transport_prepare(struct transport *t, CURL *easy, const char *path,
     curl_easy_reset(easy);
     TRANSFER_SET(easy, CURLOPT_ERRORBUFFER, ret->message);
     TRANSFER_SET(easy, CURLOPT_URL, url);
-    TRANSFER_SET(easy, CURLOPT_PROTOCOLS_STR, "http,https");
+    TRANSFER_SET(easy, CURLOPT_PROTOCOLS_STR, TRANSPORT_PROTOCOLS);
     TRANSFER_SET(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     TRANSFER_SET(easy, CURLOPT_NETRC, (long)CURL_NETRC_IGNORED);
     TRANSFER_SET(easy, CURLOPT_NOSIGNAL, 1L);

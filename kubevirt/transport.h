@@ -12,6 +12,13 @@
 
 #include "kubevirt/credentials.h"
 
+#if LIBCURL_VERSION_NUM >= 0x075500
+#define TRANSPORT_PROTOCOLS "http,https"
+#else /* Before 7.85 the option takes a mask. */
+#define CURLOPT_PROTOCOLS_STR CURLOPT_PROTOCOLS
+#define TRANSPORT_PROTOCOLS (long)(CURLPROTO_HTTP | CURLPROTO_HTTPS)
+#endif
+
 struct transport {
     struct kubeconfig config; /* ours */
     struct credential_source credentials;

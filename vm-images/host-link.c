@@ -12,8 +12,8 @@
 #include <netinet/tcp.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 
 #include "base/arena.h"
 #include "base/file.h"
@@ -138,7 +138,7 @@ link_renew(void)
     CLEANUP_CLOSE int node = host_find_node();
 
     if (node >= 0)
-        pidfd_send_signal(node, HOST_SIGNAL_RENEW, NULL, 0);
+        syscall(SYS_pidfd_send_signal, node, HOST_SIGNAL_RENEW, NULL, 0);
 }
 
 int

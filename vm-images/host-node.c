@@ -12,9 +12,9 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/mount.h>
-#include <sys/pidfd.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/un.h>
 #include <sys/wait.h>
 
@@ -180,7 +180,7 @@ host_stop(void)
     if (ended.fd < 0)
         return 0;
     for (size_t i = 0; i < ARRAY_LEN(signals); i++) {
-        pidfd_send_signal(ended.fd, signals[i], NULL, 0);
+        syscall(SYS_pidfd_send_signal, ended.fd, signals[i], NULL, 0);
         if (poll(&ended, 1, NODE_END_MS) == 1)
             return 0;
     }

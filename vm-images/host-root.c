@@ -49,9 +49,11 @@ tree_bind(const char *from, const char *target)
 static void
 tree_protect(const char *target, unsigned flags)
 {
-    struct mount_attr attr = {.attr_set = MOUNT_ATTR_RDONLY};
+    /* struct mount_attr with MOUNT_ATTR_RDONLY, which glibc 2.35 lacks. */
+    uint64_t attr[4] = {1};
 
-    host_need(mount_setattr(AT_FDCWD, target, flags, &attr, sizeof(attr)),
+    host_need((int)syscall(SYS_mount_setattr, AT_FDCWD, target, flags, attr,
+                           sizeof(attr)),
               "mount_setattr (Linux 5.12 or later)");
 }
 

@@ -8,10 +8,10 @@
 #include <linux/capability.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 
 #include "base/file.h"
@@ -37,7 +37,8 @@ host_find_node(void)
     if (fd < 0 || fcntl(fd, F_GETLK, &lock) < 0)
         return -1;
     errno = ESRCH;
-    return lock.l_type == F_UNLCK ? -1 : pidfd_open(lock.l_pid, 0);
+    return lock.l_type == F_UNLCK ? -1
+                                  : (int)syscall(SYS_pidfd_open, lock.l_pid, 0);
 }
 
 void

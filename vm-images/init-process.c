@@ -13,7 +13,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
-#include <sys/pidfd.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 
 #include "base/clock.h"
@@ -112,7 +112,7 @@ process_await(const char *const argv[], int64_t timeout_ns, struct error *err)
 
     if (pid < 0)
         return -1;
-    pidfd = pidfd_open(pid, 0);
+    pidfd = (int)syscall(SYS_pidfd_open, pid, 0);
     if (pidfd < 0)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "pidfd_open");
     if (!pidfd_ended(pidfd, (int)(timeout_ns / NS_PER_MS))) {

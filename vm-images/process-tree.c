@@ -15,7 +15,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/pidfd.h>
+#include <sys/syscall.h>
 
 #include "base/error.h"
 
@@ -90,7 +90,7 @@ tree_process_exists(const struct tree_process *p)
 int
 tree_process_open(const struct tree_process *p)
 {
-    int fd = pidfd_open(p->pid, 0);
+    int fd = (int)syscall(SYS_pidfd_open, p->pid, 0);
 
     if (fd < 0 || tree_process_exists(p))
         return fd;
@@ -104,7 +104,7 @@ tree_process_signal(const struct tree_process *p, int signo)
     CLEANUP_CLOSE int fd = tree_process_open(p);
 
     if (fd >= 0)
-        pidfd_send_signal(fd, signo, NULL, 0);
+        syscall(SYS_pidfd_send_signal, fd, signo, NULL, 0);
     else if (tree_process_exists(p)) /* Linux before 5.3 has no pidfd. */
         kill(p->pid, signo);
 }

@@ -217,7 +217,7 @@ compare_lines(struct compare *c)
         {"provider", "provider"},
         {"seed", "seed"},
         {"began", "started"},
-        {"seconds", "unixepoch(ended) - unixepoch(started)"},
+        {"seconds", "strftime('%s', ended) - strftime('%s', started)"},
         {"successes", "ok"},
         {"certainly failed", "failed"},
         {"unknown", "unknown"},

@@ -655,7 +655,6 @@ serve_mount(const char *name, int fd, pid_t *node)
     struct fuse_args args = FUSE_ARGS_INIT(1, argv);
     struct fuse_session *s =
         fuse_session_new(&args, &serve_ops, sizeof(serve_ops), NULL);
-    struct fuse_loop_config *config = fuse_loop_cfg_create();
     pthread_t thread;
     char path[32];
 
@@ -668,8 +667,13 @@ serve_mount(const char *name, int fd, pid_t *node)
     if (pthread_create(&thread, NULL, serve_orders, NULL) != 0 ||
         pthread_create(&thread, NULL, serve_ageing, node) != 0)
         return 1;
+#if FUSE_MINOR_VERSION >= 12
+    struct fuse_loop_config *config = fuse_loop_cfg_create();
     fuse_loop_cfg_set_max_threads(config, SERVE_THREADS);
     fuse_session_loop_mt(s, config);
+#else /* It starts as many threads as requests wait. */
+    fuse_session_loop_mt(s, &(struct fuse_loop_config){0, SERVE_THREADS});
+#endif
     /* The node has ended.  The driver may have an order left. */
     pause();
     return 0;
