@@ -36,6 +36,7 @@ include artifacts/serve/local.mk
 include replica/local.mk
 include vm-images/local.mk
 include kubevirt/local.mk
+include packaging/local.mk
 include tests/local.mk
 
 TEST_EXTENSIONS = .sh

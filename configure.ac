@@ -29,19 +29,37 @@ ORDEAL_NEED([JANSSON], [jansson >= 2.13], [libjansson-dev])
 ORDEAL_NEED([ZSTD], [libzstd], [libzstd-dev])
 ORDEAL_NEED([ZLIB], [zlib], [zlib1g-dev])
 ORDEAL_NEED([CRYPTO], [libcrypto >= 3.0], [libssl-dev])
-ORDEAL_NEED([NETTLE], [nettle >= 3.8], [nettle-dev])
-ORDEAL_NEED([CURL], [libcurl >= 7.88], [libcurl4-openssl-dev])
+ORDEAL_NEED([NETTLE], [nettle >= 3.7], [nettle-dev])
+ORDEAL_NEED([CURL], [libcurl >= 7.81], [libcurl4-openssl-dev])
 ORDEAL_NEED([SSH2], [libssh2 >= 1.10], [libssh2-1-dev])
-ORDEAL_NEED([LIBVIRT], [libvirt >= 9.0 libvirt-qemu], [libvirt-dev])
 ORDEAL_NEED([YAML], [yaml-0.1], [libyaml-dev])
 ORDEAL_NEED([EDIT], [libedit >= 3.1], [libedit-dev])
-ORDEAL_NEED([UV], [libuv >= 1.44], [libuv1-dev])
+ORDEAL_NEED([UV], [libuv >= 1.43], [libuv1-dev])
 ORDEAL_NEED([MHD], [libmicrohttpd >= 0.9.75], [libmicrohttpd-dev])
-ORDEAL_NEED([SQLITE], [sqlite3 >= 3.38], [libsqlite3-dev])
+ORDEAL_NEED([SQLITE], [sqlite3 >= 3.37], [libsqlite3-dev])
 ORDEAL_NEED([ARCHIVE], [libarchive >= 3.6], [libarchive-dev])
-ORDEAL_NEED([NBDKIT], [nbdkit >= 1.32], [nbdkit-plugin-dev])
-ORDEAL_NEED([FUSE], [fuse3 >= 3.14], [libfuse3-dev])
-ORDEAL_NEED([NBD], [libnbd >= 1.14], [libnbd-dev])
+ORDEAL_NEED([FUSE], [fuse3 >= 3.10], [libfuse3-dev])
+
+dnl ORDEAL_WANT(VARIABLE, PKG-CONFIG SPEC, DEBIAN PACKAGE, OPTION, PURPOSE): a
+dnl library that local nodes do not need.  It is used if it is there, and
+dnl --with-OPTION insists on it.  ./bootstrap reads ORDEAL_WITHOUT.
+AC_SUBST([ORDEAL_WITHOUT], [])
+AC_DEFUN([ORDEAL_WANT], [
+  AC_ARG_WITH([$4],
+    [AS_HELP_STRING([--with-$4], [$5 (default: if it is installed)])])
+  AS_CASE([$with_$4],
+    [no], [],
+    [yes], [ORDEAL_NEED([$1], [$2], [$3])],
+    [PKG_CHECK_MODULES([$1], [$2], [], [with_$4=no])])
+  AS_IF([test "x$with_$4" = xno], [ORDEAL_WITHOUT="$ORDEAL_WITHOUT $4"])
+  AM_CONDITIONAL([WITH_$1], [test "x$with_$4" != xno])
+])
+ORDEAL_WANT([LIBVIRT], [libvirt >= 9.0 libvirt-qemu], [libvirt-dev], [libvirt],
+  [build the provider of virtual machines])
+ORDEAL_WANT([NBDKIT], [nbdkit >= 1.32], [nbdkit-plugin-dev], [nbdkit],
+  [build the plugin that serves their disks])
+ORDEAL_WANT([NBD], [libnbd >= 1.14], [libnbd-dev], [libnbd],
+  [build the tests of that plugin])
 if test -n "$ordeal_missing"; then
   AC_MSG_ERROR([libraries are missing:$ordeal_missing
   (./bootstrap deps installs all of them)])
@@ -58,6 +76,8 @@ ORDEAL_CFLAGS="-std=gnu11 -Wall -Wextra -Wshadow -Wstrict-prototypes \
 -Wno-unused-parameter -fstack-protector-strong"
 AS_IF([test "x$enable_werror" = xyes],
   [ORDEAL_CFLAGS="$ORDEAL_CFLAGS -Werror"])
+PKG_CHECK_EXISTS([jansson >= 2.14], [],
+  [ORDEAL_CFLAGS="$ORDEAL_CFLAGS -include base/jansson-2.13.h"])
 dnl The nbdkit plugin is loaded by a program that has no sanitizers.
 ORDEAL_PLAIN_CFLAGS="$ORDEAL_CFLAGS"
 AC_SUBST([ORDEAL_PLAIN_CFLAGS])
@@ -73,3 +93,5 @@ dnl make two builds of one source differ.
 AC_CONFIG_COMMANDS([source-dir],
   [printf %s "$ac_abs_top_srcdir" >source-dir])
 AC_OUTPUT
+AS_IF([test -n "$ORDEAL_WITHOUT"],
+  [AC_MSG_NOTICE([without$ORDEAL_WITHOUT, which local nodes do not need])])

@@ -13,9 +13,3 @@ paths_data(const char *relative)
 
     return source != NULL ? source : self_installed(installed);
 }
-
-char *
-paths_program(const char *name)
-{
-    return self_find_program(name);
-}

@@ -9,7 +9,4 @@
 /* Data that ships: "scenarios/x.yaml".  The caller frees. */
 char *paths_data(const char *relative);
 
-/* A program that belongs to us: "ordeal-replica".  The caller frees. */
-char *paths_program(const char *name);
-
 #endif

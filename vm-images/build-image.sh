@@ -52,7 +52,8 @@ need_tool() {
         package=${tool#*:}
         tool=${tool%%:*}
         PATH=$PATH:/usr/sbin:/sbin command -v "$tool" >/dev/null ||
-            die "'$tool' is missing: install the Debian package $package"
+            die "'$tool' is missing: install the Debian package $package." \
+                "'./bootstrap image' and the package ordeal-vm install all such tools"
     done
 }
 

@@ -10,8 +10,8 @@
 #include "base/arena.h"
 #include "base/file.h"
 #include "base/output.h"
-#include "base/paths.h"
 #include "base/rng.h"
+#include "base/self.h"
 #include "base/signals.h"
 #include "harness/deployment/deployment.h"
 #include "harness/deployment/readiness.h"
@@ -23,7 +23,7 @@
 static void
 readiness_replica(struct provider *p, struct diagnosis *ret)
 {
-    CLEANUP_FREE char *file = paths_program("ordeal-replica");
+    CLEANUP_FREE char *file = self_find_program("ordeal-replica");
 
     if (access(file, X_OK) < 0)
         diagnosis_fail(ret, "./bootstrap build",

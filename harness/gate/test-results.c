@@ -7,7 +7,6 @@
 #include "base/arena.h"
 #include "base/file.h"
 #include "base/json-get.h"
-#include "base/paths.h"
 #include "base/self.h"
 #include "harness/gate/build-id.h"
 #include "harness/gate/test-results.h"
@@ -97,7 +96,7 @@ static char *
 test_results_own_build(struct error *err)
 {
     CLEANUP_FREE char *self = self_program();
-    CLEANUP_FREE char *replica = paths_program("ordeal-replica");
+    CLEANUP_FREE char *replica = self_find_program("ordeal-replica");
 
     return test_results_build(self, replica, err);
 }

@@ -18,7 +18,9 @@ ORDEAL_PLATTER_LIBS = libordeal-platter.a \
 # sanitizers, which would have to be loaded into nbdkit first; the store and
 # the control protocol are tested under them by unit tests.
 platterdir = $(pkglibdir)
+if WITH_NBDKIT
 platter_PROGRAMS = ordeal-platter.so
+endif
 ordeal_platter_so_SOURCES = \
 	$(PLATTER_DISK_SOURCES) \
 	%D%/plugin.c %D%/socket.c \

@@ -28,6 +28,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "harness/provider/libvirt-connection.h"
+#include "harness/provider/libvirt-host.h"
 
 #define LIBVIRT_DIRECTORY_COUNT_MAX 64
 #define LIBVIRT_LOOP_TICK_MS 1000

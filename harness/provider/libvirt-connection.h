@@ -30,9 +30,6 @@ struct libvirt_connection {
     atomic_bool stop;
 };
 
-/* Debian's QEMU_USER, compiled into libvirt. */
-#define LIBVIRT_USER "libvirt-qemu"
-
 /* Whether it names libvirt's QEMU driver on this host. */
 int libvirt_check_uri(const char *uri, struct error *err);
 

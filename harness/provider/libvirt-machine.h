@@ -40,6 +40,5 @@ char *libvirt_console(struct provider *p, unsigned node, size_t *ret_len,
 void libvirt_machine_unthrottle(struct libvirt_machine *m);
 
 extern const struct machine_ops libvirt_machine_ops;
-extern const struct provider_check libvirt_checks[];
 
 #endif

@@ -33,7 +33,6 @@
 
 #include "base/arena.h"
 #include "base/file.h"
-#include "base/json-get.h"
 #include "base/log.h"
 #include "base/orphans.h"
 #include "base/params.h"
@@ -48,13 +47,13 @@
 #include "harness/provider/forwards.h"
 #include "harness/provider/guest-files.h"
 #include "harness/provider/libvirt-connection.h"
+#include "harness/provider/libvirt-host.h"
 #include "harness/provider/libvirt-machine.h"
 #include "harness/provider/runtime-dir.h"
 #include "harness/remote/keys.h"
 #include "vm-images/image.h"
 
 #define LIBVIRT_BOOT_TIMEOUT_NS (240 * NS_PER_S) /* an emulated one's */
-#define LIBVIRT_END_TIMEOUT_NS (15 * NS_PER_S)
 #define LIBVIRT_PLATTER_TIMEOUT_NS (15 * NS_PER_S)
 #define LIBVIRT_CONSOLE_TAIL 160
 #define LIBVIRT_CONSOLE_BYTES_MAX (16 << 20)
@@ -730,45 +729,6 @@ libvirt_close(struct provider *p)
     free(l);
 }
 
-/* ---- recover ---- */
-
-static int
-libvirt_recover_dir(const char *dir, struct error *err)
-{
-    int64_t deadline_ns =
-        clock_now_ns(clock_monotonic()) + LIBVIRT_END_TIMEOUT_NS;
-    int left = runtime_dir_is_left(dir, err), count;
-
-    if (left <= 0)
-        return left;
-    count = orphans_end(ORPHANS_QEMU, dir, deadline_ns, err);
-    if (count < 0)
-        return -1;
-    if (count > 0)
-        log_info("provider", "ended %d virtual machines of '%s'", count, dir);
-    if (platter_recover(dir, deadline_ns, err) < 0)
-        return -1;
-    return runtime_dir_remove(dir, err);
-}
-
-/*
- * The embedded root of the dead driver goes too; another run of that driver
- * cannot need it, since all its runs died with it.
- */
-static int
-libvirt_recover(const char *runtime_dir, struct error *err)
-{
-    CLEANUP(cluster_file_release) struct cluster_file file = {0};
-    struct error ignored;
-    const char *root = NULL;
-
-    if (cluster_load(runtime_dir, &file, &ignored) == 0)
-        root = json_get_string(file.saved, "root");
-    if (libvirt_recover_dir(runtime_dir, err) < 0)
-        return -1;
-    return root == NULL || root[0] == '\0' ? 0 : libvirt_recover_dir(root, err);
-}
-
 /* ---- evidence ---- */
 
 /* The console, and what each power cut of the node's disk let survive. */
@@ -818,8 +778,7 @@ libvirt_machine_of(struct provider *p, unsigned node)
 const struct provider_ops provider_libvirt_ops = {
     .name = "libvirt",
     .description = "virtual machines by QEMU through libvirt on this host",
-    .traits = NODE_MACHINE | NODE_KERNEL | NODE_SWITCHED | NODE_OUTLIVES |
-              NODE_LOSES | NODE_CLOCK,
+    .traits = LIBVIRT_TRAITS,
     .remote = &remote_ssh_ops,
     .checks = libvirt_checks,
     .open = libvirt_open,

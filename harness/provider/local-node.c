@@ -190,6 +190,7 @@ local_node_words(struct sandbox *s, const struct local_node_config *c,
 {
     struct words *outer = &s->outer, *inner = &s->inner;
     CLEANUP_FREE char *bwrap = process_find_program("bwrap");
+    CLEANUP_FREE char *bundled = self_installed(ORDEAL_PKGLIBDIR "/bundled");
 
     WORDS(outer, "bwrap", "--unshare-user", "--uid", "0", "--gid", "0",
           "--cap-add", "ALL", "--chdir", "/");
@@ -222,6 +223,8 @@ local_node_words(struct sandbox *s, const struct local_node_config *c,
     local_node_share_program(s, "ordeal-svc", LOCAL_NODE_PROGRAMS "/svc");
     local_node_share_program(s, "ordeal-node",
                              LOCAL_NODE_PROGRAMS "/ordeal-node");
+    /* A tarball's libraries, for the copy of ordeal-replica in /data. */
+    local_node_share(s, "--ro-bind-try", bundled, "/run/ordeal/lib");
     local_node_share(s, "--ro-bind", c->shared_dir, NODE_SHARED_DIR);
     WORDS(inner, "--remount-ro", "/", "--", LOCAL_NODE_PROGRAMS "/ordeal-node");
     WORDS(outer, "--");
@@ -257,16 +260,20 @@ local_node_add_neighbours(struct namespace_port_config *p,
 
 /* ---- start and end ---- */
 
-/* What forbids namespaces on hosts of one kind or another. */
+/* What forbids namespaces on hosts of one kind or another.  Value NULL: any. */
 static const struct {
     const char *path, *value, *fix;
 } local_node_limits[] = {
     {"/proc/sys/kernel/unprivileged_userns_clone", "0\n",
      "sysctl -w kernel.unprivileged_userns_clone=1"},
-    {"/proc/sys/kernel/apparmor_restrict_unprivileged_userns", "1\n",
-     "sysctl -w kernel.apparmor_restrict_unprivileged_userns=0"},
     {"/proc/sys/user/max_user_namespaces", "0\n",
      "sysctl -w user.max_user_namespaces=10000"},
+    {"/etc/apparmor.d/bwrap-userns-restrict", NULL,
+     "load Ordeal's AppArmor profile (docs/INSTALL.md), because the profile "
+     "bwrap-userns-restrict denies nodes their capabilities"},
+    {"/proc/sys/kernel/apparmor_restrict_unprivileged_userns", "1\n",
+     "load Ordeal's AppArmor profile (docs/INSTALL.md), or "
+     "sysctl -w kernel.apparmor_restrict_unprivileged_userns=0"},
 };
 
 static const char *
@@ -276,10 +283,12 @@ local_node_fix(const struct error *err)
         return "apt-get install bubblewrap";
     for (size_t i = 0; i < ARRAY_LEN(local_node_limits); i++) {
         struct error ignored;
-        CLEANUP_FREE char *value =
-            file_read(local_node_limits[i].path, 64, NULL, &ignored);
+        const char *path = local_node_limits[i].path;
+        const char *forbids = local_node_limits[i].value;
+        CLEANUP_FREE char *value = file_read(path, 64, NULL, &ignored);
 
-        if (value != NULL && strcmp(value, local_node_limits[i].value) == 0)
+        if (forbids == NULL ? path_exists(path)
+                            : value != NULL && strcmp(value, forbids) == 0)
             return local_node_limits[i].fix;
     }
     return "allow this user to make namespaces; in a container, start that "

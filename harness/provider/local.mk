@@ -11,10 +11,7 @@ libordeal_provider_a_SOURCES = \
 	%D%/domain-xml.c %D%/domain-xml.h \
 	%D%/forwards.c %D%/forwards.h \
 	%D%/guest-files.c %D%/guest-files.h \
-	%D%/libvirt.c \
-	%D%/libvirt-checks.c \
-	%D%/libvirt-connection.c %D%/libvirt-connection.h \
-	%D%/libvirt-machine.c %D%/libvirt-machine.h \
+	%D%/libvirt-host.c %D%/libvirt-host.h \
 	%D%/local.c \
 	%D%/local-node.c %D%/local-node.h \
 	%D%/machine.c %D%/machine.h \
@@ -33,6 +30,15 @@ libordeal_provider_a_SOURCES = \
 	%D%/ssh/remote.c \
 	%D%/ssh/settings.c %D%/ssh/settings.h \
 	%D%/supervise.c %D%/supervise.h
+if WITH_LIBVIRT
+libordeal_provider_a_SOURCES += %D%/libvirt.c \
+	%D%/libvirt-connection.c %D%/libvirt-connection.h \
+	%D%/libvirt-machine.c %D%/libvirt-machine.h
+else
+libordeal_provider_a_SOURCES += %D%/libvirt-absent.c
+endif
+# configure chooses its members, whose objects may be older than the archive.
+EXTRA_libordeal_provider_a_DEPENDENCIES = config.status
 EXTRA_DIST += docs/SSH.md
 libordeal_provider_a_CPPFLAGS = $(AM_CPPFLAGS) $(LIBVIRT_CFLAGS) \
 	$(JANSSON_CFLAGS) -DORDEAL_LIBEXECDIR='"$(pkglibexecdir)"' \

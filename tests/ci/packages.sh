@@ -30,16 +30,21 @@ bootstrap() {
         --ro-bind / / --dev /dev --bind "$work" "$work" --bind "$work/sbin" /usr/sbin \
         --bind "$work/run" /run --chdir "$work" tree/bootstrap "$1"
 }
-# asks PART PACKAGES: of four packages, that part installs these.
+# asks PART PACKAGES: of six packages, that part installs these.
 asks() {
     bootstrap "$1"
-    [ "$(grep -xE 'gcc|iproute2|etcd-server|openssh-server' asked | xargs)" = "$2" ]
+    [ "$(grep -xE 'gcc|patchelf|nbdkit|iproute2|etcd-server|openssh-server' asked | xargs)" = "$2" ]
 }
 no_files() { ! find sbin run -type f | grep .; }
 
-check 'deps installs no package of the tests' asks deps gcc
-check 'check installs no server' asks check 'gcc iproute2'
-check 'check-full installs everything' asks check-full 'gcc iproute2 etcd-server openssh-server'
+check 'build installs what local nodes need' asks build gcc
+check 'and nothing of virtual machines' sh -c '! grep -E "virt|qemu|nbd" asked'
+check 'tarball adds its tool' asks tarball 'gcc patchelf'
+check 'deps installs no package of the tests' asks deps 'gcc patchelf nbdkit'
+check 'neither does image' asks image 'gcc patchelf nbdkit'
+check 'check installs no server' asks check 'gcc patchelf nbdkit iproute2'
+check 'check-full installs everything' asks check-full \
+    'gcc patchelf nbdkit iproute2 etcd-server openssh-server'
 check 'services may not start meanwhile' grep -x 101 policy
 check 'or be enabled' grep -xF 'disable *' preset
 check 'but those of another run of apt may start' grep -x 0 others-policy

@@ -12,53 +12,13 @@
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 
 need root debootstrap git unshare
-
-# enter TREE USER COMMAND...: as if that tree had been booted.  Not by chroot,
-# in which Linux makes no user namespaces.  Mounts end with the command.
-cat >"$work/enter" <<'END'
-set -e
-tree=$1 user=$2
-shift 2
-mount --make-rprivate /
-mount --bind "$tree" "$tree"
-cd "$tree"
-cp /etc/resolv.conf etc/
-mount -t proc proc proc
-mount --rbind /sys sys
-mount -t tmpfs -o mode=755 dev dev
-while read -r name major minor; do
-    mknod -m 666 "dev/$name" c "$major" "$minor"
-done <<DEVICES
-null 1 3
-zero 1 5
-full 1 7
-random 1 8
-urandom 1 9
-tty 5 0
-fuse 10 229
-DEVICES
-ln -s /proc/self/fd dev/fd
-mkdir -p dev/shm dev/pts old
-mount -t tmpfs -o mode=1777 shm dev/shm
-mount -t devpts -o newinstance,ptmxmode=666 devpts dev/pts
-ln -s pts/ptmx dev/ptmx
-pivot_root . old
-cd /
-umount -l /old
-home=$(getent passwd "$user" | cut -d: -f6)
-cd "$home"
-exec env -i HOME="$home" TERM=dumb DEBIAN_FRONTEND=noninteractive \
-    PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
-    setpriv --reuid "$user" --regid "$user" --init-groups "$@"
-END
-enter() {
-    unshare -m -p -f --kill-child sh "$work/enter" "$@"
-}
+# shellcheck source=tests/lib/bare-root.sh
+. "$ORDEAL_SRCDIR/tests/lib/bare-root.sh"
 
 # bare RELEASE: it, and a copy in which the packages are built.
 bare() {
-    rm -rf "$work/bare" "$work/build"
-    debootstrap --variant=minbase "$1" "$work/bare" &&
+    rm -rf "$work/build"
+    bare_root "$1" "$work/bare" &&
         cp -a "$work/bare" "$work/build" &&
         git clone -q --no-hardlinks "$ORDEAL_SRCDIR" "$work/build/root/ordeal"
 }
@@ -75,11 +35,19 @@ lint() {
         'lintian --allow-root --fail-on warning ordeal_*.changes'
 }
 install_packages() {
-    cp "$work"/build/root/ordeal_*.deb "$work/bare/root" &&
+    before=$(packages_of "$work/bare")
+    cp "$work"/build/root/ordeal_*.deb "$work"/build/root/ordeal-vm_*.deb \
+        "$work/bare/root" &&
         enter "$work/bare" root sh -ec '
             useradd -m tester
             apt-get update
             apt install -y --no-install-recommends ./ordeal_*.deb'
+}
+# As for someone whose ordeal once depended on them.
+machines_stay() {
+    enter "$work/bare" root sh -ec '
+        dpkg --remove ordeal-vm
+        ! apt-get -s autoremove | grep ^Remv'
 }
 
 if [ $# = 0 ]; then
@@ -92,13 +60,21 @@ for release; do
     check "$release: a bare tree" bare "$release"
     check "$release: the packages are built" build
     check "$release: lintian finds nothing" lint
-    check "$release: apt installs them" install_packages
-    check "$release: a user makes the image" \
-        enter "$work/bare" tester ordeal image build
-    check "$release: and runs a cluster on local nodes" \
+    check "$release: apt installs ordeal" install_packages
+    added=$(($(packages_of "$work/bare") - before))
+    check "$release: with at most 80 packages ($added)" [ "$added" -le 80 ]
+    check "$release: a user runs a cluster on local nodes" \
         enter "$work/bare" tester ordeal run --provider local --window 15s \
         reservation_contention-crash-restart
-    check "$release: and on virtual machines" \
+    check_status "$release: there is no image yet" 3 \
+        enter "$work/bare" tester ordeal image build
+    check "$release: it names the package" grep ordeal-vm "$work/err"
+    check "$release: apt installs ordeal-vm" enter "$work/bare" root \
+        sh -c 'apt install -y --no-install-recommends ./ordeal-vm_*.deb'
+    check "$release: without it, apt keeps its dependencies" machines_stay
+    check "$release: a user makes the image" \
+        enter "$work/bare" tester ordeal image build
+    check "$release: and runs a cluster on virtual machines" \
         enter "$work/bare" tester ordeal run --window 20s \
         reservation_contention-crash-restart
 done

@@ -28,6 +28,7 @@ NIGHTLY_E2E_TESTS = $(ONE_LANE_DRIVER_TESTS) \
 	%D%/image-packages.sh \
 	%D%/image-programs.sh \
 	%D%/image-reproducible.sh \
+	%D%/light-install.sh \
 	%D%/machine-runs.sh \
 	%D%/provider-vm.sh \
 	%D%/run-mixes.sh \
@@ -39,7 +40,7 @@ NIGHTLY_E2E_TESTS = $(ONE_LANE_DRIVER_TESTS) \
 EXTRA_DIST += $(E2E_TESTS) $(NIGHTLY_E2E_TESTS) $(NIGHTLY_LANE_TESTS) \
 	%D%/bug-matrix %D%/fault-pairs %D%/shrink.sh \
 	%D%/disk-error-once.yaml %D%/twelve-faults.yaml \
-	tests/lib/fault-rows.sh tests/lib/guest.sh tests/lib/tap.sh
+	tests/lib/bare-root.sh tests/lib/fault-rows.sh tests/lib/guest.sh tests/lib/tap.sh
 
 check_PROGRAMS += test-provider-vm
 test_provider_vm_SOURCES = %D%/test-provider-vm.c

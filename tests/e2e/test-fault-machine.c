@@ -19,7 +19,7 @@
 #include "base/arena.h"
 #include "base/file.h"
 #include "base/orphans.h"
-#include "base/paths.h"
+#include "base/self.h"
 #include "harness/deployment/deploy.h"
 #include "harness/deployment/deployment.h"
 #include "harness/provider/runtime-dir.h"
@@ -296,7 +296,7 @@ main(int argc, char **argv)
     f.provider = provider != NULL && strcmp(provider, "kubevirt") == 0
                      ? KUBEVIRT
                      : LIBVIRT;
-    f.replica = paths_program("ordeal-replica");
+    f.replica = self_find_program("ordeal-replica");
     if (given != NULL)
         f.image_dir = xstrdup(given);
     else if (!host_has("vm", "all"))

@@ -112,8 +112,12 @@ test_fabric_LDADD = $(ORDEAL_FABRIC_LIBS)
 EXTRA_test_fabric_DEPENDENCIES = ordeal-ns-port
 
 # The platter with a real nbdkit: skips without one.
+if WITH_NBDKIT
+if WITH_NBD
 check_PROGRAMS += test-platter
 TESTS += test-platter
+endif
+endif
 test_platter_SOURCES = %D%/test-platter.c tests/lib/platter-fixture.h
 test_platter_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(NBD_CFLAGS)
 test_platter_LDADD = $(ORDEAL_PLATTER_LIBS) $(NBD_LIBS)
@@ -143,8 +147,12 @@ EXTRA_test_local_node_DEPENDENCIES = ordeal-datafs ordeal-ns-port vm-images/orde
 	vm-images/ordeal-svc
 
 # The faults of disks with a real nbdkit.
+if WITH_NBDKIT
+if WITH_NBD
 check_PROGRAMS += test-fault-disk
 TESTS += test-fault-disk
+endif
+endif
 test_fault_disk_SOURCES = %D%/test-fault-disk.c tests/lib/fake-held.c \
 	tests/lib/fake-remote.c tests/lib/fake-remote.h tests/lib/fault-pairs.h \
 	tests/lib/platter-fixture.h

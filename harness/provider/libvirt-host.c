@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What virtual machines need of this host. */
 #include "config.h"
 
 #include <pwd.h>
@@ -7,13 +6,18 @@
 #include <string.h>
 
 #include "base/arena.h"
+#include "base/json-get.h"
+#include "base/log.h"
+#include "base/orphans.h"
 #include "base/process.h"
 #include "base/self.h"
 #include "harness/fabric/namespace-port.h"
 #include "harness/platter/platter.h"
 #include "harness/provider/accelerator.h"
 #include "harness/provider/client-hosts.h"
-#include "harness/provider/libvirt-connection.h"
+#include "harness/provider/cluster.h"
+#include "harness/provider/libvirt-host.h"
+#include "harness/provider/runtime-dir.h"
 #include "vm-images/architecture.h"
 #include "vm-images/image.h"
 
@@ -45,7 +49,7 @@ libvirt_check_nbdkit(struct provider *p, struct diagnosis *ret)
     if (file == NULL)
         diagnosis_fail(ret, "apt-get install nbdkit", "no nbdkit in PATH");
     else if (plugin == NULL)
-        diagnosis_fail(ret, "./bootstrap build", "%s", err.text);
+        diagnosis_fail(ret, "./bootstrap image", "%s", err.text);
     else
         diagnosis_ok(ret, "%s with %s", file, plugin);
 }
@@ -118,3 +122,40 @@ const struct provider_check libvirt_checks[] = {
     {"clients", false, libvirt_check_clients},
     {NULL, false, NULL},
 };
+
+static int
+libvirt_recover_dir(const char *dir, struct error *err)
+{
+    int64_t deadline_ns =
+        clock_now_ns(clock_monotonic()) + LIBVIRT_END_TIMEOUT_NS;
+    int left = runtime_dir_is_left(dir, err), count;
+
+    if (left <= 0)
+        return left;
+    count = orphans_end(ORPHANS_QEMU, dir, deadline_ns, err);
+    if (count < 0)
+        return -1;
+    if (count > 0)
+        log_info("provider", "ended %d virtual machines of '%s'", count, dir);
+    if (platter_recover(dir, deadline_ns, err) < 0)
+        return -1;
+    return runtime_dir_remove(dir, err);
+}
+
+/*
+ * The embedded root of the dead driver goes too; another run of that driver
+ * cannot need it, since all its runs died with it.
+ */
+int
+libvirt_recover(const char *runtime_dir, struct error *err)
+{
+    CLEANUP(cluster_file_release) struct cluster_file file = {0};
+    struct error ignored;
+    const char *root = NULL;
+
+    if (cluster_load(runtime_dir, &file, &ignored) == 0)
+        root = json_get_string(file.saved, "root");
+    if (libvirt_recover_dir(runtime_dir, err) < 0)
+        return -1;
+    return root == NULL || root[0] == '\0' ? 0 : libvirt_recover_dir(root, err);
+}
