@@ -2,35 +2,36 @@
 # GitHub Actions: .github/workflows/ordeal.yml of your own repository.
 name: ordeal
 on:
+  pull_request:
   schedule:
     - cron: "0 1 * * *"
   workflow_dispatch:
 permissions:
   contents: read
 env:
-  ORDEAL_VERSION: main # a tag or commit that you have tried
-  ORDEAL_REPOSITORY: https://github.com/OWNER/ordeal
+  ORDEAL_TARBALL: https://example.org/ordeal.tar.gz # from './bootstrap tarball'
+  ORDEAL_SHA256: CHECKSUM
   SYSTEM: ./kv # the directory with your system.yaml
-  SUITE: nightly # for pull requests: ci
+  SUITE: ${{ github.event_name == 'pull_request' && 'ci' || 'nightly' }}
   BUDGET: 90m
 jobs:
-  night:
-    runs-on: ubuntu-latest
-    container:
-      image: debian:12
-      # Nodes are made with namespaces, which Docker's default profile forbids.
-      options: --privileged
+  gate:
+    # Later releases need Ordeal's AppArmor profile instead of the sysctl.
+    runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
-      - name: Build Ordeal
+      - name: Install Ordeal
         # Add the packages of your system to python3.
         run: |
-          apt-get update && apt-get install -y git ca-certificates python3
-          git clone "$ORDEAL_REPOSITORY" /opt/ordeal
-          git -C /opt/ordeal checkout "$ORDEAL_VERSION"
-          /opt/ordeal/bootstrap build
-          echo /opt/ordeal/build >>"$GITHUB_PATH"
+          sudo apt-get update
+          sudo apt-get install -y --no-install-recommends bubblewrap busybox nftables python3
+          sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+          curl -fsSL -o "$HOME/ordeal.tar.gz" "$ORDEAL_TARBALL"
+          echo "$ORDEAL_SHA256  $HOME/ordeal.tar.gz" | sha256sum -c
+          mkdir "$HOME/ordeal"
+          tar -xf "$HOME/ordeal.tar.gz" -C "$HOME/ordeal" --strip-components=1
+          echo "$HOME/ordeal/bin" >>"$GITHUB_PATH"
       - name: Gate
         run: ordeal gate "$SUITE" --system "$SYSTEM" --provider local --budget "$BUDGET" --output runs
       - name: Summary

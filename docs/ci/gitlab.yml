@@ -1,24 +1,29 @@
 # SPDX-License-Identifier: Apache-2.0
-# GitLab CI: include it in .gitlab-ci.yml, and run it by a schedule.  The runner
+# GitLab CI: include it in .gitlab-ci.yml, and add a nightly schedule.  The runner
 # needs privileged containers, or nodes in Kubernetes (--provider kubevirt).
 ordeal:
-  image: debian:12
+  image: debian:13-slim
   rules:
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event"
+      variables:
+        SUITE: ci
     - if: $CI_PIPELINE_SOURCE == "schedule"
   timeout: 2h
   variables:
-    ORDEAL_VERSION: main # a tag or commit that you have tried
-    ORDEAL_REPOSITORY: https://gitlab.example/OWNER/ordeal.git
+    ORDEAL_TARBALL: https://example.org/ordeal.tar.gz # from './bootstrap tarball'
+    ORDEAL_SHA256: CHECKSUM
     SYSTEM: ./kv # the directory with your system.yaml
-    SUITE: nightly # for merge requests: ci
+    SUITE: nightly
     BUDGET: 90m
   before_script:
+    - apt-get update
     # Add the packages of your system to python3.
-    - apt-get update && apt-get install -y git ca-certificates python3
-    - git clone "$ORDEAL_REPOSITORY" /opt/ordeal
-    - git -C /opt/ordeal checkout "$ORDEAL_VERSION"
-    - /opt/ordeal/bootstrap build
-    - export PATH="/opt/ordeal/build:$PATH"
+    - apt-get install -y --no-install-recommends ca-certificates curl bubblewrap busybox nftables python3
+    - curl -fsSL -o "$HOME/ordeal.tar.gz" "$ORDEAL_TARBALL"
+    - echo "$ORDEAL_SHA256  $HOME/ordeal.tar.gz" | sha256sum -c
+    - mkdir "$HOME/ordeal"
+    - tar -xf "$HOME/ordeal.tar.gz" -C "$HOME/ordeal" --strip-components=1
+    - export PATH="$HOME/ordeal/bin:$PATH"
   script:
     - ordeal gate "$SUITE" --system "$SYSTEM" --provider local --budget "$BUDGET" --output runs
   artifacts:
