@@ -148,6 +148,8 @@ run_all(void *arg)
                                  .client_count = 4};
     for (f.number = 0; f.number < f.count; f.number++) {
         RUN(test_trial);
+        printf("# heap: %zu bytes, %u descriptors\n", heap_bytes(),
+               entries("/proc/self/fd"));
         if (f.number + 1 != WARM_TRIALS)
             continue;
         f.heap_bytes = heap_bytes();
