@@ -9,6 +9,7 @@ include tests/browser/local.mk
 include tests/ci/local.mk
 include tests/corpora/local.mk
 include tests/diagnosis/local.mk
+include tests/examples/local.mk
 include tests/images/local.mk
 include tests/protocols/local.mk
 include tests/raft/local.mk
