@@ -48,6 +48,7 @@ LOG_COMPILER = $(top_srcdir)/tests/timed
 SH_LOG_COMPILER = $(top_srcdir)/tests/timed
 AM_TESTS_ENVIRONMENT = \
 	ORDEAL_SRCDIR='$(abs_top_srcdir)' ORDEAL_BUILDDIR='$(abs_top_builddir)'; \
+	ORDEAL_VERBOSE=1; export ORDEAL_VERBOSE; \
 	export ORDEAL_SRCDIR ORDEAL_BUILDDIR;
 EXTRA_DIST += bootstrap build-packages LICENSE README.md .clang-format \
 	tests/check-all

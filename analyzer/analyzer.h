@@ -73,6 +73,10 @@ struct analyzer_options {
     int64_t program_timeout_ns; /* 0: ANALYZER_DEADLINE_DEFAULT_NS */
     /* Without a program: the "checkers" of the run's own result, or NULL. */
     const json_t *recorded;
+    /* The "explanation" leaves out the engines, and fits so many columns (0:
+     * 100). Neither is for a result that is stored or printed as JSON. */
+    bool brief;
+    unsigned columns;
 };
 
 /*
@@ -114,6 +118,9 @@ const char *analyzer_model_listed(size_t i);
 /* Returns whether an isolation level orders transactions by real time. NULL and
  * unknown names stand for strict serializability. */
 bool analyzer_level_is_real_time(const char *level);
+
+/* Returns what the valid checkers stand for: "no crash". The caller frees. */
+char *analyzer_properties(const json_t *checkers);
 
 /* The file that holds the history: 'path' itself, or that of a bundle.  The
  * caller frees. */

@@ -39,7 +39,7 @@ libordeal_base_a_SOURCES = \
 	%D%/rng.c %D%/rng.h \
 	%D%/self.c %D%/self.h \
 	%D%/signals.c %D%/signals.h \
-	%D%/suggest.c %D%/suggest.h \
+	%D%/suggest.c %D%/suggest.h %D%/tally.h \
 	%D%/text/drawing.c %D%/text/drawing.h \
 	%D%/text/phrases.c %D%/text/phrases.h \
 	%D%/text/quote.c %D%/text/quote.h \

@@ -13,6 +13,7 @@
 #include "base/error.h"
 #include "base/options.h"
 #include "base/suggest.h"
+#include "base/text/terminal.h"
 
 /* Other commands', Jepsen's and Maelstrom's spellings. The first row counts
  * whose option the command has. */
@@ -99,6 +100,7 @@ options_help(const struct command *command, const struct option_spec *specs,
             printf("the same as --%s\n", s->name);
         }
     }
+    printf("  %-26s %s\n", "-v, --verbose", "print details, if there are any");
     printf("  %-26s %s\n", "-h, --help", "this text");
 }
 
@@ -214,6 +216,9 @@ options_parse(const struct command *command, const struct option_spec *specs,
             options_help(command, specs, spec_count);
             *ret_exit_status = 0;
             return OPTIONS_HELP;
+        } else if (strcmp(argv[i], "--verbose") == 0 ||
+                   strcmp(argv[i], "-v") == 0) {
+            setenv(TERMINAL_VERBOSE, "1", 1);
         } else if (!options_take(command, specs, spec_count, argc, argv, &i)) {
             *ret_exit_status = EX_USAGE;
             return OPTIONS_BAD;

@@ -57,7 +57,6 @@ libordeal_driver_a_SOURCES = \
 	%D%/hunt/state.c \
 	%D%/hunt/swarm.c %D%/hunt/swarm.h \
 	%D%/hunt/swarm-knobs.c %D%/hunt/swarm-space.c %D%/hunt/swarm-internal.h \
-	%D%/hunt/tally.h \
 	%D%/hunt/turns.c %D%/hunt/walk-rounds.c \
 	%D%/hunt/log-events.c %D%/hunt/moves.c %D%/hunt/sizes.c \
 	%D%/jobs/lane.c %D%/jobs/lane.h \

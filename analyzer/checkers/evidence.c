@@ -19,7 +19,7 @@
 #include "analyzer/checkers/runtime/runtime.h"
 #include "analyzer/table/errors.h"
 #include "base/compare.h"
-#include "base/json-get.h"
+#include "base/tally.h"
 
 /* Times of the attempts of one outcome, each list sorted. */
 struct times {
@@ -176,9 +176,7 @@ overlap_add(json_t *sum, json_t *more)
     if (sum == NULL)
         return more;
     json_object_foreach (more, key, value) {
-        json_object_set_new(
-            sum, key,
-            json_integer(json_get_int(sum, key) + json_integer_value(value)));
+        tally_add(sum, key, json_integer_value(value));
     }
     json_decref(more);
     return sum;

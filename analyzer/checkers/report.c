@@ -5,7 +5,7 @@
 
 #include "analyzer/analyzer.h"
 #include "analyzer/checkers/report.h"
-#include "base/json-get.h"
+#include "base/tally.h"
 
 static void
 count_operations(const struct table *t, json_t *ret)
@@ -19,10 +19,7 @@ count_operations(const struct table *t, json_t *ret)
     for (uint32_t op = 0; op < t->operations.count; op++) {
         outcomes[t->operations.outcome[op]]++;
         if (t->promises.own)
-            json_object_set_new(
-                by_function, operation_name(t, op),
-                json_integer(json_get_int(by_function, operation_name(t, op)) +
-                             1));
+            tally_add(by_function, operation_name(t, op), 1);
         else
             functions[t->operations.function[op]]++;
     }

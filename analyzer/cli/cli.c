@@ -26,6 +26,7 @@
 #include "base/options.h"
 #include "base/output.h"
 #include "base/print.h"
+#include "base/text/terminal.h"
 
 #define CLI_EXIT_UNKNOWN 2
 #define CLI_EXIT_USAGE 64
@@ -181,6 +182,8 @@ cli_apply(struct cli *cli)
                                                          : CHECK_MEMORY_DEFAULT,
                                      .file_bytes = o->memory_bytes};
     o->limit = &cli->limit;
+    o->brief = !cli->json && !terminal_is_verbose();
+    o->columns = cli->json ? 0 : terminal_columns(STDOUT_FILENO);
     return 0;
 }
 
@@ -311,6 +314,10 @@ static void
 cli_print(const struct cli *cli, const struct source *s,
           const struct bundle_look *look, json_t *result)
 {
+    CLEANUP_FREE char *text = NULL;
+    size_t len;
+    FILE *out;
+
     if (cli->json) {
         json_object_set_new(result, "history", json_string(s->name));
         if (s->lines != NULL)
@@ -318,15 +325,20 @@ cli_print(const struct cli *cli, const struct source *s,
         print_json(stdout, result);
         return;
     }
+    out = open_memstream(&text, &len);
+    if (out == NULL)
+        arena_out_of_memory(0);
     if (json_object_get(result, "evidence") != NULL) {
-        report_print(result, s->name, stdout);
-        judge_model_print_how(result, stdout);
+        report_print(result, s->name, out);
+        judge_model_print_how(result, out);
     } else {
-        judge_model_print(result, s->name, stdout);
+        judge_model_print(result, s->name, out);
     }
-    bundle_look_print(look, stdout);
+    bundle_look_print(look, out);
     if (s->lines != NULL && analyzer_exit_status(result) != 0)
-        printf("\nlines: %s\n", s->lines);
+        fprintf(out, "\nlines: %s\n", s->lines);
+    fclose(out);
+    terminal_print(stdout, text, strlen("INVALID  "));
 }
 
 /* A history that could not be read within the limits is undecided. */

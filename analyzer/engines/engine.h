@@ -92,11 +92,15 @@ struct edge {
     char *text; /* a sentence, malloc'd, or NULL */
 };
 
+#define ADVICE_TIME "the check ran out of time; raise --deadline"
+#define ADVICE_MEMORY "the check ran out of memory; raise --memory"
+
 struct decision {
     enum verdict verdict;
     const char *engine;
     char headline[DECISION_HEADLINE_MAX]; /* INVALID: the broken guarantee */
     char reason[REASON_TEXT_MAX];         /* UNKNOWN: why */
+    const char *advice;    /* UNKNOWN at a limit: one of ADVICE_*; or NULL */
     bool internal;         /* UNKNOWN because of a bug of Ordeal */
     enum anomaly anomaly;  /* INVALID; FOUND_NONE: the engine cannot name it */
     uint32_t key;          /* INVALID, by check_calls: that of the problem */

@@ -50,6 +50,7 @@ exact_expired(struct budget *b, struct decision *d)
         return false;
     }
     exact_unknown(d, "out of time, or another engine had the answer first");
+    d->advice = ADVICE_TIME;
     return true;
 }
 
@@ -60,6 +61,7 @@ exact_take(struct budget *b, size_t bytes, struct decision *d)
         return true;
     }
     exact_unknown(d, "it needs %zu bytes more than its limit", bytes);
+    d->advice = ADVICE_MEMORY;
     return false;
 }
 

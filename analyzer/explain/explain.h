@@ -37,9 +37,9 @@ bool explain_due(const struct problem *p, const struct decision *d,
                  struct buf *out);
 
 /* For a terminal: the verdict, the core as a timeline, reasons, refuted
- * choices. */
+ * choices. 'brief' and 'columns' are those of struct analyzer_options. */
 void explain_text(const struct calls *c, const struct check_result *r,
-                  struct buf *out);
+                  bool brief, unsigned columns, struct buf *out);
 
 /* One file, no network, at most EXPLAIN_HTML_MAX bytes. */
 #define EXPLAIN_HTML_MAX (1u << 20)

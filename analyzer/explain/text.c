@@ -1,18 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * For a terminal: 100 columns, plain text, nothing told by colour.
+ * For a terminal: 60 to 100 columns, plain text, nothing told by colour.
  */
 #include "config.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "analyzer/explain/explain.h"
 #include "analyzer/explain/layout.h"
 #include "analyzer/explain/words.h"
 
 #define TEXT_WIDTH 100u
+#define TEXT_WIDTH_MIN 60u
 /* Larger cores are not minimal ones: their beginning shows what they are. */
 #define TEXT_CALLS_MAX 40u
 #define TEXT_EDGES_MAX 40u
@@ -24,22 +26,24 @@ struct drawing {
     struct arena arena;
     uint32_t *x;     /* per column */
     uint32_t margin; /* of the lanes' names */
-    bool described;  /* bars carry words */
+    uint32_t width;
+    bool described; /* bars carry words */
     struct buf *out;
 };
 
 /* Words wrapped at the width, each further line indented. */
 static void
-put_wrapped(struct buf *out, const char *first, uint32_t indent,
+put_wrapped(const struct drawing *dr, const char *first, uint32_t indent,
             const char *text)
 {
+    struct buf *out = dr->out;
     uint32_t column = (uint32_t)strlen(first), spaces = 0;
 
     buf_puts(out, first);
     while (*text != '\0') {
         size_t word = strcspn(text, " ");
 
-        if (column > indent && column + spaces + word > TEXT_WIDTH) {
+        if (column > indent && column + spaces + word > dr->width) {
             buf_printf(out, "\n%*s", (int)indent, "");
             column = indent;
         } else {
@@ -152,7 +156,7 @@ static void
 draw_stairs(const struct drawing *dr)
 {
     const struct layout *l = &dr->layout;
-    uint32_t room = TEXT_WIDTH - dr->margin - 10;
+    uint32_t room = dr->width - dr->margin - 10;
     char line[TEXT_WIDTH + 1], name[32];
 
     for (uint32_t i = 0; i < l->bar_count; i++) {
@@ -188,7 +192,7 @@ draw_timeline(struct drawing *dr)
         open |= l->bars[i].open;
     }
     dr->x = arena_alloc(&dr->arena, (l->column_count + 1) * sizeof(*dr->x));
-    uint32_t room = TEXT_WIDTH - dr->margin - 3, width;
+    uint32_t room = dr->width - dr->margin - 3, width;
     dr->described = true;
     if ((width = place_columns(dr)) > room) {
         dr->described = false;
@@ -234,7 +238,7 @@ put_calls(const struct drawing *dr)
 
             snprintf(words + len, sizeof(words) - len, "   (context)");
         }
-        put_wrapped(dr->out, first, (uint32_t)strlen(first), words);
+        put_wrapped(dr, first, (uint32_t)strlen(first), words);
     }
     buf_puts(dr->out, "\n");
 }
@@ -255,7 +259,7 @@ put_edges(const struct drawing *dr)
                            words_number(d, e->from), words_number(d, e->to));
         snprintf(first + len, sizeof(first) - (size_t)len, "%*s%-12s  ",
                  len < 14 ? 14 - len : 1, "", edge_kind_name(e->kind));
-        put_wrapped(dr->out, first, (uint32_t)strlen(first), e->text);
+        put_wrapped(dr, first, (uint32_t)strlen(first), e->text);
     }
     if (d->edge_count > TEXT_EDGES_MAX)
         buf_printf(dr->out, "  ... and %u more\n",
@@ -284,7 +288,7 @@ put_choices(const struct drawing *dr)
             snprintf(first, sizeof(first),
                      "  line %u, client %u, %s: ", dr->c->line[call],
                      call_client(dr->c, call), words);
-        put_wrapped(dr->out, first, 4, "refuted whether or not it took effect");
+        put_wrapped(dr, first, 4, "refuted whether or not it took effect");
     }
     if (total > n)
         buf_printf(dr->out,
@@ -302,14 +306,14 @@ put_invalid(struct drawing *dr)
     struct buf size;
 
     layout_make(dr->c, d, TEXT_CALLS_MAX, &dr->arena, &dr->layout);
-    put_wrapped(dr->out, "INVALID  ", 9, d->headline);
+    put_wrapped(dr, "INVALID  ", 9, d->headline);
     buf_puts(dr->out, "\n");
     if (d->core_count > 0) {
         buf_init(&size, 512);
         words_size(&r->problem, d, &size);
         /* Answers that differ contradict each other, not the rest. */
         if (dr->c->contradiction == NULL) {
-            put_wrapped(dr->out, "", 0, buf_text(&size));
+            put_wrapped(dr, "", 0, buf_text(&size));
             buf_puts(dr->out, "\n");
         }
         buf_release(&size);
@@ -321,13 +325,14 @@ put_invalid(struct drawing *dr)
 }
 
 static void
-put_unknown(const struct drawing *dr)
+put_unknown(const struct drawing *dr, bool brief)
 {
     const struct decision *d = &dr->r->decision;
 
-    put_wrapped(dr->out, "UNKNOWN  ", 9, d->reason);
+    put_wrapped(dr, "UNKNOWN  ", 9,
+                brief && d->advice != NULL ? d->advice : d->reason);
     buf_puts(dr->out, "\n");
-    if (dr->c->count == 0)
+    if (brief || dr->c->count == 0)
         return;
     buf_printf(dr->out,
                "The first %u calls are explained; %u calls without an answer "
@@ -351,15 +356,17 @@ put_engines(const struct drawing *dr)
              r->confirmed && r->confirmed_by != NULL ? ", confirmed by " : "",
              r->confirmed && r->confirmed_by != NULL ? r->confirmed_by : "",
              (double)r->elapsed_ns / 1e9);
-    put_wrapped(dr->out, "", 0, text);
+    put_wrapped(dr, "", 0, text);
 }
 
 void
-explain_text(const struct calls *c, const struct check_result *r,
-             struct buf *out)
+explain_text(const struct calls *c, const struct check_result *r, bool brief,
+             unsigned columns, struct buf *out)
 {
-    struct drawing dr = {.c = c, .r = r, .out = out};
+    struct drawing dr = {.c = c, .r = r, .out = out, .width = TEXT_WIDTH};
 
+    if (columns > 0 && columns < TEXT_WIDTH)
+        dr.width = MAX(columns, TEXT_WIDTH_MIN);
     arena_init(&dr.arena);
     switch (r->verdict) {
     case VERDICT_VALID:
@@ -373,12 +380,13 @@ explain_text(const struct calls *c, const struct check_result *r,
                        c->model->name);
         break;
     case VERDICT_UNKNOWN:
-        put_unknown(&dr);
+        put_unknown(&dr, brief);
         break;
     case VERDICT_INVALID:
         put_invalid(&dr);
         break;
     }
-    put_engines(&dr);
+    if (!brief)
+        put_engines(&dr);
     arena_release(&dr.arena);
 }

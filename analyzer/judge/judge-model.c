@@ -134,6 +134,7 @@ judge_untested(struct judgement *j)
         return;
     r->verdict = r->decision.verdict = VERDICT_UNKNOWN;
     r->decision.engine = "none";
+    r->decision.advice = NULL;
     r->unknown_parts = r->parts.count;
     snprintf(r->decision.reason, sizeof(r->decision.reason), "%s", reason);
 }

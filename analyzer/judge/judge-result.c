@@ -11,6 +11,7 @@
 #include <sys/resource.h>
 
 #include "analyzer/calls/txn.h"
+#include "analyzer/checkers/checker.h"
 #include "analyzer/engines/exact.h"
 #include "analyzer/engines/txn/txn-catalog.h"
 #include "analyzer/explain/explain.h"
@@ -18,6 +19,7 @@
 #include "analyzer/judge/judge-result.h"
 #include "analyzer/models/registry.h"
 #include "base/json-get.h"
+#include "base/text/terminal.h"
 
 #define JUDGE_TEXT_MAX (64u << 10)
 #define JUDGE_CORE_SHOWN_MAX 64
@@ -231,6 +233,7 @@ judge_checker(const struct judgement *j)
 {
     const struct model_ops *model = j->calls->model;
     const struct check_result *r = &j->result;
+    const char *advice = j->options->brief ? r->decision.advice : NULL;
     json_t *checker = json_pack(
         "{s:s, s:s, s:I}", "checker",
         model->step != NULL ? "linearizable" : model->name, "verdict",
@@ -240,7 +243,8 @@ judge_checker(const struct judgement *j)
                                                      : 0));
 
     if (r->verdict == VERDICT_UNKNOWN)
-        json_object_set_new(checker, "reason", json_string(r->decision.reason));
+        json_object_set_new(checker, "reason",
+                            json_string(advice ?: r->decision.reason));
     if (r->verdict == VERDICT_INVALID) {
         json_object_set_new(checker, "anomaly",
                             judge_anomaly(j->calls, &r->decision));
@@ -461,13 +465,52 @@ judge_result(const struct judgement *j)
                             json_string("the lines are not in the order of "
                                         "their times, which counts"));
     if (j->result.verdict != VERDICT_VALID) {
-        explain_text(c, &j->result, &text);
+        explain_text(c, &j->result, j->options->brief, j->options->columns,
+                     &text);
         json_object_set_new(ret, "explanation", json_string(buf_text(&text)));
     }
     return ret;
 }
 
 /* ---- text ---- */
+
+/* Other checkers stand for the absence of their anomaly, transactions for their
+ * level, and the rest for their name. */
+static const char *const judge_properties[][2] = {
+    {"linearizable", "linearizable"},
+    {"set-full", "no lost writes"},
+    {"total-queue", "no lost or duplicated messages"},
+    {"total-queue:at-least-once", "no lost messages"},
+    {"bank", "constant total balance"},
+    {"long-fork", "no long fork"},
+    {"availability", "recovery"},
+    {"quorum_liveness", "progress with a quorum"},
+    {"agreement", "convergence"},
+};
+
+char *
+analyzer_properties(const json_t *checkers)
+{
+    CLEANUP(buf_release) struct buf out = {.max = JUDGE_TEXT_MAX};
+
+    for (size_t i = json_array_size(checkers); i-- > 0;) {
+        const json_t *result = json_array_get(checkers, i);
+        const char *name = json_get_text(result, "checker"), *no = "";
+        const struct model_ops *model = model_find(name);
+        const char *words = name;
+
+        if (checker_find(name) != NULL)
+            no = "no ", words = anomaly_info(checker_find(name)->anomaly)->name;
+        else if (model != NULL && model_has_transactions(model))
+            words = txn_level_info(txn_level_of(model))->name;
+        for (size_t k = 0; k < ARRAY_LEN(judge_properties); k++)
+            if (strcmp(name, judge_properties[k][0]) == 0)
+                no = "", words = judge_properties[k][1];
+        if (words != NULL && json_get_is(result, "verdict", "valid"))
+            buf_printf(&out, "%s%s%s", out.len > 0 ? ", " : "", no, words);
+    }
+    return xstrdup(buf_text(&out));
+}
 
 static void
 judge_print_anomalies(const json_t *anomalies, FILE *out)
@@ -502,7 +545,7 @@ judge_model_print_how(const json_t *result, FILE *out)
     if (json_get_bool(result, "core_unfinished"))
         fprintf(out, "  the core may be larger than it need be: making it "
                      "smaller took too long\n");
-    if (engine != NULL)
+    if (engine != NULL && terminal_is_verbose())
         fprintf(out, "  %s by %s%s%s\n",
                 json_object_get(result, "decided_prefix") == NULL
                     ? "decided"

@@ -10,8 +10,8 @@
 #include <inttypes.h>
 
 #include "analyzer/own/own.h"
-#include "base/json-get.h"
 #include "base/log-template.h"
+#include "base/tally.h"
 
 #define COMMAND_FAILURES_MAX 16
 #define COMMAND_TESTS_MAX 1024
@@ -204,8 +204,7 @@ command_add_failure(json_t *entry, const json_t *invoke, const struct event *e)
     char masked[LOG_TEMPLATE_MAX];
     size_t i;
 
-    json_object_set_new(entry, "count",
-                        json_integer(json_get_int(entry, "count") + 1));
+    tally_add(entry, "count", 1);
     if (json_object_get(entry, "witness") == NULL)
         json_object_set_new(entry, "witness",
                             json_pack("{s:s, s:[I, I]}", "text", text, "events",

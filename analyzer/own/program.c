@@ -11,9 +11,9 @@
 #include <errno.h>
 
 #include "analyzer/own/own.h"
-#include "base/json-get.h"
 #include "base/params.h"
 #include "base/program/talk.h"
+#include "base/tally.h"
 
 #define PROGRAM_ANOMALIES_MAX 48
 #define PROGRAM_ANOMALY_MAX 60
@@ -95,8 +95,7 @@ program_add_witnesses(const struct table *t, const json_t *witnesses,
                           "verdict", "invalid", "count", 0, "anomaly", anomaly,
                           "witness", program_witness(t, witness)));
         entry = json_object_get(entries, anomaly);
-        json_object_set_new(entry, "count",
-                            json_integer(json_get_int(entry, "count") + 1));
+        tally_add(entry, "count", 1);
     }
     json_object_foreach (entries, name, entry)
         report_add_entry(result, json_incref(entry));

@@ -13,7 +13,7 @@
 #include "artifacts/serve/files.h"
 #include "artifacts/serve/view.h"
 #include "base/arena.h"
-#include "base/json-get.h"
+#include "base/tally.h"
 #include "base/text/quote.h"
 
 #define GATES_SHOWN_MAX 30u
@@ -65,19 +65,6 @@ view_work_state(int runs, const char *kind, const char *name, const char *file)
     return fd < 0 ? NULL : json_loadfd(fd, 0, NULL);
 }
 
-static unsigned
-gates_count(const json_t *list, const char *key, const char *value)
-{
-    const json_t *item;
-    unsigned ret = 0;
-    size_t i;
-
-    json_array_foreach ((json_t *)list, i, item) {
-        ret += json_get_is(item, key, value);
-    }
-    return ret;
-}
-
 /* ---- the list ---- */
 
 static void
@@ -96,9 +83,11 @@ gates_row(struct view *v, const char *name, const json_t *gate)
     buf_puts(v->out, "</td><td class=\"n\">");
     view_time(v->out, json_get_text(gate, "started_at"));
     buf_printf(v->out, "</td><td>%u of %zu</td><td>",
-               gates_count(rows, "status", "passed"), json_array_size(rows));
+               (unsigned)tally_matches(rows, "status", "passed"),
+               json_array_size(rows));
     if (json_array_size(claims) > 0)
-        buf_printf(v->out, "%u of %zu", gates_count(claims, "state", "PROVEN"),
+        buf_printf(v->out, "%u of %zu",
+                   (unsigned)tally_matches(claims, "state", "PROVEN"),
                    json_array_size(claims));
     buf_puts(v->out, "</td></tr>\n");
 }

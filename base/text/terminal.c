@@ -5,6 +5,8 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/arena.h"
@@ -109,4 +111,90 @@ void
 terminal_control(const char *sequence)
 {
     file_write_all(STDERR_FILENO, sequence, strlen(sequence));
+}
+
+bool
+terminal_is_verbose(void)
+{
+    return strcmp(getenv(TERMINAL_VERBOSE) ?: "", "1") == 0;
+}
+
+unsigned
+terminal_columns(int fd)
+{
+    struct winsize size;
+
+    if (ioctl(fd, TIOCGWINSZ, &size) < 0)
+        return 0;
+    return size.ws_col > 0 ? size.ws_col : 80;
+}
+
+char *
+terminal_cut(const char *text, size_t columns)
+{
+    size_t len = strlen(text);
+
+    if (columns > 4 && len > columns) {
+        const char *space = memrchr(text, ' ', columns - 3);
+
+        len = space != NULL ? (size_t)(space - text) : strcspn(text, " ");
+    }
+    return xasprintf("%.*s%s", (int)len, text, text[len] == '\0' ? "" : " ...");
+}
+
+/* A quotation of at most 'max' bytes is one word. */
+static size_t
+terminal_word_len(const char *s, size_t max)
+{
+    bool quoted = *s == '\'' || *s == '"', open = quoted;
+    size_t len = 1;
+
+    for (; s[len] != '\0' && (open || s[len] != ' '); len++)
+        open ^= quoted && s[len] == *s && (open || s[len - 1] != '\\');
+    return len <= max ? len : strcspn(s, " ");
+}
+
+/* A word that is too long for the indent gets less of it. */
+static void
+terminal_wrap(FILE *to, const char *s, size_t width, size_t indent)
+{
+    size_t gap = strspn(s, " "), hang = gap < indent ? gap + indent : gap;
+    bool command = false;
+
+    for (size_t at = 0, len; *(s += gap) != '\0'; gap = strspn(s += len, " ")) {
+        const char *newline = command ? " \\\n" : "\n";
+        size_t size = 0, room;
+
+        command |= at > 0 && strncmp(s, "ordeal ", strlen("ordeal ")) == 0;
+        room = command ? width - MIN(width, strlen(" \\")) : width;
+        len = *s == '/' && at + gap <= hang
+                  ? strlen(s)
+                  : terminal_word_len(s, command ? strlen(s) : room / 2);
+        for (size_t i = 0; i < len; i++)
+            size += s[i] == '\t' ? 8 : (s[i] & 0xc0) != 0x80;
+        if (at > 0 && at + gap + size > room && (at > hang || size <= room)) {
+            fputs(newline, to);
+            at = 0, gap = hang;
+        }
+        gap = at == 0 && size <= room ? MIN(gap, room - size) : gap;
+        fprintf(to, "%*s%.*s", (int)gap, "", (int)len, s);
+        at += gap + size;
+    }
+}
+
+void
+terminal_print(FILE *to, const char *text, size_t indent)
+{
+    size_t width = terminal_columns(to == stderr ? 2 : 1);
+    CLEANUP_FREE char *copy = xstrdup(width > 0 ? text : "");
+
+    if (width == 0)
+        fputs(text, to);
+    /* The filter would miss a secret that is broken over two lines. */
+    copy[terminal_strip(copy, strlen(copy))] = '\0';
+    redact(copy, strlen(copy));
+    for (char *rest = copy; rest != NULL && *rest != '\0';) {
+        terminal_wrap(to, strsep(&rest, "\n"), width, indent);
+        fputc('\n', to);
+    }
 }

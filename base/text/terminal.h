@@ -22,6 +22,22 @@ FILE *terminal_unfiltered(void);
 /* Writes one of our own escape sequences to standard error. */
 void terminal_control(const char *sequence);
 
+/* Whether --verbose was given. Child processes inherit the variable. */
+#define TERMINAL_VERBOSE "ORDEAL_VERBOSE"
+bool terminal_is_verbose(void);
+
+/* Returns the width of the terminal, or 0 if 'fd' is none. */
+unsigned terminal_columns(int fd);
+
+/* Returns the words that fit so many columns (0: all), with " ..." for the
+ * rest. The caller frees. */
+char *terminal_cut(const char *text, size_t columns);
+
+/* Prints whole lines to stdout or stderr. A terminal gets them wrapped at
+ * spaces, and hanging below a label of 'indent' columns. A path after the label
+ * stays whole, and a command of ours is continued with a backslash. */
+void terminal_print(FILE *to, const char *text, size_t indent);
+
 /* Drops what the filter drops, except secrets. Returns the new length. */
 size_t terminal_strip(char *text, size_t len);
 

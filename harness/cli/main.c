@@ -65,12 +65,14 @@ main_options(int argc, char **argv)
     int i = 1;
 
     for (; i < argc && argv[i][0] == '-'; i++) {
-        if (strcmp(argv[i], "--verbose") == 0 || strcmp(argv[i], "-v") == 0)
+        if (strcmp(argv[i], "--verbose") == 0 || strcmp(argv[i], "-v") == 0) {
             log_set_level(LOG_DEBUG);
-        else if (strcmp(argv[i], "--debug") == 0 && i + 2 < argc)
+            setenv(TERMINAL_VERBOSE, "1", 1);
+        } else if (strcmp(argv[i], "--debug") == 0 && i + 2 < argc) {
             log_set_debug(argv[++i]);
-        else
+        } else {
             break;
+        }
     }
     return i;
 }

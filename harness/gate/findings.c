@@ -2,7 +2,7 @@
 #include "config.h"
 
 #include "artifacts/suspects.h"
-#include "base/json-get.h"
+#include "base/tally.h"
 #include "base/text/quote.h"
 #include "harness/gate/findings.h"
 #include "harness/gate/state.h"
@@ -70,8 +70,7 @@ findings_list(json_t *all, const struct ledger_trial *t, json_t *number,
             (m.fit != KNOWN_ACCEPTED && !json_get_is(item, "state", "new")))
             findings_set_match(item, m);
         json_object_set_new(item, "setting", json_string(f->setting));
-        json_object_set_new(item, "runs",
-                            json_integer(json_get_int(item, "runs") + 1));
+        tally_add(item, "runs", 1);
         for (size_t k = 0; k < json_array_size(rows); k++)
             listed |= json_equal(json_array_get(rows, k), number);
         if (!listed)

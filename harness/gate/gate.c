@@ -5,18 +5,19 @@
  */
 #include "config.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "base/arena.h"
 #include "base/clock.h"
 #include "base/file.h"
-#include "base/json-get.h"
 #include "base/log.h"
 #include "base/print.h"
 #include "base/signals.h"
+#include "base/tally.h"
+#include "base/text/terminal.h"
 #include "harness/gate/budget.h"
 #include "harness/gate/claims.h"
 #include "harness/gate/gate-internal.h"
@@ -166,22 +167,26 @@ static void
 gate_tick(void *ctx)
 {
     struct gate *g = ctx;
-    json_t *row;
+    json_t *rows = gate_state_rows(g->state), *row;
+    CLEANUP_FREE char *counts = xasprintf(
+        "%" PRId64 " done, %" PRId64 " waiting, %" PRId64 " blocked, of %zu",
+        tally_matches(rows, "state", "done"),
+        tally_matches(rows, "state", "waiting"),
+        tally_matches(rows, "state", "blocked"), json_array_size(rows));
     size_t i;
 
     /* Such a retry gets the host to itself. */
-    json_array_foreach (gate_state_rows(g->state), i, row) {
+    json_array_foreach (rows, i, row) {
         if (gate_excused_trial(g, row) != NULL)
             g->pool.allowed = 1;
     }
     if (signals_came() && !g->told_of_signal) {
         g->told_of_signal = true;
-        gate_live_end(&g->live);
         log_info(
             "gate",
             "interrupted: ending the runs in progress; continue with --resume");
     }
-    gate_live_draw(&g->live, g->state, &g->pool);
+    gate_live_draw(&g->live, &g->pool, counts);
 }
 
 static unsigned
@@ -235,16 +240,12 @@ gate_weigh_claims(const struct gate *g, struct error *err)
 static void
 gate_print_verdict(const struct gate *g)
 {
-    struct winsize size = {0};
-    struct buf out;
+    CLEANUP(buf_release) struct buf out = {.max = GATE_VERDICT_BYTES_MAX};
 
-    if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) < 0)
-        size.ws_col = 0;
-    buf_init(&out, GATE_VERDICT_BYTES_MAX);
-    gate_verdict(&out, g->state, g->dir, size.ws_col, g->options->claims);
-    fputs(buf_text(&out), stdout);
+    gate_verdict(&out, g->state, g->dir, terminal_columns(STDOUT_FILENO),
+                 g->options->claims);
+    terminal_print(stdout, buf_text(&out), strlen("untested "));
     fflush(stdout);
-    buf_release(&out);
 }
 
 /* Where a collector looks for it: whole, or not at all. */

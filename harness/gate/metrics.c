@@ -11,7 +11,7 @@
 #include <time.h>
 
 #include "artifacts/status.h"
-#include "base/json-get.h"
+#include "base/tally.h"
 #include "harness/gate/metrics.h"
 #include "harness/gate/state.h"
 
@@ -64,19 +64,6 @@ seconds_of(const json_t *state, const char *key)
                : (int64_t)timegm(&tm);
 }
 
-static int64_t
-count_of(const json_t *list, const char *key, const char *value)
-{
-    const json_t *item;
-    int64_t ret = 0;
-    size_t i;
-
-    json_array_foreach ((json_t *)list, i, item) {
-        ret += json_get_is(item, key, value);
-    }
-    return ret;
-}
-
 static void
 put_gate(struct buf *out, const json_t *state)
 {
@@ -95,14 +82,14 @@ put_gate(struct buf *out, const json_t *state)
         const char *name = run_status_name((enum run_status)s);
 
         put_sample(out, "ordeal_gate_rows", state, "status", name,
-                   count_of(rows, "status", name));
+                   tally_matches(rows, "status", name));
     }
     put_sample(out, "ordeal_gate_rows", state, "status", "blocked",
-               count_of(rows, "state", "blocked"));
+               tally_matches(rows, "state", "blocked"));
     put_sample(out, "ordeal_gate_rows", state, "status", "skipped",
-               count_of(rows, "state", "skipped"));
+               tally_matches(rows, "state", "skipped"));
     put_sample(out, "ordeal_gate_rows", state, "status", "missing",
-               count_of(rows, "state", "waiting"));
+               tally_matches(rows, "state", "waiting"));
     put_metric(out, "ordeal_gate_started_timestamp_seconds",
                "When the gate began.");
     put_sample(out, "ordeal_gate_started_timestamp_seconds", state, NULL, NULL,
@@ -166,9 +153,9 @@ put_findings(struct buf *out, const json_t *state)
 
     put_metric(out, "ordeal_gate_findings", "Signatures by state.");
     for (size_t i = 0; i < ARRAY_LEN(states); i++)
-        put_sample(
-            out, "ordeal_gate_findings", state, "state", states[i],
-            count_of(json_object_get(state, "findings"), "state", states[i]));
+        put_sample(out, "ordeal_gate_findings", state, "state", states[i],
+                   tally_matches(json_object_get(state, "findings"), "state",
+                                 states[i]));
 }
 
 static void
@@ -188,7 +175,7 @@ put_promises(struct buf *out, const json_t *state)
                "Pairs of workload and fault class by state.");
     for (i = 0; i < ARRAY_LEN(states); i++)
         put_sample(out, "ordeal_gate_promises", state, "state", states[i],
-                   count_of(cells, "state", states[i]));
+                   tally_matches(cells, "state", states[i]));
 }
 
 void
@@ -212,7 +199,7 @@ gate_metrics(struct buf *out, const json_t *state)
                "Claims by state (docs/dev/CLAIMS.md).");
     for (i = 0; i < ARRAY_LEN(states); i++)
         put_sample(out, "ordeal_gate_claims", state, "state", states[i],
-                   count_of(claims, "state", states[i]));
+                   tally_matches(claims, "state", states[i]));
     put_metric(out, "ordeal_gate_claim_proven",
                "1 for a claim that is proven, 0 for one that is not.");
     json_array_foreach ((json_t *)claims, i, claim) {

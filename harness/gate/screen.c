@@ -10,7 +10,8 @@
 #include "artifacts/status.h"
 #include "base/arena.h"
 #include "base/clock.h"
-#include "base/json-get.h"
+#include "base/tally.h"
+#include "base/text/terminal.h"
 #include "harness/gate/findings.h"
 #include "harness/gate/promises.h"
 #include "harness/gate/screen.h"
@@ -21,7 +22,6 @@
  * the verdict, the prompt. */
 #define VERDICT_LINES_BELOW 8u
 #define VERDICT_LEFT_OUT_MAX 5u
-#define VERDICT_WORDS_MAX 16u
 #define VERDICT_LINE_MAX 4096u
 
 struct verdict {
@@ -29,26 +29,17 @@ struct verdict {
     unsigned width, lines; /* lines: of rows, so far */
 };
 
-/* One line, cut where the terminal ends. */
 static void PRINTF_LIKE(2, 3)
     verdict_line(struct verdict *v, const char *fmt, ...)
 {
     CLEANUP_FREE char *line = NULL;
-    size_t len, room = v->width;
     va_list ap;
 
     va_start(ap, fmt);
     if (vasprintf(&line, fmt, ap) < 0)
         line = xstrdup(fmt);
     va_end(ap);
-    len = strcspn(line, "\n");
-    if (room > 4 && len > room) {
-        for (len = room - 4; ((unsigned char)line[len] & 0xc0) == 0x80;)
-            len--;
-        buf_printf(v->out, "%.*s ...\n", (int)len, line);
-    } else {
-        buf_printf(v->out, "%.*s\n", (int)len, line);
-    }
+    buf_printf(v->out, "%.*s\n", (int)strcspn(line, "\n"), line);
     v->lines++;
 }
 
@@ -83,27 +74,14 @@ verdict_compare(const void *a, const void *b)
                : (int)(json_get_int(x, "number") - json_get_int(y, "number"));
 }
 
-/* Indents the text, and breaks it at blanks where the terminal ends. */
-static void
-verdict_wrap(struct verdict *v, const char *text)
-{
-    size_t room = v->width > 40 ? v->width - 14 : SIZE_MAX;
-
-    while (*text != '\0') {
-        size_t len = strlen(text);
-        const char *blank = len > room ? memrchr(text, ' ', room) : NULL;
-
-        len = blank == NULL ? len : (size_t)(blank - text);
-        verdict_line(v, "             %.*s", (int)len, text);
-        text += len + (blank != NULL);
-    }
-}
-
 static void
 verdict_row(struct verdict *v, const json_t *row)
 {
     const char *bug = json_get_text(row, "bug");
-    const char *reason = gate_row_reason(row);
+    /* A canary's reason says what to do. */
+    bool whole = json_get_string(row, "canary") != NULL || v->width < 40;
+    CLEANUP_FREE char *reason =
+        terminal_cut(gate_row_reason(row), whole ? 0 : v->width - 13);
     const char *bundle = json_get_text(gate_row_attempt(row), "bundle");
 
     verdict_line(v, "%-12s %s%s%s", gate_row_word(row),
@@ -111,9 +89,7 @@ verdict_row(struct verdict *v, const json_t *row)
                  bug);
     if (verdict_rank(row) == 0)
         return;
-    if (json_get_string(row, "canary") != NULL)
-        verdict_wrap(v, reason);
-    else if (reason[0] != '\0')
+    if (reason[0] != '\0')
         verdict_line(v, "             %s", reason);
     if (bundle[0] != '\0')
         verdict_line(v, "             %s/" PAGE_FILE, bundle);
@@ -141,41 +117,19 @@ verdict_rows(struct verdict *v, const json_t *rows, bool passed_too)
             verdict_row(v, sorted[shown++]);
 }
 
-/* ---- how many of each ---- */
-
-struct verdict_counts {
-    const char *words[VERDICT_WORDS_MAX];
-    unsigned counts[VERDICT_WORDS_MAX];
-    unsigned count;
-};
-
 static void
-verdict_count(struct verdict_counts *c, const char *word)
+verdict_counts(struct verdict *v, const char *name, json_t *counts,
+               const char *where)
 {
-    unsigned i = 0;
+    CLEANUP(buf_release) struct buf line = {.max = VERDICT_LINE_MAX};
+    const char *word;
+    json_t *count;
 
-    while (i < c->count && strcmp(c->words[i], word) != 0)
-        i++;
-    if (i == VERDICT_WORDS_MAX)
-        return;
-    c->words[i] = word;
-    c->counts[i]++;
-    c->count += i == c->count;
-}
-
-static void
-verdict_counts(struct verdict *v, const char *name,
-               const struct verdict_counts *c, const char *where)
-{
-    struct buf line;
-
-    buf_init(&line, VERDICT_LINE_MAX);
-    for (unsigned i = 0; i < c->count; i++)
-        buf_printf(&line, "%s%u %s", i > 0 ? ", " : "", c->counts[i],
-                   c->words[i]);
-    if (c->count > 0)
+    json_object_foreach (counts, word, count)
+        buf_printf(&line, "%s%lld %s", line.len > 0 ? ", " : "",
+                   (long long)json_integer_value(count), word);
+    if (line.len > 0)
         verdict_line(v, "%-8s %s%s", name, buf_text(&line), where);
-    buf_release(&line);
 }
 
 /* ---- claims, and what a failure came to ---- */
@@ -270,7 +224,7 @@ gate_verdict(struct buf *out, const json_t *state, const char *dir,
     const json_t *rows = json_object_get(state, "rows");
     const json_t *hunt = json_object_get(state, "hunt");
     struct verdict v = {.out = out, .width = width};
-    struct verdict_counts by_status = {.count = 0}, by_state = {.count = 0};
+    json_auto_t *by_status = json_object(), *by_state = json_object();
     size_t i;
 
     if (claims)
@@ -278,16 +232,14 @@ gate_verdict(struct buf *out, const json_t *state, const char *dir,
     verdict_failures(&v, rows);
     v.lines = 0;
     verdict_rows(&v, rows, json_object_get(state, "promises") == NULL);
-    json_array_foreach ((json_t *)rows, i, item) {
-        verdict_count(&by_status, gate_row_word(item));
-    }
-    json_array_foreach ((json_t *)all, i, item) {
-        verdict_count(&by_state, json_get_text(item, "state"));
-    }
+    json_array_foreach ((json_t *)rows, i, item)
+        tally_add(by_status, gate_row_word(item), 1);
+    json_array_foreach ((json_t *)all, i, item)
+        tally_add(by_state, json_get_text(item, "state"), 1);
     buf_puts(out, "\n");
     promises_text(out, state, width);
     findings_text(out, state);
-    verdict_counts(&v, "rows", &by_status, "");
+    verdict_counts(&v, "rows", by_status, "");
     verdict_left_out(&v, rows);
     verdict_unmet(&v, rows);
     if (hunt != NULL)
@@ -295,7 +247,7 @@ gate_verdict(struct buf *out, const json_t *state, const char *dir,
     if (json_object_get(hunt, "directory") != NULL)
         verdict_line(&v, "         %s/report.html",
                      json_get_text(hunt, "directory"));
-    verdict_counts(&v, "claims", &by_state,
+    verdict_counts(&v, "claims", by_state,
                    claims ? "" : " (each with --claims, or in the report)");
     if (!json_get_bool(state, "release"))
         verdict_line(&v, "note     suite '%s' counts for no release",

@@ -15,7 +15,7 @@
 /* Lines of a terminal that has not been made larger. */
 #define GATE_SCREEN_LINES 24u
 
-/* 'width': of the terminal, in which no line wraps; 0: lines are whole.
+/* 'width': of the terminal, to which reasons are cut; 0: they are whole.
  * 'claims': each of them, before everything else, however many. */
 void gate_verdict(struct buf *out, const json_t *state, const char *dir,
                   unsigned width, bool claims);

@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/log.h"
 #include "base/text/quote.h"
 #include "base/text/terminal.h"
 #include "harness/gate/findings.h"
@@ -29,41 +30,47 @@
 
 /* ---- live ---- */
 
-void
-gate_live_begin(struct gate_live *live, bool quiet)
-{
-    *live =
-        (struct gate_live){.quiet = quiet, .terminal = isatty(STDERR_FILENO)};
-}
-
 static void
 gate_live_clear(struct gate_live *live)
 {
-    for (unsigned i = 0; i < live->drawn; i++)
-        terminal_control("\033[A\033[2K");
-    live->drawn = 0;
-}
-
-static size_t
-table_count(const json_t *state, const char *in)
-{
-    size_t i, count = 0;
-    json_t *row;
-
-    json_array_foreach (gate_state_rows(state), i, row) {
-        count += gate_row_is(row, in);
-    }
-    return count;
+    for (; live->drawn > 0; live->drawn--)
+        terminal_control("\r\033[A\033[2K");
 }
 
 void
-gate_live_draw(struct gate_live *live, const json_t *state,
-               const struct pool *pool)
+gate_live_say(struct gate_live *live, char *text)
+{
+    gate_live_clear(live);
+    if (!live->quiet)
+        terminal_print(stderr, text, 4);
+    free(text);
+}
+
+static void
+gate_live_log(void *live, enum log_level level, const char *line)
+{
+    (void)level;
+    gate_live_say(live, xasprintf("%s\n", line));
+}
+
+void
+gate_live_begin(struct gate_live *live, bool quiet)
+{
+    *live = (struct gate_live){.quiet = quiet,
+                               .terminal = !quiet && isatty(STDERR_FILENO)};
+    if (live->terminal)
+        log_set_sink(gate_live_log, live);
+}
+
+void
+gate_live_draw(struct gate_live *live, const struct pool *pool,
+               const char *last)
 {
     int64_t now_ns = clock_now_ns(clock_monotonic());
+    CLEANUP_FREE char *cut =
+        terminal_cut(last, terminal_columns(STDERR_FILENO));
 
-    if (live->quiet || !live->terminal ||
-        now_ns < live->drawn_ns + TABLE_REDRAW_NS)
+    if (!live->terminal || now_ns < live->drawn_ns + TABLE_REDRAW_NS)
         return;
     gate_live_clear(live);
     live->drawn_ns = now_ns;
@@ -75,31 +82,31 @@ gate_live_draw(struct gate_live *live, const json_t *state,
             continue;
         if (lane->bundle != NULL)
             bundle_state(lane->bundle, &phase);
-        fprintf(
-            stderr, "lane %u  %3" PRId64 " %-44.44s %-10.10s %5" PRId64 " s\n",
-            i + 1, lane->trial->row, json_get_text(lane->ctx, "scenario"),
-            phase == NULL ? "" : phase, (now_ns - lane->started_ns) / NS_PER_S);
+        fprintf(stderr,
+                "lane %u  %3.0" PRId64 " %-44.44s %-10.10s %5" PRId64 " s\n",
+                i + 1, lane->trial->row,
+                json_get_string_or(lane->ctx, "scenario",
+                                   json_get_text(lane->ctx, "family")),
+                phase == NULL ? "" : phase,
+                (now_ns - lane->started_ns) / NS_PER_S);
         live->drawn++;
     }
-    fprintf(stderr, "%zu done, %zu waiting, %zu blocked, of %zu\n",
-            table_count(state, "done"), table_count(state, "waiting"),
-            table_count(state, "blocked"),
-            json_array_size(gate_state_rows(state)));
+    fprintf(stderr, "%.*s\n", (int)strcspn(cut, "\n"), cut);
     live->drawn++;
-    fflush(stderr);
 }
 
 void
 gate_live_end(struct gate_live *live)
 {
     gate_live_clear(live);
-    fflush(stderr);
+    log_set_sink(NULL, NULL);
 }
 
 void
-gate_tell_duration(const struct gate_live *live, const json_t *state,
+gate_tell_duration(struct gate_live *live, const json_t *state,
                    unsigned lane_count, int64_t budget_ns)
 {
+    CLEANUP(buf_release) struct buf text = {.max = TABLE_BYTES_MAX};
     int64_t sum_ns = 0;
     size_t i, count = 0;
     json_t *row;
@@ -110,23 +117,23 @@ gate_tell_duration(const struct gate_live *live, const json_t *state,
             count++;
         }
     }
-    if (live->quiet || count == 0)
+    if (count == 0)
         return;
     if (lane_count == LANES_AUTO)
-        fprintf(stderr,
-                "%zu runs over as many lanes as this host carries; in one "
-                "lane",
-                count);
+        buf_printf(&text,
+                   "%zu runs over as many lanes as this host carries; in one "
+                   "lane",
+                   count);
     else
-        fprintf(stderr, "%zu runs over %u %s;", count, lane_count,
-                lane_count == 1 ? "lane" : "lanes");
+        buf_printf(&text, "%zu runs over %u %s;", count, lane_count,
+                   lane_count == 1 ? "lane" : "lanes");
     sum_ns /= lane_count == LANES_AUTO ? 1 : lane_count;
-    fprintf(stderr, " their windows alone take %" PRId64 " min %" PRId64 " s",
-            sum_ns / NS_PER_S / 60, sum_ns / NS_PER_S % 60);
+    buf_printf(&text, " their windows alone take %" PRId64 " min %" PRId64 " s",
+               sum_ns / NS_PER_S / 60, sum_ns / NS_PER_S % 60);
     if (budget_ns > 0)
-        fprintf(stderr, "; the budget has %" PRId64 " min %" PRId64 " s left",
-                budget_ns / NS_PER_S / 60, budget_ns / NS_PER_S % 60);
-    fputs("\n", stderr);
+        buf_printf(&text, "; the budget has %" PRId64 " min %" PRId64 " s left",
+                   budget_ns / NS_PER_S / 60, budget_ns / NS_PER_S % 60);
+    gate_live_say(live, xasprintf("%s\n", buf_text(&text)));
 }
 
 void
@@ -134,28 +141,26 @@ gate_tell_begin(struct gate_live *live, const json_t *row, unsigned lane)
 {
     const char *bug = json_get_text(row, "bug");
 
-    if (live->quiet)
-        return;
-    gate_live_clear(live);
-    fprintf(stderr, "row %" PRId64 "  lane %u  %s%s%s begins (%" PRId64 " s)\n",
-            json_get_int(row, "number"), lane, json_get_text(row, "scenario"),
-            bug[0] == '\0' ? "" : ", bug ", bug,
-            json_get_int(row, "window_ns") / NS_PER_S);
+    gate_live_say(live, xasprintf("row %" PRId64
+                                  "  lane %u  %s%s%s begins (%" PRId64 " s)\n",
+                                  json_get_int(row, "number"), lane,
+                                  json_get_text(row, "scenario"),
+                                  bug[0] == '\0' ? "" : ", bug ", bug,
+                                  json_get_int(row, "window_ns") / NS_PER_S));
 }
 
 void
 gate_tell_end(struct gate_live *live, const json_t *row, const json_t *attempt)
 {
-    if (live->quiet)
-        return;
-    gate_live_clear(live);
-    fprintf(stderr, "row %" PRId64 "  %s: %s%s%s\n",
-            json_get_int(row, "number"), json_get_text(row, "scenario"),
-            json_get_bool(row, "known") && gate_row_is(row, "done")
-                ? gate_row_word(row)
-                : json_get_text(attempt, "status"),
-            json_get_text(attempt, "text")[0] == '\0' ? "" : ": ",
-            json_get_text(attempt, "text"));
+    gate_live_say(
+        live,
+        xasprintf("row %" PRId64 "  %s: %s%s%s\n", json_get_int(row, "number"),
+                  json_get_text(row, "scenario"),
+                  json_get_bool(row, "known") && gate_row_is(row, "done")
+                      ? gate_row_word(row)
+                      : json_get_text(attempt, "status"),
+                  json_get_text(attempt, "text")[0] == '\0' ? "" : ": ",
+                  json_get_text(attempt, "text")));
 }
 
 /* ---- of a row ---- */

@@ -24,13 +24,15 @@ struct gate_live {
 };
 
 void gate_live_begin(struct gate_live *live, bool quiet);
-/* The context of each lane is its row. */
-void gate_live_draw(struct gate_live *live, const json_t *state,
-                    const struct pool *pool);
+/* The context of each lane is its row, or a hunt's draft. 'last' ends it. */
+void gate_live_draw(struct gate_live *live, const struct pool *pool,
+                    const char *last);
+/* Prints lines above the display, where the log goes too. Takes the text. */
+void gate_live_say(struct gate_live *live, char *text);
 void gate_live_end(struct gate_live *live);
 
 /* How long the runs that wait will take at least; 'budget_ns' 0: none. */
-void gate_tell_duration(const struct gate_live *live, const json_t *state,
+void gate_tell_duration(struct gate_live *live, const json_t *state,
                         unsigned lane_count, int64_t budget_ns);
 void gate_tell_begin(struct gate_live *live, const json_t *row, unsigned lane);
 void gate_tell_end(struct gate_live *live, const json_t *row,

@@ -6,9 +6,9 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/tally.h"
 #include "harness/hunt/catalogue.h"
 #include "harness/hunt/swarm-internal.h"
-#include "harness/hunt/tally.h"
 
 #define AIM_PAIRS_MIN 2
 #define AIM_PAIRS_MAX 6

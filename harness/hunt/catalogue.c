@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "base/json-get.h"
+#include "base/tally.h"
 #include "harness/hunt/catalogue.h"
-#include "harness/hunt/tally.h"
 #include "harness/run/walk.h"
 
 /* Of one trial: text that defeats the masking must not fill the catalogue. */

@@ -169,9 +169,12 @@ hunt_keep_evidence(struct hunt *h, json_t *finding, const char *bundle,
                         json_object_get(draft, "failed_point"));
     hunt_take_scenario(h, finding, bundle, manifest);
     text_plain(&line, title, strlen(title));
-    if (!h->options->quiet && json_object_get(finding, "known") == NULL)
-        fprintf(stderr, "finding %" PRId64 ": %s (%s/%s)\n", number,
-                buf_text(&line), h->pool.dir, json_get_text(finding, "bundle"));
+    if (json_object_get(finding, "known") != NULL)
+        return;
+    buf_printf(&line, h->live.terminal ? "\n    %s/%s/report.html" : " (%s/%s)",
+               h->pool.dir, json_get_text(finding, "bundle"));
+    gate_live_say(&h->live, xasprintf("finding %" PRId64 ": %s\n", number,
+                                      buf_text(&line)));
 }
 
 /* What one trial has added to the findings so far. */
@@ -385,11 +388,11 @@ hunt_merge(struct hunt *h, json_t *into, size_t from)
         if (!json_array_has(signatures, json_string_value(signature)))
             json_array_append(signatures, signature);
     }
-    if (!h->options->quiet)
-        fprintf(stderr,
-                "finding %" PRId64 " is the same as finding %" PRId64 "\n",
-                json_get_int(json_array_get(findings, from), "number"),
-                json_get_int(into, "number"));
+    gate_live_say(
+        &h->live,
+        xasprintf("finding %" PRId64 " is the same as finding %" PRId64 "\n",
+                  json_get_int(json_array_get(findings, from), "number"),
+                  json_get_int(into, "number")));
     json_array_remove(findings, from);
     tally_add(h->state, "merged", 1);
 }

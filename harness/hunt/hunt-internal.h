@@ -4,9 +4,10 @@
 #define ORDEAL_HARNESS_HUNT_HUNT_INTERNAL_H
 
 #include "artifacts/hunt/report.h"
+#include "base/tally.h"
+#include "harness/gate/table.h"
 #include "harness/hunt/catalogue.h"
 #include "harness/hunt/hunt.h"
-#include "harness/hunt/tally.h"
 #include "harness/ledger/verdict.h"
 
 /* The context of a trial's lane is its draft, which it owns. That of a shrink's
@@ -22,6 +23,7 @@ struct hunt {
     struct subject subject;
     struct swarm swarm;
     struct rng rng;
+    struct gate_live live;
     unsigned controls;   /* workloads that have had their control trial */
     unsigned drafts;     /* all but retries */
     unsigned turn;       /* those that were no control */

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/print.h"
 #include "base/signals.h"
+#include "base/text/terminal.h"
 #include "harness/gate/gaps.h"
 #include "harness/hunt/hunt-internal.h"
 #include "harness/run/walk.h"
@@ -140,16 +141,6 @@ hunt_wants_host(const struct hunt *h)
 }
 
 static void
-hunt_print(const struct hunt *h, FILE *to,
-           void (*render)(const json_t *, struct buf *))
-{
-    CLEANUP(buf_release) struct buf text = {.max = HUNT_REPORT_BYTES_MAX};
-
-    render(h->state, &text);
-    fputs(buf_text(&text), to);
-}
-
-static void
 hunt_count_lanes(struct hunt *h)
 {
     json_t *lanes = tally_row(h->state, "lanes");
@@ -170,9 +161,11 @@ hunt_count_lanes(struct hunt *h)
 static void
 hunt_tick(void *ctx)
 {
+    CLEANUP(buf_release) struct buf line = {.max = HUNT_REPORT_BYTES_MAX};
     struct hunt *h = ctx;
     int64_t max =
         json_get_int(json_object_get(h->state, "options"), "findings_max");
+    bool due = pool_spent_ns(&h->pool) - h->reported_ns >= HUNT_REPORT_NS;
 
     if (h->void_streak >= VERDICT_VOID_STREAK_MAX)
         pool_stop(&h->pool);
@@ -186,11 +179,14 @@ hunt_tick(void *ctx)
     hunt_count_lanes(h);
     hunt_walk_tick(h);
     hunt_watch_size(h);
-    if (pool_spent_ns(&h->pool) - h->reported_ns < HUNT_REPORT_NS)
-        return;
-    hunt_save(h, true);
-    if (!h->options->quiet)
-        hunt_print(h, stderr, hunt_report_line);
+    if (due)
+        hunt_save(h, true);
+    json_object_set_new(h->state, "spent_ms",
+                        json_integer(pool_spent_ns(&h->pool) / NS_PER_MS));
+    hunt_report_line(h->state, &line);
+    gate_live_draw(&h->live, &h->pool, buf_text(&line));
+    if (due && !h->live.terminal)
+        gate_live_say(&h->live, buf_take(&line));
 }
 
 static void
@@ -220,16 +216,16 @@ hunt_calibrate(struct hunt *h, struct error *err)
         *c = calibration_from_json(json_object_get(h->state, "calibration"));
         return 0;
     }
-    if (!h->options->quiet)
-        fprintf(stderr, "hunt %s: measuring it on %u %s nodes\n",
-                h->subject.system->name, (unsigned)h->subject.target.node_count,
-                h->subject.target.provider);
+    gate_live_say(&h->live, xasprintf("hunt %s: measuring it on %u %s nodes\n",
+                                      h->subject.system->name,
+                                      (unsigned)h->subject.target.node_count,
+                                      h->subject.target.provider));
     if (calibration_measure(&h->subject, &h->pool, c, err) < 0)
         return -1;
     json_object_set_new(h->state, "calibration", calibration_to_json(c));
     text = calibration_text(c);
-    if (!h->options->quiet)
-        fprintf(stderr, "hunt %s: %s\n", h->subject.system->name, text);
+    gate_live_say(&h->live,
+                  xasprintf("hunt %s: %s\n", h->subject.system->name, text));
     return 0;
 }
 
@@ -355,6 +351,7 @@ static void
 hunt_finish(struct hunt *h, enum run_status *ret)
 {
     static const char *const gone[] = {SWARM_SCENARIO_ID, "latest", "current"};
+    CLEANUP(buf_release) struct buf text = {.max = HUNT_REPORT_BYTES_MAX};
 
     for (size_t i = 0; i < ARRAY_LEN(gone); i++) {
         CLEANUP_FREE char *path = xasprintf("%s/%s", h->pool.dir, gone[i]);
@@ -369,10 +366,12 @@ hunt_finish(struct hunt *h, enum run_status *ret)
                         ? "interrupted"
                         : "finished"));
     hunt_save(h, true);
+    gate_live_end(&h->live);
     if (h->options->as_json)
         print_json(stdout, h->state);
     else if (!h->options->silent)
-        hunt_print(h, stdout, hunt_report_text);
+        hunt_report_text(h->state, &text);
+    terminal_print(stdout, buf_text(&text), strlen("signature  "));
 }
 
 int
@@ -386,6 +385,8 @@ hunt_run(const struct hunt_options *options, enum run_status *ret,
     pool_init(&h.pool);
     if (hunt_open(&h, err) < 0)
         return -1;
+    gate_live_begin(&h.live, options->quiet);
+    h.live.terminal &= !terminal_is_verbose();
     hunt_take_leftovers(&h);
     hunt_weigh_findings(&h);
     calibrated = hunt_calibrate(&h, &why) == 0;

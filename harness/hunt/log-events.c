@@ -14,8 +14,8 @@
 
 #include "artifacts/bundle.h"
 #include "base/log-template.h"
+#include "base/tally.h"
 #include "harness/hunt/catalogue.h"
-#include "harness/hunt/tally.h"
 #include "nemesis/fault/fault.h"
 
 /* A log that floods is read up to here. */

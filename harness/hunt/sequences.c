@@ -9,8 +9,8 @@
 #include <math.h>
 
 #include "base/json-get.h"
+#include "base/tally.h"
 #include "harness/hunt/swarm-internal.h"
-#include "harness/hunt/tally.h"
 #include "nemesis/fault/target.h"
 
 #define SEQUENCE_STEPS_MAX 4

@@ -2,8 +2,8 @@
 /* The knob values of a draft. Timeouts stay as the calibration had them. */
 #include "config.h"
 
+#include "base/tally.h"
 #include "harness/hunt/swarm-internal.h"
-#include "harness/hunt/tally.h"
 #include "systems/knobs.h"
 
 /* Returns {NAME: [VALUE, ...]} for the knobs that trials vary. */

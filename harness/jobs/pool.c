@@ -157,8 +157,8 @@ pool_find_lane(struct pool *p, bool reuse)
 static json_t *
 pool_words(const struct job *job)
 {
-    json_t *words =
-        json_pack("[s, s, s, s, s]", "run", "-", "--quiet", "--format", "json");
+    json_t *words = json_pack("[s, s, s, s, s, s]", "run", "-", "--quiet",
+                              "--format", "json", "--verbose");
     CLEANUP_FREE char *window =
         xasprintf("%" PRId64 "ms", (int64_t)(job->window_ns / NS_PER_MS));
     CLEANUP_FREE char *nodes = xasprintf("%" PRIu64, job->target.node_count);

@@ -2,7 +2,7 @@
 #include "config.h"
 
 #include "analyzer/analyzer.h"
-#include "base/json-get.h"
+#include "base/tally.h"
 #include "harness/ledger/suspects.h"
 
 bool
@@ -29,10 +29,8 @@ suspects_count(json_t *all, const struct ledger_trial *t,
                       "kind", s->kind, "serious", s->serious, "text", s->text);
         json_object_set_new(all, s->signature, item);
     }
-    json_object_set_new(item, "count",
-                        json_integer(json_get_int(item, "count") + s->count));
-    json_object_set_new(item, "runs",
-                        json_integer(json_get_int(item, "runs") + 1));
+    tally_add(item, "count", s->count);
+    tally_add(item, "runs", 1);
     if (json_object_get(item, "bundle") == NULL)
         json_object_set_new(item, "bundle", json_string(bundle));
 }

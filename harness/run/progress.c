@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/ioctl.h>
+#include <unistd.h>
 
 #include "base/arena.h"
 #include "base/log.h"
@@ -15,6 +15,8 @@
 #include "harness/run/progress.h"
 
 #define PROGRESS_ERASE "\r\033[K"
+/* A line that wraps could not be drawn anew. */
+#define PROGRESS_WIDTH ((int)terminal_columns(STDERR_FILENO) - 1)
 #define PROGRESS_LIVE_NS (500 * NS_PER_MS)
 #define PROGRESS_PLAIN_NS (10 * NS_PER_S)
 
@@ -49,17 +51,6 @@ progress_per_second(char *out, size_t size, const struct progress *p,
              (double)(v->unknown - p->before.unknown) / seconds);
 }
 
-/* What fits one line: one that wraps could not be drawn anew. */
-static int
-progress_width(void)
-{
-    struct winsize size;
-
-    return ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 1
-               ? size.ws_col - 1
-               : 79;
-}
-
 static void
 progress_draw(struct progress *p)
 {
@@ -83,7 +74,7 @@ progress_draw(struct progress *p)
     if (p->live)
         terminal_control(PROGRESS_ERASE);
     if (p->live)
-        fprintf(stderr, "%.*s", progress_width(), p->line);
+        fprintf(stderr, "%.*s", PROGRESS_WIDTH, p->line);
     else if (p->before_ns == 0 || now - p->before_ns >= PROGRESS_PLAIN_NS ||
              strcmp(v.phase, p->last_phase) != 0)
         fprintf(stderr, "%s\n", p->line);
@@ -122,7 +113,8 @@ progress_log(void *ctx, enum log_level level, const char *line)
     (void)level;
     pthread_mutex_lock(&p->lock);
     terminal_control(PROGRESS_ERASE);
-    fprintf(stderr, "%s\n%.*s", line, progress_width(), p->line);
+    terminal_print(stderr, line, 4);
+    fprintf(stderr, "%.*s", PROGRESS_WIDTH, p->line);
     fflush(stderr);
     pthread_mutex_unlock(&p->lock);
 }

@@ -7,6 +7,7 @@
 #include "base/file.h"
 #include "base/params.h"
 #include "base/signals.h"
+#include "base/text/terminal.h"
 #include "harness/deployment/readiness.h"
 #include "harness/run/adhoc.h"
 #include "harness/run/parts.h"
@@ -77,6 +78,7 @@ run_apply_options(struct run *r, struct error *err)
     if (o->rate >= 0)
         s->rate = o->rate;
     r->spec = (struct trial_spec){
+        .quiet = o->quiet && o->by_hand == NULL && !terminal_is_verbose(),
         .scenario = s,
         .seed = o->seed,
         .window_ns = o->window_ns != 0 ? o->window_ns : s->window_ns,

@@ -5,15 +5,16 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/ioctl.h>
+#include <unistd.h>
 
+#include "analyzer/analyzer.h"
 #include "analyzer/history-tool.h"
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/page/page.h"
 #include "artifacts/suspects.h"
-#include "base/json-get.h"
 #include "base/log.h"
 #include "base/print.h"
+#include "base/tally.h"
 #include "base/text/quote.h"
 #include "base/text/terminal.h"
 #include "harness/run/progress.h"
@@ -23,7 +24,7 @@
 #define RUN_LONG_S 300
 /* The column after the labels of the verdict. */
 #define RUN_INDENT 8
-#define RUN_WRAPPED_LINES_MAX 4
+#define RUN_CUT_LINES 4
 
 /* Prints one line of JSON on standard output, and takes it. */
 static void
@@ -41,7 +42,7 @@ run_print_json(const struct run *r, json_t *line)
 
 /* Tells how long the run takes, and on what nodes. */
 static void
-run_print_summary(const struct run *r)
+run_print_summary(const struct run *r, FILE *out)
 {
     const struct scenario *s = r->scenario;
     const struct provider_ops *provider = r->deployment.spec.provider;
@@ -49,15 +50,15 @@ run_print_summary(const struct run *r)
     long long seconds = r->spec.window_ns / NS_PER_S;
     bool minutes = seconds >= RUN_LONG_S && seconds % 60 == 0;
 
-    fprintf(stderr, "%s: %lld %s of %s on %" PRIu64 " ", s->id,
+    fprintf(out, "%s: %lld %s of %s on %" PRIu64 " ", s->id,
             minutes ? seconds / 60 : seconds, minutes ? "min" : "s", s->system,
             s->node_count);
-    fprintf(stderr,
+    fprintf(out,
             provider->host_count != NULL            ? "%s host%s"
             : (provider->traits & NODE_KERNEL) == 0 ? "%s node%s"
                                                     : "%s virtual machine%s",
             provider->name, s->node_count == 1 ? "" : "s");
-    fprintf(stderr, ", %" PRIu64 " clients, seed %" PRIu64 "%s%s%s\n",
+    fprintf(out, ", %" PRIu64 " clients, seed %" PRIu64 "%s%s%s\n",
             s->client_count, r->spec.seed, bug == NULL ? "" : ", planted bug ",
             bug == NULL ? "" : bug,
             minutes && r->options->window_ns == 0 && r->plan == NULL
@@ -69,17 +70,23 @@ void
 run_print_start(const struct run *r)
 {
     const struct scenario *s = r->scenario;
+    CLEANUP_FREE char *text = NULL;
+    size_t len;
+    FILE *out;
 
     if (r->options->as_json)
         run_print_json(
             r, json_pack("{s:s, s:s}", "event", "started", "scenario", s->id));
-    if (r->options->as_json || r->options->quiet)
+    if (r->options->as_json || r->options->quiet ||
+        (out = open_memstream(&text, &len)) == NULL)
         return;
-    run_print_summary(r);
-    plan_print(&r->trial->plan, stderr);
+    run_print_summary(r, out);
+    plan_print(&r->trial->plan, out);
     /* The trial has logged it, but thousands of lines ago. */
     if (r->trial->plan.overflow[0] != '\0')
-        fprintf(stderr, "%s\n", r->trial->plan.overflow);
+        fprintf(out, "%s\n", r->trial->plan.overflow);
+    fclose(out);
+    terminal_print(stderr, text, RUN_INDENT);
 }
 
 static void
@@ -153,38 +160,15 @@ run_compare_expectation(const struct run *r, struct buf *out)
     }
 }
 
-/* Returns the columns for a labelled text, or SIZE_MAX without a terminal. */
-static size_t
-run_width(void)
-{
-    struct winsize size = {0};
-
-    return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 &&
-                   size.ws_col > 4 * RUN_INDENT
-               ? size.ws_col - RUN_INDENT - strlen(" ...")
-               : SIZE_MAX;
-}
-
-/* Appends a labelled text. A terminal gets it wrapped to its width and cut
- * after a few lines; a file gets one whole line. */
+/* Appends a labelled text. A terminal gets only a few lines of it. */
 static void
 run_put_text(struct buf *out, const char *label, const char *text)
 {
-    size_t width = run_width();
+    size_t width = terminal_columns(STDOUT_FILENO);
+    CLEANUP_FREE char *cut = terminal_cut(text, RUN_CUT_LINES * width);
 
-    for (unsigned line = 1; *text != '\0'; line++) {
-        size_t len = strlen(text);
-        bool last = line == RUN_WRAPPED_LINES_MAX;
-
-        if (len > width) {
-            const char *space = memrchr(text, ' ', width + 1);
-
-            len = space != NULL ? (size_t)(space - text) : strcspn(text, " ");
-        }
-        buf_printf(out, "%-*s%.*s%s\n", RUN_INDENT, line == 1 ? label : "",
-                   (int)len, text, last && text[len] != '\0' ? " ..." : "");
-        text += last ? strlen(text) : len + strspn(text + len, " ");
-    }
+    if (*text != '\0')
+        buf_printf(out, "%-*s%s\n", RUN_INDENT, label, cut);
 }
 
 /* Returns whether the reason is the witness of one of the "others". */
@@ -249,19 +233,18 @@ static void
 run_put_timeline(const struct trial *t, struct buf *out)
 {
     CLEANUP(buf_release) struct buf lines = {.max = REPORT_TEXT_BYTES_MAX};
+    size_t width = terminal_columns(STDOUT_FILENO);
 
     if (json_object_get(t->verdict.manifest, "diagnosis") != NULL)
         page_excerpt(bundle_dir(t->records.bundle), t->verdict.manifest,
                      &lines);
     for (char *rest = lines.data; rest != NULL && *rest != '\0';) {
         const char *line = strsep(&rest, "\n");
-        size_t len = strnlen(line, run_width());
+        CLEANUP_FREE char *cut =
+            terminal_cut(line, width > RUN_INDENT ? width - RUN_INDENT : 0);
 
-        while ((line[len] & 0xc0) == 0x80)
-            len--;
-        buf_printf(out, "%-*s%.*s%s\n", RUN_INDENT,
-                   line == lines.data ? "nodes" : "", (int)len, line,
-                   line[len] != '\0' ? " ..." : "");
+        buf_printf(out, "%-*s%s\n", RUN_INDENT,
+                   line == lines.data ? "nodes" : "", cut);
     }
 }
 
@@ -306,12 +289,39 @@ run_put_next(const struct trial *t, struct buf *out)
     buf_puts(out, "\n");
 }
 
+/* Says what a pass stands for. 'done' counts the operations. */
+static void
+run_put_checked(const json_t *manifest, const json_t *done, struct buf *out)
+{
+    CLEANUP_FREE char *properties =
+        analyzer_properties(json_object_get(manifest, "checkers"));
+    json_auto_t *counts = json_object();
+    const char *kind, *before = " under";
+    json_t *item;
+    size_t i;
+
+    json_array_foreach (json_object_get(manifest, "faults"), i, item)
+        if (json_get_is(item, "effect", "confirmed"))
+            tally_add(counts, json_get_text(item, "fault"), 1);
+    buf_printf(out, "checked %s; %" PRId64 " operations (%" PRId64 " ok)%s",
+               properties, json_get_int(done, "total"),
+               json_get_int(done, "ok"),
+               json_object_size(counts) == 0 ? " under no fault" : "");
+    json_object_foreach (counts, kind, item) {
+        buf_printf(out, "%s %s (%" PRId64 ")", before, kind,
+                   json_get_int(counts, kind));
+        before = ",";
+    }
+    buf_puts(out, "\n");
+}
+
 void
 run_print_verdict(const struct run *r, const json_t *suspects)
 {
     const struct trial *t = r->trial;
     const json_t *manifest = t->verdict.manifest, *item;
     enum run_status status = trial_worst(t);
+    bool verbose = terminal_is_verbose();
     bool strict = r->options->strict && json_array_size(suspects) > 0;
     CLEANUP(buf_release) struct buf out = {.max = REPORT_TEXT_BYTES_MAX};
     size_t i;
@@ -328,6 +338,9 @@ run_print_verdict(const struct run *r, const json_t *suspects)
     }
     buf_printf(&out, "%-7s %s  (seed %" PRIu64 ")\n", run_status_name(status),
                r->scenario->id, r->spec.seed);
+    if (status == STATUS_PASSED && !verbose)
+        run_put_checked(
+            manifest, json_object_get(t->verdict.analysis, "operations"), &out);
     run_put_reasons(t, &out);
     run_put_timeline(t, &out);
     run_put_hints(t, &out);
@@ -337,14 +350,15 @@ run_print_verdict(const struct run *r, const json_t *suspects)
     if (r->expectation != NULL)
         run_compare_expectation(r, &out);
     json_array_foreach (json_object_get(manifest, "evidence"), i, item) {
-        buf_printf(&out,
-                   "        %-20s %8" PRId64 "  (at least %" PRId64 ")%s\n",
-                   json_get_text(item, "name"), json_get_int(item, "value"),
-                   json_get_int(item, "minimum"),
-                   json_get_bool(item, "ok") ? "" : "  TOO FEW");
+        if (verbose || !json_get_bool(item, "ok"))
+            buf_printf(&out,
+                       "        %-20s %8" PRId64 "  (at least %" PRId64 ")%s\n",
+                       json_get_text(item, "name"), json_get_int(item, "value"),
+                       json_get_int(item, "minimum"),
+                       json_get_bool(item, "ok") ? "" : "  TOO FEW");
     }
     json_array_foreach (json_object_get(manifest, "checkers"), i, item) {
-        if (json_get_is(item, "verdict", "not_applicable"))
+        if (verbose && json_get_is(item, "verdict", "not_applicable"))
             buf_printf(&out, "skipped %s is not applicable: %s\n",
                        json_get_text(item, "checker"),
                        json_get_text(item, "reason"));
@@ -356,6 +370,6 @@ run_print_verdict(const struct run *r, const json_t *suspects)
             &out, "note    a shortened window never counts as gate evidence\n");
     buf_printf(&out, "bundle  %s\n", bundle_dir(t->records.bundle));
     run_put_next(t, &out);
-    fputs(buf_text(&out), stdout);
+    terminal_print(stdout, buf_text(&out), RUN_INDENT);
     fflush(stdout);
 }

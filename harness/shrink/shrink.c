@@ -22,6 +22,7 @@
 #include "base/print.h"
 #include "base/rng.h"
 #include "base/text/quote.h"
+#include "base/text/terminal.h"
 #include "harness/jobs/pool.h"
 #include "harness/jobs/work-dir.h"
 #include "harness/scenario/readable.h"
@@ -260,6 +261,7 @@ shrink_tell_step(const struct shrink *s)
 {
     const struct search_case *c;
     CLEANUP_FREE char *text = NULL;
+    CLEANUP_FREE char *line = NULL;
 
     if (s->asked == SEARCH_CASE_NONE || s->options->quiet)
         return;
@@ -267,8 +269,9 @@ shrink_tell_step(const struct shrink *s)
     if (c->odds.runs == 0 && !c->refused)
         return;
     text = tell_case(s->search, s->asked);
-    fprintf(stderr, "%5lld s  %s\n",
-            (long long)(pool_spent_ns(&s->pool) / NS_PER_S), text);
+    line = xasprintf("%5lld s  %s\n",
+                     (long long)(pool_spent_ns(&s->pool) / NS_PER_S), text);
+    terminal_print(stderr, line, 6);
 }
 
 /* 'answer' becomes the state's; tells what was asked until then. */
@@ -561,7 +564,7 @@ shrink_write_result(struct shrink *s, const json_t *report, struct error *err)
     if (s->options->as_json)
         print_json(stdout, report);
     else
-        fputs(buf_text(&text), stdout);
+        terminal_print(stdout, buf_text(&text), strlen("failure "));
     return 0;
 }
 

@@ -203,7 +203,8 @@ int
 trial_start_nemesis(struct trial *t, bool early, struct error *err)
 {
     trial_open_nemesis(
-        t, (struct nemesis_options){.early = early, .marked = trial_marked});
+        t, (struct nemesis_options){
+               .early = early, .marked = t->spec.quiet ? NULL : trial_marked});
     if (nemesis_check(&t->world, &t->plan, err) < 0)
         return -1;
     history_writer_tap(t->records.history, trial_tap, t->nemesis);

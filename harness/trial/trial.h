@@ -50,6 +50,7 @@ struct trial_spec {
     bool record_disks;  /* for 'ordeal crash-states'; needs new nodes */
     bool stop;          /* all nodes freeze at the first violation */
     bool keep_memory;   /* of frozen machines, in the bundle */
+    bool quiet;         /* faults are not logged as they happen */
     /* Called while the nodes are frozen; 'event' shows the violation. May be
      * NULL. */
     void (*frozen)(struct trial *t, uint64_t event);

@@ -188,6 +188,8 @@ TESTS += %D%/serve.sh
 EXTRA_DIST += %D%/serve.sh tests/lib/synthetic_runs.py
 TESTS += %D%/runs.sh
 EXTRA_DIST += %D%/runs.sh
+TESTS += %D%/output.sh
+EXTRA_DIST += %D%/output.sh
 TESTS += %D%/watch.sh
 EXTRA_DIST += %D%/watch.sh tests/lib/in_terminal.py
 

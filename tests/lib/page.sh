@@ -28,5 +28,5 @@ follow() {
     done
 }
 
-unset ORDEAL_OUTPUT ORDEAL_PROVIDER # the pages must work without them
+unset ORDEAL_OUTPUT ORDEAL_PROVIDER ORDEAL_VERBOSE # the pages must work without them
 PATH=$ORDEAL_BUILDDIR:$PATH

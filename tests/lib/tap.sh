@@ -21,6 +21,8 @@ unset XDG_RUNTIME_DIR ORDEAL_CLUSTER
 # The crash or the timeout that a test plants is a violation on a loaded host too.
 # tests/integration/false-verdicts.sh tests the default, on a calm and a starved host.
 export ORDEAL_IGNORE_STARVATION=1
+# Tests match the details. tests/integration/output.sh tests the default.
+export ORDEAL_VERBOSE=1
 
 # have NAME NEED...: whether the host meets these needs (tests/lib/probe).  If it
 # does not, the point NAME is reported as skipped.  Tests skip in no other way.
@@ -141,7 +143,7 @@ need_local_nodes() {
 # need_release PACKAGE[=VERSION]: sets $release to the directory of that package
 # of conda-forge, which stays in Ordeal's cache.
 need_release() {
-    release=${ORDEAL_CACHE_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/ordeal}/$(echo "$1" | tr = -)
+    release=${ORDEAL_CACHE_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/ordeal}/$(echo "$1" | tr '=' -)
     [ ! -d "$release/bin" ] || return 0
     need micromamba
     mkdir -p "${release%/*}"

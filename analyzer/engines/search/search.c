@@ -236,12 +236,14 @@ search_finish(const struct search_ops *ops, void *search,
         ret->verdict = VERDICT_INVALID;
         break;
     case SEARCH_MEMORY:
+        ret->advice = ADVICE_MEMORY;
         snprintf(ret->reason, sizeof(ret->reason),
                  "%s: the memory cap of %zu bytes is reached; %u calls of "
                  "unknown outcome are undecided",
                  ops->name, b->memory_bytes, ret->open_count);
         break;
     default:
+        ret->advice = search_stopped(b) ? "the check was stopped" : ADVICE_TIME;
         snprintf(ret->reason, sizeof(ret->reason),
                  "%s: %s after %" PRIu64
                  " steps; %u calls of unknown outcome are undecided",

@@ -308,6 +308,7 @@ void
 txn_case_give_up(const struct txn_case *t, struct decision *ret)
 {
     ret->verdict = VERDICT_UNKNOWN;
+    ret->advice = t->pool.failed ? ADVICE_MEMORY : ADVICE_TIME;
     snprintf(ret->reason, sizeof(ret->reason),
              t->pool.failed
                  ? "the dependencies of %u transactions need more memory than "

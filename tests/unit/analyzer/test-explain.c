@@ -282,7 +282,7 @@ test_text(void)
     buf_init(&out, 1 << 16);
     judge(c, &r);
     r.decision.engine = "register";
-    explain_text(c, &r, &out);
+    explain_text(c, &r, false, 0, &out);
     check_has(buf_text(&out), "INVALID  the register was read as 1");
     check_has(buf_text(&out),
               "2 calls contradict each other; 1 more is shown for");
@@ -446,7 +446,7 @@ test_html_is_bounded(void)
     CHECK(out.len < EXPLAIN_HTML_MAX);
     check_has(buf_text(&out), "The last 64 of 20000 calls.");
     buf_reset(&out);
-    explain_text(c, &r, &out);
+    explain_text(c, &r, false, 0, &out);
     check_has(buf_text(&out), "  The last 40 of 20000 calls:\n");
     decision_release(&r.decision);
     buf_release(&out);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Counters in JSON objects. */
-#ifndef ORDEAL_HARNESS_HUNT_TALLY_H
-#define ORDEAL_HARNESS_HUNT_TALLY_H
+#ifndef ORDEAL_BASE_TALLY_H
+#define ORDEAL_BASE_TALLY_H
 
 #include "base/json-get.h"
 
@@ -23,6 +23,17 @@ tally_row(json_t *object, const char *key)
     if (!json_is_object(json_object_get(object, key)))
         json_object_set_new(object, key, json_object());
     return json_object_get(object, key);
+}
+
+/* Returns how many objects of the list have this text under the key. */
+static inline int64_t
+tally_matches(const json_t *list, const char *key, const char *value)
+{
+    int64_t count = 0;
+
+    for (size_t i = 0; i < json_array_size(list); i++)
+        count += json_get_is(json_array_get(list, i), key, value);
+    return count;
 }
 
 #endif
