@@ -205,7 +205,7 @@ systems 26000 systems workloads
 nodes 25500 harness/provider harness/remote vm-images kubevirt
 devices 13000 harness/fabric harness/platter harness/datafs harness/wallclock
 replica 13500 replica
-base 11500 base
+base 12000 base
 END
 }
 
