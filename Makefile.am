@@ -57,7 +57,7 @@ EXTRA_DIST += CHANGELOG.md HACKING.md docs/dev/ARCHITECTURE.md docs/dev/GUEST.md
 	docs/BENCHMARKS.md docs/CI.md docs/ci/Jenkinsfile docs/ci/github.yml docs/ci/gitlab.yml \
 	docs/ci/ordeal-nightly.service docs/ci/ordeal-nightly.timer \
 	docs/RESULTS.md docs/SERVE.md docs/TROUBLESHOOTING.md docs/TUTORIAL.md \
-	docs/CLIENTS.md docs/FOUND.md docs/GATE.md docs/OWN-SYSTEM.md docs/SCENARIOS.md \
+	docs/CLIENTS.md docs/FOUND.md docs/GATE.md docs/SCENARIOS.md \
 	docs/ROLES.md \
 	docs/HUNT.md docs/IMAGES.md docs/OWN-WORKLOADS.md docs/PROTOCOLS.md \
 	docs/SYSTEMS.md docs/SYSTEM-YAML.md docs/INSTALL.md docs/CONCEPTS.md \
