@@ -32,7 +32,7 @@ job() {
     mkdir -p "$work/$1" && cd "$work/$1" && "$ordeal" system new kv >/dev/null || exit 99
     {
         sed -nE "s/^( *|Environment=)(SYSTEM|BUDGET)(: | = |=)('?[^ ']*'?).*/\\2=\\4/p" "$jobs/$1"
-        echo ": \"\$BUDGET\"; BUDGET=100s SUITE=$2"
+        echo ": \"\$BUDGET\"; BUDGET=150s SUITE=$2"
         sed -nE "$3" "$jobs/$1"
     } >job.sh
     check "$1 runs" env HOME="$PWD" GITHUB_PATH=path GITHUB_STEP_SUMMARY=step.md sh -eux job.sh
