@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/arena.h"
 #include "base/log.h"
 #include "base/text/terminal.h"
 
@@ -66,7 +65,6 @@ log_message(enum log_level level, const char *module, const char *fmt, ...)
 {
     static const char *const names[] = {"error: ", "warning: ", "", "debug: "};
     char line[LOG_LINE_MAX];
-    CLEANUP_FREE char *text = NULL;
     int used;
     va_list ap;
 
@@ -79,7 +77,7 @@ log_message(enum log_level level, const char *module, const char *fmt, ...)
         if (log_state.sink != NULL)
             log_state.sink(log_state.sink_ctx, level, line);
         else
-            terminal_print(stderr, text = xasprintf("%s\n", line), 4);
+            terminal_printf(stderr, 4, "%s\n", line);
     }
     pthread_mutex_unlock(&log_state.lock);
 }

@@ -38,11 +38,12 @@ usage_error(const struct command *command, const char *fmt, ...)
     va_start(ap, fmt);
     vsnprintf(err.text, sizeof(err.text), fmt, ap);
     va_end(ap);
-    fprintf(stderr, "ordeal %s: %s", command->name, err.text);
     /* A suggestion is all the help that is needed. */
-    if (strstr(err.text, "; did you mean") == NULL)
-        fprintf(stderr, "; see 'ordeal %s --help'", command->name);
-    fputc('\n', stderr);
+    terminal_printf(stderr, 4,
+                    strstr(err.text, "; did you mean") != NULL
+                        ? "ordeal %1$s: %2$s\n"
+                        : "ordeal %1$s: %2$s; see 'ordeal %1$s --help'\n",
+                    command->name, err.text);
     return EX_USAGE;
 }
 
@@ -65,39 +66,40 @@ options_named(const struct option_spec *specs, unsigned count, const char *name,
 }
 
 static void
-options_print(char letter, const char *name, const char *argument)
+options_print(char letter, const char *name, const char *argument,
+              const char *help, const char *other)
 {
     char left[64];
 
     snprintf(left, sizeof(left), "%s--%s%s%s",
              letter == 0 ? "    " : (char[]){'-', letter, ',', ' ', '\0'}, name,
              argument == NULL ? "" : " ", argument == NULL ? "" : argument);
-    printf("  %-26s ", left);
+    terminal_printf(stdout, letter == 0 ? 23 : 27, "  %-26s %s%s\n", left, help,
+                    other);
 }
 
 static void
 options_help(const struct command *command, const struct option_spec *specs,
              unsigned spec_count)
 {
-    printf("usage: ordeal %s%s%s\n\n%s\n", command->name,
-           command->synopsis[0] == '\0' ? "" : " ", command->synopsis,
-           command->summary);
+    terminal_printf(stdout, 0, "usage: ordeal %s%s%s\n\n%s\n", command->name,
+                    command->synopsis[0] == '\0' ? "" : " ", command->synopsis,
+                    command->summary);
     if (command->details != NULL)
-        printf("\n%s\n", command->details);
+        terminal_printf(stdout, 0, "\n%s\n", command->details);
     printf("\noptions:\n");
     for (unsigned i = 0; i < spec_count; i++) {
         const struct option_spec *s = &specs[i];
 
-        options_print(s->letter, s->name, s->argument);
-        puts(s->help);
+        options_print(s->letter, s->name, s->argument, s->help, "");
         for (size_t k = 0; k < ARRAY_LEN(options_aliases); k++) {
             const char *alias = options_aliases[k].alias;
 
             if (strcmp(options_aliases[k].name, s->name) != 0 ||
                 options_named(specs, spec_count, alias, 0) != s)
                 continue;
-            options_print(options_aliases[k].letter, alias, s->argument);
-            printf("the same as --%s\n", s->name);
+            options_print(options_aliases[k].letter, alias, s->argument,
+                          "the same as --", s->name);
         }
     }
     printf("  %-26s %s\n", "-v, --verbose", "print details, if there are any");

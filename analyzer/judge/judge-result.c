@@ -483,7 +483,7 @@ static const char *const judge_properties[][2] = {
     {"total-queue:at-least-once", "no lost messages"},
     {"bank", "constant total balance"},
     {"long-fork", "no long fork"},
-    {"availability", "recovery"},
+    {"availability", "progress"},
     {"quorum_liveness", "progress with a quorum"},
     {"agreement", "convergence"},
 };

@@ -3,6 +3,7 @@
  * rest of it appears as plain text. */
 #include "config.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -197,4 +198,17 @@ terminal_print(FILE *to, const char *text, size_t indent)
         terminal_wrap(to, strsep(&rest, "\n"), width, indent);
         fputc('\n', to);
     }
+}
+
+void
+terminal_printf(FILE *to, size_t indent, const char *fmt, ...)
+{
+    CLEANUP_FREE char *text = NULL;
+    va_list ap;
+
+    va_start(ap, fmt);
+    if (vasprintf(&text, fmt, ap) < 0)
+        arena_out_of_memory(0);
+    va_end(ap);
+    terminal_print(to, text, indent);
 }

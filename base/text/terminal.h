@@ -37,6 +37,8 @@ char *terminal_cut(const char *text, size_t columns);
  * spaces, and hanging below a label of 'indent' columns. A path after the label
  * stays whole, and a command of ours is continued with a backslash. */
 void terminal_print(FILE *to, const char *text, size_t indent);
+void terminal_printf(FILE *to, size_t indent, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
 
 /* Drops what the filter drops, except secrets. Returns the new length. */
 size_t terminal_strip(char *text, size_t len);

@@ -107,9 +107,11 @@ adhoc_check_scenario(const struct command *command, const char *word,
 
     if (!scenario_is_file(word) && !adhoc_is_scenario(word)) {
         if (adhoc_is_suite(word))
-            return usage_error(command,
-                               "'%s' is a suite: use 'ordeal gate SYSTEM %s'",
-                               word, word);
+            return usage_error(
+                command,
+                "'%s' is a suite: use 'ordeal gate SYSTEM %s', or 'ordeal plan "
+                "SYSTEM %s' without --nemesis and --workload",
+                word, word, word);
         suggest_consider_all(&s, parts_system_names());
         suggest_consider_all(&s, catalog_families());
         if (strcmp(command->name, "plan") == 0)

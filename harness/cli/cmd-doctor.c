@@ -8,6 +8,7 @@
 #include "artifacts/status.h"
 #include "base/cleanup.h"
 #include "base/print.h"
+#include "base/text/terminal.h"
 #include "harness/cli/commands.h"
 #include "harness/deployment/readiness.h"
 #include "harness/provider/supervise.h"
@@ -29,9 +30,10 @@ doctor_tell(void *ctx, const char *name, const struct diagnosis *f)
                                     f->ok, "found", f->found, "fix", f->fix));
     if (o->json)
         return;
-    printf("%-4s %-12s %s\n", f->ok ? "ok" : "FAIL", name, f->found);
+    terminal_printf(stdout, 18, "%-4s %-12s %s\n", f->ok ? "ok" : "FAIL", name,
+                    f->found);
     if (!f->ok)
-        printf("     %-12s fix: %s\n", "", f->fix);
+        terminal_printf(stdout, 0, "     %-12s fix: %s\n", "", f->fix);
     fflush(stdout);
 }
 
@@ -60,10 +62,13 @@ doctor_child(void *arg)
 static int
 doctor_main(const struct command *self, int argc, char **argv)
 {
-    struct doctor_options o = {.self = self, .provider = PROVIDER_DEFAULT};
+    bool light = provider_find(PROVIDER_DEFAULT)->machine == NULL;
+    struct doctor_options o = {.self = self,
+                               .provider = light ? "local" : PROVIDER_DEFAULT};
     const struct option_spec specs[] = {
         {"provider", 0, OPTION_STRING, &o.provider, "NAME",
-         "the provider to check (default: " PROVIDER_DEFAULT ")"},
+         "the provider to check (default: " PROVIDER_DEFAULT
+         ", or local in a build without it)"},
         {"quick", 'q', OPTION_FLAG, &o.quick, NULL, "start no machine"},
         {"format", 0, OPTION_FORMAT, &o.json, "text|json", "how to print"},
     };

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/json-get.h"
+#include "base/log.h"
 #include "base/output.h"
 #include "base/rng.h"
 #include "base/self.h"
@@ -39,6 +40,10 @@ gate_check(const struct command *self, struct gate_options *o, char **argv,
         return usage_error(self, "no suite or system '%s'%s", s.word, s.text);
     if ((count > 1 && o->suite == NULL) || (count > 0 && o->resume != NULL))
         return usage_error(self, "give one suite, or one gate to resume");
+    if (count == 0 && o->target.system == NULL && o->resume == NULL &&
+        write_tests == NULL && !o->quiet)
+        log_warning("gate", "no system given, so this tests the reference "
+                            "replica; 'ordeal gate ./DIR' tests yours");
     if (o->suite == NULL)
         o->suite = count == 1 ? argv[0] : GATE_SUITE;
     if (write_tests != NULL && tests == NULL)

@@ -16,6 +16,7 @@
 #include "base/output.h"
 #include "base/print.h"
 #include "base/text/quote.h"
+#include "base/text/terminal.h"
 #include "harness/cli/commands.h"
 
 #define RUNS_LINE_MAX (1u << 20)
@@ -47,7 +48,7 @@ runs_print_line(const char *status, const char *started, const char *dir,
     text_plain(&out, path, strlen(path));
     buf_puts(&out, *more == '\0' ? "" : "  ");
     text_plain(&out, more, strlen(more));
-    puts(buf_text(&out));
+    terminal_printf(stdout, 13, "%s\n", buf_text(&out));
     buf_release(&out);
 }
 

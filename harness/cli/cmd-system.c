@@ -64,11 +64,11 @@ system_choose(json_t *map, const char *option, const char *word,
     json_object_foreach (map, key, entry) {
         if (strcmp(key, word) == 0)
             return entry;
-        buf_printf(&words, "%s%s", words.len == 0 ? "" : " or ", key);
+        buf_printf(&words, "%s%s", words.len == 0 ? "" : ", ", key);
     }
     if (map != NULL)
-        error_set(err, ERROR_CONFIG, "%s is %s, not '%s'", option,
-                  buf_text(&words), word);
+        error_set(err, ERROR_CONFIG, "%s: no '%s'; there are: %s", option, word,
+                  buf_text(&words));
     return NULL;
 }
 

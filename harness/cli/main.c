@@ -47,7 +47,7 @@ main_help(void)
 int
 command_failed(const struct command *command, const struct error *err)
 {
-    fprintf(stderr, "ordeal %s: %s\n", command->name, err->text);
+    terminal_printf(stderr, 4, "ordeal %s: %s\n", command->name, err->text);
     switch (err->kind) {
     case ERROR_CONFIG:
         return EXIT_USAGE;
@@ -91,9 +91,9 @@ main_dispatch(int argc, char **argv)
     if (s.text[0] == '\0' && adhoc_is_system(argv[0]))
         snprintf(s.text, sizeof(s.text), "; did you mean 'run %.80s'?",
                  argv[0]);
-    fprintf(stderr, "ordeal: unknown %s '%s'%s\n",
-            argv[0][0] == '-' ? "option" : "command", argv[0],
-            s.text[0] == '\0' ? "; see 'ordeal --help'" : s.text);
+    terminal_printf(stderr, 4, "ordeal: unknown %s '%s'%s\n",
+                    argv[0][0] == '-' ? "option" : "command", argv[0],
+                    s.text[0] == '\0' ? "; see 'ordeal --help'" : s.text);
     return EXIT_USAGE;
 }
 

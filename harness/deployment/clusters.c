@@ -126,7 +126,9 @@ clusters_refuse(const char *wanted, const struct named_cluster *all,
     }
     if (count == 0)
         return error_set(err, ERROR_CONFIG,
-                         "no cluster is up; 'ordeal up' makes one");
+                         "no cluster is up; 'ordeal up' makes one. 'ordeal "
+                         "runs' lists finished runs, whose bundles have the "
+                         "logs, and 'ordeal list' what can run");
     if (wanted != NULL && clusters_named(all, count, wanted, &found) == 0)
         return error_set(err, ERROR_CONFIG, "no cluster '%s'; there is %s",
                          wanted, buf_text(&names));

@@ -5,7 +5,8 @@
 #include "harness/provider/libvirt-host.h"
 
 #define ABSENT "this build has no libvirt"
-#define ABSENT_FIX "./bootstrap image, or the Debian package ordeal-vm"
+#define ABSENT_FIX                                                             \
+    "./bootstrap image in the source, or the Debian package ordeal-vm"
 
 static void
 absent_check(struct provider *p, struct diagnosis *ret)
@@ -28,7 +29,8 @@ absent_destroy(struct provider *p, struct error *err)
 static int
 absent_attach(struct provider *p, const json_t *saved, struct error *err)
 {
-    return error_set(err, ERROR_ENVIRONMENT, ABSENT "; fix: " ABSENT_FIX);
+    return error_set(err, ERROR_ENVIRONMENT,
+                     ABSENT "; use --provider local, or " ABSENT_FIX);
 }
 
 static int

@@ -289,17 +289,22 @@ run_put_next(const struct trial *t, struct buf *out)
     buf_puts(out, "\n");
 }
 
-/* Says what a pass stands for. 'done' counts the operations. */
+/* Says what a pass stands for. One node cannot have a split brain. */
 static void
-run_put_checked(const json_t *manifest, const json_t *done, struct buf *out)
+run_put_checked(const struct trial *t, const json_t *manifest, struct buf *out)
 {
-    CLEANUP_FREE char *properties =
-        analyzer_properties(json_object_get(manifest, "checkers"));
-    json_auto_t *counts = json_object();
+    const json_t *done = json_object_get(t->verdict.analysis, "operations");
+    CLEANUP_FREE char *properties = NULL;
+    json_auto_t *counts = json_object(), *checkers = json_array();
     const char *kind, *before = " under";
     json_t *item;
     size_t i;
 
+    json_array_foreach (json_object_get(manifest, "checkers"), i, item)
+        if (t->spec.scenario->node_count > 1 ||
+            !json_get_is(item, "checker", "dual_primary"))
+            json_array_append(checkers, item);
+    properties = analyzer_properties(checkers);
     json_array_foreach (json_object_get(manifest, "faults"), i, item)
         if (json_get_is(item, "effect", "confirmed"))
             tally_add(counts, json_get_text(item, "fault"), 1);
@@ -339,8 +344,7 @@ run_print_verdict(const struct run *r, const json_t *suspects)
     buf_printf(&out, "%-7s %s  (seed %" PRIu64 ")\n", run_status_name(status),
                r->scenario->id, r->spec.seed);
     if (status == STATUS_PASSED && !verbose)
-        run_put_checked(
-            manifest, json_object_get(t->verdict.analysis, "operations"), &out);
+        run_put_checked(t, manifest, &out);
     run_put_reasons(t, &out);
     run_put_timeline(t, &out);
     run_put_hints(t, &out);

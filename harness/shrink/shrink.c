@@ -261,7 +261,6 @@ shrink_tell_step(const struct shrink *s)
 {
     const struct search_case *c;
     CLEANUP_FREE char *text = NULL;
-    CLEANUP_FREE char *line = NULL;
 
     if (s->asked == SEARCH_CASE_NONE || s->options->quiet)
         return;
@@ -269,9 +268,8 @@ shrink_tell_step(const struct shrink *s)
     if (c->odds.runs == 0 && !c->refused)
         return;
     text = tell_case(s->search, s->asked);
-    line = xasprintf("%5lld s  %s\n",
-                     (long long)(pool_spent_ns(&s->pool) / NS_PER_S), text);
-    terminal_print(stderr, line, 6);
+    terminal_printf(stderr, 6, "%5lld s  %s\n",
+                    (long long)(pool_spent_ns(&s->pool) / NS_PER_S), text);
 }
 
 /* 'answer' becomes the state's; tells what was asked until then. */

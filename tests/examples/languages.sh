@@ -18,9 +18,9 @@ refused() {
     [ $? = "$expected" ] && grep -F -e "$message" err || ! cat err
 }
 
-check 'an unknown example is refused' refused 64 "is kv or raft or payments, not 'paxos'" \
+check 'an unknown example is refused' refused 64 "no 'paxos'; there are: kv, raft, payments" \
     "${ordeal:?}" system new a --example paxos
-check 'so is a language that the example lacks' refused 64 "--lang of raft is python, not 'go'" \
+check 'so is a language that the example lacks' refused 64 "--lang of raft: no 'go'; there are: python" \
     "$ordeal" system new a --example raft --lang go
 check 'neither makes a directory' [ ! -e a ]
 for pair in go:go rust:rustc java:javac; do

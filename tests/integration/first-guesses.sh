@@ -62,6 +62,9 @@ points "'register'" run ./kv --workload lin-kv
 mkdir empty
 check 'a directory without a system' prints 64 'system.yaml' gate ./empty
 points "'run ./kv'" ./kv
+points "'--nemesis none'" run ./kv --no-faults
+points "'system new'" templates
+check 'a gate without a system says whose it is' prints 64 "'ordeal gate ./DIR'" gate --only none
 check 'run ci' prints 64 'ordeal gate SYSTEM ci' run ci
 
 # ---- time and lanes ----

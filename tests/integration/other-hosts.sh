@@ -61,9 +61,10 @@ light=$ORDEAL_BUILDDIR/ordeal-light
 scenario=reservation_contention-crash-restart
 unset ORDEAL_PROVIDER
 check 'the light build links no libvirt' sh -c '! ldd "$1" | grep libvirt' sh "$light"
-check_status 'its doctor fails for virtual machines' 3 "$light" doctor
+check_status 'its doctor fails for virtual machines' 3 "$light" doctor --provider libvirt
 check 'and has the fix' grep 'fix: ./bootstrap image' "$work/out"
-check_status 'so does a run' 3 "$light" run $scenario
+check_status 'by default it checks local nodes' 0 "$light" doctor --quick
+check_status 'a run on machines fails' 3 "$light" run $scenario
 check 'which offers local nodes' sh -c 'tr -s "\n " " " <"$1" |
     grep "no libvirt.*--provider local"' sh "$work/err"
 check 'it plans as the full build does' \

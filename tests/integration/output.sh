@@ -69,6 +69,11 @@ check 'check wraps at spaces' shown check
 check 'with a hanging indent' sh -c 'grep -A 1 ^INVALID check | grep "^         [^ ]"'
 check 'no escape reaches the terminal' lacks "$(printf '\033')" check.raw
 
+start help 'run --help'
+check 'the help wraps at spaces' shown help
+start usage 'history'
+check 'so does a usage error' shown usage
+
 export ORDEAL_PROVIDER=local ORDEAL_CACHE_DIR="$work/cache"
 need local-nodes
 $terminal kill-server
@@ -90,6 +95,10 @@ check 'a pass says what was checked, and then the bundle' grep -E \
     'checked .*no crash, linearizable, .*no lost write.*; [0-9]+ operations \([0-9]+ ok\) under pause \(1\) (suspect .*)?bundle /' result
 check 'and no evidence' lacks 'at least|skipped' result
 check '--quiet prints no faults' lacks '^fault:' run
+
+"$ordeal" system new raft --example raft >/dev/null
+"$ordeal" run ./raft --nodes 1 --nemesis none --time 1s --quiet >alone
+check 'one node is not said to have no split brain' sh -c 'grep ^checked alone | grep -v "split brain"'
 
 check 'a hunt wraps at spaces' shown hunt
 check 'its progress is drawn live' [ "$(grep -c 'hunt replica: .* running' hunt.raw)" -gt 2 ]

@@ -6,6 +6,10 @@ command -v rustc >/dev/null || {
     echo "rustc is not in PATH; install Rust 1.63 or later (Debian: rustc), then run $0" >&2
     exit 1
 }
+rustc --version >/dev/null 2>&1 || {
+    echo "rustc has no toolchain; choose one with 'rustup default stable', then run $0" >&2
+    exit 1
+}
 cd "$(dirname "$0")"
 mkdir -p bin
 rustc --edition 2021 -O -o bin/server server.rs
