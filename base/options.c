@@ -188,6 +188,12 @@ options_take(const struct command *command, const struct option_spec *specs,
                     OPTION_LIST_MAX);
         return false;
     }
+    if (spec->type == OPTION_STRING && strstr(spec->argument, ",...") != NULL &&
+        *(const char **)spec->target != NULL)
+        terminal_printf(
+            stderr, 4,
+            "warning: only the last --%s counts; for both, write %s,%s\n",
+            spec->name, *(const char **)spec->target, text);
     if (!options_store(spec, text)) {
         usage_error(command, "--%s: '%s' is no %s%s", spec->name, text,
                     spec->argument,

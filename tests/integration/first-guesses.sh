@@ -64,6 +64,8 @@ check 'a directory without a system' prints 64 'system.yaml' gate ./empty
 points "'run ./kv'" ./kv
 points "'--nemesis none'" run ./kv --no-faults
 points "'system new'" templates
+check 'a repeated list is not dropped in silence' prints 0 'write kill,pause' plan ./kv --nemesis kill --nemesis pause
+points "'--status'" runs --failed
 check 'a gate without a system says whose it is' prints 64 "'ordeal gate ./DIR'" gate --only none
 check 'run ci' prints 64 'ordeal gate SYSTEM ci' run ci
 
