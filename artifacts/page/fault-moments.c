@@ -26,7 +26,6 @@ timeline_see_stage(void *by_id, const json_t *line, json_t *fault)
     char id[24], a[16], way[8], b[16], link[32];
     const char *key;
 
-    (void)fault;
     json_object_update(links, json_object_get(evidence, "frames_matched_hit"));
     json_object_foreach (json_object_get(evidence, "packets"), key, value)
         if (sscanf(key, "%15s drop %7s %15s", a, way, b) == 3) {

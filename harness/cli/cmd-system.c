@@ -102,10 +102,9 @@ system_create(const struct command *self, const char *path, const char *example,
               const char *language)
 {
     struct error err = {0};
-    CLEANUP_FREE char *table = paths_data(SYSTEM_EXAMPLES "/examples.yaml");
     CLEANUP_FREE char *option = xasprintf("--lang of %s", example);
     CLEANUP_FREE char *given = xstrdup(path), *dir = NULL;
-    json_auto_t *all = yaml_load_file(table, &err);
+    json_auto_t *all = yaml_load_data(SYSTEM_EXAMPLES "/examples.yaml", &err);
     json_t *files = system_choose(all, "--example", example, &err), *about;
     const char *name, *file;
 
