@@ -35,6 +35,7 @@ libordeal_base_a_SOURCES = \
 	%D%/print.c %D%/print.h \
 	%D%/process.c %D%/process.h \
 	%D%/program/any-json.c %D%/program/any-json.h \
+	%D%/program/python.c %D%/program/python.h \
 	%D%/program/talk.c %D%/program/talk.h \
 	%D%/rng.c %D%/rng.h \
 	%D%/self.c %D%/self.h \
@@ -63,6 +64,8 @@ ORDEAL_YAML_LIBS = libordeal-yaml.a $(YAML_LIBS)
 
 guessesdir = $(pkgdatadir)/base
 dist_guesses_DATA = %D%/guesses.json
+callerdir = $(pkgdatadir)/base/program
+dist_caller_DATA = %D%/program/caller.py
 
 EXTRA_DIST += docs/dev/HISTORY-FORMAT.md
 

@@ -2,7 +2,7 @@
 /*
  * The guest image as a container image, from which KubeVirt takes a machine's
  * kernel and root: /boot/vmlinuz, /boot/initrd and /disk/root.img.  It goes to
- * a registry by the registry's HTTP API; no other program is needed.
+ * a registry by the registry's HTTP API.
  */
 #ifndef ORDEAL_KUBEVIRT_CONTAINER_H
 #define ORDEAL_KUBEVIRT_CONTAINER_H

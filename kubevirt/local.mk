@@ -27,13 +27,14 @@ libordeal_kubevirt_a_SOURCES = \
 	%D%/instances.c %D%/trouble.c \
 	%D%/kubevirt.c %D%/kubevirt.h \
 	%D%/objects.c %D%/objects.h \
-	%D%/registry.c %D%/registry.h \
-	%D%/registry-login.c %D%/registry-login.h \
 	%D%/settings.c %D%/settings.h \
 	%D%/relay.c %D%/relay.h \
 	%D%/ways.c \
 	%D%/wire.c
-libordeal_kubevirt_a_CPPFLAGS = $(libordeal_kube_a_CPPFLAGS) $(ZLIB_CFLAGS)
+libordeal_kubevirt_a_CPPFLAGS = $(libordeal_kube_a_CPPFLAGS)
+
+pushdir = $(pkgdatadir)/kubevirt
+dist_push_DATA = %D%/push.py %D%/registry.py %D%/registry_login.py
 
 manifestsdir = $(pkgdatadir)/kubevirt
 dist_manifests_DATA = %D%/manifests/Containerfile %D%/manifests/account.yaml \

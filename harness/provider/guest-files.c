@@ -73,9 +73,10 @@ guest_client_address(unsigned index, char ret[static GUEST_ADDRESS_SIZE])
     snprintf(ret, GUEST_ADDRESS_SIZE, "10.77.0.%u", 101 + index);
 }
 
-bool
-tar_add(struct archive *tar, const char *name, unsigned mode, unsigned owner,
-        int64_t size)
+/* Begins a file, or a directory if 'name' ends with '/'. Its time is 0, so that
+ * equal contents give equal archives. */
+static bool
+tar_add(struct archive *tar, const char *name, unsigned mode, int64_t size)
 {
     struct archive_entry *entry = archive_entry_new();
     int status;
@@ -83,8 +84,6 @@ tar_add(struct archive *tar, const char *name, unsigned mode, unsigned owner,
     archive_entry_set_pathname(entry, name);
     archive_entry_set_mode(
         entry, mode | (name[strlen(name) - 1] == '/' ? AE_IFDIR : AE_IFREG));
-    archive_entry_set_uid(entry, owner);
-    archive_entry_set_gid(entry, owner);
     archive_entry_set_size(entry, size);
     status = archive_write_header(tar, entry);
     archive_entry_free(entry);
@@ -108,7 +107,7 @@ tar_write(const char *path, const struct tar_entry *entries, unsigned count,
         size_t len = strlen(entries[i].text);
 
         fits =
-            tar_add(tar, entries[i].name, entries[i].mode, 0, (int64_t)len) &&
+            tar_add(tar, entries[i].name, entries[i].mode, (int64_t)len) &&
             archive_write_data(tar, entries[i].text, len) >= 0;
     }
     fits = archive_write_free(tar) == ARCHIVE_OK && fits;

@@ -27,13 +27,6 @@ void guest_address(unsigned index, char ret[static GUEST_ADDRESS_SIZE]);
 void guest_client_mac(unsigned index, uint8_t ret[static 6]);
 void guest_client_address(unsigned index, char ret[static GUEST_ADDRESS_SIZE]);
 
-struct archive;
-
-/* Begins a file of a libarchive writer, or a directory if 'name' ends with '/'.
- * Its time is 0, so that equal contents give equal archives. */
-bool tar_add(struct archive *tar, const char *name, unsigned mode,
-             unsigned owner, int64_t size);
-
 struct tar_entry {
     const char *name;
     const char *text;

@@ -47,5 +47,5 @@ libordeal_provider_a_CPPFLAGS = $(AM_CPPFLAGS) $(LIBVIRT_CFLAGS) \
 ORDEAL_PROVIDER_LIBS = libordeal-provider.a libordeal-kubevirt.a \
 	libordeal-provider.a libordeal-image.a \
 	libordeal-datafs.a libordeal-platter.a libordeal-fabric.a \
-	libordeal-remote.a $(LIBVIRT_LIBS) $(SSH2_LIBS) $(ZLIB_LIBS) \
+	libordeal-remote.a $(LIBVIRT_LIBS) $(SSH2_LIBS) \
 	$(ARCHIVE_LIBS) $(ORDEAL_KUBE_LIBS)

@@ -8,7 +8,6 @@
 #include "harness/provider/cluster.h"
 #include "harness/provider/runtime-dir.h"
 #include "kubevirt/capture.h"
-#include "kubevirt/registry-login.h"
 #include "tests/lib/host.h"
 #include "tests/lib/kube-guests.h"
 
@@ -390,30 +389,6 @@ test_claims(void)
     }
 }
 
-static void
-test_docker_hub(void)
-{
-    static const char *const keys[] = {"https://index.docker.io/v1/",
-                                       "docker.io"};
-    CLEANUP_FREE char *path = xasprintf("%s/config.json", dir);
-
-    CHECK_STR(registry_api_host("docker.io"), "registry-1.docker.io");
-    CHECK_STR(registry_api_host("quay.io"), "quay.io");
-    setenv("REGISTRY_AUTH_FILE", path, 1);
-    setenv("DOCKER_CONFIG", dir, 1);
-    setenv("XDG_RUNTIME_DIR", dir, 1);
-    for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
-        json_auto_t *config =
-            json_pack("{s:{s:{s:s}}}", "auths", keys[i], "auth", "dTpw");
-        CLEANUP_FREE char *login = NULL;
-
-        CHECK(json_dump_file(config, path, 0) == 0);
-        login = registry_login("docker.io");
-        CHECK(login != NULL && strstr(login, "dTpw") != NULL);
-        CHECK(registry_login("quay.io") == NULL);
-    }
-}
-
 /* ---- machines whose system is not ours ---- */
 
 /* Machines of one cluster are what another finds there. */
@@ -545,7 +520,6 @@ main(void)
     RUN(test_machines_that_were_there);
     RUN(test_cloud_images);
     RUN(test_rights_are_named);
-    RUN(test_docker_hub);
     guests_end();
     return tap_done();
 }
