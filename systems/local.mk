@@ -8,10 +8,8 @@ libordeal_systems_a_SOURCES = \
 	%D%/allocdb/keeper.c \
 	%D%/allocdb/wire.c \
 	%D%/client.h \
-	%D%/compose/compose.h %D%/compose/import.h \
-	%D%/compose/import.c \
-	%D%/compose/load.c \
-	%D%/compose/variables.c \
+	%D%/compose/compose.h %D%/compose/import.c \
+	%D%/compose/variables.c %D%/compose/variables.h \
 	%D%/crash-rules.c %D%/crash-rules.h \
 	%D%/custom/custom.c \
 	%D%/etcd/actions.c \
@@ -81,7 +79,8 @@ composedir = $(pkgdatadir)/systems/compose
 dist_compose_DATA = \
 	%D%/compose/clients.py %D%/compose/known.py %D%/compose/mounts.py \
 	%D%/compose/project.py %D%/compose/topology.py %D%/compose/translate.py \
-	%D%/compose/unread.py %D%/compose/values.py
+	%D%/compose/unread.py %D%/compose/values.py %D%/compose/load.py \
+	%D%/compose/main.py %D%/compose/variables.py
 ocidir = $(pkgdatadir)/systems/oci
 dist_oci_DATA = %D%/oci/in-image.py
 include systems/example/local.mk

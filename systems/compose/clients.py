@@ -7,7 +7,8 @@ from urllib.parse import parse_qsl, unquote, urlsplit
 
 import known
 import topology
-from project import (CHANGED, WARNING, Json, Project, Refusal, Service, is_true, mapping, names_of,
+from caller import Refusal
+from project import (CHANGED, WARNING, Json, Project, Service, is_true, mapping, names_of,
                      node_count, text, typed)
 from values import Values
 

@@ -1,49 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Gathers all that translate.py needs, and writes its result as YAML. */
+/* Calls main.py, answers its questions, and writes its result as YAML. */
 #include "config.h"
 
-#include <errno.h>
-#include <libgen.h>
-#include <stdio.h>
 #include <string.h>
 
+#include "base/arena.h"
 #include "base/file.h"
+#include "base/json-get.h"
 #include "base/limits.h"
-#include "base/process.h"
+#include "base/program/python.h"
 #include "base/signals.h"
 #include "base/yaml.h"
-#include "systems/compose/import.h"
+#include "systems/compose/compose.h"
+#include "systems/compose/variables.h"
 #include "systems/oci/oci.h"
 #include "systems/program/protocol.h"
 #include "systems/registry.h"
 
 #define IMPORT_FLOW_BYTES_MAX 80
-#define IMPORT_TIMEOUT_NS (120 * NS_PER_S)
-
-void
-import_release(struct import *m)
-{
-    json_decref(m->variables);
-    json_decref(m->files);
-    json_decref(m->secrets);
-    json_decref(m->project);
-    json_decref(m->notes);
-    arena_release(&m->arena);
-}
-
-void
-import_note(struct import *m, const char *fate, const char *service,
-            const char *fmt, ...)
-{
-    va_list args;
-
-    va_start(args, fmt);
-    json_array_append_new(m->notes, json_pack("[s,s?,o]", fate, service,
-                                              json_vsprintf(fmt, args)));
-    va_end(args);
-}
-
-/* ---- the files ---- */
 
 char *
 compose_find(const char *directory)
@@ -61,274 +35,86 @@ compose_find(const char *directory)
     return NULL;
 }
 
-/* Returns "compose.override.yaml" for "compose.yaml", if it exists. */
-static const char *
-import_override(struct import *m, const char *file)
+/* ---- what main.py asks ---- */
+
+/* The questions of variables.py. */
+static json_t *
+import_answer_variables(json_t *question, struct error *err)
 {
-    const char *dot = strrchr(file, '.');
+    json_auto_t *secrets = json_array(), *unset = json_array(), *found = NULL;
+    struct variables v = {json_object_get(question, "defined"), secrets, unset};
+    json_t *value = json_object_get(question, "value") ?: v.defined;
+    int rc = 0;
 
-    for (int i = 0; dot != NULL && i < 2; i++) {
-        const char *path =
-            arena_printf(&m->arena, "%.*s.override.%s", (int)(dot - file), file,
-                         i == 0 ? "yaml" : "yml");
-
-        if (path_exists(path))
-            return path;
-    }
-    return NULL;
+    if (json_get_is(question, "ask", "interpolate"))
+        rc = variables_interpolate(&v, value, err);
+    else if (json_get_is(question, "ask", "env_file"))
+        rc = variables_read(&v, json_get_text(question, "path"), value, err);
+    else
+        value = found =
+            json_string(variables_get(&v, json_get_text(question, "name")));
+    return rc < 0 ? NULL
+                  : json_pack("{s:O?, s:O, s:O}", "value", value, "secrets",
+                              secrets, "unset", unset);
 }
 
-static bool
-import_is_enabled(struct import *m, const json_t *keys, const char *profiles)
+static json_t *
+import_answer(json_t *question, struct error *err)
 {
-    const json_t *own = json_object_get(keys, "profiles");
-    const char *wanted =
-        arena_printf(&m->arena, ",%s,", profiles == NULL ? "" : profiles);
-
-    for (size_t i = 0; i < json_array_size(own); i++) {
-        const char *name = json_string_value(json_array_get(own, i));
-
-        if (name != NULL &&
-            strstr(wanted, arena_printf(&m->arena, ",%s,", name)) != NULL)
-            return true;
-    }
-    return json_array_size(own) == 0 || strstr(wanted, ",*,") != NULL;
-}
-
-static int
-import_select(struct import *m, const char *profiles, struct error *err)
-{
-    json_t *services = json_object_get(m->project, "services"), *keys;
-    const char *name;
-    void *next;
-
-    if (json_object_size(services) == 0)
-        return error_set(err, ERROR_CONFIG,
-                         "there is no map 'services' at the top level");
-    json_object_foreach_safe(services, next, name, keys)
-    {
-        if (!json_is_object(keys))
-            return error_set(err, ERROR_CONFIG,
-                             "services: %.64s: a service must be a map", name);
-        if (!import_is_enabled(m, keys, profiles))
-            import_note(m, IMPORT_DROPPED, name,
-                        "services: --profile enables none of their 'profiles'");
-        else if (json_get_is(keys, "scale", "0") ||
-                 json_get_is(json_object_get(keys, "deploy"), "replicas", "0"))
-            import_note(m, IMPORT_DROPPED, name, "services: 'replicas' is 0");
-        else
-            continue;
-        json_object_del(services, name);
-    }
-    return json_object_size(services) == 0
-               ? error_set(err, ERROR_CONFIG,
-                           "no service is enabled; choose one with --profile")
-               : 0;
-}
-
-static const char *
-import_real_path(struct import *m, const char *path, struct error *err)
-{
-    CLEANUP_FREE char *real = realpath(path, NULL);
-
-    if (real != NULL)
-        return arena_strdup(&m->arena, real);
-    error_errno(err, ERROR_CONFIG, errno, "'%s'", path);
-    return NULL;
-}
-
-static int
-import_read_files(struct import *m, const struct compose_options *o,
-                  const char *first, struct error *err)
-{
-    const char *override = import_override(m, first);
-
-    if (import_load(m, first, err) < 0 ||
-        (override != NULL && first != o->files[0] &&
-         import_load(m, override, err) < 0))
-        return -1;
-    if (override != NULL && first == o->files[0] && o->files[1] == NULL)
-        import_note(m, IMPORT_DROPPED, NULL,
-                    "%s: 'docker compose up' reads it too; name the directory "
-                    "to include it",
-                    override);
-    for (const char *const *file = o->files + 1; *file != NULL; file++)
-        if (import_load(m, *file, err) < 0)
-            return -1;
-    return 0;
-}
-
-/* Completes "environment" from "env_file" and from the variables. */
-static int
-import_environment(struct import *m, json_t *keys, struct error *err)
-{
-    json_auto_t *all = json_object();
-    const char *name;
-    json_t *value;
-    size_t i;
-
-    json_array_foreach (json_object_get(keys, "env_file"), i, value) {
-        const json_t *required = json_object_get(value, "required");
-        const char *path = json_get_text(value, "path");
-
-        if (json_object_get(value, "format") != NULL)
-            import_note(m, IMPORT_REFUSED, NULL,
-                        "env_file.format: the file is read as a .env file");
-        if ((required == NULL || import_is_true(required) ||
-             path_exists(path)) &&
-            import_read_env(m, path, all, err) < 0)
-            return error_wrap(err, "env_file");
-    }
-    json_object_update(all, json_object_get(keys, "environment"));
-    json_object_foreach (all, name, value) {
-        if (json_is_null(value))
-            json_object_set_new(all, name,
-                                json_pack("s?", import_variable(m, name)));
-    }
-    return json_object_set(keys, "environment", all);
-}
-
-static int
-import_read(struct import *m, const struct compose_options *o,
-            struct error *err)
-{
-    CLEANUP_FREE char *found = compose_find(o->files[0]);
-    const char *first = found != NULL ? found : o->files[0];
-    const char *env, *name, *profiles;
-    json_t *keys;
-
-    if (!(m->output = import_real_path(m, o->output, err)) ||
-        !(m->directory = import_real_path(
-              m, dirname(arena_strdup(&m->arena, first)), err)))
-        return -1;
-    env = o->env_file != NULL ? import_real_path(m, o->env_file, err)
-                              : import_absolute(m, m->directory, ".env");
-    if (env == NULL || ((o->env_file != NULL || path_exists(env)) &&
-                        import_read_env(m, env, m->variables, err) < 0))
-        return -1;
-    m->named = import_variable(m, "COMPOSE_PROJECT_NAME") != NULL;
-    if (!m->named)
-        json_object_set_new(m->variables, "COMPOSE_PROJECT_NAME",
-                            json_string(strrchr(m->directory, '/') + 1));
-    if (import_read_files(m, o, first, err) < 0)
-        return -1;
-    profiles =
-        o->profiles[0] == NULL ? import_variable(m, "COMPOSE_PROFILES") : "";
-    for (const char *const *p = o->profiles; *p != NULL; p++)
-        profiles = arena_printf(&m->arena, "%s,%s", profiles, *p);
-    if (import_select(m, profiles, err) < 0)
-        return -1;
-    json_object_foreach (json_object_get(m->project, "services"), name, keys) {
-        if (import_environment(m, keys, err) < 0)
-            return error_wrap(err, "services: %.64s", name);
-    }
-    return 0;
-}
-
-/* ---- the translation ---- */
-
-/* Adds the image's configuration to "images". */
-static int
-import_add_image(struct import *m, json_t *input, const char *reference,
-                 bool offline, struct error *err)
-{
-    const struct oci_request request = {.reference = reference,
-                                        .directory = m->directory,
-                                        .given_up = signals_came,
-                                        .offline = offline};
+    const struct oci_request r = {
+        .reference = json_get_text(question, "image"),
+        .directory = json_get_text(question, "directory"),
+        .given_up = signals_came,
+        .offline = json_get_bool(question, "offline")};
     CLEANUP(oci_release) struct oci_image image = {0};
 
-    if (oci_open(&request, &image, err) < 0)
-        return -1;
-    json_object_set(json_object_get(input, "images"), reference,
-                    json_object_get(image.facts, "config"));
-    return 0;
+    if (json_get_is(question, "ask", "yaml"))
+        return yaml_load_foreign(json_get_text(question, "path"), err);
+    if (json_get_is(question, "ask", "image_path"))
+        return json_stringn(r.reference,
+                            oci_path_length(r.reference, r.directory));
+    if (!json_get_is(question, "ask", "image"))
+        return import_answer_variables(question, err);
+    return oci_open(&r, &image, err) < 0
+               ? NULL
+               : json_pack("O?", json_object_get(image.facts, "config"));
+}
+
+/* ---- the import ---- */
+
+/* Returns NULL if one is not UTF-8. */
+static json_t *
+import_words(const char *const *words)
+{
+    json_auto_t *list = json_array();
+
+    for (; *words != NULL; words++)
+        if (json_array_append_new(list, json_string(*words)) < 0)
+            return NULL;
+    return TAKE(list);
+}
+
+/* Returns NULL if it is not UTF-8. */
+static json_t *
+import_optional(const char *text)
+{
+    return text == NULL ? json_null() : json_string(text);
 }
 
 static json_t *
-import_input(struct import *m, const struct compose_options *o)
+import_request(const struct compose_options *o)
 {
-    json_t *paths = json_object(), *built_in = json_array(), *keys;
-    json_t *input = json_pack(
-        "{s:O, s:s, s:s, s:s, s:O, s:{}, s:o, s:O, s:O, s:s?, s:O?, s:b, s:o}",
-        "project", m->project, "name",
-        import_variable(m, "COMPOSE_PROJECT_NAME"), "directory", m->directory,
-        "output", m->output, "files", m->files, "images", "paths", paths,
-        "notes", m->notes, "secrets", m->secrets, "connect", o->connect,
-        "protocols", protocol_table(), "has_client",
-        path_exists(arena_printf(&m->arena, "%s/client.py", m->output)),
-        "built_in", built_in);
-    const char *name;
+    CLEANUP_FREE char *found = compose_find(o->files[0]);
+    json_t *built_in = json_array();
 
-    if (input == NULL)
-        return NULL;
     for (const struct system_entry *e = system_registry; e->system; e++)
         json_array_append_new(built_in, json_string(e->system->name));
-    json_object_foreach (json_object_get(m->project, "services"), name, keys) {
-        const char *image = json_get_text(keys, "image");
-        size_t len = oci_path_length(image, m->directory);
-        struct error absent = {0};
-
-        import_add_image(m, input, image, true, &absent);
-        if (len > 0)
-            json_object_set_new(
-                paths, image,
-                json_pack("[s,s]",
-                          import_absolute(m, m->directory,
-                                          arena_strndup(&m->arena, image, len)),
-                          image + len));
-    }
-    return input;
-}
-
-static json_t *
-import_translate(const json_t *input, struct error *err)
-{
-    CLEANUP_FREE char *command = protocol_python("compose/translate.py", "");
-    CLEANUP_FREE char *text = json_dumps(input, JSON_COMPACT);
-    CLEANUP(process_result_release) struct process_result r;
-    json_auto_t *output = NULL;
-
-    process_result_init(&r);
-    if (text == NULL)
-        error_set(err, ERROR_CONFIG, "a path or an option is not UTF-8");
-    if (text == NULL ||
-        process_run((const char *const[]){"sh", "-c", command, NULL},
-                    &(struct process_options){.input = text,
-                                              .input_len = strlen(text),
-                                              .output_max = 64u << 20},
-                    clock_now_ns(clock_monotonic()) + IMPORT_TIMEOUT_NS, &r,
-                    err) < 0)
-        return NULL;
-    output = json_loadb(buf_text(&r.out), r.out.len, 0, NULL);
-    if (output == NULL)
-        error_set(err, ERROR_ENVIRONMENT, "translate.py failed: %s",
-                  buf_text(&r.err) + (r.err.len > 300 ? r.err.len - 300 : 0));
-    else if (json_get_string(output, "error") != NULL)
-        error_set(err, ERROR_CONFIG, "%s", json_get_text(output, "error"));
-    else
-        return TAKE(output);
-    return NULL;
-}
-
-/* Only the images that the system keeps are pulled, and they may tell more. */
-static json_t *
-import_pull(struct import *m, json_t *input, json_t *output, struct error *err)
-{
-    bool pulled = false;
-    json_t *image;
-    size_t i;
-
-    json_array_foreach (json_object_get(output, "images"), i, image) {
-        const char *reference = json_string_value(image);
-
-        if (json_get_path(input, "images", reference) != NULL)
-            continue;
-        if (import_add_image(m, input, reference, false, err) < 0)
-            return NULL;
-        pulled = true;
-    }
-    return pulled ? import_translate(input, err) : json_incref(output);
+    return json_pack("{s:o, s:o, s:o, s:o, s:s, s:o, s:b, s:O?, s:o}", "files",
+                     import_words(o->files), "found", import_optional(found),
+                     "env_file", import_optional(o->env_file), "profiles",
+                     import_words(o->profiles), "output", o->output, "connect",
+                     import_optional(o->connect), "pull", o->pull, "protocols",
+                     protocol_table(), "built_in", built_in);
 }
 
 static bool
@@ -344,25 +130,11 @@ int
 compose_import(const struct compose_options *o, struct compose_result *ret,
                struct error *err)
 {
-    CLEANUP(import_release)
-    struct import m = {.variables = json_object(),
-                       .files = json_array(),
-                       .secrets = json_array(),
-                       .project = json_object(),
-                       .notes = json_array()};
-    json_auto_t *input = NULL, *first = NULL, *output = NULL;
+    json_auto_t *request = import_request(o);
+    json_auto_t *output =
+        python_call("systems/compose/main.py", request, import_answer, err);
 
     ret->yaml.max = ret->notes.max = SCENARIO_BYTES_MAX / 2;
-    if (import_read(&m, o, err) < 0) {
-        err->kind = ERROR_CONFIG;
-        return -1;
-    }
-    input = import_input(&m, o);
-    if ((first = import_translate(input, err)) == NULL)
-        return -1;
-    output = o->pull && json_get_int(first, "refused") == 0
-                 ? import_pull(&m, input, first, err)
-                 : json_incref(first);
     if (output == NULL)
         return -1;
     buf_puts(&ret->notes, json_get_text(output, "notes"));

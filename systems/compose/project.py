@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A compose project as import.c hands it over, and the notes that its import makes."""
+"""A compose project as main.py hands it over, and the notes that its import makes."""
 
 import os
 import re
@@ -22,10 +22,6 @@ SCRIPT = r"\.(sh|bash|js|sql|py)$"
 RUN_BY_IMAGES = r"\.d/|/docker-entrypoint|^/entrypoint|/s?bin/|^/opt/bitnami/"
 SWARM_SLOT = r"\{\{ *\.Task\.Slot *\}\}"
 TEXTS = "command start setup user password database access_key secret_key token".split()
-
-
-class Refusal(Exception):
-    """The project cannot be imported."""
 
 
 def mapping(value: Any) -> Json:

@@ -6,8 +6,9 @@ import re
 from typing import Any
 
 import known
-from project import (CHANGED, DROPPED, REFUSED, WARNING, Project, Refusal, Service, is_true,
-                     mapping, mentions, node_count, sequence, text, valid_name)
+from caller import Refusal
+from project import (CHANGED, DROPPED, REFUSED, WARNING, Project, Service, is_true, mapping,
+                     mentions, node_count, sequence, text, valid_name)
 
 NODES_MAX = 32
 PORTS_MAX = 32  # of all roles together

@@ -1,22 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Translates a merged compose project into a system (docs/IMAGES.md).
+"""Translates a merged compose project into a system (docs/IMAGES.md)."""
 
-import.c writes the project to standard input, and reads {"system", "notes", ...} or {"error"}.
-"""
-
-import json
 import os
 import re
 import shlex
-import sys
 from typing import Any
 
 import clients
 import mounts
 import topology
 import unread
-from project import (CHANGED, DROPPED, REFUSED, WARNING, Json, Project, Refusal, Service, is_true,
-                     mapping, names_of, sequence, text, typed, valid_name)
+from caller import Refusal
+from project import (CHANGED, DROPPED, REFUSED, WARNING, Json, Project, Service, is_true, mapping,
+                     names_of, sequence, text, typed, valid_name)
 from values import Values
 
 SHARING_PORT = 64999  # on which a job serves the volumes that it has filled
@@ -225,15 +221,3 @@ def translate(given: Json) -> Json:
             "question": "" if answered and choice.group else re.sub("[^ -~]", "?", choice.question),
             "files": project.new_files,
             "images": [one.image for one in project.services if one.image == one.role["image"]]}
-
-
-def main() -> None:
-    try:
-        result = translate(json.load(sys.stdin))
-    except Refusal as error:
-        result = {"error": str(error)}
-    json.dump(result, sys.stdout)
-
-
-if __name__ == "__main__":
-    main()

@@ -5,8 +5,11 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "base/arena.h"
 #include "base/file.h"
-#include "systems/compose/import.h"
+#include "base/json-get.h"
+#include "systems/compose/compose.h"
+#include "systems/compose/variables.h"
 
 #define VARIABLES_TEXT_MAX 65536
 #define VARIABLES_FILE_BYTES_MAX (1u << 20)
@@ -15,20 +18,20 @@
     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
 
 struct expansion {
-    struct import *m;
+    struct variables *v;
     const json_t *own; /* earlier lines of an env file */
     const char *text, *at;
     struct error *err;
 };
 
 const char *
-import_variable(struct import *m, const char *name)
+variables_get(struct variables *v, const char *name)
 {
     const char *value = getenv(name);
 
     if (value == NULL)
-        return json_get_string(m->variables, name);
-    json_array_append_new(m->secrets, json_pack("[s,s,n]", name, value));
+        return json_get_string(v->defined, name);
+    json_array_append_new(v->secrets, json_pack("[s,s,n]", name, value));
     return value;
 }
 
@@ -52,7 +55,7 @@ expand_variable(struct expansion *x, unsigned depth, struct buf *out)
     bool braced = *x->at == '{', set;
     size_t len = strspn(x->at += braced, VARIABLES_LETTERS);
     CLEANUP_FREE char *name = xasprintf("%.*s", (int)len, x->at);
-    const char *value = import_variable(x->m, name);
+    const char *value = variables_get(x->v, name);
     char how = '}';
 
     value = value != NULL ? value : json_get_string(x->own, name);
@@ -75,8 +78,7 @@ expand_variable(struct expansion *x, unsigned depth, struct buf *out)
         return error_set(x->err, ERROR_CONFIG, "$%.80s is required: %.200s",
                          name, buf_text(&word));
     if (how == '}' && !set)
-        import_note(x->m, IMPORT_CHANGED, NULL,
-                    "$%s: it is not set, so it is empty", name);
+        json_array_append_new(x->v->unset, json_string(name));
     buf_puts(out, set && how != '+' ? value : buf_text(&word));
     return 0;
 }
@@ -105,11 +107,11 @@ expand_text(struct expansion *x, unsigned depth, struct buf *out)
 }
 
 static int
-expand_string(struct import *m, const json_t *own, const char *text,
+expand_string(struct variables *v, const json_t *own, const char *text,
               json_t *ret, struct error *err)
 {
     CLEANUP(buf_release) struct buf out = {.max = VARIABLES_TEXT_MAX};
-    struct expansion x = {m, own, text, text, err};
+    struct expansion x = {v, own, text, text, err};
 
     if (expand_text(&x, 0, &out) < 0)
         return -1;
@@ -121,22 +123,22 @@ expand_string(struct import *m, const json_t *own, const char *text,
 }
 
 int
-import_interpolate(struct import *m, json_t *value, struct error *err)
+variables_interpolate(struct variables *v, json_t *value, struct error *err)
 {
     const char *key;
     json_t *item;
     size_t i;
 
     json_object_foreach (value, key, item) {
-        if (import_interpolate(m, item, err) < 0)
+        if (variables_interpolate(v, item, err) < 0)
             return error_wrap(err, "%.64s", key);
     }
     json_array_foreach (value, i, item) {
-        if (import_interpolate(m, item, err) < 0)
+        if (variables_interpolate(v, item, err) < 0)
             return -1;
     }
     return json_is_string(value)
-               ? expand_string(m, NULL, json_string_value(value), value, err)
+               ? expand_string(v, NULL, json_string_value(value), value, err)
                : 0;
 }
 
@@ -183,8 +185,8 @@ env_read_plain(const char *at, struct buf *out)
 }
 
 static const char *
-env_read_line(struct import *m, const char *path, const char *at, json_t *into,
-              struct error *err)
+env_read_line(struct variables *v, const char *path, const char *at,
+              json_t *into, struct error *err)
 {
     CLEANUP(buf_release) struct buf raw = {.max = VARIABLES_FILE_BYTES_MAX};
     json_auto_t *value = json_string("");
@@ -200,9 +202,9 @@ env_read_line(struct import *m, const char *path, const char *at, json_t *into,
         return NULL;
     }
     if (*at == '\n' || *at == '\0') {
-        if (import_variable(m, name) != NULL)
+        if (variables_get(v, name) != NULL)
             json_object_set_new(into, name,
-                                json_string(import_variable(m, name)));
+                                json_string(variables_get(v, name)));
         return at;
     }
     at += 1 + strspn(at + 1, " \t");
@@ -210,18 +212,18 @@ env_read_line(struct import *m, const char *path, const char *at, json_t *into,
                                    : env_read_plain(at, &raw);
     if (at == NULL)
         error_set(err, ERROR_CONFIG, "a quote is not closed");
-    if (at == NULL || expand_string(m, into, buf_text(&raw), value, err) < 0)
+    if (at == NULL || expand_string(v, into, buf_text(&raw), value, err) < 0)
         return NULL;
     json_object_set(into, name, value);
-    if (into != m->variables || getenv(name) == NULL)
-        json_array_append_new(m->secrets,
+    if (into != v->defined || getenv(name) == NULL)
+        json_array_append_new(v->secrets,
                               json_pack("[s,O,s]", name, value, path));
     return at;
 }
 
 int
-import_read_env(struct import *m, const char *path, json_t *into,
-                struct error *err)
+variables_read(struct variables *v, const char *path, json_t *into,
+               struct error *err)
 {
     size_t len = 0;
     CLEANUP_FREE char *text =
@@ -237,7 +239,7 @@ import_read_env(struct import *m, const char *path, json_t *into,
     at += strncmp(at, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
     while (*(at += strspn(at, " \t\r\n")) != '\0') {
         const char *end =
-            *at == '#' ? at : env_read_line(m, path, at, into, err);
+            *at == '#' ? at : env_read_line(v, path, at, into, err);
         unsigned line = 1;
 
         if (end != NULL) {
@@ -256,7 +258,7 @@ import_read_env(struct import *m, const char *path, json_t *into,
 char *
 compose_read_secret(const char *path, const char *name, struct error *err)
 {
-    CLEANUP(import_release) struct import m = {.variables = json_object()};
+    json_auto_t *defined = json_object();
     CLEANUP_FREE char *text =
         file_read(path, VARIABLES_FILE_BYTES_MAX, NULL, err);
     size_t len = text == NULL ? 0 : strcspn(text, "\r\n");
@@ -266,9 +268,10 @@ compose_read_secret(const char *path, const char *name, struct error *err)
         err->kind = ERROR_CONFIG;
         return NULL;
     }
-    import_read_env(&m, path, m.variables, &ignored);
-    if (json_get_string(m.variables, name) != NULL)
-        return xstrdup(json_get_string(m.variables, name));
+    variables_read(&(struct variables){.defined = defined}, path, defined,
+                   &ignored);
+    if (json_get_string(defined, name) != NULL)
+        return xstrdup(json_get_string(defined, name));
     if (strstr(basename(path), ".env") == NULL &&
         text[len + strspn(text + len, "\r\n")] == '\0')
         return xasprintf("%.*s", (int)len, text);
