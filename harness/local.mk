@@ -164,11 +164,14 @@ ordeal_SOURCES = \
 	%D%/cli/main.c \
 	%D%/cli/import.c %D%/cli/import.h \
 	%D%/cli/target-options.c %D%/cli/target-options.h
-ordeal_CPPFLAGS = $(libordeal_driver_a_CPPFLAGS) $(EDIT_CFLAGS)
-ordeal_LDADD = $(EDIT_LIBS) libordeal-driver.a $(ORDEAL_SERVE_LIBS) $(ORDEAL_NEMESIS_LIBS) \
+ordeal_CPPFLAGS = $(libordeal_driver_a_CPPFLAGS)
+ordeal_LDADD = libordeal-driver.a $(ORDEAL_SERVE_LIBS) $(ORDEAL_NEMESIS_LIBS) \
 	$(ORDEAL_WORKLOADS_LIBS) $(ORDEAL_SYSTEMS_LIBS) $(ORDEAL_PROVIDER_LIBS) \
 	$(ORDEAL_IMAGE_LIBS) $(ORDEAL_REMOTE_LIBS) $(ORDEAL_CHECK_LIBS) \
 	$(ORDEAL_YAML_LIBS) $(ORDEAL_BASE_LIBS) -lm
+
+shelldir = $(pkgdatadir)/harness/cli
+dist_shell_DATA = %D%/cli/shell.py
 
 ORDEAL_DRIVER_LIBS = libordeal-driver.a $(ORDEAL_YAML_LIBS) \
 	$(ORDEAL_CHECK_LIBS)

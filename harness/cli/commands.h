@@ -56,6 +56,12 @@ COMMAND_LIST(COMMAND_NO_GROUP, COMMAND_DECLARE)
 
 extern const struct command *const command_all[]; /* NULL-terminated */
 
+/* The options before the command. */
+extern struct command_globals {
+    bool verbose;
+    const char *debug; /* NULL: none */
+} command_globals;
+
 /* "ordeal COMMAND ...", in this process: its exit status. */
 int command_main(int argc, char **argv);
 

@@ -23,6 +23,8 @@ const struct command *const command_all[] = {
     COMMAND_LIST(COMMAND_NO_GROUP, MAIN_ADDRESS) NULL,
 };
 
+struct command_globals command_globals;
+
 #define MAIN_PRINT_GROUP(title) printf("\n%s:\n", title);
 #define MAIN_PRINT_COMMAND(c)                                                  \
     printf("  %-12s %s\n", command_##c.name, command_##c.summary);
@@ -66,10 +68,12 @@ main_options(int argc, char **argv)
 
     for (; i < argc && argv[i][0] == '-'; i++) {
         if (strcmp(argv[i], "--verbose") == 0 || strcmp(argv[i], "-v") == 0) {
+            command_globals.verbose = true;
             log_set_level(LOG_DEBUG);
             setenv(TERMINAL_VERBOSE, "1", 1);
         } else if (strcmp(argv[i], "--debug") == 0 && i + 2 < argc) {
-            log_set_debug(argv[++i]);
+            command_globals.debug = argv[++i];
+            log_set_debug(command_globals.debug);
         } else {
             break;
         }

@@ -39,6 +39,12 @@ check_status 'the first line that fails ends it' 64 \
 check 'and is named' grep -q "line 2 ended with status 64: status" "$work/err"
 check_status 'a quote must end' 64 sh -c 'echo "get \"3" | "$1" shell -' sh "$ordeal"
 check_status 'a script must be there' 64 "$ordeal" shell "$work/none"
+check_status 'a comment may have an apostrophe' 0 \
+    sh -c 'echo "sleep 1ms1us # it'\''s short" | "$1" shell' sh "$ordeal"
+check_status 'a cluster in use must be up' 64 sh -c 'echo "use none" | "$1" shell' sh "$ordeal"
+check_status 'without Python' 3 bwrap --dev-bind / / --bind /dev/null "$(realpath /usr/bin/python3)" \
+    --setenv PATH /none "$ordeal" shell "$work/script"
+check 'it says so' grep -q 'it needs Python 3' "$work/err"
 
 cat >"$work/script" <<'END'
 up --name one
@@ -117,6 +123,8 @@ types() {
     $terminal send-keys -t shell "$@"
 }
 
+mkdir -p "$work/.local/state/ordeal"
+printf '%s\n' _HiStOrY_V2_ 'fault\040list' >"$work/.local/state/ordeal/history"
 $terminal new-session -d -s shell -x 150 -y 50 "trap : INT; $ordeal shell; echo left with \$?; sleep 60"
 check 'a cluster comes up' types '^ordeal> $' 'up' Enter
 check 'a shell on a node' types '^default> $' 'ssh n1' Enter
@@ -141,5 +149,6 @@ check 'in order' sees 'left with 0'
 check 'the bundle has the fault' json_is "$bundle/manifest.json" \
     '[(f["fault"], f["heal"]) for f in j["faults"]] == [("partition", "confirmed")]'
 check 'lines are remembered' grep -q finish "$work/.local/state/ordeal/history"
+check "so are those in libedit's format" grep -qx 'fault list' "$work/.local/state/ordeal/history"
 check 'nothing is left' [ ! -e "$work/ordeal-$(id -u)" ]
 done_testing
