@@ -101,30 +101,35 @@ clock_format_utc(int64_t wall_ns, char ret[static 21])
     strftime(ret, 21, "%Y-%m-%dT%H:%M:%SZ", &tm);
 }
 
+/* Several parts add up, as in "1m30s". Only a lone number needs no unit. */
 bool
 duration_parse(const char *text, int64_t *ret_ns)
 {
+    /* The first that matches counts: "ms" before "m", and none comes last. */
     static const struct {
         const char *suffix;
         int64_t unit_ns;
     } units[] = {{"ms", NS_PER_MS},    {"s", NS_PER_S},
                  {"m", 60 * NS_PER_S}, {"h", 3600 * NS_PER_S},
                  {"us", NS_PER_US},    {"", NS_PER_S}};
-    char *end;
-    double amount;
+    const char *at = text;
+    double ns = 0;
 
-    if (text[0] < '0' || text[0] > '9')
+    do {
+        char *end;
+        double amount = strtod(at, &end);
+        size_t i = 0;
+
+        while (strncmp(end, units[i].suffix, strlen(units[i].suffix)) != 0)
+            i++;
+        if (*at < '0' || *at > '9' ||
+            (units[i].suffix[0] == '\0' && (at != text || *end != '\0')))
+            return false;
+        ns += amount * (double)units[i].unit_ns;
+        at = end + strlen(units[i].suffix);
+    } while (*at != '\0');
+    if (ns > 9e15)
         return false;
-    amount = strtod(text, &end);
-    for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
-        if (strcmp(end, units[i].suffix) == 0) {
-            double ns = amount * (double)units[i].unit_ns;
-
-            if (ns > 9e15)
-                return false;
-            *ret_ns = (int64_t)(ns + 0.5);
-            return true;
-        }
-    }
-    return false;
+    *ret_ns = (int64_t)(ns + 0.5);
+    return true;
 }

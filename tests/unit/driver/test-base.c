@@ -42,6 +42,13 @@ test_durations(void)
     CHECK(duration_parse("90", &ns) && ns == 90 * NS_PER_S);
     CHECK(duration_parse("1.5m", &ns) && ns == 90 * NS_PER_S);
     CHECK(duration_parse("250ms", &ns) && ns == 250 * NS_PER_MS);
+    CHECK(duration_parse("1m30s", &ns) && ns == 90 * NS_PER_S);
+    CHECK(duration_parse("1h0.5m250ms", &ns) && ns == 3630250 * NS_PER_MS);
+    CHECK(!duration_parse("1m30", &ns)); /* of which unit? */
+    CHECK(!duration_parse("1m 30s", &ns));
+    CHECK(!duration_parse("1m-30s", &ns));
+    CHECK(!duration_parse("1.2.3s", &ns));
+    CHECK(!duration_parse("2000h2000h", &ns));
     CHECK(!duration_parse("5 apples", &ns));
     CHECK(!duration_parse("-1s", &ns));
     CHECK(!duration_parse("", &ns));
