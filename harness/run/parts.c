@@ -7,6 +7,7 @@
 #include "base/buf.h"
 #include "base/file.h"
 #include "base/suggest.h"
+#include "base/yaml.h"
 #include "harness/load/tamper.h"
 #include "harness/provider/provider.h"
 #include "harness/run/parts.h"
@@ -217,6 +218,42 @@ parts_check_own(const struct system *system, struct error *err)
     return trial_check_own_models(system, err);
 }
 
+/* A misspelt class would leave its faults out. 'keys' are those of a system or
+ * of a role. */
+static int
+parts_check_tolerates(const json_t *keys, struct error *err)
+{
+    json_t *list = json_object_get(keys, "tolerates"), *item;
+    CLEANUP(buf_release) struct buf names = {.max = ERROR_TEXT_MAX};
+    json_auto_t *classes = NULL;
+    const char *name;
+    size_t i;
+
+    json_object_foreach (json_object_get(keys, ROLES_KEY), name, item) {
+        if (parts_check_tolerates(item, err) < 0)
+            return error_wrap(err, ROLES_KEY ": %s", name);
+    }
+    if (list == NULL)
+        return 0;
+    classes = yaml_load_data("scenarios/derived/fault-classes.yaml", err);
+    if (classes == NULL)
+        return -1;
+    json_object_foreach (classes, name, item)
+        buf_printf(&names, "%s%s", names.len == 0 ? "" : ", ", name);
+    json_array_foreach (list, i, item) {
+        name = json_string_value(item) ?: "";
+        if (json_object_get(classes, name) == NULL)
+            return error_set(err, ERROR_CONFIG,
+                             "tolerates: no fault class '%.64s'; there are %s",
+                             name, buf_text(&names));
+    }
+    return json_is_array(list)
+               ? 0
+               : error_set(err, ERROR_CONFIG,
+                           "'tolerates' must be a list of fault classes: %s",
+                           buf_text(&names));
+}
+
 static int
 parts_check_description(const struct system *system, struct error *err)
 {
@@ -228,7 +265,8 @@ parts_check_description(const struct system *system, struct error *err)
                          "another name",
                          system->name);
     if (system_check(system, err) < 0 || parts_check_own(system, err) < 0 ||
-        parts_check_typos(system, err) < 0)
+        parts_check_typos(system, err) < 0 ||
+        parts_check_tolerates(system->params, err) < 0)
         return -1;
     return trial_check_level("isolation", system->promises.isolation, err);
 }

@@ -103,6 +103,11 @@ check 'one node is not partitioned' plans "j['nodes'] == 1 and f and
     'partition' not in {e['fault'] for e in f}" ./alone
 variant cache 'tolerates: [partition, pause, clock]'
 check 'only faults that the system tolerates' plans "{e['fault'] for e in f} == {'partition', 'pause'}" ./cache
+variant misspelt 'tolerates: [partition, crashes]'
+check_status "a misspelt class in 'tolerates'" 64 "$ordeal" plan ./misspelt --nemesis kill
+check 'is named, with its line' grep "system.yaml:[0-9]*: tolerates: no fault class 'crashes'" "$work/err"
+check_status 'and starts no run without faults' 64 "$ordeal" run ./misspelt --time 1s
+check 'a duration of several units' plans "j['window_ms'] == 90000" etcd --time 1m30s
 variant six 'nodes: 6'
 check 'a system of six nodes gets six' plans "j['nodes'] == 6" register-node-crash --system ./six
 printf 'name: ./kv\nnodes: 5\n' >five.yaml
