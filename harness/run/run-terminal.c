@@ -74,6 +74,14 @@ run_print_start(const struct run *r)
     size_t len;
     FILE *out;
 
+    if (r->plan == NULL && s->schedule != NULL &&
+        plan_fault_count(&r->trial->plan) == 0 &&
+        (r->trial->plan.unfit[0] != '\0' || s->evidence.faults > 0 ||
+         s->evidence.crash_points > 0))
+        log_warning("run",
+                    "the window of %g s is too short for any fault, so this "
+                    "run cannot pass; end it with Ctrl-C, and raise --time",
+                    (double)r->spec.window_ns / 1e9);
     if (r->options->as_json)
         run_print_json(
             r, json_pack("{s:s, s:s}", "event", "started", "scenario", s->id));

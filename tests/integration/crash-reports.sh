@@ -90,6 +90,8 @@ check_status 'a plan with a fault that does not fit' 0 "$ordeal" plan ./unfit.ya
 check 'names it' grep "'pause n1' at 2 s is left out: it needs a window of at least 64 s" err
 check_status 'its run does not pass' 4 "$ordeal" run ./unfit.yaml
 check 'and says why' grep "^why .*'pause n1'" out
+check 'which it foretold before it made nodes' sh -c \
+    "sed /^provision/q err | grep 'window of 1 s is too short for any fault, so this run cannot pass'"
 
 # Replicas that had no time to converge on a starved host seem to lose writes.
 cat >early.jsonl <<'END'
