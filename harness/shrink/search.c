@@ -31,7 +31,10 @@
 /* Faults are repeated until a run should fail this often. */
 #define SEARCH_GOAL 0.9
 #define SEARCH_REPEATS_MAX 6
-#define SEARCH_VISITS 8 /* of a loose case */
+#define SEARCH_RECUR_RUNS 8u
+#define SEARCH_RECURS 0.8   /* a result that fails less often is weak */
+#define SEARCH_CLEARLY 0.25 /* more of its runs must fail for a larger case */
+#define SEARCH_VISITS 8     /* of a loose case */
 
 /* Of a long plan its begin is tried first: so many faults, then four times as
  * many. */
@@ -61,12 +64,13 @@ struct search {
     size_t count, capacity, fault_count, guess_count;
     size_t best, question;
     size_t start, trail; /* where SEARCH_FAULTS began, and how far it came */
+    size_t larger;       /* the best case before SEARCH_DURATIONS */
     unsigned restarts;
     enum search_stage stage;
     size_t step;                 /* within the stage */
     struct search_fault *faults; /* or NULL */
     unsigned repeats_max;
-    bool tight, minimal, hurried;
+    bool tight, minimal, hurried, no_margins;
     double worth; /* odds below do not count as a failure */
     double *need; /* of each fault: the odds that it is needed */
 };
@@ -154,6 +158,12 @@ search_new(const struct search_case *whole, size_t fault_count)
     c.from = SEARCH_CASE_NONE;
     search_number(s, &c);
     return s;
+}
+
+void
+search_omit_margins(struct search *s)
+{
+    s->no_margins = true;
 }
 
 void
@@ -440,6 +450,14 @@ search_propose_durations(struct search *s, struct search_case *c)
 }
 
 static bool
+search_propose_margin(struct search *s, struct search_case *c)
+{
+    for (size_t i = 0; i < s->fault_count; i++)
+        c->ms[i] = (uint32_t)MIN(2 * (uint64_t)c->ms[i], s->cases[0].ms[i]);
+    return s->step == 0 && !s->no_margins;
+}
+
+static bool
 search_propose_gaps(struct search *s, struct search_case *c)
 {
     size_t first = 0;
@@ -471,6 +489,33 @@ search_propose_clients(struct search *s, struct search_case *c)
     return true;
 }
 
+static double
+search_share(const struct search *s, size_t number)
+{
+    struct odds o = s->cases[number].odds;
+
+    return o.runs == 0 ? 0 : (double)o.hits / o.runs;
+}
+
+/* The best case itself. If it is weak, also its faults with their whole
+ * durations, and with the gaps, nodes and clients that they had before. */
+static bool
+search_propose_recur(struct search *s, struct search_case *c)
+{
+    const struct search_case *larger = &s->cases[s->larger];
+
+    if (s->no_margins || s->step > 1)
+        return false;
+    if (s->step == 0)
+        return true;
+    for (size_t i = 0; i < s->fault_count; i++)
+        c->ms[i] = c->ms[i] == 0 ? 0 : s->cases[0].ms[i];
+    c->gap_ms = larger->gap_ms;
+    c->nodes = larger->nodes;
+    c->clients = larger->clients;
+    return search_share(s, s->best) < SEARCH_RECURS;
+}
+
 static bool
 search_propose_without(struct search *s, struct search_case *c)
 {
@@ -499,9 +544,11 @@ static search_propose *const search_stages[SEARCH_DONE] = {
     [SEARCH_IDLE] = search_propose_idle,
     [SEARCH_OTHER] = search_propose_other,
     [SEARCH_DURATIONS] = search_propose_durations,
+    [SEARCH_MARGIN] = search_propose_margin,
     [SEARCH_GAPS] = search_propose_gaps,
     [SEARCH_NODES] = search_propose_nodes,
     [SEARCH_CLIENTS] = search_propose_clients,
+    [SEARCH_RECUR] = search_propose_recur,
     [SEARCH_WITHOUT] = search_propose_without,
     [SEARCH_CONFIRM] = search_propose_confirm,
 };
@@ -511,6 +558,8 @@ static search_propose *const search_stages[SEARCH_DONE] = {
 static void
 search_enter(struct search *s, enum search_stage stage)
 {
+    if (stage == SEARCH_DURATIONS)
+        s->larger = s->best;
     s->stage = stage;
     s->step = 0;
     s->question = SEARCH_CASE_NONE;
@@ -533,9 +582,12 @@ search_answer(const struct search *s, size_t number)
 static bool
 search_answered(const struct search *s)
 {
+    const struct search_case *c = &s->cases[s->question];
+
     if (s->stage == SEARCH_CONFIRM)
-        return s->cases[s->question].odds.runs >= search_confirm_runs(s) ||
-               s->cases[s->question].refused;
+        return c->odds.runs >= search_confirm_runs(s) || c->refused;
+    if (s->stage == SEARCH_RECUR)
+        return c->odds.runs >= SEARCH_RECUR_RUNS || c->refused;
     return search_answer(s, s->question) != ODDS_OPEN;
 }
 
@@ -555,8 +607,7 @@ search_start_from(struct search *s, size_t number)
 static void
 search_accept(struct search *s)
 {
-    struct odds o = s->cases[s->question].odds;
-    double seen = o.runs == 0 ? 0 : (double)o.hits / o.runs;
+    double seen = search_share(s, s->question);
 
     if (s->stage == SEARCH_OTHER) {
         s->restarts++;
@@ -575,7 +626,18 @@ search_accept(struct search *s)
         search_enter(s, SEARCH_TAIL);
     } else if (s->stage == SEARCH_WITHOUT) {
         s->step = 0;
+    } else if (s->stage == SEARCH_MARGIN) {
+        s->step++;
     }
+}
+
+static void
+search_compared(struct search *s)
+{
+    if (search_share(s, s->question) >=
+        search_share(s, s->best) + SEARCH_CLEARLY)
+        s->best = s->question;
+    s->step++;
 }
 
 /* What failed by chance does not fail again: the case before it is confirmed
@@ -601,6 +663,8 @@ search_settle(struct search *s)
 {
     if (s->stage == SEARCH_CONFIRM)
         search_confirmed(s);
+    else if (s->stage == SEARCH_RECUR)
+        search_compared(s);
     else if (search_answer(s, s->question) == ODDS_OFTEN)
         search_accept(s);
     else if (s->stage == SEARCH_FAULTS)
@@ -700,6 +764,10 @@ search_hurry(struct search *s, unsigned repeats)
 {
     if (s->best == SEARCH_CASE_NONE || s->stage >= SEARCH_CONFIRM)
         return;
+    /* No time is left to try a margin: the case before has one, and failed. */
+    if (s->stage <= SEARCH_MARGIN && !s->no_margins &&
+        s->cases[s->best].stage == SEARCH_DURATIONS)
+        s->best = s->cases[s->best].from;
     search_enter(s, SEARCH_CONFIRM);
     s->hurried = true;
     s->repeats_max = (unsigned)fmin(s->repeats_max, fmax(repeats, 1));

@@ -17,6 +17,13 @@
  * that they cost, and the answer moves the odds.  A single run is no answer:
  * odds_decide() says when there are enough.
  *
+ * That test tells "often" from "hardly ever", and a search that goes on while
+ * it passes ends where the failure begins to fade. There the result would be
+ * the luckiest of many cases, and a slower host would lose it. So the faults
+ * get twice the shortest durations that failed. And the result gets more runs;
+ * if it is weak, the same faults as the plan had them take its place, provided
+ * that they fail clearly more often.
+ *
  * Threads: one.
  */
 #ifndef ORDEAL_HARNESS_SHRINK_SEARCH_H
@@ -43,9 +50,11 @@ enum search_stage {
     SEARCH_IDLE,      /* less idle time between those that are left */
     SEARCH_OTHER,     /* does it fail in another way? Then fewer faults again */
     SEARCH_DURATIONS, /* shorter ones */
+    SEARCH_MARGIN,    /* twice as long again */
     SEARCH_GAPS,
     SEARCH_NODES,
     SEARCH_CLIENTS,
+    SEARCH_RECUR,   /* does it fail in most runs? Else the larger case */
     SEARCH_WITHOUT, /* each of those left is left out once more */
     SEARCH_CONFIRM, /* fresh runs of the result: how often it fails */
     SEARCH_DONE,
@@ -91,6 +100,9 @@ struct search *search_new(const struct search_case *whole, size_t fault_count);
  */
 void search_describe(struct search *s, const struct search_fault *faults,
                      bool tight, bool repeatable);
+/* Call it first, or never: shrinks of formats 1 and 2 have neither
+ * SEARCH_MARGIN nor SEARCH_RECUR. */
+void search_omit_margins(struct search *s);
 void search_free(struct search *s); /* NULL is fine */
 
 /* The number of the case to run next; SEARCH_CASE_NONE: it is over. */

@@ -19,7 +19,7 @@
 #include "nemesis/fault/registry.h"
 #include "nemesis/plan/schedule.h"
 
-#define SHRINK_FORMAT 2
+#define SHRINK_FORMAT 3
 
 static json_t *
 shrink_load_json(const char *dir, const char *name, struct error *err)
@@ -224,7 +224,7 @@ shrink_state_load(const char *dir, struct error *err)
     json_t *state = shrink_load_json(dir, SHRINK_FILE, err);
     int64_t format = json_get_int(state, "ordeal-shrink");
 
-    if (state == NULL || format == 1 || format == SHRINK_FORMAT)
+    if (state == NULL || (format >= 1 && format <= SHRINK_FORMAT))
         return state;
     error_set(err, ERROR_CONFIG,
               "%s/" SHRINK_FILE
@@ -318,6 +318,8 @@ shrink_state_search(const json_t *state, struct error *err)
     size_t i;
 
     free(whole.ms);
+    if (json_get_int(state, "ordeal-shrink") < 3)
+        search_omit_margins(search);
     if (json_get_int(state, "ordeal-shrink") > 1)
         shrink_describe(search, plan, json_object_get(state, "times"));
     json_array_foreach (json_object_get(state, "answers"), i, answer) {

@@ -3,7 +3,7 @@
  * What a shrink knows, as the JSON that is its shrink.json: written whole and
  * atomically after each run, so that one that was killed goes on.
  *
- *   {"ordeal-shrink": 2, "version", "state": "running|interrupted|finished",
+ *   {"ordeal-shrink": 3, "version", "state": "running|interrupted|finished",
  *    "started_at", "bundle", "scenario": an object,
  *    "plan", "times": what happened (happened.h); in format 1 the run's
  * plan.json, "before": the size of the run, "anomaly": its name, "checkers":

@@ -68,6 +68,12 @@ tell_is_shorter(uint32_t ms, uint32_t from_ms)
     return ms != 0 && ms < from_ms;
 }
 
+static bool
+tell_is_longer(uint32_t ms, uint32_t from_ms)
+{
+    return ms > from_ms;
+}
+
 /* Those that are left, where they are few and still fail. */
 static void
 tell_left(struct buf *out, const struct search *s, const struct search_case *c)
@@ -97,6 +103,7 @@ tell_changes(struct buf *out, const struct search *s,
     tell_faults(out, ", without ", s, c, from, tell_is_gone);
     tell_left(out, s, c);
     tell_faults(out, ", less time for ", s, c, from, tell_is_shorter);
+    tell_faults(out, ", more time for ", s, c, from, tell_is_longer);
     if (c->lead_ms != from->lead_ms)
         buf_printf(out, ", %.1f s earlier",
                    (c->lead_ms - from->lead_ms) / 1000.0);

@@ -29,6 +29,10 @@ struct truth {
     double odds, stray;          /* when all is there; when not */
     bool other[FAULTS_MAX];      /* these together fail, too, */
     double other_odds;           /* so often */
+    /* Soft edges: the odds rise from 0 at 'needed' to all at twice that, and up
+     * to so many clients in proportion to them. */
+    bool soft;
+    unsigned clients_enough;
 };
 
 struct sum {
@@ -67,9 +71,10 @@ search_of(uint32_t *ms, size_t count, unsigned nodes, unsigned clients)
     return search_new(&whole, count);
 }
 
-static bool
-truth_fails(const struct truth *t, const struct search_case *c, struct rng *rng)
+static double
+truth_odds(const struct truth *t, const struct search_case *c)
 {
+    double odds = t->odds;
     bool all = c->tail_ms >= t->tail_ms && c->nodes >= t->nodes &&
                c->clients >= t->clients &&
                (c->gap_ms == SEARCH_GAP_WHOLE || c->gap_ms >= t->gap_ms);
@@ -78,8 +83,18 @@ truth_fails(const struct truth *t, const struct search_case *c, struct rng *rng)
     for (unsigned i = 0; i < t->fault_count; i++) {
         all = all && c->ms[i] >= t->needed[i];
         other = other && (c->ms[i] > 0 || !t->other[i]);
+        if (t->soft && t->needed[i] > 0)
+            odds *= fmin(1, (double)c->ms[i] / t->needed[i] - 1);
     }
-    return rng_chance(rng, all ? t->odds : other ? t->other_odds : t->stray);
+    if (c->clients < t->clients_enough)
+        odds *= (double)c->clients / t->clients_enough;
+    return all ? odds : other ? t->other_odds : t->stray;
+}
+
+static bool
+truth_fails(const struct truth *t, const struct search_case *c, struct rng *rng)
+{
+    return rng_chance(rng, truth_odds(t, c));
 }
 
 /* Two lanes: each answer comes when the next run was started already. */
@@ -197,6 +212,90 @@ test_two_ways(void)
     printf("# exact in %u of 1000 searches, %u runs\n", sum.exact,
            sum.runs / sum.searches);
     CHECK(sum.exact >= 990);
+}
+
+struct soft_sum {
+    unsigned weak;    /* results that fail in less than half of their runs */
+    unsigned slowed;  /* in less than a quarter, with elections 50 % longer */
+    unsigned shorter; /* results whose fault lasts at most half as long */
+};
+
+/* One fault of 4 s must outlast an election of 200 to 500 ms. With 'hurry',
+ * time runs out when the faults are as short as they can be. */
+static struct soft_sum
+search_soft(unsigned clients_enough, bool hurry, bool margins)
+{
+    struct soft_sum sum = {0};
+    unsigned runs = 0;
+    struct rng rng;
+
+    rng_init(&rng, 21);
+    for (unsigned i = 0; i < 1000; i++) {
+        struct truth t = {
+            .fault_count = 3,
+            .ms = {4000, 4000, 4000},
+            .needed = {[1] = 200 + (uint32_t)rng_below(&rng, 300)},
+            .odds = 0.95,
+            .soft = true,
+            .clients_enough = clients_enough};
+        struct search *s = search_of(t.ms, t.fault_count, 3, 8);
+        const struct search_case *c;
+
+        if (!margins)
+            search_omit_margins(s);
+        for (size_t next; (next = search_next(s)) != SEARCH_CASE_NONE; runs++) {
+            c = search_case(s, next);
+            if (hurry && search_stage(s) == SEARCH_DURATIONS &&
+                c->ms[1] < t.needed[1])
+                search_hurry(s, 1);
+            else
+                search_result(s, next, truth_fails(&t, c, &rng));
+        }
+        CHECK_INT(search_stage(s), SEARCH_DONE);
+        c = search_case(s, search_best(s));
+        sum.shorter += c->ms[1] <= 2000;
+        sum.weak += truth_odds(&t, c) < 0.5;
+        t.needed[1] += t.needed[1] / 2;
+        sum.slowed += truth_odds(&t, c) < 0.25;
+        search_free(s);
+    }
+    printf("# of 1000 results %u are weak, %u on a slow host, %u shorter; %u "
+           "runs\n",
+           sum.weak, sum.slowed, sum.shorter, runs / 1000);
+    return sum;
+}
+
+/* The result keeps its distance from the duration at which the failure fades.
+ */
+static void
+test_soft_edge(void)
+{
+    for (int hurry = 0; hurry < 2; hurry++) {
+        struct soft_sum sum = search_soft(0, hurry, true);
+
+        CHECK(sum.weak <= 10);
+        CHECK(sum.slowed <= 20);
+        CHECK(sum.shorter >= 950);
+    }
+}
+
+/* Each step to fewer clients passes its test, and together they leave little.
+ */
+static void
+test_fading_failure(void)
+{
+    CHECK(search_soft(8, false, true).weak <= 100);
+}
+
+/* A stored shrink of format 2 names its cases by number, so its search must ask
+ * exactly what it asked. These are the counts of that search. */
+static void
+test_format_2(void)
+{
+    struct soft_sum sum = search_soft(0, false, false);
+
+    CHECK_INT(sum.weak, 288);
+    CHECK_INT(sum.slowed, 489);
 }
 
 /* One in twenty intervals may miss the truth. */
@@ -493,5 +592,8 @@ main(void)
     RUN(test_likely);
     RUN(test_rare);
     RUN(test_two_ways);
+    RUN(test_soft_edge);
+    RUN(test_fading_failure);
+    RUN(test_format_2);
     return tap_done();
 }
