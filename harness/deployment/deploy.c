@@ -265,7 +265,7 @@ deploy_is_over(void *ctx)
         return ready;
     for (unsigned i = 0; !w->ended && i < w->cluster->node_count; i++)
         w->ended = deploy_has_ended(w, i);
-    return (ready && deploy_is_calm(w)) || w->ended;
+    return ready || w->ended;
 }
 
 static int
