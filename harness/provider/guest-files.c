@@ -106,9 +106,8 @@ tar_write(const char *path, const struct tar_entry *entries, unsigned count,
     for (unsigned i = 0; fits && i < count; i++) {
         size_t len = strlen(entries[i].text);
 
-        fits =
-            tar_add(tar, entries[i].name, entries[i].mode, (int64_t)len) &&
-            archive_write_data(tar, entries[i].text, len) >= 0;
+        fits = tar_add(tar, entries[i].name, entries[i].mode, (int64_t)len) &&
+               archive_write_data(tar, entries[i].text, len) >= 0;
     }
     fits = archive_write_free(tar) == ARCHIVE_OK && fits;
     assert(fits);
