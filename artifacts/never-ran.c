@@ -3,28 +3,60 @@
 
 #include "artifacts/never-ran.h"
 #include "artifacts/suspects.h"
+#include "base/arena.h"
 #include "base/json-get.h"
 #include "base/text/quote.h"
 
 /* Enough for all classes of faults. The rest is counted. */
 #define NEVER_RAN_NAMES_MAX 12
 
+static void
+never_ran_put_texts(struct buf *out, const json_t *list)
+{
+    for (size_t i = 0; i < json_array_size(list) && i < NEVER_RAN_NAMES_MAX;
+         i++) {
+        const char *text = json_get_text(json_array_get(list, i), "text");
+
+        buf_puts(out, "; ");
+        text_plain(out, text, strlen(text));
+    }
+    if (json_array_size(list) > NEVER_RAN_NAMES_MAX)
+        buf_puts(out, "; and more");
+}
+
+void
+never_ran_put_parts(struct buf *out, const json_t *state, const char *before,
+                    void (*quote)(struct buf *, const char *))
+{
+    json_t *note;
+    size_t i;
+
+    json_array_foreach (json_get_path(state, "parts", "notes"), i, note) {
+        const char *dir = json_get_text(note, "directory");
+        CLEANUP_FREE char *line =
+            xasprintf("%s%s%s", json_get_text(note, "text"),
+                      dir[0] == '\0' ? "" : ": ", dir);
+
+        buf_puts(out, before);
+        if (quote != NULL)
+            quote(out, line);
+        else
+            text_plain(out, line, strlen(line));
+        buf_puts(out, "\n");
+    }
+}
+
 void
 never_ran_put(struct buf *out, const json_t *state)
 {
     const json_t *names = json_object_get(state, "never_ran");
-    const json_t *gaps = json_object_get(state, "gaps");
     size_t count = json_array_size(names);
 
     suspects_put_count(out, state);
     if (json_get_bool(state, "no_fault_tested"))
         buf_puts(out, "; no fault was tested to a verdict");
-    for (size_t i = 0; i < json_array_size(gaps); i++) {
-        const char *text = json_get_text(json_array_get(gaps, i), "text");
-
-        buf_puts(out, "; ");
-        text_plain(out, text, strlen(text));
-    }
+    never_ran_put_texts(out, json_get_path(state, "parts", "notes"));
+    never_ran_put_texts(out, json_object_get(state, "gaps"));
     for (size_t i = 0; i < count && i < NEVER_RAN_NAMES_MAX; i++) {
         const json_t *name = json_array_get(names, i);
 

@@ -11,4 +11,10 @@
  * 'state' is a gate.json or a hunt.json. */
 void never_ran_put(struct buf *out, const json_t *state);
 
+/* Appends a line for each note of a merge, with the part's directory. 'quote'
+ * NULL: for a terminal. */
+void never_ran_put_parts(struct buf *out, const json_t *state,
+                         const char *before,
+                         void (*quote)(struct buf *, const char *));
+
 #endif

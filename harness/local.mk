@@ -38,6 +38,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/gate/gaps.c %D%/gate/gaps.h \
 	%D%/gate/gate.c %D%/gate/gate.h \
 	%D%/gate/gate-hunt.c %D%/gate/import.c \
+	%D%/gate/part.c %D%/gate/part.h \
 	%D%/gate/rows.c %D%/gate/rows.h \
 	%D%/gate/matrix.c %D%/gate/matrix.h \
 	%D%/gate/metrics.c %D%/gate/metrics.h \
@@ -148,6 +149,7 @@ ordeal_SOURCES = \
 	%D%/cli/cmd-list.c \
 	%D%/cli/cmd-load.c \
 	%D%/cli/cmd-logs.c \
+	%D%/cli/cmd-merge.c \
 	%D%/cli/cmd-node.c \
 	%D%/cli/cmd-plan.c %D%/cli/plan-suite.c %D%/cli/plan-suite.h \
 	%D%/cli/cmd-recover.c \
@@ -172,6 +174,9 @@ ordeal_LDADD = libordeal-driver.a $(ORDEAL_SERVE_LIBS) $(ORDEAL_NEMESIS_LIBS) \
 
 shelldir = $(pkgdatadir)/harness/cli
 dist_shell_DATA = %D%/cli/shell.py
+mergedir = $(pkgdatadir)/harness/merge
+dist_merge_DATA = %D%/merge/merge.py %D%/merge/parts.py %D%/merge/trials.py \
+	%D%/merge/gates.py %D%/merge/hunts.py %D%/merge/catalogue.py
 
 ORDEAL_DRIVER_LIBS = libordeal-driver.a $(ORDEAL_YAML_LIBS) \
 	$(ORDEAL_CHECK_LIBS)

@@ -22,6 +22,7 @@
 #include "base/json-get.h"
 #include "base/log-template.h"
 #include "base/log.h"
+#include "base/rng.h"
 #include "harness/datafs/board.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/nemesis-internal.h"
@@ -175,6 +176,19 @@ walk_state(struct nemesis *n, unsigned node)
     return node_set_has(view.primaries, node) ? "primary" : "serving";
 }
 
+/* A hash of its operation gives each point to one part of a hunt. */
+static bool
+walk_is_foreign(const json_t *spec, const char *operation)
+{
+    uint64_t part = (uint64_t)json_get_int(spec, "part"),
+             parts = (uint64_t)json_get_int(spec, "parts");
+    struct rng hash;
+
+    rng_init(&hash, 0);
+    hash = rng_fork(&hash, operation, 0);
+    return part > 0 && parts > 0 && rng_below(&hash, parts) + 1 != part;
+}
+
 /* Whether the plan leaves the point out. */
 static bool
 walk_skips(const struct nemesis_walk *w, const json_t *spec, const char *name,
@@ -185,7 +199,8 @@ walk_skips(const struct nemesis_walk *w, const json_t *spec, const char *name,
 
     if (unwanted != NULL && log_line_matches(unwanted, name, strlen(name)))
         return true;
-    if (json_object_get(w->skipped, name) != NULL ||
+    if (walk_is_foreign(spec, operation) ||
+        json_object_get(w->skipped, name) != NULL ||
         json_object_get(w->skipped, operation) != NULL ||
         json_object_get(w->skipped, context) != NULL)
         return true;

@@ -18,6 +18,8 @@
 #define HUNT_POINTS_SHOWN 3
 /* Fewer trials than this without a new event say nothing. */
 #define HUNT_PLATEAU_TRIALS 30
+/* Minutes for a few trials, beyond twice the time that was too short. */
+#define HUNT_ADVICE_MIN 3
 
 static const char *
 hunt_plural(int64_t count)
@@ -141,6 +143,8 @@ hunt_event_facts(const json_t *hunt, json_t *facts, struct buf *text)
                json_get_int(events, "seen"), json_get_int(events, "hit"),
                json_array_size(json_object_get(events, "never_hit")));
     hunt_fact(facts, "events", text);
+    if (json_object_get(hunt, "parts") != NULL)
+        return;
     if (last == 0)
         buf_puts(text, "no event that earlier hunts had not seen");
     else
@@ -217,6 +221,41 @@ hunt_setting_facts(const json_t *hunt, json_t *facts, struct buf *text)
     hunt_fact(facts, "lanes", text);
 }
 
+/* Why the hunt may have no verdict, and what to do about it. */
+static void
+hunt_problem_facts(const json_t *hunt, json_t *facts, struct buf *text)
+{
+    json_t *problems = json_object_get(hunt, "problems"), *item;
+    size_t i;
+
+    json_array_foreach (problems, i, item) {
+        int64_t count = json_get_int(item, "count");
+
+        buf_printf(text, "%" PRId64 " trial%s %s: %s", count,
+                   hunt_plural(count), json_get_text(item, "status"),
+                   json_get_text(item, "text"));
+        if (json_get_string(item, "bundle") != NULL)
+            buf_printf(text, " (%s)", json_get_text(item, "bundle"));
+        hunt_fact(facts, "no verdict", text);
+    }
+    if (json_get_bool(hunt, "no_fault_tested") &&
+        json_array_size(problems) == 0 &&
+        strcmp(hunt_report_status(hunt), "insufficient") == 0 &&
+        hunt_trials(hunt) > 0)
+        buf_printf(text,
+                   "the time ran out before a fault was injected; hunt for "
+                   "longer, as with --time %" PRId64 "m",
+                   HUNT_ADVICE_MIN +
+                       2 * json_get_int(hunt, "spent_ms") / 60000);
+    hunt_fact(facts, "advice", text);
+    json_array_foreach (json_get_path(hunt, "parts", "notes"), i, item) {
+        buf_puts(text, json_get_text(item, "text"));
+        if (json_get_string(item, "directory") != NULL)
+            buf_printf(text, ": %s", json_get_text(item, "directory"));
+        hunt_fact(facts, "parts", text);
+    }
+}
+
 json_t *
 hunt_report_coverage(const json_t *hunt)
 {
@@ -224,8 +263,13 @@ hunt_report_coverage(const json_t *hunt)
     int64_t spent_ms = json_get_int(hunt, "spent_ms");
     json_t *facts = json_array(), *item;
     const char *name;
-    size_t i;
 
+    /* Statistics would hide why nothing ran. */
+    if (json_get_int(hunt, "operations") == 0 &&
+        json_array_size(json_object_get(hunt, "problems")) > 0) {
+        hunt_problem_facts(hunt, facts, &text);
+        return facts;
+    }
     hunt_counts(&text, json_object_get(hunt, "trials"));
     if (hunt_trials(hunt) > 0 && spent_ms > 0)
         buf_printf(&text, "; %" PRId64 " an hour, %" PRId64 " operations",
@@ -259,16 +303,7 @@ hunt_report_coverage(const json_t *hunt)
             buf_printf(&text, "sometimes: %s", name);
         hunt_fact(facts, "never met", &text);
     }
-    json_array_foreach (json_object_get(hunt, "problems"), i, item) {
-        int64_t count = json_get_int(item, "count");
-
-        buf_printf(&text, "%" PRId64 " trial%s %s: %s", count,
-                   hunt_plural(count), json_get_text(item, "status"),
-                   json_get_text(item, "text"));
-        if (json_get_string(item, "bundle") != NULL)
-            buf_printf(&text, " (%s)", json_get_text(item, "bundle"));
-        hunt_fact(facts, "no verdict", &text);
-    }
+    hunt_problem_facts(hunt, facts, &text);
     return facts;
 }
 

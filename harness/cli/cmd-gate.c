@@ -97,7 +97,9 @@ gate_choose_classes(const struct command *self, struct gate_options *o,
 static int
 gate_run_hunt(const struct gate_hunt_order *order, struct error *err)
 {
+    json_auto_t *part = json_deep_copy(order->part);
     const struct hunt_options o = {.target = order->target,
+                                   .part = part,
                                    .resume = order->resume ? order->dir : NULL,
                                    .dir = order->dir,
                                    .output = order->output,
@@ -110,6 +112,7 @@ gate_run_hunt(const struct gate_hunt_order *order, struct error *err)
                                    .silent = true};
     enum run_status ignored; /* the gate's verdict reads the ledger */
 
+    json_object_set(part, "of_gate", json_true());
     return hunt_run(&o, &ignored, err);
 }
 
@@ -136,7 +139,8 @@ gate_main(const struct command *self, int argc, char **argv)
 {
     CLEANUP_FREE char *tree = self_build_tree();
     const char *tests = tree, *write_tests = NULL, *lanes = NULL,
-               *nemesis = NULL;
+               *nemesis = NULL, *share = NULL;
+    json_auto_t *part = NULL;
     CLEANUP(buf_release) struct buf only = {.max = SIZE_MAX / 2};
     struct gate_options o = {.lanes = GATE_LANES_DEFAULT,
                              .repeat = 1,
@@ -166,6 +170,8 @@ gate_main(const struct command *self, int argc, char **argv)
          "only the rows of these classes, or of those with these faults"},
         {"resume", 0, OPTION_STRING, &o.resume, "DIR|last",
          "continue an interrupted gate"},
+        {"part", 0, OPTION_STRING, &share, "I/N",
+         "run or continue this share of the rows, for 'ordeal merge'"},
         {"tests", 0, OPTION_STRING, &tests, "DIR|FILE",
          "results of tests, for the claims: a build tree, or "
          "the " TEST_RESULTS_FILE " of one (default: this program's tree)"},
@@ -190,9 +196,11 @@ gate_main(const struct command *self, int argc, char **argv)
         (nemesis != NULL &&
          (status = gate_choose_classes(self, &o, nemesis, &only)) != 0))
         return status;
-    if (lanes != NULL && lanes_parse(lanes, &o.lanes, &err) < 0)
+    if ((lanes != NULL && lanes_parse(lanes, &o.lanes, &err) < 0) ||
+        part_parse(share, &part, &err) < 0)
         return usage_error(self, "%s", err.text);
     o.output = output_directory(o.output);
+    o.part = part;
     return gate_start(self, &o, tests, write_tests);
 }
 

@@ -19,7 +19,7 @@
 
 static int
 hunt_command(const struct command *self, struct hunt_options *o,
-             const char *lanes, const char *strategy)
+             const char *lanes, const char *strategy, const char *share)
 {
     static const char *const strategies[] = {HUNT_STRATEGIES, NULL};
     static const char *const liveness[] = {"healed", "quorum", NULL};
@@ -27,9 +27,11 @@ hunt_command(const struct command *self, struct hunt_options *o,
     unsigned stage = HUNT_AIMED, unused = 0;
     CLEANUP_FREE char *nemesis =
         o->nemesis == NULL ? NULL : fault_names_translate(o->nemesis, "hunt");
+    json_auto_t *part = NULL;
     struct error err = {0};
 
     if (lanes_parse(lanes, &o->lanes, &err) < 0 ||
+        part_parse(share, &part, &err) < 0 ||
         params_word("--strategy", strategy, strategies, &stage, &err) < 0 ||
         params_word("--disk-model", o->disk_model, DISK_MODEL_NAMES, &unused,
                     &err) < 0 ||
@@ -37,6 +39,7 @@ hunt_command(const struct command *self, struct hunt_options *o,
         return command_failed(self, &err);
     o->strategy = stage;
     o->nemesis = nemesis;
+    o->part = part;
     o->output = output_directory(o->output);
     if (o->resume == NULL && o->budget_ns == 0)
         o->budget_ns = HUNT_BUDGET_NS;
@@ -52,7 +55,7 @@ hunt_main(const struct command *self, int argc, char **argv)
 {
     struct hunt_options o = {.target = target_default(),
                              .seed = rng_fresh_seed() >> 16};
-    const char *lanes = "auto", *strategy = NULL;
+    const char *lanes = "auto", *strategy = NULL, *part = NULL;
     const struct option_spec specs[] = {
         {"budget", 0, OPTION_DURATION, &o.budget_ns, "DURATION",
          "time limit, with the time before --resume (default: 1h)"},
@@ -77,6 +80,8 @@ hunt_main(const struct command *self, int argc, char **argv)
          "leave the findings as they were found"},
         {"resume", 0, OPTION_STRING, &o.resume, "DIR|last",
          "continue a hunt, with its own options except --lanes"},
+        {"part", 0, OPTION_STRING, &part, "I/N",
+         "run or continue this share of the hunt, for 'ordeal merge'"},
         {"fresh", 0, OPTION_FLAG, &o.fresh, NULL,
          "ignore what earlier hunts of the system learned"},
         {"strategy", 0, OPTION_STRING, &strategy, "NAME",
@@ -101,7 +106,7 @@ hunt_main(const struct command *self, int argc, char **argv)
             self, "one system, such as ./kv or etcd, or one hunt to --resume");
     if (count == 1)
         o.target.system = target_system_path(argv[0]);
-    return hunt_command(self, &o, lanes, strategy);
+    return hunt_command(self, &o, lanes, strategy, part);
 }
 
 const struct command command_hunt = {

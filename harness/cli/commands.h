@@ -21,6 +21,7 @@
     COMMAND(list)                                                              \
     COMMAND(plan)                                                              \
     GROUP("commands for results")                                              \
+    COMMAND(merge)                                                             \
     COMMAND(runs)                                                              \
     COMMAND(watch)                                                             \
     COMMAND(serve)                                                             \

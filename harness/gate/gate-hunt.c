@@ -84,7 +84,7 @@ gate_hunt_join(struct gate *g, const char *dir, struct error *err)
     return 0;
 }
 
-static void
+void
 gate_hunt_describe(json_t *record, const struct error *failure)
 {
     CLEANUP(buf_release) struct buf text = {.max = ERROR_TEXT_MAX};
@@ -125,6 +125,7 @@ gate_hunt_run(struct gate *g, json_t *record)
                    .uri = g->options->target.uri,
                    .node_count = (uint64_t)json_get_int(g->state, "nodes")},
         .output = g->options->output,
+        .part = json_object_get(g->state, "part"),
         .known =
             path_exists(known) && strcmp(known, beside) != 0 ? known : NULL,
         .budget_ns = old != NULL ? 0 : pool_left_ns(&g->pool),

@@ -6,8 +6,8 @@
 #include <inttypes.h>
 
 #include "harness/gate/gate.h"
+#include "harness/gate/part.h"
 #include "harness/gate/table.h"
-#include "harness/ledger/known.h"
 
 /* The files of an attempt: the row's number, and the attempt's from 1. */
 #define GATE_STEM_FORMAT "row-%03" PRId64 "-%zu"
@@ -34,6 +34,8 @@ void gate_save(struct gate *g);
 
 /* Hunts with the spare budget, if the suite is one that does. */
 void gate_hunt(struct gate *g);
+/* Sets the "text" of the gate's record of its hunt. */
+void gate_hunt_describe(json_t *record, const struct error *failure);
 /* Adds a record for a finished hunt that had no ledger. */
 void gate_hunt_import(struct gate *g);
 

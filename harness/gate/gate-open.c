@@ -9,6 +9,7 @@
 #include "base/json-get.h"
 #include "base/rng.h"
 #include "base/signals.h"
+#include "base/tally.h"
 #include "harness/gate/budget.h"
 #include "harness/gate/derive.h"
 #include "harness/gate/fingerprint.h"
@@ -59,13 +60,56 @@ gate_begin_promises(struct gate *g, const struct matrix *m)
         promises_begin(g->state, &subject);
 }
 
+/* Removes the rows of other parts. */
+static int
+gate_keep_share(json_t *state, struct error *err)
+{
+    json_t *part = json_object_get(state, "part"),
+           *rows = gate_state_rows(state);
+    size_t count = json_array_size(rows);
+    json_t *plan;
+
+    if (part == NULL)
+        return 0;
+    if (json_get_int(part, "count") > (int64_t)count)
+        return error_set(err, ERROR_CONFIG,
+                         "--part: more parts than rows; the suite has %zu",
+                         count);
+    plan = json_pack("[O, O]", json_object_get(state, "suite"),
+                     json_object_get(state, "release"));
+    for (size_t i = count; i-- > 0;) {
+        json_t *row = json_array_get(rows, i);
+        CLEANUP_FREE char *number =
+            xasprintf("%" PRId64, json_get_int(row, "number"));
+
+        json_array_append_new(
+            plan, json_pack("[s, s, s, s, s]", number,
+                            basename(json_get_text(row, "scenario")),
+                            json_get_text(row, "system"),
+                            json_get_text(row, "provider"),
+                            json_get_text(row, "bug")));
+        if (json_is_array(json_object_get(row, "must")))
+            json_object_set(tally_row(part, "expecting"), number, json_true());
+        if (!part_owns(part, i))
+            json_array_remove(rows, i);
+    }
+    part_set_plan(part, plan);
+    /* Only the merge can count for a release, or reach every role. */
+    json_object_update_new(
+        part, json_pack("{s:I, s:{s:b, s:b}}", "rows", (json_int_t)count,
+                        "gate", "release", json_get_bool(state, "release"),
+                        "whole", json_get_bool(state, "whole")));
+    return json_object_update_new(
+        state, json_pack("{s:b, s:b}", "release", false, "whole", false));
+}
+
 /* 'derived' is the suite if it was derived, else NULL. */
 static int
 gate_make_state(struct gate *g, const struct gate_options *o, json_t *derived,
                 struct error *err)
 {
-    static const char *const kept[] = {"started_at", "seed", "known_file",
-                                       "budget_ns", "strict"};
+    static const char *const kept[] = {"started_at", "seed",   "known_file",
+                                       "budget_ns",  "strict", "part"};
     json_auto_t *earlier = TAKE(g->state);
     const struct matrix_options options = {.suite = o->suite,
                                            .derived = derived,
@@ -79,6 +123,7 @@ gate_make_state(struct gate *g, const struct gate_options *o, json_t *derived,
     if (g->dir == NULL)
         g->dir = work_dir_new(o->output, "gates", m.suite, g->opened_ns);
     g->state = gate_state_new(&m, gate_seed(o, &m), g->opened_ns);
+    json_object_set(g->state, "part", o->part);
     for (size_t i = 0; i < ARRAY_LEN(kept); i++)
         json_object_set(g->state, kept[i], json_object_get(earlier, kept[i]));
     if (o->budget_ns > 0)
@@ -101,7 +146,7 @@ gate_make_state(struct gate *g, const struct gate_options *o, json_t *derived,
                          "%s%s%s' lists them",
                          o->only, o->suite, derived == NULL ? "" : " --system ",
                          derived == NULL ? "" : o->target.system);
-    return gate_load_known(g, err);
+    return gate_keep_share(g->state, err) < 0 ? -1 : gate_load_known(g, err);
 }
 
 static int
@@ -180,7 +225,7 @@ gate_derive(struct gate *g, struct error *err)
     c = calibration_assumed(&s);
     if (gate_derive_state(g, g->options, &s, &c, err) < 0)
         return -1;
-    if (gate_state_next(g->state) == NULL)
+    if (gate_state_next(g->state) == NULL && g->options->part == NULL)
         return error_set(
             err, ERROR_ENVIRONMENT, "%s",
             gate_row_reason(json_array_get(gate_state_rows(g->state), 0)));
@@ -189,32 +234,25 @@ gate_derive(struct gate *g, struct error *err)
     return 0;
 }
 
+/* Without a new budget, it has what the old one has left. */
 static int
-gate_open_new(struct gate *g, struct error *err)
-{
-    const struct gate_options *o = g->options;
-
-    if ((derive_applies(o->suite, &o->target)
-             ? gate_derive(g, err)
-             : gate_make_state(g, o, NULL, err)) < 0)
-        return -1;
-    return pool_open(&g->pool, g->dir, err);
-}
-
-static int
-gate_open_old(struct gate *g, struct error *err)
+gate_open_old(struct gate *g, const char *resume, int64_t budget_ns,
+              struct error *err)
 {
     const struct gate_options *o = g->options;
     json_auto_t *before_lock = NULL, *hunt = NULL;
 
-    g->dir = strcmp(o->resume, "last") == 0
+    g->dir = strcmp(resume, "last") == 0
                  ? work_dir_last(o->output, "gates", GATE_FILE)
-                 : xstrdup(o->resume);
+                 : xstrdup(resume);
     if (g->dir == NULL)
         return error_set(err, ERROR_CONFIG,
                          "no unfinished gate below '%s/gates'", o->output);
-    if ((before_lock = gate_state_load(g->dir, err)) == NULL ||
-        pool_open(&g->pool, g->dir, err) < 0 ||
+    before_lock = gate_state_load(g->dir, err);
+    if (json_object_get(before_lock, "parts") != NULL)
+        return error_set(err, ERROR_CONFIG, "%s: a merge; resume its parts",
+                         g->dir);
+    if (before_lock == NULL || pool_open(&g->pool, g->dir, err) < 0 ||
         (g->state = gate_state_load(g->dir, err)) == NULL ||
         gate_load_known(g, err) < 0)
         return -1;
@@ -224,14 +262,32 @@ gate_open_old(struct gate *g, struct error *err)
     hunt = json_pack("[o*]", json_copy(json_object_get(g->state, "hunt")));
     if (pool_resume(&g->pool, hunt, o->output, err) < 0)
         return -1;
-    if (o->budget_ns > 0) {
+    if (budget_ns > 0) {
         budget_reopen(g->state);
-        json_object_set_new(g->state, "budget_ns", json_integer(o->budget_ns));
+        json_object_set_new(g->state, "budget_ns", json_integer(budget_ns));
     } else {
         g->pool.zero_ns -= json_get_int(g->state, "spent_ns");
     }
     json_object_del(g->state, "status");
     return json_object_set_new(g->state, "state", json_string("running"));
+}
+
+static int
+gate_open_new(struct gate *g, struct error *err)
+{
+    const struct gate_options *o = g->options;
+    CLEANUP_FREE char *begun = NULL;
+
+    if ((derive_applies(o->suite, &o->target)
+             ? gate_derive(g, err)
+             : gate_make_state(g, o, NULL, err)) < 0)
+        return -1;
+    begun = part_unfinished(g->state, o->output, "gates/*/" GATE_FILE);
+    if (begun == NULL)
+        return pool_open(&g->pool, g->dir, err);
+    free(g->dir);
+    json_decref(TAKE(g->state));
+    return gate_open_old(g, begun, 0, err);
 }
 
 /* A suite without --system may test several systems; its trials show a change.
@@ -250,12 +306,33 @@ gate_check_build(struct gate *g)
         fingerprint_check(&s, &g->pool, g->state);
 }
 
+static int
+gate_open_merged(struct gate *g, struct error *err)
+{
+    CLEANUP_FREE char *known = xasprintf("%s/" KNOWN_FILE, g->options->merged);
+
+    g->dir = xstrdup(g->options->merged);
+    g->opened_ns = 0; /* no row waits for a newer build */
+    if ((g->state = gate_state_load(g->dir, err)) == NULL)
+        return -1;
+    g->pool.zero_ns -= json_get_int(g->state, "spent_ns");
+    gate_hunt_describe(json_object_get(g->state, "hunt"), &(struct error){0});
+    return pool_open(&g->pool, g->dir, err) < 0
+               ? -1
+               : known_load(&g->known, known, NULL, clock_wall_ns(), err);
+}
+
 int
 gate_open(struct gate *g, struct error *err)
 {
-    if ((g->options->resume == NULL ? gate_open_new(g, err)
-                                    : gate_open_old(g, err)) < 0)
+    if (g->options->merged != NULL)
+        return gate_open_merged(g, err);
+    if ((g->options->resume == NULL
+             ? gate_open_new(g, err)
+             : gate_open_old(g, g->options->resume, g->options->budget_ns,
+                             err)) < 0)
         return -1;
+    part_seal(g->state, g->dir, &g->known);
     g->pool.budget_ns = json_get_int(g->state, "budget_ns");
     if (g->options->strict)
         json_object_set_new(g->state, "strict", json_true());

@@ -273,6 +273,8 @@ gate_is_finished(const json_t *state)
     json_t *row;
     size_t i;
 
+    if (json_object_get(state, "parts") != NULL)
+        return true;
     json_array_foreach (gate_state_rows(state), i, row) {
         if (gate_row_is(row, "waiting") || gate_row_is(row, "running") ||
             json_get_bool(row, "other_build"))
@@ -291,6 +293,7 @@ gate_finish(struct gate *g, enum run_status *ret, struct error *err)
 
     *ret = gate_update(g);
     promises_weigh(g->state);
+    part_seal(g->state, g->dir, &g->known);
     clock_format_utc(clock_wall_ns(), ended);
     json_object_set_new(
         g->state, "state",
@@ -322,11 +325,12 @@ gate_run(const struct gate_options *options, enum run_status *ret,
     *ret = STATUS_INTERNAL;
     pool_init(&g.pool);
     result = gate_open(&g, err);
-    if (result == 0) {
+    if (result == 0 && options->merged == NULL) {
         gate_loop(&g);
         gate_hunt(&g);
-        result = gate_finish(&g, ret, err);
     }
+    if (result == 0)
+        result = gate_finish(&g, ret, err);
     if (result == 0 && g.pool.failure.kind != ERROR_NONE)
         result = error_set(err, g.pool.failure.kind, "%s", g.pool.failure.text);
     /* A full disk does not undo a violation. */

@@ -38,6 +38,7 @@ struct gate_hunt_order {
     bool resume;     /* it has begun there */
     struct target target;
     const char *output, *known;
+    const json_t *part; /* the gate's, or NULL */
     int64_t budget_ns;
     unsigned lanes;
 };
@@ -46,8 +47,10 @@ struct gate_options {
     const char *suite;
     const char *only;     /* rows with such a scenario (a pattern), or NULL */
     const char *resume;   /* a gate's directory, "last", or NULL: a new gate */
+    const char *merged;   /* from harness/merge: only judge it; or NULL */
     const char *output;   /* directory of bundles */
     struct target target; /* of every row */
+    json_t *part;         /* harness/gate/part.h, or NULL */
     const char *metrics;  /* file for the metrics, too, or NULL */
     const json_t *tests;  /* results of tests (claims_tests), or NULL */
     int64_t window_ns;    /* of every row; 0: the suite's own */

@@ -259,11 +259,13 @@ rows_plan(const json_t *state, struct verdict_plan *ret)
     struct verdict_row *rows = xcalloc(json_array_size(all) + 1, sizeof(*rows));
     size_t i;
 
-    *ret = (struct verdict_plan){.rows = rows,
-                                 .release = json_get_bool(state, "release"),
-                                 .strict = json_get_bool(state, "strict"),
-                                 .unfinished = hunt != NULL &&
-                                               !json_get_bool(hunt, "done")};
+    *ret = (struct verdict_plan){
+        .rows = rows,
+        .release = json_get_bool(state, "release"),
+        .strict = json_get_bool(state, "strict"),
+        .unfinished =
+            (hunt != NULL && !json_get_bool(hunt, "done")) ||
+            json_is_true(json_get_path(state, "parts", "incomplete"))};
     json_array_foreach (all, i, row) {
         if (json_get_bool(row, "calibration"))
             break;

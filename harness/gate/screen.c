@@ -249,6 +249,7 @@ gate_verdict(struct buf *out, const json_t *state, const char *dir,
                      json_get_text(hunt, "directory"));
     verdict_counts(&v, "claims", by_state,
                    claims ? "" : " (each with --claims, or in the report)");
+    never_ran_put_parts(out, state, "parts    ", NULL);
     if (!json_get_bool(state, "release"))
         verdict_line(&v, "note     suite '%s' counts for no release",
                      json_get_text(state, "suite"));
@@ -265,7 +266,7 @@ gate_verdict(struct buf *out, const json_t *state, const char *dir,
                      dir);
     verdict_line(&v, "report   %s/summary.md", dir);
     buf_printf(out, "%s  gate %s  (seed %s)", json_get_text(state, "status"),
-               json_get_text(state, "suite"), json_get_text(state, "seed"));
+               json_get_text(state, "suite"), gate_state_seed(state));
     never_ran_put(out, state);
     buf_puts(out, "\n");
 }

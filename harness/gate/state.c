@@ -149,6 +149,13 @@ gate_state_next(const json_t *state)
     return NULL;
 }
 
+const char *
+gate_state_seed(const json_t *state)
+{
+    return json_get_bool(state, "seeds_differ") ? "per part"
+                                                : json_get_text(state, "seed");
+}
+
 uint64_t
 gate_row_seed(const json_t *state, const json_t *row)
 {

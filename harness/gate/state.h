@@ -50,6 +50,9 @@ json_t *gate_row_attempt(const json_t *row);
 /* The next row that waits, borrowed; NULL: none. */
 json_t *gate_state_next(const json_t *state);
 
+/* For people: the seed, or "per part" for a merge of several. */
+const char *gate_state_seed(const json_t *state);
+
 /* The seed of the row's next attempt: the same gate seed, the same runs. */
 uint64_t gate_row_seed(const json_t *state, const json_t *row);
 

@@ -328,9 +328,10 @@ table_markdown(struct buf *out, const json_t *state)
     text_markdown(out, buf_text(&untested));
     buf_puts(out, "\n\n");
     buf_printf(
-        out, "Seed %s, from %s to %s.%s\n", json_get_text(state, "seed"),
+        out, "Seed %s, from %s to %s.%s\n", gate_state_seed(state),
         json_get_text(state, "started_at"), json_get_text(state, "ended_at"),
         json_get_bool(state, "release") ? "" : " Counts for no release.");
+    never_ran_put_parts(out, state, "\n- ", text_markdown);
     if (json_object_get(state, "promises") != NULL ||
         json_array_size(json_object_get(state, "findings")) > 0) {
         promises_markdown(out, state);

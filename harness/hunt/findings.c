@@ -346,7 +346,8 @@ hunt_weigh_findings(struct hunt *h)
             place == NULL ? NULL : xasprintf("%s/%s", h->pool.dir, place);
         json_auto_t *manifest = bundle_manifest(bundle);
 
-        json_decref(hunt_take_in(h, t, bundle, manifest, NULL));
+        if (t->finding_count > 0)
+            json_decref(hunt_take_in(h, t, bundle, manifest, NULL));
     }
 }
 

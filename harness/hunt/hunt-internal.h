@@ -34,13 +34,14 @@ struct hunt {
 
     int64_t reported_ns;  /* last time that all files were written */
     unsigned void_streak; /* trials in a row without a verdict */
-    bool shrinking;
+    bool resumed, shrinking;
     bool spent; /* no trial would end in time, or it has enough findings */
 };
 
 /* ---- state.c ---- */
 
 int hunt_open(struct hunt *h, struct error *err); /* new or resumed */
+int hunt_open_merged(struct hunt *h, struct error *err);
 void hunt_close(struct hunt *h);
 /* Writes hunt.json; 'all': the catalogue and the reports, too. */
 void hunt_save(struct hunt *h, bool all);

@@ -320,46 +320,62 @@ hunt_never_ran(const struct hunt *h, const struct ledger_verdict *v)
     return names;
 }
 
+/* 'faults': some were asked for. */
 static enum run_status
-hunt_decide(struct hunt *h)
+hunt_judge(struct hunt *h, bool faults, bool unfinished)
 {
-    struct verdict_plan plan = {.faults =
-                                    json_object_size(h->swarm.kinds) > 0 ||
-                                    h->swarm.first_start || h->swarm.whole_walk,
-                                .strict = json_get_bool(h->state, "strict"),
-                                .unfinished = signals_came()};
-    CLEANUP(verdict_release) struct ledger_verdict v = {0};
-    json_t *gaps = gaps_find(
-        h->state, &h->pool.ledger, &plan,
-        h->subject.system->status != NULL &&
-            json_object_size(json_object_get(h->state, "workloads")) > 0 &&
-            json_object_size(json_object_get(h->state, "faults")) > 0);
-
+    const json_t *gaps = json_object_get(h->state, "gaps");
     /* A short search may miss the primary or a role by chance. */
-    plan.unproven = plan.faults && gaps_text(gaps, "failover") != NULL;
-    json_object_set_new(h->state, "gaps", gaps);
+    const struct verdict_plan plan = {
+        .faults = faults,
+        .strict = json_get_bool(h->state, "strict"),
+        .unfinished = unfinished,
+        .unproven = faults && gaps_text(gaps, "failover") != NULL};
+    CLEANUP(verdict_release) struct ledger_verdict v = {0};
+
     verdict_decide(&h->pool.ledger, &plan, &h->known, &v);
-    json_object_update_new(
-        h->state,
-        json_pack("{s:o, s:b, s:I}", "never_ran", hunt_never_ran(h, &v),
-                  "no_fault_tested", v.faults_asked && !v.faults_tested,
-                  "other_build_trials", (json_int_t)v.other_build_count));
+    json_object_set_new(json_object_get(h->state, "part"), "search",
+                        json_string(run_status_name(v.search)));
+    json_object_update_missing_new(
+        h->state, json_pack("{s:o}", "never_ran", hunt_never_ran(h, &v)));
+    json_object_update_new(h->state,
+                           json_pack("{s:b, s:I}", "no_fault_tested",
+                                     v.faults_asked && !v.faults_tested,
+                                     "other_build_trials",
+                                     (json_int_t)v.other_build_count));
     return v.status;
 }
 
-static void
-hunt_finish(struct hunt *h, enum run_status *ret)
+static enum run_status
+hunt_finish(struct hunt *h)
 {
     static const char *const gone[] = {SWARM_SCENARIO_ID, "latest", "current"};
-    CLEANUP(buf_release) struct buf text = {.max = HUNT_REPORT_BYTES_MAX};
+    bool aimed = h->subject.system->status != NULL &&
+                 json_object_size(json_object_get(h->state, "workloads")) > 0 &&
+                 json_object_size(json_object_get(h->state, "faults")) > 0;
 
     for (size_t i = 0; i < ARRAY_LEN(gone); i++) {
         CLEANUP_FREE char *path = xasprintf("%s/%s", h->pool.dir, gone[i]);
 
         remove(path); /* not a directory that still has a bundle */
     }
-    *ret = hunt_decide(h);
-    json_object_set_new(h->state, "status", json_string(run_status_name(*ret)));
+    json_object_set_new(
+        h->state, "gaps",
+        gaps_find(h->state, &h->pool.ledger, &(struct verdict_plan){0}, aimed));
+    part_seal(h->state, h->pool.dir, &h->known);
+    return hunt_judge(h,
+                      json_object_size(h->swarm.kinds) > 0 ||
+                          h->swarm.first_start || h->swarm.whole_walk,
+                      signals_came());
+}
+
+static int
+hunt_conclude(struct hunt *h, enum run_status status, struct error *err)
+{
+    CLEANUP(buf_release) struct buf text = {.max = HUNT_REPORT_BYTES_MAX};
+
+    json_object_set_new(h->state, "status",
+                        json_string(run_status_name(status)));
     json_object_set_new(
         h->state, "state",
         json_string(signals_came() || h->pool.failure.kind != ERROR_NONE
@@ -372,6 +388,14 @@ hunt_finish(struct hunt *h, enum run_status *ret)
     else if (!h->options->silent)
         hunt_report_text(h->state, &text);
     terminal_print(stdout, buf_text(&text), strlen("signature  "));
+    if (h->pool.failure.kind == ERROR_NONE)
+        return 0;
+    if (status == STATUS_VIOLATION) {
+        log_error("hunt", "%s", h->pool.failure.text);
+        return 0;
+    }
+    *err = h->pool.failure;
+    return -1;
 }
 
 int
@@ -395,13 +419,39 @@ hunt_run(const struct hunt_options *options, enum run_status *ret,
     hunt_take_trials(&h, NULL);
     if (calibrated)
         hunt_search(&h);
-    hunt_finish(&h, ret);
-    if (h.pool.failure.kind == ERROR_NONE)
-        return 0;
-    if (*ret == STATUS_VIOLATION) {
-        log_error("hunt", "%s", h.pool.failure.text);
-        return 0;
-    }
-    *err = h.pool.failure;
-    return -1;
+    *ret = hunt_finish(&h);
+    return hunt_conclude(&h, *ret, err);
+}
+
+int
+hunt_judge_merge(const struct hunt_options *options, enum run_status *ret,
+                 struct error *err)
+{
+    CLEANUP(hunt_close)
+    struct hunt h = {.options = options, .live.quiet = true};
+    json_auto_t *adopted = NULL;
+    json_t *findings, *finding;
+    size_t i;
+
+    pool_init(&h.pool);
+    if (hunt_open_merged(&h, err) < 0)
+        return -1;
+    findings = json_object_get(h.state, "findings");
+    adopted = json_copy(findings);
+    hunt_weigh_findings(&h);
+    json_array_foreach (adopted, i, finding)
+        for (size_t k = 0; k < json_array_size(findings); k++)
+            if (json_array_get(findings, k) == finding &&
+                json_object_get(finding, "needs") != NULL) {
+                hunt_regroup(&h, finding);
+                break;
+            }
+    for (i = json_array_size(findings); i-- > 0;)
+        if (json_get_int(json_array_get(findings, i), "trials") == 0)
+            json_array_remove(findings, i);
+    /* If no part lacks a fault, each has tested one or none was asked for. */
+    *ret =
+        hunt_judge(&h, json_get_bool(h.state, "no_fault_tested"),
+                   json_is_true(json_get_path(h.state, "parts", "incomplete")));
+    return hunt_conclude(&h, *ret, err);
 }

@@ -18,6 +18,7 @@
 #define ORDEAL_HARNESS_HUNT_HUNT_H
 
 #include "artifacts/status.h"
+#include "harness/gate/part.h"
 #include "harness/run/target.h"
 
 /* Each stage includes those before it. */
@@ -31,6 +32,7 @@ struct hunt_options {
     const char *dir; /* of a new hunt; NULL: one below the output */
     const char *workload, *nemesis; /* names between commas; NULL: all */
     const char *bug, *known;
+    json_t *part;                      /* harness/gate/part.h, or NULL */
     const char *disk_model, *liveness; /* keys of every scenario, or NULL */
     enum hunt_strategy strategy;
     int64_t budget_ns; /* 0 with 'resume': as before */
@@ -47,5 +49,9 @@ struct hunt_options {
 /* Returns 0 and the status, which is STATUS_PASSED if nothing new was found. */
 int hunt_run(const struct hunt_options *options, enum run_status *ret,
              struct error *err);
+
+/* The same for the options' 'dir', in which harness/merge has joined parts. */
+int hunt_judge_merge(const struct hunt_options *options, enum run_status *ret,
+                     struct error *err);
 
 #endif

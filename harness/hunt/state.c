@@ -10,6 +10,7 @@
 
 #include "base/file.h"
 #include "base/process.h"
+#include "base/yaml.h"
 #include "harness/gate/fingerprint.h"
 #include "harness/gate/gaps.h"
 #include "harness/hunt/hunt-internal.h"
@@ -68,8 +69,10 @@ hunt_save(struct hunt *h, bool all)
         json_t *finding;
         size_t i;
 
+        /* A merge keeps those of the part: it has no exact counts. */
         json_array_foreach (json_object_get(h->state, "findings"), i, finding)
-            hunt_find_differences(finding, h->catalogue);
+            if (json_object_get(h->state, "parts") == NULL)
+                hunt_find_differences(finding, h->catalogue);
         json_object_set_new(h->state, "suspects",
                             suspects_list(&h->pool.ledger,
                                           &(struct verdict_plan){0}, &h->known,
@@ -140,6 +143,7 @@ hunt_open_subject(struct hunt *h, struct error *err)
                                   .uri = hunt_option(h, "uri"),
                                   .node_count =
                                       (uint64_t)json_get_int(options, "nodes")};
+    const json_t *part = json_object_get(h->state, "part");
     struct rng rng;
 
     if (subject_open(&h->subject, &target, err) < 0 ||
@@ -154,17 +158,21 @@ hunt_open_subject(struct hunt *h, struct error *err)
     json_object_set_new(h->state, "provider",
                         json_string(h->subject.target.provider));
     rng_init(&rng, strtoull(json_get_text(h->state, "seed"), NULL, 10));
+    if (part != NULL)
+        rng = rng_fork(&rng, "part", (uint64_t)json_get_int(part, "index"));
     h->rng =
         rng_fork(&rng, "hunt", (uint64_t)json_get_int(h->state, "trial_count"));
     return 0;
 }
 
-/* Takes the catalogue and the failing plans of the system's newest hunt. */
+/* Takes the catalogue and the failing plans of the system's newest hunt. A
+ * part ignores other parts, and shares the plans of a whole hunt or a merge. */
 static void
 hunt_inherit(struct hunt *h)
 {
     CLEANUP_FREE char *pattern =
         xasprintf(HUNT_KIND "/%s-*/" HUNT_CATALOGUE, h->subject.system->name);
+    const json_t *part = h->options->part;
     glob_t found;
 
     if (h->options->fresh || dir_glob(h->options->output, pattern, &found) != 0)
@@ -172,12 +180,15 @@ hunt_inherit(struct hunt *h)
     for (size_t i = found.gl_pathc; i-- > 0 && h->catalogue == NULL;) {
         char *dir = found.gl_pathv[i];
         json_auto_t *old = NULL;
-        json_t *finding;
+        json_t *finding, *other;
         size_t k;
 
         *strrchr(dir, '/') = '\0';
         old = hunt_load(dir, HUNT_FILE);
+        other = json_object_get(old, "part");
         if (json_get_int(old, "ordeal-hunt") != HUNT_FORMAT ||
+            (part != NULL && other != NULL &&
+             json_get_int(other, "index") != json_get_int(part, "index")) ||
             !json_get_is(old, "system", h->subject.system->name) ||
             !json_get_is(old, "provider", h->subject.target.provider))
             continue;
@@ -187,7 +198,8 @@ hunt_inherit(struct hunt *h)
                             json_string(strrchr(dir, '/') + 1));
         json_array_foreach (json_object_get(old, "findings"), k, finding) {
             json_object_del(json_object_get(finding, "draft"), "suspect");
-            if (json_object_get(finding, "known") == NULL)
+            if (json_object_get(finding, "known") == NULL &&
+                (other != NULL || part_owns(part, k)))
                 json_array_append(h->retries,
                                   json_object_get(finding, "draft"));
         }
@@ -205,31 +217,13 @@ hunt_enter(struct hunt *h, const char *dir, struct error *err)
 }
 
 static int
-hunt_open_new(struct hunt *h, struct error *err)
-{
-    CLEANUP_FREE char *dir = NULL;
-
-    h->state = hunt_new_state(h->options);
-    if (h->state == NULL)
-        return error_set(err, ERROR_CONFIG, "an option is not UTF-8");
-    if (hunt_open_subject(h, err) < 0)
-        return -1;
-    hunt_inherit(h);
-    dir = h->options->dir != NULL
-              ? xstrdup(h->options->dir)
-              : work_dir_new(h->options->output, HUNT_KIND,
-                             h->subject.system->name, clock_wall_ns());
-    return dir_make(dir, 0755, err) < 0 ? -1 : hunt_enter(h, dir, err);
-}
-
-static int
-hunt_open_old(struct hunt *h, struct error *err)
+hunt_open_old(struct hunt *h, const char *resume, struct error *err)
 {
     const struct hunt_options *o = h->options;
     CLEANUP_FREE char *dir =
-        strcmp(o->resume, "last") == 0
+        strcmp(resume, "last") == 0
             ? work_dir_last(o->output, HUNT_KIND, HUNT_FILE)
-            : xstrdup(o->resume);
+            : xstrdup(resume);
 
     if (dir == NULL)
         return error_set(err, ERROR_CONFIG,
@@ -241,6 +235,10 @@ hunt_open_old(struct hunt *h, struct error *err)
                          "%s: no " HUNT_FILE " that ordeal " PACKAGE_VERSION
                          " can read",
                          dir);
+    if (json_object_get(h->state, "parts") != NULL)
+        return error_set(err, ERROR_CONFIG, "%s: a merge; resume its parts",
+                         dir);
+    h->resumed = true;
     if (o->known != NULL)
         json_object_set_new(json_object_get(h->state, "options"), "known",
                             hunt_absolute(o->known, true));
@@ -248,6 +246,49 @@ hunt_open_old(struct hunt *h, struct error *err)
         return -1;
     h->catalogue = hunt_load(h->pool.dir, HUNT_CATALOGUE);
     return 0;
+}
+
+/* Returns the directory in which this part has begun, or NULL. */
+static char *
+hunt_begun_part(const struct hunt *h)
+{
+    const struct hunt_options *o = h->options;
+    json_t *plan = json_copy(json_object_get(h->state, "options"));
+
+    /* These differ between hosts. */
+    json_object_del(plan, "known");
+    json_object_del(plan, "uri");
+    json_object_set(plan, "system", json_object_get(h->state, "system"));
+    part_set_plan(o->part, plan);
+    return o->dir != NULL ? NULL
+                          : part_unfinished(h->state, o->output,
+                                            HUNT_KIND "/*/" HUNT_FILE);
+}
+
+static int
+hunt_open_new(struct hunt *h, struct error *err)
+{
+    CLEANUP_FREE char *dir = NULL;
+
+    h->state = hunt_new_state(h->options);
+    if (h->state == NULL)
+        return error_set(err, ERROR_CONFIG, "an option is not UTF-8");
+    json_object_set(h->state, "part", h->options->part);
+    if (hunt_open_subject(h, err) < 0)
+        return -1;
+    dir = hunt_begun_part(h);
+    if (dir != NULL) {
+        swarm_release(&h->swarm);
+        subject_release(&h->subject);
+        json_decref(h->state);
+        return hunt_open_old(h, dir, err);
+    }
+    hunt_inherit(h);
+    dir = h->options->dir != NULL
+              ? xstrdup(h->options->dir)
+              : work_dir_new(h->options->output, HUNT_KIND,
+                             h->subject.system->name, clock_wall_ns());
+    return dir_make(dir, 0755, err) < 0 ? -1 : hunt_enter(h, dir, err);
 }
 
 int
@@ -258,12 +299,13 @@ hunt_open(struct hunt *h, struct error *err)
 
     h->retries = json_array();
     h->excused = json_array();
-    if ((h->options->resume == NULL ? hunt_open_new(h, err)
-                                    : hunt_open_old(h, err)) < 0)
+    if ((h->options->resume == NULL
+             ? hunt_open_new(h, err)
+             : hunt_open_old(h, h->options->resume, err)) < 0)
         return -1;
     hunt_import(h);
     output = xasprintf("%s/../..", h->pool.dir);
-    if (h->options->resume != NULL &&
+    if (h->resumed &&
         pool_resume(&h->pool, json_object_get(h->state, "running"), output,
                     err) < 0)
         return -1;
@@ -293,8 +335,24 @@ hunt_open(struct hunt *h, struct error *err)
         json_object_set_new(h->state, "budget_ms",
                             json_integer(h->options->budget_ns / NS_PER_MS));
     h->pool.budget_ns = json_get_int(h->state, "budget_ms") * NS_PER_MS;
+    part_seal(h->state, h->pool.dir, &h->known);
     hunt_save(h, true);
     return 0;
+}
+
+/* The system need not be on this host. */
+int
+hunt_open_merged(struct hunt *h, struct error *err)
+{
+    CLEANUP_FREE char *known = xasprintf("%s/" KNOWN_FILE, h->options->dir);
+
+    h->state = hunt_load(h->options->dir, HUNT_FILE);
+    h->catalogue = hunt_load(h->options->dir, HUNT_CATALOGUE);
+    h->pool.zero_ns -= json_get_int(h->state, "spent_ms") * NS_PER_MS;
+    h->swarm.table = yaml_load_data("scenarios/derived/hunt.yaml", err);
+    if (h->swarm.table == NULL || hunt_enter(h, h->options->dir, err) < 0)
+        return -1;
+    return known_load(&h->known, known, NULL, clock_wall_ns(), err);
 }
 
 void

@@ -70,6 +70,10 @@ rounds_spec(const struct hunt *h, const json_t *draft)
         .failover_ns = calibration_step_ns(&h->swarm.calibration),
         .kinds = h->swarm.whole_walk ? NULL : h->swarm.kinds,
         .round = (unsigned)rounds_current(h),
+        .part =
+            (int)json_integer_value(json_get_path(h->state, "part", "index")),
+        .parts =
+            (int)json_integer_value(json_get_path(h->state, "part", "count")),
         .limit = ROUNDS_CRASHES_MAX};
 }
 

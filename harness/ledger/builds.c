@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <nettle/base16.h>
+#include <nettle/sha2.h>
 #include <string.h>
 
 #include "base/json-get.h"
@@ -42,4 +44,18 @@ builds_newest_trials(const struct ledger *l)
     for (enum ledger_build_part part = 0; part < BUILD_PART_COUNT; part++)
         builds_compare_part(l, part, counts);
     return counts;
+}
+
+json_t *
+builds_digest(const char *data, size_t len)
+{
+    char hex[2 * SHA256_DIGEST_SIZE];
+    uint8_t digest[SHA256_DIGEST_SIZE];
+    struct sha256_ctx md;
+
+    sha256_init(&md);
+    sha256_update(&md, len, (const uint8_t *)data);
+    sha256_digest(&md, sizeof(digest), digest);
+    base16_encode_update(hex, sizeof(digest), digest);
+    return json_stringn(hex, sizeof(hex));
 }

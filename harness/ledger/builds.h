@@ -13,4 +13,7 @@
  */
 bool *builds_newest_trials(const struct ledger *l);
 
+/* Returns the SHA-256 in hexadecimal. New reference. */
+json_t *builds_digest(const char *data, size_t len);
+
 #endif

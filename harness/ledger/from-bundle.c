@@ -3,8 +3,6 @@
 #include "config.h"
 
 #include <ctype.h>
-#include <nettle/base16.h>
-#include <nettle/sha2.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
@@ -16,7 +14,7 @@
 #include "base/json-get.h"
 #include "base/yaml.h"
 #include "harness/deployment/inventory.h"
-#include "harness/ledger/ledger.h"
+#include "harness/ledger/builds.h"
 #include "systems/knobs.h"
 
 /* Of one trial, and as many routine errors. */
@@ -49,21 +47,15 @@ build_strip(json_t *value)
 static const char *
 build_digest(struct arena *a, json_t *value)
 {
-    json_auto_t *taken = value;
-    char *hex = arena_alloc(a, 2 * SHA256_DIGEST_SIZE + 1);
-    uint8_t digest[SHA256_DIGEST_SIZE];
+    json_auto_t *taken = value, *digest = NULL;
     CLEANUP_FREE char *text = NULL;
-    struct sha256_ctx md;
 
     if (taken == NULL)
         return NULL;
     build_strip(taken);
     text = json_dumps(taken, JSON_SORT_KEYS | JSON_ENCODE_ANY);
-    sha256_init(&md);
-    sha256_update(&md, strlen(text), (const uint8_t *)text);
-    sha256_digest(&md, sizeof(digest), digest);
-    base16_encode_update(hex, sizeof(digest), digest);
-    return hex;
+    digest = builds_digest(text, strlen(text));
+    return arena_strdup(a, json_string_value(digest));
 }
 
 static const char *

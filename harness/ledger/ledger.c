@@ -14,6 +14,8 @@
 #include "harness/ledger/ledger.h"
 
 #define LEDGER_KEY "ordeal-ledger"
+/* In a merge, one record stands for a part's passed trials. */
+#define LEDGER_ALIKE_MAX 1000000
 
 const struct ledger_trial *
 ledger_find(const struct ledger *l, const char *id)
@@ -50,6 +52,7 @@ ledger_add(struct ledger *l, const json_t *record)
 {
     const struct ledger_trial *t = ledger_trial_from_json(&l->arena, record);
     const struct ledger_trial *old = t == NULL ? NULL : ledger_find(l, t->id);
+    int64_t alike = json_get_int(record, "alike");
 
     if (l->places == NULL)
         l->places = json_object();
@@ -58,8 +61,10 @@ ledger_add(struct ledger *l, const json_t *record)
     if (t == NULL || old != NULL)
         return t != NULL;
     json_object_set_new(l->places, t->id, json_integer((json_int_t)l->count));
-    ARRAY_GROW(l->trials, l->count, l->cap, 64);
-    l->trials[l->count++] = t;
+    for (int64_t i = 0; i == 0 || (i < alike && i < LEDGER_ALIKE_MAX); i++) {
+        ARRAY_GROW(l->trials, l->count, l->cap, 64);
+        l->trials[l->count++] = t;
+    }
     return true;
 }
 

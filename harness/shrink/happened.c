@@ -161,6 +161,8 @@ happened_fix_trigger(const struct happened *h, json_t *entry)
         return;
     json_object_set(on, "crash_point", json_object_get(h->points, id));
     json_object_del(on, "sparse");
+    json_object_del(on, "part");
+    json_object_del(on, "parts");
     if (json_is_array(json_object_get(on, "operation")))
         json_object_del(on, "operation");
 }

@@ -82,7 +82,7 @@ file_calls_parse_trigger(const json_t *spec, struct board_match *ret,
     static const char *const phases[] = {"first-start", "serving", "restart",
                                          NULL};
     static const char *const flags[] = {"multi_sector", "sparse", "revisit"};
-    unsigned side = 0, phase = 0, occurrence = 1;
+    unsigned side = 0, phase = 0, occurrence = 1, part = 1, parts = 1;
     const char *point = NULL, *unwanted;
 
     if (file_calls_parse(spec, ret, err) < 0 ||
@@ -90,6 +90,8 @@ file_calls_parse_trigger(const json_t *spec, struct board_match *ret,
         params_string(spec, "not", &unwanted, err) < 0 ||
         params_whole(spec, "occurrence", 1, FILE_OCCURRENCE_MAX, &occurrence,
                      err) < 0 ||
+        params_whole(spec, "parts", 1, INT32_MAX, &parts, err) < 0 ||
+        params_whole(spec, "part", 1, parts, &part, err) < 0 ||
         params_choice(spec, "when", sides, &side, err) < 0 ||
         params_choice(spec, "during", phases, &phase, err) < 0)
         return -1;
@@ -266,8 +268,9 @@ const struct trigger_source trigger_source_file = {
 };
 
 const struct trigger_source trigger_source_crash_point = {
-    .keys = FAULT_KEYS("crash_point", "operation", "during", "occurrence",
-                       "sparse", "revisit", "multi_sector", "not"),
+    .keys =
+        FAULT_KEYS("crash_point", "operation", "during", "occurrence", "sparse",
+                   "revisit", "multi_sector", "not", "part", "parts"),
     .check = source_file_check,
     .check_provider = source_file_check_provider,
     .arm = source_file_arm,
