@@ -55,6 +55,8 @@ EXTRA_DIST += bootstrap build-packages LICENSE README.md .clang-format \
 EXTRA_DIST += CHANGELOG.md HACKING.md docs/dev/ARCHITECTURE.md docs/dev/GUEST.md \
 	docs/dev/DEPENDENCIES.md docs/PROVIDERS.md docs/dev/REPLICA-API.md \
 	docs/BENCHMARKS.md docs/CI.md docs/ci/Jenkinsfile docs/ci/github.yml docs/ci/gitlab.yml \
+	docs/ci/github-parts.yml docs/ci/gitlab-parts.yml \
+	docs/ci/kubernetes-parts.yml docs/ci/kubernetes-merge.yml \
 	docs/ci/ordeal-nightly.service docs/ci/ordeal-nightly.timer \
 	docs/RESULTS.md docs/SERVE.md docs/TROUBLESHOOTING.md docs/TUTORIAL.md \
 	docs/CLIENTS.md docs/FOUND.md docs/GATE.md docs/SCENARIOS.md \

@@ -189,6 +189,7 @@ NIGHTLY_LOCAL_TESTS = tests/integration/oracles.sh \
 	test-provider-kubevirt \
 	tests/corpora/corpora.sh \
 	tests/raft/aimed.sh \
+	tests/raft/parts.sh tests/integration/parts-jobs.sh \
 	tests/ssh/hosts.sh \
 	test-fault-fabric tests/integration/mongodb.sh \
 	tests/e2e/shrink.sh \

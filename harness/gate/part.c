@@ -7,6 +7,7 @@
 
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/log.h"
 #include "base/rng.h"
 #include "harness/gate/part.h"
 #include "harness/ledger/builds.h"
@@ -68,6 +69,8 @@ part_unfinished(const json_t *state, const char *output, const char *pattern)
             dir = xstrdup(dirname(found.gl_pathv[i]));
     }
     globfree(&found);
+    if (dir != NULL)
+        log_info("part", "continuing %s", dir);
     return dir;
 }
 

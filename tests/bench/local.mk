@@ -197,6 +197,14 @@ bench-hunt-real: all
 	$(srcdir)/%D%/bench-hunt-real ./ordeal$(EXEEXT) $(BENCH_HUNT_REAL)
 EXTRA_DIST += %D%/bench-hunt-real
 
+# 'make bench-merge [BENCH_MERGE="100 500"]': a merge of 1,000 made-up parts with
+# 500 trials each; it needs 1.5 GB in /tmp.
+BENCH_MERGE =
+.PHONY: bench-merge
+bench-merge: all
+	$(srcdir)/%D%/bench-merge ./ordeal$(EXEEXT) $(BENCH_MERGE)
+EXTRA_DIST += %D%/bench-merge
+
 # 'make bench-shrink [BENCH_SHRINK="--bugs torn-tail --seconds 300"]': shrinks of the
 # hunt's findings in tests/raft; about half an hour.
 BENCH_SHRINK =

@@ -99,7 +99,7 @@ def outputs(work: str) -> None:
     os.environ.update(ORDEAL_PROVIDER="local", ORDEAL_OUTPUT=work + "/runs",
                       TMPDIR=work)
     latest = work + "/runs/latest"
-    elsewhere = {"check", "gate", "shrink", "hunt"}  # above; shrink.sh; hunt.sh
+    elsewhere = {"check", "gate", "shrink", "hunt", "merge"}  # above; shrink, hunt, parts.sh
     said = {name.split()[0] for name in ALL["output.json"]["definitions"]}
     point("every command that prints JSON has a schema",
           sorted(commands_with_json() - said - elsewhere))
