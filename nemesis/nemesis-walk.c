@@ -176,17 +176,21 @@ walk_state(struct nemesis *n, unsigned node)
     return node_set_has(view.primaries, node) ? "primary" : "serving";
 }
 
-/* A hash of its operation gives each point to one part of a hunt. */
+/* A hash of its operation gives each point to one part of a hunt. The points of
+ * an episode have a division of their own. */
 static bool
-walk_is_foreign(const json_t *spec, const char *operation)
+walk_is_foreign(const json_t *spec, const char *state, const char *operation)
 {
-    uint64_t part = (uint64_t)json_get_int(spec, "part"),
-             parts = (uint64_t)json_get_int(spec, "parts");
+    bool common =
+        strcmp(state, "serving") == 0 || strcmp(state, "primary") == 0 ||
+        strcmp(state, "restart") == 0 || strcmp(state, "first-start") == 0;
+    int64_t part = json_get_int(spec, common ? "part" : "episode_part");
+    int64_t parts = json_get_int(spec, common ? "parts" : "episode_parts");
     struct rng hash;
 
     rng_init(&hash, 0);
     hash = rng_fork(&hash, operation, 0);
-    return part > 0 && parts > 0 && rng_below(&hash, parts) + 1 != part;
+    return parts > 0 && (int64_t)rng_below(&hash, (uint64_t)parts) + 1 != part;
 }
 
 /* Whether the plan leaves the point out. */
@@ -199,8 +203,7 @@ walk_skips(const struct nemesis_walk *w, const json_t *spec, const char *name,
 
     if (unwanted != NULL && log_line_matches(unwanted, name, strlen(name)))
         return true;
-    if (walk_is_foreign(spec, operation) ||
-        json_object_get(w->skipped, name) != NULL ||
+    if (json_object_get(w->skipped, name) != NULL ||
         json_object_get(w->skipped, operation) != NULL ||
         json_object_get(w->skipped, context) != NULL)
         return true;
@@ -244,7 +247,8 @@ nemesis_walk_offer(struct nemesis *n, const json_t *spec, unsigned node,
     void *point;
 
     if (!walk_may_crash(w, node) || (role != NULL && role->helper) ||
-        walk_skips(w, spec, name, operation))
+        walk_skips(w, spec, name, operation) ||
+        walk_is_foreign(spec, state, operation))
         return NULL;
     if (json_object_get(w->points, name) == NULL &&
         json_object_size(w->points) < WALK_POINTS_MAX)

@@ -4,13 +4,19 @@
  * skips the points that the round has visited, so lanes and later hunts share
  * the work. The first round passes over the episodes three times (enum
  * rounds_pass). Later rounds visit all points again, with other crashes and in
- * drawn settings. The catalogue has the state:
+ * drawn settings.
+ *
+ * A leg costs more than its crashes, so the parts of a hunt divide the
+ * episodes, and with them their points. Points of other states come in any
+ * episode, and a hash divides them. A part runs the episodes of others last,
+ * for its rare points of that kind. The catalogue has the state:
  *
  *   {"round": N, "legs": {LEG: {"tries": N, "done", "fruitful"}},
  *    "points": {NAME: {"operation", "round": 1 + that of its last visit,
  *                      "survived",
  *                      "failed": its node did not recover,
- *                      "earlier": only a former hunt has survived it}}}
+ *                      "earlier": only a former hunt has survived it}},
+ *    "of_parts": in a merge, {"I/N": {"round", "legs"}}}
  */
 #include "config.h"
 
@@ -70,11 +76,68 @@ rounds_spec(const struct hunt *h, const json_t *draft)
         .failover_ns = calibration_step_ns(&h->swarm.calibration),
         .kinds = h->swarm.whole_walk ? NULL : h->swarm.kinds,
         .round = (unsigned)rounds_current(h),
-        .part =
-            (int)json_integer_value(json_get_path(h->state, "part", "index")),
-        .parts =
-            (int)json_integer_value(json_get_path(h->state, "part", "count")),
         .limit = ROUNDS_CRASHES_MAX};
+}
+
+/* These episodes are named after a state that comes in others, too. */
+static bool
+rounds_is_common(const char *episode)
+{
+    return strcmp(episode, "restart") == 0 ||
+           strcmp(episode, "first-start") == 0;
+}
+
+/* Returns the trigger's keys for this part's points, or NULL for all. With more
+ * parts than episodes, several parts share one. */
+static json_t *
+rounds_share_of(const struct hunt *h, const char *episode)
+{
+    const json_t *part = json_object_get(h->state, "part");
+    int index = (int)json_get_int(part, "index") - 1,
+        count = (int)json_get_int(part, "count");
+    json_auto_t *all =
+        count < 2
+            ? NULL
+            : walk_episodes(
+                  &(struct walk_spec){
+                      .system = h->subject.system,
+                      .node_count = (unsigned)h->subject.target.node_count,
+                      .workload = subject_first_family(&h->subject),
+                      .failover_ns = NS_PER_S},
+                  &(struct error){0});
+    json_auto_t *places = json_object(); /* "absence/500" is "absence" */
+    const char *name;
+    json_t *unused;
+    int place, groups;
+
+    if (count < 2)
+        return NULL;
+    json_object_foreach (all, name, unused)
+        if (!rounds_is_common(name) &&
+            json_object_getn(places, name, strcspn(name, "/")) == NULL)
+            json_object_setn_new(
+                places, name, strcspn(name, "/"),
+                json_integer((json_int_t)json_object_size(places)));
+    groups = MAX(1, MIN(count, (int)json_object_size(places)));
+    place = (int)json_integer_value(
+                json_object_getn(places, episode, strcspn(episode, "/"))) %
+            groups;
+    return json_pack("{s:i, s:i, s:i, s:i}", "part", index + 1, "parts", count,
+                     "episode_part",
+                     index % groups == place ? index / groups + 1 : 0,
+                     "episode_parts", (count - place + groups - 1) / groups);
+}
+
+static bool
+rounds_is_foreign(const struct hunt *h, const char *episode)
+{
+    json_auto_t *share = rounds_share_of(h, episode);
+
+    if (share == NULL || strcmp(episode, "first-start") == 0)
+        return false;
+    /* The crashes of any episode lead to restarts. */
+    return rounds_is_common(episode) ||
+           json_get_int(share, "episode_part") == 0;
 }
 
 /* Counts the lanes that run this leg; NULL: any. */
@@ -135,7 +198,8 @@ rounds_skipped(const struct hunt *h, bool by_operation)
 
 /* Returns the pass's open episode with the fewest tries, or NULL. */
 static const char *
-rounds_choose(const struct hunt *h, json_t *episodes, enum rounds_pass pass)
+rounds_choose(const struct hunt *h, json_t *episodes, enum rounds_pass pass,
+              bool foreign)
 {
     int64_t fewest = ROUNDS_TRIES_MAX;
     const char *name, *best = NULL;
@@ -147,7 +211,9 @@ rounds_choose(const struct hunt *h, json_t *episodes, enum rounds_pass pass)
 
         if (json_get_bool(state, "done") ||
             json_get_int(state, "tries") >= fewest ||
-            rounds_running(h, leg) > 0 || !rounds_wants(h, episode, pass))
+            rounds_running(h, leg) > 0 || !rounds_wants(h, episode, pass) ||
+            rounds_is_foreign(h, name) != foreign ||
+            (foreign && json_get_bool(episode, "follow_up")))
             continue;
         fewest = json_get_int(state, "tries");
         best = name;
@@ -157,14 +223,16 @@ rounds_choose(const struct hunt *h, json_t *episodes, enum rounds_pass pass)
 
 /* Returns a draft of the pass's next leg, or NULL. */
 static json_t *
-rounds_draft(struct hunt *h, enum rounds_pass pass, int64_t left_ms)
+rounds_draft(struct hunt *h, enum rounds_pass pass, bool foreign,
+             int64_t left_ms)
 {
     json_auto_t *draft =
         swarm_draw_walk(&h->swarm, pass == ROUNDS_DRAWN, &h->rng);
     struct walk_spec spec = rounds_spec(h, draft);
     struct error ignored = {0};
     json_auto_t *episodes = walk_episodes(&spec, &ignored);
-    const char *name = rounds_choose(h, episodes, pass);
+    const char *name = rounds_choose(h, episodes, pass, foreign);
+    json_auto_t *share = name == NULL ? NULL : rounds_share_of(h, name);
     json_t *scenario = json_object_get(draft, "scenario");
     const json_t *episode = json_object_get(episodes, name);
     bool follows = json_get_bool(episode, "follow_up");
@@ -180,6 +248,7 @@ rounds_draft(struct hunt *h, enum rounds_pass pass, int64_t left_ms)
     /* A follow-up needs a cluster that lasts. It crashes at no routine point,
      * and has the default knob values before the small ones. */
     own = xasprintf("%s: ", name);
+    spec.share = share;
     spec.points = follows ? own : NULL;
     spec.sparse = pass == ROUNDS_NOVEL && !follows;
     if (pass == ROUNDS_SMALL || spec.sparse)
@@ -233,12 +302,13 @@ hunt_walk_next(struct hunt *h, int64_t left_ns)
         return NULL;
     for (unsigned i = 0; i < 2 && h->swarm.can_walk; i++) {
         bool first = rounds_current(h) == 0;
+        enum rounds_pass last = first ? ROUNDS_DEFAULT : ROUNDS_DRAWN;
 
-        if (!first)
-            draft = rounds_draft(h, ROUNDS_DRAWN, left_ms);
-        for (enum rounds_pass p = 0; first && draft == NULL && p < ROUNDS_DRAWN;
-             p++)
-            draft = rounds_draft(h, p, left_ms);
+        for (int foreign = 0;
+             foreign <= (json_object_get(h->state, "part") != NULL); foreign++)
+            for (enum rounds_pass p = first ? ROUNDS_NOVEL : ROUNDS_DRAWN;
+                 draft == NULL && p <= last; p++)
+                draft = rounds_draft(h, p, foreign, left_ms);
         if (draft != NULL || !h->swarm.can_walk ||
             (first && rounds_running(h, NULL) > 0))
             break;
@@ -299,9 +369,15 @@ hunt_walk_learn(struct hunt *h, json_t *draft, const char *bundle)
 void
 hunt_walk_inherit(struct hunt *h)
 {
+    const json_t *part = json_object_get(h->state, "part");
+    CLEANUP_FREE char *own =
+        xasprintf("%d/%d", (int)json_get_int(part, "index"),
+                  (int)json_get_int(part, "count"));
+    json_t *walk = json_object_get(h->catalogue, "walk"), *point;
     const char *name;
-    json_t *point;
 
+    json_object_update(walk, json_get_path(walk, "of_parts", own));
+    json_object_del(walk, "of_parts");
     json_object_foreach (rounds_part(h, "points"), name, point) {
         if (json_get_bool(point, "failed"))
             json_object_clear(point);

@@ -31,9 +31,9 @@ def progress(point: Json) -> tuple[bool, int, bool]:
 class Catalogue:
     def __init__(self) -> None:
         self.all: Json = {"trials": 0, "events": {}, "plans": {}}
-        self.walk: Json = {"points": {}}
+        self.walk: Json = {"points": {}, "of_parts": {}}
 
-    def join(self, part: Json) -> None:
+    def join(self, share: str, part: Json) -> None:
         if not part:
             return
         events, plans = self.all["events"], self.all["plans"]
@@ -51,11 +51,12 @@ class Catalogue:
                 plans[ids[plan]] = part["plans"][plan]
         for key in "trials", "yields":
             join_counts(self.all, key, part.get(key), max)
-        self.join_walk(part.get("walk", {}))
+        self.join_walk(share, part.get("walk", {}))
 
-    def join_walk(self, part: Json) -> None:
-        """The walk goes on where the slowest part is."""
+    def join_walk(self, share: str, part: Json) -> None:
+        """Each part goes on where it is. With another N, all begin where the slowest is."""
         points, legs, turn = self.walk["points"], part.get("legs", {}), part.get("round", 0)
+        self.walk["of_parts"].setdefault(share, {"round": turn, "legs": legs})
         for name, point in part.get("points", {}).items():
             if name in points or len(points) < POINTS_MAX:
                 points[name] = max(points.get(name, point), point, key=progress)

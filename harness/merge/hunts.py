@@ -85,7 +85,7 @@ class Hunt:
                 same[0]["count"] += new["count"]
             elif len(self.state["problems"]) < PROBLEMS_MAX:
                 self.state["problems"].append({**new, "bundle": source(p, new.get("bundle"))})
-        self.catalogue.join(load(p.dir / "catalogue.json"))
+        self.catalogue.join(f"{p.index}/{p.part['count']}", load(p.dir / "catalogue.json"))
 
     def fetch(self, owner: Json, key: str, folder: str) -> None:
         """Replaces the path of a part's bundle with the place of its copy."""

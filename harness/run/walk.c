@@ -86,10 +86,7 @@ walk_add_crashes(const struct walk_spec *spec, const json_t *table,
                            during, "limit",
                            spec->limit > 0 ? (int)spec->limit
                                            : TRIGGER_LIMIT_MAX);
-            if (spec->parts > 1)
-                json_object_update_new(on, json_pack("{s:i, s:i}", "part",
-                                                     spec->part, "parts",
-                                                     spec->parts));
+            json_object_update(on, spec->share);
             if (spec->sparse)
                 json_object_set(on, "sparse", json_true());
             entry = json_pack("{s:s, s:s, s:s, s:o}", "label", WALK_LABEL,

@@ -21,7 +21,7 @@ struct walk_spec {
     const json_t *kinds; /* of a hunt; NULL: what the system tolerates */
     bool sparse;         /* only classes and contexts that have had no crash */
     const char *points;  /* a pattern for those to visit; NULL: all */
-    int part, parts;     /* only the points of this part, from 1; 0: all */
+    json_t *share;       /* keys of the trigger for a hunt's part; or NULL */
     unsigned round;      /* from 0 */
     unsigned limit;      /* of crashes by each fault; 0: the most */
 };

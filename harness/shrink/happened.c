@@ -163,6 +163,8 @@ happened_fix_trigger(const struct happened *h, json_t *entry)
     json_object_del(on, "sparse");
     json_object_del(on, "part");
     json_object_del(on, "parts");
+    json_object_del(on, "episode_part");
+    json_object_del(on, "episode_parts");
     if (json_is_array(json_object_get(on, "operation")))
         json_object_del(on, "operation");
 }

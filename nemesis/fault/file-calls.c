@@ -92,6 +92,8 @@ file_calls_parse_trigger(const json_t *spec, struct board_match *ret,
                      err) < 0 ||
         params_whole(spec, "parts", 1, INT32_MAX, &parts, err) < 0 ||
         params_whole(spec, "part", 1, parts, &part, err) < 0 ||
+        params_whole(spec, "episode_parts", 1, INT32_MAX, &parts, err) < 0 ||
+        params_whole(spec, "episode_part", 0, parts, &part, err) < 0 ||
         params_choice(spec, "when", sides, &side, err) < 0 ||
         params_choice(spec, "during", phases, &phase, err) < 0)
         return -1;
@@ -268,9 +270,9 @@ const struct trigger_source trigger_source_file = {
 };
 
 const struct trigger_source trigger_source_crash_point = {
-    .keys =
-        FAULT_KEYS("crash_point", "operation", "during", "occurrence", "sparse",
-                   "revisit", "multi_sector", "not", "part", "parts"),
+    .keys = FAULT_KEYS("crash_point", "operation", "during", "occurrence",
+                       "sparse", "revisit", "multi_sector", "not", "part",
+                       "parts", "episode_part", "episode_parts"),
     .check = source_file_check,
     .check_provider = source_file_check_provider,
     .arm = source_file_arm,

@@ -194,6 +194,7 @@ def test_catalogues_are_joined() -> None:
     assert [joined["plans"][joined["events"][f"own {k}"]["plan"]]["of"] for k in (1, 2)] == [1, 2]
     assert (joined["trials"], joined["events"]["both"]["seen"]) == (12, 2)
     assert [name for name, leg in joined["walk"]["legs"].items() if leg["done"]] == ["all"]
+    assert joined["walk"]["of_parts"]["1/2"]["legs"]["one"]["done"]
 
 
 def test_a_merge_is_no_part_and_cannot_be_resumed() -> None:

@@ -41,8 +41,7 @@ check_status 'with a part deleted it is insufficient' 4 "$ordeal" merge parts --
 check 'and names the part' grep '^insufficient: .*part 2/4 is missing' out
 
 if [ -n "$1" ]; then
-    walk --time "$((4 * seconds))s" --output whole >whole.out 2>&1
-    note "$(grep '^walk' whole.out)" "$(tail -n 1 whole.out)"
+    check_status 'one hunt passes' 0 walk --time "$((4 * seconds))s" --output whole
     together=$(wc -l <all) alone=$(visited whole/hunts/* | wc -l)
     check "four parts visit $together points, one hunt $alone" [ $((10 * together)) -ge $((9 * alone)) ]
 fi
