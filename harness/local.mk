@@ -197,6 +197,7 @@ dist_scenarios_DATA = scenarios/bugs.yaml scenarios/claims.yaml \
 	scenarios/rabbitmq-clock.yaml scenarios/zookeeper-clock.yaml \
 	scenarios/seaweedfs-failover.yaml scenarios/seaweedfs-outages.yaml \
 	scenarios/valkey-failover.yaml scenarios/valkey-slot-migration.yaml \
+	scenarios/minio-pause.yaml scenarios/ovsdb-twice.yaml \
 	scenarios/failure-matrix.yaml
 familiesdir = $(pkgdatadir)/scenarios/families
 dist_families_DATA = \
@@ -227,11 +228,15 @@ dist_families_DATA = \
 	scenarios/families/unique_ids.yaml \
 	scenarios/families/watch.yaml \
 	scenarios/families/whole_lists.yaml
+consuldir = $(pkgdatadir)/systems/consul
+dist_consul_DATA = systems/consul/system.yaml
 galeradir = $(pkgdatadir)/systems/galera
 dist_galera_DATA = systems/galera/system.yaml \
 	systems/galera/start.sh
 # Galera executes it.
 dist_galera_SCRIPTS = systems/galera/state.pl
+miniodir = $(pkgdatadir)/systems/minio
+dist_minio_DATA = systems/minio/system.yaml systems/minio/heal.sh
 mongodbdir = $(pkgdatadir)/systems/mongodb
 dist_mongodb_DATA = systems/mongodb/system.yaml \
 	systems/mongodb/initiate.py
@@ -242,6 +247,9 @@ dist_nats_DATA = systems/nats/system.yaml \
 	systems/nats/start.sh
 natssynceddir = $(pkgdatadir)/systems/nats-synced
 dist_natssynced_DATA = systems/nats-synced/system.yaml
+ovsdbdir = $(pkgdatadir)/systems/ovsdb
+dist_ovsdb_DATA = systems/ovsdb/system.yaml \
+	systems/ovsdb/client.py systems/ovsdb/schema.json
 patronidir = $(pkgdatadir)/systems/patroni
 dist_patroni_DATA = systems/patroni/system.yaml \
 	systems/patroni/node.py

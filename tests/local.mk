@@ -198,6 +198,7 @@ NIGHTLY_LOCAL_TESTS = tests/integration/oracles.sh \
 	tests/integration/file-triggers.sh \
 	tests/integration/roles.sh \
 	tests/integration/shipped-clients.sh \
+	tests/integration/consul.sh tests/integration/minio.sh tests/integration/ovsdb.sh \
 	tests/integration/seaweedfs.sh tests/integration/valkey-cluster.sh
 NIGHTLY_TESTS = test-engines test-exact-register test-exact-queue \
 	test-exact-set test-exact-screens test-exact-logs test-txn \

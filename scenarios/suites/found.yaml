@@ -29,6 +29,10 @@ runs:
     may: [stale_read, position_conflict]
   - scenario: nats-power-cut
     may: [position_conflict]
+  - scenario: ovsdb-twice # no public report found
+  - scenario: minio-pause # no public report found
+    needs: minio # Debian has no MinIO
+    blocking: false
   - scenario: mongodb-failover
     needs: mongod # Debian has no MongoDB
     blocking: false

@@ -102,7 +102,8 @@ TESTS += %D%/bug-report.sh %D%/manual.sh %D%/manual-tables
 EXTRA_DIST += %D%/bug-report.sh %D%/manual.sh %D%/manual-tables
 TESTS += %D%/allocdb.sh
 EXTRA_DIST += %D%/allocdb.sh %D%/mongodb.sh %D%/seaweedfs.sh \
-	%D%/shipped-clients.sh %D%/valkey-cluster.sh
+	%D%/shipped-clients.sh %D%/valkey-cluster.sh \
+	%D%/consul.sh %D%/minio.sh %D%/ovsdb.sh
 
 TESTS += %D%/bad-input.sh %D%/command-line.sh %D%/first-guesses.sh
 EXTRA_DIST += %D%/bad-input.sh %D%/command-line.sh %D%/first-guesses.sh

@@ -18,8 +18,8 @@ needs_of() {
 
 for file in "$ORDEAL_SRCDIR"/systems/*/system.yaml; do
     dir=${file%/*}
-    # These have another one's programs, or need several nodes and have their own test.
-    if grep -qE '^[^#]*: \.\./|^roles:' "$file"; then
+    # These have another one's programs, or their own test in the nightly.
+    if grep -qE '^[^#]*: \.\./|^roles:|^name: (consul|minio|ovsdb)$' "$file"; then
         check "${dir##*/} has a plan" "$ordeal" plan "${dir##*/}" --nemesis none
         continue
     fi
