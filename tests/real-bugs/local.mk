@@ -2,7 +2,7 @@
 # Files are named one by one, so that binaries beside them stay out of archives.
 EXTRA_DIST += %D%/README.md %D%/known/etcd.yaml %D%/known/zookeeper.yaml \
 	%D%/etcd-revision.yaml %D%/etcd-snapshot-crash.yaml \
-	%D%/libraft-figure8.yaml %D%/ovsdb-twice.yaml \
+	%D%/libraft-figure8.yaml %D%/libraft-truncation.yaml %D%/ovsdb-twice.yaml \
 	%D%/zookeeper-epoch.yaml %D%/zookeeper-sync-exception.yaml \
 	%D%/libraft/bug %D%/libraft/client.py %D%/libraft/raftd.c \
 	%D%/libraft/system.yaml \
