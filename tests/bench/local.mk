@@ -205,6 +205,14 @@ bench-merge: all
 	$(srcdir)/%D%/bench-merge ./ordeal$(EXEEXT) $(BENCH_MERGE)
 EXTRA_DIST += %D%/bench-merge
 
+# 'make bench-hunt-open [BENCH_HUNT_OPEN="--check"]': hunts on the newest versions of
+# eight shipped systems; four hours.  Run it again to resume.
+BENCH_HUNT_OPEN =
+.PHONY: bench-hunt-open
+bench-hunt-open: all
+	$(srcdir)/%D%/bench-hunt-open ./ordeal$(EXEEXT) $(BENCH_HUNT_OPEN)
+EXTRA_DIST += %D%/bench-hunt-open
+
 # 'make bench-shrink [BENCH_SHRINK="--bugs torn-tail --seconds 300"]': shrinks of the
 # hunt's findings in tests/raft; about half an hour.
 BENCH_SHRINK =
