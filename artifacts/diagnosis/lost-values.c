@@ -10,7 +10,8 @@
  * returns the write, and more than a lagging reader explains that. It is lost
  * if no acknowledged write had replaced it, and the loss lasts: a final read
  * misses it, or reads go on missing writes while no fault is active and no
- * missed write ever comes back. Otherwise the read may be only stale.
+ * missed write ever comes back. Otherwise the read may be only stale, and the
+ * write to name is the last one that was acknowledged before it.
  */
 #include "config.h"
 
@@ -35,7 +36,9 @@ struct write {
     uint32_t key, previous;         /* the write to the key before it */
     uint32_t attempt, seen, missed; /* MAP_NONE: none */
     uint32_t instead;               /* the write that 'missed' returned */
-    int64_t done_ns;                /* it took effect by then */
+    uint32_t latest;  /* the last write acknowledged before 'missed' */
+    int64_t done_ns;  /* it took effect by then */
+    int64_t ended_ns; /* a concurrent write had replaced it by then */
     bool repeated, replaced, piece;
     bool missed_long, missed_finally;
 };
@@ -146,6 +149,7 @@ values_write(struct values *s, uint32_t key, const struct value *v,
         .seen = MAP_NONE,
         .missed = MAP_NONE,
         .done_ns = a->wrote ? a->end_ns : INT64_MAX,
+        .ended_ns = INT64_MAX,
     };
     if (piece)
         s->piece_len = MAX(s->piece_len, v->string.len);
@@ -175,14 +179,32 @@ values_may_be_loss(const struct inquiry *q, const struct recall_attempt *write,
                         write->start_ns - BLAME_RECENT_NS, read->end_ns);
 }
 
+/* Returns the last write that was acknowledged before the read, or MAP_NONE. */
+static uint32_t
+values_latest(const struct values *s, uint32_t key,
+              const struct recall_attempt *read)
+{
+    uint32_t at = s->keys[key].last_write;
+
+    for (unsigned n = 0; at != MAP_NONE && n < VALUES_WALK_MAX;
+         n++, at = s->writes[at].previous) {
+        const struct recall_attempt *a = &s->attempts[s->writes[at].attempt];
+
+        if (a->wrote && a->end_ns < read->start_ns &&
+            s->writes[at].ended_ns >= read->start_ns)
+            return at;
+    }
+    return MAP_NONE;
+}
+
 /* The attempt found the register with this write, or empty (MAP_NONE). */
 static void
 values_observe(struct values *s, uint32_t key, uint32_t found, uint32_t attempt)
 {
     const struct recall_attempt *read = &s->attempts[attempt];
     uint32_t at = s->keys[key].last_write;
-    int64_t done_ns = INT64_MIN;
-    bool replaced = false;
+    uint32_t latest = values_latest(s, key, read);
+    int64_t done_ns = INT64_MIN, ended_ns = INT64_MAX;
 
     if (found != MAP_NONE) {
         struct write *w = &s->writes[found];
@@ -191,6 +213,9 @@ values_observe(struct values *s, uint32_t key, uint32_t found, uint32_t attempt)
             w->done_ns = read->end_ns;
         w->seen = attempt;
         done_ns = w->repeated ? INT64_MAX : w->done_ns;
+        w->ended_ns = INT64_MAX;
+        if (!w->repeated && s->attempts[w->attempt].wrote)
+            ended_ns = MAX(read->end_ns, s->attempts[w->attempt].end_ns);
         /* It survived, and so did the writes that it replaced. */
         for (uint32_t k = found;
              k != MAP_NONE && s->writes[k].missed != MAP_NONE &&
@@ -207,14 +232,16 @@ values_observe(struct values *s, uint32_t key, uint32_t found, uint32_t attempt)
 
         if (!a->wrote || a->end_ns >= read->start_ns)
             continue;
-        w->replaced = replaced;
-        replaced = true;
+        w->replaced = at != latest;
+        if (a->start_ns <= done_ns)
+            w->ended_ns = MIN(w->ended_ns, ended_ns);
         if (w->repeated || a->start_ns <= done_ns ||
             !values_may_be_loss(s->q, a, read))
             continue;
         if (w->missed == MAP_NONE) {
             w->missed = attempt;
             w->instead = found;
+            w->latest = latest;
         }
         if (a->end_ns > s->missing_ns ||
             blame_active(s->q, NULL, s->missing_ns, read->end_ns) != NULL)
@@ -443,8 +470,9 @@ values_text(struct values *s, const struct value *v)
     return arena_strdup(&s->q->arena, buf_text(&text));
 }
 
+/* 'miss' has the read that lacks the write. */
 static struct loss
-values_loss(struct values *s, uint32_t at)
+values_loss(struct values *s, uint32_t at, const struct write *miss)
 {
     static const char *const verbs[] = {"write", "add", "append", "enqueue"};
     const struct write *w = &s->writes[at];
@@ -453,7 +481,7 @@ values_loss(struct values *s, uint32_t at)
     struct loss loss = {
         .write = w->attempt,
         .seen = w->seen,
-        .missed = w->missed,
+        .missed = miss->missed,
         .rival = rival == MAP_NONE ? MAP_NONE : s->writes[rival].attempt,
         .what = arena_printf(a, "the %s of %s to key %s",
                              verbs[w->piece ? SHAPE_LIST : s->shape],
@@ -474,11 +502,32 @@ values_loss(struct values *s, uint32_t at)
             values_text(s, &s->keys[w->key].name));
     if (s->shape == SHAPE_REGISTER && !w->piece)
         loss.symptom =
-            w->instead == MAP_NONE
+            miss->instead == MAP_NONE
                 ? "found the key empty"
                 : arena_printf(a, "found the older value %s",
-                               values_text(s, &s->writes[w->instead].value));
+                               values_text(s, &s->writes[miss->instead].value));
     return loss;
+}
+
+/* Returns the write to name for a read of the witness that misses 'w' and may
+ * be only stale. MAP_NONE: that write is ambiguous, or it came back. */
+static uint32_t
+values_doubtful(const struct values *s, const struct diagnosis *d,
+                const struct write *w)
+{
+    const struct recall_attempt *read = &s->attempts[w->missed];
+    const struct write *latest;
+
+    if (w->piece || w->latest == MAP_NONE || !diagnosis_shows(d, read))
+        return MAP_NONE;
+    latest = &s->writes[w->latest];
+    if (w->instead != MAP_NONE &&
+        s->attempts[latest->attempt].start_ns <= s->writes[w->instead].done_ns)
+        return MAP_NONE; /* it may precede what the read found */
+    if (latest->repeated || (latest->seen != MAP_NONE &&
+                             s->attempts[latest->seen].start_ns > read->end_ns))
+        return MAP_NONE;
+    return w->latest;
 }
 
 static void
@@ -493,7 +542,7 @@ values_add_observed(struct values *s, struct losses *ret)
         if (w->missed == MAP_NONE || !values_is_lost(s, w))
             continue;
         ARRAY_GROW(ret->items, ret->count, ret->cap, 64);
-        ret->items[ret->count++] = values_loss(s, i);
+        ret->items[ret->count++] = values_loss(s, i, w);
         ret->observed = true;
         ret->doubtful = false;
     }
@@ -528,15 +577,18 @@ losses_by_value(struct inquiry *q, const struct diagnosis *d,
     for (uint32_t i = 0; i < s.write_ids.count; i++)
         if (s.writes[i].missed != MAP_NONE && values_is_lost(&s, &s.writes[i]))
             ret->doubtful = false;
-    for (uint32_t i = 0; i < s.write_ids.count; i++)
-        if (s.writes[i].missed != MAP_NONE &&
-            (ret->doubtful
-                 ? !s.writes[i].piece &&
-                       diagnosis_shows(d, &s.attempts[s.writes[i].missed])
-                 : values_is_lost(&s, &s.writes[i]))) {
-            ARRAY_GROW(ret->items, ret->count, ret->cap, 64);
-            ret->items[ret->count++] = values_loss(&s, i);
-        }
+    for (uint32_t i = 0; i < s.write_ids.count; i++) {
+        const struct write *w = &s.writes[i];
+        uint32_t at = w->missed == MAP_NONE   ? MAP_NONE
+                      : ret->doubtful         ? values_doubtful(&s, d, w)
+                      : values_is_lost(&s, w) ? i
+                                              : MAP_NONE;
+
+        if (at == MAP_NONE)
+            continue;
+        ARRAY_GROW(ret->items, ret->count, ret->cap, 64);
+        ret->items[ret->count++] = values_loss(&s, at, w);
+    }
     if (ret->count == 0)
         values_add_observed(&s, ret);
     for (uint32_t i = 0; i < s.key_ids.count; i++)

@@ -347,6 +347,64 @@ test_replaced_writes_do_not_count(void)
               "older value 1 (event 9)");
 }
 
+/* The paused node acknowledged only the first write. */
+static const char *
+empty_after_a_pause(const char *then)
+{
+    begin("cas-register");
+    put(1, "n3", "write", "1");
+    get(2, "n1", "1");
+    put(3, "n2", "write", "2");
+    get(4, "n1", "2");
+    get(9, "n1", "null");
+    if (then != NULL)
+        get(9.5, "n1", then);
+    put(10, "n1", "write", "3");
+    return headline("[" INVALID("linearizable", "stale-read", "0,8") "]",
+                    "[" FAULT("pause", "n3", 5, 8) "]");
+}
+
+static void
+test_a_doubtful_loss_is_of_the_last_write(void)
+{
+    CHECK_STR(empty_after_a_pause(NULL),
+              "stale read or lost write on n1 at 9.0 s, after the pause of n3 "
+              "at 5.0 s (likely cause)");
+    CHECK_STR(json_get_text(found, "witness"),
+              "n2 acknowledged the write of 2 to key 0 (event 4), and n1 found "
+              "the key empty (event 8)");
+}
+
+static void
+test_no_loss_if_the_last_write_comes_back(void)
+{
+    CHECK(strstr(empty_after_a_pause("2"), "lost") == NULL);
+}
+
+/* A read shows that the write which began first took effect last. */
+static void
+test_the_last_of_concurrent_writes_is_lost(void)
+{
+    struct event e = {.function = "write",
+                      .node = "n1",
+                      .process = 1,
+                      .attempt = 1,
+                      .operation.hi = 1};
+
+    begin("cas-register");
+    event(e, 1, "{'key':0,'value':1,'mutation':true}");
+    put(2, "n2", "write", "2");
+    e.kind = EVENT_OK;
+    event(e, 3, "{}");
+    get(4, "n1", "1");
+    note(8, NULL, "phase", "{'name':'sweep'}");
+    get(9, "n1", "null");
+    CHECK_STR(headline("[" INVALID("linearizable", "stale-read", "1,7") "]",
+                       "[" FAULT("power-cut", "n1", 5, 6) "]"),
+              "at least 1 acknowledged write lost; it was acknowledged by n1 "
+              "at 3.0 s, before its power-cut at 5.0 s (likely cause)");
+}
+
 static void
 test_the_example_is_that_of_the_witness(void)
 {
@@ -579,6 +637,9 @@ main(void)
     RUN(test_a_lost_append);
     RUN(test_a_lost_append_that_was_only_read);
     RUN(test_replaced_writes_do_not_count);
+    RUN(test_a_doubtful_loss_is_of_the_last_write);
+    RUN(test_no_loss_if_the_last_write_comes_back);
+    RUN(test_the_last_of_concurrent_writes_is_lost);
     RUN(test_the_example_is_that_of_the_witness);
     RUN(test_a_delay_loses_nothing);
     RUN(test_kill_or_power_cut);
