@@ -149,21 +149,28 @@ counter_fewest(const struct counter *k, __int128 seen, struct counter_bound *b)
     return taken;
 }
 
-/* Names the last addition that would explain the excess by being applied twice.
- * Equal amounts tell nothing. */
+/* Names the addition whose amount is the excess, unless another one has that
+ * amount too: one that failed may have been applied. Equal amounts tell
+ * nothing. */
 static void
 counter_put_excess(const struct counter *k, uint32_t read, __int128 excess,
                    struct buf *out)
 {
-    for (uint32_t i = k->add_count;
-         k->amount == 0 && i-- > 0 && out->len == 0;) {
-        uint32_t call = k->by_invoke[i];
+    const struct calls *c = k->c;
+    uint32_t call = EXACT_NONE, count = 0;
 
-        if (k->c->invoke[call] < k->c->complete[read] &&
-            counter_amount(k, call) == excess)
-            buf_printf(out, "; the excess is the amount of '%s' (line %u)",
-                       exact_call(k->c, call).text, k->c->line[call]);
+    for (uint32_t i = 0; k->amount == 0 && i < k->add_count; i++) {
+        if (c->invoke[k->by_invoke[i]] < c->complete[read] &&
+            counter_amount(k, k->by_invoke[i]) == excess) {
+            call = k->by_invoke[i];
+            count++;
+        }
     }
+    if (count == 1 && calls_failed(c, c->key[call], c->a[call]) == 0)
+        buf_printf(out, "; the excess is the amount of '%s' (line %u)",
+                   exact_call(c, call).text, c->line[call]);
+    else if (count > 0)
+        buf_puts(out, "; the excess singles out no addition");
 }
 
 /*
