@@ -140,34 +140,6 @@ subject_check_entry(const struct subject *s, json_t *entry, struct error *err)
     return lack.kind == ERROR_NONE ? 0 : -1;
 }
 
-static int
-subject_check_tolerates(const struct subject *s, const json_t *keys,
-                        struct error *err)
-{
-    json_t *list = json_object_get(keys, SUBJECT_TOLERATES), *item;
-    CLEANUP(buf_release) struct buf names = {.max = ERROR_TEXT_MAX};
-    bool good = list == NULL || json_is_array(list);
-    const char *name;
-    size_t i;
-
-    json_object_foreach (json_object_get(keys, ROLES_KEY), name, item) {
-        if (subject_check_tolerates(s, item, err) < 0)
-            return -1;
-    }
-    json_array_foreach (list, i, item) {
-        good &= json_is_string(item) &&
-                json_object_get(s->classes, json_string_value(item)) != NULL;
-    }
-    if (good)
-        return 0;
-    json_object_foreach (s->classes, name, item)
-        buf_printf(&names, "%s%s", names.len == 0 ? "" : ", ", name);
-    return error_set(err, ERROR_CONFIG,
-                     "system.yaml: '" SUBJECT_TOLERATES
-                     "' must be a list of fault classes: %s",
-                     buf_text(&names));
-}
-
 /* The first entry that needs no primary gives the reason for an empty class. */
 static void
 subject_filter_class(const struct subject *s, const char *name, json_t *class)
@@ -206,8 +178,7 @@ subject_find_faults(struct subject *s, struct error *err)
     json_t *class;
 
     s->classes = subject_table("derived/fault-classes", err);
-    if (s->classes == NULL ||
-        subject_check_tolerates(s, s->system->params, err) < 0)
+    if (s->classes == NULL)
         return -1;
     json_object_foreach (s->classes, name, class)
         subject_filter_class(s, name, class);
