@@ -66,7 +66,7 @@ list_read() {
 recipe_hash() {
     local file
     for file in "$here"/{build-image,apt,with-packages,debian-root}.sh \
-        "$here"/packages.list "$here"/files.list "$here"/modules.list "$init" "$svc"; do
+        "$here"/{packages,files,modules}.list "$here"/replay-init.sh "$init" "$svc"; do
         sha256sum <"$file" || die "'$file' is not readable"
     done | sha256sum | cut -d' ' -f1
 }
@@ -232,15 +232,32 @@ make_root_tree() {
     root_add_modules
 }
 
+# initrd_pack DIR FILE
+initrd_pack() {
+    find "$1" -exec touch -h -d "@$epoch" {} +
+    (cd "$1" && find . | sort |
+        cpio -o -H newc -R 0:0 --reproducible --quiet) >"$2"
+}
+
 make_initrd() {
     local dir=$work/initrd
     mkdir -p "$dir"/{dev,proc,sys,root,modules}
     install -m 755 "$init" "$dir/init"
     modules_of boot | modules_copy "$dir/modules"
     modules_of boot | sed -E 's|.*/|/modules/|; s|\.xz$||' >"$dir/modules/list"
-    find "$dir" -exec touch -h -d "@$epoch" {} +
-    (cd "$dir" && find . | sort |
-        cpio -o -H newc -R 0:0 --reproducible --quiet) >"$out/initrd"
+    initrd_pack "$dir" "$out/initrd"
+}
+
+# For deterministic runs (docs/dev/DETERMINISM.md). Only x86 has the modules.
+make_replay_initrd() {
+    local dir=$work/replay-initrd modules
+    modules=$(modules_of replay 2>/dev/null) || return 0
+    mkdir -p "$dir"/{dev,modules}
+    install -m 755 "$root/usr/bin/busybox" "$dir/busybox"
+    install -m 755 "$here/replay-init.sh" "$dir/init"
+    modules_copy "$dir/modules" <<<"$modules"
+    sed -E 's|.*/|/modules/|; s|\.xz$||' <<<"$modules" >"$dir/modules/list"
+    initrd_pack "$dir" "$out/replay-initrd"
 }
 
 # Little-endian 32 bit number at an offset of a file.
@@ -320,6 +337,8 @@ make_root_image() {
         die "root.img is not a sound file system"
     }
     unset E2FSPROGS_FAKE_TIME
+    # A deterministic run maps the file as memory, which comes in such units.
+    truncate -s %2M "$image"
 }
 
 # root_unpack ROOT.IMG DIR: without the owners, which only root could set.
@@ -420,6 +439,7 @@ build_base() {
     say "writing kernel, initrd and root"
     make_kernel
     make_initrd
+    make_replay_initrd
     make_root_image
     finish
     rm -rf "$tree" "$root"

@@ -15,7 +15,7 @@ SUPERVISOR = \
 	%D%/supervisor.c %D%/supervisor.h
 
 pkglibexec_PROGRAMS += %D%/ordeal-init %D%/ordeal-svc %D%/ordeal-node \
-	%D%/ordeal-guest %D%/ordeal-host
+	%D%/ordeal-guest %D%/ordeal-host %D%/ordeal-replay-agent
 %C%_ordeal_init_SOURCES = \
 	%D%/guest-config.c %D%/guest-config.h \
 	%D%/init.c %D%/init.h \
@@ -90,10 +90,15 @@ CLEANFILES += $(GUESTS_AMD64) $(GUESTS_ARM64)
 	harness/datafs/mount.c harness/datafs/mount.h \
 	$(GUEST_BASE)
 
+# The first process of a deterministic run's guest.
+%C%_ordeal_replay_agent_SOURCES = %D%/replay-agent.c
+%C%_ordeal_replay_agent_CFLAGS = $(GUEST_COMPILE)
+%C%_ordeal_replay_agent_LDFLAGS = $(GUEST_LINK)
+
 imagedatadir = $(pkgdatadir)/vm-images
 dist_imagedata_DATA = \
 	%D%/files.list %D%/modules.list %D%/packages.list \
-	%D%/apt.sh %D%/with-packages.sh
+	%D%/apt.sh %D%/replay-init.sh %D%/with-packages.sh
 dist_imagedata_SCRIPTS = %D%/build-image.sh %D%/check-host.sh \
 	%D%/debian-root.sh
 

@@ -120,7 +120,7 @@ build_with() {
     make_debian_tree
     say "writing the root"
     kernel=$(ls "$root/usr/lib/modules")
-    ln "$images/$base"/{vmlinuz,initrd} "$out/"
+    ln "$images/$base"/{vmlinuz,*initrd} "$out/"
     make_root_image
     finish
 }
