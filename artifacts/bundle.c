@@ -444,11 +444,26 @@ bundle_finish(struct bundle *b, const struct run_report *report,
         bundle_note_full_disk(b, err->code);
         return error_wrap(err, "bundle %s", b->dir);
     }
+    return bundle_publish(b, err);
+}
+
+int
+bundle_publish(struct bundle *b, struct error *err)
+{
     b->finished = true;
     if (bundle_link(b, "latest", err) < 0)
         return -1;
     bundle_unlink_current(b);
     return 0;
+}
+
+void
+bundle_discard(struct bundle *b)
+{
+    struct error ignored = {0};
+
+    bundle_unlink_current(b);
+    dir_remove(b->dir, &ignored);
 }
 
 /* ---- looking at a bundle again ---- */

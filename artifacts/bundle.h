@@ -78,6 +78,11 @@ int bundle_set_status(struct bundle *b, const json_t *status,
 int bundle_finish(struct bundle *b, const struct run_report *report,
                   struct error *err);
 
+/* Instead of bundle_finish(), where another driver writes all files: moves
+ * 'latest' here, or removes the directory. */
+int bundle_publish(struct bundle *b, struct error *err);
+void bundle_discard(struct bundle *b);
+
 /* ---- looking at a bundle again ---- */
 
 /* Returns its manifest as a new reference, or NULL. 'dir' may be NULL. */

@@ -23,6 +23,13 @@
 const char *const report_causes[] = {"other", "checker",     "evidence",
                                      "fault", "interrupted", NULL};
 
+bool
+report_is_deterministic(const struct run_report *r)
+{
+    return r->provider != NULL &&
+           strcmp(r->provider, REPORT_DETERMINISTIC) == 0;
+}
+
 enum run_status
 report_status(const struct run_report *r)
 {

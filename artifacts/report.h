@@ -32,6 +32,9 @@
 #include "artifacts/status.h"
 #include "base/buf.h"
 
+/* The provider whose runs replay exactly. */
+#define REPORT_DETERMINISTIC "deterministic"
+
 /* A rendered text; a witness is small, so this is never reached. */
 #define REPORT_TEXT_BYTES_MAX (16u << 20)
 
@@ -110,6 +113,8 @@ struct run_report {
 
 /* The worst reason; with none, passed. */
 enum run_status report_status(const struct run_report *r);
+
+bool report_is_deterministic(const struct run_report *r);
 
 bool report_applies(const struct run_report *r, enum run_status status);
 

@@ -26,6 +26,9 @@ repro_render(const struct run_report *r, struct buf *out)
              "on PATH; further\n"
              "# options given to this script are passed on.\n"
              "set -eu\n");
+    if (report_is_deterministic(r))
+        buf_puts(out, "# On this provider the seed also fixes the timing. "
+                      "'ordeal replay' compares.\n");
     buf_puts(out, "here=$(cd \"$(dirname \"$0\")\" && pwd)\n");
     buf_puts(out, "exec \"${ORDEAL:-ordeal}\" run ");
     if (r->scenario_is_file)

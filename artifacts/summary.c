@@ -469,5 +469,7 @@ summary_render(const struct run_report *r, struct buf *out)
         buf_puts(out, "\n</details>\n");
     }
     buf_release(&rest);
-    buf_puts(out, "\n## To run it again\n\n    ./repro.sh\n");
+    buf_puts(out, "\n## To run it again\n\n");
+    buf_puts(out, report_is_deterministic(r) ? "    ordeal replay .\n"
+                                             : "    ./repro.sh\n");
 }

@@ -76,6 +76,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/load/load.c %D%/load/load.h %D%/load/spread.h \
 	%D%/load/tamper.c %D%/load/tamper.h \
 	%D%/run/adhoc.c %D%/run/adhoc.h %D%/run/adhoc-nemesis.c \
+	%D%/run/guest.c %D%/run/guest.h %D%/run/run-guest.c \
 	%D%/run/walk.c %D%/run/walk.h \
 	%D%/run/parts.c %D%/run/parts.h \
 	%D%/run/progress.c %D%/run/progress.h \
@@ -151,6 +152,7 @@ ordeal_SOURCES = \
 	%D%/cli/cmd-logs.c \
 	%D%/cli/cmd-merge.c \
 	%D%/cli/cmd-node.c \
+	%D%/cli/cmd-pin.c %D%/cli/cmd-replay.c \
 	%D%/cli/cmd-plan.c %D%/cli/plan-suite.c %D%/cli/plan-suite.h \
 	%D%/cli/cmd-recover.c \
 	%D%/cli/cmd-report.c \
@@ -177,6 +179,18 @@ dist_shell_DATA = %D%/cli/shell.py
 mergedir = $(pkgdatadir)/harness/merge
 dist_merge_DATA = %D%/merge/merge.py %D%/merge/parts.py %D%/merge/trials.py \
 	%D%/merge/gates.py %D%/merge/hunts.py %D%/merge/catalogue.py
+replaydir = $(pkgdatadir)/harness/replay
+dist_replay_DATA = \
+	%D%/replay/bundles.py %D%/replay/cache.py %D%/replay/common.py \
+	%D%/replay/equip.py %D%/replay/jobs.py %D%/replay/layers.py \
+	%D%/replay/look.py %D%/replay/machine.py %D%/replay/main.py \
+	%D%/replay/moments.py %D%/replay/needs.py %D%/replay/pin.py \
+	%D%/replay/probe.py %D%/replay/replay.py %D%/replay/run.py \
+	%D%/replay/shared.py
+replayguestdir = $(replaydir)/guest
+dist_replayguest_DATA = \
+	%D%/replay/guest/core.py %D%/replay/guest/guest.sh \
+	%D%/replay/guest/inspector.py %D%/replay/guest/nodes.py
 
 ORDEAL_DRIVER_LIBS = libordeal-driver.a $(ORDEAL_YAML_LIBS) \
 	$(ORDEAL_CHECK_LIBS)

@@ -307,6 +307,22 @@ hunt_report_coverage(const json_t *hunt)
     return facts;
 }
 
+static void
+hunt_replay_fact(const char *dir, const json_t *finding, json_t *facts,
+                 struct buf *text)
+{
+    bool pinned = json_get_bool(finding, "pinned");
+    CLEANUP_FREE char *path =
+        xasprintf("%s/finding-%d%s", dir, (int)json_get_int(finding, "number"),
+                  pinned ? "/pinned" : "");
+
+    if (json_object_get(finding, "pinned") == NULL)
+        return;
+    buf_puts(text, pinned ? "ordeal replay " : "not pinned: ordeal pin ");
+    text_shell(text, path);
+    hunt_fact(facts, "replay", text);
+}
+
 /* A finding that is not shrunk says so, with the command that would do it. */
 static void
 hunt_shrink_facts(const json_t *hunt, const json_t *finding, json_t *facts,
@@ -391,6 +407,7 @@ hunt_report_finding(const json_t *hunt, const json_t *finding)
     hunt_fact(facts, "bundle", &text);
     buf_puts(&text, json_get_text(finding, "again"));
     hunt_fact(facts, "again", &text);
+    hunt_replay_fact(dir, finding, facts, &text);
     return facts;
 }
 

@@ -6,6 +6,7 @@
  *   NAME/system/            the system's directory, with the run's parameters
  *   NAME/system/outside/N/  what these name elsewhere on this host
  *   NAME/bundle/            the evidence
+ *   NAME/replay-files.tar   of a deterministic run: its files, for a replay
  *
  * Hidden files, and files that hold a secret, are left out with a caveat. The
  * archive gets its name only when it is complete.
@@ -399,6 +400,25 @@ pack_compare_hashes(struct pack *p)
 }
 
 static void
+pack_replay(struct pack *p)
+{
+    const char *layer = json_get_string(p->issue.replay, "path");
+    json_t *file;
+    size_t i;
+
+    if (layer != NULL)
+        pack_tree(p, layer, "replay-files.tar");
+    else if (p->issue.replay != NULL)
+        pack_caveat(p, "The replay",
+                    "lacks the system's files as the run had them");
+    json_array_foreach (json_object_get(p->issue.replay, "private_files"), i,
+                        file)
+        pack_caveat(
+            p, json_string_value(file) ?: "?",
+            "holds a private key or a secret; a replay needs it at this path");
+}
+
+static void
 pack_all(struct pack *p, json_t *scenario, struct buf *markdown)
 {
     pack_learn_secrets(p, p->issue.params);
@@ -408,6 +428,7 @@ pack_all(struct pack *p, json_t *scenario, struct buf *markdown)
     json_object_set_new(scenario, "system", pack_system(p));
     pack_yaml(p, "scenario.yaml", scenario);
     pack_repro(p);
+    pack_replay(p);
     pack_tree(p, p->issue.bundle, "bundle");
     issue_markdown(&p->issue, markdown);
     pack_entry(p, "ISSUE.md", S_IFREG | 0644, buf_text(markdown),
@@ -415,8 +436,8 @@ pack_all(struct pack *p, json_t *scenario, struct buf *markdown)
 }
 
 int
-issue_write(const char *bundle, const json_t *manifest, const char *prefix,
-            json_t *caveats, struct error *err)
+issue_write(const char *bundle, const json_t *manifest, const json_t *replay,
+            const char *prefix, json_t *caveats, struct error *err)
 {
     CLEANUP_FREE char *from = xasprintf("%s/scenario.yaml", bundle);
     CLEANUP_FREE char *system = issue_read(bundle, "system.json");
@@ -427,7 +448,7 @@ issue_write(const char *bundle, const json_t *manifest, const char *prefix,
     json_auto_t *params = json_loads(system, 0, NULL);
     json_auto_t *scenario = yaml_load_file(from, err);
     struct pack p = {
-        .issue = {bundle, basename(prefix), manifest, params, caveats},
+        .issue = {bundle, basename(prefix), manifest, params, replay, caveats},
         .directory = json_get_string(params, "directory"),
         .err = err};
 

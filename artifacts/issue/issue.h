@@ -19,6 +19,7 @@ struct issue {
     const char *name; /* of the archive, and of the directory in it */
     const json_t *manifest;
     const json_t *params; /* system.json */
+    const json_t *replay; /* see issue_write() */
     json_t *caveats;      /* sentences about what the archive lacks */
 };
 
@@ -27,8 +28,11 @@ char *issue_read(const char *bundle, const char *name);
 
 void issue_markdown(const struct issue *issue, struct buf *out);
 
-/* Writes PREFIX.tar.gz and PREFIX.md, and appends to 'caveats'. */
-int issue_write(const char *bundle, const json_t *manifest, const char *prefix,
-                json_t *caveats, struct error *err);
+/* Writes PREFIX.tar.gz and PREFIX.md, and appends to 'caveats'. 'replay' is
+ * NULL unless the run was deterministic: {"path" of the layer with its files or
+ * null, "private_files"}. */
+int issue_write(const char *bundle, const json_t *manifest,
+                const json_t *replay, const char *prefix, json_t *caveats,
+                struct error *err);
 
 #endif

@@ -154,7 +154,10 @@ markdown_steps(const struct issue *issue, struct buf *out)
 
     buf_puts(out, "\n## Steps to reproduce\n\nWith `ordeal` in PATH and the "
                   "attached archive:\n\n");
-    buf_printf(out, "    tar xf %s.tar.gz\n    ./%s/repro.sh\n\n", issue->name,
+    buf_printf(out, "    tar xf %s.tar.gz\n", issue->name);
+    buf_printf(out,
+               issue->replay != NULL ? "    ordeal replay %s/bundle\n\n"
+                                     : "    ./%s/repro.sh\n\n",
                issue->name);
     markdown_secrets(issue->params, out);
     markdown_put(out, "This starts a cluster and runs the workload ",
@@ -390,7 +393,15 @@ issue_markdown(const struct issue *issue, struct buf *out)
     markdown_steps(issue, out);
     markdown_expected(issue, out);
     markdown_observed(issue, checker, out);
-    markdown_frequency(issue, json_get_string(checker, "checker"), out);
+    if (issue->replay != NULL)
+        buf_printf(out,
+                   "\n## Frequency\n\nThe replay is exact, given the Ordeal, "
+                   "QEMU and Debian packages that `bundle/replay.json` names. "
+                   "To stop it in a debugger:\n\n    ordeal replay %s/bundle "
+                   "--until violation-100ms --gdb n1\n",
+                   issue->name);
+    else
+        markdown_frequency(issue, json_get_string(checker, "checker"), out);
     if (json_array_size(issue->caveats) > 0)
         buf_puts(out, "\n## Notes on the archive\n\n");
     json_array_foreach (issue->caveats, i, caveat)

@@ -14,6 +14,7 @@
 #include "analyzer/table/outline.h"
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/page/timeline.h"
+#include "artifacts/report.h"
 #include "base/file.h"
 #include "base/text/quote.h"
 #include "base/text/redact.h"
@@ -389,6 +390,15 @@ put_again(struct page *p)
     struct buf line;
     size_t i;
 
+    if (json_get_is(p->manifest, "provider", REPORT_DETERMINISTIC)) {
+        buf_puts(p->out, "<h2 id=\"again\">To replay it</h2>\n<p>This run "
+                         "repeats exactly. In this directory:</p>\n");
+        page_put_pre(p, json_get_is(p->manifest, "status", "violation")
+                            ? "ordeal replay .\nordeal replay . --until "
+                              "violation-100ms --gdb n1"
+                            : "ordeal replay .");
+        return;
+    }
     buf_init(&line, 1u << 16);
     buf_printf(&line, "ordeal run %s --seed %s",
                json_get_bool(p->manifest, "scenario_is_file")
@@ -408,11 +418,13 @@ put_again(struct page *p)
     buf_puts(p->out, "<h2 id=\"again\">To run it again</h2>\n<p><code>repro.sh"
                      "</code> in this directory, or</p>\n");
     page_put_pre(p, buf_text(&line));
-    buf_puts(p->out, "<p class=\"dim\">The seed fixes the faults and "
-                     "what clients ask, not how the machines share their "
-                     "time: a rare violation may need several runs. "
-                     "<code>repro.sh --repeat 20</code> says how often it "
-                     "comes, <code>ordeal shrink</code> what it needs.</p>\n");
+    buf_puts(p->out,
+             "<p class=\"dim\">The seed fixes the faults and "
+             "what clients ask, not how the machines share their "
+             "time: a rare violation may need several runs. "
+             "<code>repro.sh --repeat 20</code> says how often it "
+             "comes, <code>ordeal shrink</code> what it needs. <code>ordeal "
+             "pin</code> finds it again in a run that replays exactly.</p>\n");
     buf_release(&line);
 }
 

@@ -8,7 +8,8 @@ INSERT INTO run SELECT NULL, ?1, ?2,
  json_extract(m, '$.seed'), coalesce(json_extract(m, '$.diagnosis.headline'),
   (SELECT group_concat(json_extract(value, '$.checker'), ', ')
    FROM json_each(m, '$.checkers') WHERE json_extract(value, '$.verdict') = 'invalid'),
-  json_extract(m, '$.reasons[0].text')), NULL, NULL, json_extract(m, '$.started_at'), json_extract(m, '$.ended_at'),
+  json_extract(m, '$.reasons[0].text')), NULL, NULL,
+ coalesce(written, json_extract(m, '$.started_at')), coalesce(written, json_extract(m, '$.ended_at')),
  (SELECT sum(json_extract(value, '$.ok')) FROM json_each(m, '$.attempts')),
  (SELECT sum(json_extract(value, '$.fail')) FROM json_each(m, '$.attempts')),
  (SELECT sum(json_extract(value, '$.unknown')) FROM json_each(m, '$.attempts')),
@@ -19,4 +20,7 @@ INSERT INTO run SELECT NULL, ?1, ?2,
  (SELECT max(json_extract(value, '$.recovery_seconds'))
   FROM json_each(m, '$.checkers') WHERE json_extract(value, '$.verdict') = 'valid'),
  (SELECT sum(json_extract(value, '$.size')) FROM json_each(m, '$.files')),
- json_array_length(m, '$.files') FROM (SELECT ?3 AS m)
+ json_array_length(m, '$.files') FROM (SELECT ?3 AS m,
+  -- All deterministic runs have the same date inside, so they count from when they were written.
+  CASE WHEN json_extract(?3, '$.provider') = 'deterministic'
+   THEN strftime('%Y-%m-%dT%H:%M:%SZ', CAST(?2 AS INTEGER), 'unixepoch') END AS written)

@@ -91,9 +91,13 @@ python_exchange(FILE *link, json_t *result, const struct error *failure)
     CLEANUP_FREE char *line = NULL;
     size_t size = 0;
 
-    if (text == NULL || dprintf(fileno(link), "%s\n", text) < 0 ||
-        getline(&line, &size, link) < 0)
+    if (text == NULL || dprintf(fileno(link), "%s\n", text) < 0)
         return NULL;
+    while (getline(&line, &size, link) < 0) {
+        if (feof(link) || errno != EINTR)
+            return NULL;
+        clearerr(link);
+    }
     return json_loads(line, 0, NULL);
 }
 

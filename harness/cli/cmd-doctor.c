@@ -7,11 +7,13 @@
 
 #include "artifacts/status.h"
 #include "base/cleanup.h"
+#include "base/json-get.h"
 #include "base/print.h"
 #include "base/text/terminal.h"
 #include "harness/cli/commands.h"
 #include "harness/deployment/readiness.h"
 #include "harness/provider/supervise.h"
+#include "harness/run/guest.h"
 
 struct doctor_options {
     const struct command *self;
@@ -37,6 +39,25 @@ doctor_tell(void *ctx, const char *name, const struct diagnosis *f)
     fflush(stdout);
 }
 
+/* Returns whether all is good, or -1. */
+static int
+doctor_look_at_guest(struct doctor_options *o, struct error *err)
+{
+    json_auto_t *answer =
+        guest_call("doctor", json_pack("{s:b}", "quick", o->quick), err);
+    struct diagnosis d = {0};
+    json_t *row;
+    size_t i;
+
+    json_array_foreach (json_object_get(answer, "rows"), i, row) {
+        diagnosis_fail(&d, json_get_text(row, "fix"), "%s",
+                       json_get_text(row, "found"));
+        d.ok = json_get_bool(row, "ok");
+        doctor_tell(o, json_get_text(row, "check"), &d);
+    }
+    return answer == NULL ? -1 : d.ok;
+}
+
 static int
 doctor_child(void *arg)
 {
@@ -45,8 +66,10 @@ doctor_child(void *arg)
     int good;
 
     o->rows = json_array();
-    good = readiness_look(provider_find(o->provider), NULL, o->quick,
-                          doctor_tell, o, &err);
+    good = provider_needs_guest(provider_find(o->provider))
+               ? doctor_look_at_guest(o, &err)
+               : readiness_look(provider_find(o->provider), NULL, o->quick,
+                                doctor_tell, o, &err);
     if (good < 0)
         return command_failed(o->self, &err);
     if (o->json)

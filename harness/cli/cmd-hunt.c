@@ -13,6 +13,7 @@
 #include "harness/datafs/disk-model.h"
 #include "harness/hunt/hunt.h"
 #include "harness/jobs/lanes-auto.h"
+#include "harness/run/guest.h"
 #include "nemesis/plan/fault-names.h"
 
 #define HUNT_BUDGET_NS (3600 * NS_PER_S)
@@ -27,7 +28,7 @@ hunt_command(const struct command *self, struct hunt_options *o,
     unsigned stage = HUNT_AIMED, unused = 0;
     CLEANUP_FREE char *nemesis =
         o->nemesis == NULL ? NULL : fault_names_translate(o->nemesis, "hunt");
-    json_auto_t *part = NULL;
+    json_auto_t *part = NULL, *qemu = NULL;
     struct error err = {0};
 
     if (lanes_parse(lanes, &o->lanes, &err) < 0 ||
@@ -36,6 +37,8 @@ hunt_command(const struct command *self, struct hunt_options *o,
         params_word("--disk-model", o->disk_model, DISK_MODEL_NAMES, &unused,
                     &err) < 0 ||
         params_word("--liveness", o->liveness, liveness, &unused, &err) < 0)
+        return command_failed(self, &err);
+    if (o->pin && (qemu = guest_call("qemu", json_object(), &err)) == NULL)
         return command_failed(self, &err);
     o->strategy = stage;
     o->nemesis = nemesis;
@@ -78,6 +81,9 @@ hunt_main(const struct command *self, int argc, char **argv)
          "stop the search at this many new findings, and shrink them"},
         {"no-shrink", 0, OPTION_FLAG, &o.no_shrink, NULL,
          "leave the findings as they were found"},
+        {"pin", 0, OPTION_FLAG, &o.pin, NULL,
+         "then spend up to 15 minutes to find the findings again in runs that "
+         "replay exactly"},
         {"resume", 0, OPTION_STRING, &o.resume, "DIR|last",
          "continue a hunt, with its own options except --lanes"},
         {"part", 0, OPTION_STRING, &part, "I/N",

@@ -17,6 +17,7 @@
 #include "base/json-get.h"
 #include "base/output.h"
 #include "harness/cli/commands.h"
+#include "harness/run/guest.h"
 #include "systems/program/environment.h"
 
 /* What is known of a run without a manifest. */
@@ -61,7 +62,7 @@ report_issue(const struct command *self, const char *dir, const char *to)
     const char *prefix = to == NULL ? usual : to;
     const char *name = to == NULL ? usual : basename(to);
     CLEANUP_FREE char *system = xasprintf("%s/system.json", dir);
-    json_auto_t *params = json_load_file(system, 0, NULL);
+    json_auto_t *params = json_load_file(system, 0, NULL), *replay = NULL;
     struct error err = {0};
     json_t *caveat;
     size_t i;
@@ -76,7 +77,11 @@ report_issue(const struct command *self, const char *dir, const char *to)
         return usage_error(self, "with --issue, --output must end in a name of "
                                  "letters, digits, '.', '_' and '-'");
     environment_hide(params); /* it reads the secrets that files have */
-    if (issue_write(dir, manifest, prefix, caveats, &err) < 0)
+    if (json_get_is(manifest, "provider", REPORT_DETERMINISTIC) &&
+        (replay = guest_call("files", json_pack("{s:s}", "bundle", dir),
+                             &err)) == NULL)
+        return command_failed(self, &err);
+    if (issue_write(dir, manifest, replay, prefix, caveats, &err) < 0)
         return command_failed(self, &err);
     json_array_foreach (caveats, i, caveat)
         fprintf(stderr, "note: %s\n", json_string_value(caveat));

@@ -17,6 +17,8 @@
     COMMAND(gate)                                                              \
     COMMAND(check)                                                             \
     COMMAND(shrink)                                                            \
+    COMMAND(pin)                                                               \
+    COMMAND(replay)                                                            \
     COMMAND(system)                                                            \
     COMMAND(list)                                                              \
     COMMAND(plan)                                                              \

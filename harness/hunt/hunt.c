@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "artifacts/bundle.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "base/print.h"
@@ -14,6 +15,7 @@
 #include "base/text/terminal.h"
 #include "harness/gate/gaps.h"
 #include "harness/hunt/hunt-internal.h"
+#include "harness/run/guest.h"
 #include "harness/run/walk.h"
 #include "nemesis/plan/fault-names.h"
 
@@ -398,6 +400,36 @@ hunt_conclude(struct hunt *h, enum run_status status, struct error *err)
     return -1;
 }
 
+/* A pin that fails takes nothing from the verdict. */
+static void
+hunt_pin(struct hunt *h)
+{
+    json_auto_t *answer = NULL;
+    struct error err = {0};
+    json_t *finding;
+    size_t i;
+
+    hunt_save(h, true);
+    gate_live_end(&h->live);
+    answer =
+        guest_call("pin-hunt",
+                   json_pack("{s:s, s:s, s:i, s:b}", "bundle", h->pool.dir,
+                             "output", h->options->output, "lanes",
+                             h->options->lanes, "quiet", h->options->quiet),
+                   &err);
+    if (answer == NULL)
+        log_warning("hunt", "--pin: %s, continuing", err.text);
+    json_array_foreach (json_object_get(h->state, "findings"), i, finding) {
+        CLEANUP_FREE char *record =
+            xasprintf("%s/finding-%d/pinned/" BUNDLE_MANIFEST, h->pool.dir,
+                      (int)json_get_int(finding, "number"));
+
+        if (json_object_get(finding, "known") == NULL)
+            json_object_set_new(finding, "pinned",
+                                json_boolean(path_exists(record)));
+    }
+}
+
 int
 hunt_run(const struct hunt_options *options, enum run_status *ret,
          struct error *err)
@@ -420,6 +452,8 @@ hunt_run(const struct hunt_options *options, enum run_status *ret,
     if (calibrated)
         hunt_search(&h);
     *ret = hunt_finish(&h);
+    if (options->pin && *ret == STATUS_VIOLATION && !signals_came())
+        hunt_pin(&h);
     return hunt_conclude(&h, *ret, err);
 }
 

@@ -40,6 +40,7 @@ struct hunt_options {
     uint64_t seed;
     uint64_t findings_max; /* it ends at so many; 0: at its budget */
     bool no_shrink;
+    bool pin;    /* afterwards, find the findings again in deterministic runs */
     bool fresh;  /* ignore earlier hunts */
     bool strict; /* suspects fail it; a resumed hunt stays so */
     bool quiet, as_json;

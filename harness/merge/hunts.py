@@ -106,6 +106,9 @@ class Hunt:
             self.fetch(f, "bundle", f"finding-{number}")
             scenario, copy = f.pop("scenario"), f"finding-{number}/scenario.yaml"
             f.pop("again", None)
+            if f.pop("pinned", False) and scenario and (scenario.parent / "pinned").is_dir():
+                shutil.copytree(scenario.parent / "pinned", self.out / f"finding-{number}/pinned")
+                f["pinned"] = True
             if scenario is not None:
                 (self.out / copy).parent.mkdir(exist_ok=True)
                 shutil.copyfile(scenario, self.out / copy)

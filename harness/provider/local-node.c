@@ -183,6 +183,12 @@ local_node_hide_clusters(struct words *w, const struct local_node_config *c,
     return 0;
 }
 
+char *
+local_node_libraries(void)
+{
+    return self_installed(ORDEAL_PKGLIBDIR);
+}
+
 /* Leaves the whole command line in s->outer. */
 static int
 local_node_words(struct sandbox *s, const struct local_node_config *c,

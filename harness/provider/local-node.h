@@ -48,4 +48,7 @@ struct namespace_port *local_node_start(const struct local_node_config *c,
 /* SIGKILL of the first process, and with it of all.  NULL is fine. */
 void local_node_kill(struct namespace_port *node);
 
+/* Returns the directory of Ordeal's installed libraries. The caller frees. */
+char *local_node_libraries(void);
+
 #endif

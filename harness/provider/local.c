@@ -694,23 +694,66 @@ local_recover(const char *runtime_dir, struct error *err)
     return runtime_dir_remove(runtime_dir, err);
 }
 
+/* clang-format off */
+#define LOCAL_OPS                                                              \
+    .traits = NODE_SWITCHED | NODE_LOSES | NODE_CLOCK | NODE_FILES,            \
+    .machine = &local_machine_ops,                                             \
+    .remote = &remote_local_ops,                                               \
+    .open = local_open,                                                        \
+    .create = local_create,                                                    \
+    .attach = local_attach,                                                    \
+    .power_off = local_power_off,                                              \
+    .power_on = local_power_on,                                                \
+    .reset = local_reset,                                                      \
+    .destroy = local_destroy,                                                  \
+    .close = local_close,                                                      \
+    .collect = local_collect,                                                  \
+    .fabric = local_fabric,                                                    \
+    .recover = local_recover
+/* clang-format on */
+
 const struct provider_ops provider_local_ops = {
     .name = "local",
     .description = "processes of this host in namespaces of their own",
-    .traits = NODE_SWITCHED | NODE_LOSES | NODE_CLOCK | NODE_FILES,
     .check_trait = local_check_trait,
-    .machine = &local_machine_ops,
     .checks = local_checks,
-    .remote = &remote_local_ops,
-    .open = local_open,
-    .create = local_create,
-    .attach = local_attach,
-    .power_off = local_power_off,
-    .power_on = local_power_on,
-    .reset = local_reset,
-    .destroy = local_destroy,
-    .close = local_close,
-    .collect = local_collect,
-    .fabric = local_fabric,
-    .recover = local_recover,
+    LOCAL_OPS,
+};
+
+/* ---- the same inside the guest of a deterministic run ---- */
+
+bool
+provider_needs_guest(const struct provider_ops *ops)
+{
+    return ops == &provider_deterministic_ops &&
+           getenv("ORDEAL_IN_GUEST") == NULL;
+}
+
+static void
+local_check_guest(struct provider *p, struct diagnosis *ret)
+{
+    if (provider_needs_guest(p->ops))
+        diagnosis_fail(ret, "use --provider local, and then 'ordeal pin'",
+                       "only 'ordeal run' takes the provider deterministic");
+    else
+        diagnosis_ok(ret, "inside the guest");
+}
+
+/* The guest has all traits, whatever its host has. */
+static int
+local_check_guest_trait(enum node_trait trait, struct error *err)
+{
+    (void)trait;
+    (void)err;
+    return 0;
+}
+
+const struct provider_ops provider_deterministic_ops = {
+    .name = "deterministic",
+    .description = "local nodes inside one guest, whose runs replay exactly",
+    .check_trait = local_check_guest_trait,
+    .checks =
+        (const struct provider_check[]){{"guest", true, local_check_guest},
+                                        {NULL, false, NULL}},
+    LOCAL_OPS,
 };

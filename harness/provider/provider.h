@@ -219,10 +219,15 @@ struct provider {
 #define PROVIDER_URI_HELP                                                      \
     "libvirt connection (default: its QEMU driver in this process)"
 
+extern const struct provider_ops provider_deterministic_ops;
 extern const struct provider_ops provider_kubevirt_ops;
 extern const struct provider_ops provider_libvirt_ops;
 extern const struct provider_ops provider_local_ops; /* processes, for tests */
 extern const struct provider_ops provider_ssh_ops;
+
+/* Whether its trials run in a guest, and we are outside (harness/run/guest.h).
+ */
+bool provider_needs_guest(const struct provider_ops *ops);
 
 /* 'params' NULL: the defaults. */
 int provider_open(struct provider *p, const struct provider_ops *ops,

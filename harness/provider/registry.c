@@ -10,10 +10,8 @@
 #include "harness/provider/provider.h"
 
 static const struct provider_ops *const providers[] = {
-    &provider_kubevirt_ops,
-    &provider_libvirt_ops,
-    &provider_local_ops,
-    &provider_ssh_ops,
+    &provider_deterministic_ops, &provider_kubevirt_ops, &provider_libvirt_ops,
+    &provider_local_ops,         &provider_ssh_ops,
 };
 
 const struct provider_ops *

@@ -18,6 +18,7 @@ struct run {
     struct trial *trial;
     atomic_bool shell_open; /* a shell has the terminal */
     bool inspected; /* while the nodes were frozen: --keep has had its turn */
+    bool in_guest;  /* another driver runs the trials */
     bool suspected; /* by any trial so far */
 };
 
@@ -25,6 +26,11 @@ struct run {
 int run_prepare(struct run *r, struct error *err);
 /* Checks that this host can run the trial. */
 int run_check_host(const struct run *r, struct error *err);
+
+/* run-guest.c: on the provider "deterministic" these replace
+ * trial_open_bundle() and the trial's phases. */
+int run_open_guest(struct run *r, struct error *err);
+int run_in_guest(struct run *r, struct error *err);
 
 /* run-terminal.c */
 void run_print_start(const struct run *r);

@@ -284,15 +284,20 @@ run_put_next(const struct trial *t, struct buf *out)
 {
     const json_t *diagnosis = json_object_get(t->verdict.manifest, "diagnosis");
     const char *dir = bundle_dir(t->records.bundle);
+    bool exact = provider_needs_guest(t->deployment->spec.provider);
     bool shrink =
         !t->spec.manual && json_is_object(json_object_get(diagnosis, "fault"));
 
     if (diagnosis == NULL)
         return;
     buf_printf(out, "report  %s/" PAGE_FILE "\nnext    ordeal %s ", dir,
-               shrink ? "shrink" : "history cat");
+               exact    ? "replay"
+               : shrink ? "shrink"
+                        : "history cat");
     text_shell(out, dir);
-    if (!shrink && json_is_integer(json_object_get(diagnosis, "event")))
+    if (exact)
+        buf_puts(out, " --until violation-100ms --shell");
+    else if (!shrink && json_is_integer(json_object_get(diagnosis, "event")))
         buf_printf(out, " --event %" PRId64, json_get_int(diagnosis, "event"));
     buf_puts(out, "\n");
 }

@@ -53,8 +53,12 @@ run_open_trial(struct run *r, bool first, struct error *err)
         r->spec.seed = rng_fresh_seed();
     trial_free(TAKE(r->trial));
     r->trial = trial_new(&r->deployment, &r->spec, err);
-    if (r->trial == NULL || (first && run_check_host(r, err) < 0) ||
-        (o->by_hand == NULL && trial_open_bundle(r->trial, o->output, err) < 0))
+    if (r->trial == NULL)
+        return -1;
+    if (r->in_guest ? run_open_guest(r, err) < 0
+                    : (first && run_check_host(r, err) < 0) ||
+                          (o->by_hand == NULL &&
+                           trial_open_bundle(r->trial, o->output, err) < 0))
         return -1;
     run_specify_nodes(r);
     plan = &r->trial->plan;
@@ -88,15 +92,13 @@ run_suspects(const struct run *r)
                        manifest);
 }
 
-static struct run_result
-run_trial(struct run *r)
+static void
+run_phases(struct run *r)
 {
     static const struct trial_phase session = {"by hand", run_session, 0, false,
                                                STATUS_INFRA};
     struct progress *progress = run_start_progress(r);
     struct trial *t = r->trial;
-    struct run_result result = {0};
-    json_auto_t *suspects = NULL;
 
     trial_deploy(t);
     if (r->options->by_hand == NULL)
@@ -106,6 +108,15 @@ run_trial(struct run *r)
     if (t->records.bundle != NULL)
         trial_finish(t);
     progress_stop(progress);
+}
+
+static struct run_result
+run_conclude(struct run *r)
+{
+    const struct trial *t = r->trial;
+    struct run_result result = {0};
+    json_auto_t *suspects = NULL;
+
     result.status = trial_worst(t);
     result.interrupted = signals_came();
     if (t->records.bundle != NULL) {
@@ -129,14 +140,18 @@ run_trials(struct run *r, struct run_result *ret, struct error *err)
     uint64_t done = 0;
 
     do {
-        if (run_open_trial(r, done == 0, err) < 0)
+        if (run_open_trial(r, done == 0, err) < 0 ||
+            (r->in_guest && run_in_guest(r, err) < 0))
             return -1;
-        *ret = run_trial(r);
+        if (!r->in_guest)
+            run_phases(r);
+        *ret = run_conclude(r);
         if (o->finished != NULL)
             o->finished(o->ctx, ret);
         ret->status = worst = run_status_worst(worst, ret->status);
     } while (++done < o->trial_count && !signals_came() &&
-             !r->trial->verdict.cut_short && r->deployment.has_nodes);
+             !r->trial->verdict.cut_short &&
+             (r->deployment.has_nodes || r->in_guest));
     if (o->keep && r->deployment.has_nodes && !r->inspected && !signals_came())
         run_keep(r);
     ret->interrupted = signals_came();
@@ -163,6 +178,8 @@ run_scenario(const struct run_options *options, struct run_result *ret,
     signals_catch();
     result = run_prepare(&r, err);
     r.spec.frozen = run_frozen;
+    r.in_guest = options->by_hand == NULL &&
+                 provider_needs_guest(r.deployment.spec.provider);
     if (result == 0)
         result = run_trials(&r, ret, err);
     trial_free(TAKE(r.trial));
@@ -202,7 +219,8 @@ run_queued(struct run *r, json_t **nodes, struct run_result *ret,
         deployment_close(&r->deployment);
     else
         r->deployment.spec.clocks = clocks;
-    *ret = run_trial(r);
+    run_phases(r);
+    *ret = run_conclude(r);
     return 0;
 }
 

@@ -70,6 +70,8 @@ shrink_options(const json_t *manifest, const struct target *target)
     for (size_t i = 0; i < ARRAY_LEN(keys); i++)
         json_object_set_new(options, keys[i],
                             json_string(bundle_option(manifest, keys[i])));
+    if (json_get_is(manifest, "provider", REPORT_DETERMINISTIC))
+        json_object_set_new(options, "provider", json_string(TARGET_LOCAL));
     if (target->system != NULL)
         json_object_set_new(options, "system", json_string(target->system));
     if (target->provider != NULL)

@@ -155,8 +155,7 @@ trial_pin_path(json_t *value)
     return json_string_set(value, whole) == 0;
 }
 
-/* Returns the scenario as text that repro.sh can run from any directory. */
-static char *
+char *
 trial_scenario_text(const struct scenario *s)
 {
     struct error ignored = {0}; /* it was loaded before */

@@ -115,10 +115,13 @@ cache_locate(struct cache_job *j)
         j->tag = reference[len] == '\0' ? NULL : reference + len + 1;
         if (stat(path, &st) < 0 || S_ISDIR(st.st_mode))
             return;
-        key = arena_printf(&j->arena, "%ju %ju %jd %jd.%ld %s",
-                           (uintmax_t)st.st_dev, (uintmax_t)st.st_ino,
-                           (intmax_t)st.st_size, (intmax_t)st.st_ctim.tv_sec,
-                           st.st_ctim.tv_nsec, reference + len);
+        /* A deterministic run's guest has the tree, and an empty archive. */
+        if (st.st_size > 0)
+            key =
+                arena_printf(&j->arena, "%ju %ju %jd %jd.%ld %s",
+                             (uintmax_t)st.st_dev, (uintmax_t)st.st_ino,
+                             (intmax_t)st.st_size, (intmax_t)st.st_ctim.tv_sec,
+                             st.st_ctim.tv_nsec, reference + len);
     }
     oci_digest(key, strlen(key), digest);
     j->record =

@@ -37,7 +37,8 @@ static const char *const program_keys[] = {"client",     "description",
                                            OWN_KEY,      ROLES_KEY,
                                            "init",       CONTAINER_KEYS,
                                            TIMEOUTS_KEY, PROTOCOL_KEY,
-                                           "restart",    NULL};
+                                           "restart",    "uses",
+                                           NULL};
 
 static const char *const program_promises[] = {
     "remembers", "positions", "one_primary", "at_least_once", "eventual", NULL};
@@ -246,6 +247,7 @@ program_check_top(const json_t *params, struct error *err)
                          "ask, for example [register]");
     if (program_check_strings(params, "capabilities", err) < 0 ||
         program_check_strings(params, "packages", err) < 0 ||
+        program_check_strings(params, "uses", err) < 0 ||
         program_check_strings(params, "promises", err) < 0 ||
         program_check_promises(params, err) < 0 ||
         program_check_flag(params, "deletes", err) < 0 ||

@@ -28,13 +28,10 @@ static const char *const roles_own[] = {"count",  "after",   "clients",
                                         "init",   "job",     NULL};
 static const char *const roles_merged[] = {"env", "files", ACTIONS_KEY, NULL};
 static const char *const roles_top_only[] = {
-    "client",    PROTOCOL_KEY,     "description",
-    "packages",  "capabilities",   "promises",
-    "directory", "recovery_s",     "nodes",
-    "isolation", "failover",       "deletes",
-    KNOBS_KEY,   CRASH_RULES_KEYS, NODE_SIZE_KEYS,
-    OWN_KEY,     ROLES_KEY,        TIMEOUTS_KEY,
-    NULL};
+    "client",   PROTOCOL_KEY, "description", "packages",       "capabilities",
+    "promises", "directory",  "recovery_s",  "nodes",          "isolation",
+    "failover", "deletes",    KNOBS_KEY,     CRASH_RULES_KEYS, NODE_SIZE_KEYS,
+    OWN_KEY,    ROLES_KEY,    TIMEOUTS_KEY,  "uses",           NULL};
 
 static bool
 roles_lists(const char *const words[], const char *word)

@@ -1,0 +1,102 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Errors, messages and child processes."""
+import ctypes
+import hashlib
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+from typing import Any, BinaryIO, Sequence
+
+from caller import Failure as Failure, Refusal as Refusal  # noqa: F401
+
+Json = dict[str, Any]
+
+EXIT_UNKNOWN, EXIT_INFRA, EXIT_INSUFFICIENT, EXIT_USAGE = 2, 3, 4, 64
+PR_SET_PDEATHSIG = 1
+LIBC = ctypes.CDLL(None, use_errno=True)
+
+
+def plain(text: str) -> str:
+    """Returns the text without anything that a terminal would obey."""
+    return re.sub("[\x00-\x08\x0b-\x1f\x7f-\x9f\ud800-\udfff]", "?", text)
+
+
+class Progress:
+    """Lines on standard error, above one live line if that is a terminal."""
+
+    def __init__(self, quiet: bool) -> None:
+        self.quiet = quiet
+        self.has_live_line = False
+
+    def clear(self) -> None:
+        if self.has_live_line:
+            sys.stderr.write("\r\033[K")
+            sys.stderr.flush()
+        self.has_live_line = False
+
+    def warn(self, text: str) -> None:
+        self.clear()
+        print(plain(text), file=sys.stderr, flush=True)
+
+    def say(self, text: str) -> None:
+        if not self.quiet:
+            self.warn(text)
+
+    def live(self, text: str) -> None:
+        if not self.quiet and sys.stderr.isatty() and os.environ.get("TERM") != "dumb":
+            sys.stderr.write("\r\033[K" + plain(text)[:shutil.get_terminal_size().columns - 1])
+            sys.stderr.flush()
+            self.has_live_line = True
+
+
+def _end_with(parent: int) -> None:
+    LIBC.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
+    if os.getppid() != parent:
+        os._exit(EXIT_INFRA)
+
+
+def spawn(argv: Sequence[str], **options: Any) -> subprocess.Popen:
+    """Starts a child that is killed when this process ends, however it ends."""
+    parent = os.getpid()
+    return subprocess.Popen(argv, preexec_fn=lambda: _end_with(parent), **options)
+
+
+def output_of(*argv: str) -> str:
+    """Returns what the program prints, also if it fails; nothing if it is missing."""
+    try:
+        return subprocess.run(argv, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                              stderr=subprocess.DEVNULL, errors="surrogateescape", timeout=300,
+                              env={**os.environ, "LC_ALL": "C"}).stdout
+    except (OSError, subprocess.TimeoutExpired):
+        return ""
+
+
+def sha256(data: bytes) -> str:
+    return hashlib.sha256(data).hexdigest()
+
+
+def sha256_of_stream(stream: BinaryIO) -> str:
+    digest = hashlib.sha256()
+    stream.seek(0)
+    while part := stream.read(1 << 20):
+        digest.update(part)
+    return digest.hexdigest()
+
+
+def sha256_of_file(path: str) -> str:
+    with open(path, "rb") as stream:
+        return sha256_of_stream(stream)
+
+
+def memory_file(name: str, size: int = 0) -> BinaryIO:
+    """Returns a sparse file that no disk sees, and that ends with its last user."""
+    stream = open(os.memfd_create(name), "r+b", buffering=0)
+    stream.truncate(size)
+    return stream
+
+
+def some(names: Sequence[str]) -> str:
+    return ", ".join(names[:3]) + (f" and {len(names) - 3} more" if len(names) > 3 else "")

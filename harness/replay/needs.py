@@ -1,0 +1,324 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What a run uses of this host, and so what its guest needs.
+
+That is the system's directory, the packages and paths that its description names, and what can be
+seen from there: programs in commands, shared libraries, and imports of Python. Whatever belongs to
+a Debian package comes as that package. Everything else comes as a file, at its own path.
+"""
+import ast
+import fnmatch
+import json
+import mmap
+import os
+import re
+import shutil
+import stat
+from typing import Iterator
+
+import cache
+import layers
+from common import Json, Refusal, output_of, sha256
+
+# What local nodes need, beside the base image.
+PACKAGES = ("bubblewrap", "mount", "netbase", "procps", "python3")
+BYTES_MAX = 4 << 30
+TEXT_BYTES_MAX = 1 << 20  # of scripts and certificates that are read
+FILES_MAX = 200_000
+CONTAINERS = "/root/.cache/ordeal/containers"
+# Ordeal's own output may be in the system's directory.
+OUTPUTS = (".*", "__pycache__", "runs", "issue-*", "at-[0-9]*s")
+NODE_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin"
+OF_NODES = re.compile(r"/(data|dev|proc|run|sys|var|etc)(/|$)")
+NO_COMMANDS = ("description", "name", "fatal", "ignore", "knobs", "data", "files", "image", "uses",
+               "entrypoint", "command", "volumes", "packages", "capabilities", "directory", "env")
+COMMAND_WORD = re.compile(r"(?:^#!|^|[;|&(`]|\b(?:exec|then|else|do|if|until|while|env)\s)"
+                          r"\s*(?:\w+=\S*\s+)*(?=([\w.+/-]+)(?:\s|$))", re.M)
+PATH_WORD = re.compile(r"(?<![\w.+/}-])([\w.+-]*/[\w.+/-]+|[\w+-]+\.\w+)")
+PRIVATE_KEY = re.compile(rb"-----BEGIN [A-Z ]*PRIVATE KEY-----\s+(Proc-Type|[A-Za-z0-9+/]{40})")
+LOCATE_MODULES = """
+import importlib.util, json, sys
+specs = [importlib.util.find_spec(name) for name in sys.argv[1:]
+         if name not in getattr(sys, "stdlib_module_names", ())]
+print(json.dumps({"prefixes": [sys.prefix, sys.base_prefix], "program": sys.executable,
+                  "modules": {s.name: s.origin for s in specs if s and s.has_location}}))
+"""
+
+
+def owners(paths: set[str]) -> dict[str, str]:
+    """Returns the package of each path that has one. dpkg may know it without '/usr'."""
+    asked = {spelling: path for path in paths if not re.search(r"[][*?\\]", path)
+             for spelling in (path, path.removeprefix("/usr"))}
+    found = {}
+    for line in output_of("dpkg-query", "--search", *asked).splitlines() if asked else ():
+        packages, _, spelling = line.partition(": ")
+        if spelling in asked and not packages.startswith("diversion"):
+            found[asked[spelling]] = re.split("[:,]", packages)[0]
+    return found
+
+
+def values(tree: object, key: str) -> Iterator:
+    """Yields the value of each such key, at any depth."""
+    if isinstance(tree, dict):
+        yield from ([tree[key]] if key in tree else [])
+        for inner in tree.values():
+            yield from values(inner, key)
+
+
+def _commands(tree: object) -> Iterator[str]:
+    if isinstance(tree, str):
+        yield tree
+    elif isinstance(tree, list):
+        yield " ".join(part for part in tree if isinstance(part, str))
+    elif isinstance(tree, dict):
+        for key, inner in tree.items():
+            yield from _commands(inner) if key not in NO_COMMANDS else ()
+
+
+def secret_references(tree: object) -> Iterator[Json]:
+    if isinstance(tree, dict) and isinstance(tree.get("secret"), str):
+        yield tree
+    elif isinstance(tree, dict):
+        for inner in tree.values():
+            yield from secret_references(inner)
+
+
+class Needs:
+    def __init__(self, left_out: set[str], secrets: list[bytes]) -> None:
+        self.packages = set(PACKAGES)
+        self.listing: layers.Listing = {}
+        self.private: set[str] = set()  # files with a secret: no cache may get them
+        self.environment: dict[str, list[str]] = {}  # directories for PATH and PYTHONPATH
+        self.certificates: list[bytes] = []
+        self.bytes = 0
+        self.uses_working_directory = False
+        self.left_out, self.secrets = left_out, secrets
+        self.secret_files: set[str] = set()
+        self.candidates: set[str] = set()  # files that may belong to a package
+        self.imports: set[str] = set()
+
+    # ---- files ----
+
+    def _resolve(self, path: str) -> str:
+        """Returns the real path, and adds the links and directories on the way to it."""
+        done, parts, hops = "/", path.split("/"), 0
+        while parts and hops < 40:
+            done = os.path.normpath(os.path.join(done, parts.pop(0)))
+            if os.path.islink(done):
+                target, hops = os.readlink(done), hops + 1
+                if os.path.dirname(done) != "/" or not target.startswith("usr/"):
+                    self.listing[done] = {"link": target}
+                done = "/" if target.startswith("/") else os.path.dirname(done)
+                parts = target.split("/") + parts
+            elif parts[:1] == [".."]:
+                self.listing[done] = {"directory": True}
+        return done
+
+    def add(self, path: str, skipped: tuple[str, ...] = ("__pycache__",),
+            read: bool = True) -> None:
+        """Adds a file or a tree. 'read': also what its programs use."""
+        todo = [self._resolve(path)]
+        while todo:
+            path = todo.pop()
+            if path in self.left_out or not os.access(path, os.R_OK):
+                continue
+            mode = os.lstat(path).st_mode
+            if stat.S_ISDIR(mode):
+                self.listing[path] = {"directory": True}
+                todo += [os.path.join(path, name) for name in sorted(os.listdir(path))
+                         if not any(fnmatch.fnmatch(name, pattern) for pattern in skipped)]
+            elif stat.S_ISLNK(mode):
+                self.listing[path] = {"link": os.readlink(path)}
+                self.candidates.add(path)
+            elif stat.S_ISREG(mode) and path not in self.listing and path not in self.private:
+                self._add_file(path, read)
+
+    def _add_file(self, path: str, read: bool) -> None:
+        size = os.path.getsize(path)
+        self.bytes += size
+        if self.bytes > BYTES_MAX or len(self.listing) > FILES_MAX:
+            raise Refusal(f"the system's files exceed 4 GiB or {FILES_MAX:,} files at '{path}': "
+                          "move system.yaml and the client into a directory of their own")
+        with open(path, "rb") as stream:
+            data = mmap.mmap(stream.fileno(), 0, prot=mmap.PROT_READ) if size > 0 else None
+        if data is not None and (path in self.secret_files or PRIVATE_KEY.search(data)
+                                 or any(data.find(secret) >= 0 for secret in self.secrets)):
+            self.private.add(path)
+        else:
+            self.listing[path] = layers.file_entry(path)
+        text = data[:] if data is not None and size < TEXT_BYTES_MAX else b""
+        if b"-----BEGIN CERTIFICATE-----" in text:
+            self.certificates.append(text)
+        if data is not None and data[:4] == b"\x7fELF":
+            self.add_libraries(path)
+        elif read:
+            self._read_script(path, text)
+
+    def add_libraries(self, program: str) -> None:
+        needed = re.findall(r"\(NEEDED\).*\[(.*)\]", output_of("readelf", "-d", program))
+        listed = output_of("ldd", program) if needed else ""
+        found = dict(re.findall(r"(\S+) => (/.*) \(0x", listed))
+        self.candidates |= {found[name] for name in needed if name in found}
+
+    def _read_script(self, path: str, data: bytes) -> None:
+        first = data.partition(b"\n")[0] if data.startswith(b"#!") else b""
+        if path.endswith(".sh") or first.endswith(b"sh"):
+            self._add_programs(re.sub(r"(?m)^\s*#(?!!).*", "", data.decode(errors="replace")), None)
+        else:
+            self._add_programs(first.decode(errors="replace"), None)
+        if path.endswith(".py") or b"python" in first:
+            self.read_imports(data)
+
+    def read_imports(self, source: bytes) -> None:
+        try:
+            nodes = list(ast.walk(ast.parse(source)))
+        except (SyntaxError, ValueError):
+            return
+        for node in nodes:
+            if isinstance(node, ast.Import):
+                self.imports |= {alias.name.partition(".")[0] for alias in node.names}
+            elif isinstance(node, ast.ImportFrom) and node.module and node.level == 0:
+                self.imports.add(node.module.partition(".")[0])
+
+    # ---- programs ----
+
+    def _extend(self, variable: str, folder: str) -> None:
+        if folder not in self.environment.setdefault(variable, []):
+            self.environment[variable].append(folder)
+
+    def _add_programs(self, command: str, base: str | None) -> None:
+        for word in COMMAND_WORD.findall(command):
+            if word.startswith("/") and not OF_NODES.match(word):
+                self.candidates.add(word)
+            elif "/" not in word and word != "python3":  # _add_modules() chooses that one
+                program = shutil.which(word, path=NODE_PATH) or shutil.which(word)
+                if program is not None:
+                    self.candidates.add(program)
+                if program is not None and not program.startswith(("/usr/bin/", "/usr/sbin/")):
+                    self._extend("PATH", os.path.dirname(program))
+        for word in PATH_WORD.findall(command) if base is not None else ():
+            path = os.path.join(base or "", word)
+            if not OF_NODES.match(word) and os.path.isfile(path):
+                self.candidates.add(path)
+                self.uses_working_directory |= base == os.getcwd() and word[0] != "/"
+
+    def _add_modules(self) -> None:
+        """Debian's interpreter serves unless only the one in PATH has a module."""
+        names = sorted(name for name in self.imports if name != "__main__"
+                       and not any(p.endswith((f"/{name}.py", f"/{name}")) for p in self.listing))
+        for python in ("/usr/bin/python3", shutil.which("python3")):
+            if python is None or not names:
+                continue
+            found = json.loads(output_of(python, "-c", LOCATE_MODULES, *names) or '{"modules": {}}')
+            owned = owners({os.path.realpath(path) for path in found["modules"].values()})
+            for name, path in found["modules"].items():
+                names.remove(name)
+                if os.path.realpath(path) in owned:
+                    self.packages.add(owned[os.path.realpath(path)])
+                    continue
+                site = os.path.dirname(path.removesuffix("/__init__.py"))
+                self._extend("PYTHONPATH", site)
+                self.add(site, read=False)
+                if found["prefixes"][1] != "/usr":
+                    self._extend("PATH", os.path.dirname(found["program"]))
+                    for prefix in found["prefixes"]:
+                        self.add(prefix, ("__pycache__", "test", "*.a"), read=False)
+
+    def settle(self) -> None:
+        """Each candidate becomes a package or a file, which may bring further candidates."""
+        seen: set[str] = set()
+        self._add_modules()
+        while self.candidates:
+            paths = {path for path in self.candidates - seen if os.path.isfile(path)}
+            seen |= self.candidates
+            self.candidates = set()
+            owned = owners({os.path.realpath(path) for path in paths})
+            for path in sorted(paths):
+                package = owned.get(os.path.realpath(path))
+                if package is None:
+                    self.add(path)
+                    continue
+                self.packages.add(package)
+                if not path.startswith(("/usr/bin/", "/usr/sbin/", "/usr/lib", "/bin/", "/lib")):
+                    self._resolve(path)
+
+    # ---- a system ----
+
+    def _add_image(self, image: Json, directory: str | None) -> None:
+        """The guest gets the unpacked tree, and an empty file for the archive."""
+        facts, digest = image["facts"], image["facts"]["id"].removeprefix("sha256:")
+        self.listing[f"{CONTAINERS}/{digest}"] = {"container": digest}
+        self.listing[f"{CONTAINERS}/{sha256(image['reference'].encode())}.json"] = {
+            "text": json.dumps({"id": facts["id"], "digest": facts.get("digest")})}
+        self.bytes += facts["bytes"]
+        if image["path"]:
+            path = self._resolve(os.path.join(directory or os.getcwd(), image["path"]))
+            self.listing[path] = {"text": ""}
+            self.left_out.add(path)
+            self.uses_working_directory |= directory is None and not os.path.isabs(image["path"])
+
+    def add_system(self, request: Json) -> None:
+        params = request["params"]
+        directory = params.get("directory")
+        base = directory or os.getcwd()
+        self.packages |= set(request["packages"])
+        self.secret_files = {os.path.realpath(os.path.join(base, reference["file"]))
+                             for reference in secret_references(params) if "file" in reference}
+        for image in request["images"]:
+            self._add_image(image, directory)
+        shipped = os.path.realpath(os.path.join(request["places"]["data"], "systems"))
+        for path in (directory, request["description"]):
+            if path is not None and not os.path.realpath(path).startswith(shipped + "/"):
+                self.add(os.path.abspath(path), OUTPUTS)
+            elif path is not None and os.path.isdir(path):
+                for entry in os.scandir(path):  # Ordeal's layer has them
+                    with open(entry.path if entry.is_file() else os.devnull, "rb") as stream:
+                        self._read_script(entry.path, stream.read())
+        paths = [*values(params, "binary"), *values(params, "other_binary")]
+        paths += [path for files in values(params, "files") if isinstance(files, dict)
+                  for path in files.values()]
+        for path in paths:
+            whole = os.path.join(base, path) if isinstance(path, str) else shipped
+            if not (os.path.realpath(whole) + "/").startswith(shipped + "/"):
+                self.add(whole)
+                # The scenario's own 'binary' has been made absolute.
+                self.uses_working_directory |= (
+                    directory is None and not os.path.isabs(path)
+                    and f"/./{path.removeprefix('./')}" not in request["scenario"])
+        for word in params.get("uses", []):
+            self._add_use(word, base)
+        for command in _commands(params) if not request["images"] else _commands(
+                {key: params.get(key) for key in ("client", "workloads")}):
+            self._add_programs(command, base)
+        self._add_programs(request["checker"] or "", os.getcwd())
+        if "protocol" in params:
+            protocol = params["protocol"]
+            name = protocol["name"] if isinstance(protocol, dict) else protocol
+            with open(f"{shipped}/protocols/{name}_client.py", "rb") as stream:
+                self.read_imports(stream.read())
+        self.settle()
+
+    def _add_use(self, word: str, base: str) -> None:
+        path = os.path.join(base, os.path.expanduser(word))
+        if "/" not in word:
+            self.packages.add(word)
+        elif not os.path.exists(path):
+            raise Refusal(f"'uses': there is no '{path}'")
+        else:
+            self.add(path, read=False)
+            if os.path.isdir(os.path.join(path, "bin")):
+                self._extend("PATH", os.path.normpath(os.path.join(path, "bin")))
+
+
+def packages_of_ordeal(programs: list[str], key: str) -> list[str]:
+    """Returns the packages of the libraries that Ordeal's layer lacks."""
+    if (known := cache.find(key, "packages")) is not None:
+        with known:
+            return json.load(known)
+    needs = Needs(set(), [])
+    for program in programs:
+        needs.add_libraries(program)
+    own = {os.path.realpath(program) for program in programs}
+    packages = sorted(set(owners({os.path.realpath(p) for p in needs.candidates} - own).values()))
+    with cache.store(key, "packages") as stream:
+        stream.write(json.dumps(packages).encode())
+    return packages

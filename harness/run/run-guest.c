@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A trial on the provider "deterministic", seen from the host.
+ *
+ * Happy path: the trial is planned here, so that mistakes are refused at once.
+ * Another driver runs it inside the guest. Its bundle fills ours, and its
+ * manifest becomes the verdict of our trial.
+ *
+ * Failure modes: a guest that leaves no bundle is an error, and leaves none.
+ */
+#include "config.h"
+
+#include <inttypes.h>
+
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/params.h"
+#include "base/signals.h"
+#include "harness/run/guest.h"
+#include "harness/run/run-internal.h"
+#include "harness/trial/trial-internal.h"
+#include "systems/oci/oci.h"
+#include "systems/program/environment.h"
+
+/* Unpacks each image below 'keys' on the host, where that is fast. */
+static int
+run_guest_images(json_t *keys, const char *directory, json_t *images,
+                 struct error *err)
+{
+    const struct oci_request request = {.reference =
+                                            json_get_string(keys, "image"),
+                                        .directory = directory,
+                                        .given_up = signals_came};
+    CLEANUP(oci_release) struct oci_image image = {0};
+    const char *name;
+    json_t *inner;
+
+    json_object_foreach (json_object_get(keys, "roles"), name, inner)
+        if (run_guest_images(inner, directory, images, err) < 0)
+            return -1;
+    json_object_foreach (json_object_get(keys, "services"), name, inner)
+        if (run_guest_images(inner, directory, images, err) < 0)
+            return -1;
+    if (request.reference == NULL)
+        return 0;
+    if (oci_open(&request, &image, err) < 0)
+        return -1;
+    return json_array_append_new(
+        images, json_pack("{s:s, s:s%, s:O}", "reference", request.reference,
+                          "path", request.reference,
+                          oci_path_length(request.reference, directory),
+                          "facts", image.facts));
+}
+
+static json_t *
+run_guest_request(const struct run *r, json_t *images)
+{
+    const struct scenario *s = r->scenario;
+    json_auto_t *trial = trial_describe(r->trial), *packages = json_array();
+    json_auto_t *params = json_copy(s->provider_params);
+    CLEANUP_FREE char *text = trial_scenario_text(s);
+    struct error checked_before = {0};
+    struct node_size size = {0};
+
+    provider_enlarge_nodes(params, &r->system->size);
+    provider_node_size(params, &size, &checked_before);
+    for (const char *const *p = r->system->packages; p != NULL && *p; p++)
+        json_array_append_new(packages, json_string(*p));
+    return json_pack(
+        "{s:s, s:s, s:b, s:b, s:b, s:o, s:O, s:s, s:O?, s:s?, s:s?, s:O, s:O, "
+        "s:O, s:{s:I, s:i, s:i, s:i, s:b}}",
+        "bundle", bundle_dir(r->trial->records.bundle), "output",
+        r->options->output, "quiet", r->options->quiet, "record_disks",
+        r->spec.record_disks, "stop", r->spec.stop, "seed",
+        json_sprintf("%" PRIu64, r->spec.seed), "options",
+        json_object_get(trial, "options"), "scenario", text, "plan", r->plan,
+        "checker", s->checker, "description", s->system_path, "params",
+        s->system_params, "packages", packages, "images", images, "nodes",
+        "count", (json_int_t)s->node_count, "memory_mib", size.memory_mib,
+        "data_disk_mib", size.data_disk_mib, "vcpus", size.vcpus,
+        "rate_is_limited", s->rate > 0);
+}
+
+static void
+run_guest_adopt(struct trial *t)
+{
+    struct trial_verdict *v = &t->verdict;
+    const char *dir = bundle_dir(t->records.bundle);
+    struct error unknown = {0};
+    json_t *item;
+    size_t i;
+
+    v->manifest = bundle_manifest(dir);
+    v->analysis = json_load_file(
+        arena_printf(&v->arena, "%s/analysis.json", dir), 0, NULL);
+    json_array_foreach (json_object_get(v->manifest, "reasons"), i, item) {
+        struct report_reason reason = {STATUS_INTERNAL,
+                                       json_get_text(item, "text"),
+                                       .name = json_get_string(item, "name")};
+        unsigned cause = 0;
+
+        run_status_parse(json_get_text(item, "status"), &reason.status);
+        params_word("cause", json_get_string(item, "cause"), report_causes,
+                    &cause, &unknown);
+        reason.cause = cause;
+        if (v->reason_count < TRIAL_REASONS_MAX)
+            v->reasons[v->reason_count++] = reason;
+    }
+}
+
+int
+run_open_guest(struct run *r, struct error *err)
+{
+    const struct run_options *o = r->options;
+
+    if (o->keep || o->keep_memory)
+        return error_set(err, ERROR_CONFIG,
+                         "a deterministic run keeps no cluster; 'ordeal replay "
+                         "--until' looks inside it afterwards");
+    environment_hide(r->scenario->system_params);
+    r->trial->records.bundle =
+        bundle_new(o->output, r->scenario->id, clock_wall_ns(), err);
+    return r->trial->records.bundle == NULL ? -1 : 0;
+}
+
+int
+run_in_guest(struct run *r, struct error *err)
+{
+    json_t *params = r->scenario->system_params;
+    json_auto_t *images = json_array(), *answer = NULL;
+
+    if (run_guest_images(params, json_get_string(params, "directory"), images,
+                         err) == 0)
+        answer = guest_call("run", run_guest_request(r, images), err);
+    if (answer == NULL) {
+        bundle_discard(r->trial->records.bundle);
+        return -1;
+    }
+    run_guest_adopt(r->trial);
+    return bundle_publish(r->trial->records.bundle, err);
+}
