@@ -14,6 +14,7 @@ include tests/images/local.mk
 include tests/protocols/local.mk
 include tests/raft/local.mk
 include tests/real-bugs/local.mk
+include tests/replay/local.mk
 include tests/released/local.mk
 include tests/schemas/local.mk
 include tests/ssh/local.mk

@@ -220,3 +220,9 @@ BENCH_SHRINK =
 bench-shrink: all
 	$(srcdir)/%D%/bench-shrink ./ordeal$(EXEEXT) $(BENCH_SHRINK)
 EXTRA_DIST += %D%/bench-shrink
+
+# 'make bench-replay [REPLAYS="etcd:3 ..."]': deterministic runs against the host; half an hour.
+EXTRA_DIST += %D%/bench-replay
+.PHONY: bench-replay
+bench-replay: all
+	ORDEAL_BUILDDIR=. $(srcdir)/%D%/bench-replay $(REPLAYS)

@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 # The tutorial, typed as it stands: every command ends as the page says. Its hunt and
-# its gate take minutes, so only the nightly runs them. By day the gate is only planned,
+# its gate take minutes, so only the nightly runs them. By day nothing is pinned, the gate is only planned,
 # a fixed scenario stands in for the hunt's finding, and runs are repeated only twice.
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
@@ -20,6 +20,7 @@ if [ -z "${ORDEAL_NIGHTLY-}" ]; then
 #!/bin/sh
 real=$ORDEAL_BUILDDIR/ordeal
 case $1 in
+pin | replay) exec "$real" "$1" --help ;;
 gate) exec "$real" plan ci --system "$2" ;;
 hunt)
     finding=runs/hunts/raft-by-day/finding-1
