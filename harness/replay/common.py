@@ -52,16 +52,21 @@ class Progress:
             self.has_live_line = True
 
 
-def _end_with(parent: int) -> None:
+def _prepare_child(parent: int, own_group: bool) -> None:
+    if own_group:
+        os.setpgid(0, 0)
     LIBC.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
     if os.getppid() != parent:
         os._exit(EXIT_INFRA)
 
 
-def spawn(argv: Sequence[str], **options: Any) -> subprocess.Popen:
-    """Starts a child that is killed when this process ends, however it ends."""
+def spawn(argv: Sequence[str], own_group: bool = False, **options: Any) -> subprocess.Popen:
+    """Starts a child that is killed when this process ends, however it ends.
+
+    A child in its own process group does not get the terminal's Ctrl-C.
+    """
     parent = os.getpid()
-    return subprocess.Popen(argv, preexec_fn=lambda: _end_with(parent), **options)
+    return subprocess.Popen(argv, preexec_fn=lambda: _prepare_child(parent, own_group), **options)
 
 
 def output_of(*argv: str) -> str:

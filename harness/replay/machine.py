@@ -122,7 +122,7 @@ class Machine:
         self.files = (self.ram, self.exchange, self.mail, self.devices, self.console, self.root)
         with theirs:
             self.qemu = spawn(
-                self._command(theirs.fileno(), snapshot is not None), start_new_session=True,
+                self._command(theirs.fileno(), snapshot is not None), own_group=True,
                 stdin=subprocess.DEVNULL, stdout=self.errors, stderr=self.errors,
                 pass_fds=[theirs.fileno(), *(f.fileno() for f in self.files + hardware.layers)])
         self.ask("qmp_capabilities")

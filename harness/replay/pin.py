@@ -126,7 +126,7 @@ class Search:
                 *self.finding.options, "--provider", "deterministic", "--seed", str(seed),
                 "--quiet", "--output", os.path.join(self.scratch, str(seed))]
         self.running[seed] = spawn(argv, stdin=subprocess.DEVNULL, stdout=said, stderr=said,
-                                   start_new_session=True), said
+                                   own_group=True), said
 
     def _keep(self, bundle: str, home: Optional[str]) -> str:
         scenario, run = bundle.split("/")[-2:]

@@ -19,7 +19,7 @@ pinned=$(realpath runs/latest)
 check 'its bundle is the latest' json_is "$pinned/manifest.json" 'j["provider"] == "deterministic"'
 check 'and an ordinary one' says 1 'double_allocation' "$ordeal" check "$pinned"
 check 'whose manifest lists replay.json' sh -c '! grep -i manifest said'
-check 'it is listed as the newest run' sh -c "'$ordeal' runs | sed -n 2p | grep ${pinned##*/}"
+check 'it is listed as the newest run' sh -c "'$ordeal' runs | head -n 1 | grep ${pinned##*/}"
 check 'its report offers the replay' grep -q 'ordeal replay' "$pinned/report.html"
 check 'pin leaves no try' [ -z "$(find runs -name '.pin-*')" ]
 
