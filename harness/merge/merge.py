@@ -5,6 +5,7 @@ It decides nothing about trials: 'ordeal merge' then judges the directory's ledg
 does that of any gate or hunt. The parts are only read.
 """
 
+import gc
 import json
 import os
 import secrets
@@ -72,4 +73,5 @@ def work(request: Json) -> Json:
 
 
 if __name__ == "__main__":
+    gc.set_threshold(100_000)  # records have no cycles, and searching them takes long
     caller.serve(work, LIMIT_S)

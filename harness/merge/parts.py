@@ -61,10 +61,10 @@ class Part:
 
     def locate(self, bundle: str) -> str:
         """Returns where a bundle is now: the part may have been moved."""
-        tail = Path(*Path(bundle).parts[-2:])
-        for place in self.dir, self.dir / "calibration", self.dir.parent.parent:
-            if os.path.isdir(place / tail):
-                return printable(place / tail)
+        tail = "/".join(bundle.split("/")[-2:])
+        for place in "", "calibration/", "../../":
+            if os.path.isdir(path := f"{self.dir}/{place}{tail}"):
+                return printable(os.path.normpath(path))
         return bundle
 
 

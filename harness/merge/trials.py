@@ -7,6 +7,7 @@ pass. One record, with their number as "alike", stands for those of a part.
 
 import hashlib
 import json
+import re
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, TextIO
@@ -14,42 +15,45 @@ from typing import Any, TextIO
 from parts import MALFORMED, Json, Part, PartSet, load
 
 VERSION = 1
-# The scenario ends a trial's first record, and is most of the file.
-DEFINITION = b',"definition":{'
+# First records are most of the file, and matter only for trials that have not ended.
+FIRST_RECORD = re.compile(rb'{"ordeal-ledger":1,"id":"(\w+)","purpose":"\w+","state":"started"')
 STATES = ["started", "interrupted", "finished"]
 
 
 def violates(t: Json) -> bool:
-    return any(not f.get("excused") for f in t.get("findings", []))
-
-
-def parse(line: bytes) -> Json:
-    head, cut, rest = line.partition(DEFINITION)
-    short = cut and b'"state":"started"' in head and b'"ordeal-ledger"' not in rest
-    t: Json = json.loads(head + b"}" if short else line)
-    if t["ordeal-ledger"] != VERSION or not isinstance(t["id"], str):
-        raise ValueError
-    return t
+    return bool(t.get("findings")) and any(not f.get("excused") for f in t["findings"])
 
 
 def read(path: Path) -> tuple[list[Json], str | None]:
     """Returns each trial's most advanced record, and the file's SHA-256."""
     best: dict[str, tuple[Any, Json]] = {}
+    firsts: dict[str, bytes] = {}
     digest = hashlib.sha256()
+
+    def add(line: bytes) -> None:
+        try:
+            t = json.loads(line.decode())
+            rank = violates(t), STATES.index(t["state"])
+            if t["ordeal-ledger"] == VERSION and (t["id"] not in best or rank > best[t["id"]][0]):
+                best[t["id"]] = rank, t
+        except MALFORMED:
+            pass  # torn by a kill; any other damage changes the digest
+
     try:
         with open(path, "rb") as file:
             for line in file:
                 digest.update(line)
-                try:
-                    t = parse(line)
-                    rank = violates(t), STATES.index(t["state"])
-                except MALFORMED:
-                    continue  # torn by a kill; any other damage changes the digest
-                if t["id"] not in best or rank > best[t["id"]][0]:
-                    best[t["id"]] = rank, t
+                if first := FIRST_RECORD.match(line):
+                    firsts[first[1].decode()] = line
+                else:
+                    add(line)
+        sha256 = digest.hexdigest()
     except OSError:
-        return [t for _, t in best.values()], None
-    return [t for _, t in best.values()], digest.hexdigest()
+        sha256 = None
+    for name, line in firsts.items():
+        if name not in best:
+            add(line)
+    return [t for _, t in best.values()], sha256
 
 
 def findings_only(t: Json, findings: list[Json]) -> Json:
@@ -95,6 +99,7 @@ class Ledger:
         bundle = t.pop("bundle", None)
         if isinstance(bundle, str) and "/" in bundle and "alike" not in t:
             t["bundle"] = p.locate(bundle)
+        t.pop("definition", None)
         if not p.is_gate:
             for key in "stem", "scenario", "seed":
                 t.pop(key, None)

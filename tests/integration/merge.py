@@ -197,6 +197,19 @@ def test_catalogues_are_joined() -> None:
     assert joined["walk"]["of_parts"]["1/2"]["legs"]["one"]["done"]
 
 
+def test_the_hunt_of_a_killed_gate_counts() -> None:
+    gate = write(Path("in/gates/nightly"), 1, 1, [trial(purpose="row", row=1)])
+    part = json.loads((gate / "hunt.json").read_text())["part"]
+    (gate / "hunt.json").unlink()
+    (gate / "gate.json").write_text(json.dumps({
+        "schema": 1, "suite": "nightly", "seed": "1", "state": "running",
+        "part": {**part, "plan": "rows", "rows": 1, "gate": {"release": False}},
+        "rows": [{"number": 1, "system": "kv", "shortened": False, "attempts": []}]}))
+    write(Path("in/hunts/kv"), 1, 1, BAD, state="running", part={"of_gate": True})
+    hunt = merge(1, ["unfinished"])["hunt"]
+    assert STALE in hunt["text"] and Path(hunt["directory"], "catalogue.json").exists(), hunt
+
+
 def test_a_merge_is_no_part_and_cannot_be_resumed() -> None:
     write(Path("in/1"), 1, 1, GOOD)
     first = merge(0, [])
