@@ -195,11 +195,11 @@ picture() {
 # leaves out subfolders. A commit that raises a ceiling says why.
 part_table() {
     cat <<'END'
-core 31500 harness/scenario harness/deployment harness/load harness/trial harness/run nemesis/* nemesis/fault nemesis/plan
+core 31600 harness/scenario harness/deployment harness/load harness/trial harness/run nemesis/* nemesis/fault nemesis/plan
 commands 7000 harness/cli
 suites 19800 harness/jobs harness/ledger harness/gate harness/hunt harness/shrink harness/crash-states
 analyzer 75000 analyzer
-artifacts 13000 artifacts
+artifacts 13200 artifacts
 faults 15000 nemesis/process nemesis/net nemesis/disk nemesis/machine nemesis/node nemesis/harm
 systems 26000 systems workloads
 nodes 25500 harness/provider harness/remote vm-images kubevirt

@@ -45,6 +45,7 @@ spec:
       containers:
         - name: part
           image: example.org/ordeal-kv # packaging/Containerfile, with your system
+          workingDir: /tmp
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:

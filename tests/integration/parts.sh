@@ -17,8 +17,9 @@ import schemas
 sys.exit("\n".join(schemas.problems(sys.argv[2], schemas.load(sys.argv[3]))) or 0)' \
         "$ORDEAL_SRCDIR/tests/schemas" "$1" "$2"
 }
+released=$ORDEAL_SRCDIR/tests/released/9d9eafcd/home
 checkout() {
-    mkdir "$1" && cp -r "$ORDEAL_SRCDIR/tests/released/9d9eafcd/home/faulty" "$1/kv"
+    mkdir "$1" && cp -r "$released/faulty" "$1/kv"
     chmod -R u+w "$1"
     printf 'id: rows\nprovider: local\nrelease: true\nruns:\n' >"$1/suite.yaml"
     for id in first second third; do

@@ -27,7 +27,7 @@ def write(path: Path, index: int, count: int, trials: list[Json], *, build: str 
           definition: Json | None = None, catalogue: Json | None = None,
           part: Json | None = None, **more: Any) -> Path:
     """Each signature that leads a trial becomes a finding, with a bundle."""
-    host = f"/home/runner{index}/runs/hunts/kv"
+    host = f"/builds/runner{index}/runs/hunts/kv"
     own = hashlib.sha256(str(path).encode()).hexdigest()
     plan = compact(definition or {"id": "trial"})
     findings: dict[str, Json] = {}
@@ -61,7 +61,7 @@ def write(path: Path, index: int, count: int, trials: list[Json], *, build: str 
     (path / "catalogue.json").write_text(compact(catalogue or {"events": {}, "plans": {}}))
     (path / "hunt.json").write_text(compact({
         "ordeal-hunt": 1, "state": "finished", "system": "kv", "provider": "local",
-        "seed": str(index), "options": {"system": f"/home/runner{index}/kv"}, "directory": host,
+        "seed": str(index), "options": {"system": f"/builds/runner{index}/kv"}, "directory": host,
         "budget_ms": 3600000, "spent_ms": 3600000, "trial_count": len(trials),
         "operations": 1000 * len(trials), "trials": by_status, "faults": {"kill": len(trials)},
         "workloads": {"register": len(trials)}, "findings": list(findings.values()),
