@@ -250,6 +250,9 @@ gate_verdict(struct buf *out, const json_t *state, const char *dir,
     verdict_counts(&v, "claims", by_state,
                    claims ? "" : " (each with --claims, or in the report)");
     never_ran_put_parts(out, state, "parts    ", NULL);
+    if (json_object_get(state, "part") != NULL)
+        verdict_line(&v,
+                     "note     only a part: 'ordeal merge' has the verdict");
     if (!json_get_bool(state, "release"))
         verdict_line(&v, "note     suite '%s' counts for no release",
                      json_get_text(state, "suite"));
