@@ -54,8 +54,11 @@ namespaced() {
 make_debian_tree() {
     mkdir "$tree"
     essential_path
+    # The packages' scripts see nothing of the user's environment.
     # shellcheck disable=SC2046 # names have no spaces
-    SOURCE_DATE_EPOCH=$epoch namespaced fakeroot -- "$here/debian-root.sh" \
+    namespaced env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin SOURCE_DATE_EPOCH="$epoch" \
+        PYTHONDONTWRITEBYTECODE=1 PYTHONHASHSEED=0 ${APT_CONFIG:+"APT_CONFIG=$APT_CONFIG"} \
+        fakeroot -- "$here/debian-root.sh" \
         "$tree" "$work/archives" "$essential" \
         $(awk '{ print $1 "=" $2 }' <<<"$packages") \
         >"$work/owners" 2>"$work/install.log" || {

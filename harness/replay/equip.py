@@ -168,5 +168,7 @@ def for_record(places: Json, record: Json, bundle: str, progress: Progress) -> m
         old, new = recipe["versions"], _versions(image)
         packages = [f"{name} ({old.get(name, 'none')}, now {new.get(name, 'none')})"
                     for name in sorted(old.keys() | new.keys()) if old.get(name) != new.get(name)]
-        progress.warn("changed: the root image" + (f", in {some(packages)}" if packages else ""))
+        progress.warn(f"changed: the root image, in {some(packages)}" if packages else
+                      "changed: the root image, though not its packages; copy images/"
+                      f"{recipe['image']} from the cache of the run's host to {cache.top()}")
     return machine.Hardware(qemu, image, tars, now)
