@@ -9,6 +9,21 @@
 #include "base/cleanup.h"
 #include "base/output.h"
 
+static char output_given[PATH_MAX];
+
+const char *
+output_choose(const char *given)
+{
+    snprintf(output_given, sizeof(output_given), "%s", output_directory(given));
+    return output_directory(given);
+}
+
+const char *
+output_chosen(void)
+{
+    return output_given[0] != '\0' ? output_given : output_directory(NULL);
+}
+
 const char *
 output_directory(const char *given)
 {

@@ -8,6 +8,11 @@
 /* 'given' may be NULL.  Borrowed from it, the environment, or static. */
 const char *output_directory(const char *given);
 
+/* The same for a command that writes bundles. Checks of the host then ask for
+ * the directory that it chose. */
+const char *output_choose(const char *given);
+const char *output_chosen(void);
+
 /* No operand, "last" and "latest" mean the latest bundle, if there is one: puts
  * it into argv[0], and names it on standard error. Returns the new count. */
 int output_latest(const char *given, char **argv, int count);

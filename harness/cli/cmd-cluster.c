@@ -258,7 +258,7 @@ up_main(const struct command *self, int argc, char **argv)
         o.run.target.system = target_system_path(argv[0]);
     if (clusters_check_name(o.by_hand.name, &err) < 0)
         return command_failed(self, &err);
-    o.run.output = output_directory(o.run.output);
+    o.run.output = output_choose(o.run.output);
     o.by_hand.scenario = up_scenario(&o, &err);
     if (o.by_hand.scenario == NULL)
         return command_failed(self, &err);

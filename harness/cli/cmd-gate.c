@@ -199,7 +199,7 @@ gate_main(const struct command *self, int argc, char **argv)
     if ((lanes != NULL && lanes_parse(lanes, &o.lanes, &err) < 0) ||
         part_parse(share, &part, &err) < 0)
         return usage_error(self, "%s", err.text);
-    o.output = output_directory(o.output);
+    o.output = output_choose(o.output);
     o.part = part;
     return gate_start(self, &o, tests, write_tests);
 }

@@ -188,7 +188,7 @@ run_command_start(struct run_command *c, uint64_t seed)
 
     c->options.seed_given = seed != UINT64_MAX;
     c->options.seed = seed;
-    c->options.output = output_directory(c->options.output);
+    c->options.output = output_choose(c->options.output);
     if (status == 0)
         status = run_command_check(c);
     if (status == 0)

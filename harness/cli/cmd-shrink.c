@@ -58,7 +58,7 @@ shrink_main(const struct command *self, int argc, char **argv)
     if (lanes_parse(lanes, &o.lanes, &err) < 0)
         return command_failed(self, &err);
     o.bundle = argv[0];
-    o.output = output_directory(o.output);
+    o.output = output_choose(o.output);
     if (shrink_run(&o, &status, &err) < 0)
         return command_failed(self, &err);
     return run_status_exit(status);

@@ -53,7 +53,7 @@ readiness_existing(const char *dir)
 static void
 readiness_output(struct provider *p, struct diagnosis *ret)
 {
-    CLEANUP_FREE char *dir = readiness_existing(output_directory(NULL));
+    CLEANUP_FREE char *dir = readiness_existing(output_chosen());
     struct statvfs fs;
     struct stat st;
     uint64_t free_mib;

@@ -42,5 +42,7 @@ until grep -qs '"load"' calibrated/current/status.json || ! kill -0 $!; do sleep
 kill -USR1 $!
 wait
 check 'its report speaks of no signal' grep 'the calibration is complete' calibrated/latest/summary.md
+check '--output makes a working directory without space irrelevant' env -u ORDEAL_OUTPUT -C /proc \
+    "$ordeal" run replica --nemesis none --time 1s --output "$work/elsewhere"
 check 'nothing is left' [ ! -e "$work/ordeal-$(id -u)" ]
 done_testing
