@@ -45,7 +45,7 @@ static volatile struct {
     uint8_t others[4096 - 80];
     uint32_t digests[DIGEST_COUNT_MAX]; /* of the times of all ticks so far */
     char log[8 << 20];
-} *mailbox;
+} * mailbox;
 
 static void
 need(int ok, const char *what)
@@ -106,7 +106,8 @@ static void
 agent_tick(const char *script)
 {
     const struct sched_param highest = {.sched_priority = 99};
-    int freezer = open("/sys/fs/cgroup/job/cgroup.freeze", O_WRONLY | O_CLOEXEC);
+    int freezer =
+        open("/sys/fs/cgroup/job/cgroup.freeze", O_WRONLY | O_CLOEXEC);
     uint64_t next_ns, digest = 0;
 
     need(sched_setscheduler(0, SCHED_FIFO | SCHED_RESET_ON_FORK, &highest) == 0,

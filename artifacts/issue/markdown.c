@@ -394,12 +394,13 @@ issue_markdown(const struct issue *issue, struct buf *out)
     markdown_expected(issue, out);
     markdown_observed(issue, checker, out);
     if (issue->replay != NULL)
-        buf_printf(out,
-                   "\n## Frequency\n\nThe replay is exact, given the Ordeal, "
-                   "QEMU and Debian packages that `bundle/replay.json` names. "
-                   "To stop it in a debugger:\n\n    ordeal replay %s/bundle "
-                   "--until violation-100ms --gdb n1\n",
-                   issue->name);
+        buf_printf(
+            out,
+            "\n## Frequency\n\nThe replay is exact, given the Ordeal, "
+            "emulator and Debian packages that `bundle/replay.json` names. "
+            "To stop it in a debugger:\n\n    ordeal replay %s/bundle "
+            "--until violation-100ms --gdb n1\n",
+            issue->name);
     else
         markdown_frequency(issue, json_get_string(checker, "checker"), out);
     if (json_array_size(issue->caveats) > 0)

@@ -28,7 +28,7 @@ hunt_command(const struct command *self, struct hunt_options *o,
     unsigned stage = HUNT_AIMED, unused = 0;
     CLEANUP_FREE char *nemesis =
         o->nemesis == NULL ? NULL : fault_names_translate(o->nemesis, "hunt");
-    json_auto_t *part = NULL, *qemu = NULL;
+    json_auto_t *part = NULL, *emulator = NULL;
     struct error err = {0};
 
     if (lanes_parse(lanes, &o->lanes, &err) < 0 ||
@@ -38,12 +38,13 @@ hunt_command(const struct command *self, struct hunt_options *o,
                     &err) < 0 ||
         params_word("--liveness", o->liveness, liveness, &unused, &err) < 0)
         return command_failed(self, &err);
-    if (o->pin && (qemu = guest_call("qemu", json_object(), &err)) == NULL)
+    if (o->pin &&
+        (emulator = guest_call("emulator", json_object(), &err)) == NULL)
         return command_failed(self, &err);
     o->strategy = stage;
     o->nemesis = nemesis;
     o->part = part;
-    o->output = output_directory(o->output);
+    o->output = output_choose(o->output);
     if (o->resume == NULL && o->budget_ns == 0)
         o->budget_ns = HUNT_BUDGET_NS;
     if (o->target.provider == NULL)

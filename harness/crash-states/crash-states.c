@@ -91,7 +91,7 @@ crash_find_system(struct crash *c, struct error *err)
         return -1;
     c->provider = provider == NULL ? NULL : provider_find(provider);
     if (provider_needs_guest(c->provider))
-        c->provider = &provider_local_ops;
+        c->provider = provider_find("local");
     if (system == NULL || id == NULL || c->provider == NULL || workload == NULL)
         return error_set(err, ERROR_CONFIG, "%s: not the bundle of a run",
                          c->o->bundle);

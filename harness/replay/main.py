@@ -34,7 +34,7 @@ def dispatch(request: Json, progress: Progress) -> Json:
         return {"rows": probe.doctor(request, progress)}
     if verb == "files":
         return replay.files_of(request)
-    if verb == "qemu":
+    if verb == "emulator":
         return machine.describe_qemu(machine.find_qemu())
     if verb == "pin-hunt":
         pin.pin({**request, **pin.OF_HUNTS}, progress)
