@@ -42,7 +42,8 @@ static volatile struct {
     uint64_t freeze_tick, interrupt_tick;     /* from the host */
     uint64_t state, tick, wall_ns, log_bytes; /* from the guest */
     uint8_t entropy[32];
-    uint8_t others[4096 - 80];
+    uint64_t paused_ns; /* QEMU's clock at the last pause */
+    uint8_t others[4096 - 88];
     uint32_t digests[DIGEST_COUNT_MAX]; /* of the times of all ticks so far */
     char log[8 << 20];
 } * mailbox;
@@ -56,13 +57,14 @@ need(int ok, const char *what)
     }
 }
 
-/* QEMU stops the machine at this very instruction. */
+/* QEMU stops the machine at this very instruction, but not always its clock. */
 static void
 agent_pause(uint64_t state)
 {
     mailbox->state = state;
 #ifdef __x86_64__
     need(ioperm(PVPANIC_PORT, 1, 1) == 0, "ioperm");
+    mailbox->paused_ns = __builtin_ia32_rdtsc();
     outb(1, PVPANIC_PORT);
 #endif
 }

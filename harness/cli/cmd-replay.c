@@ -22,7 +22,9 @@ static int
 replay_main(const struct command *self, int argc, char **argv)
 {
     const char *until = NULL, *exec = NULL, *node = NULL, *gdb = NULL;
-    const char *core = NULL, *copy = NULL, *output = NULL;
+    const char *core = NULL, *output = NULL;
+    struct option_list copy = {0};
+    json_t *copies;
     bool shell = false, quiet = false, as_json = false;
     const struct option_spec specs[] = {
         {"until", 0, OPTION_STRING, &until, "MOMENT",
@@ -37,7 +39,7 @@ replay_main(const struct command *self, int argc, char **argv)
          "open the node's daemon in this host's gdb"},
         {"core", 0, OPTION_STRING, &core, "NODE[:PROCESS]",
          "write a core file of it, with its program and libraries"},
-        {"copy", 0, OPTION_STRING, &copy, "NODE:PATH",
+        {"copy", 0, OPTION_LIST, &copy, "NODE:PATH",
          "copy a file or directory of the node"},
         {"output", 'o', OPTION_STRING, &output, "DIR",
          "where cores and copies go (default: at-TIME)"},
@@ -54,13 +56,16 @@ replay_main(const struct command *self, int argc, char **argv)
     if (output_latest(NULL, argv, count) != 1)
         return usage_error(self, "which bundle? Name exactly one");
     replay_read_secrets(argv[0]);
+    copies = json_array();
+    for (unsigned i = 0; i < copy.count; i++)
+        json_array_append_new(copies, json_string(copy.items[i]));
     guest_become("replay",
-                 json_pack("{s:s, s:s?, s:s?, s:b, s:s?, s:s?, s:s?, s:s?, "
+                 json_pack("{s:s, s:s?, s:s?, s:b, s:s?, s:s?, s:s?, s:o, "
                            "s:s?, s:b, s:b}",
                            "bundle", argv[0], "until", until, "exec", exec,
                            "shell", shell, "node", node, "gdb", gdb, "core",
-                           core, "copy", copy, "output", output, "quiet", quiet,
-                           "json", as_json),
+                           core, "copy", copies, "output", output, "quiet",
+                           quiet, "json", as_json),
                  &err);
     return command_failed(self, &err);
 }

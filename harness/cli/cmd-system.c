@@ -19,6 +19,7 @@
 #include "base/yaml.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/import.h"
+#include "harness/cli/target-options.h"
 #include "harness/deployment/deployment.h"
 #include "harness/run/parts.h"
 #include "harness/run/system-test.h"
@@ -271,8 +272,10 @@ system_main(const struct command *self, int argc, char **argv)
     if (count == 2 && strcmp(argv[0], "new") == 0)
         return system_create(self, argv[1], example, language);
     if (count == 2 && strcmp(argv[0], "test") == 0)
-        return system_try(self, argv[1], provider == NULL ? "local" : provider,
-                          node_count, compose.connect);
+        return target_refuse_guest(self, provider)
+                   ?: system_try(self, argv[1],
+                                 provider == NULL ? "local" : provider,
+                                 node_count, compose.connect);
     if (count >= 2 && strcmp(argv[0], "import") == 0) {
         argv[count] = NULL;
         compose.files = (const char *const *)argv + 1;

@@ -31,6 +31,17 @@ target_system_path(const char *name)
     return path;
 }
 
+int
+target_refuse_guest(const struct command *command, const char *provider)
+{
+    return provider == NULL || !provider_needs_guest(provider_find(provider))
+               ? 0
+               : usage_error(
+                     command,
+                     "only 'ordeal run' takes the provider deterministic; use "
+                     "local nodes, and then 'ordeal pin'");
+}
+
 /* Replaces a compose file, as --system or as an operand, by its import. */
 static int
 target_import(const struct command *command, struct target *target,
@@ -94,6 +105,10 @@ target_options_parse(const struct command *command,
         target->system = target_system_path(target->system);
     if (outcome != OPTIONS_OK)
         return outcome;
+    if (command != &command_run && command != &command_plan &&
+        (*ret_exit_status = target_refuse_guest(command, target->provider)) !=
+            0)
+        return OPTIONS_BAD;
     *ret_exit_status =
         target->node_count > NODE_COUNT_MAX
             ? usage_error(command, "--nodes: at most %d", NODE_COUNT_MAX)

@@ -25,4 +25,7 @@ enum options_outcome target_options_parse(const struct command *command,
                                           char **argv, int *ret_count,
                                           int *ret_exit_status);
 
+/* Returns the status of a usage error if the provider needs a guest, else 0. */
+int target_refuse_guest(const struct command *command, const char *provider);
+
 #endif

@@ -8,7 +8,7 @@ from typing import Any
 
 import jobs
 import shared
-from common import Failure, Json, Refusal, sha256
+from common import Failure, Json, Refusal, sha256, sha256_of_file
 from machine import APIC_DIVIDERS, Machine
 
 MANIFEST, RECORD, HISTORY = "manifest.json", "replay.json", "history.ordeal"
@@ -77,11 +77,27 @@ def read_json(directory: str, name: str) -> Json:
         value = json.loads(read(directory, name))
     except FileNotFoundError:
         raise Refusal(f"'{directory}' is not a finished bundle: it has no {name}")
+    except NotADirectoryError:
+        raise Refusal(f"'{directory}' is no directory; unpack an archive first")
     except (OSError, ValueError) as error:
         raise Refusal(f"{directory}/{name}: {error}")
     if not isinstance(value, dict):
         raise Refusal(f"{directory}/{name} is damaged")
     return value
+
+
+def listed(bundle: str) -> dict[str, str]:
+    """Returns the hash of each file, by the manifest."""
+    try:
+        return {entry["path"]: entry["sha256"] for entry in read_json(bundle, MANIFEST)["files"]}
+    except (KeyError, TypeError):
+        raise Refusal(f"{bundle}/{MANIFEST} is damaged: it lists no files")
+
+
+def damaged(bundle: str) -> list[str]:
+    return [name for name, digest in listed(bundle).items()
+            if not os.path.isfile(path := os.path.join(bundle, name))
+            or sha256_of_file(path) != digest]
 
 
 HASH = re.compile("[0-9a-f]{32,64}")
@@ -110,6 +126,7 @@ def _check(value: Any, shape: Any, where: str) -> None:
 
 
 def read_record(bundle: str) -> Json:
+    listed(bundle)
     provider = read_json(bundle, MANIFEST).get("provider")
     if provider != "deterministic":
         raise Refusal(f"'{bundle}' is of a run on the provider {provider}, whose timing cannot be "

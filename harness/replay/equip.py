@@ -34,7 +34,7 @@ def root_image(places: Json, packages: list[str], progress: Progress) -> str:
         said = build.communicate()[1].strip().splitlines()
         path = output_of(*image, "path", *wanted).strip()
         if not path:
-            raise Failure("the guest's root image: " + " ".join(said[-2:]))
+            raise Failure("the guest's root image cannot be built: " + "".join(said[-1:]))
     if not os.path.exists(os.path.join(path, "replay-initrd")):
         raise Failure("the guest kernel of this Debian release lacks the module nd_e820 or nd_pmem")
     return path
@@ -87,7 +87,7 @@ def for_run(places: Json, found: needs.Needs, nodes: Json,
     qemu = machine.find_qemu()
     listing, sources = layers.of_ordeal(places)
     programs = [path for name, path in sources.items()
-                if listing[name]["executable"] or ".so" in os.path.basename(path)]
+                if listing[name]["mode"] & 0o100 or ".so" in os.path.basename(path)]
     packages = sorted(found.packages | set(needs.packages_of_ordeal(programs, cache.key(listing))))
     # The guest unpacks the files, and the driver copies a program or an image once more.
     memory_mib = (BASE_MEMORY_MIB + nodes["count"] * (nodes["memory_mib"] + nodes["data_disk_mib"])

@@ -26,7 +26,7 @@ def pack(files: dict[str, bytes], host_files: tuple[str, ...] = ()) -> bytes:
         for name, data in files.items():
             layers.add(tar, name, data)
         for path in host_files:
-            layers.add_from_host(tar, path, path, 0o755 if os.access(path, os.X_OK) else 0o644)
+            layers.add_from_host(tar, path, path, layers.mode_of(path))
     return stream.getvalue()
 
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Layers: tar files that the guest unpacks over its root image.
 
-A listing maps each path in the guest to {"sha256", "executable"}, {"link"}, {"directory"},
+A listing maps each path in the guest to {"sha256", "mode"}, {"link"}, {"directory", "mode"},
 {"text"} or {"container"}, an unpacked image. The same listing gives the same bytes anywhere.
 """
 import io
@@ -55,8 +55,7 @@ def write(stream: BinaryIO, listing: Listing, sources: dict[str, str]) -> None:
         add(tar, "/ordeal/layer")  # BusyBox refuses an empty archive
         for name, entry in sorted(listing.items()):
             if "sha256" in entry:
-                add_from_host(tar, name, os.path.realpath(sources.get(name, name)),
-                              0o755 if entry["executable"] else 0o644)
+                add_from_host(tar, name, os.path.realpath(sources.get(name, name)), entry["mode"])
             elif "container" in entry:
                 add_from_host(tar, name, container_directory(entry), 0o755)
             elif "text" in entry:
@@ -64,7 +63,8 @@ def write(stream: BinaryIO, listing: Listing, sources: dict[str, str]) -> None:
             else:
                 info = tarfile.TarInfo(name.lstrip("/"))
                 info.type = tarfile.SYMTYPE if "link" in entry else tarfile.DIRTYPE
-                info.linkname, info.mode, info.mtime = entry.get("link", ""), 0o755, EPOCH
+                info.linkname, info.mtime = entry.get("link", ""), EPOCH
+                info.mode = entry.get("mode", 0o755)
                 tar.addfile(info)
     stream.truncate(-(-stream.tell() // ALIGNMENT) * ALIGNMENT)
 
@@ -97,8 +97,13 @@ def build(listing: Listing, sources: dict[str, str]) -> BinaryIO:
     return layer
 
 
+def mode_of(path: str) -> int:
+    """Without the bits in which the usual umasks differ."""
+    return os.stat(path).st_mode & 0o755
+
+
 def file_entry(path: str) -> Json:
-    return {"sha256": sha256_of_file(path), "executable": bool(os.stat(path).st_mode & 0o100)}
+    return {"sha256": sha256_of_file(path), "mode": mode_of(path)}
 
 
 # ---- Ordeal's own layer ----
@@ -136,7 +141,7 @@ def of_ordeal(places: Json) -> tuple[Listing, dict[str, str]]:
         sources = {"/ordeal/prefix/" + os.path.relpath(path, prefix): path for path in files}
     sources["/ordeal/guest.sh"] = os.path.join(GUEST_FILES, "guest.sh")
     for name, path in sources.items():
-        listing[name] = file_entry(path)
+        listing[name] = {**file_entry(path), "mode": 0o755 if mode_of(path) & 0o100 else 0o644}
         if path in (program, agent):
             listing["/ordeal/bin/" + ("ordeal" if path == program else os.path.basename(path))] = {
                 "link": name}

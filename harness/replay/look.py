@@ -103,13 +103,13 @@ def _raw_terminal(session: Session) -> Iterator[None]:
         termios.tcsetattr(0, termios.TCSADRAIN, before)
 
 
-def run_command(session: Session, command: Optional[str], node: Optional[str]) -> int:
-    """Without a command it is a shell, which reads standard input."""
-    request: Json = {"do": "run", "command": command, "node": node}
+def run_command(session: Session, command: Optional[str], node: Optional[str], reads: bool) -> int:
+    """Without a command it is a shell. 'reads': it gets our standard input."""
+    request: Json = {"do": "run", "command": command, "node": node, "reads": reads}
     terminal = command is None and os.isatty(0)
     if terminal:
         request |= {"size": list(shutil.get_terminal_size()), "term": os.environ.get("TERM", "")}
-    session.input = 0 if command is None else None
+    session.input = 0 if reads else None
     with _raw_terminal(session) if terminal else contextlib.nullcontext():
         status = session.ask(request, _show)["status"]
     session.input = None
@@ -126,7 +126,7 @@ def _create(directory: str, name: str, mode: int = 0o600) -> BinaryIO:
     return open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode), "wb")
 
 
-def copy(session: Session, node: str, path: str, directory: str, progress: Progress) -> None:
+def copy(session: Session, node: str, path: str, directory: str, progress: Progress) -> str:
     with tempfile.TemporaryFile() as archive:
         result = session.ask({"do": "copy", "node": node, "path": path},
                              lambda kind, data: archive.write(data) if kind == b"o" else None)
@@ -146,7 +146,7 @@ def copy(session: Session, node: str, path: str, directory: str, progress: Progr
         progress.warn(f"left out, being no regular file: {some(others)}")
     if result["status"] != 0:
         raise Failure(f"{node}: some of '{path}' could not be read")
-    print(plain(os.path.normpath(f"{directory}/{node}/{path}")))
+    return os.path.normpath(f"{directory}/{node}/{path}")
 
 
 def dump_core(session: Session, target: str, directory: str, core: IO[bytes],
@@ -171,24 +171,31 @@ def dump_core(session: Session, target: str, directory: str, core: IO[bytes],
             path = os.readlink(f"/proc/self/fd/{link.fileno()}")
         os.unlink(path)
         os.link(root + os.path.normpath("/" + real), path)
-    progress.warn(f"{node}: process {result['name']}, {result['threads']} thread(s)"
+    progress.warn(f"{node}: core of {result['name']}"
                   + (f"; {node}:NAME chooses {some(result['others'])}" if result["others"] else ""))
     if not re.fullmatch(r"[^\x00-\x1f\"\\]+", program):
         raise Failure(f"gdb cannot load a program named '{program}'")
-    commands = f'set sysroot root\nfile "root{program}"\n'
+    commands = f'set sysroot root\nset solib-search-path root/sonames\nfile "root{program}"\n'
     if os.path.isfile(helpers := f"/usr/share/gdb/auto-load{program}-gdb.py"):
         commands += f"source {helpers}\n"
     return commands
 
 
-def save_core(session: Session, target: str, directory: str, progress: Progress) -> None:
+def save_core(session: Session, target: str, directory: str, progress: Progress) -> str:
     directory = os.path.join(directory, plain(target).replace("/", "_") + ".core")
-    with _create(directory, "core") as core:
-        commands = dump_core(session, target, directory, core, progress)
+    shutil.rmtree(directory, ignore_errors=True)
+    try:
+        with _create(directory, "core") as core:
+            commands = dump_core(session, target, directory, core, progress)
+    except BaseException:
+        shutil.rmtree(directory, ignore_errors=True)
+        with contextlib.suppress(OSError):
+            os.rmdir(os.path.dirname(directory))
+        raise
     with _create(directory, "gdbinit") as script:
         script.write(os.fsencode(commands + "core-file core\n"))
-    print(f"{directory}/core")
     progress.say(f"open it with: gdb -cd {shlex.quote(directory)} -x gdbinit")
+    return f"{directory}/core"
 
 
 def debug(session: Session, target: str, progress: Progress) -> int:
@@ -207,15 +214,20 @@ def debug(session: Session, target: str, progress: Progress) -> int:
 
 
 def _check_options(request: Json) -> None:
-    nodes = json.loads(bundles.read(request["bundle"], "plan.json"))["nodes"]
-    for option in ("node", "gdb", "core", "copy"):
-        node, _, rest = (request[option] or "n1:/").partition(":")
+    nodes = bundles.read_json(request["bundle"], "plan.json").get("nodes", 0)
+    given = [(option, request[option]) for option in ("node", "gdb", "core")]
+    for option, value in given + [("copy", value) for value in request["copy"]]:
+        node, colon, rest = ("n1" if value is None else value).partition(":")
         if not NODE.fullmatch(node) or not 1 <= int(node[1:]) <= nodes:
             raise Refusal(f"--{option}: no node '{node}'; the run has n1 to n{nodes}")
         if option == "copy" and not rest.startswith("/"):
             raise Refusal("--copy takes a node and an absolute path, such as n1:/data")
+        if colon and (not rest or option == "node"):
+            raise Refusal(f"--{option}: '{value}' should be '{node}'")
     if request["node"] and request["exec"] is None and not request["shell"]:
         raise Refusal("--node goes with --exec or --shell")
+    if request["exec"] is not None and request["shell"]:
+        raise Refusal("give --exec or --shell, not both")
     if request["gdb"] and shutil.which("gdb") is None:
         raise Failure("--gdb runs this host's gdb: apt-get install gdb")
 
@@ -224,24 +236,24 @@ def look(request: Json, progress: Progress) -> int:
     record = bundles.read_record(request["bundle"])
     _check_options(request)
     timeline = moments.Timeline(request["places"]["program"], request["bundle"], record)
-    tick = timeline.tick(request["until"] or "violation")
+    tick = timeline.tick("violation" if request["until"] is None else request["until"])
     hardware, job = replay.prepare(request, record, progress)
-    directory = request["output"] or f"at-{timeline.time_ns(tick) / 1e9:.3f}s"
-    wishes = [option for option in ("copy", "core", "exec", "gdb") if request[option] is not None]
+    directory = request["output"] or f"at-{max(0, timeline.time_ns(tick)) / 1e9:.3f}s"
+    idle = not request["copy"] and all(request[name] is None for name in ("core", "exec", "gdb"))
+    paths = sys.stdout if request["exec"] is None else sys.stderr
     status = 0
     with moments.freeze(hardware, job, record, timeline, tick, _inspector(), progress) as machine:
         progress.warn(f"frozen at {timeline.describe(tick)}")
         session = Session(machine)
-        if request["copy"] is not None:
-            node, _, path = request["copy"].partition(":")
-            copy(session, node, path, directory, progress)
-        if request["core"] is not None:
-            save_core(session, request["core"], directory, progress)
-        sys.stdout.flush()
+        for node, _, path in (value.partition(":") for value in request["copy"]):
+            print(plain(copy(session, node, path, directory, progress)), file=paths, flush=True)
         if request["exec"] is not None:
-            status = run_command(session, request["exec"], request["node"])
-        if request["shell"] or (not wishes and os.isatty(0)):
-            status = run_command(session, None, request["node"])
+            status = run_command(session, request["exec"], request["node"],
+                                 not os.isatty(0) and request["gdb"] is None)
+        if request["core"] is not None:
+            print(save_core(session, request["core"], directory, progress), file=paths, flush=True)
+        if request["shell"] or (idle and os.isatty(0)):
+            status = run_command(session, None, request["node"], True)
         if request["gdb"] is not None:
             status = debug(session, request["gdb"], progress)
     return status

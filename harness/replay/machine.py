@@ -31,6 +31,7 @@ ICOUNT = "sleep=off,rr=record,rrfile=/dev/null"
 # An instruction takes 2^shift ns. The kernel calibrates its timer in a busy loop of fixed time,
 # which would cost a minute at the shift 0 of jobs.
 BOOT_SHIFT = 6
+BOOT_GAP_NS = 50_000_000  # longer than a tick of the kernel at any speed
 ICOUNT_STATE = b"\x0ctimer/icount\0\0\0\1"  # in a snapshot: before the clock's bias and count
 # clearcpuid=141: QEMU 7.2 corrupts the flags if an interrupt follows the kernel's cmpxchg16b.
 KERNEL_OPTIONS = (
@@ -78,7 +79,7 @@ class Hardware:
 
     @property
     def key(self) -> str:
-        return cache.key(self.identity, CPU, ICOUNT, BOOT_SHIFT, KERNEL_OPTIONS)
+        return cache.key(self.identity, CPU, ICOUNT, BOOT_SHIFT, BOOT_GAP_NS, KERNEL_OPTIONS)
 
 
 def _path(stream: BinaryIO) -> str:
@@ -239,17 +240,25 @@ class Machine:
 
     # ---- snapshots: the memory, the mailbox, the devices, and the length of these ----
 
+    def _set_clock(self, devices: bytearray) -> None:
+        """Sets the saved clock, bias + (count << shift), for the shift 0 of jobs.
+
+        When the guest pauses itself, QEMU may or may not skip to the next timer. A time beyond that
+        timer makes both cases the same.
+        """
+        if devices.count(ICOUNT_STATE) != 1:
+            raise Failure("this QEMU saves its clock in a form that Ordeal does not know")
+        at = devices.index(ICOUNT_STATE) + len(ICOUNT_STATE)
+        _, count = struct.unpack_from(">qq", devices, at)
+        struct.pack_into(">q", devices, at, self.box[shared.PAUSED_NS] + BOOT_GAP_NS - count)
+
     def save(self, snapshot: BinaryIO) -> None:
         """The machine is stopped. 'migrate' would abort a QEMU that records."""
         self.ask("xen-save-devices-state", filename=_path(self.devices))
         _copy_data(self.ram.fileno(), snapshot.fileno(), self.ram_bytes)
         devices = bytearray(os.pread(self.devices.fileno(), 1 << 24, 0))
-        if devices.count(ICOUNT_STATE) != 1:
-            raise Failure("this QEMU saves its clock in a form that Ordeal does not know")
-        # The clock is bias + (count << shift), and must read the same at shift 0.
-        at = devices.index(ICOUNT_STATE) + len(ICOUNT_STATE)
-        bias, count = struct.unpack_from(">qq", devices, at)
-        struct.pack_into(">q", devices, at, bias + (count << self.shift) - count)
+        if self.shift != 0:
+            self._set_clock(devices)
         mail = self.box.memory[:shared.LOG + self.box[shared.LOG_BYTES]]
         os.pwrite(snapshot.fileno(), mail + devices + len(devices).to_bytes(8, "little"),
                   self.ram_bytes)

@@ -21,7 +21,7 @@ import replay  # noqa: E402
 import run  # noqa: E402
 from common import EXIT_INFRA, EXIT_USAGE, Failure, Json, Progress, Refusal, plain  # noqa: E402
 
-LOOKS = ("until", "exec", "gdb", "core", "copy", "node")
+LOOKS = ("until", "exec", "gdb", "core", "node")
 SIGNALS_POLL_S = 0.25
 
 
@@ -41,7 +41,11 @@ def dispatch(request: Json, progress: Progress) -> Json:
         return {}
     if verb == "pin":
         return {"status": pin.pin(request, progress)}
-    if not request["shell"] and all(request[option] is None for option in LOOKS):
+    if os.path.isfile(os.path.join(request["bundle"], "ISSUE.md")):  # of 'report --issue'
+        request["bundle"] = os.path.join(request["bundle"], "bundle")
+    if request["output"] is not None and request["core"] is None and not request["copy"]:
+        raise Refusal("--output goes with --core or --copy")
+    if not (request["shell"] or request["copy"]) and all(request[name] is None for name in LOOKS):
         return {"status": replay.replay(request, progress)}
     if request["json"]:
         raise Refusal("--format json is for a whole replay, without --until")

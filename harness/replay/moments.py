@@ -28,6 +28,8 @@ class Timeline:
 
     def __init__(self, program: str, bundle: str, record: Json) -> None:
         self.bundle, self.clock = bundle, record["clock"]
+        if bundles.HISTORY in bundles.damaged(bundle):
+            raise Refusal(f"the history of '{bundle}' differs from its manifest")
         history = output_of(program, "history", "cat", "--format", "json",
                             os.path.join(bundle, bundles.HISTORY))
         self.times = [json.loads(line)["time"] for line in history.split("\n")[1:] if line]
@@ -61,7 +63,8 @@ class Timeline:
         time_ns = _duration_ns(match["time"]) if match["time"] else self._anchor_ns(match["anchor"])
         if match["offset"]:
             time_ns += _duration_ns(match["offset"]) * (-1 if match["sign"] == "-" else 1)
-        if not 0 <= time_ns <= self.times[-1]:
+        time_ns = max(0, time_ns)
+        if time_ns > self.times[-1]:
             raise Refusal(f"--until: {time_ns / 1e9:.3f} s is outside the run, which lasts "
                           f"{self.times[-1] / 1e9:.3f} s")
         is_event = match["anchor"] is not None and not match["offset"]
@@ -69,23 +72,24 @@ class Timeline:
 
     def describe(self, tick: int) -> str:
         before = [number for number, time in enumerate(self.times) if time <= self.time_ns(tick)]
-        return (f"{self.time_ns(tick) / 1e9:.3f} s, "
+        return (f"{max(0, self.time_ns(tick)) / 1e9:.3f} s, "
                 + (f"after event {before[-1]}" if before else "before the first event"))
 
 
-def _check_unchanged(machine: Machine, timeline: Timeline, until_tick: int) -> None:
+def _check_unchanged(machine: Machine, timeline: Timeline, has_secrets: bool) -> None:
     recorded = timeline.clock["digests"]
-    for number, digest in enumerate(machine.box.digests(until_tick)):
+    for number, digest in enumerate(machine.box.digests(machine.box[shared.TICK])):
         if f"{digest:08x}" != recorded[8 * number:8 * number + 8]:
             time_ns = max(0, timeline.time_ns(number * shared.DIGEST_TICKS))
             raise Failure(f"this is not the recorded run: it differs by {time_ns / 1e9:.2f} s. "
+                          + "Its secrets must be the same, too. " * has_secrets +
                           "'ordeal replay' without --until names the first difference")
 
 
 def freeze(hardware: Hardware, job: bytes, record: Json, timeline: Timeline, tick: int,
            inspector: bytes, progress: Progress) -> Machine:
     """Returns the stopped guest, in which the run is frozen and the inspector comes next."""
-    has_secrets = record["job"]["secrets"] or record["job"]["private_files"]
+    has_secrets = bool(record["job"]["secrets"] or record["job"]["private_files"])
     key = cache.key(hardware.key, "" if has_secrets else sha256(job), record["seed"],
                     record["job"]["interrupt_tick"])
     saved = sorted(int(name[len(key) + 1:]) for name in cache.names("snapshot")
@@ -103,7 +107,7 @@ def freeze(hardware: Hardware, job: bytes, record: Json, timeline: Timeline, tic
     for stop in [*stops, shared.NEVER]:
         if stop > box[shared.TICK] and box[shared.STATE] == shared.READY:
             jobs.advance(machine, lambda: relay.poll() or box[shared.TICK] >= stop)
-            _check_unchanged(machine, timeline, box[shared.TICK])
+            _check_unchanged(machine, timeline, has_secrets)
             if box[shared.TICK] < tick and box[shared.STATE] == shared.READY:
                 jobs.save(machine, f"{key}-{box[shared.TICK]}")
     if box[shared.STATE] == shared.FINISHED:

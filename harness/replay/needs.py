@@ -21,6 +21,10 @@ from common import Json, Refusal, output_of, sha256
 
 # What local nodes need, beside the base image.
 PACKAGES = ("bubblewrap", "mount", "netbase", "procps", "python3")
+# Naming these would only make another root image of the same contents.
+ALWAYS_THERE = re.compile("bash|busybox.*|coreutils|dash|debianutils|diffutils|findutils|grep|gzip|"
+                          "hostname|libc-bin|libgcc-s1|mawk|perl-base|sed|tar|util-linux|"
+                          r"(lib)?python3[.\d]*-(minimal|stdlib)")
 BYTES_MAX = 4 << 30
 TEXT_BYTES_MAX = 1 << 20  # of scripts and certificates that are read
 FILES_MAX = 200_000
@@ -34,12 +38,16 @@ NO_COMMANDS = ("description", "name", "fatal", "ignore", "knobs", "data", "files
 COMMAND_WORD = re.compile(r"(?:^#!|^|[;|&(`]|\b(?:exec|then|else|do|if|until|while|env)\s)"
                           r"\s*(?:\w+=\S*\s+)*(?=([\w.+/-]+)(?:\s|$))", re.M)
 PATH_WORD = re.compile(r"(?<![\w.+/}-])([\w.+-]*/[\w.+/-]+|[\w+-]+\.\w+)")
-PRIVATE_KEY = re.compile(rb"-----BEGIN [A-Z ]*PRIVATE KEY-----\s+(Proc-Type|[A-Za-z0-9+/]{40})")
+# Also as a string in JSON or in a program's source.
+PRIVATE_KEY = re.compile(rb"-----BEGIN [A-Z0-9 ]*PRIVATE KEY[A-Z ]*-----"
+                         rb"(?:\\+[nr]|[\s\"',+#*]){0,200}"
+                         rb"(?:Proc-Type|Version|Comment|[A-Za-z0-9+/\\]{32})")
 LOCATE_MODULES = """
-import importlib.util, json, sys
+import importlib.util, json, os, sys
 specs = [importlib.util.find_spec(name) for name in sys.argv[1:]
          if name not in getattr(sys, "stdlib_module_names", ())]
 print(json.dumps({"prefixes": [sys.prefix, sys.base_prefix], "program": sys.executable,
+                  "library": os.path.dirname(os.__file__),
                   "modules": {s.name: s.origin for s in specs if s and s.has_location}}))
 """
 
@@ -82,6 +90,11 @@ def secret_references(tree: object) -> Iterator[Json]:
             yield from secret_references(inner)
 
 
+def _is_bug_report(path: str) -> bool:
+    name = path.removesuffix(".md").removesuffix(".tar.gz")
+    return os.path.isfile(name + ".md") and os.path.isfile(name + ".tar.gz")
+
+
 class Needs:
     def __init__(self, left_out: set[str], secrets: list[bytes]) -> None:
         self.packages = set(PACKAGES)
@@ -110,7 +123,7 @@ class Needs:
                 done = "/" if target.startswith("/") else os.path.dirname(done)
                 parts = target.split("/") + parts
             elif parts[:1] == [".."]:
-                self.listing[done] = {"directory": True}
+                self.listing.setdefault(done, {"directory": True})
         return done
 
     def add(self, path: str, skipped: tuple[str, ...] = ("__pycache__",),
@@ -123,9 +136,10 @@ class Needs:
                 continue
             mode = os.lstat(path).st_mode
             if stat.S_ISDIR(mode):
-                self.listing[path] = {"directory": True}
+                self.listing[path] = {"directory": True, "mode": layers.mode_of(path)}
                 todo += [os.path.join(path, name) for name in sorted(os.listdir(path))
-                         if not any(fnmatch.fnmatch(name, pattern) for pattern in skipped)]
+                         if not any(fnmatch.fnmatch(name, pattern) for pattern in skipped)
+                         and not (skipped is OUTPUTS and _is_bug_report(f"{path}/{name}"))]
             elif stat.S_ISLNK(mode):
                 self.listing[path] = {"link": os.readlink(path)}
                 self.candidates.add(path)
@@ -181,6 +195,10 @@ class Needs:
 
     # ---- programs ----
 
+    def _add_package(self, name: str) -> None:
+        if not ALWAYS_THERE.fullmatch(name):
+            self.packages.add(name)
+
     def _extend(self, variable: str, folder: str) -> None:
         if folder not in self.environment.setdefault(variable, []):
             self.environment[variable].append(folder)
@@ -213,15 +231,23 @@ class Needs:
             for name, path in found["modules"].items():
                 names.remove(name)
                 if os.path.realpath(path) in owned:
-                    self.packages.add(owned[os.path.realpath(path)])
+                    self._add_package(owned[os.path.realpath(path)])
                     continue
                 site = os.path.dirname(path.removesuffix("/__init__.py"))
                 self._extend("PYTHONPATH", site)
                 self.add(site, read=False)
                 if found["prefixes"][1] != "/usr":
                     self._extend("PATH", os.path.dirname(found["program"]))
-                    for prefix in found["prefixes"]:
-                        self.add(prefix, ("__pycache__", "test", "*.a"), read=False)
+                    self.candidates.add(found["program"])
+
+    def _add_interpreter(self, python: str) -> None:
+        """Adds a virtual environment, and a standard library that is not Debian's."""
+        found = json.loads(output_of(python, "-c", LOCATE_MODULES) or '{"prefixes": []}')
+        for prefix in found["prefixes"]:
+            if os.path.exists(f"{prefix}/pyvenv.cfg"):
+                self.add(prefix, read=False)
+            elif prefix != "/usr":
+                self.add(found["library"], ("__pycache__", "site-packages", "test", "*.a"), False)
 
     def settle(self) -> None:
         """Each candidate becomes a package or a file, which may bring further candidates."""
@@ -234,10 +260,12 @@ class Needs:
             owned = owners({os.path.realpath(path) for path in paths})
             for path in sorted(paths):
                 package = owned.get(os.path.realpath(path))
+                if re.search(r"/bin/python[\d.]*$", path) and not path.startswith("/usr/bin/"):
+                    self._add_interpreter(path)
                 if package is None:
                     self.add(path)
                     continue
-                self.packages.add(package)
+                self._add_package(package)
                 if not path.startswith(("/usr/bin/", "/usr/sbin/", "/usr/lib", "/bin/", "/lib")):
                     self._resolve(path)
 
@@ -299,7 +327,7 @@ class Needs:
 
     def _add_use(self, word: str, base: str) -> None:
         path = os.path.join(base, os.path.expanduser(word))
-        if "/" not in word:
+        if re.fullmatch(r"[a-z0-9][a-z0-9+.-]+", word) and not os.path.exists(path):
             self.packages.add(word)
         elif not os.path.exists(path):
             raise Refusal(f"'uses': there is no '{path}'")

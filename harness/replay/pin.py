@@ -6,7 +6,6 @@ Each try is 'ordeal run --provider deterministic' with another seed. Tries that 
 import contextlib
 import dataclasses
 import glob
-import itertools
 import json
 import os
 import shlex
@@ -110,17 +109,15 @@ class Search:
     def __init__(self, request: Json, finding: Finding, scratch: str, progress: Progress) -> None:
         self.request, self.finding = request, finding
         self.scratch, self.progress = scratch, progress
-        self.seeds = (seed % 2**48 for seed in itertools.count(
-            finding.seed if request["seed"] is None else int(request["seed"])))
+        self.next_seed = finding.seed if request["seed"] is None else int(request["seed"])
         self.running: dict[int, tuple[subprocess.Popen, IO[bytes]]] = {}
         self.statuses: list[str] = []
         self.others: dict[str, str] = {}  # the bundle of each other violation, by signature
         self.pinned: Optional[str] = None
         self.signature: Optional[str] = None
-        self.next_seed = 0
 
     def _start(self) -> None:
-        seed, said = next(self.seeds), tempfile.TemporaryFile()
+        seed, said = self.next_seed, tempfile.TemporaryFile()
         self.next_seed = seed + 1
         argv = [self.request["places"]["program"], "run", self.finding.scenario,
                 *self.finding.options, "--provider", "deterministic", "--seed", str(seed),
@@ -232,6 +229,9 @@ def pin(request: Json, progress: Progress) -> int:
             progress.say(f"pin: {os.path.relpath(finding.home)} is pinned already")
             continue
         if request["signature"] is not None:
+            if request["signature"] not in finding.signatures:
+                progress.warn("pin: the finding has no such signature, only "
+                              f"{some(finding.signatures)}; continuing")
             finding.signatures = [request["signature"]]
         progress.say(f"pin: trying seeds on {os.path.relpath(finding.scenario)} "
                      f"for {some(finding.signatures)}")

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tests that a QEMU is deterministic. QEMU does not promise it.
 
-A guest does the same job twice. The job sleeps and wakes thousands of times, because that is where
-QEMU's threads race. The second time the host disturbs QEMU, and moves the guest to another one.
+A guest boots and does a job, twice. The job sleeps and wakes thousands of times, because that is
+where QEMU's threads race. The second time the host disturbs QEMU, and moves the guest to another.
 """
 import random
 import signal
@@ -49,7 +49,8 @@ def test(hardware: Hardware, progress: Progress) -> None:
         jobs.submit(machine, JOB, "probe")
         jobs.advance(machine)
         straight = _result(machine)
-    with jobs.boot(hardware, progress) as machine, memory_file("snapshot") as snapshot:
+    cache.remove(hardware.key, "snapshot")
+    with jobs.boot(hardware, Progress(quiet=True)) as machine, memory_file("snapshot") as snapshot:
         jobs.submit(machine, JOB, "probe")
         jobs.advance(machine, lambda: _disturb(machine) or machine.box[shared.TICK] >= HALF_TICKS)
         machine.save(snapshot)

@@ -19,8 +19,10 @@ LINE_MAX = 160
 def prepare(request: Json, record: Json, progress: Progress) -> tuple[Hardware, bytes]:
     """Returns the hardware and the job of the recorded run."""
     scenario = bundles.read(request["bundle"], "scenario.yaml")
-    if sha256(scenario) != record["job"]["scenario_sha256"]:
-        progress.warn("changed: the bundle's scenario.yaml")
+    if damaged := bundles.damaged(request["bundle"]):
+        progress.warn(f"changed: the bundle's {some(damaged)}, by the hashes in its manifest")
+    elif sha256(scenario) != record["job"]["scenario_sha256"]:
+        progress.warn("changed: the bundle's scenario.yaml, in which a secret is masked")
     job = jobs.of_run(record["job"], scenario)
     hardware = equip.for_record(request["places"], record, request["bundle"], progress)
     probe.ensure(hardware, progress)
@@ -47,8 +49,8 @@ def _first_event(program: str, bundle: str, files: bundles.Files) -> Optional[st
 
 
 def _first_difference(program: str, bundle: str, name: str, files: bundles.Files) -> str:
-    if not os.path.isfile(os.path.join(bundle, name)):
-        return f"{name}, which the bundle lacks"
+    if not os.path.isfile(os.path.join(bundle, name)) or name in bundles.damaged(bundle):
+        return f"{name}, which the bundle lacks or has edited"
     if name not in files:
         return f"{name}, which this run did not write"
     if name == bundles.HISTORY:
@@ -59,11 +61,11 @@ def _first_difference(program: str, bundle: str, name: str, files: bundles.Files
 
 
 def _differing(bundle: str, files: bundles.Files) -> list[str]:
-    """The history first, and the manifest last. Files that people added do not count."""
-    listed = {entry["path"] for entry in bundles.read_json(bundle, bundles.MANIFEST)["files"]}
-    names = [name for name in listed | files.keys()
-             if name not in files or not os.path.isfile(os.path.join(bundle, name))
-             or bundles.read(bundle, name) != files[name][0]]
+    """Compares by the manifest's hashes. The history comes first, and the manifest last."""
+    then = bundles.listed(bundle)
+    then[bundles.MANIFEST] = sha256(bundles.read(bundle, bundles.MANIFEST))
+    now = {name: sha256(data) for name, (data, _) in files.items()}
+    names = [name for name in then | now if then.get(name) != now.get(name)]
     return sorted(names, key=lambda n: (n != bundles.HISTORY, n == bundles.MANIFEST, n))
 
 

@@ -59,10 +59,15 @@ cd "$work" && mv gone mine && cd mine || exit 99
 export KV_SECRET=declared-secret-1234
 echo 'env: {TOKEN: {secret: KV_SECRET}}' >>kv/system.yaml
 echo "$KV_SECRET" >kv/token.txt
+key=MIIEvQIBADANBgkqhkiG9w0BAQEFAASCBKcwggSjAgEAAoIBAQC7notAKey0
+printf '{"key": "-----BEGIN %s KEY-----\\n%s\\n"}' PRIVATE $key >kv/account.json
+chmod 600 kv/account.json
 check 'a system with a secret runs' says 1 '^violation' run ./kv
 check 'and its guest has the secret' says 0 "^$KV_SECRET" \
-    "$ordeal" replay --exec "cat '$PWD/kv/token.txt'"
-check 'but neither cache nor bundle' sh -c "! grep -rlaF $KV_SECRET '$work/cache/replay' '$work/runs'"
+    "$ordeal" replay --exec "cd '$PWD/kv' && cat token.txt && stat -c %a account.json"
+check 'and the modes of files' grep -x 600 "$work/said"
+check 'but neither cache nor bundle' \
+    sh -c "! grep -rlaF -e $KV_SECRET -e $key '$work/cache/replay' '$work/runs'"
 check 'a replay asks for it' says 3 'set the secret .KV_SECRET' env -u KV_SECRET "$ordeal" replay
 sed -i '$d' kv/system.yaml
 
@@ -74,6 +79,29 @@ kill -TERM $!
 wait $!
 check 'an interrupted run has a verdict' [ $? = 1 ]
 check 'and replays' says 0 'files are identical' "$ordeal" replay
+
+# ---- a crash, and a client in a hidden virtual environment ----
+
+if have 'the core of a crash' gdb; then
+    mkdir crashes && cp kv/client.py server.py crashes/
+    printf '%s\n' '#include <unistd.h>' 'static void fall(void) { *(volatile int *)0 = 1; }' \
+        'int main(void) { sleep(1); fall(); }' | gcc -g -x c -o crashes/faller -
+    python3 -m venv --without-pip crashes/.venv
+    echo 'WORD = 1' >"$(echo crashes/.venv/lib/*/site-packages)/in_venv.py"
+    sed -i '0,/^import /s//import in_venv\n&/' crashes/client.py
+    cat >crashes/system.yaml <<'END'
+name: crashes
+nodes: 1
+ports: [7000]
+capabilities: [register]
+client: .venv/bin/python client.py
+files: {/data/opt/faller: faller, /data/opt/server.py: server.py}
+start: exec python3 /data/opt/server.py {address} {client_port} {data}/log {address}
+services: {faller: {start: exec /data/opt/faller}}
+END
+    check 'a service crashes' says 1 'unexpected_exit|crash' run ./crashes --time 2s
+    check 'gdb shows where' says 0 '^#0 .*fall ' "$ordeal" replay --gdb n1:crash
+fi
 
 # ---- memory ----
 

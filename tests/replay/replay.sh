@@ -23,7 +23,8 @@ check 'it is listed as the newest run' sh -c "'$ordeal' runs | head -n 1 | grep 
 check 'its report offers the replay' grep -q 'ordeal replay' "$pinned/report.html"
 check 'pin leaves no try' [ -z "$(find runs -name '.pin-*')" ]
 
-check 'the replay is identical' says 0 'all [0-9]+ files are identical' "$ordeal" replay
+rm cache/replay/*.snapshot
+check 'the replay is identical, after another boot' says 0 'all [0-9]+ files are identical' "$ordeal" replay
 cp -r "$pinned" edited
 echo '# a comment' >>edited/scenario.yaml
 check 'a look at another run is refused' says 3 'not the recorded run' \
@@ -47,6 +48,8 @@ check 'and commands run on a node' grep -x n3 said
 check 'the second look boots nothing' sh -c '! grep -E "booting|provision" said'
 
 check 'a moment after the run' says 64 'outside the run' "$ordeal" replay --until 1h
+check 'one before its start is the start' says 0 'frozen at 0.00' \
+    "$ordeal" replay --until violation-1h --exec true
 check 'an event after the last' says 64 'the last event is' "$ordeal" replay --until 999999
 check 'a moment that is none' says 64 "'soon' is none of" "$ordeal" replay --until soon
 check 'a node that is none' says 64 'n1 to n3' "$ordeal" replay --gdb n4
@@ -54,7 +57,7 @@ cp -r "$pinned" hostile
 sed -i 's/"date": "/&x,base=/' hostile/replay.json
 check 'a record cannot add options to QEMU' says 64 'damaged at .identity.machine.date' \
     "$ordeal" replay hostile
-check 'a hunt stays on the host' says 3 'ordeal pin' \
+check 'a hunt stays on the host' says 64 'ordeal pin' \
     "$ordeal" hunt replica --provider deterministic --time 1m
 check 'a pin without time says so' says 4 '^not pinned' \
     "$ordeal" pin "$found" --time 300ms --lanes 1

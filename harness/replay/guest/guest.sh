@@ -31,6 +31,7 @@ boot)
     # A node that the kernel kills for memory would be a false alarm, too.
     echo 2 >/proc/sys/vm/panic_on_oom
     echo 1 >/proc/sys/vm/overcommit_memory
+    echo "|/bin/sh $0 crash %P" >/proc/sys/kernel/core_pattern
     # shellcheck disable=SC3045 # dash has it
     ulimit -n 524288
     # The kernel takes the TSC for faster than it is. Its timer must slow down too.
@@ -45,6 +46,15 @@ job)
     } </dev/null 2>&1 | $agent log
     tar -c --sort=name -C /scratch/runs -f /dev/pmem3 . 2>&1 | $agent log
     $agent finish
+    ;;
+crash)
+    # The last core of each node stays, with its program and libraries.
+    crash=/scratch/crashes/$(nsenter -t "$2" -u hostname)
+    rm -rf "$crash" && mkdir -p "$crash" && cd "$crash" || exit
+    readlink "/proc/$2/exe" >program
+    sed -n 's|^[^ ]* ..x[^/]*/||p' "/proc/$2/maps" | sort -u |
+        nsenter -t "$2" -U --preserve-credentials tar -c -C "/proc/$2/root" -T - >files.tar
+    head -c 256M | cp --sparse=always /dev/stdin core.new && mv core.new core
     ;;
 interrupt)
     kill -INT "$(cat /ordeal/job/pid)"

@@ -10,6 +10,7 @@ import fcntl
 import json
 import mmap
 import os
+import re
 import select
 import struct
 import subprocess
@@ -23,6 +24,7 @@ from nodes import Nodes, Refusal
 POLL_S = 0.005
 PIECE_BYTES = shared.Ring.PAYLOAD_MAX - 8
 BUNDLE = "/scratch/runs/current"
+CRASHES = "/scratch/crashes"
 BOX = shared.Mailbox(mmap.mmap(os.open("/dev/mem", os.O_RDWR), shared.SIZE, offset=shared.ADDRESS))
 
 
@@ -80,7 +82,7 @@ def run_piped(argv: list[str], reads: bool = False) -> dict[str, Any]:
 def run(nodes: Nodes, request: dict[str, Any]) -> dict[str, Any]:
     enter = nodes.enter(request["node"]) if request["node"] else []
     if request["command"] is not None:
-        return run_piped([*enter, "sh", "-c", request["command"]])
+        return run_piped([*enter, "sh", "-c", request["command"]], request["reads"])
     if "size" not in request:
         return run_piped([*enter, "sh"], reads=True)
     terminal, theirs = os.openpty()
@@ -103,16 +105,44 @@ def copy(nodes: Nodes, request: dict[str, Any]) -> dict[str, Any]:
                       "-C", disk or "/", "--", path or "."])
 
 
+def send_file(name: str | None, data: bytes) -> None:
+    """Without a name it is the core."""
+    if name is not None:
+        send(b"f", os.fsencode(name))
+    for at in range(0, len(data), PIECE_BYTES):
+        send(b"p", at.to_bytes(8, "little") + data[at:at + PIECE_BYTES])
+
+
+def crash(directory: str) -> dict[str, Any]:
+    """Sends what guest.sh has kept. gdb asks for libraries by their sonames."""
+    import tarfile
+
+    with open(f"{directory}/core", "rb") as core, open(f"{directory}/program") as program:
+        result: dict[str, Any] = {"size": os.path.getsize(core.name), "links": {}, "others": [],
+                                  "program": program.read().strip(), "name": "its last crash"}
+        send_file(None, mmap.mmap(core.fileno(), 0, prot=mmap.PROT_READ))  # type: ignore[arg-type]
+    with tarfile.open(f"{directory}/files.tar") as tar:
+        for member in tar:
+            send_file(member.name, tar.extractfile(member).read())  # type: ignore[union-attr]
+            if soname := re.search(r"[^/]*\.so(\.\d+)?", os.path.basename(member.name)):
+                result["links"][f"/sonames/{soname[0]}"] = member.name
+    return result
+
+
 def core(nodes: Nodes, request: dict[str, Any]) -> dict[str, Any]:
     from core import Core  # ctypes is slow to load
 
     node, wanted = request["node"], request["process"]
     daemons = nodes.daemons(node)
+    has_crashed = os.path.exists(f"{CRASHES}/{node}/core")
+    if has_crashed and (wanted == "crash" or not (wanted or daemons)):
+        return crash(f"{CRASHES}/{node}")
     chosen = [daemon for daemon in daemons if wanted[:15] in ("", daemon.name, str(daemon.pid))]
     if not chosen:
         raise Refusal(f"{node} has no process '{wanted}'; it has "
                       + ", ".join(daemon.name for daemon in daemons) if daemons else
-                      f"the daemon of {node} is not running at this moment")
+                      f"the daemon of {node} is not running at this moment, and has dumped no "
+                      "core; look earlier, as with --until violation-100ms")
     pid, dump = chosen[0].pid, Core(chosen[0].pid)
     for offset, data in dump.pieces(PIECE_BYTES):
         send(b"p", offset.to_bytes(8, "little") + data)
@@ -124,14 +154,12 @@ def core(nodes: Nodes, request: dict[str, Any]) -> dict[str, Any]:
             data = subprocess.run(["nsenter", "-t", str(nodes.inits[node]), "-U",
                                    "--preserve-credentials", "cat", f"/proc/{pid}/root{path}"],
                                   stdout=subprocess.PIPE).stdout
-        send(b"f", os.fsencode(path))
-        for at in range(0, len(data), PIECE_BYTES):
-            send(b"p", at.to_bytes(8, "little") + data[at:at + PIECE_BYTES])
+        send_file(path, data)
     names = [daemon.name for daemon in daemons]
-    return {"size": dump.size, "program": os.readlink(f"/proc/{pid}/exe"), "name": chosen[0].name,
-            "threads": len(dump.threads), "links": dump.library_names(),
+    return {"size": dump.size, "program": os.readlink(f"/proc/{pid}/exe"),
+            "links": dump.library_names(), "name": f"the process {chosen[0].name}",
             "others": [d.name if names.count(d.name) == 1 else f"{d.pid} ({d.name})"
-                       for d in daemons if d.pid != pid]}
+                       for d in daemons if d.pid != pid] + ["crash"] * has_crashed}
 
 
 def main() -> None:

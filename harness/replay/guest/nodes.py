@@ -60,7 +60,8 @@ class Nodes:
 
     def daemons(self, node: str) -> list[Process]:
         """Returns the processes that are not Ordeal's, the largest first."""
-        self.enter(node)
+        if node not in self.inits:
+            return []
         namespace = os.readlink(f"/proc/{self.inits[node]}/ns/pid")
         shims = {pid for _, name, pid in self.processes if name == "ordeal-shim"
                  and os.readlink(f"/proc/{pid}/ns/pid") == namespace}
