@@ -130,7 +130,8 @@ def read_record(bundle: str) -> Json:
     provider = read_json(bundle, MANIFEST).get("provider")
     if provider != "deterministic":
         raise Refusal(f"'{bundle}' is of a run on the provider {provider}, whose timing cannot be "
-                      "repeated. 'ordeal pin' finds its violation again in a deterministic run")
+                      "replayed; its repro.sh repeats the faults, and 'ordeal pin' finds its "
+                      "violation again in a deterministic run")
     record = read_json(bundle, RECORD)
     if record.get("schema") != SCHEMA:
         raise Refusal(f"{RECORD} has the schema {record.get('schema')}; this Ordeal reads {SCHEMA}")

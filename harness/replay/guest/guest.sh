@@ -54,6 +54,7 @@ crash)
     readlink "/proc/$2/exe" >program
     sed -n 's|^[^ ]* ..x[^/]*/||p' "/proc/$2/maps" | sort -u |
         nsenter -t "$2" -U --preserve-credentials tar -c -C "/proc/$2/root" -T - >files.tar
+    # shellcheck disable=SC2216 # this cp reads it
     head -c 256M | cp --sparse=always /dev/stdin core.new && mv core.new core
     ;;
 interrupt)
