@@ -83,7 +83,7 @@ check 'and replays' says 0 'files are identical' "$ordeal" replay
 # ---- a crash, and a client in a hidden virtual environment ----
 
 if have 'the core of a crash' gdb; then
-    mkdir crashes && cp kv/client.py server.py crashes/
+    mkdir crashes && cp "$ORDEAL_SRCDIR"/systems/example/*.py crashes/
     printf '%s\n' '#include <unistd.h>' 'static void fall(void) { *(volatile int *)0 = 1; }' \
         'int main(void) { sleep(1); fall(); }' | gcc -g -x c -o crashes/faller -
     python3 -m venv --without-pip crashes/.venv
