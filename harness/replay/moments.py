@@ -97,6 +97,7 @@ def freeze(hardware: Hardware, job: bytes, record: Json, timeline: Timeline, tic
     machine = None
     for start in reversed([start for start in saved if start < tick]):
         if (machine := jobs.restore(hardware, f"{key}-{start}")) is not None:
+            machine.put_exchange(job)  # an early snapshot has not read it yet
             break
     if machine is None:
         machine = jobs.boot(hardware, progress)
