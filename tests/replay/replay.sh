@@ -5,9 +5,16 @@ set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 work=${work:?} ordeal=${ordeal:?}
-need local-nodes gdb
+need local-nodes gdb package:python3-jsonschema
 # shellcheck source=tests/replay/lib.sh disable=SC1091
 . "$ORDEAL_SRCDIR/tests/replay/lib.sh"
+
+# fits COMMAND: the last line that it said fits the schema of its output.
+fits() {
+    tail -n 1 said | /usr/bin/python3 -c 'import json, jsonschema, sys
+jsonschema.validate(json.load(sys.stdin), json.load(open(sys.argv[1]))["definitions"][sys.argv[2]])' \
+        "$ORDEAL_SRCDIR/docs/schemas/output.json" "$1"
+}
 
 "$ordeal" run reservation_contention-control --provider local --bug double-allocation \
     --time 2s --rate 60 -q >/dev/null 2>&1
@@ -24,7 +31,9 @@ check 'its report offers the replay' grep -q 'ordeal replay' "$pinned/report.htm
 check 'pin leaves no try' [ -z "$(find runs -name '.pin-*')" ]
 
 rm cache/replay/*.snapshot
-check 'the replay is identical, after another boot' says 0 'all [0-9]+ files are identical' "$ordeal" replay
+check 'the replay is identical, after another boot' \
+    says 0 '"identical": true' "$ordeal" replay --format json
+check 'as its schema says' fits replay
 cp -r "$pinned" edited
 echo '# a comment' >>edited/scenario.yaml
 check 'a look at another run is refused' says 3 'not the recorded run' \
@@ -61,6 +70,8 @@ check 'a hunt stays on the host' says 64 'ordeal pin' \
     "$ordeal" hunt replica --provider deterministic --time 1m
 check 'a pin without time says so' says 4 '^not pinned' \
     "$ordeal" pin "$found" --time 300ms --lanes 1
+check 'also as JSON' says 4 '"pinned": null' "$ordeal" pin "$found" --time 0 --format json
+check 'which fits its schema' fits pin
 
 # ---- a killed command ----
 
