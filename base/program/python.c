@@ -113,7 +113,7 @@ python_call(const char *program, json_t *request, python_answer *answer,
         error_set(err, ERROR_CONFIG, "a path or an option is not UTF-8");
     if (request == NULL || (link = python_start(program, &pid, err)) == NULL)
         return NULL;
-    said = python_exchange(link, request, NULL);
+    said = python_exchange(link, request, err);
     while (json_get_string(said, "ask") != NULL) {
         struct error failure = {0};
         json_auto_t *question = TAKE(said);
