@@ -65,7 +65,7 @@ EXTRA_DIST += CHANGELOG.md HACKING.md docs/dev/ARCHITECTURE.md docs/dev/GUEST.md
 	docs/SYSTEMS.md docs/SYSTEM-YAML.md docs/INSTALL.md docs/CONCEPTS.md \
 	docs/COMPARISON.md docs/dev/README.md docs/dev/ALLOCATOR.md \
 	docs/dev/ALLOCDB.md docs/dev/ANOMALIES.md docs/dev/CLAIMS.md \
-	docs/dev/COMPOSE.md docs/dev/DATAFS.md docs/dev/EXTENDING.md \
+	docs/dev/COMPOSE.md docs/dev/DATAFS.md docs/dev/DETERMINISM.md docs/dev/EXTENDING.md \
 	docs/dev/FAULT-PROOFS.md docs/dev/HOST-LOAD.md docs/dev/ISOLATION.md \
 	docs/dev/KUBEVIRT-OBJECTS.md docs/dev/MODEL-RULES.md \
 	docs/dev/OUTPUT-FILES.md docs/dev/PERFORMANCE.md docs/dev/READERS.md \

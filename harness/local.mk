@@ -375,7 +375,7 @@ uninstall-local:
 		rm -f "$(DESTDIR)$(completiondir)/$$name" \
 			"$(DESTDIR)$(zshdir)/_$$name"; \
 	done
-EXTRA_DIST += docs/CAUSES.md harness/cli/completion.bash harness/cli/completion.zsh docs/man-pages debian/changelog \
+EXTRA_DIST += docs/CAUSES.md docs/REPLAY.md harness/cli/completion.bash harness/cli/completion.zsh docs/man-pages debian/changelog \
 	debian/control debian/copyright debian/ordeal-check.install \
 	debian/ordeal.install \
 	debian/ordeal.lintian-overrides debian/rules debian/source/format
