@@ -34,7 +34,7 @@ def api_host(host: str) -> str:
 
 
 def place(variable: str, name: str = "", below_home: str = "") -> str:
-    """Returns the name in $VARIABLE, or else below $HOME; "" if there is no such place."""
+    """Returns the path below $VARIABLE, or else below $HOME; "" if neither applies."""
     home = os.environ.get("HOME")
     directory = os.environ.get(variable) or (below_home and home and f"{home}/{below_home}")
     return directory + name if directory else ""

@@ -2,7 +2,7 @@
 id: minio-pause
 description: >-
   Clients of MinIO give up their overwrites while a node is paused.  Each of those
-  replaces some shards, and objects that nobody deleted are gone (docs/FOUND.md).
+  replaces some shards, and acknowledged objects are lost (docs/FOUND.md).
 system: minio
 workload:
   name: register

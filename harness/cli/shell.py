@@ -298,7 +298,7 @@ def run_script(shell: Shell, path: str) -> int:
 
 
 def history_path() -> str:
-    """Returns "" if there is no place for the history."""
+    """Returns the path of the history file, or "" if the environment names no directory."""
     for variable, below in (("XDG_STATE_HOME", ""), ("HOME", "/.local/state")):
         if os.environ.get(variable, "").startswith("/"):
             return f"{os.environ[variable]}{below}/ordeal/history"

@@ -78,7 +78,7 @@ def read_json(directory: str, name: str) -> Json:
     except FileNotFoundError:
         raise Refusal(f"'{directory}' is not a finished bundle: it has no {name}")
     except NotADirectoryError:
-        raise Refusal(f"'{directory}' is no directory; unpack an archive first")
+        raise Refusal(f"'{directory}' is not a directory; unpack an archive first")
     except (OSError, ValueError) as error:
         raise Refusal(f"{directory}/{name}: {error}")
     if not isinstance(value, dict):

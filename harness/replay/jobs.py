@@ -16,7 +16,7 @@ from machine import Hardware, Machine
 SCENARIO = "/ordeal/job/scenario.yaml"
 PLAN = "/ordeal/job/plan.json"
 POLL_S = 0.02
-# Polls without a tick of the guest. They are counted, so that Ctrl-Z is no timeout.
+# The stall timeout counts polls instead of wall time, so that Ctrl-Z does not trigger it.
 STALL_POLLS_MAX = int(600 / POLL_S)
 
 

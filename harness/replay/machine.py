@@ -41,7 +41,7 @@ KERNEL_OPTIONS = (
     "apparmor=0 iommu=off clearcpuid=141")
 # For each speed, in instructions per ns of the guest's clock, the divider of its APIC timer.
 APIC_DIVIDERS = {1: 0x3, 2: 0x8, 4: 0x9}
-# Of the root image, the layers and the exchange, which become /dev/pmem0 to 3.
+# Physical addresses of the root image, the layers and the exchange: /dev/pmem0 to 3.
 ADDRESSES = (128 << 30, 160 << 30, 192 << 30, 256 << 30)
 EXCHANGE_BYTES = 1 << 30
 ANSWER_TIMEOUT_S = 300

@@ -202,7 +202,7 @@ def _report(search: Search, as_json: bool) -> None:
 
 
 def _prepare_output(output: str) -> str:
-    """Removes the tries of pins that were killed. Returns how the directory of ours begins."""
+    """Removes the scratch directories of killed pins. Returns the prefix for this process's."""
     os.makedirs(output, exist_ok=True)
     prefix = f".pin-{os.uname().nodename}-"
     for name in os.listdir(output):
