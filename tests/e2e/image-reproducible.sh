@@ -74,6 +74,8 @@ check 'which are the newest' not_there "$old"
 for file in vmlinuz initrd root.img manifest.json; do
     check "$file has the same bytes" same "$file"
 done
+# Only images for x86 have it.
+[ "$(uname -m)" != x86_64 ] || check 'replay-initrd has the same bytes' same replay-initrd
 
 begun=$(date +%s%3N)
 check_status 'a second build works' 0 recipe one build
