@@ -49,10 +49,10 @@ no_failover() {
     use_raft pause
     sed -i 's/if now >= self.deadline:/if now >= self.deadline and self.leader is None:/' kv/server.py
     [ $# = 0 ] || set_key failover false
-    step gate gate ci --system ./kv --only '*-pause'
+    step gate gate ci --system ./kv "$@"
 }
 declared() {
-    no_failover declared
+    no_failover --only '*-pause'
 }
 # Three copies of the server, of which one has clients.  They exit after a pause.
 with_roles() {
@@ -116,6 +116,11 @@ no_stop() {
     set_key capabilities '[register]'
     step gate gate ci --system ./kv --only '*-crash'
 }
+control_only() {
+    echo '  - scenario: {id: calm, window: 2s, evidence: {operations: 5}, nemesis: control,
+      workload: {name: register, clients: 1, rate: 30}}' >>rows.yaml
+    gate
+}
 
 # Two calibrations wait a minute each for the failover.
 [ -z "${ORDEAL_NIGHTLY-}" ] || start no_failover
@@ -124,7 +129,7 @@ start each_role
 start no_fuse
 start no_stop
 {
-    for case in no_cas no_space decoy some_keys; do
+    for case in no_cas no_space decoy some_keys control_only; do
         start $case
         wait $!
     done
@@ -185,5 +190,6 @@ check 'and says so' grep 'while all nodes were killed' decoy/gate.out
 check 'keys that refuse writes for good are a suspect' grep '^suspect.*shard_readonly' some_keys/gate.out
 check 'a short row passes' exits no_stop/gate 0
 check 'and names the fault that it never had' grep '^untested faults: stop ' no_stop/gate.out
+check "a suite whose only nemesis is 'control' asks for no fault" exits control_only/gate 0
 check 'nothing is left' nothing_left
 done_testing
