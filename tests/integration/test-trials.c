@@ -110,11 +110,24 @@ heap_bytes(void)
     return m.uordblks + m.hblkhd;
 }
 
+/* A KubeVirt tunnel frees itself in its own thread, after its socket closes. */
+static bool
+has_settled(void *ctx)
+{
+    (void)ctx;
+    return heap_bytes() < f.heap_bytes + (f.count + 4) * GROWTH_BYTES_MAX &&
+           entries("/proc/self/fd") <= f.descriptors &&
+           entries("/proc/self/task") <= f.threads;
+}
+
 static void
 test_nothing_grows(void)
 {
     CLEANUP_FREE char *bundles = xasprintf("%s/trials", f.output);
+    struct clock *clock = clock_monotonic();
 
+    clock_poll(clock, clock_now_ns(clock) + 30 * NS_PER_S, 100 * NS_PER_MS,
+               has_settled, NULL);
     printf("# heap: %zu bytes after trial %d, %zu after trial %u\n",
            f.heap_bytes, WARM_TRIALS, heap_bytes(), f.count);
     CHECK_INT(entries(bundles), f.count);
