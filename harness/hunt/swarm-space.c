@@ -93,8 +93,15 @@ swarm_adopt(const struct swarm *s, const json_t *old)
     const char *family = json_get_text(old, "family"), *name;
     json_auto_t *knobs = system_knobs(s->subject->system), *draft = NULL;
     json_t *to, *value, *chosen = json_get_path(from, "system", KNOBS_KEY);
+    const struct walk_spec spec = {.system = s->subject->system,
+                                   .kinds = s->whole_walk ? NULL : s->kinds};
+    /* The features of a walk do not list its kinds of fault. */
+    bool walks =
+        json_object_get(old, "leg") != NULL || json_get_bool(old, "of_walk");
     struct error ignored = {0};
 
+    if (walks && !walk_allows_schedule(&spec, json_object_get(from, "nemesis")))
+        return NULL;
     if (json_object_get(s->families, family) == NULL || nodes < 1 ||
         nodes > NODE_COUNT_MAX ||
         (!s->vary_nodes && nodes != s->subject->target.node_count))
@@ -114,8 +121,10 @@ swarm_adopt(const struct swarm *s, const json_t *old)
                             json_deep_copy(json_object_get(from, kept[i])));
     json_object_set_new(json_object_get(to, "system"), KNOBS_KEY,
                         json_deep_copy(chosen));
-    if (json_object_get(old, "leg") != NULL)
+    if (walks) {
+        json_object_set_new(draft, "of_walk", json_true());
         json_object_del(to, "liveness");
+    }
     json_object_update(json_object_get(draft, "features"),
                        json_object_get(old, "features"));
     return swarm_check(s, draft, &ignored) == 0 ? TAKE(draft) : NULL;

@@ -64,6 +64,19 @@ walk_allows(const struct walk_spec *spec, const json_t *table,
            json_object_get(spec->kinds, json_get_text(row, "kind")) != NULL;
 }
 
+bool
+walk_allows_schedule(const struct walk_spec *spec, const json_t *schedule)
+{
+    json_auto_t *table = yaml_load_data(WALK_TABLE, &(struct error){0});
+    json_t *step;
+    size_t i;
+
+    json_array_foreach (json_object_get(schedule, "faults"), i, step)
+        if (!walk_allows(spec, table, step))
+            return false;
+    return true;
+}
+
 /* Appends the entries that crash a node. A lone kind takes all operations. */
 static void
 walk_add_crashes(const struct walk_spec *spec, const json_t *table,

@@ -39,6 +39,9 @@ json_t *walk_episodes(const struct walk_spec *spec, struct error *err);
 json_t *walk_schedule(const struct walk_spec *spec, const char *names,
                       struct error *err);
 
+/* Returns whether the spec's system and kinds allow each fault of a walk. */
+bool walk_allows_schedule(const struct walk_spec *spec, const json_t *schedule);
+
 /* Adds the parameters that a walk needs to a scenario's "workload". */
 void walk_adapt_workload(json_t *workload);
 

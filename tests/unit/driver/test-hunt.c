@@ -322,6 +322,27 @@ test_etcd_has_every_episode(void)
     teardown(&f);
 }
 
+static void
+test_a_walk_is_adopted_only_with_its_faults(void)
+{
+    json_auto_t *old = NULL, *again = NULL;
+    struct fixture f;
+
+    setup(&f, "etcd", "local", "crash,power");
+    old = swarm_draw_walk(&f.swarm, false, &f.rng);
+    json_object_set_new(old, "leg", json_string("restart 0"));
+    json_object_set_new(json_object_get(old, "scenario"), "nemesis",
+                        json_pack("{s:[{s:s, s:s, s:s}]}", "faults", "fault",
+                                  "power-cut", "at", "0s", "duration", "1ms"));
+    again = swarm_adopt(&f.swarm, old);
+    CHECK(again != NULL);
+    teardown(&f);
+    setup(&f, "etcd", "local", "crash");
+    CHECK(swarm_adopt(&f.swarm, old) == NULL);
+    CHECK(swarm_adopt(&f.swarm, again) == NULL);
+    teardown(&f);
+}
+
 /* Ends a leg of the walk with this point. Returns the next leg. */
 static json_t *
 walk_leg(struct hunt *h, json_t *draft, const char *name, const char *operation,
@@ -535,6 +556,7 @@ main(void)
     RUN(test_controls_get_every_fourth_turn);
     RUN(test_a_long_draft_does_not_end_the_hunt);
     RUN(test_rare_events_come_first_with_their_plan);
+    RUN(test_a_walk_is_adopted_only_with_its_faults);
     RUN(test_log_noise_is_no_event);
     dir_remove(dir, &ignored);
     return tap_done();
