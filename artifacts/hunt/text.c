@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "artifacts/hunt/report.h"
 #include "artifacts/never-ran.h"
@@ -382,8 +383,10 @@ hunt_report_finding(const json_t *hunt, const json_t *finding)
 
     buf_printf(&text, "%.400s", json_get_text(finding, "text"));
     hunt_fact(facts, "found", &text);
+    /* A merge counts the violations of a refused part, but not its trials. */
     buf_printf(&text, "in %" PRId64 " of %" PRId64 " trials, first after ",
-               json_get_int(finding, "trials"), hunt_trials(hunt));
+               json_get_int(finding, "trials"),
+               MAX(json_get_int(finding, "trials"), hunt_trials(hunt)));
     hunt_duration(&text, json_get_int(finding, "found_ms"));
     hunt_fact(facts, "seen", &text);
     if (json_get_int(shrunk, "runs") > 0)

@@ -177,7 +177,9 @@ findings_hint(struct buf *out, const json_t *state)
             continue;
         if (!begun) {
             findings_plain(out, "To accept a new finding, add it to ", file);
-            buf_puts(out, ":\n");
+            buf_puts(out, json_object_get(state, "parts") == NULL
+                              ? ":\n"
+                              : ", and merge with --known and that file:\n");
         }
         begun = true;
         buf_puts(out, "- {signature: ");

@@ -299,7 +299,8 @@ gate_finish(struct gate *g, enum run_status *ret, struct error *err)
         g->state, "state",
         json_string(gate_is_finished(g->state) ? "finished" : "interrupted"));
     json_object_set_new(g->state, "status", json_string(run_status_name(*ret)));
-    json_object_set_new(g->state, "ended_at", json_string(ended));
+    if (g->options->merged == NULL)
+        json_object_set_new(g->state, "ended_at", json_string(ended));
     claims = gate_weigh_claims(g, err);
     if (claims == NULL)
         return -1;

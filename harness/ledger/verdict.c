@@ -293,7 +293,8 @@ verdict_add_trial(struct ledger_verdict *v, const struct verdict_plan *plan,
     const struct verdict_row *row = verdict_row_of(plan, t);
     struct verdict_trial came = verdict_of_trial(t, row, known);
 
-    v->other_build_count += t->state == LEDGER_FINISHED && !counts;
+    v->other_build_count += t->state == LEDGER_FINISHED && !counts &&
+                            t->purpose != PURPOSE_CALIBRATION;
     if (row != NULL)
         verdict_add_to_row(&v->rows[row - plan->rows], row, t, came, counts);
     if (came.status == STATUS_VIOLATION || t->purpose == PURPOSE_REPEAT)

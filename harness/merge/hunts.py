@@ -100,7 +100,10 @@ class Hunt:
             owner[key] = self.places[bundle]
 
     def finish(self, found: PartSet) -> Json:
-        bug = self.state.get("options", {}).get("bug")
+        options = self.state.get("options", {})
+        words = ["--bug", options["bug"]] if options.get("bug") else []
+        if (system := Path(str(options.get("system")))).is_absolute() and not system.exists():
+            words += ["--system", "SYSTEM"]  # the user knows where it is on this host
         for number, f in enumerate(self.state["findings"], 1):
             f["number"] = number
             self.fetch(f, "bundle", f"finding-{number}")
@@ -113,8 +116,7 @@ class Hunt:
                 (self.out / copy).parent.mkdir(exist_ok=True)
                 shutil.copyfile(scenario, self.out / copy)
                 f.update(scenario=copy, again=shlex.join(
-                    ["ordeal", "run", str(self.out / copy), *(["--bug", bug] if bug else []),
-                     "--repeat", "10"]))
+                    ["ordeal", "run", str(self.out / copy), *words, "--repeat", "10"]))
         for problem in self.state["problems"]:
             self.fetch(problem, "bundle", "no-verdict")
         for key, (folder, _) in MAPS.items():

@@ -23,9 +23,18 @@ LIMIT_S = 6 * 3600
 
 
 def common_known(found: PartSet) -> list[Any]:
-    """A finding is known if it was to every part."""
+    """Returns the entries that every part had, whatever their links and notes."""
+    def terms(entry: Any) -> str:
+        return json.dumps({**entry, "link": None, "note": None} if isinstance(entry, dict)
+                          else entry, sort_keys=True)
+
     lists = [p.part.get("known") or [] for p in found.parts if p.part]
-    return [entry for entry in lists[0] if all(entry in other for other in lists)]
+    sets = [set(map(terms, entries)) for entries in lists]
+    common = set.intersection(*sets)
+    if any(one != common for one in sets):
+        found.notes.append({"problem": "ignored", "text": "known findings that only some parts "
+                            "have are ignored; --known sets them for all"})
+    return [entry for entry in lists[0] if terms(entry) in common]
 
 
 def merge(found: PartSet, request: Json, hunt: str | None = None) -> str:
@@ -36,11 +45,14 @@ def merge(found: PartSet, request: Json, hunt: str | None = None) -> str:
                f"{name}-{time.strftime('%Y%m%dT%H%M%SZ', now)}-{secrets.token_hex(2)}").resolve()
     out.mkdir(parents=True)
     result: gates.Gate | hunts.Hunt = gates.Gate(model, hunt) if is_gate else hunts.Hunt(model, out)
+    times: list[str] = []
     with open(out / "ledger.jsonl", "w") as file:
         ledger = Ledger(file)
         for part in found.parts:
             state = part.load()
             ledger.take(found, part, state)
+            times += [state[key] for key in ("started_at", "ended_at")
+                      if part.counts and isinstance(state.get(key), str)]
             try:
                 if part.is_gate == is_gate:
                     result.take(part, state)
@@ -49,12 +61,16 @@ def merge(found: PartSet, request: Json, hunt: str | None = None) -> str:
     ledger.name_other_builds(found)
     found.name_missing()
     state = result.finish(found)
+    known = request["known"] or [] if "known" in request else common_known(found)
+    # A merge of old parts must not look like a recent run.
+    times = times or [time.strftime("%Y-%m-%dT%H:%M:%SZ", now)]
+    if is_gate:
+        state["ended_at"] = max(times)
     state.update(
-        state="finished", started_at=time.strftime("%Y-%m-%dT%H:%M:%SZ", now),
+        state="finished", started_at=min(times),
         strict=request["strict"] or any(p.strict for p in found.parts),
         parts={"format": FORMAT, "count": found.count, "incomplete": found.incomplete,
                "notes": found.notes})
-    known = request["known"] or [] if "known" in request else common_known(found)
     (out / "known-findings.yaml").write_text(json.dumps(known, indent=1, ensure_ascii=False))
     (out / found.model.file).write_text(json.dumps(state))
     return str(out)
@@ -62,7 +78,7 @@ def merge(found: PartSet, request: Json, hunt: str | None = None) -> str:
 
 def work(request: Json) -> Json:
     try:
-        found = search(request["dirs"])
+        found = search(request["dirs"], request["output"])
         if not found.model.is_gate:
             return {"hunt": merge(found, request)}
         inner = [p.fresh() for p in found.parts if p.part.get("of_gate")]

@@ -117,6 +117,8 @@ class PartSet:
 
     def count_in(self, p: Part, state: Json) -> None:
         search = p.part.get("search") or state.get("hunt", {}).get("status", "passed")
+        if search == "passed" and state.get("no_fault_tested") and not p.is_gate:
+            search = "it tested no fault"
         self.ids.add(p.part["id"])
         p.counts = True
         p.covers = p.finished and search in ("passed", "violation")
@@ -161,7 +163,7 @@ def has_lost_its_state(path: Path) -> bool:
         return False
 
 
-def search(roots: list[str]) -> PartSet:
+def search(roots: list[str], output: str) -> PartSet:
     parts: list[Part] = []
     notes: list[Json] = []
 
@@ -169,11 +171,13 @@ def search(roots: list[str]) -> PartSet:
         notes.append({"problem": problem, "text": text, "directory": printable(path)})
 
     def unreadable(error: OSError) -> None:
-        note("ignored" if isinstance(error, NotADirectoryError) else "damaged",
-             f"a directory cannot be read ({error.strerror})", error.filename)
+        note("damaged", "a file is no part; unpack archives first"
+             if isinstance(error, NotADirectoryError)
+             else f"a directory cannot be read ({error.strerror})", error.filename)
 
     for root in roots:
         visited: set[Path] = set()
+        before, has_merge = len(parts) + len(notes), False
         for name, folders, files in os.walk(root, onerror=unreadable, followlinks=True):
             path = Path(name).resolve()
             own = sorted({"gate.json", "hunt.json"}.intersection(files))
@@ -187,7 +191,13 @@ def search(roots: list[str]) -> PartSet:
                     parts.append(describe(path, state))
                 elif "parts" not in state:
                     note("ignored", "a run without --part is ignored", path)
+                has_merge |= "parts" in state
             visited.add(path)
+        if len(parts) + len(notes) == before and Path(root).resolve() != Path(output).resolve():
+            if has_merge:
+                raise caller.Refusal(f"'{root}' holds a merge, which is no part; give the "
+                                     "directories of its parts")
+            note("ignored", "a directory holds no part", root)
     if not parts:
         raise caller.Refusal("no result of 'hunt --part' or 'gate --part' below "
                              + ", ".join(f"'{root}'" for root in roots[:3]))

@@ -95,6 +95,20 @@ def test_a_broken_host_is_no_pass() -> None:
     merge(4, ["no-verdict"])
 
 
+def test_a_part_that_tested_no_fault_is_no_pass() -> None:
+    two()
+    write(Path("in/3"), 3, 3, GOOD, no_fault_tested=True)
+    merge(4, ["no-verdict"])
+
+
+def test_an_argument_without_a_part_is_named() -> None:
+    write(Path("in/1"), 1, 1, GOOD)
+    Path("attempt.zip").write_bytes(b"PK")
+    assert "unpack" in merge(4, ["damaged"], "in", "attempt.zip")["parts"]["notes"][0]["text"]
+    Path("empty").mkdir()
+    merge(0, ["ignored"], "in", "empty")
+
+
 def test_passed_trials_keep_their_weight() -> None:
     write(Path("in/1"), 1, 1, [trial("unknown")] * 5 + [trial()] * 6)
     merge(0, [])
@@ -148,6 +162,7 @@ def test_one_bug_is_one_finding_with_the_best_evidence() -> None:
     out, first = Path(hunt["directory"]), hunt["findings"][0]
     assert (out / first["bundle"] / "report.html").read_text() == "of part 2"
     assert (out / first["scenario"]).read_text() == "id: of-part-2\n"
+    assert "--system SYSTEM" in first["again"], first
     assert len(xml.parse(out / "junit.xml").findall(".//failure")) == 2
 
 
@@ -165,7 +180,9 @@ def test_a_finding_is_known_if_it_was_to_every_part() -> None:
     Path("none.yaml").write_text("# all are fixed\n")
     merge(1, [], "in", "--known", "none.yaml")
     write(Path("unaware"), 2, 2, BAD)
-    merge(1, [], "in/1", "unaware")
+    merge(1, ["ignored"], "in/1", "unaware")
+    write(Path("relinked"), 2, 2, BAD, part={"known": [{**KNOWN[0], "link": "#1", "note": "old"}]})
+    merge(0, [], "in/1", "relinked")
     Path("known.yaml").write_text(json.dumps(KNOWN))
     merge(0, [], "in/1", "unaware", "--known", "known.yaml")
 
@@ -215,8 +232,9 @@ def test_a_merge_is_no_part_and_cannot_be_resumed() -> None:
     first = merge(0, [])
     assert merge(0, [], "in", "out")["trial_count"] == 3
     assert "resume its parts" in run("hunt", "--resume", first["directory"]).stderr
-    done = run("merge", "out")
-    assert done.returncode == 64 and "no result of 'hunt --part'" in done.stderr, done
+    for words in ["out"], ["in", "out"]:
+        done = run("merge", *words)
+        assert done.returncode == 64 and "'out' holds a merge" in done.stderr, done
     merge(4, ["damaged"], "in", "typo")
 
 

@@ -50,10 +50,13 @@ mkdir -p 'downloads/job 1/x'
 mv one/runs 'downloads/job 1/x/y'
 mv two/runs downloads/2
 rm -r one two
+sed -i 's/ed_at": *"[0-9]*/ed_at": "2020/' downloads/2/gates/*/gate.json \
+    'downloads/job 1'/x/y/gates/*/gate.json
 check_status 'moved parts pass without their system' 0 merge downloads
 check 'as one release gate' json_is out \
     'j["release"] and [(r["number"], r["status"]) for r in j["rows"]] == [(k, "passed") for k in (1, 2, 3)]'
 check 'whose rows name their bundles' test -f "$(json out 'j["rows"][0]["attempts"][0]["bundle"]')/report.html"
+check 'it ends when its last part did' json_is out 'j["ended_at"].startswith("2020")'
 check 'the merge has the schema' has_schema gate.json out
 check 'JUnit has all rows' grep -l 'tests="3" failures="0" errors="0"' merged/gates/*/junit.xml
 check_status 'a missing part is no pass' 4 merge downloads/2
@@ -64,6 +67,8 @@ sed -i 's/^start: /start: BUG=invent /' bad/kv/system.yaml
 check_status 'a part finds a violation' 1 gate bad 2/2
 check_status 'which a good run of that part does not hide' 1 merge downloads bad
 check 'the builds differ' json_is out '"other-build" in [n["problem"] for n in j["parts"]["notes"]]'
+check_status 'in words, too' 1 "$ordeal" merge bad --output merged
+check 'it says how a merge accepts the finding' grep -e '--known' out
 
 checkout short
 check_status 'a hunt that ends before its first fault is insufficient' 4 \
