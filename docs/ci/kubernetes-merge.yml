@@ -3,7 +3,7 @@
 # Job fails unless the hunt passes.
 #   kubectl apply -f kubernetes-merge.yml
 #   kubectl logs -f job/ordeal-merge
-# Delete both Jobs before the next night.  The parts stay in /results/nights.
+# Delete this Job before the next night.  The parts stay in /results/nights.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -44,7 +44,7 @@ spec:
             - |
               # Tonight's parts must not stand in for tomorrow's.
               night=$RESULTS/nights/$JOB_UID
-              mkdir -p "$RESULTS/nights"
+              mkdir -p "$RESULTS/nights" "$RESULTS/parts"
               [ -d "$night" ] || mv "$RESULTS/parts" "$night"
               exec ordeal merge "$night" --output "$RESULTS"
           volumeMounts:

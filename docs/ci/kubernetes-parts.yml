@@ -2,7 +2,9 @@
 # Kubernetes 1.33 or later: a hunt in eight pods, each with local nodes.
 #   kubectl apply -f kubernetes-parts.yml
 #   kubectl wait --for=condition=complete --timeout=2h job/ordeal-parts
-# Then apply kubernetes-merge.yml, even if the wait has failed.
+#   kubectl delete job ordeal-parts --cascade=foreground
+# Then apply kubernetes-merge.yml, even if the wait has failed.  Do not delete by
+# this file: that would also delete the volume with all results.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
