@@ -18,6 +18,7 @@ from common import (Failure, Json, Progress, output_of, sha256_of_file, sha256_o
 
 BASE_MEMORY_MIB = 1024  # for the kernel, the driver and the clients
 MEMORY_MAX_MIB = 64 << 10
+SPEED_MIN = 2  # instructions per ns: about one core of a host
 DATE = datetime.datetime(2026, 1, 1)
 ARCHIVED_FILES = "replay-files.tar"  # beside the bundle, in an archive of 'report --issue'
 
@@ -78,7 +79,7 @@ def _date(certificates: list[bytes]) -> str:
 def _speed(nodes: Json) -> int:
     """A faster CPU costs nothing while the work is limited. Else the work grows with it."""
     return max(speed for speed in machine.APIC_DIVIDERS
-               if nodes["rate_is_limited"] or speed <= nodes["vcpus"])
+               if nodes["rate_is_limited"] or speed <= max(SPEED_MIN, nodes["vcpus"]))
 
 
 def for_run(places: Json, found: needs.Needs, nodes: Json,

@@ -27,6 +27,9 @@ check 'its repro.sh runs from elsewhere' says 1 '"status": ?"violation"' \
 check 'to the same bundle' diff -r "$first" "$ORDEAL_OUTPUT/latest/"
 check 'another seed' says 1 '^violation' run ./mine/kv --seed 2
 check 'gives another history' sh -c "! cmp '$first/history.ordeal' runs/latest/history.ordeal"
+check 'a run without a limit on its rate' says 1 '^violation' run ./mine/kv --rate 0 --time 200ms
+check 'gets two instructions per ns' json_is runs/latest/replay.json \
+    'j["identity"]["machine"]["speed"] == 2'
 
 # ---- an archive ----
 
