@@ -75,7 +75,8 @@ check 'which fits its schema' fits pin
 
 # ---- a killed command ----
 
-has_qemu() { qemu=$(qemu_of "$command") && [ -n "$qemu" ]; }
+# Not the QEMU that is asked for its version.
+has_qemu() { qemu=$(qemu_of "$command") && grep -qsa -- -icount "/proc/$qemu/cmdline"; }
 is_gone() { ! grep -qs '^State:.[^Z]' "/proc/$qemu/status"; }
 ls cache/replay >before
 for words in "replay $pinned" "pin $found --lanes 1" 'run replica --provider deterministic --time 1h'; do
