@@ -18,7 +18,7 @@ from machine import CPU, ICOUNT, Hardware, Machine, describe_qemu, find_qemu
 
 JOB = jobs.pack({"/ordeal/job/start": b"""python3 -IS -c '
 import os, time
-for _ in range(4000):
+for _ in range(16000):
     time.sleep(2e-4)
 print(time.monotonic_ns(), os.urandom(8).hex())'
 """})
