@@ -49,6 +49,8 @@ def test(hardware: Hardware, progress: Progress) -> None:
         jobs.submit(machine, JOB, "probe")
         jobs.advance(machine)
         straight = _result(machine)
+        # On a busy host the probe may miss the race that recording prevents.
+        records = machine.ask("query-replay")["mode"] == "record"
     cache.remove(hardware.key, "snapshot")
     with jobs.boot(hardware, Progress(quiet=True)) as machine, memory_file("snapshot") as snapshot:
         jobs.submit(machine, JOB, "probe")
@@ -59,10 +61,11 @@ def test(hardware: Hardware, progress: Progress) -> None:
             if not ended:
                 jobs.advance(restored, lambda: _disturb(restored))
             disturbed = _result(restored)
-    if straight != disturbed:
+    if straight != disturbed or not records:
         cache.remove(_key(hardware), "probe")
-        raise Failure(f"QEMU {hardware.identity['qemu']['version']} is not deterministic: the "
-                      "guest's clock differed between two runs of the same probe")
+        raise Failure(f"QEMU {hardware.identity['qemu']['version']} is not deterministic: "
+                      + ("it ignores rr=record" if straight == disturbed else
+                         "the guest's clock differed between two runs of the same probe"))
     with cache.store(_key(hardware), "probe") as passed:
         passed.write(b"passed\n")
 
