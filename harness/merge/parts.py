@@ -171,7 +171,7 @@ def search(roots: list[str], output: str) -> PartSet:
         notes.append({"problem": problem, "text": text, "directory": printable(path)})
 
     def unreadable(error: OSError) -> None:
-        note("damaged", "a file is no part; unpack archives first"
+        note("damaged", "an argument is not a directory; unpack archives first"
              if isinstance(error, NotADirectoryError)
              else f"a directory cannot be read ({error.strerror})", error.filename)
 
@@ -195,8 +195,8 @@ def search(roots: list[str], output: str) -> PartSet:
             visited.add(path)
         if len(parts) + len(notes) == before and Path(root).resolve() != Path(output).resolve():
             if has_merge:
-                raise caller.Refusal(f"'{root}' holds a merge, which is no part; give the "
-                                     "directories of its parts")
+                raise caller.Refusal(f"'{root}' holds a merged result, which cannot be merged "
+                                     "again; give the directories of its parts")
             note("ignored", "a directory holds no part", root)
     if not parts:
         raise caller.Refusal("no result of 'hunt --part' or 'gate --part' below "

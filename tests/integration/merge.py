@@ -235,6 +235,9 @@ def test_a_merge_is_no_part_and_cannot_be_resumed() -> None:
     for words in ["out"], ["in", "out"]:
         done = run("merge", *words)
         assert done.returncode == 64 and "'out' holds a merge" in done.stderr, done
+    Path("empty").mkdir()
+    done = run("merge", "empty")
+    assert done.returncode == 64 and "no result of 'hunt --part'" in done.stderr, done
     merge(4, ["damaged"], "in", "typo")
 
 
