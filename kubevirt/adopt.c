@@ -21,7 +21,7 @@
 
 #define ADOPT_DIR "/usr/local/lib/ordeal"
 #define ADOPT_PROGRAM_BYTES_MAX (16u << 20)
-#define ADOPT_OPEN_NS (60 * NS_PER_S)
+#define ADOPT_OPEN_NS (180 * NS_PER_S) /* cloud-init may still run */
 #define ADOPT_EXEC_NS (300 * NS_PER_S) /* emulated guests, busy host */
 
 /* Changes nothing. */

@@ -16,7 +16,7 @@
 #include "kubevirt/capture.h"
 #include "kubevirt/kubevirt.h"
 
-#define CAPTURE_SSH_NS (30 * NS_PER_S)
+#define CAPTURE_SSH_NS (60 * NS_PER_S)
 
 static json_t *
 capture_params(const struct capture *c, struct error *err)

@@ -45,6 +45,7 @@
 #define SSH_RETRY_PAUSE_NS (100 * NS_PER_MS)
 /* A busy emulated guest forks its SSH server slowly: waits double up to it. */
 #define SSH_BANNER_TIMEOUT_MAX_NS (8 * NS_PER_S)
+#define SSH_BANNER_TIMEOUT_LATE_NS (40 * NS_PER_S)
 #define SSH_HANDSHAKE_TIMEOUT_NS (20 * NS_PER_S)
 /* After it a kept session is taken for dead: the guest was reset under it. */
 #define SSH_CHANNEL_TIMEOUT_NS (5 * NS_PER_S)
@@ -370,10 +371,21 @@ ssh_connect_once(struct ssh *s, const struct endpoint *e,
     return ssh_authenticate(s, e, ssh_step(s, deadline_ns), err);
 }
 
+/* Short waits notice soon that a guest has booted.  They never reach a server
+ * that is slower than they are, so the second half of the time has long ones. */
+static int64_t
+ssh_banner_timeout_max(int64_t start_ns, int64_t now_ns, int64_t deadline_ns)
+{
+    return now_ns - start_ns < deadline_ns - now_ns
+               ? SSH_BANNER_TIMEOUT_MAX_NS
+               : SSH_BANNER_TIMEOUT_LATE_NS;
+}
+
 static int
 ssh_connect(struct ssh *s, const struct endpoint *e, int64_t deadline_ns,
             struct error *err)
 {
+    int64_t start_ns = clock_now_ns(s->clock);
     int64_t banner_timeout_ns = REMOTE_CONNECT_TIMEOUT_NS;
 
     for (unsigned attempts = 1;; attempts++) {
@@ -394,7 +406,8 @@ ssh_connect(struct ssh *s, const struct endpoint *e, int64_t deadline_ns,
                        : error_wrap(err, "after %u attempts", attempts);
         }
         banner_timeout_ns =
-            ssh_min(2 * banner_timeout_ns, SSH_BANNER_TIMEOUT_MAX_NS);
+            ssh_min(2 * banner_timeout_ns,
+                    ssh_banner_timeout_max(start_ns, now, deadline_ns));
         clock_sleep_ns(s->clock, SSH_RETRY_PAUSE_NS);
     }
 }
@@ -404,7 +417,7 @@ static int
 ssh_greet_until(struct ssh *s, const struct endpoint *e, int64_t deadline_ns,
                 struct error *err)
 {
-    while (ssh_greet(s, e, SSH_BANNER_TIMEOUT_MAX_NS, deadline_ns, err) < 0) {
+    while (ssh_greet(s, e, SSH_BANNER_TIMEOUT_LATE_NS, deadline_ns, err) < 0) {
         ssh_drop(s);
         if (err->kind != ERROR_TRANSIENT ||
             clock_now_ns(s->clock) + SSH_RETRY_PAUSE_NS >= deadline_ns)
