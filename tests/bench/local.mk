@@ -159,6 +159,12 @@ bench-serve: ordeal$(EXEEXT)
 	$(srcdir)/%D%/bench-serve ./ordeal$(EXEEXT) $(BENCH_RUNS)
 EXTRA_DIST += %D%/bench-serve
 
+# 'make bench-report': writing and opening report.html, for a small and a large run.
+.PHONY: bench-report
+bench-report: ordeal$(EXEEXT) make-sample$(EXEEXT)
+	ORDEAL_BUILDDIR=. $(srcdir)/%D%/bench-report
+EXTRA_DIST += %D%/bench-report
+
 # 'make bench-driver [BENCH_DRIVER_SECONDS=N]': the driver's CPU time for an
 # attempt, and etcd inside Ordeal beside etcd on loopback.
 EXTRA_PROGRAMS += loopback-bench

@@ -14,7 +14,6 @@ import contextlib
 import glob
 import hashlib
 import os
-import resource
 import subprocess
 import sys
 import tempfile
@@ -31,10 +30,8 @@ AXE = "axe-core@4.10.2"
 AXE_FILE = "package/axe.min.js"
 AXE_SHA256 = "b511cd9dec01c76f4b2ad1723b66b6db37d4c2eb4ed199076e1829d9ee7b75e3"
 MILLION = 1_000_000
-# Of a processor, whatever the history's size.  To open takes less than 2 s of
-# all the browser's processes together; a busy machine makes more of it.
-OPEN_MAX_S = 4.0
-WRITE_MAX_S = 3.0
+# Whatever the history's size.  tests/bench/bench-report has the times.
+PAGE_BYTES_MAX = 4 << 20
 # What the first screen tells of a violation.
 TOLD = ["wrong", "due", "fault", "node", "logged"]
 
@@ -123,19 +120,17 @@ def shoot(page: browser.Page, name: str) -> None:
         out.write(base64.b64decode(shot["data"]))
 
 
-def judge(page: browser.Page, name: str, path: str, axe: str) -> None:
-    """All points of one page."""
-    page.open("/dev/null")
-    before = page.spent()
+def show(page: browser.Page, path: str) -> None:
+    """Opens a page and waits until it is drawn."""
     page.open(path)
     page.ask("new Promise(done => requestAnimationFrame(() => "
              "requestAnimationFrame(() => done(0))))")
-    spent = page.spent() - before
-    print(f"# {name}: {os.path.getsize(path)} bytes, opened with {spent:.2f} s "
-          "of a processor")
+
+
+def judge(page: browser.Page, name: str, path: str, axe: str) -> None:
+    """All points of one page."""
+    show(page, path)
     problems = hover_and_zoom(page)
-    if spent > OPEN_MAX_S:
-        problems.append("it takes too long to open")
     if page.ask("document.querySelector('.badge.violation') !== null "
                 "&& document.querySelector('#wrong ~ #due') !== null"):
         problems += first_screen(page)
@@ -147,13 +142,10 @@ def judge(page: browser.Page, name: str, path: str, axe: str) -> None:
 def report(bundle: str, work: str, name: str) -> str:
     """Writes the report beside the bundle; its path."""
     path = os.path.join(work, name + ".html")
-    before = resource.getrusage(resource.RUSAGE_CHILDREN)
     subprocess.run([ORDEAL, "report", bundle, "--output", path], check=True,
                    timeout=120)
-    after = resource.getrusage(resource.RUSAGE_CHILDREN)
-    spent = after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
-    point(f"{name}: written with {spent:.2f} s of a processor",
-          ["too much"] if spent > WRITE_MAX_S else [])
+    size = os.path.getsize(path)
+    point(f"{name}: the page fits", [f"{size} bytes"] * (size > PAGE_BYTES_MAX))
     return path
 
 

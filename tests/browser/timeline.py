@@ -178,16 +178,19 @@ def check_variants(page: browser.Page, bundle: pathlib.Path, work: str) -> None:
     point("a stack is shown once", [f"{count} times"] * (count != 1) + page.complaints)
 
 
-def check_large(page: browser.Page, work: str) -> None:
+def large(work: str) -> str:
+    """A bundle with a violation, a million operations and 100,000 log lines."""
     bundle = pathlib.Path(subprocess.check_output(
         [os.path.join(report.BUILD, "make-sample"), work, str(report.MILLION), "violation"],
         text=True).strip())
     write_logs(bundle, [(400, "n1", "x.log", "a rare line"),
                         *((i / 200, f"n{i % 3 + 1}", "x.log", f"{i} {MARKUP * 4}")
                           for i in range(100_000))])
-    path = report.report(str(bundle), work, "large")
-    point("a million operations fit", ["too large"] * (os.path.getsize(path) > 4 << 20))
-    page.open(path)
+    return str(bundle)
+
+
+def check_large(page: browser.Page, work: str) -> None:
+    page.open(report.report(large(work), work, "large"))
     report.shoot(page, "timeline-large")
     page.ask("document.querySelector('.lanes').focus()")
     for key in [*"0/rare", "Enter"]:
