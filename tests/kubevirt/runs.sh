@@ -44,14 +44,21 @@ for scenario in reservation_contention-crash-restart failover_read_fences-partit
     sed 's/^/# /' "$work/out"
 done
 
-# Three lanes, each with a namespace of its own.
+# Three lanes, each with a namespace of its own.  An emulated machine needs most of a
+# processor to keep its timeouts, so on a small host a cluster has one node.
+row=$work/short.yaml
+if [ "$(nproc)" -lt 6 ]; then
+    row=$work/single.yaml
+    sed 's/reservation_contention/register/' "$work/short.yaml" >"$row"
+    printf 'system: etcd\nnodes: 1\n' >>"$row"
+fi
 cat >"$work/lanes.yaml" <<END
 id: lanes
 description: One run a lane.
 runs:
-  - scenario: $work/short.yaml
-  - scenario: $work/short.yaml
-  - scenario: $work/short.yaml
+  - scenario: $row
+  - scenario: $row
+  - scenario: $row
 END
 namespaces() {
     for run in "$work"/lanes/kubevirt-crash-restart/2*; do
