@@ -282,7 +282,8 @@ gate_open_new(struct gate *g, struct error *err)
              ? gate_derive(g, err)
              : gate_make_state(g, o, NULL, err)) < 0)
         return -1;
-    begun = part_unfinished(g->state, o->output, "gates/*/" GATE_FILE);
+    begun = part_unfinished(g->state, o->target.system, o->output,
+                            "gates/*/" GATE_FILE);
     if (begun == NULL)
         return pool_open(&g->pool, g->dir, err);
     free(g->dir);

@@ -51,13 +51,21 @@ part_set_plan(json_t *part, json_t *plan)
 }
 
 char *
-part_unfinished(const json_t *state, const char *output, const char *pattern)
+part_unfinished(const json_t *state, const char *system, const char *output,
+                const char *pattern)
 {
-    const json_t *part = json_object_get(state, "part");
+    json_t *part = json_object_get(state, "part");
+    CLEANUP_FREE char *place = NULL;
     char *dir = NULL;
     glob_t found;
 
-    if (part == NULL || dir_glob(output, pattern, &found) != 0)
+    if (part == NULL)
+        return NULL;
+    if (system == NULL || (place = realpath(system, NULL)) == NULL)
+        place = realpath(".", NULL);
+    if (place != NULL)
+        json_object_set_new(part, "place", builds_digest(place, strlen(place)));
+    if (dir_glob(output, pattern, &found) != 0)
         return NULL;
     for (size_t i = found.gl_pathc; i-- > 0 && dir == NULL;) {
         json_auto_t *old = json_load_file(found.gl_pathv[i], 0, NULL);
@@ -65,6 +73,7 @@ part_unfinished(const json_t *state, const char *output, const char *pattern)
 
         if (!json_get_is(old, "state", "finished") &&
             json_get_int(other, "index") == json_get_int(part, "index") &&
+            json_get_is(other, "place", json_get_text(part, "place")) &&
             json_get_is(other, "plan", json_get_text(part, "plan")))
             dir = xstrdup(dirname(found.gl_pathv[i]));
     }

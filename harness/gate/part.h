@@ -24,9 +24,10 @@ bool part_owns(const json_t *part, size_t place);
 void part_set_plan(json_t *part, json_t *plan);
 
 /* Returns the directory of an unfinished start of the new state's part, or
- * NULL. 'pattern' matches the state files below 'output'. The caller frees. */
-char *part_unfinished(const json_t *state, const char *output,
-                      const char *pattern);
+ * NULL. A start has absolute paths, so one from another checkout is left to the
+ * merge. 'pattern' matches the state files below 'output'. The caller frees. */
+char *part_unfinished(const json_t *state, const char *system,
+                      const char *output, const char *pattern);
 
 /* Returns the SHA-256 of the directory's ledger, or NULL. New reference. */
 json_t *part_ledger_digest(const char *dir);

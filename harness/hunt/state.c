@@ -260,9 +260,10 @@ hunt_begun_part(const struct hunt *h)
     json_object_del(plan, "uri");
     json_object_set(plan, "system", json_object_get(h->state, "system"));
     part_set_plan(o->part, plan);
-    return o->dir != NULL ? NULL
-                          : part_unfinished(h->state, o->output,
-                                            HUNT_KIND "/*/" HUNT_FILE);
+    return o->dir != NULL
+               ? NULL
+               : part_unfinished(h->state, o->target.system, o->output,
+                                 HUNT_KIND "/*/" HUNT_FILE);
 }
 
 static int

@@ -41,6 +41,11 @@ check_status 'the other part passes' 0 gate two 2/2
 check 'but counts for no release' grep 'counts for no release' out
 check_status 'a killed part is no pass' 4 "$ordeal" merge one two --output merged
 check 'and is named' grep '^parts  *part 1/2 is unfinished: .*/one/runs/gates/' out
+cp -r one moved
+mv one away
+check_status 'in a checkout that has moved, it starts again' 0 gate moved 1/2
+check_status 'and the merge passes' 0 "$ordeal" merge moved two --output again
+mv away one
 check_status 'the same command continues it' 0 gate one 1/2
 check 'without running a row again' json_is "$(echo one/runs/gates/*/gate.json)" \
     '[r["number"] for r in j["rows"]] == [1, 3] and len(j["rows"][0]["attempts"]) == 1'
