@@ -100,6 +100,8 @@ class Hunt:
             owner[key] = self.places[bundle]
 
     def finish(self, found: PartSet) -> Json:
+        if found.incomplete and any(p.counts and not p.finished for p in found.parts):
+            self.state["never_ran"] = []  # only a finished part says what it has run
         options = self.state.get("options", {})
         words = ["--bug", options["bug"]] if options.get("bug") else []
         if (system := Path(str(options.get("system")))).is_absolute() and not system.exists():

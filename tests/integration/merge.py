@@ -73,9 +73,9 @@ def test_a_second_run_of_a_part_hides_no_violation() -> None:
 
 
 def test_an_unfinished_part_is_no_pass() -> None:
-    two()
-    write(Path("in/3"), 3, 3, GOOD, state="running")
-    merge(4, ["unfinished"])
+    write(Path("in/1"), 1, 2, GOOD, never_ran=["kill"])
+    write(Path("in/2"), 2, 2, GOOD, state="running", never_ran=["kill"])
+    assert merge(4, ["unfinished"])["never_ran"] == []
 
 
 def test_a_killed_part_has_a_violation_only_in_a_bundle() -> None:
