@@ -14,9 +14,10 @@ chmod -R u+w raft
 echo diverge >raft/bug
 sed -i 's/^capabilities: .*/capabilities: [register]\ntolerates: [pause]/' raft/system.yaml
 
-# The name of the output directory is no pattern.
+# The name of the output directory is no pattern.  On a busy host the rows take over
+# a minute, and a hunt needs another.
 check_status 'the gate ends with a violation' 1 \
-    "$ordeal" gate nightly --system ./raft --provider local --window 10s --budget 110s --lanes 3 \
+    "$ordeal" gate nightly --system ./raft --provider local --window 10s --budget 4m --lanes 3 \
     --output 'job[1]'
 check 'its last screen has the hunt' grep '^hunt  .*finding.*replica divergence' "$work/out"
 check 'so has its state' json_is job*/gates/*/gate.json \
