@@ -175,7 +175,7 @@ check-e2e: all
 # them what mostly waits, on local nodes.  In the processor time that these leave,
 # random histories against brute force (NIGHTLY_TRIALS a model) and schedules of the
 # simulation that no night had before (NIGHTLY_SCHEDULES, from a seed that is
-# printed).  First, with only those beside it, what runs several clusters at a time.
+# printed).  First, with only those beside it, what needs all processors.
 NIGHTLY_TRIALS = 100000
 NIGHTLY_SCHEDULES = 100000
 NIGHTLY_LOCAL_TESTS = tests/integration/oracles.sh \

@@ -5,14 +5,14 @@ E2E_TESTS = \
 	%D%/machine-runs.sh
 # The driver's own behaviour, which local nodes show in seconds; by night it is
 # tried on virtual machines, too.
-DRIVER_TESTS = %D%/gate.sh $(ONE_LANE_DRIVER_TESTS)
+DRIVER_TESTS = %D%/gate.sh %D%/driver-dies.sh $(ONE_LANE_DRIVER_TESTS)
 ONE_LANE_DRIVER_TESTS = \
-	%D%/driver-dies.sh \
 	%D%/run-cannot-write.sh \
 	%D%/system-crashes.sh \
 	%D%/unprivileged.sh
-# Several clusters of machines at a time: by night they run while nothing else does.
-NIGHTLY_LANE_TESTS = %D%/gate.sh
+# By night these run while nothing else does: several clusters of machines at a time,
+# and final checks within the 7 s that a signal leaves.
+NIGHTLY_LANE_TESTS = %D%/gate.sh %D%/driver-dies.sh
 NIGHTLY_E2E_TESTS = $(ONE_LANE_DRIVER_TESTS) \
 	tests/images/machines.sh \
 	%D%/bare-debian.sh \
