@@ -372,7 +372,7 @@ ssh_connect_once(struct ssh *s, const struct endpoint *e,
 }
 
 /* Short waits notice soon that a guest has booted.  They never reach a server
- * that is slower than they are, so the second half of the time has long ones. */
+ * that is slower still, so the second half of the time has long ones. */
 static int64_t
 ssh_banner_timeout_max(int64_t start_ns, int64_t now_ns, int64_t deadline_ns)
 {
