@@ -48,9 +48,10 @@ done
 # processor to keep its timeouts, so on a small host a cluster has one node.
 row=$work/short.yaml
 if [ "$(nproc)" -lt 6 ]; then
+    need etcd # the guest image has none
     row=$work/single.yaml
     sed 's/reservation_contention/register/' "$work/short.yaml" >"$row"
-    printf 'system: etcd\nnodes: 1\n' >>"$row"
+    printf 'system: {name: etcd, binary: %s}\nnodes: 1\n' "$(command -v etcd)" >>"$row"
 fi
 cat >"$work/lanes.yaml" <<END
 id: lanes
