@@ -206,7 +206,10 @@ step_inject(struct nemesis *n, struct nemesis_active *a)
         a->fault.held = &call;
     }
     nemesis_await_until(n, a);
+    a->fault.missed_primary =
+        view_lacks_primary(n->world.view, a->fault.targets);
     a->injected = nemesis_call(n, a, fault_inject, &err) == 0;
+    a->primary &= !a->fault.missed_primary;
     a->fault.held = NULL;
     nemesis_let_go(n, &a->hold, step_killed_caller(n, a, call.node));
     if (ops->hides & (FAULT_HIDES_SERVICE | FAULT_HIDES_GUEST))

@@ -234,7 +234,7 @@ fault_stage(struct fault_fact *fact, uint32_t index, struct fault_spans *spans,
     bool confirmed = is_word(f, "result", "confirmed"), primary;
 
     if (fields_bool(f, "primary", &primary))
-        fact->primary |= primary;
+        fact->primary = primary; /* a fault may land after a failover */
     if (fact->nodes == NULL)
         fact->nodes = fields_get(f, "nodes");
     if (is_word(f, "stage", "injected") && fact->injected_ns < 0)

@@ -110,6 +110,7 @@ struct fault {
      * ended what others did there: they are proven again. */
     bool restarted[NODE_COUNT_MAX];
     node_set exited; /* the heal started their daemon, which exited for good */
+    bool missed_primary; /* no target was primary right before it acted */
     /* What the fault draws comes from here alone: the same plan, the same
      * harm. */
     uint64_t seed;

@@ -295,3 +295,14 @@ view_get(struct view *v, struct target_view *ret)
                                                                  : v->primary);
     pthread_mutex_unlock(&v->lock);
 }
+
+bool
+view_lacks_primary(struct view *v, node_set nodes)
+{
+    struct target_view view;
+
+    if (v == NULL)
+        return false;
+    view_get(v, &view);
+    return (nodes & (view.primaries | view.silent)) == 0;
+}

@@ -46,4 +46,7 @@ void view_forget(struct view *v, node_set nodes);
 
 void view_get(struct view *v, struct target_view *ret);
 
+/* Whether all of these nodes respond, and none as primary.  False for NULL. */
+bool view_lacks_primary(struct view *v, node_set nodes);
+
 #endif

@@ -183,6 +183,8 @@ daemon_signal(struct fault *f, int signo, struct error *err)
 {
     struct daemon_act act = {.fault = f, .signo = signo};
 
+    /* On a slow node, an election fits into the steps that came before. */
+    f->missed_primary = view_lacks_primary(f->world->view, f->targets);
     return fanout(f->targets, daemon_signal_node, &act, err);
 }
 

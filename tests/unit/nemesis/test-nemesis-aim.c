@@ -411,6 +411,78 @@ test_the_system_sets_off_faults(void)
     fixture_teardown(&f);
 }
 
+/* ---- a primary that steps down before the fault lands ---- */
+
+static const struct system *slow_original;
+static atomic_bool slow_deposed;
+
+/* After the first look at a process, n2 is primary. */
+static int
+slow_ask(const struct system *system, const struct cluster *c, unsigned node,
+         int64_t timeout_ns, struct system_status *ret, struct error *err)
+{
+    int result =
+        slow_original->status->ask(system, c, node, timeout_ns, ret, err);
+
+    if (slow_deposed && ret->role != ROLE_UNKNOWN) {
+        ret->role = node == 1 ? ROLE_PRIMARY : ROLE_BACKUP;
+        ret->term++;
+    }
+    return result;
+}
+
+static int
+slow_look(const struct system_node *n, struct process_id *ret,
+          struct error *err)
+{
+    if (!atomic_exchange(&slow_deposed, true))
+        clock_sleep_ns(clock_monotonic(), 2 * NS_PER_S);
+    return slow_original->process->look(n, ret, err);
+}
+
+static bool
+one_confirmed(void *ctx)
+{
+    return summary(ctx).confirmed == 1;
+}
+
+static void
+test_late_kill_is_no_primary_hit(void)
+{
+    struct nemesis_fixture f;
+    struct clock *clock = clock_monotonic();
+    struct system_process_ops process;
+    struct system_status_ops status;
+    struct system system;
+    json_t *aimed, *hit;
+
+    fixture_setup(&f,
+                  "{\"faults\":[{\"fault\":\"kill\",\"target\":\"primary\","
+                  "\"at\":\"100ms\",\"duration\":\"10ms\"}]}",
+                  3, WINDOW_NS);
+    slow_original = f.fake->world.system;
+    system = *slow_original;
+    status = *system.status;
+    status.ask = slow_ask;
+    system.status = &status;
+    process = *system.process;
+    process.look = slow_look;
+    system.process = &process;
+    f.fake->world.system = &system;
+    f.fake->world.clock = clock;
+    fixture_open(&f);
+    CHECK_OK(nemesis_start(f.nemesis, &f.err), &f.err);
+    CHECK(clock_poll(clock, clock_now_ns(clock) + 20 * NS_PER_S, NS_PER_MS,
+                     one_confirmed, &f));
+    nemesis_stop(f.nemesis);
+    CHECK_INT(summary(&f).primary_hits, 0);
+    fixture_close(&f);
+    aimed = line_value(&f, 1, "journalled", "primary");
+    hit = line_value(&f, 1, "injected", "primary");
+    CHECK(json_is_true(aimed) && json_is_false(hit));
+    fixture_teardown(&f);
+}
+
 /* ---- the budget of durable state ---- */
 
 /* Node n1 heals at 7 s; it has caught up at 'caught_up_s'. */
@@ -645,6 +717,7 @@ main(void)
     RUN(test_a_storm_of_events_is_bounded);
     RUN(test_a_plan_given_back_is_the_same_run);
     RUN(test_the_system_sets_off_faults);
+    RUN(test_late_kill_is_no_primary_hit);
     RUN(test_broken_state_counts_until_it_is_proven_whole);
     RUN(test_faults_share_a_node_only_where_the_plan_says_so);
     RUN(test_a_frozen_file_system_is_not_rolled_back);
