@@ -16,6 +16,7 @@
 #include "harness/deployment/monitor.h"
 #include "harness/deployment/note.h"
 #include "harness/trial/trial-internal.h"
+#include "nemesis/node/fanout.h"
 #include "systems/keeper.h"
 
 #define TRIAL_SETUP_TIMEOUT_NS (30 * NS_PER_S)
@@ -199,12 +200,29 @@ trial_open_nemesis(struct trial *t, struct nemesis_options options)
     pthread_mutex_unlock(&t->progress.lock);
 }
 
+static int
+trial_connect_nemesis(void *ctx, unsigned node, struct error *err)
+{
+    struct trial *t = ctx;
+
+    return remote_open(&t->remotes[node],
+                       clock_now_ns(clock_monotonic()) + FAULT_EXEC_TIMEOUT_NS,
+                       err);
+}
+
 int
 trial_start_nemesis(struct trial *t, bool early, struct error *err)
 {
+    struct error ignored = {0};
+
     trial_open_nemesis(
         t, (struct nemesis_options){
                .early = early, .marked = t->spec.quiet ? NULL : trial_marked});
+    /* Under load, an SSH handshake would delay a node's first fault by seconds.
+     * If it fails now, that fault connects again and reports the error. */
+    if (t->deployment->provider.ops->traits & NODE_MACHINE)
+        fanout(node_set_all(trial_cluster(t)->node_count),
+               trial_connect_nemesis, t, &ignored);
     if (nemesis_check(&t->world, &t->plan, err) < 0)
         return -1;
     history_writer_tap(t->records.history, trial_tap, t->nemesis);
