@@ -18,6 +18,8 @@
 #define DOMAIN_MGMT_SLOT "0x10"
 /* QEMU's default, an eighth of the host's memory, fills up over a run. */
 #define DOMAIN_TCG_CACHE "<tcg><tb-cache unit='MiB'>128</tb-cache></tcg>"
+/* With ASLR, QEMU translates a program and its libraries at each start. */
+#define DOMAIN_TCG_ARGS " norandmaps"
 
 static void
 xml_put(struct buf *out, const char *text)
@@ -82,8 +84,8 @@ domain_put_machine(struct buf *out, const struct domain_spec *s)
     buf_reset(&path);
     buf_printf(&path,
                "console=%s quiet panic=-1 no_timer_check cryptomgr.notests "
-               "mitigations=off ordeal.node=%s",
-               a->console, s->node);
+               "mitigations=off%s ordeal.node=%s",
+               a->console, kvm ? "" : DOMAIN_TCG_ARGS, s->node);
     xml_element(out, "cmdline", NULL, path.data);
     buf_release(&path);
     buf_printf(out,

@@ -304,8 +304,10 @@ guest_words(struct sim *s, const struct guest *g, const json_t *instance,
     guest_option(words, "-kernel", "%s/vmlinuz",
                  g->cloud ? s->cloud : s->image);
     guest_option(words, "-initrd", "%s/initrd", g->cloud ? s->cloud : s->image);
+    /* As under libvirt: emulation is much faster without ASLR. */
     guest_option(
-        words, "-append", "%s",
+        words, "-append", "%s%s",
+        strcmp(s->accelerator, "kvm") == 0 ? "" : "norandmaps ",
         g->cloud ? "console=ttyS0 no_timer_check mitigations=off net.ifnames=0"
                  : sim_text(domain, "firmware.kernelBoot.kernelArgs"));
     guest_option(words, "-chardev",

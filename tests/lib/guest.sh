@@ -65,7 +65,7 @@ guest_qemu() {
         -device virtio-net-pci,netdev=cl,mac=52:54:00:63:6c:01,romfile=
 }
 cmdline="console=$console quiet panic=-1 no_timer_check cryptomgr.notests"
-cmdline="$cmdline mitigations=off ordeal.node=n1"
+cmdline="$cmdline mitigations=off norandmaps ordeal.node=n1"
 
 # Starts it on a free port and waits for SSH; boot_ms is how long that took.
 guest_start() {

@@ -476,6 +476,11 @@ test_domain_description_is_escaped(void)
     CHECK(strstr(xml, "<domain type='qemu'"));
     CHECK(strstr(xml, "error_policy='report'"));
     CHECK(strstr(xml, "<source file='/d'/>"));
+    CHECK(strstr(xml, " norandmaps "));
+    free(xml);
+    s.accelerator = ACCELERATOR_KVM;
+    xml = domain_xml(&s);
+    CHECK(strstr(xml, "norandmaps") == NULL);
 }
 
 static void
