@@ -56,8 +56,11 @@ container_reference(const char *const packages[], char **ret, struct error *err)
     if (!path_exists(path))
         return error_set(err, ERROR_ENVIRONMENT,
                          "the guest image '%s' is in no registry: push it with "
-                         "'ordeal image push', or set 'image'",
-                         dir);
+                         "'ordeal image push'%s, or set 'image'",
+                         dir,
+                         packages == NULL || packages[0] == NULL
+                             ? ""
+                             : " and the system's --packages");
     *ret = file_read(path, 4096, &len, err);
     return *ret == NULL ? -1 : 0;
 }
