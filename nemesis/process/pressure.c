@@ -26,6 +26,8 @@
 
 #define PRESSURE_POLL_NS (200 * NS_PER_MS)
 #define PRESSURE_EFFECT_TIMEOUT_NS (15 * NS_PER_S)
+/* So many of those for an allocator that still grows; less than a lease. */
+#define PRESSURE_ROUNDS_MAX 3
 /* Processor time is compared between two looks so far apart. */
 #define PRESSURE_LOOK_NS (1 * NS_PER_S)
 /* Of one processor's time, together: the daemon may want the rest. */
@@ -36,7 +38,9 @@
 struct pressure {
     double amount; /* burners; MiB that are left */
     int64_t available_before_kib[NODE_COUNT_MAX];
+    int64_t taken_kib[NODE_COUNT_MAX]; /* at the latest look */
     bool known[NODE_COUNT_MAX];
+    node_set growing; /* between the latest two looks */
 };
 
 /* One look at a guest's load. */
@@ -167,12 +171,15 @@ static int
 pressure_look_memory_node(struct fault *f, unsigned node, enum proof *ret,
                           struct error *err)
 {
-    const struct pressure *p = f->state;
+    struct pressure *p = f->state;
     struct pressure_look look;
     bool held;
 
     if (pressure_look(f, node, &look, err) < 0)
         return -1;
+    p->growing &= ~((node_set)1 << node);
+    p->growing |= (node_set)(look.rss_kib > p->taken_kib[node]) << node;
+    p->taken_kib[node] = look.rss_kib;
     held = look.burners == 1 && look.rss_kib > 0 &&
            look.available_kib <=
                (int64_t)p->amount * 1024 + PRESSURE_MEMORY_SLACK_KIB;
@@ -211,15 +218,31 @@ pressure_look_healed_node(struct fault *f, unsigned node, enum proof *ret,
     return 0;
 }
 
+/* Much memory, or a busy host, keeps the allocator at work for long. */
+static int
+pressure_prove_effect(struct fault *f, enum proof *ret, struct error *err)
+{
+    const struct pressure *p = f->state;
+
+    for (unsigned round = 1;; round++) {
+        if (fault_prove_each(f, PRESSURE_EFFECT_TIMEOUT_NS, PRESSURE_POLL_NS,
+                             pressure_is_cpu(f) ? pressure_look_cpu_node
+                                                : pressure_look_memory_node,
+                             ret, err) < 0)
+            return -1;
+        if (*ret == PROOF_CONFIRMED || p->growing == 0 ||
+            round == PRESSURE_ROUNDS_MAX ||
+            clock_now_ns(f->world->clock) >= f->due_ns)
+            return 0;
+    }
+}
+
 static int
 pressure_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
                struct error *err)
 {
     if (phase == FAULT_EFFECT)
-        return fault_prove_each(f, PRESSURE_EFFECT_TIMEOUT_NS, PRESSURE_POLL_NS,
-                                pressure_is_cpu(f) ? pressure_look_cpu_node
-                                                   : pressure_look_memory_node,
-                                ret, err);
+        return pressure_prove_effect(f, ret, err);
     return fault_prove_each(f, FAULT_HEAL_TIMEOUT_NS, PRESSURE_POLL_NS,
                             pressure_look_healed_node, ret, err);
 }

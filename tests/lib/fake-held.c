@@ -154,6 +154,10 @@ fake_load(struct fake *f, struct fake_node *n, const char *name,
     int64_t left_kib = memory == NULL ? 150000 : memory->args[0];
     int64_t burners = cpu != NULL ? cpu->args[0] : h != NULL && h == memory;
 
+    if (memory != NULL && f->clock.now_ns < memory->begun_ns + f->fill_ns)
+        left_kib = 150000 - (150000 - left_kib) *
+                                (f->clock.now_ns - memory->begun_ns) /
+                                f->fill_ns;
     buf_printf(&ret->out,
                "{\"burners\":%" PRId64 ",\"cpu_ms\":%" PRId64
                ",\"rss_kib\":%" PRId64 ",\"available_kib\":%" PRId64

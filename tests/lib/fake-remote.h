@@ -94,6 +94,7 @@ struct fake {
     unsigned renewal_count;         /* of leases */
     bool no_svc;
     int64_t death_ns;       /* how long a killed process takes to be gone */
+    int64_t fill_ns;        /* how long memory-pressure takes to allocate */
     int64_t slow_ns;        /* so much longer each call takes */
     unsigned slow_open;     /* so many connects on open paths are too late */
     unsigned leaks;         /* so many packets pass though a rule drops them */

@@ -597,6 +597,21 @@ test_a_harm_that_ended_is_a_mismatch(void)
     }
 }
 
+static void
+test_a_slow_allocator_is_awaited_for_a_while(void)
+{
+    for (int seconds = 40; seconds <= 400; seconds *= 10) {
+        struct fixture f;
+
+        setup(&f, "memory-pressure", "{}", 2);
+        f.fake->fill_ns = seconds * NS_PER_S;
+        inject(&f);
+        check_proof(&f, FAULT_EFFECT,
+                    seconds == 40 ? PROOF_CONFIRMED : PROOF_MISMATCH);
+        teardown(&f);
+    }
+}
+
 /* A rebooted guest has lost the program; it is put there again. */
 static void
 test_the_program_is_put_there_again(void)
@@ -1079,6 +1094,7 @@ main(void)
     RUN(test_clock_heal_is_mended_by_the_host);
     RUN(test_slow_answers_tell_nothing_of_a_clock);
     RUN(test_a_harm_that_ended_is_a_mismatch);
+    RUN(test_a_slow_allocator_is_awaited_for_a_while);
     RUN(test_the_program_is_put_there_again);
     RUN(test_silence_is_no_refusal);
     RUN(test_nodes_of_this_machine_are_not_for_clocks);
