@@ -89,6 +89,18 @@ diagnosis_open(struct inquiry *q, const json_t *faults)
     }
 }
 
+/* A split brain explains all else that the same response breaks. */
+static bool
+diagnosis_leads(const struct diagnosis *d, const struct diagnosis *other)
+{
+    if (d->rank != other->rank)
+        return d->rank < other->rank;
+    if (d->time_ns == other->time_ns)
+        return d->found == FOUND_SPLIT_BRAIN;
+    /* As an unsigned number, an unknown time comes last. */
+    return (uint64_t)d->time_ns < (uint64_t)other->time_ns;
+}
+
 json_t *
 diagnosis_new(const char *history, int64_t zero_ns, const json_t *checkers,
               const json_t *analysis, const json_t *faults)
@@ -118,10 +130,7 @@ diagnosis_new(const char *history, int64_t zero_ns, const json_t *checkers,
             diagnosis_name(&q, &d);
             diagnosis_from_witness(&q, &d);
         }
-        /* As an unsigned number, an unknown time comes last. */
-        if (best.checker == NULL || d.rank < best.rank ||
-            (d.rank == best.rank &&
-             (uint64_t)d.time_ns < (uint64_t)best.time_ns)) {
+        if (best.checker == NULL || diagnosis_leads(&d, &best)) {
             best = d;
             best_at = json_array_size(all);
         }

@@ -570,6 +570,20 @@ test_no_recovery_of_one_node(void)
         "no recovery on n2 at 20.0 s, without any fault");
 }
 
+/* A backup's tick expires a lease that the primary has just confirmed. */
+static void
+test_split_brain_leads_what_the_same_response_breaks(void)
+{
+    begin("allocator");
+    put(1, "n2", "confirm", "1");
+    put(2, "n1", "tick", "2");
+    CHECK_STR(
+        headline("[" INVALID("stale_holder", "stale-holder", "1,3") "," INVALID(
+                     "dual_primary", "split-brain", "1,3") "]",
+                 "[]"),
+        "split brain on n1 at 2.0 s, without any fault");
+}
+
 static void
 test_no_progress(void)
 {
@@ -651,6 +665,7 @@ main(void)
     RUN(test_cached_retry_is_not_wrong);
     RUN(test_crash_leads_its_outage);
     RUN(test_no_recovery_of_one_node);
+    RUN(test_split_brain_leads_what_the_same_response_breaks);
     RUN(test_no_progress);
     RUN(test_divergence_blames_the_minority);
     RUN(test_divergence_has_the_last_agreement);
