@@ -73,7 +73,7 @@ cp "$ORDEAL_SRCDIR/tests/raft/system.yaml" "$work/raft"
 
 # The report says where a fault hit, and what it cost.
 scenario 'fault: power-cut, policy: drop, on: {file: raft/log, operation: fsync, node: n1, nth: 5}'
-raft diverge "$work/s.yaml" --time 3s >/dev/null
+check_status 'a replica that diverges is found' 1 raft diverge "$work/s.yaml"
 sed -n '/id="near"/,/<.dd>/p' "$bundle/report.html" >"$work/near"
 check 'the first screen has the crash point' grep 'triggered by .*fsync db/raft/log' "$work/near"
 check 'and the lost write' grep 'n1 lost an unflushed write of db/raft/log' "$work/near"
