@@ -31,11 +31,30 @@ hand_find(struct nemesis *n, uint64_t id)
     return NULL;
 }
 
-static void
-hand_run_steps(struct nemesis *n)
+static bool
+hand_is_busy(const struct nemesis *n)
 {
-    while (nemesis_run_steps(n) == 0)
-        ;
+    bool busy = false;
+
+    for (unsigned i = 0; i < n->active_count; i++)
+        busy |= n->active[i]->busy;
+    return busy;
+}
+
+/* Runs the steps that are due, and goes on until 'a', if given, is injected or
+ * healed.  Workers with connections of their own renew leases meanwhile. */
+static void
+hand_run_steps(struct nemesis *n, const struct nemesis_active *a)
+{
+    int64_t next_ns;
+
+    n->parallel = n->world.provider != NULL;
+    while ((next_ns = nemesis_run_steps(n)) == 0 ||
+           (a != NULL && hand_is_busy(n) &&
+            (a->busy || (!a->gone && (!a->begun || a->forced)))))
+        nemesis_wait(n, next_ns);
+    while (hand_is_busy(n))
+        nemesis_wait(n, INT64_MAX);
 }
 
 void
@@ -141,7 +160,7 @@ hand_inject(struct nemesis *n, const char *fault, const char *target,
     e.at_ns = nemesis_now_ns(n);
     pending.entry = hand_keep(n, &e);
     a = nemesis_admit(n, &pending, targets, primary);
-    hand_run_steps(n);
+    hand_run_steps(n, a);
     if (a == NULL || !a->begun) {
         error_set(err, ERROR_ENVIRONMENT, "%s; nothing was done",
                   n->hand_error);
@@ -224,7 +243,7 @@ nemesis_hand_heal(struct nemesis *n, uint64_t id, struct error *err)
     n->hand[id - 1]->duration_ns = nemesis_now_ns(n) - n->hand[id - 1]->at_ns;
     pthread_mutex_lock(&n->state);
     a->forced = true;
-    hand_run_steps(n);
+    hand_run_steps(n, a);
     ret = hand_answer(n, a, a->gone ? PROOF_CONFIRMED : PROOF_MISMATCH);
     json_object_set_new(ret, "effect", json_string(proof_name(a->effect)));
     json_object_set_new(ret, "proven_ms",
@@ -372,7 +391,7 @@ void
 nemesis_hand_tend(struct nemesis *n)
 {
     pthread_mutex_lock(&n->state);
-    hand_run_steps(n);
+    hand_run_steps(n, NULL);
     nemesis_sweep(n);
     pthread_mutex_unlock(&n->state);
 }

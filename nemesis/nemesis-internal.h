@@ -96,6 +96,7 @@ struct nemesis_active {
     int64_t due_ns;   /* heal, or try again to; INT64_MAX: not scheduled */
     int64_t lead_ns;  /* the proof before the heal starts so much earlier */
     int64_t renew_ns; /* the lease; INT64_MAX: never */
+    bool renewing;
     /* Since when its effect is proven, 0: it is not; and for how long before
      * that, between two proofs each time. */
     int64_t proven_since_ns, proven_ns;

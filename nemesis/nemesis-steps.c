@@ -298,6 +298,7 @@ step_renew(struct nemesis *n, struct nemesis_active *a)
 {
     struct error err = {0};
 
+    a->renewing = true;
     if (nemesis_call(n, a, fault_renew, &err) < 0) {
         log_debug("nemesis", "fault %" PRIu64 ": %s, continuing", a->entry->id,
                   err.text);
@@ -305,6 +306,7 @@ step_renew(struct nemesis *n, struct nemesis_active *a)
     } else {
         nemesis_start_lease(n, a);
     }
+    a->renewing = false;
     step_note_self_healed(n, a);
 }
 
@@ -397,20 +399,22 @@ step_heal(struct nemesis *n, struct nemesis_active *a)
 
 /* ---- which step is next ---- */
 
+/* A renewal touches only its own timer, so only a reboot conflicts with it. */
 static bool
-step_conflicts(const struct nemesis_active *a, const struct nemesis_active *b)
+step_conflicts(const struct nemesis_active *a, const struct nemesis_active *b,
+               bool renewal)
 {
     const struct fault_ops *x = a->entry->ops, *y = b->entry->ops;
 
     return !b->gone && (a->hosts & b->hosts) != 0 &&
            (x->reboots || y->reboots ||
-            (!step_is_independent(x) && !step_is_independent(y)));
+            (!renewal && !step_is_independent(x) && !step_is_independent(y)));
 }
 
 /* Whether a step that is due must wait for another fault on its nodes.  That
  * one's proof is then asked to end. */
 static bool
-step_is_blocked(struct nemesis *n, const struct nemesis_active *a)
+step_is_blocked(struct nemesis *n, const struct nemesis_active *a, bool renews)
 {
     bool blocked = false, later = false;
 
@@ -418,7 +422,7 @@ step_is_blocked(struct nemesis *n, const struct nemesis_active *a)
         struct nemesis_active *b = n->active[i];
 
         later |= b == a;
-        if (b == a || !step_conflicts(a, b))
+        if (b == a || !step_conflicts(a, b, renews || b->renewing))
             continue;
         if (b->busy && !a->forced)
             b->fault.due_ns = 0;
@@ -461,7 +465,7 @@ nemesis_next_step(struct nemesis *n, struct nemesis_active *a, int64_t *ret_ns)
 
     if (step == NULL || step == step_skip || *ret_ns > nemesis_now_ns(n))
         return step;
-    if (step_is_blocked(n, a) ||
+    if (step_is_blocked(n, a, step == step_renew) ||
         (step == step_begin && nemesis_reboot_waits(n, a)))
         return NULL;
     return step;

@@ -2,7 +2,7 @@
 /*
  * Happy path: the scheduler sleeps until a fault or a step is due, or until an
  * event wakes it.  It never waits for a node: each step runs in a worker.
- * Without nemesis_start() there are no threads, and steps run in turn.
+ * Unless 'parallel' is set there are no threads, and steps run in turn.
  *
  * Failure modes: where no thread can be made, the scheduler runs the step.
  */

@@ -39,10 +39,7 @@
 #include "nemesis/plan/schedule.h"
 
 #define NEMESIS_TARGET_WAIT_NS (5 * NS_PER_S)
-/*
- * A guest heals itself this long after it last heard of its driver: longer than
- * any one step takes, so that a slow proof of one fault ends no other.
- */
+/* A guest heals itself this long after it last heard of its driver. */
 #define NEMESIS_LEASE_NS (60 * NS_PER_S)
 #define NEMESIS_RENEW_NS (NEMESIS_LEASE_NS / 3)
 #define NEMESIS_CURRENT_MAX 256
@@ -149,8 +146,8 @@ void nemesis_summary(struct nemesis *n, struct nemesis_summary *ret);
 json_t *nemesis_summary_to_json(const struct nemesis_summary *s);
 
 /*
- * By hand, instead of start: each call takes its steps at once, in the owner's
- * thread, and answers {"id","fault","nodes","primary","result","evidence"}.
+ * By hand, instead of start: each call returns when its steps have ended, and
+ * answers {"id","fault","nodes","primary","result","evidence"}.
  * The plan is empty, has the cluster's nodes, and bounds how many may be in
  * force.  'params' is borrowed.  NULL and err: it did not come about.
  */

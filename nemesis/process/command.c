@@ -169,11 +169,14 @@ command_act_node(void *ctx, unsigned node, struct error *err)
     struct fault *f = ctx;
     const struct command_fault *c = f->state;
     const char *const args[] = {c->heal, NULL};
+    /* Nothing renews the lease while 'act' runs. */
+    int64_t more_ns = c->timeout_ns - FAULT_EXEC_TIMEOUT_NS;
+    int64_t lease_ns = f->lease_ns + (more_ns > 0 ? more_ns : 0);
     bool armed;
 
     if (!f->no_timer &&
         guest_timer_arm(&f->world->remotes[node], COMMAND_TIMER, command_timer,
-                        args, f->lease_ns, &armed, err) < 0)
+                        args, lease_ns, &armed, err) < 0)
         return -1;
     return command_do(f->world, node, "act", c->act, c->timeout_ns, err);
 }

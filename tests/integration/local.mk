@@ -61,8 +61,8 @@ TESTS += %D%/logs-to-the-end.sh
 EXTRA_DIST += %D%/logs-to-the-end.sh
 EXTRA_DIST += %D%/diagnosis.sh %D%/threads.sh %D%/threads.yaml
 
-TESTS += %D%/by-hand.sh %D%/shell.sh
-EXTRA_DIST += %D%/by-hand.sh %D%/shell.sh
+TESTS += %D%/by-hand.sh %D%/by-hand-leases.sh %D%/shell.sh
+EXTRA_DIST += %D%/by-hand.sh %D%/by-hand-leases.sh %D%/shell.sh
 TESTS += %D%/own-workloads.sh
 EXTRA_DIST += %D%/own-workloads.sh tests/lib/page.sh
 
