@@ -90,10 +90,11 @@ quorum() {
     run_with 4s '{fault: kill, target: one-backup, at: 500ms, duration: 200ms}' \
         '{fault: load, rate: 40, at: 1s, duration: 500ms}'
 }
-# Only the last line may start the fault.
+# Only the last line may start the fault.  Keys are written before the window, so
+# the lines wait for a compare-and-set.
 correlated() {
     at_start 'def script():' \
-        '    while not counts.get("write", 0) > 6: time.sleep(0.02)' \
+        '    while not counts.get("cas", 0) > 2: time.sleep(0.02)' \
         '    for line in ["pre-vote term=3", "vote term=4", "n1 state 1->2 term=3",' \
         '                 "n1 state 1->3 term=4", "n1 state 1->2 term=4"]:' \
         '        time.sleep(0.3)' \
