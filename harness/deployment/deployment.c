@@ -51,7 +51,7 @@ deployment_fetch_images(const struct deployment_spec *s, json_t *params,
     struct node_size size;
     unsigned mib;
 
-    if (protocol_probe(s->system, err) < 0 ||
+    if ((!s->no_client && protocol_probe(s->system, err) < 0) ||
         containers_fetch(s->system, false, s->cancelled, &mib, err) < 0)
         return -1;
     if (mib == 0 || (s->provider->traits & NODE_KERNEL) == 0)

@@ -25,6 +25,7 @@ struct deployment_spec {
     unsigned node_count;
     unsigned client_count;   /* that get hosts, shared or not */
     bool clocks;             /* faults may change the nodes' wall clocks */
+    bool no_client;          /* the client program will not run */
     bool (*cancelled)(void); /* true ends a wait with an error; may be NULL */
 };
 

@@ -14,6 +14,7 @@
 #include "harness/run/run-internal.h"
 #include "harness/scenario/expectation.h"
 #include "harness/scenario/failure.h"
+#include "systems/own.h"
 
 /* A plan given back brings its own window, nodes and seed. */
 static int
@@ -147,6 +148,9 @@ run_prepare(struct run *r, struct error *err)
         .name = by_hand == NULL ? NULL : by_hand->name,
         .node_count = (unsigned)s->node_count,
         .client_count = (unsigned)s->client_count,
+        .no_client =
+            by_hand == NULL && r->system->status == NULL &&
+            own_is_command(own_declaration(s->system_params, s->workload)),
         .cancelled = by_hand == NULL ? signals_came : by_hand->given_up,
     };
     return 0;

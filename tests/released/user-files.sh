@@ -60,7 +60,10 @@ status: false
 promises: []
 workloads: {suite: {command: 'busybox nc \$ORDEAL_HOST \$ORDEAL_PORT -e true'}}
 END
-check "patroni runs with a user's node.py of 17d1fde" \
+# A test command did not need the built-in client's driver.
+mkdir no-driver
+echo 'raise ModuleNotFoundError(name="psycopg2")' >no-driver/psycopg2.py
+check "patroni runs with a user's node.py of 17d1fde" env PYTHONPATH="$PWD/no-driver" \
     "$ordeal" run ./patroni.yaml --workload suite --nemesis none --nodes 1 --window 1s
 sed -i '1a if sys.argv[1] == "member": print("a member", flush=True); __import__("signal").pause()' node.py
 starts_member() {
