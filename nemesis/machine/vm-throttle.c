@@ -34,6 +34,10 @@
  * each percent of its time, so that it is as long under any throttle. */
 #define THROTTLE_ROUNDS_PER_PERCENT 500
 #define THROTTLE_WORK_TRIES 3
+/* The throttle lasts until it is proven.  So a slow guest gets a quarter of the
+ * work, and a slow measurement is not repeated. */
+#define THROTTLE_SLOW_WORK_MS 1500.0
+#define THROTTLE_MEASURE_NS (5 * NS_PER_S)
 /* The throttle and a busy host multiply. */
 #define THROTTLE_WORK_NS (3 * FAULT_EXEC_TIMEOUT_NS)
 /* A busy moment of the host passes. */
@@ -42,7 +46,7 @@
 #define THROTTLE_STAT_BYTES_MAX 65536
 
 struct throttle_state {
-    unsigned percent;
+    unsigned percent, rounds;
     struct throttle_work before[NODE_COUNT_MAX];
 };
 
@@ -56,6 +60,7 @@ throttle_setup(struct fault *f, struct error *err)
                       err) < 0)
         return -1;
     s->percent = (unsigned)percent;
+    s->rounds = s->percent * THROTTLE_ROUNDS_PER_PERCENT;
     return 0;
 }
 
@@ -142,10 +147,10 @@ throttle_measure(const struct fault *f, unsigned node,
 {
     const struct throttle_state *s = f->state;
     struct throttle_work best = {0};
+    int64_t end_ns = clock_now_ns(f->world->clock) + THROTTLE_MEASURE_NS;
     char rounds[16];
 
-    snprintf(rounds, sizeof(rounds), "%u",
-             s->percent * THROTTLE_ROUNDS_PER_PERCENT);
+    snprintf(rounds, sizeof(rounds), "%u", s->rounds);
     for (int i = 0; i < THROTTLE_WORK_TRIES; i++) {
         double free_s = throttle_host_free_s(), ms = 0, control_ms;
 
@@ -159,6 +164,8 @@ throttle_measure(const struct fault *f, unsigned node,
         if (best.control_ms <= 0 ||
             (control_ms > 0 && control_ms < best.control_ms))
             best.control_ms = control_ms;
+        if (clock_now_ns(f->world->clock) >= end_ns)
+            break;
     }
     *ret = best;
     return 0;
@@ -180,7 +187,14 @@ static int
 throttle_inject(struct fault *f, struct error *err)
 {
     struct throttle_state *s = f->state;
+    CLEANUP_FREE char *rounds = xasprintf("%u", s->rounds);
+    double ms = 0;
 
+    if (throttle_work_once(f->world, (unsigned)__builtin_ctz(f->targets),
+                           rounds, &ms, err) < 0)
+        return -1;
+    if (ms > THROTTLE_SLOW_WORK_MS)
+        s->rounds /= 4;
     for (unsigned i = 0; i < f->world->cluster->node_count; i++)
         if ((f->targets >> i & 1) &&
             throttle_measure(f, i, &s->before[i], err) < 0)
