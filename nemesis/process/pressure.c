@@ -231,9 +231,12 @@ pressure_prove_effect(struct fault *f, enum proof *ret, struct error *err)
                              ret, err) < 0)
             return -1;
         if (*ret == PROOF_CONFIRMED || p->growing == 0 ||
-            round == PRESSURE_ROUNDS_MAX ||
-            clock_now_ns(f->world->clock) >= f->due_ns)
+            round == PRESSURE_ROUNDS_MAX)
             return 0;
+        if (clock_now_ns(f->world->clock) >= f->due_ns) {
+            *ret = PROOF_INCONCLUSIVE;
+            return 0;
+        }
     }
 }
 

@@ -612,6 +612,19 @@ test_a_slow_allocator_is_awaited_for_a_while(void)
     }
 }
 
+static void
+test_an_allocator_at_work_when_the_heal_is_due_is_inconclusive(void)
+{
+    struct fixture f;
+
+    setup(&f, "memory-pressure", "{}", 2);
+    f.fake->fill_ns = 40 * NS_PER_S;
+    inject(&f);
+    f.fault.due_ns = 0;
+    check_proof(&f, FAULT_EFFECT, PROOF_INCONCLUSIVE);
+    teardown(&f);
+}
+
 /* A rebooted guest has lost the program; it is put there again. */
 static void
 test_the_program_is_put_there_again(void)
@@ -1095,6 +1108,7 @@ main(void)
     RUN(test_slow_answers_tell_nothing_of_a_clock);
     RUN(test_a_harm_that_ended_is_a_mismatch);
     RUN(test_a_slow_allocator_is_awaited_for_a_while);
+    RUN(test_an_allocator_at_work_when_the_heal_is_due_is_inconclusive);
     RUN(test_the_program_is_put_there_again);
     RUN(test_silence_is_no_refusal);
     RUN(test_nodes_of_this_machine_are_not_for_clocks);
