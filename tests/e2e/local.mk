@@ -13,6 +13,9 @@ ONE_LANE_DRIVER_TESTS = \
 # By night these run while nothing else does: several clusters of machines at a time,
 # and final checks within the 7 s that a signal leaves.
 NIGHTLY_LANE_TESTS = %D%/gate.sh %D%/driver-dies.sh
+# So do these, whose faults and leases need guests that answer in time.
+NIGHTLY_LANE_TESTS += %D%/run-mixes.sh %D%/fault-pairs.sh
+
 NIGHTLY_E2E_TESTS = $(ONE_LANE_DRIVER_TESTS) \
 	tests/images/machines.sh \
 	%D%/bare-debian.sh \
@@ -20,7 +23,6 @@ NIGHTLY_E2E_TESTS = $(ONE_LANE_DRIVER_TESTS) \
 	%D%/disk-error.sh \
 	%D%/fault-machine.sh \
 	%D%/fault-matrix.sh \
-	%D%/fault-pairs.sh \
 	%D%/guest-faults.sh \
 	%D%/guests-arm64.sh \
 	%D%/hunt.sh \
@@ -31,7 +33,6 @@ NIGHTLY_E2E_TESTS = $(ONE_LANE_DRIVER_TESTS) \
 	%D%/light-install.sh \
 	%D%/machine-runs.sh \
 	%D%/provider-vm.sh \
-	%D%/run-mixes.sh \
 	%D%/run-plan.sh \
 	%D%/trials.sh \
 	tests/ssh/machines.sh \

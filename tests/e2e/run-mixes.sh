@@ -18,8 +18,8 @@ need_vm
 how() {
     case $1 in
     clock) echo 1 75s clock-bump clock-strobe clock-drift clock-freeze ;;
-    machines) echo 3 110s vm-pause vm-link-down vm-reset vm-balloon vm-nmi vm-throttle ;;
-    disks-and-files) echo 3 120s disk-slow file-flip disk-fill disk-error \
+    machines) echo 3 130s vm-pause vm-link-down vm-reset vm-balloon vm-nmi vm-throttle ;;
+    disks-and-files) echo 3 150s disk-slow file-flip disk-fill disk-error \
         file-truncate cpu-pressure disk-stall file-rollback disk-full \
         memory-pressure ;;
     corrupted-frames) echo 2 75s net-corrupt ;;
