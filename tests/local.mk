@@ -193,7 +193,6 @@ NIGHTLY_LOCAL_TESTS = tests/integration/oracles.sh \
 	tests/raft/parts.sh tests/integration/parts-jobs.sh \
 	tests/ssh/hosts.sh \
 	test-fault-fabric tests/integration/mongodb.sh \
-	tests/e2e/shrink.sh \
 	tests/images/real.sh tests/protocols/servers.sh \
 	tests/integration/diagnosis.sh \
 	tests/integration/file-triggers.sh \

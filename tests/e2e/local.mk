@@ -15,6 +15,8 @@ ONE_LANE_DRIVER_TESTS = \
 NIGHTLY_LANE_TESTS = %D%/gate.sh %D%/driver-dies.sh
 # So do these, whose faults and leases need guests that answer in time.
 NIGHTLY_LANE_TESTS += %D%/run-mixes.sh %D%/fault-pairs.sh
+# And this, whose limit of half an hour is for an idle host.
+NIGHTLY_LANE_TESTS += %D%/shrink.sh
 
 NIGHTLY_E2E_TESTS = $(ONE_LANE_DRIVER_TESTS) \
 	tests/images/machines.sh \
@@ -39,7 +41,7 @@ NIGHTLY_E2E_TESTS = $(ONE_LANE_DRIVER_TESTS) \
 	%D%/run-planted-bug.sh \
 	%D%/run-power-cut.sh
 EXTRA_DIST += $(E2E_TESTS) $(NIGHTLY_E2E_TESTS) $(NIGHTLY_LANE_TESTS) \
-	%D%/bug-matrix %D%/fault-pairs %D%/shrink.sh \
+	%D%/bug-matrix %D%/fault-pairs \
 	%D%/disk-error-once.yaml %D%/twelve-faults.yaml \
 	tests/lib/bare-root.sh tests/lib/fault-rows.sh tests/lib/guest.sh tests/lib/tap.sh
 
