@@ -38,13 +38,14 @@ solve_between(struct solver *s, uint32_t reader, uint32_t key, uint32_t version,
     bool updates = s->apart && solve_writes(t, reader, key);
     uint32_t most = s->round < 12 ? 1u << s->round : SOLVE_OVERWRITES_MAX;
 
-    for (uint32_t w = s->behind[version]; w != TXN_NONE && most-- > 0;
+    for (uint32_t w = s->behind[version]; w != TXN_NONE && most > 0;
          w = s->behind[w]) {
         uint32_t other = t->writes[w].txn;
 
         if (other == reader || t->writes[w].value == solve_value(t, version)) {
             continue;
         }
+        most--; /* only clauses count: a run without one passes as valid */
         if (saw != TXN_NONE) {
             solve_add(s, &s->lits, saw ^ 1);
         }

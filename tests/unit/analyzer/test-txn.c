@@ -1146,6 +1146,19 @@ test_core_at_prefix(void)
     CHECK_INT(verdicts[VERDICT_INVALID], 1);
 }
 
+/* The value that was read is written twice more, and only then overwritten. */
+static void
+test_overwrite_behind_repeats(void)
+{
+    unsigned verdicts[3] = {0};
+
+    CHECK(random_agrees(1798745930, "rw-register:strict-serializable", true,
+                        verdicts));
+    CHECK(random_agrees(1798745930, "rw-register:strong-snapshot-isolation",
+                        true, verdicts));
+    CHECK_INT(verdicts[VERDICT_INVALID], 2);
+}
+
 /* Few values, each written by several. */
 static void
 test_random_repeated(void)
@@ -1555,6 +1568,7 @@ main(void)
     RUN(test_random_registers);
     RUN(test_core_without_choices);
     RUN(test_core_at_prefix);
+    RUN(test_overwrite_behind_repeats);
     RUN(test_random_repeated);
     RUN(test_random_correct);
     RUN(test_few_values);
