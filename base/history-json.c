@@ -15,7 +15,6 @@
  */
 #include "config.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <string.h>
 

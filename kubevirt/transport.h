@@ -8,6 +8,7 @@
 #ifndef ORDEAL_KUBEVIRT_TRANSPORT_H
 #define ORDEAL_KUBEVIRT_TRANSPORT_H
 
+#include <assert.h>
 #include <curl/curl.h>
 
 #include "kubevirt/credentials.h"

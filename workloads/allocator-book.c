@@ -2,7 +2,6 @@
 /* What is believed about leases, and what answers teach. */
 #include "config.h"
 
-#include <assert.h>
 #include <string.h>
 
 #include "workloads/allocator-internal.h"

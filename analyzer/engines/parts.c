@@ -19,7 +19,6 @@
  */
 #include "config.h"
 
-#include <assert.h>
 #include <string.h>
 
 #include "analyzer/engines/engine.h"

@@ -7,7 +7,6 @@
  */
 #include "config.h"
 
-#include <assert.h>
 #include <stdatomic.h>
 #include <string.h>
 

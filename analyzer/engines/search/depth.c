@@ -20,7 +20,6 @@
  */
 #include "config.h"
 
-#include <assert.h>
 #include <string.h>
 
 #include "analyzer/engines/search/live.h"
