@@ -11,9 +11,9 @@
 #define MASK_DIGITS "0123456789"
 #define MASK_HEX MASK_DIGITS "abcdefABCDEF"
 #define MASK_ALNUM MASK_HEX "ghijklmnopqrstuvwxyzGHIJKLMNOPQRSTUVWXYZ"
-#define MASK_HASH_MIN                                                          \
-    8 /* hex digits that are no word, even without a digit                     \
-       */
+/* So many hex digits are no word, even without a digit. */
+#define MASK_HASH_MIN 8
+#define MASK_RANDOM_MIN 6
 #define MASK_BYTES_MAX 16384
 
 const char *const file_operation_names[] = {
@@ -46,19 +46,40 @@ file_matches(const char *glob, const char *path)
     return true;
 }
 
+/* Tells "IXMfQloj" and ULIDs from "WiredTigerLog": a random name changes more
+ * often between capitals, small letters and digits. */
+static bool
+mask_is_random(const char *word, size_t len)
+{
+    size_t changes = 0, upper = 0, lower = 0;
+
+    for (size_t i = 0; i < len; i++) {
+        upper += word[i] >= 'A' && word[i] <= 'Z';
+        lower += word[i] >= 'a';
+        /* In ASCII, each of the three has a block of 32. */
+        changes += i > 0 && word[i] / 32 != word[i - 1] / 32;
+    }
+    changes -= len > 1 && word[0] / 32 == 'A' / 32 && word[1] >= 'a';
+    return upper > 0 && lower > 0 ? len >= MASK_RANDOM_MIN && 3 * changes > len
+                                  : changes >= MASK_RANDOM_MIN;
+}
+
 /* Returns how many bytes at 'at' become a '*'. */
 static size_t
 mask_length(const char *path, const char *at)
 {
-    size_t hex = strspn(at, MASK_HEX);
-    bool is_word = (at == path || strchr(MASK_ALNUM, at[-1]) == NULL) &&
-                   hex == strspn(at, MASK_ALNUM);
+    bool begins = at == path || strchr(MASK_ALNUM, at[-1]) == NULL;
+    size_t hex = strspn(at, MASK_HEX),
+           word = begins ? strspn(at, MASK_ALNUM) : 0;
 
     if (*at < ' ' || *at > '~')
         return 1;
+    if (mask_is_random(at, word))
+        return word;
     if (strchr(MASK_DIGITS, *at) != NULL)
         return hex;
-    return is_word && (hex >= MASK_HASH_MIN || strcspn(at, MASK_DIGITS) < hex)
+    return hex == word &&
+                   (hex >= MASK_HASH_MIN || strcspn(at, MASK_DIGITS) < hex)
                ? hex
                : 0;
 }
@@ -75,7 +96,7 @@ file_mask(const char *path, char ret[static FILE_PATTERN_MAX])
 
         /* A lone '*' would match every sibling. */
         if (len > 0 && (at == path || at[-1] == '/') &&
-            len == strcspn(at, "/") && strchr(MASK_HEX, *at) != NULL)
+            len == strcspn(at, "/") && len == strspn(at, MASK_HEX))
             buf_puts(&glob, "[0-9a-fA-F]");
         if (len > 0 && !masked)
             buf_puts(&glob, "*");

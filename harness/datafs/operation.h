@@ -40,7 +40,7 @@ bool file_is_own(const char *path);
  */
 bool file_matches(const char *glob, const char *path);
 
-/* Makes a glob that matches the path and its siblings with other numbers. */
+/* Makes a glob of the path, with numbers, hashes and random names masked. */
 void file_mask(const char *path, char ret[static FILE_PATTERN_MAX]);
 
 #endif

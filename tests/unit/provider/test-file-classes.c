@@ -29,6 +29,14 @@ test_numbers_and_hashes_are_masked(void)
         {"db/a[b]*", "db/a\\[b]\\*"},
         {"db/caf\xc3\xa9", "db/caf*"},
         {".", "."},
+        {"js/S-R3F-IXMfQloj/tav.idx", "js/S-R*-*/tav.idx"},
+        {"js/S-R3F-34xrMyaJ/tav.idx", "js/S-R*-*/tav.idx"},
+        {"db/01BKGV7JBM69T2G1BGBGM6KB12/index", "db/*/index"},
+        {"db/.tmpa8ZkQw", "db/.*"},
+        {"db/WiredTigerLog.0000000001", "db/WiredTigerLog.*"},
+        {"db/WiredTigerHS.wt", "db/WiredTigerHS.wt"},
+        {"RocksDb/currentEpoch", "RocksDb/currentEpoch"},
+        {"node1data2/MANIFEST", "node*ta*/MANIFEST"},
     };
     char glob[FILE_PATTERN_MAX];
 
