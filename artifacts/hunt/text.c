@@ -344,10 +344,7 @@ hunt_shrink_facts(const json_t *hunt, const json_t *finding, json_t *facts,
         json_object_get(finding, "bundle") != NULL &&
         json_object_get(finding, "known") == NULL) {
         buf_printf(text, "%s: ordeal shrink ",
-                   json_get_int(shrunk, "runs") > 0 &&
-                           json_get_int(shrunk, "failed") == 0
-                       ? "not repeated"
-                       : "not shrunk");
+                   json_get_string_or(shrunk, "outcome", "not shrunk"));
         text_shell(text, bundle);
     }
     hunt_fact(facts, "shrink", text);

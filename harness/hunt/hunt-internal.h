@@ -119,5 +119,7 @@ void hunt_take_scenario(struct hunt *h, json_t *finding, const char *bundle,
  */
 bool hunt_start_shrink(struct hunt *h);
 void hunt_end_shrink(struct hunt *h, const struct lane *lane);
+/* How often the smallest failing scenario failed, or else the original one. */
+json_t *hunt_shrink_result(const json_t *report);
 
 #endif

@@ -173,8 +173,7 @@ hunt_start_shrink(struct hunt *h)
     return h->shrinking;
 }
 
-/* How often the smallest failing scenario failed, or else the original one. */
-static json_t *
+json_t *
 hunt_shrink_result(const json_t *report)
 {
     const json_t *odds = json_object_get(report, "odds"), *step;
@@ -185,11 +184,12 @@ hunt_shrink_result(const json_t *report)
             (json_get_bool(step, "original") || json_get_bool(step, "best")))
             odds = step;
     }
-    return json_pack("{s:b, s:I, s:I, s:s}", "smaller",
+    return json_pack("{s:b, s:I, s:I, s:s, s:s*}", "smaller",
                      json_get_is(report, "outcome", "shrunk"), "failed",
                      (json_int_t)json_get_int(odds, "failed"), "runs",
                      (json_int_t)json_get_int(odds, "runs"), "result",
-                     json_get_text(report, "result"));
+                     json_get_text(report, "result"), "outcome",
+                     json_get_string(report, "outcome"));
 }
 
 /* A fault is a cause if the runs without it passed. */

@@ -2,6 +2,9 @@
 /* One finding for each bug, and what is different about its trials. */
 #include "config.h"
 
+#include <string.h>
+
+#include "artifacts/hunt/report.h"
 #include "base/yaml.h"
 #include "harness/hunt/hunt-internal.h"
 #include "tests/lib/tap.h"
@@ -179,6 +182,26 @@ test_differences(void)
     CHECK_INT(json_array_size(json_object_get(finding, "differences")), 0);
 }
 
+/* The whole plan passed each time. The outcome says whether another failed. */
+static void
+test_outcome_of_a_shrink(void)
+{
+    static const char *const outcomes[] = {"not shrunk", "not repeated"};
+
+    for (size_t i = 0; i < ARRAY_LEN(outcomes); i++) {
+        json_auto_t *report =
+            json_pack("{s:s, s:[{s:b, s:i, s:i}]}", "outcome", outcomes[i],
+                      "steps", "original", true, "runs", 3, "failed", 0);
+        json_auto_t *finding = json_pack("{s:s, s:o}", "bundle", "b", "shrunk",
+                                         hunt_shrink_result(report));
+        json_auto_t *hunt = json_object();
+        json_auto_t *facts = hunt_report_finding(hunt, finding);
+        CLEANUP_FREE char *text = json_dumps(facts, 0);
+
+        CHECK(strstr(text, outcomes[i]) != NULL);
+    }
+}
+
 int
 main(void)
 {
@@ -188,5 +211,6 @@ main(void)
     RUN(test_a_kill_suffices_for_what_a_power_cut_showed);
     RUN(test_two_bugs_in_one_trial);
     RUN(test_differences);
+    RUN(test_outcome_of_a_shrink);
     return tap_done();
 }
