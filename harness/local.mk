@@ -258,12 +258,12 @@ mongodbw1dir = $(pkgdatadir)/systems/mongodb-w1
 dist_mongodbw1_DATA = systems/mongodb-w1/system.yaml
 natsdir = $(pkgdatadir)/systems/nats
 dist_nats_DATA = systems/nats/system.yaml \
-	systems/nats/start.sh
+	systems/nats/start.sh systems/nats/known.yaml
 natssynceddir = $(pkgdatadir)/systems/nats-synced
 dist_natssynced_DATA = systems/nats-synced/system.yaml
 ovsdbdir = $(pkgdatadir)/systems/ovsdb
 dist_ovsdb_DATA = systems/ovsdb/system.yaml \
-	systems/ovsdb/client.py systems/ovsdb/schema.json
+	systems/ovsdb/client.py systems/ovsdb/schema.json systems/ovsdb/known.yaml
 patronidir = $(pkgdatadir)/systems/patroni
 dist_patroni_DATA = systems/patroni/system.yaml \
 	systems/patroni/node.py
@@ -285,7 +285,7 @@ seaweedfsdir = $(pkgdatadir)/systems/seaweedfs
 dist_seaweedfs_DATA = systems/seaweedfs/system.yaml
 valkeyclusterdir = $(pkgdatadir)/systems/valkey-cluster
 dist_valkeycluster_DATA = systems/valkey-cluster/system.yaml \
-	systems/valkey-cluster/migrate-slots.sh
+	systems/valkey-cluster/migrate-slots.sh systems/valkey-cluster/known.yaml
 zookeeperdir = $(pkgdatadir)/systems/zookeeper
 dist_zookeeper_DATA = systems/zookeeper/system.yaml \
 	systems/zookeeper/start.sh

@@ -16,4 +16,17 @@ check 'a row was inserted twice' grep 'a read showed .* twice' out
 # Its manual allows a repetition after a dropped connection.
 check 'although each attempt was answered' \
     sh -c '"$1" history cat runs/latest >events && ! grep -E " n[0-9]+ +(info|unknown|fail) " events' sh "$ordeal"
+
+cat >replace.yaml <<'END'
+id: replace
+system: ovsdb
+workload: {name: register, clients: 8, rate: 100}
+window: 10s
+nemesis:
+  faults: [{fault: member-replace, target: one-backup, at: [1s, 5s], duration: 1s}]
+END
+check 'its known findings silence the error of a removed member' \
+    "$ordeal" run replace.yaml --provider local --strict \
+    --known "$ORDEAL_SRCDIR/systems/ovsdb/known.yaml"
+check 'which clients got' sh -c '"$1" history cat runs/latest | grep unknown_database' sh "$ordeal"
 done_testing

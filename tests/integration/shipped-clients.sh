@@ -89,6 +89,12 @@ fi
 
 if have 'NATS' package:nats-server; then
     check 'NATS: writes have positions' has_positions nats '{name: set, rate: 50}'
+    sed '/^expect:/d' "$ORDEAL_SRCDIR/scenarios/nats-power-cut.yaml" >power.yaml
+    echo '{id: power, runs: [{scenario: ./power.yaml, window: 20s}]}' >power-suite.yaml
+    check_status 'its known findings accept what a power cut loses' 0 \
+        "$ordeal" gate ./power-suite.yaml --provider local \
+        --known "$ORDEAL_SRCDIR/systems/nats/known.yaml"
+    check 'and were needed' grep '^rows  *1 known' out
 fi
 
 # ---- Patroni ----

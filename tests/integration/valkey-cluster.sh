@@ -18,6 +18,8 @@ nemesis:
     - {fault: action, name: failover, target: one-backup, at: 12s, duration: 1ms}
 evidence: {faults: 3}
 END
+sed '/^expect:/d' "$ORDEAL_SRCDIR/scenarios/valkey-failover.yaml" >failover.yaml
+echo '{id: failover, runs: [{scenario: ./failover.yaml}]}' >failover-suite.yaml
 test_system() {
     check "$1 lacks nothing" "${ordeal:?}" system test "$1"
     check 'its actions lose nothing' "$ordeal" run actions.yaml --system "$1"
@@ -25,6 +27,10 @@ test_system() {
     # On a starved host other shards may fail over, too.
     check 'the first lines name the shard' \
         sh -c 'cat out; grep -E "^found .* lost in shards? [^;]*2" out'
+    check_status 'its known findings accept that' 0 \
+        "$ordeal" gate ./failover-suite.yaml --system "$1" --provider local \
+        --known "$ORDEAL_SRCDIR/systems/valkey-cluster/known.yaml"
+    check 'and were needed' grep '^rows  *1 known' out
 }
 
 test_system redis-cluster
