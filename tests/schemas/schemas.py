@@ -126,10 +126,14 @@ def outputs(work: str) -> None:
     output("watch", os.path.realpath(latest))
     if skip := host.skip("fuse"):
         point("crash-states" + skip, [])
-        output("run", "register-control", "--window", "2s")
+        output("run", "reservation_contention-control", "--window", "2s")
     else:
-        output("run", "register-control", "--window", "2s", "--record-disks")
+        output("run", "reservation_contention-control", "--window", "2s", "--record-disks")
         output("crash-states", latest, "-n", "1")
+    # A run that fails to deploy has no counts. It fails with or without etcd on this host.
+    with open(work + "/broken.yaml", "w", encoding="utf-8") as file:
+        file.write("{name: etcd, arguments: [--no-such-flag]}")
+    output("run", "register-control", "--system", file.name)
     output("runs")
 
 
