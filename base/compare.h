@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Comparators for qsort() and bsearch(). */
+/* Comparators for qsort() and bsearch(), and a binary search. */
 #ifndef ORDEAL_BASE_COMPARE_H
 #define ORDEAL_BASE_COMPARE_H
 
+#include <stddef.h>
 #include <stdint.h>
 
 /* Returns -1, 0 or 1. The arguments are evaluated twice. */
@@ -25,6 +26,22 @@
     _Static_assert(1, "takes the semicolon")
 #define ASC(key) (a->key != b->key && (order = a->key < b->key ? -1 : 1))
 #define DESC(key) (a->key != b->key && (order = a->key > b->key ? -1 : 1))
+
+/* Returns the first index 'i' at which 'is_less' is false, or 'count'. */
+#define LOWER_BOUND(count, i, is_less)                                         \
+    __extension__({                                                            \
+        size_t low_ = 0, high_ = (count);                                      \
+                                                                               \
+        while (low_ < high_) {                                                 \
+            size_t i = low_ + (high_ - low_) / 2;                              \
+                                                                               \
+            if (is_less)                                                       \
+                low_ = i + 1;                                                  \
+            else                                                               \
+                high_ = i;                                                     \
+        }                                                                      \
+        (__typeof__(count))low_;                                               \
+    })
 
 static inline int
 compare_u32(const void *a, const void *b)

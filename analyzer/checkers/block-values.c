@@ -85,17 +85,7 @@ changes_search(const struct change *list, size_t count,
                const struct change *key,
                int (*compare)(const void *, const void *))
 {
-    size_t low = 0, high = count;
-
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-
-        if (compare(&list[middle], key) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return LOWER_BOUND(count, i, compare(&list[i], key) < 0);
 }
 
 static void

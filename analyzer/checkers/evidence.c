@@ -80,17 +80,7 @@ times_release(struct times times[static 3])
 static uint32_t
 below(const int64_t *sorted, uint32_t count, int64_t limit)
 {
-    uint32_t low = 0, high = count;
-
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-
-        if (sorted[middle] < limit)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return LOWER_BOUND(count, i, sorted[i] < limit);
 }
 
 /* Attempts under way at some time of [from, to]. */

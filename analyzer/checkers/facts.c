@@ -285,16 +285,8 @@ collect_resource_operations(struct facts *f)
 int64_t
 facts_slot_reached(const struct facts *f, uint32_t event)
 {
-    uint32_t low = 0, high = f->rise_count;
+    uint32_t low = LOWER_BOUND(f->rise_count, i, f->rises[i].event < event);
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-
-        if (f->rises[middle].event < event)
-            low = middle + 1;
-        else
-            high = middle;
-    }
     return low == 0 ? 0 : f->rises[low - 1].slot;
 }
 
@@ -322,16 +314,8 @@ collect_ticks(struct facts *f)
 int64_t
 facts_slot_before(const struct facts *f, uint32_t event)
 {
-    uint32_t low = 0, high = f->tick_count;
+    uint32_t low = LOWER_BOUND(f->tick_count, i, f->tick_invokes[i] < event);
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-
-        if (f->tick_invokes[middle] < event)
-            low = middle + 1;
-        else
-            high = middle;
-    }
     return low == 0 ? SLOT_NONE : f->tick_slots[low - 1];
 }
 

@@ -16,6 +16,7 @@
 #include "analyzer/calls/model.h"
 #include "analyzer/checkers/checker.h"
 #include "analyzer/models/registry.h"
+#include "base/compare.h"
 
 /* Bounds the search for the transfers that explain one read. A read that needs
  * more steps passes. */
@@ -35,16 +36,8 @@ stale_answer(const struct checker_run *run, uint32_t call)
 {
     const struct table *t = run->table;
     uint32_t event = stale_event(run, run->calls->end_line[call]);
-    uint32_t low = 0, high = t->answer_count;
+    uint32_t low = LOWER_BOUND(t->answer_count, i, t->answers[i].event < event);
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-
-        if (t->answers[middle].event < event)
-            low = middle + 1;
-        else
-            high = middle;
-    }
     return low < t->answer_count && t->answers[low].event == event
                ? &t->answers[low]
                : NULL;

@@ -10,17 +10,7 @@
 static uint32_t
 column_of(const struct layout *l, uint32_t rank)
 {
-    uint32_t low = 0, high = l->column_count;
-
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-
-        if (l->column_rank[middle] < rank)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return LOWER_BOUND(l->column_count, i, l->column_rank[i] < rank);
 }
 
 static void

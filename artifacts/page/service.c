@@ -77,16 +77,8 @@ service_make(const struct page *p, struct service *s)
 static int64_t
 service_next(const struct service *s, int64_t time_ns)
 {
-    size_t low = 0, high = s->count;
+    size_t low = LOWER_BOUND(s->count, i, s->answers[i] < time_ns);
 
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-
-        if (s->answers[middle] < time_ns)
-            low = middle + 1;
-        else
-            high = middle;
-    }
     return low < s->count ? s->answers[low] : s->to_ns;
 }
 

@@ -23,6 +23,7 @@
 #include "analyzer/checkers/allocator/allocator.h"
 #include "analyzer/checkers/checker.h"
 #include "analyzer/checkers/order.h"
+#include "base/compare.h"
 
 /* A bundle may need one expiry per member, and a few steps around them. */
 #define SEARCH_DEPTH_MAX 80
@@ -317,17 +318,7 @@ sent_before(struct replay *r, size_t at)
 static uint32_t
 lost_tick_from(const struct replay *r, int64_t slot)
 {
-    uint32_t low = 0, high = r->tick_count;
-
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-
-        if (r->ticks[middle].slot < slot)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return LOWER_BOUND(r->tick_count, i, r->ticks[i].slot < slot);
 }
 
 /* Some lost tick asked for exactly this slot early enough. */
@@ -345,16 +336,8 @@ static int64_t
 slot_existing(const struct replay *r, int64_t slot)
 {
     int64_t found = r->model.slot;
-    uint32_t low = 0, high = r->slot_count;
+    uint32_t low = LOWER_BOUND(r->slot_count, i, r->slots[i] < slot);
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-
-        if (r->slots[middle] < slot)
-            low = middle + 1;
-        else
-            high = middle;
-    }
     if (low < r->slot_count)
         found = r->slots[low];
     low = lost_tick_from(r, slot);
