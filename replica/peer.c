@@ -11,7 +11,6 @@
 #include "config.h"
 
 #include <assert.h>
-#include <inttypes.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdio.h>

@@ -2,7 +2,6 @@
 /* 'ordeal serve': the runs of a directory in a browser. */
 #include "config.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -10,7 +10,6 @@
 
 #include <dirent.h>
 #include <glob.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 

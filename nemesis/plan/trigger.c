@@ -8,7 +8,6 @@
 #include "config.h"
 
 #include <assert.h>
-#include <inttypes.h>
 #include <string.h>
 
 #include "base/json-get.h"
