@@ -195,7 +195,7 @@ picture() {
 # leaves out subfolders. A commit that raises a ceiling says why.
 part_table() {
     cat <<'END'
-core 31600 harness/scenario harness/deployment harness/load harness/trial harness/run nemesis/* nemesis/fault nemesis/plan
+core 31700 harness/scenario harness/deployment harness/load harness/trial harness/run nemesis/* nemesis/fault nemesis/plan
 commands 7000 harness/cli
 suites 19800 harness/jobs harness/ledger harness/gate harness/hunt harness/shrink harness/crash-states
 analyzer 75000 analyzer

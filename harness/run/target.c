@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include "base/json-get.h"
+#include "base/log.h"
 #include "harness/run/parts.h"
 #include "harness/run/target.h"
+#include "systems/knobs.h"
 
 /* Prefers more nodes to fewer: the scenario's faults may need them. */
 static void
@@ -22,12 +25,47 @@ target_fit_nodes(struct scenario *s)
     }
 }
 
+json_t *
+target_kept_knobs(const char *system, json_t *knobs)
+{
+    struct error ignored = {0}; /* the run reports it */
+    json_auto_t *root = json_pack("{s:s, s:s, s:s}", "id", "x", "workload", "x",
+                                  "system", system);
+    CLEANUP(scenario_free_p)
+    struct scenario *s = root == NULL || knobs == NULL
+                             ? NULL
+                             : scenario_from_json("", root, &ignored);
+    CLEANUP(system_free_p)
+    struct system *made =
+        s == NULL ? NULL : system_new(s->system, s->system_params, &ignored);
+    json_auto_t *listed = made == NULL ? NULL : system_knobs(made);
+    json_auto_t *kept = json_object();
+    const char *name;
+    json_t *value;
+
+    json_object_foreach (knobs, name, value) {
+        if (json_array_size(json_object_get(listed, name)) > 1)
+            json_object_set(kept, name, value);
+    }
+    return json_object_size(kept) == 0 ? NULL : TAKE(kept);
+}
+
 int
 target_apply(const struct target *t, struct scenario *s, struct error *err)
 {
+    json_auto_t *kept =
+        json_pack("{s:o*}", KNOBS_KEY, target_kept_knobs(t->system, s->knobs));
+    const char *name;
+    json_t *value;
+
     if (t->system != NULL && (parts_check_system_name(t->system, err) < 0 ||
                               scenario_use_system(s, t->system, err) < 0))
         return error_wrap(err, "--system");
+    json_object_update_recursive(s->system_params, kept);
+    json_object_foreach (s->knobs, name, value) {
+        if (json_get_path(kept, KNOBS_KEY, name) == NULL)
+            log_warning("run", "--system drops the scenario's knob '%s'", name);
+    }
     if (t->provider != NULL)
         scenario_use_provider(s, t->provider);
     if (t->uri != NULL)

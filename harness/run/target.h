@@ -23,4 +23,8 @@ struct target {
  */
 int target_apply(const struct target *t, struct scenario *s, struct error *err);
 
+/* Returns those of a scenario's 'knobs' that still apply when 'system' replaces
+ * its own: that system lists several values for them. NULL if none does. */
+json_t *target_kept_knobs(const char *system, json_t *knobs);
+
 #endif

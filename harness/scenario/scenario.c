@@ -788,8 +788,10 @@ scenario_load_for(const char *name, const char *system, struct error *err)
     s->path = scenario_file("scenarios", name);
     root = path_exists(s->path) ? scenario_load_file(s, &inner)
                                 : scenario_load_composed(s, name, &inner);
-    if (system != NULL)
+    if (system != NULL) {
+        s->knobs = json_incref(json_get_path(root, "system", "knobs"));
         json_object_del(root, "system");
+    }
     if (root == NULL && inner.kind == ERROR_NONE)
         scenario_refuse_name(name, &inner);
     else if (root != NULL && !json_is_object(root))
@@ -838,6 +840,7 @@ scenario_free(struct scenario *s)
     free(s->expect);
     free(s->failure);
     json_decref(s->system_params);
+    json_decref(s->knobs);
     json_decref(s->provider_params);
     json_decref(s->workload_params);
     json_decref(s->schedule);

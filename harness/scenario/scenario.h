@@ -47,6 +47,7 @@ struct scenario {
     json_t *system_params, *provider_params, *workload_params; /* objects */
     json_t *schedule;  /* nemesis object or NULL */
     char *system_path; /* the file that describes the system, or NULL */
+    json_t *knobs; /* of the system that scenario_load_for() dropped, or NULL */
     uint64_t node_count, client_count;
     bool names_node_count; /* it has the key 'nodes' */
     double rate; /* operations per second over all clients; 0: unlimited */

@@ -84,13 +84,19 @@ shrink_set_options(json_t *scenario, const json_t *options)
 {
     const char *rate = json_get_string(options, "rate");
     json_t *workload = json_object_get(scenario, "workload");
+    json_t *system = json_object_get(options, "system");
+    json_t *knobs = target_kept_knobs(
+        json_string_value(system), json_get_path(scenario, "system", "knobs"));
 
     json_object_update_new(
-        scenario, json_pack("{s:O*, s:O*, s:O*, s:O*}", "system",
-                            json_object_get(options, "system"), "provider",
-                            json_object_get(options, "provider"), "liveness",
-                            json_object_get(options, "liveness"), "disk_model",
-                            json_object_get(options, "disk-model")));
+        scenario,
+        json_pack("{s:o*, s:O*, s:O*, s:O*}", "system",
+                  knobs == NULL
+                      ? json_incref(system)
+                      : json_pack("{s:O, s:o}", "name", system, "knobs", knobs),
+                  "provider", json_object_get(options, "provider"), "liveness",
+                  json_object_get(options, "liveness"), "disk_model",
+                  json_object_get(options, "disk-model")));
     if (rate == NULL)
         return;
     if (json_is_string(workload)) {

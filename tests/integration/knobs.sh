@@ -38,6 +38,19 @@ check 'an action runs on its target' grep -x 'marked n2 at 10' runs/latest/nodes
 check 'only an action that succeeds is confirmed' effects '[True, False]'
 check 'the failure is quoted' grep 'not now' runs/latest/faults.jsonl
 
+# started_with SYSTEM TEXT: so the daemon starts if SYSTEM replaces the scenario's.
+started_with() { "$ordeal" run ./s.yaml --system "$1" --time 1s >said 2>&1; grep "$2" runs/latest/nodes/n1/kv.log; }
+scenario '{name: /elsewhere/kv, knobs: {size: 10, mode: safe, gone: 1}}' mark
+check "--system keeps the scenario's knobs" started_with ./kv 'size=10 mode=safe'
+check 'and warns of one that the system lacks' grep "drops the scenario's knob 'gone'" said
+echo '{name: ./kv, knobs: {size: 7}}' >fixed.yaml
+check 'but not one that its file fixes' started_with ./fixed.yaml 'size=7 mode=safe'
+echo '{name: ./kv, fatal: [mode=safe]}' >fails.yaml
+check_status 'a run fails with one value of a knob' 1 "$ordeal" run ./s.yaml --system ./fails.yaml --time 1s
+"$ordeal" shrink runs/latest --system ./fails.yaml --budget 1s >said 2>&1
+check 'its shrink keeps that value' json_is runs/shrinks/*-*/shrink.json \
+    'j["scenario"]["system"]["knobs"] == {"size": 10, "mode": "safe"}'
+
 scenario ./kv compact
 check 'an unknown action is refused' refused 'there are: mark, refuse'
 scenario zookeeper compact
