@@ -14,6 +14,7 @@
 /* So many hex digits are no word, even without a digit. */
 #define MASK_HASH_MIN 8
 #define MASK_RANDOM_MIN 6
+#define MASK_UUID_LENGTH 36
 #define MASK_BYTES_MAX 16384
 
 const char *const file_operation_names[] = {
@@ -64,6 +65,15 @@ mask_is_random(const char *word, size_t len)
                                   : changes >= MASK_RANDOM_MIN;
 }
 
+/* About one UUID in 20 has a group without a digit. */
+static bool
+mask_is_in_uuid(const char *path, const char *at)
+{
+    while (at > path && strchr(MASK_HEX "-", at[-1]) != NULL)
+        at--;
+    return strspn(at, MASK_HEX "-") >= MASK_UUID_LENGTH;
+}
+
 /* Returns how many bytes at 'at' become a '*'. */
 static size_t
 mask_length(const char *path, const char *at)
@@ -79,7 +89,8 @@ mask_length(const char *path, const char *at)
     if (strchr(MASK_DIGITS, *at) != NULL)
         return hex;
     return hex == word &&
-                   (hex >= MASK_HASH_MIN || strcspn(at, MASK_DIGITS) < hex)
+                   (hex >= MASK_HASH_MIN || strcspn(at, MASK_DIGITS) < hex ||
+                    (hex == 4 && mask_is_in_uuid(path, at)))
                ? hex
                : 0;
 }

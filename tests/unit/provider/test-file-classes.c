@@ -33,6 +33,8 @@ test_numbers_and_hashes_are_masked(void)
         {"js/S-R3F-34xrMyaJ/tav.idx", "js/S-R*-*/tav.idx"},
         {"db/01BKGV7JBM69T2G1BGBGM6KB12/index", "db/*/index"},
         {"db/.tmpa8ZkQw", "db/.*"},
+        {"index-9fff8a38-dafc-4c10-beee-c69b5bf67f30.wt", "index-*-*-*-*-*.wt"},
+        {"db/12-feed-7", "db/*-feed-*"},
         {"db/WiredTigerLog.0000000001", "db/WiredTigerLog.*"},
         {"db/WiredTigerHS.wt", "db/WiredTigerHS.wt"},
         {"RocksDb/currentEpoch", "RocksDb/currentEpoch"},
