@@ -34,6 +34,7 @@ static const char *const phrases_outage[] = {
     "no master", "not writable", "quorum ", "election", "session", "lease ",
     "redirect", "moved ", "read only", "readonly", "cluster down",
     "clusterdown", "is down", "nodedown", "standby", "stepped down",
+    "no cluster leader",
     /* A node that starts or stops. */
     "unavailable", "not available", "not ready", "not serving", "not running",
     "not yet prepared", "not yet ready",
