@@ -241,6 +241,7 @@ hunt_problem_facts(const json_t *hunt, json_t *facts, struct buf *text)
     }
     if (json_get_bool(hunt, "no_fault_tested") &&
         json_array_size(problems) == 0 &&
+        json_get_int(hunt, "other_build_trials") == 0 &&
         strcmp(hunt_report_status(hunt), "insufficient") == 0 &&
         hunt_trials(hunt) > 0)
         buf_printf(text,
@@ -396,6 +397,8 @@ hunt_report_finding(const json_t *hunt, const json_t *finding)
     hunt_shrink_facts(hunt, finding, facts, &text);
     buf_puts(&text, json_get_text(finding, "known"));
     hunt_fact(facts, "known", &text);
+    buf_puts(&text, json_get_text(finding, "expired"));
+    hunt_fact(facts, "expired", &text);
     json_array_foreach (json_object_get(finding, "signatures"), i, signature) {
         buf_printf(&text, "%.400s", json_string_value(signature));
         hunt_fact(facts, "signature", &text);
@@ -452,14 +455,20 @@ hunt_report_text(const json_t *hunt, struct buf *out)
 
     json_array_foreach (json_object_get(hunt, "findings"), i, finding) {
         const char *title = json_get_text(finding, "title");
-        bool known = json_object_get(finding, "known") != NULL;
+        const char *link = json_get_string(finding, "known");
 
-        buf_printf(out, "%s %" PRId64 ": ", known ? "known finding" : "finding",
+        buf_printf(out, "%s %" PRId64 ": ",
+                   link != NULL ? "known finding" : "finding",
                    json_get_int(finding, "number"));
         text_plain(out, title, strlen(title));
         buf_puts(out, "\n");
-        if (!known)
+        if (link == NULL) {
             hunt_facts_text(hunt_report_finding(hunt, finding), 2, out);
+        } else {
+            buf_printf(out, "  %-11s", "known");
+            text_plain(out, link, strlen(link));
+            buf_puts(out, "\n");
+        }
         buf_puts(out, "\n");
     }
     suspects_text(out, json_object_get(hunt, "suspects"), 11);

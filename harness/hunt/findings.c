@@ -251,6 +251,11 @@ hunt_add_finding(struct hunt *h, struct hunt_intake *in,
         json_object_del(finding, "known");
     else if (json_get_int(finding, "trials") == 0)
         json_object_set_new(finding, "known", json_string(match.entry->link));
+    if (match.fit == KNOWN_EXPIRED)
+        json_object_set_new(finding, "expired",
+                            json_string(match.entry->expires));
+    else if (json_get_int(finding, "trials") == 0)
+        json_object_del(finding, "expired");
     snprintf(number, sizeof(number), "%" PRId64,
              json_get_int(finding, "number"));
     if (json_object_get(in->counted, number) == NULL)

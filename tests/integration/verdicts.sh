@@ -88,6 +88,8 @@ forgotten() {
     cp runs/hunts/*/"$(json known.json 'j["findings"][0]["bundle"]')/manifest.json" .
     : >kv/known-findings.yaml
     step resume hunt --resume runs/hunts/*-*/
+    echo '- {signature: "fatal_log: *", link: issue-1, expires: 2020-01-31}' >kv/known-findings.yaml
+    step expired hunt --resume runs/hunts/*-*/
 }
 in_second_row() {
     json_is runs/gates/*/gate.json '[r["state"] for r in j["rows"]] == ["done", "running"]'
@@ -223,8 +225,11 @@ check 'the crash is known, and the outage is new' json_is outage/runs/hunts/*/hu
 check 'a hunt with only a known finding passes' exits forgotten/hunt 0
 check 'it lists the finding' json_is forgotten/known.json \
     '["known" in f for f in j["findings"]] == [True]'
+check 'with its link' grep -E '^  known +issue-1$' forgotten/hunt.out
 check 'and keeps its bundle' json_is forgotten/manifest.json 'j["status"] == "violation"'
 check 'without the entry, the resumed hunt fails' exits forgotten/resume 1
+check 'so it does with an expired one' exits forgotten/expired 1
+check 'and says why' grep -E '^  expired +2020-01-31$' forgotten/expired.out
 
 for case in rebuilt_broken rebuilt_correct; do
     check "$case: the first build passed the first row" json_is $case/interrupted.json \
