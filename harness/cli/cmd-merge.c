@@ -55,9 +55,9 @@ merge_main(const struct command *self, int argc, char **argv)
         return usage_error(self, "give the directories that hold the parts");
     if (known_load(&known, known_file, NULL, clock_wall_ns(), &err) < 0)
         return command_failed(self, &err);
-    request = json_pack("{s:[], s:s, s:b, s:O*}", "dirs", "output",
+    request = json_pack("{s:[], s:s, s:b, s:O*, s:o*}", "dirs", "output",
                         output_directory(output), "strict", strict, "known",
-                        known.file);
+                        known.file, "known_file", json_string(known_file));
     for (int i = 0; i < count; i++)
         if (json_array_append_new(json_object_get(request, "dirs"),
                                   json_string(argv[i])) < 0)

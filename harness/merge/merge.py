@@ -66,6 +66,8 @@ def merge(found: PartSet, request: Json, hunt: str | None = None) -> str:
     times = times or [time.strftime("%Y-%m-%dT%H:%M:%SZ", now)]
     if is_gate:
         state["ended_at"] = max(times)
+        if "known_file" in request:
+            state["known_file"] = request["known_file"]
     state.update(
         state="finished", started_at=min(times),
         strict=request["strict"] or any(p.strict for p in found.parts),

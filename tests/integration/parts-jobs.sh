@@ -103,6 +103,9 @@ done
 check_status 'the parts of a derived gate pass together' 0 "$ordeal" merge gate-1 gate-2 --output gates
 check 'and prove a promise' json_is "$(echo gates/gates/*/gate.json)" \
     'j["promises"][0]["cells"]["crash"]["state"] == "proven"'
+: >mine.yaml
+"$ordeal" merge gate-1 gate-2 --known mine.yaml --output own >/dev/null
+check "the merge's advice names its own --known" json_is own/gates/*/gate.json 'j["known_file"] == "mine.yaml"'
 for file in gate-?/gates/*/gate.json; do
     cp "$file" saved
     : >"$file"
