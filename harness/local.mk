@@ -245,14 +245,15 @@ dist_families_DATA = \
 	scenarios/families/watch.yaml \
 	scenarios/families/whole_lists.yaml
 consuldir = $(pkgdatadir)/systems/consul
-dist_consul_DATA = systems/consul/system.yaml
+dist_consul_DATA = systems/consul/system.yaml systems/consul/known.yaml
 galeradir = $(pkgdatadir)/systems/galera
 dist_galera_DATA = systems/galera/system.yaml \
 	systems/galera/start.sh
 # Galera executes it.
 dist_galera_SCRIPTS = systems/galera/state.pl
 miniodir = $(pkgdatadir)/systems/minio
-dist_minio_DATA = systems/minio/system.yaml systems/minio/heal.sh
+dist_minio_DATA = systems/minio/system.yaml systems/minio/heal.sh \
+	systems/minio/known.yaml
 mongodbdir = $(pkgdatadir)/systems/mongodb
 dist_mongodb_DATA = systems/mongodb/system.yaml \
 	systems/mongodb/initiate.py
@@ -262,7 +263,8 @@ natsdir = $(pkgdatadir)/systems/nats
 dist_nats_DATA = systems/nats/system.yaml \
 	systems/nats/start.sh systems/nats/known.yaml
 natssynceddir = $(pkgdatadir)/systems/nats-synced
-dist_natssynced_DATA = systems/nats-synced/system.yaml
+dist_natssynced_DATA = systems/nats-synced/system.yaml \
+	systems/nats-synced/known.yaml
 ovsdbdir = $(pkgdatadir)/systems/ovsdb
 dist_ovsdb_DATA = systems/ovsdb/system.yaml \
 	systems/ovsdb/client.py systems/ovsdb/schema.json systems/ovsdb/known.yaml

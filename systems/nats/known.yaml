@@ -2,7 +2,9 @@
 # What NATS documents, as known findings (docs/SYSTEMS.md).
 - signature:
     - "set-full: lost"
-    - "linearizable: register*"
+    - "linearizable: register, stale read"
+    - "linearizable: register, refused compare-and-set"
+    - "linearizable: register, non-linearizable response"
     - "kafka: lost"
     - "kafka: inconsistent offsets"
     - "position_conflict*"
@@ -10,3 +12,6 @@
   faults: [power]
   link: https://github.com/nats-io/nats.docs/pull/896
   note: messages are acknowledged before their fsync, and a power cut loses them
+- signature: "set-full: duplicated"
+  link: https://docs.nats.io/using-nats/developer/develop_jetstream/model_deep_dive
+  note: a publish without a Nats-Msg-Id is stored at least once, not exactly once

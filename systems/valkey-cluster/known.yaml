@@ -1,6 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 # What Valkey and Redis Cluster document, as known findings (docs/SYSTEMS.md).
-- signature: ["set-full: lost", "linearizable: *", "counter*", "stale_read*"]
+- signature:
+    - "set-full: lost"
+    - "linearizable: *, stale read"
+    - "linearizable: *, lost update"
+    - "linearizable: *, refused compare-and-set"
+    - "linearizable: *, non-linearizable response"
+    - "*counter too low"
+    - "stale_read*"
   link: https://valkey.io/topics/cluster-spec/
   note: replication is asynchronous, so a failover loses writes
 - signature: ["unexpected_exit: server, exit status 1", availability, "availability: no-recovery"]

@@ -1,0 +1,15 @@
+# SPDX-License-Identifier: Apache-2.0
+# What MinIO does by design, as known findings (docs/SYSTEMS.md). All are suspects.
+- signature:
+    - "client error: SlowDownRead"
+    - "client error: SlowDownWrite"
+    - "logged error: *Storage resources are insufficient for the *"
+    - "logged error: Drive: * returned drive not found *"
+  link: https://github.com/minio/minio/blob/7aac2a2c5/cmd/api-errors.go#L2216-L2219
+  note: the drives of other nodes are unreachable, so there is no read or write quorum
+- signature: "client error: XMinio*NotInitialized"
+  link: https://github.com/minio/minio/blob/7aac2a2c5/cmd/api-errors.go#L1329-L1343
+  note: a server that is starting answers 503
+- signature: "logged error: bucket metadata not initialized yet *"
+  link: https://github.com/minio/minio/pull/14994
+  note: a handler that cannot read a bucket's versioning panics on purpose, and answers 500
