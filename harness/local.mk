@@ -209,6 +209,7 @@ dist_scenarios_DATA = scenarios/bugs.yaml scenarios/claims.yaml \
 	scenarios/nats-partition.yaml scenarios/nats-power-cut.yaml \
 	scenarios/mongodb-failover.yaml scenarios/nats-synced.yaml \
 	scenarios/nats-clock.yaml scenarios/patroni-clock.yaml \
+	scenarios/mongodb-empty-journal.yaml scenarios/nats-twice.yaml \
 	scenarios/rabbitmq-clock.yaml scenarios/zookeeper-clock.yaml \
 	scenarios/seaweedfs-failover.yaml scenarios/seaweedfs-outages.yaml \
 	scenarios/valkey-failover.yaml scenarios/valkey-slot-migration.yaml \

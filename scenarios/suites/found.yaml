@@ -34,6 +34,8 @@ runs:
     may: [stale_read, position_conflict]
   - scenario: nats-power-cut
     may: [position_conflict]
+  - scenario: nats-twice # no public report found
+    blocking: false # the old leader must win an election, as with 3 seeds in 4
   - scenario: ovsdb-twice # no public report found
   - scenario: minio-pause # no public report found
     needs: minio # Debian has no MinIO
@@ -44,6 +46,10 @@ runs:
     blocking: false
   - scenario: mongodb-failover
     needs: mongod # Debian has no MongoDB
+    blocking: false
+  - scenario: mongodb-empty-journal # no public report found
+    needs: mongod
+    may: [availability] # the server stays down
     blocking: false
   - scenario: valkey-failover
     needs: valkey-server # Debian 12 has no Valkey

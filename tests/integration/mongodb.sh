@@ -18,4 +18,7 @@ check 'mongodb lacks nothing' "$ordeal" system test "$work/safe.yaml"
 check_status 'a failover rolls back what only the primary had' 1 \
     "$ordeal" run mongodb-failover --provider local --system "$work/w1.yaml"
 check 'which a checker says' grep 'set-full' "$work/out"
+check_status 'two kills during starts are a violation' 1 \
+    "$ordeal" run mongodb-empty-journal --provider local --system "$work/safe.yaml" --output "$work/runs"
+check 'a journal file is too short' grep -q 'failed to read 128 bytes at offset 128' "$work/runs/latest/nodes.log"
 done_testing
