@@ -6,7 +6,7 @@
     - "logged error: *Storage resources are insufficient for the *"
     - "logged error: Drive: * returned drive not found *"
   link: https://github.com/minio/minio/blob/7aac2a2c5/cmd/api-errors.go#L2216-L2219
-  note: the drives of other nodes are unreachable, so there is no read or write quorum
+  note: the server reports quorum loss, because it cannot reach the drives of other nodes
 - signature: "client error: XMinio*NotInitialized"
   link: https://github.com/minio/minio/blob/7aac2a2c5/cmd/api-errors.go#L1329-L1343
   note: a server that is starting answers 503
