@@ -274,17 +274,7 @@ model_words_unique(struct model_words *w)
 uint32_t
 model_search(const uint32_t *words, uint32_t count, uint32_t word)
 {
-    uint32_t low = 0, high = count;
-
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (words[middle] < word) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return LOWER_BOUND(count, i, words[i] < word);
 }
 
 bool

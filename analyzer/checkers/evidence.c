@@ -140,17 +140,9 @@ static json_int_t
 acknowledged_within(const struct acknowledgements *a, int64_t from_ns,
                     int64_t to_ns)
 {
-    uint32_t low = 0, high = a->count;
+    uint32_t low = LOWER_BOUND(a->count, i, a->items[i].invoke_ns < from_ns);
     json_int_t count = 0;
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-
-        if (a->items[middle].invoke_ns < from_ns)
-            low = middle + 1;
-        else
-            high = middle;
-    }
     for (; low < a->count && a->items[low].invoke_ns <= to_ns; low++)
         count += a->items[low].complete_ns <= to_ns;
     return count;

@@ -84,19 +84,10 @@ collect_changes(struct checker_run *run)
 static size_t
 changes_after(const struct changes *c, uint32_t resource, uint64_t index)
 {
-    size_t low = 0, high = c->count;
-
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        const struct change *m = &c->items[middle];
-
-        if (m->resource < resource ||
-            (m->resource == resource && m->index <= index))
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return LOWER_BOUND(
+        c->count, i,
+        c->items[i].resource < resource ||
+            (c->items[i].resource == resource && c->items[i].index <= index));
 }
 
 static void

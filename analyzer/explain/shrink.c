@@ -310,15 +310,7 @@ shrink_index(const struct problem *p, uint32_t call)
 {
     if (p->members == NULL)
         return call;
-    uint32_t low = 0, high = p->count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-
-        if (p->members[middle] < call)
-            low = middle + 1;
-        else
-            high = middle;
-    }
+    uint32_t low = LOWER_BOUND(p->count, i, p->members[i] < call);
     assert(low < p->count && p->members[low] == call);
     return low;
 }

@@ -157,16 +157,8 @@ static const struct message *
 last_polled(const struct kafka *k, const struct message *offsets, uint32_t key)
 {
     const struct message *last = NULL;
-    uint32_t low = 0, high = k->count;
+    uint32_t low = LOWER_BOUND(k->count, i, offsets[i].key <= key);
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (offsets[middle].key <= key) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
     while (low > 0 && last == NULL && offsets[low - 1].key == key) {
         low--;
         if (!offsets[low].sent && offsets[low].sure) {
@@ -284,22 +276,22 @@ place_of(struct places *all, uint32_t process, uint32_t key)
     return &all->items[all->count++];
 }
 
+static uint32_t
+first_after(const struct kafka *k, const struct message *offsets, uint32_t key,
+            int64_t offset)
+{
+    return LOWER_BOUND(k->count, i,
+                       offsets[i].key < key || (offsets[i].key == key &&
+                                                offsets[i].offset <= offset));
+}
+
 /* A message between the two that others polled; NULL: none. */
 static const struct message *
 left_out(const struct kafka *k, const struct message *offsets, uint32_t key,
          int64_t from, int64_t to)
 {
-    uint32_t low = 0, high = k->count;
+    uint32_t low = first_after(k, offsets, key, from);
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        const struct message *m = &offsets[middle];
-        if (m->key < key || (m->key == key && m->offset <= from)) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
     for (;
          low < k->count && offsets[low].key == key && offsets[low].offset < to;
          low++) {
@@ -315,18 +307,8 @@ static void
 nothing_follows(struct kafka *k, const struct message *offsets,
                 const struct place *place)
 {
-    uint32_t low = 0, high = k->count;
+    uint32_t low = first_after(k, offsets, place->key, place->offset);
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        const struct message *m = &offsets[middle];
-        if (m->key < place->key ||
-            (m->key == place->key && m->offset <= place->offset)) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
     for (; low < k->count && offsets[low].key == place->key; low++) {
         const struct message *m = &offsets[low];
         const uint32_t core[] = {m->call, place->call};

@@ -142,17 +142,7 @@ roles_sort(struct roles_pairs *p)
 static uint32_t
 roles_from(const struct roles_pairs *p, uint32_t key)
 {
-    uint32_t low = 0, high = p->count;
-
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (p->items[middle] >> 32 < key) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return LOWER_BOUND(p->count, i, p->items[i] >> 32 < key);
 }
 
 /* Gives the call at 'at' to the use that asked for it, whose own call goes to
