@@ -48,7 +48,8 @@ findings_add_node(const struct table *t, uint32_t node, json_t *nodes)
         json_array_append_new(nodes, json_string(t->names[node]));
 }
 
-/* Adds the nodes of the events, and the time of the last one. */
+/* Adds the nodes of the events, and the time of the last one or of its
+ * response. */
 static void
 findings_locate(const struct table *t, json_t *finding)
 {
@@ -66,15 +67,19 @@ findings_locate(const struct table *t, json_t *finding)
         *map_put(&events, map_key((uint64_t)number)) = 1;
         last = number > last ? number : last;
     }
-    for (uint32_t i = 0; i < a->count && a->invoke[i] <= last; i++)
-        if (map_get(&events, map_key(a->invoke[i])) != MAP_NONE ||
-            map_get(&events, map_key(a->complete[i])) != MAP_NONE)
-            findings_add_node(t,
-                              a->answer[i] != TABLE_NONE &&
-                                      t->answers[a->answer[i]].node != 0
-                                  ? t->answers[a->answer[i]].node
-                                  : a->node[i],
-                              nodes);
+    for (uint32_t i = 0; i < a->count && a->invoke[i] <= last; i++) {
+        const struct answer *answer =
+            a->answer[i] == TABLE_NONE ? NULL : &t->answers[a->answer[i]];
+
+        if (map_get(&events, map_key(a->invoke[i])) == MAP_NONE &&
+            map_get(&events, map_key(a->complete[i])) == MAP_NONE)
+            continue;
+        findings_add_node(
+            t, answer != NULL && answer->node != 0 ? answer->node : a->node[i],
+            nodes);
+        if (answer != NULL && a->complete[i] > last)
+            last = a->complete[i];
+    }
     for (uint32_t i = 0; i < t->remark_count; i++)
         if (map_get(&events, map_key(t->remarks[i].event)) != MAP_NONE)
             findings_add_node(t, t->remarks[i].node, nodes);

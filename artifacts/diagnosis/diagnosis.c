@@ -150,6 +150,40 @@ diagnosis_new(const char *history, int64_t zero_ns, const json_t *checkers,
     return ret;
 }
 
+/* A read that misses a write looks the same whether the write comes back or
+ * not. A loss that lasts is therefore a finding of its own, which a known stale
+ * read does not excuse. */
+static void
+diagnosis_add_loss(json_t *findings, const json_t *own)
+{
+    const char *name = anomaly_info(FOUND_LOST)->name, *former = NULL;
+    json_t *item, *write = NULL, *read = NULL;
+    size_t i;
+
+    json_array_foreach (findings, i, item) {
+        if (former == NULL && json_get_is(item, "checker", "linearizable"))
+            former = json_get_string(item, "former");
+    }
+    json_array_foreach (json_object_get(own, "steps"), i, item) {
+        if (write == NULL && json_object_get(item, "event") != NULL)
+            write = item;
+        if (json_equal(json_object_get(item, "event"),
+                       json_object_get(own, "event")))
+            read = item;
+    }
+    if (former == NULL || read == NULL || !json_get_is(own, "anomaly", name))
+        return;
+    json_array_append_new(
+        findings, json_pack("{s:s++, s:s, s:s, s:s, s:[O], s:[O, O], s:O, s:O}",
+                            "signature", former, ", ", name, "former", former,
+                            "checker", "linearizable", "anomaly", name, "nodes",
+                            json_object_get(read, "node"), "events",
+                            json_object_get(write, "event"),
+                            json_object_get(read, "event"), "time_ns",
+                            json_object_get(read, "time_ns"), "text",
+                            json_object_get(own, "witness")));
+}
+
 void
 diagnosis_attach(json_t *analysis, const char *bundle_dir, const json_t *faults)
 {
@@ -157,6 +191,8 @@ diagnosis_attach(json_t *analysis, const char *bundle_dir, const json_t *faults)
     json_t *diagnosis = diagnosis_new(
         history, 0, json_object_get(analysis, "checkers"), analysis, faults);
 
+    diagnosis_add_loss(json_object_get(analysis, "findings"),
+                       diagnosis_of(diagnosis, "linearizable"));
     if (diagnosis != NULL)
         json_object_set_new(analysis, "diagnosis", diagnosis);
 }

@@ -2,7 +2,7 @@
 /*
  * The diagnosis of a run with a violation: the anomaly by its usual name, its
  * count and time, and the node and fault that most likely caused it. It changes
- * no verdict. docs/BUNDLE.md lists its keys.
+ * no run's status. docs/BUNDLE.md lists its keys.
  *
  *   checkers, history, faults --> one diagnosis for each invalid checker
  *                             --> the likely cause, with the rest in "others"
@@ -24,7 +24,8 @@ json_t *diagnosis_new(const char *history, int64_t zero_ns,
                       const json_t *checkers, const json_t *analysis,
                       const json_t *faults);
 
-/* Adds "diagnosis" to a run's analysis, where its report looks for it. */
+/* Adds "diagnosis" to a run's analysis, where its report looks for it. A lost
+ * write to a register also joins the "findings". */
 void diagnosis_attach(json_t *analysis, const char *bundle_dir,
                       const json_t *faults);
 

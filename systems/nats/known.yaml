@@ -3,6 +3,7 @@
 - signature:
     - "set-full: lost"
     - "linearizable: register, stale read"
+    - "linearizable: register, lost write"
     - "linearizable: register, refused compare-and-set"
     - "linearizable: register, non-linearizable response"
     - "kafka: lost"

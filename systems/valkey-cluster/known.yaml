@@ -3,6 +3,7 @@
 - signature:
     - "set-full: lost"
     - "linearizable: *, stale read"
+    - "linearizable: *, lost write"
     - "linearizable: *, lost update"
     - "linearizable: *, refused compare-and-set"
     - "linearizable: *, non-linearizable response"

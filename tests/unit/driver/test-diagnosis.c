@@ -3,6 +3,9 @@
  * whose cause is known. JSON is written with single quotes. */
 #include "config.h"
 
+#include <sys/stat.h>
+
+#include "analyzer/analyzer.h"
 #include "artifacts/diagnosis/diagnosis.h"
 #include "base/history.h"
 #include "base/json-get.h"
@@ -36,7 +39,8 @@ parse(const char *text)
 static void
 begin(const char *model)
 {
-    json_auto_t *meta = json_pack("{s:s}", "model", model);
+    json_auto_t *meta =
+        json_pack("{s:s, s:s}", "model", model, "scenario", "test");
     struct error err = {0};
 
     unlink(PATH);
@@ -238,6 +242,81 @@ test_a_write_that_comes_back_is_not_lost(void)
                        "[" FAULT("kill", "n1", 3, 4) "]"),
               "stale read on n2 at 6.0 s, after the kill of n1 at 3.0 s "
               "(likely cause)");
+}
+
+/* Returns the last finding of the history, as a run's manifest has it. */
+static const json_t *
+last_finding(void)
+{
+    static const char dir[] = "test-diagnosis.bundle";
+    CLEANUP_FREE char *path = xasprintf("%s/" HISTORY_FILE_NAME, dir);
+    json_auto_t *faults = parse("[" FAULT("kill", "n1", 3, 4) "]");
+    struct error err = {0};
+    json_t *all;
+
+    CHECK(history_seal(writer, &err) == 0);
+    mkdir(dir, 0700);
+    CHECK(rename(PATH, path) == 0);
+    json_decref(TAKE(found));
+    CHECK_OK(analyzer_run(path, &(struct analyzer_options){0}, &found, &err),
+             &err);
+    diagnosis_attach(found, dir, faults);
+    CHECK(unlink(path) == 0 && rmdir(dir) == 0);
+    all = json_object_get(found, "findings");
+    return json_array_get(all, json_array_size(all) - 1);
+}
+
+static void
+begin_with_a_stale_read(void)
+{
+    begin("cas-register");
+    put(1, "n1", "write", "1");
+    put(2, "n1", "write", "2");
+    get(6, "n2", "1");
+    note(8, NULL, "phase", "{'name':'sweep'}");
+}
+
+static void
+test_a_lost_write_is_a_finding_of_its_own(void)
+{
+    const json_t *last;
+
+    begin_with_a_stale_read();
+    get(9, "n2", "2");
+    CHECK_STR(json_get_text(last_finding(), "signature"),
+              "linearizable: cas-register, stale read");
+
+    begin_with_a_stale_read();
+    get(9, "n2", "1");
+    last = last_finding();
+    CHECK_INT(json_array_size(json_object_get(found, "findings")), 2);
+    CHECK_STR(json_get_text(last, "signature"),
+              "linearizable: cas-register, lost write");
+    CHECK_STR(json_get_text(last, "former"), "linearizable: cas-register");
+    CHECK_INT(json_get_int(last, "time_ns"), 6 * NS_PER_S);
+}
+
+/* A fault that begins during a call may be the cause of its response. */
+static void
+test_a_finding_has_the_time_of_its_last_response(void)
+{
+    struct event e = {.function = "txn",
+                      .node = "n1",
+                      .attempt = 1,
+                      .operation.lo = UINT32_MAX};
+    const json_t *last;
+
+    begin("list-append");
+    call(1, "n1", "txn", "{'value':[['r',1,null]]}", "{'value':[['r',1,[7]]]}");
+    call(2, "n1", "txn", "{'value':[['append',2,1]],'mutation':true}",
+         "{'value':[['append',2,1]]}");
+    event(e, 2.5, "{'value':[['r',2,null]]}");
+    e.kind = EVENT_OK;
+    event(e, 5, "{'value':[['r',2,[]]]}");
+    last = last_finding();
+    CHECK_STR(json_get_text(last, "signature"),
+              "list-append: G-single-process");
+    CHECK_INT(json_get_int(last, "time_ns"), 5 * NS_PER_S);
 }
 
 static void
@@ -680,6 +759,8 @@ main(void)
     RUN(test_one_older_read_proves_no_loss);
     RUN(test_older_read_after_a_power_cut);
     RUN(test_a_write_that_comes_back_is_not_lost);
+    RUN(test_a_lost_write_is_a_finding_of_its_own);
+    RUN(test_a_finding_has_the_time_of_its_last_response);
     RUN(test_a_pause_of_the_only_node_loses_nothing);
     RUN(test_a_refused_cas_misses_a_write);
     RUN(test_a_power_cut_outweighs_a_later_pause);
