@@ -231,14 +231,14 @@ findings_text(struct buf *out, const json_t *state)
         if (count > 0)
             buf_printf(out, "  (%zu %s)", count, count == 1 ? "run" : "runs");
         else
-            buf_puts(out, "  (known, but no run showed it: is it fixed?)");
+            buf_puts(out, "  (known, but no run showed it)");
         if (json_get_is(item, "state", "expired"))
             findings_plain(out, "  after ", json_get_text(item, "expires"));
         if (json_object_get(item, "covered_by") != NULL)
             findings_plain(out, "  covered by ",
                            json_get_text(item, "covered_by"));
         for (size_t k = 0; k < json_array_size(needs); k++)
-            findings_plain(out, k == 0 ? "  known only with " : " and ",
+            findings_plain(out, k == 0 ? "  known only after " : " and ",
                            json_string_value(json_array_get(needs, k)));
         if (json_object_get(item, "link") != NULL)
             findings_plain(out, "  ", json_get_text(item, "link"));

@@ -186,7 +186,8 @@ bundle_read_findings(struct ledger_trial *t, const json_t *manifest,
             .checker = arena_strdup(a, json_get_text(item, "checker")),
             .setting = bundle_copy_text(a, item, "setting"),
             .anomaly = bundle_copy_text(a, item, "anomaly"),
-            .text = bundle_copy_text(a, item, "text")};
+            .text = bundle_copy_text(a, item, "text"),
+            .time_ns = MAX(json_get_int(item, "time_ns"), 0)};
     /* A verdict goes by the findings, so a violation must have one. */
     if (t->status == STATUS_VIOLATION && t->finding_count == 0)
         t->findings[t->finding_count++] =
@@ -307,6 +308,7 @@ bundle_read_faults(struct ledger_trial *t, const json_t *manifest,
     t->faults =
         arena_alloc(a, (json_array_size(faults) + 1) * sizeof(*t->faults));
     json_array_foreach (faults, i, item) {
+        int64_t begun_ns = MAX(json_get_int(item, "begun_ns"), 0);
         struct ledger_fault *f = t->faults;
 
         if (json_object_get(item, "injected_ns") == NULL)
@@ -315,10 +317,12 @@ bundle_read_faults(struct ledger_trial *t, const json_t *manifest,
             .kind = json_get_text(item, "fault"),
             .role = json_get_string(item, "role"),
             .primary = json_get_bool(item, "primary"),
+            .begun_ns = begun_ns,
             .first_start = json_get_int(item, "injected_ns") < deployed_ns};
         while (!bundle_same_fault(f, &t->faults[t->fault_count]))
             f++;
         t->fault_count += f == &t->faults[t->fault_count];
+        f->begun_ns = MIN(f->begun_ns, begun_ns);
         f->injected++;
         f->confirmed += json_get_is(item, "effect", "confirmed");
     }

@@ -233,8 +233,10 @@ known_names(const struct known_entry *e, const struct ledger_finding *f)
            known_pattern(e, f->former) != NULL;
 }
 
+/* A fault that began after the finding cannot be its cause. */
 static bool
-known_has_faults(const struct known_entry *e, const struct ledger_trial *t)
+known_has_faults(const struct known_entry *e, const struct ledger_trial *t,
+                 const struct ledger_finding *f)
 {
     const char *name;
     json_t *kinds;
@@ -243,7 +245,8 @@ known_has_faults(const struct known_entry *e, const struct ledger_trial *t)
         bool found = false;
 
         for (size_t i = 0; i < t->fault_count; i++)
-            found |= json_object_get(kinds, t->faults[i].kind) != NULL;
+            found |= json_object_get(kinds, t->faults[i].kind) != NULL &&
+                     (f->time_ns == 0 || t->faults[i].begun_ns <= f->time_ns);
         if (!found)
             return false;
     }
@@ -262,9 +265,9 @@ known_find(const struct known *k, const struct ledger_trial *t,
 
         if (!known_names(e, f))
             continue;
-        m.fit = !known_has_faults(e, t) ? KNOWN_OTHER_FAULTS
-                : e->expired            ? KNOWN_EXPIRED
-                                        : KNOWN_ACCEPTED;
+        m.fit = !known_has_faults(e, t, f) ? KNOWN_OTHER_FAULTS
+                : e->expired               ? KNOWN_EXPIRED
+                                           : KNOWN_ACCEPTED;
         if (known_pattern(e, f->signature) == NULL)
             m.pattern = known_pattern(e, f->former);
         if (m.fit > best.fit)

@@ -6,7 +6,7 @@
  *   - signature: "set-full: lost"    or a list; '*' matches any text
  *     link: https://example.org/issues/17
  *     exact: true                    optional: '*' is a character
- *     faults: [power-cut]            optional: only in trials with these
+ *     faults: [power-cut]            optional: only after these
  *     expires: 2027-03-31            optional: its last day, in UTC
  *     note: asynchronous replication
  *
@@ -36,7 +36,7 @@ struct known {
 /* How well an entry fits a finding, from worst to best. */
 enum known_fit {
     KNOWN_NEW,          /* no signature matches */
-    KNOWN_OTHER_FAULTS, /* the trial lacks a fault that the entry needs */
+    KNOWN_OTHER_FAULTS, /* a fault that the entry needs came later or never */
     KNOWN_EXPIRED,
     KNOWN_ACCEPTED,
 };

@@ -59,8 +59,9 @@ struct ledger_finding {
     const char *former;         /* its signature in older releases, or NULL */
     const char *anomaly, *text; /* may be NULL */
     const char
-        *setting; /* of system.yaml that can declare it intended, or NULL */
-    bool excused; /* the host may explain it, so it is no violation */
+        *setting;    /* of system.yaml that can declare it intended, or NULL */
+    int64_t time_ns; /* in the run; 0: not known */
+    bool excused;    /* the host may explain it, so it is no violation */
 };
 
 struct ledger_suspect {
@@ -80,6 +81,7 @@ struct ledger_fault {
     bool primary;
     bool first_start; /* before the load began */
     int64_t injected, confirmed;
+    int64_t begun_ns; /* of the first one, in the run; 0: not known */
 };
 
 /* Texts may be NULL where they are not known, except for the id. */

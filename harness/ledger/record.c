@@ -74,10 +74,15 @@ static const struct record_field record_build[] = {
     {0},
 };
 static const struct record_field record_finding[] = {
-    FINDING(signature, RECORD_NAME), FINDING(former, RECORD_TEXT),
-    FINDING(checker, RECORD_NAME),   FINDING(anomaly, RECORD_TEXT),
-    FINDING(text, RECORD_TEXT),      FINDING(setting, RECORD_TEXT),
-    FINDING(excused, RECORD_FLAG),   {0},
+    FINDING(signature, RECORD_NAME),
+    FINDING(former, RECORD_TEXT),
+    FINDING(checker, RECORD_NAME),
+    FINDING(anomaly, RECORD_TEXT),
+    FINDING(text, RECORD_TEXT),
+    FINDING(setting, RECORD_TEXT),
+    FINDING(time_ns, RECORD_NUMBER),
+    FINDING(excused, RECORD_FLAG),
+    {0},
 };
 static const struct record_field record_suspect[] = {
     SUSPECT(signature, RECORD_NAME),
@@ -97,13 +102,10 @@ static const struct record_field record_reason[] = {
     {0},
 };
 static const struct record_field record_fault[] = {
-    FAULT(kind, RECORD_NAME),
-    FAULT(role, RECORD_TEXT),
-    FAULT(primary, RECORD_FLAG),
-    FAULT(first_start, RECORD_FLAG),
-    FAULT(injected, RECORD_NUMBER),
-    FAULT(confirmed, RECORD_NUMBER),
-    {0},
+    FAULT(kind, RECORD_NAME),       FAULT(role, RECORD_TEXT),
+    FAULT(primary, RECORD_FLAG),    FAULT(first_start, RECORD_FLAG),
+    FAULT(injected, RECORD_NUMBER), FAULT(confirmed, RECORD_NUMBER),
+    FAULT(begun_ns, RECORD_NUMBER), {0},
 };
 
 static_assert(sizeof(enum run_status) == sizeof(unsigned), "RECORD_WORD");

@@ -176,6 +176,35 @@ test_faults(void)
     CHECK_INT(fit_with("either", "pause", NULL), KNOWN_ACCEPTED);
 }
 
+/* A fault counts from its start. Older records have no times. */
+static void
+test_a_later_fault_is_no_cause(void)
+{
+    json_auto_t *manifest = json_loads(
+        "{\"status\": \"violation\", \"findings\": ["
+        "{\"signature\": \"a\", \"checker\": \"c\", \"time_ns\": 15},"
+        "{\"signature\": \"a\", \"checker\": \"c\", \"time_ns\": 21},"
+        "{\"signature\": \"a\", \"checker\": \"c\"}], \"faults\": ["
+        "{\"fault\": \"pause\", \"begun_ns\": 40, \"injected_ns\": 45},"
+        "{\"fault\": \"pause\", \"begun_ns\": 20, \"injected_ns\": 25},"
+        "{\"fault\": \"kill\", \"begun_ns\": 10, \"injected_ns\": 11}]}",
+        0, NULL);
+    CLEANUP(arena_release) struct arena a = {0};
+    struct ledger_trial read = {.id = "t", .state = LEDGER_FINISHED};
+    const struct ledger_trial *t;
+    json_auto_t *record = NULL;
+    struct error err = {0};
+
+    ledger_trial_read(&read, manifest, &a);
+    record = ledger_trial_to_json(&read);
+    t = ledger_trial_from_json(&a, record);
+    CHECK_OK(load("- {signature: a, faults: [pause], link: a}\n", 0, &err),
+             &err);
+    CHECK_INT(known_find(&known, t, &t->findings[0]).fit, KNOWN_OTHER_FAULTS);
+    CHECK_INT(known_find(&known, t, &t->findings[1]).fit, KNOWN_ACCEPTED);
+    CHECK_INT(known_find(&known, t, &t->findings[2]).fit, KNOWN_ACCEPTED);
+}
+
 static void
 test_former_signatures(void)
 {
@@ -255,6 +284,7 @@ main(void)
     RUN(test_match_and_expiry);
     RUN(test_lists_of_signatures);
     RUN(test_faults);
+    RUN(test_a_later_fault_is_no_cause);
     RUN(test_former_signatures);
     RUN(test_empty_and_missing);
     RUN(test_mistakes);

@@ -34,7 +34,7 @@ static const char stored[] =
     "\n";
 
 static struct ledger_finding findings[] = {
-    {"set-full: lost", "c", "set-full", "lost", "two\nlines", NULL, false},
+    {"set-full: lost", "c", "set-full", "lost", "two\nlines", NULL, 0, false},
     {.signature = "slow", .checker = "c", .excused = true},
     {.signature = "late", .checker = "c", .excused = true},
 };
@@ -61,7 +61,7 @@ static const struct ledger_trial whole = {
     .finding_count = 2,
     .reasons = &(struct report_reason){STATUS_UNKNOWN, "t", CAUSE_CHECKER, "n"},
     .reason_count = 1,
-    .faults = &(struct ledger_fault){"kill", "r", true, true, 10, 9},
+    .faults = &(struct ledger_fault){"kill", "r", true, true, 10, 9, 0},
     .fault_count = 1,
 };
 
