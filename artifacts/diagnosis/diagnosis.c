@@ -174,14 +174,14 @@ diagnosis_add_loss(json_t *findings, const json_t *own)
     if (former == NULL || read == NULL || !json_get_is(own, "anomaly", name))
         return;
     json_array_append_new(
-        findings, json_pack("{s:s++, s:s, s:s, s:s, s:[O], s:[O, O], s:O, s:O}",
-                            "signature", former, ", ", name, "former", former,
-                            "checker", "linearizable", "anomaly", name, "nodes",
-                            json_object_get(read, "node"), "events",
-                            json_object_get(write, "event"),
-                            json_object_get(read, "event"), "time_ns",
-                            json_object_get(read, "time_ns"), "text",
-                            json_object_get(own, "witness")));
+        findings,
+        json_pack(
+            "{s:s++, s:s, s:s, s:s, s:[O*], s:[O, O], s:O, s:O}", "signature",
+            former, ", ", name, "former", former, "checker", "linearizable",
+            "anomaly", name, "nodes", json_object_get(read, "node"), "events",
+            json_object_get(write, "event"), json_object_get(read, "event"),
+            "time_ns", json_object_get(read, "time_ns"), "text",
+            json_object_get(own, "witness")));
 }
 
 void
