@@ -749,9 +749,17 @@ kubevirt_collect(struct provider *p, unsigned node, const char *dir,
     } objects[] = {{OBJECT_MACHINES, name, "machine.json"},
                    {OBJECT_INSTANCES, name, "instance.json"},
                    {OBJECT_EVENTS, NULL, "events.json"}};
+    const struct kube_call probe = {.path = "/version"};
     struct error next;
-    int rc = kubevirt_collect_console(k, node, dir, err);
+    int rc;
 
+    /* An outage of the API server is waited for once, not for every file. */
+    k->away = (node > 0 && k->away) ||
+              (kube_call(k->kube, &probe, NULL, NULL, &next) < 0 &&
+               next.kind == ERROR_TRANSIENT);
+    if (k->away)
+        return error_set(err, ERROR_TRANSIENT, "the API server is unreachable");
+    rc = kubevirt_collect_console(k, node, dir, err);
     kubevirt_collect_screen(k, node, dir);
     for (size_t i = 0; i < ARRAY_LEN(objects); i++)
         if (kubevirt_collect_object(k, objects[i].kind, objects[i].name, dir,

@@ -57,6 +57,7 @@ struct kubevirt {
     char *space;
     char *anchor_uid; /* of the object that owns all others of the run */
     bool created;
+    bool away; /* the API server, during the last collection */
     struct ssh_key key;
     pthread_mutex_t lock; /* guards address, stale, service, host of: */
     struct kubevirt_node nodes[NODE_COUNT_MAX];

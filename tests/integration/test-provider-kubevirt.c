@@ -356,6 +356,29 @@ test_slow_provisioning(void)
     close_it(&m);
 }
 
+/* The first node waits for the API server's timeout; the next one must not. */
+static void
+test_collection_without_the_api_server(void)
+{
+    struct error why = {0};
+    int64_t begun_ns;
+    struct made m;
+
+    open_it(&m, "default");
+    CHECK_OK(create(&m, "away", 2), &err);
+    CHECK(kill(fake_pid, SIGSTOP) == 0);
+    CHECK(provider_collect(&m.provider, 0, m.runtime_dir, &why) < 0);
+    begun_ns = clock_now_ns(clock_monotonic());
+    CHECK(provider_collect(&m.provider, 1, m.runtime_dir, &why) < 0);
+    CHECK(clock_now_ns(clock_monotonic()) - begun_ns < KUBE_TIMEOUT_NS);
+    CHECK(strstr(why.text, "the API server is unreachable") != NULL);
+    CHECK(kill(fake_pid, SIGCONT) == 0);
+    provider_collect(&m.provider, 0, m.runtime_dir, &why);
+    CHECK(!((struct kubevirt *)m.provider.state)->away);
+    close_it(&m);
+    CHECK(nothing_is_left("away"));
+}
+
 static void
 test_guests_that_cannot_reach_each_other(void)
 {
@@ -513,8 +536,10 @@ main(void)
     RUN(test_cables_walls_and_disks);
     RUN(test_recover);
     RUN(test_a_machine_that_cannot_start);
-    if (getenv("ORDEAL_NIGHTLY") != NULL)
+    if (getenv("ORDEAL_NIGHTLY") != NULL) {
         RUN(test_slow_provisioning);
+        RUN(test_collection_without_the_api_server);
+    }
     RUN(test_guests_that_cannot_reach_each_other);
     RUN(test_claims);
     RUN(test_machines_that_were_there);
