@@ -61,7 +61,7 @@ struct ledger_finding {
     const char
         *setting;    /* of system.yaml that can declare it intended, or NULL */
     int64_t time_ns; /* in the run; 0: not known */
-    bool excused;    /* the host may explain it, so it is no violation */
+    bool excused;    /* no violation: the host may have caused the finding */
 };
 
 struct ledger_suspect {
