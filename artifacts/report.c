@@ -97,7 +97,7 @@ report_judge_checker(const struct run_report *r, const json_t *checker,
             json_object_get(diagnosis, "steps") != NULL)
             reason = json_get_text(diagnosis, "witness");
         else if (json_get_path(checker, "witness", "text") != NULL)
-            reason = diagnosis_witness(a, checker);
+            reason = diagnosis_witness(checker);
         if (strcmp(name, "linearizable") == 0)
             name = "not linearizable";
     } else {

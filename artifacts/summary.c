@@ -191,7 +191,6 @@ summary_core(const struct run_report *r, struct buf *out)
 static void
 summary_anomalies(const struct run_report *r, struct buf *out)
 {
-    CLEANUP(arena_release) struct arena arena = {0};
     json_t *item;
     size_t i;
 
@@ -199,8 +198,7 @@ summary_anomalies(const struct run_report *r, struct buf *out)
         buf_puts(out, i == 0 ? "\n## Anomaly types\n\n- **" : "- **");
         text_markdown(out, json_get_text(item, "type"));
         buf_puts(out, "**: ");
-        text_markdown(out,
-                      diagnosis_events(&arena, json_get_text(item, "text")));
+        text_markdown(out, json_get_text(item, "text"));
         buf_puts(out, "\n");
     }
 }
@@ -208,7 +206,6 @@ summary_anomalies(const struct run_report *r, struct buf *out)
 static void
 summary_witnesses(const struct run_report *r, struct buf *out)
 {
-    CLEANUP(arena_release) struct arena arena = {0};
     size_t start = out->len, i;
     json_t *checker;
 
@@ -227,7 +224,7 @@ summary_witnesses(const struct run_report *r, struct buf *out)
                           json_object_get(own, "witness_events"), out);
             buf_puts(out, "\nA further violation, with other operations:\n\n");
         }
-        summary_proof(diagnosis_witness(&arena, checker),
+        summary_proof(diagnosis_witness(checker),
                       json_get_path(checker, "witness", "events"), out);
     }
 }

@@ -13,7 +13,7 @@
 #include "analyzer/calls/calls.h"
 #include "analyzer/calls/keying.h"
 #include "analyzer/calls/model.h"
-#include "analyzer/formats/format.h"
+#include "analyzer/formats/formats.h"
 #include "analyzer/formats/names.h"
 
 /* One reading of the file. */
@@ -97,6 +97,7 @@ read_once(struct reading *r, const char *path, const char *from,
                          r->plain || r->entries ? read_changed : read_record, r,
                          err);
     r->calls->from_empty = r->file.from_empty;
+    r->calls->binary = status == 0 && *ret_format == &format_ordeal;
     r->calls->reading = r->file.reading;
     r->calls->reshaped = r->file.reshaped[0] != '\0';
     r->calls->mixed = read_is_mixed(&r->file, options.model);

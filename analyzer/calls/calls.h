@@ -69,6 +69,7 @@ struct calls {
     bool overdrafts;     /* of a bank: balances may be negative */
     bool guessed;        /* others fit the history, too */
     bool from_empty;     /* struct record_file */
+    bool binary;         /* the "lines" are numbers of events */
     bool reshaped;       /* a literal reading may give other values */
     bool
         mixed; /* a field is the value in some records, and unknown in others */
@@ -146,6 +147,13 @@ static inline uint32_t
 calls_line(uint64_t line)
 {
     return line > UINT32_MAX ? UINT32_MAX : (uint32_t)line;
+}
+
+/* Returns what a text calls the numbers in 'line' and 'end_line'. */
+static inline const char *
+calls_unit(const struct calls *c)
+{
+    return c->binary ? "event" : "line";
 }
 
 /* Lists a part of a call ("key", "value", "answer" or a field) that the model

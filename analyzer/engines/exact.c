@@ -142,8 +142,9 @@ exact_invalid_prefix(struct decision *d, const struct problem *p, uint32_t end,
                       what);
     } else {
         exact_invalid(d, core.items, core.count,
-                      "no order of the %s's calls explains '%s' of line %u",
-                      what, exact_call(c, culprit).text, c->end_line[culprit]);
+                      "no order of the %s's calls explains '%s' of %s %u", what,
+                      exact_call(c, culprit).text, calls_unit(c),
+                      c->end_line[culprit]);
         d->culprit = culprit + 1;
     }
     exact_list_release(&core);

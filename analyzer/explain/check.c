@@ -636,9 +636,9 @@ check_contradiction(const struct calls *c, struct check_result *r)
         r->unknown_parts = 1;
         d->engine = "folding";
         snprintf(d->reason, sizeof(d->reason),
-                 "%s (lines %u and %u): it may have been executed twice, which "
+                 "%s (%ss %u and %u): it may have been executed twice, which "
                  "this model allows after a while and cannot follow",
-                 c->contradiction, c->contradiction_lines[0],
+                 c->contradiction, calls_unit(c), c->contradiction_lines[0],
                  c->contradiction_lines[1]);
         return;
     }
@@ -647,8 +647,8 @@ check_contradiction(const struct calls *c, struct check_result *r)
     d->verdict = VERDICT_INVALID;
     d->engine = "folding";
     d->anomaly = FOUND_DUPLICATE_EXECUTION;
-    anomaly_say(d->headline, sizeof(d->headline), "%s (lines %u and %u)",
-                c->contradiction, c->contradiction_lines[0],
+    anomaly_say(d->headline, sizeof(d->headline), "%s (%ss %u and %u)",
+                c->contradiction, calls_unit(c), c->contradiction_lines[0],
                 c->contradiction_lines[1]);
     d->core = xcalloc(2, sizeof(*d->core));
     for (uint32_t i = 0; i < c->count && d->core_count < 2; i++) {

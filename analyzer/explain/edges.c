@@ -53,10 +53,9 @@ real_time_text(const struct edging *e, uint32_t from, uint32_t to)
 {
     const struct calls *c = e->c;
 
-    return xasprintf("#%u was answered (line %u) before #%u was invoked "
-                     "(line %u)",
-                     words_number(e->d, from), c->end_line[from],
-                     words_number(e->d, to), c->line[to]);
+    return xasprintf("#%u was answered (%s %u) before #%u was invoked (%s %u)",
+                     words_number(e->d, from), calls_unit(c), c->end_line[from],
+                     words_number(e->d, to), calls_unit(c), c->line[to]);
 }
 
 /* From each call to those after it that have no other between them.  The core

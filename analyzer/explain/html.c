@@ -37,9 +37,10 @@ page_lines(struct page *page, uint32_t call)
     const struct calls *c = page->c;
 
     if (c->end_line[call] == 0)
-        buf_printf(page->out, "line %u, never answered", c->line[call]);
+        buf_printf(page->out, "%s %u, never answered", calls_unit(c),
+                   c->line[call]);
     else
-        buf_printf(page->out, "lines %u to %u%s", c->line[call],
+        buf_printf(page->out, "%ss %u to %u%s", calls_unit(c), c->line[call],
                    c->end_line[call],
                    c->complete[call] == CALL_OPEN ? ", outcome unknown" : "");
 }
@@ -217,10 +218,11 @@ put_choices(struct page *page)
             buf_printf(page->out, "#%u ", number);
         page_call_words(page, call);
         buf_printf(page->out,
-                   " <span class=\"note\">line %u</span></td><td>%u</td>"
+                   " <span class=\"note\">%s %u</span></td><td>%u</td>"
                    "<td>&#10007; refuted</td><td>&#10007; refuted</td>"
                    "</tr>\n",
-                   page->c->line[call], call_client(page->c, call));
+                   calls_unit(page->c), page->c->line[call],
+                   call_client(page->c, call));
     }
     buf_puts(page->out, "</tbody></table>\n");
     if (total > n)

@@ -226,10 +226,11 @@ put_calls(const struct drawing *dr)
         char words[512], first[96], lines[40];
 
         if (c->end_line[call] != 0)
-            snprintf(lines, sizeof(lines), "lines %u-%u", c->line[call],
-                     c->end_line[call]);
+            snprintf(lines, sizeof(lines), "%ss %u-%u", calls_unit(c),
+                     c->line[call], c->end_line[call]);
         else
-            snprintf(lines, sizeof(lines), "line %u", c->line[call]);
+            snprintf(lines, sizeof(lines), "%s %u", calls_unit(c),
+                     c->line[call]);
         snprintf(first, sizeof(first), "  #%-3u %-18s client %-6u ", b->number,
                  lines, call_client(c, call));
         call_words(c, call, words, sizeof(words));
@@ -286,8 +287,8 @@ put_choices(const struct drawing *dr)
             snprintf(first, sizeof(first), "  #%u %s: ", number, words);
         else
             snprintf(first, sizeof(first),
-                     "  line %u, client %u, %s: ", dr->c->line[call],
-                     call_client(dr->c, call), words);
+                     "  %s %u, client %u, %s: ", calls_unit(dr->c),
+                     dr->c->line[call], call_client(dr->c, call), words);
         put_wrapped(dr, first, 4, "refuted whether or not it took effect");
     }
     if (total > n)

@@ -226,8 +226,8 @@ register_headline(struct story *s)
     failed = calls_failed(c, c->key[s->last], seen);
     if (!register_anyone_puts(s, seen) && failed != 0) {
         s->anomaly = FOUND_FAILED_WRITE;
-        buf_printf(&s->out, ", though the write of %s had failed (line %u)",
-                   story_value(s, seen), failed);
+        buf_printf(&s->out, ", though the write of %s had failed (%s %u)",
+                   story_value(s, seen), calls_unit(c), failed);
     } else if (!register_anyone_puts(s, seen)) {
         s->anomaly = FOUND_NEVER_WRITTEN;
         buf_printf(&s->out, ", and nothing ever wrote %s",
@@ -613,7 +613,8 @@ headline_of_last(const struct calls *c, struct decision *d)
             last = call;
     }
     if (last != STORY_NONE) {
-        buf_printf(&text, "; the last is in line %u: ", c->end_line[last]);
+        buf_printf(&text, "; the last is in %s %u: ", calls_unit(c),
+                   c->end_line[last]);
         model_describe(c, last, &text);
     }
     anomaly_say(d->headline, sizeof(d->headline),

@@ -82,8 +82,10 @@ load_events(struct load *l, bool by_model)
     parse_init(&ps);
     parse_begin(&ps, "", 0, true);
     typed_meta(t->meta, &typed, &file);
-    if (l->calls != NULL)
+    if (l->calls != NULL) {
         l->calls->from_empty = file.from_empty;
+        l->calls->binary = l->format != &format_ordeal_jsonl;
+    }
     while ((got = history_next(l->reader, &event, &damage)) == 1) {
         bool tells = !l->sure && (by_model || t->attempts.count == 0);
 

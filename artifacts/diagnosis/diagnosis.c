@@ -19,29 +19,10 @@ diagnosis_has_core(const json_t *analysis, const json_t *checker)
 }
 
 const char *
-diagnosis_events(struct arena *a, const char *text)
+diagnosis_witness(const json_t *checker)
 {
-    CLEANUP(buf_release) struct buf out = {.max = DIAGNOSIS_WITNESS_MAX};
-    const char *at;
-
-    while ((at = strstr(text, " (line ")) != NULL) {
-        buf_printf(&out, "%.*s (event ", (int)(at - text), text);
-        text = at + strlen(" (line ");
-    }
-    buf_puts(&out, text);
-    return arena_strdup(a, buf_text(&out));
-}
-
-const char *
-diagnosis_witness(struct arena *a, const json_t *checker)
-{
-    const char *text =
-        json_get_string_or(json_object_get(checker, "witness"), "text",
-                           json_get_text(checker, "reason"));
-
-    return json_object_get(checker, "engine") == NULL
-               ? text
-               : diagnosis_events(a, text);
+    return json_get_string_or(json_object_get(checker, "witness"), "text",
+                              json_get_text(checker, "reason"));
 }
 
 /* Text from logs may have control characters, or be cut within a character. */
@@ -123,7 +104,7 @@ diagnosis_new(const char *history, int64_t zero_ns, const json_t *checkers,
             continue;
         if (q.recall == NULL)
             diagnosis_open(&q, faults);
-        d.witness = diagnosis_witness(&q.arena, checker);
+        d.witness = diagnosis_witness(checker);
         diagnosis_identify(&q, &d);
         diagnosis_collect(&q, &d);
         if (!diagnosis_from_losses(&q, &d)) {

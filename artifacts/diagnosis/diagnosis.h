@@ -40,12 +40,8 @@ const char *diagnosis_anomaly(const json_t *manifest, const json_t *finding);
 /* Returns whether the analysis has the whole core of this checker. */
 bool diagnosis_has_core(const json_t *analysis, const json_t *checker);
 
-/* Returns a model's text with "(event 7)" for "(line 7)": the history of a
- * bundle has no lines. */
-const char *diagnosis_events(struct arena *a, const char *text);
-
-/* Returns the text of the checker's witness in those terms, or "". */
-const char *diagnosis_witness(struct arena *a, const json_t *checker);
+/* Returns the text of the checker's witness, or "". */
+const char *diagnosis_witness(const json_t *checker);
 
 /* Returns the client of a call in a core. Earlier releases name its process. */
 int64_t diagnosis_client(const json_t *call);

@@ -20,14 +20,11 @@ cycle_anomaly(struct page *p, const json_t *anomaly)
     CLEANUP_FREE char *edges =
         json_dumps(json_object_get(anomaly, "edges"), JSON_COMPACT);
     const json_t *txn;
-    CLEANUP(arena_release) struct arena arena = {0};
     size_t i;
 
     page_put(p, "<h3>", json_get_text(anomaly, "type"), "");
     page_put(p, "</h3><div class=\"anomaly\" data-edges=\"", edges ?: "[]", "");
-    page_put(p, "\"><div><p>",
-             diagnosis_events(&arena, json_get_text(anomaly, "text")),
-             "</p>\n");
+    page_put(p, "\"><div><p>", json_get_text(anomaly, "text"), "</p>\n");
     json_array_foreach (json_object_get(anomaly, "transactions"), i, txn) {
         buf_printf(p->out,
                    "<div><strong>T%zu</strong> <span class=\"dim\">client "

@@ -434,7 +434,6 @@ finding_body(struct page *p, const struct page_finding *f)
 static void
 finding_other(struct page *p, const json_t *checker)
 {
-    CLEANUP(arena_release) struct arena a = {0};
     struct page_finding f;
 
     finding_make(p, checker, false, &f);
@@ -445,7 +444,7 @@ finding_other(struct page *p, const json_t *checker)
                  ? "The checker's proof"
                  : "A further violation, with other operations",
              "");
-    page_put(p, "</summary>\n<p>", diagnosis_witness(&a, checker), "</p>\n");
+    page_put(p, "</summary>\n<p>", diagnosis_witness(checker), "</p>\n");
     violation_quote(p, checker);
     finding_body(p, &f);
     buf_puts(p->out, "</details>\n");

@@ -6,6 +6,7 @@ import os
 import random
 import subprocess
 import sys
+import tempfile
 from typing import Any
 
 ORDEAL = os.path.join(os.environ["ORDEAL_BUILDDIR"], "ordeal")
@@ -127,6 +128,23 @@ def test_a_client_keeps_its_number() -> None:
 def test_a_checker_shows_its_earliest_violation() -> None:
     result = check(run_history(write(1, 9), write(2, 9), write(3, 5), write(4, 5)))
     assert witness(result, "position_conflict")["events"] == [0, 1, 2, 3]
+
+
+def test_a_binary_history_has_events_and_no_lines() -> None:
+    history = run_history(write(2, 1), ("write", {"value": 1, "mutation": True}, {"type": "fail"}),
+                          ("read", {}, {"fields": {"value": 1}}))
+    assert "had failed (line " in witness(check(history), "linearizable")["text"]
+    with tempfile.TemporaryDirectory() as work:
+        with open(f"{work}/h.jsonl", "w") as out:
+            out.writelines(json.dumps(line) + "\n" for line in history)
+        subprocess.run([ORDEAL, "history", "convert", f"{work}/h.jsonl", "--to",
+                        f"{work}/h.ordeal"], check=True, capture_output=True)
+        for options in [], ["--from", "ordeal"]:
+            result = json.loads(subprocess.run(
+                [ORDEAL, "check", f"{work}/h.ordeal", "--format", "json", *options],
+                check=False, capture_output=True).stdout)
+            assert "had failed (event " in result["findings"][0]["text"], result["findings"]
+            assert "events 4-5" in result["explanation"], result["explanation"]
 
 
 def main() -> int:

@@ -1007,6 +1007,7 @@ allocation_make(const struct allocation_source *s, uint32_t part,
         .calls = calls_new_raw(&model_allocation),
         .operation = xcalloc(count + 1ul, sizeof(*ret->operation)),
     };
+    ret->calls->binary = true;
     ret->calls->initial =
         params_list(s, part == ALLOCATION_NONE, positions, ret->calls);
     fill_columns(s, x, count, ret);

@@ -167,8 +167,8 @@ counter_put_excess(const struct counter *k, uint32_t read, __int128 excess,
         }
     }
     if (count == 1 && calls_failed(c, c->key[call], c->a[call]) == 0)
-        buf_printf(out, "; the excess is the amount of '%s' (line %u)",
-                   exact_call(c, call).text, c->line[call]);
+        buf_printf(out, "; the excess is the amount of '%s' (%s %u)",
+                   exact_call(c, call).text, calls_unit(c), c->line[call]);
     else if (count > 0)
         buf_puts(out, "; the excess singles out no addition");
 }

@@ -59,8 +59,8 @@ screen_fail(struct screen *s, uint32_t earlier, uint32_t later, uint32_t first,
     for (uint32_t revision = first; revision <= last; revision++) {
         model_words_add(&core, map_get(&s->writers, map_key(revision)));
     }
-    exact_invalid(s->d, core.words, core.count, "%s, in line %u", what,
-                  s->c->end_line[later]);
+    exact_invalid(s->d, core.words, core.count, "%s, in %s %u", what,
+                  calls_unit(s->c), s->c->end_line[later]);
     s->d->core_firm = xcalloc(core.count, sizeof(*s->d->core_firm));
     memset(s->d->core_firm, true, core.count);
     return false;

@@ -1065,10 +1065,10 @@ lists_undecided(const struct txn_case *t, struct decision *ret)
     decision_release(ret);
     ret->verdict = VERDICT_UNKNOWN;
     snprintf(ret->reason, sizeof(ret->reason),
-             "%s was appended twice to one key (line %u again): a read does "
+             "%s was appended twice to one key (%s %u again): a read does "
              "not tell which of them it saw",
              value_print(t->calls, w->value, value, sizeof(value)),
-             t->calls->line[txn_case_call(t, w->txn)]);
+             calls_unit(t->calls), t->calls->line[txn_case_call(t, w->txn)]);
 }
 
 /*

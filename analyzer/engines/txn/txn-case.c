@@ -401,7 +401,8 @@ txn_case_long_name(struct txn_case *t, uint32_t txn, char ret[TXN_NAME_MAX])
     if (line != 0) {
         size_t len = strlen(ret);
 
-        snprintf(ret + len, TXN_NAME_MAX - len, " (line %u)", line);
+        snprintf(ret + len, TXN_NAME_MAX - len, " (%s %u)",
+                 calls_unit(t->calls), line);
     }
     return ret;
 }
@@ -425,8 +426,8 @@ txn_case_unwritten(struct txn_case *t, uint32_t reader, uint32_t key,
     if (failed == 0) {
         buf_puts(&t->witness.text, ", which no transaction wrote");
     } else {
-        buf_printf(&t->witness.text, ", whose write had failed (line %u)",
-                   failed);
+        buf_printf(&t->witness.text, ", whose write had failed (%s %u)",
+                   calls_unit(t->calls), failed);
     }
 }
 
@@ -925,9 +926,9 @@ txn_case_valid(const struct txn_case *t, const uint32_t *order, uint32_t count,
         *ret = (struct decision){.verdict = VERDICT_UNKNOWN,
                                  .internal = !budget_expired(t->budget)};
         snprintf(ret->reason, sizeof(ret->reason),
-                 "internal: the order that was found does not replay (line "
+                 "internal: the order that was found does not replay (%s "
                  "%u); please report this history",
-                 t->calls->line[wrong]);
+                 calls_unit(t->calls), t->calls->line[wrong]);
         if (budget_expired(t->budget)) {
             txn_case_give_up(t, ret);
         }
