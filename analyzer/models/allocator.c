@@ -15,6 +15,7 @@
 #include "analyzer/models/registry.h"
 #include "base/arena.h"
 #include "base/cleanup.h"
+#include "base/compare.h"
 
 /* The highest slot of all ticks that were invoked up to a rank. */
 struct allocator_tick {
@@ -48,16 +49,8 @@ static int64_t
 allocator_upper(const struct allocator_tick *ticks, uint32_t count,
                 uint32_t complete)
 {
-    uint32_t low = 0, high = count;
+    uint32_t low = LOWER_BOUND(count, i, ticks[i].invoke <= complete);
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (ticks[middle].invoke <= complete) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
     return low == 0 ? -1 : ticks[low - 1].slot;
 }
 

@@ -136,16 +136,9 @@ kernel_find_clears(struct kernel_foresight *f, const struct problem *p)
 static const struct kernel_clear *
 kernel_find_clear(const struct kernel_foresight *f, uint32_t resource)
 {
-    uint32_t low = 0, high = f->clear_count;
+    uint32_t low =
+        LOWER_BOUND(f->clear_count, i, f->clears[i].resource < resource);
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (f->clears[middle].resource < resource) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
     return low < f->clear_count && f->clears[low].resource == resource
                ? &f->clears[low]
                : NULL;
@@ -178,17 +171,7 @@ kernel_first_shown(struct kernel_marks *shown)
 static uint32_t
 kernel_above(const struct kernel_marks *marks, int64_t lease)
 {
-    uint32_t low = 0, high = marks->count;
-
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (marks->items[middle].lease <= lease) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return LOWER_BOUND(marks->count, i, marks->items[i].lease <= lease);
 }
 
 /* The mark of the lease; NULL: there is none. */

@@ -389,16 +389,8 @@ kernel_collect(const struct calls *c, uint32_t *ret_count)
 static const struct kernel_seen *
 kernel_find(const struct kernel_seen *seen, uint32_t count, uint32_t lease)
 {
-    uint32_t low = 0, high = count;
+    uint32_t low = LOWER_BOUND(count, i, seen[i].lease < lease);
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (seen[middle].lease < lease) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
     return low < count && seen[low].lease == lease ? &seen[low] : NULL;
 }
 

@@ -13,6 +13,7 @@
 #include "analyzer/calls/txn.h"
 #include "analyzer/engines/engine.h"
 #include "analyzer/models/registry.h"
+#include "base/compare.h"
 
 static enum decoded
 multi_register_decode(struct calls *c, const struct record *invoke,
@@ -51,16 +52,8 @@ multi_register_initial(const struct calls *c)
 static uint32_t
 multi_register_at(const struct model_state *s, uint32_t key, bool *ret_there)
 {
-    uint32_t low = 0, high = s->count / 2;
+    uint32_t low = LOWER_BOUND(s->count / 2, i, s->words[2 * i] < key);
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (s->words[2 * middle] < key) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
     *ret_there = low < s->count / 2 && s->words[2 * low] == key;
     return 2 * low;
 }

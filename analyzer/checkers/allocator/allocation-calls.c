@@ -788,15 +788,8 @@ positions_time(const struct facts *f, struct timed *x, uint32_t *count,
         x[i].end = 3ul * i + 2;
     }
     for (uint32_t i = fixed; i < *count; i++) {
-        uint32_t low = 0, high = fixed;
-        while (low < high) {
-            uint32_t middle = low + (high - low) / 2;
-            if (ends[middle] < x[i].entry->invoke) {
-                low = middle + 1;
-            } else {
-                high = middle;
-            }
-        }
+        uint32_t low = LOWER_BOUND(fixed, k, ends[k] < x[i].entry->invoke);
+
         x[i].invoke = 3ul * low + 1;
         x[i].end = UINT64_MAX;
     }

@@ -21,6 +21,7 @@
 #include "analyzer/calls/decode.h"
 #include "analyzer/checkers/allocator/allocation.h"
 #include "analyzer/checkers/allocator/rules.h"
+#include "base/compare.h"
 
 enum {
     STATE_SLOT,
@@ -107,16 +108,9 @@ static bool
 state_find(const struct model_state *s, uint32_t from, uint32_t end,
            uint32_t size, uint32_t key, uint32_t *ret)
 {
-    uint32_t low = 0, high = (end - from) / size;
+    uint32_t low =
+        LOWER_BOUND((end - from) / size, i, s->words[from + i * size] < key);
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (s->words[from + middle * size] < key) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
     *ret = from + low * size;
     return *ret < end && s->words[*ret] == key;
 }

@@ -134,17 +134,8 @@ spare_used(const struct spare *s, uint32_t what)
 static uint32_t
 spare_first(const struct spare *s, uint32_t what)
 {
-    uint32_t low = 0, high = s->open.count;
-
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (spare_what(s, s->open.items[middle]) < what) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return LOWER_BOUND(s->open.count, i,
+                       spare_what(s, s->open.items[i]) < what);
 }
 
 uint32_t

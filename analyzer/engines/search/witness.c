@@ -127,17 +127,9 @@ static uint32_t
 witness_before(const struct witness *t, uint32_t call)
 {
     const struct calls *c = t->p->calls;
-    uint32_t low = 0, high = t->open_count;
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (c->invoke[t->open[middle]] < c->complete[call]) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return LOWER_BOUND(t->open_count, i,
+                       c->invoke[t->open[i]] < c->complete[call]);
 }
 
 /* Uses the latest open call after which 'call' is legal. */

@@ -19,6 +19,7 @@
 #include "analyzer/engines/engine.h"
 #include "analyzer/models/registry.h"
 #include "analyzer/models/suites/etcd.h"
+#include "base/compare.h"
 
 struct etcd_entry {
     struct etcd_kv kv;
@@ -94,18 +95,8 @@ etcd_key_is_less(const struct calls *c, uint32_t x, uint32_t y)
 static uint32_t
 etcd_seek(const struct calls *c, const struct etcd_state *s, uint32_t key)
 {
-    uint32_t low = 0, high = s->count;
-
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-
-        if (etcd_key_is_less(c, s->entries[middle].kv.key, key)) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return LOWER_BOUND(s->count, i,
+                       etcd_key_is_less(c, s->entries[i].kv.key, key));
 }
 
 static bool
