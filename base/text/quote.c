@@ -103,6 +103,9 @@ text_plain(struct buf *out, const char *text, size_t len)
     for (const char *p = copy; *p != '\0'; p += step) {
         uint32_t c = text_next(p, &step);
 
+        /* Whole logs pass here, so printable ASCII is copied in runs. */
+        while (c >= ' ' && c <= '~' && p[step] >= ' ' && p[step] <= '~')
+            step++;
         if (c < 0x20 || c == 0x7f || (c >= 0x80 && c < 0xa0))
             buf_puts(out, c == '\t' ? " " : TEXT_REPLACEMENT_BYTES);
         else
