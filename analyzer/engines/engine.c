@@ -103,8 +103,8 @@ engine_decide(const struct engine_ops *e, const struct problem *p,
     } else {
         e->decide(p, b, ret);
     }
-    if (ret->engine == NULL) {
-        ret->engine = e->name;
+    for (struct decision *d = ret; d != NULL; d = d->more) {
+        d->engine = d->engine ?: e->name;
     }
     assert(b->used_bytes == before); /* engines keep nothing */
     assert(ret->verdict != VERDICT_UNKNOWN || ret->reason[0] != '\0');
