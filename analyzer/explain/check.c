@@ -26,6 +26,7 @@
 
 #include "analyzer/explain/check.h"
 #include "analyzer/explain/explain.h"
+#include "analyzer/explain/words.h"
 #include "base/heap.h"
 
 /* Parts with fewer calls altogether than this are not worth a thread. */
@@ -37,6 +38,9 @@
 #define PROOF_STEPS_PER_CALL 400
 /* How long the anomalies of further invalid parts are looked for. */
 #define OTHER_PARTS_NS (20 * NS_PER_S)
+/* The same for those behind wrong reads, and how many of a part are skipped. */
+#define BEHIND_READS_NS (3 * NS_PER_S)
+#define BEHIND_READS_MAX 8
 
 struct judged {
     enum verdict verdict;
@@ -198,24 +202,81 @@ part_decide(struct check *k, const struct problem *p, struct decision *ret)
     }
 }
 
-/* ---- all parts ---- */
-
-/* Returns the rank of the response that completes a violation, or 0. */
+/* Returns the call whose response completes a violation, plus one; or 0. */
 static uint32_t
-check_shown_at(const struct calls *c, const struct decision *d)
+part_culprit(const struct calls *c, const struct decision *d)
 {
-    uint32_t last = 0;
+    uint32_t last = d->culprit;
 
-    if (d->culprit != 0) {
-        return c->complete[d->culprit - 1];
-    }
-    for (uint32_t i = 0; i < d->core_count; i++) {
+    for (uint32_t i = 0; d->culprit == 0 && i < d->core_count; i++) {
         uint32_t rank = c->complete[d->core[i]];
 
-        last = rank != CALL_OPEN && rank > last ? rank : last;
+        if (words_firm(d, i) && rank != CALL_OPEN &&
+            (last == 0 || rank > c->complete[last - 1]))
+            last = d->core[i] + 1;
     }
     return last;
 }
+
+/* Returns the rank of that response, or 0. */
+static uint32_t
+check_shown_at(const struct calls *c, const struct decision *d)
+{
+    uint32_t culprit = part_culprit(c, d);
+
+    return culprit == 0 ? 0 : c->complete[culprit - 1];
+}
+
+/* A linearizable history stays so without any of its reads. So leaving reads
+ * out shows further violations, which a run's known findings must not hide. */
+static bool
+check_drops_reads(const struct check *k)
+{
+    return k->options->all_anomalies && k->c->from_empty &&
+           k->c->model->pure != NULL && k->c->model->touches == NULL;
+}
+
+/* A search stops at the first violation, but an exact engine returns any. This
+ * bisects for the first, since only a fault before it can be the cause. */
+static void
+part_rewind(struct check *k, const struct problem *p, struct decision *d)
+{
+    const struct calls *c = k->c;
+    const struct engine_ops *const *e = c->model->exact;
+    uint32_t low = 0, high = check_shown_at(c, d);
+
+    if (d->verdict != VERDICT_INVALID || e == NULL || !check_drops_reads(k))
+        return;
+    while (*e != NULL && strcmp((*e)->name, d->engine) != 0)
+        e++;
+    CLEANUP_FREE uint32_t *members = xcalloc(p->count, sizeof(*members));
+    for (uint32_t end = high - 1; *e != NULL && low < high;
+         end = low + (high - low) / 2) {
+        struct problem early = {c, members, 0, p->key};
+        struct decision found = {.verdict = VERDICT_UNKNOWN};
+        struct budget b = check_budget(k);
+
+        for (uint32_t i = 0; i < p->count; i++) {
+            uint32_t call = problem_call(p, i);
+
+            if (c->complete[call] <= end || !c->model->pure(c, call))
+                members[early.count++] = call;
+        }
+        b.steps_max = check_proof_steps(early.count);
+        if (early.count > 0 && ((*e)->applies == NULL || (*e)->applies(&early)))
+            engine_decide(*e, &early, &b, &found);
+        if (found.verdict == VERDICT_INVALID && d->more == NULL &&
+            check_shown_at(c, &found) <= end) {
+            high = check_shown_at(c, &found);
+            part_keep(d, &found);
+        } else {
+            low = end + 1;
+            decision_release(&found);
+        }
+    }
+}
+
+/* ---- all parts ---- */
 
 /* Whether a part is to be shown instead of the one so far: the worst, of those
  * the earliest, and then the first. */
@@ -276,6 +337,7 @@ check_thread(void *arg)
         const struct problem *p = &k->ret->parts.problems[part];
         struct decision d;
         part_decide(k, p, &d);
+        part_rewind(k, p, &d);
         check_note(k, part, &d);
     }
 }
@@ -433,14 +495,21 @@ check_prove_invalid(struct check *k)
     }
 }
 
-/* Returns the end of the list of anomalies, or NULL if it has this one. */
+/* Returns where a violation belongs in the list of anomalies: at its end, or
+ * instead of a later example. NULL: nowhere. */
 static struct decision **
-check_place(struct decision *d, enum anomaly a)
+check_place(struct check *k, const struct decision *d)
 {
-    while (d->anomaly != a && d->more != NULL) {
-        d = d->more;
-    }
-    return d->anomaly == a ? NULL : &d->more;
+    struct decision **at = &k->ret->decision.more;
+
+    if (k->ret->decision.anomaly == d->anomaly)
+        return NULL;
+    while (*at != NULL && (*at)->anomaly != d->anomaly)
+        at = &(*at)->more;
+    return *at == NULL || (d->core_count > 0 &&
+                           check_shown_at(k->c, d) < check_shown_at(k->c, *at))
+               ? at
+               : NULL;
 }
 
 /* Moves the new anomalies of a part into the result. Takes the list. */
@@ -448,21 +517,39 @@ static void
 check_adopt(struct check *k, const struct problem *p, struct decision *list)
 {
     while (list != NULL) {
-        struct decision *d = list;
-        struct decision **place = check_place(&k->ret->decision, d->anomaly);
+        struct decision *d = list, *unused = d;
+        struct decision **place = check_place(k, d);
 
         list = TAKE(d->more);
         if (place != NULL && d->verdict == VERDICT_INVALID) {
             part_confirm(k, p, d);
         }
         if (place != NULL && d->verdict == VERDICT_INVALID) {
+            unused = *place;
             d->key = p->key;
+            d->more = unused == NULL ? NULL : TAKE(unused->more);
             *place = d;
-        } else {
-            decision_release(d);
-            free(d);
         }
+        if (unused != NULL)
+            decision_release(unused);
+        free(unused);
     }
+}
+
+/* Returns whether the core is minimal. Otherwise the name may be coarse. */
+static bool
+check_name(struct check *k, const struct problem *p, struct decision *d)
+{
+    struct budget b = check_budget(k);
+    bool minimal = d->core_firm != NULL;
+
+    if (!check_holds_core(p, d))
+        return false;
+    b.steps_max = check_proof_steps(p->count);
+    if (d->core_count > 0 && !minimal)
+        minimal = explain_shrink(p, d, &b);
+    explain_words(p, d);
+    return minimal;
 }
 
 /* Names the anomaly of each invalid part, so that that of the first one hides
@@ -476,7 +563,6 @@ check_other_parts(struct check *k)
     k->deadline_ns = until_ns < k->deadline_ns ? until_ns : k->deadline_ns;
     for (uint32_t i = 0; i < r->parts.count; i++) {
         const struct problem *p = &r->parts.problems[i];
-        struct budget b = check_budget(k);
 
         if (k->judged[i].verdict != VERDICT_INVALID || i == k->worst) {
             continue;
@@ -484,6 +570,7 @@ check_other_parts(struct check *k)
         struct decision *d = xcalloc(1, sizeof(*d));
         if (clock_now_ns(k->clock) < k->deadline_ns) {
             part_decide(k, p, d);
+            part_rewind(k, p, d);
         }
         if (d->verdict != VERDICT_INVALID) {
             decision_release(d);
@@ -493,14 +580,64 @@ check_other_parts(struct check *k)
             anomaly_say(d->headline, sizeof(d->headline),
                         "another key is invalid, and no time was left to name "
                         "its anomaly");
-        } else if (check_holds_core(p, d)) {
-            b.steps_max = check_proof_steps(p->count);
-            if (d->core_count > 0 && d->core_firm == NULL) {
-                explain_shrink(p, d, &b);
-            }
-            explain_words(p, d);
+        } else {
+            check_name(k, p, d);
         }
         check_adopt(k, p, d);
+    }
+}
+
+/* Adopts one violation of the part. If a read completes it, returns true and
+ * removes that read and its later repeats from 'members', which are p's. */
+static bool
+check_skip_read(struct check *k, struct problem *p, uint32_t *members,
+                bool rewind)
+{
+    const struct calls *c = k->c;
+    struct decision *d = xcalloc(1, sizeof(*d));
+    uint32_t read, count = p->count;
+
+    part_decide(k, p, d);
+    if (rewind)
+        part_rewind(k, p, d);
+    if (d->verdict != VERDICT_INVALID || !check_name(k, p, d) ||
+        part_culprit(c, d) == 0) {
+        decision_release(d);
+        free(d);
+        return false;
+    }
+    read = part_culprit(c, d) - 1;
+    check_adopt(k, p, d);
+    p->count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t call = members[i];
+
+        if (call < read || !c->model->pure(c, call) ||
+            c->a[call] != c->a[read] || c->result[call] != c->result[read])
+            members[p->count++] = call;
+    }
+    return c->model->pure(c, read) && p->count > 0;
+}
+
+/* A wrong read leaves the state defined, so the check of its part can go on.
+ * The first round takes the engine's own violation, however late it is. */
+static void
+check_behind_reads(struct check *k)
+{
+    int64_t until_ns = clock_now_ns(k->clock) + BEHIND_READS_NS;
+
+    k->deadline_ns = until_ns < k->deadline_ns ? until_ns : k->deadline_ns;
+    for (uint32_t i = 0; check_drops_reads(k) && i < k->ret->parts.count; i++) {
+        struct problem p = k->ret->parts.problems[i];
+        CLEANUP_FREE uint32_t *members = xcalloc(p.count, sizeof(*members));
+        bool more = k->judged[i].verdict == VERDICT_INVALID;
+
+        for (uint32_t n = 0; more && n < p.count; n++)
+            members[n] = problem_call(&p, n);
+        p.members = members;
+        for (unsigned n = 0; more && n <= BEHIND_READS_MAX; n++)
+            more = clock_now_ns(k->clock) < k->deadline_ns &&
+                   check_skip_read(k, &p, members, n > 0);
     }
 }
 
@@ -707,6 +844,7 @@ check_judge(struct check *k)
     }
     if (r->verdict == VERDICT_INVALID && k->options->all_anomalies) {
         check_other_parts(k);
+        check_behind_reads(k);
     }
     for (uint32_t i = 0; i < r->parts.count; i++) {
         free(k->judged[i].order);

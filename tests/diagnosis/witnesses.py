@@ -91,6 +91,14 @@ def test_the_earliest_key_is_shown() -> None:
     assert result["checkers"][0]["witness"]["text"].startswith("key 2 ")
 
 
+def test_a_later_key_with_two_anomalies() -> None:
+    result = check(serial(("add", [1, 1]), ("read", [1, [1, 9]]),
+                          ("add", [2, 1]), ("add", [2, 2]), ("read", [2, [1, 2]]),
+                          ("read", [2, [1, 1]])), "--model", "set-full")
+    assert {f["signature"] for f in result["findings"]} == {
+        "set-full: unexpected", "set-full: duplicated", "set-full: lost"}, result["findings"]
+
+
 def test_the_stale_read_is_wrong_and_not_the_next_one() -> None:
     result = check(serial(("write", 1), ("write", 2), ("read", 1), ("read", 2)))
     assert result["core"][-1]["text"] == "read: 1", result["core"]
@@ -128,6 +136,31 @@ def test_a_client_keeps_its_number() -> None:
 def test_a_checker_shows_its_earliest_violation() -> None:
     result = check(run_history(write(1, 9), write(2, 9), write(3, 5), write(4, 5)))
     assert witness(result, "position_conflict")["events"] == [0, 1, 2, 3]
+
+
+def test_each_anomaly_of_a_run_has_its_first_example() -> None:
+    """Plants stale reads and junk in three keys. A cas takes them to another engine."""
+    for seed in range(60):
+        rng = random.Random(seed)
+        calls: list[tuple[str, Json, Json]] = []
+        first: dict[str, int] = {}
+        values: dict[int, list[int]] = {key: [] for key in range(3)}
+        wrong = rng.sample(range(12, 40), 6)
+        for i in range(40):
+            key = i % 3 if i < 12 else rng.randrange(3)
+            if i in wrong:
+                anomaly = rng.choice(["stale read", "value never written"])
+                value = rng.choice(values[key][:-1]) if anomaly == "stale read" else 100 + i
+                first.setdefault(anomaly, 2 * i + 1)
+                calls.append(("read", {"key": key}, {"fields": {"value": value}}))
+                continue
+            function, arguments, response = write(i + 1, i + 1)
+            if seed % 2 and values[key]:
+                function, arguments["expected"] = "cas", values[key][-1]
+            values[key].append(i + 1)
+            calls.append((function, {**arguments, "key": key}, response))
+        found = {f["anomaly"]: f["time_ns"] for f in check(run_history(*calls))["findings"]}
+        assert found == first, (seed, found, first)
 
 
 def test_a_binary_history_has_events_and_no_lines() -> None:
