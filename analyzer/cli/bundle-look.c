@@ -14,6 +14,7 @@
 #include "analyzer/judge/findings.h"
 #include "analyzer/own/own.h"
 #include "artifacts/bundle.h"
+#include "artifacts/diagnosis/diagnosis.h"
 #include "base/cleanup.h"
 #include "base/json-get.h"
 
@@ -42,6 +43,7 @@ look_compare(struct bundle_look *look, const char *dir)
         differences = json_pack("[{s:s, s:s}]", "path", ".", "what", err.text);
     json_object_set_new(look->found, "differences", differences);
     look->checkers = look_checkers(dir, manifest);
+    look->diagnosis = json_incref(json_object_get(manifest, "diagnosis"));
     json_decref(manifest);
 }
 
@@ -69,6 +71,7 @@ bundle_look_release(struct bundle_look *look)
 {
     json_decref(look->found);
     json_decref(look->checkers);
+    json_decref(look->diagnosis);
 }
 
 size_t
@@ -98,6 +101,7 @@ bundle_look_add(const struct bundle_look *look, bool all_checkers,
             report_add_entry(result, json_deep_copy(checker));
     }
     findings_add(result, NULL);
+    diagnosis_add_finding(result, look->diagnosis);
 }
 
 void

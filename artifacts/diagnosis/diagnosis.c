@@ -25,8 +25,7 @@ diagnosis_witness(const json_t *checker)
                               json_get_text(checker, "reason"));
 }
 
-/* Text from logs may have control characters, or be cut within a character. */
-static json_t *
+json_t *
 diagnosis_line(const char *text)
 {
     CLEANUP(buf_release) struct buf out = {.max = 4 * DIAGNOSIS_WITNESS_MAX};
@@ -40,7 +39,7 @@ diagnosis_to_json(struct diagnosis *d)
 {
     return json_pack(
         "{s:o, s:o, s:s, s:I, s:o?, s:s?, s:O?, s:o?, s:o, s:o*, s:o*, s:o*, "
-        "s:o*}",
+        "s:o*, s:o*}",
         "anomaly", diagnosis_line(d->anomaly), "headline",
         diagnosis_line(buf_text(&d->headline)), "checker",
         json_get_text(d->checker, "checker"), "count", (json_int_t)d->count,
@@ -50,7 +49,7 @@ diagnosis_to_json(struct diagnosis *d)
         diagnosis_line(d->witness), "steps", TAKE(d->steps), "possible_faults",
         d->possible_faults > 1 ? json_integer(d->possible_faults) : NULL,
         "agreed_position", TAKE(d->agreed_position), "witness_events",
-        TAKE(d->own_events));
+        TAKE(d->own_events), "finding", TAKE(d->finding));
 }
 
 static void
@@ -131,38 +130,19 @@ diagnosis_new(const char *history, int64_t zero_ns, const json_t *checkers,
     return ret;
 }
 
-/* A read that misses a write looks the same whether the write comes back or
- * not. A loss that lasts is therefore a finding of its own, which a known stale
- * read does not excuse. */
-static void
-diagnosis_add_loss(json_t *findings, const json_t *own)
+void
+diagnosis_add_finding(json_t *analysis, const json_t *diagnosis)
 {
-    const char *name = anomaly_info(FOUND_LOST)->name, *former = NULL;
-    json_t *item, *write = NULL, *read = NULL;
+    json_t *findings = json_object_get(analysis, "findings"), *item;
+    const json_t *own = diagnosis_of(diagnosis, "linearizable");
     size_t i;
 
     json_array_foreach (findings, i, item) {
-        if (former == NULL && json_get_is(item, "checker", "linearizable"))
-            former = json_get_string(item, "former");
+        if (json_get_is(item, "checker", "linearizable")) {
+            json_array_append(findings, json_object_get(own, "finding"));
+            return;
+        }
     }
-    json_array_foreach (json_object_get(own, "steps"), i, item) {
-        if (write == NULL && json_object_get(item, "event") != NULL)
-            write = item;
-        if (json_equal(json_object_get(item, "event"),
-                       json_object_get(own, "event")))
-            read = item;
-    }
-    if (former == NULL || read == NULL || !json_get_is(own, "anomaly", name))
-        return;
-    json_array_append_new(
-        findings,
-        json_pack(
-            "{s:s++, s:s, s:s, s:s, s:[O*], s:[O, O], s:O, s:O}", "signature",
-            former, ", ", name, "former", former, "checker", "linearizable",
-            "anomaly", name, "nodes", json_object_get(read, "node"), "events",
-            json_object_get(write, "event"), json_object_get(read, "event"),
-            "time_ns", json_object_get(read, "time_ns"), "text",
-            json_object_get(own, "witness")));
 }
 
 void
@@ -172,8 +152,7 @@ diagnosis_attach(json_t *analysis, const char *bundle_dir, const json_t *faults)
     json_t *diagnosis = diagnosis_new(
         history, 0, json_object_get(analysis, "checkers"), analysis, faults);
 
-    diagnosis_add_loss(json_object_get(analysis, "findings"),
-                       diagnosis_of(diagnosis, "linearizable"));
+    diagnosis_add_finding(analysis, diagnosis);
     if (diagnosis != NULL)
         json_object_set_new(analysis, "diagnosis", diagnosis);
 }

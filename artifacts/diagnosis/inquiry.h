@@ -47,9 +47,12 @@ struct diagnosis {
     const struct fault_span *fault; /* NULL: none */
     unsigned possible_faults;       /* if above 1, 'fault' is just one */
     struct buf headline;
-    json_t *steps, *agreed_position; /* or NULL */
+    json_t *steps, *agreed_position, *finding; /* or NULL */
     json_t *own_events; /* of a witness other than the checker's, or NULL */
 };
+
+/* Text from logs may have control characters, or be cut within a character. */
+json_t *diagnosis_line(const char *text);
 
 static inline const char *
 inquiry_node(const struct inquiry *q, const struct recall_attempt *a)

@@ -257,17 +257,62 @@ losses_put_shards(const struct inquiry *q, const struct losses *all,
                        q->recall->shards.names[i - 1]);
 }
 
+/* Returns the attempt that proves the write: itself, or its last read. */
+static const struct recall_attempt *
+losses_voucher(const struct inquiry *q, const struct losses *all,
+               const struct loss *l)
+{
+    return &q->recall->attempts[all->observed ? l->seen : l->write];
+}
+
+static const char *
+losses_witness(struct inquiry *q, const struct losses *all,
+               const struct loss *l)
+{
+    const struct recall_attempt *w = losses_voucher(q, all, l);
+    const struct recall_attempt *missed = &q->recall->attempts[l->missed];
+
+    return arena_printf(
+        &q->arena, "%s %s%s (event %u), and %s %s (event %u)",
+        inquiry_node(q, w), all->observed ? "returned " : "acknowledged ",
+        l->what, w->from, inquiry_node(q, missed), l->symptom, missed->from);
+}
+
+/* A read that misses a write looks the same whether the write comes back or
+ * not. The first loss that lasts is therefore a finding of its own, which a
+ * known stale read does not excuse. */
+static json_t *
+losses_finding(struct inquiry *q, const struct losses *all)
+{
+    const struct recall_attempt *a = q->recall->attempts;
+    const struct table *t = q->recall->table;
+    const char *name = anomaly_info(FOUND_LOST)->name;
+    const char *former =
+        arena_printf(&q->arena, "linearizable: %s",
+                     json_get_string_or(t->meta, "workload", t->model));
+    const struct loss *l = all->items;
+
+    for (size_t i = 1; i < all->count; i++)
+        if (a[all->items[i].missed].end_ns < a[l->missed].end_ns)
+            l = &all->items[i];
+    return json_pack(
+        "{s:s++, s:s, s:s, s:s, s:[s*], s:[i, i], s:I, s:o}", "signature",
+        former, ", ", name, "former", former, "checker", "linearizable",
+        "anomaly", name, "nodes", inquiry_node(q, &a[l->missed]), "events",
+        (int)losses_voucher(q, all, l)->from, (int)a[l->missed].from, "time_ns",
+        (json_int_t)a[l->missed].end_ns, "text",
+        diagnosis_line(losses_witness(q, all, l)));
+}
+
 static void
 losses_explain(struct inquiry *q, const struct losses *all, struct diagnosis *d)
 {
     uint32_t size;
     const struct loss *l = losses_example(q, d, all, &size);
-    const struct recall_attempt *w = &q->recall->attempts[l->write];
+    const struct recall_attempt *w = losses_voucher(q, all, l);
     const struct recall_attempt *missed = &q->recall->attempts[l->missed];
     bool update;
 
-    if (all->observed) /* the last read vouches for it */
-        w = &q->recall->attempts[l->seen];
     d->time_ns = (all->doubtful ? missed : w)->end_ns;
     d->event = missed->from;
     d->node = inquiry_node(q, all->doubtful ? missed : w);
@@ -275,11 +320,7 @@ losses_explain(struct inquiry *q, const struct losses *all, struct diagnosis *d)
     d->steps = losses_steps(q, d, l);
     if (!losses_in_witness(q, d, l)) {
         d->own_events = json_pack("[i, i]", (int)w->from, (int)missed->from);
-        d->witness = arena_printf(
-            &q->arena, "%s %s%s (event %u), and %s %s (event %u)",
-            inquiry_node(q, w), all->observed ? "returned " : "acknowledged ",
-            l->what, w->from, inquiry_node(q, missed), l->symptom,
-            missed->from);
+        d->witness = losses_witness(q, all, l);
     }
     if (all->doubtful) {
         d->rank = RANK_SYMPTOM;
@@ -290,6 +331,8 @@ losses_explain(struct inquiry *q, const struct losses *all, struct diagnosis *d)
     }
     d->rank = all->by_position ? RANK_LOG : RANK_LOSS;
     d->count = (int64_t)all->count;
+    if (json_get_is(d->checker, "checker", "linearizable"))
+        d->finding = losses_finding(q, all);
     if (all->observed) {
         d->anomaly = "lost write";
         buf_printf(&d->headline,

@@ -85,7 +85,11 @@ def problems(bundle: str, anomaly: str, node: str, fault: str) -> list[str]:
         return ["no violation"]
     headline, page = found["headline"], html.unescape(read(bundle, "report.html"))
     card = dict(re.findall(r'<dd id="(\w+)">(.*?)</dd>', page.split("</dl>")[0], re.DOTALL))
+    checked = json.loads(subprocess.run([ORDEAL, "check", bundle, "--format", "json"],
+                                        check=False, capture_output=True).stdout)
     shown = {
+        "ordeal check": [f["signature"] for f in checked["findings"]]
+        == [f["signature"] for f in manifest["findings"]],
         "anomaly": found["anomaly"] == anomaly and re.search(
             anomaly.replace("lost write", "writes? lost"), headline),
         "node": card.get("node", "").startswith(f"<strong>{node}</strong>"),

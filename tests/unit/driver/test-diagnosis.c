@@ -294,6 +294,16 @@ test_a_lost_write_is_a_finding_of_its_own(void)
               "linearizable: cas-register, lost write");
     CHECK_STR(json_get_text(last, "former"), "linearizable: cas-register");
     CHECK_INT(json_get_int(last, "time_ns"), 6 * NS_PER_S);
+
+    /* The loss is a finding beside any other anomaly of its key. */
+    begin("cas-register");
+    get(0, "n1", "77");
+    put(1, "n1", "write", "1");
+    put(2, "n1", "write", "2");
+    note(8, NULL, "phase", "{'name':'sweep'}");
+    get(9, "n2", "1");
+    CHECK_STR(json_get_text(last_finding(), "signature"),
+              "linearizable: cas-register, lost write");
 }
 
 /* A fault that begins during a call may be the cause of its response. */
