@@ -194,6 +194,10 @@ options_take(const struct command *command, const struct option_spec *specs,
             stderr, 4,
             "warning: only the last --%s counts; for both, write %s,%s\n",
             spec->name, *(const char **)spec->target, text);
+    if (spec->type == OPTION_STRING && strcmp(spec->argument, "FILE") == 0 &&
+        *(const char **)spec->target != NULL)
+        terminal_printf(stderr, 4, "warning: only the last --%s counts\n",
+                        spec->name);
     if (!options_store(spec, text)) {
         usage_error(command, "--%s: '%s' is no %s%s", spec->name, text,
                     spec->argument,
