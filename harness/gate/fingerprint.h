@@ -16,4 +16,10 @@
 void fingerprint_check(const struct subject *s, struct pool *pool,
                        json_t *state);
 
+/* The same for each row of a gate whose scenarios name their systems. */
+void fingerprint_check_rows(struct pool *pool, json_t *rows);
+
+/* Warns if the object has a fingerprint of a system that no longer loads. */
+void fingerprint_warn(const json_t *object, const struct error *why);
+
 #endif

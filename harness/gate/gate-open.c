@@ -247,7 +247,9 @@ gate_open_old(struct gate *g, const char *resume, int64_t budget_ns,
                  : xstrdup(resume);
     if (g->dir == NULL)
         return error_set(err, ERROR_CONFIG,
-                         "no unfinished gate below '%s/gates'", o->output);
+                         "no unfinished gate below '%s/gates'; to re-evaluate "
+                         "a finished one, name its directory",
+                         o->output);
     before_lock = gate_state_load(g->dir, err);
     if (json_object_get(before_lock, "parts") != NULL)
         return error_set(err, ERROR_CONFIG, "%s: a merge; resume its parts",
@@ -291,8 +293,6 @@ gate_open_new(struct gate *g, struct error *err)
     return gate_open_old(g, begun, 0, err);
 }
 
-/* A suite without --system may test several systems; its trials show a change.
- */
 static void
 gate_check_build(struct gate *g)
 {
@@ -301,10 +301,14 @@ gate_check_build(struct gate *g)
         .system = json_get_string(g->state, "system"),
         .provider = json_get_string(g->state, "provider"),
         .node_count = (uint64_t)json_get_int(g->state, "nodes")};
-    struct error ignored = {0}; /* the rows that are left will say it */
+    struct error why = {0};
 
-    if (target.system != NULL && subject_open(&s, &target, &ignored) == 0)
+    if (target.system == NULL)
+        fingerprint_check_rows(&g->pool, gate_state_rows(g->state));
+    else if (subject_open(&s, &target, &why) == 0)
         fingerprint_check(&s, &g->pool, g->state);
+    else
+        fingerprint_warn(g->state, &why);
 }
 
 static int

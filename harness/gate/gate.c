@@ -8,6 +8,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/arena.h"
@@ -20,6 +21,7 @@
 #include "base/text/terminal.h"
 #include "harness/gate/budget.h"
 #include "harness/gate/claims.h"
+#include "harness/gate/fingerprint.h"
 #include "harness/gate/gate-internal.h"
 #include "harness/gate/metrics.h"
 #include "harness/gate/promises.h"
@@ -327,8 +329,15 @@ gate_run(const struct gate_options *options, enum run_status *ret,
     pool_init(&g.pool);
     result = gate_open(&g, err);
     if (result == 0 && options->merged == NULL) {
+        size_t earlier = g.pool.ledger.count;
+
         gate_loop(&g);
         gate_hunt(&g);
+        /* The ledger cannot compare rows that configure a system in different
+         * ways. */
+        if (json_get_string(g.state, "system") == NULL &&
+            g.pool.ledger.count > MAX(earlier, 1))
+            fingerprint_check_rows(&g.pool, gate_state_rows(g.state));
     }
     if (result == 0)
         result = gate_finish(&g, ret, err);

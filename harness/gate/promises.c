@@ -96,7 +96,11 @@ promises_weigh_cell(const json_t *state, const json_t *promise,
         if (!gate_row_is(row, "done"))
             continue;
         json_array_append(numbers, json_object_get(row, "number"));
-        passed |= json_get_is(row, "status", "passed");
+        if (json_is_false(json_object_get(row, "faults")) &&
+            strcmp(class, CLASS_NONE) != 0)
+            why = "its row has no fault";
+        else
+            passed |= json_get_is(row, "status", "passed");
         violated |= json_get_bool(row, "known") ||
                     json_get_is(row, "status", "violation");
         known &= !json_get_is(row, "status", "violation");

@@ -274,7 +274,9 @@ rows_plan(const json_t *state, struct verdict_plan *ret)
             .expectation =
                 json_is_array(json_object_get(row, "must")) ? row : NULL,
             .canary = json_get_string(row, "canary") != NULL,
-            .faults = json_get_bool(row, "faults"),
+            .faults =
+                json_get_bool(row, "faults") ||
+                strcmp(json_get_string_or(row, "class", "none"), "none") != 0,
             .blocking = json_get_bool(row, "blocking"),
             .shortened = json_get_bool(row, "shortened"),
             .skipped = gate_row_is(row, "skipped")};

@@ -76,3 +76,18 @@ target_apply(const struct target *t, struct scenario *s, struct error *err)
         target_fit_nodes(s);
     return 0;
 }
+
+struct system *
+target_load_system(const char *name, const json_t *definition,
+                   struct error *err)
+{
+    CLEANUP(scenario_free_p)
+    struct scenario *s = definition == NULL
+                             ? scenario_load(name, err)
+                             : scenario_from_json(name, definition, err);
+    CLEANUP(system_free_p)
+    struct system *made =
+        s == NULL ? NULL : system_new(s->system, s->system_params, err);
+
+    return made == NULL || system_check(made, err) < 0 ? NULL : TAKE(made);
+}

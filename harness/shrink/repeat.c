@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/log.h"
 #include "base/print.h"
 #include "harness/jobs/pool.h"
 #include "harness/jobs/work-dir.h"
@@ -266,6 +267,9 @@ repeat_run(const struct run_options *options, uint64_t count, const char *name,
     ret->status = v.status;
     if (several && (why.kind == ERROR_NONE || v.tested))
         repeat_print(&r.pool.ledger, name, options->as_json);
+    if (v.other_build_count > 0)
+        log_warning("run", "the system has changed between the runs, so "
+                           "together they cannot pass");
     repeat_remove_if_empty(&r.pool);
     pool_release(&r.pool);
     munmap(r.reply, sizeof(*r.reply));

@@ -32,6 +32,7 @@
 #include "harness/shrink/smaller.h"
 #include "harness/shrink/state.h"
 #include "harness/shrink/tell.h"
+#include "systems/system.h"
 
 /* Runs of one case without a verdict, before it counts as one that cannot be
  * run. */
@@ -301,6 +302,24 @@ shrink_remove_bundle(const char *bundle)
         log_warning("shrink", "%s, continuing", err.text);
 }
 
+/* Whether the run had another definition or other files than the first one. */
+static bool
+shrink_is_other_build(const struct shrink *s, const struct ledger_trial *t)
+{
+    const struct ledger_trial *const *first = s->pool.ledger.trials;
+
+    while (*first != t && !repeat_counts(*first))
+        first++;
+    for (int part = BUILD_DEFINITION; part <= BUILD_FILES; part++) {
+        const char *was = (*first)->build.parts[part],
+                   *is = t->build.parts[part];
+
+        if (was != NULL && is != NULL && strcmp(was, is) != 0)
+            return true;
+    }
+    return false;
+}
+
 /* Only the last bundle that failed is kept. */
 static void
 shrink_count(struct shrink *s, const struct ledger_trial *t)
@@ -334,7 +353,8 @@ shrink_catch_up(struct shrink *s)
         const struct ledger_trial *t = s->pool.ledger.trials[i];
 
         if (repeat_counts(t) && json_object_get(answered, t->id) == NULL &&
-            t->row > 0 && (size_t)t->row <= search_case_count(s->search))
+            !shrink_is_other_build(s, t) && t->row > 0 &&
+            (size_t)t->row <= search_case_count(s->search))
             shrink_count(s, t);
     }
 }
@@ -354,7 +374,14 @@ shrink_void(struct shrink *s, const struct ledger_trial *t)
     if (s->void_count < SHRINK_VOID_MAX)
         return;
     if (search_best(s->search) != SEARCH_CASE_NONE) {
-        shrink_refuse(s, number);
+        CLEANUP(system_free_p)
+        struct system *system = target_load_system(
+            NULL, json_object_get(s->state, "scenario"), &err);
+
+        if (system == NULL)
+            pool_fail(&s->pool, &err);
+        else
+            shrink_refuse(s, number);
         return;
     }
     error_set(&err, ERROR_ENVIRONMENT, "%u runs had no verdict, the last %s%s",
@@ -371,8 +398,16 @@ shrink_finished(void *ctx, const struct lane *l, const json_t *manifest)
 {
     CLEANUP_FREE char *path = l->ctx;
     struct shrink *s = ctx;
+    struct error err = {0};
 
     unlink(path);
+    if (repeat_counts(l->trial) && shrink_is_other_build(s, l->trial)) {
+        error_set(&err, ERROR_CONFIG,
+                  "the system has changed since this shrink began; restore it "
+                  "and resume, or start a new shrink");
+        pool_fail(&s->pool, &err);
+        return;
+    }
     if (repeat_counts(l->trial)) {
         s->run_ns = clock_now_ns(clock_monotonic()) - l->started_ns;
         s->runs_to_end |=

@@ -120,6 +120,39 @@ rebuilt_later() {
     printf '%s\n' 'exit 1' >>kv/suite.sh
     step resume gate --resume runs/gates/*/
 }
+# Each row names the system, with settings of its own.
+own_systems() {
+    for name in a b; do
+        printf '%s\n' "id: $name" "system: {name: ./kv, env: {ROW: $name}}" 'provider: local' \
+            'window: 3s' 'workload: {name: set, clients: 1, rate: 30}' >$name.yaml
+        echo "  - scenario: $name.yaml" >>rows.yaml
+    done
+    step gate gate ./rows.yaml --lanes 1 &
+    until test -e runs/a/*-*/history.ordeal || ! kill -0 $!; do sleep 0.1; done
+    echo '# another build' >>kv/server.py
+    wait $!
+    step again gate --resume runs/gates/*/
+    mv kv/server.py .
+    step missing gate --resume runs/gates/*/
+    sed '/^BUGS/a BUGS = ["lose"]' server.py >kv/server.py
+    step broken gate --resume runs/gates/*/
+}
+rebuilt_shrink() {
+    set_key env '{BUG: invent}'
+    step run run ./kv --workload register --clients 4 --rate 30 --nemesis none --time 2s
+    "$ordeal" shrink runs/latest --lanes 1 >shrink.out 2>shrink.err &
+    until json_is runs/shrinks/*/shrink.json 'len(j["answers"]) >= 3' || ! kill -0 $!; do
+        sleep 0.5
+    done >/dev/null 2>&1
+    kill $!
+    wait $!
+    cp runs/shrinks/*/shrink.json before.json
+    mv kv/server.py .
+    step missing shrink --resume last --lanes 1
+    sed '/^BUGS/a BUGS = []' server.py >kv/server.py
+    step fixed shrink --resume last --lanes 1
+    step again shrink --resume last --lanes 1
+}
 # The run ends after its gate was killed.  Then its bundle is deleted.
 orphan() {
     set_key env '{BUG: invent}'
@@ -145,6 +178,10 @@ no_faults() {
     row crash register 1h kill
     gate --budget 5m
 }
+empty_class() {
+    row crash register 1s
+    gate --known ../known.yaml --known ../known.yaml
+}
 idle_hunt() {
     set_key capabilities '[register]'
     step hunt hunt ./kv --nemesis first-start --seed 1 --lanes 1 --budget 14s
@@ -158,11 +195,12 @@ repeats() {
 }
 
 # The long cases mostly wait.  The short ones run beside them, one after the other.
-for case in outage forgotten idle_hunt once rebuilt_broken rebuilt_correct rebuilt_later; do
+for case in outage forgotten idle_hunt once rebuilt_broken rebuilt_correct rebuilt_later \
+    own_systems rebuilt_shrink; do
     start $case
 done
 for case in only_known no_command no_row two_anomalies two_tests some_faults no_faults repeats \
-    orphan; do
+    orphan empty_class; do
     start $case
     wait $!
 done
@@ -211,6 +249,7 @@ check 'that gate had the finding' finding no_command known KeyError
 check 'nor does it excuse a gate that ran no row' exits no_row/gate 4
 check 'whose last line says what never ran' never_ran no_row/gate '.*crash'
 
+check 'a second --known gets a warning' grep 'only the last --known' empty_class/gate.err
 check 'a second anomaly beside a known one fails the gate' exits two_anomalies/gate 1
 check 'the duplicates are known' finding two_anomalies known 'set-full: duplicated'
 check 'the lost writes are new' finding two_anomalies new 'set-full: lost'
@@ -243,6 +282,14 @@ check 'a report of a test command is no new build' exits rebuilt_later/gate 0
 check 'a finished gate of the same build runs nothing' json_is rebuilt_later/same.json \
     'j["status"] == "passed" and all(len(r["attempts"]) == 1 for r in j["rows"])'
 check 'one of another build runs its rows again' exits rebuilt_later/resume 1
+check 'a rebuild between rows with different settings is insufficient' exits own_systems/gate 4
+check 'and passes when resumed' exits own_systems/again 0
+check 'a missing program is named' grep 'cannot tell whether.*server.py' own_systems/missing.err
+check 'a system that only the rows name is tested again, too' exits own_systems/broken 1
+check 'a shrink names a missing program' grep server.py rebuilt_shrink/missing.err
+check 'and refuses another build' grep 'system has changed' rebuilt_shrink/fixed.err
+check 'neither counts as a result' json_is rebuilt_shrink/runs/shrinks/*/shrink.json \
+    'j["answers"] == json.load(open("rebuilt_shrink/before.json"))["answers"]'
 check 'a violation outlives its bundle' exits orphan/resume 1
 
 check 'a gate whose budget leaves out one class of two passes' exits some_faults/gate 0
@@ -252,6 +299,8 @@ check 'a gate whose budget leaves out all faults is insufficient' exits no_fault
 check 'its last line names them' never_ran no_faults/gate crash
 check 'its JUnit has an error' grep '<error message="insufficient; no fault was tested' \
     no_faults/runs/gates/*/junit.xml
+check 'so is a gate whose class has no fault' exits empty_class/gate 4
+check 'which proves nothing about that class' grep 'its row has no fault' empty_class/runs/gates/*/gate.json
 check 'so is a hunt that injected no fault' exits idle_hunt/hunt 4
 check 'its last line names the class' never_ran idle_hunt/hunt first-start
 
