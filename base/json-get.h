@@ -81,6 +81,16 @@ json_array_has(const json_t *array, const char *text)
     return false;
 }
 
+/* Returns the first object whose 'key' is 'text', or NULL. */
+static inline json_t *
+json_array_find(const json_t *array, const char *key, const char *text)
+{
+    for (size_t i = 0; i < json_array_size(array); i++)
+        if (json_get_is(json_array_get(array, i), key, text))
+            return json_array_get(array, i);
+    return NULL;
+}
+
 static inline json_t *
 json_get_keys(const json_t *object, const char *const keys[], size_t count)
 {

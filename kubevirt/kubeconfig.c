@@ -252,14 +252,10 @@ kubeconfig_take_server(struct kubeconfig *c, const char *server,
 static json_t *
 kubeconfig_exec_config(const json_t *cluster)
 {
-    const json_t *one;
-    size_t i;
+    const json_t *one = json_array_find(json_object_get(cluster, "extensions"),
+                                        "name", KUBECONFIG_EXEC_EXTENSION);
 
-    json_array_foreach (json_object_get(cluster, "extensions"), i, one) {
-        if (json_get_is(one, "name", KUBECONFIG_EXEC_EXTENSION))
-            return json_incref(json_object_get(one, "extension"));
-    }
-    return NULL;
+    return json_incref(json_object_get(one, "extension"));
 }
 
 static int

@@ -313,12 +313,7 @@ object_text(const json_t *object, const char *path)
 bool
 object_condition(const json_t *object, const char *type)
 {
-    const json_t *conditions = json_get_path(object, "status", "conditions"),
-                 *c;
-    size_t i;
+    const json_t *all = json_get_path(object, "status", "conditions");
 
-    json_array_foreach (conditions, i, c)
-        if (strcmp(object_text(c, "type"), type) == 0)
-            return strcmp(object_text(c, "status"), "True") == 0;
-    return false;
+    return json_get_is(json_array_find(all, "type", type), "status", "True");
 }

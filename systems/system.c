@@ -91,13 +91,8 @@ bool
 system_serves(const struct system *s, const char *capability)
 {
     const json_t *list = json_object_get(s->params, "capabilities");
-    bool listed = !json_is_array(list);
-    size_t i;
-    json_t *name;
+    bool listed = !json_is_array(list) || json_array_has(list, capability);
 
-    json_array_foreach ((json_t *)list, i, name)
-        listed = listed || (json_is_string(name) &&
-                            strcmp(json_string_value(name), capability) == 0);
     for (const char *const *c = s->capabilities; *c != NULL; c++)
         if (strcmp(*c, capability) == 0)
             return listed;

@@ -37,14 +37,7 @@ struct findings {
 static void
 findings_add_node(const struct table *t, uint32_t node, json_t *nodes)
 {
-    json_t *other;
-    size_t i;
-
-    json_array_foreach (nodes, i, other) {
-        if (json_string_is(other, t->names[node]))
-            return;
-    }
-    if (node != 0)
+    if (node != 0 && !json_array_has(nodes, t->names[node]))
         json_array_append_new(nodes, json_string(t->names[node]));
 }
 
@@ -94,19 +87,6 @@ findings_locate(const struct table *t, json_t *finding)
 
 /* ---- signatures ---- */
 
-static bool
-findings_have(const json_t *all, const char *key, const char *text)
-{
-    json_t *finding;
-    size_t i;
-
-    json_array_foreach ((json_t *)all, i, finding) {
-        if (json_get_is(finding, key, text))
-            return true;
-    }
-    return false;
-}
-
 static void
 findings_append(struct findings *f, const char *signature, const char *former,
                 const char *anomaly, const json_t *witness)
@@ -114,7 +94,7 @@ findings_append(struct findings *f, const char *signature, const char *former,
     const json_t *events = json_object_get(witness, "events");
     json_t *finding;
 
-    if (findings_have(f->all, "signature", signature))
+    if (json_array_find(f->all, "signature", signature))
         return;
     if (events == NULL) /* a foreign history */
         events = json_object_get(witness, "lines");
@@ -274,7 +254,7 @@ findings_add_checkers(struct findings *f, const json_t *checkers)
     json_array_foreach ((json_t *)checkers, i, f->entry) {
         f->checker = json_get_text(f->entry, "checker");
         if (json_get_is(f->entry, "verdict", "invalid") &&
-            !findings_have(f->all, "checker", f->checker))
+            !json_array_find(f->all, "checker", f->checker))
             findings_add_entry(f);
     }
 }
@@ -371,7 +351,7 @@ analyzer_bundle_findings(const char *bundle, const json_t *manifest)
 
     if (json_is_array(stored))
         return json_deep_copy(stored);
-    if (bundle != NULL && findings_have(checkers, "verdict", "invalid") &&
+    if (bundle != NULL && json_array_find(checkers, "verdict", "invalid") &&
         analyzer_run(bundle, &options, &result, &ignored) == 0) {
         f.all = json_incref(json_object_get(result, "findings"));
         findings_shift(bundle, manifest, f.all);

@@ -193,7 +193,7 @@ command_add_tests(json_t *entry, const char *best, const json_t *invoke,
 static void
 command_add_failure(json_t *entry, const json_t *invoke, const struct event *e)
 {
-    json_t *failures = json_object_get(entry, "crashes"), *other;
+    json_t *failures = json_object_get(entry, "crashes");
     json_auto_t *quote = json_array();
     CLEANUP_FREE char *line =
         command_quote(fields_text(&e->fields, "output"), quote);
@@ -202,7 +202,6 @@ command_add_failure(json_t *entry, const json_t *invoke, const struct event *e)
         json_get_int(invoke, "run"), fields_number(&e->fields, "exit"),
         line[0] == '\0' ? "" : ": ", line);
     char masked[LOG_TEMPLATE_MAX];
-    size_t i;
 
     tally_add(entry, "count", 1);
     if (json_object_get(entry, "witness") == NULL)
@@ -212,11 +211,8 @@ command_add_failure(json_t *entry, const json_t *invoke, const struct event *e)
                                       (json_int_t)e->index));
     command_add_tests(entry, line, invoke, e);
     log_template(line, strlen(line), masked);
-    json_array_foreach (failures, i, other) {
-        if (json_get_is(other, "line", masked))
-            return;
-    }
-    if (json_array_size(failures) < COMMAND_FAILURES_MAX)
+    if (json_array_find(failures, "line", masked) == NULL &&
+        json_array_size(failures) < COMMAND_FAILURES_MAX)
         json_array_append_new(
             failures, json_pack("{s:s, s:s, s:s, s:O}", "line", masked, "frame",
                                 "", "text", text, "quote", quote));

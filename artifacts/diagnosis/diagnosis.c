@@ -133,16 +133,11 @@ diagnosis_new(const char *history, int64_t zero_ns, const json_t *checkers,
 void
 diagnosis_add_finding(json_t *analysis, const json_t *diagnosis)
 {
-    json_t *findings = json_object_get(analysis, "findings"), *item;
+    json_t *findings = json_object_get(analysis, "findings");
     const json_t *own = diagnosis_of(diagnosis, "linearizable");
-    size_t i;
 
-    json_array_foreach (findings, i, item) {
-        if (json_get_is(item, "checker", "linearizable")) {
-            json_array_append(findings, json_object_get(own, "finding"));
-            return;
-        }
-    }
+    if (json_array_find(findings, "checker", "linearizable") != NULL)
+        json_array_append(findings, json_object_get(own, "finding"));
 }
 
 void
@@ -160,14 +155,10 @@ diagnosis_attach(json_t *analysis, const char *bundle_dir, const json_t *faults)
 const json_t *
 diagnosis_of(const json_t *diagnosis, const char *checker)
 {
-    json_t *other;
-    size_t i;
-
-    json_array_foreach (json_object_get(diagnosis, "others"), i, other) {
-        if (json_get_is(other, "checker", checker))
-            return other;
-    }
-    return json_get_is(diagnosis, "checker", checker) ? diagnosis : NULL;
+    return json_array_find(json_object_get(diagnosis, "others"), "checker",
+                           checker)
+               ?: json_get_is(diagnosis, "checker", checker) ? diagnosis
+                                                             : NULL;
 }
 
 const char *

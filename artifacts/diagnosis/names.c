@@ -19,17 +19,14 @@ names_recheck(struct inquiry *q, const char *checker)
 {
     const struct analyzer_options options = {0};
     struct error ignored = {0};
-    json_t *entry;
-    size_t i;
 
     if (q->rechecked == NULL &&
         analyzer_run(q->history, &options, &q->rechecked, &ignored) < 0)
         return "";
-    json_array_foreach (json_object_get(q->rechecked, "checkers"), i, entry) {
-        if (json_get_is(entry, "checker", checker))
-            return json_get_text(entry, "anomaly");
-    }
-    return "";
+    return json_get_text(
+        json_array_find(json_object_get(q->rechecked, "checkers"), "checker",
+                        checker),
+        "anomaly");
 }
 
 void

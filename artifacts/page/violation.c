@@ -158,12 +158,9 @@ void
 page_find_lead(struct page *p)
 {
     const char *name = json_get_string(p->diagnosis, "checker");
-    json_t *checker, *lead = NULL;
-    size_t i;
+    json_t *lead = json_array_find(json_object_get(p->manifest, "checkers"),
+                                   "checker", name);
 
-    json_array_foreach (json_object_get(p->manifest, "checkers"), i, checker)
-        if (json_get_is(checker, "checker", name))
-            lead = checker;
     finding_make(p, lead, true, &p->lead);
 }
 

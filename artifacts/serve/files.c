@@ -87,19 +87,6 @@ files_list(int dir, const char *bundle, bool *ret_finished)
     return ret;
 }
 
-bool
-files_has(const json_t *files, const char *path)
-{
-    const json_t *file;
-    size_t i;
-
-    json_array_foreach ((json_t *)files, i, file) {
-        if (json_get_is(file, "path", path))
-            return true;
-    }
-    return false;
-}
-
 /* ---- the archive ---- */
 
 struct files_archive {

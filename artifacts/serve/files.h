@@ -25,8 +25,6 @@ int files_open(int dir, const char *path);
  * whether it has a manifest. */
 json_t *files_list(int dir, const char *bundle, bool *ret_finished);
 
-bool files_has(const json_t *files, const char *path);
-
 /* ---- all of them as one .tar.gz, made as it is read ---- */
 
 struct files_archive;

@@ -28,6 +28,7 @@
 
 /* Made from serve.css and serve.js by the build. */
 #include "artifacts/serve/parts.h"
+#include "base/json-get.h"
 
 #define SERVE_CONNECTIONS_MAX 64u
 #define SERVE_IDLE_S 30u
@@ -238,7 +239,7 @@ serve_run(struct serve *s, struct MHD_Connection *c, struct view *v,
     if (*file == '\0') {
         view_run(v, path, files);
         result = serve_page(c, MHD_HTTP_OK, v);
-    } else if (files_has(files, file)) {
+    } else if (json_array_find(files, "path", file) != NULL) {
         result = serve_file(s, c, v, rest, strcmp(file, PAGE_FILE) == 0);
     } else {
         result = serve_problem(c, MHD_HTTP_NOT_FOUND, v,

@@ -40,13 +40,10 @@ findings_set_match(json_t *item, struct known_match m)
 static json_t *
 findings_item(json_t *all, const char *signature)
 {
-    json_t *item;
-    size_t i;
+    json_t *item = json_array_find(all, "signature", signature);
 
-    json_array_foreach (all, i, item) {
-        if (json_get_is(item, "signature", signature))
-            return item;
-    }
+    if (item != NULL)
+        return item;
     item = json_pack("{s:s, s:s, s:i, s:[]}", "signature", signature, "state",
                      "not seen", "runs", 0, "rows");
     json_array_append_new(all, item);

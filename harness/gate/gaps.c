@@ -113,12 +113,5 @@ gaps_unused_faults(const json_t *rows, const struct ledger *l)
 const char *
 gaps_text(const json_t *gaps, const char *kind)
 {
-    json_t *gap;
-    size_t i;
-
-    json_array_foreach ((json_t *)gaps, i, gap) {
-        if (json_get_is(gap, "gap", kind))
-            return json_get_text(gap, "text");
-    }
-    return NULL;
+    return json_get_string(json_array_find(gaps, "gap", kind), "text");
 }

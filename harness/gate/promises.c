@@ -18,11 +18,8 @@ promises_begin(json_t *state, const struct subject *s)
 {
     json_t *promises = json_array(), *family, *unused;
     const char *name, *class;
-    bool walks = false;
+    bool walks = json_array_find(gate_state_rows(state), "class", WALK_NAME);
 
-    for (size_t i = 0; i < json_array_size(gate_state_rows(state)); i++)
-        walks |= json_get_is(json_array_get(gate_state_rows(state), i), "class",
-                             WALK_NAME);
     json_object_foreach (s->families, name, family) {
         json_t *cells = json_pack("{s:{}}", CLASS_NONE);
 

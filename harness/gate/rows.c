@@ -16,14 +16,7 @@
 json_t *
 gate_row_attempt_of(const json_t *row, const struct ledger_trial *t)
 {
-    json_t *attempt;
-    size_t i;
-
-    json_array_foreach (json_object_get(row, "attempts"), i, attempt) {
-        if (json_get_is(attempt, "trial", t->id))
-            return attempt;
-    }
-    return NULL;
+    return json_array_find(json_object_get(row, "attempts"), "trial", t->id);
 }
 
 /* Whether the run had a fault, and no write was acknowledged during it. */

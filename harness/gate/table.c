@@ -169,14 +169,10 @@ gate_tell_end(struct gate_live *live, const json_t *row, const json_t *attempt)
 static int64_t
 table_evidence(const json_t *attempt, const char *name)
 {
-    size_t i;
-    json_t *item;
+    const json_t *item =
+        json_array_find(json_object_get(attempt, "evidence"), "name", name);
 
-    json_array_foreach (json_object_get(attempt, "evidence"), i, item) {
-        if (strcmp(json_get_text(item, "name"), name) == 0)
-            return json_get_int(item, "value");
-    }
-    return -1;
+    return item == NULL ? -1 : json_get_int(item, "value");
 }
 
 const char *
@@ -195,8 +191,9 @@ const char *
 gate_row_reason(const json_t *row)
 {
     const json_t *attempt = gate_row_attempt(row);
-    json_t *reasons = json_object_get(attempt, "reasons"), *reason;
-    size_t i;
+    json_t *reasons = json_object_get(attempt, "reasons");
+    json_t *own =
+        json_array_find(reasons, "status", json_get_text(row, "status"));
 
     if (gate_row_is(row, "blocked") || gate_row_is(row, "skipped"))
         return json_get_text(row, "blocked");
@@ -205,11 +202,7 @@ gate_row_reason(const json_t *row)
     if (json_get_is(row, "status", "violation") &&
         json_object_get(attempt, "diagnosis") != NULL)
         return json_get_text(json_object_get(attempt, "diagnosis"), "headline");
-    json_array_foreach (reasons, i, reason) {
-        if (json_get_is(reason, "status", json_get_text(row, "status")))
-            return json_get_text(reason, "text");
-    }
-    return json_get_text(json_array_get(reasons, 0), "text");
+    return json_get_text(own ?: json_array_get(reasons, 0), "text");
 }
 
 static const struct table_column {

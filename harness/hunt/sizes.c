@@ -93,12 +93,9 @@ hunt_end_size(struct hunt *h)
     json_auto_t *manifest = bundle_manifest(bundle);
     const struct lane *lane = TAKE(h->sizing);
     struct error ignored = {0};
-    bool runs = false;
-    json_t *item;
-    size_t i;
+    bool runs =
+        json_array_find(json_object_get(manifest, "phases"), "phase", "load");
 
-    json_array_foreach (json_object_get(manifest, "phases"), i, item)
-        runs |= json_get_is(item, "phase", "load");
     if (!lane->signalled)
         json_object_set(h->swarm.sizes, lane->ctx, json_boolean(runs));
     dir_remove(dir, &ignored);

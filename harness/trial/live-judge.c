@@ -31,14 +31,8 @@ struct live_judge {
 const json_t *
 live_judge_guilty(const json_t *analysis)
 {
-    const json_t *checker;
-    size_t i;
-
-    json_array_foreach (json_object_get(analysis, "checkers"), i, checker) {
-        if (json_get_is(checker, "verdict", "invalid"))
-            return checker;
-    }
-    return NULL;
+    return json_array_find(json_object_get(analysis, "checkers"), "verdict",
+                           "invalid");
 }
 
 static int64_t

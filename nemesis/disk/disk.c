@@ -77,14 +77,8 @@ disk_add_rule(const struct fault *f, unsigned node, const char *order,
 const json_t *
 disk_rule(const struct fault *f, const json_t *stats)
 {
-    size_t i;
-    json_t *rule;
-
-    json_array_foreach (json_object_get(stats, "rules"), i, rule) {
-        if (json_get_is(rule, "owner", f->ops->name))
-            return rule;
-    }
-    return NULL;
+    return json_array_find(json_object_get(stats, "rules"), "owner",
+                           f->ops->name);
 }
 
 /* ---- probes ---- */

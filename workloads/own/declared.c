@@ -159,7 +159,6 @@ declared_check_source(const json_t *declaration, const char *from,
     struct suggestion close = {.word = function};
     const char *name;
     json_t *one;
-    size_t i;
 
     json_object_foreach (json_object_get(declaration, "operations"), name,
                          one) {
@@ -167,10 +166,9 @@ declared_check_source(const json_t *declaration, const char *from,
             return 0;
         suggest_consider(&close, name);
     }
-    json_array_foreach (json_object_get(declaration, "setup"), i, one) {
-        if (json_get_is(one, "function", function))
-            return 0;
-    }
+    if (json_array_find(json_object_get(declaration, "setup"), "function",
+                        function))
+        return 0;
     return error_set(err, ERROR_CONFIG, "from: '%.80s' names no function%s",
                      from, close.text);
 }

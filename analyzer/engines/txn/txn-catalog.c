@@ -163,17 +163,13 @@ static void
 catalog_add_verdict(json_t *all, const struct decision *d)
 {
     CLEANUP_FREE char *type = NULL;
-    json_t *entry;
-    size_t i;
 
     if (d->txn.suffix == NULL)
         return;
     type =
         xasprintf("%s%s", anomaly_info(d->anomaly)->signature, d->txn.suffix);
-    json_array_foreach (all, i, entry) {
-        if (json_get_is(entry, "type", type))
-            return;
-    }
+    if (json_array_find(all, "type", type) != NULL)
+        return;
     json_array_insert_new(
         all, 0,
         json_pack(
