@@ -5,9 +5,9 @@
 TESTS += %D%/test-fake %D%/test-login %D%/real-api.sh %D%/operation.sh \
 	%D%/registry.sh %D%/driver-root.sh
 E2E_TESTS += %D%/runs.sh
-NIGHTLY_KUBEVIRT_TESTS = %D%/cloud.sh %D%/by-hand.sh %D%/faults.sh \
+NIGHTLY_KUBEVIRT_TESTS = %D%/by-hand.sh %D%/faults.sh \
 	%D%/operation.sh %D%/simulator.sh %D%/survival.sh %D%/first-run.sh
-NIGHTLY_LANE_TESTS += %D%/runs.sh %D%/containers.sh
+NIGHTLY_LANE_TESTS += %D%/runs.sh %D%/containers.sh %D%/cloud.sh
 KUBEVIRT_TESTS = %D%/test-fake %D%/test-login %D%/real-api.sh %D%/operation.sh \
 	%D%/registry.sh %D%/simulator.sh %D%/runs.sh %D%/survival.sh \
 	%D%/faults.sh %D%/cloud.sh %D%/by-hand.sh %D%/driver-root.sh \
