@@ -65,7 +65,12 @@ mended() {
     prepare forgets
     failing_run
     set_key env '{BUG: none}'
-    step shrink shrink runs/latest --lanes 2 --budget 20s
+    "${ordeal:?}" shrink runs/latest --lanes 2 --budget 5m >shrink.out 2>shrink.err &
+    until json_is runs/shrinks/*-*/shrink.json 'len(j["answers"]) >= 2' || ! kill -0 $!; do
+        sleep 1
+    done >/dev/null 2>&1
+    kill $!
+    wait $!
 }
 unshrunk() {
     prepare invent
