@@ -23,6 +23,7 @@
 #include <sys/statvfs.h>
 
 #include "base/arena.h"
+#include "base/array.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "replica/disk.h"
@@ -336,10 +337,7 @@ queue_add(struct disk *d, enum disk_item_type type)
     struct disk_queue *q = &d->filling;
 
     assert(q->count < QUEUE_ITEMS_MAX);
-    if (q->count == q->cap) {
-        q->cap = q->cap == 0 ? 64 : q->cap * 2;
-        q->items = xrealloc(q->items, q->cap * sizeof(q->items[0]));
-    }
+    ARRAY_GROW(q->items, q->count, q->cap, 64);
     memset(&q->items[q->count], 0, sizeof(q->items[0]));
     q->items[q->count].type = type;
     return &q->items[q->count++];

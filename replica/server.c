@@ -22,6 +22,7 @@
 #include <unistd.h>
 
 #include "base/arena.h"
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/crc32c.h"
 #include "base/file.h"
@@ -472,11 +473,7 @@ server_followup(struct server *s, const struct vsr_event *event)
 {
     struct followup *f;
 
-    if (s->followup_count == s->followup_cap) {
-        s->followup_cap = s->followup_cap == 0 ? 64 : s->followup_cap * 2;
-        s->followups =
-            xrealloc(s->followups, s->followup_cap * sizeof(s->followups[0]));
-    }
+    ARRAY_GROW(s->followups, s->followup_count, s->followup_cap, 64);
     f = &s->followups[s->followup_count++];
     f->event = *event;
     if (event->type == VSR_EVENT_REQUEST) {

@@ -13,6 +13,8 @@
  */
 #include "config.h"
 
+#include <sys/param.h>
+
 #include "replica/vsr-internal.h"
 
 struct vsr_action *
@@ -179,12 +181,6 @@ vsr_last_not_above(const struct vsr *v, uint64_t from, uint64_t view)
     return low;
 }
 
-static uint64_t
-lesser(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 void
 vsr_write_metadata(struct vsr *v)
 {
@@ -194,9 +190,9 @@ vsr_write_metadata(struct vsr *v)
     m->view = v->view;
     m->last_normal_view = vsr_view_at(v, v->synced);
     /* What others have made durable for us may not be here yet. */
-    uint64_t commit = lesser(v->commit, v->synced);
+    uint64_t commit = MIN(v->commit, v->synced);
     m->commit = commit > m->commit ? commit : m->commit;
-    m->acked = lesser(v->acked, v->synced);
+    m->acked = MIN(v->acked, v->synced);
     memcpy(m->incarnation, v->incarnation, sizeof(m->incarnation));
     struct vsr_action *a = vsr_action(v, VSR_ACTION_METADATA);
     a->seq = v->metadata_seq = ++v->seq;

@@ -12,6 +12,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/compare.h"
+
 /* Elements are moved through a buffer of this size. */
 #define ORDER_ELEMENT_MAX 256
 
@@ -61,15 +63,7 @@ order_search(uint32_t count, uint32_t hint, order_below *below, const void *arg)
         }
         low = step <= high ? high - step + 1 : 0;
     }
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-
-        if (below(arg, middle))
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return low + LOWER_BOUND(high - low, i, below(arg, low + (uint32_t)i));
 }
 
 #endif

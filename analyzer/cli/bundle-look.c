@@ -20,31 +20,21 @@
 
 #define LOOK_ANALYSIS "analysis.json"
 
-static json_t *
-look_checkers(const char *dir, const json_t *manifest)
-{
-    CLEANUP_FREE char *path = xasprintf("%s/" LOOK_ANALYSIS, dir);
-    json_t *analysis = manifest == NULL ? json_load_file(path, 0, NULL)
-                                        : json_incref((json_t *)manifest);
-    json_t *ret = json_incref(json_object_get(analysis, "checkers"));
-
-    json_decref(analysis);
-    return ret;
-}
-
 static void
 look_compare(struct bundle_look *look, const char *dir)
 {
     struct error err = {0};
-    json_t *manifest = NULL;
+    CLEANUP_FREE char *path = xasprintf("%s/" LOOK_ANALYSIS, dir);
+    json_auto_t *manifest = NULL;
     json_t *differences = bundle_differences(dir, &manifest, &err);
 
     if (differences == NULL)
         differences = json_pack("[{s:s, s:s}]", "path", ".", "what", err.text);
     json_object_set_new(look->found, "differences", differences);
-    look->checkers = look_checkers(dir, manifest);
+    if (manifest == NULL)
+        manifest = json_load_file(path, 0, NULL);
+    look->checkers = json_incref(json_object_get(manifest, "checkers"));
     look->diagnosis = json_incref(json_object_get(manifest, "diagnosis"));
-    json_decref(manifest);
 }
 
 void

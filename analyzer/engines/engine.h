@@ -211,6 +211,9 @@ struct parts {
 };
 void parts_make(const struct calls *c, struct arena *arena, struct parts *ret);
 
+/* Returns the root of 'i' in a union-find forest, and halves its path. */
+uint32_t parts_root(uint32_t *parent, uint32_t i);
+
 /* How many keys there are, when each call has exactly one; else 0. */
 uint32_t parts_keys(const struct calls *c);
 

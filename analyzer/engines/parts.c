@@ -34,12 +34,12 @@ struct keys {
     uint32_t *parent, count, cap;
 };
 
-static uint32_t
-keys_root(struct keys *k, uint32_t i)
+uint32_t
+parts_root(uint32_t *parent, uint32_t i)
 {
-    while (k->parent[i] != i) {
-        k->parent[i] = k->parent[k->parent[i]];
-        i = k->parent[i];
+    while (parent[i] != i) {
+        parent[i] = parent[parent[i]];
+        i = parent[i];
     }
     return i;
 }
@@ -81,8 +81,8 @@ keys_join(struct keys *k, const struct calls *c, uint32_t call)
         if (touched[i] == VALUE_ABSENT) {
             return NONE;
         }
-        uint32_t root = keys_root(k, keys_index(k, touched[i]));
-        k->parent[root] = keys_root(k, first);
+        uint32_t root = parts_root(k->parent, keys_index(k, touched[i]));
+        k->parent[root] = parts_root(k->parent, first);
     }
     return first;
 }
@@ -105,7 +105,7 @@ parts_fill(const struct calls *c, struct keys *k, const uint32_t *first,
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < k->count; i++) {
-        part[i] = keys_root(k, i) == i ? count++ : NONE;
+        part[i] = parts_root(k->parent, i) == i ? count++ : NONE;
     }
     ret->problems = arena_alloc(arena, count * sizeof(*ret->problems) + 1);
     ret->count = count;
@@ -119,7 +119,7 @@ parts_fill(const struct calls *c, struct keys *k, const uint32_t *first,
         }
     }
     for (uint32_t i = 0; i < c->count; i++) {
-        ret->problems[part[keys_root(k, first[i])]].count++;
+        ret->problems[part[parts_root(k->parent, first[i])]].count++;
     }
     uint32_t *members =
         arena_alloc(arena, (size_t)c->count * sizeof(*members) + 1);
@@ -130,7 +130,7 @@ parts_fill(const struct calls *c, struct keys *k, const uint32_t *first,
         members += ret->problems[i].count;
     }
     for (uint32_t i = 0; i < c->count; i++) {
-        *ends[part[keys_root(k, first[i])]]++ = i;
+        *ends[part[parts_root(k->parent, first[i])]]++ = i;
     }
     free(ends);
 }
@@ -202,7 +202,7 @@ parts_make(const struct calls *c, struct arena *arena, struct parts *ret)
     }
     uint32_t roots = 0;
     for (uint32_t i = 0; i < k.count && !whole; i++) {
-        roots += keys_root(&k, i) == i;
+        roots += parts_root(k.parent, i) == i;
     }
     if (whole || (roots == 1 && c->model->touches != NULL)) {
         parts_whole(c, arena, ret);

@@ -10,11 +10,11 @@
 #include "config.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "analyzer/engines/engine.h"
 #include "base/array.h"
 #include "base/buf.h"
+#include "base/compare.h"
 #include "base/map.h"
 
 /* The state of each key, at its place in an open-addressed table. */
@@ -38,19 +38,10 @@ struct replay {
 static uint32_t
 replay_member(const struct problem *p, uint32_t call)
 {
-    uint32_t low = 0, high = p->count;
-
     if (p->members == NULL) {
         return call < p->count ? call : p->count;
     }
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (p->members[middle] < call) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    uint32_t low = LOWER_BOUND(p->count, i, p->members[i] < call);
     return low < p->count && p->members[low] == call ? low : p->count;
 }
 

@@ -12,6 +12,7 @@
 
 #include "analyzer/explain/relevant.h"
 #include "analyzer/explain/words.h"
+#include "analyzer/formats/names.h"
 #include "analyzer/models/lease-kernel.h"
 
 /* Larger cores are not told edge by edge. */
@@ -268,31 +269,19 @@ edges_name(struct edging *e)
     }
 }
 
-static bool
-model_any(const struct calls *c, const char *const *names)
-{
-    for (uint32_t i = 0; names[i] != NULL; i++)
-        if (strcmp(c->model->name, names[i]) == 0)
-            return true;
-    return false;
-}
-
 void
 words_edges(const struct problem *p, struct decision *d)
 {
-    static const char *const registers[] = {"register", "cas-register", "kv",
-                                            NULL};
-    static const char *const containers[] = {"fifo-queue", "stack", NULL};
-    static const char *const leases[] = {"lease-kernel", NULL};
+    const char *model = p->calls->model->name;
     struct edging e = {.c = p->calls, .d = d};
 
     if (d->core_count <= EDGES_CORE_MAX && p->calls->model->step != NULL) {
-        if (model_any(e.c, registers)) {
+        if (names_have("register cas-register kv", model)) {
             edges_observed(&e, false);
             edges_refused(&e);
-        } else if (model_any(e.c, containers)) {
+        } else if (names_have("fifo-queue stack", model)) {
             edges_observed(&e, true);
-        } else if (model_any(e.c, leases)) {
+        } else if (strcmp(model, "lease-kernel") == 0) {
             edges_leases(&e);
         }
         edges_real_time(&e);

@@ -433,10 +433,7 @@ new_struct(struct fressian *f, struct tree *ret, int depth)
         return status == PARSED_END ? ends(f) : status;
     if (!count_of(f, &s.fields))
         return ends(f);
-    if (f->struct_count == f->struct_cap) {
-        f->struct_cap = f->struct_cap == 0 ? 16 : f->struct_cap * 2;
-        f->structs = xrealloc(f->structs, f->struct_cap * sizeof(s));
-    }
+    ARRAY_GROW(f->structs, f->struct_count, f->struct_cap, 16);
     f->structs[f->struct_count++] = s;
     return tagged(f, &s.tag, s.fields, ret, depth);
 }

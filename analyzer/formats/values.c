@@ -14,6 +14,7 @@
 #include "analyzer/formats/parse.h"
 #include "analyzer/formats/values.h"
 #include "base/array.h"
+#include "base/compare.h"
 
 enum value_kind {
     ENTRY_FALSE,
@@ -297,9 +298,7 @@ pair_compare(const void *a, const void *b)
 {
     const uint32_t *p = a, *q = b;
 
-    if (p[0] != q[0])
-        return p[0] < q[0] ? -1 : 1;
-    return p[1] < q[1] ? -1 : p[1] > q[1];
+    return COMPARE(p[0], q[0]) ?: COMPARE(p[1], q[1]);
 }
 
 /* Children are numbered first; they wait on the stack.  Depth is bounded by

@@ -7,7 +7,6 @@
 #include "config.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "analyzer/models/lease-kernel.h"
 #include "analyzer/models/registry.h"
@@ -409,10 +408,8 @@ kernel_compare_sight(const void *a, const void *b)
     int64_t m = model_get64(x + KERNEL_SIGHT_LEASE),
             n = model_get64(y + KERNEL_SIGHT_LEASE);
 
-    if (x[KERNEL_SIGHT_RESOURCE] != y[KERNEL_SIGHT_RESOURCE]) {
-        return x[KERNEL_SIGHT_RESOURCE] < y[KERNEL_SIGHT_RESOURCE] ? -1 : 1;
-    }
-    return m < n ? -1 : m > n;
+    return COMPARE(x[KERNEL_SIGHT_RESOURCE], y[KERNEL_SIGHT_RESOURCE])
+               ?: COMPARE(m, n);
 }
 
 /* The leases that only gets show, and where. */

@@ -155,10 +155,10 @@ diagnosis_attach(json_t *analysis, const char *bundle_dir, const json_t *faults)
 const json_t *
 diagnosis_of(const json_t *diagnosis, const char *checker)
 {
+    if (json_get_is(diagnosis, "checker", checker))
+        return diagnosis;
     return json_array_find(json_object_get(diagnosis, "others"), "checker",
-                           checker)
-               ?: json_get_is(diagnosis, "checker", checker) ? diagnosis
-                                                             : NULL;
+                           checker);
 }
 
 const char *

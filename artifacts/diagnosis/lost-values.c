@@ -20,6 +20,7 @@
 
 #include "artifacts/diagnosis/inquiry.h"
 #include "base/array.h"
+#include "base/compare.h"
 #include "base/value-text.h"
 
 #define VALUES_TEXT_MAX 64
@@ -368,7 +369,7 @@ values_first_miss(const struct values *s, const struct write *w)
     const struct key *k = &s->keys[w->key];
     int64_t after_ns = s->attempts[w->attempt].end_ns;
     int64_t final_ns = s->q->recall->final_ns;
-    size_t low = 0, high = k->count;
+    size_t low;
 
     if (k->count == 0 || (s->shape == SHAPE_QUEUE && w->seen != MAP_NONE))
         return MAP_NONE;
@@ -379,14 +380,7 @@ values_first_miss(const struct values *s, const struct write *w)
         return MAP_NONE;
     if (w->seen != MAP_NONE && s->attempts[w->seen].end_ns > after_ns)
         after_ns = s->attempts[w->seen].end_ns;
-    while (low < high) {
-        size_t middle = (low + high) / 2;
-
-        if (s->attempts[k->reads[middle]].end_ns <= after_ns)
-            low = middle + 1;
-        else
-            high = middle;
-    }
+    low = LOWER_BOUND(k->count, i, s->attempts[k->reads[i]].end_ns <= after_ns);
     while (low < k->count && s->attempts[k->reads[low]].start_ns <= after_ns)
         low++;
     return low < k->count ? k->reads[low] : MAP_NONE;

@@ -5,23 +5,14 @@
 #include <string.h>
 
 #include "base/arena.h"
+#include "base/compare.h"
 #include "harness/datafs/ranges.h"
 
 /* The first that ends at 'start' or later. */
 static unsigned
 ranges_find(const struct ranges *r, int64_t start)
 {
-    unsigned low = 0, high = r->count;
-
-    while (low < high) {
-        unsigned middle = (low + high) / 2;
-
-        if (r->list[middle].end < start)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return LOWER_BOUND(r->count, i, r->list[i].end < start);
 }
 
 /* Replaces 'gone' ranges at 'at' by one. */

@@ -109,9 +109,3 @@ gaps_unused_faults(const json_t *rows, const struct ledger *l)
         json_array_append_new(unused, json_string(kind));
     return unused;
 }
-
-const char *
-gaps_text(const json_t *gaps, const char *kind)
-{
-    return json_get_string(json_array_find(gaps, "gap", kind), "text");
-}

@@ -23,7 +23,4 @@ json_t *gaps_find(const json_t *state, const struct ledger *l,
  * had: a short row ends before the end of its list. */
 json_t *gaps_unused_faults(const json_t *rows, const struct ledger *l);
 
-/* Returns the text of the first gap of that kind, or NULL. */
-const char *gaps_text(const json_t *gaps, const char *kind);
-
 #endif

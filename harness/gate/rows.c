@@ -5,6 +5,7 @@
 #include "artifacts/bundle.h"
 #include "base/clock.h"
 #include "base/json-get.h"
+#include "harness/gate/derive.h"
 #include "harness/gate/findings.h"
 #include "harness/gate/gaps.h"
 #include "harness/gate/rows.h"
@@ -267,9 +268,9 @@ rows_plan(const json_t *state, struct verdict_plan *ret)
             .expectation =
                 json_is_array(json_object_get(row, "must")) ? row : NULL,
             .canary = json_get_string(row, "canary") != NULL,
-            .faults =
-                json_get_bool(row, "faults") ||
-                strcmp(json_get_string_or(row, "class", "none"), "none") != 0,
+            .faults = json_get_bool(row, "faults") ||
+                      strcmp(json_get_string_or(row, "class", CLASS_NONE),
+                             CLASS_NONE) != 0,
             .blocking = json_get_bool(row, "blocking"),
             .shortened = json_get_bool(row, "shortened"),
             .skipped = gate_row_is(row, "skipped")};
@@ -354,9 +355,9 @@ rows_find_gaps(json_t *state, const struct ledger *l, struct verdict_plan *plan)
                               "primary_hits") > 0;
     }
     gaps = gaps_find(state, l, plan, aimed);
-    plan->unproven = gaps_text(gaps, "failover") != NULL ||
-                     gaps_text(gaps, "primary") != NULL ||
-                     (whole && gaps_text(gaps, "role") != NULL);
+    plan->unproven = json_array_find(gaps, "gap", "failover") ||
+                     json_array_find(gaps, "gap", "primary") ||
+                     (whole && json_array_find(gaps, "gap", "role"));
     json_object_set_new(state, "gaps", gaps);
 }
 

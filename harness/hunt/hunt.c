@@ -332,7 +332,7 @@ hunt_judge(struct hunt *h, bool faults, bool unfinished)
         .faults = faults,
         .strict = json_get_bool(h->state, "strict"),
         .unfinished = unfinished,
-        .unproven = faults && gaps_text(gaps, "failover") != NULL};
+        .unproven = faults && json_array_find(gaps, "gap", "failover")};
     CLEANUP(verdict_release) struct ledger_verdict v = {0};
 
     verdict_decide(&h->pool.ledger, &plan, &h->known, &v);

@@ -22,6 +22,7 @@
 
 #include "base/arena.h"
 #include "base/cleanup.h"
+#include "base/compare.h"
 #include "nemesis/harm/follow.h"
 #include "nemesis/harm/harm.h"
 
@@ -180,16 +181,8 @@ follow_add(struct follow *f, const char *path)
     f->files[f->file_count++] = file;
 }
 
-static int
-follow_compare_age(const void *a, const void *b)
-{
-    const struct timespec *x = &((const struct follow_file *)a)->st.st_mtim;
-    const struct timespec *y = &((const struct follow_file *)b)->st.st_mtim;
-
-    return x->tv_sec != y->tv_sec
-               ? (x->tv_sec > y->tv_sec) - (x->tv_sec < y->tv_sec)
-               : (x->tv_nsec > y->tv_nsec) - (x->tv_nsec < y->tv_nsec);
-}
+COMPARATOR(follow_compare_age, struct follow_file,
+           ASC(st.st_mtim.tv_sec) || ASC(st.st_mtim.tv_nsec));
 
 /* The oldest comes first, so a rotated log ends before its successor begins. */
 static void

@@ -12,10 +12,10 @@
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "analyzer/calls/decode.h"
 #include "analyzer/checkers/allocator/allocation.h"
+#include "analyzer/engines/engine.h"
 #include "base/array.h"
 #include "base/compare.h"
 
@@ -58,20 +58,10 @@ struct allocation_source {
 
 /* ---- who belongs together ---- */
 
-static uint32_t
-node_root(const struct allocation_source *s, uint32_t node)
-{
-    while (s->parent[node] != node) {
-        s->parent[node] = s->parent[s->parent[node]];
-        node = s->parent[node];
-    }
-    return node;
-}
-
 static void
 node_join(const struct allocation_source *s, uint32_t a, uint32_t b)
 {
-    s->parent[node_root(s, a)] = node_root(s, b);
+    s->parent[parts_root(s->parent, a)] = parts_root(s->parent, b);
 }
 
 static uint32_t
@@ -568,7 +558,7 @@ number_parts(struct allocation_source *s)
         if (e->node == TABLE_NONE) {
             continue;
         }
-        uint32_t *part = &s->part_of[node_root(s, e->node)];
+        uint32_t *part = &s->part_of[parts_root(s->parent, e->node)];
         if (*part == ALLOCATION_NONE) {
             *part = s->parts++;
         }

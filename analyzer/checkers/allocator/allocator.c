@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "analyzer/checkers/allocator/allocator.h"
+#include "base/array.h"
 
 /* One counter per possible deadline; strangers' limits may be absurd. */
 #define BUCKETS_MAX (INT64_C(1) << 20)
@@ -67,10 +68,7 @@ allocator_release(struct allocator *m)
 static struct undo *
 undo_push(struct allocator *m, enum undo_kind kind, uint32_t at)
 {
-    if (m->undo_count == m->undo_cap) {
-        m->undo_cap = m->undo_cap == 0 ? 64 : m->undo_cap * 2;
-        m->undo = xrealloc(m->undo, m->undo_cap * sizeof(m->undo[0]));
-    }
+    ARRAY_GROW(m->undo, m->undo_count, m->undo_cap, 64);
     m->undo[m->undo_count] = (struct undo){.kind = kind, .at = at};
     return &m->undo[m->undo_count++];
 }

@@ -23,6 +23,7 @@
 #include "analyzer/checkers/allocator/allocator.h"
 #include "analyzer/checkers/checker.h"
 #include "analyzer/checkers/order.h"
+#include "base/array.h"
 #include "base/compare.h"
 
 /* A bundle may need one expiry per member, and a few steps around them. */
@@ -238,15 +239,7 @@ check_order(struct replay *r)
     return true;
 }
 
-static int
-tick_compare(const void *x, const void *y)
-{
-    const struct lost_tick *a = x, *b = y;
-
-    if (a->slot != b->slot)
-        return a->slot < b->slot ? -1 : 1;
-    return a->invoke < b->invoke ? -1 : a->invoke > b->invoke;
-}
+COMPARATOR(tick_compare, struct lost_tick, ASC(slot) || ASC(invoke));
 
 static void
 collect_lost_ticks(struct replay *r)
@@ -472,10 +465,7 @@ goes_on(struct replay *r, size_t at, unsigned depth, uint32_t mark)
 static void
 note_placed(struct replay *r, size_t at, uint32_t what)
 {
-    if (r->placed_count == r->placed_cap) {
-        r->placed_cap = r->placed_cap == 0 ? 64 : r->placed_cap * 2;
-        r->placed = xrealloc(r->placed, r->placed_cap * sizeof(r->placed[0]));
-    }
+    ARRAY_GROW(r->placed, r->placed_count, r->placed_cap, 64);
     r->placed[r->placed_count++] = (struct placement){at, what};
 }
 
@@ -724,10 +714,7 @@ explain(struct replay *r, size_t at, unsigned depth)
 static void
 add_slot(struct replay *r, int64_t slot)
 {
-    if (r->slot_count == r->slot_cap) {
-        r->slot_cap = r->slot_cap == 0 ? 64 : r->slot_cap * 2;
-        r->slots = xrealloc(r->slots, r->slot_cap * sizeof(r->slots[0]));
-    }
+    ARRAY_GROW(r->slots, r->slot_count, r->slot_cap, 64);
     r->slots[r->slot_count++] = slot;
 }
 

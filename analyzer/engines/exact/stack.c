@@ -33,6 +33,7 @@
 
 #include "analyzer/engines/exact/container.h"
 #include "base/array.h"
+#include "base/compare.h"
 
 #define STACK_FAR (1 << 29) /* no cover count falls from it to zero */
 /* Ways to match open removals that are tried, times the elements. */
@@ -220,17 +221,12 @@ stack_split(struct stack *s)
         }
     }
     for (uint32_t i = 0; i < s->firm_count; i++) {
-        uint32_t low = i + 1, high = s->firm_count;
-        while (low < high) {
-            uint32_t middle = low + (high - low) / 2;
-            if (stack_element(s, middle)->come_end <
-                stack_element(s, i)->go_begin) {
-                low = middle + 1;
-            } else {
-                high = middle;
-            }
-        }
-        s->end[i] = low;
+        uint32_t next = i + 1;
+
+        s->end[i] =
+            next + LOWER_BOUND(s->firm_count - next, n,
+                               stack_element(s, next + (uint32_t)n)->come_end <
+                                   stack_element(s, i)->go_begin);
     }
     s->leaves = 1;
     while (s->leaves < s->firm_count) {

@@ -232,9 +232,8 @@ ssh_settings_release(struct ssh_settings *s)
 static const char *
 ssh_refusal(const struct ssh_settings *s, const char *fault, unsigned traits)
 {
-    for (size_t i = 0; i < json_array_size(s->deny); i++)
-        if (json_string_is(json_array_get(s->deny, i), fault))
-            return "is listed under 'deny' in $ORDEAL_SSH";
+    if (json_array_has(s->deny, fault))
+        return "is listed under 'deny' in $ORDEAL_SSH";
     if (strcmp(fault, "vm-stop") == 0 || strcmp(fault, "vm-kill") == 0)
         return s->power_off != NULL
                    ? NULL
