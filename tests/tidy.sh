@@ -197,7 +197,7 @@ part_table() {
     cat <<'END'
 core 31700 harness/scenario harness/deployment harness/load harness/trial harness/run nemesis/* nemesis/fault nemesis/plan
 commands 7000 harness/cli
-suites 19850 harness/jobs harness/ledger harness/gate harness/hunt harness/shrink harness/crash-states
+suites 19900 harness/jobs harness/ledger harness/gate harness/hunt harness/shrink harness/crash-states
 analyzer 75000 analyzer
 artifacts 13200 artifacts
 faults 15000 nemesis/process nemesis/net nemesis/disk nemesis/machine nemesis/node nemesis/harm
