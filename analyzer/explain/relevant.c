@@ -390,10 +390,11 @@ relevant_maybes(const struct problem *p, uint8_t *role)
     }
     if (all)
         relevant_all(p, role);
-    for (bool more = !all; more;) {
+    /* In one direction, a chain of compare-and-sets takes a pass per link. */
+    for (bool more = !all, back = true; more; back = !back) {
         more = false;
-        for (uint32_t i = 0; i < p->count; i++) {
-            uint32_t call = problem_call(p, i);
+        for (uint32_t n = 0; n < p->count; n++) {
+            uint32_t i = back ? p->count - 1 - n : n, call = problem_call(p, i);
 
             if (role[i] != SUPPOSED_OUT || !relevant_shares(c, call, &s))
                 continue;
