@@ -124,7 +124,7 @@ rebuilt_later() {
 own_systems() {
     for name in a b; do
         printf '%s\n' "id: $name" "system: {name: ./kv, env: {ROW: $name}}" 'provider: local' \
-            'window: 3s' 'workload: {name: set, clients: 1, rate: 30}' >$name.yaml
+            'window: 3s' 'workload: {name: set, clients: 1, rate: 30}' >"$name.yaml"
         echo "  - scenario: $name.yaml" >>rows.yaml
     done
     step gate gate ./rows.yaml --lanes 1 &
