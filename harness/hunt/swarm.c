@@ -234,13 +234,9 @@ struct swarm_style {
 bool
 swarm_has_target(const struct swarm *s, const json_t *target)
 {
-    json_t *own;
-    size_t i;
-
-    json_array_foreach (s->targets, i, own) {
-        if (json_equal(own, target))
+    for (size_t i = 0; i < json_array_size(s->targets); i++)
+        if (json_equal(json_array_get(s->targets, i), target))
             return true;
-    }
     return false;
 }
 
