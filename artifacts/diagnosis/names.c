@@ -33,10 +33,13 @@ void
 diagnosis_identify(struct inquiry *q, struct diagnosis *d)
 {
     const char *checker = json_get_text(d->checker, "checker"), *suffix;
+    const json_t *rules = json_object_get(d->checker, "witnesses");
+    const char *wrong = anomaly_info(FOUND_WRONG_STATE)->id;
 
-    d->id = json_get_string(d->checker, "anomaly");
-    if (d->id == NULL)
-        d->id = names_recheck(q, checker);
+    d->id = json_get_string(d->checker, "anomaly") ?: names_recheck(q, checker);
+    /* If no read was behind, "stale read" must not lead. */
+    if (json_array_size(rules) == 1 && json_array_find(rules, "anomaly", wrong))
+        d->id = wrong;
     d->found =
         names_is_own(checker) ? FOUND_NONE : anomaly_find(d->id, &suffix);
 }
