@@ -25,8 +25,8 @@ pkgdatadir = $(datadir)/ordeal
 
 include base/local.mk
 include harness/local.mk
-include harness/remote/local.mk
-include harness/provider/local.mk
+include harness/nodes/remote/local.mk
+include harness/nodes/provider/local.mk
 include nemesis/local.mk
 include workloads/local.mk
 include systems/local.mk

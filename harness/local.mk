@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 noinst_LIBRARIES += libordeal-driver.a
 libordeal_driver_a_SOURCES = \
-	%D%/crash-states/crash-moments.c %D%/crash-states/crash-moments.h \
-	%D%/crash-states/crash-states.c %D%/crash-states/crash-states.h \
+	%D%/suites/crash-states/crash-moments.c %D%/suites/crash-states/crash-moments.h \
+	%D%/suites/crash-states/crash-states.c %D%/suites/crash-states/crash-states.h \
 	%D%/deployment/clusters.c %D%/deployment/clusters.h \
 	%D%/deployment/control.c %D%/deployment/control.h \
 	%D%/deployment/deploy.c %D%/deployment/deploy.h \
@@ -27,51 +27,51 @@ libordeal_driver_a_SOURCES = \
 	%D%/deployment/readiness.c %D%/deployment/readiness.h \
 	%D%/deployment/restarter.c %D%/deployment/restarter.h \
 	%D%/deployment/run-delay.c %D%/deployment/run-delay.h \
-	%D%/gate/budget.c %D%/gate/budget.h \
-	%D%/gate/build-id.c %D%/gate/build-id.h \
-	%D%/gate/calibration.c %D%/gate/calibration.h \
-	%D%/gate/claims.c %D%/gate/claims.h \
-	%D%/gate/derive.c %D%/gate/derive.h \
-	%D%/gate/findings.c %D%/gate/findings.h \
-	%D%/gate/fingerprint.c %D%/gate/fingerprint.h \
-	%D%/gate/gate-internal.h %D%/gate/gate-open.c \
-	%D%/gate/gaps.c %D%/gate/gaps.h \
-	%D%/gate/gate.c %D%/gate/gate.h \
-	%D%/gate/gate-hunt.c %D%/gate/import.c \
-	%D%/gate/part.c %D%/gate/part.h \
-	%D%/gate/rows.c %D%/gate/rows.h \
-	%D%/gate/matrix.c %D%/gate/matrix.h \
-	%D%/gate/metrics.c %D%/gate/metrics.h \
-	%D%/gate/promises.c %D%/gate/promises.h \
-	%D%/gate/state.c %D%/gate/state.h \
-	%D%/gate/subject.c %D%/gate/subject.h \
-	%D%/gate/suite-file.c %D%/gate/suite-file.h \
-	%D%/gate/table.c %D%/gate/table.h \
-	%D%/gate/test-results.c %D%/gate/test-results.h \
-	%D%/gate/screen.c %D%/gate/screen.h \
-	%D%/hunt/aim.c \
-	%D%/hunt/catalogue.c %D%/hunt/catalogue.h \
-	%D%/hunt/differences.c %D%/hunt/findings.c %D%/hunt/shrinks.c \
-	%D%/hunt/hunt.c %D%/hunt/hunt.h %D%/hunt/hunt-internal.h \
-	%D%/hunt/import.c %D%/hunt/results.c \
-	%D%/hunt/sequences.c \
-	%D%/hunt/state.c \
-	%D%/hunt/swarm.c %D%/hunt/swarm.h \
-	%D%/hunt/swarm-knobs.c %D%/hunt/swarm-space.c %D%/hunt/swarm-internal.h \
-	%D%/hunt/turns.c %D%/hunt/walk-rounds.c \
-	%D%/hunt/log-events.c %D%/hunt/moves.c %D%/hunt/sizes.c \
-	%D%/jobs/lane.c %D%/jobs/lane.h \
-	%D%/jobs/lanes-auto.c %D%/jobs/lanes-auto.h \
-	%D%/jobs/foreign-cpu.c %D%/jobs/foreign-cpu.h \
-	%D%/jobs/pool.c %D%/jobs/pool.h \
-	%D%/jobs/settle.c %D%/jobs/settle.h \
-	%D%/jobs/work-dir.c %D%/jobs/work-dir.h \
-	%D%/ledger/builds.c %D%/ledger/builds.h \
-	%D%/ledger/known.c %D%/ledger/known.h \
-	%D%/ledger/suspects.c %D%/ledger/suspects.h \
-	%D%/ledger/ledger.c %D%/ledger/ledger.h \
-	%D%/ledger/verdict.c %D%/ledger/verdict.h \
-	%D%/ledger/from-bundle.c %D%/ledger/record.c \
+	%D%/suites/gate/budget.c %D%/suites/gate/budget.h \
+	%D%/suites/gate/build-id.c %D%/suites/gate/build-id.h \
+	%D%/suites/gate/calibration.c %D%/suites/gate/calibration.h \
+	%D%/suites/gate/claims.c %D%/suites/gate/claims.h \
+	%D%/suites/gate/derive.c %D%/suites/gate/derive.h \
+	%D%/suites/gate/findings.c %D%/suites/gate/findings.h \
+	%D%/suites/gate/fingerprint.c %D%/suites/gate/fingerprint.h \
+	%D%/suites/gate/gate-internal.h %D%/suites/gate/gate-open.c \
+	%D%/suites/gate/gaps.c %D%/suites/gate/gaps.h \
+	%D%/suites/gate/gate.c %D%/suites/gate/gate.h \
+	%D%/suites/gate/gate-hunt.c %D%/suites/gate/import.c \
+	%D%/suites/gate/part.c %D%/suites/gate/part.h \
+	%D%/suites/gate/rows.c %D%/suites/gate/rows.h \
+	%D%/suites/gate/matrix.c %D%/suites/gate/matrix.h \
+	%D%/suites/gate/metrics.c %D%/suites/gate/metrics.h \
+	%D%/suites/gate/promises.c %D%/suites/gate/promises.h \
+	%D%/suites/gate/state.c %D%/suites/gate/state.h \
+	%D%/suites/gate/subject.c %D%/suites/gate/subject.h \
+	%D%/suites/gate/suite-file.c %D%/suites/gate/suite-file.h \
+	%D%/suites/gate/table.c %D%/suites/gate/table.h \
+	%D%/suites/gate/test-results.c %D%/suites/gate/test-results.h \
+	%D%/suites/gate/screen.c %D%/suites/gate/screen.h \
+	%D%/suites/hunt/aim.c \
+	%D%/suites/hunt/catalogue.c %D%/suites/hunt/catalogue.h \
+	%D%/suites/hunt/differences.c %D%/suites/hunt/findings.c %D%/suites/hunt/shrinks.c \
+	%D%/suites/hunt/hunt.c %D%/suites/hunt/hunt.h %D%/suites/hunt/hunt-internal.h \
+	%D%/suites/hunt/import.c %D%/suites/hunt/results.c \
+	%D%/suites/hunt/sequences.c \
+	%D%/suites/hunt/state.c \
+	%D%/suites/hunt/swarm.c %D%/suites/hunt/swarm.h \
+	%D%/suites/hunt/swarm-knobs.c %D%/suites/hunt/swarm-space.c %D%/suites/hunt/swarm-internal.h \
+	%D%/suites/hunt/turns.c %D%/suites/hunt/walk-rounds.c \
+	%D%/suites/hunt/log-events.c %D%/suites/hunt/moves.c %D%/suites/hunt/sizes.c \
+	%D%/suites/jobs/lane.c %D%/suites/jobs/lane.h \
+	%D%/suites/jobs/lanes-auto.c %D%/suites/jobs/lanes-auto.h \
+	%D%/suites/jobs/foreign-cpu.c %D%/suites/jobs/foreign-cpu.h \
+	%D%/suites/jobs/pool.c %D%/suites/jobs/pool.h \
+	%D%/suites/jobs/settle.c %D%/suites/jobs/settle.h \
+	%D%/suites/jobs/work-dir.c %D%/suites/jobs/work-dir.h \
+	%D%/suites/ledger/builds.c %D%/suites/ledger/builds.h \
+	%D%/suites/ledger/known.c %D%/suites/ledger/known.h \
+	%D%/suites/ledger/suspects.c %D%/suites/ledger/suspects.h \
+	%D%/suites/ledger/ledger.c %D%/suites/ledger/ledger.h \
+	%D%/suites/ledger/verdict.c %D%/suites/ledger/verdict.h \
+	%D%/suites/ledger/from-bundle.c %D%/suites/ledger/record.c \
 	%D%/load/latency.c %D%/load/latency.h %D%/load/mix.c %D%/load/mix.h \
 	%D%/load/load.c %D%/load/load.h %D%/load/spread.h \
 	%D%/load/tamper.c %D%/load/tamper.h \
@@ -101,14 +101,14 @@ libordeal_driver_a_SOURCES = \
 	%D%/scenario/scenario-compose.c %D%/scenario/scenario-compose.h \
 	%D%/scenario/scenario.c %D%/scenario/scenario.h \
 	%D%/scenario/yaml-line.c %D%/scenario/yaml-line.h \
-	%D%/shrink/happened.c %D%/shrink/happened.h \
-	%D%/shrink/odds.c %D%/shrink/odds.h \
-	%D%/shrink/repeat.c %D%/shrink/repeat.h \
-	%D%/shrink/search.c %D%/shrink/search.h \
-	%D%/shrink/shrink.c %D%/shrink/shrink.h \
-	%D%/shrink/smaller.c %D%/shrink/smaller.h \
-	%D%/shrink/state.c %D%/shrink/state.h \
-	%D%/shrink/tell.c %D%/shrink/tell.h \
+	%D%/suites/shrink/happened.c %D%/suites/shrink/happened.h \
+	%D%/suites/shrink/odds.c %D%/suites/shrink/odds.h \
+	%D%/suites/shrink/repeat.c %D%/suites/shrink/repeat.h \
+	%D%/suites/shrink/search.c %D%/suites/shrink/search.h \
+	%D%/suites/shrink/shrink.c %D%/suites/shrink/shrink.h \
+	%D%/suites/shrink/smaller.c %D%/suites/shrink/smaller.h \
+	%D%/suites/shrink/state.c %D%/suites/shrink/state.h \
+	%D%/suites/shrink/tell.c %D%/suites/shrink/tell.h \
 	%D%/trial/live-judge.c %D%/trial/live-judge.h \
 	%D%/trial/model.c %D%/trial/model.h \
 	%D%/trial/trial-disks.c %D%/trial/trial-walk.c \
@@ -176,9 +176,9 @@ ordeal_LDADD = libordeal-driver.a $(ORDEAL_SERVE_LIBS) $(ORDEAL_NEMESIS_LIBS) \
 
 shelldir = $(pkgdatadir)/harness/cli
 dist_shell_DATA = %D%/cli/shell.py
-mergedir = $(pkgdatadir)/harness/merge
-dist_merge_DATA = %D%/merge/merge.py %D%/merge/parts.py %D%/merge/trials.py \
-	%D%/merge/gates.py %D%/merge/hunts.py %D%/merge/catalogue.py
+mergedir = $(pkgdatadir)/harness/suites/merge
+dist_merge_DATA = %D%/suites/merge/merge.py %D%/suites/merge/parts.py %D%/suites/merge/trials.py \
+	%D%/suites/merge/gates.py %D%/suites/merge/hunts.py %D%/suites/merge/catalogue.py
 replaydir = $(pkgdatadir)/harness/replay
 dist_replay_DATA = \
 	%D%/replay/bundles.py %D%/replay/cache.py %D%/replay/common.py \

@@ -21,8 +21,8 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "harness/provider/machine.h"
-#include "harness/remote/keys.h"
+#include "harness/nodes/provider/machine.h"
+#include "harness/nodes/remote/keys.h"
 #include "kubevirt/client.h"
 #include "kubevirt/objects.h"
 #include "kubevirt/tunnel.h"

@@ -11,7 +11,7 @@
 
 #include "base/arena.h"
 #include "base/json-get.h"
-#include "harness/provider/guest-files.h"
+#include "harness/nodes/provider/guest-files.h"
 #include "kubevirt/objects.h"
 
 static json_t *

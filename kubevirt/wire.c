@@ -20,7 +20,7 @@
 
 #include "base/arena.h"
 #include "base/log.h"
-#include "harness/provider/guest-files.h"
+#include "harness/nodes/provider/guest-files.h"
 #include "kubevirt/kubevirt.h"
 
 #define WIRE_ID 77

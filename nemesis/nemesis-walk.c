@@ -3,8 +3,8 @@
  * The crash walk: the triggers "crash_point" and "episode".
  *
  * A crash point is a class of file operation, with what preceded it
- * (harness/datafs/board.h) and the state of its node. The trigger fires once
- * for each point, unless it has "revisit". So a restarted node gets one
+ * (harness/devices/datafs/board.h) and the state of its node. The trigger fires
+ * once for each point, unless it has "revisit". So a restarted node gets one
  * operation further each time.
  *
  * An episode brings nodes into a rare state, and names their points meanwhile.
@@ -23,7 +23,7 @@
 #include "base/log-template.h"
 #include "base/log.h"
 #include "base/rng.h"
-#include "harness/datafs/board.h"
+#include "harness/devices/datafs/board.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/nemesis-internal.h"
 

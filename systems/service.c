@@ -9,7 +9,7 @@
 
 #include "base/file.h"
 #include "base/json-get.h"
-#include "harness/datafs/board.h"
+#include "harness/devices/datafs/board.h"
 #include "systems/service.h"
 
 #define SERVICE_TAIL_TIMEOUT_NS (120 * NS_PER_S)

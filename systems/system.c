@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/json-get.h"
-#include "harness/datafs/board.h"
+#include "harness/devices/datafs/board.h"
 #include "systems/crash-rules.h"
 #include "systems/system.h"
 

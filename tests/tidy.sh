@@ -100,21 +100,21 @@ unfinished() {
 layer_order() {
     cat <<'END'
 base
-harness/remote harness/fabric harness/platter harness/wallclock analyzer replica
-harness/datafs artifacts nemesis/harm
+harness/nodes/remote harness/devices/fabric harness/devices/platter harness/devices/wallclock analyzer replica
+harness/devices/datafs artifacts nemesis/harm
 vm-images analyzer/cli
-harness/provider
+harness/nodes/provider
 systems kubevirt harness/scenario
 workloads nemesis/fault harness/deployment
 harness/load nemesis/plan nemesis/node
 nemesis/process nemesis/net nemesis/disk nemesis/machine
 nemesis
 harness/trial
-harness/run harness/crash-states
-harness/ledger
-harness/jobs
-harness/gate
-harness/shrink harness/hunt
+harness/run harness/suites/crash-states
+harness/suites/ledger
+harness/suites/jobs
+harness/suites/gate
+harness/suites/shrink harness/suites/hunt
 harness/cli
 END
 }
@@ -197,13 +197,13 @@ part_table() {
     cat <<'END'
 core 31700 harness/scenario harness/deployment harness/load harness/trial harness/run nemesis/* nemesis/fault nemesis/plan
 commands 7000 harness/cli
-suites 19900 harness/jobs harness/ledger harness/gate harness/hunt harness/shrink harness/crash-states
+suites 19900 harness/suites/jobs harness/suites/ledger harness/suites/gate harness/suites/hunt harness/suites/shrink harness/suites/crash-states
 analyzer 75000 analyzer
 artifacts 13200 artifacts
 faults 15000 nemesis/process nemesis/net nemesis/disk nemesis/machine nemesis/node nemesis/harm
 systems 26000 systems workloads
-nodes 25500 harness/provider harness/remote vm-images kubevirt
-devices 13000 harness/fabric harness/platter harness/datafs harness/wallclock
+nodes 25500 harness/nodes/provider harness/nodes/remote vm-images kubevirt
+devices 13000 harness/devices/fabric harness/devices/platter harness/devices/datafs harness/devices/wallclock
 replica 13500 replica
 base 12000 base
 END
@@ -262,12 +262,12 @@ seam() {
 
 seams() {
     seam 'a system' 'systems/etcd|%D%/etcd|system_etcd|^## .etcd' systems/etcd/
-    seam 'a provider' 'provider_local_ops|%D%/local-node\.h|^## .local`' 'harness/provider/local(-node)?\.[ch]'
+    seam 'a provider' 'provider_local_ops|%D%/local-node\.h|^## .local`' 'harness/nodes/provider/local(-node)?\.[ch]'
 }
 
 # Who stands above the providers names none of their tools.
 above_providers() {
-    sources | grep -E '^(harness/(cli|crash-states|deployment|gate|load|run|scenario|shrink|trial)/|nemesis/|workloads/|systems/|analyzer/|artifacts/)' |
+    sources | grep -E '^(harness/(cli|deployment|load|run|scenario|suites/(crash-states|gate|shrink)|trial)/|nemesis/|workloads/|systems/|analyzer/|artifacts/)' |
         search -niE 'libvirt|qemu|bwrap'
 }
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * ordeal-node: the first process of a local node, which is processes of this
- * host in namespaces of their own (harness/provider/local-node.h).  It does for
- * them what init does for a guest: directories, the cluster network, svc.
+ * host in namespaces of their own (harness/nodes/provider/local-node.h).  It
+ * does for them what init does for a guest: directories, the cluster network,
+ * svc.
  *
  * Happy path: make what a guest has, connect to the driver's switch, then serve
  * svc and the driver until the driver is gone.  With this process the kernel
@@ -20,8 +21,8 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 
-#include "harness/datafs/mount.h"
-#include "harness/fabric/namespace-inside.h"
+#include "harness/devices/datafs/mount.h"
+#include "harness/devices/fabric/namespace-inside.h"
 #include "vm-images/init.h"
 #include "vm-images/serve.h"
 #include "vm-images/svc-wire.h"
@@ -49,7 +50,8 @@ boot_id_make(void)
                : 0;
 }
 
-/* The driver has another process serve what it holds (harness/datafs/). */
+/* The driver has another process serve what it holds (harness/devices/datafs/).
+ */
 static void
 data_mount(void)
 {

@@ -74,7 +74,7 @@ CLEANFILES += $(GUESTS_AMD64) $(GUESTS_ARM64)
 	%D%/serve.c %D%/serve.h \
 	$(SUPERVISOR) \
 	%D%/svc-wire.h \
-	base/process.c harness/remote/mux.c \
+	base/process.c harness/nodes/remote/mux.c \
 	$(GUEST_BASE)
 %C%_ordeal_host_CFLAGS = $(GUEST_COMPILE)
 %C%_ordeal_host_LDFLAGS = $(GUEST_LINK)
@@ -85,9 +85,9 @@ CLEANFILES += $(GUESTS_AMD64) $(GUESTS_ARM64)
 	%D%/serve.c %D%/serve.h \
 	$(SUPERVISOR) \
 	%D%/svc-wire.h \
-	harness/fabric/namespace-inside.c harness/fabric/namespace-inside.h \
-	harness/fabric/netlink.c harness/fabric/netlink.h \
-	harness/datafs/mount.c harness/datafs/mount.h \
+	harness/devices/fabric/namespace-inside.c harness/devices/fabric/namespace-inside.h \
+	harness/devices/fabric/netlink.c harness/devices/fabric/netlink.h \
+	harness/devices/datafs/mount.c harness/devices/datafs/mount.h \
 	$(GUEST_BASE)
 
 # The first process of a deterministic run's guest.

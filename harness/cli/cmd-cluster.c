@@ -22,7 +22,7 @@
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
 #include "harness/deployment/clusters.h"
-#include "harness/provider/supervise.h"
+#include "harness/nodes/provider/supervise.h"
 #include "harness/run/run.h"
 #include "workloads/catalog.h"
 

@@ -9,8 +9,8 @@
 #include "base/output.h"
 #include "base/print.h"
 #include "harness/cli/commands.h"
-#include "harness/crash-states/crash-states.h"
-#include "harness/provider/supervise.h"
+#include "harness/nodes/provider/supervise.h"
+#include "harness/suites/crash-states/crash-states.h"
 
 #define CRASH_STATES_DEFAULT 20
 #define CRASH_MOMENTS_MAX 10000

@@ -12,7 +12,7 @@
 #include "base/text/terminal.h"
 #include "harness/cli/commands.h"
 #include "harness/deployment/readiness.h"
-#include "harness/provider/supervise.h"
+#include "harness/nodes/provider/supervise.h"
 #include "harness/run/guest.h"
 
 struct doctor_options {

@@ -10,10 +10,10 @@
 #include "base/rng.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
-#include "harness/datafs/disk-model.h"
-#include "harness/hunt/hunt.h"
-#include "harness/jobs/lanes-auto.h"
+#include "harness/devices/datafs/disk-model.h"
 #include "harness/run/guest.h"
+#include "harness/suites/hunt/hunt.h"
+#include "harness/suites/jobs/lanes-auto.h"
 #include "nemesis/plan/fault-names.h"
 
 #define HUNT_BUDGET_NS (3600 * NS_PER_S)

@@ -16,7 +16,7 @@
 #include "base/json-get.h"
 #include "base/text/redact.h"
 #include "harness/cli/commands.h"
-#include "harness/provider/cluster.h"
+#include "harness/nodes/provider/cluster.h"
 #include "systems/program/environment.h"
 #include "systems/system.h"
 

@@ -7,8 +7,8 @@
 #include "base/output.h"
 #include "base/program/python.h"
 #include "harness/cli/commands.h"
-#include "harness/gate/gate.h"
-#include "harness/hunt/hunt.h"
+#include "harness/suites/gate/gate.h"
+#include "harness/suites/hunt/hunt.h"
 
 /* A merge of gates also has one of their hunts, whose trials it counts itself.
  */
@@ -62,7 +62,7 @@ merge_main(const struct command *self, int argc, char **argv)
         if (json_array_append_new(json_object_get(request, "dirs"),
                                   json_string(argv[i])) < 0)
             json_decref(TAKE(request));
-    dirs = python_call("harness/merge/merge.py", request, NULL, &err);
+    dirs = python_call("harness/suites/merge/merge.py", request, NULL, &err);
     if (dirs == NULL || merge_judge(dirs, as_json, &status, &err) < 0)
         return command_failed(self, &err);
     return run_status_exit(status);

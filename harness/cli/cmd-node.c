@@ -23,7 +23,7 @@
 #include "harness/deployment/clusters.h"
 #include "harness/deployment/control.h"
 #include "harness/deployment/deploy.h"
-#include "harness/provider/cluster.h"
+#include "harness/nodes/provider/cluster.h"
 #include "systems/system.h"
 
 /* What a shell on a node takes; the kernel's bound for one word is higher. */

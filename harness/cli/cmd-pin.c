@@ -6,8 +6,8 @@
 
 #include "base/output.h"
 #include "harness/cli/commands.h"
-#include "harness/jobs/lanes-auto.h"
 #include "harness/run/guest.h"
+#include "harness/suites/jobs/lanes-auto.h"
 
 static int
 pin_main(const struct command *self, int argc, char **argv)

@@ -15,10 +15,10 @@
 #include "harness/cli/adhoc-options.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
-#include "harness/ledger/suspects.h"
-#include "harness/provider/supervise.h"
+#include "harness/nodes/provider/supervise.h"
 #include "harness/run/run.h"
-#include "harness/shrink/repeat.h"
+#include "harness/suites/ledger/suspects.h"
+#include "harness/suites/shrink/repeat.h"
 
 struct run_command {
     const struct command *self;

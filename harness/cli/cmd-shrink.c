@@ -7,8 +7,8 @@
 #include "harness/cli/adhoc-options.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
-#include "harness/jobs/lanes-auto.h"
-#include "harness/shrink/shrink.h"
+#include "harness/suites/jobs/lanes-auto.h"
+#include "harness/suites/shrink/shrink.h"
 
 static int
 shrink_main(const struct command *self, int argc, char **argv)

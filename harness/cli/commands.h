@@ -5,8 +5,8 @@
 
 #include "base/error.h"
 #include "base/options.h"
-#include "harness/provider/provider.h"
-#include "harness/provider/runtime-dir.h"
+#include "harness/nodes/provider/provider.h"
+#include "harness/nodes/provider/runtime-dir.h"
 
 /* In the order of 'ordeal --help'. COMMAND(x) is 'command_x' of a cmd-*.c. */
 /* clang-format off */

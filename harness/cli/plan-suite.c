@@ -7,12 +7,12 @@
 #include "base/output.h"
 #include "base/print.h"
 #include "harness/cli/plan-suite.h"
-#include "harness/gate/budget.h"
-#include "harness/gate/derive.h"
-#include "harness/gate/state.h"
-#include "harness/gate/suite-file.h"
-#include "harness/jobs/lanes-auto.h"
-#include "harness/jobs/work-dir.h"
+#include "harness/suites/gate/budget.h"
+#include "harness/suites/gate/derive.h"
+#include "harness/suites/gate/state.h"
+#include "harness/suites/gate/suite-file.h"
+#include "harness/suites/jobs/lanes-auto.h"
+#include "harness/suites/jobs/work-dir.h"
 
 static const char *
 plan_row_state(const json_t *row)

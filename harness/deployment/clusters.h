@@ -10,7 +10,7 @@
 #include <stddef.h>
 
 #include "base/error.h"
-#include "harness/provider/runtime-dir.h"
+#include "harness/nodes/provider/runtime-dir.h"
 
 #define CLUSTER_NAME_MAX 64
 #define CLUSTER_NAME_DEFAULT "default"

@@ -10,10 +10,10 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/log.h"
-#include "harness/datafs/board.h"
 #include "harness/deployment/deploy.h"
 #include "harness/deployment/inventory.h"
 #include "harness/deployment/order.h"
+#include "harness/devices/datafs/board.h"
 #include "systems/program/environment.h"
 
 #define DEPLOY_STATUS_TIMEOUT_NS (2 * NS_PER_S)

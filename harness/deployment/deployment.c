@@ -10,8 +10,8 @@
 #include "harness/deployment/deploy.h"
 #include "harness/deployment/deployment.h"
 #include "harness/deployment/monitor.h"
-#include "harness/provider/cluster.h"
-#include "harness/provider/runtime-dir.h"
+#include "harness/nodes/provider/cluster.h"
+#include "harness/nodes/provider/runtime-dir.h"
 #include "systems/program/containers.h"
 #include "systems/program/protocol.h"
 

@@ -21,7 +21,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "harness/provider/provider.h"
+#include "harness/nodes/provider/provider.h"
 
 #define LOSS_LOOK_FEW 20
 #define LOSS_LOOK_SHARE 20

@@ -22,8 +22,8 @@
 #include "harness/deployment/logs/scan.h"
 #include "harness/deployment/logs/stream.h"
 #include "harness/deployment/node-logs.h"
-#include "harness/provider/machine.h"
-#include "harness/remote/remote.h"
+#include "harness/nodes/provider/machine.h"
+#include "harness/nodes/remote/remote.h"
 #include "nemesis/harm/follow.h"
 #include "nemesis/harm/harm.h"
 

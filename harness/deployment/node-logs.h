@@ -16,7 +16,7 @@
 #define ORDEAL_HARNESS_DEPLOYMENT_NODE_LOGS_H
 
 #include "artifacts/bundle.h"
-#include "harness/provider/provider.h"
+#include "harness/nodes/provider/provider.h"
 
 #define NODE_LOGS_BYTES_MAX (64u << 20)
 

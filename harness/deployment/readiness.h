@@ -11,7 +11,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#include "harness/provider/provider.h"
+#include "harness/nodes/provider/provider.h"
 
 /* 'tell' gets each diagnosis as it is made.  Whether all are good; -1 when the
  * provider does not take its params (NULL: the defaults). */

@@ -9,7 +9,7 @@
 #include "base/program/python.h"
 #include "base/self.h"
 #include "base/signals.h"
-#include "harness/provider/local-node.h"
+#include "harness/nodes/provider/local-node.h"
 #include "harness/run/guest.h"
 
 #define GUEST_PROGRAM "harness/replay/main.py"

@@ -9,7 +9,7 @@
 #include "base/suggest.h"
 #include "base/yaml.h"
 #include "harness/load/tamper.h"
-#include "harness/provider/provider.h"
+#include "harness/nodes/provider/provider.h"
 #include "harness/run/parts.h"
 #include "harness/scenario/catalog.h"
 #include "harness/scenario/yaml-line.h"

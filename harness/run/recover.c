@@ -23,9 +23,9 @@
 #include "base/log.h"
 #include "base/process.h"
 #include "harness/deployment/deploy.h"
-#include "harness/provider/cluster.h"
-#include "harness/provider/machine.h"
-#include "harness/provider/runtime-dir.h"
+#include "harness/nodes/provider/cluster.h"
+#include "harness/nodes/provider/machine.h"
+#include "harness/nodes/provider/runtime-dir.h"
 #include "harness/run/run.h"
 #include "harness/trial/trial.h"
 

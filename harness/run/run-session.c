@@ -34,7 +34,7 @@
 #include "base/signals.h"
 #include "harness/deployment/clusters.h"
 #include "harness/deployment/control.h"
-#include "harness/provider/cluster.h"
+#include "harness/nodes/provider/cluster.h"
 #include "harness/run/parts.h"
 #include "harness/run/progress.h"
 #include "harness/run/run-internal.h"

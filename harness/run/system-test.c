@@ -10,7 +10,7 @@
 #include "base/json-get.h"
 #include "base/process.h"
 #include "base/signals.h"
-#include "harness/provider/supervise.h"
+#include "harness/nodes/provider/supervise.h"
 #include "harness/run/parts.h"
 #include "harness/run/system-test-internal.h"
 #include "harness/run/system-test.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The release claims (scenarios/claims.yaml), and what one run shows of them.
- * A gate weighs them over all its rows (harness/gate/claims.h).
+ * A gate weighs them over all its rows (harness/suites/gate/claims.h).
  *
  * Threads: any.
  */

@@ -19,7 +19,7 @@
 #include "base/paths.h"
 #include "base/suggest.h"
 #include "base/yaml.h"
-#include "harness/provider/provider.h"
+#include "harness/nodes/provider/provider.h"
 #include "harness/scenario/catalog.h"
 #include "harness/scenario/scenario-compose.h"
 #include "harness/scenario/scenario.h"

@@ -17,7 +17,7 @@
 #include "base/json-get.h"
 #include "base/log.h"
 #include "harness/deployment/loss.h"
-#include "harness/fabric/switch.h"
+#include "harness/devices/fabric/switch.h"
 #include "harness/trial/trial-internal.h"
 
 /* One in so many: the kernel's table of sockets is read each time. */

@@ -18,8 +18,8 @@
 #include "base/file.h"
 #include "base/process.h"
 #include "harness/deployment/note.h"
-#include "harness/provider/machine.h"
-#include "harness/provider/standstill.h"
+#include "harness/nodes/provider/machine.h"
+#include "harness/nodes/provider/standstill.h"
 #include "harness/trial/live-judge.h"
 #include "harness/trial/trial-internal.h"
 

@@ -26,7 +26,7 @@
 #include "base/arena.h"
 #include "base/file.h"
 #include "base/params.h"
-#include "harness/provider/machine.h"
+#include "harness/nodes/provider/machine.h"
 #include "nemesis/disk/disk.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/guest.h"

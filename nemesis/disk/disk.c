@@ -17,8 +17,8 @@
 
 #include "base/arena.h"
 #include "base/json-get.h"
-#include "harness/platter/platter.h"
-#include "harness/provider/machine.h"
+#include "harness/devices/platter/platter.h"
+#include "harness/nodes/provider/machine.h"
 #include "nemesis/disk/disk.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/node/boot.h"

@@ -18,7 +18,7 @@
 #include <sys/timex.h>
 #include <time.h>
 
-#include "harness/wallclock/wallclock.h"
+#include "harness/devices/wallclock/wallclock.h"
 #include "nemesis/harm/harm.h"
 
 #define NS_PER_S INT64_C(1000000000)

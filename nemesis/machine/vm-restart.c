@@ -17,7 +17,7 @@
 #include <string.h>
 
 #include "base/file.h"
-#include "harness/provider/machine.h"
+#include "harness/nodes/provider/machine.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/boot.h"
 #include "nemesis/node/fanout.h"

@@ -19,7 +19,7 @@
 
 #include "base/arena.h"
 #include "base/params.h"
-#include "harness/provider/machine.h"
+#include "harness/nodes/provider/machine.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 #include "nemesis/node/fanout.h"

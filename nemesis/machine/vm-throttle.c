@@ -21,7 +21,7 @@
 #include "base/arena.h"
 #include "base/file.h"
 #include "base/params.h"
-#include "harness/provider/machine.h"
+#include "harness/nodes/provider/machine.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/machine/throttle-work.h"

@@ -9,8 +9,8 @@
 #ifndef ORDEAL_NEMESIS_NET_FAULT_H
 #define ORDEAL_NEMESIS_NET_FAULT_H
 
-#include "harness/fabric/shape.h"
-#include "harness/fabric/switch.h"
+#include "harness/devices/fabric/shape.h"
+#include "harness/devices/fabric/switch.h"
 #include "nemesis/node/probe.h"
 
 enum net_kind {

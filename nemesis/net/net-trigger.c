@@ -14,7 +14,7 @@
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/params.h"
-#include "harness/fabric/switch.h"
+#include "harness/devices/fabric/switch.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/source.h"
 

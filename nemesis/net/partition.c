@@ -10,7 +10,8 @@
  *   one_way   the rest from the targets (direction "in": what goes to the
  *             targets is dropped; "out": what comes from them)
  *   one, minority, majority, majorities-ring, bridge, isolate-primary, one-way,
- *   random    of all nodes, drawn from the seed (harness/fabric/shape.h)
+ *   random    of all nodes, drawn from the seed
+ * (harness/devices/fabric/shape.h)
  *
  * A pair that is cut in both directions has one owner, which drops what it
  * sends and what it receives; the owners are the smaller side, so that one
@@ -37,7 +38,7 @@
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/params.h"
-#include "harness/fabric/shape.h"
+#include "harness/devices/fabric/shape.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/target.h"
 #include "nemesis/net/net-fault.h"

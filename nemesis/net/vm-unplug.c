@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "harness/provider/machine.h"
+#include "harness/nodes/provider/machine.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/boot.h"
 #include "nemesis/node/fanout.h"

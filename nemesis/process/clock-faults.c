@@ -24,7 +24,7 @@
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/params.h"
-#include "harness/wallclock/wallclock.h"
+#include "harness/devices/wallclock/wallclock.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/target.h"

@@ -18,7 +18,7 @@
 #include "base/json-get.h"
 #include "base/log.h"
 #include "base/text/redact.h"
-#include "harness/wallclock/wallclock.h"
+#include "harness/devices/wallclock/wallclock.h"
 #include "systems/knobs.h"
 #include "systems/program/containers.h"
 #include "systems/program/environment.h"

@@ -18,7 +18,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/provider/cluster.h"
+#include "harness/nodes/provider/cluster.h"
 #include "systems/program/program.h"
 
 /* How old a program must be for that. */

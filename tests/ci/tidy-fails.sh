@@ -87,7 +87,7 @@ check 'a private header of the analyzer fails' \
 check 'a report that opens the history fails' \
     with_file artifacts/page/p.c 'history_reader_open(path, err);' finds 'p.c:1:' public_headers
 for code in 'strcmp(name, "replica")' 's == &system_replica' 'strcmp(name, SCENARIO_SYSTEM_DEFAULT)'; do
-    check "$code fails" with_file harness/gate/g.c "$code" finds 'g.c:1:' replica_name
+    check "$code fails" with_file harness/suites/gate/g.c "$code" finds 'g.c:1:' replica_name
 done
 check 'a file in no part fails' finds '^#   a.c: it is in 0 parts' ceilings
 check 'a new folder of the nemesis is in no part' \

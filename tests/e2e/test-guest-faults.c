@@ -14,9 +14,9 @@
 
 #include "base/arena.h"
 #include "base/file.h"
-#include "harness/provider/cluster.h"
-#include "harness/provider/runtime-dir.h"
-#include "harness/provider/supervise.h"
+#include "harness/nodes/provider/cluster.h"
+#include "harness/nodes/provider/runtime-dir.h"
+#include "harness/nodes/provider/supervise.h"
 #include "nemesis/fault/fault.h"
 #include "systems/system.h"
 #include "tests/lib/host.h"

@@ -16,8 +16,8 @@
 #include <string.h>
 
 #include "base/arena.h"
-#include "harness/fabric/flows.h"
-#include "harness/fabric/link.h"
+#include "harness/devices/fabric/flows.h"
+#include "harness/devices/fabric/link.h"
 #include "tests/lib/frames.h"
 
 #define FUZZ_FRAME_MAX 400

@@ -25,8 +25,8 @@
 
 #include "base/arena.h"
 #include "base/clock.h"
-#include "harness/fabric/namespace-port.h"
-#include "harness/fabric/switch.h"
+#include "harness/devices/fabric/namespace-port.h"
+#include "harness/devices/fabric/switch.h"
 #include "tests/lib/host.h"
 #include "tests/lib/tap.h"
 

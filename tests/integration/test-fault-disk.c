@@ -9,7 +9,7 @@
 #include <signal.h>
 #include <sys/wait.h>
 
-#include "harness/provider/machine.h"
+#include "harness/nodes/provider/machine.h"
 #include "nemesis/fault/registry.h"
 #include "tests/lib/fake-remote.h"
 #include "tests/lib/fault-pairs.h"

@@ -7,7 +7,7 @@
 #include "config.h"
 
 #include "harness/load/load.h"
-#include "harness/provider/forwards.h"
+#include "harness/nodes/provider/forwards.h"
 #include "systems/replica/replica.h"
 #include "tests/lib/tap.h"
 #include "tests/lib/toy-server.h"

@@ -5,8 +5,8 @@
  */
 #include "config.h"
 
-#include "harness/provider/cluster.h"
-#include "harness/provider/runtime-dir.h"
+#include "harness/nodes/provider/cluster.h"
+#include "harness/nodes/provider/runtime-dir.h"
 #include "kubevirt/capture.h"
 #include "tests/lib/host.h"
 #include "tests/lib/kube-guests.h"

@@ -15,7 +15,7 @@
 
 #include "base/file.h"
 #include "base/json-get.h"
-#include "harness/provider/supervise.h"
+#include "harness/nodes/provider/supervise.h"
 #include "harness/trial/trial.h"
 #include "tests/lib/host.h"
 

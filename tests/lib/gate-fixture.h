@@ -7,8 +7,8 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/json-get.h"
-#include "harness/gate/rows.h"
-#include "harness/gate/state.h"
+#include "harness/suites/gate/rows.h"
+#include "harness/suites/gate/state.h"
 #include "tests/lib/tap.h"
 
 static struct {

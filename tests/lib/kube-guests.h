@@ -13,7 +13,7 @@
 #include <string.h>
 
 #include "base/process.h"
-#include "harness/provider/guest-files.h"
+#include "harness/nodes/provider/guest-files.h"
 #include "kubevirt/kubevirt.h"
 #include "tests/lib/sshd.h"
 #include "tests/lib/tap.h"

@@ -7,7 +7,7 @@
 #include <sys/socket.h>
 
 #include "base/rng.h"
-#include "harness/remote/mux.h"
+#include "harness/nodes/remote/mux.h"
 #include "tests/lib/tap.h"
 
 #define PORT_COUNT 8 /* higher ports refuse */

@@ -382,7 +382,7 @@ test_disk_models_LDADD = libordeal-datafs.a $(ORDEAL_BASE_LIBS)
 
 UNIT_TESTS += test-file-classes
 test_file_classes_SOURCES = %D%/provider/test-file-classes.c \
-	harness/crash-states/crash-moments.c
+	harness/suites/crash-states/crash-moments.c
 test_file_classes_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
 test_file_classes_LDADD = libordeal-datafs.a $(ORDEAL_BASE_LIBS)
 

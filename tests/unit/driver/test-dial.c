@@ -11,7 +11,7 @@
 
 #include "base/clock.h"
 #include "base/dial.h"
-#include "harness/provider/forwards.h"
+#include "harness/nodes/provider/forwards.h"
 #include "tests/lib/tap.h"
 
 #define PORT 7100

@@ -8,9 +8,9 @@
 #include <string.h>
 
 #include "analyzer/checkers/failure-outcome.h"
-#include "harness/gate/matrix.h"
 #include "harness/scenario/failure.h"
 #include "harness/scenario/scenario.h"
+#include "harness/suites/gate/matrix.h"
 #include "tests/lib/tap.h"
 
 static const struct failure_node nodes[] = {

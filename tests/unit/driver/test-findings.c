@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/json-get.h"
-#include "harness/ledger/known.h"
+#include "harness/suites/ledger/known.h"
 #include "tests/lib/tap.h"
 
 #define DAY_NS (86400 * NS_PER_S)

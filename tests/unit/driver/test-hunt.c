@@ -6,9 +6,9 @@
 #include "base/arena.h"
 #include "base/file.h"
 #include "base/json-get.h"
-#include "harness/hunt/hunt-internal.h"
 #include "harness/run/parts.h"
 #include "harness/run/walk.h"
+#include "harness/suites/hunt/hunt-internal.h"
 #include "nemesis/fault/fault.h"
 #include "tests/lib/tap.h"
 

@@ -11,7 +11,7 @@
 #include "base/json-get.h"
 #include "base/log.h"
 #include "base/rng.h"
-#include "harness/ledger/known.h"
+#include "harness/suites/ledger/known.h"
 #include "tests/lib/tap.h"
 
 #define TRIALS_DEFAULT 3000

@@ -9,7 +9,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/process.h"
-#include "harness/jobs/pool.h"
+#include "harness/suites/jobs/pool.h"
 #include "tests/lib/tap.h"
 
 struct fixture {

@@ -12,7 +12,7 @@
 #include "base/yaml.h"
 #include "harness/scenario/readable.h"
 #include "harness/scenario/scenario.h"
-#include "harness/shrink/smaller.h"
+#include "harness/suites/shrink/smaller.h"
 #include "nemesis/plan/schedule.h"
 #include "tests/lib/tap.h"
 

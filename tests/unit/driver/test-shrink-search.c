@@ -12,8 +12,8 @@
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/rng.h"
-#include "harness/shrink/repeat.h"
-#include "harness/shrink/search.h"
+#include "harness/suites/shrink/repeat.h"
+#include "harness/suites/shrink/search.h"
 #include "tests/lib/tap.h"
 
 #define FAULTS_MAX 300

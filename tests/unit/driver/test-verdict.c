@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The laws of harness/ledger/verdict.h on random ledgers, plans and known
- * findings, and examples of the rules for rows and searches. A property that
- * fails prints the seed of its case.
+ * The laws of harness/suites/ledger/verdict.h on random ledgers, plans and
+ * known findings, and examples of the rules for rows and searches. A property
+ * that fails prints the seed of its case.
  *
  *   ORDEAL_TRIALS=1000000 ORDEAL_TEST_SEED=7 build/test-verdict
  */
@@ -13,7 +13,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/rng.h"
-#include "harness/ledger/verdict.h"
+#include "harness/suites/ledger/verdict.h"
 #include "tests/lib/tap.h"
 
 #define TRIALS_DEFAULT 10000

@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include "harness/provider/machine.h"
+#include "harness/nodes/provider/machine.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/machine/throttle-work.h"
 #include "tests/lib/fake-remote.h"

@@ -7,7 +7,7 @@
 #include "config.h"
 
 #include "base/arena.h"
-#include "harness/fabric/shape.h"
+#include "harness/devices/fabric/shape.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/target.h"
 #include "nemesis/node/guest.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What a power cut leaves of a local node's data: random operations, flushes
- * and cuts beside a small model of the rules (harness/datafs/tree.h), in which
- * a file is an array and all names are one value.
+ * and cuts beside a small model of the rules (harness/devices/datafs/tree.h),
+ * in which a file is an array and all names are one value.
  */
 #include "config.h"
 
@@ -14,7 +14,7 @@
 #include "base/file.h"
 #include "base/process.h"
 #include "base/rng.h"
-#include "harness/datafs/tree.h"
+#include "harness/devices/datafs/tree.h"
 #include "tests/lib/tap.h"
 
 #define DIRS 3 /* names of directories, of which one is free */

@@ -10,7 +10,7 @@
 #include "base/arena.h"
 #include "base/file.h"
 #include "base/rng.h"
-#include "harness/datafs/tree.h"
+#include "harness/devices/datafs/tree.h"
 #include "tests/lib/tap.h"
 
 #define SEEDS 40

@@ -10,9 +10,9 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/rng.h"
-#include "harness/crash-states/crash-moments.h"
-#include "harness/datafs/board.h"
-#include "harness/datafs/disk-log.h"
+#include "harness/devices/datafs/board.h"
+#include "harness/devices/datafs/disk-log.h"
+#include "harness/suites/crash-states/crash-moments.h"
 #include "tests/lib/tap.h"
 
 static char dir[64];

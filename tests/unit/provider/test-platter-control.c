@@ -7,7 +7,7 @@
 #include <sys/mman.h>
 
 #include "base/arena.h"
-#include "harness/platter/server.h"
+#include "harness/devices/platter/server.h"
 #include "tests/lib/tap.h"
 
 #define DISK_BYTES (1u << 20)

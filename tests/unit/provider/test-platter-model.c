@@ -19,8 +19,8 @@
 
 #include "base/arena.h"
 #include "base/rng.h"
-#include "harness/platter/cut.h"
-#include "harness/platter/stable.h"
+#include "harness/devices/platter/cut.h"
+#include "harness/devices/platter/stable.h"
 #include "tests/lib/tap.h"
 
 #define SECTOR STORE_SECTOR_BYTES

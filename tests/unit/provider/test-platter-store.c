@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "base/arena.h"
-#include "harness/platter/cut.h"
-#include "harness/platter/stable.h"
+#include "harness/devices/platter/cut.h"
+#include "harness/devices/platter/stable.h"
 #include "tests/lib/tap.h"
 
 #define SECTOR STORE_SECTOR_BYTES

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include "harness/fabric/frame.h"
+#include "harness/devices/fabric/frame.h"
 #include "tests/lib/frames.h"
 #include "tests/lib/tap.h"
 

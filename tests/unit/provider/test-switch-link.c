@@ -2,8 +2,8 @@
 /* What a link decides, without sockets and with a clock of the test's own. */
 #include "config.h"
 
-#include "harness/fabric/link.h"
-#include "harness/fabric/queue.h"
+#include "harness/devices/fabric/link.h"
+#include "harness/devices/fabric/queue.h"
 #include "tests/lib/frames.h"
 #include "tests/lib/tap.h"
 

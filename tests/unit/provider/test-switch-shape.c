@@ -3,7 +3,7 @@
 #include "config.h"
 
 #include "base/limits.h"
-#include "harness/fabric/shape.h"
+#include "harness/devices/fabric/shape.h"
 #include "tests/lib/tap.h"
 
 #define SEEDS 200

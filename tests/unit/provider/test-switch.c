@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include "harness/fabric/drops.h"
+#include "harness/devices/fabric/drops.h"
 #include "tests/lib/stations.h"
 
 static struct stations s;

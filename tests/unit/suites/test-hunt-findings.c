@@ -6,7 +6,7 @@
 
 #include "artifacts/hunt/report.h"
 #include "base/yaml.h"
-#include "harness/hunt/hunt-internal.h"
+#include "harness/suites/hunt/hunt-internal.h"
 #include "tests/lib/tap.h"
 
 #define STALE "linearizable: register, stale read"

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "harness/provider/forwards.h"
+#include "harness/nodes/provider/forwards.h"
 #include "systems/allocdb/allocdb.h"
 #include "systems/allocdb/codec.h"
 #include "tests/lib/eof-server.h"

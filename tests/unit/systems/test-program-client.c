@@ -11,7 +11,7 @@
 
 #include "base/file.h"
 #include "base/process.h"
-#include "harness/provider/cluster.h"
+#include "harness/nodes/provider/cluster.h"
 #include "systems/program/program.h"
 #include "tests/lib/tap.h"
 

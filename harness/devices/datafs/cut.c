@@ -1,0 +1,321 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A power cut: chooses which pending changes and which unflushed contents reach
+ * the stable directory, and lists each decision.
+ *
+ * Ordeal's own files are not part of the system's state. They survive whole and
+ * are not counted.
+ */
+#include "config.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/rng.h"
+#include "harness/devices/datafs/changes.h"
+#include "harness/devices/datafs/operation.h"
+
+#define CUT_LINES_MAX 10000
+
+struct cut {
+    struct tree *tree;
+    const struct cut_spec *spec;
+    struct cut_result *result;
+    struct rng rng;
+    FILE *list; /* NULL: none */
+    unsigned line_count;
+};
+
+/* ---- the list ---- */
+
+/* Keeps a name one word of printable text. */
+static void
+cut_list_path(struct cut *c, const char *path)
+{
+    fputc(' ', c->list);
+    for (; *path != '\0'; path++)
+        fprintf(c->list,
+                *path > ' ' && *path <= '~' && *path != '\\' ? "%c" : "\\x%02x",
+                (unsigned char)*path);
+}
+
+static void
+cut_list(struct cut *c, const char *fate, const char *operation,
+         const char *path, const char *to, const char *rest)
+{
+    if (c->list == NULL || c->line_count++ >= CUT_LINES_MAX)
+        return;
+    fprintf(c->list, "%s %s", fate, operation);
+    cut_list_path(c, path);
+    if (to[0] != '\0')
+        cut_list_path(c, to);
+    fprintf(c->list, "%s\n%s", rest,
+            c->line_count == CUT_LINES_MAX ? "...\n" : "");
+}
+
+/* ---- names, sizes and modes ---- */
+
+static void
+cut_paths(const struct cut *c, const struct tree_change *change,
+          char path[static PATH_MAX], char to[static PATH_MAX])
+{
+    tree_path(c->tree, change->parent != NULL ? change->parent : change->file,
+              change->name, path);
+    to[0] = '\0';
+    if (change->to != NULL)
+        tree_path(c->tree, change->to, change->to_name, to);
+}
+
+static const char *
+cut_operation(const struct tree_change *change)
+{
+    switch (change->kind) {
+    case CHANGE_MAKE:
+        return S_ISDIR(change->mode) ? "mkdir" : "create";
+    case CHANGE_LINK:
+        return "link";
+    case CHANGE_REMOVE:
+        return change->flags != 0 ? "rmdir" : "unlink";
+    case CHANGE_RENAME:
+        return "rename";
+    case CHANGE_RESIZE:
+        return "truncate";
+    case CHANGE_MODE:
+        return "chmod";
+    case CHANGE_ALLOCATE:
+        return "fallocate";
+    }
+    return "?";
+}
+
+/* Returns whether the live contents belong to a state that the file loses. */
+static bool
+cut_loses_contents(const struct tree *t, const struct tree_file *f)
+{
+    for (const struct tree_change *c = t->first; c != NULL; c = c->next)
+        if (c->file == f && !c->wanted &&
+            (c->kind == CHANGE_MAKE || c->kind == CHANGE_RESIZE ||
+             c->kind == CHANGE_ALLOCATE))
+            return true;
+    return false;
+}
+
+/* Half of the random cuts keep all names, so that contents get to tear. */
+static void
+cut_choose_changes(struct cut *c)
+{
+    struct tree *t = c->tree;
+    enum cut_policy policy = c->spec->policy;
+    bool all = policy == CUT_KEEP || policy == CUT_TORN_TAIL ||
+               (policy != CUT_DROP && rng_chance(&c->rng, 0.5));
+    bool any_order =
+        t->model == DISK_POSIX && policy != CUT_DROP && policy != CUT_PREFIX;
+    uint64_t prefix =
+        policy == CUT_DROP ? 0 : rng_below(&c->rng, t->change_count + 1);
+    uint64_t index = 0;
+    char path[PATH_MAX], to[PATH_MAX];
+
+    for (struct tree_change *k = t->first; k != NULL; k = k->next, index++) {
+        cut_paths(c, k, path, to);
+        k->own = file_is_own(path) && (to[0] == '\0' || file_is_own(to));
+        k->wanted = all || k->own ||
+                    (any_order ? rng_below(&c->rng, 100) < c->spec->percent
+                               : index < prefix);
+    }
+    changes_want_dependencies(t);
+    /* A replacing file survives with its contents. If it was truncated again,
+     * only the latest contents are left, and those need the latest names. */
+    for (struct tree_change *k = t->first; k != NULL && !all; k = k->next)
+        all = k->wanted && !k->own && k->file != NULL && k->file->ordered &&
+              cut_loses_contents(t, k->file);
+    for (struct tree_change *k = t->first; k != NULL && all; k = k->next)
+        k->wanted = true;
+}
+
+static int
+cut_changes(struct cut *c)
+{
+    char path[PATH_MAX], to[PATH_MAX];
+
+    cut_choose_changes(c);
+    for (struct tree_change *k = c->tree->first; k != NULL; k = k->next) {
+        if (k->own)
+            continue;
+        c->result->records++;
+        c->result->kept += k->wanted;
+        c->result->lost += !k->wanted;
+        cut_paths(c, k, path, to);
+        cut_list(c, k->wanted ? "kept" : "lost", cut_operation(k), path, to,
+                 "");
+    }
+    return changes_commit_wanted(c->tree);
+}
+
+/* ---- contents ---- */
+
+/* Returns whether the sector differs from what was written up to 'end'. */
+static bool
+cut_lost_sector(const struct tree_file *f, int64_t offset, int64_t end)
+{
+    char live[TREE_SECTOR_BYTES], stable[TREE_SECTOR_BYTES];
+    size_t size = end - offset < TREE_SECTOR_BYTES ? (size_t)(end - offset)
+                                                   : sizeof(live);
+    ssize_t n = pread(f->live, live, size, offset);
+
+    if (n <= 0) /* it was truncated since */
+        return false;
+    return f->stable < 0 ||
+           pread(f->stable, stable, sizeof(stable), offset) < n ||
+           memcmp(live, stable, (size_t)n) != 0;
+}
+
+/* Returns how many of a file's first unflushed units survive; -1: each one is
+ * drawn. */
+static int64_t
+cut_first_units(struct cut *c, const struct tree_file *f)
+{
+    enum cut_policy policy = c->spec->policy;
+    uint64_t units = (uint64_t)ranges_units(&f->dirty, c->spec->unit_bytes);
+
+    if (policy == CUT_DROP || cut_loses_contents(c->tree, f))
+        return 0;
+    if (policy == CUT_KEEP || f->ordered)
+        return INT64_MAX;
+    if (policy == CUT_TORN_TAIL && units > 1)
+        return 1 + (int64_t)rng_below(&c->rng, units - 1);
+    if (policy == CUT_TORN_TAIL || policy == CUT_PREFIX)
+        return (int64_t)rng_below(&c->rng, units + 1);
+    return -1;
+}
+
+/* The state of one file's draws. Ranges that share a unit share its fate. */
+struct cut_draw {
+    int64_t first_units, unit_index;
+    bool keeps;
+};
+
+static int
+cut_range(struct cut *c, const struct tree_file *f, struct range r,
+          struct cut_draw *d)
+{
+    int64_t unit = c->spec->unit_bytes;
+
+    for (int64_t at = r.start - r.start % unit; at < r.end; at += unit) {
+        struct range piece = {at > r.start ? at : r.start,
+                              at + unit < r.end ? at + unit : r.end};
+
+        if (at / unit != d->unit_index) {
+            d->keeps = d->first_units < 0
+                           ? rng_below(&c->rng, 100) < c->spec->percent
+                           : d->first_units > 0;
+            d->first_units -= d->first_units > 0;
+            d->unit_index = at / unit;
+        }
+        if (d->keeps && contents_copy(f, piece) < 0)
+            return -1;
+    }
+    return 0;
+}
+
+static void
+cut_count_range(struct cut *c, const struct tree_file *f, struct range range,
+                const char *path)
+{
+    struct cut_result *r = c->result;
+    uint64_t sectors = 0, lost = 0;
+    char rest[128];
+
+    for (int64_t at = range.start - range.start % TREE_SECTOR_BYTES;
+         at < range.end; at += TREE_SECTOR_BYTES) {
+        sectors++;
+        lost += cut_lost_sector(f, at, range.end);
+    }
+    r->records++;
+    r->bytes += (uint64_t)(range.end - range.start);
+    r->unflushed_sectors += sectors;
+    r->lost_sectors += lost;
+    *(lost == 0 ? &r->kept : lost == sectors ? &r->lost : &r->torn) += 1;
+    snprintf(rest, sizeof(rest),
+             " offset=%" PRId64 " length=%" PRId64 " lost_sectors=%" PRIu64
+             "/%" PRIu64,
+             range.start, range.end - range.start, lost, sectors);
+    cut_list(c,
+             lost == 0         ? "kept"
+             : lost == sectors ? "lost"
+                               : "torn",
+             "write", path, "", rest);
+}
+
+static int
+cut_file(struct cut *c, const struct tree_file *f, const char *path)
+{
+    struct cut_draw draw = {cut_first_units(c, f), -1, false};
+    struct stat live, stable;
+
+    /* Without data=ordered the new size can reach the disk before the data. */
+    if (draw.first_units < 0 && c->tree->model == DISK_POSIX &&
+        rng_chance(&c->rng, 0.5) && fstat(f->live, &live) == 0 &&
+        fstat(f->stable, &stable) == 0 && live.st_size > stable.st_size) {
+        cut_list(c, "kept", "size", path, "", "");
+        if (ftruncate(f->stable, live.st_size) < 0)
+            return -1;
+    }
+    for (unsigned i = 0; i < f->dirty.count; i++)
+        if (cut_range(c, f, f->dirty.list[i], &draw) < 0)
+            return -1;
+    for (unsigned i = 0; i < f->dirty.count; i++)
+        cut_count_range(c, f, f->dirty.list[i], path);
+    return 0;
+}
+
+static int
+cut_own_file(const struct tree_file *f)
+{
+    for (unsigned i = 0; f->stable >= 0 && i < f->dirty.count; i++)
+        if (contents_copy(f, f->dirty.list[i]) < 0)
+            return -1;
+    return 0;
+}
+
+/* Each file draws by its path: inode numbers differ from replay to replay. */
+static int
+cut_files(struct cut *c)
+{
+    const struct rng seeded = c->rng;
+    char path[PATH_MAX];
+
+    for (size_t i = 0; i < TREE_BUCKETS; i++)
+        for (struct tree_file *f = c->tree->buckets[i]; f != NULL;
+             f = f->next) {
+            if (f->dirty.count == 0 || file_is_gone(f))
+                continue;
+            tree_path(c->tree, f, NULL, path);
+            c->rng = rng_fork(&seeded, path, 0);
+            if ((file_is_own(path) ? cut_own_file(f) : cut_file(c, f, path)) <
+                0)
+                return -1;
+        }
+    return 0;
+}
+
+int
+tree_cut(struct tree *t, const struct cut_spec *spec, FILE *list,
+         struct cut_result *ret)
+{
+    struct cut c = {.tree = t, .spec = spec, .result = ret, .list = list};
+    int rc;
+
+    rng_init(&c.rng, spec->seed);
+    pthread_mutex_lock(&t->lock);
+    *ret = (struct cut_result){0};
+    rc = t->broken != 0 || cut_changes(&c) < 0 || cut_files(&c) < 0 ||
+                 limbo_remove(t) < 0
+             ? -1
+             : 0;
+    rc = commit_result(t, rc);
+    changes_forget(t);
+    t->broken = EIO; /* for good: there is no power */
+    pthread_mutex_unlock(&t->lock);
+    return rc;
+}

@@ -1,0 +1,294 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/arena.h"
+#include "base/log-template.h"
+#include "harness/devices/datafs/intercept.h"
+
+#define INTERCEPT_POLL_NS                                                      \
+    (2 * NS_PER_MS) /* for the end of a waiting caller                         \
+                     */
+#define INTERCEPT_LINE_MAX 4096
+#define INTERCEPT_PF_EXITING 0x4 /* in the flags of proc_pid_stat(5) */
+
+/* ---- the caller ---- */
+
+static bool
+intercept_thread_is_dying(int proc, long thread)
+{
+    char path[32], text[1024] = "";
+    CLEANUP_CLOSE int fd = -1;
+    unsigned long long flags, pending;
+    const char *rest;
+
+    snprintf(path, sizeof(path), "%ld/stat", thread);
+    fd = openat(proc, path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0 || read(fd, text, sizeof(text) - 1) < 0)
+        return errno == ENOENT || errno == ESRCH;
+    rest = strrchr(text, ')');
+    /* Fields 9 and 31. Each fatal signal shows as SIGKILL in every thread. */
+    return rest != NULL &&
+           sscanf(
+               rest,
+               ") %*s %*s %*s %*s %*s %*s %llu %*s %*s %*s %*s %*s %*s %*s "
+               "%*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %llu",
+               &flags, &pending) == 2 &&
+           ((flags & INTERCEPT_PF_EXITING) != 0 ||
+            (pending >> (SIGKILL - 1) & 1) != 0);
+}
+
+static bool
+intercept_node_is_dying(int proc)
+{
+    int fd = openat(proc, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    DIR *all = fd < 0 ? NULL : fdopendir(fd);
+    const struct dirent *entry;
+    bool dying = all != NULL;
+
+    while (dying && (entry = readdir(all)) != NULL) {
+        long pid = strtol(entry->d_name, NULL, 10);
+
+        dying = pid == 0 || intercept_thread_is_dying(proc, pid);
+    }
+    if (all != NULL)
+        closedir(all);
+    return dying;
+}
+
+static bool
+intercept_is_dying(const struct intercept *i, const struct intercept_call *c)
+{
+    if (i->proc < 0)
+        return i->board->power_off;
+    return c->caller == 0 ? intercept_node_is_dying(i->proc)
+                          : intercept_thread_is_dying(i->proc, c->caller);
+}
+
+/* ---- matching ---- */
+
+/* Searches the lines that this write completed. A line may take many writes. */
+static bool
+intercept_wrote_line(const struct intercept_call *c, const char *pattern)
+{
+    int64_t before =
+        c->offset < INTERCEPT_LINE_MAX ? c->offset : INTERCEPT_LINE_MAX;
+    size_t size = (size_t)(before + c->length);
+    CLEANUP_FREE char *text = xcalloc(1, size + 1);
+    const char *line, *end;
+
+    if (pread(c->fd, text, size, c->offset - before) != (ssize_t)size)
+        return false;
+    line = memrchr(text, '\n', (size_t)before);
+    line = line == NULL ? text : line + 1;
+    for (; (end = memchr(line, '\n', size - (size_t)(line - text))) != NULL;
+         line = end + 1)
+        if (log_line_matches(pattern, line, (size_t)(end - line)))
+            return true;
+    return false;
+}
+
+static bool
+intercept_matches(const struct board *b, const struct board_match *m,
+                  const struct intercept_call *c)
+{
+    if (!(m->operations >> c->operation & 1) ||
+        (m->phases != 0 && !(m->phases >> b->phase & 1)) ||
+        (m->multi_sector && !c->multi_sector))
+        return false;
+    if (m->line[0] != '\0')
+        return file_matches("/data/log/*.log", c->path) &&
+               intercept_wrote_line(c, m->line);
+    if (file_is_own(c->path))
+        return m->held != 0;
+    return m->file[0] == '\0' || file_matches(m->file, c->path) ||
+           (c->to[0] != '\0' && file_matches(m->file, c->to));
+}
+
+/* ---- one side of a call ---- */
+
+struct visit {
+    const struct intercept *intercept;
+    const struct intercept_call *call;
+    bool after;
+    struct board_point point;
+    int code; /* a BOARD_FAIL rule's */
+    /* By slot, else 0: the rule that the call waits for, and the number under
+     * which that rule held it. */
+    uint64_t serials[BOARD_RULES_MAX], held[BOARD_RULES_MAX];
+};
+
+static bool
+visit_is_meant(const struct visit *v, const struct board_match *m)
+{
+    for (size_t slot = 0; m->held != 0 && slot < BOARD_RULES_MAX; slot++)
+        if (v->held[slot] == m->held)
+            return true;
+    return m->held == 0 && m->after == v->after &&
+           (m->occurrence == 0 || m->occurrence == v->point.occurrence);
+}
+
+/* The description goes into JSON and onto terminals. */
+static void
+visit_count_hit(const struct visit *v, struct board_rule *r)
+{
+    snprintf(r->call, sizeof(r->call), "%.16s %.180s",
+             file_operation_names[v->call->operation], v->call->path);
+    if (r->match.occurrence != 0)
+        memcpy(r->call, v->point.name, sizeof(r->call));
+    for (char *c = r->call; *c != '\0'; c++)
+        *c = *c >= ' ' && *c <= '~' ? *c : '?';
+    r->hits++;
+}
+
+/* Finds the rules with this action. Returns whether one applies. */
+static bool
+visit_match(struct visit *v, enum board_action action)
+{
+    struct board *b = v->intercept->board;
+    bool any = false;
+
+    if (b->rule_count == 0)
+        return false;
+    board_lock(b);
+    for (size_t slot = 0; slot < BOARD_RULES_MAX && !b->power_off; slot++) {
+        struct board_rule *r = &b->rules[slot];
+
+        if (r->action != action || !visit_is_meant(v, &r->match) ||
+            (r->match.limit != 0 && r->hits >= r->match.limit) ||
+            !intercept_matches(b, &r->match, v->call))
+            continue;
+        if (action != BOARD_HOLD)
+            visit_count_hit(v, r);
+        v->serials[slot] = r->serial;
+        v->code = r->code;
+        any = true;
+    }
+    board_unlock(b);
+    return any;
+}
+
+/* A rule holds one call at a time; the others wait for their turn. Returns
+ * whether this one must wait. */
+static bool
+visit_is_held(struct visit *v, size_t slot, bool gives_up)
+{
+    struct board *b = v->intercept->board;
+    struct board_rule *r = &b->rules[slot];
+
+    if (v->held[slot] == 0 && r->holding == 0 && !gives_up) {
+        v->held[slot] = r->holding = ++b->serial;
+        visit_count_hit(v, r);
+        board_wake(b);
+    }
+    if (gives_up && r->holding == v->held[slot])
+        r->holding = 0;
+    return !gives_up && (v->held[slot] == 0 || r->holding == v->held[slot]);
+}
+
+/* Returns whether a rule that applies still blocks the call. */
+static bool
+visit_is_blocked(struct visit *v, int64_t waited_ns, bool gives_up)
+{
+    struct board *b = v->intercept->board;
+    bool blocked = false;
+
+    gives_up = gives_up || waited_ns >= BOARD_HOLD_NS || b->power_off;
+    board_lock(b);
+    for (size_t slot = 0; slot < BOARD_RULES_MAX; slot++) {
+        const struct board_rule *r = &b->rules[slot];
+
+        if (v->serials[slot] == 0 || v->serials[slot] != r->serial)
+            continue;
+        if (r->action == BOARD_HOLD
+                ? visit_is_held(v, slot, gives_up)
+                : r->delay_ns == 0 || waited_ns < r->delay_ns)
+            blocked = true;
+        else
+            v->serials[slot] = 0;
+    }
+    board_unlock(b);
+    return blocked;
+}
+
+/* Waits for the rules that apply, for 'least_ns', and for power. Returns false
+ * if the caller is killed meanwhile. */
+static bool
+visit_wait(struct visit *v, int64_t least_ns)
+{
+    struct board *b = v->intercept->board;
+    int64_t start_ns = clock_now_ns(clock_monotonic()), waited_ns = 0;
+
+    for (;;) {
+        uint32_t seen = b->changes;
+        bool blocked = visit_is_blocked(v, waited_ns, false) ||
+                       waited_ns < least_ns || b->power_off;
+
+        /* After the rules, because a kill comes before its release. */
+        if (intercept_is_dying(v->intercept, v->call)) {
+            visit_is_blocked(v, waited_ns, true);
+            return false;
+        }
+        if (!blocked)
+            return true;
+        board_wait(b, seen, INTERCEPT_POLL_NS);
+        waited_ns = clock_now_ns(clock_monotonic()) - start_ns;
+    }
+}
+
+/* Returns false if the caller was killed. */
+static bool
+visit_pause(struct visit *v, int64_t latency_ns)
+{
+    if (visit_match(v, BOARD_HOLD) && !visit_wait(v, 0))
+        return false;
+    return (!visit_match(v, BOARD_DELAY) && latency_ns == 0 &&
+            !v->intercept->board->power_off) ||
+           visit_wait(v, latency_ns);
+}
+
+int
+intercept_before(const struct intercept *i, const struct intercept_call *c)
+{
+    struct visit v = {.intercept = i, .call = c};
+    struct board *b = i->board;
+
+    if (b->phase != BOARD_INSTALLING && !file_is_own(c->path)) {
+        board_lock(b);
+        v.point = board_count(b, c->operation, c->path, c->multi_sector);
+        board_unlock(b);
+    }
+    if (!visit_pause(&v, c->latency_ns))
+        return -EINTR;
+    return visit_match(&v, BOARD_FAIL) ? -v.code : 0;
+}
+
+void
+intercept_after(const struct intercept *i, const struct intercept_call *c,
+                bool succeeded)
+{
+    struct visit v = {.intercept = i, .call = c, .after = true};
+
+    if (succeeded)
+        visit_pause(&v, 0);
+    else if (i->board->power_off)
+        visit_wait(&v, 0);
+}
+
+void
+intercept_recovery_read(const struct intercept *i, const char *path)
+{
+    if (strncmp(path, "log/", strlen("log/")) != 0 ||
+        file_matches("/data/log/*.log*", path))
+        return;
+    board_lock(i->board);
+    if (i->board->spared[0] == '\0')
+        file_mask(path, i->board->spared);
+    board_unlock(i->board);
+}

@@ -1,0 +1,482 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The live directory, and the table of files that are in use.  Each change is
+ * made there at once and noted for the stable directory.
+ *
+ * A file that is not in the table is named by no change that waits: its entry
+ * in the stable directory is where the live one is.
+ */
+#include "config.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/arena.h"
+#include "base/clock.h"
+#include "harness/devices/datafs/changes.h"
+
+/* ---- files ---- */
+
+/* Permissions do not bind a node's root, as in a guest. */
+static int
+entry_open_anyway(int dir, const char *name, mode_t mode)
+{
+    int fd;
+
+    if (fchmodat(dir, name, mode | 0600, 0) < 0)
+        return -errno;
+    fd = openat(dir, name, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0)
+        return -errno;
+    fchmod(fd, mode);
+    return fd;
+}
+
+int
+entry_open(int dir, const char *name)
+{
+    struct stat st;
+    int fd, flags = O_PATH;
+
+    if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
+        return -errno;
+    if (S_ISREG(st.st_mode))
+        flags = O_RDWR;
+    else if (S_ISDIR(st.st_mode))
+        flags = O_RDONLY | O_DIRECTORY;
+    fd = openat(dir, name, flags | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0 && errno == EACCES && S_ISREG(st.st_mode))
+        return entry_open_anyway(dir, name, st.st_mode & 07777);
+    return fd < 0 ? -errno : fd;
+}
+
+/* Also of a socket or a pipe, whose descriptor is only a name. */
+int
+entry_chmod(int fd, mode_t mode)
+{
+    char path[32];
+
+    snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+    return chmod(path, mode & 07777);
+}
+
+static struct tree_file **
+file_bucket(struct tree *t, ino_t ino)
+{
+    return &t->buckets[ino % TREE_BUCKETS];
+}
+
+static struct tree_file *
+file_find(struct tree *t, ino_t ino)
+{
+    struct tree_file *f = *file_bucket(t, ino);
+
+    while (f != NULL && f->ino != ino)
+        f = f->next;
+    return f;
+}
+
+/* Takes the descriptors; with one reference. */
+static struct tree_file *
+file_add(struct tree *t, ino_t ino, int live, int stable)
+{
+    struct tree_file *f = xcalloc(1, sizeof(*f));
+    struct tree_file **bucket = file_bucket(t, ino);
+
+    *f = (struct tree_file){.next = *bucket,
+                            .ino = ino,
+                            .live = live,
+                            .stable = stable,
+                            .references = 1};
+    *bucket = f;
+    return f;
+}
+
+void
+file_unref(struct tree *t, struct tree_file *f, uint64_t references)
+{
+    struct tree_file **at = file_bucket(t, f->ino);
+
+    assert(f->references >= references);
+    f->references -= references;
+    if (f->references > 0)
+        return;
+    while (*at != f)
+        at = &(*at)->next;
+    *at = f->next;
+    t->ordered_count -= f->ordered ? 1 : 0;
+    close(f->live);
+    if (f->stable >= 0)
+        close(f->stable);
+    ranges_clear(&f->dirty);
+    free(f);
+}
+
+bool
+file_is_gone(const struct tree_file *f)
+{
+    struct stat st;
+
+    return fstat(f->live, &st) == 0 && st.st_nlink == 0 &&
+           (f->stable < 0 || (fstat(f->stable, &st) == 0 && st.st_nlink == 0));
+}
+
+/* Returns the length of the absolute path. */
+static size_t
+file_path(const struct tree_file *f, char ret[static PATH_MAX])
+{
+    static const char deleted[] = " (deleted)";
+    char link[32];
+    ssize_t n;
+    size_t len;
+
+    snprintf(link, sizeof(link), "/proc/self/fd/%d", f->live);
+    n = readlink(link, ret, PATH_MAX - 1);
+    len = n < 0 ? 0 : (size_t)n;
+    ret[len] = '\0';
+    if (len > strlen(deleted) &&
+        strcmp(ret + len - strlen(deleted), deleted) == 0)
+        len -= strlen(deleted);
+    return len;
+}
+
+void
+tree_path(const struct tree *t, const struct tree_file *f, const char *name,
+          char ret[static PATH_MAX])
+{
+    size_t len = file_path(f, ret);
+
+    len = len > t->root_length ? len - t->root_length - 1 : 0;
+    if (len > 0)
+        memmove(ret, ret + t->root_length + 1, len);
+    if (name == NULL)
+        snprintf(ret + len, PATH_MAX - len, "%s", len == 0 ? "." : "");
+    else
+        snprintf(ret + len, PATH_MAX - len, "%s%s", len == 0 ? "" : "/", name);
+}
+
+/* ---- open, close ---- */
+
+int
+tree_open(struct tree *t, const char *live, const char *stable)
+{
+    int fds[2] = {entry_open(AT_FDCWD, live), entry_open(AT_FDCWD, stable)};
+    char path[PATH_MAX];
+    struct stat st;
+
+    *t = (struct tree){0};
+    t->last = &t->first;
+    if (fds[0] < 0 || fds[1] < 0 || fstat(fds[0], &st) < 0)
+        return fds[0] < 0 ? fds[0] : fds[1] < 0 ? fds[1] : -errno;
+    pthread_mutex_init(&t->lock, NULL);
+    t->root = file_add(t, st.st_ino, fds[0], fds[1]);
+    t->root_length = file_path(t->root, path);
+    return 0;
+}
+
+void
+tree_set_model(struct tree *t, enum disk_model model)
+{
+    pthread_mutex_lock(&t->lock);
+    t->model = model;
+    pthread_mutex_unlock(&t->lock);
+}
+
+void
+tree_close(struct tree *t)
+{
+    changes_forget(t);
+    for (size_t i = 0; i < TREE_BUCKETS; i++)
+        while (t->buckets[i] != NULL)
+            file_unref(t, t->buckets[i], t->buckets[i]->references);
+    pthread_mutex_destroy(&t->lock);
+}
+
+/* ---- finding ---- */
+
+static int
+file_lookup(struct tree *t, struct tree_file *parent, const char *name,
+            struct tree_file **ret)
+{
+    struct tree_file *f;
+    struct stat st;
+    int live, stable;
+
+    if (fstatat(parent->live, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
+        return -errno;
+    f = file_find(t, st.st_ino);
+    if (f != NULL) {
+        f->references++;
+        *ret = f;
+        return 0;
+    }
+    live = entry_open(parent->live, name);
+    if (live < 0)
+        return live;
+    stable = entry_open(parent->stable, name);
+    if (stable < 0) {
+        close(live);
+        return stable;
+    }
+    *ret = file_add(t, st.st_ino, live, stable);
+    return 0;
+}
+
+int
+tree_lookup(struct tree *t, struct tree_file *parent, const char *name,
+            struct tree_file **ret)
+{
+    int rc;
+
+    pthread_mutex_lock(&t->lock);
+    rc = file_lookup(t, parent, name, ret);
+    pthread_mutex_unlock(&t->lock);
+    return rc;
+}
+
+void
+tree_forget(struct tree *t, struct tree_file *f, uint64_t references)
+{
+    pthread_mutex_lock(&t->lock);
+    file_unref(t, f, references);
+    pthread_mutex_unlock(&t->lock);
+}
+
+/* ---- names ---- */
+
+/* Makes it in the live directory, and opens it. */
+static int
+live_make(int dir, const char *name, mode_t mode, const char *target)
+{
+    int rc;
+
+    if (S_ISREG(mode)) {
+        rc = openat(dir, name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC,
+                    mode & 07777);
+        return rc < 0 ? -errno : rc;
+    }
+    rc = S_ISDIR(mode)   ? mkdirat(dir, name, mode & 07777)
+         : S_ISLNK(mode) ? symlinkat(target, dir, name)
+                         : mknodat(dir, name, mode, 0);
+    return rc < 0 ? -errno : entry_open(dir, name);
+}
+
+int
+tree_make(struct tree *t, struct tree_file *parent, const char *name,
+          mode_t mode, const char *target, struct tree_file **ret)
+{
+    struct stat st;
+    int live;
+
+    pthread_mutex_lock(&t->lock);
+    live = live_make(parent->live, name, mode, target);
+    if (live >= 0 && fstat(live, &st) == 0) {
+        *ret = file_add(t, st.st_ino, live, -1);
+        changes_add(t, &(struct tree_change){.kind = CHANGE_MAKE,
+                                             .file = *ret,
+                                             .parent = parent,
+                                             .name = name,
+                                             .mode = mode,
+                                             .target = target});
+    }
+    pthread_mutex_unlock(&t->lock);
+    return live < 0 ? live : 0;
+}
+
+int
+tree_link(struct tree *t, struct tree_file *f, struct tree_file *parent,
+          const char *name)
+{
+    char path[32];
+    int rc;
+
+    snprintf(path, sizeof(path), "/proc/self/fd/%d", f->live);
+    pthread_mutex_lock(&t->lock);
+    rc = linkat(AT_FDCWD, path, parent->live, name, AT_SYMLINK_FOLLOW) < 0
+             ? -errno
+             : 0;
+    if (rc == 0)
+        changes_add(t, &(struct tree_change){.kind = CHANGE_LINK,
+                                             .file = f,
+                                             .parent = parent,
+                                             .name = name});
+    pthread_mutex_unlock(&t->lock);
+    return rc;
+}
+
+int
+tree_remove(struct tree *t, struct tree_file *parent, const char *name,
+            bool directory)
+{
+    unsigned flags = directory ? AT_REMOVEDIR : 0;
+    int rc;
+
+    pthread_mutex_lock(&t->lock);
+    rc = unlinkat(parent->live, name, (int)flags) < 0 ? -errno : 0;
+    if (rc == 0)
+        changes_add(t, &(struct tree_change){.kind = CHANGE_REMOVE,
+                                             .parent = parent,
+                                             .name = name,
+                                             .flags = flags,
+                                             .barrier = directory});
+    pthread_mutex_unlock(&t->lock);
+    return rc;
+}
+
+static bool
+file_is_directory(const struct tree_file *f)
+{
+    struct stat st;
+
+    return fstat(f->live, &st) == 0 && S_ISDIR(st.st_mode);
+}
+
+static void
+file_order(struct tree *t, struct tree_file *f)
+{
+    if (t->model != DISK_EXT4)
+        return;
+    t->ordered_count += f->ordered ? 0 : 1;
+    f->ordered = true;
+}
+
+static int
+file_rename(struct tree *t, struct tree_change *c)
+{
+    struct stat st;
+    bool replaces =
+        c->flags == 0 && fstatat(c->to->live, c->to_name, &st, 0) == 0;
+    int rc = file_lookup(t, c->parent, c->name, &c->file);
+
+    if (rc < 0)
+        return rc;
+    if (renameat2(c->parent->live, c->name, c->to->live, c->to_name, c->flags) <
+        0) {
+        rc = -errno;
+    } else {
+        c->barrier =
+            (c->flags & RENAME_EXCHANGE) != 0 ||
+            ((replaces || c->to != c->parent) && file_is_directory(c->file));
+        changes_add(t, c);
+        if (replaces && st.st_ino != c->file->ino && c->file->dirty.count > 0)
+            file_order(t, c->file);
+    }
+    file_unref(t, c->file, 1);
+    return rc;
+}
+
+int
+tree_rename(struct tree *t, struct tree_file *from, const char *name,
+            struct tree_file *to, const char *to_name, unsigned flags)
+{
+    struct tree_change c = {.kind = CHANGE_RENAME,
+                            .parent = from,
+                            .name = name,
+                            .to = to,
+                            .to_name = to_name,
+                            .flags = flags};
+    int rc;
+
+    pthread_mutex_lock(&t->lock);
+    rc = file_rename(t, &c);
+    pthread_mutex_unlock(&t->lock);
+    return rc;
+}
+
+/* ---- contents ---- */
+
+int
+tree_resize(struct tree *t, struct tree_file *f, int64_t size)
+{
+    struct stat st;
+    int rc = 0;
+
+    pthread_mutex_lock(&t->lock);
+    if (fstat(f->live, &st) < 0 || ftruncate(f->live, size) < 0)
+        rc = -errno;
+    else
+        changes_add(t, &(struct tree_change){
+                           .kind = CHANGE_RESIZE, .file = f, .length = size});
+    if (rc == 0 && size == 0 && st.st_size > 0)
+        file_order(t, f);
+    pthread_mutex_unlock(&t->lock);
+    return rc;
+}
+
+int
+tree_chmod(struct tree *t, struct tree_file *f, mode_t mode)
+{
+    int rc = 0;
+
+    pthread_mutex_lock(&t->lock);
+    if (entry_chmod(f->live, mode) < 0)
+        rc = -errno;
+    else
+        changes_add(t, &(struct tree_change){.kind = CHANGE_MODE,
+                                             .file = f,
+                                             .mode = mode,
+                                             .barrier = file_is_directory(f)});
+    pthread_mutex_unlock(&t->lock);
+    return rc;
+}
+
+int
+tree_allocate(struct tree *t, struct tree_file *f, int mode, int64_t offset,
+              int64_t length)
+{
+    int rc = 0;
+
+    pthread_mutex_lock(&t->lock);
+    if (fallocate(f->live, mode, offset, length) < 0)
+        rc = -errno;
+    else
+        changes_add(t, &(struct tree_change){.kind = CHANGE_ALLOCATE,
+                                             .file = f,
+                                             .flags = (unsigned)mode,
+                                             .offset = offset,
+                                             .length = length});
+    pthread_mutex_unlock(&t->lock);
+    return rc;
+}
+
+/* It is noted once it is there: a flush that comes between copies it again. */
+int
+tree_write(struct tree *t, struct tree_file *f, const char *data, size_t size,
+           int64_t offset)
+{
+    size_t done = 0;
+
+    while (done < size) {
+        ssize_t n =
+            pwrite(f->live, data + done, size - done, offset + (int64_t)done);
+
+        if (n < 0 && errno != EINTR)
+            return -errno;
+        done += n < 0 ? 0 : (size_t)n;
+    }
+    if (size == 0)
+        return 0;
+    pthread_mutex_lock(&t->lock);
+    if (f->dirty.count == 0) {
+        f->references++;
+        f->dirty_since_ns = clock_now_ns(clock_monotonic());
+    }
+    ranges_add(&f->dirty, offset, offset + (int64_t)size);
+    pthread_mutex_unlock(&t->lock);
+    return 0;
+}
+
+int64_t
+tree_unflushed_sectors(struct tree *t, const struct tree_file *f)
+{
+    int64_t sectors;
+
+    pthread_mutex_lock(&t->lock);
+    sectors = ranges_units(&f->dirty, TREE_SECTOR_BYTES);
+    pthread_mutex_unlock(&t->lock);
+    return sectors;
+}

@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Two directories: 'live' is what programs see, 'stable' what a power cut
+ * leaves.  Programs change the live one; a flush brings the stable one up to
+ * it. The model DISK_EXT4 has the rules of ext4's defaults (data=ordered):
+ *
+ * - Changes of names, sizes and modes become stable in their order.  A flush of
+ *   any file makes all of them stable that came before it.
+ * - The contents of a file are stable up to its own last flush.  What was
+ *   appended since is not there after a cut, and the file has its old size.
+ * - What replaces a file, by rename or after a truncation to nothing, is stable
+ *   with the change that replaces (auto_da_alloc).
+ * - After five seconds changes are made stable unasked, after thirty contents.
+ *
+ * DISK_POSIX keeps only what POSIX promises:
+ *
+ * - A flush of a file makes its contents, size and mode stable, not its name.
+ * - A flush of a directory makes its entries stable, not their contents.
+ * - Nothing else is ordered, and nothing becomes stable with time.
+ *
+ *   tree_open -> (anything, tree_age now and then)* -> tree_cut
+ *
+ * A program that is killed loses nothing: the live directory outlives it.
+ *
+ * All of these return 0 or a negative errno.  Threads: any, but a file's
+ * contents and its size are not changed by two at once, which the kernel sees
+ * to.
+ */
+#ifndef ORDEAL_DATAFS_TREE_H
+#define ORDEAL_DATAFS_TREE_H
+
+#include <limits.h>
+#include <pthread.h>
+#include <stdbool.h>
+#include <sys/stat.h>
+
+#include "harness/devices/datafs/disk-model.h"
+#include "harness/devices/datafs/ranges.h"
+#include "harness/devices/platter/cut.h"
+
+#define TREE_BUCKETS 4096
+#define TREE_SECTOR_BYTES 512
+
+/* A file of any type.  It stays while it has references. */
+struct tree_file {
+    struct tree_file *next; /* in its bucket */
+    ino_t ino;              /* of the live one */
+    int live, stable;       /* descriptors; stable -1: not there yet */
+    uint64_t references;
+    /* Since the last flush; a file with some refers to itself. */
+    struct ranges dirty;
+    int64_t dirty_since_ns;
+    bool ordered; /* its contents go with the next change */
+};
+
+struct tree_change; /* commit.c */
+
+struct tree {
+    pthread_mutex_t lock; /* guards everything but contents */
+    struct tree_file *root, *buckets[TREE_BUCKETS];
+    struct tree_change *first, **last; /* not stable yet, oldest first */
+    uint64_t change_count;
+    int64_t changed_ns; /* the oldest */
+    unsigned ordered_count;
+    enum disk_model model;
+    size_t root_length; /* of the live directory's path */
+    int broken;         /* errno: the stable directory could not be kept up */
+};
+
+/* Of directories with the same contents. */
+int tree_open(struct tree *t, const char *live, const char *stable);
+void tree_close(struct tree *t);
+
+void tree_set_model(struct tree *t, enum disk_model model);
+
+/* Returns the live path of 'f', or of its entry 'name' unless that is NULL,
+ * relative to the root. An unlinked file keeps its last path. */
+void tree_path(const struct tree *t, const struct tree_file *f,
+               const char *name, char ret[static PATH_MAX]);
+
+int64_t tree_unflushed_sectors(struct tree *t, const struct tree_file *f);
+
+/* These return a reference, which tree_forget() ends. */
+int tree_lookup(struct tree *t, struct tree_file *parent, const char *name,
+                struct tree_file **ret);
+/* 'mode' has the type; 'target' is a symbolic link's. */
+int tree_make(struct tree *t, struct tree_file *parent, const char *name,
+              mode_t mode, const char *target, struct tree_file **ret);
+void tree_forget(struct tree *t, struct tree_file *f, uint64_t references);
+
+int tree_link(struct tree *t, struct tree_file *f, struct tree_file *parent,
+              const char *name);
+int tree_remove(struct tree *t, struct tree_file *parent, const char *name,
+                bool directory);
+int tree_rename(struct tree *t, struct tree_file *from, const char *name,
+                struct tree_file *to, const char *to_name, unsigned flags);
+int tree_resize(struct tree *t, struct tree_file *f, int64_t size);
+int tree_chmod(struct tree *t, struct tree_file *f, mode_t mode);
+int tree_allocate(struct tree *t, struct tree_file *f, int mode, int64_t offset,
+                  int64_t length);
+int tree_write(struct tree *t, struct tree_file *f, const char *data,
+               size_t size, int64_t offset);
+
+/* Flushes a file or a directory. NULL flushes all changes but no contents. The
+ * root flushes everything, because the kernel reports no sync(2). */
+int tree_sync(struct tree *t, struct tree_file *f);
+
+/* What the kernel does unasked. */
+int tree_age(struct tree *t, int64_t now_ns);
+
+/*
+ * Brings the stable directory to what the cut leaves, and counts what is lost.
+ * Writes a line for each change and each unflushed range to 'list', unless that
+ * is NULL. docs/PROVIDERS.md says what each policy keeps.
+ */
+int tree_cut(struct tree *t, const struct cut_spec *spec, FILE *list,
+             struct cut_result *ret);
+
+#endif

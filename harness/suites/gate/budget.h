@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Fits the rows of a gate (harness/suites/gate/state.h) into a time. Each
+ * window is decided when its row starts, so the fit follows the lanes that the
+ * host carries. All windows shrink alike, down to each row's "min_window_ns"; a
+ * row that does not fit then is skipped.
+ *
+ * Threads: one.
+ */
+#ifndef ORDEAL_HARNESS_GATE_BUDGET_H
+#define ORDEAL_HARNESS_GATE_BUDGET_H
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+struct budget_time {
+    int64_t left_ns;   /* until the end of the budget */
+    int64_t booked_ns; /* what the rows that run still need, summed */
+    unsigned lanes;
+};
+
+/* What a run takes beside its window: of the runs so far, else calibrated. */
+int64_t budget_overhead_ns(const json_t *state);
+
+/* Sets the window of a waiting row, or skips the row and returns false. */
+bool budget_fit(const json_t *state, json_t *row, const struct budget_time *t);
+
+/* Fits all rows as a gate would. Returns the time that they take. */
+int64_t budget_simulate(const json_t *state, int64_t budget_ns, unsigned lanes);
+
+/* Lets the rows that an earlier budget left out wait again. */
+void budget_reopen(const json_t *state);
+
+#endif

@@ -1,0 +1,386 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The run's window is long enough for the slowest failover. This process reads
+ * the history while it grows, and ends the run as soon as it has the figures.
+ *
+ * Short client timeouts make the failover time precise. A system that cannot
+ * answer within them gets a second run with the workload's own. So does one
+ * that did not fail over: just after its start, a cluster may have no eligible
+ * standby yet. The second run pauses the primary later.
+ */
+#include "config.h"
+
+#include "artifacts/status.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/rng.h"
+#include "base/signals.h"
+#include "harness/suites/gate/calibration.h"
+
+#define CALIBRATION_POLL_NS (250 * NS_PER_MS)
+#define CALIBRATION_CALM_S 2
+#define CALIBRATION_CALM_AGAIN_S 15
+#define CALIBRATION_PAUSE_S 60
+#define CALIBRATION_TIMEOUT_MS 300
+#define CALIBRATION_SCALE_MIN_NS (500 * NS_PER_MS)
+#define CALIBRATION_SCALE_UNSURE_NS (2 * NS_PER_S)
+
+/* ---- the history ---- */
+
+struct calibration_scan {
+    int64_t load_ns, calm_end_ns, paused_ns, served_ns,
+        last_ns; /* 0: not yet */
+    bool loading, skipped, aimed;
+    uint64_t calm_count;
+    json_t *writers; /* processes whose open attempt is a write in the pause */
+    char shard[SYSTEM_SHARD_SIZE]; /* of the paused node, or "" */
+};
+
+/* Other shards take writes without a failover. */
+static bool
+calibration_in_shard(const struct calibration_scan *s, const struct event *e)
+{
+    const char *shard = fields_text(&e->fields, "shard");
+
+    return s->shard[0] == '\0' || shard[0] == '\0' ||
+           strcmp(shard, s->shard) == 0;
+}
+
+static void
+calibration_scan_event(struct calibration_scan *s, const struct event *e)
+{
+    char process[16];
+
+    if (e->kind == EVENT_NOTE && strcmp(e->function, "phase") == 0 &&
+        strcmp(fields_text(&e->fields, "name"), "load") == 0)
+        s->loading = true;
+    if (e->kind == EVENT_INVOKE && s->loading && s->load_ns == 0)
+        s->load_ns = e->time_ns;
+    if (e->kind == EVENT_FAULT &&
+        strcmp(fields_text(&e->fields, "stage"), "injected") == 0) {
+        s->paused_ns = e->time_ns;
+        s->aimed = fields_flag(&e->fields, "primary") &&
+                   fields_get(&e->fields, "error") == NULL;
+        snprintf(s->shard, sizeof(s->shard), "%s",
+                 fields_text(&e->fields, "shard"));
+    }
+    s->skipped |= e->kind == EVENT_FAULT &&
+                  strcmp(fields_text(&e->fields, "stage"), "skipped") == 0;
+    s->last_ns = e->time_ns;
+    if (e->kind == EVENT_OK && s->load_ns != 0 && s->paused_ns == 0) {
+        s->calm_count++;
+        s->calm_end_ns = e->time_ns;
+    }
+    if (s->paused_ns == 0 || e->kind > EVENT_UNKNOWN)
+        return;
+    snprintf(process, sizeof(process), "%u", e->process);
+    if (e->kind == EVENT_INVOKE)
+        json_object_set_new(s->writers, process,
+                            json_boolean(fields_flag(&e->fields, "mutation")));
+    else if (e->kind == EVENT_OK && json_get_bool(s->writers, process) &&
+             calibration_in_shard(s, e))
+        s->served_ns = e->time_ns;
+}
+
+bool
+calibration_read_history(const char *path, struct calibration *c)
+{
+    struct error ignored = {0}; /* it may not exist yet, and is not sealed */
+    struct history_reader *reader = history_reader_open(path, &ignored);
+    json_auto_t *writers = json_object();
+    struct calibration_scan s = {.writers = writers};
+    struct event e;
+
+    if (reader == NULL)
+        return false;
+    while (s.served_ns == 0 && history_next(reader, &e, &ignored) > 0 &&
+           !(e.kind == EVENT_FAULT &&
+             strcmp(fields_text(&e.fields, "stage"), "healed") == 0))
+        calibration_scan_event(&s, &e);
+    history_reader_free(reader);
+    c->throughput = s.calm_end_ns <= s.load_ns
+                        ? 0
+                        : (double)s.calm_count * (double)NS_PER_S /
+                              (double)(s.calm_end_ns - s.load_ns);
+    c->failover_ns = s.served_ns == 0 ? 0 : s.served_ns - s.paused_ns;
+    c->stalled =
+        s.aimed && s.served_ns == 0 &&
+        s.last_ns - s.paused_ns > CALIBRATION_PAUSE_S * NS_PER_S * 3 / 4;
+    return s.served_ns != 0 || s.skipped;
+}
+
+/* ---- the run ---- */
+
+/* No node takes over in a system whose roles are all single nodes. */
+static bool
+calibration_can_fail_over(const struct subject *s)
+{
+    const struct layout *l = &s->system->layout;
+
+    if (json_is_false(json_object_get(s->system->params, SUBJECT_FAILOVER)))
+        return false;
+    for (unsigned i = 0; i < l->role_count; i++)
+        if (!l->roles[i].helper &&
+            node_set_count(layout_named(l, l->roles[i].group)) > 1)
+            return true;
+    return l->role_count == 0 && subject_node_count(s) > 1;
+}
+
+/* Returns the fault that takes the primary away, or NULL. */
+static const char *
+calibration_fault(const struct subject *s)
+{
+    static const char *const faults[][2] = {
+        {"pause", "pause"}, {"partition", "partition"}, {"crash", "kill"}};
+
+    if (!calibration_can_fail_over(s) || s->system->process == NULL)
+        return NULL;
+    for (size_t i = 0; i < ARRAY_LEN(faults); i++)
+        if (json_get_path(s->classes, faults[i][0], "untested") == NULL)
+            return faults[i][1];
+    return NULL;
+}
+
+static json_t *
+calibration_scenario(const struct subject *s, bool again)
+{
+    /* Machines may be emulated, and too slow for short timeouts. */
+    bool impatient = !again && (s->provider->traits & NODE_MACHINE) == 0;
+    int calm_s = again ? CALIBRATION_CALM_AGAIN_S : CALIBRATION_CALM_S;
+    json_t *scenario =
+        subject_scenario(s, subject_first_family(s), "calibration");
+    json_t *workload = json_object_get(scenario, "workload");
+    const char *fault = calibration_fault(s);
+    bool pauses = fault != NULL;
+
+    json_object_set_new(workload, "rate", json_integer(0));
+    if (impatient)
+        json_object_set_new(workload, "attempt_timeout_ms",
+                            json_integer(CALIBRATION_TIMEOUT_MS));
+    json_object_set_new(
+        scenario, "window",
+        json_sprintf("%ds", calm_s + (pauses ? CALIBRATION_PAUSE_S + 3 : 0)));
+    if (pauses)
+        json_object_set_new(
+            scenario, "nemesis",
+            json_pack("{s:{s:s}, s:[{s:s, s:s, s:o, s:o}]}", "budget",
+                      "nodes_down", "all", "faults", "fault", fault, "target",
+                      s->system->status == NULL ? "one" : "primary", "at",
+                      json_sprintf("%ds", calm_s), "duration",
+                      json_sprintf("%ds", CALIBRATION_PAUSE_S)));
+    return scenario;
+}
+
+static void
+calibration_read_phases(const json_t *manifest, struct calibration *c)
+{
+    json_t *phase;
+    size_t i;
+
+    c->overhead_ns = NS_PER_S; /* the process, and the end of its nodes */
+    json_array_foreach (json_object_get(manifest, "phases"), i, phase) {
+        int64_t ns = json_get_int(phase, "duration_ns");
+
+        if (json_get_is(phase, "phase", "deploy") ||
+            json_get_is(phase, "phase", "verify"))
+            c->start_ns += ns;
+        if (!json_get_is(phase, "phase", "load"))
+            c->overhead_ns += ns;
+    }
+}
+
+static void
+calibration_set_scale(const struct subject *s, struct calibration *c)
+{
+    const char *fault = calibration_fault(s);
+    int64_t floor_ns = s->system->status == NULL || c->failover_ns == 0 ||
+                               (fault != NULL && strcmp(fault, "pause") != 0)
+                           ? CALIBRATION_SCALE_UNSURE_NS
+                           : CALIBRATION_SCALE_MIN_NS;
+
+    c->scale_ns = c->failover_ns > floor_ns ? c->failover_ns : floor_ns;
+}
+
+struct calibration_run {
+    struct pool *pool;
+    struct job job;
+    struct lane *lane;                /* while its trial runs */
+    const struct ledger_trial *trial; /* when it has ended */
+    int64_t looked_ns;
+    struct calibration figures;
+};
+
+static bool
+calibration_start(void *ctx)
+{
+    struct calibration_run *r = ctx;
+
+    return r->trial == NULL && (r->lane = pool_start(r->pool, &r->job)) != NULL;
+}
+
+static void
+calibration_tick(void *ctx)
+{
+    struct calibration_run *r = ctx;
+
+    if (r->lane == NULL || r->lane->bundle == NULL || r->lane->signalled ||
+        pool_spent_ns(r->pool) < r->looked_ns + CALIBRATION_POLL_NS)
+        return;
+    if (calibration_read_history(r->lane->bundle, &r->figures))
+        pool_interrupt(r->pool, SIGNALS_PATIENT);
+    r->looked_ns = pool_spent_ns(r->pool);
+}
+
+static void
+calibration_finished(void *ctx, const struct lane *l, const json_t *manifest)
+{
+    struct calibration_run *r = ctx;
+
+    r->trial = l->trial;
+    r->lane = NULL;
+    if (manifest == NULL)
+        return;
+    calibration_read_history(l->bundle, &r->figures);
+    calibration_read_phases(manifest, &r->figures);
+    r->figures.measured = true;
+}
+
+/* *ret_found: the run has a finding. */
+static int
+calibration_run(const struct subject *s, struct pool *pool, bool again,
+                struct calibration *ret, bool *ret_found, struct error *err)
+{
+    static const struct pool_ops ops = {.start = calibration_start,
+                                        .finished = calibration_finished,
+                                        .tick = calibration_tick};
+    CLEANUP_FREE char *output = xasprintf("%s/" CALIBRATION_DIR, pool->dir);
+    json_auto_t *scenario = calibration_scenario(s, again);
+    struct calibration_run r = {.pool = pool,
+                                .job = {.purpose = PURPOSE_CALIBRATION,
+                                        .definition = scenario,
+                                        .output = output,
+                                        .target.uri = s->target.uri}};
+    const char *why = "no operation succeeded";
+
+    pool_run(pool, &ops, &r);
+    if (pool->failure.kind != ERROR_NONE)
+        return error_set(err, pool->failure.kind, "%s", pool->failure.text);
+    if (signals_came())
+        return error_set(err, ERROR_TRANSIENT, "interrupted by a signal");
+    if (r.trial->reason_count > 0)
+        why = r.trial->reasons[0].text;
+    if (!r.figures.measured)
+        return error_set(err, ERROR_ENVIRONMENT, "%s", why);
+    if (!ledger_trial_violates(r.trial) && r.figures.throughput == 0)
+        return error_set(err, ERROR_ENVIRONMENT, "%.300s (bundle: %s)", why,
+                         r.trial->bundle);
+    *ret = r.figures;
+    *ret_found = ledger_trial_violates(r.trial);
+    return 0;
+}
+
+const struct ledger_trial *
+calibration_violation(const struct ledger *l)
+{
+    for (size_t i = 0; i < l->count; i++)
+        if (l->trials[i]->purpose == PURPOSE_CALIBRATION &&
+            ledger_trial_violates(l->trials[i]))
+            return l->trials[i];
+    return NULL;
+}
+
+static bool
+calibration_has_suspect(const struct ledger *l)
+{
+    for (size_t i = 0; i < l->count; i++)
+        if (l->trials[i]->purpose == PURPOSE_CALIBRATION &&
+            l->trials[i]->suspect_count > 0 &&
+            !l->trials[i]->suspects[0].routine)
+            return true;
+    return false;
+}
+
+int
+calibration_measure(const struct subject *s, struct pool *pool,
+                    struct calibration *ret, struct error *err)
+{
+    CLEANUP_FREE char *own = xasprintf("%s/" CALIBRATION_DIR, pool->dir);
+    struct error why = {0};
+    struct calibration c = {0};
+    bool found = false;
+
+    /* The runs of a test command are too coarse to measure a failover. */
+    if (subject_is_command(s, subject_first_family(s))) {
+        *ret = calibration_assumed(s);
+        return 0;
+    }
+    for (int i = 0; i < 2 && why.kind != ERROR_TRANSIENT; i++) {
+        why = (struct error){0};
+        if (calibration_run(s, pool, i > 0, &c, &found, &why) == 0 &&
+            (c.failover_ns > 0 || found || calibration_fault(s) == NULL ||
+             s->system->status == NULL ||
+             (pool->budget_ns > 0 && pool_left_ns(pool) == 0)))
+            break;
+    }
+    if (!c.measured || why.kind == ERROR_TRANSIENT)
+        return error_set(err, why.kind, "calibration: %s", why.text);
+    calibration_set_scale(s, &c);
+    *ret = c;
+    if (calibration_violation(&pool->ledger) == NULL &&
+        !calibration_has_suspect(&pool->ledger))
+        dir_remove(own, &why);
+    return 0;
+}
+
+/* ---- the figures ---- */
+
+struct calibration
+calibration_assumed(const struct subject *s)
+{
+    bool machines = (s->provider->traits & NODE_MACHINE) != 0;
+    struct calibration c = {.start_ns = (machines ? 10 : 2) * NS_PER_S,
+                            .overhead_ns = (machines ? 30 : 4) * NS_PER_S,
+                            .throughput = 400};
+
+    if (subject_node_count(s) > 1)
+        c.failover_ns = CALIBRATION_SCALE_UNSURE_NS;
+    calibration_set_scale(s, &c);
+    return c;
+}
+
+json_t *
+calibration_to_json(const struct calibration *c)
+{
+    return json_pack("{s:b, s:b, s:I, s:I, s:I, s:I, s:f}", "measured",
+                     c->measured, "stalled", c->stalled, "start_ns",
+                     (json_int_t)c->start_ns, "overhead_ns",
+                     (json_int_t)c->overhead_ns, "failover_ns",
+                     (json_int_t)c->failover_ns, "scale_ns",
+                     (json_int_t)c->scale_ns, "throughput", c->throughput);
+}
+
+struct calibration
+calibration_from_json(const json_t *json)
+{
+    return (struct calibration){
+        .measured = json_get_bool(json, "measured"),
+        .stalled = json_get_bool(json, "stalled"),
+        .start_ns = json_get_int(json, "start_ns"),
+        .overhead_ns = json_get_int(json, "overhead_ns"),
+        .failover_ns = json_get_int(json, "failover_ns"),
+        .scale_ns = json_get_int(json, "scale_ns"),
+        .throughput = json_get_number(json, "throughput")};
+}
+
+char *
+calibration_text(const struct calibration *c)
+{
+    char failover[32] = "no failover";
+
+    if (c->failover_ns > 0)
+        snprintf(failover, sizeof(failover), "failover %.1f s",
+                 (double)c->failover_ns / (double)NS_PER_S);
+    return xasprintf("start %.1f s, %s, %.0f operations/s",
+                     (double)c->start_ns / (double)NS_PER_S, failover,
+                     c->throughput);
+}

@@ -1,0 +1,427 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A row takes the faults of its class in turn, one each period. A fault lasts
+ * longer than a failover, and the rest of the period is for the recovery.
+ */
+#include "config.h"
+
+#include <sys/param.h>
+
+#include "base/json-get.h"
+#include "base/params.h"
+#include "base/yaml.h"
+#include "harness/run/walk.h"
+#include "harness/suites/gate/derive.h"
+#include "harness/suites/gate/gaps.h"
+#include "nemesis/plan/schedule.h"
+
+#define DERIVE_TABLE "scenarios/derived/suites.yaml"
+#define DERIVE_QUIET_NS (2 * NS_PER_S)
+#define DERIVE_CALM_WINDOW_NS (8 * NS_PER_S)
+#define DERIVE_DISK_MIB 256 /* a machine's data disk, by default */
+#define DERIVE_RATE_MAX 200 /* more costs lanes, and finds little more */
+/* A combined row has the first faults of each class, and so many at least. */
+#define DERIVE_COMBINED_RANKS 2
+#define DERIVE_COMBINED_FAULTS_MIN 4
+#define DERIVE_FAULTS_MIN 2
+#define DERIVE_WALK_MIN_NS (60 * NS_PER_S)
+
+struct derive {
+    const struct subject *subject;
+    const struct calibration *calibration;
+    const json_t *spec;
+    int64_t window_ns;          /* the least of the suite */
+    int64_t walk_ns;            /* the window of its crash walk; 0: none */
+    int64_t hold_ns, period_ns; /* of a fault */
+    bool roles_reached;
+    json_t *runs;
+};
+
+bool
+derive_applies(const char *suite, const struct target *target)
+{
+    struct error ignored = {0}; /* loading the suite reports it */
+    json_auto_t *specs = yaml_load_data(DERIVE_TABLE, &ignored);
+    json_auto_t *root = json_pack("{s:s, s:s}", "id", "x", "workload", "x");
+    CLEANUP(scenario_free_p)
+    struct scenario *s = scenario_from_json("", root, &ignored);
+
+    return s != NULL && suite != NULL && target->system != NULL &&
+           json_object_get(specs, suite) != NULL &&
+           scenario_use_system(s, target->system, &ignored) == 0 &&
+           !system_is_reference(s->system);
+}
+
+/* Rounds up to 100 ms. */
+static json_t *
+derive_duration(int64_t ns)
+{
+    long long tenths = (ns + 100 * NS_PER_MS - 1) / (100 * NS_PER_MS);
+
+    return tenths % 10 == 0 ? json_sprintf("%llds", tenths / 10)
+                            : json_sprintf("%lld00ms", tenths);
+}
+
+static int64_t
+derive_whole_seconds(int64_t ns)
+{
+    return (ns + NS_PER_S - 1) / NS_PER_S * NS_PER_S;
+}
+
+/* ---- rows ---- */
+
+/* A tenth of the throughput leaves the system time for its recovery. */
+static void
+derive_rate(const struct derive *d, json_t *workload)
+{
+    int64_t throughput = (int64_t)d->calibration->throughput;
+    int64_t rate = MAX(json_get_int(workload, "rate"), throughput / 10);
+
+    if (json_object_get(workload, "rate") == NULL)
+        return;
+    rate = rate > DERIVE_RATE_MAX ? DERIVE_RATE_MAX : rate;
+    rate = rate > throughput / 2 ? MAX(throughput / 2, 2) : rate;
+    json_object_set_new(workload, "rate", json_integer(rate));
+}
+
+/* Appends a row and returns it. Half of the planned faults must be proven. */
+static json_t *
+derive_add(struct derive *d, const char *family, const char *name,
+           int64_t window_ns, int64_t fault_count)
+{
+    CLEANUP_FREE char *id =
+        xasprintf("%s-%s-%s", d->subject->system->name, family, name);
+    json_t *scenario = subject_scenario(d->subject, family, id);
+    json_t *row = json_pack("{s:o}", "scenario", scenario);
+
+    json_object_del(scenario, "system"); /* the suite has these */
+    json_object_del(scenario, "provider");
+    json_object_del(scenario, "nodes");
+    derive_rate(d, json_object_get(scenario, "workload"));
+    json_object_set_new(scenario, "window",
+                        derive_duration(derive_whole_seconds(window_ns)));
+    json_object_set_new(
+        scenario, "evidence",
+        json_pack("{s:I, s:I}", "operations",
+                  (json_int_t)(subject_is_command(d->subject, family)
+                                   ? 1
+                                   : window_ns / NS_PER_S / 2),
+                  "faults", (json_int_t)(fault_count + 1) / 2));
+    json_array_append_new(d->runs, row);
+    return row;
+}
+
+static int64_t
+derive_window(const struct derive *d, int64_t fault_count)
+{
+    return derive_whole_seconds(DERIVE_QUIET_NS + fault_count * d->period_ns +
+                                PLAN_HEAL_RESERVE_NS);
+}
+
+/* Takes 'schedule', of which a round has 'count' faults. Returns the row's
+ * minimum of evidence. */
+static json_t *
+derive_add_faults(struct derive *d, const char *family, const char *class,
+                  json_t *schedule, size_t count, int64_t count_min)
+{
+    int64_t planned =
+        MAX(MAX(count_min, json_get_int(d->spec, "rounds") * (int64_t)count),
+            d->window_ns / d->period_ns);
+    int64_t window_ns = MAX(derive_window(d, planned), d->window_ns);
+    json_t *row = derive_add(d, family, class, window_ns, planned);
+    json_t *evidence = json_get_path(row, "scenario", "evidence");
+
+    json_object_set_new(schedule, "start_after",
+                        derive_duration(DERIVE_QUIET_NS));
+    json_object_set_new(json_object_get(row, "scenario"), "nemesis", schedule);
+    json_object_set_new(row, "class", json_string(class));
+    json_object_set_new(row, "min_window",
+                        derive_duration(derive_window(d, count_min)));
+    json_object_set_new(
+        evidence, "window_operations",
+        json_integer(subject_window_operations(d->subject, family, window_ns)));
+    return evidence;
+}
+
+/* Returns a copy of the entry with a duration. */
+static json_t *
+derive_entry(const struct derive *d, const json_t *entry)
+{
+    json_t *copy = json_deep_copy(entry);
+
+    if (json_object_get(copy, "duration") == NULL)
+        json_object_set_new(copy, "duration",
+                            json_get_bool(d->spec, "vary")
+                                ? json_pack("[o, o]",
+                                            derive_duration(d->hold_ns / 3),
+                                            derive_duration(d->hold_ns * 4 / 3))
+                                : derive_duration(d->hold_ns));
+    return copy;
+}
+
+static json_t *
+derive_track(json_t *faults, int64_t period_ns)
+{
+    return json_pack("{s:{s:o, s:O}}", "flip_flop", "period",
+                     derive_duration(period_ns), "faults", faults);
+}
+
+/* Whether one of the faults that even the shortest row has is aimed so. */
+static bool
+derive_aims(const json_t *faults, const char *target)
+{
+    for (size_t i = 0; i < DERIVE_FAULTS_MIN; i++)
+        if (json_get_is(json_array_get(faults, i), "target", target))
+            return true;
+    return false;
+}
+
+/* Unless some class hits all nodes, the first row hits each role in turn. */
+static void
+derive_reach_roles(struct derive *d, json_t *faults)
+{
+    json_auto_t *roles = gaps_roles(d->subject);
+    const json_t *model = NULL;
+    const char *name;
+    json_t *item;
+    size_t i;
+
+    json_object_foreach (d->subject->classes, name, item)
+        d->roles_reached |= derive_aims(json_object_get(item, "faults"), "all");
+    json_array_foreach (faults, i, item)
+        model =
+            model == NULL && json_get_is(item, "target", "one") ? item : model;
+    if (d->roles_reached || model == NULL)
+        return;
+    json_array_foreach (roles, i, item) {
+        json_t *entry = json_deep_copy(model);
+
+        json_object_set_new(entry, "target",
+                            json_sprintf("one of %s", json_string_value(item)));
+        json_array_insert_new(faults, 1, entry);
+    }
+    d->roles_reached = true;
+}
+
+/* The default budget, a minority, keeps a change of members from starting while
+ * another node is down. */
+static void
+derive_class(struct derive *d, const char *family, const char *name)
+{
+    const json_t *class = json_object_get(d->subject->classes, name);
+    json_auto_t *faults = json_array();
+    json_t *entry, *schedule, *evidence;
+    size_t i;
+
+    if (subject_untested(d->subject, family, name) != NULL)
+        return;
+    json_array_foreach (json_object_get(class, "faults"), i, entry)
+        json_array_append_new(faults, derive_entry(d, entry));
+    if (!json_get_bool(class, "alone"))
+        derive_reach_roles(d, faults);
+    schedule = derive_track(faults, d->period_ns);
+    if (!json_get_bool(class, "alone") || subject_node_count(d->subject) < 3)
+        json_object_set_new(schedule, "budget",
+                            json_pack("{s:s}", "nodes_down", "all"));
+    evidence = derive_add_faults(
+        d, family, name, schedule, json_array_size(faults),
+        DERIVE_FAULTS_MIN + (int64_t)(json_array_size(faults) - i));
+    if (derive_aims(json_object_get(class, "faults"), "primary"))
+        json_object_set_new(evidence, "primary_hits", json_integer(1));
+}
+
+/* Sorts the faults of one rank into the two tracks, and notes their kinds. */
+static void
+derive_deal(const struct derive *d, const char *family, size_t rank,
+            json_t *const tracks[2], json_t *kinds)
+{
+    const char *name;
+    json_t *class;
+
+    json_object_foreach (d->subject->classes, name, class) {
+        const json_t *entry =
+            json_array_get(json_object_get(class, "faults"), rank);
+
+        if (entry == NULL || json_get_bool(class, "alone") ||
+            json_get_bool(class, "blocked") ||
+            subject_untested(d->subject, family, name) != NULL)
+            continue;
+        json_array_append_new(tracks[json_get_bool(class, "background")],
+                              derive_entry(d, entry));
+        json_object_set_new(kinds, json_get_text(entry, "fault"), json_true());
+    }
+}
+
+/* Two tracks with different periods overlap in ever new ways. Returns false if
+ * there is nothing to combine. */
+static bool
+derive_combined(struct derive *d, const char *family)
+{
+    json_auto_t *front = json_array(), *back = json_array();
+    json_auto_t *kinds = json_object(), *names = json_array();
+    const char *name;
+    json_t *unused, *second;
+
+    for (size_t rank = 0; rank < DERIVE_COMBINED_RANKS; rank++)
+        derive_deal(d, family, rank, (json_t *const[]){front, back}, kinds);
+    if (json_array_size(front) == 0 || json_array_size(back) == 0)
+        return false;
+    json_object_foreach (kinds, name, unused)
+        json_array_append_new(names, json_string(name));
+    second = derive_track(back, d->period_ns * 9 / 8);
+    json_object_set_new(second, "start_after", derive_duration(d->hold_ns / 2));
+    derive_add_faults(d, family, CLASS_COMBINED,
+                      json_pack("{s:i, s:{s:s}, s:[O], s:[o, o]}",
+                                "max_concurrent", 2, "budget", "nodes_down",
+                                "all", "share_nodes", names, "tracks",
+                                derive_track(front, d->period_ns), second),
+                      json_array_size(front), DERIVE_COMBINED_FAULTS_MIN);
+    return true;
+}
+
+/* It needs no crash point to pass: a system may write no file. */
+static void
+derive_walk(struct derive *d, const char *family)
+{
+    const struct walk_spec spec = {
+        .system = d->subject->system,
+        .node_count = (unsigned)d->subject->target.node_count,
+        .workload = family,
+        .failover_ns = calibration_step_ns(d->calibration)};
+    struct error intolerant = {0};
+    json_t *schedule, *row;
+
+    if (d->walk_ns == 0 || (d->subject->provider->traits & NODE_FILES) == 0 ||
+        (schedule = walk_schedule(&spec, NULL, &intolerant)) == NULL)
+        return;
+    row = derive_add(d, family, WALK_NAME, d->walk_ns, 1);
+    json_object_set_new(json_object_get(row, "scenario"), "nemesis", schedule);
+    walk_adapt_workload(json_get_path(row, "scenario", "workload"));
+    json_object_set_new(row, "class", json_string(WALK_NAME));
+    json_object_set_new(row, "min_window", derive_duration(DERIVE_WALK_MIN_NS));
+}
+
+static void
+derive_calm(struct derive *d, const char *family)
+{
+    json_t *row = derive_add(d, family, CLASS_NONE,
+                             DERIVE_CALM_WINDOW_NS + d->window_ns / 8, 0);
+
+    json_object_set_new(row, "class", json_string(CLASS_NONE));
+    json_object_set_new(row, "min_window",
+                        derive_duration(DERIVE_CALM_WINDOW_NS));
+}
+
+/* The copy pauses the nodes, so a failover may precede the doomed writes. */
+static void
+derive_rollback(const struct derive *d, json_t *scenario)
+{
+    int64_t age_ns = d->hold_ns < 120 * NS_PER_S ? d->hold_ns : 120 * NS_PER_S;
+
+    if ((d->subject->provider->traits & NODE_KERNEL) != 0)
+        json_object_set_new(
+            scenario, "data_disk_mib",
+            json_integer(2 * MAX(d->subject->system->size.data_disk_mib,
+                                 DERIVE_DISK_MIB)));
+    json_object_set_new(
+        scenario, "nemesis",
+        json_pack("{s:b, s:{s:s}, s:[{s:s, s:s, s:o, s:o, s:o}]}",
+                  "beyond_budget", true, "budget", "nodes_down", "all",
+                  "faults", "fault", "data-rollback", "target", "all", "at",
+                  derive_duration(DERIVE_QUIET_NS), "duration",
+                  derive_duration(d->period_ns), "age",
+                  derive_duration(age_ns)));
+}
+
+static void
+derive_canary(struct derive *d, const char *family)
+{
+    const json_t *own = json_object_get(d->subject->families, family);
+    const json_t *weak = json_object_get(own, "weak_canary");
+    const json_t *canary =
+        weak != NULL && d->subject->system->promises.isolation != NULL
+            ? weak
+            : json_object_get(own, "canary");
+    json_t *tamper = json_object_get(canary, "tamper");
+    json_t *row =
+        tamper != NULL
+            ? derive_add(d, family, "canary", DERIVE_CALM_WINDOW_NS, 0)
+            : derive_add(d, family, "canary", derive_window(d, 2), 1);
+    json_t *scenario = json_object_get(row, "scenario");
+
+    json_object_set_new(
+        row, "canary",
+        json_string(json_get_string_or(canary, "does",
+                                       "rolled all nodes back to a backup")));
+    json_object_update(json_object_get(scenario, "workload"),
+                       json_object_get(canary, "workload"));
+    if (tamper != NULL)
+        json_object_set(scenario, "tamper", tamper);
+    else
+        derive_rollback(d, scenario);
+}
+
+/* ---- the order ---- */
+
+/*
+ * The first workload under each class; a canary and a combined row for each
+ * further one; then the rest of the matrix by diagonals, so that any prefix
+ * covers workloads and classes evenly.
+ */
+static void
+derive_rows(struct derive *d)
+{
+    json_auto_t *classes = json_array(), *later = json_array();
+    const char *first = subject_first_family(d->subject), *name;
+    bool sparse = json_get_bool(d->spec, "sparse");
+    json_t *item;
+    size_t i;
+
+    if (subject_has_canary(d->subject, first))
+        derive_canary(d, first);
+    json_object_foreach (d->subject->classes, name, item) {
+        if (json_object_get(item, "untested") == NULL)
+            json_array_append_new(classes, json_string(name));
+        derive_class(d, first, name);
+    }
+    json_object_foreach (d->subject->families, name, item) {
+        if (name != first && subject_has_canary(d->subject, name))
+            derive_canary(d, name);
+        if ((!derive_combined(d, name) || !sparse) && name != first)
+            json_array_append_new(later, json_string(name));
+    }
+    derive_calm(d, first);
+    derive_walk(d, first);
+    for (size_t k = 0, count = json_array_size(classes); k < count; k++)
+        json_array_foreach (later, i, item)
+            derive_class(
+                d, json_string_value(item),
+                json_string_value(json_array_get(classes, (i + k) % count)));
+    json_array_foreach (later, i, item)
+        derive_calm(d, json_string_value(item));
+}
+
+json_t *
+derive_suite(const char *suite, const struct subject *s,
+             const struct calibration *c, struct error *err)
+{
+    json_auto_t *specs = yaml_load_data(DERIVE_TABLE, err);
+    struct derive d = {.subject = s,
+                       .calibration = c,
+                       .spec = json_object_get(specs, suite),
+                       .hold_ns = c->scale_ns * 3 / 2 + NS_PER_S};
+
+    if (specs == NULL || params_duration(d.spec, "walk", &d.walk_ns, err) < 0 ||
+        params_duration(d.spec, "window", &d.window_ns, err) < 0)
+        return NULL;
+    d.period_ns = derive_whole_seconds(
+        d.hold_ns * (json_get_bool(d.spec, "vary") ? 4 : 3) / 3 +
+        MAX(c->scale_ns, c->start_ns) + NS_PER_S / 2);
+    d.runs = json_array();
+    derive_rows(&d);
+    return json_pack("{s:s, s:s, s:b, s:s, s:s, s:I, s:o}", "id", suite,
+                     "description", json_get_text(d.spec, "description"),
+                     "release", json_get_bool(d.spec, "release"), "system",
+                     s->target.system, "provider", s->target.provider, "nodes",
+                     (json_int_t)s->target.node_count, "runs", d.runs);
+}

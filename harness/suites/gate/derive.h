@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Derives the suites ci, smoke, nightly and release-gate for a system other
+ * than the reference replica (scenarios/derived/suites.yaml): each workload
+ * under each class of faults, and a canary for each workload. The rows are in
+ * the order of their importance, so a budget can cut the end.
+ *
+ * Threads: one.
+ */
+#ifndef ORDEAL_HARNESS_GATE_DERIVE_H
+#define ORDEAL_HARNESS_GATE_DERIVE_H
+
+#include "harness/suites/gate/calibration.h"
+
+/* The classes of rows beside those of fault-classes.yaml. */
+#define CLASS_NONE "none"
+#define CLASS_COMBINED "combined"
+
+/* Whether the suite of that name (may be NULL) is derived for the target. */
+bool derive_applies(const char *suite, const struct target *target);
+
+/* Returns the suite as a file would have it: a new reference, or NULL. */
+json_t *derive_suite(const char *suite, const struct subject *s,
+                     const struct calibration *c, struct error *err);
+
+#endif

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The claims of any system: the promise of each workload against each class of
+ * faults. They are the "promises" of a gate's state (docs/schemas/gate.json).
+ *
+ * A cell is proven by a passed row of its workload and class, if the workload's
+ * canary was detected and no row of the cell found a violation.
+ *
+ * Threads: one.
+ */
+#ifndef ORDEAL_HARNESS_GATE_PROMISES_H
+#define ORDEAL_HARNESS_GATE_PROMISES_H
+
+#include "base/buf.h"
+#include "harness/suites/gate/subject.h"
+
+/* Adds the empty cells, with the reason for each that cannot be tested. */
+void promises_begin(json_t *state, const struct subject *s);
+
+/* Fills the cells from the rows. Idempotent. */
+void promises_weigh(const json_t *state);
+
+/* A table for a terminal of that width (0: any), and one for summary.md. */
+void promises_text(struct buf *out, const json_t *state, unsigned width);
+void promises_markdown(struct buf *out, const json_t *state);
+
+#endif

@@ -1,0 +1,283 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/paths.h"
+#include "base/yaml.h"
+#include "harness/run/parts.h"
+#include "harness/suites/gate/subject.h"
+#include "nemesis/plan/schedule.h"
+#include "systems/knobs.h"
+#include "workloads/catalog.h"
+
+static json_t *
+subject_table(const char *name, struct error *err)
+{
+    CLEANUP_FREE char *relative = xasprintf("scenarios/%s.yaml", name);
+    CLEANUP_FREE char *path = paths_data(relative);
+
+    return path_exists(path) ? yaml_load_file(path, err) : json_object();
+}
+
+/* ---- workloads ---- */
+
+/* A family that configures its own system suits no other. */
+static int
+subject_add_family(struct subject *s, const struct workload_ops *ops,
+                   const json_t *row, struct error *err)
+{
+    CLEANUP_FREE char *name = xasprintf("families/%s", ops->name);
+    json_auto_t *file = subject_table(name, err);
+    json_t *system = json_object_get(file, "system"), *family;
+
+    if (file == NULL)
+        return -1;
+    if (!system_serves(s->system, ops->capability) ||
+        (json_is_object(system) &&
+         !json_get_is(system, "name", s->system->name)))
+        return 0;
+    family = json_pack("{s:s, s:{s:s, s:i}}", "promise", ops->description,
+                       "workload", "name", ops->name, "rate", 40);
+    if (json_is_object(json_object_get(file, "workload")))
+        json_object_set(family, "workload", json_object_get(file, "workload"));
+    if (json_is_object(system))
+        json_object_set(family, "system", system);
+    json_object_update(family, (json_t *)row);
+    return json_object_set_new(s->families, ops->name, family);
+}
+
+/* A test command has no canary: its failures are its own evidence. */
+static void
+subject_add_own(struct subject *s, const char *name, json_t *promise)
+{
+    const json_t *own = workload_own(s->system, name);
+    json_t *canary = json_object_get(own, "canary");
+    json_t *family = json_pack("{s:O, s:{s:s, s:i}}", "promise", promise,
+                               "workload", "name", name, "rate", 40);
+
+    if (json_is_object(canary))
+        json_object_set_new(family, "canary",
+                            json_pack("{s:s+, s:O}", "does", "tampered with ",
+                                      json_get_text(canary, "function"),
+                                      "tamper", canary));
+    else if (canary != NULL || (json_object_get(own, "checker") == NULL &&
+                                own_model(own) == NULL))
+        json_object_set_new(family, "canary", json_false());
+    json_object_set_new(s->families, name, family);
+}
+
+static int
+subject_find_families(struct subject *s, struct error *err)
+{
+    json_auto_t *table = subject_table("derived/workloads", err);
+    json_auto_t *served = workloads_of(s->system);
+    const char *name;
+    json_t *row;
+
+    if (table == NULL)
+        return -1;
+    for (size_t i = 0; workload_registry[i] != NULL; i++)
+        if (json_object_get(table, workload_registry[i]->name) == NULL)
+            json_object_set_new(table, workload_registry[i]->name,
+                                json_object());
+    json_object_foreach (table, name, row) {
+        const struct workload_ops *ops = workload_find(name);
+
+        if (ops != NULL && subject_add_family(s, ops, row, err) < 0)
+            return -1;
+    }
+    json_object_foreach (served, name, row) {
+        if (workload_own(s->system, name) != NULL)
+            subject_add_own(s, name, row);
+    }
+    if (json_object_size(s->families) == 0)
+        return error_set(err, ERROR_CONFIG,
+                         "the 'capabilities' of system '%s' name no workload "
+                         "(docs/WORKLOADS.md)",
+                         s->system->name);
+    return 0;
+}
+
+/* ---- faults ---- */
+
+unsigned
+subject_node_count(const struct subject *s)
+{
+    return node_set_count(
+        layout_targets(&s->system->layout, (unsigned)s->target.node_count));
+}
+
+static int
+subject_check_entry(const struct subject *s, json_t *entry, struct error *err)
+{
+    json_auto_t *schedule = json_pack("{s:{s:s}, s:[O]}", "budget",
+                                      "nodes_down", "all", "faults", entry);
+    CLEANUP(plan_release) struct plan plan = {0};
+    int64_t node_count_min = json_get_int(entry, "min_nodes");
+    struct error lack = {0};
+
+    if (subject_node_count(s) < node_count_min)
+        return error_set(err, ERROR_CONFIG, "it needs at least %d nodes",
+                         (int)node_count_min);
+    if (json_get_is(entry, "not_on", s->provider->name))
+        return error_set(err, ERROR_CONFIG, "provider '%s' cannot inject it",
+                         s->provider->name);
+    json_object_del(entry, "min_nodes");
+    json_object_del(entry, "not_on");
+    if (plan_build_for(s->system, schedule, 0, 20 * NS_PER_S,
+                       (unsigned)s->target.node_count, &plan, err) < 0)
+        return -1;
+    /* What the host lacks matters only if nothing else is in the way. */
+    if (plan_check_provider(&plan, s->provider, &lack) < 0 &&
+        lack.kind != ERROR_ENVIRONMENT) {
+        *err = lack;
+        return -1;
+    }
+    if (plan_check_system(&plan, s->system, err) < 0)
+        return -1;
+    *err = lack;
+    return lack.kind == ERROR_NONE ? 0 : -1;
+}
+
+/* The first entry that needs no primary gives the reason for an empty class. */
+static void
+subject_filter_class(const struct subject *s, const char *name, json_t *class)
+{
+    json_t *faults = json_object_get(class, "faults");
+    struct error why = {0};
+
+    for (size_t i = json_array_size(faults); i-- > 0;) {
+        json_t *entry = json_array_get(faults, i);
+        struct error err = {0};
+
+        if (subject_check_entry(s, entry, &err) == 0)
+            continue;
+        if (err.kind == ERROR_ENVIRONMENT &&
+            system_tolerates(s->system, name)) {
+            json_object_set_new(class, "blocked", json_true());
+            continue;
+        }
+        if (why.kind == ERROR_NONE || !json_get_is(entry, "target", "primary"))
+            why = err;
+        json_array_remove(faults, i);
+    }
+    if (!system_tolerates(s->system, name)) {
+        json_array_clear(faults);
+        snprintf(why.text, sizeof(why.text),
+                 "'" SUBJECT_TOLERATES "' of the system does not list it");
+    }
+    if (json_array_size(faults) == 0)
+        json_object_set_new(class, "untested", json_string(why.text));
+}
+
+static int
+subject_find_faults(struct subject *s, struct error *err)
+{
+    const char *name;
+    json_t *class;
+
+    s->classes = subject_table("derived/fault-classes", err);
+    if (s->classes == NULL)
+        return -1;
+    json_object_foreach (s->classes, name, class)
+        subject_filter_class(s, name, class);
+    return 0;
+}
+
+/* ---- the whole ---- */
+
+static int
+subject_resolve(struct subject *s, struct scenario *probe, struct error *err)
+{
+    if (parts_check_system_name(s->target.system, err) < 0 ||
+        target_apply(&s->target, probe, err) < 0)
+        return -1;
+    s->provider = provider_need(probe->provider, err);
+    if (s->provider == NULL)
+        return -1;
+    s->target.provider = s->provider->name;
+    s->target.node_count = probe->node_count;
+    s->system = system_new(probe->system, probe->system_params, err);
+    if (s->system == NULL || system_check(s->system, err) < 0 ||
+        parts_check_own(s->system, err) < 0 ||
+        subject_find_families(s, err) < 0)
+        return -1;
+    free(probe->workload);
+    probe->workload = xstrdup(subject_first_family(s));
+    return parts_check(probe, err) < 0 ? -1 : subject_find_faults(s, err);
+}
+
+int
+subject_open(struct subject *s, const struct target *target, struct error *err)
+{
+    json_auto_t *root = json_pack("{s:s, s:s}", "id", "x", "workload", "x");
+    CLEANUP(scenario_free_p)
+    struct scenario *probe = scenario_from_json("--system", root, err);
+
+    *s = (struct subject){.target = *target, .families = json_object()};
+    return probe == NULL ? -1 : subject_resolve(s, probe, err);
+}
+
+void
+subject_release(struct subject *s)
+{
+    system_free(s->system);
+    json_decref(s->families);
+    json_decref(s->classes);
+    json_decref(s->knobs);
+    *s = (struct subject){0};
+}
+
+const char *
+subject_first_family(const struct subject *s)
+{
+    return json_object_iter_key(json_object_iter(s->families));
+}
+
+bool
+subject_is_command(const struct subject *s, const char *family)
+{
+    return own_is_command(workload_own(s->system, family));
+}
+
+int64_t
+subject_window_operations(const struct subject *s, const char *family,
+                          int64_t window_ns)
+{
+    return subject_is_command(s, family) ? 0 : 1 + window_ns / NS_PER_S / 2;
+}
+
+bool
+subject_has_canary(const struct subject *s, const char *family)
+{
+    return !json_is_false(json_get_path(s->families, family, "canary"));
+}
+
+const char *
+subject_untested(const struct subject *s, const char *family, const char *class)
+{
+    const char *why =
+        json_string_value(json_get_path(s->classes, class, "untested"));
+
+    return why != NULL ? why
+                       : json_string_value(json_get_path(s->families, family,
+                                                         "exempt", class));
+}
+
+json_t *
+subject_scenario(const struct subject *s, const char *family, const char *id)
+{
+    const json_t *own = json_get_path(s->families, family, "system");
+    json_t *system =
+        own == NULL ? json_string(s->target.system) : json_deep_copy(own);
+
+    if (own == NULL && json_object_size(s->knobs) > 0)
+        system = json_pack("{s:o, s:o}", "name", system, KNOBS_KEY,
+                           json_copy(s->knobs));
+    return json_pack(
+        "{s:s, s:o, s:s, s:I, s:o}", "id", id, "system", system, "provider",
+        s->target.provider, "nodes", (json_int_t)s->target.node_count,
+        "workload",
+        json_deep_copy(json_get_path(s->families, family, "workload")));
+}

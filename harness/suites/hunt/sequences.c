@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Fault sequences: the orders of faults that replication protocols must
+ * survive, and that independent draws rarely produce. The table is
+ * scenarios/derived/sequences.yaml.
+ */
+#include "config.h"
+
+#include <math.h>
+
+#include "base/json-get.h"
+#include "base/tally.h"
+#include "harness/suites/hunt/swarm-internal.h"
+#include "nemesis/fault/target.h"
+
+#define SEQUENCE_STEPS_MAX 4
+/* Lanes that draw at the same time must not all take the same turn. */
+#define SEQUENCE_JITTER 1.5
+#define SEQUENCE_LAST_SHARE 0.6
+
+/* Returns the sequence that ran least often, counting those in 'used'. */
+static const char *
+sequence_next(const struct swarm *s, const json_t *draft, const json_t *used,
+              bool last, struct rng *rng)
+{
+    int64_t nodes = json_get_int(json_object_get(draft, "scenario"), "nodes");
+    const char *name, *best = NULL;
+    double best_cost = INFINITY;
+    json_t *row;
+
+    json_object_foreach (json_object_get(s->sequences, "sequences"), name,
+                         row) {
+        CLEANUP_FREE char *feature = xasprintf("sequence %s", name);
+        double trials = swarm_trials(s, feature);
+        double cost = (trials + SEQUENCE_JITTER * (json_get_number(used, name) +
+                                                   rng_unit(rng))) /
+                      swarm_damping(s, feature);
+
+        if (cost < best_cost && json_get_bool(row, "last") == last &&
+            json_get_int(row, "min_nodes") <= nodes) {
+            best = name;
+            best_cost = cost;
+        }
+    }
+    return best;
+}
+
+/* Draws one of the step's kinds that this hunt may use; NULL if none. */
+static const char *
+sequence_draw_kind(const struct swarm *s, const json_t *step, struct rng *rng)
+{
+    const char *chosen = NULL;
+    unsigned count = 0;
+    json_t *kind;
+    size_t i;
+
+    json_array_foreach (json_object_get(step, "kinds"), i, kind) {
+        if (swarm_kind(s, json_string_value(kind)) != NULL &&
+            rng_below(rng, ++count) == 0)
+            chosen = json_string_value(kind);
+    }
+    return chosen;
+}
+
+/* Labels are local to one use of a sequence, which starts at 'at_ms'. */
+static void
+sequence_rename(json_t *object, const char *key, int64_t at_ms)
+{
+    if (json_get_string(object, key) != NULL)
+        json_object_set_new(object, key,
+                            json_sprintf("%s-%lld", json_get_text(object, key),
+                                         (long long)at_ms));
+}
+
+/* Returns the schedule's keys for a step; its 'until' goes to *ret_until. */
+static json_t *
+sequence_fill_step(const struct swarm *s, const json_t *step, int64_t at_ms,
+                   json_t **ret_until, struct rng *rng)
+{
+    json_t *keys = swarm_fill(s, step, rng), *on = json_object_get(keys, "on");
+    json_t *target = json_object_get(keys, "target");
+    struct error ignored = {0};
+    struct target_spec spec;
+
+    sequence_rename(keys, "label", at_ms);
+    sequence_rename(on, "fault", at_ms);
+    sequence_rename(json_object_get(keys, "until"), "fault", at_ms);
+    *ret_until = json_incref(json_object_get(keys, "until"));
+    if (on == NULL)
+        json_object_set_new(keys, "at", swarm_duration(at_ms));
+    else if (json_object_get(keys, "then") != NULL)
+        json_object_set_new(
+            keys, "on", json_pack("[O, O]", on, json_object_get(keys, "then")));
+    if (target != NULL && !swarm_has_target(s, target) &&
+        target_parse(json_string_value(target), 0, &spec, &ignored) == 0 &&
+        !target_needs_event(spec.kind))
+        json_object_set_new(keys, "target", json_string("one"));
+    json_object_del(keys, "kinds");
+    json_object_del(keys, "min_nodes");
+    json_object_del(keys, "then");
+    json_object_del(keys, "until");
+    return keys;
+}
+
+bool
+sequence_add(const struct swarm *s, json_t *draft, const json_t *steps,
+             int64_t at_ms, struct rng *rng)
+{
+    json_t *faults = json_get_path(draft, "scenario", "nemesis", "faults");
+    json_auto_t *ends = json_array(); /* of the entries that were added */
+    size_t first = json_array_size(faults), i;
+    json_t *step, *until;
+
+    json_array_foreach (steps, i, step) {
+        const char *kind = sequence_draw_kind(s, step, rng);
+
+        if (kind == NULL ||
+            json_get_int(step, "min_nodes") >
+                json_get_int(json_object_get(draft, "scenario"), "nodes"))
+            continue;
+        if (swarm_add_fault(s, draft, kind,
+                            sequence_fill_step(s, step, at_ms, &until, rng),
+                            rng))
+            json_array_append(ends, until == NULL ? json_null() : until);
+        json_decref(until);
+    }
+    /* An 'until' may name a later step. */
+    json_array_foreach (ends, i, until) {
+        json_t *entry = json_array_get(faults, first + i);
+        struct error ignored = {0};
+
+        if (!json_is_null(until) &&
+            json_object_set(entry, "until", until) == 0 &&
+            swarm_check(s, draft, &ignored) < 0)
+            json_object_del(entry, "until");
+    }
+    return json_array_size(ends) > 0;
+}
+
+/* Adds the sequence whose turn it is, and returns its length. */
+static int64_t
+sequence_add_next(const struct swarm *s, json_t *draft, json_t *used, bool last,
+                  int64_t at_ms, struct rng *rng)
+{
+    const char *name = sequence_next(s, draft, used, last, rng);
+    CLEANUP_FREE char *feature = NULL;
+    const json_t *row;
+    double length;
+
+    if (name == NULL)
+        return 0;
+    row = json_get_path(s->sequences, "sequences", name);
+    length = json_get_number(row, "length");
+    tally_add(used, name, 1);
+    /* One that is impossible here has had its turn, too. */
+    feature = xasprintf("sequence %s", name);
+    json_object_set_new(json_object_get(draft, "features"), feature,
+                        json_true());
+    if (!sequence_add(s, draft, json_object_get(row, "steps"), at_ms, rng))
+        return 0;
+    return swarm_time_ms(s, rng, length, length) +
+           json_get_int(row, "restarts") * s->calibration.start_ns / 2 /
+               NS_PER_MS;
+}
+
+int64_t
+sequences_add(const struct swarm *s, json_t *draft, int64_t active_ms,
+              bool composed, struct rng *rng)
+{
+    json_t *faults = json_get_path(draft, "scenario", "nemesis", "faults");
+    size_t count = json_object_size(json_object_get(s->sequences, "sequences"));
+    int64_t at_ms = swarm_time_ms(s, rng, 0.5, 1.5);
+    json_auto_t *used = json_object();
+
+    while (count-- > 0 && at_ms < active_ms &&
+           json_array_size(faults) + 2 * SEQUENCE_STEPS_MAX <= SWARM_DRAWN_MAX)
+        at_ms += composed
+                     ? moves_add(s, draft, at_ms, rng)
+                     : sequence_add_next(s, draft, used, false, at_ms, rng);
+    if (rng_chance(rng, SEQUENCE_LAST_SHARE))
+        at_ms += sequence_add_next(s, draft, used, true, at_ms, rng);
+    return at_ms;
+}

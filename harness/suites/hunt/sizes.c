@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The cluster sizes on which a system runs. Few systems state them, so the hunt
+ * starts each size once. That run does not count as a trial: a server may crash
+ * without peers. Machines are too slow to replace for another size.
+ */
+#include "config.h"
+
+#include <signal.h>
+
+#include "artifacts/bundle.h"
+#include "base/file.h"
+#include "harness/suites/hunt/hunt-internal.h"
+
+#define SIZES_DIR "size"
+#define SIZES_USUAL 3
+#define SIZES_TRIALS_APART 10
+/* A size that needs so many times a usual run's overhead does not start. */
+#define SIZES_PATIENCE 6
+
+static bool
+sizes_allow(const struct hunt *h, const char *size)
+{
+    uint64_t allowed = h->subject.system->node_counts;
+    unsigned long count = strtoul(size, NULL, 10);
+    bool quorum = json_get_is(h->swarm.extra, "liveness", "quorum");
+
+    return h->swarm.vary_nodes && h->subject.target.node_count == SIZES_USUAL &&
+           (h->subject.provider->traits & NODE_MACHINE) == 0 &&
+           count >= (quorum ? SIZES_USUAL : 1) &&
+           (allowed == 0 || (allowed >> count & 1) != 0);
+}
+
+static int64_t
+sizes_patience_ns(const struct hunt *h)
+{
+    return SIZES_PATIENCE * h->swarm.calibration.overhead_ns;
+}
+
+bool
+hunt_start_size(struct hunt *h)
+{
+    CLEANUP_FREE char *dir = xasprintf("%s/" SIZES_DIR, h->pool.dir),
+                      *text = NULL;
+    json_auto_t *scenario = NULL;
+    struct error ignored = {0};
+    const char *size;
+    json_t *weight;
+
+    if (h->sizing != NULL ||
+        pool_left_ns(&h->pool) < 2 * sizes_patience_ns(h) ||
+        json_get_int(h->state, "trial_count") <=
+            SIZES_TRIALS_APART * (int64_t)json_object_size(h->swarm.sizes))
+        return false;
+    json_object_foreach (json_object_get(h->swarm.table, "sizes"), size,
+                         weight) {
+        if (json_object_get(h->swarm.sizes, size) == NULL &&
+            sizes_allow(h, size))
+            break;
+    }
+    if (size == NULL || dir_make(dir, 0755, &ignored) < 0)
+        return false;
+    scenario = subject_scenario(&h->subject, subject_first_family(&h->subject),
+                                SIZES_DIR);
+    text = json_dumps(scenario, 0);
+    hunt_write(h, SIZES_DIR "/scenario.yaml", text);
+    h->sizing = pool_start_command(
+        &h->pool,
+        json_pack("[s, s+, s, s, s, s, s, s]", "run", dir, "/scenario.yaml",
+                  "--nodes", size, "--window", "1s", "--output", dir),
+        SIZES_DIR, 1, (void *)size);
+    hunt_save(h, false);
+    return h->sizing != NULL;
+}
+
+void
+hunt_watch_size(struct hunt *h)
+{
+    if (h->sizing != NULL &&
+        json_object_get(h->swarm.sizes, h->sizing->ctx) == NULL &&
+        clock_now_ns(clock_monotonic()) >
+            h->sizing->started_ns + sizes_patience_ns(h)) {
+        json_object_set(h->swarm.sizes, h->sizing->ctx, json_false());
+        kill(h->sizing->pid, SIGTERM);
+    }
+}
+
+void
+hunt_end_size(struct hunt *h)
+{
+    CLEANUP_FREE char *dir = xasprintf("%s/" SIZES_DIR, h->pool.dir);
+    CLEANUP_FREE char *bundle = xasprintf("%s/latest", dir);
+    json_auto_t *manifest = bundle_manifest(bundle);
+    const struct lane *lane = TAKE(h->sizing);
+    struct error ignored = {0};
+    bool runs =
+        json_array_find(json_object_get(manifest, "phases"), "phase", "load");
+
+    if (!lane->signalled)
+        json_object_set(h->swarm.sizes, lane->ctx, json_boolean(runs));
+    dir_remove(dir, &ignored);
+}

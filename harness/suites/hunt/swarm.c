@@ -1,0 +1,612 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The draw of one trial. */
+#include "config.h"
+
+#include <inttypes.h>
+#include <math.h>
+#include <string.h>
+
+#include "base/json-get.h"
+#include "harness/suites/hunt/swarm-internal.h"
+#include "nemesis/plan/schedule.h"
+#include "workloads/catalog.h"
+
+#define SWARM_TRIES 50
+#define SWARM_FAULTS_MAX 40
+#define SWARM_ACTIVE_MIN_MS 3000
+#define SWARM_ACTIVE_MAX_MS 150000
+/* Holds any sequence while it is added. */
+#define SWARM_SEQUENCES_MAX_MS 3600000
+#define SWARM_CONTROL_MAX_MS 20000
+#define SWARM_RESERVE_MS (PLAN_HEAL_RESERVE_NS / NS_PER_MS)
+#define SWARM_RATE_MIN 10.0
+#define SWARM_RATE_MAX 2000.0
+
+/* ---- values ---- */
+
+static double
+swarm_between(struct rng *rng, double low, double high)
+{
+    return low * pow(high / low, rng_unit(rng));
+}
+
+int64_t
+swarm_time_ms(const struct swarm *s, struct rng *rng, double low, double high)
+{
+    double unit_ms = (double)s->calibration.scale_ns / (double)NS_PER_MS;
+
+    return (int64_t)ceil(unit_ms * swarm_between(rng, low, high));
+}
+
+json_t *
+swarm_duration(int64_t ms)
+{
+    return json_sprintf("%" PRId64 "ms", ms < 1 ? 1 : ms);
+}
+
+int64_t
+swarm_ms(const json_t *object, const char *key)
+{
+    int64_t ns = 0;
+
+    duration_parse(json_get_text(object, key), &ns);
+    return ns / NS_PER_MS;
+}
+
+static json_t *
+swarm_pick(const json_t *list, struct rng *rng)
+{
+    return json_array_get(list, rng_below(rng, json_array_size(list)));
+}
+
+static json_t *
+swarm_fill_time(const struct swarm *s, const json_t *template, struct rng *rng)
+{
+    const json_t *range = json_object_get(template, "T");
+    int64_t ms =
+        swarm_time_ms(s, rng, json_number_value(json_array_get(range, 0)),
+                      json_number_value(json_array_get(range, 1)));
+    int64_t min = json_get_int(template, "min"),
+            max = json_get_int(template, "max");
+
+    ms = ms < min ? min : max > 0 && ms > max ? max : ms;
+    if (json_get_is(template, "unit", "number"))
+        return json_integer(json_get_bool(template, "negative") ? -ms : ms);
+    return swarm_duration(ms);
+}
+
+json_t *
+swarm_fill(const struct swarm *s, const json_t *template, struct rng *rng)
+{
+    json_t *filled, *value;
+    const char *key;
+
+    if (json_is_array(template))
+        return swarm_fill(s, swarm_pick(template, rng), rng);
+    if (!json_is_object(template))
+        return json_deep_copy(template);
+    if (json_object_get(template, "T") != NULL)
+        return swarm_fill_time(s, template, rng);
+    filled = json_object();
+    json_object_foreach ((json_t *)template, key, value)
+        json_object_set_new(filled, key, swarm_fill(s, value, rng));
+    return filled;
+}
+
+/* ---- features ---- */
+
+void
+swarm_record(struct swarm *s, const json_t *draft, bool found)
+{
+    const char *name;
+    json_t *value;
+
+    json_object_foreach (json_object_get(draft, "features"), name, value) {
+        const json_t *old = json_object_get(s->features, name);
+
+        json_object_set_new(
+            s->features, name,
+            json_pack("[I, I]", json_integer_value(json_array_get(old, 0)) + 1,
+                      json_integer_value(json_array_get(old, 1)) + found));
+    }
+}
+
+double
+swarm_damping(const struct swarm *s, const char *feature)
+{
+    const json_t *counts = json_object_get(s->features, feature);
+    double clean = 1 - json_number_value(json_array_get(counts, 1)) /
+                           (json_number_value(json_array_get(counts, 0)) + 1);
+
+    return fmax(pow(clean, 3), 0.02);
+}
+
+double
+swarm_trials(const struct swarm *s, const char *feature)
+{
+    return json_number_value(
+        json_array_get(json_object_get(s->features, feature), 0));
+}
+
+const char *
+swarm_choose(const struct swarm *s, const json_t *map, const char *sort,
+             bool in_turn, struct rng *rng)
+{
+    const char *name, *chosen = NULL;
+    double sum = 0;
+    json_t *row;
+
+    json_object_foreach ((json_t *)map, name, row) {
+        CLEANUP_FREE char *feature = xasprintf("%s %s", sort, name);
+        double weight = fmax(json_get_number(row, "weight"), 1);
+
+        if (in_turn)
+            weight /= pow(1 + swarm_trials(s, feature) / weight, 3);
+        weight *= swarm_damping(s, feature);
+        sum += weight;
+        if (rng_chance(rng, weight / sum))
+            chosen = name;
+    }
+    return chosen;
+}
+
+/* ---- faults ---- */
+
+const json_t *
+swarm_kind(const struct swarm *s, const char *name)
+{
+    const json_t *load = json_get_path(s->table, "loads", name);
+
+    return load != NULL ? load : json_object_get(s->kinds, name);
+}
+
+static bool
+swarm_allows(const struct swarm *s, const json_t *draft, const json_t *kind)
+{
+    const char *family = json_get_text(draft, "family");
+
+    return kind != NULL &&
+           !json_array_has(json_object_get(kind, "except"), family) &&
+           json_get_int(kind, "min_nodes") <=
+               json_get_int(json_object_get(draft, "scenario"), "nodes") &&
+           json_get_path(s->families, family, "exempt",
+                         json_get_text(kind, "class")) == NULL;
+}
+
+/* Kinds may share a node, unless they would undo each other. */
+static void
+swarm_share_nodes(json_t *schedule)
+{
+    json_auto_t *seen = json_object(), *list = json_array();
+    json_t *entry;
+    size_t i;
+
+    json_array_foreach (json_object_get(schedule, "faults"), i, entry) {
+        if (json_object_get(seen, json_get_text(entry, "fault")) == NULL &&
+            fault_find(json_get_text(entry, "fault")) != NULL)
+            json_array_append(list, json_object_get(entry, "fault"));
+        json_object_set(seen, json_get_text(entry, "fault"), entry);
+    }
+    if (json_array_size(list) > 1)
+        json_object_set_new(schedule, "share_nodes", json_pack("[O]", list));
+}
+
+bool
+swarm_add_fault(const struct swarm *s, json_t *draft, const char *name,
+                json_t *keys, struct rng *rng)
+{
+    const json_t *kind = swarm_kind(s, name);
+    json_t *scenario = json_object_get(draft, "scenario");
+    json_t *schedule = json_object_get(scenario, "nemesis");
+    json_t *faults = json_object_get(schedule, "faults");
+    CLEANUP_FREE char *feature = xasprintf("kind %s", name);
+    json_auto_t *given = keys, *entry = NULL;
+    struct error ignored = {0};
+
+    if (!swarm_allows(s, draft, kind) ||
+        json_array_size(faults) >= SWARM_FAULTS_MAX)
+        return false;
+    entry = swarm_fill(s, json_object_get(kind, "entry"), rng);
+    if (json_object_get(entry, "target") != NULL)
+        json_object_del(given, "target");
+    json_object_update(entry, given);
+    json_array_append(faults, entry);
+    if (swarm_check(s, draft, &ignored) < 0) {
+        json_array_remove(faults, json_array_size(faults) - 1);
+        return false;
+    }
+    swarm_share_nodes(schedule);
+    json_object_set_new(json_object_get(draft, "features"), feature,
+                        json_true());
+    return true;
+}
+
+/* What one trial's faults have in common. */
+struct swarm_style {
+    json_t *moves; /* [{"kind", "target"}] */
+    enum { SWARM_APART, SWARM_BACK_TO_BACK, SWARM_OVERLAP } pace;
+    double shortest, longest; /* durations, in failover times */
+    double follow_share;      /* of faults, followed by one on the same node */
+    bool alone;               /* no fault may overlap another */
+    double until_share;       /* of faults, ended by the next election */
+};
+
+bool
+swarm_has_target(const struct swarm *s, const json_t *target)
+{
+    for (size_t i = 0; i < json_array_size(s->targets); i++)
+        if (json_equal(json_array_get(s->targets, i), target))
+            return true;
+    return false;
+}
+
+/* Mostly one of the kind's own targets, if the system has it. */
+static json_t *
+swarm_draw_target(const struct swarm *s, const json_t *kind, struct rng *rng)
+{
+    const json_t *own = json_object_get(kind, "targets");
+    json_t *wanted =
+        own != NULL && rng_chance(rng, 0.7) ? swarm_pick(own, rng) : NULL;
+
+    return swarm_has_target(s, wanted) ? wanted : swarm_pick(s->targets, rng);
+}
+
+static void
+swarm_draw_style(const struct swarm *s, struct swarm_style *style,
+                 struct rng *rng)
+{
+    unsigned move_count = 1 + (unsigned)rng_below(rng, 4);
+    double typical = swarm_between(rng, 0.3, 4);
+    bool narrow = rng_chance(rng, 0.6);
+
+    *style = (struct swarm_style){.moves = json_array(),
+                                  .pace = (unsigned)rng_below(rng, 3),
+                                  .shortest = narrow ? typical / 2 : 0.05,
+                                  .longest = narrow ? typical * 2 : 5};
+    style->follow_share = rng_chance(rng, 0.5) ? 0.6 : 0;
+    style->until_share = rng_chance(rng, 0.3) ? 0.7 : 0;
+    while (move_count-- > 0) {
+        const char *name = swarm_choose(s, s->kinds, "kind", false, rng);
+        const json_t *kind = json_object_get(s->kinds, name);
+
+        if (json_get_bool(kind, "alone")) {
+            json_array_clear(style->moves);
+            style->pace = SWARM_APART;
+            style->alone = true;
+            style->follow_share = move_count = 0;
+        }
+        json_array_append_new(style->moves,
+                              json_pack("{s:s, s:O}", "kind", name, "target",
+                                        swarm_draw_target(s, kind, rng)));
+    }
+}
+
+/* A second fault on the node of the first, during it or right after it. */
+static void
+swarm_add_follower(const struct swarm *s, json_t *draft,
+                   const struct swarm_style *style, json_t *first,
+                   const char *first_kind, struct rng *rng)
+{
+    const char *kind = json_get_text(swarm_pick(style->moves, rng), "kind");
+    const char *step = strcmp(kind, first_kind) != 0 && rng_chance(rng, 0.7)
+                           ? "injected"
+                           : "healed";
+    int64_t after_ms = swarm_time_ms(s, rng, 0.005, 1);
+    int64_t duration_ms =
+        swarm_time_ms(s, rng, style->shortest, style->longest);
+    json_auto_t *name = json_sprintf("f%" PRIu64, rng_below(rng, 100000));
+
+    json_object_set(first, "label", name);
+    if (!swarm_add_fault(
+            s, draft, kind,
+            json_pack("{s:s, s:o, s:{s:O, s:s, s:o}}", "target", "event",
+                      "duration", swarm_duration(duration_ms), "on", "fault",
+                      name, "step", step, "after", swarm_duration(after_ms)),
+            rng))
+        json_object_del(first, "label");
+}
+
+/* Returns the expected duration of the fault. */
+static int64_t
+swarm_add_timed(const struct swarm *s, json_t *draft,
+                const struct swarm_style *style, int64_t at_ms, int64_t left_ms,
+                struct rng *rng)
+{
+    json_t *faults = json_get_path(draft, "scenario", "nemesis", "faults");
+    const json_t *move = swarm_pick(style->moves, rng);
+    const char *kind = json_get_text(move, "kind");
+    json_t *target = json_object_get(move, "target");
+    bool until = json_string_is(target, "primary") &&
+                 rng_chance(rng, style->until_share);
+    int64_t ms = until ? swarm_time_ms(s, rng, 1, 1.5)
+                       : swarm_time_ms(s, rng, style->shortest, style->longest);
+    int64_t limit_ms = until ? 2 * ms : ms;
+    json_t *keys = json_pack(
+        "{s:O, s:o, s:o, s:o*}", "target", target, "at", swarm_duration(at_ms),
+        "duration", swarm_duration(limit_ms < left_ms ? limit_ms : left_ms),
+        "until", until ? json_pack("{s:s}", "status", "primary") : NULL);
+
+    if (swarm_add_fault(s, draft, kind, keys, rng) &&
+        rng_chance(rng, style->follow_share))
+        swarm_add_follower(s, draft, style,
+                           json_array_get(faults, json_array_size(faults) - 1),
+                           kind, rng);
+    return ms;
+}
+
+/* Each fault then waits until the previous heal is proven. Overlapping changes
+ * of membership can leave no quorum, which no system promises to survive. */
+static void
+swarm_forbid_overlap(json_t *schedule)
+{
+    json_array_clear(json_object_get(schedule, "faults"));
+    json_object_set_new(schedule, "max_concurrent", json_integer(1));
+    json_object_del(schedule, "wait");
+    json_object_del(schedule, "budget");
+}
+
+static void
+swarm_add_faults(const struct swarm *s, json_t *draft, int64_t end_ms,
+                 struct rng *rng)
+{
+    int64_t at_ms = swarm_time_ms(s, rng, 0.2, 1.5);
+    struct swarm_style style;
+
+    swarm_draw_style(s, &style, rng);
+    if (style.alone)
+        swarm_forbid_overlap(json_get_path(draft, "scenario", "nemesis"));
+    for (unsigned i = 0; i < SWARM_DRAWN_MAX && at_ms < end_ms; i++) {
+        int64_t ms =
+            swarm_add_timed(s, draft, &style, at_ms, end_ms - at_ms, rng);
+
+        at_ms += style.pace == SWARM_OVERLAP ? swarm_time_ms(s, rng, 0.3, 2.5)
+                 : style.pace == SWARM_APART
+                     ? ms + swarm_time_ms(s, rng, 1, 3)
+                     : ms + swarm_time_ms(s, rng, 0.05, 1);
+    }
+    json_decref(style.moves);
+}
+
+/* ---- the rest of a trial ---- */
+
+static bool
+swarm_workload_takes(const struct swarm *s, const json_t *workload)
+{
+    json_auto_t *params = json_copy((json_t *)workload);
+    struct error ignored = {0};
+    struct workload *w;
+
+    json_object_del(params, "name");
+    json_object_del(params, "clients");
+    json_object_del(params, "rate");
+    w = workload_new(s->subject->system, json_get_text(workload, "name"),
+                     params, 0, 8, &ignored);
+    if (w != NULL)
+        w->ops->free(w);
+    return w != NULL;
+}
+
+/* Applies each of the table's changes of a workload with this chance. */
+static void
+swarm_vary_workload(const struct swarm *s, json_t *workload,
+                    const json_t *table, double chance, struct rng *rng)
+{
+    json_t *template;
+    size_t i;
+
+    json_array_foreach (json_object_get(table, "workload"), i, template) {
+        json_auto_t *change = swarm_fill(s, template, rng);
+        json_auto_t *changed = json_copy(workload);
+
+        json_object_update(changed, change);
+        if (rng_chance(rng, chance) && swarm_workload_takes(s, changed))
+            json_object_update(workload, change);
+    }
+}
+
+/* Load can hide a bug, and it costs trials: most rates are low. */
+static void
+swarm_draw_rate(const struct swarm *s, json_t *workload, bool heavy,
+                struct rng *rng)
+{
+    double share =
+        heavy ? swarm_between(rng, 0.18, 0.5) : swarm_between(rng, 0.05, 0.18);
+    double rate = fmin(fmax(share * s->calibration.throughput, SWARM_RATE_MIN),
+                       SWARM_RATE_MAX);
+
+    if (json_object_get(workload, "rate") != NULL)
+        json_object_set_new(workload, "rate", json_integer((json_int_t)rate));
+}
+
+static unsigned
+swarm_draw_nodes(const struct swarm *s, unsigned least, struct rng *rng)
+{
+    const json_t *weights = json_object_get(s->table, "sizes");
+    unsigned chosen = (unsigned)s->subject->target.node_count;
+    double sum = json_get_number(weights, "usual");
+    const char *size;
+    json_t *runs;
+
+    json_object_foreach (s->sizes, size, runs) {
+        double weight = json_get_number(weights, size);
+        unsigned count = (unsigned)strtoul(size, NULL, 10);
+
+        if (!json_is_true(runs) || count < least)
+            continue;
+        sum += weight;
+        if (rng_chance(rng, weight / sum))
+            chosen = count;
+    }
+    return chosen;
+}
+
+static int64_t
+swarm_draw_active_ms(const struct swarm *s, double low, double high,
+                     struct rng *rng)
+{
+    int64_t ms =
+        swarm_time_ms(s, rng, low, high) + s->calibration.start_ns / NS_PER_MS;
+
+    return ms < SWARM_ACTIVE_MIN_MS   ? SWARM_ACTIVE_MIN_MS
+           : ms > SWARM_ACTIVE_MAX_MS ? SWARM_ACTIVE_MAX_MS
+                                      : ms;
+}
+
+static void
+swarm_set_window(json_t *draft, int64_t active_ms)
+{
+    json_object_set_new(json_object_get(draft, "scenario"), "window",
+                        swarm_duration(active_ms + SWARM_RESERVE_MS));
+}
+
+static void
+swarm_start_schedule(const struct swarm *s, json_t *scenario, struct rng *rng)
+{
+    json_object_set_new(
+        scenario, "nemesis",
+        json_pack("{s:s, s:i, s:{s:s}, s:b, s:o, s:[]}", "start_after", "0s",
+                  "max_concurrent", PLAN_CONCURRENT_MAX, "budget", "nodes_down",
+                  "all", "optional", 1, "wait",
+                  swarm_duration(swarm_time_ms(s, rng, 0.5, 1)), "faults"));
+}
+
+/* Draws everything but the faults. */
+static json_t *
+swarm_draw_setting(const struct swarm *s, bool heavy, unsigned nodes_min,
+                   struct rng *rng)
+{
+    const char *family = swarm_choose(s, s->families, "workload", true, rng);
+    json_t *draft =
+        swarm_empty_draft(s, family, swarm_draw_nodes(s, nodes_min, rng));
+    json_t *scenario = json_object_get(draft, "scenario");
+    json_t *workload = json_object_get(scenario, "workload");
+
+    swarm_draw_rate(s, workload, heavy, rng);
+    swarm_vary_workload(s, workload, s->table, 0.5, rng);
+    swarm_draw_knobs(s, draft, rng);
+    if ((s->subject->provider->traits & NODE_SWITCHED) != 0 &&
+        rng_chance(rng, 0.33))
+        json_object_set_new(
+            scenario, "links",
+            swarm_fill(s, json_object_get(s->table, "links"), rng));
+    swarm_start_schedule(s, scenario, rng);
+    return draft;
+}
+
+static json_t *
+swarm_draw_independent(const struct swarm *s, struct rng *rng)
+{
+    /* Some bugs need contention, and faults would only thin it out. */
+    bool calm = json_object_size(s->kinds) == 0 || rng_chance(rng, 0.07);
+    json_t *draft = swarm_draw_setting(s, calm || rng_chance(rng, 0.2), 1, rng);
+    int64_t active_ms = swarm_draw_active_ms(s, 5, 12, rng);
+
+    swarm_set_window(draft, active_ms);
+    if (!calm && rng_chance(rng, 0.2)) {
+        json_t *keys =
+            swarm_fill(s, json_object_get(s->table, "slow_links"), rng);
+
+        json_object_set_new(keys, "duration", swarm_duration(active_ms));
+        swarm_add_fault(s, draft, "delay", keys, rng);
+    }
+    if (!calm)
+        swarm_add_faults(s, draft, active_ms, rng);
+    if (!calm && rng_chance(rng, 0.25))
+        swarm_add_fault(
+            s, draft, rng_chance(rng, 0.5) ? "silence" : "burst",
+            swarm_fill(s, json_object_get(s->table, "load_changes"), rng), rng);
+    return draft;
+}
+
+static json_t *
+swarm_draw_sequential(const struct swarm *s, bool composed, struct rng *rng)
+{
+    json_t *draft = swarm_draw_setting(s, rng_chance(rng, 0.15), 3, rng);
+    /* The sequences should outlast what a trial costs without them. */
+    int64_t active_ms = swarm_draw_active_ms(s, 5, 16, rng) +
+                        s->calibration.overhead_ns / NS_PER_MS;
+
+    swarm_vary_workload(s, json_get_path(draft, "scenario", "workload"),
+                        s->sequences, 0.8, rng);
+    swarm_set_window(draft, SWARM_SEQUENCES_MAX_MS);
+    swarm_set_window(draft, sequences_add(s, draft, active_ms, composed, rng));
+    return draft;
+}
+
+json_t *
+swarm_draw_walk(const struct swarm *s, bool drawn, struct rng *rng)
+{
+    json_t *draft =
+        drawn ? swarm_draw_setting(s, false, 1, rng)
+              : swarm_empty_draft(
+                    s, json_object_iter_key(json_object_iter(s->families)),
+                    (unsigned)s->subject->target.node_count);
+    json_t *workload = json_get_path(draft, "scenario", "workload");
+
+    if (drawn)
+        return draft;
+    swarm_draw_rate(s, workload, false, rng);
+    swarm_vary_workload(s, workload, json_object_get(s->table, "walk"), 1, rng);
+    swarm_draw_knobs(s, draft, NULL);
+    return draft;
+}
+
+json_t *
+swarm_draw_control(const struct swarm *s, const char *family, struct rng *rng)
+{
+    json_t *draft =
+        swarm_empty_draft(s, family, (unsigned)s->subject->target.node_count);
+    json_t *scenario = json_object_get(draft, "scenario");
+    int64_t ms = swarm_draw_active_ms(s, 5, 5, rng);
+
+    swarm_draw_rate(s, json_object_get(scenario, "workload"), true, rng);
+    swarm_start_schedule(s, scenario, rng);
+    swarm_set_window(draft,
+                     ms < SWARM_CONTROL_MAX_MS ? ms : SWARM_CONTROL_MAX_MS);
+    return draft;
+}
+
+enum swarm_sort { SWARM_INDEPENDENT, SWARM_LISTED, SWARM_COMPOSED };
+
+static json_t *
+swarm_draw_valid(const struct swarm *s, enum swarm_sort sort, struct rng *rng,
+                 struct error *err)
+{
+    struct error why = {0};
+
+    for (unsigned i = 0; i < SWARM_TRIES; i++) {
+        json_auto_t *draft =
+            sort == SWARM_INDEPENDENT
+                ? swarm_draw_independent(s, rng)
+                : swarm_draw_sequential(s, sort == SWARM_COMPOSED, rng);
+
+        why = (struct error){0};
+        /* Perhaps no sequence has the kinds of this hunt. */
+        if (sort != SWARM_INDEPENDENT &&
+            json_array_size(
+                json_get_path(draft, "scenario", "nemesis", "faults")) == 0)
+            sort = SWARM_INDEPENDENT;
+        else if (swarm_check(s, draft, &why) == 0)
+            return TAKE(draft);
+    }
+    error_set(err, ERROR_CONFIG, "no trial can be planned: %s", why.text);
+    return NULL;
+}
+
+json_t *
+swarm_draw(const struct swarm *s, struct rng *rng, struct error *err)
+{
+    return swarm_draw_valid(s, SWARM_INDEPENDENT, rng, err);
+}
+
+json_t *
+swarm_draw_sequences(const struct swarm *s, struct rng *rng, struct error *err)
+{
+    return swarm_draw_valid(s, SWARM_LISTED, rng, err);
+}
+
+json_t *
+swarm_draw_moves(const struct swarm *s, struct rng *rng, struct error *err)
+{
+    return swarm_draw_valid(s, SWARM_COMPOSED, rng, err);
+}

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+
+#include "base/file.h"
+#include "base/process.h"
+#include "base/self.h"
+#include "harness/suites/jobs/lane.h"
+
+/* A line has a bundle's path, and a few short fields. */
+#define LANE_LINE_MAX 16384
+#define LANE_LAST_WORDS_MAX 400
+
+void
+lane_add_option(json_t *words, const char *name, const char *value)
+{
+    if (value == NULL)
+        return;
+    json_array_append_new(words, json_sprintf("--%s", name));
+    json_array_append_new(words, json_string_nocheck(value));
+}
+
+/* Returns 0 or an errno. */
+static int
+lane_launch(struct lane *l, const json_t *words, int input)
+{
+    CLEANUP_FREE char *program = self_program();
+    CLEANUP_FREE char *log = xasprintf("%s.log", l->stem);
+    CLEANUP_FREE const char **argv =
+        xcalloc(json_array_size(words) + 2, sizeof(*argv));
+    posix_spawn_file_actions_t actions;
+    int code;
+
+    argv[0] = program;
+    for (size_t i = 0; i < json_array_size(words); i++)
+        argv[i + 1] = json_string_value(json_array_get(words, i));
+    posix_spawn_file_actions_init(&actions);
+    posix_spawn_file_actions_adddup2(&actions, input, 0);
+    posix_spawn_file_actions_adddup2(&actions, l->output, 1);
+    posix_spawn_file_actions_addopen(&actions, 2, log,
+                                     O_WRONLY | O_CREAT | O_TRUNC, 0644);
+    code = process_launch(argv, NULL, &actions, &l->pid);
+    posix_spawn_file_actions_destroy(&actions);
+    return code;
+}
+
+int
+lane_spawn(struct lane *l, json_t *words, const char *stem, struct error *err)
+{
+    json_auto_t *taken = words;
+    CLEANUP_FREE char *out = xasprintf("%s.out", stem);
+    int pair[2], code;
+
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0)
+        return error_errno(err, ERROR_ENVIRONMENT, errno, "socketpair");
+    *l = (struct lane){.input = pair[0], .stem = xstrdup(stem)};
+    l->output = open(out, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+    code = l->output < 0 ? errno : lane_launch(l, taken, pair[1]);
+    close(pair[1]);
+    if (code != 0) {
+        lane_release(l);
+        return error_errno(err, ERROR_ENVIRONMENT, code, "starting %s", stem);
+    }
+    process_start_ticks(l->pid, &l->start_ticks);
+    return 0;
+}
+
+int
+lane_fork(struct lane *l, int (*body)(void *ctx, int lines), void *ctx,
+          struct error *err)
+{
+    pid_t parent = getpid();
+    int code;
+
+    *l =
+        (struct lane){.input = -1, .output = memfd_create("lane", MFD_CLOEXEC)};
+    fflush(NULL);
+    l->pid = l->output < 0 ? -1 : fork();
+    if (l->pid == 0) {
+        prctl(PR_SET_PDEATHSIG, SIGTERM);
+        code = getppid() == parent ? body(ctx, l->output) : EXIT_INFRA;
+        fflush(NULL);
+        _exit(code);
+    }
+    if (l->pid > 0) {
+        process_start_ticks(l->pid, &l->start_ticks);
+        return 0;
+    }
+    code = errno;
+    lane_release(l);
+    return error_errno(err, ERROR_ENVIRONMENT, code, "starting a run");
+}
+
+/* A process that is gone shows in lane_has_ended(). */
+void
+lane_send(struct lane *l, const char *line, bool last)
+{
+    CLEANUP_FREE char *text = line == NULL ? NULL : xasprintf("%s\n", line);
+
+    if (text != NULL)
+        send(l->input, text, strlen(text), MSG_NOSIGNAL);
+    if (last)
+        shutdown(l->input, SHUT_WR);
+}
+
+json_t *
+lane_next_line(int output, int64_t *offset)
+{
+    char text[LANE_LINE_MAX];
+    json_t *line = NULL;
+
+    while (line == NULL) {
+        ssize_t len = pread(output, text, sizeof(text), *offset);
+        const char *end = len <= 0 ? NULL : memchr(text, '\n', (size_t)len);
+
+        if (end == NULL && len != sizeof(text))
+            return NULL;
+        len = end == NULL ? len : end - text + 1;
+        *offset += len;
+        line = json_loadb(text, (size_t)len, 0, NULL);
+    }
+    return line;
+}
+
+bool
+lane_has_ended(struct lane *l)
+{
+    pid_t pid = waitpid(l->pid, &l->wait_status, WNOHANG);
+
+    return pid > 0 || (pid < 0 && errno != EINTR);
+}
+
+char *
+lane_describe_end(const struct lane *l)
+{
+    CLEANUP_FREE char *log =
+        l->stem == NULL ? NULL : xasprintf("%s.log", l->stem);
+    CLEANUP_CLOSE int fd = log == NULL ? -1 : open(log, O_RDONLY | O_CLOEXEC);
+    char text[LANE_LINE_MAX] = "";
+    off_t from = lseek(fd, 0, SEEK_END) - (off_t)sizeof(text) + 1;
+    ssize_t len = pread(fd, text, sizeof(text) - 1, from < 0 ? 0 : from);
+    bool killed = WIFSIGNALED(l->wait_status);
+    const char *last;
+
+    while (len > 0 && text[len - 1] == '\n')
+        text[--len] = '\0';
+    last = strrchr(text, '\n');
+    return xasprintf(killed ? "its driver was ended by signal %d: %.*s"
+                            : "exit status %d: %.*s",
+                     killed ? WTERMSIG(l->wait_status)
+                            : WEXITSTATUS(l->wait_status),
+                     LANE_LAST_WORDS_MAX,
+                     len <= 0       ? "the process wrote no message"
+                     : last == NULL ? text
+                                    : last + 1);
+}
+
+void
+lane_remove_files(const char *stem)
+{
+    static const char *const endings[] = {"out", "log", "yaml"};
+
+    for (size_t i = 0; i < ARRAY_LEN(endings); i++) {
+        CLEANUP_FREE char *path = xasprintf("%s.%s", stem, endings[i]);
+
+        unlink(path);
+    }
+}
+
+void
+lane_release(struct lane *l)
+{
+    cleanup_close_p(&l->input);
+    cleanup_close_p(&l->output);
+    if (l->stem != NULL && !l->keep_files)
+        lane_remove_files(l->stem);
+    free(l->stem);
+    free(l->bundle);
+    *l = (struct lane){0};
+}

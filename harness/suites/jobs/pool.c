@@ -1,0 +1,355 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Starting jobs, and the loop. settle.c records the trials that have ended. */
+#include "config.h"
+
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/rng.h"
+#include "base/signals.h"
+#include "base/text/redact.h"
+#include "harness/suites/jobs/settle.h"
+#include "harness/suites/jobs/work-dir.h"
+
+#define POOL_POLL_NS (50 * NS_PER_MS)
+#define POOL_ID_SIZE 17
+
+#define POOL_EACH_LANE(p, l)                                                   \
+    for (__auto_type l = &(p)->lanes[0]; l < (p)->lanes + LANES_MAX; l++)
+
+void
+pool_init(struct pool *p)
+{
+    *p = (struct pool){.lock_fd = -1,
+                       .lanes_wanted = 1,
+                       .zero_ns = clock_now_ns(clock_monotonic())};
+    signals_catch();
+}
+
+int
+pool_open(struct pool *p, const char *dir, struct error *err)
+{
+    p->dir = xstrdup(dir);
+    redact_keep(dir);
+    if (dir_make(dir, 0755, err) < 0 ||
+        (p->lock_fd = work_dir_lock(dir, err)) < 0)
+        return -1;
+    return ledger_open(&p->ledger, dir, err);
+}
+
+void
+pool_release(struct pool *p)
+{
+    map_release(&p->governor.foreign.ticks);
+    ledger_release(&p->ledger);
+    cleanup_close_p(&p->lock_fd);
+    free(p->dir);
+}
+
+int64_t
+pool_spent_ns(const struct pool *p)
+{
+    return clock_now_ns(clock_monotonic()) - p->zero_ns;
+}
+
+int64_t
+pool_left_ns(const struct pool *p)
+{
+    int64_t ns = p->budget_ns - pool_spent_ns(p);
+
+    return ns > 0 ? ns : 0;
+}
+
+unsigned
+pool_busy(const struct pool *p)
+{
+    unsigned count = 0;
+
+    POOL_EACH_LANE (p, l)
+        count += l->weight;
+    return count;
+}
+
+json_t *
+pool_processes(const struct pool *p)
+{
+    json_t *all = json_array();
+
+    POOL_EACH_LANE (p, l) {
+        if (l->pid != 0)
+            json_array_append_new(
+                all, json_pack("{s:I, s:I}", "pid", (json_int_t)l->pid,
+                               "start_ticks", (json_int_t)l->start_ticks));
+    }
+    return all;
+}
+
+void
+pool_fail(struct pool *p, const struct error *err)
+{
+    if (p->failure.kind == ERROR_NONE)
+        p->failure = *err;
+}
+
+void
+pool_interrupt(struct pool *p, int signo)
+{
+    POOL_EACH_LANE (p, l) {
+        if (l->pid == 0 || l->weight == 0)
+            continue;
+        kill(l->pid, signo);
+        l->signalled = true;
+    }
+}
+
+void
+pool_stop(struct pool *p)
+{
+    if (!p->stopping)
+        pool_interrupt(p, SIGTERM);
+    p->stopping = true;
+}
+
+/* ---- starting ---- */
+
+/* Returns the record in the ledger, which is on disk unless the pool failed. */
+static const struct ledger_trial *
+pool_append(struct pool *p, struct ledger_trial t, const json_t *definition)
+{
+    struct error err = {0};
+    char id[POOL_ID_SIZE];
+
+    snprintf(id, sizeof(id), "%016" PRIx64,
+             rng_fresh_seed() << 16 ^ rng_fresh_seed());
+    t.id = t.id == NULL ? id : t.id;
+    if (ledger_append(&p->ledger, &t, definition, &err) < 0)
+        pool_fail(p, &err);
+    return ledger_find(&p->ledger, t.id);
+}
+
+void
+pool_record(struct pool *p, const struct ledger_trial *t)
+{
+    pool_append(p, *t, NULL);
+}
+
+/* Returns a process that waits for a trial, if that is wanted; else a free
+ * lane.
+ */
+static struct lane *
+pool_find_lane(struct pool *p, bool reuse)
+{
+    struct lane *empty = NULL;
+
+    POOL_EACH_LANE (p, l) {
+        if (reuse && l->trials_left > 0 && l->trial == NULL)
+            return l;
+        empty = empty == NULL && l->pid == 0 ? l : empty;
+    }
+    return empty;
+}
+
+static json_t *
+pool_words(const struct job *job)
+{
+    json_t *words = json_pack("[s, s, s, s, s, s]", "run", "-", "--quiet",
+                              "--format", "json", "--verbose");
+    CLEANUP_FREE char *window =
+        xasprintf("%" PRId64 "ms", (int64_t)(job->window_ns / NS_PER_MS));
+    CLEANUP_FREE char *nodes = xasprintf("%" PRIu64, job->target.node_count);
+
+    lane_add_option(words, "seed", job->seed);
+    lane_add_option(words, "window", job->window_ns > 0 ? window : NULL);
+    lane_add_option(words, "plan", job->plan);
+    lane_add_option(words, "clients", job->clients);
+    lane_add_option(words, "output", job->output);
+    lane_add_option(words, "uri", job->target.uri);
+    lane_add_option(words, "system", job->target.system);
+    lane_add_option(words, "provider", job->target.provider);
+    lane_add_option(words, "nodes", job->target.node_count > 0 ? nodes : NULL);
+    lane_add_option(words, "bug", job->bug);
+    if (job->stop)
+        json_array_append_new(words, json_string("--stop-on-violation"));
+    return words;
+}
+
+/* Writes the scenario, and starts the process unless the lane has one. */
+static int
+pool_prepare(struct lane *l, const struct job *job, const char *stem,
+             const char *scenario, struct error *err)
+{
+    CLEANUP_FREE char *text =
+        json_dumps(job->definition, JSON_INDENT(2) | JSON_REAL_PRECISION(15));
+
+    if (text != NULL &&
+        file_write_atomic(scenario, text, strlen(text), 0644, err) < 0)
+        return -1;
+    if (l->pid != 0)
+        return 0;
+    if (job->body != NULL ? lane_fork(l, job->body, job->ctx, err) < 0
+                          : lane_spawn(l, pool_words(job), stem, err) < 0)
+        return -1;
+    l->keep_files = job->stem != NULL;
+    l->trials_left = 1 + job->further_trials;
+    return 0;
+}
+
+struct lane *
+pool_start(struct pool *p, const struct job *job)
+{
+    struct lane *l = pool_find_lane(p, job->further_trials > 0);
+    CLEANUP_FREE char *name = job->stem != NULL
+                                  ? xstrdup(job->stem)
+                                  : xasprintf("lane-%td", l - p->lanes + 1);
+    CLEANUP_FREE char *stem =
+        xasprintf("%s/%s", p->dir == NULL ? "." : p->dir, name);
+    CLEANUP_FREE char *scenario = job->scenario != NULL
+                                      ? xstrdup(job->scenario)
+                                      : xasprintf("%s.yaml", stem);
+    CLEANUP_FREE char *output =
+        job->output == NULL ? NULL : realpath(job->output, NULL);
+    struct error err = {0};
+
+    redact_keep(output == NULL ? "" : output);
+    if (pool_prepare(l, job, stem, scenario, &err) < 0) {
+        pool_fail(p, &err);
+        return NULL;
+    }
+    l->trial = pool_append(
+        p,
+        (struct ledger_trial){.purpose = job->purpose,
+                              .row = job->row,
+                              .started_ns = clock_wall_ns(),
+                              .scenario = json_get_string_or(
+                                  job->definition, "id", job->scenario),
+                              .seed = job->seed,
+                              .window_ns = job->window_ns,
+                              .pid = l->pid,
+                              .start_ticks = (int64_t)l->start_ticks,
+                              .stem = job->body == NULL ? name : NULL,
+                              .offset = l->offset},
+        job->definition);
+    l->started_ns = clock_now_ns(clock_monotonic());
+    l->ctx = job->ctx;
+    l->weight = 1;
+    l->trials_left--;
+    /* A trial that the ledger does not name must not run. */
+    l->signalled = p->failure.kind != ERROR_NONE;
+    lane_send(l, l->signalled ? NULL : scenario,
+              l->signalled || l->trials_left == 0);
+    return l;
+}
+
+struct lane *
+pool_start_command(struct pool *p, json_t *words, const char *stem,
+                   unsigned weight, void *ctx)
+{
+    struct lane *l = pool_find_lane(p, false);
+    CLEANUP_FREE char *path = xasprintf("%s/%s", p->dir, stem);
+    struct error err = {0};
+
+    if (lane_spawn(l, words, path, &err) < 0) {
+        pool_fail(p, &err);
+        return NULL;
+    }
+    l->weight = weight;
+    l->is_command = true;
+    l->started_ns = clock_now_ns(clock_monotonic());
+    l->ctx = ctx;
+    return l;
+}
+
+/* ---- the loop ---- */
+
+/* 'ended': the process has, so it can be asked how. */
+static void
+pool_end_trial(struct pool *p, struct lane *l, bool ended,
+               const struct pool_ops *ops, void *ctx)
+{
+    CLEANUP_FREE char *problem = ended ? lane_describe_end(l) : NULL;
+    json_auto_t *manifest =
+        settle_trial(p, l->trial, l->bundle, l->signalled, problem);
+
+    l->trial = ledger_find(&p->ledger, l->trial->id);
+    /* Without its last record, the files lead the next process to the bundle.
+     */
+    l->keep_files |= p->failure.kind != ERROR_NONE;
+    if (ops->finished != NULL)
+        ops->finished(ctx, l, manifest);
+    l->trial = NULL;
+    free(TAKE(l->bundle));
+    /* A process that takes no more trials is busy until its nodes are gone. */
+    l->weight = l->trials_left == 0;
+}
+
+static void
+pool_poll(struct pool *p, struct lane *l, const struct pool_ops *ops, void *ctx)
+{
+    bool ended = lane_has_ended(l), finished = false;
+    json_t *line;
+
+    while (l->trial != NULL &&
+           (line = lane_next_line(l->output, &l->offset)) != NULL) {
+        if (l->bundle == NULL && json_get_string(line, "bundle") != NULL)
+            l->bundle = xstrdup(json_get_string(line, "bundle"));
+        finished |= json_get_is(line, "event", "finished");
+        json_decref(line);
+    }
+    if (l->trial != NULL && (finished || ended))
+        pool_end_trial(p, l, ended, ops, ctx);
+    if (ended && l->is_command && ops->exited != NULL)
+        ops->exited(ctx, l);
+    if (ended)
+        lane_release(l);
+}
+
+/* Returns whether any process is left. */
+static bool
+pool_step(struct pool *p, const struct pool_ops *ops, void *ctx)
+{
+    bool alive = false;
+
+    /* Each further signal is passed on: it makes a run skip more. */
+    if (signals_count() > p->signals_seen) {
+        p->signals_seen = signals_count();
+        p->stopping = true;
+        pool_interrupt(p, SIGTERM);
+    }
+    POOL_EACH_LANE (p, l) {
+        if (l->pid != 0)
+            pool_poll(p, l, ops, ctx);
+    }
+    p->allowed = p->lanes_wanted;
+    if (p->lanes_wanted == LANES_AUTO) {
+        lanes_auto_tick(&p->governor, pool_busy(p));
+        p->allowed = p->governor.allowed;
+    }
+    if (ops->tick != NULL)
+        ops->tick(ctx);
+    while (!p->stopping && !signals_came() && p->failure.kind == ERROR_NONE &&
+           pool_busy(p) < p->allowed && pool_find_lane(p, false) != NULL &&
+           ops->start(ctx))
+        continue;
+    if (p->failure.kind != ERROR_NONE)
+        pool_stop(p);
+    POOL_EACH_LANE (p, l) {
+        alive |= l->pid != 0;
+        if (l->trials_left == 0 || l->trial != NULL)
+            continue;
+        lane_send(l, NULL, true);
+        l->trials_left = 0;
+    }
+    return alive;
+}
+
+void
+pool_run(struct pool *p, const struct pool_ops *ops, void *ctx)
+{
+    while (pool_step(p, ops, ctx))
+        clock_sleep_ns(clock_monotonic(), POOL_POLL_NS);
+}

@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The job pool under gate, hunt, shrink and --repeat. It runs trials on lanes,
+ * records each in the ledger, passes on signals, counts the time, and settles
+ * what a killed process left. Its user only says which trial comes next.
+ *
+ *   pool_init -> pool_open [-> pool_resume] -> pool_run* -> pool_release
+ *
+ * Nothing is lost at any moment: a process gets its scenario only after the
+ * ledger names it, and its output names the bundle before the load begins. So
+ * each trial that has a history is found again, and gets its record from its
+ * bundle. The user hears of a trial only after that record is on disk.
+ *
+ * The first failure (a full disk) or a signal stops the pool: running trials
+ * are interrupted and still recorded.
+ *
+ * Threads: the main thread (signals belong to it).
+ */
+#ifndef ORDEAL_HARNESS_JOBS_POOL_H
+#define ORDEAL_HARNESS_JOBS_POOL_H
+
+#include "harness/run/target.h"
+#include "harness/suites/jobs/lane.h"
+#include "harness/suites/jobs/lanes-auto.h"
+
+struct pool {
+    char *dir; /* NULL: the ledger stays in memory */
+    int lock_fd;
+    struct ledger ledger;
+    struct lane lanes[LANES_MAX];
+    unsigned lanes_wanted; /* or LANES_AUTO; 1 at first */
+    struct lanes_auto governor;
+    unsigned allowed;           /* in this step; 'tick' may lower it */
+    int64_t zero_ns, budget_ns; /* the budget counts from zero; 0: none */
+    int signals_seen;
+    bool stopping;
+    struct error failure;
+};
+
+/* One trial. Texts may be NULL, and are not needed after pool_start(). */
+struct job {
+    enum ledger_purpose purpose;
+    int64_t row;
+    const char
+        *scenario; /* an id or a file; with a definition, where it goes */
+    const json_t *definition; /* the scenario itself, or NULL */
+    const char
+        *stem; /* its files stay under this name; NULL: they are removed */
+    /* Options of 'ordeal run'. */
+    const char *output, *seed, *bug, *plan, *clients;
+    int64_t window_ns;
+    struct target target;
+    bool stop; /* on a violation */
+    /* Later jobs with the same options may reuse its process and its nodes. */
+    unsigned further_trials;
+    /* Instead of 'ordeal run': lane_fork(). It prints the same lines of JSON.
+     */
+    int (*body)(void *ctx, int lines);
+    void *ctx;
+};
+
+struct pool_ops {
+    /* A lane is free. Returns whether it has started something. The pool's run
+     * ends when it starts nothing and nothing runs. */
+    bool (*start)(void *ctx);
+    /* A trial has ended. 'manifest' is NULL if it left no bundle. Optional. */
+    void (*finished)(void *ctx, const struct lane *l, const json_t *manifest);
+    /* A command has ended; its files are still there. Optional. */
+    void (*exited)(void *ctx, const struct lane *l);
+    /* Called in each step, before anything starts. Optional. */
+    void (*tick)(void *ctx);
+};
+
+/* Catches signals, and starts the clock. */
+void pool_init(struct pool *p);
+/* Makes and locks the directory, and reads its ledger. */
+int pool_open(struct pool *p, const char *dir, struct error *err);
+void pool_release(struct pool *p);
+
+/*
+ * Ends the processes that a killed pool left, and records their trials.
+ * 'others' is a list from pool_processes(), or NULL. 'output' is searched for
+ * runs to recover.
+ */
+int pool_resume(struct pool *p, const json_t *others, const char *output,
+                struct error *err);
+
+void pool_run(struct pool *p, const struct pool_ops *ops, void *ctx);
+
+/* Each returns the lane, or NULL after setting the pool's failure. A command is
+ * this program with the words (taken), and counts as 'weight' lanes. */
+struct lane *pool_start(struct pool *p, const struct job *job);
+struct lane *pool_start_command(struct pool *p, json_t *words, const char *stem,
+                                unsigned weight, void *ctx);
+
+/* Asks all running jobs to end early, by a signal of base/signals.h.
+ * pool_stop() also starts no more. */
+void pool_interrupt(struct pool *p, int signo);
+void pool_stop(struct pool *p);
+/* Keeps the first failure, which stops the pool. */
+void pool_fail(struct pool *p, const struct error *err);
+
+/* Records a trial that was made elsewhere. Without an id it gets one. */
+void pool_record(struct pool *p, const struct ledger_trial *t);
+
+unsigned pool_busy(const struct pool *p);
+int64_t pool_spent_ns(const struct pool *p);
+int64_t pool_left_ns(const struct pool *p);
+/* Returns [{"pid", "start_ticks"}] of all lanes. New reference. */
+json_t *pool_processes(const struct pool *p);
+
+#endif

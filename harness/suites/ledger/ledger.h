@@ -1,0 +1,178 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The ledger: what each trial of a gate, hunt, shrink or --repeat showed. It
+ * holds facts; harness/suites/ledger/verdict.h decides what they mean.
+ *
+ * Its file has one record a line (docs/schemas/ledger.json) and only grows. A
+ * trial has a record when it starts, before its process may run it, and one
+ * when it has ended. Of records with the same id the most advanced one counts,
+ * wherever it stands. So ledgers are joined by reading one after the other, or
+ * by 'cat', and a torn line costs nothing that the trial's bundle does not
+ * have.
+ *
+ * Threads: one.
+ */
+#ifndef ORDEAL_HARNESS_LEDGER_LEDGER_H
+#define ORDEAL_HARNESS_LEDGER_LEDGER_H
+
+#include "artifacts/report.h"
+#include "base/arena.h"
+#include "base/error.h"
+
+#define LEDGER_FILE "ledger.jsonl"
+#define LEDGER_FORMAT 1
+/* The subject of all trials whose system the command line named. */
+#define LEDGER_GIVEN_SYSTEM "given"
+
+enum ledger_purpose {
+    PURPOSE_ROW,         /* of a gate's suite */
+    PURPOSE_SEARCH,      /* drawn by a hunt */
+    PURPOSE_CALIBRATION, /* only its findings count */
+    PURPOSE_SHRINK,
+    PURPOSE_REPEAT,
+};
+
+enum ledger_state {
+    LEDGER_STARTED,
+    LEDGER_INTERRUPTED, /* only its findings count */
+    LEDGER_FINISHED,
+};
+
+/* What tells one build of a system from another. */
+enum ledger_build_part {
+    BUILD_DEFINITION, /* system.yaml, without the chosen knobs */
+    BUILD_FILES,      /* those of this host that the definition names */
+    BUILD_IMAGES,
+    BUILD_VERSION,
+    BUILD_PART_COUNT,
+};
+
+struct ledger_build {
+    /* How the system was named. Only builds of one subject are compared, since
+     * a suite may test several systems. */
+    const char *subject;
+    const char *parts[BUILD_PART_COUNT]; /* NULL: the trial did not learn it */
+};
+
+struct ledger_finding {
+    const char *signature, *checker;
+    const char *former;         /* its signature in older releases, or NULL */
+    const char *anomaly, *text; /* may be NULL */
+    const char
+        *setting;    /* of system.yaml that can declare it intended, or NULL */
+    int64_t time_ns; /* in the run; 0: not known */
+    bool excused;    /* no violation: the host may have caused the finding */
+};
+
+struct ledger_suspect {
+    const char *signature;
+    const char
+        *former; /* of an excused finding: its signature as a violation */
+    const char *kind, *text;
+    int64_t count;
+    bool serious;
+    bool routine; /* it came before any fault; it has only a signature */
+};
+
+/* The faults of one kind that hit one role. */
+struct ledger_fault {
+    const char *kind;
+    const char *role; /* NULL in a system without roles */
+    bool primary;
+    bool first_start; /* before the load began */
+    int64_t injected, confirmed;
+    int64_t begun_ns; /* of the first one, in the run; 0: not known */
+};
+
+/* Texts may be NULL where they are not known, except for the id. */
+struct ledger_trial {
+    const char *id;
+    enum ledger_purpose purpose;
+    enum ledger_state state;
+    int64_t row; /* of a gate; the case of a shrink, from 1; else 0 */
+    int64_t started_ns, ended_ns; /* wall clock */
+
+    /* The plan. The file also has the scenario itself, unless it has a name. */
+    const char *scenario, *workload, *seed;
+    int64_t window_ns;
+
+    /* Where to look for a trial that has not ended. */
+    int64_t pid, start_ticks;
+    const char *stem; /* of the process's files, in the ledger's directory */
+    int64_t offset;   /* of the trial's first line in STEM.out */
+
+    const char *bundle; /* where the run wrote it */
+    struct ledger_build build;
+    enum run_status status; /* of the run, whatever is expected or known */
+    int64_t operations;
+    struct ledger_finding *findings;
+    struct report_reason *reasons; /* all but the violations */
+    struct ledger_fault *faults;
+    struct ledger_suspect *suspects;
+    size_t finding_count, reason_count, fault_count, suspect_count;
+};
+
+/* Zeroed: empty, and without a file. */
+struct ledger {
+    const struct ledger_trial *
+        *trials; /* in the order of their first records */
+    size_t count, cap;
+    json_t *places; /* id -> index */
+    struct arena arena;
+    char *path; /* or NULL */
+};
+
+/* Reads DIR/ledger.jsonl if it exists; ledger_append() writes to it. */
+int ledger_open(struct ledger *l, const char *dir, struct error *err);
+void ledger_release(struct ledger *l);
+
+/* Adds the records of a file, in memory. CONFIG: one of a later format. */
+int ledger_join(struct ledger *l, const char *path, struct error *err);
+
+/*
+ * Adds a copy of the record, and returns when it is on disk. It is in memory
+ * even if that fails. 'definition' is the scenario, or NULL.
+ */
+int ledger_append(struct ledger *l, const struct ledger_trial *t,
+                  const json_t *definition, struct error *err);
+
+/* Returns the trial's record, or NULL. Records last as long as the ledger. */
+const struct ledger_trial *ledger_find(const struct ledger *l, const char *id);
+
+/* ---- record.c ---- */
+
+json_t *ledger_trial_to_json(const struct ledger_trial *t);
+/* Returns NULL if a field is missing or has the wrong type. */
+struct ledger_trial *ledger_trial_from_json(struct arena *a,
+                                            const json_t *json);
+
+/* Returns whether it has a finding that the host does not explain. */
+bool ledger_trial_violates(const struct ledger_trial *t);
+/* Returns whether it has one that the host may explain. */
+bool ledger_trial_is_excused(const struct ledger_trial *t);
+/* Returns whether an unexplained finding has this signature, or had it
+ * formerly. */
+bool ledger_trial_shows(const struct ledger_trial *t, const char *signature);
+bool ledger_trial_has_cause(const struct ledger_trial *t,
+                            enum report_cause cause);
+
+/* Orders trials by their start, wherever their records stand. */
+bool ledger_trial_is_newer(const struct ledger_trial *a,
+                           const struct ledger_trial *b);
+
+/* ---- from-bundle.c ---- */
+
+/* Fills in what a manifest of any release says. 't->bundle' may be NULL. Texts
+ * are borrowed from the manifest, or are the arena's. */
+void ledger_trial_read(struct ledger_trial *t, const json_t *manifest,
+                       struct arena *a);
+
+/* Fills in the parts of a build that are known before a trial starts. */
+void ledger_build_read_inputs(struct ledger_build *b, const char *bundle,
+                              struct arena *a);
+
+/* Fills in a trial that left no bundle. */
+void ledger_trial_fail(struct ledger_trial *t, enum run_status status,
+                       const char *text, struct arena *a);
+
+#endif

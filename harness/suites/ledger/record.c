@@ -1,0 +1,323 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A trial's record as JSON. One table for each struct serves both directions.
+ */
+#include "config.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "base/json-get.h"
+#include "harness/suites/ledger/ledger.h"
+
+enum record_type {
+    RECORD_TEXT,
+    RECORD_NAME, /* a text that must be there */
+    RECORD_NUMBER,
+    RECORD_FLAG,
+    RECORD_WORD, /* an enum; it must be there */
+};
+
+struct record_field {
+    const char *key; /* NULL ends a table */
+    enum record_type type;
+    size_t offset;
+    const char *const *words;
+};
+
+static const char *const record_purposes[] = {"row",    "search", "calibration",
+                                              "shrink", "repeat", NULL};
+static const char *const record_states[] = {"started", "interrupted",
+                                            "finished", NULL};
+
+#define FIELD(type, name, kind, words)                                         \
+    {                                                                          \
+#name, kind, offsetof(struct type, name), words                        \
+    }
+#define TRIAL(name, kind) FIELD(ledger_trial, name, kind, NULL)
+#define FINDING(name, kind) FIELD(ledger_finding, name, kind, NULL)
+#define SUSPECT(name, kind) FIELD(ledger_suspect, name, kind, NULL)
+#define FAULT(name, kind) FIELD(ledger_fault, name, kind, NULL)
+#define PART(key, part)                                                        \
+    {                                                                          \
+        key, RECORD_TEXT, offsetof(struct ledger_build, parts[part]), NULL     \
+    }
+
+static const struct record_field record_trial[] = {
+    TRIAL(id, RECORD_NAME),
+    FIELD(ledger_trial, purpose, RECORD_WORD, record_purposes),
+    FIELD(ledger_trial, state, RECORD_WORD, record_states),
+    TRIAL(row, RECORD_NUMBER),
+    TRIAL(started_ns, RECORD_NUMBER),
+    TRIAL(ended_ns, RECORD_NUMBER),
+    TRIAL(scenario, RECORD_TEXT),
+    TRIAL(workload, RECORD_TEXT),
+    TRIAL(seed, RECORD_TEXT),
+    TRIAL(window_ns, RECORD_NUMBER),
+    TRIAL(pid, RECORD_NUMBER),
+    TRIAL(start_ticks, RECORD_NUMBER),
+    TRIAL(stem, RECORD_TEXT),
+    TRIAL(offset, RECORD_NUMBER),
+    TRIAL(bundle, RECORD_TEXT),
+    TRIAL(operations, RECORD_NUMBER),
+    {0},
+};
+static const struct record_field record_status[] = {
+    FIELD(ledger_trial, status, RECORD_WORD, run_status_names),
+    {0},
+};
+static const struct record_field record_build[] = {
+    FIELD(ledger_build, subject, RECORD_TEXT, NULL),
+    PART("definition", BUILD_DEFINITION),
+    PART("files", BUILD_FILES),
+    PART("images", BUILD_IMAGES),
+    PART("version", BUILD_VERSION),
+    {0},
+};
+static const struct record_field record_finding[] = {
+    FINDING(signature, RECORD_NAME),
+    FINDING(former, RECORD_TEXT),
+    FINDING(checker, RECORD_NAME),
+    FINDING(anomaly, RECORD_TEXT),
+    FINDING(text, RECORD_TEXT),
+    FINDING(setting, RECORD_TEXT),
+    FINDING(time_ns, RECORD_NUMBER),
+    FINDING(excused, RECORD_FLAG),
+    {0},
+};
+static const struct record_field record_suspect[] = {
+    SUSPECT(signature, RECORD_NAME),
+    SUSPECT(former, RECORD_TEXT),
+    FIELD(ledger_suspect, kind, RECORD_TEXT, NULL),
+    SUSPECT(text, RECORD_TEXT),
+    SUSPECT(count, RECORD_NUMBER),
+    SUSPECT(serious, RECORD_FLAG),
+    SUSPECT(routine, RECORD_FLAG),
+    {0},
+};
+static const struct record_field record_reason[] = {
+    FIELD(report_reason, status, RECORD_WORD, run_status_names),
+    FIELD(report_reason, cause, RECORD_WORD, report_causes),
+    FIELD(report_reason, name, RECORD_TEXT, NULL),
+    FIELD(report_reason, text, RECORD_NAME, NULL),
+    {0},
+};
+static const struct record_field record_fault[] = {
+    FAULT(kind, RECORD_NAME),       FAULT(role, RECORD_TEXT),
+    FAULT(primary, RECORD_FLAG),    FAULT(first_start, RECORD_FLAG),
+    FAULT(injected, RECORD_NUMBER), FAULT(confirmed, RECORD_NUMBER),
+    FAULT(begun_ns, RECORD_NUMBER), {0},
+};
+
+static_assert(sizeof(enum run_status) == sizeof(unsigned), "RECORD_WORD");
+
+/* ---- writing ---- */
+
+/* Returns NULL for what is left out: no text, 0 and false. */
+static json_t *
+record_write_value(const struct record_field *f, const void *at)
+{
+    const char *text;
+    json_t *json;
+
+    switch (f->type) {
+    case RECORD_NUMBER:
+        return *(const int64_t *)at == 0 ? NULL
+                                         : json_integer(*(const int64_t *)at);
+    case RECORD_FLAG:
+        return *(const bool *)at ? json_true() : NULL;
+    case RECORD_WORD:
+        return json_string(f->words[*(const unsigned *)at]);
+    default:
+        text = *(const char *const *)at;
+        json = json_string(text);
+        return json != NULL || text == NULL ? json : json_string("(not UTF-8)");
+    }
+}
+
+static json_t *
+record_write(const struct record_field *fields, const void *from)
+{
+    json_t *object = json_object();
+
+    for (const struct record_field *f = fields; f->key != NULL; f++)
+        json_object_set_new(
+            object, f->key,
+            record_write_value(f, (const char *)from + f->offset));
+    return object;
+}
+
+static json_t *
+record_write_list(const struct record_field *fields, const void *items,
+                  size_t size, size_t count)
+{
+    json_t *list = json_array();
+
+    for (size_t i = 0; i < count; i++)
+        json_array_append_new(
+            list, record_write(fields, (const char *)items + i * size));
+    return list;
+}
+
+#define RECORD_WRITE_LIST(fields, items, count)                                \
+    record_write_list(fields, items, sizeof(*(items)), count)
+
+json_t *
+ledger_trial_to_json(const struct ledger_trial *t)
+{
+    json_t *json = record_write(record_trial, t);
+
+    if (t->state == LEDGER_STARTED)
+        return json;
+    json_object_update_new(json, record_write(record_status, t));
+    json_object_set_new(json, "build", record_write(record_build, &t->build));
+    json_object_set_new(
+        json, "findings",
+        RECORD_WRITE_LIST(record_finding, t->findings, t->finding_count));
+    json_object_set_new(
+        json, "reasons",
+        RECORD_WRITE_LIST(record_reason, t->reasons, t->reason_count));
+    json_object_set_new(
+        json, "faults",
+        RECORD_WRITE_LIST(record_fault, t->faults, t->fault_count));
+    if (t->suspect_count > 0)
+        json_object_set_new(
+            json, "suspects",
+            RECORD_WRITE_LIST(record_suspect, t->suspects, t->suspect_count));
+    return json;
+}
+
+/* ---- reading ---- */
+
+static bool
+record_read_value(const struct record_field *f, const json_t *value,
+                  struct arena *a, void *at)
+{
+    unsigned word = 0;
+
+    if (value == NULL)
+        return f->type != RECORD_NAME && f->type != RECORD_WORD;
+    switch (f->type) {
+    case RECORD_NUMBER:
+        *(int64_t *)at = json_integer_value(value);
+        return json_is_integer(value) && json_integer_value(value) >= 0;
+    case RECORD_FLAG:
+        *(bool *)at = json_is_true(value);
+        return json_is_boolean(value);
+    case RECORD_WORD:
+        while (f->words[word] != NULL && !json_string_is(value, f->words[word]))
+            word++;
+        *(unsigned *)at = word;
+        return f->words[word] != NULL;
+    default:
+        if (json_is_string(value))
+            *(const char **)at = arena_strdup(a, json_string_value(value));
+        return json_is_string(value);
+    }
+}
+
+static bool
+record_read(const struct record_field *fields, const json_t *object,
+            struct arena *a, void *into)
+{
+    bool ok = json_is_object(object);
+
+    for (const struct record_field *f = fields; ok && f->key != NULL; f++)
+        ok = record_read_value(f, json_object_get(object, f->key), a,
+                               (char *)into + f->offset);
+    return ok;
+}
+
+/* Returns the items, or NULL. */
+static void *
+record_read_list(const struct record_field *fields, const json_t *list,
+                 size_t size, struct arena *a, size_t *ret_count)
+{
+    char *items = arena_alloc(a, json_array_size(list) * size + 1);
+    bool ok = json_is_array(list);
+
+    *ret_count = json_array_size(list);
+    for (size_t i = 0; ok && i < *ret_count; i++)
+        ok = record_read(fields, json_array_get(list, i), a, items + i * size);
+    return ok ? items : NULL;
+}
+
+struct ledger_trial *
+ledger_trial_from_json(struct arena *a, const json_t *json)
+{
+    struct ledger_trial *t = arena_alloc(a, sizeof(*t));
+
+    if (!record_read(record_trial, json, a, t))
+        return NULL;
+    if (t->state == LEDGER_STARTED)
+        return t;
+    t->findings =
+        record_read_list(record_finding, json_object_get(json, "findings"),
+                         sizeof(*t->findings), a, &t->finding_count);
+    t->reasons =
+        record_read_list(record_reason, json_object_get(json, "reasons"),
+                         sizeof(*t->reasons), a, &t->reason_count);
+    t->faults = record_read_list(record_fault, json_object_get(json, "faults"),
+                                 sizeof(*t->faults), a, &t->fault_count);
+    t->suspects =
+        record_read_list(record_suspect, json_object_get(json, "suspects"),
+                         sizeof(*t->suspects), a, &t->suspect_count);
+    return (t->suspects != NULL || json_object_get(json, "suspects") == NULL) &&
+                   t->findings != NULL && t->reasons != NULL &&
+                   t->faults != NULL &&
+                   record_read(record_status, json, a, t) &&
+                   record_read(record_build, json_object_get(json, "build"), a,
+                               &t->build)
+               ? t
+               : NULL;
+}
+
+/* ---- questions ---- */
+
+bool
+ledger_trial_violates(const struct ledger_trial *t)
+{
+    for (size_t i = 0; i < t->finding_count; i++)
+        if (!t->findings[i].excused)
+            return true;
+    return false;
+}
+
+bool
+ledger_trial_is_excused(const struct ledger_trial *t)
+{
+    for (size_t i = 0; i < t->finding_count; i++)
+        if (t->findings[i].excused)
+            return true;
+    return false;
+}
+
+bool
+ledger_trial_shows(const struct ledger_trial *t, const char *signature)
+{
+    for (size_t i = 0; i < t->finding_count; i++) {
+        const struct ledger_finding *f = &t->findings[i];
+
+        if (!f->excused &&
+            (strcmp(f->signature, signature) == 0 ||
+             (f->former != NULL && strcmp(f->former, signature) == 0)))
+            return true;
+    }
+    return false;
+}
+
+bool
+ledger_trial_has_cause(const struct ledger_trial *t, enum report_cause cause)
+{
+    for (size_t i = 0; i < t->reason_count; i++)
+        if (t->reasons[i].cause == cause)
+            return true;
+    return false;
+}
+
+bool
+ledger_trial_is_newer(const struct ledger_trial *a,
+                      const struct ledger_trial *b)
+{
+    return a->started_ns != b->started_ns ? a->started_ns > b->started_ns
+                                          : strcmp(a->id, b->id) > 0;
+}

@@ -1,0 +1,352 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* From one trial, over a row and a search, to the whole. */
+#include "config.h"
+
+#include <string.h>
+
+#include "harness/scenario/expectation.h"
+#include "harness/suites/ledger/builds.h"
+#include "harness/suites/ledger/suspects.h"
+#include "harness/suites/ledger/verdict.h"
+
+/* ---- one trial ---- */
+
+/* How far the known findings of a trial disrupted the system. */
+enum disruption {
+    DISRUPTED_NOT,
+    DISRUPTED_CRASH,
+    DISRUPTED_OUTAGE,
+    DISRUPTED_NEVER
+};
+
+struct verdict_name {
+    const char *name;
+    enum disruption level;
+};
+
+/* A wrong response or a log line keeps no evidence from being gathered. */
+static const struct verdict_name verdict_disrupts[] = {
+    {"unexpected_exit", DISRUPTED_CRASH},
+    {"availability", DISRUPTED_OUTAGE},
+    {"quorum_liveness", DISRUPTED_OUTAGE},
+    {NULL, DISRUPTED_NOT},
+};
+
+/* The least disruption that prevents an item of evidence. */
+static const struct verdict_name verdict_prevents[] = {
+    {"operations", DISRUPTED_CRASH},
+    {"window_operations", DISRUPTED_CRASH},
+    {"unknown_attempts", DISRUPTED_OUTAGE},
+    {"ambiguities_resolved", DISRUPTED_OUTAGE},
+    {"changes", DISRUPTED_OUTAGE},
+    {"objects_swept", DISRUPTED_OUTAGE},
+    {"leader_changes", DISRUPTED_OUTAGE},
+    {"faults_confirmed", DISRUPTED_OUTAGE},
+    {"primary_hits", DISRUPTED_OUTAGE},
+    {NULL, DISRUPTED_NEVER},
+};
+
+/* The same for a checker's verdict, which needs the final reads. The user's own
+ * programs are unknown because they are missing or broken. */
+static const struct verdict_name verdict_undecides[] = {
+    {"own_checker", DISRUPTED_NEVER},
+    {"own_generator", DISRUPTED_NEVER},
+    {"test_command", DISRUPTED_NEVER},
+    {NULL, DISRUPTED_OUTAGE},
+};
+
+static enum disruption
+verdict_level(const struct verdict_name *table, const char *name)
+{
+    while (table->name != NULL &&
+           (name == NULL || strcmp(table->name, name) != 0))
+        table++;
+    return table->level;
+}
+
+static bool
+verdict_lacks(const struct report_reason *r, const char *evidence)
+{
+    return r->cause == CAUSE_EVIDENCE && r->name != NULL &&
+           strcmp(r->name, evidence) == 0;
+}
+
+/* Returns the least disruption that explains a reason of the trial. */
+static enum disruption
+verdict_explains(const struct ledger_trial *t, const struct report_reason *r)
+{
+    bool unread = false;
+
+    if (r->status >= STATUS_INFRA)
+        return DISRUPTED_NEVER;
+    if (r->cause == CAUSE_EVIDENCE)
+        return verdict_level(verdict_prevents, r->name);
+    for (size_t i = 0; i < t->reason_count; i++)
+        unread |= verdict_lacks(&t->reasons[i], "objects_swept");
+    if (r->cause == CAUSE_CHECKER && unread)
+        return verdict_level(verdict_undecides, r->name);
+    return r->cause == CAUSE_FAULT ? DISRUPTED_OUTAGE : DISRUPTED_NEVER;
+}
+
+static enum run_status
+verdict_status(const struct ledger_trial *t, const struct known *known)
+{
+    enum disruption disrupted = DISRUPTED_NOT;
+    enum run_status status = STATUS_PASSED;
+
+    for (size_t i = 0; i < t->finding_count; i++) {
+        const struct ledger_finding *f = &t->findings[i];
+        enum disruption level = verdict_level(verdict_disrupts, f->checker);
+
+        if (f->excused)
+            continue;
+        if (known_find(known, t, f).fit != KNOWN_ACCEPTED)
+            return STATUS_VIOLATION;
+        disrupted = level > disrupted ? level : disrupted;
+    }
+    for (size_t i = 0; i < t->reason_count; i++) {
+        const struct report_reason *r = &t->reasons[i];
+
+        /* Rows have an expectation for a planted bug, and searches miss it in
+         * most trials. */
+        if (t->purpose != PURPOSE_REPEAT &&
+            verdict_lacks(r, EXPECTATION_EVIDENCE))
+            continue;
+        if (verdict_explains(t, r) > disrupted)
+            status = run_status_worst(status, r->status);
+    }
+    return status;
+}
+
+/* A harness that misses a planted bug cannot be trusted. In a canary's trial
+ * any further violation is fine: the system is broken on purpose. */
+static struct verdict_trial
+verdict_expect(const struct ledger_trial *t, const struct verdict_row *row)
+{
+    enum run_status status = verdict_status(t, &(struct known){0});
+    json_auto_t *fired = json_array();
+    const char *missed, *alarm = NULL;
+
+    if (status >= STATUS_INFRA && status != STATUS_VIOLATION)
+        return (struct verdict_trial){.status = status};
+    for (size_t i = 0; i < t->finding_count; i++) {
+        const char *checker = t->findings[i].checker;
+
+        if (t->findings[i].excused)
+            continue;
+        json_array_append_new(fired, json_pack("{s:s, s:s}", "checker", checker,
+                                               "verdict", "invalid"));
+        if (!row->canary &&
+            !expectation_names(row->expectation, "must", checker) &&
+            !expectation_names(row->expectation, "may", checker))
+            alarm = checker;
+    }
+    if (alarm != NULL)
+        return (struct verdict_trial){STATUS_INTERNAL, EXPECTED_FALSE_ALARM,
+                                      alarm};
+    missed = expectation_missed(row->expectation, fired);
+    if (missed == NULL)
+        return (struct verdict_trial){STATUS_PASSED, EXPECTED_FOUND, NULL};
+    return (struct verdict_trial){row->canary || status == STATUS_INSUFFICIENT
+                                      ? STATUS_INSUFFICIENT
+                                      : STATUS_INTERNAL,
+                                  EXPECTED_MISSED, missed};
+}
+
+struct verdict_trial
+verdict_of_trial(const struct ledger_trial *t, const struct verdict_row *row,
+                 const struct known *known)
+{
+    if (row != NULL && row->expectation != NULL)
+        return verdict_expect(t, row);
+    return (struct verdict_trial){.status = verdict_status(t, known)};
+}
+
+/* ---- a row ---- */
+
+static int
+verdict_compare_row(const void *number, const void *row)
+{
+    int64_t a = *(const int64_t *)number;
+    int64_t b = ((const struct verdict_row *)row)->number;
+
+    return (a > b) - (a < b);
+}
+
+const struct verdict_row *
+verdict_row_of(const struct verdict_plan *plan, const struct ledger_trial *t)
+{
+    if (t->purpose != PURPOSE_ROW || plan->row_count == 0)
+        return NULL;
+    return bsearch(&t->row, plan->rows, plan->row_count, sizeof(*plan->rows),
+                   verdict_compare_row);
+}
+
+/* A row's result is its worst. One that is retried counts only without others.
+ */
+static void
+verdict_offer(struct verdict_result *r, const struct ledger_trial *t,
+              enum run_status status, bool retried)
+{
+    bool better = r->trial == NULL || (r->open && !retried);
+
+    if (!better && r->open == retried)
+        better = status != r->status ? status > r->status
+                                     : ledger_trial_is_newer(t, r->trial);
+    if (!better)
+        return;
+    r->trial = t;
+    r->status = status;
+    r->open = retried;
+}
+
+static void
+verdict_add_to_row(struct verdict_result *r, const struct verdict_row *row,
+                   const struct ledger_trial *t, struct verdict_trial came,
+                   bool counts)
+{
+    bool infra = came.status == STATUS_INFRA;
+    bool missed = row->canary && came.expected == EXPECTED_MISSED;
+
+    r->known |= row->expectation == NULL && ledger_trial_violates(t);
+    if (came.status == STATUS_VIOLATION ||
+        came.expected == EXPECTED_FALSE_ALARM) {
+        verdict_offer(r, t, came.status, false);
+    } else if (counts) {
+        r->infra_count += infra;
+        r->missed_count += missed;
+        verdict_offer(r, t, came.status, infra || missed);
+    } else if (t->state == LEDGER_INTERRUPTED) {
+        r->interrupted_count++;
+    } else {
+        r->other_build = true;
+    }
+}
+
+/* Returns what the row adds to the whole. */
+static enum run_status
+verdict_close_row(struct verdict_result *r, const struct verdict_row *row,
+                  bool release)
+{
+    bool given_up = r->interrupted_count >= VERDICT_INTERRUPTIONS_MAX;
+
+    if (r->trial == NULL)
+        r->status = given_up ? STATUS_INFRA : STATUS_INSUFFICIENT;
+    r->open = (r->open || r->trial == NULL) && !given_up &&
+              r->infra_count <= VERDICT_RETRIES &&
+              r->missed_count <= VERDICT_RETRIES;
+    r->known &= r->status != STATUS_VIOLATION;
+    if (!row->blocking || (row->skipped && r->trial == NULL && !release))
+        return r->status >= STATUS_INTERNAL ? r->status : STATUS_PASSED;
+    return release && row->shortened
+               ? run_status_worst(r->status, STATUS_INSUFFICIENT)
+               : r->status;
+}
+
+/* ---- a search ---- */
+
+/* Most trials must have a verdict, and one of the last ones. Otherwise the
+ * search has the most frequent status of the others. */
+static enum run_status
+verdict_search(const struct ledger *l, const struct known *known,
+               const bool *counts)
+{
+    size_t by_status[STATUS_COUNT] = {0}, total = 0, streak = 0;
+    enum run_status most = STATUS_INSUFFICIENT;
+    int64_t last_verdict_ns = -1;
+
+    for (size_t i = 0; i < l->count; i++) {
+        const struct ledger_trial *t = l->trials[i];
+        enum run_status status;
+
+        if (t->purpose != PURPOSE_SEARCH)
+            continue;
+        status = verdict_status(t, known);
+        if (!counts[i] && status != STATUS_VIOLATION)
+            continue;
+        by_status[status]++;
+        total++;
+        if (status == STATUS_PASSED && t->ended_ns > last_verdict_ns)
+            last_verdict_ns = t->ended_ns;
+    }
+    if (by_status[STATUS_VIOLATION] > 0 || by_status[STATUS_INTERNAL] > 0)
+        return by_status[STATUS_VIOLATION] > 0 ? STATUS_VIOLATION
+                                               : STATUS_INTERNAL;
+    for (size_t i = 0; i < l->count; i++)
+        streak += counts[i] && l->trials[i]->purpose == PURPOSE_SEARCH &&
+                  l->trials[i]->ended_ns > last_verdict_ns;
+    if (total == 0 || (2 * by_status[STATUS_PASSED] > total &&
+                       streak < VERDICT_VOID_STREAK_MAX))
+        return STATUS_PASSED;
+    for (enum run_status s = STATUS_UNKNOWN; s < STATUS_INTERNAL; s++)
+        most = by_status[s] >= by_status[most] && by_status[s] > 0 ? s : most;
+    return most;
+}
+
+/* ---- the whole ---- */
+
+static void
+verdict_add_trial(struct ledger_verdict *v, const struct verdict_plan *plan,
+                  const struct known *known, const struct ledger_trial *t,
+                  bool counts)
+{
+    const struct verdict_row *row = verdict_row_of(plan, t);
+    struct verdict_trial came = verdict_of_trial(t, row, known);
+
+    v->other_build_count += t->state == LEDGER_FINISHED && !counts &&
+                            t->purpose != PURPOSE_CALIBRATION;
+    if (row != NULL)
+        verdict_add_to_row(&v->rows[row - plan->rows], row, t, came, counts);
+    if (came.status == STATUS_VIOLATION || t->purpose == PURPOSE_REPEAT)
+        v->status = run_status_worst(v->status, came.status);
+    if (t->purpose == PURPOSE_REPEAT && !counts)
+        v->status = run_status_worst(v->status, STATUS_INSUFFICIENT);
+    if (!counts || t->purpose == PURPOSE_CALIBRATION ||
+        (row != NULL ? row->canary : t->purpose == PURPOSE_ROW) ||
+        (came.status != STATUS_PASSED && came.status != STATUS_VIOLATION))
+        return;
+    v->tested = true;
+    for (size_t i = 0; i < t->fault_count; i++)
+        v->faults_tested |= t->faults[i].confirmed > 0;
+}
+
+void
+verdict_decide(const struct ledger *l, const struct verdict_plan *plan,
+               const struct known *known, struct ledger_verdict *ret)
+{
+    struct ledger_verdict v = {
+        .rows = xcalloc(plan->row_count + 1, sizeof(*v.rows)),
+        .counts = builds_newest_trials(l),
+        .faults_asked = plan->faults};
+    json_auto_t *suspects =
+        plan->strict ? suspects_list(l, plan, known, NULL) : NULL;
+    bool only_canaries = plan->row_count > 0;
+
+    for (size_t i = 0; i < l->count; i++)
+        if (l->trials[i]->state != LEDGER_STARTED)
+            verdict_add_trial(&v, plan, known, l->trials[i], v.counts[i]);
+    for (size_t i = 0; i < plan->row_count; i++) {
+        const struct verdict_row *row = &plan->rows[i];
+
+        v.status = run_status_worst(
+            v.status, verdict_close_row(&v.rows[i], row, plan->release));
+        v.faults_asked |= row->faults && !row->canary;
+        only_canaries &= row->canary && v.rows[i].status == STATUS_PASSED;
+    }
+    v.search = verdict_search(l, known, v.counts);
+    v.status = run_status_worst(v.status, v.search);
+    if (plan->unfinished || plan->unproven || (!v.tested && !only_canaries) ||
+        (v.faults_asked && !v.faults_tested))
+        v.status = run_status_worst(v.status, STATUS_INSUFFICIENT);
+    if (json_array_size(suspects) > 0)
+        v.status = STATUS_VIOLATION;
+    *ret = v;
+}
+
+void
+verdict_release(struct ledger_verdict *v)
+{
+    free(v->rows);
+    free(v->counts);
+    *v = (struct ledger_verdict){0};
+}

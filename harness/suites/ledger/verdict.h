@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The verdict of a gate, a hunt or --repeat: a pure function of the ledger, the
+ * plan and the known findings. The order of the records does not matter.
+ * tests/unit/driver/test-verdict.c holds it to these laws:
+ *
+ * 1. A finding that is not known makes it a violation, whatever else the ledger
+ *    has, and even if its trial was interrupted, retried or of another build.
+ *    Only a row that expects a violation is excepted.
+ * 2. A known finding excuses itself and the evidence that it prevented.
+ * 3. Only trials of the system's newest build count towards 'passed'.
+ * 4. It is 'insufficient' if nothing was tested, or if faults were asked for
+ *    and no trial with a verdict had a confirmed one.
+ * 5. Suspects change nothing, unless the plan is strict.
+ *
+ * Threads: any.
+ */
+#ifndef ORDEAL_HARNESS_LEDGER_VERDICT_H
+#define ORDEAL_HARNESS_LEDGER_VERDICT_H
+
+#include "harness/suites/ledger/known.h"
+
+/* Times that a row runs again after 'infra', and after a missed canary. */
+#define VERDICT_RETRIES 1
+/* A row that is interrupted this often is given up. */
+#define VERDICT_INTERRUPTIONS_MAX 16
+/* After so many trials of a search in a row without a verdict, the host or the
+ * system is broken. */
+#define VERDICT_VOID_STREAK_MAX 20
+
+struct verdict_row {
+    int64_t number;
+    const json_t *expectation; /* harness/scenario/expectation.h; or NULL */
+    bool canary;               /* Ordeal itself causes the expected violation */
+    bool faults;               /* its scenario has some */
+    bool blocking;  /* false: only 'internal' and 'violation' count */
+    bool shortened; /* no evidence for a release */
+    bool skipped;   /* it may go without a trial, unless for a release */
+};
+
+struct verdict_plan {
+    const struct verdict_row *rows; /* by rising number */
+    size_t row_count;
+    bool release;
+    bool faults;     /* its search was asked for some */
+    bool unfinished; /* its search or its repeats were interrupted */
+    bool unproven;   /* its faults did not do what they are meant to */
+    bool strict;     /* a suspect that is not known is a violation */
+};
+
+/* How a trial fared against its row's expectation. */
+enum verdict_expected {
+    EXPECTED_NOTHING, /* there is none, or the trial could not be run */
+    EXPECTED_FOUND,
+    EXPECTED_MISSED,      /* 'checker' had to find a violation */
+    EXPECTED_FALSE_ALARM, /* 'checker' found one that nothing explains */
+};
+
+struct verdict_trial {
+    enum run_status status;
+    enum verdict_expected expected;
+    const char *checker;
+};
+
+struct verdict_result {
+    /* The trial that the status is from. NULL: the row has no result. */
+    const struct ledger_trial *trial;
+    enum run_status status;
+    bool open;        /* it needs a trial, or a retry */
+    bool known;       /* it has findings, and all are known */
+    bool other_build; /* a trial of it does not count for that reason */
+    unsigned infra_count, missed_count, interrupted_count;
+};
+
+struct ledger_verdict {
+    enum run_status status;
+    enum run_status search;      /* of the trials that a hunt drew */
+    struct verdict_result *rows; /* as those of the plan */
+    bool *counts;                /* by trial: finished, on the newest build */
+    size_t other_build_count;    /* finished trials that do not count */
+    bool tested, faults_asked, faults_tested;
+};
+
+void verdict_decide(const struct ledger *l, const struct verdict_plan *plan,
+                    const struct known *known, struct ledger_verdict *ret);
+void verdict_release(struct ledger_verdict *v);
+
+/* Returns the trial's row, or NULL. */
+const struct verdict_row *verdict_row_of(const struct verdict_plan *plan,
+                                         const struct ledger_trial *t);
+
+/* Returns what one trial that has ended comes to. 'row' may be NULL. */
+struct verdict_trial verdict_of_trial(const struct ledger_trial *t,
+                                      const struct verdict_row *row,
+                                      const struct known *known);
+
+#endif

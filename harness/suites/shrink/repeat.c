@@ -1,0 +1,279 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "artifacts/bundle.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/log.h"
+#include "base/print.h"
+#include "harness/nodes/provider/supervise.h"
+#include "harness/suites/jobs/pool.h"
+#include "harness/suites/jobs/work-dir.h"
+#include "harness/suites/ledger/verdict.h"
+#include "harness/suites/shrink/odds.h"
+#include "harness/suites/shrink/repeat.h"
+
+/* ---- the summary ---- */
+
+bool
+repeat_counts(const struct ledger_trial *t)
+{
+    return t->state == LEDGER_FINISHED &&
+           (t->status < STATUS_INFRA || ledger_trial_violates(t));
+}
+
+static json_t *
+repeat_odds(unsigned hits, unsigned runs)
+{
+    double low = 0, high = 1;
+
+    if (runs > 0)
+        odds_interval((struct odds){hits, runs}, &low, &high);
+    return json_pack("{s:i, s:i, s:f, s:f}", "failed", (int)hits, "runs",
+                     (int)runs, "low", low, "high", high);
+}
+
+static void
+repeat_line(const char *what, const char *name, const json_t *odds)
+{
+    printf("%-7s %s: %lld of %lld runs (95 %%: %.0f to %.0f of 100)\n", what,
+           name, (long long)json_get_int(odds, "failed"),
+           (long long)json_get_int(odds, "runs"),
+           100 * json_real_value(json_object_get(odds, "low")),
+           100 * json_real_value(json_object_get(odds, "high")));
+}
+
+/* Adds one to the count of each checker that has found something. */
+static void
+repeat_count_checkers(json_t *counts, const struct ledger_trial *t)
+{
+    json_auto_t *fired = json_object();
+
+    for (size_t i = 0; i < t->finding_count; i++) {
+        const char *name = t->findings[i].checker;
+
+        if (!t->findings[i].excused && name[0] != '\0')
+            json_object_set_new(fired, name,
+                                json_integer(json_get_int(counts, name) + 1));
+    }
+    json_object_update(counts, fired);
+}
+
+json_t *
+repeat_summary(const struct ledger *l, const char *scenario)
+{
+    json_auto_t *counts = json_object();
+    json_t *checkers = json_object(), *count;
+    unsigned runs = 0, failed = 0, without_verdict = 0;
+    const char *name;
+
+    for (size_t i = 0; i < l->count; i++) {
+        const struct ledger_trial *t = l->trials[i];
+
+        if (!repeat_counts(t) && !ledger_trial_violates(t)) {
+            without_verdict += t->state == LEDGER_FINISHED;
+            continue;
+        }
+        runs++;
+        failed += ledger_trial_violates(t);
+        repeat_count_checkers(counts, t);
+    }
+    json_object_foreach (counts, name, count)
+        json_object_set_new(
+            checkers, name,
+            repeat_odds((unsigned)json_integer_value(count), runs));
+    return json_pack("{s:s, s:s, s:i, s:o, s:o}", "event", "repeated",
+                     "scenario", scenario, "without_verdict",
+                     (int)without_verdict, "violation",
+                     repeat_odds(failed, runs), "checkers", checkers);
+}
+
+static void
+repeat_print(const struct ledger *l, const char *scenario, bool as_json)
+{
+    json_auto_t *summary = repeat_summary(l, scenario);
+    const char *name;
+    json_t *odds;
+
+    if (as_json) {
+        print_json_line(stdout, summary);
+        return;
+    }
+    repeat_line("repeat", scenario, json_object_get(summary, "violation"));
+    json_object_foreach (json_object_get(summary, "checkers"), name, odds)
+        repeat_line("", name, odds);
+    if (json_get_int(summary, "without_verdict") > 0)
+        printf("%-7s %lld more runs had no verdict\n", "",
+               (long long)json_get_int(summary, "without_verdict"));
+}
+
+/* ---- the runs ---- */
+
+/* What a run in a process of its own hands back, in memory that both have. */
+struct repeat_reply {
+    struct run_result result;
+    struct error err; /* it could not be planned */
+    bool suspected;   /* by any run */
+};
+
+struct repeat {
+    struct run_options options;
+    struct pool pool;
+    uint64_t left;
+    int lines;          /* in a run's process: where it names its bundle */
+    int64_t started_ns; /* of the trial that runs in this process */
+    struct repeat_reply *reply;
+};
+
+static void
+repeat_name_bundle(void *ctx, const char *bundle)
+{
+    const struct repeat *r = ctx;
+    json_auto_t *line = json_pack("{s:s}", "bundle", bundle);
+
+    json_dumpfd(line, r->lines, JSON_COMPACT);
+    file_write_all(r->lines, "\n", 1);
+}
+
+static int
+repeat_driver(void *ctx)
+{
+    struct repeat *r = ctx;
+    struct error err = {0};
+
+    r->options.started = repeat_name_bundle;
+    if (run_scenario(&r->options, &r->reply->result, &err) < 0)
+        r->reply->err = err;
+    r->reply->suspected |= r->reply->result.suspected;
+    fflush(NULL);
+    _exit(0);
+}
+
+/* Each run loads the driver of virtual machines, and a process can load it only
+ * some twenty times. */
+static int
+repeat_body(void *ctx, int lines)
+{
+    struct repeat *r = ctx;
+
+    r->lines = lines;
+    return supervise_main(repeat_driver, r);
+}
+
+static bool
+repeat_start(void *ctx)
+{
+    struct repeat *r = ctx;
+
+    if (r->left == 0 || r->reply->err.kind != ERROR_NONE ||
+        r->reply->result.interrupted)
+        return false;
+    r->left--;
+    return pool_start(&r->pool, &(struct job){.purpose = PURPOSE_REPEAT,
+                                              .scenario = r->options.scenario,
+                                              .window_ns = r->options.window_ns,
+                                              .body = repeat_body,
+                                              .ctx = r}) != NULL;
+}
+
+/* Records a trial that this process has run. */
+static void
+repeat_record(void *ctx, const struct run_result *result)
+{
+    CLEANUP(arena_release) struct arena a = {0};
+    struct repeat *r = ctx;
+    json_auto_t *manifest = bundle_manifest(result->bundle);
+    struct ledger_trial t = {
+        .purpose = PURPOSE_REPEAT,
+        .state = result->interrupted ? LEDGER_INTERRUPTED : LEDGER_FINISHED,
+        .started_ns = r->started_ns,
+        .ended_ns = clock_wall_ns(),
+        .bundle = manifest == NULL ? NULL : result->bundle};
+
+    if (manifest != NULL)
+        ledger_trial_read(&t, manifest, &a);
+    else
+        ledger_trial_fail(&t, result->status, "the run left no manifest", &a);
+    pool_record(&r->pool, &t);
+    r->left--;
+    r->started_ns = t.ended_ns;
+}
+
+static void
+repeat_trials(struct repeat *r)
+{
+    static const struct pool_ops ops = {.start = repeat_start};
+    struct error err = {0};
+
+    r->options.ctx = r;
+    if (r->options.trial_count <= 1) {
+        pool_run(&r->pool, &ops, r);
+        return;
+    }
+    r->left = r->options.trial_count;
+    r->options.finished = repeat_record;
+    r->started_ns = clock_wall_ns();
+    if (run_scenario(&r->options, &r->reply->result, &err) < 0)
+        r->reply->err = err;
+}
+
+/* A command line that is wrong leaves nothing behind. */
+static void
+repeat_remove_if_empty(const struct pool *p)
+{
+    struct error ignored = {0};
+
+    for (size_t i = 0; i < p->ledger.count; i++)
+        if (p->ledger.trials[i]->bundle != NULL)
+            return;
+    if (p->dir != NULL && dir_remove(p->dir, &ignored) == 0) {
+        *strrchr(p->dir, '/') = '\0';
+        rmdir(p->dir);
+    }
+}
+
+int
+repeat_run(const struct run_options *options, uint64_t count, const char *name,
+           struct run_result *ret, struct error *err)
+{
+    CLEANUP_FREE char *dir =
+        work_dir_new(options->output, "repeats", "run", clock_wall_ns());
+    CLEANUP(verdict_release) struct ledger_verdict v = {0};
+    bool several = count > 1 || options->trial_count > 1;
+    struct repeat r = {.options = *options, .left = count};
+    struct error why = {0};
+
+    r.reply = mmap(NULL, sizeof(*r.reply), PROT_READ | PROT_WRITE,
+                   MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (r.reply == MAP_FAILED)
+        return error_errno(err, ERROR_ENVIRONMENT, errno, "mmap");
+    pool_init(&r.pool);
+    if (!several || pool_open(&r.pool, dir, &why) == 0) {
+        repeat_trials(&r);
+        why = r.reply->err.kind != ERROR_NONE ? r.reply->err : r.pool.failure;
+    }
+    *ret = (struct run_result){
+        .interrupted = r.pool.stopping || r.reply->result.interrupted,
+        .suspected = r.reply->suspected || r.reply->result.suspected};
+    verdict_decide(&r.pool.ledger,
+                   &(struct verdict_plan){.unfinished = r.left > 0},
+                   &(struct known){0}, &v);
+    ret->status = v.status;
+    if (several && (why.kind == ERROR_NONE || v.tested))
+        repeat_print(&r.pool.ledger, name, options->as_json);
+    if (v.other_build_count > 0)
+        log_warning("run", "the system has changed between the runs, so "
+                           "together they cannot pass");
+    repeat_remove_if_empty(&r.pool);
+    pool_release(&r.pool);
+    munmap(r.reply, sizeof(*r.reply));
+    if (why.kind != ERROR_NONE)
+        *err = why;
+    return why.kind == ERROR_NONE ? 0 : -1;
+}

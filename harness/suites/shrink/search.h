@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Looks for the smallest plan that still fails, by asking for runs of smaller
+ * ones.  It starts nothing and knows no clock: who owns it runs the case it
+ * names and says what came of it.
+ *
+ *   search_new -> { search_next -> (a run) -> search_result }... -> search_free
+ *
+ * A case is a plan with some faults left out, others shorter, less idle time
+ * between them, fewer nodes or clients.  Cases are numbered from 0 as they come
+ * up; the same results in the same order give the same numbers, so a search is
+ * continued by telling a new one the old results.
+ *
+ * Which faults matter is asked as in probabilistic delta debugging (Wang, Shen,
+ * Chen, Xiong and Zhang, ESEC/FSE 2021): each has odds of being needed, those
+ * with the lowest are left out together, as many as promise most for the runs
+ * that they cost, and the answer moves the odds.  A single run is no answer:
+ * odds_decide() says when there are enough.
+ *
+ * That test tells "often" from "hardly ever", and a search that goes on while
+ * it passes ends where the failure begins to fade. There the result would be
+ * the luckiest of many cases, and a slower host would lose it. So the faults
+ * get twice the shortest durations that failed. And the result gets more runs;
+ * if it is weak, the same faults as the plan had them take its place, provided
+ * that they fail clearly more often.
+ *
+ * Threads: one.
+ */
+#ifndef ORDEAL_HARNESS_SHRINK_SEARCH_H
+#define ORDEAL_HARNESS_SHRINK_SEARCH_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "harness/suites/shrink/odds.h"
+
+/* Idle time as the plan has it. */
+#define SEARCH_GAP_WHOLE 0u
+#define SEARCH_CASE_NONE SIZE_MAX
+/* What a schedule needs for the last heal. */
+#define SEARCH_TAIL_MIN_MS 2000u
+
+/* What was asked for, in this order. */
+enum search_stage {
+    SEARCH_BASE,      /* does it come back, with less idle time? */
+    SEARCH_TAIL,      /* less time after the last fault */
+    SEARCH_KINDS,     /* without all faults of a kind */
+    SEARCH_FAULTS,    /* fewer faults */
+    SEARCH_IDLE,      /* less idle time between those that are left */
+    SEARCH_OTHER,     /* does it fail in another way? Then fewer faults again */
+    SEARCH_DURATIONS, /* shorter ones */
+    SEARCH_MARGIN,    /* twice as long again */
+    SEARCH_GAPS,
+    SEARCH_NODES,
+    SEARCH_CLIENTS,
+    SEARCH_RECUR,   /* does it fail in most runs? Else the larger case */
+    SEARCH_WITHOUT, /* each of those left is left out once more */
+    SEARCH_CONFIRM, /* fresh runs of the result: how often it fails */
+    SEARCH_DONE,
+    SEARCH_LOST, /* it did not come back */
+};
+
+struct search_case {
+    uint32_t *ms;     /* how long each fault lasts; 0: it is left out */
+    uint32_t gap_ms;  /* idle time left between faults, or SEARCH_GAP_WHOLE */
+    uint32_t tail_ms; /* the window goes on so long after the last fault */
+    uint32_t lead_ms; /* cut from the start of the window */
+    unsigned nodes, clients;
+    unsigned repeats;        /* of its faults in one run; 0 is once, too */
+    enum search_stage stage; /* for which it first came up */
+    size_t from;             /* the case that it is a smaller one of */
+    /* A crash point stands for its whole class, and has several visits. So has
+     * an episode. */
+    bool loose;
+    bool refused; /* it cannot be run */
+    struct odds odds;
+};
+
+/* What the failing run has shown of a fault. */
+struct search_fault {
+    unsigned kind;                /* the index of the first of its kind */
+    bool control, suspect, walks; /* at a crash point, or in an episode */
+    int64_t begun_ms, healed_ms;  /* in the window */
+};
+
+struct search;
+
+/* Returns how often one run of the case can inject its core. */
+unsigned search_times(const struct search_case *c);
+
+/* The whole plan: its 'ms' are copied, the rest of what search_next sets is
+ * ignored. */
+struct search *search_new(const struct search_case *whole, size_t fault_count);
+/*
+ * Call it first, or never: shrinks of format 1 search without it. The faults
+ * (copied) just before the anomaly are then tried first. A plan that is 'tight'
+ * keeps its timing. The faults of one that is 'repeatable' are repeated in the
+ * result if they seldom fail.
+ */
+void search_describe(struct search *s, const struct search_fault *faults,
+                     bool tight, bool repeatable);
+/* Call it first, or never: shrinks of formats 1 and 2 have neither
+ * SEARCH_MARGIN nor SEARCH_RECUR. */
+void search_omit_margins(struct search *s);
+void search_free(struct search *s); /* NULL is fine */
+
+/* The number of the case to run next; SEARCH_CASE_NONE: it is over. */
+size_t search_next(struct search *s);
+/* Until a case fails, those below this number are worth a run too. Else 0. */
+size_t search_guess_count(const struct search *s);
+/* A run of that case, which need not be the one last asked for, came to this.
+ */
+void search_result(struct search *s, size_t number, bool failed);
+/* It cannot be run at all: the answer is that the failure is gone. */
+void search_refuse(struct search *s, size_t number);
+/* No time is left for more: on to SEARCH_CONFIRM, unless nothing failed yet.
+ * Its runs have time for so many repeats. */
+void search_hurry(struct search *s, unsigned repeats);
+bool search_hurried(const struct search *s);
+/* Whether at most one fault is left, or each has been tried without. */
+bool search_is_minimal(const struct search *s);
+/* Returns how many runs will confirm the result. */
+unsigned search_confirm_runs(const struct search *s);
+/* Returns how often the best case would repeat its faults. */
+unsigned search_repeats(const struct search *s);
+
+enum search_stage search_stage(const struct search *s);
+size_t search_case_count(const struct search *s);
+/* Borrowed, until the next call that is not const. */
+const struct search_case *search_case(const struct search *s, size_t number);
+/* What its runs say of a case so far. */
+enum odds_answer search_answer(const struct search *s, size_t number);
+/* The smallest case that fails; SEARCH_CASE_NONE: none is known yet. */
+size_t search_best(const struct search *s);
+/* The same without one fault, and that of the runs that say how often it fails;
+ * SEARCH_CASE_NONE: it did not come up. */
+size_t search_without(const struct search *s, size_t fault);
+size_t search_confirm(const struct search *s);
+size_t search_fault_count(const struct search *s); /* of the plan */
+
+#endif
