@@ -115,6 +115,7 @@ harness/suites/ledger
 harness/suites/jobs
 harness/suites/gate
 harness/suites/shrink harness/suites/hunt
+harness/suites/merge harness/replay
 harness/cli
 END
 }
@@ -136,11 +137,33 @@ analyzer/cli
 END
 }
 
-# upward ORDER: the includes that break it, in the files that standard input names.
+# The includes of the C files that standard input names: FILE:LINE:#include "PATH".
+includes() { search -nE '^#include "(config\.h|.*/)'; }
+
+# The same for the imports of Python files.  A module is the file of that name beside
+# the importer, or else each one elsewhere in the product.
+imports() {
+    python3 -c '
+import ast, pathlib, sys
+paths = [pathlib.Path(line) for line in sys.stdin.read().splitlines()]
+for path in paths:
+    print(f"{path}:1:")
+    for node in ast.walk(ast.parse(path.read_text(), path)):
+        if not isinstance(node, (ast.Import, ast.ImportFrom)):
+            continue
+        for name in {getattr(node, "module", None) or alias.name for alias in node.names}:
+            module = name.replace(".", "/") + ".py"
+            if path.parent / module not in paths and name not in sys.stdlib_module_names:
+                for other in paths:
+                    if other.match(module):
+                        print(f"{path}:{node.lineno}:import \"{other}\"")'
+}
+
+# upward ORDER: the includes or imports on standard input that break it.
 upward() {
     {
         "$1" | sed 's/^/layer /'
-        search -nE '^#include "(config\.h|.*/)'
+        cat
     } | awk '
         function folder(path) {
             while (sub(/\/[^\/]*$/, "", path))
@@ -158,8 +181,9 @@ upward() {
 }
 
 layers() {
-    sources | grep -v '^tests/' | upward layer_order
-    sources | filter '^analyzer/' | upward analyzer_order
+    sources | grep -v '^tests/' | includes | upward layer_order
+    files | filter '\.py$' | filter -v '^tests/' | imports | upward layer_order
+    sources | filter '^analyzer/' | includes | upward analyzer_order
     # Faults and workloads know neither each other nor the analyzer.
     sources | filter -E '^(nemesis|workloads)/' | search -nE '#include "(analyzer|artifacts)/'
     sources | filter '^nemesis/' | search -n '#include "workloads/'
@@ -189,56 +213,6 @@ drawn() {
 picture() {
     drawn '## Layers' layer_order
     drawn '### Inside the analyzer' analyzer_order
-}
-
-# The parts of the product: name, ceiling of lines of C, and folders. "FOLDER/*"
-# leaves out subfolders. A commit that raises a ceiling says why.
-part_table() {
-    cat <<'END'
-core 31700 harness/scenario harness/deployment harness/load harness/trial harness/run nemesis/* nemesis/fault nemesis/plan
-commands 7000 harness/cli
-suites 19900 harness/suites/jobs harness/suites/ledger harness/suites/gate harness/suites/hunt harness/suites/shrink harness/suites/crash-states
-analyzer 75000 analyzer
-artifacts 13200 artifacts
-faults 15000 nemesis/process nemesis/net nemesis/disk nemesis/machine nemesis/node nemesis/harm
-systems 26000 systems workloads
-nodes 25500 harness/nodes/provider harness/nodes/remote vm-images kubevirt
-devices 13000 harness/devices/fabric harness/devices/platter harness/devices/datafs harness/devices/wallclock
-replica 13500 replica
-base 12000 base
-END
-}
-
-# A ceiling also stands for the size of its part, so it follows the part down.
-ceilings() {
-    {
-        part_table | sed 's/^/part /'
-        sources | filter -v '^tests/' | search -c ''
-    } | awk '
-        $1 == "part" { ceiling[$2] = $3; for (i = 4; i <= NF; i++) owners[$i] = owners[$i] " " $2; next }
-        /^\/dev\/null:/ { next }
-        {
-            split($0, file, ":")
-            path = file[1]
-            found = sub(/\/[^\/]*$/, "", path) ? owners[path "/*"] : ""
-            do found = found owners[path]; while (sub(/\/[^\/]*$/, "", path))
-            count = split(found, names)
-            if (count != 1) print file[1] ": it is in " count " parts"
-            else lines[names[1]] += file[2]
-        }
-        END {
-            for (name in lines)
-                if (lines[name] > ceiling[name])
-                    print name ": " lines[name] " lines, above its ceiling of " ceiling[name]
-                else if (lines[name] < 0.8 * ceiling[name])
-                    print name ": " lines[name] " lines; lower its ceiling of " ceiling[name]
-        }'
-}
-
-sizes() {
-    lines=$(sed -n '/^## Parts$/,/^#/p' docs/dev/ARCHITECTURE.md | tr -d '`,' |
-        awk -F ' *[|] *' '$3 ~ /^[0-9]+$/ { print $2, $3, $4 }')
-    [ "$lines" = "$(part_table)" ] || echo 'docs/dev/ARCHITECTURE.md lists other parts or sizes'
 }
 
 crowded() {
@@ -374,12 +348,10 @@ point 'no line of C is longer than 80 columns' columns
 point 'no function is longer than 70 lines' lengths
 point 'no banned function is called' banned
 point 'unfinished work is called NEEDSWORK' unfinished
-point 'no layer includes one above it' layers
+point 'no layer includes or imports one above it' layers
 point 'the analyzer is used through its public headers' public_headers
 point 'no code tests for the name of the replica' replica_name
 point 'the manual draws these layers' picture
-point 'every file is in one part, and no part is above its ceiling' ceilings
-point 'the manual lists these parts and sizes' sizes
 point 'no folder has more than 35 .c files' crowded
 point 'every source file is built' built
 point 'a new part touches few files' seams

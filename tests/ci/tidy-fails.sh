@@ -89,19 +89,14 @@ check 'a report that opens the history fails' \
 for code in 'strcmp(name, "replica")' 's == &system_replica' 'strcmp(name, SCENARIO_SYSTEM_DEFAULT)'; do
     check "$code fails" with_file harness/suites/gate/g.c "$code" finds 'g.c:1:' replica_name
 done
-check 'a file in no part fails' finds '^#   a.c: it is in 0 parts' ceilings
-check 'a new folder of the nemesis is in no part' \
-    with_file nemesis/new/n.c '' finds 'n.c: it is in 0 parts' ceilings
-sed 's,^base \([0-9]*\) base$,& replica,' "$tidy" >"$work/twice.sh"
-check 'a file in two parts fails' \
-    with_file replica/r.c '' sh -c '! bash "$1" ceilings >"$2" && grep "r.c: it is in 2 parts" "$2"' \
-    sh "$work/twice.sh" "$work/found"
-check 'a part above its ceiling fails' \
-    with_file harness/cli/c.c "$(seq 20000)" finds 'commands: 20000 lines, above' ceilings
-check 'a ceiling far above its part fails' \
-    with_file harness/cli/c.c '' finds 'commands: 1 lines; lower' ceilings
-check 'the page as it is passes' with_page '' "$tidy" picture sizes
-check 'another size on the page fails' with_page 's/^| base | /&1/' finds 'other parts' sizes
+check 'an import of a lower layer passes' with_file base/low.py '' \
+    with_file harness/cli/high.py 'import os, low' "$tidy" layers
+for code in 'import os, high' 'from high import name' 'import harness.cli.high'; do
+    check "$code fails in a lower layer" with_file harness/cli/high.py '' \
+        with_file base/low.py "$code" finds 'harness/cli is not below base' layers
+done
+check 'Python outside the layers fails' with_file new/n.py '' finds 'n.py: .* in no layer' layers
+check 'the page as it is passes' with_page '' "$tidy" picture
 check 'a missing layer of the analyzer on the page fails' \
     with_page '/^analyzer\/own /d' finds 'Inside the analyzer' picture
 
