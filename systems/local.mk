@@ -73,7 +73,7 @@ dist_protocols_DATA = \
 	%D%/protocols/nats_client.py %D%/protocols/postgres_client.py \
 	%D%/protocols/protocols.yaml %D%/protocols/redis_client.py \
 	%D%/protocols/s3_client.py %D%/protocols/sql.py %D%/protocols/web.py \
-	%D%/protocols/templates.py \
+	%D%/protocols/http_places.py %D%/protocols/templates.py \
 	%D%/protocols/zookeeper_client.py
 composedir = $(pkgdatadir)/systems/compose
 dist_compose_DATA = \

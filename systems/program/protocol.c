@@ -195,7 +195,7 @@ protocol_check_option(const json_t *params, const char *option, json_t *value,
     }
     if (json_integer_value(value) < 0)
         return error_set(err, ERROR_CONFIG, "'%s' cannot be negative", option);
-    if (json_typeof(usual) == json_typeof(value) ||
+    if (json_is_null(usual) || json_typeof(usual) == json_typeof(value) ||
         (json_is_boolean(usual) && json_is_boolean(value)) ||
         (strcmp(option, "tls") == 0 && json_is_object(value)) ||
         (strcmp(option, "write_concern") == 0 && json_is_integer(value)))

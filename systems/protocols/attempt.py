@@ -13,6 +13,10 @@ class BadOption(Exception):
     """The user's options cannot work."""
 
 
+class Secret(str):
+    """An option's text that comes from a secret. It has no placeholders."""
+
+
 class Failed(Exception):
     """The attempt certainly had no effect. With again=False a retry would fail too."""
 

@@ -12,7 +12,7 @@ import shutil
 import sys
 from typing import Any
 
-from attempt import BadOption, Client
+from attempt import BadOption, Client, Secret
 
 # The Debian package and the PyPI project of each driver's module.
 DRIVERS = {
@@ -49,7 +49,7 @@ def reveal(value: Any) -> Any:
     if not isinstance(value, dict):
         return value
     if "secret" in value:
-        return os.environ[value["secret"]]
+        return Secret(os.environ[value["secret"]])
     return {key: reveal(item) for key, item in value.items()}
 
 

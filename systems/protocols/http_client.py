@@ -3,50 +3,31 @@
 indeterminate."""
 
 import base64
-import json
 import re
 from typing import Any
 from urllib.parse import quote, urlsplit
 
-from attempt import BadOption, Failed, Indeterminate, Message
+from attempt import BadOption, Failed, Indeterminate, Message, Secret
+from http_places import MISSING, NOTHING, conditions, listed, pick
 from templates import Template, json_pieces, text_of, text_pieces
 from web import Response, WebClient, encode
 
 POINTERS = ("value", "version", "succeeded", "position", "term", "role", "primary", "commit")
-STATUSES = ("ok", "fail", "absent", "mismatch")
+RETRIES = ("in_progress", "reused", "duplicate")
+STATUSES = ("fail", "mismatch", "absent", *RETRIES, "ok")
 KEYS = ("method", "path", "headers", "body", "json", "decode", "match", "result",
         *POINTERS, *STATUSES)
-MISSING = "missing"  # among statuses: a response without the pointer's target
-NOTHING = object()
-
-
-def follow(document: Any, steps: list[str]) -> Any:
-    """A JSON pointer (RFC 6901), in which * stands for each item of a list."""
-    for index, step in enumerate(steps):
-        if isinstance(document, list) and step == "*":
-            items = [follow(item, steps[index + 1:]) for item in document]
-            return NOTHING if NOTHING in items else items
-        if isinstance(document, list) and step.isdigit() and int(step) < len(document):
-            document = document[int(step)]
-        elif isinstance(document, dict):
-            document = document.get(step.replace("~1", "/").replace("~0", "~"), NOTHING)
-        else:
-            return NOTHING
-    return document
-
-
-def pick(response: Response, pointer: str) -> Any:
-    if pointer == "body":
-        return response.body.decode(errors="replace").strip()
-    if pointer.startswith("header:"):
-        return response.headers.get(pointer[len("header:"):].strip(), NOTHING)
-    return follow(json.loads(response.body), pointer.split("/")[1:] if pointer != "/" else [])
 
 
 class Request:
     """The parsed templates of a declared request."""
 
-    def __init__(self, declared: Message) -> None:
+    def __init__(self, declared: Message, options: Message) -> None:
+        rules = {key: options.get(key) or [] for key in RETRIES} | declared
+        self.rules = sorted(((key, one) for key in STATUSES
+                             for one in conditions(rules.get(key, []))),
+                            key=lambda rule: -len(rule[1].places))
+        self.any_success = "ok" not in declared
         self.path = Template(text_pieces(declared["path"], lambda text: quote(text, safe="")))
         self.body = (Template(json_pieces(declared["json"])) if "json" in declared else
                      Template(text_pieces(declared["body"])) if "body" in declared else None)
@@ -54,6 +35,12 @@ class Request:
         self.fixed_headers = {"Content-Type": "application/json"} if "json" in declared else {}
         self.headers = {name: Template(text_pieces(str(value)))
                         for name, value in declared.get("headers", {}).items()}
+
+    def meaning(self, response: Response) -> str | None:
+        for key, one in self.rules:
+            if (key != "duplicate" or one.status) and one.holds(response):
+                return key
+        return "ok" if self.any_success and 200 <= response.status < 300 else None
 
 
 def check(declared: Any) -> None:
@@ -66,9 +53,6 @@ def check(declared: Any) -> None:
             raise BadOption(f"'{key}' must be a map")
         if key in ("method", "body", "match") and not isinstance(value, str):
             raise BadOption(f"'{key}' must be text; text that begins with {{ needs quotes")
-        if key in STATUSES and not (isinstance(value, list) and all(
-                one == MISSING or one in range(100, 600) for one in value)):
-            raise BadOption(f"'{key}' must be a list of HTTP statuses, such as [404]")
         for pointer in value.values() if key == "result" else [value] if key in POINTERS else []:
             if not re.match("body$|header:.|/", str(pointer)):
                 raise BadOption(f"'{key}' must be body, header:NAME, or a JSON pointer: /a/0/b")
@@ -87,7 +71,7 @@ def check(declared: Any) -> None:
         raise BadOption(f"'match': {error}") from error
 
 
-def prepare(where: str, functions: Any) -> None:
+def prepare(where: str, functions: Any, options: Message) -> None:
     """Checks each declared request, and adds its Request as 'parsed'."""
     if not isinstance(functions, dict) or not functions:
         raise BadOption(f"{where} must be a map of functions to their requests")
@@ -100,7 +84,7 @@ def prepare(where: str, functions: Any) -> None:
                 raise BadOption("'mismatch' or 'succeeded' must say when it did not swap")
             if "{version}" in str(declared) and "version" not in functions.get("read", {}):
                 raise BadOption("{version} needs a 'read' with a 'version'")
-            declared["parsed"] = Request(declared)
+            declared["parsed"] = Request(declared, options)
         except BadOption as error:
             raise BadOption(f"{where}: {function}: {error}") from None
 
@@ -109,35 +93,46 @@ class Protocol(WebClient):
     def __init__(self, greeting: Message, options: Message) -> None:
         super().__init__(greeting, options)
         for workload, functions in options["requests"].items():
-            prepare(f"requests: {workload}", functions)
+            prepare(f"requests: {workload}", functions, options)
         self.statuses = options["status"]  # by role
         if "path" in self.statuses:
             self.statuses = {"all": self.statuses}
         if self.statuses:
-            prepare("status", self.statuses)
+            prepare("status", self.statuses, {})
         self.functions = options["requests"].get(self.capability, {})
-        self.headers = {name: str(value) for name, value in options["headers"].items()}
+        self.headers = {name: Template([value] if isinstance(value, Secret) else
+                                       text_pieces(str(value)))
+                        for name, value in options["headers"].items()}
+        self.number = greeting.get("client", 0)
         if options["user"]:
             login = encode(f"{options['user']}:{options['password']}")
-            self.headers["Authorization"] = f"Basic {login}"
+            self.headers["Authorization"] = Template([f"Basic {login}"])
 
     def exchange(self, declared: Message, values: Message) -> Response:
         """Returns a response whose status is declared, and is no failure."""
         request: Request = declared["parsed"]
-        headers = self.headers | request.fixed_headers
+        headers = {name: value.fill(values) for name, value in self.headers.items()
+                   if all(values.get(place, "") != "" for place, _ in value.places)}
+        headers |= request.fixed_headers
         for name, value in request.headers.items():
             headers[name] = value.fill(values)
         method, path = request.method, request.path.fill(values)
         body = request.body.fill(values) if request.body else None
         self.sent.append(f"{method} {path} {body or ''}".rstrip())
         response = self.send(method, path, None if body is None else body.encode(), headers)
-        if response.status in declared.get("fail", []):
+        meaning = request.meaning(response)
+        if meaning == "in_progress":
+            raise Failed("in_progress")
+        if meaning == "reused":
+            raise Failed("key_reused", again=False)
+        if meaning == "fail":
             if leader := urlsplit(response.headers.get("Location", "")).netloc:
                 self.facts["redirect"] = leader
             raise Failed(f"http_{response.status}")
-        if response.status not in declared.get("ok", range(200, 300)) and response.status not in (
-                *declared.get("absent", []), *declared.get("mismatch", [])):
+        if meaning is None:
             raise Indeterminate(f"http_{response.status}")
+        if any(key == "duplicate" and one.holds(response) for key, one in request.rules):
+            self.facts["duplicate"] = True
         return response
 
     def need(self, declared: Message, response: Response, key: str, optional: str = "") -> Any:
@@ -145,7 +140,7 @@ class Protocol(WebClient):
         found = pick(response, declared[key])
         if found is not NOTHING:
             return found
-        if MISSING not in declared.get(optional, []):
+        if MISSING not in listed(declared.get(optional, [])):
             raise Indeterminate(f"no {declared[key]} in the response")
         return None
 
@@ -161,10 +156,13 @@ class Protocol(WebClient):
         return value
 
     def interpret(self, function: str, declared: Message, response: Response) -> Message:
-        if response.status in declared.get("mismatch", []) or (
-                response.status in declared.get("absent", []) and function == "cas"):
+        meaning = declared["parsed"].meaning(response)
+        if meaning == "duplicate" and response.status >= 300 and (
+                function == "cas" or "value" in declared or "result" in declared):
+            raise Indeterminate("duplicate")
+        if meaning == "mismatch" or (meaning == "absent" and function == "cas"):
             return {"code": "value_mismatch"}
-        if response.status in declared.get("absent", []):
+        if meaning == "absent":
             return {"value": None} if "value" in declared else {}
         if "succeeded" in declared:
             succeeded = self.need(declared, response, "succeeded", "mismatch")
@@ -211,7 +209,7 @@ class Protocol(WebClient):
         if declared is None:
             raise Failed("not_declared", again=False)
         values = {"node": self.request["node"], "operation": self.request.get("operation", ""),
-                  **args}
+                  "client": self.number, **args}
         try:
             if function == "cas" and "{version}" in str(declared):
                 return self.swap_version(declared, values)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The values of 'protocol' in a system.yaml (docs/PROTOCOLS.md). NAME_client.py is the program.
 #   system   defaults for the keys of a system.yaml
-#   options  the options, with their defaults
+#   options  the options, with their defaults; the program checks the type of those that are null
 #   choices  the values that an option may have, each with further defaults of the system
 postgres:
   system:
@@ -102,4 +102,13 @@ amqp:
     queue_type: {quorum: {}, classic: {}}
 http:
   system: {}
-  options: {user: '', password: '', headers: {}, requests: {}, status: {}, tls: false}
+  options:
+    user: ''
+    password: ''
+    headers: {}
+    requests: {}
+    status: {}
+    duplicate: null
+    in_progress: null
+    reused: null
+    tls: false

@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Places in an HTTP response, and the conditions that give it a meaning (docs/PROTOCOLS.md)."""
+
+import json
+import re
+from typing import Any
+
+from attempt import BadOption
+from templates import text_of
+from web import Response
+
+MISSING = "missing"  # among conditions: a response with nothing at the place of the result
+NOTHING = object()
+
+
+def is_place(text: Any) -> bool:
+    return isinstance(text, str) and bool(re.match("body$|header:.|/", text))
+
+
+def follow(document: Any, steps: list[str]) -> Any:
+    """Follows a JSON pointer (RFC 6901), in which * stands for each item of a list."""
+    for index, step in enumerate(steps):
+        if isinstance(document, list) and step == "*":
+            items = [follow(item, steps[index + 1:]) for item in document]
+            return NOTHING if NOTHING in items else items
+        if isinstance(document, list) and step.isdigit() and int(step) < len(document):
+            document = document[int(step)]
+        elif isinstance(document, dict):
+            document = document.get(step.replace("~1", "/").replace("~0", "~"), NOTHING)
+        else:
+            return NOTHING
+    return document
+
+
+def pick(response: Response, place: str) -> Any:
+    """Returns what is at the place, or NOTHING. Raises ValueError if a pointer meets no JSON."""
+    if place == "body":
+        return response.body.decode(errors="replace").strip()
+    if place.startswith("header:"):
+        return response.headers.get(place[len("header:"):].strip(), NOTHING)
+    return follow(json.loads(response.body), place.split("/")[1:] if place != "/" else [])
+
+
+def is_false(value: Any) -> bool:
+    return value is NOTHING or not value or str(value).lower() in ("false", "0")
+
+
+class Condition:
+    """A status, a place that holds anything but false, or a map of a status and expected values."""
+
+    def __init__(self, given: Any) -> None:
+        self.places: dict[str, Any] = (
+            dict(given) if isinstance(given, dict) else
+            {given: NOTHING} if is_place(given) else {"status": given})
+        status = self.places.pop("status", NOTHING)
+        if not given or not all(map(is_place, self.places)) or not (
+                status is NOTHING or re.fullmatch(r"[1-5]\d\d", str(status))):
+            raise BadOption("must list HTTP statuses such as 404, or conditions such as "
+                            "{status: 409, /error: busy}")
+        self.status = None if status is NOTHING else int(status)
+
+    def holds(self, response: Response) -> bool:
+        return self.status in (None, response.status) and all(
+            self.place_holds(response, place) for place in self.places)
+
+    def place_holds(self, response: Response, place: str) -> bool:
+        try:
+            found, wanted = pick(response, place), self.places[place]
+        except ValueError:
+            return False
+        if NOTHING in (found, wanted):
+            return not is_false(found)
+        return text_of(wanted) in found if place == "body" else text_of(wanted) == text_of(found)
+
+
+def listed(given: Any) -> list[Any]:
+    return given if isinstance(given, list) else [given]
+
+
+def conditions(given: Any) -> list[Condition]:
+    return [Condition(one) for one in listed(given) if one != MISSING]
