@@ -64,6 +64,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/jobs/lanes-auto.c %D%/suites/jobs/lanes-auto.h \
 	%D%/suites/jobs/foreign-cpu.c %D%/suites/jobs/foreign-cpu.h \
 	%D%/suites/jobs/pool.c %D%/suites/jobs/pool.h \
+	%D%/suites/jobs/runner.c %D%/suites/jobs/runner.h \
 	%D%/suites/jobs/settle.c %D%/suites/jobs/settle.h \
 	%D%/suites/jobs/work-dir.c %D%/suites/jobs/work-dir.h \
 	%D%/suites/ledger/builds.c %D%/suites/ledger/builds.h \

@@ -98,7 +98,8 @@ static int
 gate_run_hunt(const struct gate_hunt_order *order, struct error *err)
 {
     json_auto_t *part = json_deep_copy(order->part);
-    const struct hunt_options o = {.target = order->target,
+    const struct hunt_options o = {.runner = command_globals.runner,
+                                   .target = order->target,
                                    .part = part,
                                    .resume = order->resume ? order->dir : NULL,
                                    .dir = order->dir,
@@ -142,7 +143,8 @@ gate_main(const struct command *self, int argc, char **argv)
                *nemesis = NULL, *share = NULL;
     json_auto_t *part = NULL;
     CLEANUP(buf_release) struct buf only = {.max = SIZE_MAX / 2};
-    struct gate_options o = {.lanes = GATE_LANES_DEFAULT,
+    struct gate_options o = {.runner = command_globals.runner,
+                             .lanes = GATE_LANES_DEFAULT,
                              .repeat = 1,
                              .seed = GATE_SEED_ANY,
                              .target = target_default(),

@@ -57,7 +57,8 @@ hunt_command(const struct command *self, struct hunt_options *o,
 static int
 hunt_main(const struct command *self, int argc, char **argv)
 {
-    struct hunt_options o = {.target = target_default(),
+    struct hunt_options o = {.runner = command_globals.runner,
+                             .target = target_default(),
                              .seed = rng_fresh_seed() >> 16};
     const char *lanes = "auto", *strategy = NULL, *part = NULL;
     const struct option_spec specs[] = {

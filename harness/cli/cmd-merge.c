@@ -16,9 +16,11 @@ static int
 merge_judge(const json_t *dirs, bool as_json, enum run_status *ret,
             struct error *err)
 {
-    const struct gate_options gate = {.merged = json_get_string(dirs, "gate"),
+    const struct gate_options gate = {.runner = command_globals.runner,
+                                      .merged = json_get_string(dirs, "gate"),
                                       .as_json = as_json};
-    const struct hunt_options hunt = {.dir = json_get_string(dirs, "hunt"),
+    const struct hunt_options hunt = {.runner = command_globals.runner,
+                                      .dir = json_get_string(dirs, "hunt"),
                                       .as_json = as_json && gate.merged == NULL,
                                       .silent = gate.merged != NULL};
 

@@ -13,7 +13,8 @@
 static int
 shrink_main(const struct command *self, int argc, char **argv)
 {
-    struct shrink_options o = {.budget_ns = 1800 * NS_PER_S};
+    struct shrink_options o = {.runner = command_globals.runner,
+                               .budget_ns = 1800 * NS_PER_S};
     const char *lanes = "auto";
     const struct option_spec specs[] = {
         {"budget", 0, OPTION_DURATION, &o.budget_ns, "DURATION",

@@ -59,10 +59,11 @@ COMMAND_LIST(COMMAND_NO_GROUP, COMMAND_DECLARE)
 
 extern const struct command *const command_all[]; /* NULL-terminated */
 
-/* The options before the command. */
+/* The options before the command, and what main() provides. */
 extern struct command_globals {
     bool verbose;
-    const char *debug; /* NULL: none */
+    const char *debug;     /* NULL: none */
+    struct runner *runner; /* of all pools: harness/suites/jobs/runner.h */
 } command_globals;
 
 /* "ordeal COMMAND ...", in this process: its exit status. */

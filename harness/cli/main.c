@@ -17,6 +17,7 @@
 #include "base/text/terminal.h"
 #include "harness/cli/adhoc-options.h"
 #include "harness/cli/commands.h"
+#include "harness/suites/jobs/runner.h"
 
 #define MAIN_ADDRESS(name) &command_##name,
 const struct command *const command_all[] = {
@@ -146,5 +147,6 @@ main(int argc, char **argv)
 {
     signal(SIGPIPE, SIG_IGN);
     signal(SIGXFSZ, SIG_IGN); /* a full quota is an error, not the end */
+    command_globals.runner = runner_host();
     return command_main(argc, argv);
 }

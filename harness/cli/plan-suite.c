@@ -127,7 +127,7 @@ plan_measure(const struct subject *s, struct calibration *ret,
     struct error ignored = {0};
     int result;
 
-    pool_init(&pool);
+    pool_init(&pool, runner_host());
     result = pool_open(&pool, dir, err) < 0
                  ? -1
                  : calibration_measure(s, &pool, ret, err);

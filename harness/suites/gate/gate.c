@@ -67,7 +67,7 @@ gate_next_row(struct gate *g)
         int64_t ns = l->trial == NULL ? 0
                                       : l->started_ns + l->trial->window_ns +
                                             budget_overhead_ns(g->state) -
-                                            clock_now_ns(clock_monotonic());
+                                            pool_now_ns(&g->pool);
 
         t.booked_ns += ns > 0 ? ns : 0;
     }
@@ -326,7 +326,7 @@ gate_run(const struct gate_options *options, enum run_status *ret,
     int result;
 
     *ret = STATUS_INTERNAL;
-    pool_init(&g.pool);
+    pool_init(&g.pool, options->runner);
     result = gate_open(&g, err);
     if (result == 0 && options->merged == NULL) {
         size_t earlier = g.pool.ledger.count;

@@ -44,6 +44,7 @@ struct gate_hunt_order {
 };
 
 struct gate_options {
+    struct runner *runner;
     const char *suite;
     const char *only;   /* rows with such a scenario (a pattern), or NULL */
     const char *resume; /* a gate's directory, "last", or NULL: a new gate */

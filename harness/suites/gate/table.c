@@ -66,7 +66,7 @@ void
 gate_live_draw(struct gate_live *live, const struct pool *pool,
                const char *last)
 {
-    int64_t now_ns = clock_now_ns(clock_monotonic());
+    int64_t now_ns = pool_now_ns(pool);
     CLEANUP_FREE char *cut =
         terminal_cut(last, terminal_columns(STDERR_FILENO));
 

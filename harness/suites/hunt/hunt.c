@@ -438,7 +438,7 @@ hunt_run(const struct hunt_options *options, enum run_status *ret,
     struct error why = {0};
     bool calibrated;
 
-    pool_init(&h.pool);
+    pool_init(&h.pool, options->runner);
     if (hunt_open(&h, err) < 0)
         return -1;
     gate_live_begin(&h.live, options->quiet);
@@ -467,7 +467,7 @@ hunt_judge_merge(const struct hunt_options *options, enum run_status *ret,
     json_t *findings, *finding;
     size_t i;
 
-    pool_init(&h.pool);
+    pool_init(&h.pool, options->runner);
     if (hunt_open_merged(&h, err) < 0)
         return -1;
     findings = json_object_get(h.state, "findings");

@@ -25,6 +25,7 @@
 enum hunt_strategy { HUNT_SWARM, HUNT_AIMED };
 
 struct hunt_options {
+    struct runner *runner;
     struct target target;
     const char *resume; /* a hunt's directory or "last", instead of a target */
     const char *output;

@@ -245,8 +245,7 @@ hunt_end_shrink(struct hunt *h, const struct lane *lane)
     json_auto_t *report = json_load_file(out, 0, NULL);
     CLEANUP_FREE char *last = lane_describe_end(lane);
     json_t *finding = lane->ctx, *result = hunt_shrink_result(report);
-    int64_t ms =
-        (clock_now_ns(clock_monotonic()) - lane->started_ns) / NS_PER_MS;
+    int64_t ms = (pool_now_ns(&h->pool) - lane->started_ns) / NS_PER_MS;
 
     h->shrinking = false;
     tally_add(h->state, "shrink_ms", ms);

@@ -78,10 +78,9 @@ hunt_watch_size(struct hunt *h)
 {
     if (h->sizing != NULL &&
         json_object_get(h->swarm.sizes, h->sizing->ctx) == NULL &&
-        clock_now_ns(clock_monotonic()) >
-            h->sizing->started_ns + sizes_patience_ns(h)) {
+        pool_now_ns(&h->pool) > h->sizing->started_ns + sizes_patience_ns(h)) {
         json_object_set(h->swarm.sizes, h->sizing->ctx, json_false());
-        kill(h->sizing->pid, SIGTERM);
+        pool_signal(&h->pool, h->sizing, SIGTERM);
     }
 }
 

@@ -311,8 +311,8 @@ hunt_open(struct hunt *h, struct error *err)
                     err) < 0)
         return -1;
     fingerprint_check(&h->subject, &h->pool, h->state);
-    h->pool.zero_ns = clock_now_ns(clock_monotonic()) -
-                      json_get_int(h->state, "spent_ms") * NS_PER_MS;
+    h->pool.zero_ns =
+        pool_now_ns(&h->pool) - json_get_int(h->state, "spent_ms") * NS_PER_MS;
     h->catalogue = catalogue_open(h->catalogue, &h->swarm);
     h->swarm.yields = tally_row(h->catalogue, "yields");
     h->swarm.sizes = tally_row(h->state, "sizes");

@@ -31,30 +31,29 @@ lane_add_option(json_t *words, const char *name, const char *value)
 
 /* Returns 0 or an errno. */
 static int
-lane_launch(struct lane *l, const json_t *words, int input)
+lane_launch(struct lane *l, struct runner *r, const json_t *words, int input)
 {
     CLEANUP_FREE char *program = self_program();
     CLEANUP_FREE char *log = xasprintf("%s.log", l->stem);
     CLEANUP_FREE const char **argv =
         xcalloc(json_array_size(words) + 2, sizeof(*argv));
-    posix_spawn_file_actions_t actions;
+    const struct runner_command command = {
+        .argv = argv, .input = input, .output = l->output, .log = log};
+    struct runner_process process = {0};
     int code;
 
     argv[0] = program;
     for (size_t i = 0; i < json_array_size(words); i++)
         argv[i + 1] = json_string_value(json_array_get(words, i));
-    posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_adddup2(&actions, input, 0);
-    posix_spawn_file_actions_adddup2(&actions, l->output, 1);
-    posix_spawn_file_actions_addopen(&actions, 2, log,
-                                     O_WRONLY | O_CREAT | O_TRUNC, 0644);
-    code = process_launch(argv, NULL, &actions, &l->pid);
-    posix_spawn_file_actions_destroy(&actions);
+    code = r->start(r, &command, &process);
+    l->pid = process.pid;
+    l->start_ticks = process.start_ticks;
     return code;
 }
 
 int
-lane_spawn(struct lane *l, json_t *words, const char *stem, struct error *err)
+lane_spawn(struct lane *l, struct runner *r, json_t *words, const char *stem,
+           struct error *err)
 {
     json_auto_t *taken = words;
     CLEANUP_FREE char *out = xasprintf("%s.out", stem);
@@ -64,13 +63,12 @@ lane_spawn(struct lane *l, json_t *words, const char *stem, struct error *err)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "socketpair");
     *l = (struct lane){.input = pair[0], .stem = xstrdup(stem)};
     l->output = open(out, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    code = l->output < 0 ? errno : lane_launch(l, taken, pair[1]);
+    code = l->output < 0 ? errno : lane_launch(l, r, taken, pair[1]);
     close(pair[1]);
     if (code != 0) {
         lane_release(l);
         return error_errno(err, ERROR_ENVIRONMENT, code, "starting %s", stem);
     }
-    process_start_ticks(l->pid, &l->start_ticks);
     return 0;
 }
 
@@ -100,7 +98,7 @@ lane_fork(struct lane *l, int (*body)(void *ctx, int lines), void *ctx,
     return error_errno(err, ERROR_ENVIRONMENT, code, "starting a run");
 }
 
-/* A process that is gone shows in lane_has_ended(). */
+/* A process that is gone shows when it is reaped. */
 void
 lane_send(struct lane *l, const char *line, bool last)
 {
@@ -129,14 +127,6 @@ lane_next_line(int output, int64_t *offset)
         line = json_loadb(text, (size_t)len, 0, NULL);
     }
     return line;
-}
-
-bool
-lane_has_ended(struct lane *l)
-{
-    pid_t pid = waitpid(l->pid, &l->wait_status, WNOHANG);
-
-    return pid > 0 || (pid < 0 && errno != EINTR);
 }
 
 char *

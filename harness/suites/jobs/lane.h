@@ -3,8 +3,7 @@
  * A lane is one child process of a pool (harness/suites/jobs/pool.h), so what
  * goes wrong in one trial, up to the death of its driver, reaches no other.
  *
- *   lane_spawn | lane_fork -> (lane_send, lane_next_line)* -> lane_has_ended
- *                                                          -> lane_release
+ *   lane_spawn | lane_fork -> (lane_send, lane_next_line)* -> lane_release
  *
  * The output goes to the files STEM.out and STEM.log, so the process can finish
  * its trial when its parent is killed. The input is a socket, so it then gets
@@ -15,8 +14,7 @@
 #ifndef ORDEAL_HARNESS_JOBS_LANE_H
 #define ORDEAL_HARNESS_JOBS_LANE_H
 
-#include <sys/types.h>
-
+#include "harness/suites/jobs/runner.h"
 #include "harness/suites/ledger/ledger.h"
 
 /* Zeroed: there is no process. */
@@ -35,7 +33,7 @@ struct lane {
     bool is_command, signalled;
     const struct ledger_trial *trial; /* that runs now, or NULL */
     char *bundle;                     /* of that trial, once it is known */
-    int64_t started_ns;               /* monotonic */
+    int64_t started_ns;               /* on the pool's clock */
     void *ctx;                        /* of the job */
 };
 
@@ -43,12 +41,12 @@ struct lane {
 void lane_add_option(json_t *words, const char *name, const char *value);
 
 /* Runs this program with the words, a list of strings (taken). */
-int lane_spawn(struct lane *l, json_t *words, const char *stem,
-               struct error *err);
+int lane_spawn(struct lane *l, struct runner *r, json_t *words,
+               const char *stem, struct error *err);
 
 /* Calls 'body' in a copy of this process, which keeps the terminal and ends
  * with its parent. What it writes to 'lines' is its output; it returns its
- * status. */
+ * status. Only the host's runner can reap it. */
 int lane_fork(struct lane *l, int (*body)(void *ctx, int lines), void *ctx,
               struct error *err);
 
@@ -58,9 +56,6 @@ void lane_send(struct lane *l, const char *line, bool last);
 /* Returns the next whole line of JSON after '*offset', or NULL. New reference.
  */
 json_t *lane_next_line(int output, int64_t *offset);
-
-/* Reaps the process if it has ended. Call it until it returns true. */
-bool lane_has_ended(struct lane *l);
 
 /* Says how an ended process ended, with the last line of its log. To free. */
 char *lane_describe_end(const struct lane *l);

@@ -16,18 +16,18 @@
 #include "harness/suites/jobs/settle.h"
 #include "harness/suites/jobs/work-dir.h"
 
-#define POOL_POLL_NS (50 * NS_PER_MS)
 #define POOL_ID_SIZE 17
 
 #define POOL_EACH_LANE(p, l)                                                   \
     for (__auto_type l = &(p)->lanes[0]; l < (p)->lanes + LANES_MAX; l++)
 
 void
-pool_init(struct pool *p)
+pool_init(struct pool *p, struct runner *runner)
 {
-    *p = (struct pool){.lock_fd = -1,
+    *p = (struct pool){.runner = runner,
+                       .lock_fd = -1,
                        .lanes_wanted = 1,
-                       .zero_ns = clock_now_ns(clock_monotonic())};
+                       .zero_ns = clock_now_ns(runner->clock)};
     signals_catch();
 }
 
@@ -52,9 +52,15 @@ pool_release(struct pool *p)
 }
 
 int64_t
+pool_now_ns(const struct pool *p)
+{
+    return clock_now_ns(p->runner->clock);
+}
+
+int64_t
 pool_spent_ns(const struct pool *p)
 {
-    return clock_now_ns(clock_monotonic()) - p->zero_ns;
+    return pool_now_ns(p) - p->zero_ns;
 }
 
 int64_t
@@ -97,12 +103,19 @@ pool_fail(struct pool *p, const struct error *err)
 }
 
 void
+pool_signal(struct pool *p, const struct lane *l, int signo)
+{
+    p->runner->signal(p->runner,
+                      (struct runner_process){l->pid, l->start_ticks}, signo);
+}
+
+void
 pool_interrupt(struct pool *p, int signo)
 {
     POOL_EACH_LANE (p, l) {
         if (l->pid == 0 || l->weight == 0)
             continue;
-        kill(l->pid, signo);
+        pool_signal(p, l, signo);
         l->signalled = true;
     }
 }
@@ -180,8 +193,8 @@ pool_words(const struct job *job)
 
 /* Writes the scenario, and starts the process unless the lane has one. */
 static int
-pool_prepare(struct lane *l, const struct job *job, const char *stem,
-             const char *scenario, struct error *err)
+pool_prepare(struct pool *p, struct lane *l, const struct job *job,
+             const char *stem, const char *scenario, struct error *err)
 {
     CLEANUP_FREE char *text =
         json_dumps(job->definition, JSON_INDENT(2) | JSON_REAL_PRECISION(15));
@@ -191,8 +204,9 @@ pool_prepare(struct lane *l, const struct job *job, const char *stem,
         return -1;
     if (l->pid != 0)
         return 0;
-    if (job->body != NULL ? lane_fork(l, job->body, job->ctx, err) < 0
-                          : lane_spawn(l, pool_words(job), stem, err) < 0)
+    if (job->body != NULL
+            ? lane_fork(l, job->body, job->ctx, err) < 0
+            : lane_spawn(l, p->runner, pool_words(job), stem, err) < 0)
         return -1;
     l->keep_files = job->stem != NULL;
     l->trials_left = 1 + job->further_trials;
@@ -216,7 +230,7 @@ pool_start(struct pool *p, const struct job *job)
     struct error err = {0};
 
     redact_keep(output == NULL ? "" : output);
-    if (pool_prepare(l, job, stem, scenario, &err) < 0) {
+    if (pool_prepare(p, l, job, stem, scenario, &err) < 0) {
         pool_fail(p, &err);
         return NULL;
     }
@@ -234,7 +248,7 @@ pool_start(struct pool *p, const struct job *job)
                               .stem = job->body == NULL ? name : NULL,
                               .offset = l->offset},
         job->definition);
-    l->started_ns = clock_now_ns(clock_monotonic());
+    l->started_ns = pool_now_ns(p);
     l->ctx = job->ctx;
     l->weight = 1;
     l->trials_left--;
@@ -253,13 +267,13 @@ pool_start_command(struct pool *p, json_t *words, const char *stem,
     CLEANUP_FREE char *path = xasprintf("%s/%s", p->dir, stem);
     struct error err = {0};
 
-    if (lane_spawn(l, words, path, &err) < 0) {
+    if (lane_spawn(l, p->runner, words, path, &err) < 0) {
         pool_fail(p, &err);
         return NULL;
     }
     l->weight = weight;
     l->is_command = true;
-    l->started_ns = clock_now_ns(clock_monotonic());
+    l->started_ns = pool_now_ns(p);
     l->ctx = ctx;
     return l;
 }
@@ -290,7 +304,8 @@ pool_end_trial(struct pool *p, struct lane *l, bool ended,
 static void
 pool_poll(struct pool *p, struct lane *l, const struct pool_ops *ops, void *ctx)
 {
-    bool ended = lane_has_ended(l), finished = false;
+    bool ended = p->runner->reap(p->runner, l->pid, &l->wait_status);
+    bool finished = false;
     json_t *line;
 
     while (l->trial != NULL &&
@@ -324,8 +339,9 @@ pool_step(struct pool *p, const struct pool_ops *ops, void *ctx)
         if (l->pid != 0)
             pool_poll(p, l, ops, ctx);
     }
-    p->allowed = p->lanes_wanted;
-    if (p->lanes_wanted == LANES_AUTO) {
+    p->allowed =
+        p->lanes_wanted == LANES_AUTO ? p->runner->lane_count : p->lanes_wanted;
+    if (p->allowed == LANES_AUTO) {
         lanes_auto_tick(&p->governor, pool_busy(p));
         p->allowed = p->governor.allowed;
     }
@@ -351,5 +367,5 @@ void
 pool_run(struct pool *p, const struct pool_ops *ops, void *ctx)
 {
     while (pool_step(p, ops, ctx))
-        clock_sleep_ns(clock_monotonic(), POOL_POLL_NS);
+        clock_sleep_ns(p->runner->clock, p->runner->poll_ns);
 }

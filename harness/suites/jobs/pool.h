@@ -24,6 +24,7 @@
 #include "harness/suites/jobs/lanes-auto.h"
 
 struct pool {
+    struct runner *runner;
     char *dir; /* NULL: the ledger stays in memory */
     int lock_fd;
     struct ledger ledger;
@@ -72,7 +73,7 @@ struct pool_ops {
 };
 
 /* Catches signals, and starts the clock. */
-void pool_init(struct pool *p);
+void pool_init(struct pool *p, struct runner *runner);
 /* Makes and locks the directory, and reads its ledger. */
 int pool_open(struct pool *p, const char *dir, struct error *err);
 void pool_release(struct pool *p);
@@ -97,6 +98,8 @@ struct lane *pool_start_command(struct pool *p, json_t *words, const char *stem,
  * pool_stop() also starts no more. */
 void pool_interrupt(struct pool *p, int signo);
 void pool_stop(struct pool *p);
+/* Sends a signal to one lane, without marking it as 'signalled'. */
+void pool_signal(struct pool *p, const struct lane *l, int signo);
 /* Keeps the first failure, which stops the pool. */
 void pool_fail(struct pool *p, const struct error *err);
 
@@ -104,6 +107,7 @@ void pool_fail(struct pool *p, const struct error *err);
 void pool_record(struct pool *p, const struct ledger_trial *t);
 
 unsigned pool_busy(const struct pool *p);
+int64_t pool_now_ns(const struct pool *p);
 int64_t pool_spent_ns(const struct pool *p);
 int64_t pool_left_ns(const struct pool *p);
 /* Returns [{"pid", "start_ticks"}] of all lanes. New reference. */

@@ -12,13 +12,10 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/log.h"
-#include "base/process.h"
-#include "harness/run/run.h"
 #include "harness/suites/jobs/settle.h"
 
 /* A run that was asked to end still heals, reads, collects and checks. */
 #define SETTLE_TIMEOUT_NS (600 * NS_PER_S)
-#define SETTLE_POLL_NS (50 * NS_PER_MS)
 
 static enum bundle_state
 settle_state(const char *bundle)
@@ -44,19 +41,18 @@ settle_driver_is_gone(void *bundle)
 
 /* A driver whose parent was killed goes on until its bundle is whole. */
 static int
-settle_bundle(const char *bundle, struct error *err)
+settle_bundle(struct runner *r, const char *bundle, struct error *err)
 {
     CLEANUP_FREE char *copy = xstrdup(bundle);
-    struct clock *clock = clock_monotonic();
+    struct clock *clock = r->clock;
     struct error why = {0};
-    unsigned count = 0;
 
-    if (!clock_poll(clock, clock_now_ns(clock) + SETTLE_TIMEOUT_NS,
-                    SETTLE_POLL_NS, settle_driver_is_gone, copy))
+    if (!clock_poll(clock, clock_now_ns(clock) + SETTLE_TIMEOUT_NS, r->poll_ns,
+                    settle_driver_is_gone, copy))
         return error_set(err, ERROR_ENVIRONMENT, "%s: its driver does not end",
                          bundle);
     if (!settle_is_unfinished(bundle) ||
-        run_recover(dirname(dirname(copy)), &count, &why) == 0)
+        r->recover(r, dirname(dirname(copy)), &why) == 0)
         return 0;
     /* What cannot be ended may belong to another run. */
     if (settle_is_unfinished(bundle))
@@ -74,7 +70,7 @@ settle_trial(struct pool *p, const struct ledger_trial *started,
     struct error err = {0};
     json_t *manifest;
 
-    if (bundle != NULL && settle_bundle(bundle, &err) < 0) {
+    if (bundle != NULL && settle_bundle(p->runner, bundle, &err) < 0) {
         pool_fail(p, &err);
         return NULL;
     }
@@ -99,42 +95,42 @@ settle_trial(struct pool *p, const struct ledger_trial *started,
 /* ---- what a killed pool left ---- */
 
 struct settle_process {
-    int64_t pid, start_ticks;
+    struct runner *runner;
+    struct runner_process process;
 };
 
 static bool
 settle_process_is_gone(void *ctx)
 {
     const struct settle_process *old = ctx;
-    uint64_t ticks;
 
-    return old->pid <= 0 || old->pid > INT32_MAX ||
-           !process_start_ticks((int)old->pid, &ticks) ||
-           ticks != (uint64_t)old->start_ticks;
+    return !old->runner->signal(old->runner, old->process, 0);
 }
 
 /* Asks all at once, so they end in parallel. Sets "alive" in each that was. */
 static int
-settle_processes(json_t *processes, struct error *err)
+settle_processes(struct runner *r, json_t *processes, struct error *err)
 {
-    int64_t deadline_ns = clock_now_ns(clock_monotonic()) + SETTLE_TIMEOUT_NS;
+    int64_t deadline_ns = clock_now_ns(r->clock) + SETTLE_TIMEOUT_NS;
     json_t *item;
     size_t i;
 
     for (int waits = 0; waits < 2; waits++)
         json_array_foreach (processes, i, item) {
-            struct settle_process old = {json_get_int(item, "pid"),
-                                         json_get_int(item, "start_ticks")};
+            int64_t pid = json_get_int(item, "pid");
+            struct settle_process old = {
+                r,
+                {pid < 0 || pid > INT32_MAX ? 0 : (pid_t)pid,
+                 (uint64_t)json_get_int(item, "start_ticks")}};
 
-            if (!waits && !settle_process_is_gone(&old))
+            if (!waits)
                 json_object_set_new(
                     item, "alive",
-                    json_boolean(kill((pid_t)old.pid, SIGTERM) == 0));
-            if (waits &&
-                !clock_poll(clock_monotonic(), deadline_ns, SETTLE_POLL_NS,
-                            settle_process_is_gone, &old))
+                    json_boolean(r->signal(r, old.process, SIGTERM)));
+            if (waits && !clock_poll(r->clock, deadline_ns, r->poll_ns,
+                                     settle_process_is_gone, &old))
                 return error_set(err, ERROR_ENVIRONMENT,
-                                 "process %" PRId64 " does not end", old.pid);
+                                 "process %" PRId64 " does not end", pid);
         }
     return 0;
 }
@@ -200,7 +196,6 @@ pool_resume(struct pool *p, const json_t *others, const char *output,
 {
     json_auto_t *processes = json_array();
     struct error left = {0};
-    unsigned count = 0;
     size_t k = 0;
 
     for (size_t i = 0; i < p->ledger.count; i++) {
@@ -213,14 +208,14 @@ pool_resume(struct pool *p, const json_t *others, const char *output,
                                             (json_int_t)t->start_ticks));
     }
     json_array_extend(processes, (json_t *)others);
-    if (settle_processes(processes, err) < 0)
+    if (settle_processes(p->runner, processes, err) < 0)
         return -1;
     for (size_t i = 0; i < p->ledger.count; i++)
         if (p->ledger.trials[i]->state == LEDGER_STARTED)
             settle_old_trial(
                 p, p->ledger.trials[i], output,
                 json_get_bool(json_array_get(processes, k++), "alive"));
-    if (run_recover(output, &count, &left) < 0)
+    if (p->runner->recover(p->runner, output, &left) < 0)
         log_warning("recover", "%s, continuing", left.text);
     return 0;
 }

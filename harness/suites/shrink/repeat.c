@@ -253,7 +253,7 @@ repeat_run(const struct run_options *options, uint64_t count, const char *name,
                    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (r.reply == MAP_FAILED)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "mmap");
-    pool_init(&r.pool);
+    pool_init(&r.pool, runner_host());
     if (!several || pool_open(&r.pool, dir, &why) == 0) {
         repeat_trials(&r);
         why = r.reply->err.kind != ERROR_NONE ? r.reply->err : r.pool.failure;

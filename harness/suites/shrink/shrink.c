@@ -409,7 +409,7 @@ shrink_finished(void *ctx, const struct lane *l, const json_t *manifest)
         return;
     }
     if (repeat_counts(l->trial)) {
-        s->run_ns = clock_now_ns(clock_monotonic()) - l->started_ns;
+        s->run_ns = pool_now_ns(&s->pool) - l->started_ns;
         s->runs_to_end |=
             ledger_trial_violates(l->trial) && !shrink_failed(s, l->trial);
         s->void_count = 0;
@@ -648,7 +648,7 @@ shrink_run(const struct shrink_options *options, enum run_status *ret,
     struct shrink s = {.options = options};
     int result;
 
-    pool_init(&s.pool);
+    pool_init(&s.pool, options->runner);
     result = shrink_open(&s, err);
     if (result == 0) {
         shrink_set_lanes(&s);

@@ -26,6 +26,7 @@
 #include "harness/run/target.h"
 
 struct shrink_options {
+    struct runner *runner;
     const char *bundle;  /* or NULL: */
     const char *resume;  /* a directory of one, or "last" */
     const char *checker; /* whose violation counts; NULL: each in the bundle */

@@ -27,7 +27,7 @@ setup(struct fixture *f, int (*body)(void *, int), unsigned count)
     *f = (struct fixture){
         .dir = "/tmp/ordeal-pool-XXXXXX", .body = body, .left = count};
     CHECK(mkdtemp(f->dir) != NULL);
-    pool_init(&f->pool);
+    pool_init(&f->pool, runner_host());
     CHECK_OK(pool_open(&f->pool, f->dir, &err), &err);
 }
 
@@ -155,7 +155,7 @@ test_a_directory_has_one_pool(void)
     struct fixture f;
 
     setup(&f, NULL, 0);
-    pool_init(&second);
+    pool_init(&second, runner_host());
     CHECK_INT(pool_open(&second, f.dir, &err), -1);
     CHECK_INT(err.kind, ERROR_CONFIG);
     teardown(&f);
