@@ -7,6 +7,7 @@ libordeal_base_a_SOURCES = \
 	%D%/cleanup.h \
 	%D%/clock.c %D%/clock.h \
 	%D%/clock-since.c %D%/clock-since.h \
+	%D%/collections.c %D%/collections.h \
 	%D%/compare.h \
 	%D%/crc32c.c %D%/crc32c.h \
 	%D%/diagnosis.c %D%/diagnosis.h \
@@ -39,6 +40,7 @@ libordeal_base_a_SOURCES = \
 	%D%/program/talk.c %D%/program/talk.h \
 	%D%/rng.c %D%/rng.h \
 	%D%/self.c %D%/self.h \
+	%D%/schema.c %D%/schema.h \
 	%D%/signals.c %D%/signals.h \
 	%D%/suggest.c %D%/suggest.h %D%/tally.h \
 	%D%/text/drawing.c %D%/text/drawing.h \

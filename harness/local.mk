@@ -69,6 +69,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/jobs/work-dir.c %D%/suites/jobs/work-dir.h \
 	%D%/suites/ledger/builds.c %D%/suites/ledger/builds.h \
 	%D%/suites/ledger/known.c %D%/suites/ledger/known.h \
+	%D%/suites/ledger/groups.c %D%/suites/ledger/groups.h \
 	%D%/suites/ledger/suspects.c %D%/suites/ledger/suspects.h \
 	%D%/suites/ledger/ledger.c %D%/suites/ledger/ledger.h \
 	%D%/suites/ledger/verdict.c %D%/suites/ledger/verdict.h \

@@ -1,0 +1,385 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Each shrink that no other one explains makes an empty group. Then the trials
+ * are replayed in the order of their ends. The rules are those of groups.h. */
+#include "config.h"
+
+#include <string.h>
+
+#include "base/compare.h"
+#include "harness/suites/ledger/groups.h"
+
+#define GROUPS_ALIKE_MAX 12
+
+/* Faults that can do the same harm. */
+static const char *const groups_alike[][GROUPS_ALIKE_MAX] = {
+    {"net-drop", "partition", "pause", "net-hold", "net-delay", "net-loss",
+     "net-reorder", "net-duplicate", "net-reset", "net-drop-next", "netem"},
+    {"kill", "stop"},
+    {"clock-bump", "clock-freeze", "clock-strobe"},
+    {"io-delay", "disk-stall", "disk-slow", "fs-freeze"},
+    {"io-error", "disk-error", "disk-fill"},
+    {"file-flip", "file-truncate"},
+};
+/* Faults whose harm includes that of a kill. */
+static const char *const groups_killing[] = {"power-cut", "member-replace",
+                                             "upgrade", NULL};
+/* Checkers whose signatures have the text of a crash or an assertion. */
+static const char *const groups_naming[] = {"unexpected_exit", "fatal_log",
+                                            "sdk_assertions", NULL};
+static const char *const groups_outages[] = {"availability", "quorum_liveness",
+                                             NULL};
+
+struct grouping {
+    const struct verdict_plan *plan;
+    const struct known *known;
+    LIST_OF(struct finding_group) shrunk;
+    struct finding_groups result;
+
+    const struct ledger_trial *trial; /* the current one */
+    struct strings faults;            /* its kinds */
+    struct finding_group *fresh;      /* gets its unseen signatures; or NULL */
+    bool crashed;                     /* it has a crash that is not known */
+};
+
+static bool
+groups_lists(const char *const *names, const char *name)
+{
+    while (*names != NULL && strcmp(*names, name) != 0)
+        names++;
+    return *names != NULL;
+}
+
+bool
+finding_is_crash(const struct ledger_finding *f)
+{
+    return strcmp(f->checker, "unexpected_exit") == 0;
+}
+
+bool
+groups_same_bundle(const char *a, const char *b)
+{
+    const char *run_a = a == NULL ? NULL : strrchr(a, '/');
+    const char *run_b = b == NULL ? NULL : strrchr(b, '/');
+
+    return run_a != NULL && run_b != NULL && strcmp(run_a, run_b) == 0;
+}
+
+/* ---- causes ---- */
+
+const char *
+groups_harm_of(const char *kind)
+{
+    for (size_t i = 0; i < ARRAY_LEN(groups_alike); i++)
+        if (groups_lists(groups_alike[i], kind))
+            return groups_alike[i][0];
+    return kind;
+}
+
+static bool
+groups_faults_suffice(const struct strings *kinds,
+                      const struct finding_cause *cause)
+{
+    FOR_EACH (needed, *cause->needs) {
+        const char *harm = groups_harm_of(needed);
+        bool met = false;
+
+        FOR_EACH (kind, *kinds)
+            met |= strcmp(groups_harm_of(kind), harm) == 0 ||
+                   (strcmp(harm, "kill") == 0 &&
+                    groups_lists(groups_killing, kind));
+        if (!met)
+            return false;
+    }
+    return true;
+}
+
+/* Rule 4. */
+static bool
+groups_explains(const struct finding_cause *a, const struct finding_cause *b)
+{
+    bool same = strcmp(a->signature, b->signature) == 0;
+
+    if (same && groups_lists(groups_naming, b->checker))
+        return true;
+    return (same || strings_have(a->shows, b->signature)) &&
+           groups_faults_suffice(b->needs, a);
+}
+
+static int
+groups_compare_strings(const struct strings *a, const struct strings *b)
+{
+    int order = COMPARE(a->count, b->count);
+
+    for (size_t i = 0; order == 0 && i < a->count; i++)
+        order = strcmp(a->items[i], b->items[i]);
+    return order;
+}
+
+/* The smallest scenario comes first, and then the one that shows most. */
+static int
+groups_compare_causes(const void *left, const void *right)
+{
+    const struct finding_cause *const *a = left, *const *b = right;
+    int order = groups_compare_strings((*a)->needs, (*b)->needs);
+
+    if (order == 0)
+        order = groups_compare_strings((*b)->shows, (*a)->shows);
+    return order != 0 ? order : strcmp((*a)->signature, (*b)->signature);
+}
+
+static void
+groups_free_one(struct finding_group *group)
+{
+    strings_release(&group->signatures);
+    list_release(&group->seen.trials.list);
+    list_release(&group->causes.list);
+    free(group);
+}
+
+static void
+groups_add_cause(struct grouping *g, const struct finding_cause *cause)
+{
+    struct finding_group *own;
+
+    FOR_EACH (group, g->shrunk) {
+        if (groups_explains(group->causes.items[0], cause)) {
+            LIST_ADD(group->causes, cause);
+            return;
+        }
+    }
+    own = LIST_NEW(g->shrunk);
+    LIST_ADD(own->causes, cause);
+    for (size_t i = g->shrunk.count - 1; i-- > 0;) {
+        if (!groups_explains(cause, g->shrunk.items[i]->causes.items[0]))
+            continue;
+        FOR_EACH (explained, g->shrunk.items[i]->causes)
+            LIST_ADD(own->causes, explained);
+        groups_free_one(list_remove(&g->shrunk.list, i));
+    }
+}
+
+static void
+groups_add_causes(struct grouping *g, const struct finding_causes *causes)
+{
+    struct finding_causes sorted = {0};
+
+    FOR_EACH (cause, *causes)
+        LIST_ADD(sorted, cause);
+    list_sort(&sorted.list, groups_compare_causes);
+    FOR_EACH (cause, sorted)
+        groups_add_cause(g, cause);
+    list_release(&sorted.list);
+}
+
+/* ---- the group of one finding ---- */
+
+/* Why a group may have a finding, from the weakest reason to the strongest. */
+enum groups_claim {
+    CLAIM_NONE,
+    CLAIM_BESIDE_CRASH, /* the shrunk scenario of its crash shows it too */
+    CLAIM_UNSHRUNK,     /* it has the signature, and no shrink */
+    CLAIM_RELATED,      /* it has the signature, or its scenario shows it */
+    CLAIM_SHRUNK,       /* it was shrunk for the signature */
+};
+
+static bool
+groups_is_signature_of(const char *signature, const struct ledger_finding *f)
+{
+    return strcmp(signature, f->signature) == 0 ||
+           (f->former != NULL && strcmp(signature, f->former) == 0);
+}
+
+static enum groups_claim
+groups_claim_of(const struct grouping *g, const struct finding_group *shrunk,
+                const struct ledger_finding *f, bool known)
+{
+    const struct finding_cause *first = shrunk->causes.items[0];
+    bool named = groups_lists(groups_naming, f->checker);
+    bool possible = named || groups_faults_suffice(&g->faults, first);
+    bool shown = strings_have(first->shows, f->signature);
+
+    FOR_EACH (cause, shrunk->causes)
+        if (groups_is_signature_of(cause->signature, f) &&
+            (possible || groups_same_bundle(cause->bundle, g->trial->bundle)))
+            return CLAIM_SHRUNK;
+    if (!possible)
+        return CLAIM_NONE;
+    if (strings_have(&shrunk->signatures, f->signature) ||
+        strings_have(&shrunk->signatures, f->former) ||
+        (shown && strings_have(first->grouped, f->signature)))
+        return CLAIM_RELATED;
+    if (!shown || named || known)
+        return CLAIM_NONE;
+    return groups_lists(groups_naming, first->checker) ? CLAIM_BESIDE_CRASH
+                                                       : CLAIM_RELATED;
+}
+
+/* Returns the group with the strongest claim, or NULL. */
+static struct finding_group *
+groups_claimant(const struct grouping *g, const struct ledger_finding *f,
+                bool known)
+{
+    const struct finding_signature *former =
+        DICT_GET(g->result.signatures, f->former);
+    struct finding_group *best =
+        DICT_GET(g->result.signatures, f->signature)->unshrunk;
+    enum groups_claim strongest;
+
+    if (best == NULL && former != NULL)
+        best = former->unshrunk;
+    strongest = best == NULL ? CLAIM_NONE : CLAIM_UNSHRUNK;
+    FOR_EACH (group, g->shrunk) {
+        enum groups_claim claim = groups_claim_of(g, group, f, known);
+
+        if (claim > strongest) {
+            best = group;
+            strongest = claim;
+        }
+    }
+    return best;
+}
+
+/* A finding that no entry accepts is worse than one whose entry has expired. */
+static void
+groups_add_sighting(struct sightings *seen, const struct ledger_trial *t,
+                    struct known_match match)
+{
+    size_t count = seen->trials.count;
+
+    if (count == 0 || match.fit < seen->match.fit)
+        seen->match = match;
+    if (count == 0 || seen->trials.items[count - 1] != t)
+        LIST_ADD(seen->trials, t);
+}
+
+static void
+groups_join(struct grouping *g, struct finding_group *group,
+            const struct ledger_finding *f, struct known_match match)
+{
+    bool unseen = strings_add(&group->signatures, f->signature);
+    bool shrunk = group->causes.count > 0;
+
+    if (group->seen.trials.count == 0) {
+        group->index = g->result.bugs.count;
+        LIST_ADD(g->result.bugs, group);
+    }
+    groups_add_sighting(&group->seen, g->trial, match);
+    if (!shrunk)
+        DICT_GET(g->result.signatures, f->signature)->unshrunk = group;
+    /* Rules 1 and 5. */
+    if (unseen && g->fresh == NULL && match.fit != KNOWN_ACCEPTED &&
+        !(shrunk &&
+          groups_lists(groups_naming, group->causes.items[0]->checker)))
+        g->fresh = group;
+}
+
+/* Returns false if no group claims the finding. */
+static bool
+groups_add_finding(struct grouping *g, const struct ledger_finding *f)
+{
+    struct known_match match = known_find(g->known, g->trial, f);
+    bool known = match.fit == KNOWN_ACCEPTED;
+    struct finding_signature *s = DICT_PUT(g->result.signatures, f->signature);
+    struct finding_group *group = groups_claimant(g, f, known);
+
+    groups_add_sighting(&s->seen, g->trial, match);
+    if (f->setting != NULL)
+        s->setting = f->setting;
+    g->crashed |= finding_is_crash(f) && !known;
+    if (group != NULL)
+        groups_join(g, group, f, match);
+    return group != NULL;
+}
+
+static void
+groups_add_unclaimed(struct grouping *g, const struct ledger_finding *f)
+{
+    struct known_match match = known_find(g->known, g->trial, f);
+    struct finding_group *group =
+        match.fit == KNOWN_ACCEPTED ? groups_claimant(g, f, true) : g->fresh;
+
+    if (g->crashed && groups_lists(groups_outages, f->checker))
+        return;
+    groups_join(g, group != NULL ? group : xcalloc(1, sizeof(*group)), f,
+                match);
+}
+
+/* ---- the ledger ---- */
+
+/* Returns whether a finding says something about the system. */
+static bool
+groups_counts(const struct grouping *g, const struct ledger_finding *f)
+{
+    const struct verdict_row *row = verdict_row_of(g->plan, g->trial);
+
+    return !f->excused && (row == NULL || row->expectation == NULL);
+}
+
+static void
+groups_add_trial(struct grouping *g, const struct ledger_trial *t)
+{
+    LIST_OF(const struct ledger_finding) unclaimed = {0};
+
+    g->trial = t;
+    g->fresh = NULL;
+    g->crashed = false;
+    for (size_t i = 0; i < t->fault_count; i++)
+        strings_add(&g->faults, t->faults[i].kind);
+    for (size_t i = 0; i < t->finding_count; i++)
+        if (groups_counts(g, &t->findings[i]) &&
+            !groups_add_finding(g, &t->findings[i]))
+            LIST_ADD(unclaimed, &t->findings[i]);
+    /* A crash is its group's first signature. */
+    FOR_EACH (f, unclaimed)
+        if (finding_is_crash(f))
+            groups_add_unclaimed(g, f);
+    FOR_EACH (f, unclaimed)
+        if (!finding_is_crash(f))
+            groups_add_unclaimed(g, f);
+    list_release(&unclaimed.list);
+    strings_release(&g->faults);
+}
+
+static int
+groups_compare_trials(const void *left, const void *right)
+{
+    const struct ledger_trial *const *a = left, *const *b = right;
+    int order = COMPARE((*a)->ended_ns, (*b)->ended_ns);
+
+    return order != 0 ? order : strcmp((*a)->id, (*b)->id);
+}
+
+void
+groups_find(const struct ledger *l, const struct verdict_plan *plan,
+            const struct known *known, const struct finding_causes *causes,
+            struct finding_groups *ret)
+{
+    struct grouping g = {.plan = plan, .known = known};
+    LIST_OF(const struct ledger_trial) trials = {0};
+
+    if (causes != NULL)
+        groups_add_causes(&g, causes);
+    for (size_t i = 0; i < l->count; i++)
+        if (ledger_trial_violates(l->trials[i]))
+            LIST_ADD(trials, l->trials[i]);
+    list_sort(&trials.list, groups_compare_trials);
+    FOR_EACH (t, trials)
+        groups_add_trial(&g, t);
+    FOR_EACH (group, g.shrunk)
+        if (group->seen.trials.count == 0)
+            groups_free_one(group);
+    list_release(&g.shrunk.list);
+    list_release(&trials.list);
+    *ret = g.result;
+}
+
+void
+groups_release(struct finding_groups *g)
+{
+    FOR_EACH (s, g->signatures)
+        list_release(&s->seen.trials.list);
+    dict_release(&g->signatures.dict);
+    FOR_EACH (group, g->bugs)
+        groups_free_one(group);
+    list_release(&g->bugs.list);
+}
