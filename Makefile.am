@@ -21,6 +21,8 @@ DISTCLEANFILES = source-dir
 noinst_SCRIPTS =
 EXTRA_DIST =
 TESTS =
+LOG_DRIVER = false
+TEST_LOG_DRIVER = false
 pkgdatadir = $(datadir)/ordeal
 
 include base/local.mk
@@ -39,19 +41,7 @@ include kubevirt/local.mk
 include packaging/local.mk
 include tests/local.mk
 
-TEST_EXTENSIONS = .sh
-TEST_LOG_DRIVER = env AM_TAP_AWK='$(AWK)' $(SHELL) \
-	$(top_srcdir)/build-aux/tap-driver.sh
-LOG_DRIVER = $(TEST_LOG_DRIVER)
-SH_LOG_DRIVER = $(TEST_LOG_DRIVER)
-LOG_COMPILER = $(top_srcdir)/tests/timed
-SH_LOG_COMPILER = $(top_srcdir)/tests/timed
-AM_TESTS_ENVIRONMENT = \
-	ORDEAL_SRCDIR='$(abs_top_srcdir)' ORDEAL_BUILDDIR='$(abs_top_builddir)'; \
-	ORDEAL_VERBOSE=1; export ORDEAL_VERBOSE; \
-	export ORDEAL_SRCDIR ORDEAL_BUILDDIR;
-EXTRA_DIST += bootstrap build-packages LICENSE README.md .clang-format \
-	tests/check-all
+EXTRA_DIST += bootstrap build-packages LICENSE README.md .clang-format
 EXTRA_DIST += CHANGELOG.md HACKING.md docs/dev/ARCHITECTURE.md docs/dev/GUEST.md \
 	docs/dev/DEPENDENCIES.md docs/PROVIDERS.md docs/dev/REPLICA-API.md \
 	docs/BENCHMARKS.md docs/CI.md docs/ci/Jenkinsfile docs/ci/github.yml docs/ci/gitlab.yml \

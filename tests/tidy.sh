@@ -16,6 +16,7 @@ build=${ORDEAL_BUILDDIR:-$PWD/build}
 wanted=" $* "
 # shellcheck source=tests/lib/tap.sh
 ORDEAL_BUILDDIR=$build . tests/lib/tap.sh
+trap 'rm -rf "$work"' EXIT
 
 # filter ARG...: grep, for which no match is not a failure.
 filter() { grep "$@" || [ $? = 1 ]; }
@@ -277,7 +278,20 @@ scripts() {
         xargs shellcheck -x -e SC2317,SC2016 -f gcc
 }
 
-# 'make check' executes them.
+# C tests go by the names of their programs.  Other tests are executable.
+table() {
+    tests/run --list | awk '{ print $3 }' | cat - tests/ci/helpers | filter -v '^#' |
+        sort -u >"$work/listed"
+    {
+        files | sed -nE 's,^tests/(.*/)?((test|fuzz)-[^/]*)\.c$,\2,p'
+        files | filter -E '^tests/([^/]*/[^/]*|[^/]*\.sh)$' | filter -vE '^tests/(bench|lib)/' |
+            while read -r file; do [ ! -x "$file" ] || echo "$file"; done
+    } | sort -u >"$work/tests"
+    comm -13 "$work/listed" "$work/tests" | sed 's,$, is in no row of tests/table,'
+    comm -23 "$work/listed" "$work/tests" | sed 's,$, is listed but is no test of the tree,'
+}
+
+# tests/run executes them.
 not_executable() {
     files | grep '^tests/' |
         xargs awk 'FNR == 1 && /^#!/ { print FILENAME } { nextfile }' |
@@ -302,7 +316,7 @@ python_lint() {
 
 # One at a time, because the programs of different systems share their names.
 python_types() {
-    new_python | filter -v '^tests/' |
+    new_python | filter -vP '^tests/(?!runner/)' |
         xargs -r -n 1 /usr/bin/mypy --config-file= --cache-dir="$build/mypy" \
             --disallow-untyped-defs --follow-imports=silent \
             --disable-error-code=import --no-error-summary
@@ -321,7 +335,7 @@ javascript_lint() {
 
 # Only tests/lib/ prints skips, and the check installs nothing that may be missing.
 skips() {
-    files | grep -E '^tests/.*/' | grep -vE '^tests/(lib/(tap\.sh|host\.(h|py))$|bench/|ci/)' |
+    files | grep -E '^tests/.*/' | grep -vE '^tests/(lib/(tap\.sh|host\.(h|py))$|bench/|ci/|runner/)' |
         search -nIw SKIP | filter -v "grep '# SKIP'"
     sed -n 's/^package:\([^ ]*\) .*/\1/p' tests/allowed-skips |
         filter -xFf - build-packages | sed 's/$/ is installed by the check: no skip for it/'
@@ -359,6 +373,7 @@ point 'nothing above the providers names their tools' above_providers
 point 'no path or host of a machine is named' private_names
 point 'every page that is named is there' pages
 point 'tests can be executed' not_executable
+point 'every test has a row in tests/table' table
 point 'tests skip only after a probe of the host' skips
 tool_point /usr/bin/flake8 'new Python passes flake8' python_lint
 tool_point /usr/bin/mypy 'new Python outside tests passes mypy' python_types

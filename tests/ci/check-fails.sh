@@ -1,101 +1,165 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# tests/check-all on a build directory with one test and a broken 'ordeal':
-# which skips, retries and failures it accepts.
+# tests/run in a small tree with its own table: what fails, what is kept, and what is ended.
 set -u
 # shellcheck source=tests/lib/tap.sh
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
-unset MAKEFLAGS MAKELEVEL ORDEAL_ALLOCDB ORDEAL_PROVIDER
+unset ORDEAL_BUILD ORDEAL_NIGHTLY ORDEAL_PROVIDER ORDEAL_SEED
 
-# The test has a name for which tests/allowed-skips lists env:ORDEAL_ALLOCDB.
-mkdir -p "$work/build/sanitizers"
-cd "$work/build" || exit 99
-touch sanitizers/config.status
-echo '.DEFAULT: ; @:' >sanitizers/Makefile
-cat >Makefile <<'END'
-check-rest check-again check-night-machines:
-	@sleep 0.05 # the results must be newer than the start of the check
-	@ORDEAL_BUILDDIR=$(CURDIR) sh "$(ORDEAL_SRCDIR)/build-aux/tap-driver.sh" \
-		--test-name tests/allocdb.sh --log-file t.log --trs-file t.trs -- sh t.sh
-	@sed -n 's/^:test-result: \(.*\)/# \1: 1/p' t.trs
-	@! grep -qE '^:test-result: (FAIL|ERROR)' t.trs
-list-nightly: ; @echo t.sh
-list-results: ; @echo t.trs $(FORGOTTEN)
-check-driver: program.o
-program.o: ; @test -z "$(BREAK_BUILD)"
-.DEFAULT: ; @:
-END
-printf '#!/bin/sh\necho "broken on purpose" >&2\nexit 3\n' >ordeal
-chmod +x ordeal
+mkdir -p "$work/tree/tests/ci" "$work/tree/build" "$work/tree/.ci"
+cp "$ORDEAL_SRCDIR/.ci/run" "$work/tree/.ci"
+(cd "$ORDEAL_SRCDIR/tests" && cp -R lib run runner tidy.sh "$work/tree/tests")
+cd "$work/tree" || exit 99
+printf '%s\n' 'env:LISTED t.sh' 'env:OTHERS other.sh' >tests/allowed-skips
+printf '%s\n' 'all: ; @:' 'broken: ; @false' >build/Makefile
+printf '#!/bin/sh\necho "broken on purpose" >&2\nexit 3\n' >build/ordeal
+touch tests/t.sh
+chmod +x build/ordeal tests/t.sh
 
-# ends STATUS PATTERN SCRIPT [CHECK]: the result of a check whose test is SCRIPT.
+table() { printf '%s\n' "$@" >tests/table; }
+script() {
+    printf '#!/bin/sh\n. "$ORDEAL_SRCDIR/tests/lib/tap.sh"\n%s\n%s\ndone_testing\n' \
+        'echo "$ORDEAL_TEST_DIR" >>directories' "$1" >tests/t.sh
+}
+# ends STATUS PATTERN SCRIPT [ARGUMENT...]: the runner's result if t.sh is SCRIPT.
 ends() {
-    rm -f tried
-    printf '. "$ORDEAL_SRCDIR/tests/lib/tap.sh"\n%s\ndone_testing\n' "$3" >t.sh
-    "$ORDEAL_SRCDIR/tests/check-all" "$ORDEAL_SRCDIR" "$PWD" "${4:-full}" >output 2>&1
+    expected=$1 pattern=$2
+    script "$3"
+    shift 3
+    tests/run --cores 2 "$@" >output 2>&1
     status=$?
     cat output
-    [ "$status" = "$1" ] && grep -q "$2" output
+    [ "$status" = "$expected" ] && grep -q "$pattern" output
 }
-refused='^FAIL: not allowed by tests/allowed-skips: .*tests/allocdb.sh'
+holds='check "it holds" true'
 
-check 'a listed skip passes' ends 0 ' 0 failed, 1 skipped$' 'need env:ORDEAL_ALLOCDB'
-check 'an unlisted skip fails and is named' \
-    ends 1 "$refused.*no-such-program" 'need no-such-program'
-check 'a skip that is listed for another test fails' \
-    ends 1 "$refused" 'unset ORDEAL_ALLOCDB_VECTORS; need env:ORDEAL_ALLOCDB_VECTORS'
-check 'a skip of a whole file without a probe fails' \
-    ends 1 "$refused" 'echo "1..0 # SKIP no reason"; exit 0'
-check 'a failure that is marked TODO fails' \
-    ends 1 "$refused" 'echo "not ok $((tap_count += 1)) # TODO later"'
-export ORDEAL_ALLOCDB=somewhere
-check 'a listed skip fails if the host does not lack the need' \
-    ends 1 "$refused" 'unset ORDEAL_ALLOCDB; need env:ORDEAL_ALLOCDB'
+# ---- results ----
 
-if have 'a broken ordeal up fails the check' local-nodes; then
-    check 'a broken ordeal up fails the check' \
-        ends 1 '^ERROR: .*ordeal up.*broken on purpose' need_local_nodes
-fi
-mkdir -p cache/images/some
-touch cache/images/some/manifest.json
-check 'a broken ordeal image path fails the check' \
-    ends 1 '^ERROR: .*image path: broken on purpose' 'export ORDEAL_CACHE_DIR=cache; need_image'
+table '[check a]' 'tests/t.sh 1 5' '[nightly b]' 'tests/t.sh 1 5 SIZE=large word'
+check 'a failed point fails' ends 1 '^0 passed, 1 failed, 0 skipped$' \
+    'touch "$work/evidence"; check "it was tried before" test -e tried; touch tried'
+check 'it is not retried' [ "$(wc -l <build/directories)" = 1 ]
+check 'it proves no claim' grep FAIL build/tests/t.trs
+log=$(sed -n 's/^ *log: //p' output) kept=$(sed -n 's/^ *directory: //p' output)
+check 'a pass has its times' ends 0 '^PASS .* s wall .* s CPU  a:tests/t.sh$' "$holds"
+check 'the last line counts' [ "$(tail -n 1 output)" = '1 passed, 0 failed, 0 skipped' ]
+check 'it proves a claim' grep -x ':global-test-result: PASS' build/tests/t.trs
+check 'its directory is gone' [ ! -e "$(tail -n 1 build/directories)" ]
+check 'the directory of the failure stays' ls "$kept"/*/evidence
+check 'so does its log' grep '^not ok 1' "$log"
+check 'a resumed run leaves out a pass' ends 0 'without 1 tests' 'exit 1' --resume
+check 'an exit status fails' ends 1 'exit status 3' 'echo ok; echo 1..1; exit 3'
+check 'a resumed run repeats a failure' ends 1 'signal 9' 'kill -9 $$' --resume
+check 'an early exit fails' ends 1 'planned none' "$holds; exit 0"
+check 'a test without points fails' ends 1 'no points' ''
+check 'a failure that is marked TODO fails' ends 1 '1 failed' \
+    'echo "not ok $((tap_count += 1)) # TODO later"'
 
-second_time='check "it was tried before" test -e tried; touch tried'
-check 'a test that needs its retry passes and is named' \
-    ends 0 '^unsteady.*tests/allocdb.sh' "$second_time"
-check 'it fails the nightly' ends 1 '^FAIL: .*tried before' "$second_time" night
-resumed() { (export RESUME=1 && ends 0 ' 0 failed' 'check "it holds" true' night); }
-check 'which can be resumed' resumed
-check 'and keeps no result that failed' test -z "$(grep '^resumed' output)"
-resumed >/dev/null
-check 'but one that passed, and says so' grep '^resumed: 1 test' output
-check 'a nightly passes' ends 0 ' 0 failed' 'check "it holds" true' night
-check 'and keeps no result of the last one' test -z "$(grep '^resumed' output)"
-check 'an unlisted skip in the retry fails' \
-    ends 1 "$refused" "[ ! -e tried ] || need no-such-program; $second_time"
-check 'the quick check passes' ends 0 ' 0 failed' 'check "it holds" true' quick
-check 'and fails with its test' ends 1 '^FAIL: .*it holds' 'check "it holds" false' quick
-touch stale.trs
-export FORGOTTEN='stale.trs missing.trs'
-for mode in quick full; do
-    check "$mode: a test that no part ran fails, even with an old result" \
-        ends 1 ' 2 failed' 'check "it holds" true' $mode
+# ---- seeds and names ----
+
+check 'the check has a fixed seed' ends 0 'commit .*, seed 1,' \
+    'check seed [ "$ORDEAL_SEED,${ORDEAL_NIGHTLY-}" = 1, ]' t.sh
+nightly='echo "$ORDEAL_SEED" >>seeds; check row [ "$ORDEAL_NIGHTLY $SIZE $1" = "1 large word" ]'
+for name in nightly b b:t.sh; do
+    check "$name selects the nightly row" ends 0 '^1 passed' "$nightly" $name
 done
-unset FORGOTTEN
-export BREAK_BUILD=yes
-check 'a retry does not hide a failed build' ends 1 'program.o.* Error' "$second_time"
+check 'each night has its own seed' [ "$(sort -u build/seeds | wc -l)" = 3 ]
+check 'that seed is printed' grep "seed $(tail -n 1 build/seeds)," output
+export ORDEAL_SEED=7
+check 'a given seed is used' ends 0 'seed 7,' 'check seed [ "$ORDEAL_SEED" = 7 ]' b
+check 'an unknown name is refused' ends 64 "no tier, shard or test 'c'" '' c
 
-# ci FAILING: .ci/run with a bootstrap in which that part fails; prints what happened.
-mkdir -p "$work/tree/.ci"
-cp "$ORDEAL_SRCDIR/.ci/run" "$work/tree/.ci"
-printf '#!/bin/sh\necho "$1"\n[ "$1" != "$FAILING" ]\n' >"$work/tree/bootstrap"
-chmod +x "$work/tree/bootstrap"
-ci() {
-    { FAILING=$1 "$work/tree/.ci/run"; echo "status $?"; } | xargs
+# ---- skips ----
+
+refused='skip not allowed'
+check 'a listed skip passes' ends 0 ' 0 failed, 1 skipped$' 'need env:LISTED'
+check 'an unlisted skip fails' ends 1 "$refused.*no-such-program" 'need no-such-program'
+check 'unless any is accepted' ends 0 ' 1 skipped' 'need no-such-program' --any-skip
+check 'a skip that is listed for another test fails' ends 1 "$refused" 'need env:OTHERS'
+check 'a skip without a probe fails' ends 1 "$refused" 'echo "1..0 # SKIP no reason"; exit 0'
+export LISTED=yes
+check 'a listed skip fails if the host meets the need' \
+    ends 1 "$refused" 'unset LISTED; need env:LISTED'
+if have 'a broken ordeal up is no skip' local-nodes; then
+    check 'a broken ordeal up is no skip' ends 1 'ordeal up.*broken on purpose' need_local_nodes
+fi
+mkdir -p build/cache/images/some
+touch build/cache/images/some/manifest.json
+check 'a broken ordeal image path is no skip' \
+    ends 1 'image path: broken on purpose' 'export ORDEAL_CACHE_DIR=cache; need_image'
+
+# ---- processes ----
+
+daemon='setsid -f sh -c "echo \$\$ >pid; exec sleep 600"; until [ -s pid ]; do sleep 0.1; done'
+daemon_gone() { [ -s build/pid ] && [ ! -e "/proc/$(cat build/pid)" ] && rm build/pid; }
+soon() {
+    for _ in $(seq 600); do
+        if "$@"; then return; else sleep 0.1; fi
+    done
+    return 1
 }
-check 'CI runs both checks' [ "$(ci none)" = 'check check-full status 0' ]
-for part in check check-full; do
-    check "also if $part fails" [ "$(ci $part)" = "check check-full failed: $part status 1" ]
+script "$daemon; sleep 600"
+for signal in TERM KILL; do
+    tests/run >output 2>&1 &
+    soon test -s build/pid
+    kill -$signal $!
+    wait $!
+    check "a run fails after SIG$signal" [ $? != 0 ]
+    check 'the daemon of its test ends' soon daemon_gone
+done
+table '[check a]' 'tests/t.sh 1 0.05'
+check 'a test that hangs and ignores SIGTERM fails' \
+    ends 1 'timed out after 3 s' "trap '' TERM; $daemon; sleep 600"
+check 'its daemon is gone' daemon_gone
+check 'a test that leaves a daemon fails' ends 1 'left processes running: sleep' "$daemon; $holds"
+check 'that daemon is gone' daemon_gone
+
+# ---- cores ----
+
+# No visitor leaves before $1 have come.
+visit='visit() {
+    echo 1 >>visits
+    until [ "$(grep -cx 1 visits)" -ge "$1" ]; do sleep 0.1; done
+    sleep 0.3
+    echo -1 >>visits
+}'
+peak() { awk '(n += $1) > most { most = n } END { print most }' build/visits && rm build/visits; }
+table '[check a]' "$(seq -f 'tests/t.sh 0.6 1 %g' 5)"
+check 'five tests of 0.6 cores pass' ends 0 '^5 passed' "$visit; check visit visit 3"
+check 'three ran at a time on two cores' [ "$(peak)" = 3 ]
+table '[check a]' 'tests/t.sh all 1 x' 'tests/t.sh 0.1 1 y' 'tests/t.sh 8 1 z'
+check 'tests that fill the host pass' ends 0 '^3 passed' "$visit; check visit visit 1"
+check 'each ran alone' [ "$(peak)" = 1 ]
+table '[check a]' 'tests/t.sh 0.5 1'
+check 'nested cases free their slots, however they end' ends 0 '^1 passed' \
+    "$visit; for _ in 1 2 3 4; do spawn exit 1; spawn exec true; spawn visit 2; done; wait; $holds"
+check 'two ran at a time on half a core' [ "$(peak)" = 2 ]
+
+# ---- the table ----
+
+table '[check a]' 'tests/t.sh 1 5 +broken'
+check 'a failed build fails' ends 1 '1 tests did not run' "$holds"
+table '[check a]' 'tests/t.sh 1'
+check 'a short row is refused' ends 64 'table:2: expected TEST CORES MINUTES' ''
+table '[check a]' 'tests/t.sh 1 5' 'tests/tidy.sh 1 5'
+touch tests/ci/helpers
+check_status 'tidy accepts a whole table' 0 env ORDEAL_SRCDIR="$PWD" tests/tidy.sh table
+mv tests/t.sh tests/ci/new.sh
+touch tests/ci/test-new.c
+check_status 'tidy refuses another' 1 env ORDEAL_SRCDIR="$PWD" tests/tidy.sh table
+for line in 'tests/ci/new.sh is in no row' 'test-new is in no row' 'tests/t.sh is listed but'; do
+    check "it says: $line" grep "$line" "$work/out"
+done
+xargs rm -rf <build/directories
+
+# ci FAILING: .ci/run with a bootstrap that fails for that tier; prints what happened.
+printf '#!/bin/sh\necho "$*,"\n[ "${2:-check}" != "$FAILING" ]\n' >bootstrap
+chmod +x bootstrap
+ci() {
+    { FAILING=$1 bash .ci/run; echo "status $?"; } | xargs
+}
+check 'CI runs two tiers' [ "$(ci none)" = 'check, check ci, status 0' ]
+for tier in check ci; do
+    check "also if $tier fails" [ "$(ci $tier)" = "check, check ci, failed: $tier status 1" ]
 done
 done_testing

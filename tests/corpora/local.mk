@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # 'make check-corpora [CORPORA=DIR]': every history with a known verdict.
-EXTRA_DIST += %D%/check-corpora %D%/corpora.sh %D%/limits.sh
-TESTS += %D%/corpora.sh %D%/limits.sh
+EXTRA_DIST += %D%/check-corpora
 CORPORA =
 .PHONY: check-corpora
 check-corpora: ordeal$(EXEEXT)

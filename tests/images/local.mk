@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-TESTS += %D%/cases.sh %D%/containers.sh %D%/replicated.sh
-EXTRA_DIST += %D%/client.py %D%/compose.yaml %D%/containers.sh %D%/lib.sh \
-	%D%/cases.sh %D%/machines.sh %D%/real.sh %D%/replicated.sh
+EXTRA_DIST += %D%/client.py %D%/compose.yaml %D%/lib.sh
 
 check_PROGRAMS += test-compose
 UNIT_TESTS += test-compose

@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 # A whole run with overlapping faults, with the driver under ThreadSanitizer.
-# 'make check-threads' builds that driver and runs this test.
+# 'make ordeal-tsan' builds that driver.
 set -u
 # shellcheck source=tests/lib/tap.sh
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"

@@ -5,13 +5,16 @@
 
 recorded=${ORDEAL_SRCDIR:?}/tests/released/9d9eafcd/home
 
-# start CASE: runs the function of that name in the background, with a copy of the system.
+# start CASE: spawns the function of that name, with a copy of the system.
 start() {
     mkdir "$1"
     cp -R --no-preserve=mode "$recorded/faulty" "$1/kv"
     [ ! -e known.yaml ] || cp known.yaml "$1/kv/known-findings.yaml"
     printf '%s\n' 'id: rows' 'provider: local' 'runs:' >"$1/rows.yaml"
-    (cd "$1" && "$1") >"$1/log" 2>&1 &
+    spawn run_case "$1"
+}
+run_case() {
+    cd "$1" && "$1" >log 2>&1
 }
 # set_key KEY VALUE: in the system's file.
 set_key() {

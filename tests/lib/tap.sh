@@ -1,17 +1,25 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=sh
 # TAP for shell tests.  A test sources this, calls 'check NAME COMMAND...' and
-# ends with 'done_testing'.  $work is a private directory that goes away.
+# ends with 'done_testing'.  $work is a private directory that stays if the test fails.
 tap_count=0
 tap_failures=0
-ordeal=${ORDEAL_BUILDDIR:?run me with make check-e2e}/ordeal
-work=$(mktemp -d /tmp/ordeal.XXXXXX) || exit 99
+ordeal=${ORDEAL_BUILDDIR:?run me with tests/run}/ordeal
+tap_passed=
+if [ -n "${ORDEAL_TEST_DIR-}" ]; then
+    work=$(mktemp -d "$ORDEAL_TEST_DIR/XXX") # tests/run removes it
+else
+    work=$(mktemp -d /tmp/ordeal.XXXXXX)
+fi || exit 99
+export ORDEAL_SEED="${ORDEAL_SEED:-1}" ORDEAL_CASES="${ORDEAL_CASES:-3}"
 # Clusters that a failed test left up end with it.
 tap_end() {
     for tap_cluster in "$work"/ordeal-*/*/name; do
         [ ! -e "$tap_cluster" ] || "$ordeal" down --cluster "${tap_cluster%/name}" >/dev/null 2>&1
     done
-    rm -rf "$work"
+    if [ -z "${ORDEAL_TEST_DIR-}" ]; then
+        if [ -n "$tap_passed" ]; then rm -rf "$work"; else echo "# kept $work" >&2; fi
+    fi
 }
 trap tap_end EXIT
 trap 'exit 130' INT TERM
@@ -81,6 +89,20 @@ status_is() {
     echo "exit status $status_got, expected $status_expected"
     tail -n 15 "$work/out" "$work/err"
     return 1
+}
+
+# spawn COMMAND...: starts a nested case in the background, once fewer than $ORDEAL_CASES
+# of them run.  tests/run derives that number from the test's cores.
+spawn() {
+    tap_slot=0
+    until [ ! -d "$work/.slot$tap_slot" ] && mkdir "$work/.slot$tap_slot" 2>/dev/null; do
+        tap_slot=$(((tap_slot + 1) % ORDEAL_CASES))
+        [ $tap_slot != 0 ] || sleep 0.2
+    done
+    (
+        trap 'rmdir "$work/.slot$tap_slot"' EXIT
+        ("$@")
+    ) &
 }
 
 # json FILE EXPRESSION: a Python expression over the parsed file 'j' prints.
@@ -157,6 +179,6 @@ need_release() {
 
 done_testing() {
     echo "1..$tap_count"
-    [ "$tap_failures" = 0 ]
+    [ "$tap_failures" = 0 ] && tap_passed=yes
     exit
 }

@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 # What is written for machines has the shape that docs/schemas/ says.
-TESTS += %D%/schemas.py %D%/inputs.py
-EXTRA_DIST += %D%/inputs.py
-EXTRA_DIST += %D%/schemas.py docs/schemas/analysis.json \
-	docs/schemas/gate.json docs/schemas/hunt.json docs/schemas/ledger.json \
-	docs/schemas/manifest.json docs/schemas/output.json
+EXTRA_DIST += docs/schemas/analysis.json docs/schemas/gate.json \
+	docs/schemas/hunt.json docs/schemas/ledger.json docs/schemas/manifest.json \
+	docs/schemas/output.json

@@ -20,14 +20,11 @@ simulate_LDADD = $(simulation_libs)
 check_PROGRAMS += test-simulation
 test_simulation_SOURCES = %D%/test-simulation.c $(simulation_sources)
 test_simulation_LDADD = $(simulation_libs)
-TESTS += test-simulation
 
 check_PROGRAMS += test-garbage
 test_garbage_SOURCES = %D%/test-garbage.c
 test_garbage_LDADD = $(ORDEAL_VSR_LIBS)
-TESTS += test-garbage
 
 check_PROGRAMS += test-scripted
 test_scripted_SOURCES = %D%/test-scripted.c
 test_scripted_LDADD = $(ORDEAL_VSR_LIBS)
-TESTS += test-scripted

@@ -2,5 +2,4 @@
 UNIT_TESTS += test-mux
 test_mux_SOURCES = %D%/test-mux.c
 test_mux_LDADD = $(ORDEAL_REMOTE_LIBS)
-TESTS += %D%/hosts.sh
-EXTRA_DIST += %D%/host %D%/hosts.sh
+EXTRA_DIST += %D%/host

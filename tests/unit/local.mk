@@ -373,7 +373,6 @@ test_kubevirt_CPPFLAGS = $(libordeal_kube_a_CPPFLAGS)
 test_kubevirt_LDADD = $(ORDEAL_PROVIDER_LIBS)
 
 check_PROGRAMS += $(UNIT_TESTS)
-TESTS += $(UNIT_TESTS)
 
 UNIT_TESTS += test-disk-models
 test_disk_models_SOURCES = %D%/provider/test-disk-models.c \

@@ -1,0 +1,17 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+# The source archive has every file of the tree.
+set -u
+# shellcheck source=tests/lib/tap.sh
+. "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
+need git
+
+has_all_files() {
+    git -C "$ORDEAL_SRCDIR" ls-files ':!.gitignore' >"$work/files" || return
+    while read -r file; do
+        [ -e "$work/archive/$file" ] || echo "not in EXTRA_DIST: $file"
+    done <"$work/files" | { ! grep .; }
+}
+check 'make distdir succeeds' make -s -C "$ORDEAL_BUILDDIR" distdir distdir="$work/archive"
+check 'no file is missing' has_all_files
+done_testing

@@ -1,0 +1,111 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs one test and ends all of its processes.
+
+Each test has its own supervisor process, which is a subreaper (prctl(2)). So daemons that
+leave the test's session remain its descendants: it finds them, and counts their CPU time.
+"""
+import contextlib
+import ctypes
+import os
+import select
+import signal
+import subprocess
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import BinaryIO
+
+PR_SET_PDEATHSIG = 1
+PR_SET_CHILD_SUBREAPER = 36
+POLL_S = 0.05
+STOP_SIGNALS = (signal.SIGHUP, signal.SIGINT, signal.SIGTERM)
+
+
+def descendants() -> dict[int, str]:
+    """Returns the pid and name of each process below this one."""
+    children: dict[int, dict[int, str]] = {}
+    for pid in filter(str.isdigit, os.listdir("/proc")):
+        with contextlib.suppress(OSError):
+            head, _, tail = Path("/proc", pid, "stat").read_text(errors="replace").rpartition(")")
+            children.setdefault(int(tail.split()[1]), {})[int(pid)] = head.partition("(")[2]
+    found: dict[int, str] = {}
+    parents = [os.getpid()]
+    while parents:
+        below = children.pop(parents.pop(), {})
+        found.update(below)
+        parents.extend(below)
+    return found
+
+
+def signal_descendants(number: int) -> None:
+    for pid in descendants():
+        with contextlib.suppress(ProcessLookupError, PermissionError):
+            os.kill(pid, number)
+
+
+class Supervisor:
+    """Takes over the signals and the children of the calling process."""
+
+    def __init__(self, command: list[str], environment: dict[str, str], log: BinaryIO) -> None:
+        self.log = log
+        self.stdout = bytearray()
+        self.interrupted = False
+        self.childless = False
+        for number in STOP_SIGNALS:
+            signal.signal(number, lambda *_: setattr(self, "interrupted", True))
+        # A SIGKILL for the runner's process group must leave the supervisor to clean up.
+        os.setpgid(0, 0)
+        libc = ctypes.CDLL(None, use_errno=True)
+        for option, value in (PR_SET_CHILD_SUBREAPER, 1), (PR_SET_PDEATHSIG, signal.SIGTERM):
+            if libc.prctl(option, ctypes.c_ulong(value), 0, 0, 0) != 0:
+                raise OSError(ctypes.get_errno(), "prctl failed")
+        self.reader, writer = os.pipe()
+        self.test = subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL,
+                                     stdout=writer, stderr=log, start_new_session=True)
+
+    def copy_output(self, timeout_s: float) -> None:
+        if select.select([self.reader], [], [], timeout_s)[0]:
+            data = os.read(self.reader, 1 << 20)  # all that a pipe can hold
+            self.stdout += data
+            self.log.write(data)
+
+    def reap(self) -> None:
+        try:
+            while (child := os.waitpid(-1, os.WNOHANG))[0] != 0:
+                if child[0] == self.test.pid and self.test.returncode is None:
+                    self.test.returncode = os.waitstatus_to_exitcode(child[1])
+        except ChildProcessError:
+            self.childless = True
+
+    def wait_until(self, condition: Callable[[], bool], timeout_s: float) -> bool:
+        deadline = time.monotonic() + timeout_s
+        while not condition() and time.monotonic() < deadline:
+            self.copy_output(POLL_S)
+            self.reap()
+        return condition()
+
+    def end_processes(self, grace_s: float) -> None:
+        signal_descendants(signal.SIGTERM)
+        signal_descendants(signal.SIGCONT)
+        self.wait_until(lambda: self.childless, grace_s)
+        # A process may fork between the listing and the signal.
+        for _ in range(50):
+            signal_descendants(signal.SIGKILL)
+            if self.wait_until(lambda: self.childless, 0.2):
+                break
+
+    def finish(self, timeout_s: float, grace_s: float) -> str:
+        """Waits for the test. Returns why its processes had to be ended, or ""."""
+        problem = ""
+        if not self.wait_until(lambda: self.test.returncode is not None or self.interrupted,
+                               timeout_s):
+            problem = f"timed out after {timeout_s:g} s"
+        elif self.interrupted:
+            problem = "interrupted"
+        elif not self.wait_until(lambda: self.childless, grace_s):
+            problem = "left processes running"
+        if problem:
+            problem += ": " + ", ".join(sorted(set(descendants().values())))
+            self.end_processes(grace_s)
+        self.copy_output(0)
+        return problem
