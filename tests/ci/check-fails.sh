@@ -54,6 +54,8 @@ check 'an early exit fails' ends 1 'planned none' "$holds; exit 0"
 check 'a test without points fails' ends 1 'no points' ''
 check 'a failure that is marked TODO fails' ends 1 '1 failed' \
     'echo "not ok $((tap_count += 1)) # TODO later"'
+check 'the directory is short enough for clusters of any user' ends 0 '^1 passed' \
+    'base=$TMPDIR/ordeal-65534; check short [ ${#base} -lt 32 ]'
 
 # ---- seeds and names ----
 

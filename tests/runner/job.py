@@ -4,7 +4,6 @@ import math
 import os
 import re
 import subprocess
-import tempfile
 import time
 from dataclasses import dataclass
 from pathlib import Path
@@ -91,9 +90,9 @@ class Job:
     def run(self) -> Result:
         """Needs a process of its own."""
         os.chdir(self.build)
-        # The path is short because it holds sockets, and open because tests change their user.
-        directory = tempfile.mkdtemp(prefix="ordeal.", dir="/tmp")
-        os.chmod(directory, 0o755)
+        # Ordeal ignores a long $TMPDIR (RUNTIME_BASE_MAX), and tests would then share clusters.
+        directory = subprocess.check_output(["mktemp", "-d", "/tmp/ord.XXXXX"], text=True).strip()
+        os.chmod(directory, 0o755)  # some tests change their user
         log = self.passed_log.with_suffix(Path(directory).suffix + ".log")
         log.parent.mkdir(parents=True, exist_ok=True)
         self.record_for_claims("FAIL")
