@@ -165,7 +165,7 @@ def main() -> int:
     """Skips as a whole without a browser."""
     program = browser.find()
     axe = axe_script()
-    with tempfile.TemporaryDirectory(prefix="ordeal-report.") as work:
+    with host.work_directory() as work:
         bundles = {os.path.basename(os.path.abspath(b)): b
                    for b in sys.argv[1:]} or samples(work)
         with contextlib.closing(browser.Page(program)) as page:

@@ -15,10 +15,10 @@ import os
 import shutil
 import subprocess
 import sys
-import tempfile
 
 import browser
 import report
+from browser import host
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 RELEASE = os.path.join(HERE, "../released/59e6642")
@@ -139,7 +139,7 @@ def main() -> int:
     """Skips as a whole without a browser."""
     program = browser.find()
     axe = report.axe_script()
-    with tempfile.TemporaryDirectory(prefix="ordeal-serve.") as work:
+    with host.work_directory() as work:
         runs = os.path.join(work, "runs")
         make_runs(runs)
         os.environ["ORDEAL_CACHE_DIR"] = os.path.join(work, "cache")

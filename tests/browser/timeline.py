@@ -15,12 +15,12 @@ import pathlib
 import re
 import subprocess
 import sys
-import tempfile
 from typing import Any
 
 import browser
 import report
 from report import ORDEAL, point
+from browser import host
 
 Json = dict[str, Any]
 MARKUP = "</script><img src=x onerror=alert(1)><!-- &amp;"
@@ -202,7 +202,7 @@ def check_large(page: browser.Page, work: str) -> None:
 
 def main() -> int:
     program = browser.find()
-    with tempfile.TemporaryDirectory(dir="/tmp") as work, \
+    with host.work_directory() as work, \
             contextlib.closing(browser.Page(program)) as page:
         bundle = failover(pathlib.Path(work))
         page.open(str(bundle / "report.html"))

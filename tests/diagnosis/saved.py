@@ -17,8 +17,11 @@ import re
 import subprocess
 import sys
 import tarfile
-import tempfile
 from typing import Any
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lib"))
+import host  # noqa: E402
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 ORDEAL = os.path.join(os.path.abspath(os.environ["ORDEAL_BUILDDIR"]), "ordeal")
@@ -113,7 +116,7 @@ def unsaved(names: set[str]) -> list[str]:
 def main() -> int:
     rows = [[cell.strip() for cell in line.split("|")]
             for line in read(HERE, "expected.txt").splitlines() if line[:1] not in ("", "#")]
-    with tempfile.TemporaryDirectory(dir="/tmp") as work:
+    with host.work_directory() as work:
         for name, *_ in rows:
             unpack(name, f"{work}/runs/{name}/saved")
         subprocess.run([ORDEAL, "recover"], check=True, capture_output=True,

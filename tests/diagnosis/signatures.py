@@ -12,11 +12,14 @@ import os
 import subprocess
 import sys
 import tarfile
-import tempfile
 from collections.abc import Iterator
 from typing import Any
 
 from saved import HERE, ORDEAL, read, unpack
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lib"))
+import host  # noqa: E402
 
 PRINT = os.path.join(os.path.dirname(ORDEAL), "print-findings")
 RELEASED = os.path.join(HERE, "../released")
@@ -251,7 +254,7 @@ def early_reads(work: str) -> Iterator[Point]:
 
 
 def main() -> int:
-    with tempfile.TemporaryDirectory() as work:
+    with host.work_directory() as work:
         points = [*recorded_runs(work), *corpora(), *stored_bundles(work), *several(work),
                   *own_checks(work), *early_reads(work)]
     for number, (text, wrong) in enumerate(points, 1):

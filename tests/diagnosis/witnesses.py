@@ -6,8 +6,11 @@ import os
 import random
 import subprocess
 import sys
-import tempfile
 from typing import Any
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lib"))
+import host  # noqa: E402
 
 ORDEAL = os.path.join(os.environ["ORDEAL_BUILDDIR"], "ordeal")
 Json = dict[str, Any]
@@ -167,7 +170,7 @@ def test_a_binary_history_has_events_and_no_lines() -> None:
     history = run_history(write(2, 1), ("write", {"value": 1, "mutation": True}, {"type": "fail"}),
                           ("read", {}, {"fields": {"value": 1}}))
     assert "had failed (line " in witness(check(history), "linearizable")["text"]
-    with tempfile.TemporaryDirectory() as work:
+    with host.work_directory() as work:
         with open(f"{work}/h.jsonl", "w") as out:
             out.writelines(json.dumps(line) + "\n" for line in history)
         subprocess.run([ORDEAL, "history", "convert", f"{work}/h.jsonl", "--to",

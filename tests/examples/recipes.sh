@@ -32,12 +32,11 @@ ended() {
     [ "$(find "$work/$1/runs" -name summary.md -exec head -qn 1 {} + | grep -c "^# $3:")" = 2 ]
 }
 
-# The runs mostly wait, so all suites run at once.
 suites=
 start_both() {
     suites="$suites $1"
-    start "$1-good" "$2" '' &
-    start "$1-bad" "$2" 's/self.values\[key\] = value/pass/' &
+    spawn start "$1-good" "$2" ''
+    spawn start "$1-bad" "$2" 's/self.values\[key\] = value/pass/'
 }
 if have pytest package:python3-pytest; then start_both pytest command-01; fi
 if have_go 'go test'; then start_both go command-02; fi

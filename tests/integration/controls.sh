@@ -117,11 +117,7 @@ hold_all() {
     hold all
 }
 
-for case in exited silence early_end hold_data; do
-    start $case
-done
-wait $!
-for case in hold_all quorum correlated; do
+for case in exited silence early_end hold_data hold_all quorum correlated; do
     start $case
 done
 wait

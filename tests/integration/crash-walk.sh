@@ -150,16 +150,9 @@ sizes() {
     wait "$hunt"
 }
 
-# in_turn CASE...: few at a time, since a starved host leaves points undecided.
-in_turn() {
-    for case; do
-        start "$case"
-        wait $!
-    done
-}
-start continued
-in_turn correct in_place noisy forgets planned &
-in_turn snapshot first_start action hunted
+for case in continued correct snapshot in_place first_start noisy action forgets hunted planned; do
+    start $case
+done
 wait
 if [ -n "${ORDEAL_NIGHTLY-}" ]; then
     start sizes

@@ -124,19 +124,9 @@ control_only() {
 
 # Two calibrations wait a minute each for the failover.
 [ -z "${ORDEAL_NIGHTLY-}" ] || start no_failover
-start idle
-start each_role
-start no_fuse
-start no_stop
-{
-    for case in no_cas no_space decoy some_keys control_only; do
-        start $case
-        wait $!
-    done
-} &
-for case in leader chief declared not_pausable; do
+for case in idle each_role no_fuse no_stop no_cas no_space decoy some_keys control_only \
+    leader chief declared not_pausable; do
     start $case
-    wait $!
 done
 wait
 

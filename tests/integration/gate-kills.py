@@ -26,7 +26,6 @@ import host  # noqa: E402
 ORDEAL = os.environ["ORDEAL_BUILDDIR"] + "/ordeal"
 SYSTEM = os.path.join(SOURCE, "tests/released/9d9eafcd/home", "faulty")
 MOMENTS = 30 if os.environ.get("ORDEAL_NIGHTLY") else 6
-GATES_AT_ONCE = 3
 WAYS = ["SIGKILL of the gate", "SIGKILL of the gate and its runs", "SIGTERM"]
 SUITE = """id: rows
 provider: local
@@ -158,8 +157,8 @@ def main() -> int:
               *(f"#   {line}" for line in problems), sep="\n", flush=True)
 
     print(f"# ORDEAL_SEED={seed}")
-    with tempfile.TemporaryDirectory(prefix="ord.", dir="/tmp") as work, \
-            concurrent.futures.ThreadPoolExecutor(GATES_AT_ONCE) as pool:
+    with host.work_directory() as work, \
+            concurrent.futures.ThreadPoolExecutor(host.CASES) as pool:
         status, before, after = measure(work)
         point("an undisturbed gate fails", [] if status == 1 else [f"exit status {status}"])
         started = []

@@ -23,13 +23,12 @@ prepare() {
         >"$1/scenario.yaml"
 }
 # start CASE: runs it in the background, and keeps its output and exit status.
-start() {
-    (
-        cd "$1" || exit
-        "$ordeal" run ./scenario.yaml --system ./kv >out 2>err
-        echo $? >status
-        "$ordeal" history cat runs/latest >events
-    ) &
+start() { spawn run_case "$1"; }
+run_case() {
+    cd "$1" || exit
+    "$ordeal" run ./scenario.yaml --system ./kv >out 2>err
+    echo $? >status
+    "$ordeal" history cat runs/latest >events
 }
 run() {
     prepare "$1"

@@ -6,7 +6,6 @@ import os
 import shutil
 import subprocess
 import sys
-import tempfile
 import traceback
 import xml.etree.ElementTree as xml
 from pathlib import Path
@@ -14,6 +13,7 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.environ["ORDEAL_SRCDIR"] + "/tests/lib")
 from made_up_parts import Json, trial, write  # noqa: E402
+import host  # noqa: E402
 
 ORDEAL = os.environ["ORDEAL_BUILDDIR"] + "/ordeal"
 STALE, LOST = "linearizable: register, stale read", "set-full: lost"
@@ -273,7 +273,7 @@ def main() -> int:
     tests = {name: test for name, test in globals().items() if name.startswith("test_")}
     failures = 0
     for number, (name, test) in enumerate(tests.items(), 1):
-        with tempfile.TemporaryDirectory(prefix="ordeal.") as work:
+        with host.work_directory() as work:
             os.chdir(work)
             try:
                 test()

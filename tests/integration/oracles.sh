@@ -11,12 +11,11 @@ cd "$work" || exit
 need_local_nodes
 
 # start NAME: runs NAME/run.yaml in the background, because most time is waiting.
-start() {
-    {
-        "$ordeal" run "$1/run.yaml" --system "./$1" --provider local -o "$1/runs" \
-            >"$1/out" 2>"$1/err"
-        echo $? >"$1/status"
-    } &
+start() { spawn run_case "$@"; }
+run_case() {
+    "$ordeal" run "$1/run.yaml" --system "./$1" --provider local -o "$1/runs" \
+        >"$1/out" 2>"$1/err"
+    echo $? >"$1/status"
 }
 
 # store NAME DEFECTS WORKLOAD [KEY]: starts a run of oracles-client.py.

@@ -53,13 +53,12 @@ workloads:
 END
 
 # start SYSTEM WORKLOAD OPTION...: runs in the background, as most time is waiting.
-start() {
+start() { spawn run_case "$@"; }
+run_case() {
     system=$1 name=$2
     shift 2
-    {
-        "$ordeal" run "./$system" --workload "$name" --clients 2 -o "$name" "$@" >"$name.out" 2>&1
-        echo $? >"$name.status"
-    } &
+    "$ordeal" run "./$system" --workload "$name" --clients 2 -o "$name" "$@" >"$name.out" 2>&1
+    echo $? >"$name.status"
 }
 
 # ended WORKLOAD STATUS TEXT

@@ -137,12 +137,9 @@ odd_signature() {
     step other gate ./rows.yaml --system ./kv
 }
 
-for case in in_hunt in_run late_reads; do
+for case in in_hunt in_run late_reads in_gate no_space excused no_reads \
+    forbidden spared odd_signature; do
     start $case
-done
-for case in in_gate no_space excused no_reads forbidden spared odd_signature; do
-    start $case
-    wait $!
 done
 wait
 

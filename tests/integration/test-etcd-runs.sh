@@ -20,7 +20,7 @@ check_status 'an upgrade without another program is refused' 64 \
 "$ordeal" run register-upgrade --system "$work/two.yaml" --provider local \
     --window 14s --quiet >"$work/upgrade" 2>&1 &
 "$ordeal" gate "$ORDEAL_SRCDIR/tests/integration/etcd-runs.yaml" \
-    --provider local --lanes 6 --quiet --format json \
+    --provider local --lanes "$ORDEAL_CASES" --quiet --format json \
     >"$work/gate.json" 2>"$work/gate.err"
 json "$work/gate.json" '"\n".join("%s %s %s" % (r["scenario"],
     a["status"], a["reasons"]) for r in j["rows"]

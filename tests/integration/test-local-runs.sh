@@ -49,7 +49,7 @@ check 'and everything else works' \
 
 # ---- all workloads, all bugs ----
 
-"$ordeal" gate "$suite" --provider local --lanes 6 --quiet --format json \
+"$ordeal" gate "$suite" --provider local --lanes "$ORDEAL_CASES" --quiet --format json \
     >"$work/gate.json" 2>"$work/gate.err"
 
 # A line each: scenario, bug or '-', status, why.

@@ -194,7 +194,7 @@ repeats() {
     step repeat run ./kv --workload register --clients 1 --nemesis none --time 1s --repeat 2
 }
 
-# The long cases mostly wait.  The short ones run beside them, one after the other.
+# The long cases come first.
 for case in outage forgotten idle_hunt once rebuilt_broken rebuilt_correct rebuilt_later \
     own_systems rebuilt_shrink; do
     start $case
@@ -202,7 +202,6 @@ done
 for case in only_known no_command no_row two_anomalies two_tests some_faults no_faults repeats \
     orphan empty_class; do
     start $case
-    wait $!
 done
 wait
 

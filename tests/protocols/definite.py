@@ -14,7 +14,6 @@ import ssl
 import struct
 import subprocess
 import sys
-import tempfile
 import threading
 from contextlib import suppress
 from typing import Any
@@ -318,7 +317,7 @@ def mongodb_tls(directory: str) -> None:
 
 for table in postgres, mysql, redis, etcd, mongodb, s3, nats, zookeeper, amqp:
     table()
-with tempfile.TemporaryDirectory() as temporary:
+with host.work_directory() as temporary:
     mongodb_tls(temporary)
 print(f"1..{len(points)}")
 sys.exit(not all(points))

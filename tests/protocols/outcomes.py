@@ -8,10 +8,13 @@ import socket
 import ssl
 import subprocess
 import sys
-import tempfile
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lib"))
+import host  # noqa: E402
 
 HEADER = {"header": {"revision": "7", "raft_term": "3"}}
 PROGRAM = os.environ["ORDEAL_SRCDIR"] + "/systems/protocols/client.py"
@@ -188,7 +191,7 @@ etcd_registers()
 etcd_positions()
 etcd_others()
 declared()
-with tempfile.TemporaryDirectory() as temporary:
+with host.work_directory() as temporary:
     tls(temporary)
 print(f"1..{len(points)}")
 sys.exit(not all(points))

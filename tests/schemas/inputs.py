@@ -14,7 +14,6 @@ import os
 import re
 import subprocess
 import sys
-import tempfile
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
@@ -349,7 +348,7 @@ def check_typos() -> None:
               ["the reader takes it"] * (f"unknown key '{typo}'" not in refusal(wrong)))
 
 
-with tempfile.TemporaryDirectory() as work:
+with host.work_directory() as work:
     os.chdir(work)
     check_files()
     check_templates()

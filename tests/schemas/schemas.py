@@ -11,7 +11,6 @@ import os
 import re
 import subprocess
 import sys
-import tempfile
 from typing import Any
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lib"))
@@ -150,7 +149,7 @@ def main() -> int:
               problems("analysis.json", printed("ordeal", "check", path,
                                                 "--format", "json")))
     # With a longer TMPDIR, the cluster would lie among those of other tests.
-    with tempfile.TemporaryDirectory(prefix="ord.", dir="/tmp") as work:
+    with host.work_directory() as work:
         made = subprocess.run([os.path.join(BUILD, "make-sample"), work, "100",
                                "violation"], check=True, text=True,
                               stdout=subprocess.PIPE).stdout.strip()
