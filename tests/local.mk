@@ -17,6 +17,7 @@ include tests/replay/local.mk
 include tests/released/local.mk
 include tests/schemas/local.mk
 include tests/ssh/local.mk
+include tests/suites/local.mk
 include tests/kubevirt/local.mk
 EXTRA_DIST += %D%/lib/tap.h %D%/lib/host.h %D%/lib/host.py %D%/lib/probe
 EXTRA_DIST += %D%/lib/virtual-clock.h

@@ -24,7 +24,8 @@ hunt_begin(struct hunt *h)
 
     *h = (struct hunt){
         .options = &options,
-        .pool.runner = runner_host(), .pool.lock_fd = -1,
+        .pool.runner = runner_host(),
+        .pool.lock_fd = -1,
         .state = json_pack("{s:[], s:i}", "findings", "trial_count", 0),
         .swarm.table = yaml_load_file(path, &err)};
     CHECK(h->swarm.table != NULL);

@@ -1,0 +1,337 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The simulated runner. 'ordeal run' becomes an entry of a table, which moves
+ * on whenever the pool sleeps. Any other command is a real child. It gets a
+ * turn at each such moment, and hands it back when its own pool sleeps.
+ */
+#include "config.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <limits.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+
+#include "artifacts/bundle.h"
+#include "harness/cli/commands.h"
+#include "harness/cli/target-options.h"
+#include "harness/suites/jobs/lanes-auto.h"
+#include "tests/suites/sim-trial.h"
+#include "tests/suites/world.h"
+
+#define SIM_POLL_NS (500 * NS_PER_MS)
+/* No real process has a pid above Linux's PID_MAX_LIMIT. */
+#define SIM_FIRST_PID (1 << 23)
+#define SIM_WORDS_MAX 64
+
+struct sim_process {
+    pid_t pid; /* 0: the entry is free */
+    bool ended;
+    int wait_status;
+    int input, output;
+    pid_t child; /* of a command; its turns pass through 'input' */
+
+    struct arena arena;
+    const char *log;
+    struct run_options options;
+    bool has_queue; /* 'input' may name further scenarios */
+    struct sim_trial *trial;
+};
+
+static struct sim_process sim_processes[LANES_MAX];
+
+static struct sim_process *
+sim_find(pid_t pid)
+{
+    for (size_t i = 0; i < ARRAY_LEN(sim_processes); i++)
+        if (sim_processes[i].pid == pid)
+            return &sim_processes[i];
+    return NULL;
+}
+
+/* ---- runs ---- */
+
+static int
+sim_parse_run(struct sim_process *p, const char *const *words)
+{
+    struct run_options *o = &p->options;
+    const char *rate = "-1";
+    const struct option_spec specs[] = {
+        {"window", 0, OPTION_DURATION, &o->window_ns, "", ""},
+        {"seed", 0, OPTION_UINT, &o->seed, "", ""},
+        {"plan", 0, OPTION_STRING, &o->plan, "", ""},
+        {"clients", 0, OPTION_UINT, &o->client_count, "", ""},
+        {"rate", 0, OPTION_STRING, &rate, "", ""},
+        {"bug", 0, OPTION_STRING, &o->bug, "", ""},
+        {"liveness", 0, OPTION_STRING, &o->liveness, "", ""},
+        {"disk-model", 0, OPTION_STRING, &o->disk_model, "", ""},
+        {"output", 0, OPTION_STRING, &o->output, "", ""},
+        {"format", 0, OPTION_FORMAT, &o->as_json, "", ""},
+        {"quiet", 0, OPTION_FLAG, &o->quiet, NULL, ""},
+        {"stop-on-violation", 0, OPTION_FLAG, &o->stop, NULL, ""},
+    };
+    char *argv[SIM_WORDS_MAX + 1] = {0};
+    int argc = 0, count, status;
+
+    *o = (struct run_options){.seed = UINT64_MAX, .output = "runs"};
+    for (; *words != NULL && argc < SIM_WORDS_MAX; words++)
+        if (strcmp(*words, "--verbose") != 0)
+            argv[argc++] = arena_strdup(&p->arena, *words);
+    if (target_options_parse(&command_run, specs, ARRAY_LEN(specs), &o->target,
+                             argc, argv, &count, &status) != OPTIONS_OK ||
+        count != 1)
+        return EINVAL;
+    o->rate = strtod(rate, NULL);
+    o->seed_given = o->seed != UINT64_MAX;
+    p->has_queue = strcmp(argv[0], "-") == 0;
+    o->scenario = p->has_queue ? NULL : argv[0];
+    return 0;
+}
+
+static void
+sim_start_trial(struct sim_process *p)
+{
+    CLEANUP_CLOSE int log = -1;
+    struct error err = {0};
+
+    p->trial = sim_trial_start(&p->options, p->output, &err);
+    p->options.scenario = NULL;
+    if (p->trial != NULL)
+        return;
+    log = open(p->log, O_WRONLY | O_CREAT | O_TRUNC, 0644);
+    dprintf(log, "ordeal run: %s\n", err.text);
+    p->wait_status =
+        W_EXITCODE(err.kind == ERROR_CONFIG ? EXIT_USAGE : EXIT_INFRA, 0);
+    p->has_queue = false;
+}
+
+/* A pool sends the next line only after the last trial has ended. */
+static void
+sim_step_run(struct sim_process *p)
+{
+    char line[PATH_MAX];
+
+    if (p->trial != NULL && sim_trial_advance(p->trial)) {
+        p->wait_status = sim_trial_end(TAKE(p->trial), false);
+        p->has_queue &= WIFEXITED(p->wait_status);
+    }
+    if (p->trial == NULL && p->has_queue) {
+        ssize_t len = recv(p->input, line, sizeof(line), MSG_DONTWAIT);
+
+        p->has_queue = len > 0 || (len < 0 && errno == EAGAIN);
+        if (len > 0)
+            p->options.scenario =
+                arena_strndup(&p->arena, line, (size_t)len - 1);
+    }
+    if (p->options.scenario != NULL)
+        sim_start_trial(p);
+    p->ended = p->trial == NULL && !p->has_queue;
+}
+
+/* ---- commands ---- */
+
+/* Returns false if the other process has ended. */
+static bool
+sim_await_turn(int fd)
+{
+    char turn;
+
+    return TEMP_FAILURE_RETRY(recv(fd, &turn, 1, 0)) == 1;
+}
+
+static bool
+sim_pass_turn(int fd)
+{
+    return send(fd, "", 1, MSG_NOSIGNAL) == 1 && sim_await_turn(fd);
+}
+
+static void
+sim_collect_child(struct sim_process *p)
+{
+    TEMP_FAILURE_RETRY(waitpid(p->child, &p->wait_status, 0));
+    p->ended = true;
+    if (WIFSIGNALED(p->wait_status) && WTERMSIG(p->wait_status) != SIGKILL)
+        abort(); /* a hunt would hide the crash of its shrink */
+}
+
+static int
+sim_start_child(struct sim_process *p, struct runner_command command)
+{
+    struct runner_process child = {0};
+    int pair[2], code;
+
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0)
+        return errno;
+    command.input = pair[1];
+    code = runner_host()->start(runner_host(), &command, &child);
+    close(pair[1]);
+    p->input = pair[0];
+    p->child = child.pid;
+    if (code == 0 && !sim_await_turn(p->input))
+        sim_collect_child(p);
+    sim_runner_die_if_due();
+    return code;
+}
+
+/* ---- time ---- */
+
+/* Returns whether a trial still runs. */
+static bool
+sim_step_runs(void)
+{
+    bool running = false;
+
+    for (struct sim_process *p = sim_processes; p < sim_processes + LANES_MAX;
+         p++) {
+        if (p->pid != 0 && !p->ended && p->child == 0)
+            sim_step_run(p);
+        running |= p->trial != NULL;
+    }
+    return running;
+}
+
+static void
+sim_step_children(void)
+{
+    for (struct sim_process *p = sim_processes; p < sim_processes + LANES_MAX;
+         p++)
+        if (p->child != 0 && !p->ended && !sim_pass_turn(p->input))
+            sim_collect_child(p);
+}
+
+void
+sim_runner_die_if_due(void)
+{
+    enum world_mishap mishap = world.state->happened;
+
+    if (mishap != MISHAP_KILL && mishap != MISHAP_LOSE_HOST)
+        return;
+    world_in_command = false;
+    sim_step_children();
+    while (sim_step_runs() && mishap == MISHAP_KILL)
+        world.state->now_ns += SIM_POLL_NS;
+    for (size_t i = 0; i < ARRAY_LEN(sim_processes); i++)
+        if (sim_processes[i].trial != NULL)
+            sim_trial_end(TAKE(sim_processes[i].trial), true);
+    raise(SIGKILL);
+}
+
+static int64_t
+sim_now_ns(struct clock *c)
+{
+    (void)c;
+    return world.state->now_ns;
+}
+
+static void
+sim_sleep_until_ns(struct clock *c, int64_t until_ns)
+{
+    world_in_command = false;
+    sim_step_runs();
+    while (sim_now_ns(c) < until_ns) {
+        if (!world.nested)
+            world.state->now_ns += SIM_POLL_NS;
+        else if (!sim_pass_turn(STDIN_FILENO))
+            raise(SIGKILL);
+        sim_step_children();
+        sim_runner_die_if_due();
+        sim_step_runs();
+    }
+    world_in_command = true;
+}
+
+/* ---- the runner ---- */
+
+static int
+sim_start(struct runner *r, const struct runner_command *command,
+          struct runner_process *ret)
+{
+    struct sim_process *p = sim_find(0);
+
+    (void)r;
+    p->pid = SIM_FIRST_PID + ++world.state->last_pid;
+    p->output = fcntl(command->output, F_DUPFD_CLOEXEC, 0);
+    *ret = (struct runner_process){p->pid, 1};
+    if (strcmp(command->argv[1], "run") != 0)
+        return sim_start_child(p, *command);
+    p->input = fcntl(command->input, F_DUPFD_CLOEXEC, 0);
+    p->log = arena_strdup(&p->arena, command->log);
+    return sim_parse_run(p, command->argv + 1);
+}
+
+static bool
+sim_reap(struct runner *r, pid_t pid, int *ret_wait_status)
+{
+    struct sim_process *p = sim_find(pid);
+
+    (void)r;
+    if (!p->ended)
+        return false;
+    *ret_wait_status = p->wait_status;
+    close(p->input);
+    close(p->output);
+    arena_release(&p->arena);
+    *p = (struct sim_process){0};
+    return true;
+}
+
+static bool
+sim_signal(struct runner *r, struct runner_process process, int signo)
+{
+    struct sim_process *p = process.pid == 0 ? NULL : sim_find(process.pid);
+
+    (void)r;
+    if (p == NULL || p->ended)
+        return false;
+    if (signo == 0)
+        return true;
+    if (p->child != 0)
+        return kill(p->child, signo) == 0;
+    p->has_queue = false;
+    p->options.scenario = NULL;
+    if (p->trial != NULL)
+        sim_trial_interrupt(p->trial);
+    return true;
+}
+
+static int
+sim_recover_file(const char *path, const struct stat *st, int type,
+                 struct FTW *at)
+{
+    CLEANUP_FREE char *manifest = NULL;
+
+    (void)st, (void)type;
+    if (strcmp(path + at->base, SIM_PENDING) != 0)
+        return 0;
+    manifest = xasprintf("%.*s" BUNDLE_MANIFEST, at->base, path);
+    return world.state->happened == MISHAP_FILL_DISK ||
+           rename(path, manifest) < 0;
+}
+
+static int
+sim_recover(struct runner *r, const char *output, struct error *err)
+{
+    (void)r;
+    if (nftw(output, sim_recover_file, 16, FTW_PHYS) > 0)
+        return error_errno(err, ERROR_ENVIRONMENT, ENOSPC, "%s", output);
+    return 0;
+}
+
+struct runner *
+sim_runner(void)
+{
+    static struct clock clock = {.now_ns = sim_now_ns,
+                                 .sleep_until_ns = sim_sleep_until_ns};
+    static struct runner runner = {.clock = &clock,
+                                   .poll_ns = SIM_POLL_NS,
+                                   .start = sim_start,
+                                   .reap = sim_reap,
+                                   .signal = sim_signal,
+                                   .recover = sim_recover};
+
+    runner.lane_count = (unsigned)world.lane_count;
+    return &runner;
+}

@@ -1,0 +1,433 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A trial is a list of moments, drawn at its start from its seed and the
+ * world's. Times count from that start. The simulated system has no log and no
+ * files, so triggers on those never fire.
+ */
+#include "config.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <sys/param.h>
+#include <sys/wait.h>
+
+#include "artifacts/faults.h"
+#include "base/array.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "harness/run/run-internal.h"
+#include "harness/trial/trial-internal.h"
+#include "tests/suites/sim-trial.h"
+#include "tests/suites/world.h"
+
+#define SIM_DEPLOY_NS NS_PER_S
+#define SIM_COLLECT_NS NS_PER_S
+#define SIM_LATENCY_NS (2 * NS_PER_MS)
+/* From a trigger to its fault, and from a fault to its finding. */
+#define SIM_REACTION_NS (200 * NS_PER_MS)
+
+enum sim_step { SIM_LOAD, SIM_OPERATION, SIM_INJECT, SIM_HEAL, SIM_FINDING };
+
+struct sim_moment {
+    int64_t at_ns;
+    enum sim_step step;
+    size_t order; /* among those at the same time */
+    const struct plan_entry *fault;
+    const char *signature;
+};
+
+struct sim_trial {
+    struct run_options options;
+    struct run run;
+    int output;
+    struct rng rng;
+    struct sim_moment *moments;
+    size_t count, cap, next;
+    int64_t zero_ns, load_end_ns;
+    bool interrupted, loses_node, driver_dies;
+    char *build; /* the text of the world's program */
+    json_t *findings;
+};
+
+/* ---- drawing ---- */
+
+static void
+sim_add(struct sim_trial *t, struct sim_moment m)
+{
+    ARRAY_GROW(t->moments, t->count, t->cap, 32);
+    m.order = t->count;
+    t->moments[t->count++] = m;
+}
+
+static int
+sim_compare(const void *left, const void *right)
+{
+    const struct sim_moment *a = left, *b = right;
+
+    if (a->at_ns != b->at_ns)
+        return a->at_ns > b->at_ns ? 1 : -1;
+    return (a->order > b->order) - (a->order < b->order);
+}
+
+static bool
+sim_can_fire(const struct plan_entry *e)
+{
+    static const char *const never[] = {"log", "file", "crash_point",
+                                        "episode"};
+
+    for (size_t i = 0; i < ARRAY_LEN(never); i++)
+        if (json_object_get(trigger_last_link(e->on), never[i]) != NULL)
+            return false;
+    return !e->ops->control;
+}
+
+/* Faults with a trigger come one after the other. */
+static void
+sim_draw_faults(struct sim_trial *t)
+{
+    const struct plan *plan = &t->run.trial->plan;
+    int64_t free_ns = 0;
+
+    for (size_t i = 0; i < plan->entry_count; i++) {
+        const struct plan_entry *e = &plan->entries[i];
+        int64_t ns =
+            e->on == NULL ? e->at_ns : MAX(e->at_ns, free_ns) + SIM_REACTION_NS;
+        bool fails_over = world.failover_ms > 0 &&
+                          ns >= (int64_t)world.failover_from_ms * NS_PER_MS;
+        int64_t outage_ns = fails_over ? (int64_t)world.failover_ms * NS_PER_MS
+                                       : e->duration_ns + 1;
+
+        if (!sim_can_fire(e) || (e->on != NULL && ns > e->until_ns))
+            continue;
+        free_ns = e->on == NULL ? free_ns : ns + MIN(e->duration_ns, NS_PER_S);
+        ns += SIM_DEPLOY_NS;
+        sim_add(t, (struct sim_moment){ns, SIM_INJECT, .fault = e});
+        sim_add(t,
+                (struct sim_moment){ns + e->duration_ns, SIM_HEAL, .fault = e});
+        sim_add(t, (struct sim_moment){ns + outage_ns, .step = SIM_OPERATION});
+    }
+    qsort(t->moments, t->count, sizeof(*t->moments), sim_compare);
+}
+
+static void
+sim_draw_bug(struct sim_trial *t, const struct world_bug *bug)
+{
+    int64_t at_ns = SIM_DEPLOY_NS;
+    size_t met = 0;
+
+    for (const struct sim_moment *m = t->moments; m < t->moments + t->count;
+         m++)
+        if (m->step == SIM_INJECT &&
+            json_string_is(json_array_get(bug->needs, met),
+                           m->fault->ops->name)) {
+            met++;
+            at_ns = m->at_ns;
+        }
+    if (rng_chance(&t->rng, bug->probability) &&
+        met == json_array_size(bug->needs))
+        sim_add(t, (struct sim_moment){at_ns + SIM_REACTION_NS, SIM_FINDING,
+                                       .signature = bug->signature});
+}
+
+static bool
+sim_is_canary(const struct sim_trial *t)
+{
+    return t->run.scenario->tamper != NULL ||
+           strstr(t->run.scenario->id, "-canary") != NULL;
+}
+
+static void
+sim_draw(struct sim_trial *t)
+{
+    static const struct world_bug canary = {"linearizable: canary", NULL, 1};
+    struct rng *luck = &world.state->entropy;
+    int64_t window_ns = t->run.spec.window_ns;
+
+    rng_init(&t->rng, world.seed);
+    t->rng = rng_fork(&t->rng, "trial", t->run.spec.seed);
+    sim_add(t, (struct sim_moment){SIM_DEPLOY_NS, .step = SIM_LOAD});
+    sim_add(t, (struct sim_moment){SIM_DEPLOY_NS, .step = SIM_OPERATION});
+    sim_draw_faults(t);
+    for (size_t i = 0; i < world.bug_count; i++)
+        sim_draw_bug(t, &world.bugs[i]);
+    if (sim_is_canary(t))
+        sim_draw_bug(t, &canary);
+    qsort(t->moments, t->count, sizeof(*t->moments), sim_compare);
+    t->loses_node = rng_chance(luck, world.lost_node);
+    t->driver_dies = rng_chance(luck, world.dead_driver);
+    if (t->loses_node || t->driver_dies)
+        window_ns = (int64_t)rng_below(luck, (uint64_t)window_ns + 1);
+    t->load_end_ns = SIM_DEPLOY_NS + window_ns;
+}
+
+/* ---- the history ---- */
+
+/* Takes the fields. */
+static void
+sim_append(struct sim_trial *t, struct event e, json_t *fields)
+{
+    CLEANUP(arena_release) struct arena a = {0};
+    struct error err = {0};
+    int result = fields_from_json(&a, fields, &e.fields, &err);
+
+    e.attempt = e.kind < EVENT_FAULT;
+    e.process = e.kind < EVENT_FAULT ? 0 : HISTORY_PROCESS_NONE;
+    result |= history_append(t->run.trial->records.history, &e,
+                             HISTORY_BEFORE_SEND, &err);
+    assert(result == 0);
+    json_decref(fields);
+}
+
+static void
+sim_record_stage(struct sim_trial *t, const struct sim_moment *m,
+                 const char *stage)
+{
+    FILE *file = t->run.trial->records.faults_file;
+    const struct plan_entry *e = m->fault;
+    bool primary = strstr(e->target, "backup") == NULL;
+    json_t *line = json_pack(
+        "{s:I, s:I, s:s, s:s, s:[s], s:b, s:s}", "time_ns",
+        (json_int_t)m->at_ns, "id", (json_int_t)e->id, "fault", e->ops->name,
+        "stage", stage, "nodes", primary ? "n1" : "n2", "primary",
+        primary && world.names_primary, "result", "confirmed");
+
+    json_dumpf(line, file, JSON_COMPACT);
+    fputc('\n', file);
+    sim_append(t,
+               (struct event){.time_ns = m->at_ns,
+                              .kind = EVENT_FAULT,
+                              .function = e->ops->name},
+               line);
+}
+
+static void
+sim_record(struct sim_trial *t, const struct sim_moment *m)
+{
+    struct event e = {.time_ns = m->at_ns, .function = "write"};
+
+    switch (m->step) {
+    case SIM_LOAD:
+        e.kind = EVENT_NOTE;
+        e.function = "phase";
+        sim_append(t, e, json_pack("{s:s}", "name", "load"));
+        break;
+    case SIM_OPERATION:
+        sim_append(t, e, json_pack("{s:b}", "mutation", true));
+        e.kind = EVENT_OK;
+        e.time_ns += SIM_LATENCY_NS;
+        sim_append(t, e, json_object());
+        break;
+    case SIM_INJECT:
+        sim_record_stage(t, m, "journalled");
+        sim_record_stage(t, m, "injected");
+        sim_record_stage(t, m, "proved");
+        break;
+    case SIM_HEAL:
+        sim_record_stage(t, m, "proved_before_heal");
+        sim_record_stage(t, m, "healed");
+        break;
+    case SIM_FINDING:
+        json_array_append_new(
+            t->findings,
+            json_pack("{s:s, s:s%, s:s, s:s, s:I}", "signature", m->signature,
+                      "checker", m->signature, strcspn(m->signature, ":"),
+                      "anomaly", m->signature, "text", m->signature, "time_ns",
+                      (json_int_t)m->at_ns));
+        if (t->options.stop)
+            t->load_end_ns = m->at_ns;
+        break;
+    }
+}
+
+bool
+sim_trial_advance(struct sim_trial *t)
+{
+    int64_t now_ns = world.state->now_ns - t->zero_ns;
+
+    while (t->next < t->count &&
+           t->moments[t->next].at_ns <= MIN(now_ns, t->load_end_ns))
+        sim_record(t, &t->moments[t->next++]);
+    return now_ns >= t->load_end_ns + SIM_COLLECT_NS;
+}
+
+void
+sim_trial_interrupt(struct sim_trial *t)
+{
+    int64_t now_ns = world.state->now_ns - t->zero_ns;
+
+    t->interrupted |= now_ns < t->load_end_ns;
+    t->load_end_ns = MIN(t->load_end_ns, now_ns);
+}
+
+/* ---- the bundle ---- */
+
+/* Takes the JSON. */
+static void
+sim_write(struct sim_trial *t, const char *name, json_t *json)
+{
+    struct error err = {0};
+    int result =
+        bundle_add_json(t->run.trial->records.bundle, name, json, &err);
+
+    assert(result == 0);
+    json_decref(json);
+}
+
+static void
+sim_print(const struct sim_trial *t, const char *event, const char *status)
+{
+    json_auto_t *line =
+        json_pack("{s:s, s:s, s:s*}", "event", event, "bundle",
+                  bundle_dir(t->run.trial->records.bundle), "status", status);
+    CLEANUP_FREE char *text = json_dumps(line, JSON_COMPACT);
+
+    dprintf(t->output, "%s\n", text);
+}
+
+static void
+sim_free(struct sim_trial *t)
+{
+    trial_free(t->run.trial);
+    system_free(t->run.system);
+    scenario_free(t->run.scenario);
+    json_decref(t->run.plan);
+    json_decref(t->run.expectation);
+    json_decref(t->findings);
+    free(t->moments);
+    free(t->build);
+    free(t);
+}
+
+struct sim_trial *
+sim_trial_start(const struct run_options *options, int output,
+                struct error *err)
+{
+    struct sim_trial *t = xcalloc(1, sizeof(*t));
+    struct run *r = &t->run;
+
+    t->options = *options;
+    if (!options->seed_given)
+        t->options.seed = rng_fresh_seed();
+    r->options = &t->options;
+    if (run_prepare(r, err) < 0 ||
+        (r->trial = trial_new(&r->deployment, &r->spec, err)) == NULL ||
+        trial_open_bundle(r->trial, options->output, err) < 0) {
+        sim_free(t);
+        return NULL;
+    }
+    t->output = output;
+    t->zero_ns = world.state->now_ns;
+    t->findings = json_array();
+    t->build = file_read(world.program, 4096, NULL, &(struct error){0});
+    sim_draw(t);
+    sim_write(t, BUNDLE_STATUS, json_pack("{s:s}", "state", "running"));
+    sim_print(t, "started", NULL);
+    return t;
+}
+
+/* Adds them to the list, and returns the worst status. */
+static enum run_status
+sim_reasons(const struct sim_trial *t, bool died, json_t *list)
+{
+    const struct {
+        bool applies;
+        enum run_status status;
+        enum report_cause cause;
+        const char *text;
+    } all[] = {
+        {json_array_size(t->findings) > 0, STATUS_VIOLATION, CAUSE_CHECKER,
+         "a simulated bug"},
+        {died, STATUS_INFRA, CAUSE_OTHER, "the driver died"},
+        {t->loses_node, STATUS_INFRA, CAUSE_OTHER, "the host of n1 is lost"},
+        {t->interrupted, STATUS_INSUFFICIENT, CAUSE_INTERRUPTED,
+         "interrupted by a signal"},
+    };
+    enum run_status worst = STATUS_PASSED;
+
+    for (size_t i = 0; i < ARRAY_LEN(all); i++) {
+        if (!all[i].applies)
+            continue;
+        worst = run_status_worst(worst, all[i].status);
+        json_array_append_new(
+            list, json_pack("{s:s, s:s, s:s}", "status",
+                            run_status_name(all[i].status), "cause",
+                            report_causes[all[i].cause], "text", all[i].text));
+    }
+    return worst;
+}
+
+static json_t *
+sim_phase(const char *name, int64_t start_ns, int64_t duration_ns)
+{
+    return json_pack("{s:s, s:I, s:I}", "phase", name, "start_ns",
+                     (json_int_t)start_ns, "duration_ns",
+                     (json_int_t)MAX(duration_ns, 0));
+}
+
+static json_t *
+sim_manifest(struct sim_trial *t, enum run_status status, json_t *reasons)
+{
+    const struct trial_records *records = &t->run.trial->records;
+    json_t *manifest = trial_describe(t->run.trial);
+    json_t *checkers = json_array(), *finding;
+    size_t i;
+
+    json_array_foreach (t->findings, i, finding)
+        json_array_append_new(checkers,
+                              json_pack("{s:s, s:s}", "checker",
+                                        json_get_text(finding, "checker"),
+                                        "verdict", "invalid"));
+    if (records->faults_file != NULL)
+        fflush(records->faults_file);
+    json_object_update_new(
+        manifest,
+        json_pack("{s:i, s:s, s:s, s:s, s:o, s:s, s:O}", "schema",
+                  BUNDLE_SCHEMA_VERSION, "run", bundle_id(records->bundle),
+                  "scenario", t->run.scenario->id, "system",
+                  t->run.system->name, "seed",
+                  json_sprintf("%" PRIu64, t->run.spec.seed), "status",
+                  run_status_name(status), "reasons", reasons));
+    json_object_set(manifest, "findings", t->findings);
+    json_object_set_new(manifest, "checkers", checkers);
+    json_object_set_new(manifest, "faults",
+                        faults_fold(bundle_dir(records->bundle), NULL, NULL));
+    json_object_set_new(
+        manifest, "phases",
+        json_pack(
+            "[o, o, o]", sim_phase("deploy", 0, SIM_DEPLOY_NS),
+            sim_phase("load", SIM_DEPLOY_NS, t->load_end_ns - SIM_DEPLOY_NS),
+            sim_phase("collect", t->load_end_ns, SIM_COLLECT_NS)));
+    json_object_set_new(
+        manifest, "evidence",
+        json_pack("[{s:s, s:I, s:b}]", "name", "operations", "value",
+                  (json_int_t)(t->load_end_ns / SIM_LATENCY_NS), "ok", true));
+    return manifest;
+}
+
+int
+sim_trial_end(struct sim_trial *t, bool killed)
+{
+    struct bundle *bundle = t->run.trial->records.bundle;
+    bool died =
+        killed || t->driver_dies || world.state->happened == MISHAP_FILL_DISK;
+    json_auto_t *reasons = json_array();
+    enum run_status status = sim_reasons(t, died, reasons);
+    json_t *manifest = sim_manifest(t, status, reasons);
+
+    sim_write(t, BUNDLE_CRASH_POINTS, json_pack("{s:{}}", "points"));
+    sim_write(t, died ? SIM_PENDING : BUNDLE_MANIFEST, json_incref(manifest));
+    json_object_update_new(manifest,
+                           json_pack("{s:s, s:s?, s:b, s:b, s:b}", "bundle",
+                                     bundle_dir(bundle), "build", t->build,
+                                     "died", died, "canary", sim_is_canary(t),
+                                     "nested", world.nested));
+    world_log(manifest);
+    if (!died) {
+        bundle_publish(bundle, &(struct error){0});
+        sim_print(t, "finished", run_status_name(status));
+    }
+    sim_free(t);
+    return died ? W_EXITCODE(0, SIGKILL)
+                : W_EXITCODE(run_status_exit(status), 0);
+}

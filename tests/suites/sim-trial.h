@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A trial without nodes. The real code loads its scenario, plans its faults and
+ * opens its bundle; the world decides what it finds.
+ *
+ *   sim_trial_start -> (sim_trial_advance | sim_trial_interrupt)* ->
+ * sim_trial_end
+ */
+#ifndef ORDEAL_TESTS_SUITES_SIM_TRIAL_H
+#define ORDEAL_TESTS_SUITES_SIM_TRIAL_H
+
+#include "harness/run/run.h"
+
+/* The manifest that a recovery will give a bundle whose driver died. */
+#define SIM_PENDING "manifest.pending"
+
+struct sim_trial;
+
+/* 'output' gets the lines of 'ordeal run --format json'. */
+struct sim_trial *sim_trial_start(const struct run_options *options, int output,
+                                  struct error *err);
+/* Records all that has happened by now. Returns whether the trial is over. */
+bool sim_trial_advance(struct sim_trial *t);
+void sim_trial_interrupt(struct sim_trial *t);
+/* Frees the trial, and returns its driver's wait status. */
+int sim_trial_end(struct sim_trial *t, bool killed);
+
+#endif

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The world of ordeal-sim: a system with bugs, on a host with one mishap.
+ * README.md has the keys of its file.
+ *
+ * Threads: one. A hunt's shrink is a process of its own, but it runs only while
+ * its parent waits, so a seed repeats exactly.
+ */
+#ifndef ORDEAL_TESTS_SUITES_WORLD_H
+#define ORDEAL_TESTS_SUITES_WORLD_H
+
+#include <jansson.h>
+
+#include "base/rng.h"
+#include "harness/suites/jobs/runner.h"
+
+#define WORLD_BUGS_MAX 16
+
+struct world_bug {
+    const char *signature;
+    const json_t *needs; /* kinds of fault, in this order */
+    double probability;  /* in a trial that has them */
+};
+
+enum world_mishap {
+    MISHAP_NONE,
+    MISHAP_INTERRUPT, /* SIGTERM */
+    MISHAP_KILL,      /* of the command; its trials run to their end */
+    MISHAP_LOSE_HOST, /* its trials die too */
+    MISHAP_FILL_DISK,
+    MISHAP_REBUILD,
+};
+
+/* It is mapped from a file, so that time goes on in the next command. */
+struct world_state {
+    int64_t now_ns;
+    uint64_t write_count; /* records and renames of this command */
+    struct rng entropy;
+    pid_t command_pid, last_pid;
+    enum world_mishap happened;
+    bool torn; /* the full disk has taken half of a write */
+};
+
+extern struct world {
+    uint64_t seed, lane_count;
+    struct world_bug bugs[WORLD_BUGS_MAX];
+    size_t bug_count;
+    const char *program; /* the file that a rebuild changes */
+    uint64_t failover_ms, failover_from_ms;
+    bool names_primary;
+    double lost_node, dead_driver; /* probabilities for each trial */
+    enum world_mishap mishap;
+    uint64_t mishap_after; /* so many writes */
+
+    bool nested; /* another command has started this one */
+    json_t *file;
+    int truth_fd;
+    struct world_state *state;
+} world;
+
+/* Mishaps hit only the command's own writes, not those of the simulation. */
+extern _Thread_local bool world_in_command;
+
+int world_open(const char *path, struct error *err);
+
+/* Appends a line (taken) to what really happened. */
+void world_log(json_t *line);
+
+/* sim-runner.c */
+#define WORLD_NESTED "ORDEAL_WORLD_NESTED"
+struct runner *sim_runner(void);
+/* Ends this process and its trials if the mishap says so. */
+void sim_runner_die_if_due(void);
+
+#endif
