@@ -1,16 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 """Points of still-works for a release that has home/ and written.tar.xz.
 
-Together they are a user's working directory, with gates, a hunt and a shrink that were
-interrupted. Each point runs this build in a copy of its own, and returns what is wrong.
+Together they are a user's working directory, with gates, hunts and a shrink that were
+interrupted or ran in parts. Each point runs this build in a copy of its own, and returns what
+is wrong.
 """
 import glob
 import hashlib
 import json
 import os
 import subprocess
+import sys
 import tempfile
-from typing import Any, Callable
+import time
+from typing import Any, Callable, NamedTuple
 
 Json = dict[str, Any]
 RECORDED_IN = b"/srv/ordeal"
@@ -26,8 +29,11 @@ def unpack(archive: str, to: str) -> None:
 
 
 def relocate(home: str) -> None:
-    """Replaces the directory in which the files were recorded, and renews the checksums."""
-    paths = [os.path.join(top, name) for top, _, names in os.walk(home) for name in names]
+    """Replaces the directory in which the files were recorded, and renews the checksums.
+
+    Finished parts stay as they are, like those that were downloaded from another machine."""
+    paths = [os.path.join(top, name) for top, _, names in os.walk(home) for name in names
+             if not top.startswith((home + "/gate-parts", home + "/hunt-parts"))]
     for path in filter(os.path.isfile, paths):
         with open(path, "r+b") as file:
             data = file.read()
@@ -55,7 +61,7 @@ class Home:
     """A copy of the user's working directory."""
 
     def __init__(self, ordeal: str, release: str, work: str) -> None:
-        private = os.path.realpath(tempfile.mkdtemp(dir=work))
+        private = os.path.realpath(work)
         self.ordeal, self.release, self.path = ordeal, release, private + "/home"
         self.env = dict(os.environ, XDG_RUNTIME_DIR=private, TMPDIR=private,
                         ORDEAL_CACHE_DIR=private + "/cache", ORDEAL_OUTPUT=self.path + "/runs",
@@ -67,7 +73,7 @@ class Home:
     def run(self, words: str) -> "subprocess.CompletedProcess[str]":
         return subprocess.run([self.ordeal, *words.split()], cwd=self.path, env=self.env,
                               stdin=subprocess.DEVNULL, capture_output=True, text=True,
-                              errors="replace", timeout=300, check=False)
+                              errors="replace", timeout=900, check=False)
 
     def json(self, words: str) -> tuple[int, Json]:
         done = self.run(words + " --format json")
@@ -76,8 +82,21 @@ class Home:
         except ValueError:
             raise RuntimeError(f"{words}: exit status {done.returncode}: {done.stderr}") from None
 
+    def interrupt(self, words: str, condition: Callable[[], bool]) -> None:
+        """Runs a command until the condition holds."""
+        with subprocess.Popen([self.ordeal, *words.split()], cwd=self.path, env=self.env,
+                              stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL) as process:
+            try:
+                while process.poll() is None and not condition():
+                    time.sleep(0.5)
+            finally:
+                process.terminate()
+
+    def find(self, pattern: str) -> str:
+        return glob.glob(f"{self.path}/{pattern}")[0]
+
     def stored(self, pattern: str) -> Any:
-        return load(glob.glob(f"{self.path}/{pattern}")[0])
+        return load(self.find(pattern))
 
     def accept(self, signature: str) -> None:
         with open(self.path + "/known-findings.yaml", "a") as file:
@@ -95,7 +114,7 @@ def seeds(rows: list[Json]) -> list[list[str]]:
 def killed_gate(home: Home) -> list[str]:
     """It runs the missing rows only, and fails until its new finding is accepted."""
     old = home.stored("gate-killed/gates/*/gate.json")
-    directory = glob.glob(home.path + "/gate-killed/gates/*")[0]
+    directory = home.find("gate-killed/gates/*")
     status, gate = home.json("gate --resume last --output gate-killed")
     home.accept("linearizable: register")
     accepted_status, accepted = home.json("gate --output gate-killed --resume " + directory)
@@ -124,8 +143,10 @@ def derived_gate(home: Home) -> list[str]:
 def hunt(home: Home) -> list[str]:
     """It runs further trials, and keeps its known finding and its new one."""
     old = home.stored("hunt/hunts/*/hunt.json")
-    status, new = home.json(
-        f"hunt --resume last --output hunt --lanes 1 --budget {old['spent_ms'] + 25000}ms")
+    resume = "hunt --resume last --output hunt --lanes 1 --quiet --budget "
+    home.interrupt(resume + "4m", lambda: sum(old["trials"].values())
+                   < sum(home.stored("hunt/hunts/*/hunt.json")["trials"].values()))
+    status, new = home.json(resume + "1s")
 
     def kept(before: Json) -> bool:
         return any(after["number"] == before["number"] and after["trials"] >= before["trials"]
@@ -133,7 +154,7 @@ def hunt(home: Home) -> list[str]:
                            for key in ("known", "bundle", "scenario") if key in before)
                    and ("known" in after) == ("known" in before) for after in new["findings"])
 
-    scenario = glob.glob(home.path + "/hunt/hunts/*/finding-2/scenario.yaml")[0]
+    scenario = home.find("hunt/hunts/*/finding-2/scenario.yaml")
     return differences(
         status=(status, 1), state=(new["state"], "finished"), seed=(new["seed"], old["seed"]),
         more_trials=(new["trial_count"] > old["trial_count"], True),
@@ -145,20 +166,101 @@ def shrink(home: Home) -> list[str]:
     """It counts its stored runs, and ends with a scenario without the needless fault."""
     old = home.stored("shrink/shrinks/*/report.json")
     _, at_once = home.json("shrink --resume last --output shrink --budget 1ms")
-    status, new = home.json("shrink --resume last --output shrink --budget 10m --lanes 4")
+    status, new = home.json("shrink --resume last --output shrink --budget 10m --lanes 2")
     return differences(
         stored_runs=(at_once["runs"], old["runs"]), status=(status, 0),
         more_runs=(new["runs"] > old["runs"], True), faults=(new["plan"]["faults"], []))
 
 
 def known_signatures(home: Home) -> list[str]:
-    """Each signature still matches in a new run; roles, an image and an own workload pass."""
-    status, gate = home.json("gate ./signatures.yaml --known signatures-known.yaml --lanes 6")
+    """Each signature still matches in a new run, and the rows without a bug pass."""
+    status, gate = home.json("gate ./signatures.yaml --known signatures-known.yaml --lanes 3")
     return differences(
         status=(status, 0),
         rows=({name: one for name, one in statuses(gate).items() if one != "passed"}, {}),
         unmatched=([f"{one['state']}: {one['signature']}" for one in gate["findings"]
                     if one["state"] != "known"], []))
+
+
+def http_systems(home: Home) -> list[str]:
+    """Correct servers pass, also one that promises 'remembers' without a window."""
+    status, gate = home.json("gate ./http.yaml --lanes 2")
+    return differences(
+        status=(status, 0), findings=(gate["findings"], []),
+        rows=(statuses(gate), dict.fromkeys(statuses(gate), "passed")))
+
+
+def protocols(home: Home) -> list[str]:
+    """Each protocol accepts its options."""
+    home.env["RELEASED_SECRET"] = "not-a-secret"
+    plans = [home.run("plan ci --provider local --system " + path)
+             for path in glob.glob(home.release + "/protocols/*.yaml")]
+    return [done.stderr for done in plans if done.returncode != 0]
+
+
+def problems(merged: Json) -> list[str]:
+    return sorted(note["problem"] for note in merged["parts"]["notes"])
+
+
+def gate_parts(home: Home) -> list[str]:
+    """They merge as they did. A killed or missing part is no pass."""
+    old = home.stored("merged-gate-parts/gates/*/gate.json")
+    status, new = home.json("merge gate-parts")
+    killed_status, killed = home.json("merge gate-part-killed gate-parts/2")
+    alone_status, alone = home.json("merge gate-parts/2")
+    return differences(
+        status=(status, 0), rows=(statuses(new), statuses(old)), release=(new["release"], True),
+        seeds=(seeds(new["rows"]), seeds(old["rows"])), lost_keys=(old.keys() - new.keys(), set()),
+        killed=((killed_status, problems(killed)), (4, ["unfinished"])),
+        alone=((alone_status, problems(alone)), (4, ["missing"])))
+
+
+def continued_part(home: Home) -> list[str]:
+    """This build finishes a killed part, which then merges with a part of the release."""
+    old = home.stored("gate-part-killed/gates/*/gate.json")
+    old["part"]["place"] = hashlib.sha256(f"{home.path}/faulty".encode()).hexdigest()
+    with open(home.find("gate-part-killed/gates/*/gate.json"), "w") as out:
+        json.dump(old, out)
+    status, part = home.json(
+        "gate ./parts.yaml --system ./faulty --part 1/2 --output gate-part-killed")
+    merged_status, merged = home.json("merge gate-part-killed gate-parts/2")
+    return differences(
+        status=(status, 0), finished_row=(seeds(part["rows"][:1]), seeds(old["rows"][:1])),
+        merged=((merged_status, problems(merged)), (0, [])))
+
+
+def groups(hunt: Json) -> list[tuple[list[str], int, bool]]:
+    return sorted((sorted(one["signatures"]), one["trials"], "known" in one)
+                  for one in hunt["findings"])
+
+
+def hunt_parts(home: Home) -> list[str]:
+    """The parts of a hunt without findings, and of one with two, merge as they did."""
+    wrong = []
+    for name, old_status in ("hunt-parts", 0), ("hunt-parts-bugs", 1):
+        old = home.stored(f"merged-{name}/hunts/*/hunt.json")
+        status, new = home.json("merge " + name)
+        bundles = [os.path.join(new["directory"], one["bundle"])
+                   for one in new["findings"] if "bundle" in one]
+        wrong += [f"{name}: {line}" for line in differences(
+            status=(status, old_status), findings=(groups(new), groups(old)),
+            problems=(problems(new), problems(old)), lost_keys=(old.keys() - new.keys(), set()),
+            bundles=({home.run("check " + path).returncode for path in bundles},
+                     {1} if old["findings"] else set()),
+            **{key: (new.get(key), old[key])
+               for key in ("trials", "faults", "operations", "crash_points")})]
+    return wrong
+
+
+def merges(home: Home) -> list[str]:
+    """The next hunt learns from a stored merge, and no merge takes one for a part."""
+    old = home.stored("merged-hunt-parts/hunts/*/hunt.json")
+    _, new = home.json("hunt ./one-workload.yaml --part 1/2 --budget 1s --output merged-hunt-parts")
+    os.rename(home.path + "/merged-gate-parts", home.path + "/gate-parts/merged")
+    status, merged = home.json("merge gate-parts")
+    return differences(
+        survived=(new.get("crash_points", {}).get("survived"), old["crash_points"]["survived"]),
+        beside_its_parts=((status, problems(merged)), (0, [])))
 
 
 def crash_states(home: Home) -> list[str]:
@@ -168,18 +270,21 @@ def crash_states(home: Home) -> list[str]:
 
 
 def histories(home: Home) -> list[str]:
-    """Stored histories have the signatures and the anomaly names of findings.json."""
+    """The histories of all releases have the signatures and anomaly names of findings.json."""
     runs, wrong = home.env["ORDEAL_OUTPUT"], []
     os.mkdir(runs)
-    unpack(home.release + "/histories.tar.xz", runs)
+    for archive in glob.glob(home.release + "/../*/histories.tar.xz"):
+        unpack(archive, runs)
     promised = load(home.release + "/findings.json")
     for name in promised:
         with open(f"{runs}/{name}/saved/status.json", "w") as out:
             json.dump({"state": "running", "phase": "report", "scenario": name}, out)
     home.run("recover")
     for name, old in promised.items():
-        first = load(f"{runs}/{name}/saved/manifest.json").get("diagnosis", {"others": []})
+        manifest = load(f"{runs}/{name}/saved/manifest.json")
+        first = manifest.get("diagnosis", {"others": []})
         findings = home.json(f"check {runs}/{name}/saved/history.ordeal")[1]["findings"]
+        findings += manifest.get("findings", [])
         now = {"anomalies": {one.get("anomaly") for one in [first, *first["others"]]},
                "signatures": {one.get(key) for one in findings for key in ("signature", "former")}}
         wrong += [f"{name}: '{one}' is not among {now[kind]}"
@@ -187,13 +292,62 @@ def histories(home: Home) -> list[str]:
     return wrong
 
 
-# Each has its name, and what it needs of the host.
-POINTS: list[tuple[str, list[str], Callable[[Home], list[str]]]] = [
-    ("known findings match by their signatures", ["local-nodes"], known_signatures),
-    ("a gate that was killed is resumed", ["local-nodes"], killed_gate),
-    ("a derived gate is resumed", ["local-nodes"], derived_gate),
-    ("a hunt is resumed", ["local-nodes"], hunt),
-    ("a shrink is resumed", ["local-nodes"], shrink),
-    ("recorded file operations are replayed", ["local-nodes", "fuse"], crash_states),
-    ("histories keep their signatures and anomaly names", [], histories),
+def unpack_deterministic(home: Home) -> None:
+    os.mkdir(home.path + "/exact")
+    unpack(home.release + "/deterministic.tar.xz", home.path + "/exact")
+
+
+def deterministic_record(home: Home) -> list[str]:
+    """A replay reads the record and the job, and only then finds that QEMU is missing."""
+    unpack_deterministic(home)
+    home.env["PATH"] = tempfile.mkdtemp(dir=home.path)
+    os.symlink(sys.executable, home.env["PATH"] + "/python3")
+    checked, intact = home.run("check exact"), home.run("replay exact")
+    record = home.stored("exact/replay.json")
+    with open(home.path + "/exact/replay.json", "w") as out:
+        json.dump(dict(record, job={}), out)
+    return differences(
+        check=(checked.returncode, 1), replay=(intact.returncode, 3),
+        reason=("qemu" in intact.stderr.lower() or intact.stderr, True),
+        damaged=(home.run("replay exact").returncode, 64))
+
+
+def deterministic_replay(home: Home) -> list[str]:
+    """A guest with this build runs the stored job, and finds its violation."""
+    unpack_deterministic(home)
+    home.env["ORDEAL_CACHE_DIR"] = os.environ.get("ORDEAL_CACHE_DIR", "")  # has the root image
+    done = home.run("replay exact --format json")
+    if done.returncode not in (0, 2):
+        return done.stderr.splitlines() or [f"exit status {done.returncode}"]
+    replay = json.loads(done.stdout)
+    return differences(status=(replay["status"], "violation"),
+                       explained=(replay["identical"] or "changed: Ordeal" in done.stderr, True))
+
+
+class Point(NamedTuple):
+    name: str
+    file: str  # only a release with this file has the point
+    needs: list[str]  # of the host
+    test: Callable[[Home], list[str]]
+
+
+NODES = ["local-nodes"]
+POINTS = [
+    Point("a hunt is resumed", "home", NODES, hunt),
+    Point("known findings match by their signatures", "home", NODES, known_signatures),
+    Point("a gate that was killed is resumed", "home", NODES, killed_gate),
+    Point("a derived gate is resumed", "home", NODES, derived_gate),
+    Point("a shrink is resumed", "home", NODES, shrink),
+    Point("recorded file operations are replayed", "home", NODES + ["fuse"], crash_states),
+    Point("histories keep their signatures and anomaly names", "findings.json", [], histories),
+    Point("systems with 'protocol: http' pass", "home/http.yaml", NODES, http_systems),
+    Point("every option of a protocol", "protocols", NODES, protocols),
+    Point("the parts of a gate merge", "home/parts.yaml", [], gate_parts),
+    Point("a killed part is continued", "home/parts.yaml", NODES, continued_part),
+    Point("the parts of a hunt merge", "home/parts.yaml", [], hunt_parts),
+    Point("the merges of parts open", "home/parts.yaml", NODES, merges),
+    Point("a deterministic bundle opens", "deterministic.tar.xz", [], deterministic_record),
 ]
+if os.environ.get("ORDEAL_NIGHTLY"):
+    POINTS.append(Point("a deterministic run is repeated", "deterministic.tar.xz",
+                        ["x86-64", "vm"], deterministic_replay))
