@@ -89,6 +89,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/run/run-shell.c %D%/run/run-shell.h \
 	%D%/run/run-terminal.c \
 	%D%/run/run.c %D%/run/run.h \
+	%D%/run/slips.c %D%/run/slips.h \
 	%D%/run/system-test.c %D%/run/system-test.h \
 	%D%/run/system-test-hunt.c \
 	%D%/run/system-test-internal.h \

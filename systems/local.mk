@@ -15,6 +15,7 @@ libordeal_systems_a_SOURCES = \
 	%D%/etcd/actions.c \
 	%D%/etcd/etcd.c %D%/etcd/etcd.h \
 	%D%/etcd/members.c \
+	%D%/functions.c %D%/functions.h \
 	%D%/http.c %D%/http.h \
 	%D%/http-parser.c %D%/http-parser.h \
 	%D%/keeper.h \
@@ -40,6 +41,7 @@ libordeal_systems_a_SOURCES = \
 	%D%/program/prepared.c \
 	%D%/program/program.c %D%/program/program.h \
 	%D%/program/protocol.c %D%/program/protocol.h \
+	%D%/program/requests.c %D%/program/requests.h \
 	%D%/program/roles.c \
 	%D%/program/services.c \
 	%D%/program/serving.c \
@@ -64,6 +66,8 @@ ordeal_enter_SOURCES = %D%/oci/enter.c %D%/oci/enter.h %D%/oci/enter-user.c \
 ordeal_enter_CFLAGS = $(GUEST_COMPILE)
 ordeal_enter_LDFLAGS = $(GUEST_LINK)
 
+functionsdir = $(pkgdatadir)/systems
+dist_functions_DATA = %D%/functions.yaml
 protocolsdir = $(pkgdatadir)/systems/protocols
 dist_protocols_DATA = \
 	%D%/protocols/amqp_client.py %D%/protocols/attempt.py \
@@ -73,6 +77,8 @@ dist_protocols_DATA = \
 	%D%/protocols/nats_client.py %D%/protocols/postgres_client.py \
 	%D%/protocols/protocols.yaml %D%/protocols/redis_client.py \
 	%D%/protocols/s3_client.py %D%/protocols/sql.py %D%/protocols/web.py \
+	%D%/protocols/http_request.py %D%/protocols/http_slips.py \
+	%D%/protocols/http_values.py \
 	%D%/protocols/http_places.py %D%/protocols/templates.py \
 	%D%/protocols/zookeeper_client.py
 composedir = $(pkgdatadir)/systems/compose

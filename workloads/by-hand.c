@@ -5,102 +5,22 @@
 
 #include "base/buf.h"
 #include "base/json-get.h"
+#include "systems/functions.h"
 #include "workloads/by-hand.h"
 #include "workloads/generator.h"
 
 #define BY_HAND_LIST_MAX 4
 
-/*
- * Arguments are whole numbers, but for what stands before their name:
- *   #  an id, or a whole number     [  a list of whole numbers
- *   ?  a whole number or null       ~  a token; may be left out
- *   {  micro-operations: ["append", key, number] or ["r", key, null]
- *   <  the same with "w" for "append"   $  a text
- */
-#define BY_HAND_MARKS "#[?~{<$"
-
-static const struct by_hand {
-    const char *capability, *function;
-    bool mutation;
-    const char *args;
-    const char *word; /* "put", "get"; NULL: none */
-} by_hand_all[] = {
-    {"register", "read", false, "key", "get"},
-    {"register", "write", true, "key value", "put"},
-    {"register", "cas", true, "key expected value", NULL},
-    {"register", "delete", true, "key", NULL},
-    {"block", "get_block", false, "block", "get"},
-    {"block", "write", true, "block value", "put"},
-    {"block", "cas", true, "block expected value", NULL},
-    {"block", "tick", false, "slot", NULL},
-    {"allocator", "create_resource", true, "resource", NULL},
-    {"allocator", "reserve", true, "resource holder ttl", NULL},
-    {"allocator", "reserve_bundle", true, "[resources holder ttl", NULL},
-    {"allocator", "confirm", true, "#lease holder epoch", NULL},
-    {"allocator", "release", true, "#lease holder epoch", NULL},
-    {"allocator", "revoke", true, "#lease", NULL},
-    {"allocator", "reclaim", true, "#lease", NULL},
-    {"allocator", "get_resource", false, "resource", NULL},
-    {"allocator", "get_lease", false, "#lease", NULL},
-    {"allocator", "tick", false, "slot", NULL},
-    {"quota", "create_bucket", true, "bucket limit initial refill", NULL},
-    {"quota", "debit", true, "bucket amount", NULL},
-    {"quota", "get_bucket", false, "bucket", NULL},
-    {"quota", "tick", false, "slot", NULL},
-    {"pool", "create_pool", true, "pool total", NULL},
-    {"pool", "place_hold", true, "pool hold quantity deadline", NULL},
-    {"pool", "confirm_hold", true, "hold", NULL},
-    {"pool", "release_hold", true, "hold", NULL},
-    {"pool", "expire_hold", true, "hold", NULL},
-    {"pool", "get_pool", false, "pool", NULL},
-    {"pool", "get_hold", false, "hold", NULL},
-    {"pool", "tick", false, "slot", NULL},
-    {"lock", "acquire", true, "lock ttl_ms", NULL},
-    {"lock", "release", true, "lock ~token", NULL},
-    {"lease", "acquire", true, "lock owner ttl_ms", NULL},
-    {"lease", "renew", true, "lock owner ~token", NULL},
-    {"lease", "release", true, "lock owner ~token", NULL},
-    {"locked_register", "acquire", true, "lock ttl_ms", NULL},
-    {"locked_register", "release", true, "lock ~token", NULL},
-    {"locked_register", "read", false, "key", "get"},
-    {"locked_register", "cas", true, "key ?expected value lock ~token", NULL},
-    {"kv", "get", false, "key", "get"},
-    {"kv", "put", true, "key $value", "put"},
-    {"kv", "append", true, "key $value", NULL},
-    {"kv", "delete", true, "key", NULL},
-    {"append", "txn", true, "{value", NULL},
-    {"rw", "txn", true, "<value", NULL},
-    {"set", "add", true, "key value", "put"},
-    {"set", "read", false, "key", "get"},
-    {"watch", "write", true, "{value", NULL},
-    {"watch", "watch", false, "{value", NULL},
-    {"bank", "transfer", true, "?from to amount", NULL},
-    {"bank", "read", false, "", NULL},
-    {"queue", "enqueue", true, "key value", "put"},
-    {"queue", "dequeue", true, "key", "get"},
-    {"queue", "drain", false, "key", NULL},
-    {"unique_ids", "generate", true, "", NULL},
-    {"counter", "add", true, "key value", "put"},
-    {"counter", "read", false, "key", "get"},
-    {"slots", "allocate", true, "", NULL},
-    {"slots", "free", true, "value", NULL},
-    {"log", "send", true, "key value", "put"},
-    {"log", "poll", false, "key offset", NULL},
-    {"monotonic", "inc", true, "counter", NULL},
-    {"monotonic", "read", false, "", NULL},
-    {"long_fork", "txn", true, "<value", NULL},
-};
-
-static const struct by_hand *
-by_hand_find(const char *capability, const char *function)
+/* Returns the name of the function that has this name or alias, or NULL. */
+static const char *
+by_hand_find(const char *capability, const char *word)
 {
-    for (size_t i = 0; i < ARRAY_LEN(by_hand_all); i++) {
-        const struct by_hand *h = &by_hand_all[i];
+    const char *name;
+    json_t *function;
 
-        if (strcmp(h->capability, capability) == 0 &&
-            (strcmp(h->function, function) == 0 ||
-             (h->word != NULL && strcmp(h->word, function) == 0)))
-            return h;
+    json_object_foreach (functions_of(capability), name, function) {
+        if (strcmp(name, word) == 0 || json_get_is(function, "alias", word))
+            return name;
     }
     return NULL;
 }
@@ -111,28 +31,30 @@ by_hand_has(const char *capability, const char *function)
     return by_hand_find(capability, function) != NULL;
 }
 
-/* Without the marks of types. */
 static char *
-by_hand_names(const char *args)
+by_hand_names(const json_t *function)
 {
-    char *names = xstrdup(args), *to = names;
+    CLEANUP(buf_release) struct buf names = {.max = 400};
+    const char *name;
+    json_t *type;
 
-    for (; *args != '\0'; args++)
-        if (strchr(BY_HAND_MARKS, *args) == NULL)
-            *to++ = *args;
-    *to = '\0';
-    return names;
+    json_object_foreach (json_object_get(function, "args"), name, type)
+        buf_printf(&names, "%s%s", names.len == 0 ? "" : " ", name);
+    return xstrdup(buf_text(&names));
 }
 
 const char *
 by_hand_function(const char *capability, size_t i, char **ret_args)
 {
-    for (size_t at = 0; at < ARRAY_LEN(by_hand_all); at++) {
-        if (strcmp(by_hand_all[at].capability, capability) != 0 || i-- > 0)
+    const char *name;
+    json_t *function;
+
+    json_object_foreach (functions_of(capability), name, function) {
+        if (i-- > 0)
             continue;
         if (ret_args != NULL)
-            *ret_args = by_hand_names(by_hand_all[at].args);
-        return by_hand_all[at].function;
+            *ret_args = by_hand_names(function);
+        return name;
     }
     return NULL;
 }
@@ -207,67 +129,61 @@ by_hand_number(const char *key, const json_t *given)
             strcmp(key, "expected") == 0);
 }
 
-/* What is wrong with it, NULL: nothing. */
+/* Returns why a value is not of a type of functions.yaml, or NULL. */
 static const char *
-by_hand_value(char kind, const char *key, const json_t *given, struct arena *a,
-              struct value *ret)
+by_hand_misfit(const char *type, const char *key, const json_t *given)
 {
-    struct error ignored;
+    bool number = by_hand_number(key, given);
+    const struct {
+        const char *type;
+        bool fits;
+        const char *otherwise;
+    } types[] = {
+        {"number", number, "no whole number from 0"},
+        {"nullable", number || json_is_null(given), "no whole number from 0"},
+        {"id", number, "no id"},
+        {"numbers", by_hand_whole_numbers(given),
+         "no list of 1 to 4 whole numbers, as [1,2]"},
+        {"appends", by_hand_micro_operations(given, "append"),
+         "no list as [[\"append\",0,5],[\"r\",0,null]]"},
+        {"writes", by_hand_micro_operations(given, "w"),
+         "no list as [[\"w\",0,5],[\"r\",0,null]]"},
+        {"text", json_is_string(given), "no text, as x1"},
+        {"token", json_is_integer(given) || json_is_string(given), "no token"},
+    };
 
-    if (kind == '#' && by_hand_id(given, ret))
-        return NULL;
-    if (kind == '[' && !by_hand_whole_numbers(given))
-        return "no list of 1 to 4 whole numbers, as [1,2]";
-    if (kind == '{' && !by_hand_micro_operations(given, "append"))
-        return "no list as [[\"append\",0,5],[\"r\",0,null]]";
-    if (kind == '<' && !by_hand_micro_operations(given, "w"))
-        return "no list as [[\"w\",0,5],[\"r\",0,null]]";
-    if (kind == '$' && !json_is_string(given))
-        return "no text, as x1";
-    if (kind == '~' && !json_is_integer(given) && !json_is_string(given))
-        return "no token";
-    if (strchr("[{<$~", kind) == NULL && !by_hand_number(key, given) &&
-        !(kind == '?' && json_is_null(given)))
-        return kind == '#' ? "no id" : "no whole number from 0";
-    return value_from_json(a, given, ret, &ignored) < 0 ? "too long" : NULL;
+    for (size_t i = 0; i < ARRAY_LEN(types); i++)
+        if (strncmp(types[i].type, type, strcspn(type, "?")) == 0)
+            return types[i].fits ? NULL : types[i].otherwise;
+    return "of an unknown type";
 }
 
-/* Before 'put' and 'get' know what a key is called here. */
-static const json_t *
-by_hand_given(const json_t *args, const char *key, bool first)
-{
-    const json_t *given = json_object_get(args, key);
-
-    return given == NULL && first ? json_object_get(args, "key") : given;
-}
-
-/* One word of h->args, and what was given for it. */
+/* Adds an argument to 'op'. Returns 0 if it is absent and may be. */
 static int
-by_hand_argument(const struct by_hand *h, const char *word, size_t len,
-                 const json_t *args, struct arena *a, struct fields *ret,
-                 struct error *err)
+by_hand_argument(const char *key, const char *type, const json_t *given,
+                 struct arena *a, struct operation *op, struct error *err)
 {
-    char kind = strchr(BY_HAND_MARKS, word[0]) == NULL ? ' ' : word[0];
-    size_t skip = kind == ' ' ? 0 : 1;
-    char *key = arena_printf(a, "%.*s", (int)(len - skip), word + skip);
-    const json_t *given =
-        by_hand_given(args, key, h->word != NULL && word == h->args);
+    struct error ignored = {0};
     struct value value = {0};
-    const char *wrong;
+    const char *wrong = NULL;
 
-    if (given == NULL && kind == '~')
+    if (given == NULL && strchr(type, '?') != NULL)
         return 0;
     if (given == NULL)
-        return error_set(err, ERROR_CONFIG, "'%s' needs %s=...", h->function,
+        return error_set(err, ERROR_CONFIG, "'%s' needs %s=...", op->function,
                          key);
-    wrong = by_hand_value(kind, key, given, a, &value);
+    if (strcmp(type, "id") != 0 || !by_hand_id(given, &value)) {
+        wrong = by_hand_misfit(type, key, given);
+        if (wrong == NULL && value_from_json(a, given, &value, &ignored) < 0)
+            wrong = "too long";
+    }
     if (wrong != NULL) {
         CLEANUP_FREE char *text = json_dumps(given, JSON_ENCODE_ANY);
 
         return error_set(err, ERROR_CONFIG, "%s: %.100s is %s", key,
                          text == NULL ? "that" : text, wrong);
     }
-    fields_set(a, ret, key, value);
+    fields_set(a, &op->args, key, value);
     return 1;
 }
 
@@ -291,25 +207,30 @@ by_hand_operation(const char *capability, const char *function,
                   const json_t *args, struct rng *rng, struct arena *a,
                   struct operation *ret, struct error *err)
 {
-    const struct by_hand *h = by_hand_find(capability, function);
-    struct operation op = {0};
+    struct operation op = {.function = by_hand_find(capability, function)};
+    json_t *entry, *type;
+    const char *key;
     size_t taken = 0;
     int got = 0;
 
-    if (h == NULL)
+    if (op.function == NULL)
         return by_hand_refuse(capability, function, err);
-    op.function = h->function;
-    op.mutation = h->mutation;
+    entry = json_object_get(functions_of(capability), op.function);
+    op.mutation = !json_get_bool(entry, "reads");
     if (op.mutation)
         op.id = generator_fresh_id(rng);
-    for (const char *word = h->args; *word != '\0';) {
-        size_t len = strcspn(word, " ");
+    json_object_foreach (json_object_get(entry, "args"), key, type) {
+        const json_t *given = json_object_get(args, key);
 
-        got = by_hand_argument(h, word, len, args, a, &op.args, err);
+        /* "put" and "get" call the first argument "key". */
+        if (given == NULL && taken == 0 &&
+            json_object_get(entry, "alias") != NULL)
+            given = json_object_get(args, "key");
+        got =
+            by_hand_argument(key, json_string_value(type), given, a, &op, err);
         if (got < 0)
             return -1;
         taken += (size_t)got;
-        word += len + strspn(word + len, " ");
     }
     if (!op.mutation && strcmp(op.function, "tick") != 0)
         got = by_hand_claim(args, a, &op.args, err);
@@ -319,9 +240,9 @@ by_hand_operation(const char *capability, const char *function,
         return -1;
     taken += (size_t)got;
     if (taken != json_object_size(args)) {
-        CLEANUP_FREE char *names = by_hand_names(h->args);
+        CLEANUP_FREE char *names = by_hand_names(entry);
 
-        return error_set(err, ERROR_CONFIG, "'%s' takes only: %s", h->function,
+        return error_set(err, ERROR_CONFIG, "'%s' takes only: %s", op.function,
                          names);
     }
     *ret = op;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include "systems/program/requests.h"
 #include "workloads/catalog.h"
 #include "workloads/own/own.h"
 
@@ -60,17 +61,26 @@ workload_new(const struct system *s, const char *name, const json_t *params,
     const struct workload_ops *stock = workload_find(name);
     const json_t *declaration = own_declaration(s->params, name);
     const struct own_spec spec = {s, name, params, seed, client_count};
+    struct workload *w = NULL;
 
     if (stock != NULL)
-        return stock->new_(params, seed, client_count, err);
-    if (declaration == NULL) {
+        w = stock->new_(params, seed, client_count, err);
+    else if (declaration == NULL)
         error_set(err, ERROR_CONFIG, "system '%s' has no workload '%s'",
                   s->name, name);
-        return NULL;
-    }
-    if (own_is_command(declaration))
-        return own_command_new(&spec, err);
-    return json_object_get(declaration, "generator") != NULL
-               ? generated_new(&spec, err)
-               : declared_new(&spec, err);
+    else if (own_is_command(declaration))
+        w = own_command_new(&spec, err);
+    else if (json_object_get(declaration, "generator") != NULL)
+        w = generated_new(&spec, err);
+    else
+        w = declared_new(&spec, err);
+    if (w != NULL)
+        w->system_params = s->params;
+    return w;
+}
+
+bool
+workload_omits(const struct workload *w, const char *function)
+{
+    return requests_omit(w->system_params, w->ops->capability, function);
 }

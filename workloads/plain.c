@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "systems/functions.h"
 #include "workloads/plain.h"
 
 #define PLAIN_PARAMS_MAX 16
@@ -49,6 +50,7 @@ plain_begin(struct plain *p, const struct workload_ops *ops,
     }
     if (generator_params(ops->name, params, known, count, &p->mix, 1, err) < 0)
         return -1;
+    p->base.one_key = p->keys == 1;
     p->base.stay = p->stay != 0;
     p->base.attempt_timeout_ns = p->attempt_timeout_ms * NS_PER_MS;
     p->base.give_up_ns = p->give_up_ms * NS_PER_MS;
@@ -61,12 +63,42 @@ plain_begin(struct plain *p, const struct workload_ops *ops,
     return 0;
 }
 
+/* An action such as "cas_old" calls the function that its first word names. */
+static bool
+plain_omits(const struct plain *p, unsigned action)
+{
+    const char *name = p->mix.names[action];
+    CLEANUP_FREE char *function =
+        xasprintf("%.*s", (int)strcspn(name, "_"), name);
+
+    return workload_omits(&p->base, function) &&
+           json_object_get(functions_of(p->base.ops->capability), function) !=
+               NULL;
+}
+
+/* Takes the weight from each omitted action, unless no other would be left. */
+static void
+plain_drop_omitted(struct plain *p)
+{
+    struct generator_mix *m = &p->mix;
+
+    for (unsigned i = 0; i < m->count; i++) {
+        if (m->weights[i] < m->sum && plain_omits(p, i)) {
+            m->sum -= m->weights[i];
+            m->weights[i] = 0;
+        }
+    }
+    p->mix_is_final = true;
+}
+
 unsigned
 plain_action(struct plain *p, unsigned client)
 {
     unsigned action;
 
     assert(client < p->client_count);
+    if (!p->mix_is_final)
+        plain_drop_omitted(p);
     action = generator_mix_choose(&p->mix, &p->clients[client].rng);
     if (workload_role(&p->base, client, p->client_count) != WORKLOAD_READER &&
         (p->base.deletes || strcmp(p->mix.names[action], "delete") != 0))

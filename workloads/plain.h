@@ -25,6 +25,7 @@ struct plain_client {
 struct plain {
     struct workload base;
     struct generator_mix mix;
+    bool mix_is_final; /* it has no function that the system omits */
     unsigned client_count;
     int64_t set_up; /* how many steps of setup were given out */
     /* Parameters; the workload sets its defaults before plain_begin(). */

@@ -107,6 +107,9 @@ struct workload {
     bool stay;
     /* Set by the runner: the system offers "delete". */
     bool deletes;
+    /* Set by workload_new(), for workload_omits(). */
+    const json_t *system_params;
+    bool one_key; /* all operations use the same object */
     /* Nothing changes any more: what is read now is final. */
     bool settled;
     /* Not NULL: why the responses so far could show no violation. */
@@ -129,6 +132,9 @@ struct workload {
  * before them. Shares are rounded to the nearest client. */
 enum workload_role workload_role(const struct workload *w, unsigned client,
                                  unsigned client_count);
+
+/* Returns whether the system declares no request for the function. */
+bool workload_omits(const struct workload *w, const char *function);
 
 const struct workload_ops *workload_find(const char *name); /* NULL: none */
 /* All, NULL-terminated. */

@@ -179,6 +179,7 @@ suspects_take_error(struct suspects *s, uint32_t attempt, uint32_t count,
     const char *error = t->names[a->error[attempt]];
     CLEANUP_FREE char *signature = NULL, *text = NULL;
     char masked[LOG_TEMPLATE_MAX];
+    json_t *suspect;
 
     log_template(error, strlen(error), masked);
     if (suspects_is_explained(error, lasting) ||
@@ -190,8 +191,13 @@ suspects_take_error(struct suspects *s, uint32_t attempt, uint32_t count,
         json_object_set_new(s->routine, signature, json_true());
     text = xasprintf("an attempt through %s ended with the error '%s'",
                      t->names[a->node[attempt]], error);
-    suspects_see(s, "client", signature, text, a->complete[attempt],
-                 a->node[attempt], count);
+    suspect = suspects_see(s, "client", signature, text, a->complete[attempt],
+                           a->node[attempt], count);
+    /* Known findings may name an HTTP error by its status alone. */
+    if (strncmp(error, "http_", 5) == 0 && strchr(error, ' ') != NULL)
+        json_object_set_new(suspect, "former",
+                            json_sprintf("client error: %.*s",
+                                         (int)strcspn(error, ": "), error));
 }
 
 static void

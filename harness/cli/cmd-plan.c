@@ -17,6 +17,7 @@
 #include "harness/cli/plan-suite.h"
 #include "harness/cli/target-options.h"
 #include "harness/run/parts.h"
+#include "harness/run/slips.h"
 #include "harness/scenario/scenario.h"
 #include "nemesis/plan/schedule.h"
 
@@ -62,6 +63,8 @@ plan_scenario(const char *name, const struct plan_options *o, struct error *err)
         scenario_locate_error(s, err);
         return -1;
     }
+    if (slips_check(s, s->workload, err) < 0)
+        return -1;
     result = plan_build_for(system, s->schedule,
                             o->seed == UINT64_MAX ? rng_fresh_seed() : o->seed,
                             o->window_ns != 0 ? o->window_ns : s->window_ns,

@@ -12,6 +12,7 @@
 #include "harness/run/adhoc.h"
 #include "harness/run/parts.h"
 #include "harness/run/run-internal.h"
+#include "harness/run/slips.h"
 #include "harness/scenario/expectation.h"
 #include "harness/scenario/failure.h"
 #include "systems/own.h"
@@ -135,6 +136,8 @@ run_prepare(struct run *r, struct error *err)
         return -1;
     if (parts_check(s, err) < 0)
         return scenario_locate_error(s, err);
+    if (slips_check(s, by_hand == NULL ? s->workload : NULL, err) < 0)
+        return -1;
     r->system = system_new(s->system, s->system_params, err);
     if (r->system == NULL || run_check_bug(r, err) < 0 ||
         (s->failure != NULL &&

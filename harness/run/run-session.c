@@ -39,6 +39,7 @@
 #include "harness/run/progress.h"
 #include "harness/run/run-internal.h"
 #include "harness/run/run-shell.h"
+#include "harness/run/slips.h"
 #include "nemesis/fault/target.h"
 #include "nemesis/node/fanout.h"
 #include "workloads/by-hand.h"
@@ -117,7 +118,8 @@ session_choose_workload(struct trial *t, const char *name, const json_t *params,
     const struct workload_ops *ops = workload_find(chosen);
     struct workload *workload;
 
-    if (parts_check_served(trial_system(t), chosen, err) < 0)
+    if (parts_check_served(trial_system(t), chosen, err) < 0 ||
+        slips_check(t->spec.scenario, chosen, err) < 0)
         return -1;
     if (ops != NULL && trial_system(t)->one_capability &&
         strcmp(ops->capability, t->workload->ops->capability) != 0)

@@ -20,6 +20,7 @@
 #include "harness/run/progress.h"
 #include "harness/run/run-internal.h"
 #include "harness/scenario/expectation.h"
+#include "systems/program/requests.h"
 
 #define RUN_LONG_S 300
 /* The column after the labels of the verdict. */
@@ -333,6 +334,15 @@ run_put_checked(const struct trial *t, const json_t *manifest, struct buf *out)
     buf_puts(out, "\n");
 }
 
+static void
+run_put_omitted(const struct trial *t, struct buf *out)
+{
+    CLEANUP_FREE char *names = requests_list_omitted(
+        trial_system(t)->params, t->spec.scenario->workload);
+
+    run_put_text(out, "note", names ?: "");
+}
+
 void
 run_print_verdict(const struct run *r, const json_t *suspects)
 {
@@ -358,6 +368,7 @@ run_print_verdict(const struct run *r, const json_t *suspects)
                r->scenario->id, r->spec.seed);
     if (status == STATUS_PASSED && !verbose)
         run_put_checked(t, manifest, &out);
+    run_put_omitted(t, &out);
     run_put_reasons(t, &out);
     run_put_timeline(t, &out);
     run_put_hints(t, &out);

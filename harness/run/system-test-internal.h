@@ -18,7 +18,7 @@ struct system_test {
     struct {
         char name[40];
         unsigned asked, answered, ok;
-        char last[128]; /* why the last one had no answer */
+        char last[256]; /* why the last one had no answer */
     } functions[SYSTEM_FUNCTIONS];
     unsigned function_count;
     /* The digests of one node after writes, until one differs. */

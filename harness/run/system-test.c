@@ -12,10 +12,12 @@
 #include "base/signals.h"
 #include "harness/nodes/provider/supervise.h"
 #include "harness/run/parts.h"
+#include "harness/run/slips.h"
 #include "harness/run/system-test-internal.h"
 #include "harness/run/system-test.h"
 #include "harness/run/target.h"
 #include "harness/trial/live-judge.h"
+#include "systems/program/requests.h"
 #include "workloads/by-hand.h"
 #include "workloads/catalog.h"
 
@@ -229,7 +231,10 @@ system_ask_delete(struct system_test *t, struct trial *trial, struct arena *a)
     struct rng rng;
     bool on = true;
 
-    if (!t->system->deletes || !by_hand_has(capability, "delete"))
+    if (!t->system->deletes || !by_hand_has(capability, "delete") ||
+        workload_omits(trial->workload, "delete") ||
+        workload_omits(trial->workload,
+                       strcmp(capability, "kv") == 0 ? "put" : "write"))
         return true;
     rng_init(&rng, rng_fresh_seed());
     for (size_t i = 0; on && i < ARRAY_LEN(functions); i++) {
@@ -635,6 +640,40 @@ system_try_basics(struct system_test *t)
     return result == 0 && !signals_came();
 }
 
+/* Refuses the slips in declared requests that would refuse a run. */
+static int
+system_check_requests(const struct system_test *t, struct error *err)
+{
+    json_auto_t *all = workloads_of(t->system);
+    const char *name;
+    json_t *unused;
+
+    json_object_foreach (all, name, unused) {
+        CLEANUP_FREE char *note =
+            requests_list_omitted(t->system->params, name);
+
+        if (slips_check(t->scenario, name, err) < 0)
+            return -1;
+        if (note != NULL)
+            printf("note     %s: %s\n", name, note);
+    }
+    fflush(stdout);
+    return 0;
+}
+
+static const char *
+system_conclusion(const struct system_test *t)
+{
+    struct error ignored = {0};
+    json_auto_t *slips = slips_find(t->scenario, &ignored);
+
+    if (t->wrong > 0)
+        return "Something is missing (docs/SYSTEM-YAML.md).";
+    return json_array_size(slips) == 0
+               ? "Nothing is missing."
+               : "It runs, but see the warnings about its requests.";
+}
+
 static int
 system_test_main(void *arg)
 {
@@ -666,9 +705,7 @@ system_test_main(void *arg)
         printf("Interrupted: the rest was not tried.\n");
         return EXIT_INFRA;
     }
-    printf("%s\n", t->wrong == 0 ? "Nothing is missing."
-                                 : "Something is missing "
-                                   "(docs/SYSTEM-YAML.md).");
+    printf("%s\n", system_conclusion(t));
     return t->wrong == 0 ? 0 : EXIT_INFRA;
 }
 
@@ -686,7 +723,7 @@ system_test(const char *path, const char *provider, unsigned node_count,
 
     if (t.scenario != NULL && target_apply(&target, t.scenario, err) == 0)
         t.system = parts_system(t.scenario, err);
-    if (t.system != NULL) {
+    if (t.system != NULL && system_check_requests(&t, err) == 0) {
         t.node_count = (unsigned)t.scenario->node_count;
         status = supervise_main(system_test_main, &t);
     }

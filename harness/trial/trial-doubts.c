@@ -25,7 +25,8 @@ doubts_weigh_functions(struct trial *t, const json_t *evidence)
             json_get_int(counts, "fail") + json_get_int(counts, "unknown");
 
         if (t->workload->own == NULL && json_get_int(counts, "ok") == 0 &&
-            failed >= DOUBTS_ATTEMPTS_MIN)
+            failed >= DOUBTS_ATTEMPTS_MIN &&
+            !workload_omits(t->workload, function))
             trial_mark(t, STATUS_INSUFFICIENT,
                        "none of %lld attempts of '%s' succeeded, so it was "
                        "not tested",

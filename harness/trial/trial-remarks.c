@@ -13,6 +13,7 @@
 #include "base/text/quote.h"
 #include "harness/trial/trial-internal.h"
 #include "systems/program/containers.h"
+#include "systems/program/requests.h"
 
 #define REMARK_UNMET_MAX 10
 #define REMARK_FILES_MAX 3
@@ -77,6 +78,16 @@ remark_clients(struct trial *t)
         trial_mark(t, STATUS_INSUFFICIENT, "%s", buf_text(&text));
     else
         trial_remark(t, "%s", buf_text(&text));
+}
+
+static void
+remark_omitted(struct trial *t)
+{
+    CLEANUP_FREE char *names = requests_list_omitted(
+        trial_system(t)->params, t->spec.scenario->workload);
+
+    if (names != NULL)
+        trial_remark(t, "%s", names);
 }
 
 static void
@@ -217,6 +228,7 @@ trial_remark_analysis(struct trial *t)
     if (t->workload != NULL && t->workload->vacuous != NULL)
         trial_mark(t, STATUS_INSUFFICIENT, "%s", t->workload->vacuous);
     remark_clients(t);
+    remark_omitted(t);
     remark_host(t);
     remark_containers(t);
     remark_groups(t);

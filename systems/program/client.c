@@ -24,10 +24,12 @@
 #include "base/program/any-json.h"
 #include "base/program/talk.h"
 #include "base/text/redact.h"
+#include "systems/functions.h"
 #include "systems/own.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
 #include "systems/program/protocol.h"
+#include "systems/program/requests.h"
 
 /* An interpreter on a busy host takes its time. */
 #define PROGRAM_START_TIMEOUT_NS (20 * NS_PER_S)
@@ -35,7 +37,8 @@
 #define PROGRAM_GRACE_NS (1 * NS_PER_S)
 /* Libraries print notices when they are loaded, before the greeting. */
 #define PROGRAM_NOTICES_MAX 100
-#define PROGRAM_ERROR_MAX 64 /* of the name of an error */
+#define PROGRAM_ERROR_MAX 64       /* of the name of an error */
+#define PROGRAM_HTTP_ERROR_MAX 160 /* with the message of a web server */
 #define PROGRAM_REQUEST_MAX 1024
 
 struct program_client {
@@ -136,6 +139,9 @@ program_greeting(const struct program_client *pc, unsigned node)
     if (protocol_name(pc->params) == NULL)
         return greeting;
     json_object_set_new(greeting, "options", protocol_options(pc->params));
+    json_object_set_new(
+        greeting, "functions",
+        json_deep_copy(json_object_get(functions_stock(), pc->capability)));
     json_object_set_new(greeting, "servers",
                         json_integer(node_set_count(servers)));
     return greeting;
@@ -428,8 +434,12 @@ program_take_answer(const struct program_client *pc, const json_t *json,
     if (ret->kind == EVENT_OK)
         return NULL;
     ret->again = again == NULL || json_is_true(again);
-    ret->error = error == NULL ? "unnamed"
-                               : program_shorten(a, error, PROGRAM_ERROR_MAX);
+    ret->error = error == NULL
+                     ? "unnamed"
+                     : program_shorten(a, error,
+                                       requests_declared(pc->params) != NULL
+                                           ? PROGRAM_HTTP_ERROR_MAX
+                                           : PROGRAM_ERROR_MAX);
     return NULL;
 }
 

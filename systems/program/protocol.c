@@ -14,6 +14,7 @@
 #include "base/yaml.h"
 #include "systems/program/environment.h"
 #include "systems/program/protocol.h"
+#include "systems/program/requests.h"
 
 #define PROTOCOL_PROBE_NS (60 * NS_PER_S)
 #define PROTOCOL_BAD_OPTION 64 /* the exit status of client.py */
@@ -131,6 +132,19 @@ protocol_add_to_roles(json_t *params, json_t *defaults, const json_t *options)
         json_object_del(defaults, keys[i]);
 }
 
+/* The description may override single keys of the protocol's window. */
+static void
+protocol_add_remembers(json_t *params)
+{
+    json_auto_t *usual = json_deep_copy(protocol_entry(params, "remembers"));
+    json_t *stated = json_object_get(params, "remembers");
+
+    if (stated == NULL)
+        json_object_set(params, "remembers", usual);
+    else
+        json_object_update_missing(stated, usual);
+}
+
 void
 protocol_add_defaults(json_t *params)
 {
@@ -148,6 +162,9 @@ protocol_add_defaults(json_t *params)
     protocol_add_declared(defaults, options);
     protocol_add_to_roles(params, defaults, options);
     json_object_update_missing(params, defaults);
+    if (json_get_bool(options, "deduplicate"))
+        protocol_add_remembers(params);
+    requests_limit_retries(params);
 }
 
 /* ---- check ---- */

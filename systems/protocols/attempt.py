@@ -7,6 +7,9 @@ import time
 from typing import Any
 
 Message = dict[str, Any]
+# With this timeout Ordeal loses a response on purpose. The request must still reach the server.
+ABANDON_MS = 1
+ABANDON_SEND_MS = 900
 
 
 class BadOption(Exception):
@@ -85,6 +88,7 @@ class Client:
         self.tls = Tls(options["tls"]) if options.get("tls", False) is not False else None
         self.request: Message = {}
         self.deadline = 0.0
+        self.abandons = False
         self.facts: Message = {}  # further keys of the response: position, term, served_by
         self.sent: list[str] = []  # the statements of this attempt, which bug reports quote
 
@@ -94,6 +98,14 @@ class Client:
     def left(self) -> float:
         """Returns the seconds until the attempt's deadline."""
         return max(self.deadline - time.monotonic(), 0.001)
+
+    def left_for_write(self) -> float:
+        """Returns the seconds to wait for the response to a write that is sent now."""
+        return ABANDON_MS / 1000 if self.abandons else self.left()
+
+    def idempotency_key(self) -> str:
+        """Returns the key of this mutation under the option 'deduplicate', or ""."""
+        return str(self.request.get("operation", "")) if self.options.get("deduplicate") else ""
 
     def dial(self, node: Message, secure: bool = True) -> socket.socket:
         try:
@@ -106,6 +118,9 @@ class Client:
 
     def respond(self, request: Message) -> Message:
         self.request, self.facts, self.sent = request, {}, []
+        self.abandons = request["timeout_ms"] <= ABANDON_MS and "operation" in request
+        if self.abandons:
+            request["timeout_ms"] = ABANDON_SEND_MS
         self.deadline = time.monotonic() + request["timeout_ms"] / 1000
         try:
             result = self.attempt(request["function"], request["args"])

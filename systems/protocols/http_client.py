@@ -4,123 +4,87 @@ indeterminate."""
 
 import base64
 import re
+from collections.abc import Callable
 from typing import Any
-from urllib.parse import quote, urlsplit
+from urllib.parse import urlsplit
 
-from attempt import BadOption, Failed, Indeterminate, Message, Secret
-from http_places import MISSING, NOTHING, conditions, listed, pick
-from templates import Template, json_pieces, text_of, text_pieces
+from attempt import Failed, Indeterminate, Message
+from http_places import NOTHING, is_false, pick
+from http_request import Request, parse_headers, parse_requests, parse_statuses
+from http_values import Reader, boolean, error_text, one_line
+from templates import Template, text_of
 from web import Response, WebClient, encode
 
-POINTERS = ("value", "version", "succeeded", "position", "term", "role", "primary", "commit")
-RETRIES = ("in_progress", "reused", "duplicate")
-STATUSES = ("fail", "mismatch", "absent", *RETRIES, "ok")
-KEYS = ("method", "path", "headers", "body", "json", "decode", "match", "result",
-        *POINTERS, *STATUSES)
+CODES = {"mismatch": "value_mismatch", "refused": "refused"}
+USUALLY_DEFINITE = (301, 302, 307, 308, 429)
 
 
-class Request:
-    """The parsed templates of a declared request."""
-
-    def __init__(self, declared: Message, options: Message) -> None:
-        rules = {key: options.get(key) or [] for key in RETRIES} | declared
-        self.rules = sorted(((key, one) for key in STATUSES
-                             for one in conditions(rules.get(key, []))),
-                            key=lambda rule: -len(rule[1].places))
-        self.any_success = "ok" not in declared
-        self.path = Template(text_pieces(declared["path"], lambda text: quote(text, safe="")))
-        self.body = (Template(json_pieces(declared["json"])) if "json" in declared else
-                     Template(text_pieces(declared["body"])) if "body" in declared else None)
-        self.method: str = declared.get("method", "POST" if self.body else "GET").upper()
-        self.fixed_headers = {"Content-Type": "application/json"} if "json" in declared else {}
-        self.headers = {name: Template(text_pieces(str(value)))
-                        for name, value in declared.get("headers", {}).items()}
-
-    def meaning(self, response: Response) -> str | None:
-        for key, one in self.rules:
-            if (key != "duplicate" or one.status) and one.holds(response):
-                return key
-        return "ok" if self.any_success and 200 <= response.status < 300 else None
+def error_of(response: Response, hint: str = "") -> str:
+    return ": ".join(filter(None, (f"http_{response.status}{hint}", error_text(response))))
 
 
-def check(declared: Any) -> None:
-    if not isinstance(declared, dict) or not str(declared.get("path")).startswith("/"):
-        raise BadOption("it must be a map with a 'path' that begins with /")
-    for key, value in declared.items():
-        if key not in KEYS:
-            raise BadOption(f"unknown key '{key}'; there are {', '.join(KEYS)}")
-        if key in ("headers", "result") and not isinstance(value, dict):
-            raise BadOption(f"'{key}' must be a map")
-        if key in ("method", "body", "match") and not isinstance(value, str):
-            raise BadOption(f"'{key}' must be text; text that begins with {{ needs quotes")
-        for pointer in value.values() if key == "result" else [value] if key in POINTERS else []:
-            if not re.match("body$|header:.|/", str(pointer)):
-                raise BadOption(f"'{key}' must be body, header:NAME, or a JSON pointer: /a/0/b")
-    if not re.fullmatch(r"[!-~]+", declared["path"]):
-        raise BadOption("'path' must be percent-encoded")
-    if not re.fullmatch("[A-Za-z]+", declared.get("method", "GET")):
-        raise BadOption("'method' must be a word, such as PUT")
-    if declared.get("decode", "base64") != "base64":
-        raise BadOption("'decode' must be base64")
-    if "body" in declared and "json" in declared:
-        raise BadOption("it has 'body' or 'json', not both")
+def read_place(response: Response, place: str, what: str = "",
+               convert: Callable[[Any], Any] = lambda value: value, optional: bool = False) -> Any:
+    """Returns what is at the place, converted; None if it is missing and optional."""
     try:
-        if "match" in declared and re.compile(declared["match"]).groups != 1:
-            raise BadOption("'match' must have one group")
-    except re.error as error:
-        raise BadOption(f"'match': {error}") from error
+        found = pick(response, place)
+    except ValueError as error:
+        raise Indeterminate(f"malformed_reply: no JSON: {error_text(response)}") from error
+    if found is NOTHING and optional:
+        return None
+    if found is NOTHING:
+        raise Indeterminate(f"no {place} in the response: {one_line(pick(response, 'body'))}")
+    try:
+        return convert(found)
+    except (ValueError, TypeError, OverflowError) as error:
+        raise Indeterminate(f"{place} is not {what}: {one_line(text_of(found))}") from error
 
 
-def prepare(where: str, functions: Any, options: Message) -> None:
-    """Checks each declared request, and adds its Request as 'parsed'."""
-    if not isinstance(functions, dict) or not functions:
-        raise BadOption(f"{where} must be a map of functions to their requests")
-    for function, declared in functions.items():
-        try:
-            check(declared)
-            if function in ("read", "get") and not {"value", "result"} & set(declared):
-                raise BadOption("'value' must say where the response has the value")
-            if function == "cas" and not {"mismatch", "succeeded"} & set(declared):
-                raise BadOption("'mismatch' or 'succeeded' must say when it did not swap")
-            if "{version}" in str(declared) and "version" not in functions.get("read", {}):
-                raise BadOption("{version} needs a 'read' with a 'version'")
-            declared["parsed"] = Request(declared, options)
-        except BadOption as error:
-            raise BadOption(f"{where}: {function}: {error}") from None
+def decode(declared: Message, value: Any) -> Any:
+    if isinstance(value, list):
+        return [decode(declared, item) for item in value]
+    if isinstance(value, str) and "decode" in declared:
+        value = base64.b64decode(value, validate=True).decode()
+    if isinstance(value, str) and "match" in declared:
+        if not (found := re.search(declared["match"], value)):
+            raise Indeterminate(f"the value does not match: {one_line(value)}")
+        return found[1]
+    return value
 
 
 class Protocol(WebClient):
     def __init__(self, greeting: Message, options: Message) -> None:
         super().__init__(greeting, options)
-        for workload, functions in options["requests"].items():
-            prepare(f"requests: {workload}", functions, options)
-        self.statuses = options["status"]  # by role
-        if "path" in self.statuses:
-            self.statuses = {"all": self.statuses}
-        if self.statuses:
-            prepare("status", self.statuses, {})
-        self.functions = options["requests"].get(self.capability, {})
-        self.headers = {name: Template([value] if isinstance(value, Secret) else
-                                       text_pieces(str(value)))
-                        for name, value in options["headers"].items()}
+        declared = options["requests"].get(self.capability)
+        self.requests = parse_requests("requests", declared, options) if declared else {}
+        self.statuses = parse_statuses(options["status"])
+        self.stock: Message = greeting.get("functions", {})  # empty for a user's workload
+        self.readers = {name: Reader(one["value"]) for name, one in self.stock.items()
+                        if "value" in one}
         self.number = greeting.get("client", 0)
+        self.headers = parse_headers(options["headers"])
         if options["user"]:
             login = encode(f"{options['user']}:{options['password']}")
             self.headers["Authorization"] = Template([f"Basic {login}"])
 
-    def exchange(self, declared: Message, values: Message) -> Response:
-        """Returns a response whose status is declared, and is no failure."""
-        request: Request = declared["parsed"]
-        headers = {name: value.fill(values) for name, value in self.headers.items()
-                   if all(values.get(place, "") != "" for place, _ in value.places)}
-        headers |= request.fixed_headers
-        for name, value in request.headers.items():
-            headers[name] = value.fill(values)
+    def shared_headers(self, values: Message) -> dict[str, Template]:
+        """A read gets no idempotency key. Braces around anything but an argument are text."""
+        return {name: one if one.names <= values.keys() else
+                Template([str(self.options["headers"][name])])
+                for name, one in self.headers.items()
+                if "operation" in values or "operation" not in one.names}
+
+    def exchange(self, request: Request, values: Message) -> tuple[str, Response]:
+        """Returns a response with its declared meaning, which is no failure."""
+        shared = self.shared_headers(values)
+        mutation, values = "operation" in values, {"operation": "", **values}
+        headers = dict({name.lower(): (name, one.fill(values))
+                        for name, one in (shared | request.headers).items()}.values())
         method, path = request.method, request.path.fill(values)
         body = request.body.fill(values) if request.body else None
         self.sent.append(f"{method} {path} {body or ''}".rstrip())
         response = self.send(method, path, None if body is None else body.encode(), headers)
-        meaning = request.meaning(response)
+        meaning = request.meaning(response, mutation)
         if meaning == "in_progress":
             raise Failed("in_progress")
         if meaning == "reused":
@@ -128,91 +92,105 @@ class Protocol(WebClient):
         if meaning == "fail":
             if leader := urlsplit(response.headers.get("Location", "")).netloc:
                 self.facts["redirect"] = leader
-            raise Failed(f"http_{response.status}")
+            raise Failed(error_of(response))
         if meaning is None:
-            raise Indeterminate(f"http_{response.status}")
-        if any(key == "duplicate" and one.holds(response) for key, one in request.rules):
-            self.facts["duplicate"] = True
-        return response
+            hint = " (list it under 'fail' if nothing happened)"
+            raise Indeterminate(error_of(response, hint * (response.status in USUALLY_DEFINITE)))
+        return meaning, response
 
-    def need(self, declared: Message, response: Response, key: str, optional: str = "") -> Any:
-        """Returns the pointer's target; None if it is missing, and the list 'optional' says so."""
-        found = pick(response, declared[key])
-        if found is not NOTHING:
-            return found
-        if MISSING not in listed(declared.get(optional, [])):
-            raise Indeterminate(f"no {declared[key]} in the response")
-        return None
+    def refusal_key(self, function: str, request: Request) -> str:
+        """Returns the key of CODES with which the function can be refused, or ""."""
+        if function in self.stock:
+            return str(self.stock[function].get("refusal", ""))
+        return "mismatch" if function == "cas" else "refused" * ("refused" in request.declared)
 
-    def decoded(self, declared: Message, value: Any) -> Any:
-        if isinstance(value, list):
-            return [self.decoded(declared, item) for item in value]
-        if isinstance(value, str) and "decode" in declared:
-            value = base64.b64decode(value, validate=True).decode()
-        if isinstance(value, str) and "match" in declared:
-            if not (found := re.search(declared["match"], value)):
-                raise Indeterminate("the value does not match")
-            return found[1]
-        return value
-
-    def interpret(self, function: str, declared: Message, response: Response) -> Message:
-        meaning = declared["parsed"].meaning(response)
-        if meaning == "duplicate" and response.status >= 300 and (
-                function == "cas" or "value" in declared or "result" in declared):
-            raise Indeterminate("duplicate")
-        if meaning == "mismatch" or (meaning == "absent" and function == "cas"):
-            return {"code": "value_mismatch"}
-        if meaning == "absent":
+    def interpret(self, function: str, request: Request, meaning: str,
+                  response: Response) -> Message:
+        declared, refusal = request.declared, self.refusal_key(function, request)
+        stock = self.stock.get(function)
+        if meaning in (*CODES, "absent") and refusal:
+            return {"code": CODES[refusal]}
+        if meaning == "absent" and (stock is None or "value" in stock or "removes" in stock):
             return {"value": None} if "value" in declared else {}
-        if "succeeded" in declared:
-            succeeded = self.need(declared, response, "succeeded", "mismatch")
-            if succeeded in (None, False, 0, "", "false"):
-                if function != "cas":
-                    raise Indeterminate("not_succeeded")
-                return {"code": "value_mismatch"}
-        result: Message = {"code": "ok"} if function == "cas" else {}
+        if meaning in CODES and stock is None:
+            return {"code": CODES[meaning]}
+        if meaning in (*CODES, "absent"):
+            raise Indeterminate(error_of(response))
+        if "succeeded" in declared and not read_place(
+                response, declared["succeeded"], "a boolean",
+                (lambda value: not is_false(value)) if function == "status" else boolean,
+                request.allows_missing(refusal or "mismatch")):
+            if not refusal:
+                raise Indeterminate(f"not_succeeded: {error_text(response)}")
+            return {"code": CODES[refusal]}
+        return ({"code": "ok"} if refusal else {}) | self.read_result(function, request, response)
+
+    def read_result(self, function: str, request: Request, response: Response) -> Message:
+        declared, reader, result = request.declared, self.readers.get(function), {}
+        what, typed = (reader.name, reader.read) if reader else ("base64", lambda value: value)
         if "value" in declared:
-            value = self.need(declared, response, "value", "absent")
-            result["value"] = self.decoded(declared, value)
-        for name in declared.get("result", {}):
-            result[name] = self.need(declared["result"], response, name)
+            result["value"] = read_place(response, declared["value"], what,
+                                         lambda value: typed(decode(declared, value)),
+                                         request.allows_missing("absent"))
+        for name, place in declared.get("result", {}).items():
+            result[name] = (read_place(response, place, what, typed) if name == "value" else
+                            read_place(response, place))
         if "role" in declared:
-            result["role"] = str(self.need(declared, response, "role"))
+            result["role"] = str(read_place(response, declared["role"]))
         if "primary" in declared:
-            result["role"] = "primary" if pick(response, declared["primary"]) is True else "backup"
+            primary = str(pick(response, declared["primary"])).lower() == "true"
+            result["role"] = "primary" if primary else "backup"
         for key in ("position", "term", "commit"):
             if key in declared:
-                (result if function == "status" else self.facts)[key] = int(
-                    self.need(declared, response, key))
+                (result if function == "status" else self.facts)[key] = read_place(
+                    response, declared[key], "an integer", int)
         return result
 
-    def swap_version(self, declared: Message, values: Message) -> Message:
-        """A compare-and-set by version: a read comes first, and a lost race is a failure."""
-        read = self.functions["read"]
+    def interpret_duplicate(self, function: str, request: Request, meaning: str,
+                            response: Response) -> Message:
+        """The body of an error is no result, and its status hides whether the first attempt was
+        refused."""
+        declared, self.facts["duplicate"] = request.declared, True
+        if meaning == "duplicate" and response.status >= 300 and (
+                self.refusal_key(function, request) or request.allows_missing("absent")
+                or "body" in (declared.get("value"), *declared.get("result", {}).values())):
+            raise Indeterminate("duplicate")
         try:
-            response = self.exchange(read, values)
-            value = self.interpret("read", read, response)["value"]
+            return self.interpret(function, request, meaning, response)
+        except Indeterminate as error:
+            raise Indeterminate("duplicate") from error
+
+    def swap_version(self, request: Request, values: Message) -> Message:
+        """A compare-and-set by version: a read comes first, and a lost race is a failure."""
+        read = self.requests["read"]
+        try:
+            meaning, response = self.exchange(
+                read, {name: one for name, one in values.items() if name != "operation"})
+            value = self.interpret("read", read, meaning, response).get("value")
             if value is None or text_of(value) != text_of(values["expected"]):
                 return {"code": "value_mismatch", "value": value}
-            values["version"] = self.need(read, response, "version")
-        except (Indeterminate, ValueError, TypeError) as error:
+            values["version"] = read_place(response, read.declared["version"])
+        except Indeterminate as error:
             raise Failed(str(error)) from error
-        result = self.interpret("cas", declared, self.exchange(declared, values))
+        result = self.interpret("cas", request, *self.exchange(request, values))
         if result["code"] != "ok":
             raise Failed("conflict")
         return result
 
     def attempt(self, function: str, args: Message) -> Message:
-        declared = self.functions.get(function)
+        request = self.requests.get(function)
         if function == "status":
-            declared = self.statuses.get(self.request.get("role")) or self.statuses.get("all")
-        if declared is None:
+            request = self.statuses.get(self.request.get("role", "")) or self.statuses.get("all")
+        if request is None:
             raise Failed("not_declared", again=False)
-        values = {"node": self.request["node"], "operation": self.request.get("operation", ""),
-                  "client": self.number, **args}
+        values = {key: self.request[key] for key in ("node", "operation") if key in self.request}
+        values |= {"client": self.number, **args}
         try:
-            if function == "cas" and "{version}" in str(declared):
-                return self.swap_version(declared, values)
-            return self.interpret(function, declared, self.exchange(declared, values))
-        except (ValueError, TypeError) as error:
+            if function == "cas" and "version" in request.names - values.keys():
+                return self.swap_version(request, values)
+            meaning, response = self.exchange(request, values)
+            if "operation" in values and request.is_duplicate(response):
+                return self.interpret_duplicate(function, request, meaning, response)
+            return self.interpret(function, request, meaning, response)
+        except (ValueError, TypeError, RecursionError) as error:
             raise Indeterminate("malformed_reply") from error

@@ -48,14 +48,14 @@ def is_false(value: Any) -> bool:
 class Condition:
     """A status, a place that holds anything but false, or a map of a status and expected values."""
 
-    def __init__(self, given: Any) -> None:
+    def __init__(self, key: str, given: Any) -> None:
         self.places: dict[str, Any] = (
             dict(given) if isinstance(given, dict) else
             {given: NOTHING} if is_place(given) else {"status": given})
         status = self.places.pop("status", NOTHING)
         if not given or not all(map(is_place, self.places)) or not (
                 status is NOTHING or re.fullmatch(r"[1-5]\d\d", str(status))):
-            raise BadOption("must list HTTP statuses such as 404, or conditions such as "
+            raise BadOption(f"'{key}' must list HTTP statuses such as 404, or conditions such as "
                             "{status: 409, /error: busy}")
         self.status = None if status is NOTHING else int(status)
 
@@ -75,7 +75,3 @@ class Condition:
 
 def listed(given: Any) -> list[Any]:
     return given if isinstance(given, list) else [given]
-
-
-def conditions(given: Any) -> list[Condition]:
-    return [Condition(one) for one in listed(given) if one != MISSING]

@@ -72,6 +72,7 @@ class Template:
     def __init__(self, pieces: Iterable[Piece]) -> None:
         listed = list(pieces)
         self.places = [piece for piece in listed if not isinstance(piece, str)]
+        self.names = {name for name, _ in self.places}
         self.format = "".join(piece.replace("%", "%%") if isinstance(piece, str) else "%s"
                               for piece in listed)
 

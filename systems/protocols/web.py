@@ -44,6 +44,7 @@ class WebClient(Client):
         try:
             connection.sock.settimeout(self.left())
             connection.request(method, path, body, headers)
+            connection.sock.settimeout(self.left_for_write())
             return connection.getresponse()
         except (OSError, http.client.HTTPException) as error:
             connection.close()

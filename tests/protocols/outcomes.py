@@ -4,6 +4,7 @@
 and that no doubt is taken for certainty. The responses of etcd are those of 3.4.23."""
 import json
 import os
+import random
 import socket
 import ssl
 import subprocess
@@ -19,8 +20,9 @@ import host  # noqa: E402
 HEADER = {"header": {"revision": "7", "raft_term": "3"}}
 PROGRAM = os.environ["ORDEAL_SRCDIR"] + "/systems/protocols/client.py"
 CLOSE = 0  # as a status: the server reads the request, and closes
-script: list[Any] = [200, {}]
+script: list[Any] = [200, {}, ""]
 seen: list[tuple[str, str]] = []
+heard: dict[str, str] = {}  # the headers of the last request
 points: list[bool] = []
 
 
@@ -29,12 +31,14 @@ class Handler(BaseHTTPRequestHandler):
 
     def serve(self) -> None:
         seen.append((self.path, self.rfile.read(int(self.headers["Content-Length"] or 0)).decode()))
-        status, body = script
+        heard.clear()
+        heard.update(self.headers.items())
+        status, body, header = script
         self.close_connection = status == CLOSE
         text = (body if isinstance(body, str) else json.dumps(body) + "\n").encode()
         if status != CLOSE:
-            self.wfile.write(b"HTTP/1.1 %d X\r\nContent-Length: %d\r\n\r\n%s"
-                             % (status, len(text), text))
+            self.wfile.write(b"HTTP/1.1 %d X\r\n%sContent-Length: %d\r\n\r\n%s"
+                             % (status, header.encode(), len(text), text))
 
     do_GET = do_POST = do_PUT = serve
 
@@ -51,11 +55,12 @@ PORT = listen()
 
 
 class Client:
-    def __init__(self, protocol: str, capability: str, port: int = PORT, **options: Any) -> None:
+    def __init__(self, protocol: str, capability: str, port: int = PORT, functions: Any = None,
+                 **options: Any) -> None:
         self.port = port
         self.program = subprocess.Popen([sys.executable, "-B", PROGRAM, protocol], text=True,
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        self.talk({"capability": capability, "options": {
+        self.talk({"capability": capability, "client": 3, "functions": functions or {}, "options": {
             "user": "", "password": "", "headers": {}, "status": {}, **options}})
 
     def talk(self, line: Any) -> Any:
@@ -63,11 +68,13 @@ class Client:
         print(json.dumps(line), file=self.program.stdin, flush=True)
         return json.loads(self.program.stdout.readline())
 
-    def ask(self, function: str, body: Any, status: int = 200, **args: Any) -> Any:
-        script[:], seen[:] = [status, body], []
+    def ask(self, function: str, body: Any, status: int = 200, header: str = "",
+            **args: Any) -> Any:
+        script[:], seen[:] = [status, body, header and header + "\r\n"], []
         return self.talk({"id": 1, "function": function, "node": "n1", "host": "127.0.0.1",
                           "args": {"key": 1, "value": 5, "expected": 4, "lock": 2, "ttl_ms": 3500,
-                                   **args}, "port": self.port, "timeout_ms": 20000})
+                                   **args}, "port": self.port, "timeout_ms": 20000,
+                          **({} if function == "read" else {"operation": "a1"})})
 
 
 def expect(name: str, got: Any, **wanted: Any) -> None:
@@ -173,6 +180,79 @@ def declared() -> None:
         expect("no connection", client.ask("write", ""), outcome="fail", error="refused")
 
 
+def unparsable() -> None:
+    client = Client("http", "register", requests=DECLARED, functions={"read": {"value": "number"}})
+    for wrong in {"v": 3}, "busy", [3], True, 1.5:
+        expect(f"{wrong} is no integer", client.ask("read", {"rows": [{"v": wrong}]}),
+               outcome="unknown")
+    expect("3.0 is one", {"text": str(client.ask("read", {"rows": [{"v": 3.0}]})["result"])},
+           text="{'value': 3}")
+    expect("text where integers were is the server's", client.ask("read", {"rows": [{"v": "x"}]}),
+           result={"value": "x"})
+    expect("no boolean", client.ask("cas", {"done": "error: busy"}), outcome="unknown",
+           error="/done is not a boolean: error: busy")
+    expect("False", client.ask("cas", {"done": "False"}), result={"code": "value_mismatch"})
+    for body, status, error in (
+            ("ttl is\x1b required\n", 400, "http_400: ttl is required"),
+            ({"time": "12:00", "error": {"message": "no ttl"}}, 409, "http_409: no ttl"),
+            ("<html><head><title>x</title></head><p>Oops</p>", 500, "http_500: Oops"),
+            ({}, 429, "http_429 (list it under 'fail' if nothing happened)")):
+        expect(error, client.ask("write", body, status), error=error)
+    client = Client("http", "set", functions={"read": {"value": "numbers"}, "add": {}}, requests={
+        "set": {"read": {"path": "/", "value": "body"}, "add": {"path": "/", "absent": [404]}}})
+    expect("a list of objects", client.ask("read", [{"n": 1}]), outcome="unknown")
+    expect("a list as the body", client.ask("read", [1, 2]), result={"value": [1, 2]})
+    expect("'absent' acknowledges no write", client.ask("add", "", 404), outcome="unknown")
+
+
+def retries() -> None:
+    os.environ["TOKEN"] = "a{node}{{b"
+    client = Client(
+        "http", "shop", duplicate=["header:Replayed", 410], reused=422,
+        in_progress={"status": 409, "/error": "busy"},
+        headers={"Key": "{client}-{operation}", "Token": {"secret": "TOKEN"}, "Id": "{0-f}"},
+        requests={"shop": {"read": {"path": "/", "value": "/id"}, "pay": {"path": "/"},
+                           "order": {"path": "/", "value": "/id"},
+                           "reserve": {"path": "/", "refused": 409}}})
+    expect("a first request", client.ask("pay", {}, 200, "Replayed: false"), duplicate=None)
+    expect("shared headers", heard, Key="3-a1", Token="a{node}{{b", Id="{0-f}")
+    expect("a read is no duplicate", client.ask("read", {"id": 1}, 410), outcome="unknown")
+    expect("... and has no key", heard, Key=None)
+    expect("a replay", client.ask("order", {"id": 7}, 200, "Replayed: true"), duplicate=True,
+           result={"value": 7})
+    expect("a replayed error", client.ask("pay", {}, 500, "Replayed: true"), outcome="unknown",
+           duplicate=None)
+    expect("a replayed refusal", client.ask("reserve", {}, 409, "Replayed: true"), duplicate=True,
+           result={"code": "refused"})
+    expect("a duplicate", client.ask("pay", {}, 410), outcome="ok", duplicate=True)
+    expect("... with the result", client.ask("order", {"id": 7}, 410), result={"value": 7})
+    for function in "order", "reserve":
+        expect(f"... without that of {function}", client.ask(function, {}, 410),
+               outcome="unknown", error="duplicate", duplicate=True)
+    expect("409 in progress", client.ask("reserve", {"error": "busy"}, 409), outcome="fail",
+           error="in_progress", again=None)
+    expect("409 as a refusal", client.ask("reserve", "taken", 409), result={"code": "refused"})
+    expect("a reused key", client.ask("pay", {}, 422), error="key_reused", again=False)
+
+
+def any_responses(seed: int) -> None:
+    """Whatever the body is, the client responds, with an error that is one printable line."""
+    draw = random.Random(seed)
+
+    def document(depth: int) -> Any:
+        leaves = [None, True, 7, -0.5, 2**70, float("inf"), "", "7", "[", "\0\n", "\ud800"]
+        return draw.choice(leaves) if depth == 0 or draw.random() < 0.3 else draw.choice(
+            [[document(depth - 1) for _ in range(draw.randrange(4))],
+             {draw.choice(["v", "error"]): document(depth - 1)}])
+    kinds = "number numbers pairs steps text token tokens any".split()
+    client = Client("http", "w", functions={kind: {"value": kind} for kind in kinds},
+                    requests={"w": {kind: {"path": "/", "value": "/v"} for kind in kinds}})
+    errors = [client.ask(draw.choice(kinds), {draw.choice(["v", "error"]): document(3)},
+                         draw.choice([200, 500])).get("error", "") for _ in range(300)]
+    expect(f"random bodies, seed {seed}", {"bad": [e for e in errors if not e.isprintable()]},
+           bad=[])
+
+
 def tls(directory: str) -> None:
     cert, key = f"{directory}/cert.pem", f"{directory}/key.pem"
     subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=n1",
@@ -191,6 +271,9 @@ etcd_registers()
 etcd_positions()
 etcd_others()
 declared()
+unparsable()
+retries()
+any_responses(1)
 with host.work_directory() as temporary:
     tls(temporary)
 print(f"1..{len(points)}")

@@ -231,10 +231,12 @@ declared_next(struct workload *w, unsigned client, struct arena *a,
         workload_role(w, client, d->own.client_count) == WORKLOAD_READER;
     json_auto_t *operation = NULL;
 
-    for (unsigned i = 0; operation == NULL && i < DECLARED_DRAWS_MAX; i++)
-        operation = declared_draw(
-            d, client, generator_mix_choose(&d->mix, &d->own.rng[client]),
-            reader);
+    for (unsigned i = 0; operation == NULL && i < DECLARED_DRAWS_MAX; i++) {
+        unsigned function = generator_mix_choose(&d->mix, &d->own.rng[client]);
+
+        if (!workload_omits(w, d->names[function]))
+            operation = declared_draw(d, client, function, reader);
+    }
     /* One function has no "from". Those with a weight come first. */
     for (unsigned i = 0; operation == NULL && i < 2 * d->mix.count; i++)
         if (i >= d->mix.count || d->mix.weights[i] > 0)

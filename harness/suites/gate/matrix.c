@@ -10,6 +10,7 @@
 #include "base/process.h"
 #include "harness/deployment/readiness.h"
 #include "harness/run/parts.h"
+#include "harness/run/slips.h"
 #include "harness/scenario/expectation.h"
 #include "harness/scenario/scenario.h"
 #include "harness/scenario/yaml-line.h"
@@ -30,7 +31,9 @@ matrix_blocked(const struct scenario *s)
 {
     struct error err = {0};
 
-    return parts_check(s, &err) < 0 ? xstrdup(err.text) : NULL;
+    return parts_check(s, &err) < 0 || slips_check(s, s->workload, &err) < 0
+               ? xstrdup(err.text)
+               : NULL;
 }
 
 bool

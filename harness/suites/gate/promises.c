@@ -31,10 +31,11 @@ promises_begin(json_t *state, const struct subject *s)
         if (walks)
             json_object_set_new(cells, WALK_NAME, json_object());
         json_array_append_new(
-            promises,
-            json_pack("{s:s, s:s, s:o, s:s*}", "workload", name, "promise",
-                      json_get_text(family, "promise"), "cells", cells,
-                      "canary", subject_has_canary(s, name) ? NULL : "none"));
+            promises, json_pack("{s:s, s:s, s:o, s:s*, s:s*}", "workload", name,
+                                "promise", json_get_text(family, "promise"),
+                                "cells", cells, "canary",
+                                subject_has_canary(s, name) ? NULL : "none",
+                                "omits", json_get_string(family, "omits")));
     }
     json_object_set_new(state, "promises", promises);
     json_object_set_new(state, "roles", gaps_roles(s));
@@ -220,6 +221,21 @@ promises_put_unused(struct buf *out, const json_t *state, const char *before)
         buf_puts(out, " (the rows ended before their turn)\n");
 }
 
+static void
+promises_put_omitted(struct buf *out, const json_t *promises,
+                     const char *before)
+{
+    json_t *promise;
+    size_t i;
+
+    json_array_foreach ((json_t *)promises, i, promise) {
+        if (json_get_string(promise, "omits") != NULL)
+            buf_printf(out, "%s%s: %s\n", before,
+                       json_get_text(promise, "workload"),
+                       json_get_text(promise, "omits"));
+    }
+}
+
 void
 promises_text(struct buf *out, const json_t *state, unsigned width)
 {
@@ -255,6 +271,7 @@ promises_text(struct buf *out, const json_t *state, unsigned width)
         text_plain(out, why, strlen(why));
         buf_puts(out, "\n");
     }
+    promises_put_omitted(out, promises, "");
     if (cells != NULL)
         promises_put_unused(out, state, "untested faults: ");
 }
@@ -320,5 +337,6 @@ promises_markdown(struct buf *out, const json_t *state)
     }
     buf_puts(out, "\n");
     promises_markdown_reasons(out, promises);
+    promises_put_omitted(out, promises, "\n");
     promises_put_unused(out, state, "\nUntested faults: ");
 }

@@ -6,9 +6,11 @@
 #include "base/paths.h"
 #include "base/yaml.h"
 #include "harness/run/parts.h"
+#include "harness/run/slips.h"
 #include "harness/suites/gate/subject.h"
 #include "nemesis/plan/schedule.h"
 #include "systems/knobs.h"
+#include "systems/program/requests.h"
 #include "workloads/catalog.h"
 
 static json_t *
@@ -187,6 +189,28 @@ subject_find_faults(struct subject *s, struct error *err)
 
 /* ---- the whole ---- */
 
+/* Notes the functions that each promise goes without. If slips refuse only some
+ * workloads, the others can run. */
+static int
+subject_check_requests(struct subject *s, const struct scenario *probe,
+                       struct error *err)
+{
+    bool usable = false;
+    const char *name;
+    json_t *family;
+
+    json_object_foreach (s->families, name, family) {
+        CLEANUP_FREE char *note =
+            requests_list_omitted(s->system->params, name);
+        struct error ignored = {0};
+
+        usable |= slips_check(probe, name, &ignored) == 0;
+        if (note != NULL)
+            json_object_set_new(family, "omits", json_string(note));
+    }
+    return usable ? 0 : slips_check(probe, probe->workload, err);
+}
+
 static int
 subject_resolve(struct subject *s, struct scenario *probe, struct error *err)
 {
@@ -205,7 +229,10 @@ subject_resolve(struct subject *s, struct scenario *probe, struct error *err)
         return -1;
     free(probe->workload);
     probe->workload = xstrdup(subject_first_family(s));
-    return parts_check(probe, err) < 0 ? -1 : subject_find_faults(s, err);
+    return parts_check(probe, err) < 0 ||
+                   subject_check_requests(s, probe, err) < 0
+               ? -1
+               : subject_find_faults(s, err);
 }
 
 int

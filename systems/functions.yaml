@@ -1,0 +1,130 @@
+# SPDX-License-Identifier: Apache-2.0
+# The functions that clients implement, by capability (docs/WORKLOADS.md). Operations by hand and
+# declared HTTP requests are checked against them.
+#   args       the arguments, with their types (workloads/by-hand.c). "?": it may be absent
+#   reads      it is no mutation, and has the further argument "claim"
+#   alias      the command, "put" or "get", that stands for it
+#   value      the type of the result's value (protocols/http_values.py). "?": it may be undeclared
+#   refusal    the key of a request that lists its refusals, which are results
+#   decides    a request must tell a refusal from a success
+#   removes    it succeeds if its object is absent
+#   optional   the workload runs without it; "extra": and most systems leave it out
+#   spare      the arguments that a request need not send
+#   advised    those that it should send, though a history can be valid without them
+#   from       the arguments that repeat a field of an earlier result, as [function, field]
+#   anonymous  its arguments cannot serve as an idempotency key
+stock:
+  register:
+    read: {args: {key: number}, reads: true, alias: get, value: number}
+    write: {args: {key: number, value: number}, alias: put}
+    cas:
+      {args: {key: number, expected: number, value: number}, value: 'number?', refusal: mismatch,
+       decides: true, optional: true}
+    delete: {args: {key: number}, removes: true, optional: extra}
+  kv:
+    get: {args: {key: number}, reads: true, alias: get, value: text}
+    put: {args: {key: number, value: text}, alias: put, optional: true}
+    append: {args: {key: number, value: text}, optional: true}
+    delete: {args: {key: number}, removes: true, optional: extra}
+  set:
+    add: {args: {key: number, value: number}, alias: put}
+    read: {args: {key: number}, reads: true, alias: get, value: numbers}
+  counter:
+    add: {args: {key: number, value: number}, alias: put, anonymous: true}
+    read: {args: {key: number}, reads: true, alias: get, value: number}
+  queue:
+    enqueue: {args: {key: number, value: number}, alias: put}
+    dequeue: {args: {key: number}, alias: get, value: number, optional: true, anonymous: true}
+    drain: {args: {key: number}, reads: true, value: numbers}
+  log:
+    send: {args: {key: number, value: number}, alias: put, value: number}
+    poll: {args: {key: number, offset: number}, reads: true, value: pairs, spare: [offset]}
+  append:
+    txn: {args: {value: appends}, value: steps}
+  rw:
+    txn: {args: {value: writes}, value: steps}
+  long_fork:
+    txn: {args: {value: writes}, value: steps}
+  watch:
+    write: {args: {value: appends}}
+    watch: {args: {value: appends}, reads: true, value: steps}
+  bank:
+    transfer: {args: {from: nullable, to: number, amount: number}, advised: [to], anonymous: true}
+    read: {reads: true, value: pairs}
+  monotonic:
+    inc: {args: {counter: number}, value: pairs, advised: [counter], anonymous: true}
+    read: {args: {counters: 'number?'}, reads: true, value: pairs}
+  unique_ids:
+    generate: {value: any, anonymous: true}
+  slots:
+    allocate: {value: token, anonymous: true}
+    free: {args: {value: token}, removes: true, optional: true, advised: [value]}
+    read: {reads: true, value: tokens, optional: extra}
+  reservations:
+    reserve:
+      {args: {resource: number, holder: number, ttl_ms: 'number?'}, value: 'token?',
+       refusal: refused, decides: true, spare: [holder]}
+    confirm:
+      {args: {resource: number, holder: number, reservation: 'token?', token: 'token?'},
+       from: {reservation: [reserve, value], token: [reserve, token]}, refusal: refused,
+       spare: [holder], optional: true}
+    release:
+      {args: {resource: number, holder: number, reservation: 'token?', token: 'token?'},
+       from: {reservation: [reserve, value], token: [reserve, token]}, refusal: refused,
+       spare: [holder]}
+    read: {args: {resource: number}, reads: true, value: number, optional: true}
+  lock:
+    acquire: {args: {lock: number, owner: 'number?', ttl_ms: number}, spare: [lock, ttl_ms]}
+    release:
+      {args: {lock: number, owner: 'number?', token: 'token?'}, from: {token: [acquire, token]},
+       spare: [lock], removes: true, optional: true}
+  lease:
+    acquire: {args: {lock: number, owner: number, ttl_ms: number}, spare: [lock, owner, ttl_ms]}
+    renew:
+      {args: {lock: number, owner: number, token: 'token?'}, from: {token: [acquire, token]},
+       spare: [lock, owner], optional: true}
+    release:
+      {args: {lock: number, owner: number, token: 'token?'}, from: {token: [acquire, token]},
+       spare: [lock, owner], removes: true, optional: true}
+  locked_register:
+    acquire: {args: {lock: number, ttl_ms: number}, spare: [lock, ttl_ms], anonymous: true}
+    release:
+      {args: {lock: number, token: 'token?'}, from: {token: [acquire, token]}, spare: [lock],
+       removes: true, optional: true}
+    read: {args: {key: number}, reads: true, alias: get, value: number}
+    cas:
+      {args: {key: number, expected: nullable, value: number, lock: number, token: 'token?'},
+       from: {token: [acquire, token]}, value: 'number?', refusal: mismatch,
+       spare: [expected, lock], advised: [key]}
+# The API of the reference replica (docs/dev/HISTORY-FORMAT.md), for operations by hand only.
+reference:
+  block:
+    get_block: {args: {block: number}, reads: true, alias: get}
+    write: {args: {block: number, value: number}, alias: put}
+    cas: {args: {block: number, expected: number, value: number}}
+    tick: {args: {slot: number}, reads: true}
+  allocator:
+    create_resource: {args: {resource: number}}
+    reserve: {args: {resource: number, holder: number, ttl: number}}
+    reserve_bundle: {args: {resources: numbers, holder: number, ttl: number}}
+    confirm: {args: {lease: id, holder: number, epoch: number}}
+    release: {args: {lease: id, holder: number, epoch: number}}
+    revoke: {args: {lease: id}}
+    reclaim: {args: {lease: id}}
+    get_resource: {args: {resource: number}, reads: true}
+    get_lease: {args: {lease: id}, reads: true}
+    tick: {args: {slot: number}, reads: true}
+  quota:
+    create_bucket: {args: {bucket: number, limit: number, initial: number, refill: number}}
+    debit: {args: {bucket: number, amount: number}}
+    get_bucket: {args: {bucket: number}, reads: true}
+    tick: {args: {slot: number}, reads: true}
+  pool:
+    create_pool: {args: {pool: number, total: number}}
+    place_hold: {args: {pool: number, hold: number, quantity: number, deadline: number}}
+    confirm_hold: {args: {hold: number}}
+    release_hold: {args: {hold: number}}
+    expire_hold: {args: {hold: number}}
+    get_pool: {args: {pool: number}, reads: true}
+    get_hold: {args: {hold: number}, reads: true}
+    tick: {args: {slot: number}, reads: true}

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include "base/buf.h"
+#include "base/json-get.h"
+#include "systems/functions.h"
+#include "systems/own.h"
+#include "systems/program/protocol.h"
+#include "systems/program/requests.h"
+
+json_t *
+requests_declared(const json_t *params)
+{
+    return json_get_path(params, PROTOCOL_KEY, "requests");
+}
+
+bool
+requests_omit(const json_t *params, const char *workload, const char *function)
+{
+    const json_t *all = requests_declared(params);
+
+    return all != NULL && json_get_path(all, workload, function) == NULL;
+}
+
+/* Returns NULL if only a generator knows them. */
+static json_t *
+requests_functions(const json_t *params, const char *workload)
+{
+    return functions_of(workload)
+               ?: json_object_get(own_declaration(params, workload),
+                                  "operations");
+}
+
+char *
+requests_list_omitted(const json_t *params, const char *workload)
+{
+    struct buf names = {.max = ERROR_TEXT_MAX};
+    json_t *all = requests_functions(params, workload), *function;
+    const char *name;
+
+    json_object_foreach (all, name, function) {
+        if (requests_omit(params, workload, name) &&
+            !json_get_is(function, "optional", "extra"))
+            buf_printf(&names, "%s'%s'",
+                       names.len == 0
+                           ? "not tested, because no request is declared: "
+                           : ", ",
+                       name);
+    }
+    return names.len == 0 ? NULL : buf_take(&names);
+}
+
+/* Returns whether a text in 'json' has {NAME} or {NAME|FILTER}. */
+static bool
+requests_mention(const json_t *json, const char *name)
+{
+    CLEANUP_FREE char *text = json_dumps(json, JSON_COMPACT);
+    size_t len = strlen(name);
+
+    for (const char *c = text; c != NULL && (c = strchr(c, '{')) != NULL; c++) {
+        if (c[1] == '{')
+            c++;
+        else if (strncmp(c + 1, name, len) == 0 &&
+                 (c[len + 1] == '}' || c[len + 1] == '|'))
+            return true;
+    }
+    return false;
+}
+
+/* The retry of a "cas" by version would read the value that it wrote itself. */
+static bool
+requests_can_retry(const json_t *params, const char *function,
+                   const json_t *request)
+{
+    if (strcmp(function, "cas") == 0 && requests_mention(request, "version"))
+        return false;
+    return requests_mention(request, "operation") ||
+           requests_mention(json_get_path(params, PROTOCOL_KEY, "headers"),
+                            "operation");
+}
+
+void
+requests_limit_retries(json_t *params)
+{
+    json_t *remembers = json_object_get(params, "remembers");
+    json_t *requests, *request;
+    json_auto_t *retried = json_array();
+    const char *workload, *name;
+    bool limited = false;
+
+    json_object_foreach (requests_declared(params), workload, requests) {
+        json_object_foreach (requests, name, request) {
+            const json_t *function =
+                json_object_get(requests_functions(params, workload), name);
+
+            if (json_get_bool(function, "reads") ||
+                json_is_false(json_object_get(function, "mutation")))
+                continue;
+            if (requests_can_retry(params, name, request))
+                json_array_append_new(retried,
+                                      json_sprintf("%s.%s", workload, name));
+            else
+                limited = true;
+        }
+    }
+    if (!limited || json_object_get(remembers, "functions") != NULL)
+        return;
+    if (json_is_object(remembers))
+        json_object_set(remembers, "functions", retried);
+    else if (remembers == NULL &&
+             json_array_has(json_object_get(params, "promises"), "remembers"))
+        json_object_set_new(params, "remembers",
+                            json_pack("{s:O}", "functions", retried));
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What the declared requests of "protocol: http" mean for workloads
+ * (docs/PROTOCOLS.md). 'params' is a system's description, or NULL.
+ *
+ * Threads: any.
+ */
+#ifndef ORDEAL_SYSTEMS_PROGRAM_REQUESTS_H
+#define ORDEAL_SYSTEMS_PROGRAM_REQUESTS_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+/* Returns the requests by workload and function, or NULL for other clients. */
+json_t *requests_declared(const json_t *params);
+
+/* Returns whether the system declares requests, but none for this function. */
+bool requests_omit(const json_t *params, const char *workload,
+                   const char *function);
+
+/* Returns a note on the omitted functions, or NULL. The caller frees. */
+char *requests_list_omitted(const json_t *params, const char *workload);
+
+/* Adds "remembers: functions" if some mutations cannot be retried. */
+void requests_limit_retries(json_t *params);
+
+#endif

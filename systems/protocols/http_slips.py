@@ -1,0 +1,233 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Compares declared HTTP requests with the functions of their workloads (harness/run/slips.h).
+
+A slip is fatal if no correct server could pass the workload, or if a pass would mean nothing. A
+text names keys from the outside in, up to its semicolon, which is how Ordeal finds its line.
+"""
+
+import difflib
+import itertools
+import json
+import re
+from collections.abc import Iterator
+from typing import Any, NamedTuple
+
+import caller
+from attempt import BadOption, Message
+from http_request import (RETRIES, Request, parse_headers, parse_requests, parse_rules,
+                          parse_statuses, suggest)
+
+LIMIT_S = 60
+BUILT_IN = ("node", "client", "operation")
+SENT = ("path", "headers", "body", "json")
+
+
+class Slip(NamedTuple):
+    text: str
+    fatal: bool = False
+    unsent: str = ""  # the argument that a request leaves out
+
+
+def own_functions(declaration: Message) -> Message:
+    """Describes a user's operations as functions.yaml does. Those of 'setup' and 'final' must
+    succeed."""
+    functions: Message = {
+        name: {"args": dict((one or {}).get("args") or {}), "optional": True,
+               "reads": (one or {}).get("mutation") is False}
+        for name, one in declaration["operations"].items()}
+    for key in "setup", "final":
+        for step in declaration.get(key, []):
+            one = functions.setdefault(step["function"], {"args": {}, "reads": key == "final"})
+            one.update(args=one["args"] | (step.get("args") or {}), optional=False)
+    return {name: {**one, "own": True, "spare": list(one["args"])}
+            for name, one in functions.items()}
+
+
+def misspelling(declared: Message, name: str) -> str:
+    """Explains what looks like the placeholder {name}, and is none. Returns "" without one."""
+    word = re.escape(name)
+    for key in SENT:
+        text = json.dumps(declared.get(key))
+        if re.search(rf'\{{"{word}(\|\w+)?": null\}}', text):
+            return f"{key}: YAML reads {{{name}}} as a map; write it in quotes, '{{{name}}}'"
+        if found := re.search(
+                rf"\{{\{{ *{word} *\}}\}}|\{{ +{word} *\}}|(?<=/):{word}\b|\${word}\b|<{word}>",
+                text):
+            return f"{key}: {found[0]} is no placeholder; write {{{name}}}"
+    return ""
+
+
+def has_field(request: Request | None, field: str) -> bool:
+    return request is not None and field in (*request.declared, *request.declared.get("result", {}))
+
+
+def check_placeholders(name: str, function: Message, requests: dict[str, Request],
+                       shared: set[str]) -> Iterator[Slip]:
+    request, args = requests[name], function.get("args", {})
+    sent, sources = request.names | shared, function.get("from", {})
+    known = [*args, *BUILT_IN, *["claim"] * function.get("reads", False),
+             *["version"] * (name == "cas")]
+    unknown = sorted(request.names - set(known))
+    for word in unknown:
+        key = next(key for key in SENT
+                   if "{" + word in json.dumps(request.declared.get(key), ensure_ascii=False))
+        yield Slip(f"{key}: {{{word}}} is no argument; {suggest(word, known)}",
+                   not function.get("optional"))
+    for word, (source, field) in sources.items():
+        if word in request.names and not has_field(requests.get(source), field):
+            yield Slip(f"{{{word}}} is never known; '{source}' must say where its response has "
+                       f"the {field}", not function.get("optional"))
+    if unknown:  # the request is never sent
+        return
+    for word in [*args, *BUILT_IN]:
+        if word in sent or (word == "expected" and "version" in sent):
+            continue
+        # What an earlier response returned, such as a reservation's id, names the object.
+        needed = word in args and word not in function.get("spare", []) and not (
+            args[word].endswith("?") or (word != "value" and sent & sources.keys()))
+        why = misspelling(request.declared, word) or (
+            word == "expected" and misspelling(request.declared, "version"))
+        if why or needed:
+            yield Slip(why or f"the request never sends {{{word}}}",
+                       needed and word not in function.get("advised", []), word)
+
+
+def check_response(function: Message, request: Request, mutation: bool) -> Iterator[Slip]:
+    declared, refusal = request.declared, function.get("refusal")
+    if not function.get("value", "?").endswith("?") and not has_field(request, "value"):
+        yield Slip("it must have 'value', the place of the result in the response", True)
+    if function.get("decides") and not {"mismatch", "refused", "succeeded"} & set(declared):
+        yield Slip(f"it must have '{refusal}' or 'succeeded', to tell a refusal from a success",
+                   True)
+    for key in () if refusal or function.get("own") else ("mismatch", "refused", "absent"):
+        if key in declared and not (key == "absent" and {"value", "removes"} & set(function)):
+            yield Slip(f"'{key}' has no meaning for this function, so such a response is "
+                       "indeterminate; list it under 'fail' if nothing happened")
+    rules = [rule for rule in request.rules
+             if rule[0] != "ok" and (mutation or rule[0] not in RETRIES)]
+    for (first, one), (second, other) in itertools.combinations(rules, 2):
+        alike = {first, second} in ({first}, {"absent", refusal}, {"fail", "in_progress"})
+        if not alike and (one.status, one.places) == (other.status, other.places):
+            yield Slip(f"'{first}' and '{second}' list the same response; tell them apart by the "
+                       f"body, as in {{status: {one.status or 409}, /error: busy}}",
+                       second in RETRIES)
+
+
+def check_essentials(name: str, requests: dict[str, Request]) -> None:
+    """Raises what a function of this name cannot lack, in any workload."""
+    declared = requests[name].declared
+    if name in ("read", "get") and not {"value", "result"} & set(declared):
+        raise BadOption("'value' must say where the response has the value")
+    if name == "cas" and not {"mismatch", "succeeded"} & set(declared):
+        raise BadOption("'mismatch' or 'succeeded' must say when it did not swap")
+    if name == "cas" and "version" in requests[name].names and (
+            "read" not in requests or "version" not in requests["read"].declared):
+        raise BadOption("{version} needs a 'read' with a 'version'")
+
+
+class Description:
+    """The keys of a system.yaml, as the user wrote them."""
+
+    def __init__(self, given: Message) -> None:
+        self.given, self.options = given, given["protocol"]
+        self.own = given.get("workloads", {})
+        self.headers = self.options.get("headers", {})
+        self.shared = {name for one in parse_headers(self.headers).values() for name in one.names}
+
+    def functions(self, workload: str) -> Any:
+        if "operations" in self.own.get(workload, {}):
+            return own_functions(self.own[workload])
+        return self.given["stock"].get(workload)
+
+    def check_retries(self, workload: str, name: str, function: Message,
+                      request: Request) -> Iterator[Slip]:
+        remembers = self.given.get("remembers")
+        if remembers is None and "remembers" not in self.given.get("promises", []):
+            return
+        listed = remembers.get("functions") if isinstance(remembers, dict) else None
+        if listed is not None and not {name, f"{workload}.{name}"} & set(listed):
+            return
+        if name == "cas" and "version" in request.names:
+            if listed:
+                yield Slip("a cas by {version} reads first, so it cannot be retried; remove it "
+                           "from 'functions' of 'remembers'", True)
+        elif "operation" not in request.names | self.shared:
+            if listed is None:
+                yield Slip("the request never sends {operation}, so it is not retried or checked "
+                           "for duplicate execution; send an idempotency key, or list the "
+                           "deduplicated 'functions' under 'remembers'")
+            elif function.get("anonymous") or not request.names:
+                yield Slip("the request never sends {operation}, so no server can recognize its "
+                           "retry; send an idempotency key", True)
+
+    def check_workload(self, workload: str) -> Iterator[Slip]:
+        declared, functions = self.options["requests"], self.functions(workload)
+        requests = (parse_requests(f"requests: {workload}", declared[workload], self.options)
+                    if workload in declared else {})
+        for name in requests:
+            try:
+                check_essentials(name, requests)
+            except BadOption as error:
+                raise BadOption(f"requests: {workload}: {name}: {error}") from None
+        if functions is None:
+            if workload not in self.own and requests:
+                yield Slip("there is no such workload; "
+                           + suggest(workload, [*self.own, *self.given["stock"]]))
+            return
+        missing = [name for name, one in functions.items()
+                   if name not in requests and not one.get("optional")]
+        for name, request in requests.items():
+            if name not in functions:
+                yield Slip(f"the workload has no function '{name}'; {suggest(name, functions)}",
+                           bool(missing))
+                continue
+            function, mutation = functions[name], not functions[name].get("reads")
+            for slip in itertools.chain(
+                    check_placeholders(name, function, requests, self.shared),
+                    check_response(function, request, mutation),
+                    self.check_retries(workload, name, function, request) if mutation else ()):
+                yield slip._replace(text=f"{name}: {slip.text}")
+        for name in missing if requests else functions:
+            yield Slip(f"it must have a request for '{name}'", True)
+
+    def check_shared(self) -> Iterator[Slip]:
+        parse_rules(self.options, RETRIES)
+        for request in parse_statuses(self.options.get("status", {})).values():
+            for word in sorted(request.names - set(BUILT_IN)):
+                raise BadOption(f"status: {{{word}}} is no argument; there is only {{node}}")
+        known = {*BUILT_IN, *(word for workload in self.options["requests"]
+                              for one in (self.functions(workload) or {}).values()
+                              for word in one.get("args", {}))}
+        if not any("generator" in one for one in self.own.values()):
+            for word in sorted(self.shared - known):
+                yield Slip(f"headers: {{{word}}} is no argument, so it is sent as it stands; "
+                           + suggest(word, sorted(known)),
+                           unsent="".join(difflib.get_close_matches(word, ["operation"])))
+        for word in sorted(known):
+            if why := misspelling({"headers": self.headers}, word):
+                yield Slip(why, unsent=word)
+
+    def slips(self) -> Iterator[Message]:
+        workloads = dict.fromkeys([
+            *self.options["requests"], *self.given.get("capabilities", []),
+            *(name for name, one in self.own.items() if "operations" in one)])
+        shared = list(self.check_shared())
+        # A server that deduplicates takes all requests with one literal key for the same.
+        deduplicates = "remembers" in (*self.given, *self.given.get("promises", []))
+        for workload in workloads:
+            for slip in shared + [one._replace(text=f"requests: {workload}: {one.text}")
+                                  for one in self.check_workload(workload)]:
+                yield {"workload": workload, "text": f"protocol: {slip.text}",
+                       "unsent": slip.unsent,
+                       "fatal": slip.fatal or (deduplicates and slip.unsent == "operation")}
+
+
+def find_slips(given: Message) -> list[Message]:
+    try:
+        return list(Description(given).slips())
+    except BadOption as error:
+        raise caller.Refusal(f"protocol: {error}") from None
+
+
+if __name__ == "__main__":
+    caller.serve(find_slips, LIMIT_S)
