@@ -18,6 +18,7 @@ from attempt import BadOption, Client, Secret
 DRIVERS = {
     "amqp": ("python3-amqp", "amqp"),
     "botocore": ("python3-botocore", "botocore"),
+    "bson": ("python3-pymongo", "pymongo"),
     "kazoo": ("python3-kazoo", "kazoo"),
     "psycopg2": ("python3-psycopg2", "psycopg2-binary"),
     "pymongo": ("python3-pymongo", "pymongo"),

@@ -4,6 +4,7 @@
 import socket
 from typing import Any
 
+import bson
 import pymongo
 import pymongo.errors
 
@@ -14,6 +15,7 @@ from attempt import Client, Failed, Indeterminate, Message, Tls
 # service_entry_point_common.cpp). Not as write concern errors, and not from a router, which can
 # report the last of its own tries.
 DEFINITE = (10107, 13435, 13436, 13, 18)
+UUID_SUBTYPE = 4
 
 
 def code_of(error: Exception) -> Any:
@@ -95,28 +97,60 @@ class Protocol(Client):
 
     def record(self, reply: Message) -> None:
         """The write's oplog entry. One that changed nothing has none, and returns another's."""
+        if self.idempotency_key():  # so does a retry, which older servers do not mark
+            return
         if "opTime" in reply and ("upserted" in reply or reply.get("nModified", reply["n"])):
             term, stamp = reply["opTime"]["t"], reply["opTime"]["ts"]
             self.facts["position"] = [term, stamp.time << 32 | stamp.inc]
 
     def read(self, args: Message) -> Message:
         if self.capability == "set":
-            return {"value": [found["_id"] for found in self.find("sets", {"k": args["key"]})]}
+            return {"value": [found.get("v", found["_id"])
+                              for found in self.find("sets", {"k": args["key"]})]}
         found = self.find("registers", {"_id": args["key"]})
         return {"value": found[0]["v"] if found else None}
 
+    def send_retryable(self, name: str, collection: str, body: Message) -> Any:
+        """Each operation is the first write of its own session, so any client can retry it."""
+        if self.standalone:
+            raise Failed("unsupported: 'deduplicate' needs a replica set", again=False)
+        with self.database.client.start_session(causal_consistency=False) as session:
+            lsid = session.session_id
+            pooled = lsid["id"]
+            lsid["id"] = bson.Binary(bytes.fromhex(self.idempotency_key()), UUID_SUBTYPE)
+            try:
+                return self.database.command(name, collection, session=session,
+                                             txnNumber=bson.Int64(1), **body)
+            finally:
+                lsid["id"] = pooled  # pymongo ends the sessions of its pool when it closes
+
+    def change(self, name: str, collection: str, **body: Any) -> Message:
+        """Sends a write as a command, because pymongo's methods hide the session and the reply."""
+        body["writeConcern"] = self.database.write_concern.document
+        reply = (self.send_retryable(name, collection, body) if self.idempotency_key() else
+                 self.database.command(name, collection, **body))
+        if error := reply.get("writeConcernError"):
+            raise pymongo.errors.WriteConcernError(error["errmsg"], error["code"], error)
+        for error in reply.get("writeErrors", []):
+            raise pymongo.errors.WriteError(error["errmsg"], error["code"], error)
+        if reply.get("retriedStmtIds"):
+            self.facts["duplicate"] = True
+        self.record(reply)
+        return dict(reply)
+
+    def update(self, wanted: Message, value: int, upsert: bool) -> Message:
+        return self.change("update", "registers",
+                           updates=[{"q": wanted, "u": {"$set": {"v": value}}, "upsert": upsert}])
+
     def write(self, args: Message) -> Message:
-        self.record(self.database.registers.update_one(
-            {"_id": args["key"]}, {"$set": {"v": args["value"]}}, upsert=True).raw_result)
+        self.update({"_id": args["key"]}, args["value"], upsert=True)
         return {}
 
     def cas(self, args: Message) -> Message:
         """An update that matches nothing does not ask the majority, so a deposed primary can
         respond to it. A read confirms the mismatch."""
-        done = self.database.registers.update_one(
-            {"_id": args["key"], "v": args["expected"]}, {"$set": {"v": args["value"]}})
-        if done.matched_count:
-            self.record(done.raw_result)
+        wanted = {"_id": args["key"], "v": args["expected"]}
+        if self.update(wanted, args["value"], upsert=False)["n"]:
             return {"code": "ok"}
         try:
             found = self.read(args)
@@ -127,15 +161,9 @@ class Protocol(Client):
         return {"code": "value_mismatch", **found}
 
     def add(self, args: Message) -> Message:
-        """As a command, because insert_one does not return the reply."""
-        reply = self.database.command(
-            "insert", "sets", documents=[{"_id": args["value"], "k": args["key"]}],
-            writeConcern=self.database.write_concern.document)
-        if error := reply.get("writeConcernError"):
-            raise pymongo.errors.WriteConcernError(error["errmsg"], error["code"], error)
-        for error in reply.get("writeErrors", []):
-            raise pymongo.errors.WriteError(error["errmsg"], error["code"], error)
-        self.record(reply)
+        """The unique index on _id would hide that a retry was executed again."""
+        field = "v" if self.idempotency_key() else "_id"
+        self.change("insert", "sets", documents=[{field: args["value"], "k": args["key"]}])
         return {}
 
     def attempt(self, function: str, args: Message) -> Message:

@@ -11,6 +11,7 @@ from typing import Any
 from attempt import BadOption, Client, Failed, Indeterminate, Message, error_name, is_idle
 
 TOO_LARGE, WRONG_LAST_SEQUENCE, NO_MESSAGE, NO_STREAM = 10054, 10071, 10037, 10059
+IN_PROGRESS = 10158
 REPLICAS_MAX = 5
 
 
@@ -100,12 +101,22 @@ class Protocol(Client):
     def publish(self, subject: str, text: object, after: int | None = None) -> int:
         """'after' is the sequence number that the subject's last message must have."""
         headers = "" if after is None else f"Nats-Expected-Last-Subject-Sequence: {after}"
+        if after is None and self.idempotency_key():
+            headers = f"Nats-Msg-Id: {self.idempotency_key()}"
         self.publishing = True
+        self.server.socket.settimeout(self.left_for_write())
         self.sent.append(f"PUB {self.stream}.{subject} {text} {headers}".rstrip())
         reply = self.server.ask(f"{self.stream}.{subject}", str(text), headers)
         if "seq" in reply and code_of(reply) is None:
-            self.facts["position"] = reply["seq"]
+            if reply.get("duplicate"):
+                self.facts["duplicate"] = True
+            if reply["seq"]:  # 0: a duplicate of a message that is not stored yet
+                self.facts["position"] = reply["seq"]
+            elif self.capability == "log":
+                raise Indeterminate("duplicate")
             return int(reply["seq"])
+        if code_of(reply) == IN_PROGRESS:
+            raise Failed("in_progress")
         if after is not None and is_overtaken(reply, after):
             raise Failed("conflict")
         # The size is checked before the proposal (processClusteredInboundMsg).

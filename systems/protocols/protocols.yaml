@@ -3,6 +3,7 @@
 #   system   defaults for the keys of a system.yaml
 #   options  the options, with their defaults; the program checks the type of those that are null
 #   choices  the values that an option may have, each with further defaults of the system
+#   remembers  the server's default window, for the option 'deduplicate'
 postgres:
   system:
     ports: [5432]
@@ -53,7 +54,10 @@ mysql:
       multi-primary: {status: serves}
 redis:
   system: {ports: [6379], capabilities: [register, kv, set, counter, log], deletes: true, status: true}
-  options: {user: '', password: '', wait: 0, topology: single-primary, shard_slots: [], tls: false}
+  options:
+    {user: '', password: '', wait: 0, topology: single-primary, shard_slots: [], deduplicate: false,
+     tls: false}
+  remembers: {for: 100s, requests: 100, functions: [send]} # IDMP-DURATION and IDMP-MAXSIZE
   choices:
     topology: {single-primary: {promises: [one_primary]}, cluster: {}}
 etcd:
@@ -76,7 +80,10 @@ mongodb:
     write_concern: majority
     read_concern: linearizable
     topology: single-primary
+    deduplicate: false
     tls: false
+  # localLogicalSessionTimeoutMinutes. The value of a mismatch comes from a later read.
+  remembers: {for: 30m, same: [code]}
   choices:
     read_concern: {linearizable: {}, majority: {}, local: {}}
     topology:
@@ -87,7 +94,9 @@ s3:
   options: {access_key: '', secret_key: '', bucket: ordeal, region: us-east-1, tls: false}
 nats:
   system: {ports: [4222], capabilities: [set, register, log], status: true, promises: [positions]}
-  options: {user: '', password: '', token: '', stream: ordeal, create: true, tls: false}
+  options:
+    {user: '', password: '', token: '', stream: ordeal, create: true, deduplicate: false, tls: false}
+  remembers: {for: 2m, functions: [write, add, send]} # duplicate_window. A cas reads first.
 zookeeper:
   system:
     ports: [2181]

@@ -17,6 +17,7 @@ from attempt import Client, Failed, Indeterminate, Message, is_idle
 DEFINITE = {"BUSY", "CLUSTERDOWN", "LOADING", "MASTERDOWN", "MISCONF", "NOAUTH", "NOPERM",
             "NOREPLICAS", "OOM", "READONLY", "TRYAGAIN"}
 REDIRECTS_MAX = 4
+PRODUCER = "ordeal"  # one for all clients, because any of them may retry an operation
 CAS = """local found = redis.call('GET', KEYS[1])
 if found == ARGV[1] then redis.call('SET', KEYS[1], ARGV[2]) end
 return found"""
@@ -107,7 +108,8 @@ class Protocol(Client):
         if function == "cas":
             return ["EVAL", CAS, 1, key, str(args["expected"]), args["value"]]
         if function == "send":
-            return ["XADD", key, "*", "v", args["value"]]
+            once = ["IDMP", PRODUCER, self.idempotency_key()] if self.idempotency_key() else []
+            return ["XADD", key, *once, "*", "v", args["value"]]
         if function == "poll":
             return ["XRANGE", key, "%d-%d" % divmod(args["offset"], SEQUENCES), "+"]
         return [COMMANDS[f"{self.capability} {function}"], key,
@@ -125,6 +127,7 @@ class Protocol(Client):
                 raise Failed("not_primary")
         words = self.words(function, args)
         self.sent.append(" ".join("<script>" if word is CAS else str(word) for word in words))
+        server.link.settimeout(self.left_for_write())
         reply = server.call(*words)
         if self.options["wait"] and function not in READS:
             try:
@@ -180,6 +183,8 @@ class Protocol(Client):
             finally:
                 if server.link.fileno() < 0:
                     del self.connections[node["node"]]
+            if code.startswith("ERR Invalid stream ID") and self.idempotency_key():
+                raise Failed("unsupported: 'deduplicate' needs Redis 8.6 or later", again=False)
             if code not in ("MOVED", "ASK"):
                 raise (Failed if code in DEFINITE else Indeterminate)(
                     "not_primary" if code == "READONLY" else code)

@@ -156,7 +156,7 @@ def etcd() -> None:
 
 def mongodb() -> None:
     concern = kind("WriteConcernError")
-    module = load("mongodb", "pymongo pymongo.errors", PyMongoError=Error,
+    module = load("mongodb", "bson pymongo pymongo.errors", PyMongoError=Error,
                   WriteConcernError=concern)
     refused = (10107, 13435, 13436, 13, 18)
     for server, exception, codes, wanted in (
@@ -168,7 +168,7 @@ def mongodb() -> None:
             error, driver, client = exception(), mock.MagicMock(), start(module)
             error.code = code
             driver.admin.command.return_value = {"ismaster": True, **server}
-            driver["d"].registers.update_one.side_effect = error
+            driver["d"].command.side_effect = error
             client.reach = mock.Mock(return_value=driver)
             expect(f"mongodb: {exception.__name__} {code} of {server}", outcome(client), wanted)
     start(module).respond(request("status"))

@@ -34,10 +34,10 @@ except ImportError:
 
 NotPrimary = getattr(errors, "NotPrimaryError", None) or errors.NotMasterError
 OP_TIME = {"opTime": {"t": 3, "ts": mock.Mock(time=1, inc=2)}}
-MATCHED = mock.Mock(matched_count=1, raw_result={"n": 1, "nModified": 1, **OP_TIME})
-UNCHANGED = mock.Mock(matched_count=1, raw_result={"n": 1, "nModified": 0, **OP_TIME})
-UPSERTED = mock.Mock(raw_result={"n": 1, "nModified": 0, "upserted": 0, **OP_TIME})
-UNMATCHED = mock.Mock(matched_count=0)
+MATCHED = {"n": 1, "nModified": 1, **OP_TIME}
+UNCHANGED = {"n": 1, "nModified": 0, **OP_TIME}
+UPSERTED = {"n": 1, "nModified": 0, "upserted": [{"_id": 0}], **OP_TIME}
+UNMATCHED = {"n": 0, "nModified": 0, **OP_TIME}
 POSITION = [3, (1 << 32) + 2]
 
 
@@ -47,14 +47,14 @@ def respond(function: str, update: Any, reply: Any) -> Any:
     client = pymongo.MongoClient.return_value
     client.admin.command.return_value = {"ismaster": True, "electionId": "00000001"}
     database = client.__getitem__.return_value
-    database.registers.update_one.side_effect = [update]
-    database.command.side_effect = [reply]
+    database.command.side_effect = [one for one in (update, reply) if one is not None]
     request = {"id": 1, "function": function, "args": {"key": 0, "expected": 1, "value": 2},
                "node": "n1", "host": "n1", "port": 1, "timeout_ms": 1}
     greeting = {"capability": "set" if function == "add" else "register"}
     options = {"user": "", "database": "t", "write_concern": "majority",
                "read_concern": "linearizable"}
-    with mock.patch.dict(sys.modules, {"pymongo": pymongo, "pymongo.errors": errors}):
+    with mock.patch.dict(sys.modules, {"pymongo": pymongo, "pymongo.errors": errors,
+                                       "bson": mock.Mock()}):
         module = importlib.import_module("mongodb_client")
         return module.Protocol(greeting, options).respond(request)
 
