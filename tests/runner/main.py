@@ -49,7 +49,7 @@ def describe_commit() -> str:
 
 
 def build(jobs: list[Job], directory: Path, cores: Fraction) -> bool:
-    make = ["env", "-u", "MAKEFLAGS", "make", "-s", "-C", str(directory),
+    make = ["env", "-u", "MAKEFLAGS", "make", "-sk", "-C", str(directory),
             f"-j{max(int(cores), 1)}", "V=1"]  # with -s, V=1 prints only diagnostics
     targets = sorted({target for job in jobs for target in job.row.targets})
     begun = os.times()

@@ -500,7 +500,7 @@ test_bad_schedules_say_what_is_wrong(void)
     }
 }
 
-static const char *const edited_plan =
+static const char edited_plan[] =
     "{\"ordeal-plan\":1,\"seed\":1,\"window_ms\":20000,\"nodes\":3,"
     "\"max_concurrent\":2,\"nodes_down_max\":1,\"faults\":["
     "{\"id\":1,\"at_ms\":1000,\"duration_ms\":2000,\"fault\":\"%s\","
