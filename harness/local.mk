@@ -111,7 +111,10 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/shrink/shrink.c %D%/suites/shrink/shrink.h \
 	%D%/suites/shrink/smaller.c %D%/suites/shrink/smaller.h \
 	%D%/suites/shrink/state.c %D%/suites/shrink/state.h \
-	%D%/suites/shrink/tell.c %D%/suites/shrink/tell.h \
+	%D%/suites/shrink/tell.c %D%/suites/shrink/state-file.c \
+	%D%/suites/shrink/from-bundle.c %D%/suites/shrink/happened-load.c \
+	%D%/suites/shrink/report.c %D%/suites/shrink/report.h \
+	%D%/suites/shrink/report-save.c %D%/suites/shrink/scenario-save.c \
 	%D%/trial/live-judge.c %D%/trial/live-judge.h \
 	%D%/trial/model.c %D%/trial/model.h \
 	%D%/trial/trial-disks.c %D%/trial/trial-walk.c \

@@ -2,7 +2,6 @@
 /* 'ordeal shrink': what of a failing run's faults its failure needs. */
 #include "config.h"
 
-#include "base/clock.h"
 #include "base/output.h"
 #include "harness/cli/adhoc-options.h"
 #include "harness/cli/commands.h"
@@ -14,11 +13,12 @@ static int
 shrink_main(const struct command *self, int argc, char **argv)
 {
     struct shrink_options o = {.runner = command_globals.runner,
-                               .budget_ns = 1800 * NS_PER_S};
+                               .budget_ns = SHRINK_BUDGET_DEFAULT};
     const char *lanes = "auto";
     const struct option_spec specs[] = {
         {"budget", 0, OPTION_DURATION, &o.budget_ns, "DURATION",
-         "time limit, with the time before --resume (default: 30m)"},
+         "time limit, with the time before --resume (default: 30m, or what an "
+         "interrupted shrink had)"},
         {"lanes", 'l', OPTION_STRING, &lanes, "NUMBER|auto",
          "clusters at the same time (default: on local nodes as many as the "
          "host carries, else 1)"},

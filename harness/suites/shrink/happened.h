@@ -14,17 +14,50 @@
 #ifndef ORDEAL_HARNESS_SHRINK_HAPPENED_H
 #define ORDEAL_HARNESS_SHRINK_HAPPENED_H
 
-#include <jansson.h>
+#include "base/arena.h"
+#include "nemesis/plan/schedule.h"
 
-/*
- * Returns {"plan", "times": [[BEGUN_MS, HEALED_MS, SUSPECT], ...] for each of
- * its faults, "faults": how many the run had}, a new reference. If the history
- * cannot be read or the result is invalid, it has the run's plan and no times.
- * 'findings' are those of the manifest that count, and the earliest is the
- * anomaly. The suspect is the fault at the failed crash point, or else the
- * likely cause.
- */
-json_t *happened_plan(const char *bundle, const json_t *plan,
-                      const json_t *findings);
+/* What became of one entry of a plan. */
+struct happened_entry {
+    int64_t begun_ns, healed_ns; /* in the run; 0: never */
+    const char *nodes;           /* "n1,n2"; NULL: it hit none */
+    const char *crash_point;     /* that it hit, or NULL */
+    bool primary, has_role;
+};
+
+struct happened_run {
+    struct happened_entry *entries; /* by id, from 1 */
+    size_t count, point_count;
+    unsigned fault_count;
+    /* When each began. Without a readable history both are 0. */
+    int64_t window_ns, anomaly_ns;
+    /* The id of the fault at the failed crash point, or else of the likely
+     * cause, or 0. */
+    int64_t suspect;
+    bool has_primary;
+    struct arena arena;
+};
+
+/* Reads a run whose plan had 'count' entries. 'findings' are those of its
+ * manifest that count; the earliest is the anomaly. */
+struct happened_run happened_run_load(const char *bundle, size_t count,
+                                      const json_t *findings);
+void happened_run_release(struct happened_run *run);
+
+struct happened_time {
+    int64_t begun_ms, healed_ms; /* in the window */
+    bool suspect;
+};
+
+struct happened {
+    struct plan plan;
+    struct happened_time *times; /* as its entries */
+};
+
+/* If the history cannot be read or the result would be invalid, it has the
+ * whole plan, and its times are 0. */
+struct happened happened_of(const struct happened_run *run,
+                            const struct plan *plan);
+void happened_release(struct happened *h);
 
 #endif

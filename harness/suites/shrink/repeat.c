@@ -16,8 +16,8 @@
 #include "harness/suites/jobs/pool.h"
 #include "harness/suites/jobs/work-dir.h"
 #include "harness/suites/ledger/verdict.h"
-#include "harness/suites/shrink/odds.h"
 #include "harness/suites/shrink/repeat.h"
+#include "harness/suites/shrink/report.h"
 
 /* ---- the summary ---- */
 
@@ -26,17 +26,6 @@ repeat_counts(const struct ledger_trial *t)
 {
     return t->state == LEDGER_FINISHED &&
            (t->status < STATUS_INFRA || ledger_trial_violates(t));
-}
-
-static json_t *
-repeat_odds(unsigned hits, unsigned runs)
-{
-    double low = 0, high = 1;
-
-    if (runs > 0)
-        odds_interval((struct odds){hits, runs}, &low, &high);
-    return json_pack("{s:i, s:i, s:f, s:f}", "failed", (int)hits, "runs",
-                     (int)runs, "low", low, "high", high);
 }
 
 static void
@@ -85,13 +74,13 @@ repeat_summary(const struct ledger *l, const char *scenario)
         repeat_count_checkers(counts, t);
     }
     json_object_foreach (counts, name, count)
-        json_object_set_new(
-            checkers, name,
-            repeat_odds((unsigned)json_integer_value(count), runs));
-    return json_pack("{s:s, s:s, s:i, s:o, s:o}", "event", "repeated",
-                     "scenario", scenario, "without_verdict",
-                     (int)without_verdict, "violation",
-                     repeat_odds(failed, runs), "checkers", checkers);
+        json_object_set_new(checkers, name,
+                            shrink_odds_to_json((struct odds){
+                                (unsigned)json_integer_value(count), runs}));
+    return json_pack(
+        "{s:s, s:s, s:i, s:o, s:o}", "event", "repeated", "scenario", scenario,
+        "without_verdict", (int)without_verdict, "violation",
+        shrink_odds_to_json((struct odds){failed, runs}), "checkers", checkers);
 }
 
 static void

@@ -12,26 +12,22 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "artifacts/bundle.h"
 #include "base/arena.h"
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/file.h"
-#include "base/json-get.h"
 #include "base/log.h"
 #include "base/print.h"
 #include "base/rng.h"
-#include "base/text/quote.h"
 #include "base/text/terminal.h"
-#include "harness/scenario/readable.h"
 #include "harness/suites/jobs/pool.h"
 #include "harness/suites/jobs/work-dir.h"
 #include "harness/suites/shrink/repeat.h"
+#include "harness/suites/shrink/report.h"
 #include "harness/suites/shrink/search.h"
 #include "harness/suites/shrink/shrink.h"
 #include "harness/suites/shrink/smaller.h"
 #include "harness/suites/shrink/state.h"
-#include "harness/suites/shrink/tell.h"
 #include "systems/system.h"
 
 /* Runs of one case without a verdict, before it counts as one that cannot be
@@ -41,18 +37,17 @@
 #define SHRINK_RESERVE_RUNS 5u
 #define SHRINK_RESERVE_SHARE 4
 /* A check during the run costs CPU time, which pays only in a longer window. */
-#define SHRINK_STOP_MS 15000
+#define SHRINK_STOP_NS (15 * NS_PER_S)
 #define SHRINK_FIRST_LANES 3
 #define SHRINK_RUNS_PER_HIT 5 /* further ones, for a guess that has failed */
-#define SHRINK_SCENARIO "shrunk.yaml"
-#define SHRINK_TEXT_BYTES_MAX (8u << 20)
+#define SHRINK_BUDGET_NS (1800 * NS_PER_S)
 
 /* The context of a lane is the path of its case's file (owned). */
 struct shrink {
     const struct shrink_options *options;
     struct pool pool;
-    char *runs;
-    json_t *state;
+    char *runs, *scenario; /* paths */
+    struct shrink_state state;
     struct search *search;
     int64_t run_ns; /* how long the last run took */
     size_t asked, void_case;
@@ -62,75 +57,29 @@ struct shrink {
 
 /* ---- the directory ---- */
 
-static int
-shrink_write(struct shrink *s, const char *name, const json_t *json,
-             struct error *err)
-{
-    CLEANUP_FREE char *path = xasprintf("%s/%s", s->pool.dir, name);
-    CLEANUP_FREE char *text = json_dumps(json, JSON_INDENT(2));
-
-    return file_write_atomic(path, text, strlen(text), 0644, err);
-}
-
 static void
 shrink_save(struct shrink *s)
 {
     struct error err = {0};
 
-    json_object_set_new(s->state, "running", pool_processes(&s->pool));
-    json_object_set_new(s->state, "spent_ms",
-                        json_integer(pool_spent_ns(&s->pool) / NS_PER_MS));
-    if (shrink_state_save(s->pool.dir, s->state, &err) < 0)
+    json_decref(s->state.running);
+    s->state.running = pool_processes(&s->pool);
+    s->state.spent_ns = pool_spent_ns(&s->pool);
+    if (shrink_state_save(&s->state, s->pool.dir, &err) < 0)
         pool_fail(&s->pool, &err);
-}
-
-/* Whether the run shows the failure that is being shrunk. */
-static bool
-shrink_failed(const struct shrink *s, const struct ledger_trial *t)
-{
-    const char *signature = json_get_string(s->state, "signature");
-    json_t *checker;
-    size_t i;
-
-    if (signature != NULL)
-        return ledger_trial_shows(t, signature);
-    json_array_foreach (json_object_get(s->state, "checkers"), i, checker) {
-        for (size_t k = 0; k < t->finding_count; k++)
-            if (!t->findings[k].excused &&
-                json_string_is(checker, t->findings[k].checker))
-                return true;
-    }
-    return false;
 }
 
 static int
 shrink_open_new(struct shrink *s, struct error *err)
 {
-    const struct shrink_options *o = s->options;
     int64_t wall_ns = clock_wall_ns();
     CLEANUP_FREE char *dir = NULL;
-    const char *id;
 
-    s->state = shrink_state_new(o->bundle, o->checker, o->signature, &o->target,
-                                wall_ns, err);
-    if (s->state == NULL)
+    if (shrink_state_from_bundle(&s->state, s->options, wall_ns, err) < 0)
         return -1;
-    if (o->signature != NULL) {
-        CLEANUP(arena_release) struct arena a = {0};
-        json_auto_t *manifest = bundle_manifest(o->bundle);
-        struct ledger_trial t = {.bundle = o->bundle};
-
-        ledger_trial_read(&t, manifest, &a);
-        if (json_object_get(s->state, "signature") == NULL ||
-            !shrink_failed(s, &t))
-            return error_set(err, ERROR_CONFIG,
-                             "no finding of this run has that signature");
-    }
-    id = json_get_string(json_object_get(s->state, "scenario"), "id");
-    dir = work_dir_new(o->output, "shrinks", id, wall_ns);
-    return pool_open(&s->pool, dir, err) < 0
-               ? -1
-               : shrink_state_save(dir, s->state, err);
+    dir = work_dir_new(s->options->output, "shrinks", s->state.scenario_id,
+                       wall_ns);
+    return pool_open(&s->pool, dir, err);
 }
 
 static int
@@ -145,13 +94,11 @@ shrink_open_old(struct shrink *s, struct error *err)
     if (dir == NULL)
         return error_set(err, ERROR_CONFIG,
                          "no unfinished shrink below '%s/shrinks'", o->output);
-    s->state = shrink_state_load(dir, err);
-    if (s->state == NULL || pool_open(&s->pool, dir, err) < 0 ||
-        pool_resume(&s->pool, json_object_get(s->state, "running"), o->output,
-                    err) < 0)
+    if (shrink_state_load(&s->state, dir, err) < 0 ||
+        pool_open(&s->pool, dir, err) < 0 ||
+        pool_resume(&s->pool, s->state.running, o->output, err) < 0)
         return -1;
-    s->pool.zero_ns -= json_get_int(s->state, "spent_ms") * NS_PER_MS;
-    json_object_set_new(s->state, "state", json_string("running"));
+    s->pool.zero_ns -= s->state.spent_ns;
     return 0;
 }
 
@@ -163,60 +110,49 @@ shrink_open(struct shrink *s, struct error *err)
 
     if (result < 0)
         return -1;
+    s->scenario = xasprintf("%s/scenario.yaml", s->pool.dir);
     s->runs = xasprintf("%s/runs", s->pool.dir);
-    s->search = shrink_state_search(s->state, err);
+    s->search = shrink_state_search(&s->state, err);
     if (s->search == NULL)
         return -1;
     s->asked = search_next(s->search);
-    return shrink_write(s, "scenario.yaml",
-                        json_object_get(s->state, "scenario"), err);
+    if (s->options->budget_ns != SHRINK_BUDGET_DEFAULT)
+        s->state.budget_ns = s->options->budget_ns;
+    else if (s->state.spent_ns >= s->state.budget_ns)
+        s->state.budget_ns = SHRINK_BUDGET_NS;
+    s->pool.budget_ns = s->state.budget_ns;
+    shrink_save(s);
+    return shrink_save_json(s->scenario, json_incref(s->state.scenario), err);
 }
 
 /* ---- one run ---- */
 
-/* The scenario of a case, below its story. */
-static int
-shrink_write_scenario(struct shrink *s, const char *name, const json_t *plan,
-                      const struct search_case *c, const char *story,
-                      struct error *err)
-{
-    json_auto_t *small =
-        smaller_scenario(json_object_get(s->state, "scenario"), plan, c);
-    CLEANUP(buf_release) struct buf text = {.max = SHRINK_TEXT_BYTES_MAX};
-    CLEANUP_FREE char *path = xasprintf("%s/%s", s->pool.dir, name);
-
-    readable_scenario(small, json_get_string(s->state, "anomaly"), story,
-                      &text);
-    return file_write_atomic(path, buf_text(&text), text.len, 0644, err);
-}
-
 /* Writes the file of a case: a whole scenario, or else a plan. Returns its
- * window in ms. */
+ * window, or -1. */
 static int64_t
 shrink_write_case(struct shrink *s, const struct search_case *c, bool whole,
-                  const char *file, struct error *err)
+                  const char *path, struct error *err)
 {
-    json_auto_t *plan = smaller_plan(json_object_get(s->state, "plan"), c, err);
+    CLEANUP(plan_release) struct plan plan = {0};
 
-    if (plan == NULL)
+    if (smaller_plan(&s->state.happened.plan, c, &plan, err) < 0)
         return -1;
-    json_object_set_new(plan, "seed",
-                        json_integer((json_int_t)(rng_fresh_seed() >> 16)));
-    return (whole ? shrink_write_scenario(s, file, plan, c, "", err)
-                  : shrink_write(s, file, plan, err)) < 0
-               ? -1
-               : json_get_int(plan, "window_ms");
+    plan.seed = rng_fresh_seed() >> 16;
+    if (whole ? shrink_save_scenario(&s->state, path, &plan, c, "", err) < 0
+              : shrink_save_json(path, plan_to_json(&plan), err) < 0)
+        return -1;
+    return plan.window_ns;
 }
 
 /* Fewer nodes than a fault names: refused without a run. */
 static bool
 shrink_is_plan(const struct shrink *s, size_t number)
 {
+    CLEANUP(plan_release) struct plan plan = {0};
     struct error why = {0};
-    json_auto_t *plan = smaller_plan(json_object_get(s->state, "plan"),
-                                     search_case(s->search, number), &why);
 
-    return plan != NULL;
+    return smaller_plan(&s->state.happened.plan, search_case(s->search, number),
+                        &plan, &why) == 0;
 }
 
 static bool
@@ -225,29 +161,28 @@ shrink_start_case(struct shrink *s, size_t number)
     CLEANUP(arena_release) struct arena a = {0};
     const struct search_case *c = search_case(s->search, number);
     bool whole = c->stage == SEARCH_CONFIRM || c->loose;
-    const char *file = arena_printf(&a, "case-%zu.%s", s->pool.ledger.count,
-                                    whole ? "yaml" : "json");
-    CLEANUP_FREE char *path = xasprintf("%s/%s", s->pool.dir, file);
-    struct job job = {
-        .purpose = PURPOSE_SHRINK,
-        .row = (int64_t)number + 1,
-        .scenario =
-            whole ? path : arena_printf(&a, "%s/scenario.yaml", s->pool.dir),
-        .output = s->runs,
-        .seed = arena_printf(&a, "%" PRIu64, rng_fresh_seed() >> 16),
-        .bug = json_get_string(json_object_get(s->state, "options"), "bug"),
-        .plan = whole ? NULL : path,
-        .clients = arena_printf(&a, "%u", c->clients),
-        .target.uri = s->options->target.uri,
-        .ctx = path};
+    CLEANUP_FREE char *path =
+        xasprintf("%s/case-%zu.%s", s->pool.dir, s->pool.ledger.count,
+                  whole ? "yaml" : "json");
+    struct job job = {.purpose = PURPOSE_SHRINK,
+                      .row = (int64_t)number + 1,
+                      .scenario = whole ? path : s->scenario,
+                      .output = s->runs,
+                      .seed =
+                          arena_printf(&a, "%" PRIu64, rng_fresh_seed() >> 16),
+                      .bug = s->state.bug,
+                      .plan = whole ? NULL : path,
+                      .clients = arena_printf(&a, "%u", c->clients),
+                      .target.uri = s->options->target.uri,
+                      .ctx = path};
     struct error err = {0};
-    int64_t window_ms = shrink_write_case(s, c, whole, file, &err);
+    int64_t window_ns = shrink_write_case(s, c, whole, path, &err);
 
-    if (window_ms < 0) {
+    if (window_ns < 0) {
         pool_fail(&s->pool, &err);
         return false;
     }
-    job.stop = c->stage != SEARCH_CONFIRM && window_ms > SHRINK_STOP_MS &&
+    job.stop = c->stage != SEARCH_CONFIRM && window_ns > SHRINK_STOP_NS &&
                !s->runs_to_end;
     if (pool_start(&s->pool, &job) == NULL)
         return false;
@@ -273,13 +208,13 @@ shrink_tell_step(const struct shrink *s)
                     (long long)(pool_spent_ns(&s->pool) / NS_PER_S), text);
 }
 
-/* 'answer' becomes the state's; tells what was asked until then. */
+/* Prints the step that the answer ends. */
 static void
-shrink_answer(struct shrink *s, json_t *answer)
+shrink_answer(struct shrink *s, struct shrink_answer answer)
 {
     size_t next;
 
-    shrink_state_answer(s->state, s->search, answer);
+    shrink_state_answer(&s->state, s->search, answer);
     next = search_next(s->search);
     if (next != s->asked)
         shrink_tell_step(s);
@@ -289,8 +224,7 @@ shrink_answer(struct shrink *s, json_t *answer)
 static void
 shrink_refuse(struct shrink *s, size_t number)
 {
-    shrink_answer(
-        s, json_pack("{s:I, s:b}", "case", (json_int_t)number, "refused", 1));
+    shrink_answer(s, (struct shrink_answer){SHRINK_REFUSED, .number = number});
 }
 
 static void
@@ -324,35 +258,40 @@ shrink_is_other_build(const struct shrink *s, const struct ledger_trial *t)
 static void
 shrink_count(struct shrink *s, const struct ledger_trial *t)
 {
-    json_auto_t *before =
-        json_incref(json_object_get(s->state, "failed_bundle"));
-    bool failed = shrink_failed(s, t);
+    bool failed = shrink_state_recurs(&s->state, t);
+    const char *spare = failed ? s->state.failed_bundle : t->bundle;
+    size_t number = (size_t)t->row - 1;
 
     shrink_answer(s,
-                  json_pack("{s:I, s:b, s:s}", "case", (json_int_t)t->row - 1,
-                            "failed", (int)failed, "trial", t->id));
-    if (failed)
-        json_object_update_new(
-            s->state, json_pack("{s:s*, s:I}", "failed_bundle", t->bundle,
-                                "failed_case", (json_int_t)t->row - 1));
+                  (struct shrink_answer){failed ? SHRINK_FAILED : SHRINK_PASSED,
+                                         .number = number, .trial = t->id});
+    if (failed && t->bundle != NULL) {
+        s->state.failed_bundle = t->bundle;
+        s->state.failed_case = number;
+    }
     shrink_save(s);
-    shrink_remove_bundle(failed ? json_string_value(before) : t->bundle);
+    if (s->pool.failure.kind == ERROR_NONE && t->bundle != NULL)
+        shrink_remove_bundle(spare);
+}
+
+static bool
+shrink_has_counted(const struct shrink *s, const struct ledger_trial *t)
+{
+    for (size_t i = 0; i < s->state.answer_count; i++)
+        if (s->state.answers[i].trial != NULL &&
+            strcmp(s->state.answers[i].trial, t->id) == 0)
+            return true;
+    return false;
 }
 
 /* Counts the runs that ended while no shrink was there to see it. */
 static void
 shrink_catch_up(struct shrink *s)
 {
-    json_auto_t *answered = json_object();
-    json_t *answer;
-    size_t i;
-
-    json_array_foreach (json_object_get(s->state, "answers"), i, answer)
-        json_object_set(answered, json_get_text(answer, "trial"), answer);
-    for (i = 0; i < s->pool.ledger.count; i++) {
+    for (size_t i = 0; i < s->pool.ledger.count; i++) {
         const struct ledger_trial *t = s->pool.ledger.trials[i];
 
-        if (repeat_counts(t) && json_object_get(answered, t->id) == NULL &&
+        if (repeat_counts(t) && !shrink_has_counted(s, t) &&
             !shrink_is_other_build(s, t) && t->row > 0 &&
             (size_t)t->row <= search_case_count(s->search))
             shrink_count(s, t);
@@ -375,8 +314,8 @@ shrink_void(struct shrink *s, const struct ledger_trial *t)
         return;
     if (search_best(s->search) != SEARCH_CASE_NONE) {
         CLEANUP(system_free_p)
-        struct system *system = target_load_system(
-            NULL, json_object_get(s->state, "scenario"), &err);
+        struct system *system =
+            target_load_system(NULL, s->state.scenario, &err);
 
         if (system == NULL)
             pool_fail(&s->pool, &err);
@@ -410,8 +349,8 @@ shrink_finished(void *ctx, const struct lane *l, const json_t *manifest)
     }
     if (repeat_counts(l->trial)) {
         s->run_ns = pool_now_ns(&s->pool) - l->started_ns;
-        s->runs_to_end |=
-            ledger_trial_violates(l->trial) && !shrink_failed(s, l->trial);
+        s->runs_to_end |= ledger_trial_violates(l->trial) &&
+                          !shrink_state_recurs(&s->state, l->trial);
         s->void_count = 0;
         shrink_count(s, l->trial);
         return;
@@ -427,7 +366,7 @@ static void
 shrink_tick(void *ctx)
 {
     struct shrink *s = ctx;
-    int64_t left_ns = s->options->budget_ns - pool_spent_ns(&s->pool);
+    int64_t left_ns = pool_left_ns(&s->pool);
     /* A few lanes more save the confirmation a round. */
     unsigned lanes = s->pool.allowed < SHRINK_FIRST_LANES ||
                              s->pool.lanes_wanted != LANES_AUTO
@@ -438,7 +377,7 @@ shrink_tick(void *ctx)
     int64_t reserve_ns =
         s->run_ns +
         MAX(round_ns, MIN(round_ns * search_repeats(s->search),
-                          s->options->budget_ns / SHRINK_RESERVE_SHARE));
+                          s->pool.budget_ns / SHRINK_RESERVE_SHARE));
 
     if (left_ns <= 0)
         pool_stop(&s->pool);
@@ -446,9 +385,10 @@ shrink_tick(void *ctx)
         s->pool.allowed = lanes;
     else if (left_ns < reserve_ns && search_stage(s->search) < SEARCH_CONFIRM &&
              search_best(s->search) != SEARCH_CASE_NONE)
-        shrink_answer(
-            s, json_pack("{s:b, s:I}", "hurry", 1, "repeats",
-                         (json_int_t)((left_ns - s->run_ns / 2) / round_ns)));
+        shrink_answer(s, (struct shrink_answer){
+                             SHRINK_HURRY,
+                             .repeats = (unsigned)((left_ns - s->run_ns / 2) /
+                                                   round_ns)});
 }
 
 /* Counts those that are under way too. */
@@ -468,8 +408,7 @@ static size_t
 shrink_choose(const struct shrink *s)
 {
     size_t count = search_guess_count(s->search), chosen = s->asked;
-    bool is_short = json_get_int(json_object_get(s->state, "plan"),
-                                 "window_ms") <= SHRINK_TIGHT_MS;
+    bool is_short = s->state.happened.plan.window_ns <= SHRINK_TIGHT_NS;
     int least = INT_MAX;
 
     for (size_t i = 1; count > 0 && i < count + is_short; i++) {
@@ -500,124 +439,43 @@ shrink_start(void *ctx)
            shrink_start_case(s, shrink_choose(s));
 }
 
-static bool
-shrink_is_result(const struct shrink *s, int64_t number)
-{
-    return (size_t)number == search_best(s->search) ||
-           (size_t)number == search_confirm(s->search);
-}
-
-/* Returns the signatures that failing runs of the result have shown. */
-static json_t *
-shrink_signatures(const struct shrink *s)
-{
-    json_t *signatures = json_array();
-
-    for (size_t i = 0; i < s->pool.ledger.count; i++) {
-        const struct ledger_trial *t = s->pool.ledger.trials[i];
-
-        if (!shrink_is_result(s, t->row - 1) || !shrink_failed(s, t))
-            continue;
-        for (const struct ledger_finding *f = t->findings;
-             f < t->findings + t->finding_count; f++)
-            if (!f->excused && !json_array_has(signatures, f->signature))
-                json_array_append_new(signatures, json_string(f->signature));
-    }
-    return signatures;
-}
-
-static json_t *
-shrink_report(struct shrink *s)
-{
-    json_t *report = tell_report(s->search, s->state);
-    const char *bug =
-        json_get_string(json_object_get(s->state, "options"), "bug");
-    CLEANUP(buf_release) struct buf again = {.max = SHRINK_TEXT_BYTES_MAX};
-
-    json_object_set_new(report, "directory", json_string(s->pool.dir));
-    json_object_set(report, "failed_bundle",
-                    json_object_get(s->state, "failed_bundle"));
-    if (search_best(s->search) == SEARCH_CASE_NONE)
-        return report;
-    if (strpbrk(s->pool.dir, " \t\n\"'\\$`&|;<>()*?[]{}#~!") != NULL)
-        text_shell(&again, s->pool.dir);
-    else
-        buf_puts(&again, s->pool.dir);
-    json_object_set_new(
-        report, "again",
-        json_sprintf("ordeal run %s/" SHRINK_SCENARIO "%s%s", buf_text(&again),
-                     bug == NULL ? "" : " --bug ", bug == NULL ? "" : bug));
-    json_object_set_new(report, "signatures", shrink_signatures(s));
-    return report;
-}
-
-/* What a run of the result showed, and then the report. */
 static void
-shrink_put_story(const struct shrink *s, const json_t *report, struct buf *out)
+shrink_print(const struct shrink_report *report, bool as_json)
 {
-    json_auto_t *manifest =
-        bundle_manifest(json_get_string(s->state, "failed_bundle"));
-    const json_t *diagnosis = json_object_get(manifest, "diagnosis");
-    json_t *step;
-    size_t i;
-
-    if (diagnosis != NULL && json_object_get(s->state, "failed_case") != NULL &&
-        shrink_is_result(s, json_get_int(s->state, "failed_case"))) {
-        buf_printf(out, "In one run: %s\n",
-                   json_get_text(diagnosis, "headline"));
-        json_array_foreach (json_object_get(diagnosis, "steps"), i, step)
-            buf_printf(out, "%8.3f s  %s\n",
-                       json_get_number(step, "time_ns") / 1e9,
-                       json_get_text(step, "text"));
-        buf_puts(out, "\n");
-    }
-    tell_report_text(report, out);
-}
-
-/* What is known so far: the scenario, and the report in both forms. */
-static int
-shrink_write_result(struct shrink *s, const json_t *report, struct error *err)
-{
-    CLEANUP_FREE char *path = xasprintf("%s/report.txt", s->pool.dir);
     CLEANUP(buf_release) struct buf text = {.max = SHRINK_TEXT_BYTES_MAX};
-    CLEANUP(buf_release) struct buf story = {.max = SHRINK_TEXT_BYTES_MAX};
-    size_t result = search_confirm(s->search) != SEARCH_CASE_NONE
-                        ? search_confirm(s->search)
-                        : search_best(s->search);
+    json_auto_t *json = shrink_report_to_json(report);
 
-    tell_report_text(report, &text);
-    shrink_put_story(s, report, &story);
-    if (file_write_atomic(path, buf_text(&text), text.len, 0644, err) < 0 ||
-        (result != SEARCH_CASE_NONE &&
-         shrink_write_scenario(
-             s, SHRINK_SCENARIO, json_object_get(report, "plan"),
-             search_case(s->search, result), buf_text(&story), err) < 0) ||
-        shrink_write(s, "report.json", report, err) < 0)
-        return -1;
-    if (s->options->as_json)
-        print_json(stdout, report);
+    shrink_report_text(report, &text);
+    if (as_json)
+        print_json(stdout, json);
     else
         terminal_print(stdout, buf_text(&text), strlen("failure "));
-    return 0;
 }
 
 static int
 shrink_finish(struct shrink *s, enum run_status *ret, struct error *err)
 {
     enum search_stage stage = search_stage(s->search);
-    json_auto_t *report = NULL;
+    CLEANUP(shrink_report_release)
+    struct shrink_report report =
+        shrink_report_of(&s->state, s->search, &s->pool.ledger, s->pool.dir);
+    struct error why = {0};
 
-    json_object_set_new(
-        s->state, "state",
-        json_string(stage >= SEARCH_DONE ? "finished" : "interrupted"));
+    /* "--resume last" must find a shrink whose result is not written yet. */
+    s->state.spent_ns = pool_spent_ns(&s->pool);
+    if (s->pool.failure.kind == ERROR_NONE &&
+        shrink_report_save(&report, &why) < 0)
+        pool_fail(&s->pool, &why);
+    s->state.progress =
+        stage >= SEARCH_DONE && s->pool.failure.kind == ERROR_NONE
+            ? SHRINK_FINISHED
+            : SHRINK_INTERRUPTED;
     shrink_save(s);
     if (s->pool.failure.kind != ERROR_NONE) {
         *err = s->pool.failure;
         return -1;
     }
-    report = shrink_report(s);
-    if (shrink_write_result(s, report, err) < 0)
-        return -1;
+    shrink_print(&report, s->options->as_json);
     *ret = stage == SEARCH_DONE   ? STATUS_PASSED
            : stage == SEARCH_LOST ? STATUS_UNKNOWN
                                   : STATUS_INSUFFICIENT;
@@ -628,11 +486,9 @@ shrink_finish(struct shrink *s, enum run_status *ret, struct error *err)
 static void
 shrink_set_lanes(struct shrink *s)
 {
-    bool local =
-        json_get_is(json_object_get(s->state, "scenario"), "provider", "local");
-
-    s->pool.lanes_wanted =
-        s->options->lanes == LANES_AUTO && !local ? 1 : s->options->lanes;
+    s->pool.lanes_wanted = s->options->lanes == LANES_AUTO && !s->state.local
+                               ? 1
+                               : s->options->lanes;
     lanes_auto_init(&s->pool.governor, s->pool.dir, 0);
     s->pool.governor.greedy = true;
     s->pool.governor.allowed = SHRINK_FIRST_LANES;
@@ -657,7 +513,8 @@ shrink_run(const struct shrink_options *options, enum run_status *ret,
         result = shrink_finish(&s, ret, err);
     }
     search_free(s.search);
-    json_decref(s.state);
+    shrink_state_release(&s.state);
+    free(s.scenario);
     pool_release(&s.pool);
     free(s.runs);
     return result;

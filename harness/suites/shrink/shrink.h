@@ -25,6 +25,9 @@
 #include "base/error.h"
 #include "harness/run/target.h"
 
+/* What a resumed shrink had, unless that is used up; else half an hour. */
+#define SHRINK_BUDGET_DEFAULT (-1)
+
 struct shrink_options {
     struct runner *runner;
     const char *bundle;  /* or NULL: */

@@ -1,54 +1,99 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What a shrink knows, as the JSON that is its shrink.json: written whole and
- * atomically after each run, so that one that was killed goes on.
- *
- *   {"ordeal-shrink": 3, "version", "state": "running|interrupted|finished",
- *    "started_at", "bundle", "scenario": an object,
- *    "plan", "times": what happened (happened.h); in format 1 the run's
- * plan.json, "before": the size of the run, "anomaly": its name, "checkers":
- * those that count, "signature": the only one that does, "seed": a text,
- * "clients", "options": {"system", "provider", "bug", "rate"}, "spent_ms",
- *    "failed_bundle": the last one,
- *    "answers": [{"case", "failed", "trial"} | {"case", "refused"} |
- *                {"hurry", "repeats"}, ...],
- *    "running": [{"pid", "start_ticks"}, ...]}
- *
- * The search is not in it: it follows from the answers.
+ * What a shrink knows. It is saved atomically after each run, so a killed
+ * shrink can be resumed. The search is not saved: it follows from the answers.
  *
  * Threads: one.
  */
 #ifndef ORDEAL_HARNESS_SHRINK_STATE_H
 #define ORDEAL_HARNESS_SHRINK_STATE_H
 
-#include <jansson.h>
-#include <stdint.h>
-
-#include "base/error.h"
-#include "harness/run/target.h"
+#include "harness/suites/ledger/ledger.h"
+#include "harness/suites/shrink/happened.h"
 #include "harness/suites/shrink/search.h"
+#include "harness/suites/shrink/shrink.h"
 
 #define SHRINK_FILE "shrink.json"
+#define SHRINK_FORMAT 3
+#define SHRINK_SCENARIO "shrunk.yaml"
 /* In a shorter plan the timing is likelier to matter than to waste time. */
-#define SHRINK_TIGHT_MS 20000
+#define SHRINK_TIGHT_NS (20 * NS_PER_S)
 
-/*
- * Of a finished bundle with a violation; 'checker' NULL: any that found one
- * there counts; 'signature' NULL: any finding.  New reference; CONFIG: what the
- * bundle lacks.
- */
-json_t *shrink_state_new(const char *bundle, const char *checker,
-                         const char *signature, const struct target *target,
-                         int64_t wall_ns, struct error *err);
+enum shrink_progress { SHRINK_RUNNING, SHRINK_INTERRUPTED, SHRINK_FINISHED };
 
-/* CONFIG: none, or of another format. */
-json_t *shrink_state_load(const char *dir, struct error *err);
-int shrink_state_save(const char *dir, const json_t *state, struct error *err);
+struct shrink_size {
+    int64_t window_ns;
+    unsigned faults, nodes, clients;
+};
 
-/* The search as the answers leave it. */
-struct search *shrink_state_search(const json_t *state, struct error *err);
+enum shrink_answer_kind {
+    SHRINK_PASSED,
+    SHRINK_FAILED,
+    SHRINK_REFUSED, /* the case cannot be run */
+    SHRINK_HURRY,   /* time is left only to confirm the result */
+};
 
-/* Each tells the search, and the state; the answer is the state's. */
-void shrink_state_answer(json_t *state, struct search *search, json_t *answer);
+struct shrink_answer {
+    enum shrink_answer_kind kind;
+    size_t number;     /* of the case */
+    const char *trial; /* its id in the ledger, or NULL */
+    unsigned repeats;  /* with SHRINK_HURRY */
+};
+
+struct shrink_state {
+    /* The failure. These fields never change, and 'origin' owns their data. */
+    json_t *origin;
+    int64_t format;
+    const char *bundle, *scenario_id;
+    const char *anomaly, *bug; /* may be NULL */
+    const char *signature;     /* NULL: any finding of the checkers counts */
+    json_t *checkers;          /* a list of names */
+    json_t *scenario, *run_options;
+    bool local; /* it runs on local nodes */
+    struct shrink_size before;
+    struct happened happened; /* in format 1, the run's whole plan */
+
+    enum shrink_progress progress;
+    int64_t spent_ns, budget_ns; /* older releases saved no budget */
+    struct shrink_answer *answers;
+    size_t answer_count, answer_cap;
+    const char *failed_bundle; /* the last one, or NULL */
+    size_t failed_case;        /* or SEARCH_CASE_NONE */
+    json_t *running;           /* from pool_processes() */
+};
+
+void shrink_state_release(struct shrink_state *s);
+
+/* Returns the search as the answers leave it. */
+struct search *shrink_state_search(const struct shrink_state *s,
+                                   struct error *err);
+
+/* Adds the answer to both. Its text must outlive the last save. */
+void shrink_state_answer(struct shrink_state *s, struct search *search,
+                         struct shrink_answer answer);
+
+/* Returns whether the trial shows the failure that is being shrunk. */
+bool shrink_state_recurs(const struct shrink_state *s,
+                         const struct ledger_trial *t);
+
+struct shrink_size shrink_size_of(const struct plan *plan, unsigned clients);
+
+/* ---- from-bundle.c and state-file.c. Errors are CONFIG, and leave '*s' to be
+ * released. ---- */
+
+/* Begins with the violation in the options' bundle. */
+int shrink_state_from_bundle(struct shrink_state *s,
+                             const struct shrink_options *o, int64_t wall_ns,
+                             struct error *err);
+int shrink_state_from_json(struct shrink_state *s, json_t *json,
+                           struct error *err);
+int shrink_state_load(struct shrink_state *s, const char *dir,
+                      struct error *err);
+int shrink_state_save(const struct shrink_state *s, const char *dir,
+                      struct error *err);
+
+/* Both return new references. */
+json_t *shrink_load_json(const char *dir, const char *name, struct error *err);
+json_t *shrink_size_to_json(struct shrink_size size);
 
 #endif

@@ -54,6 +54,43 @@ plan_of(const json_t *scenario, uint64_t seed, int64_t window_ns)
     return json;
 }
 
+static struct plan
+parsed(const json_t *json)
+{
+    struct error err = {0};
+    struct plan plan = {0};
+
+    CHECK_OK(plan_from_json(json, &plan, &err), &err);
+    return plan;
+}
+
+static struct search_case
+whole_of(const json_t *json)
+{
+    CLEANUP(plan_release) struct plan plan = parsed(json);
+
+    return smaller_whole(&plan, 1);
+}
+
+/* Returns the plan.json that a run of the case gets. */
+static json_t *
+case_of(const json_t *json, const struct search_case *c, struct error *err)
+{
+    CLEANUP(plan_release) struct plan plan = parsed(json), small = {0};
+
+    return smaller_plan(&plan, c, &small, err) < 0 ? NULL
+                                                   : plan_to_json(&small);
+}
+
+static json_t *
+scenario_of(const json_t *scenario, const json_t *json,
+            const struct search_case *c)
+{
+    CLEANUP(plan_release) struct plan plan = parsed(json);
+
+    return smaller_scenario(scenario, &plan, c);
+}
+
 static json_int_t
 value_of(const json_t *faults, size_t i, const char *key)
 {
@@ -118,8 +155,7 @@ as_written(json_t *scenario)
 static void
 check_scenario(const json_t *scenario, const json_t *small)
 {
-    json_auto_t *one =
-        as_written(smaller_scenario(scenario, small, REPEATS(1)));
+    json_auto_t *one = as_written(scenario_of(scenario, small, REPEATS(1)));
     struct error err = {0};
     struct scenario *s = scenario_from_json("small", one, &err);
     json_auto_t *again = NULL;
@@ -133,7 +169,7 @@ check_scenario(const json_t *scenario, const json_t *small)
                      json_object_get(small, "faults")));
     json_decref(one);
     json_decref(again);
-    one = as_written(smaller_scenario(scenario, small, REPEATS(6)));
+    one = as_written(scenario_of(scenario, small, REPEATS(6)));
     again = plan_of(one, 99, 6 * s->window_ns);
     CHECK_INT(json_array_size(json_object_get(again, "faults")),
               6 * json_array_size(json_object_get(small, "faults")));
@@ -152,7 +188,7 @@ test_triggers(void)
     struct error err = {0};
     json_auto_t *scenario = yaml_load_text("test", text, strlen(text), &err);
     json_auto_t *plan = plan_of(scenario, 1, 20 * NS_PER_S);
-    json_auto_t *one = as_written(smaller_scenario(scenario, plan, REPEATS(1)));
+    json_auto_t *one = as_written(scenario_of(scenario, plan, REPEATS(1)));
     json_auto_t *again = plan_of(one, 1, 20 * NS_PER_S);
     const json_t *faults = json_object_get(again, "faults");
 
@@ -177,14 +213,14 @@ trigger_alone(const char *on, bool loose)
     struct error err = {0};
     json_auto_t *scenario = yaml_load_text("test", text, strlen(text), &err);
     json_auto_t *plan = plan_of(scenario, 1, 20 * NS_PER_S), *small = NULL;
-    struct search_case c = smaller_whole(plan, 1);
+    struct search_case c = whole_of(plan);
     json_t *fault;
     size_t i;
 
     json_array_foreach (json_object_get(plan, "faults"), i, fault)
         c.ms[i] *= json_get_is(fault, "fault", "kill");
     c.loose = loose;
-    small = smaller_plan(plan, &c, &err);
+    small = case_of(plan, &c, &err);
     free(c.ms);
     return json_incref(json_object_get(
         json_array_get(json_object_get(small, "faults"), 0), "on"));
@@ -215,8 +251,7 @@ test_crash_points_and_episodes_are_repeated(void)
     struct error err = {0};
     json_auto_t *scenario = yaml_load_text("test", text, strlen(text), &err);
     json_auto_t *plan = plan_of(scenario, 1, 9 * NS_PER_S);
-    json_auto_t *three =
-        as_written(smaller_scenario(scenario, plan, REPEATS(3)));
+    json_auto_t *three = as_written(scenario_of(scenario, plan, REPEATS(3)));
     json_auto_t *again = plan_of(three, 1, 27 * NS_PER_S);
     const json_t *faults = json_object_get(again, "faults");
 
@@ -242,9 +277,9 @@ test_small_plans(void)
     for (uint64_t seed = 0; seed < 500; seed++) {
         json_auto_t *plan = plan_of(scenario, seed, 60 * NS_PER_S);
         size_t count = json_array_size(json_object_get(plan, "faults"));
-        CLEANUP_FREE uint32_t *ms = smaller_whole(plan, 1).ms;
+        CLEANUP_FREE uint32_t *ms = whole_of(plan).ms;
         struct search_case c = case_draw(&rng, ms, count);
-        json_auto_t *small = smaller_plan(plan, &c, &err);
+        json_auto_t *small = case_of(plan, &c, &err);
 
         if (small == NULL)
             printf("# seed %d: %s\n", (int)seed, err.text);
@@ -262,12 +297,12 @@ test_fewer_nodes(void)
         json_pack("{s:{s:[{s:s, s:s, s:s}]}}", "nemesis", "faults", "fault",
                   "pause", "target", "n3", "at", "1s");
     json_auto_t *plan = plan_of(scenario, 1, 20 * NS_PER_S);
-    CLEANUP_FREE uint32_t *ms = smaller_whole(plan, 1).ms;
+    CLEANUP_FREE uint32_t *ms = whole_of(plan).ms;
     struct search_case c = {
         .ms = ms, .gap_ms = 100, .tail_ms = 2000, .nodes = 1, .clients = 1};
     struct error err = {0};
 
-    CHECK(smaller_plan(plan, &c, &err) == NULL);
+    CHECK(case_of(plan, &c, &err) == NULL);
     CHECK_INT(err.kind, ERROR_CONFIG);
 }
 

@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Makes the first shrink.json from the bundle of a violation. */
+#include "config.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "artifacts/bundle.h"
+#include "artifacts/diagnosis/diagnosis.h"
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/rng.h"
+#include "base/yaml.h"
+#include "harness/suites/shrink/happened.h"
+#include "harness/suites/shrink/smaller.h"
+#include "harness/suites/shrink/state.h"
+
+/* The checkers that found a violation, or the one of them that was asked for.
+ */
+static json_t *
+shrink_checkers(const json_t *manifest, const char *only, struct error *err)
+{
+    json_t *names = json_array(), *checker;
+    size_t i;
+
+    json_array_foreach (json_object_get(manifest, "checkers"), i, checker) {
+        json_t *name = json_object_get(checker, "checker");
+
+        if (json_is_string(name) &&
+            json_get_is(checker, "verdict", "invalid") &&
+            (only == NULL || strcmp(only, json_string_value(name)) == 0))
+            json_array_append(names, name);
+    }
+    if (json_array_size(names) > 0)
+        return names;
+    json_decref(names);
+    error_set(err, ERROR_CONFIG, "%s%s found no violation in this run",
+              only == NULL ? "the checkers" : "the checker ",
+              only == NULL ? "" : only);
+    return NULL;
+}
+
+/* What a repetition of the run needs beside plan and clients. */
+static json_t *
+shrink_options(const json_t *manifest, const struct target *target)
+{
+    static const char *const keys[] = {"system",    "provider", "bug",
+                                       "rate",      "clients",  "liveness",
+                                       "disk-model"};
+    json_t *options = json_object();
+
+    for (size_t i = 0; i < ARRAY_LEN(keys); i++)
+        json_object_set_new(options, keys[i],
+                            json_string(bundle_option(manifest, keys[i])));
+    if (json_get_is(manifest, "provider", REPORT_DETERMINISTIC))
+        json_object_set_new(options, "provider", json_string(TARGET_LOCAL));
+    if (target->system != NULL)
+        json_object_set_new(options, "system", json_string(target->system));
+    if (target->provider != NULL)
+        json_object_set_new(options, "provider", json_string(target->provider));
+    return options;
+}
+
+static void
+shrink_set_options(json_t *scenario, const json_t *options)
+{
+    const char *rate = json_get_string(options, "rate");
+    json_t *workload = json_object_get(scenario, "workload");
+    json_t *system = json_object_get(options, "system");
+    json_t *knobs = target_kept_knobs(
+        json_string_value(system), json_get_path(scenario, "system", "knobs"));
+
+    json_object_update_new(
+        scenario,
+        json_pack("{s:o*, s:O*, s:O*, s:O*}", "system",
+                  knobs == NULL
+                      ? json_incref(system)
+                      : json_pack("{s:O, s:o}", "name", system, "knobs", knobs),
+                  "provider", json_object_get(options, "provider"), "liveness",
+                  json_object_get(options, "liveness"), "disk_model",
+                  json_object_get(options, "disk-model")));
+    if (rate == NULL)
+        return;
+    if (json_is_string(workload)) {
+        workload = json_pack("{s:O}", "name", workload);
+        json_object_set_new(scenario, "workload", workload);
+    }
+    json_object_set_new(workload, "rate", json_real(strtod(rate, NULL)));
+}
+
+static json_t *
+shrink_scenario(const char *bundle, const json_t *options, struct error *err)
+{
+    CLEANUP_FREE char *path = xasprintf("%s/scenario.yaml", bundle);
+    json_t *scenario = yaml_load_file(path, err);
+
+    if (scenario != NULL)
+        shrink_set_options(scenario, options);
+    return scenario;
+}
+
+/* The manifest of a finished bundle. */
+static json_t *
+shrink_manifest(const char *bundle, struct error *err)
+{
+    CLEANUP_FREE char *phase = NULL;
+    enum bundle_state state = bundle_state(bundle, &phase);
+
+    if (state == BUNDLE_FINISHED)
+        return shrink_load_json(bundle, BUNDLE_MANIFEST, err);
+    error_set(err, ERROR_CONFIG,
+              state == BUNDLE_FOREIGN ? "'%s' is not a bundle"
+                                      : "the run of '%s' is not finished",
+              bundle);
+    return NULL;
+}
+
+static int
+shrink_plan(const struct shrink_options *o, struct plan *plan,
+            struct error *err)
+{
+    json_auto_t *json = shrink_load_json(o->bundle, "plan.json", err);
+
+    if (json == NULL)
+        return -1;
+    if (plan_from_json(json, plan, err) == 0) {
+        if (o->target.node_count != 0)
+            smaller_set_nodes(plan, (unsigned)o->target.node_count);
+        if (smaller_validate(plan, err) == 0)
+            return 0;
+    }
+    return error_wrap(err, "%s/plan.json", o->bundle);
+}
+
+/* Returns the findings that count. */
+static json_t *
+shrink_findings(const json_t *manifest, const char *signature,
+                const json_t *checkers)
+{
+    json_t *findings = json_array(), *finding;
+    size_t i;
+
+    json_array_foreach (json_object_get(manifest, "findings"), i, finding) {
+        if (signature == NULL
+                ? json_array_has(checkers, json_get_text(finding, "checker"))
+                : json_get_is(finding, "signature", signature) ||
+                      json_get_is(finding, "former", signature))
+            json_array_append(findings, finding);
+    }
+    return findings;
+}
+
+static void
+shrink_add_happened(json_t *state, const struct shrink_options *o,
+                    const json_t *manifest, const struct plan *plan)
+{
+    json_auto_t *findings = shrink_findings(manifest, o->signature,
+                                            json_object_get(state, "checkers"));
+    CLEANUP(happened_run_release)
+    struct happened_run run =
+        happened_run_load(o->bundle, plan->entry_count, findings);
+    CLEANUP(happened_release) struct happened h = happened_of(&run, plan);
+    struct shrink_size before =
+        shrink_size_of(plan, (unsigned)json_get_int(state, "clients"));
+    json_t *times = json_array();
+
+    for (size_t i = 0; i < h.plan.entry_count; i++)
+        json_array_append_new(times, json_pack("[I, I, b]",
+                                               (json_int_t)h.times[i].begun_ms,
+                                               (json_int_t)h.times[i].healed_ms,
+                                               h.times[i].suspect));
+    before.faults = run.fault_count;
+    json_object_set_new(state, "before", shrink_size_to_json(before));
+    json_object_set_new(state, "plan", plan_to_json(&h.plan));
+    json_object_set_new(state, "times", times);
+    json_object_set_new(
+        state, "anomaly",
+        json_string(diagnosis_anomaly(
+            manifest, o->signature == NULL
+                          ? json_object_get(manifest, "diagnosis")
+                          : json_array_get(findings, 0))));
+}
+
+static bool
+shrink_has_signature(const struct shrink_options *o, const json_t *manifest)
+{
+    CLEANUP(arena_release) struct arena a = {0};
+    struct ledger_trial t = {.bundle = o->bundle};
+
+    ledger_trial_read(&t, manifest, &a);
+    return ledger_trial_shows(&t, o->signature);
+}
+
+int
+shrink_state_from_bundle(struct shrink_state *s, const struct shrink_options *o,
+                         int64_t wall_ns, struct error *err)
+{
+    json_auto_t *manifest = shrink_manifest(o->bundle, err);
+    json_auto_t *state = NULL, *checkers = NULL, *scenario = NULL;
+    json_auto_t *options = shrink_options(manifest, &o->target);
+    CLEANUP(plan_release) struct plan plan = {0};
+    CLEANUP_FREE char *path = realpath(o->bundle, NULL);
+    char started[21];
+
+    if (manifest == NULL || shrink_plan(o, &plan, err) < 0 ||
+        (checkers = shrink_checkers(manifest, o->checker, err)) == NULL ||
+        (scenario = shrink_scenario(o->bundle, options, err)) == NULL)
+        return -1;
+    if (o->signature != NULL && !shrink_has_signature(o, manifest))
+        return error_set(err, ERROR_CONFIG,
+                         "no finding of this run has that signature");
+    if (o->target.node_count != 0)
+        json_object_set_new(scenario, "nodes", json_integer(plan.node_count));
+    clock_format_utc(wall_ns, started);
+    state = json_pack(
+        "{s:i, s:s, s:s, s:s, s:O, s:O, s:s*, s:o, s:i, s:O}", "ordeal-shrink",
+        SHRINK_FORMAT, "version", PACKAGE_VERSION, "started_at", started,
+        "bundle", path == NULL ? o->bundle : path, "scenario", scenario,
+        "checkers", checkers, "signature", o->signature, "seed",
+        json_sprintf("%" PRIu64, rng_fresh_seed()), "clients",
+        (int)strtoul(json_get_string_or(options, "clients", "1"), NULL, 10),
+        "options", options);
+    if (state == NULL)
+        return error_set(err, ERROR_CONFIG, "the bundle's path is not UTF-8");
+    shrink_add_happened(state, o, manifest, &plan);
+    return shrink_state_from_json(s, state, err);
+}

@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include "base/json-get.h"
+#include "base/text/quote.h"
+#include "harness/suites/shrink/report.h"
+#include "harness/suites/shrink/smaller.h"
+
+/* A plan with so few faults counts as shrunk if only its window is. */
+#define REPORT_FEW_FAULTS 4u
+
+enum report_outcome { REPORT_SHRUNK, REPORT_NOT_SHRUNK, REPORT_NOT_REPEATED };
+
+static bool
+report_is_result(const struct search *s, size_t number)
+{
+    return number != SEARCH_CASE_NONE &&
+           (number == search_best(s) || number == search_confirm(s));
+}
+
+static json_t *
+report_signatures(const struct shrink_report *r, const struct ledger *l)
+{
+    json_t *signatures = json_array();
+
+    for (size_t i = 0; i < l->count; i++) {
+        const struct ledger_trial *t = l->trials[i];
+
+        if (!report_is_result(r->search, (size_t)t->row - 1) ||
+            !shrink_state_recurs(r->state, t))
+            continue;
+        for (const struct ledger_finding *f = t->findings;
+             f < t->findings + t->finding_count; f++)
+            if (!f->excused && !json_array_has(signatures, f->signature))
+                json_array_append_new(signatures, json_string(f->signature));
+    }
+    return signatures;
+}
+
+static char *
+report_command(const struct shrink_report *r)
+{
+    CLEANUP(buf_release) struct buf text = {.max = SHRINK_TEXT_BYTES_MAX};
+
+    buf_puts(&text, "ordeal run ");
+    shrink_quote_path(&text, r->dir);
+    buf_puts(&text, "/" SHRINK_SCENARIO);
+    if (r->state->bug != NULL)
+        buf_printf(&text, " --bug %s", r->state->bug);
+    return buf_take(&text);
+}
+
+void
+shrink_quote_path(struct buf *out, const char *path)
+{
+    if (strpbrk(path, " \t\n\"'\\$`&|;<>()*?[]{}#~!") != NULL)
+        text_shell(out, path);
+    else
+        buf_puts(out, path);
+}
+
+static void
+report_add_result(struct shrink_report *r, const struct ledger *ledger)
+{
+    const struct search *s = r->search;
+    const struct search_case *best = search_case(s, search_best(s));
+    struct error ignored = {0}; /* the case has run */
+
+    if (smaller_plan(&r->state->happened.plan, best, &r->plan, &ignored) < 0)
+        return;
+    r->result = best;
+    if (search_confirm(s) != SEARCH_CASE_NONE) {
+        r->result = search_case(s, search_confirm(s));
+        r->odds = r->result->odds;
+    }
+    r->after = shrink_size_of(&r->plan, best->clients);
+    r->needed = xcalloc(r->plan.entry_count + 1, sizeof(*r->needed));
+    for (unsigned i = 0, k = 0; i < search_fault_count(s); i++) {
+        if (best->ms[i] == 0)
+            continue;
+        if (search_without(s, i) != SEARCH_CASE_NONE)
+            r->needed[k].without = search_case(s, search_without(s, i))->odds;
+        r->needed[k++].number = i + 1;
+    }
+    r->again = report_command(r);
+    r->signatures = report_signatures(r, ledger);
+    r->kept_bundle = report_is_result(s, r->state->failed_case);
+}
+
+/* "Shrunk" means smaller, and seen to fail. */
+static enum report_outcome
+report_outcome(const struct shrink_report *r, unsigned hits)
+{
+    const struct shrink_size *before = &r->state->before;
+
+    if (r->result == NULL)
+        return hits == 0 && r->runs > 0 ? REPORT_NOT_REPEATED
+                                        : REPORT_NOT_SHRUNK;
+    if (r->odds.runs > 0 && r->odds.hits == 0)
+        return REPORT_NOT_REPEATED;
+    return r->after.faults < before->faults ||
+                   (before->faults <= REPORT_FEW_FAULTS &&
+                    r->after.window_ns < before->window_ns)
+               ? REPORT_SHRUNK
+               : REPORT_NOT_SHRUNK;
+}
+
+struct shrink_report
+shrink_report_of(const struct shrink_state *state, const struct search *search,
+                 const struct ledger *ledger, const char *dir)
+{
+    static const char *const names[] = {"shrunk", "not shrunk", "not repeated"};
+    struct shrink_report r = {.state = state, .search = search, .dir = dir};
+    enum report_outcome outcome;
+    unsigned hits = 0;
+
+    for (size_t i = 0; i < search_case_count(search); i++) {
+        r.runs += search_case(search, i)->odds.runs;
+        hits += search_case(search, i)->odds.hits;
+    }
+    if (search_best(search) != SEARCH_CASE_NONE)
+        report_add_result(&r, ledger);
+    outcome = report_outcome(&r, hits);
+    r.outcome = names[outcome];
+    if (search_stage(search) == SEARCH_LOST)
+        r.remark = "did not come back";
+    else if (search_stage(search) < SEARCH_DONE)
+        r.remark = "not finished; --resume continues";
+    else if (search_hurried(search) && outcome == REPORT_SHRUNK)
+        r.remark = "smaller; time ran out before all was tried";
+    return r;
+}
+
+void
+shrink_report_release(struct shrink_report *r)
+{
+    plan_release(&r->plan);
+    json_decref(r->signatures);
+    free(r->needed);
+    free(r->again);
+}
+
+/* ---- as text ---- */
+
+static void
+report_put_size(struct buf *out, const char *label, struct shrink_size s)
+{
+    buf_printf(out, "%-8s%.1f s, %u fault%s, %u node%s, %u client%s\n", label,
+               (double)s.window_ns / 1e9, s.faults, s.faults == 1 ? "" : "s",
+               s.nodes, s.nodes == 1 ? "" : "s", s.clients,
+               s.clients == 1 ? "" : "s");
+}
+
+/* The faults keep their numbers of the whole plan. */
+static void
+report_put_plan(struct buf *out, const struct shrink_report *r)
+{
+    CLEANUP(plan_release) struct plan plan = smaller_empty(&r->plan);
+    CLEANUP_FREE char *text = NULL;
+    size_t size;
+    FILE *file = open_memstream(&text, &size);
+
+    if (file == NULL)
+        return;
+    for (size_t i = 0; i < r->plan.entry_count; i++)
+        smaller_append(&plan, &r->plan.entries[i])->id = r->needed[i].number;
+    plan_print(&plan, file);
+    fclose(file);
+    buf_puts(out, text);
+}
+
+static void
+report_put_result(struct buf *out, const struct shrink_report *r)
+{
+    double low, high;
+
+    report_put_size(out, "after", r->after);
+    report_put_plan(out, r);
+    if (search_times(r->result) > 1)
+        buf_printf(out, "repeats up to %u times in each run\n",
+                   search_times(r->result));
+    if (r->odds.runs > 0) {
+        odds_interval(r->odds, &low, &high);
+        buf_printf(out, "fails   %u of %u runs (95 %%: %.0f to %.0f of 100)\n",
+                   r->odds.hits, r->odds.runs, 100 * low, 100 * high);
+    }
+    for (const struct shrink_needed *n = r->needed;
+         n < r->needed + r->plan.entry_count; n++)
+        if (n->without.runs > 0)
+            buf_printf(out, "        %u of %u without %u\n", n->without.hits,
+                       n->without.runs, n->number);
+}
+
+void
+shrink_report_text(const struct shrink_report *r, struct buf *out)
+{
+    const struct shrink_state *s = r->state;
+    json_t *name;
+    size_t i;
+
+    buf_printf(out, "result  %s", r->outcome);
+    if (r->remark != NULL)
+        buf_printf(out, " (%s)", r->remark);
+    buf_printf(out, "\nfailure found by %s",
+               json_array_size(s->checkers) > 1 ? "any of " : "");
+    json_array_foreach (s->checkers, i, name)
+        buf_printf(out, "%s%s", i == 0 ? "" : ", ", json_string_value(name));
+    buf_puts(out, "\n");
+    report_put_size(out, "before", s->before);
+    if (r->result != NULL)
+        report_put_result(out, r);
+    buf_printf(out, "runs    %u in %lld s\n", r->runs,
+               (long long)(s->spent_ns / NS_PER_S));
+    if (r->again != NULL)
+        buf_printf(out, "again   %s\n", r->again);
+    if (s->failed_bundle != NULL)
+        buf_printf(out, "bundle  %s\n", s->failed_bundle);
+    buf_printf(out, "more    %s\n", r->dir);
+}

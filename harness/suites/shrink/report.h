@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The result of a shrink, as text and as files (docs/dev/OUTPUT-FILES.md).
+ *
+ * Threads: one.
+ */
+#ifndef ORDEAL_HARNESS_SHRINK_REPORT_H
+#define ORDEAL_HARNESS_SHRINK_REPORT_H
+
+#include "harness/suites/shrink/state.h"
+
+#define SHRINK_TEXT_BYTES_MAX (8u << 20)
+
+/* A fault of the result. */
+struct shrink_needed {
+    unsigned number; /* in the whole plan, from 1 */
+    struct odds without;
+};
+
+struct shrink_report {
+    const struct shrink_state *state;
+    const struct search *search;
+    const char *dir;
+    const char *outcome;
+    const char *remark; /* on how the search ended, or NULL */
+    unsigned runs;
+
+    /* The smallest case that fails. If it is NULL, the rest is empty. */
+    const struct search_case *result;
+    struct plan plan;
+    struct shrink_size after;
+    struct shrink_needed *needed; /* as the plan's entries */
+    struct odds odds;             /* of the runs that confirm it */
+    char *again;                  /* the command that runs it */
+    json_t *signatures;           /* that its failing runs have shown */
+    bool kept_bundle;             /* the state's failed bundle is a run of it */
+};
+
+/* The report borrows all arguments. */
+struct shrink_report shrink_report_of(const struct shrink_state *state,
+                                      const struct search *search,
+                                      const struct ledger *ledger,
+                                      const char *dir);
+void shrink_report_release(struct shrink_report *r);
+void shrink_report_text(const struct shrink_report *r, struct buf *out);
+
+/* Quotes the path for a shell, if it needs that. */
+void shrink_quote_path(struct buf *out, const char *path);
+
+/* tell.c: "0 of 5: without 3 and 7": the case beside the one it was made from.
+ * The caller frees. */
+char *tell_case(const struct search *s, size_t number);
+
+/* ---- report-save.c ---- */
+
+json_t *shrink_odds_to_json(struct odds o);
+json_t *shrink_report_to_json(const struct shrink_report *r);
+/* Writes report.txt, report.json and the shrunk scenario. */
+int shrink_report_save(const struct shrink_report *r, struct error *err);
+/* Writes the scenario of a case, below its story. */
+int shrink_save_scenario(const struct shrink_state *s, const char *path,
+                         const struct plan *plan, const struct search_case *c,
+                         const char *story, struct error *err);
+/* Takes the JSON. */
+int shrink_save_json(const char *path, json_t *json, struct error *err);
+
+#endif
