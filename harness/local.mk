@@ -105,6 +105,9 @@ libordeal_driver_a_SOURCES = \
 	%D%/scenario/scenario.c %D%/scenario/scenario.h \
 	%D%/scenario/yaml-line.c %D%/scenario/yaml-line.h \
 	%D%/suites/shrink/happened.c %D%/suites/shrink/happened.h \
+	%D%/suites/pin/goals-load.c %D%/suites/pin/goals.h \
+	%D%/suites/pin/pin.c %D%/suites/pin/pin.h \
+	%D%/suites/pin/scratch.c %D%/suites/pin/scratch.h \
 	%D%/suites/shrink/odds.c %D%/suites/shrink/odds.h \
 	%D%/suites/shrink/repeat.c %D%/suites/shrink/repeat.h \
 	%D%/suites/shrink/search.c %D%/suites/shrink/search.h \
@@ -190,7 +193,7 @@ dist_replay_DATA = \
 	%D%/replay/bundles.py %D%/replay/cache.py %D%/replay/common.py \
 	%D%/replay/equip.py %D%/replay/jobs.py %D%/replay/layers.py \
 	%D%/replay/look.py %D%/replay/machine.py %D%/replay/main.py \
-	%D%/replay/moments.py %D%/replay/needs.py %D%/replay/pin.py \
+	%D%/replay/moments.py %D%/replay/needs.py \
 	%D%/replay/probe.py %D%/replay/replay.py %D%/replay/run.py \
 	%D%/replay/shared.py
 replayguestdir = $(replaydir)/guest

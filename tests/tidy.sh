@@ -115,7 +115,9 @@ harness/run harness/suites/crash-states
 harness/suites/ledger
 harness/suites/jobs
 harness/suites/gate
-harness/suites/shrink harness/suites/hunt
+harness/suites/shrink
+harness/suites/pin
+harness/suites/hunt
 harness/suites/merge harness/replay
 harness/cli
 END

@@ -14,7 +14,7 @@ from caller import Failure as Failure, Refusal as Refusal  # noqa: F401
 
 Json = dict[str, Any]
 
-EXIT_UNKNOWN, EXIT_INFRA, EXIT_INSUFFICIENT, EXIT_USAGE = 2, 3, 4, 64
+EXIT_UNKNOWN, EXIT_INFRA, EXIT_USAGE = 2, 3, 64
 PR_SET_PDEATHSIG = 1
 LIBC = ctypes.CDLL(None, use_errno=True)
 

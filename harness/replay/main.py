@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Deterministic runs (docs/dev/DETERMINISM.md). harness/run/guest.c starts this program.
 
-'ordeal replay' and 'ordeal pin' become it, with their request as its argument. Other commands call
-it (base/program/python.h).
+'ordeal replay' becomes it, with its request as the argument. Other commands call it
+(base/program/python.h).
 """
 import json
 import os
@@ -15,7 +15,6 @@ sys.path[:0] = HERE, os.path.join(HERE, "..", "..", "base", "program")
 import caller  # noqa: E402
 import look  # noqa: E402
 import machine  # noqa: E402
-import pin  # noqa: E402
 import probe  # noqa: E402
 import replay  # noqa: E402
 import run  # noqa: E402
@@ -36,11 +35,6 @@ def dispatch(request: Json, progress: Progress) -> Json:
         return replay.files_of(request)
     if verb == "emulator":
         return machine.describe_qemu(machine.find_qemu())
-    if verb == "pin-hunt":
-        pin.pin({**request, **pin.OF_HUNTS}, progress)
-        return {}
-    if verb == "pin":
-        return {"status": pin.pin(request, progress)}
     if os.path.isfile(os.path.join(request["bundle"], "ISSUE.md")):  # of 'report --issue'
         request["bundle"] = os.path.join(request["bundle"], "bundle")
     if request["output"] is not None and request["core"] is None and not request["copy"]:

@@ -209,7 +209,12 @@ run_queued(struct run *r, json_t **nodes, struct run_result *ret,
     json_auto_t *old = TAKE(*nodes);
 
     run_release_scenario(r);
-    if (run_prepare(r, err) < 0 || run_open_trial(r, old == NULL, err) < 0)
+    if (run_prepare(r, err) < 0)
+        return -1;
+    r->in_guest = provider_needs_guest(r->deployment.spec.provider);
+    if (r->in_guest)
+        return run_trials(r, ret, err);
+    if (run_open_trial(r, old == NULL, err) < 0)
         return -1;
     r->trial->spec.frozen = run_frozen;
     *nodes = run_describe_nodes(r->scenario);

@@ -29,7 +29,7 @@
 
 struct sim_process {
     pid_t pid; /* 0: the entry is free */
-    bool ended;
+    bool ended, tied;
     int wait_status;
     int input, output;
     pid_t child; /* of a command; its turns pass through 'input' */
@@ -211,6 +211,10 @@ sim_runner_die_if_due(void)
         return;
     world_in_command = false;
     sim_step_children();
+    sim_step_runs();
+    for (size_t i = 0; i < ARRAY_LEN(sim_processes); i++)
+        if (sim_processes[i].tied && sim_processes[i].trial != NULL)
+            sim_trial_drop(TAKE(sim_processes[i].trial));
     while (sim_step_runs() && mishap == MISHAP_KILL)
         world.state->now_ns += SIM_POLL_NS;
     for (size_t i = 0; i < ARRAY_LEN(sim_processes); i++)
@@ -253,6 +257,7 @@ sim_start(struct runner *r, const struct runner_command *command,
 
     (void)r;
     p->pid = SIM_FIRST_PID + ++world.state->last_pid;
+    p->tied = command->tied;
     p->output = fcntl(command->output, F_DUPFD_CLOEXEC, 0);
     *ret = (struct runner_process){p->pid, 1};
     if (strcmp(command->argv[1], "run") != 0)
@@ -292,6 +297,8 @@ sim_signal(struct runner *r, struct runner_process process, int signo)
         return kill(p->child, signo) == 0;
     p->has_queue = false;
     p->options.scenario = NULL;
+    if (p->trial != NULL && signo == SIGKILL)
+        sim_trial_drop(TAKE(p->trial));
     if (p->trial != NULL)
         sim_trial_interrupt(p->trial);
     return true;

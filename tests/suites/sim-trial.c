@@ -299,6 +299,13 @@ sim_free(struct sim_trial *t)
     free(t);
 }
 
+void
+sim_trial_drop(struct sim_trial *t)
+{
+    bundle_discard(t->run.trial->records.bundle);
+    sim_free(t);
+}
+
 struct sim_trial *
 sim_trial_start(const struct run_options *options, int output,
                 struct error *err)

@@ -24,5 +24,7 @@ bool sim_trial_advance(struct sim_trial *t);
 void sim_trial_interrupt(struct sim_trial *t);
 /* Frees the trial, and returns its driver's wait status. */
 int sim_trial_end(struct sim_trial *t, bool killed);
+/* Frees it without a bundle, as a guest that is killed leaves none. */
+void sim_trial_drop(struct sim_trial *t);
 
 #endif

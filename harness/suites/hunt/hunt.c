@@ -13,10 +13,10 @@
 #include "base/print.h"
 #include "base/signals.h"
 #include "base/text/terminal.h"
-#include "harness/run/guest.h"
 #include "harness/run/walk.h"
 #include "harness/suites/gate/gaps.h"
 #include "harness/suites/hunt/hunt-internal.h"
+#include "harness/suites/pin/pin.h"
 #include "nemesis/plan/fault-names.h"
 
 #define HUNT_REPORT_NS (10 * NS_PER_S)
@@ -404,20 +404,21 @@ hunt_conclude(struct hunt *h, enum run_status status, struct error *err)
 static void
 hunt_pin(struct hunt *h)
 {
-    json_auto_t *answer = NULL;
+    const struct pin_options options = {.runner = h->options->runner,
+                                        .path = h->pool.dir,
+                                        .output = h->options->output,
+                                        .budget_ns = PIN_BUDGET_NS,
+                                        .lanes = h->options->lanes,
+                                        .quiet = h->options->quiet,
+                                        .silent = true};
+    enum run_status status;
     struct error err = {0};
     json_t *finding;
     size_t i;
 
     hunt_save(h, true);
     gate_live_end(&h->live);
-    answer =
-        guest_call("pin-hunt",
-                   json_pack("{s:s, s:s, s:i, s:b}", "bundle", h->pool.dir,
-                             "output", h->options->output, "lanes",
-                             h->options->lanes, "quiet", h->options->quiet),
-                   &err);
-    if (answer == NULL)
+    if (pin_run(&options, &status, &err) < 0)
         log_warning("hunt", "--pin: %s, continuing", err.text);
     json_array_foreach (json_object_get(h->state, "findings"), i, finding) {
         CLEANUP_FREE char *record =

@@ -31,14 +31,18 @@ lane_add_option(json_t *words, const char *name, const char *value)
 
 /* Returns 0 or an errno. */
 static int
-lane_launch(struct lane *l, struct runner *r, const json_t *words, int input)
+lane_launch(struct lane *l, struct runner *r, const json_t *words, int input,
+            bool tied)
 {
     CLEANUP_FREE char *program = self_program();
     CLEANUP_FREE char *log = xasprintf("%s.log", l->stem);
     CLEANUP_FREE const char **argv =
         xcalloc(json_array_size(words) + 2, sizeof(*argv));
-    const struct runner_command command = {
-        .argv = argv, .input = input, .output = l->output, .log = log};
+    const struct runner_command command = {.argv = argv,
+                                           .input = input,
+                                           .output = l->output,
+                                           .log = log,
+                                           .tied = tied};
     struct runner_process process = {0};
     int code;
 
@@ -53,7 +57,7 @@ lane_launch(struct lane *l, struct runner *r, const json_t *words, int input)
 
 int
 lane_spawn(struct lane *l, struct runner *r, json_t *words, const char *stem,
-           struct error *err)
+           bool tied, struct error *err)
 {
     json_auto_t *taken = words;
     CLEANUP_FREE char *out = xasprintf("%s.out", stem);
@@ -63,7 +67,7 @@ lane_spawn(struct lane *l, struct runner *r, json_t *words, const char *stem,
         return error_errno(err, ERROR_ENVIRONMENT, errno, "socketpair");
     *l = (struct lane){.input = pair[0], .stem = xstrdup(stem)};
     l->output = open(out, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    code = l->output < 0 ? errno : lane_launch(l, r, taken, pair[1]);
+    code = l->output < 0 ? errno : lane_launch(l, r, taken, pair[1], tied);
     close(pair[1]);
     if (code != 0) {
         lane_release(l);

@@ -40,9 +40,10 @@ struct lane {
 /* Appends "--NAME" and the value, unless that is NULL. */
 void lane_add_option(json_t *words, const char *name, const char *value);
 
-/* Runs this program with the words, a list of strings (taken). */
+/* Runs this program with the words, a list of strings (taken). runner.h
+ * explains 'tied'. */
 int lane_spawn(struct lane *l, struct runner *r, json_t *words,
-               const char *stem, struct error *err);
+               const char *stem, bool tied, struct error *err);
 
 /* Calls 'body' in a copy of this process, which keeps the terminal and ends
  * with its parent. What it writes to 'lines' is its output; it returns its

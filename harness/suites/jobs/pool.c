@@ -186,6 +186,7 @@ pool_words(const struct job *job)
     lane_add_option(words, "provider", job->target.provider);
     lane_add_option(words, "nodes", job->target.node_count > 0 ? nodes : NULL);
     lane_add_option(words, "bug", job->bug);
+    json_array_extend(words, (json_t *)job->options);
     if (job->stop)
         json_array_append_new(words, json_string("--stop-on-violation"));
     return words;
@@ -204,9 +205,9 @@ pool_prepare(struct pool *p, struct lane *l, const struct job *job,
         return -1;
     if (l->pid != 0)
         return 0;
-    if (job->body != NULL
-            ? lane_fork(l, job->body, job->ctx, err) < 0
-            : lane_spawn(l, p->runner, pool_words(job), stem, err) < 0)
+    if (job->body != NULL ? lane_fork(l, job->body, job->ctx, err) < 0
+                          : lane_spawn(l, p->runner, pool_words(job), stem,
+                                       job->tied, err) < 0)
         return -1;
     l->keep_files = job->stem != NULL;
     l->trials_left = 1 + job->further_trials;
@@ -267,7 +268,7 @@ pool_start_command(struct pool *p, json_t *words, const char *stem,
     CLEANUP_FREE char *path = xasprintf("%s/%s", p->dir, stem);
     struct error err = {0};
 
-    if (lane_spawn(l, p->runner, words, path, &err) < 0) {
+    if (lane_spawn(l, p->runner, words, path, false, &err) < 0) {
         pool_fail(p, &err);
         return NULL;
     }

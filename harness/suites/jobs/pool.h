@@ -51,7 +51,9 @@ struct job {
     const char *output, *seed, *bug, *plan, *clients;
     int64_t window_ns;
     struct target target;
-    bool stop; /* on a violation */
+    const json_t *options; /* a list of further words, or NULL */
+    bool stop;             /* on a violation */
+    bool tied;             /* it does not outlive a pool that is killed */
     /* Later jobs with the same options may reuse its process and its nodes. */
     unsigned further_trials;
     /* Instead of 'ordeal run': lane_fork(). It prints the same lines of JSON.

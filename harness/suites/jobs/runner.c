@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 
 #include "base/process.h"
@@ -13,21 +14,52 @@
 
 #define HOST_POLL_NS (50 * NS_PER_MS)
 
+/* posix_spawn() cannot ask for a signal at the parent's death. */
 static int
-host_start(struct runner *r, const struct runner_command *command,
-           struct runner_process *ret)
+host_fork_tied(const struct runner_command *command, pid_t *ret)
+{
+    CLEANUP_CLOSE int log =
+        open(command->log, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+    pid_t parent = getpid(), pid = log < 0 ? -1 : fork();
+
+    if (pid < 0)
+        return errno;
+    setpgid(pid, pid); /* in both, whichever runs first */
+    if (pid > 0) {
+        *ret = pid;
+        return 0;
+    }
+    if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent &&
+        dup2(command->input, 0) == 0 && dup2(command->output, 1) == 1 &&
+        dup2(log, 2) == 2)
+        execv(command->argv[0], (char *const *)command->argv);
+    _exit(EXIT_INFRA);
+}
+
+static int
+host_spawn(const struct runner_command *command, pid_t *ret)
 {
     posix_spawn_file_actions_t actions;
     int code;
 
-    (void)r;
     posix_spawn_file_actions_init(&actions);
     posix_spawn_file_actions_adddup2(&actions, command->input, 0);
     posix_spawn_file_actions_adddup2(&actions, command->output, 1);
     posix_spawn_file_actions_addopen(&actions, 2, command->log,
                                      O_WRONLY | O_CREAT | O_TRUNC, 0644);
-    code = process_launch(command->argv, NULL, &actions, &ret->pid);
+    code = process_launch(command->argv, NULL, &actions, ret);
     posix_spawn_file_actions_destroy(&actions);
+    return code;
+}
+
+static int
+host_start(struct runner *r, const struct runner_command *command,
+           struct runner_process *ret)
+{
+    int code = command->tied ? host_fork_tied(command, &ret->pid)
+                             : host_spawn(command, &ret->pid);
+
+    (void)r;
     if (code == 0)
         process_start_ticks(ret->pid, &ret->start_ticks);
     return code;
@@ -48,10 +80,11 @@ host_signal(struct runner *r, struct runner_process process, int signo)
     uint64_t ticks;
 
     (void)r;
-    if (process.pid <= 0 || !process_start_ticks(process.pid, &ticks) ||
+    if (process.pid <= 1 || !process_start_ticks(process.pid, &ticks) ||
         ticks != process.start_ticks)
         return false;
-    return kill(process.pid, signo) == 0 || errno == EPERM;
+    return kill(signo == SIGKILL ? -process.pid : process.pid, signo) == 0 ||
+           errno == EPERM;
 }
 
 static int

@@ -24,6 +24,7 @@ struct runner_command {
     const char *const *argv; /* of this program, up to NULL */
     int input, output;       /* borrowed */
     const char *log;         /* the file for its stderr */
+    bool tied; /* it is killed when this process ends, however it ends */
 };
 
 struct runner {
@@ -37,7 +38,8 @@ struct runner {
     /* Returns true once, when a child has ended. It does not block. */
     bool (*reap)(struct runner *r, pid_t pid, int *ret_wait_status);
     /* Returns whether the process exists; signal 0 only asks that. The process
-     * may be the child of a pool that was killed. */
+     * may be the child of a pool that was killed. SIGKILL reaches its whole
+     * group. */
     bool (*signal)(struct runner *r, struct runner_process process, int signo);
     /* Finishes the bundles below 'output' whose drivers have died. */
     int (*recover)(struct runner *r, const char *output, struct error *err);

@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads the goals of a pin from a bundle, a shrink or a hunt. */
+#include "config.h"
+
+#include <inttypes.h>
+#include <libgen.h>
+#include <sys/stat.h>
+
+#include "artifacts/bundle.h"
+#include "artifacts/hunt/report.h"
+#include "base/array.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "harness/suites/pin/goals.h"
+#include "harness/suites/shrink/state.h"
+
+/* The path may be a hunt, a finding in it, or that finding's bundle. */
+#define GOALS_HUNT_DEPTH 3
+
+static const char *
+goals_path(struct pin_goals *g, const char *dir, const char *name)
+{
+    return arena_printf(&g->arena, "%s/%s", dir, name);
+}
+
+static bool
+goals_is_bundle(struct pin_goals *g, const char *dir)
+{
+    return dir != NULL && path_exists(goals_path(g, dir, BUNDLE_MANIFEST));
+}
+
+static void
+goals_read_options(struct pin_goals *g, struct pin_goal *goal,
+                   const json_t *words)
+{
+    for (size_t i = 0; i + 1 < json_array_size(words); i += 2) {
+        json_t *name = json_array_get(words, i),
+               *value = json_array_get(words, i + 1);
+
+        if (!json_is_string(name) || !json_is_string(value) ||
+            json_string_is(name, "--plan") ||
+            json_string_is(name, "--provider"))
+            continue;
+        if (json_string_is(name, "--bug")) {
+            goal->bug = arena_strdup(&g->arena, json_string_value(value));
+        } else {
+            json_array_append(goal->options, name);
+            json_array_append(goal->options, value);
+        }
+    }
+}
+
+static int
+goals_add_bundle(struct pin_goals *g, const char *bundle, struct error *err)
+{
+    json_auto_t *manifest = NULL;
+    struct pin_goal *goal;
+    json_t *finding;
+    size_t i;
+
+    if (!goals_is_bundle(g, bundle))
+        return error_set(
+            err, ERROR_CONFIG,
+            "'%s' is not a finished bundle: it has no " BUNDLE_MANIFEST,
+            bundle);
+    manifest = shrink_load_json(bundle, BUNDLE_MANIFEST, err);
+    if (manifest == NULL)
+        return -1;
+    if (!json_get_is(manifest, "status", run_status_name(STATUS_VIOLATION)))
+        return error_set(err, ERROR_CONFIG,
+                         "'%s' has no violation: its status is %s", bundle,
+                         json_get_string_or(manifest, "status", "missing"));
+    if (json_array_size(json_object_get(manifest, "findings")) == 0)
+        return error_set(
+            err, ERROR_CONFIG,
+            "'%s' names no findings; repeat its run with repro.sh first",
+            bundle);
+    ARRAY_GROW(g->items, g->count, g->cap, 4);
+    goal = &g->items[g->count++];
+    *goal = (struct pin_goal){
+        .scenario = goals_path(g, bundle, "scenario.yaml"),
+        .plan = goals_path(g, bundle, "plan.json"),
+        .options = json_array(),
+        .signatures = json_array(),
+        .seed = strtoull(json_get_text(manifest, "seed"), NULL, 10)};
+    goals_read_options(g, goal, json_object_get(manifest, "options"));
+    json_array_foreach (json_object_get(manifest, "findings"), i, finding)
+        json_array_append_new(goal->signatures,
+                              json_string(json_get_text(finding, "signature")));
+    return 0;
+}
+
+/* Gives the last goal a scenario that needs neither plan nor options, and these
+ * signatures if there are any. */
+static struct pin_goal *
+goals_use_scenario(struct pin_goals *g, const char *scenario,
+                   const json_t *signatures)
+{
+    struct pin_goal *goal = &g->items[g->count - 1];
+    json_t *signature;
+    size_t i;
+
+    goal->scenario = scenario;
+    goal->plan = NULL;
+    json_array_clear(goal->options);
+    if (json_array_size(signatures) > 0)
+        json_array_clear(goal->signatures);
+    json_array_foreach (signatures, i, signature) {
+        if (json_is_string(signature))
+            json_array_append(goal->signatures, signature);
+    }
+    return goal;
+}
+
+static int
+goals_add_shrink(struct pin_goals *g, const char *dir, struct error *err)
+{
+    CLEANUP(shrink_state_release) struct shrink_state s = {0};
+    json_auto_t *signatures = NULL;
+    const char *bundle;
+
+    if (shrink_state_load(&s, dir, err) < 0)
+        return -1;
+    bundle = goals_is_bundle(g, s.bundle) ? s.bundle : s.failed_bundle;
+    if (!goals_is_bundle(g, bundle))
+        return error_set(err, ERROR_CONFIG,
+                         "the bundles of the shrink '%s' are gone", dir);
+    if (goals_add_bundle(g, bundle, err) < 0)
+        return -1;
+    signatures = json_pack("[s*]", s.signature);
+    goals_use_scenario(g, goals_path(g, dir, SHRINK_SCENARIO), signatures);
+    return 0;
+}
+
+/* Returns the newest shrink of the bundle that has a result, or NULL. */
+static const char *
+goals_find_shrink(struct pin_goals *g, const char *bundle, const char *output)
+{
+    CLEANUP(globfree) glob_t found = {0};
+    const char *newest = NULL;
+    time_t newest_s = 0;
+
+    dir_glob(output, "shrinks/*/" SHRINK_SCENARIO, &found);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        const char *dir = dirname(arena_strdup(&g->arena, found.gl_pathv[i]));
+        CLEANUP(shrink_state_release) struct shrink_state s = {0};
+        CLEANUP_FREE char *its =
+            shrink_state_load(&s, dir, &(struct error){0}) < 0
+                ? NULL
+                : realpath(s.bundle, NULL);
+        struct stat st;
+
+        if (its != NULL && strcmp(its, bundle) == 0 &&
+            stat(found.gl_pathv[i], &st) == 0 && st.st_mtime >= newest_s) {
+            newest = dir;
+            newest_s = st.st_mtime;
+        }
+    }
+    return newest;
+}
+
+/* Adds the finding that 'path' lies in; for the hunt itself, each new one. */
+static int
+goals_add_hunt(struct pin_goals *g, const char *dir, const char *path,
+               struct error *err)
+{
+    json_auto_t *hunt = shrink_load_json(dir, HUNT_FILE, err);
+    bool whole = strcmp(dir, path) == 0;
+    json_t *finding;
+    size_t i;
+
+    if (hunt == NULL)
+        return -1;
+    json_array_foreach (json_object_get(hunt, "findings"), i, finding) {
+        const char *bundle = json_get_string(finding, "bundle");
+        const char *own = arena_printf(&g->arena, "%s/finding-%" PRId64, dir,
+                                       json_get_int(finding, "number"));
+        bool wanted =
+            whole ? json_object_get(finding, "known") == NULL
+                  : strncmp(goals_path(g, path, ""), goals_path(g, own, ""),
+                            strlen(own) + 1) == 0;
+        struct pin_goal *goal;
+
+        if (bundle == NULL || !wanted)
+            continue;
+        if (goals_add_bundle(g, goals_path(g, dir, bundle), err) < 0)
+            return -1;
+        goal = goals_use_scenario(g, goals_path(g, own, "scenario.yaml"),
+                                  json_object_get(finding, "signatures"));
+        goal->home = goals_path(g, own, "pinned");
+    }
+    if (whole && g->count == 0)
+        return error_set(err, ERROR_CONFIG,
+                         "the hunt '%s' has no finding to pin", dir);
+    return 0;
+}
+
+int
+pin_goals_load(struct pin_goals *g, const char *path, const char *output,
+               struct error *err)
+{
+    CLEANUP_FREE char *real = realpath(path, NULL);
+    const char *dir, *shrink;
+    char *above;
+
+    if (real == NULL)
+        return error_set(err, ERROR_CONFIG, "there is no '%s'", path);
+    dir = path_exists(goals_path(g, real, ".")) ? real : dirname(real);
+    shrink = path_exists(goals_path(g, dir, SHRINK_SCENARIO))
+                 ? dir
+                 : goals_find_shrink(g, dir, output);
+    if (shrink != NULL)
+        return goals_add_shrink(g, shrink, err);
+    above = arena_strdup(&g->arena, dir);
+    for (int i = 0; i < GOALS_HUNT_DEPTH && g->count == 0;
+         i++, above = dirname(above))
+        if (path_exists(goals_path(g, above, HUNT_FILE)) &&
+            goals_add_hunt(g, above, dir, err) < 0)
+            return -1;
+    return g->count > 0 ? 0 : goals_add_bundle(g, dir, err);
+}
+
+void
+pin_goals_release(struct pin_goals *g)
+{
+    for (size_t i = 0; i < g->count; i++) {
+        json_decref(g->items[i].options);
+        json_decref(g->items[i].signatures);
+    }
+    free(g->items);
+    arena_release(&g->arena);
+}
