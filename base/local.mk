@@ -12,6 +12,7 @@ libordeal_base_a_SOURCES = \
 	%D%/crc32c.c %D%/crc32c.h \
 	%D%/diagnosis.c %D%/diagnosis.h \
 	%D%/dial.c %D%/dial.h \
+	%D%/digest.c %D%/digest.h \
 	%D%/error.c %D%/error.h \
 	%D%/file.c %D%/file.h \
 	%D%/heap.h \

@@ -171,6 +171,8 @@ schema_load_tree(const struct schema *schema, const struct tree *t, void *into)
 
         if (!tree_is_nil(value))
             ok &= schema_load_one(f, value, (char *)into + f->offset);
+        else if (f->never_null)
+            string_set((void *)((char *)into + f->offset), "");
     }
     return ok;
 }
@@ -228,6 +230,7 @@ strings_to_json(const struct strings *s)
 static json_t *
 schema_save_one(const struct schema_field *f, const void *at)
 {
+    const char *word;
     json_t *json;
 
     switch (f->kind) {
@@ -251,7 +254,8 @@ schema_save_one(const struct schema_field *f, const void *at)
                                             : json_integer(row->value));
         return json;
     case SCHEMA_WORD:
-        return json_string(f->words[*(const unsigned *)at]);
+        word = f->words[*(const unsigned *)at];
+        return word[0] == '\0' ? NULL : json_string(word);
     case SCHEMA_CUSTOM:
         return f->save(at);
     case SCHEMA_STRUCT:
@@ -292,6 +296,8 @@ schema_save(const struct schema *schema, const void *from)
 
         if (f->bare)
             return TAKE(value);
+        if (value == NULL && f->nullable)
+            value = json_null();
         if (value != NULL && !(f->sparse && schema_is_empty(value)))
             json_object_set(object, f->key, value);
     }

@@ -43,12 +43,14 @@ struct schema_field {
     size_t offset;
     enum schema_kind kind;
     const struct schema *schema; /* of a struct, or of a collection's items */
-    const char *const *words;    /* of an enum, ended by NULL */
+    const char *const *words;    /* of an enum, to NULL; "" is not saved */
     void (*load)(const json_t *json, void *into); /* of a custom value */
     json_t *(*save)(const void *from);
-    bool sparse;   /* 0, false and an empty collection are not saved */
-    bool as_flags; /* counts are saved as booleans */
-    bool bare;     /* the schema's only field stands without an object */
+    bool sparse;     /* 0, false and an empty collection are not saved */
+    bool nullable;   /* NULL is saved as null */
+    bool never_null; /* an absent string loads as "" */
+    bool as_flags;   /* counts are saved as booleans */
+    bool bare;       /* the schema's only field stands without an object */
 };
 
 struct schema {

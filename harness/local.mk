@@ -24,6 +24,8 @@ libordeal_driver_a_SOURCES = \
 	%D%/deployment/node-logs.c %D%/deployment/node-logs.h \
 	%D%/deployment/note.c %D%/deployment/note.h \
 	%D%/deployment/order.c %D%/deployment/order.h \
+	%D%/deployment/hash-cache.c %D%/deployment/hash-cache.h \
+	%D%/deployment/inputs.c %D%/deployment/inputs.h \
 	%D%/deployment/readiness.c %D%/deployment/readiness.h \
 	%D%/deployment/restarter.c %D%/deployment/restarter.h \
 	%D%/deployment/run-delay.c %D%/deployment/run-delay.h \
@@ -33,22 +35,35 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/gate/claims.c %D%/suites/gate/claims.h \
 	%D%/suites/gate/derive.c %D%/suites/gate/derive.h \
 	%D%/suites/gate/findings.c %D%/suites/gate/findings.h \
-	%D%/suites/gate/fingerprint.c %D%/suites/gate/fingerprint.h \
-	%D%/suites/gate/gate-internal.h %D%/suites/gate/gate-open.c \
-	%D%/suites/gate/gaps.c %D%/suites/gate/gaps.h \
+	%D%/suites/gate/gate-builds.c \
+	%D%/suites/gate/gate-hunt.c \
+	%D%/suites/gate/gate-internal.h \
+	%D%/suites/gate/gate-open.c \
+	%D%/suites/gate/gate-rows.c \
+	%D%/suites/gate/gate-share.c \
 	%D%/suites/gate/gate.c %D%/suites/gate/gate.h \
-	%D%/suites/gate/gate-hunt.c %D%/suites/gate/import.c \
+	%D%/suites/gate/import.c \
+	%D%/suites/gate/junit.c \
+	%D%/suites/gate/live.c %D%/suites/gate/live.h \
+	%D%/suites/gate/matrix-load.c \
+	%D%/suites/gate/matrix.h \
+	%D%/suites/gate/metrics.c \
+	%D%/suites/gate/part-file.c \
 	%D%/suites/gate/part.c %D%/suites/gate/part.h \
-	%D%/suites/gate/rows.c %D%/suites/gate/rows.h \
-	%D%/suites/gate/matrix.c %D%/suites/gate/matrix.h \
-	%D%/suites/gate/metrics.c %D%/suites/gate/metrics.h \
 	%D%/suites/gate/promises.c %D%/suites/gate/promises.h \
+	%D%/suites/gate/reports.h \
+	%D%/suites/gate/results.c %D%/suites/gate/results.h \
+	%D%/suites/gate/row-load.c \
+	%D%/suites/gate/row.c %D%/suites/gate/row.h \
+	%D%/suites/gate/screen.c \
+	%D%/suites/gate/state-file.c \
 	%D%/suites/gate/state.c %D%/suites/gate/state.h \
-	%D%/suites/gate/subject.c %D%/suites/gate/subject.h \
+	%D%/suites/gate/subject-load.c \
+	%D%/suites/gate/subject.h \
 	%D%/suites/gate/suite-file.c %D%/suites/gate/suite-file.h \
-	%D%/suites/gate/table.c %D%/suites/gate/table.h \
-	%D%/suites/gate/test-results.c %D%/suites/gate/test-results.h \
-	%D%/suites/gate/screen.c %D%/suites/gate/screen.h \
+	%D%/suites/gate/summary.c \
+	%D%/suites/gate/test-results-file.c \
+	%D%/suites/gate/test-results.h \
 	%D%/suites/hunt/aim.c \
 	%D%/suites/hunt/catalogue.c %D%/suites/hunt/catalogue.h \
 	%D%/suites/hunt/differences.c %D%/suites/hunt/findings.c %D%/suites/hunt/shrinks.c \
@@ -67,13 +82,20 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/jobs/runner.c %D%/suites/jobs/runner.h \
 	%D%/suites/jobs/settle.c %D%/suites/jobs/settle.h \
 	%D%/suites/jobs/work-dir.c %D%/suites/jobs/work-dir.h \
+	%D%/suites/ledger/build-load.c \
+	%D%/suites/ledger/build.c %D%/suites/ledger/build.h \
 	%D%/suites/ledger/builds.c %D%/suites/ledger/builds.h \
-	%D%/suites/ledger/known.c %D%/suites/ledger/known.h \
+	%D%/suites/ledger/gaps-file.c \
+	%D%/suites/ledger/gaps.c %D%/suites/ledger/gaps.h \
 	%D%/suites/ledger/groups.c %D%/suites/ledger/groups.h \
-	%D%/suites/ledger/suspects.c %D%/suites/ledger/suspects.h \
+	%D%/suites/ledger/known-load.c \
+	%D%/suites/ledger/known.c %D%/suites/ledger/known.h \
 	%D%/suites/ledger/ledger.c %D%/suites/ledger/ledger.h \
+	%D%/suites/ledger/record-file.c \
+	%D%/suites/ledger/record-load.c \
+	%D%/suites/ledger/suspects.c %D%/suites/ledger/suspects.h \
+	%D%/suites/ledger/trial.c \
 	%D%/suites/ledger/verdict.c %D%/suites/ledger/verdict.h \
-	%D%/suites/ledger/from-bundle.c %D%/suites/ledger/record.c \
 	%D%/load/latency.c %D%/load/latency.h %D%/load/mix.c %D%/load/mix.h \
 	%D%/load/load.c %D%/load/load.h %D%/load/spread.h \
 	%D%/load/tamper.c %D%/load/tamper.h \

@@ -97,10 +97,9 @@ gate_choose_classes(const struct command *self, struct gate_options *o,
 static int
 gate_run_hunt(const struct gate_hunt_order *order, struct error *err)
 {
-    json_auto_t *part = json_deep_copy(order->part);
     const struct hunt_options o = {.runner = command_globals.runner,
                                    .target = order->target,
-                                   .part = part,
+                                   .part = order->part,
                                    .resume = order->resume ? order->dir : NULL,
                                    .dir = order->dir,
                                    .output = order->output,
@@ -113,7 +112,6 @@ gate_run_hunt(const struct gate_hunt_order *order, struct error *err)
                                    .silent = true};
     enum run_status ignored; /* the gate's verdict reads the ledger */
 
-    json_object_set(part, "of_gate", json_true());
     return hunt_run(&o, &ignored, err);
 }
 
@@ -141,7 +139,6 @@ gate_main(const struct command *self, int argc, char **argv)
     CLEANUP_FREE char *tree = self_build_tree();
     const char *tests = tree, *write_tests = NULL, *lanes = NULL,
                *nemesis = NULL, *share = NULL;
-    json_auto_t *part = NULL;
     CLEANUP(buf_release) struct buf only = {.max = SIZE_MAX / 2};
     struct gate_options o = {.runner = command_globals.runner,
                              .lanes = GATE_LANES_DEFAULT,
@@ -199,10 +196,9 @@ gate_main(const struct command *self, int argc, char **argv)
          (status = gate_choose_classes(self, &o, nemesis, &only)) != 0))
         return status;
     if ((lanes != NULL && lanes_parse(lanes, &o.lanes, &err) < 0) ||
-        part_parse(share, &part, &err) < 0)
+        part_parse(share, &o.part, &err) < 0)
         return usage_error(self, "%s", err.text);
     o.output = output_choose(o.output);
-    o.part = part;
     return gate_start(self, &o, tests, write_tests);
 }
 

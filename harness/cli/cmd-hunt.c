@@ -28,11 +28,11 @@ hunt_command(const struct command *self, struct hunt_options *o,
     unsigned stage = HUNT_AIMED, unused = 0;
     CLEANUP_FREE char *nemesis =
         o->nemesis == NULL ? NULL : fault_names_translate(o->nemesis, "hunt");
-    json_auto_t *part = NULL, *emulator = NULL;
+    json_auto_t *emulator = NULL;
     struct error err = {0};
 
     if (lanes_parse(lanes, &o->lanes, &err) < 0 ||
-        part_parse(share, &part, &err) < 0 ||
+        part_parse(share, &o->part, &err) < 0 ||
         params_word("--strategy", strategy, strategies, &stage, &err) < 0 ||
         params_word("--disk-model", o->disk_model, DISK_MODEL_NAMES, &unused,
                     &err) < 0 ||
@@ -43,7 +43,6 @@ hunt_command(const struct command *self, struct hunt_options *o,
         return command_failed(self, &err);
     o->strategy = stage;
     o->nemesis = nemesis;
-    o->part = part;
     o->output = output_choose(o->output);
     if (o->resume == NULL && o->budget_ns == 0)
         o->budget_ns = HUNT_BUDGET_NS;

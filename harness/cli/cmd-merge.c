@@ -8,7 +8,40 @@
 #include "base/program/python.h"
 #include "harness/cli/commands.h"
 #include "harness/suites/gate/gate.h"
+#include "harness/suites/gate/state.h"
 #include "harness/suites/hunt/hunt.h"
+
+static int
+merge_judge_gate(const struct gate_options *o, const char *dir,
+                 enum run_status *ret, struct error *err)
+{
+    static const char *const problems[] = {
+        "missing", "unfinished", "no-verdict", "doubled",
+        "damaged", "foreign",    "other-build"};
+    CLEANUP(arena_release) struct arena a = {0};
+    json_auto_t *file =
+        json_load_file(arena_printf(&a, "%s/" GATE_FILE, dir), 0, NULL);
+    json_t *notes = json_get_path(file, "parts", "notes"), *note;
+    struct gate_state *state = gate_state_load(dir, err);
+    size_t i;
+
+    if (state == NULL)
+        return -1;
+    state->merged.incomplete =
+        json_is_true(json_get_path(file, "parts", "incomplete"));
+    state->merged.notes = arena_alloc(&a, (json_array_size(notes) + 1) *
+                                              sizeof(struct part_note));
+    json_array_foreach (notes, i, note) {
+        struct part_note *n = &state->merged.notes[state->merged.note_count++];
+
+        while (n->problem < PART_IGNORED &&
+               !json_get_is(note, "problem", problems[n->problem]))
+            n->problem++;
+        n->text = json_get_text(note, "text");
+        n->directory = json_get_string(note, "directory");
+    }
+    return gate_judge_merge(o, dir, state, ret, err);
+}
 
 /* A merge of gates also has one of their hunts, whose trials it counts itself.
  */
@@ -16,17 +49,18 @@ static int
 merge_judge(const json_t *dirs, bool as_json, enum run_status *ret,
             struct error *err)
 {
+    const char *dir = json_get_string(dirs, "gate");
     const struct gate_options gate = {.runner = command_globals.runner,
-                                      .merged = json_get_string(dirs, "gate"),
+
                                       .as_json = as_json};
     const struct hunt_options hunt = {.runner = command_globals.runner,
                                       .dir = json_get_string(dirs, "hunt"),
-                                      .as_json = as_json && gate.merged == NULL,
-                                      .silent = gate.merged != NULL};
+                                      .as_json = as_json && dir == NULL,
+                                      .silent = dir != NULL};
 
     if (hunt.dir != NULL && hunt_judge_merge(&hunt, ret, err) < 0)
         return -1;
-    return gate.merged == NULL ? 0 : gate_run(&gate, ret, err);
+    return dir == NULL ? 0 : merge_judge_gate(&gate, dir, ret, err);
 }
 
 static int

@@ -2,8 +2,9 @@
 /* The rows go through a gate's state, so a budget fits them as a gate would. */
 #include "config.h"
 
+#include <string.h>
+
 #include "base/file.h"
-#include "base/json-get.h"
 #include "base/output.h"
 #include "base/print.h"
 #include "harness/cli/plan-suite.h"
@@ -15,90 +16,87 @@
 #include "harness/suites/jobs/work-dir.h"
 
 static const char *
-plan_row_state(const json_t *row)
+plan_row_state(const struct gate_row *row)
 {
-    if (gate_row_is(row, "skipped"))
+    if (row->state == ROW_SKIPPED)
         return "SKIPPED";
-    return gate_row_is(row, "blocked") ? "BLOCKED" : "RUNNABLE";
+    return row->state == ROW_BLOCKED ? "BLOCKED" : "RUNNABLE";
 }
 
 static void
-plan_print_json(const json_t *state)
+plan_print_json(const struct gate_state *state)
 {
-    static const char *const keys[] = {
-        "scenario",  "system",   "workload", "provider", "bug",    "window_ns",
-        "shortened", "blocking", "faults",   "class",    "canary", "skipped"};
     json_auto_t *rows = json_array();
-    json_t *row;
-    size_t i;
 
-    json_array_foreach (gate_state_rows(state), i, row) {
-        json_t *own = json_pack("{s:s, s:s}", "state", plan_row_state(row),
-                                "reason", json_get_text(row, "blocked"));
-
+    FOR_EACH (row, state->rows) {
         /* The oldest released schema has no third state. */
-        if (json_get_is(row, "skipped", GATE_NOT_AVAILABLE))
-            json_object_set_new(own, "state", json_string("BLOCKED"));
-        for (size_t k = 0; k < ARRAY_LEN(keys); k++)
-            if (json_object_get(row, keys[k]) != NULL)
-                json_object_set(own, keys[k], json_object_get(row, keys[k]));
-        json_array_append_new(rows, own);
+        const char *word = row->skipped == SKIP_NOT_AVAILABLE
+                               ? "BLOCKED"
+                               : plan_row_state(row);
+        const char *skipped =
+            row->skipped == SKIP_NONE ? NULL : row_skip_names[row->skipped];
+
+        json_array_append_new(
+            rows,
+            json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:s?, s:I, s:b, s:b, "
+                      "s:b, s:s*, s:s*, s:s*}",
+                      "state", word, "reason", row->blocked ?: "", "scenario",
+                      row->scenario, "system", row->system, "workload",
+                      row->workload, "provider", row->provider, "bug", row->bug,
+                      "window_ns", (json_int_t)row->window_ns, "shortened",
+                      row->shortened, "blocking", row->blocking, "faults",
+                      row->faults, "class", row->class, "canary", row->canary,
+                      "skipped", skipped));
     }
     print_json(stdout, rows);
 }
 
 static void
-plan_print_row(const json_t *row)
+plan_print_row(const struct gate_row *row)
 {
-    printf("%-40s %-8s %-9s %6llds  %s", json_get_text(row, "scenario"),
-           json_get_text(row, "system"), json_get_text(row, "provider"),
-           (long long)(json_get_int(row, "window_ns") / NS_PER_S),
+    printf("%-40s %-8s %-9s %6llds  %s", row->scenario, row->system,
+           row->provider, (long long)(row->window_ns / NS_PER_S),
            plan_row_state(row));
-    if (gate_row_is(row, "skipped"))
-        printf("(%s: %s)", json_get_text(row, "skipped"),
-               json_get_text(row, "blocked"));
-    else if (gate_row_is(row, "blocked"))
-        printf("(%s)", json_get_text(row, "blocked"));
-    if (json_get_string(row, "bug") != NULL)
-        printf("  bug %s", json_get_text(row, "bug"));
-    printf("%s%s%s\n",
-           json_get_string(row, "canary") == NULL ? "" : "  must be detected",
-           json_get_bool(row, "blocking") ? "" : "  not blocking",
-           json_get_bool(row, "shortened") ? "  short window" : "");
+    if (row->state == ROW_SKIPPED)
+        printf("(%s: %s)", row_skip_names[row->skipped], row->blocked);
+    else if (row->state == ROW_BLOCKED)
+        printf("(%s)", row->blocked);
+    if (row->bug != NULL)
+        printf("  bug %s", row->bug);
+    printf("%s%s%s\n", row->canary == NULL ? "" : "  must be detected",
+           row->blocking ? "" : "  not blocking",
+           row->shortened ? "  short window" : "");
 }
 
 static void
-plan_print_text(const json_t *state, const char *basis, int64_t total_ns,
-                unsigned lanes)
+plan_print_text(const struct gate_state *state, const char *basis,
+                int64_t total_ns, unsigned lanes)
 {
-    json_t *row;
-    size_t i;
 
     printf("%-40s %-8s %-9s %7s  %s\n", "SCENARIO", "SYSTEM", "PROVIDER",
            "WINDOW", "STATE");
-    json_array_foreach (gate_state_rows(state), i, row)
+    FOR_EACH (row, state->rows)
         plan_print_row(row);
     if (basis != NULL)
         printf("\n%s\nThe rows take about %lld min in %u %s.\n", basis,
                (long long)(total_ns / NS_PER_S + 59) / 60, lanes,
                lanes == 1 ? "lane" : "lanes");
-    if (!json_get_bool(state, "release"))
-        printf("\nSuite '%s' counts for no release.\n",
-               json_get_text(state, "suite"));
+    if (!state->plan.scope.release)
+        printf("\nSuite '%s' counts for no release.\n", state->plan.suite);
 }
 
 /* The file has the rows that fit, with the windows that they got. */
 static int
-plan_write(const char *path, const struct matrix *m, const json_t *state,
-           const char *basis, struct error *err)
+plan_write(const char *path, const struct matrix *m,
+           const struct gate_state *state, const char *basis, struct error *err)
 {
     json_t *runs = json_object_get(m->object, "runs");
 
     for (size_t i = json_array_size(runs); i-- > 0;) {
-        const json_t *row = json_array_get(gate_state_rows(state), i);
-        int64_t ns = json_get_int(row, "window_ns");
+        const struct gate_row *row = state->rows.items[i];
+        int64_t ns = row->window_ns;
 
-        if (json_get_is(row, "skipped", GATE_LEFT_OUT))
+        if (row->skipped == SKIP_LEFT_OUT)
             json_array_remove(runs, i);
         else if (ns != m->rows[i].full_window_ns)
             json_object_set_new(
@@ -166,7 +164,8 @@ plan_suite(const struct plan_suite *o, struct error *err)
 {
     struct matrix_options options = o->matrix;
     CLEANUP(matrix_release) struct matrix m = {0};
-    json_auto_t *derived = NULL, *state = NULL;
+    json_auto_t *derived = NULL;
+    CLEANUP(gate_state_free_p) struct gate_state *state = NULL;
     CLEANUP_FREE char *basis = NULL;
     struct calibration c = {0};
     unsigned lanes = 1;
@@ -181,7 +180,7 @@ plan_suite(const struct plan_suite *o, struct error *err)
     if (matrix_load(&options, &m, err) < 0)
         return -1;
     state = gate_state_new(&m, 0, 0);
-    json_object_set_new(state, "calibration", calibration_to_json(&c));
+    state->plan.calibration = c;
     total_ns = budget_simulate(state, o->budget_ns, lanes);
     if (o->write != NULL)
         return plan_write(o->write, &m, state, basis, err);

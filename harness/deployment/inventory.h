@@ -8,7 +8,7 @@
 
 #include "systems/system.h"
 
-/* Hashes the files of this host that the system's parameters name. */
+/* Writes the hashes of the system's inputs (harness/deployment/inputs.h). */
 void inventory_hash(const json_t *params, const char *bundle);
 
 /* Writes configuration.txt into 'dir', and for the first node version.txt. */

@@ -7,12 +7,12 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/json-get.h"
-#include "harness/suites/gate/rows.h"
+#include "harness/suites/gate/results.h"
 #include "harness/suites/gate/state.h"
 #include "tests/lib/tap.h"
 
 static struct {
-    json_t *state; /* borrowed */
+    struct gate_state *state; /* borrowed */
     struct ledger ledger;
     struct known known;
     const char *build; /* of the next trials, or NULL */
@@ -21,8 +21,8 @@ static struct {
 } fixture;
 
 /* NULL only releases the last one. */
-static inline json_t *
-fixture_begin(json_t *state)
+static inline struct gate_state *
+fixture_begin(struct gate_state *state)
 {
     ledger_release(&fixture.ledger);
     known_release(&fixture.known);
@@ -33,14 +33,14 @@ fixture_begin(json_t *state)
 static inline enum run_status
 fixture_status(void)
 {
-    return gate_weigh(fixture.state, &fixture.ledger, &fixture.known,
-                      fixture.since_ns);
+    return gate_update_results(fixture.state, &fixture.ledger, &fixture.known,
+                               fixture.since_ns);
 }
 
 /* Without a manifest the trial's driver has died. One with faults in its row
  * has a confirmed one. Trial N starts after N seconds. */
 static inline void
-fixture_trial(const json_t *row, const json_t *manifest,
+fixture_trial(const struct gate_row *row, const json_t *manifest,
               enum ledger_state state)
 {
     CLEANUP(arena_release) struct arena a = {0};
@@ -53,7 +53,7 @@ fixture_trial(const json_t *row, const json_t *manifest,
     struct ledger_trial t = {
         .id = arena_printf(&a, "%zu", fixture.ledger.count),
         .state = state,
-        .row = json_get_int(row, "number"),
+        .row = row->number,
         .started_ns = (int64_t)fixture.ledger.count * NS_PER_S,
         .ended_ns = (int64_t)fixture.ledger.count * NS_PER_S};
 
@@ -69,9 +69,9 @@ fixture_trial(const json_t *row, const json_t *manifest,
         t.bundle = bundle;
     }
     t.faults = &fault;
-    t.fault_count = json_get_bool(row, "faults");
-    t.build = (struct ledger_build){.subject = "s",
-                                    .parts[BUILD_FILES] = fixture.build};
+    t.fault_count = row->faults;
+    t.build =
+        (struct build){.subject = "s", .parts[BUILD_FILES] = fixture.build};
     CHECK_OK(ledger_append(&fixture.ledger, &t, NULL, &err), &err);
     fixture_status();
     CHECK_OK(dir_remove(bundle, &err), &err);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <string.h>
+
 #include "base/clock.h"
-#include "base/json-get.h"
 #include "harness/suites/gate/budget.h"
 #include "harness/suites/gate/state.h"
 #include "harness/suites/jobs/lanes-auto.h"
@@ -10,19 +11,15 @@
 #define BUDGET_OVERHEAD_NS (10 * NS_PER_S) /* before anything is known */
 
 int64_t
-budget_overhead_ns(const json_t *state)
+budget_overhead_ns(const struct gate_state *state)
 {
-    int64_t sum_ns =
-        json_get_int(json_object_get(state, "calibration"), "overhead_ns");
+    int64_t sum_ns = state->plan.calibration.overhead_ns;
     int64_t count = sum_ns > 0;
-    json_t *row;
-    size_t i;
 
-    json_array_foreach (gate_state_rows(state), i, row) {
-        int64_t ns = json_get_int(gate_row_attempt(row), "seconds") * NS_PER_S -
-                     json_get_int(row, "window_ns");
+    FOR_EACH (row, state->rows) {
+        int64_t ns = gate_row_attempt(row)->seconds * NS_PER_S - row->window_ns;
 
-        if (gate_row_is(row, "done") && ns >= 0) {
+        if (row->state == ROW_DONE && ns >= 0) {
             sum_ns += ns + NS_PER_S; /* "seconds" is rounded down */
             count++;
         }
@@ -31,31 +28,28 @@ budget_overhead_ns(const json_t *state)
 }
 
 static int64_t
-budget_min_ns(const json_t *row)
+budget_min_ns(const struct gate_row *row)
 {
-    int64_t min_ns = json_get_int(row, "min_window_ns");
-    int64_t window_ns = json_get_int(row, "window_ns");
+    int64_t min_ns = row->min_window_ns;
+    int64_t window_ns = row->window_ns;
 
     return min_ns > 0 && min_ns < window_ns ? min_ns : window_ns;
 }
 
 /* The share of what lies between the least and the full windows that fits. */
 static double
-budget_share(const json_t *state, const struct budget_time *t,
+budget_share(const struct gate_state *state, const struct budget_time *t,
              int64_t overhead_ns)
 {
     double free_ns = (double)t->left_ns * t->lanes - (double)t->booked_ns;
     double wanted_ns = 0;
-    json_t *row;
-    size_t i;
 
-    json_array_foreach (gate_state_rows(state), i, row) {
-        if (!gate_row_is(row, "waiting"))
+    FOR_EACH (row, state->rows) {
+        if (row->state != ROW_WAITING)
             continue;
         /* A second in reserve keeps the last row from being left out. */
         free_ns -= (double)(budget_min_ns(row) + overhead_ns + NS_PER_S);
-        wanted_ns +=
-            (double)(json_get_int(row, "window_ns") - budget_min_ns(row));
+        wanted_ns += (double)(row->window_ns - budget_min_ns(row));
     }
     /* Lanes do not end at the same moment. */
     if (t->lanes > 1)
@@ -65,51 +59,48 @@ budget_share(const json_t *state, const struct budget_time *t,
 
 /* Without its canary a workload can prove nothing. */
 static bool
-budget_lacks_canary(const json_t *state, const json_t *row)
+budget_lacks_canary(const struct gate_state *state, const struct gate_row *row)
 {
     bool left_out = false, kept = false;
-    json_t *other;
-    size_t i;
 
-    json_array_foreach (gate_state_rows(state), i, other) {
-        if (json_get_string(other, "canary") == NULL ||
-            !json_get_is(other, "workload", json_get_text(row, "workload")))
+    FOR_EACH (other, state->rows) {
+        if (other->canary == NULL ||
+            strcmp(other->workload, row->workload) != 0)
             continue;
-        left_out |= gate_row_is(other, "skipped");
-        kept |= gate_row_is(other, "running") || gate_row_is(other, "done");
+        left_out |= other->state == ROW_SKIPPED;
+        kept |= other->state == ROW_RUNNING || other->state == ROW_DONE;
     }
     return left_out && !kept;
 }
 
 bool
-budget_fit(const json_t *state, json_t *row, const struct budget_time *t)
+budget_fit(const struct gate_state *state, struct gate_row *row,
+           const struct budget_time *t)
 {
     int64_t overhead_ns = budget_overhead_ns(state);
-    int64_t full_ns = json_get_int(row, "window_ns");
+    int64_t full_ns = row->window_ns;
     int64_t min_ns = budget_min_ns(row), most_ns = t->left_ns - overhead_ns;
     int64_t window_ns = min_ns + (int64_t)(budget_share(state, t, overhead_ns) *
                                            (double)(full_ns - min_ns));
 
     if (most_ns < min_ns || budget_lacks_canary(state, row)) {
-        gate_row_skip(row, GATE_LEFT_OUT, "the budget has no time for it");
+        gate_row_skip(row, SKIP_LEFT_OUT, "the budget has no time for it");
         return false;
     }
     window_ns = window_ns > most_ns ? most_ns : window_ns;
     if (window_ns < full_ns) {
         window_ns -= (window_ns - min_ns) % NS_PER_S;
-        json_object_set_new(row, "window_ns", json_integer(window_ns));
-        json_object_set_new(row, "shortened", json_true());
+        row->window_ns = window_ns;
+        row->shortened = true;
     }
     return true;
 }
 
 int64_t
-budget_simulate(const json_t *state, int64_t budget_ns, unsigned lanes)
+budget_simulate(struct gate_state *state, int64_t budget_ns, unsigned lanes)
 {
     int64_t ends_ns[LANES_MAX] = {0}, last_ns = 0;
-    json_auto_t *started = json_array();
-    json_t *row;
-    size_t i;
+    struct gate_row *row;
 
     while ((row = gate_state_next(state)) != NULL) {
         struct budget_time t = {.lanes = lanes};
@@ -122,28 +113,26 @@ budget_simulate(const json_t *state, int64_t budget_ns, unsigned lanes)
         t.left_ns = budget_ns - *free_ns;
         if (budget_ns > 0 && !budget_fit(state, row, &t))
             continue;
-        *free_ns += json_get_int(row, "window_ns") + budget_overhead_ns(state);
+        *free_ns += row->window_ns + budget_overhead_ns(state);
         last_ns = *free_ns > last_ns ? *free_ns : last_ns;
-        json_object_set_new(row, "state", json_string("running"));
-        json_array_append(started, row);
+        row->state = ROW_RUNNING;
     }
-    json_array_foreach (started, i, row)
-        json_object_set_new(row, "state", json_string("waiting"));
+    FOR_EACH (started, state->rows)
+        if (started->state == ROW_RUNNING)
+            started->state = ROW_WAITING;
     return last_ns;
 }
 
 void
-budget_reopen(const json_t *state)
+budget_reopen(struct gate_state *state)
 {
-    json_t *row;
-    size_t i;
 
-    json_array_foreach (gate_state_rows(state), i, row) {
-        json_object_del(row, "no_retry");
-        if (!json_get_is(row, "skipped", GATE_LEFT_OUT))
+    FOR_EACH (row, state->rows) {
+        row->no_retry = false;
+        if (row->skipped != SKIP_LEFT_OUT)
             continue;
-        json_object_del(row, "skipped");
-        json_object_set_new(row, "blocked", json_null());
-        json_object_set_new(row, "state", json_string("waiting"));
+        row->skipped = SKIP_NONE;
+        string_set(&row->blocked, NULL);
+        row->state = ROW_WAITING;
     }
 }

@@ -10,9 +10,7 @@
 #ifndef ORDEAL_HARNESS_GATE_BUDGET_H
 #define ORDEAL_HARNESS_GATE_BUDGET_H
 
-#include <jansson.h>
-#include <stdbool.h>
-#include <stdint.h>
+#include "harness/suites/gate/state.h"
 
 struct budget_time {
     int64_t left_ns;   /* until the end of the budget */
@@ -21,15 +19,17 @@ struct budget_time {
 };
 
 /* What a run takes beside its window: of the runs so far, else calibrated. */
-int64_t budget_overhead_ns(const json_t *state);
+int64_t budget_overhead_ns(const struct gate_state *state);
 
 /* Sets the window of a waiting row, or skips the row and returns false. */
-bool budget_fit(const json_t *state, json_t *row, const struct budget_time *t);
+bool budget_fit(const struct gate_state *state, struct gate_row *row,
+                const struct budget_time *t);
 
 /* Fits all rows as a gate would. Returns the time that they take. */
-int64_t budget_simulate(const json_t *state, int64_t budget_ns, unsigned lanes);
+int64_t budget_simulate(struct gate_state *state, int64_t budget_ns,
+                        unsigned lanes);
 
 /* Lets the rows that an earlier budget left out wait again. */
-void budget_reopen(const json_t *state);
+void budget_reopen(struct gate_state *state);
 
 #endif

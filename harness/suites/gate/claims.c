@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "base/arena.h"
+#include "base/buf.h"
 #include "base/file.h"
 #include "base/json-get.h"
 #include "harness/suites/gate/claims.h"
@@ -24,7 +25,7 @@ struct claim_level {
 };
 
 struct claims {
-    const json_t *gate;
+    struct gate_state *gate;
     const json_t *tests; /* results of tests, or NULL */
 };
 
@@ -61,12 +62,9 @@ struct claim_rows {
 };
 
 static bool
-claims_row_has(const json_t *row, const char *pattern)
+claims_row_has(const struct gate_row *row, const char *pattern)
 {
-    const char *id = json_get_string(row, "scenario");
-
-    return id != NULL && fnmatch(pattern, id, 0) == 0 &&
-           !json_is_array(json_object_get(row, "must"));
+    return row->must == NULL && fnmatch(pattern, row->scenario, 0) == 0;
 }
 
 static void
@@ -79,34 +77,35 @@ claims_rows_problem(struct claim_rows *rows, char *problem)
 }
 
 static void
-claims_weigh_row(const json_t *row, const json_t *checkers,
+claims_weigh_row(const struct gate_row *row, const json_t *checkers,
                  struct claim_rows *ret)
 {
-    const json_t *attempt = gate_row_attempt(row);
-    const char *id = json_get_string(row, "scenario");
-    const char *status = json_get_string(row, "status");
+    const struct gate_attempt *attempt = gate_row_attempt(row);
+    const char *id = row->scenario;
+    const char *status = gate_outcome_name(row->outcome);
+    json_auto_t *saved = gate_attempt_to_json(attempt);
     const char *verdict = NULL;
-    const char *missing = claims_checker_missing(checkers, attempt, &verdict);
+    const char *missing = claims_checker_missing(checkers, saved, &verdict);
 
     ret->matched++;
-    if (gate_row_is(row, "blocked")) {
+    if (row->state == ROW_BLOCKED) {
         ret->blocked++;
         claims_rows_problem(ret, xasprintf("%s is blocked", id));
-    } else if (!gate_row_is(row, "done") || status == NULL) {
+    } else if (row->state != ROW_DONE) {
         claims_rows_problem(ret, xasprintf("%s did not run", id));
     } else if (missing != NULL) {
         ret->refuted += verdict != NULL && strcmp(verdict, "invalid") == 0;
         claims_rows_problem(ret,
                             xasprintf("%s: %s is %s", id, missing,
                                       verdict == NULL ? "missing" : verdict));
-    } else if (strcmp(status, "passed") != 0) {
+    } else if (!gate_outcome_is(row->outcome, STATUS_PASSED)) {
         claims_rows_problem(ret, xasprintf("%s ended as %s", id, status));
-    } else if (json_get_bool(row, "shortened")) {
+    } else if (row->shortened) {
         claims_rows_problem(ret,
                             xasprintf("%s ran with a shortened window", id));
     } else {
         ret->passed++;
-        ret->faults += json_get_int(attempt, "faults_confirmed");
+        ret->faults += attempt->faults_confirmed;
     }
 }
 
@@ -118,13 +117,13 @@ claims_weigh_rows(const struct claims *c, const json_t *level,
     const json_t *checkers = json_object_get(level, "checkers");
     const json_t *patterns = json_object_get(level, "scenarios");
     struct claim_rows rows = {0};
-    size_t i, k;
-    json_t *pattern, *row;
+    size_t i;
+    json_t *pattern;
 
     json_array_foreach ((json_t *)patterns, i, pattern) {
         size_t before = rows.matched;
 
-        json_array_foreach (gate_state_rows(c->gate), k, row) {
+        FOR_EACH (row, c->gate->rows) {
             if (claims_row_has(row, json_string_value(pattern)))
                 claims_weigh_row(row, checkers, &rows);
         }
@@ -143,7 +142,7 @@ claims_weigh_rows(const struct claims *c, const json_t *level,
 
 /* ---- a claim ---- */
 
-static const char *
+static enum claim_state
 claims_state(const struct claim_level *levels)
 {
     size_t named = 0, proven = 0, blocked = 0, refuted = 0;
@@ -155,39 +154,30 @@ claims_state(const struct claim_level *levels)
         refuted += levels[i].refuted;
     }
     if (refuted > 0)
-        return "NOT PROVEN";
+        return CLAIM_NOT_PROVEN;
     if (named > 0 && proven == named)
-        return "PROVEN";
+        return CLAIM_PROVEN;
     if (blocked > 0)
-        return "BLOCKED";
-    return proven > 0 ? "PARTIAL" : "NOT PROVEN";
+        return CLAIM_BLOCKED;
+    return proven > 0 ? CLAIM_PARTIAL : CLAIM_NOT_PROVEN;
 }
 
-static json_t *
-claims_levels_json(const struct claim_level *levels, char **ret_missing)
+/* Takes the texts of the levels. */
+static void
+claims_set_proofs(struct gate_claim *claim, const struct claim_level *levels)
 {
-    json_t *list = json_array();
-    char *missing = xstrdup("");
+    CLEANUP(buf_release) struct buf missing = {.max = SIZE_MAX / 2};
 
     for (size_t i = 0; i < ARRAY_LEN(claim_levels); i++) {
-        char *longer;
-
         if (!levels[i].named)
             continue;
-        json_array_append_new(list, json_pack("{s:s, s:b, s:s}", "level",
-                                              claim_levels[i], "proven",
-                                              levels[i].proven, "text",
-                                              levels[i].text));
-        if (levels[i].proven)
-            continue;
-        longer =
-            xasprintf("%s%s%s: %s", missing, missing[0] == '\0' ? "" : "; ",
-                      claim_levels[i], levels[i].text);
-        free(missing);
-        missing = longer;
+        *LIST_NEW(claim->levels) = (struct claim_proof){
+            xstrdup(claim_levels[i]), levels[i].proven, levels[i].text};
+        if (!levels[i].proven)
+            buf_printf(&missing, "%s%s: %s", missing.len == 0 ? "" : "; ",
+                       claim_levels[i], levels[i].text);
     }
-    *ret_missing = missing;
-    return list;
+    claim->missing = xstrdup(buf_text(&missing));
 }
 
 static bool
@@ -237,12 +227,11 @@ claims_check(const json_t *claim, size_t number, struct error *err)
     return 0;
 }
 
-static json_t *
-claims_weigh_one(const struct claims *c, const json_t *claim)
+static void
+claims_add(const struct claims *c, const json_t *claim)
 {
     struct claim_level levels[ARRAY_LEN(claim_levels)] = {0};
-    CLEANUP_FREE char *missing = NULL;
-    json_t *result, *list;
+    struct gate_claim *result = LIST_NEW(c->gate->claims);
 
     for (size_t i = 0; i < ARRAY_LEN(claim_levels); i++) {
         const json_t *level = json_get_path(claim, "levels", claim_levels[i]);
@@ -253,35 +242,29 @@ claims_weigh_one(const struct claims *c, const json_t *claim)
         else if (level != NULL)
             claims_weigh_rows(c, level, &levels[i]);
     }
-    list = claims_levels_json(levels, &missing);
-    result = json_pack("{s:O, s:O, s:s, s:o, s:s, s:O, s:O, s:O}", "id",
-                       json_object_get(claim, "id"), "claim",
-                       json_object_get(claim, "claim"), "state",
-                       claims_state(levels), "levels", list, "missing", missing,
-                       "residual", json_object_get(claim, "residual"), "owner",
-                       json_object_get(claim, "owner"), "closes",
-                       json_object_get(claim, "closes"));
-    for (size_t i = 0; i < ARRAY_LEN(levels); i++)
-        free(levels[i].text);
-    return result;
+    *result = (struct gate_claim){
+        .id = xstrdup(json_get_text(claim, "id")),
+        .claim = xstrdup(json_get_text(claim, "claim")),
+        .residual = xstrdup(json_get_text(claim, "residual")),
+        .owner = xstrdup(json_get_text(claim, "owner")),
+        .closes = xstrdup(json_get_text(claim, "closes")),
+        .state = claims_state(levels)};
+    claims_set_proofs(result, levels);
 }
 
-json_t *
-claims_weigh_list(const json_t *claims, const json_t *gate_state,
-                  const json_t *tests, struct error *err)
+int
+claims_update_from(struct gate_state *state, const json_t *claims,
+                   const json_t *tests, struct error *err)
 {
-    struct claims c = {.gate = gate_state, .tests = tests};
-    json_t *result = json_array(), *claim;
-    size_t i;
+    const struct claims c = {.gate = state, .tests = tests};
 
-    json_array_foreach ((json_t *)claims, i, claim) {
-        if (claims_check(claim, i + 1, err) < 0) {
-            json_decref(result);
-            return NULL;
-        }
-        json_array_append_new(result, claims_weigh_one(&c, claim));
+    gate_state_clear_claims(state);
+    for (size_t i = 0; i < json_array_size(claims); i++) {
+        if (claims_check(json_array_get(claims, i), i + 1, err) < 0)
+            return -1;
+        claims_add(&c, json_array_get(claims, i));
     }
-    return result;
+    return 0;
 }
 
 json_t *
@@ -298,16 +281,14 @@ claims_tests(const char *path, const char *commit, struct error *err)
     return results;
 }
 
-json_t *
-claims_weigh(const json_t *gate_state, const json_t *tests, struct error *err)
+int
+claims_update(struct gate_state *state, const json_t *tests, struct error *err)
 {
-    json_t *claims = claims_load(err), *result;
+    json_auto_t *claims = claims_load(err);
 
     if (claims == NULL)
-        return NULL;
-    result = claims_weigh_list(claims, gate_state, tests, err);
-    json_decref(claims);
-    if (result == NULL)
-        error_wrap(err, "scenarios/claims.yaml");
-    return result;
+        return -1;
+    if (claims_update_from(state, claims, tests, err) < 0)
+        return error_wrap(err, "scenarios/claims.yaml");
+    return 0;
 }

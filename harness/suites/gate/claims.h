@@ -18,6 +18,7 @@
 #include <jansson.h>
 
 #include "harness/scenario/claims.h"
+#include "harness/suites/gate/state.h"
 
 /*
  * Results of the tests that the claims name
@@ -26,17 +27,13 @@
  */
 json_t *claims_tests(const char *path, const char *commit, struct error *err);
 
-/*
- * One object for each claim: {"id", "claim", "state": "PROVEN|PARTIAL|NOT
- * PROVEN|BLOCKED", "levels": [{"level", "proven", "text"}], "missing",
- * "residual", "owner", "closes"}.  'tests' NULL: no results of tests are here.
- * New reference; CONFIG: claims.yaml is wrong.
- */
-json_t *claims_weigh(const json_t *gate_state, const json_t *tests,
-                     struct error *err);
+/* Replaces the state's claims. 'tests' is NULL if no results of tests are here.
+ * CONFIG: claims.yaml is wrong. */
+int claims_update(struct gate_state *state, const json_t *tests,
+                  struct error *err);
 
-/* The same with claims given (tests). */
-json_t *claims_weigh_list(const json_t *claims, const json_t *gate_state,
-                          const json_t *tests, struct error *err);
+/* The same for this list of claims. */
+int claims_update_from(struct gate_state *state, const json_t *claims,
+                       const json_t *tests, struct error *err);
 
 #endif

@@ -12,7 +12,6 @@
 #include "base/yaml.h"
 #include "harness/run/walk.h"
 #include "harness/suites/gate/derive.h"
-#include "harness/suites/gate/gaps.h"
 #include "nemesis/plan/schedule.h"
 
 #define DERIVE_TABLE "scenarios/derived/suites.yaml"
@@ -180,7 +179,7 @@ derive_aims(const json_t *faults, const char *target)
 static void
 derive_reach_roles(struct derive *d, json_t *faults)
 {
-    json_auto_t *roles = gaps_roles(d->subject);
+    const struct gap_roles roles = subject_roles(d->subject);
     const json_t *model = NULL;
     const char *name;
     json_t *item;
@@ -193,11 +192,11 @@ derive_reach_roles(struct derive *d, json_t *faults)
             model == NULL && json_get_is(item, "target", "one") ? item : model;
     if (d->roles_reached || model == NULL)
         return;
-    json_array_foreach (roles, i, item) {
+    for (i = 0; i < roles.count; i++) {
         json_t *entry = json_deep_copy(model);
 
         json_object_set_new(entry, "target",
-                            json_sprintf("one of %s", json_string_value(item)));
+                            json_sprintf("one of %s", roles.names[i]));
         json_array_insert_new(faults, 1, entry);
     }
     d->roles_reached = true;

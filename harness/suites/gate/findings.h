@@ -1,38 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The findings of a gate's rows (harness/suites/gate/state.h), against the
- * known ones (harness/suites/ledger/known.h).
+ * A gate's findings: the signatures of harness/suites/ledger/groups.h, and the
+ * known ones that no trial has shown.
  *
  * Threads: one.
  */
 #ifndef ORDEAL_HARNESS_GATE_FINDINGS_H
 #define ORDEAL_HARNESS_GATE_FINDINGS_H
 
-#include <jansson.h>
-#include <stdint.h>
-
 #include "base/buf.h"
-#include "harness/suites/ledger/known.h"
+#include "harness/suites/gate/state.h"
+#include "harness/suites/ledger/verdict.h"
 
-/*
- * Adds the findings of a trial to a gate's "findings": [{"signature", "state":
- * "new|expired|known|not seen", "runs", "rows", "link", "expires",
- * "covered_by", "needs"}]. A signature has the worst state that it has in any
- * trial. 'number' is that of the trial's row, or NULL.
- */
-void findings_list(json_t *all, const struct ledger_trial *t, json_t *number,
-                   const struct known *known);
+/* Replaces the state's findings. Its rows must have their attempts. */
+void findings_update(struct gate_state *state, const struct ledger *l,
+                     const struct verdict_plan *plan,
+                     const struct known *known);
 
-/* Adds the known signatures that no trial has shown. */
-void findings_list_unseen(json_t *all, const struct ledger *l,
-                          const struct known *known);
-
-/* Returns the messages of the 'sometimes' assertions that no run of any row
- * met. New reference. */
-json_t *findings_unmet(const json_t *rows);
+/* Returns the 'sometimes' assertions that no run of any row met. The caller
+ * releases them. */
+struct strings findings_unmet(const struct gate_state *state);
 
 /* Lines for the terminal, and a section for summary.md. */
-void findings_text(struct buf *out, const json_t *state);
-void findings_markdown(struct buf *out, const json_t *state);
+void findings_text(struct buf *out, const struct gate_state *state);
+void findings_markdown(struct buf *out, const struct gate_state *state);
 
 #endif

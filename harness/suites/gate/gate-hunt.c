@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Spends what the rows have left of the budget on a hunt, whose trials then
- * join the gate's ledger. The gate's state gets "hunt": {"directory", "done",
- * "text"}; the directory is noted before the hunt starts.
+ * join the gate's ledger. Its directory is noted before it starts.
  */
 #include "config.h"
 
@@ -24,39 +23,24 @@
 #define GATE_HUNT_MIN_NS (60 * NS_PER_S)
 #define GATE_HUNT_OVERHEADS_MIN 6
 
-static json_t *
-gate_hunt_load(const json_t *record)
+json_t *
+gate_hunt_load(const struct gate_hunt *record)
 {
     CLEANUP_FREE char *path =
-        xasprintf("%s/" HUNT_FILE, json_get_text(record, "directory"));
+        xasprintf("%s/" HUNT_FILE, record->directory ?: "");
 
     return json_load_file(path, 0, NULL);
 }
 
-/* Records the hunt as one trial without a verdict; with the findings of
- * 'hunt' (may be NULL), as one that has these. */
+/* Records a hunt that could not run as one trial without a verdict. */
 static void
-gate_hunt_stand_in(struct gate *g, enum run_status status, const char *text,
-                   const json_t *hunt)
+gate_hunt_record_failure(struct gate *g, const struct error *failure)
 {
     CLEANUP(arena_release) struct arena a = {0};
-    json_auto_t *findings = json_array();
-    json_auto_t *manifest =
-        json_pack("{s:s, s:O, s:[{s:s, s:s}]}", "status",
-                  run_status_name(status), "findings", findings, "reasons",
-                  "status", run_status_name(status), "text", text);
     struct ledger_trial t = {.purpose = PURPOSE_SEARCH,
                              .state = LEDGER_FINISHED};
-    json_t *finding, *signature;
-    size_t i, k;
 
-    json_array_foreach (json_object_get(hunt, "findings"), i, finding) {
-        json_array_foreach (json_object_get(finding, "signatures"), k,
-                            signature)
-            json_array_append_new(findings,
-                                  json_pack("{s:O}", "signature", signature));
-    }
-    ledger_trial_read(&t, manifest, &a);
+    ledger_trial_fail(&t, STATUS_INFRA, failure->text, &a);
     pool_record(&g->pool, &t);
 }
 
@@ -85,7 +69,7 @@ gate_hunt_join(struct gate *g, const char *dir, struct error *err)
 }
 
 void
-gate_hunt_describe(json_t *record, const struct error *failure)
+gate_hunt_describe(struct gate_hunt *record, const struct error *failure)
 {
     CLEANUP(buf_release) struct buf text = {.max = ERROR_TEXT_MAX};
     json_auto_t *hunt = gate_hunt_load(record);
@@ -105,94 +89,78 @@ gate_hunt_describe(json_t *record, const struct error *failure)
         if (json_object_get(finding, "known") == NULL)
             buf_printf(&text, "; %s", json_get_text(finding, "title"));
     }
-    json_object_set_new(record, "text", json_string(buf_text(&text)));
-    json_object_set_new(record, "suspect_bundles",
-                        hunt_report_suspect_bundles(hunt));
+    string_set(&record->text, buf_text(&text));
+    json_decref(record->suspect_bundles);
+    record->suspect_bundles = hunt_report_suspect_bundles(hunt);
 }
 
 static void
-gate_hunt_run(struct gate *g, json_t *record)
+gate_hunt_run(struct gate *g, struct gate_hunt *hunt)
 {
-    json_auto_t *old = gate_hunt_load(record);
-    const char *known = json_get_text(g->state, "known_file");
-    CLEANUP_FREE char *beside = known_path(json_get_text(g->state, "system"));
-    const struct gate_hunt_order order = {
-        .dir = json_get_text(record, "directory"),
-        .resume = old != NULL,
-        .target = {.system = json_get_string(g->state, "system"),
-                   .provider = json_get_string_or(g->state, "provider",
-                                                  PROVIDER_DEFAULT),
-                   .uri = g->options->target.uri,
-                   .node_count = (uint64_t)json_get_int(g->state, "nodes")},
+    const struct gate_plan *plan = &g->state->plan;
+    json_auto_t *begun = gate_hunt_load(hunt);
+    CLEANUP_FREE char *beside = known_path(plan->target.system);
+    struct gate_hunt_order order = {
+        .dir = hunt->directory,
+        .resume = begun != NULL,
+        .target = gate_target_borrow(&plan->target, g->options->target.uri),
         .output = g->options->output,
-        .part = json_object_get(g->state, "part"),
-        .known =
-            path_exists(known) && strcmp(known, beside) != 0 ? known : NULL,
-        .budget_ns = old != NULL ? 0 : pool_left_ns(&g->pool),
+        .part = plan->part,
+        .budget_ns = begun != NULL ? 0 : pool_left_ns(&g->pool),
         .lanes = g->pool.lanes_wanted};
     struct error failure = {0}, unread = {0};
-    bool failed = g->options->hunt(&order, &failure) < 0;
+    bool failed;
 
+    order.target.provider = order.target.provider ?: PROVIDER_DEFAULT;
+    order.part.of_gate = true;
+    if (path_exists(plan->known_file) && strcmp(plan->known_file, beside) != 0)
+        order.known = plan->known_file;
+    failed = g->options->hunt(&order, &failure) < 0;
     if (gate_hunt_join(g, order.dir, &unread) < 0 && !failed)
         failure = unread;
     if (failure.kind != ERROR_NONE)
-        gate_hunt_stand_in(g, STATUS_INFRA, failure.text, NULL);
-    gate_hunt_describe(record, &failure);
+        gate_hunt_record_failure(g, &failure);
+    gate_hunt_describe(hunt, &failure);
     /* The gate is not finished while its hunt has failed. */
-    json_object_set_new(
-        record, "done",
-        json_boolean(!signals_came() && failure.kind == ERROR_NONE));
-    json_object_set_new(record, "in_ledger", json_true());
+    hunt->done = !signals_came() && failure.kind == ERROR_NONE;
+    hunt->in_ledger = true;
 }
 
-void
-gate_hunt_import(struct gate *g)
+static bool
+gate_hunt_is_due(const struct gate *g)
 {
-    json_t *record = json_object_get(g->state, "hunt");
-    json_auto_t *hunt = gate_hunt_load(record);
-    enum run_status status = STATUS_PASSED;
+    const struct gate_state *state = g->state;
+    int64_t spare_ns = pool_left_ns(&g->pool);
 
-    if (!json_get_bool(record, "done") || json_get_bool(record, "in_ledger"))
-        return;
-    run_status_parse(json_get_text(record, "status"), &status);
-    if (status != STATUS_PASSED)
-        gate_hunt_stand_in(g, status, json_get_text(record, "text"), hunt);
-    json_object_set_new(record, "in_ledger", json_true());
-}
-
-static json_t *
-gate_hunt_new_dir(const struct gate *g)
-{
-    CLEANUP_FREE char *output = realpath(g->options->output, NULL);
-    const json_t *row = json_array_get(gate_state_rows(g->state), 0);
-    CLEANUP_FREE char *dir =
-        work_dir_new(output == NULL ? g->options->output : output, HUNT_KIND,
-                     json_get_text(row, "system"), clock_wall_ns());
-
-    return json_string(dir);
+    if (!state->plan.hunts || state->plan.target.system == NULL ||
+        state->rows.count == 0)
+        return false;
+    /* A hunt that has begun is resumed even after a signal: it then starts no
+     * trial, but collects those that were running. */
+    if (state->hunt != NULL)
+        return !state->hunt->done;
+    return !g->pool.stopping && !signals_came() &&
+           spare_ns >= GATE_HUNT_MIN_NS &&
+           spare_ns >= GATE_HUNT_OVERHEADS_MIN * budget_overhead_ns(state);
 }
 
 void
 gate_hunt(struct gate *g)
 {
-    json_t *record = json_object_get(g->state, "hunt");
-    int64_t spare_ns = pool_left_ns(&g->pool);
+    CLEANUP_FREE char *output = realpath(g->options->output, NULL);
+    struct gate_state *state = g->state;
 
-    /* A hunt that has begun is resumed even after a signal: it then starts no
-     * trial, but collects those that were running. */
-    if (!json_get_bool(g->state, "hunts") || json_get_bool(record, "done") ||
-        (record == NULL &&
-         (g->pool.stopping || signals_came() || spare_ns < GATE_HUNT_MIN_NS ||
-          spare_ns < GATE_HUNT_OVERHEADS_MIN * budget_overhead_ns(g->state))))
+    if (!gate_hunt_is_due(g))
         return;
-    if (record == NULL)
-        json_object_set_new(g->state, "hunt",
-                            record = json_pack("{s:b}", "done", false));
-    if (json_object_get(record, "directory") == NULL)
-        json_object_set_new(record, "directory", gate_hunt_new_dir(g));
+    if (state->hunt == NULL)
+        state->hunt = xcalloc(1, sizeof(*state->hunt));
+    if (state->hunt->directory == NULL)
+        state->hunt->directory =
+            work_dir_new(output ?: g->options->output, HUNT_KIND,
+                         state->rows.items[0]->system, clock_wall_ns());
     gate_save(g);
     if (!g->options->quiet)
         log_info("gate",
                  "hunting for the rest of the budget; 'ordeal watch' shows it");
-    gate_hunt_run(g, record);
+    gate_hunt_run(g, state->hunt);
 }

@@ -6,8 +6,8 @@
 #include <inttypes.h>
 
 #include "harness/suites/gate/gate.h"
-#include "harness/suites/gate/part.h"
-#include "harness/suites/gate/table.h"
+#include "harness/suites/gate/live.h"
+#include "harness/suites/gate/state.h"
 
 /* The files of an attempt: the row's number, and the attempt's from 1. */
 #define GATE_STEM_FORMAT "row-%03" PRId64 "-%zu"
@@ -16,7 +16,7 @@ struct gate {
     const struct gate_options *options;
     char *dir;
     struct pool pool;
-    json_t *state;
+    struct gate_state *state;
     struct known known;
     int64_t opened_ns; /* wall clock */
     struct gate_live live;
@@ -26,17 +26,29 @@ struct gate {
 /* Sets directory, pool, state and known findings, of a new or resumed gate. */
 int gate_open(struct gate *g, struct error *err);
 
-/* Adds a record for each attempt that the ledger lacks. */
+/* Adds a record for each attempt that the ledger lacks, and for a finished hunt
+ * that had no ledger. */
 void gate_import(struct gate *g);
 
 /* Brings the state up to date with ledger and clock, and writes gate.json. */
 void gate_save(struct gate *g);
 
+/* Runs the rows that wait. */
+void gate_run_rows(struct gate *g);
+
+/* Compares each system with its last fingerprint, and records a rebuild. */
+void gate_check_builds(struct gate *g);
+
+/* Makes the new state that of the options' part: removes the rows of others.
+ * 'm' is the whole suite. CONFIG errors. */
+int gate_keep_share(struct gate *g, const struct gate_options *o,
+                    const struct matrix *m, struct error *err);
+
 /* Hunts with the spare budget, if the suite is one that does. */
 void gate_hunt(struct gate *g);
-/* Sets the "text" of the gate's record of its hunt. */
-void gate_hunt_describe(json_t *record, const struct error *failure);
-/* Adds a record for a finished hunt that had no ledger. */
-void gate_hunt_import(struct gate *g);
+/* Returns the hunt's hunt.json, or NULL. New reference. */
+json_t *gate_hunt_load(const struct gate_hunt *hunt);
+/* Sets the hunt's text and bundles from that file. */
+void gate_hunt_describe(struct gate_hunt *hunt, const struct error *failure);
 
 #endif

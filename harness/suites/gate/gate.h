@@ -26,6 +26,7 @@
 #include "artifacts/status.h"
 #include "base/error.h"
 #include "harness/run/target.h"
+#include "harness/suites/gate/part.h"
 #include "harness/suites/jobs/lanes-auto.h"
 
 #define GATE_SEED_ANY UINT64_MAX
@@ -38,7 +39,7 @@ struct gate_hunt_order {
     bool resume;     /* it has begun there */
     struct target target;
     const char *output, *known;
-    const json_t *part; /* the gate's, or NULL */
+    struct part part;
     int64_t budget_ns;
     unsigned lanes;
 };
@@ -46,18 +47,17 @@ struct gate_hunt_order {
 struct gate_options {
     struct runner *runner;
     const char *suite;
-    const char *only;   /* rows with such a scenario (a pattern), or NULL */
-    const char *resume; /* a gate's directory, "last", or NULL: a new gate */
-    const char *merged; /* from harness/suites/merge: only judge it; or NULL */
-    const char *output; /* directory of bundles */
+    const char *only;     /* rows with such a scenario (a pattern), or NULL */
+    const char *resume;   /* a gate's directory, "last", or NULL: a new gate */
+    const char *output;   /* directory of bundles */
     struct target target; /* of every row */
-    json_t *part;         /* harness/suites/gate/part.h, or NULL */
-    const char *metrics;  /* file for the metrics, too, or NULL */
-    const json_t *tests;  /* results of tests (claims_tests), or NULL */
-    int64_t window_ns;    /* of every row; 0: the suite's own */
-    int64_t budget_ns;    /* 0: none, or what a resumed gate has left */
-    const char *known;    /* file of known findings; NULL: the system's */
-    unsigned lanes;       /* or LANES_AUTO, or GATE_LANES_DEFAULT */
+    struct part part;
+    const char *metrics; /* file for the metrics, too, or NULL */
+    const json_t *tests; /* results of tests (claims_tests), or NULL */
+    int64_t window_ns;   /* of every row; 0: the suite's own */
+    int64_t budget_ns;   /* 0: none, or what a resumed gate has left */
+    const char *known;   /* file of known findings; NULL: the system's */
+    unsigned lanes;      /* or LANES_AUTO, or GATE_LANES_DEFAULT */
     uint64_t repeat; /* the whole suite so often, each time with new seeds */
     uint64_t seed;   /* GATE_SEED_ANY: the suite's own, else a fresh one */
     bool strict;     /* suspects fail it; a resumed gate stays so */
@@ -74,5 +74,13 @@ struct gate_options {
  */
 int gate_run(const struct gate_options *options, enum run_status *ret,
              struct error *err);
+
+struct gate_state;
+
+/* The same for a directory in which a merge has joined ledgers and known
+ * findings. Takes the state. */
+int gate_judge_merge(const struct gate_options *options, const char *dir,
+                     struct gate_state *state, enum run_status *ret,
+                     struct error *err);
 
 #endif

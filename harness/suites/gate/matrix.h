@@ -13,6 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/digest.h"
 #include "base/error.h"
 #include "harness/run/target.h"
 
@@ -25,6 +26,9 @@ struct matrix_row {
     char *class;        /* of its faults, for the promises; or NULL */
     char *canary;       /* how Ordeal breaks the promise, or NULL */
     char *system, *workload, *provider;
+    char *subject; /* of the system that its scenario names (ledger/build.h) */
+    struct digest
+        written;  /* of the row and its scenario, as the files have them */
     char *bug;    /* planted, or NULL */
     json_t *must; /* checkers that must find a violation: array, or NULL */
     json_t *may;  /* that may find one, too: array, or NULL */
@@ -39,6 +43,7 @@ struct matrix_row {
 struct matrix {
     char *suite, *description;
     bool release; /* its runs are evidence for a release */
+    bool derived; /* not read from a file */
     bool seeded;  /* the seed is the suite's own */
     uint64_t seed;
     json_t *object;       /* the suite as its file has it */

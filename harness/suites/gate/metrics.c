@@ -11,9 +11,7 @@
 #include <time.h>
 
 #include "artifacts/status.h"
-#include "base/tally.h"
-#include "harness/suites/gate/metrics.h"
-#include "harness/suites/gate/state.h"
+#include "harness/suites/gate/reports.h"
 
 /* A value of a label: the format knows three escapes. */
 static void
@@ -39,11 +37,11 @@ put_metric(struct buf *out, const char *name, const char *help)
 
 /* name{suite="...",label="value"} number */
 static void
-put_sample(struct buf *out, const char *name, const json_t *state,
+put_sample(struct buf *out, const char *name, const struct gate_state *state,
            const char *label, const char *value, int64_t number)
 {
     buf_printf(out, "%s{", name);
-    put_label(out, "suite", json_get_string(state, "suite"));
+    put_label(out, "suite", state->plan.suite);
     if (label != NULL) {
         buf_puts(out, ",");
         put_label(out, label, value);
@@ -54,9 +52,8 @@ put_sample(struct buf *out, const char *name, const json_t *state,
 /* ---- the gate ---- */
 
 static int64_t
-seconds_of(const json_t *state, const char *key)
+seconds_of(const char *text)
 {
-    const char *text = json_get_string(state, key);
     struct tm tm = {0};
 
     return text == NULL || strptime(text, "%Y-%m-%dT%H:%M:%SZ", &tm) == NULL
@@ -65,9 +62,12 @@ seconds_of(const json_t *state, const char *key)
 }
 
 static void
-put_gate(struct buf *out, const json_t *state)
+put_gate(struct buf *out, const struct gate_state *state)
 {
-    const json_t *rows = gate_state_rows(state);
+    int64_t by_status[STATUS_COUNT] = {0};
+
+    FOR_EACH (row, state->rows)
+        by_status[row->outcome.status] += row->outcome.ended;
 
     put_metric(out, "ordeal_gate_status",
                "1 for the gate's status, 0 for the others.");
@@ -75,117 +75,110 @@ put_gate(struct buf *out, const json_t *state)
         const char *name = run_status_name((enum run_status)s);
 
         put_sample(out, "ordeal_gate_status", state, "status", name,
-                   json_get_is(state, "status", name));
+                   gate_outcome_is(state->outcome, s));
     }
     put_metric(out, "ordeal_gate_rows", "Rows of the gate by status.");
     for (unsigned s = 0; s < STATUS_COUNT; s++) {
         const char *name = run_status_name((enum run_status)s);
 
         put_sample(out, "ordeal_gate_rows", state, "status", name,
-                   tally_matches(rows, "status", name));
+                   by_status[s]);
     }
     put_sample(out, "ordeal_gate_rows", state, "status", "blocked",
-               tally_matches(rows, "state", "blocked"));
+               gate_state_count(state, ROW_BLOCKED));
     put_sample(out, "ordeal_gate_rows", state, "status", "skipped",
-               tally_matches(rows, "state", "skipped"));
+               gate_state_count(state, ROW_SKIPPED));
     put_sample(out, "ordeal_gate_rows", state, "status", "missing",
-               tally_matches(rows, "state", "waiting"));
+               gate_state_count(state, ROW_WAITING));
     put_metric(out, "ordeal_gate_started_timestamp_seconds",
                "When the gate began.");
     put_sample(out, "ordeal_gate_started_timestamp_seconds", state, NULL, NULL,
-               seconds_of(state, "started_at"));
+               seconds_of(state->started_at));
     put_metric(out, "ordeal_gate_ended_timestamp_seconds",
                "When it ended: an old one means that none ran since.");
     put_sample(out, "ordeal_gate_ended_timestamp_seconds", state, NULL, NULL,
-               seconds_of(state, "ended_at"));
+               seconds_of(state->ended_at));
 }
 
 /* ---- its rows ---- */
 
 static void
-put_rows(struct buf *out, const json_t *state, const char *name,
-         const char *help, int64_t (*value)(const json_t *row))
+put_rows(struct buf *out, const struct gate_state *state, const char *name,
+         const char *help, int64_t (*value)(const struct gate_row *row))
 {
-    json_t *row;
-    size_t i;
 
     put_metric(out, name, help);
-    json_array_foreach (gate_state_rows(state), i, row) {
-        if (!gate_row_is(row, "done"))
+    FOR_EACH (row, state->rows) {
+        if (row->state != ROW_DONE)
             continue;
         buf_printf(out, "%s{", name);
-        put_label(out, "suite", json_get_string(state, "suite"));
+        put_label(out, "suite", state->plan.suite);
         buf_printf(out, ",row=\"%" JSON_INTEGER_FORMAT "\",",
-                   (long long)json_get_int(row, "number"));
-        put_label(out, "scenario", json_get_string(row, "scenario"));
+                   (long long)row->number);
+        put_label(out, "scenario", row->scenario);
         buf_puts(out, ",");
-        put_label(out, "system", json_get_string(row, "system"));
+        put_label(out, "system", row->system);
         buf_puts(out, ",");
-        put_label(out, "bug", json_get_string(row, "bug"));
+        put_label(out, "bug", row->bug);
         buf_printf(out, "} %" PRId64 "\n", value(row));
     }
 }
 
 static int64_t
-row_passed(const json_t *row)
+row_passed(const struct gate_row *row)
 {
-    return json_get_is(row, "status", "passed");
+    return gate_outcome_is(row->outcome, STATUS_PASSED);
 }
 
 static int64_t
-row_seconds(const json_t *row)
+row_seconds(const struct gate_row *row)
 {
-    return json_get_int(gate_row_attempt(row), "seconds");
+    return gate_row_attempt(row)->seconds;
 }
 
 static int64_t
-row_ambiguous(const json_t *row)
+row_ambiguous(const struct gate_row *row)
 {
-    return json_get_int(gate_row_attempt(row), "ambiguous");
+    return json_integer_value(gate_row_attempt(row)->manifest.ambiguous);
 }
 
 /* ---- findings and promises ---- */
 
 static void
-put_findings(struct buf *out, const json_t *state)
+put_findings(struct buf *out, const struct gate_state *state)
 {
-    static const char *const states[] = {"new", "expired", "known", "not seen"};
+    int64_t counts[FINDING_NOT_SEEN + 1] = {0};
 
+    FOR_EACH (finding, state->findings)
+        counts[finding->state]++;
     put_metric(out, "ordeal_gate_findings", "Signatures by state.");
-    for (size_t i = 0; i < ARRAY_LEN(states); i++)
-        put_sample(out, "ordeal_gate_findings", state, "state", states[i],
-                   tally_matches(json_object_get(state, "findings"), "state",
-                                 states[i]));
+    for (size_t i = 0; i < ARRAY_LEN(counts); i++)
+        put_sample(out, "ordeal_gate_findings", state, "state",
+                   finding_state_names[i], counts[i]);
 }
 
 static void
-put_promises(struct buf *out, const json_t *state)
+put_promises(struct buf *out, const struct gate_state *state)
 {
-    static const char *const states[] = {"proven", "violated", "untested"};
-    json_auto_t *cells = json_array();
-    json_t *promise, *cell;
-    const char *class;
-    size_t i;
+    int64_t counts[CELL_PROVEN + 1] = {0};
 
-    json_array_foreach (json_object_get(state, "promises"), i, promise) {
-        json_object_foreach (json_object_get(promise, "cells"), class, cell)
-            json_array_append(cells, cell);
-    }
+    FOR_EACH (promise, state->promises)
+        FOR_EACH (cell, promise->cells)
+            counts[cell->state]++;
     put_metric(out, "ordeal_gate_promises",
                "Pairs of workload and fault class by state.");
-    for (i = 0; i < ARRAY_LEN(states); i++)
-        put_sample(out, "ordeal_gate_promises", state, "state", states[i],
-                   tally_matches(cells, "state", states[i]));
+    for (size_t i = ARRAY_LEN(counts); i-- > 0;)
+        put_sample(out, "ordeal_gate_promises", state, "state",
+                   cell_state_names[i], counts[i]);
 }
 
 void
-gate_metrics(struct buf *out, const json_t *state)
+gate_metrics(struct buf *out, const struct gate_state *state)
 {
-    static const char *const states[] = {"PROVEN", "PARTIAL", "NOT PROVEN",
-                                         "BLOCKED"};
-    const json_t *claims = json_object_get(state, "claims"), *claim;
-    size_t i;
+    int64_t counts[CLAIM_BLOCKED + 1] = {0};
 
+    FOR_EACH (claim, state->claims)
+        counts[claim->state]++;
     put_gate(out, state);
     put_findings(out, state);
     put_promises(out, state);
@@ -197,14 +190,13 @@ gate_metrics(struct buf *out, const json_t *state)
              "Operations with an indeterminate attempt.", row_ambiguous);
     put_metric(out, "ordeal_gate_claims",
                "Claims by state (docs/dev/CLAIMS.md).");
-    for (i = 0; i < ARRAY_LEN(states); i++)
-        put_sample(out, "ordeal_gate_claims", state, "state", states[i],
-                   tally_matches(claims, "state", states[i]));
+    for (size_t i = 0; i < ARRAY_LEN(counts); i++)
+        put_sample(out, "ordeal_gate_claims", state, "state",
+                   claim_state_names[i], counts[i]);
     put_metric(out, "ordeal_gate_claim_proven",
                "1 for a claim that is proven, 0 for one that is not.");
-    json_array_foreach ((json_t *)claims, i, claim) {
-        put_sample(out, "ordeal_gate_claim_proven", state, "claim",
-                   json_get_string(claim, "id"),
-                   json_get_is(claim, "state", "PROVEN"));
+    FOR_EACH (claim, state->claims) {
+        put_sample(out, "ordeal_gate_claim_proven", state, "claim", claim->id,
+                   claim->state == CLAIM_PROVEN);
     }
 }

@@ -2,105 +2,68 @@
 #include "config.h"
 
 #include <inttypes.h>
-#include <libgen.h>
 #include <stdio.h>
+#include <string.h>
 
-#include "base/file.h"
-#include "base/json-get.h"
-#include "base/log.h"
 #include "base/rng.h"
 #include "harness/suites/gate/part.h"
-#include "harness/suites/ledger/builds.h"
 
 int
-part_parse(const char *text, json_t **ret, struct error *err)
+part_parse(const char *text, struct part *ret, struct error *err)
 {
-    int index = 0, count = 0, len = 0;
+    struct part part = {0};
+    int len = 0;
 
-    if (text == NULL)
-        return 0;
-    if (sscanf(text, "%5d/%5d%n", &index, &count, &len) != 2 ||
-        text[len] != '\0' || index < 1 || index > count ||
-        count > PART_COUNT_MAX)
+    if (text != NULL &&
+        (sscanf(text, "%5d/%5d%n", &part.index, &part.count, &len) != 2 ||
+         text[len] != '\0' || part.index < 1 || part.index > part.count ||
+         part.count > PART_COUNT_MAX))
         return error_set(err, ERROR_CONFIG,
                          "--part: '%s' is not I/N with 1 <= I <= N <= %d", text,
                          PART_COUNT_MAX);
-    *ret = json_pack("{s:i, s:i, s:i, s:o}", "format", PART_FORMAT, "index",
-                     index, "count", count, "id",
-                     json_sprintf("%016" PRIx64, rng_fresh_seed()));
+    if (text != NULL)
+        snprintf(part.id, sizeof(part.id), "%016" PRIx64, rng_fresh_seed());
+    *ret = part;
     return 0;
 }
 
 bool
-part_owns(const json_t *part, size_t place)
+part_owns(const struct part *part, size_t place)
 {
-    int64_t count = json_get_int(part, "count");
-
-    return count < 1 ||
-           (int64_t)place % count + 1 == json_get_int(part, "index");
+    return part->count == 0 ||
+           place % (size_t)part->count + 1 == (size_t)part->index;
 }
 
 void
-part_set_plan(json_t *part, json_t *plan)
+part_begin(struct part *part, json_t *plan, const char *system, int64_t wall_ns)
 {
-    json_auto_t *all = json_pack("[s, O?, o]", PACKAGE_VERSION,
-                                 json_object_get(part, "count"), plan);
-    CLEANUP_FREE char *text = json_dumps(all, JSON_SORT_KEYS);
+    json_auto_t *all =
+        json_pack("[s, i, o]", PACKAGE_VERSION, part->count, plan);
+    CLEANUP_FREE char *place = system == NULL ? NULL : realpath(system, NULL);
 
-    json_object_set_new(part, "plan", builds_digest(text, strlen(text)));
-}
-
-char *
-part_unfinished(const json_t *state, const char *system, const char *output,
-                const char *pattern)
-{
-    json_t *part = json_object_get(state, "part");
-    CLEANUP_FREE char *place = NULL;
-    char *dir = NULL;
-    glob_t found;
-
-    if (part == NULL)
-        return NULL;
-    if (system == NULL || (place = realpath(system, NULL)) == NULL)
+    if (place == NULL)
         place = realpath(".", NULL);
     if (place != NULL)
-        json_object_set_new(part, "place", builds_digest(place, strlen(place)));
-    if (dir_glob(output, pattern, &found) != 0)
-        return NULL;
-    for (size_t i = found.gl_pathc; i-- > 0 && dir == NULL;) {
-        json_auto_t *old = json_load_file(found.gl_pathv[i], 0, NULL);
-        const json_t *other = json_object_get(old, "part");
-
-        if (!json_get_is(old, "state", "finished") &&
-            json_get_int(other, "index") == json_get_int(part, "index") &&
-            json_get_is(other, "place", json_get_text(part, "place")) &&
-            json_get_is(other, "plan", json_get_text(part, "plan")))
-            dir = xstrdup(dirname(found.gl_pathv[i]));
-    }
-    globfree(&found);
-    if (dir != NULL)
-        log_info("part", "continuing %s", dir);
-    return dir;
+        part->place = digest_of(place, strlen(place));
+    part->plan = digest_of_json(all);
+    part->started_ns = wall_ns;
 }
 
-json_t *
-part_ledger_digest(const char *dir)
+bool
+part_same_plan(const struct part *a, const struct part *b)
 {
-    CLEANUP_FREE char *path = xasprintf("%s/" LEDGER_FILE, dir);
-    size_t len = 0;
-    CLEANUP_FREE char *text =
-        file_read(path, INT32_MAX, &len, &(struct error){0});
-
-    return text == NULL ? NULL : builds_digest(text, len);
+    return strcmp(a->plan.hex, b->plan.hex) == 0 &&
+           (a->settings.hex[0] == '\0' || b->settings.hex[0] == '\0' ||
+            strcmp(a->settings.hex, b->settings.hex) == 0);
 }
 
 void
-part_seal(json_t *state, const char *dir, const struct known *known)
+part_seal(struct part *part, const char *dir, const struct known *known)
 {
-    json_t *part = json_object_get(state, "part");
+    CLEANUP_FREE char *path = xasprintf("%s/" LEDGER_FILE, dir);
 
-    if (part != NULL)
-        json_object_update_new(part, json_pack("{s:o?, s:O?}", "ledger",
-                                               part_ledger_digest(dir), "known",
-                                               known->file));
+    if (part->count == 0)
+        return;
+    part->ledger = digest_of_file(path);
+    part->known = known->file;
 }

@@ -5,338 +5,297 @@
 #include "base/text/quote.h"
 #include "harness/run/walk.h"
 #include "harness/suites/gate/derive.h"
-#include "harness/suites/gate/gaps.h"
 #include "harness/suites/gate/promises.h"
-#include "harness/suites/gate/state.h"
-#include "harness/suites/gate/table.h"
+#include "harness/suites/gate/reports.h"
 
 #define PROMISES_NAME_WIDTH 16
 #define PROMISES_CELL_WIDTH 12
 
-void
-promises_begin(json_t *state, const struct subject *s)
+static bool
+promises_row_has_class(const struct gate_row *row, const char *class)
 {
-    json_t *promises = json_array(), *family, *unused;
-    const char *name, *class;
-    bool walks = json_array_find(gate_state_rows(state), "class", WALK_NAME);
-
-    json_object_foreach (s->families, name, family) {
-        json_t *cells = json_pack("{s:{}}", CLASS_NONE);
-
-        json_object_foreach (s->classes, class, unused)
-            json_object_set_new(cells, class,
-                                json_pack("{s:s*}", "untestable",
-                                          subject_untested(s, name, class)));
-        json_object_set_new(cells, CLASS_COMBINED, json_object());
-        if (walks)
-            json_object_set_new(cells, WALK_NAME, json_object());
-        json_array_append_new(
-            promises, json_pack("{s:s, s:s, s:o, s:s*, s:s*}", "workload", name,
-                                "promise", json_get_text(family, "promise"),
-                                "cells", cells, "canary",
-                                subject_has_canary(s, name) ? NULL : "none",
-                                "omits", json_get_string(family, "omits")));
-    }
-    json_object_set_new(state, "promises", promises);
-    json_object_set_new(state, "roles", gaps_roles(s));
+    return row->class != NULL && strcmp(row->class, class) == 0;
 }
 
-/* ---- weighing ---- */
-
-static const char *
-promises_canary(const json_t *state, const char *workload)
+static void
+promises_add_cell(struct gate_promise *p, const char *class,
+                  const char *untestable)
 {
-    const char *result = "not run";
-    json_t *row;
-    size_t i;
+    string_set(&DICT_PUT(p->cells, class)->untestable, untestable);
+}
 
-    json_array_foreach (gate_state_rows(state), i, row) {
-        if (json_get_string(row, "canary") == NULL ||
-            !json_get_is(row, "workload", workload) ||
-            !gate_row_is(row, "done"))
+void
+promises_begin(struct gate_state *state, const struct subject *s)
+{
+    const char *name, *class;
+    json_t *family, *unused;
+    bool walks = false;
+
+    FOR_EACH (row, state->rows)
+        walks |= promises_row_has_class(row, WALK_NAME);
+    json_object_foreach (s->families, name, family) {
+        struct gate_promise *p = LIST_NEW(state->promises);
+
+        p->workload = xstrdup(name);
+        p->promise = xstrdup(json_get_text(family, "promise"));
+        string_set(&p->omits, json_get_string(family, "omits"));
+        p->canary = subject_has_canary(s, name) ? CANARY_NOT_RUN : CANARY_NONE;
+        promises_add_cell(p, CLASS_NONE, NULL);
+        json_object_foreach (s->classes, class, unused)
+            promises_add_cell(p, class, subject_untested(s, name, class));
+        promises_add_cell(p, CLASS_COMBINED, NULL);
+        if (walks)
+            promises_add_cell(p, WALK_NAME, NULL);
+    }
+    state->plan.roles = subject_roles(s);
+}
+
+/* ---- from the rows ---- */
+
+static enum canary_state
+promises_canary(const struct gate_state *state, const char *workload)
+{
+    enum canary_state result = CANARY_NOT_RUN;
+
+    FOR_EACH (row, state->rows) {
+        if (row->canary == NULL || strcmp(row->workload, workload) != 0 ||
+            row->state != ROW_DONE)
             continue;
-        if (!json_get_is(row, "status", "passed"))
-            return "missed";
-        result = "detected";
+        if (!row->detected)
+            return CANARY_MISSED;
+        result = CANARY_DETECTED;
     }
     return result;
 }
 
 /* Returns why a passed row proves nothing about the class, or NULL. */
 static const char *
-promises_gap(const json_t *state, const char *class)
+promises_doubt(const struct gate_state *state, const struct gate_promise *p,
+               const char *class)
 {
     static const char *const depose[] = {"crash", "partition", "pause",
                                          CLASS_COMBINED};
-    const json_t *gaps = json_object_get(state, "gaps");
 
+    if (p->canary != CANARY_DETECTED && p->canary != CANARY_NONE)
+        return "the workload's canary was not detected";
     for (size_t i = 0; i < ARRAY_LEN(depose); i++)
-        if (strcmp(class, depose[i]) == 0 && json_array_size(gaps) > 0)
-            return json_get_text(json_array_get(gaps, 0), "text");
+        if (strcmp(class, depose[i]) == 0 && state->gaps.count > 0)
+            return state->gaps.items[0].text;
     return NULL;
 }
 
 static void
-promises_weigh_cell(const json_t *state, const json_t *promise,
-                    const char *class, json_t *cell)
+promises_update_cell(const struct gate_state *state,
+                     const struct gate_promise *p, struct promise_cell *cell)
 {
-    const char *why = json_get_string_or(cell, "untestable", "no row tests it");
-    bool passed = false, violated = false, known = true;
-    json_t *numbers = json_array(), *row;
-    size_t i;
+    const char *why = cell->untestable ?: "no row tests it";
+    bool passed = false, violated = false, known = false;
 
-    json_array_foreach (gate_state_rows(state), i, row) {
-        if (!json_get_is(row, "class", class) ||
-            !json_get_is(row, "workload", json_get_text(promise, "workload")))
+    row_numbers_release(&cell->rows);
+    FOR_EACH (row, state->rows) {
+        if (!promises_row_has_class(row, cell->name) ||
+            strcmp(row->workload, p->workload) != 0)
             continue;
         why = gate_row_reason(row)[0] != '\0' ? gate_row_reason(row)
                                               : "its row has not run";
-        if (!gate_row_is(row, "done"))
+        if (row->state != ROW_DONE)
             continue;
-        json_array_append(numbers, json_object_get(row, "number"));
-        if (json_is_false(json_object_get(row, "faults")) &&
-            strcmp(class, CLASS_NONE) != 0)
+        row_numbers_add(&cell->rows, row->number);
+        if (!row->faults && strcmp(cell->name, CLASS_NONE) != 0)
             why = "its row has no fault";
         else
-            passed |= json_get_is(row, "status", "passed");
-        violated |= json_get_bool(row, "known") ||
-                    json_get_is(row, "status", "violation");
-        known &= !json_get_is(row, "status", "violation");
+            passed |= gate_outcome_is(row->outcome, STATUS_PASSED);
+        violated |= gate_outcome_is(row->outcome, STATUS_VIOLATION);
+        known |= row->known;
     }
-    if (passed && !json_get_is(promise, "canary", "detected") &&
-        !json_get_is(promise, "canary", "none")) {
-        passed = false;
-        why = "the workload's canary was not detected";
-    }
-    if (passed && promises_gap(state, class) != NULL) {
-        passed = false;
-        why = promises_gap(state, class);
-    }
-    json_object_set_new(cell, "state",
-                        json_string(violated ? "violated"
-                                    : passed ? "proven"
-                                             : "untested"));
-    json_object_set_new(cell, "known", json_boolean(violated && known));
-    json_object_set_new(cell, "rows", numbers);
-    json_object_set_new(cell, "why",
-                        json_string(violated || passed ? "" : why));
+    if (passed)
+        why = promises_doubt(state, p, cell->name);
+    cell->state = violated || known ? CELL_VIOLATED
+                  : why == NULL     ? CELL_PROVEN
+                                    : CELL_UNTESTED;
+    cell->known = known && !violated;
+    string_set(&cell->why, cell->state == CELL_UNTESTED ? why : "");
 }
 
 void
-promises_weigh(const json_t *state)
+promises_update(struct gate_state *state)
 {
-    json_t *promise, *cell;
-    const char *class;
-    size_t i;
-
-    json_array_foreach (json_object_get(state, "promises"), i, promise) {
-        if (!json_get_is(promise, "canary", "none"))
-            json_object_set_new(
-                promise, "canary",
-                json_string(promises_canary(
-                    state, json_get_text(promise, "workload"))));
-        json_object_foreach (json_object_get(promise, "cells"), class, cell)
-            promises_weigh_cell(state, promise, class, cell);
+    FOR_EACH (p, state->promises) {
+        if (p->canary != CANARY_NONE)
+            p->canary = promises_canary(state, p->workload);
+        FOR_EACH (cell, p->cells)
+            promises_update_cell(state, p, cell);
     }
 }
 
 /* ---- for people ---- */
 
 static const char *
-promises_word(const json_t *cell)
+promises_word(const struct promise_cell *cell)
 {
-    if (!json_get_is(cell, "state", "violated"))
-        return json_get_text(cell, "state");
-    return json_get_bool(cell, "known") ? "known" : "VIOLATED";
+    if (cell->state != CELL_VIOLATED)
+        return cell_state_names[cell->state];
+    return cell->known ? "known" : "VIOLATED";
 }
 
-/* Whether no workload can be tested under the class. */
-static bool
-promises_untestable(const json_t *promises, const char *class)
+/* What holds for the cells of all workloads under one class. */
+struct promises_column {
+    bool untestable, untested;
+};
+
+static struct promises_column
+promises_column(const struct gate_state *state, const char *class)
 {
-    json_t *promise;
-    size_t i;
+    struct promises_column all = {true, true};
 
-    json_array_foreach ((json_t *)promises, i, promise) {
-        const json_t *cell = json_get_path(promise, "cells", class);
+    FOR_EACH (p, state->promises) {
+        const struct promise_cell *cell = DICT_GET(p->cells, class);
 
-        if (json_object_get(cell, "untestable") == NULL ||
-            json_array_size(json_object_get(cell, "rows")) > 0)
-            return false;
+        all.untestable &=
+            cell != NULL && cell->untestable != NULL && cell->rows.count == 0;
+        all.untested &= cell != NULL && cell->state == CELL_UNTESTED;
     }
-    return true;
+    return all;
 }
 
-/* Returns the reason if all cells of the class are untested, else NULL. */
-static const char *
-promises_why_untested(const json_t *promises, const char *class)
-{
-    const json_t *cell = NULL;
-
-    for (size_t i = json_array_size(promises); i-- > 0;) {
-        cell = json_get_path(json_array_get(promises, i), "cells", class);
-        if (!json_get_is(cell, "state", "untested"))
-            return NULL;
-    }
-    return json_get_string(cell, "why");
-}
-
-/* 'promise' NULL prints the titles. The column NULL is the canary's. */
+/* Without a promise it prints the titles. A column without a cell is the
+ * canary's. */
 static void
-promises_line(struct buf *out, const json_t *promise,
-              const char *const *classes, size_t count)
+promises_line(struct buf *out, const struct gate_promise *p,
+              char *const *columns, size_t count)
 {
-    int gap = PROMISES_NAME_WIDTH;
-    const char *text = json_get_string_or(promise, "workload", "PROMISE");
-    char cell_text[48];
-
+    buf_printf(out, "%-*s", PROMISES_NAME_WIDTH - 1,
+               p == NULL ? "PROMISE" : p->workload);
     for (size_t i = 0; i < count; i++) {
-        const json_t *cell = classes[i] == NULL
-                                 ? NULL
-                                 : json_get_path(promise, "cells", classes[i]);
+        const struct promise_cell *cell =
+            p == NULL ? NULL : DICT_GET(p->cells, columns[i]);
+        CLEANUP_FREE char *text = NULL;
 
-        buf_printf(out, "%-*s ", gap - 1, text);
-        gap = PROMISES_CELL_WIDTH;
-        text = classes[i] != NULL
-                   ? classes[i]
-                   : json_get_string_or(promise, "canary", "canary");
         if (cell == NULL)
-            continue;
-        snprintf(cell_text, sizeof(cell_text), "%s %zu", promises_word(cell),
-                 json_array_size(json_object_get(cell, "rows")));
-        text = json_get_is(cell, "state", "untested") ? "untested" : cell_text;
+            text =
+                xstrdup(p == NULL ? columns[i] : canary_state_names[p->canary]);
+        else if (cell->state == CELL_UNTESTED)
+            text = xstrdup(promises_word(cell));
+        else
+            text = xasprintf("%s %zu", promises_word(cell), cell->rows.count);
+        buf_printf(out, " %-*s", i + 1 < count ? PROMISES_CELL_WIDTH - 1 : 0,
+                   text);
     }
-    buf_printf(out, "%s\n", text);
+    buf_puts(out, "\n");
 }
 
 static void
-promises_put_unused(struct buf *out, const json_t *state, const char *before)
+promises_put_unused(struct buf *out, const struct strings *kinds,
+                    const char *before)
 {
-    const json_t *kinds = json_object_get(state, "unused_faults");
-
-    for (size_t i = 0; i < json_array_size(kinds); i++)
-        buf_printf(out, "%s%s", i == 0 ? before : ", ",
-                   json_string_value(json_array_get(kinds, i)));
-    if (json_array_size(kinds) > 0)
+    for (size_t i = 0; i < kinds->count; i++)
+        buf_printf(out, "%s%s", i == 0 ? before : ", ", kinds->items[i]);
+    if (kinds->count > 0)
         buf_puts(out, " (the rows ended before their turn)\n");
 }
 
 static void
-promises_put_omitted(struct buf *out, const json_t *promises,
+promises_put_omitted(struct buf *out, const struct gate_state *state,
                      const char *before)
 {
-    json_t *promise;
-    size_t i;
-
-    json_array_foreach ((json_t *)promises, i, promise) {
-        if (json_get_string(promise, "omits") != NULL)
-            buf_printf(out, "%s%s: %s\n", before,
-                       json_get_text(promise, "workload"),
-                       json_get_text(promise, "omits"));
-    }
+    FOR_EACH (p, state->promises)
+        if (p->omits != NULL)
+            buf_printf(out, "%s%s: %s\n", before, p->workload, p->omits);
 }
 
 void
-promises_text(struct buf *out, const json_t *state, unsigned width)
+promises_text(struct buf *out, const struct gate_state *state, unsigned width)
 {
-    json_t *promises = json_object_get(state, "promises"), *item;
-    json_t *cells = json_object_get(json_array_get(promises, 0), "cells");
-    CLEANUP_FREE const char **classes =
-        xcalloc(json_object_size(cells) + 1, sizeof(*classes));
-    size_t count = 1, i;
+    CLEANUP(strings_release) struct strings columns = {0};
     size_t block = width < PROMISES_NAME_WIDTH + PROMISES_CELL_WIDTH
                        ? SIZE_MAX
                        : (width - PROMISES_NAME_WIDTH) / PROMISES_CELL_WIDTH;
-    const char *class;
 
-    json_object_foreach (cells, class, item) {
-        if (!promises_untestable(promises, class))
-            classes[count++] = class;
-    }
-    for (size_t at = 0, n; cells != NULL && at < count; at += n) {
-        n = count - at < block ? count - at : block;
-        promises_line(out, NULL, classes + at, n);
-        json_array_foreach (promises, i, item)
-            promises_line(out, item, classes + at, n);
+    if (state->promises.count == 0)
+        return;
+    strings_append(&columns, "canary");
+    FOR_EACH (cell, state->promises.items[0]->cells)
+        if (!promises_column(state, cell->name).untestable)
+            strings_append(&columns, cell->name);
+    for (size_t at = 0, n; at < columns.count; at += n) {
+        n = columns.count - at < block ? columns.count - at : block;
+        promises_line(out, NULL, columns.items + at, n);
+        FOR_EACH (p, state->promises)
+            promises_line(out, p, columns.items + at, n);
         buf_puts(out, "\n");
     }
-    json_object_foreach (cells, class, item) {
-        const char *why = promises_untestable(promises, class)
-                              ? json_get_text(item, "untestable")
-                              : promises_why_untested(promises, class);
+    FOR_EACH (cell, state->promises.items[0]->cells) {
+        const struct promises_column all = promises_column(state, cell->name);
+        const char *why = all.untestable ? cell->untestable : cell->why;
 
-        if (why == NULL)
+        if (!all.untested)
             continue;
-        buf_printf(out, "untested %s: ", class);
+        buf_printf(out, "untested %s: ", cell->name);
         text_plain(out, why, strlen(why));
         buf_puts(out, "\n");
     }
-    promises_put_omitted(out, promises, "");
-    if (cells != NULL)
-        promises_put_unused(out, state, "untested faults: ");
+    promises_put_omitted(out, state, "");
+    promises_put_unused(out, &state->unused_faults, "untested faults: ");
 }
 
 /* Lists the reasons for untested cells, each class and reason once. */
 static void
-promises_markdown_reasons(struct buf *out, const json_t *promises)
+promises_markdown_reasons(struct buf *out, const struct gate_state *state)
 {
-    json_auto_t *lines = json_object();
-    json_t *promise, *item;
-    const char *key;
-    size_t i;
+    DICT_OF(struct {
+        const char *name;
+        struct buf workloads;
+    }) reasons = {0};
 
-    json_array_foreach ((json_t *)promises, i, promise) {
-        json_object_foreach (json_object_get(promise, "cells"), key, item) {
-            CLEANUP_FREE char *line =
-                xasprintf("%s: %s", key, json_get_text(item, "why"));
-            const char *others = json_get_text(lines, line);
+    FOR_EACH (p, state->promises)
+        FOR_EACH (cell, p->cells) {
+            CLEANUP_FREE char *reason =
+                xasprintf("%s: %s", cell->name, cell->why);
+            struct buf *workloads;
 
-            if (json_get_is(item, "state", "untested"))
-                json_object_set_new(
-                    lines, line,
-                    json_sprintf("%s%s%s", others, *others == '\0' ? "" : ", ",
-                                 json_get_text(promise, "workload")));
+            if (cell->state != CELL_UNTESTED)
+                continue;
+            workloads = &DICT_PUT(reasons, reason)->workloads;
+            workloads->max = GATE_REPORT_BYTES_MAX;
+            buf_printf(workloads, "%s%s", workloads->len == 0 ? "" : ", ",
+                       p->workload);
         }
-    }
-    if (json_object_size(lines) > 0)
+    if (reasons.count > 0)
         buf_puts(out, "\n| untested, and why | workloads |\n|---|---|\n");
-    json_object_foreach (lines, key, item) {
+    FOR_EACH (reason, reasons) {
         buf_puts(out, "|");
-        table_cell(out, key);
-        table_cell(out, json_string_value(item));
+        table_cell(out, reason->name);
+        table_cell(out, buf_text(&reason->workloads));
         buf_puts(out, "\n");
+        buf_release(&reason->workloads);
     }
+    dict_release(&reasons.dict);
 }
 
 void
-promises_markdown(struct buf *out, const json_t *state)
+promises_markdown(struct buf *out, const struct gate_state *state)
 {
-    json_t *promises = json_object_get(state, "promises"), *promise, *cell;
-    json_t *cells = json_object_get(json_array_get(promises, 0), "cells");
-    const char *class;
-    size_t i;
-
-    if (cells == NULL)
+    if (state->promises.count == 0)
         return;
     buf_puts(out, "\n## Promises\n\n| workload | promise | canary |");
-    json_object_foreach (cells, class, cell)
-        table_cell(out, class);
+    FOR_EACH (cell, state->promises.items[0]->cells)
+        table_cell(out, cell->name);
     buf_puts(out, "\n|---|---|---|");
-    for (i = 0; i < json_object_size(cells); i++)
+    FOR_EACH (cell, state->promises.items[0]->cells)
         buf_puts(out, "---|");
-    json_array_foreach (promises, i, promise) {
+    FOR_EACH (p, state->promises) {
         buf_puts(out, "\n|");
-        table_cell(out, json_get_text(promise, "workload"));
-        table_cell(out, json_get_text(promise, "promise"));
-        table_cell(out, json_get_text(promise, "canary"));
-        json_object_foreach (json_object_get(promise, "cells"), class, cell) {
+        table_cell(out, p->workload);
+        table_cell(out, p->promise);
+        table_cell(out, canary_state_names[p->canary]);
+        FOR_EACH (cell, p->cells) {
             buf_printf(out, " %s", promises_word(cell));
-            table_numbers(out, json_object_get(cell, "rows"));
+            table_numbers(out, &cell->rows);
             buf_puts(out, " |");
         }
     }
     buf_puts(out, "\n");
-    promises_markdown_reasons(out, promises);
-    promises_put_omitted(out, promises, "\n");
-    promises_put_unused(out, state, "\nUntested faults: ");
+    promises_markdown_reasons(out, state);
+    promises_put_omitted(out, state, "\n");
+    promises_put_unused(out, &state->unused_faults, "\nUntested faults: ");
 }

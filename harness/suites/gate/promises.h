@@ -12,16 +12,17 @@
 #define ORDEAL_HARNESS_GATE_PROMISES_H
 
 #include "base/buf.h"
-#include "harness/suites/gate/subject.h"
+#include "harness/suites/gate/state.h"
 
 /* Adds the empty cells, with the reason for each that cannot be tested. */
-void promises_begin(json_t *state, const struct subject *s);
+void promises_begin(struct gate_state *state, const struct subject *s);
 
 /* Fills the cells from the rows. Idempotent. */
-void promises_weigh(const json_t *state);
+void promises_update(struct gate_state *state);
 
 /* A table for a terminal of that width (0: any), and one for summary.md. */
-void promises_text(struct buf *out, const json_t *state, unsigned width);
-void promises_markdown(struct buf *out, const json_t *state);
+void promises_text(struct buf *out, const struct gate_state *state,
+                   unsigned width);
+void promises_markdown(struct buf *out, const struct gate_state *state);
 
 #endif

@@ -1,59 +1,211 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The plan of a gate, as the JSON that is its gate.json (docs/GATE.md). It is
- * written whole and atomically after each change. What the rows came to is in
- * the ledger, and harness/suites/gate/rows.h shows it here.
+ * The state of a gate: its plan, and a view of its ledger. It is saved whole
+ * and atomically as gate.json after each change (docs/schemas/gate.json). No
+ * verdict is read from the view.
  *
- * A row: waiting -> running -> done; or blocked, or skipped. It has one attempt
- * for each time it was started.
+ * A state owns all that it points to, except for the notes of a merge.
  *
  * Threads: one.
  */
 #ifndef ORDEAL_HARNESS_GATE_STATE_H
 #define ORDEAL_HARNESS_GATE_STATE_H
 
-#include <jansson.h>
-#include <stdint.h>
-
-#include "artifacts/status.h"
+#include "harness/suites/gate/calibration.h"
 #include "harness/suites/gate/matrix.h"
+#include "harness/suites/gate/part.h"
+#include "harness/suites/gate/row.h"
+#include "harness/suites/ledger/gaps.h"
 
 #define GATE_FILE "gate.json"
 #define GATE_SCHEMA_VERSION 1
 
-/* Why a row is skipped. Neither fails a gate, unless it is a release's. */
-#define GATE_LEFT_OUT "left out"
-#define GATE_NOT_AVAILABLE "not available"
+/* NULL and 0 keep what the scenarios say. */
+struct gate_target {
+    char *system, *provider;
+    int64_t nodes;
+};
 
-/* New reference. */
-json_t *gate_state_new(const struct matrix *m, uint64_t seed,
-                       int64_t started_wall_ns);
-json_t *gate_state_load(const char *dir, struct error *err);
-int gate_state_save(const char *dir, const json_t *state, struct error *err);
+/* What a gate needs to derive its rows again once it is calibrated. */
+struct gate_pending {
+    char *suite, *only;
+    struct gate_target target;
+    int64_t window_ns, repeat;
+};
 
-/* Borrowed. */
-json_t *gate_state_rows(const json_t *state);
+struct gate_scope {
+    bool release; /* its rows are evidence for a release */
+    bool whole;   /* it has all rows of a derived suite */
+};
 
-/* Leaves the rows whose scenario fits the pattern of fnmatch(3), and counts
- * them.  What is left is no release's suite. */
-size_t gate_state_only(json_t *state, const char *pattern);
+/* What a part tells the merge about the whole gate. */
+struct gate_share {
+    int64_t rows;
+    struct counts expecting; /* the numbers of rows that expect a violation */
+    struct gate_scope gate;
+    struct texts systems; /* a fingerprint for each subject of its rows */
+};
 
-bool gate_row_is(const json_t *row, const char *state); /* "waiting", ... */
+struct gate_plan {
+    char *suite, *description, *seed;
+    struct gate_target target;
+    struct gate_scope scope;
+    int64_t budget_ns; /* 0: none */
+    bool strict;
+    bool hunts;                     /* with what the rows leave of the budget */
+    char *known_file;               /* or NULL */
+    struct gate_pending *pending;   /* NULL once it is calibrated */
+    struct calibration calibration; /* zeroed unless the suite is derived */
+    struct gap_roles roles;
+    char *fingerprint; /* of the target's system (ledger/builds.h), or NULL */
+    struct part part;
+    struct gate_share share;
+};
 
-/* A row that waits for a retry keeps the result that it has instead. */
-void gate_row_skip(json_t *row, const char *kind, const char *why);
+struct gate_hunt {
+    char *directory, *text; /* or NULL */
+    bool done, in_ledger;
+    struct gate_outcome outcome;
+    json_t *suspect_bundles;  /* as in hunt.json */
+    int64_t pid, start_ticks; /* older releases ran it as a process */
+};
 
-/* The attempt that a finished row's status is from, else the last one.
- * Borrowed; NULL: none yet. */
-json_t *gate_row_attempt(const json_t *row);
+struct row_numbers {
+    LIST_OF(int64_t);
+};
 
-/* The next row that waits, borrowed; NULL: none. */
-json_t *gate_state_next(const json_t *state);
+enum finding_state {
+    FINDING_NEW,
+    FINDING_EXPIRED,
+    FINDING_KNOWN,
+    FINDING_NOT_SEEN
+};
 
-/* For people: the seed, or "per part" for a merge of several. */
-const char *gate_state_seed(const json_t *state);
+struct gate_finding {
+    char *signature;
+    enum finding_state state; /* the worst in any trial */
+    int64_t runs;
+    struct row_numbers rows;
+    char *link, *expires, *covered_by, *setting; /* or NULL */
+    struct strings needs; /* the faults after which it would be known */
+};
 
-/* The seed of the row's next attempt: the same gate seed, the same runs. */
-uint64_t gate_row_seed(const json_t *state, const json_t *row);
+enum cell_state { CELL_UNTESTED, CELL_VIOLATED, CELL_PROVEN };
+enum canary_state {
+    CANARY_NOT_RUN,
+    CANARY_DETECTED,
+    CANARY_MISSED,
+    CANARY_NONE
+};
+
+struct promise_cell {
+    const char *name; /* of a class of faults */
+    enum cell_state state;
+    bool known; /* only known findings violate it */
+    struct row_numbers rows;
+    char *why;        /* it is untested, or "" */
+    char *untestable; /* why no row can test it, or NULL */
+};
+
+struct gate_promise {
+    char *workload, *promise;
+    char *omits; /* a note on the functions that it goes without, or NULL */
+    enum canary_state canary;
+    DICT_OF(struct promise_cell) cells;
+};
+
+enum claim_state {
+    CLAIM_PROVEN,
+    CLAIM_PARTIAL,
+    CLAIM_NOT_PROVEN,
+    CLAIM_BLOCKED
+};
+
+struct claim_proof {
+    char *level;
+    bool proven;
+    char *text; /* what proves it, or the first thing that is missing */
+};
+
+struct gate_claim {
+    char *id, *claim, *residual, *owner, *closes;
+    enum claim_state state;
+    LIST_OF(struct claim_proof) levels;
+    char *missing;
+};
+
+/* Each is ended by NULL. */
+extern const char *const finding_state_names[], *const cell_state_names[];
+extern const char *const canary_state_names[], *const claim_state_names[];
+
+enum gate_progress { GATE_RUNNING, GATE_INTERRUPTED, GATE_FINISHED };
+
+struct gate_state {
+    int64_t schema;
+    char *ordeal; /* the release that began it */
+    struct gate_plan plan;
+    LIST_OF(struct gate_row) rows; /* by rising number */
+    enum gate_progress progress;
+    char *started_at, *ended_at; /* UTC; the second may be NULL */
+    int64_t spent_ns;
+    struct gate_hunt *hunt; /* NULL until it begins */
+    json_t *stored_part;    /* a loaded part borrows from it */
+    struct part_summary merged;
+    bool seeds_differ; /* between merged parts */
+
+    /* The view. */
+    struct gate_outcome outcome;
+    LIST_OF(struct gate_finding) findings;
+    LIST_OF(struct gate_promise) promises;
+    LIST_OF(struct gate_claim) claims;
+    json_t *suspects; /* for artifacts/suspects.h */
+    struct gaps gaps;
+    struct strings never_ran, unused_faults;
+    bool no_fault_tested;
+    int64_t other_build_trials;
+    char *build_change; /* what sets them apart, or NULL */
+};
+
+struct gate_state *gate_state_new(const struct matrix *m, uint64_t seed,
+                                  int64_t started_wall_ns);
+
+struct gate_target gate_target_copy(const struct target *t);
+struct target gate_target_borrow(const struct gate_target *t, const char *uri);
+
+/* Keeps the rows whose scenario fits the pattern of fnmatch(3), and counts
+ * them. What is left is no release's suite. */
+size_t gate_state_only(struct gate_state *state, const char *pattern);
+
+/* Each returns NULL if there is none: the first row that waits; a row by
+ * number. */
+struct gate_row *gate_state_next(const struct gate_state *state);
+struct gate_row *gate_state_row(const struct gate_state *state, int64_t number);
+int64_t gate_state_count(const struct gate_state *state, enum row_state which);
+
+/* Returns the seed for people: "per part" for a merge of several. */
+const char *gate_state_seed(const struct gate_state *state);
+/* Returns the seed of the row's next attempt, which the gate's seed fixes. */
+uint64_t gate_row_seed(const struct gate_state *state,
+                       const struct gate_row *row);
+
+/* Adds the number unless the list has it. */
+void row_numbers_add(struct row_numbers *numbers, int64_t number);
+void row_numbers_release(struct row_numbers *numbers);
+
+/* ---- state-file.c ---- */
+
+struct gate_state *gate_state_load(const char *dir, struct error *err);
+int gate_state_save(const char *dir, const struct gate_state *state,
+                    struct error *err);
+/* New references. */
+json_t *gate_state_to_json(const struct gate_state *state);
+json_t *gate_attempt_to_json(const struct gate_attempt *attempt);
+
+void gate_state_free_p(struct gate_state **state);
+void gate_row_free(struct gate_row *row);
+void gate_state_clear_hunt(struct gate_state *state);
+void gate_state_clear_pending(struct gate_state *state);
+void gate_state_clear_findings(struct gate_state *state);
+void gate_state_clear_claims(struct gate_state *state);
 
 #endif

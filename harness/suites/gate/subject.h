@@ -10,6 +10,7 @@
 #define ORDEAL_HARNESS_GATE_SUBJECT_H
 
 #include "harness/run/target.h"
+#include "harness/suites/ledger/gaps.h"
 #include "systems/system.h"
 
 /* Optional key of system.yaml: the fault classes that the system survives. */
@@ -67,5 +68,7 @@ bool subject_has_canary(const struct subject *s, const char *family);
 
 /* Returns the number of nodes that faults may hit. */
 unsigned subject_node_count(const struct subject *s);
+
+struct gap_roles subject_roles(const struct subject *s);
 
 #endif

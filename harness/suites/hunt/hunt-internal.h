@@ -4,8 +4,9 @@
 #define ORDEAL_HARNESS_HUNT_HUNT_INTERNAL_H
 
 #include "artifacts/hunt/report.h"
+#include "base/buf.h"
 #include "base/tally.h"
-#include "harness/suites/gate/table.h"
+#include "harness/suites/gate/live.h"
 #include "harness/suites/hunt/catalogue.h"
 #include "harness/suites/hunt/hunt.h"
 #include "harness/suites/ledger/verdict.h"
@@ -121,5 +122,7 @@ bool hunt_start_shrink(struct hunt *h);
 void hunt_end_shrink(struct hunt *h, const struct lane *lane);
 /* How often the smallest failing scenario failed, or else the original one. */
 json_t *hunt_shrink_result(const json_t *report);
+
+void hunt_seal_part(struct hunt *h);
 
 #endif

@@ -14,8 +14,8 @@
 #include "base/signals.h"
 #include "base/text/terminal.h"
 #include "harness/run/walk.h"
-#include "harness/suites/gate/gaps.h"
 #include "harness/suites/hunt/hunt-internal.h"
+#include "harness/suites/ledger/verdict.h"
 #include "harness/suites/pin/pin.h"
 #include "nemesis/plan/fault-names.h"
 
@@ -332,7 +332,7 @@ hunt_judge(struct hunt *h, bool faults, bool unfinished)
         .faults = faults,
         .strict = json_get_bool(h->state, "strict"),
         .unfinished = unfinished,
-        .unproven = faults && json_array_find(gaps, "gap", "failover")};
+        .stalled = json_array_find(gaps, "gap", "failover") != NULL};
     CLEANUP(verdict_release) struct ledger_verdict v = {0};
 
     verdict_decide(&h->pool.ledger, &plan, &h->known, &v);
@@ -355,16 +355,20 @@ hunt_finish(struct hunt *h)
     bool aimed = h->subject.system->status != NULL &&
                  json_object_size(json_object_get(h->state, "workloads")) > 0 &&
                  json_object_size(json_object_get(h->state, "faults")) > 0;
+    const struct gap_roles roles = subject_roles(&h->subject);
+    const struct verdict_plan plan = {.aimed = aimed,
+                                      .roles = &roles,
+                                      .stalled = json_is_true(json_get_path(
+                                          h->state, "calibration", "stalled"))};
+    const struct gaps gaps = gaps_find(&h->pool.ledger, &plan);
 
     for (size_t i = 0; i < ARRAY_LEN(gone); i++) {
         CLEANUP_FREE char *path = xasprintf("%s/%s", h->pool.dir, gone[i]);
 
         remove(path); /* not a directory that still has a bundle */
     }
-    json_object_set_new(
-        h->state, "gaps",
-        gaps_find(h->state, &h->pool.ledger, &(struct verdict_plan){0}, aimed));
-    part_seal(h->state, h->pool.dir, &h->known);
+    json_object_set_new(h->state, "gaps", gaps_to_json(&gaps));
+    hunt_seal_part(h);
     return hunt_judge(h,
                       json_object_size(h->swarm.kinds) > 0 ||
                           h->swarm.first_start || h->swarm.whole_walk,

@@ -32,7 +32,7 @@ struct hunt_options {
     const char *dir; /* of a new hunt; NULL: one below the output */
     const char *workload, *nemesis; /* names between commas; NULL: all */
     const char *bug, *known;
-    json_t *part;                      /* harness/suites/gate/part.h, or NULL */
+    struct part part;
     const char *disk_model, *liveness; /* keys of every scenario, or NULL */
     enum hunt_strategy strategy;
     int64_t budget_ns; /* 0 with 'resume': as before */

@@ -11,10 +11,9 @@
 #include "base/file.h"
 #include "base/process.h"
 #include "base/yaml.h"
-#include "harness/suites/gate/fingerprint.h"
-#include "harness/suites/gate/gaps.h"
 #include "harness/suites/hunt/hunt-internal.h"
 #include "harness/suites/jobs/work-dir.h"
+#include "harness/suites/ledger/builds.h"
 #include "harness/suites/ledger/suspects.h"
 #include "systems/knobs.h"
 
@@ -172,7 +171,7 @@ hunt_inherit(struct hunt *h)
 {
     CLEANUP_FREE char *pattern =
         xasprintf(HUNT_KIND "/%s-*/" HUNT_CATALOGUE, h->subject.system->name);
-    const json_t *part = h->options->part;
+    json_auto_t *part = part_to_json(&h->options->part);
     glob_t found;
 
     if (h->options->fresh || dir_glob(h->options->output, pattern, &found) != 0)
@@ -199,7 +198,7 @@ hunt_inherit(struct hunt *h)
         json_array_foreach (json_object_get(old, "findings"), k, finding) {
             json_object_del(json_object_get(finding, "draft"), "suspect");
             if (json_object_get(finding, "known") == NULL &&
-                (other != NULL || part_owns(part, k)))
+                (other != NULL || part_owns(&h->options->part, k)))
                 json_array_append(h->retries,
                                   json_object_get(finding, "draft"));
         }
@@ -253,17 +252,18 @@ static char *
 hunt_begun_part(const struct hunt *h)
 {
     const struct hunt_options *o = h->options;
+    struct part part = o->part;
     json_t *plan = json_copy(json_object_get(h->state, "options"));
 
     /* These differ between hosts. */
     json_object_del(plan, "known");
     json_object_del(plan, "uri");
     json_object_set(plan, "system", json_object_get(h->state, "system"));
-    part_set_plan(o->part, plan);
+    part_begin(&part, plan, o->target.system, clock_wall_ns());
+    json_object_set_new(h->state, "part", part_to_json(&part));
     return o->dir != NULL
                ? NULL
-               : part_unfinished(h->state, o->target.system, o->output,
-                                 HUNT_KIND "/*/" HUNT_FILE);
+               : part_unfinished(&part, o->output, HUNT_KIND "/*/" HUNT_FILE);
 }
 
 static int
@@ -274,7 +274,6 @@ hunt_open_new(struct hunt *h, struct error *err)
     h->state = hunt_new_state(h->options);
     if (h->state == NULL)
         return error_set(err, ERROR_CONFIG, "an option is not UTF-8");
-    json_object_set(h->state, "part", h->options->part);
     if (hunt_open_subject(h, err) < 0)
         return -1;
     dir = hunt_begun_part(h);
@@ -290,6 +289,31 @@ hunt_open_new(struct hunt *h, struct error *err)
               : work_dir_new(h->options->output, HUNT_KIND,
                              h->subject.system->name, clock_wall_ns());
     return dir_make(dir, 0755, err) < 0 ? -1 : hunt_enter(h, dir, err);
+}
+
+void
+hunt_seal_part(struct hunt *h)
+{
+    struct part part = part_from_json(json_object_get(h->state, "part"));
+
+    part_seal(&part, h->pool.dir, &h->known);
+    json_object_set_new(h->state, "part", part_to_json(&part));
+}
+
+static int
+hunt_note_system(struct hunt *h, struct error *err)
+{
+    CLEANUP(arena_release) struct arena a = {0};
+    const struct build now = build_of_checkout(h->subject.system->params, &a);
+    const struct gap_roles roles = subject_roles(&h->subject);
+    const char *fingerprint = json_get_string(h->state, "fingerprint");
+
+    if (builds_note_checkout(&h->pool.ledger, 0, &now, clock_wall_ns(),
+                             &fingerprint, err) < 0)
+        return -1;
+    json_object_set_new(h->state, "roles", gap_roles_to_json(&roles));
+    return json_object_set_new(h->state, "fingerprint",
+                               json_string(fingerprint));
 }
 
 int
@@ -310,7 +334,8 @@ hunt_open(struct hunt *h, struct error *err)
         pool_resume(&h->pool, json_object_get(h->state, "running"), output,
                     err) < 0)
         return -1;
-    fingerprint_check(&h->subject, &h->pool, h->state);
+    if (hunt_note_system(h, err) < 0)
+        return -1;
     h->pool.zero_ns =
         pool_now_ns(&h->pool) - json_get_int(h->state, "spent_ms") * NS_PER_MS;
     h->catalogue = catalogue_open(h->catalogue, &h->swarm);
@@ -326,7 +351,6 @@ hunt_open(struct hunt *h, struct error *err)
     json_object_del(h->state, "never_ran");
     json_object_del(h->state, "gaps");
     json_object_set_new(h->state, "off", swarm_unused_options(&h->swarm));
-    json_object_set_new(h->state, "roles", gaps_roles(&h->subject));
     json_object_update_missing_new(
         h->state, json_pack("{s:{}, s:{}}", "errors", "suspect_bundles"));
     if (h->options->strict)
@@ -336,7 +360,7 @@ hunt_open(struct hunt *h, struct error *err)
         json_object_set_new(h->state, "budget_ms",
                             json_integer(h->options->budget_ns / NS_PER_MS));
     h->pool.budget_ns = json_get_int(h->state, "budget_ms") * NS_PER_MS;
-    part_seal(h->state, h->pool.dir, &h->known);
+    hunt_seal_part(h);
     hunt_save(h, true);
     return 0;
 }

@@ -1,19 +1,44 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Which trials tested the newest build of their system. A trial may not learn
- * every part of its build, so the newest build has each part from the last
- * trial that learned it, and a trial is of another build if a part differs.
+ * The newest build of each subject. It has each part from the last trial that
+ * learned it. Only trials of that build count towards a pass.
+ *
+ * Threads: one.
  */
 #ifndef ORDEAL_HARNESS_LEDGER_BUILDS_H
 #define ORDEAL_HARNESS_LEDGER_BUILDS_H
 
 #include "harness/suites/ledger/ledger.h"
 
-/* Returns for each trial whether it finished on that build. The caller frees.
- */
-bool *builds_newest_trials(const struct ledger *l);
+struct newest_build {
+    struct build build;
+    struct build without_inputs; /* the parts that are from records without
+                                    BUILD_INPUTS */
+    const struct ledger_trial *sources[BUILD_PART_COUNT]; /* of each part */
+};
 
-/* Returns the SHA-256 in hexadecimal. New reference. */
-json_t *builds_digest(const char *data, size_t len);
+/* Zeroed: empty. It borrows its trials. */
+struct builds {
+    struct newest_build *subjects;
+    size_t count, cap;
+};
+
+void builds_add(struct builds *all, const struct ledger_trial *t);
+void builds_release(struct builds *all);
+
+/* Returns the newest build of b's subject if it differs from b, else NULL. */
+const struct build *builds_successor(const struct builds *all,
+                                     const struct build *b);
+
+/*
+ * Notices a rebuild between two starts of a gate or a hunt, even if no trial is
+ * left to show it. '*fingerprint' is the checkout at the last start, or NULL;
+ * it is set to 'now', as a text that lasts as long as the ledger. If they
+ * differ, the ledger records 'now' as the newest build of the system that 'row'
+ * tested. Row 0 stands for all trials.
+ */
+int builds_note_checkout(struct ledger *l, int64_t row, const struct build *now,
+                         int64_t wall_ns, const char **fingerprint,
+                         struct error *err);
 
 #endif

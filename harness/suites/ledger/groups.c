@@ -312,7 +312,7 @@ groups_counts(const struct grouping *g, const struct ledger_finding *f)
 {
     const struct verdict_row *row = verdict_row_of(g->plan, g->trial);
 
-    return !f->excused && (row == NULL || row->expectation == NULL);
+    return verdict_finding_counts(row, g->trial, f);
 }
 
 static void

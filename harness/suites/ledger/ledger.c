@@ -11,11 +11,14 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/log.h"
+#include "base/parse.h"
 #include "harness/suites/ledger/ledger.h"
 
 #define LEDGER_KEY "ordeal-ledger"
 /* In a merge, one record stands for a part's passed trials. */
 #define LEDGER_ALIKE_MAX 1000000
+/* A line has its id, purpose and state within so many bytes. */
+#define LEDGER_HEAD_BYTES 96
 
 const struct ledger_trial *
 ledger_find(const struct ledger *l, const char *id)
@@ -47,47 +50,95 @@ ledger_supersedes(const struct ledger_trial *a, const struct ledger_trial *b)
                                   : a->ended_ns > b->ended_ns;
 }
 
+/* Gives all builds with the same inputs one copy of their hashes. Returns
+ * whether the ledger already had it. */
 static bool
-ledger_add(struct ledger *l, const json_t *record)
+ledger_share_hashes(struct ledger *l, struct build *b)
 {
-    const struct ledger_trial *t = ledger_trial_from_json(&l->arena, record);
-    const struct ledger_trial *old = t == NULL ? NULL : ledger_find(l, t->id);
-    int64_t alike = json_get_int(record, "alike");
+    const char *inputs = b->parts[BUILD_INPUTS];
+    const char *shared =
+        inputs == NULL ? NULL : json_get_string(l->hashes, inputs);
 
+    if (l->hashes == NULL)
+        l->hashes = json_object();
+    if (shared != NULL)
+        b->hashes = shared;
+    else if (inputs != NULL && b->hashes != NULL)
+        json_object_set_new(l->hashes, inputs, json_string(b->hashes));
+    return shared != NULL;
+}
+
+static void
+ledger_add(struct ledger *l, struct ledger_trial *t)
+{
+    const json_t *place = json_object_get(l->places, t->id);
+
+    ledger_share_hashes(l, &t->build);
+    if (place != NULL) {
+        if (ledger_supersedes(t, l->trials[json_integer_value(place)]))
+            l->trials[json_integer_value(place)] = t;
+        return;
+    }
     if (l->places == NULL)
         l->places = json_object();
-    if (old != NULL && ledger_supersedes(t, old))
-        l->trials[json_get_int(l->places, t->id)] = t;
-    if (t == NULL || old != NULL)
-        return t != NULL;
     json_object_set_new(l->places, t->id, json_integer((json_int_t)l->count));
-    for (int64_t i = 0; i == 0 || (i < alike && i < LEDGER_ALIKE_MAX); i++) {
+    for (int64_t i = 0; i == 0 || (i < t->alike && i < LEDGER_ALIKE_MAX); i++) {
         ARRAY_GROW(l->trials, l->count, l->cap, 64);
         l->trials[l->count++] = t;
     }
-    return true;
+}
+
+enum ledger_line { LINE_READ, LINE_DAMAGED, LINE_LATER_FORMAT };
+
+/* A NUL follows the line. */
+static enum ledger_line
+ledger_read_line(struct ledger *l, struct parse *parser, const char *line,
+                 size_t len)
+{
+    const struct tree *format;
+    struct ledger_trial *t;
+    struct tree record;
+    enum parsed parsed;
+
+    parse_begin(parser, line, len, true);
+    parsed = json_value(parser, &record);
+    if (parsed != PARSED)
+        return parsed == PARSED_END ? LINE_READ : LINE_DAMAGED;
+    format = tree_get(&record, LEDGER_KEY);
+    if (format != NULL && format->kind == TREE_INT &&
+        format->integer > LEDGER_FORMAT)
+        return LINE_LATER_FORMAT;
+    json_space(parser);
+    if (parser->p != parser->end ||
+        (t = ledger_trial_from_tree(&l->arena, &record)) == NULL)
+        return LINE_DAMAGED;
+    ledger_add(l, t);
+    return LINE_READ;
 }
 
 int
 ledger_join(struct ledger *l, const char *path, struct error *err)
 {
+    CLEANUP(parse_release) struct parse parser;
     CLEANUP_FREE char *line = NULL;
-    FILE *in = fopen(path, "re");
     size_t cap = 0, number = 0;
-    ssize_t len;
     int result = 0;
+    ssize_t len;
+    FILE *in;
 
-    if (in == NULL)
+    parse_init(&parser);
+    if ((in = fopen(path, "re")) == NULL)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "%s", path);
     while (result == 0 && (len = getline(&line, &cap, in)) > 0) {
-        json_auto_t *record = json_loadb(line, (size_t)len, 0, NULL);
+        enum ledger_line outcome =
+            ledger_read_line(l, &parser, line, (size_t)len);
 
         number++;
-        if (json_get_int(record, LEDGER_KEY) > LEDGER_FORMAT)
+        if (outcome == LINE_LATER_FORMAT)
             result = error_set(err, ERROR_CONFIG,
                                "%s:%zu: written by a later release of Ordeal",
                                path, number);
-        else if (!ledger_add(l, record) && line[strspn(line, " \r\n")] != '\0')
+        else if (outcome == LINE_DAMAGED)
             log_warning("ledger", "%s:%zu: a damaged record, continuing", path,
                         number);
     }
@@ -95,6 +146,58 @@ ledger_join(struct ledger *l, const char *path, struct error *err)
         result = error_errno(err, ERROR_ENVIRONMENT, errno, "%s", path);
     fclose(in);
     return result;
+}
+
+/* Returns whether the line is the first record of a trial that the ledger has.
+ * It looks only at the start of a line that ledger_format() wrote. */
+static bool
+ledger_is_superseded_start(const struct ledger *l, const char *line, size_t len)
+{
+    static const char head[] = "{\"" LEDGER_KEY "\":1,\"id\":\"";
+    static const char started[] = "\",\"state\":\"started\"";
+    char id[LEDGER_HEAD_BYTES] = "";
+
+    if (len < LEDGER_HEAD_BYTES || memcmp(line, head, strlen(head)) != 0 ||
+        memmem(line, LEDGER_HEAD_BYTES, started, strlen(started)) == NULL)
+        return false;
+    memcpy(id, line + strlen(head), LEDGER_HEAD_BYTES - strlen(head));
+    *strchrnul(id, '"') = '\0';
+    return ledger_find(l, id) != NULL;
+}
+
+static int
+ledger_compare_age(const void *a, const void *b)
+{
+    const struct ledger_trial *const *x = a, *const *y = b;
+
+    return ledger_trial_is_newer(*x, *y) - ledger_trial_is_newer(*y, *x);
+}
+
+/* First records hold the scenarios, and so most of the bytes. Reading from the
+ * end, they need no parsing. */
+void
+ledger_scan(struct ledger *l, char *text, size_t len)
+{
+    CLEANUP(parse_release) struct parse parser;
+
+    parse_init(&parser);
+    while (len > 0) {
+        char *newline = memrchr(text, '\n', len);
+        const char *line = newline == NULL ? text : newline + 1;
+        size_t line_len = (size_t)(text + len - line);
+
+        text[len] = '\0';
+        if (!ledger_is_superseded_start(l, line, line_len))
+            ledger_read_line(l, &parser, line, line_len);
+        len -= line_len + (newline != NULL);
+    }
+    if (l->count > 0)
+        qsort(l->trials, l->count, sizeof(*l->trials), ledger_compare_age);
+    for (size_t i = 0; i < l->count; i++) {
+        json_integer_set(json_object_get(l->places, l->trials[i]->id),
+                         (json_int_t)i);
+        ledger_share_hashes(l, (struct build *)&l->trials[i]->build);
+    }
 }
 
 int
@@ -126,21 +229,32 @@ ledger_write(const char *path, const char *record, struct error *err)
     return 0;
 }
 
+char *
+ledger_format(struct ledger *l, const struct ledger_trial *t,
+              const json_t *definition)
+{
+    json_auto_t *record = json_pack("{s:i}", LEDGER_KEY, LEDGER_FORMAT);
+    struct ledger_trial brief = *t;
+
+    if (ledger_share_hashes(l, &brief.build))
+        brief.build.hashes = NULL;
+    json_object_update_new(record, ledger_trial_to_json(&brief));
+    json_object_set(record, "definition", (json_t *)definition);
+    return json_dumps(record, JSON_COMPACT | JSON_REAL_PRECISION(15));
+}
+
 int
 ledger_append(struct ledger *l, const struct ledger_trial *t,
               const json_t *definition, struct error *err)
 {
-    json_auto_t *record = json_pack("{s:i}", LEDGER_KEY, LEDGER_FORMAT);
-    CLEANUP_FREE char *text = NULL;
+    CLEANUP_FREE char *line = ledger_format(l, t, definition);
+    CLEANUP(parse_release) struct parse parser;
 
-    json_object_update_new(record, ledger_trial_to_json(t));
-    json_object_set(record, "definition", (json_t *)definition);
-    if (!ledger_add(l, record))
+    parse_init(&parser);
+    if (line == NULL ||
+        ledger_read_line(l, &parser, line, strlen(line)) != LINE_READ)
         return error_set(err, ERROR_BUG, "an incomplete record of a trial");
-    if (l->path == NULL)
-        return 0;
-    text = json_dumps(record, JSON_COMPACT | JSON_REAL_PRECISION(15));
-    return ledger_write(l->path, text, err);
+    return l->path == NULL ? 0 : ledger_write(l->path, line, err);
 }
 
 void
@@ -148,6 +262,7 @@ ledger_release(struct ledger *l)
 {
     free(l->trials);
     json_decref(l->places);
+    json_decref(l->hashes);
     arena_release(&l->arena);
     free(l->path);
     *l = (struct ledger){0};

@@ -18,6 +18,7 @@
 #include "artifacts/report.h"
 #include "base/arena.h"
 #include "base/error.h"
+#include "harness/suites/ledger/build.h"
 
 #define LEDGER_FILE "ledger.jsonl"
 #define LEDGER_FORMAT 1
@@ -30,28 +31,13 @@ enum ledger_purpose {
     PURPOSE_CALIBRATION, /* only its findings count */
     PURPOSE_SHRINK,
     PURPOSE_REPEAT,
+    PURPOSE_BUILD, /* no trial: the checkout was found to have changed */
 };
 
 enum ledger_state {
     LEDGER_STARTED,
     LEDGER_INTERRUPTED, /* only its findings count */
     LEDGER_FINISHED,
-};
-
-/* What tells one build of a system from another. */
-enum ledger_build_part {
-    BUILD_DEFINITION, /* system.yaml, without the chosen knobs */
-    BUILD_FILES,      /* those of this host that the definition names */
-    BUILD_IMAGES,
-    BUILD_VERSION,
-    BUILD_PART_COUNT,
-};
-
-struct ledger_build {
-    /* How the system was named. Only builds of one subject are compared, since
-     * a suite may test several systems. */
-    const char *subject;
-    const char *parts[BUILD_PART_COUNT]; /* NULL: the trial did not learn it */
 };
 
 struct ledger_finding {
@@ -102,9 +88,10 @@ struct ledger_trial {
     int64_t offset;   /* of the trial's first line in STEM.out */
 
     const char *bundle; /* where the run wrote it */
-    struct ledger_build build;
+    struct build build;
     enum run_status status; /* of the run, whatever is expected or known */
     int64_t operations;
+    int64_t alike; /* in a merge: it stands for so many passed trials; else 0 */
     struct ledger_finding *findings;
     struct report_reason *reasons; /* all but the violations */
     struct ledger_fault *faults;
@@ -118,6 +105,7 @@ struct ledger {
         *trials; /* in the order of their first records */
     size_t count, cap;
     json_t *places; /* id -> index */
+    json_t *hashes; /* BUILD_INPUTS -> its hashes, which the file has once */
     struct arena arena;
     char *path; /* or NULL */
 };
@@ -129,6 +117,16 @@ void ledger_release(struct ledger *l);
 /* Adds the records of a file, in memory. CONFIG: one of a later format. */
 int ledger_join(struct ledger *l, const char *path, struct error *err);
 
+/* Fills an empty ledger from the text of a file, which it overwrites. It is
+ * faster, skips what it cannot read silently, and sorts trials by their start.
+ */
+void ledger_scan(struct ledger *l, char *text, size_t len);
+
+/* Returns the record as a line for this ledger's file, without its newline and
+ * without adding it. The caller frees. */
+char *ledger_format(struct ledger *l, const struct ledger_trial *t,
+                    const json_t *definition);
+
 /*
  * Adds a copy of the record, and returns when it is on disk. It is in memory
  * even if that fails. 'definition' is the scenario, or NULL.
@@ -139,12 +137,18 @@ int ledger_append(struct ledger *l, const struct ledger_trial *t,
 /* Returns the trial's record, or NULL. Records last as long as the ledger. */
 const struct ledger_trial *ledger_find(const struct ledger *l, const char *id);
 
-/* ---- record.c ---- */
+/* ---- record-file.c ---- */
+
+struct tree;
 
 json_t *ledger_trial_to_json(const struct ledger_trial *t);
-/* Returns NULL if a field is missing or has the wrong type. */
+/* Each returns NULL if a field is missing or has the wrong type. */
 struct ledger_trial *ledger_trial_from_json(struct arena *a,
                                             const json_t *json);
+struct ledger_trial *ledger_trial_from_tree(struct arena *a,
+                                            const struct tree *tree);
+
+/* ---- trial.c ---- */
 
 /* Returns whether it has a finding that the host does not explain. */
 bool ledger_trial_violates(const struct ledger_trial *t);
@@ -160,16 +164,12 @@ bool ledger_trial_has_cause(const struct ledger_trial *t,
 bool ledger_trial_is_newer(const struct ledger_trial *a,
                            const struct ledger_trial *b);
 
-/* ---- from-bundle.c ---- */
+/* ---- record-load.c ---- */
 
 /* Fills in what a manifest of any release says. 't->bundle' may be NULL. Texts
  * are borrowed from the manifest, or are the arena's. */
 void ledger_trial_read(struct ledger_trial *t, const json_t *manifest,
                        struct arena *a);
-
-/* Fills in the parts of a build that are known before a trial starts. */
-void ledger_build_read_inputs(struct ledger_build *b, const char *bundle,
-                              struct arena *a);
 
 /* Fills in a trial that left no bundle. */
 void ledger_trial_fail(struct ledger_trial *t, enum run_status status,

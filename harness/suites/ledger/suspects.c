@@ -45,6 +45,20 @@ suspects_list(const struct ledger *l, const struct verdict_plan *plan,
         const struct ledger_trial *t = l->trials[i];
         const struct verdict_row *row = verdict_row_of(plan, t);
 
+        for (size_t k = 0; k < t->finding_count; k++) {
+            const struct ledger_finding *f = &t->findings[k];
+            const struct ledger_suspect crash = {.signature = f->signature,
+                                                 .former = f->former,
+                                                 .kind = "exit",
+                                                 .text =
+                                                     f->text ?: f->signature,
+                                                 .count = 1,
+                                                 .serious = true};
+
+            if (verdict_finding_is_suspect(row, t, f) &&
+                !suspects_is_known(known, t, &crash))
+                suspects_count(all, t, &crash, kept);
+        }
         if (t->purpose == PURPOSE_SHRINK ||
             (row != NULL && row->expectation != NULL))
             continue;

@@ -2,7 +2,8 @@
 /*
  * The suspects of all trials of a ledger, grouped by signature. An error that
  * any trial had before its first fault is routine, and no suspect in the others
- * either. Trials that expect a violation, and those of a shrink, do not count.
+ * either. Trials that expect a violation, and those of a shrink, do not count,
+ * except for a crash that a canary may have caused.
  *
  * Threads: any.
  */

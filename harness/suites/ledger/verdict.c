@@ -8,6 +8,7 @@
 #include "harness/suites/ledger/builds.h"
 #include "harness/suites/ledger/suspects.h"
 #include "harness/suites/ledger/verdict.h"
+#include "nemesis/fault/fault.h"
 
 /* ---- one trial ---- */
 
@@ -118,8 +119,52 @@ verdict_status(const struct ledger_trial *t, const struct known *known)
     return status;
 }
 
-/* A harness that misses a planted bug cannot be trusted. In a canary's trial
- * any further violation is fine: the system is broken on purpose. */
+static bool
+verdict_is_canary_crash(const struct verdict_row *row,
+                        const struct ledger_finding *f)
+{
+    return row != NULL && row->canary && !f->excused &&
+           (strcmp(f->checker, "unexpected_exit") == 0 ||
+            strcmp(f->checker, "fatal_log") == 0) &&
+           !expectation_names(row->expectation, "must", f->checker) &&
+           !expectation_names(row->expectation, "may", f->checker);
+}
+
+static bool
+verdict_follows_damage(const struct ledger_trial *t,
+                       const struct ledger_finding *f)
+{
+    for (size_t i = 0; i < t->fault_count; i++) {
+        const struct fault_ops *ops = fault_find(t->faults[i].kind);
+
+        /* A record without its bundle may not name the fault. */
+        if ((ops == NULL || ops->breaks_durability) &&
+            (f->time_ns == 0 || t->faults[i].begun_ns <= f->time_ns))
+            return true;
+    }
+    return false;
+}
+
+bool
+verdict_finding_counts(const struct verdict_row *row,
+                       const struct ledger_trial *t,
+                       const struct ledger_finding *f)
+{
+    if (row == NULL || row->expectation == NULL)
+        return !f->excused;
+    return verdict_is_canary_crash(row, f) && !verdict_follows_damage(t, f);
+}
+
+bool
+verdict_finding_is_suspect(const struct verdict_row *row,
+                           const struct ledger_trial *t,
+                           const struct ledger_finding *f)
+{
+    return verdict_is_canary_crash(row, f) && verdict_follows_damage(t, f);
+}
+
+/* A harness that misses a planted bug cannot be trusted. A canary raises no
+ * false alarm: the system is broken on purpose. */
 static struct verdict_trial
 verdict_expect(const struct ledger_trial *t, const struct verdict_row *row)
 {
@@ -157,9 +202,16 @@ struct verdict_trial
 verdict_of_trial(const struct ledger_trial *t, const struct verdict_row *row,
                  const struct known *known)
 {
-    if (row != NULL && row->expectation != NULL)
-        return verdict_expect(t, row);
-    return (struct verdict_trial){.status = verdict_status(t, known)};
+    struct verdict_trial came;
+
+    if (row == NULL || row->expectation == NULL)
+        return (struct verdict_trial){.status = verdict_status(t, known)};
+    came = verdict_expect(t, row);
+    for (size_t i = 0; i < t->finding_count; i++)
+        if (verdict_finding_counts(row, t, &t->findings[i]) &&
+            known_find(known, t, &t->findings[i]).fit != KNOWN_ACCEPTED)
+            came.status = STATUS_VIOLATION;
+    return came;
 }
 
 /* ---- a row ---- */
@@ -208,7 +260,8 @@ verdict_add_to_row(struct verdict_result *r, const struct verdict_row *row,
     bool infra = came.status == STATUS_INFRA;
     bool missed = row->canary && came.expected == EXPECTED_MISSED;
 
-    r->known |= row->expectation == NULL && ledger_trial_violates(t);
+    for (size_t i = 0; i < t->finding_count; i++)
+        r->known |= verdict_finding_counts(row, t, &t->findings[i]);
     if (came.status == STATUS_VIOLATION ||
         came.expected == EXPECTED_FALSE_ALARM) {
         verdict_offer(r, t, came.status, false);
@@ -221,6 +274,8 @@ verdict_add_to_row(struct verdict_result *r, const struct verdict_row *row,
     } else {
         r->other_build = true;
     }
+    if (r->trial == t)
+        r->detected = came.expected == EXPECTED_FOUND;
 }
 
 /* Returns what the row adds to the whole. */
@@ -293,8 +348,6 @@ verdict_add_trial(struct ledger_verdict *v, const struct verdict_plan *plan,
     const struct verdict_row *row = verdict_row_of(plan, t);
     struct verdict_trial came = verdict_of_trial(t, row, known);
 
-    v->other_build_count += t->state == LEDGER_FINISHED && !counts &&
-                            t->purpose != PURPOSE_CALIBRATION;
     if (row != NULL)
         verdict_add_to_row(&v->rows[row - plan->rows], row, t, came, counts);
     if (came.status == STATUS_VIOLATION || t->purpose == PURPOSE_REPEAT)
@@ -310,18 +363,48 @@ verdict_add_trial(struct ledger_verdict *v, const struct verdict_plan *plan,
         v->faults_tested |= t->faults[i].confirmed > 0;
 }
 
+static void
+verdict_compare_builds(struct ledger_verdict *v, const struct ledger *l)
+{
+    CLEANUP(builds_release) struct builds builds = {0};
+    const struct ledger_trial *outdated = NULL;
+
+    for (size_t i = 0; i < l->count; i++)
+        if (i == 0 || l->trials[i] != l->trials[i - 1])
+            builds_add(&builds, l->trials[i]);
+    for (size_t i = 0; i < l->count; i++) {
+        const struct ledger_trial *t = l->trials[i];
+
+        if (t->state != LEDGER_FINISHED)
+            continue;
+        v->counts[i] = i > 0 && t == l->trials[i - 1]
+                           ? v->counts[i - 1]
+                           : builds_successor(&builds, &t->build) == NULL;
+        if (v->counts[i] || t->purpose == PURPOSE_CALIBRATION)
+            continue;
+        v->other_build_count++;
+        if (outdated == NULL || ledger_trial_is_newer(t, outdated))
+            outdated = t;
+    }
+    if (outdated != NULL)
+        v->build_change = build_name_change(
+            &outdated->build, builds_successor(&builds, &outdated->build));
+}
+
 void
 verdict_decide(const struct ledger *l, const struct verdict_plan *plan,
                const struct known *known, struct ledger_verdict *ret)
 {
     struct ledger_verdict v = {
         .rows = xcalloc(plan->row_count + 1, sizeof(*v.rows)),
-        .counts = builds_newest_trials(l),
+        .counts = xcalloc(l->count + 1, sizeof(*v.counts)),
+        .gaps = gaps_find(l, plan),
         .faults_asked = plan->faults};
     json_auto_t *suspects =
         plan->strict ? suspects_list(l, plan, known, NULL) : NULL;
     bool only_canaries = plan->row_count > 0;
 
+    verdict_compare_builds(&v, l);
     for (size_t i = 0; i < l->count; i++)
         if (l->trials[i]->state != LEDGER_STARTED)
             verdict_add_trial(&v, plan, known, l->trials[i], v.counts[i]);
@@ -335,7 +418,7 @@ verdict_decide(const struct ledger *l, const struct verdict_plan *plan,
     }
     v.search = verdict_search(l, known, v.counts);
     v.status = run_status_worst(v.status, v.search);
-    if (plan->unfinished || plan->unproven || (!v.tested && !only_canaries) ||
+    if (plan->unfinished || v.gaps.unproven || (!v.tested && !only_canaries) ||
         (v.faults_asked && !v.faults_tested))
         v.status = run_status_worst(v.status, STATUS_INSUFFICIENT);
     if (json_array_size(suspects) > 0)
@@ -348,5 +431,6 @@ verdict_release(struct ledger_verdict *v)
 {
     free(v->rows);
     free(v->counts);
+    free(v->build_change);
     *v = (struct ledger_verdict){0};
 }

@@ -6,7 +6,8 @@
  *
  * 1. A finding that is not known makes it a violation, whatever else the ledger
  *    has, and even if its trial was interrupted, retried or of another build.
- *    Only a row that expects a violation is excepted.
+ *    Only a row that expects a violation is excepted, and a canary's row is
+ *    not for a crash that the canary cannot have caused.
  * 2. A known finding excuses itself and the evidence that it prevented.
  * 3. Only trials of the system's newest build count towards 'passed'.
  * 4. It is 'insufficient' if nothing was tested, or if faults were asked for
@@ -18,6 +19,7 @@
 #ifndef ORDEAL_HARNESS_LEDGER_VERDICT_H
 #define ORDEAL_HARNESS_LEDGER_VERDICT_H
 
+#include "harness/suites/ledger/gaps.h"
 #include "harness/suites/ledger/known.h"
 
 /* Times that a row runs again after 'infra', and after a missed canary. */
@@ -33,6 +35,7 @@ struct verdict_row {
     const json_t *expectation; /* harness/scenario/expectation.h; or NULL */
     bool canary;               /* Ordeal itself causes the expected violation */
     bool faults;               /* its scenario has some */
+    bool aimed;                /* some must hit the primary */
     bool blocking;  /* false: only 'internal' and 'violation' count */
     bool shortened; /* no evidence for a release */
     bool skipped;   /* it may go without a trial, unless for a release */
@@ -44,8 +47,11 @@ struct verdict_plan {
     bool release;
     bool faults;     /* its search was asked for some */
     bool unfinished; /* its search or its repeats were interrupted */
-    bool unproven;   /* its faults did not do what they are meant to */
-    bool strict;     /* a suspect that is not known is a violation */
+    bool stalled;    /* the system did not fail over in its calibration */
+    bool aimed;      /* its search aimed faults at the primary */
+    bool whole;      /* its rows are meant to reach every role */
+    const struct gap_roles *roles; /* or NULL */
+    bool strict; /* a suspect that is not known is a violation */
 };
 
 /* How a trial fared against its row's expectation. */
@@ -68,6 +74,7 @@ struct verdict_result {
     enum run_status status;
     bool open;        /* it needs a trial, or a retry */
     bool known;       /* it has findings, and all are known */
+    bool detected;    /* that trial found what the row expects */
     bool other_build; /* a trial of it does not count for that reason */
     unsigned infra_count, missed_count, interrupted_count;
 };
@@ -78,6 +85,8 @@ struct ledger_verdict {
     struct verdict_result *rows; /* as those of the plan */
     bool *counts;                /* by trial: finished, on the newest build */
     size_t other_build_count;    /* finished trials that do not count */
+    char *build_change; /* what differs in the newest of them, or NULL */
+    struct gaps gaps;
     bool tested, faults_asked, faults_tested;
 };
 
@@ -88,6 +97,17 @@ void verdict_release(struct ledger_verdict *v);
 /* Returns the trial's row, or NULL. */
 const struct verdict_row *verdict_row_of(const struct verdict_plan *plan,
                                          const struct ledger_trial *t);
+
+/* Returns whether a finding says something of the system: neither the host nor
+ * the row (may be NULL) explains it. */
+bool verdict_finding_counts(const struct verdict_row *row,
+                            const struct ledger_trial *t,
+                            const struct ledger_finding *f);
+
+/* Returns whether it is a crash after a canary has damaged the data. */
+bool verdict_finding_is_suspect(const struct verdict_row *row,
+                                const struct ledger_trial *t,
+                                const struct ledger_finding *f);
 
 /* Returns what one trial that has ended comes to. 'row' may be NULL. */
 struct verdict_trial verdict_of_trial(const struct ledger_trial *t,

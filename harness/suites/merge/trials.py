@@ -136,6 +136,7 @@ class Ledger:
                 # A hunt's subjects depend on the system's path on its host.
                 if not p.is_gate:
                     build["subject"] = subjects.setdefault(build["subject"], t.get("workload", ""))
+                build.pop("hashes", None)
                 for piece, value in build.items():
                     key, now = (build["subject"], piece), (t.get("started_ns", 0), value)
                     newest[key] = max(newest.get(key, now), now)

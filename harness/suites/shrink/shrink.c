@@ -244,14 +244,7 @@ shrink_is_other_build(const struct shrink *s, const struct ledger_trial *t)
 
     while (*first != t && !repeat_counts(*first))
         first++;
-    for (int part = BUILD_DEFINITION; part <= BUILD_FILES; part++) {
-        const char *was = (*first)->build.parts[part],
-                   *is = t->build.parts[part];
-
-        if (was != NULL && is != NULL && strcmp(was, is) != 0)
-            return true;
-    }
-    return false;
+    return build_differs(&(*first)->build, &t->build);
 }
 
 /* Only the last bundle that failed is kept. */

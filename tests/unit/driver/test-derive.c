@@ -10,10 +10,9 @@
 #include "harness/suites/gate/derive.h"
 #include "harness/suites/gate/findings.h"
 #include "harness/suites/gate/promises.h"
-#include "harness/suites/gate/screen.h"
+#include "harness/suites/gate/reports.h"
 #include "harness/suites/gate/state.h"
 #include "harness/suites/gate/suite-file.h"
-#include "harness/suites/gate/table.h"
 #include "harness/suites/jobs/lanes-auto.h"
 #include "nemesis/plan/schedule.h"
 #include "tests/lib/gate-fixture.h"
@@ -42,14 +41,14 @@ derived(struct subject *s, const char *name, const char *system,
 }
 
 /* Each row waits, whatever this host lacks. */
-static json_t *
+static struct gate_state *
 state_of(const char *name, const char *system)
 {
     CLEANUP(subject_release) struct subject s = {0};
     json_auto_t *suite = derived(&s, name, system, 3, NS_PER_S);
     CLEANUP(matrix_release) struct matrix m = {0};
     struct error err = {0};
-    json_t *state;
+    struct gate_state *state;
 
     CHECK_OK(matrix_load(&(struct matrix_options){.derived = suite}, &m, &err),
              &err);
@@ -60,38 +59,33 @@ state_of(const char *name, const char *system)
     return fixture_begin(state);
 }
 
-static json_t *
-row_named(const json_t *state, const char *id)
+static struct gate_row *
+row_named(const struct gate_state *state, const char *id)
 {
-    json_t *row;
-    size_t i;
-
-    json_array_foreach (gate_state_rows(state), i, row) {
-        if (json_get_is(row, "scenario", id))
+    FOR_EACH (row, state->rows)
+        if (strcmp(row->scenario, id) == 0)
             return row;
-    }
     return NULL;
 }
 
 /* 'fired' is a checker that found a violation, or NULL. */
 static void
-end_row(json_t *row, const char *fired)
+end_row(struct gate_row *row, const char *fired)
 {
-    json_auto_t *manifest =
-        json_pack("{s:s, s:s, s:[{s:s, s:s}]}", "status",
-                  fired == NULL ? "passed" : "violation", "workload",
-                  json_get_text(row, "workload"), "checkers", "checker",
-                  fired == NULL ? "linearizable" : fired, "verdict",
-                  fired == NULL ? "valid" : "invalid");
+    json_auto_t *manifest = json_pack(
+        "{s:s, s:s, s:[{s:s, s:s}]}", "status",
+        fired == NULL ? "passed" : "violation", "workload", row->workload,
+        "checkers", "checker", fired == NULL ? "linearizable" : fired,
+        "verdict", fired == NULL ? "valid" : "invalid");
 
     fixture_trial(row, manifest, LEDGER_FINISHED);
 }
 
 static void
-end_all(const json_t *state)
+end_all(const struct gate_state *state)
 {
-    for (json_t *row; (row = gate_state_next(state)) != NULL;)
-        end_row(row, json_get_string(row, "canary") ? "linearizable" : NULL);
+    for (struct gate_row *row; (row = gate_state_next(state)) != NULL;)
+        end_row(row, row->canary ? "linearizable" : NULL);
 }
 
 /* ---- the rows ---- */
@@ -166,7 +160,7 @@ test_tolerates_and_exemptions(void)
     const char *text = "name: zookeeper\ntolerates: [pause, partition]\n";
     const char *wrong = "name: zookeeper\ntolerates: [crashes]\n";
     CLEANUP(subject_release) struct subject s = {0};
-    json_auto_t *state = NULL;
+    CLEANUP(gate_state_free_p) struct gate_state *state = NULL;
     struct error err = {0};
 
     CHECK_OK(file_write_atomic(path, text, strlen(text), 0600, &err), &err);
@@ -204,30 +198,34 @@ test_a_written_suite_reads_back(void)
 static void
 test_budget(void)
 {
-    json_auto_t *whole = state_of("nightly", "redis");
+    CLEANUP(gate_state_free_p)
+    struct gate_state *whole = state_of("nightly", "redis");
+    struct error err = {0};
+
+    CHECK_OK(gate_state_save(dir, whole, &err), &err);
 
     for (int64_t minutes = 2; minutes < 90; minutes *= 2)
         for (unsigned lanes = 1; lanes <= 4; lanes += 3) {
-            json_auto_t *state = json_deep_copy(whole);
+            CLEANUP(gate_state_free_p)
+            struct gate_state *state = gate_state_load(dir, &err);
             int64_t ns = budget_simulate(state, minutes * MINUTE_NS, lanes);
-            json_t *rows = gate_state_rows(state);
-            json_t *last = json_array_get(rows, json_array_size(rows) - 1);
+            struct gate_row *last = state->rows.items[state->rows.count - 1];
 
             CHECK(ns <= minutes * MINUTE_NS);
-            CHECK(gate_row_is(json_array_get(rows, 0), "waiting"));
+            CHECK(state->rows.items[0]->state == ROW_WAITING);
             CHECK(minutes > 32 || lanes > 1 ||
                   ns > minutes * MINUTE_NS * 3 / 4);
-            CHECK(
-                !gate_row_is(row_named(state, "redis-kv-canary"), "skipped") ||
-                gate_row_is(last, "skipped"));
-            CHECK(minutes < 16 || gate_row_is(last, "waiting"));
+            CHECK(row_named(state, "redis-kv-canary")->state != ROW_SKIPPED ||
+                  last->state == ROW_SKIPPED);
+            CHECK(minutes < 16 || last->state == ROW_WAITING);
         }
 }
 
 static void
 test_what_a_budget_leaves_out(void)
 {
-    json_auto_t *state = state_of("smoke", "redis");
+    CLEANUP(gate_state_free_p)
+    struct gate_state *state = state_of("smoke", "redis");
     CLEANUP(buf_release) struct buf out = {.max = 1 << 16};
 
     budget_simulate(state, 25 * NS_PER_S, 1);
@@ -237,10 +235,10 @@ test_what_a_budget_leaves_out(void)
     budget_simulate(state, MINUTE_NS, 1);
     end_all(state);
     CHECK_INT(fixture_status(), STATUS_PASSED);
-    gate_verdict(&out, state, "dir", 80, false);
+    gate_screen(&out, state, "dir", 80, false);
     CHECK(strstr(buf_text(&out), "budget   left out redis-") != NULL);
     CHECK(strstr(buf_text(&out), "(seed 1); never ran: ") != NULL);
-    json_object_set_new(state, "release", json_true());
+    state->plan.scope.release = true;
     CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
 }
 
@@ -305,24 +303,23 @@ test_greedy_lanes_follow_their_own_cpu_use(void)
 /* ---- the end ---- */
 
 static const char *
-cell(const json_t *state, const char *class)
+cell(const struct gate_state *state, const char *class)
 {
-    promises_weigh(state);
-    return json_string_value(
-        json_get_path(json_array_get(json_object_get(state, "promises"), 0),
-                      "cells", class, "state"));
+    return cell_state_names[DICT_GET(state->promises.items[0]->cells, class)
+                                ->state];
 }
 
 static void
 test_a_missed_canary_proves_nothing(void)
 {
-    json_auto_t *state = state_of("ci", "example");
-    json_t *canary = row_named(state, "example-register-canary");
+    CLEANUP(gate_state_free_p)
+    struct gate_state *state = state_of("ci", "example");
+    struct gate_row *canary = row_named(state, "example-register-canary");
 
-    end_row(canary, "unexpected_exit"); /* no response showed the loss */
-    CHECK(gate_row_is(canary, "waiting"));
+    end_row(canary, "availability"); /* no response showed the loss */
+    CHECK(canary->state == ROW_WAITING);
     end_row(canary, NULL);
-    CHECK(strstr(json_get_text(gate_row_attempt(canary), "text"), "blind"));
+    CHECK(strstr(gate_row_attempt(canary)->text, "blind"));
     end_all(state);
     CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
     CHECK_STR(cell(state, "crash"), "untested");
@@ -331,8 +328,9 @@ test_a_missed_canary_proves_nothing(void)
 static void
 test_a_budget_does_not_hide_a_missed_canary(void)
 {
-    json_auto_t *state = state_of("ci", "example");
-    json_t *canary = row_named(state, "example-register-canary");
+    CLEANUP(gate_state_free_p)
+    struct gate_state *state = state_of("ci", "example");
+    struct gate_row *canary = row_named(state, "example-register-canary");
 
     end_row(canary, NULL);
     CHECK(!budget_fit(state, canary, &(struct budget_time){.lanes = 1}));
@@ -343,19 +341,21 @@ test_a_budget_does_not_hide_a_missed_canary(void)
 static void
 test_faults_that_missed_their_aim_prove_nothing(void)
 {
-    json_auto_t *state = state_of("ci", "redis");
-    json_auto_t *missed = json_deep_copy(state);
+    CLEANUP(gate_state_free_p)
+    struct gate_state *missed = state_of("ci", "redis");
+    CLEANUP(gate_state_free_p)
+    struct gate_state *state = state_of("ci", "redis");
 
     end_all(state);
     CHECK_INT(fixture_status(), STATUS_PASSED);
     CHECK_STR(cell(state, "crash"), "proven");
-    json_object_set_new(state, "calibration", json_pack("{s:b}", "stalled", 1));
+    state->plan.calibration.stalled = true;
     CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
     CHECK_STR(cell(state, "crash"), "untested");
     CHECK_STR(cell(state, "none"), "proven");
-    json_object_del(state, "calibration");
-    json_object_update_new(
-        state, json_pack("{s:b, s:[s]}", "whole", 1, "roles", "proxy"));
+    state->plan.calibration.stalled = false;
+    state->plan.scope.whole = true;
+    state->plan.roles = (struct gap_roles){{"proxy"}, 1};
     CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
 
     fixture_begin(missed);
@@ -366,10 +366,9 @@ test_faults_that_missed_their_aim_prove_nothing(void)
 }
 
 static const char *
-finding_state(const json_t *state, size_t index)
+finding_state(const struct gate_state *state, size_t index)
 {
-    return json_get_string(
-        json_array_get(json_object_get(state, "findings"), index), "state");
+    return finding_state_names[state->findings.items[index]->state];
 }
 
 static void
@@ -386,14 +385,15 @@ know(const char *text, int64_t wall_ns)
 static void
 test_promises_and_known_findings(void)
 {
-    json_auto_t *state = state_of("ci", "example");
+    CLEANUP(gate_state_free_p)
+    struct gate_state *state = state_of("ci", "example");
     const char *known = "- {signature: 'linearizable: register', link: a, "
                         "expires: 1970-01-01}\n"
                         "- {signature: 'set-full: *', link: b}\n";
 
     end_row(row_named(state, "example-register-power"), "linearizable");
     end_all(state);
-    CHECK_INT(json_array_size(json_object_get(state, "findings")), 1);
+    CHECK_INT(state->findings.count, 1);
     CHECK_STR(finding_state(state, 0), "new");
     CHECK_INT(fixture_status(), STATUS_VIOLATION);
     know(known, 0);
@@ -414,11 +414,15 @@ test_promises_and_known_findings(void)
 static void
 test_a_row_shows_its_worst_reason(void)
 {
-    json_auto_t *row = json_pack(
-        "{s:s, s:s, s:[{s:[{s:s, s:s}, {s:s, s:s}]}]}", "state", "done",
-        "status", "violation", "attempts", "reasons", "status", "insufficient",
-        "text", "interrupted", "status", "violation", "text", "stale read");
+    CLEANUP(gate_state_free_p)
+    struct gate_state *state = state_of("ci", "example");
+    struct gate_row *row = row_named(state, "example-register-power");
+    json_auto_t *manifest =
+        json_pack("{s:s, s:[{s:s, s:s}, {s:s, s:s}]}", "status", "violation",
+                  "reasons", "status", "insufficient", "text", "interrupted",
+                  "status", "violation", "text", "stale read");
 
+    fixture_trial(row, manifest, LEDGER_FINISHED);
     CHECK_STR(gate_row_reason(row), "stale read");
 }
 
@@ -429,7 +433,7 @@ test_a_missing_program_fails_no_gate(void)
         "{s:[{s:s}, {s:s, s:s}]}", "runs", "scenario", "register-crash-restart",
         "scenario", "mongodb-failover", "needs", "no-such-program");
     CLEANUP(matrix_release) struct matrix m = {0};
-    json_auto_t *state = NULL;
+    CLEANUP(gate_state_free_p) struct gate_state *state = NULL;
     struct error err = {0};
 
     CHECK_OK(matrix_load(&(struct matrix_options){.derived = suite}, &m, &err),
@@ -437,8 +441,8 @@ test_a_missing_program_fails_no_gate(void)
     free(TAKE(m.rows[0].blocked));
     state = fixture_begin(gate_state_new(&m, 1, 0));
     end_all(state);
-    CHECK(json_get_is(row_named(state, "mongodb-failover"), "skipped",
-                      GATE_NOT_AVAILABLE));
+    CHECK_INT(row_named(state, "mongodb-failover")->skipped,
+              SKIP_NOT_AVAILABLE);
     CHECK_INT(fixture_status(), STATUS_PASSED);
 }
 

@@ -14,11 +14,11 @@
 #include "base/arena.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/json-get.h"
 #include "base/self.h"
 #include "harness/suites/gate/build-id.h"
 #include "harness/suites/gate/claims.h"
-#include "harness/suites/gate/metrics.h"
-#include "harness/suites/gate/screen.h"
+#include "harness/suites/gate/reports.h"
 #include "harness/suites/gate/state.h"
 #include "harness/suites/gate/test-results.h"
 #include "tests/lib/gate-fixture.h"
@@ -37,7 +37,7 @@ row_init(struct matrix_row *row, const char *scenario)
 }
 
 /* A plain row, and one with a planted bug that may be blocked. */
-static json_t *
+static struct gate_state *
 two_rows(bool release, const char *blocked)
 {
     struct matrix m = {.suite = xstrdup("two"),
@@ -45,7 +45,7 @@ two_rows(bool release, const char *blocked)
                        .release = release,
                        .rows = xcalloc(2, sizeof(*m.rows)),
                        .row_count = 2};
-    json_t *state;
+    struct gate_state *state;
 
     row_init(&m.rows[0], "plain");
     row_init(&m.rows[1], "canary");
@@ -73,7 +73,7 @@ manifest_of(const char *status, const char *fired)
 }
 
 static void
-end_row(json_t *row, const char *status, const char *fired)
+end_row(struct gate_row *row, const char *status, const char *fired)
 {
     json_t *manifest = manifest_of(status, fired);
 
@@ -82,55 +82,56 @@ end_row(json_t *row, const char *status, const char *fired)
 }
 
 static void
-check_row(const json_t *row, const char *state, const char *status)
+check_row(const struct gate_row *row, const char *status)
 {
-    CHECK(gate_row_is(row, state));
-    CHECK_STR(json_string_value(json_object_get(row, "status")), status);
+    CHECK_INT(row->state, ROW_DONE);
+    CHECK_STR(gate_outcome_name(row->outcome), status);
 }
 
 static void
 test_passes_in_order(void)
 {
-    json_t *state = two_rows(true, NULL), *row = gate_state_next(state);
+    struct gate_state *state = two_rows(true, NULL);
+    struct gate_row *row = gate_state_next(state);
     uint64_t seed = gate_row_seed(state, row);
 
     CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
     end_row(row, "passed", NULL);
     CHECK(gate_row_seed(state, row) != seed);
-    check_row(row, "done", "passed");
+    check_row(row, "passed");
     CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
     row = gate_state_next(state);
     end_row(row, "violation", "stale_read");
-    check_row(row, "done", "passed");
+    check_row(row, "passed");
     CHECK(gate_state_next(state) == NULL);
     CHECK_INT(fixture_status(), STATUS_PASSED);
-    json_decref(state);
+    gate_state_free_p(&state);
 }
 
 /* What the row with the planted bug comes to. */
 static void
 check_canary(const char *status, const char *fired, enum run_status expected)
 {
-    json_t *state = two_rows(false, NULL);
-    json_t *row = json_array_get(gate_state_rows(state), 1);
+    struct gate_state *state = two_rows(false, NULL);
+    struct gate_row *row = state->rows.items[1];
 
     end_row(row, status, fired);
-    CHECK_STR(json_get_text(row, "status"), run_status_name(expected));
-    json_decref(state);
+    CHECK_STR(gate_outcome_name(row->outcome), run_status_name(expected));
+    gate_state_free_p(&state);
 }
 
 static void
 test_canary_that_is_not_caught_is_ours(void)
 {
-    json_auto_t *state = two_rows(false, NULL);
-    json_t *row = json_array_get(gate_state_rows(state), 1);
+    CLEANUP(gate_state_free_p) struct gate_state *state = two_rows(false, NULL);
+    struct gate_row *row = state->rows.items[1];
     json_auto_t *missed =
         json_pack("{s:s, s:[{s:s, s:s, s:s, s:s}]}", "status", "insufficient",
                   "reasons", "status", "insufficient", "cause", "evidence",
                   "name", "planted_bug_found", "text", "");
 
     fixture_trial(row, missed, LEDGER_FINISHED);
-    check_row(row, "done", "internal");
+    check_row(row, "internal");
     check_canary("violation", "stale_read", STATUS_PASSED);
     check_canary("passed", NULL, STATUS_INTERNAL);
     check_canary("insufficient", NULL, STATUS_INSUFFICIENT);
@@ -143,56 +144,59 @@ test_canary_that_is_not_caught_is_ours(void)
 static void
 test_violation_is_never_masked(void)
 {
-    json_t *state = two_rows(true, "no QEMU"), *row = gate_state_next(state);
+    struct gate_state *state = two_rows(true, "no QEMU");
+    struct gate_row *row = gate_state_next(state);
 
     end_row(row, "violation", "lost_write");
-    check_row(row, "done", "violation");
+    check_row(row, "violation");
     CHECK_INT(fixture_status(), STATUS_VIOLATION);
-    json_decref(state);
+    gate_state_free_p(&state);
 }
 
 static void
 test_infra_is_tried_once_more(void)
 {
-    json_t *state = two_rows(true, NULL), *row = gate_state_next(state);
+    struct gate_state *state = two_rows(true, NULL);
+    struct gate_row *row = gate_state_next(state);
 
     end_row(row, "infra", NULL);
-    CHECK(gate_row_is(row, "waiting"));
+    CHECK(row->state == ROW_WAITING);
     CHECK(gate_state_next(state) == row);
     end_row(row, "infra", NULL);
-    check_row(row, "done", "infra");
-    CHECK_INT(json_array_size(json_object_get(row, "attempts")), 2);
-    json_decref(state);
+    check_row(row, "infra");
+    CHECK_INT(row->attempts.count, 2);
+    gate_state_free_p(&state);
 }
 
 static void
 test_interrupted_rows_wait_again(void)
 {
-    json_t *state = two_rows(true, NULL), *row = gate_state_next(state);
+    struct gate_state *state = two_rows(true, NULL);
+    struct gate_row *row = gate_state_next(state);
 
     for (int i = 0; i < VERDICT_INTERRUPTIONS_MAX - 1; i++) {
         fixture_trial(row, NULL, LEDGER_INTERRUPTED);
-        CHECK(gate_row_is(row, "waiting"));
+        CHECK(row->state == ROW_WAITING);
     }
     fixture_trial(row, NULL, LEDGER_INTERRUPTED);
-    check_row(row, "done", "infra");
+    check_row(row, "infra");
     fixture_trial(row = gate_state_next(state), NULL, LEDGER_STARTED);
-    CHECK(gate_row_is(row, "running"));
-    json_decref(state);
+    CHECK(row->state == ROW_RUNNING);
+    gate_state_free_p(&state);
 }
 
 /* Once after each start of the gate: the system may never stop changing. */
 static void
 test_rows_of_another_build_run_again(void)
 {
-    json_auto_t *state = two_rows(false, NULL);
-    json_t *first = gate_state_next(state);
+    CLEANUP(gate_state_free_p) struct gate_state *state = two_rows(false, NULL);
+    struct gate_row *first = gate_state_next(state);
 
     fixture.build = "old";
     end_row(first, "passed", NULL);
     fixture.build = "new";
     end_row(gate_state_next(state), "violation", "stale_read");
-    CHECK(gate_row_is(first, "blocked"));
+    CHECK(first->state == ROW_BLOCKED);
     CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
     fixture.since_ns = 2 * NS_PER_S; /* resumed */
     CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
@@ -204,24 +208,25 @@ test_rows_of_another_build_run_again(void)
 static void
 test_no_manifest_is_internal(void)
 {
-    json_t *state = two_rows(true, NULL), *row = gate_state_next(state);
+    struct gate_state *state = two_rows(true, NULL);
+    struct gate_row *row = gate_state_next(state);
 
     fixture_trial(row, NULL, LEDGER_FINISHED);
-    check_row(row, "done", "internal");
-    CHECK_STR(json_string_value(json_object_get(gate_row_attempt(row), "text")),
-              "signal 11");
-    json_decref(state);
+    check_row(row, "internal");
+    CHECK_STR(gate_row_attempt(row)->text, "signal 11");
+    gate_state_free_p(&state);
 }
 
 static void
 test_blocked_and_shortened_rows_are_missing(void)
 {
-    json_t *state = two_rows(true, "no QEMU"), *row = gate_state_next(state);
+    struct gate_state *state = two_rows(true, "no QEMU");
+    struct gate_row *row = gate_state_next(state);
 
     end_row(row, "passed", NULL);
     CHECK(gate_state_next(state) == NULL);
     CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
-    json_decref(state);
+    gate_state_free_p(&state);
 
     state = two_rows(true, NULL);
     for (int i = 0; i < 2; i++) {
@@ -230,48 +235,52 @@ test_blocked_and_shortened_rows_are_missing(void)
                 i == 0 ? NULL : "stale_read");
     }
     CHECK_INT(fixture_status(), STATUS_PASSED);
-    json_object_set_new(row, "shortened", json_true());
+    row->shortened = true;
     CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
-    json_object_set_new(state, "release", json_false());
+    state->plan.scope.release = false;
     CHECK_INT(fixture_status(), STATUS_PASSED);
-    json_decref(state);
+    gate_state_free_p(&state);
 }
 
 static void
 test_a_row_that_does_not_block(void)
 {
-    json_t *state = two_rows(true, NULL);
-    json_t *row = json_array_get(gate_state_rows(state), 0);
-    json_t *canary = json_array_get(gate_state_rows(state), 1);
+    struct gate_state *state = two_rows(true, NULL);
+    struct gate_row *row = state->rows.items[0];
+    struct gate_row *canary = state->rows.items[1];
 
     end_row(canary, "violation", "stale_read");
-    json_object_set_new(row, "blocking", json_false());
+    row->blocking = false;
     CHECK_INT(fixture_status(), STATUS_PASSED);
     end_row(row, "unknown", NULL);
     CHECK_INT(fixture_status(), STATUS_PASSED);
     end_row(row, "violation", "lost_write");
     CHECK_INT(fixture_status(), STATUS_VIOLATION);
-    json_decref(state);
+    gate_state_free_p(&state);
 }
 
 static void
 test_state_survives_its_file(void)
 {
     char dir[] = "/tmp/ordeal-gate-XXXXXX";
-    json_t *state = two_rows(true, NULL), *again;
+    struct gate_state *state = two_rows(true, NULL), *again;
+    json_auto_t *saved = NULL, *loaded = NULL;
     struct error err = {0};
 
     CHECK(mkdtemp(dir) != NULL);
     fixture_trial(gate_state_next(state), NULL, LEDGER_STARTED);
     CHECK_OK(gate_state_save(dir, state, &err), &err);
     again = gate_state_load(dir, &err);
-    CHECK(again != NULL && json_equal(again, state));
-    json_decref(again);
-    json_object_set_new(state, "schema", json_integer(99));
+    CHECK(again != NULL);
+    saved = gate_state_to_json(state);
+    loaded = gate_state_to_json(again);
+    CHECK(json_equal(saved, loaded));
+    gate_state_free_p(&again);
+    state->schema = 99;
     CHECK_OK(gate_state_save(dir, state, &err), &err);
     CHECK(gate_state_load(dir, &err) == NULL);
     CHECK_INT(err.kind, ERROR_CONFIG);
-    json_decref(state);
+    gate_state_free_p(&state);
     CHECK_OK(dir_remove(dir, &err), &err);
 }
 
@@ -284,24 +293,20 @@ static const char claims_text[] =
     "          \"scenarios\":[\"pl*\"]}}}]";
 
 static void
-check_claim(const json_t *state, const char *tests, const char *expected,
+check_claim(struct gate_state *state, const char *tests, const char *expected,
             const char *missing)
 {
-    json_t *claims = json_loads(claims_text, 0, NULL), *result, *claim;
+    json_t *claims = json_loads(claims_text, 0, NULL);
     json_t *results;
     struct error err = {0};
 
     results =
         tests == NULL ? NULL : test_results_of_tree(tests, claims, "abc", &err);
     CHECK((results == NULL) == (tests == NULL));
-    result = claims_weigh_list(claims, state, results, &err);
+    CHECK_OK(claims_update_from(state, claims, results, &err), &err);
     json_decref(results);
-    CHECK(result != NULL);
-    claim = json_array_get(result, 0);
-    CHECK_STR(json_string_value(json_object_get(claim, "state")), expected);
-    CHECK(strstr(json_string_value(json_object_get(claim, "missing")),
-                 missing) != NULL);
-    json_decref(result);
+    CHECK_STR(claim_state_names[state->claims.items[0]->state], expected);
+    CHECK(strstr(state->claims.items[0]->missing, missing) != NULL);
     json_decref(claims);
 }
 
@@ -321,8 +326,8 @@ static void
 test_claims_follow_from_runs(void)
 {
     char dir[] = "/tmp/ordeal-gate-XXXXXX";
-    json_t *state = two_rows(true, NULL);
-    json_t *row = json_array_get(gate_state_rows(state), 0);
+    struct gate_state *state = two_rows(true, NULL);
+    struct gate_row *row = state->rows.items[0];
     struct error err = {0};
 
     CHECK(mkdtemp(dir) != NULL);
@@ -337,13 +342,13 @@ test_claims_follow_from_runs(void)
     write_file(dir, "test-a", "", -10);
     check_claim(state, dir, "PARTIAL", "before the last build");
     write_file(dir, "test-a", "", 10);
-    json_object_set_new(row, "shortened", json_true());
+    row->shortened = true;
     check_claim(state, dir, "PARTIAL", "shortened");
     end_row(row, "violation", "double_allocation");
     check_claim(state, dir, "NOT PROVEN", "double_allocation is invalid");
-    json_object_set_new(row, "state", json_string("blocked"));
+    row->state = ROW_BLOCKED;
     check_claim(state, dir, "BLOCKED", "plain is blocked");
-    json_decref(state);
+    gate_state_free_p(&state);
     CHECK_OK(dir_remove(dir, &err), &err);
 }
 
@@ -467,54 +472,50 @@ test_results_are_handed_over(void)
 static void
 test_shipped_claims_are_whole(void)
 {
-    json_t *state = two_rows(true, NULL), *claims;
+    struct gate_state *state = two_rows(true, NULL);
     struct error err = {0};
 
-    claims = claims_weigh(state, NULL, &err);
-    if (claims == NULL)
-        printf("# %s\n", err.text);
-    CHECK(json_array_size(claims) >= 7);
-    json_decref(claims);
-    json_decref(state);
+    CHECK_OK(claims_update(state, NULL, &err), &err);
+    CHECK(state->claims.count >= 7);
+    gate_state_free_p(&state);
 }
 
 /* ---- the screen ---- */
 
 /* A suite of 200 rows, of which some failed. */
-static json_t *
+static struct gate_state *
 many_rows(unsigned violations)
 {
     struct matrix m = {.suite = xstrdup("many"),
                        .description = xstrdup(""),
                        .rows = xcalloc(200, sizeof(*m.rows)),
                        .row_count = 200};
-    json_t *state, *row;
+    struct gate_state *state;
     size_t i;
 
     for (i = 0; i < 200; i++)
         row_init(&m.rows[i], i % 2 == 0 ? "even" : "odd");
     state = fixture_begin(gate_state_new(&m, 7, 0));
     matrix_release(&m);
-    json_array_foreach (gate_state_rows(state), i, row) {
-        if (i >= 200 - violations)
+    FOR_EACH (row, state->rows) {
+        if (row->number > 200 - violations)
             end_row(row, "violation", "stale_read");
         else
             end_row(row, "passed", NULL);
     }
-    json_object_set_new(state, "status",
-                        json_string(violations > 0 ? "violation" : "passed"));
-    json_object_set_new(state, "state", json_string("finished"));
+    state->outcome = gate_outcome_of(fixture_status());
+    state->progress = GATE_FINISHED;
     return state;
 }
 
 static void
 test_assertions_that_no_run_met(void)
 {
-    json_auto_t *state = two_rows(false, NULL);
+    CLEANUP(gate_state_free_p) struct gate_state *state = two_rows(false, NULL);
     CLEANUP(buf_release) struct buf out = {.max = 1u << 20};
 
     for (size_t i = 0; i < 2; i++) {
-        json_t *row = json_array_get(gate_state_rows(state), i);
+        struct gate_row *row = state->rows.items[i];
         json_auto_t *manifest = manifest_of("passed", NULL);
 
         json_object_set_new(
@@ -522,7 +523,7 @@ test_assertions_that_no_run_met(void)
             json_pack("{s:b, s:b}", "a snapshot", i == 0, "a split", false));
         fixture_trial(row, manifest, LEDGER_FINISHED);
     }
-    gate_verdict(&out, state, "gate", 0, false);
+    gate_screen(&out, state, "gate", 0, false);
     CHECK(
         strstr(buf_text(&out),
                "1 sometimes assertions (see the report), such as 'a split'") !=
@@ -534,13 +535,13 @@ static void
 test_verdict_fits_a_screen(void)
 {
     for (unsigned violations = 0; violations < 30; violations += 7) {
-        json_t *state = many_rows(violations);
+        struct gate_state *state = many_rows(violations);
         struct buf out;
         unsigned lines = 0;
         const char *last = "";
 
         buf_init(&out, 1u << 20);
-        gate_verdict(&out, state, "runs/gates/many-and-a-long-name", 80, false);
+        gate_screen(&out, state, "runs/gates/many-and-a-long-name", 80, false);
         for (const char *p = buf_text(&out); *p != '\0';
              p += strcspn(p, "\n"), p += *p == '\n') {
             CHECK(strcspn(p, "\n") <= 80);
@@ -555,20 +556,20 @@ test_verdict_fits_a_screen(void)
         if (violations > 0)
             CHECK(strncmp(buf_text(&out), "violation    ", 13) == 0);
         buf_release(&out);
-        json_decref(state);
+        gate_state_free_p(&state);
     }
 }
 
 static void
 test_rows_by_pattern(void)
 {
-    json_t *state = many_rows(0);
+    struct gate_state *state = many_rows(0);
 
-    json_object_set_new(state, "release", json_true());
+    state->plan.scope.release = true;
     CHECK_INT(gate_state_only(state, "ev*"), 100);
-    CHECK(json_is_false(json_object_get(state, "release")));
+    CHECK(!state->plan.scope.release);
     CHECK_INT(gate_state_only(state, "none"), 0);
-    json_decref(state);
+    gate_state_free_p(&state);
 }
 
 /* The suite's name needs escapes; a row that did not run has no samples. */
@@ -582,13 +583,14 @@ test_metrics_of_a_gate(void)
         "row=\"1\",scenario=\"plain\",system=\"replica\",bug=\"\"} 0\n",
         ("ordeal_gate_ended_timestamp_seconds{suite=\"a\\\"b\\\\c\"} "
          "1769903999\n")};
-    json_t *state = two_rows(true, "no KVM"), *row = gate_state_next(state);
+    struct gate_state *state = two_rows(true, "no KVM");
+    struct gate_row *row = gate_state_next(state);
     struct buf out;
 
     end_row(row, "violation", "double_allocation");
-    json_object_set_new(state, "suite", json_string("a\"b\\c"));
-    json_object_set_new(state, "status", json_string("violation"));
-    json_object_set_new(state, "ended_at", json_string("2026-01-31T23:59:59Z"));
+    string_set(&state->plan.suite, "a\"b\\c");
+    state->outcome = gate_outcome_of(STATUS_VIOLATION);
+    string_set(&state->ended_at, "2026-01-31T23:59:59Z");
     buf_init(&out, 1u << 20);
     gate_metrics(&out, state);
     for (unsigned i = 0; i < ARRAY_LEN(told); i++) {
@@ -598,7 +600,7 @@ test_metrics_of_a_gate(void)
     }
     CHECK(strstr(buf_text(&out), "scenario=\"canary\"") == NULL);
     buf_release(&out);
-    json_decref(state);
+    gate_state_free_p(&state);
 }
 
 int

@@ -56,7 +56,7 @@ static const struct ledger_trial whole = {
     .bundle = "/b",
     .operations = 8,
     .status = STATUS_VIOLATION,
-    .build = {"db", {"d", "f", "i", "v"}},
+    .build = {.subject = "db", .parts = {"d", "f", "i", "v"}},
     .findings = findings,
     .finding_count = 2,
     .reasons = &(struct report_reason){STATUS_UNKNOWN, "t", CAUSE_CHECKER, "n"},

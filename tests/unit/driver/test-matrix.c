@@ -192,13 +192,13 @@ count_faults(const struct plan *p, uint64_t *ret_all, uint64_t *ret_primary)
 
 /* A short run that is honest can pass, and one of which nothing came cannot. */
 static void
-check_short_row(const struct matrix_row *row, const json_t *state, size_t i)
+check_short_row(const struct matrix_row *row, const struct gate_state *state,
+                size_t i)
 {
     struct error err = {0};
     struct scenario *s = scenario_load(row->scenario, &err);
     struct scenario_evidence least = scenario_evidence_for(s, row->window_ns);
-    uint64_t seed =
-        gate_row_seed(state, json_array_get(gate_state_rows(state), i));
+    uint64_t seed = gate_row_seed(state, state->rows.items[i]);
     uint64_t faults, primary;
     struct plan plan = {0};
 
@@ -240,7 +240,8 @@ test_the_suite_of_ci(void)
 {
     struct error err = {0};
     struct matrix m, all;
-    json_t *state, *here = json_object(), *there = json_object();
+    struct gate_state *state;
+    json_t *here = json_object(), *there = json_object();
 
     CHECK_OK(matrix_load(&(struct matrix_options){.suite = "ci"}, &m, &err),
              &err);
@@ -260,7 +261,7 @@ test_the_suite_of_ci(void)
     CHECK_INT(json_object_size(there), json_object_size(here));
     json_decref(here);
     json_decref(there);
-    json_decref(state);
+    gate_state_free_p(&state);
     matrix_release(&m);
     matrix_release(&all);
 }

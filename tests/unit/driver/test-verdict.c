@@ -92,7 +92,7 @@ struct sample {
     unsigned findings, excused, reasons, faults;
     bool confirmed;
     unsigned subject;
-    unsigned build[BUILD_PART_COUNT]; /* 0: not learned */
+    unsigned build[BUILD_INPUTS]; /* 0: not learned */
 };
 
 struct world {
@@ -135,9 +135,13 @@ record_of(const struct sample *s)
         return t;
     t->ended_ns = s->started_ns + 1;
     t->build.subject = s->subject == 0 ? "db" : "queue";
-    for (size_t i = 0; i < BUILD_PART_COUNT; i++)
+    for (size_t i = 0; i < BUILD_INPUTS; i++)
         if (s->build[i] != 0)
             t->build.parts[i] = arena_printf(&arena, "%u", s->build[i]);
+    /* Records of older releases have no inputs. */
+    if (s->id % 3 != 0 && s->build[BUILD_FILES] != 0)
+        t->build.parts[BUILD_INPUTS] = arena_printf(
+            &arena, "%u %u", s->build[BUILD_DEFINITION], s->build[BUILD_FILES]);
     t->findings = arena_alloc(&arena, sizeof(findings));
     t->reasons = arena_alloc(&arena, sizeof(reasons));
     t->faults = arena_alloc(&arena, ARRAY_LEN(faults) * sizeof(*t->faults));
@@ -308,7 +312,7 @@ draw_sample(struct rng *r, struct world *w, struct sample *s, double trouble)
     s->faults = draw_bits(r, ARRAY_LEN(faults), 0.5);
     s->confirmed = rng_chance(r, 0.7);
     s->subject = rng_chance(r, 0.2);
-    for (size_t i = 0; i < BUILD_PART_COUNT; i++)
+    for (size_t i = 0; i < BUILD_INPUTS; i++)
         if (i == BUILD_DEFINITION || rng_chance(r, 0.7))
             s->build[i] = 1 + rng_chance(r, trouble / 4);
 }
@@ -422,7 +426,12 @@ violation_needs_a_new_finding_and_no_more(struct rng *r, struct world *w)
     size_t count = 0;
 
     for (size_t i = 0; i < w->count; i++) {
-        if (expects(w, &w->samples[i]) || new_findings(w, &w->samples[i]) == 0)
+        const struct sample *one = &w->samples[i];
+        unsigned counted = !expects(w, one)         ? ~0u
+                           : row_of(w, one)->canary ? CRASH | LOGGED
+                                                    : 0;
+
+        if ((new_findings(w, one) & counted) == 0)
             continue;
         s = &w->samples[i];
         count++;
@@ -532,7 +541,7 @@ builds_differ(const struct sample *a, const struct sample *b)
 {
     bool differ = false;
 
-    for (size_t i = 0; i < BUILD_PART_COUNT; i++)
+    for (size_t i = 0; i < BUILD_INPUTS; i++)
         differ |=
             a->build[i] != 0 && b->build[i] != 0 && a->build[i] != b->build[i];
     return differ && a->subject == b->subject && a->state != LEDGER_STARTED &&
@@ -819,6 +828,8 @@ test_a_canary_is_missed_twice(void)
     retry = add(&w, PURPOSE_ROW, 1);
     check_first_row(&w, STATUS_INSUFFICIENT, STATUS_INSUFFICIENT, false);
     retry->findings = LOST | CRASH;
+    check_first_row(&w, STATUS_VIOLATION, STATUS_VIOLATION, false);
+    retry->findings = LOST | OUTAGE;
     check_first_row(&w, STATUS_PASSED, STATUS_PASSED, false);
 }
 

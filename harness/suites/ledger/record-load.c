@@ -2,20 +2,13 @@
 /* Makes a trial's record from its bundle. */
 #include "config.h"
 
-#include <ctype.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "analyzer/analyzer.h"
 #include "analyzer/anomaly.h"
-#include "artifacts/bundle.h"
-#include "artifacts/issue/issue.h"
 #include "base/json-get.h"
-#include "base/yaml.h"
-#include "harness/deployment/inventory.h"
-#include "harness/suites/ledger/builds.h"
-#include "systems/knobs.h"
+#include "harness/suites/ledger/ledger.h"
 
 /* Of one trial, and as many routine errors. */
 #define BUNDLE_SUSPECTS_MAX 64
@@ -29,51 +22,6 @@ bundle_copy_text(struct arena *a, const json_t *object, const char *key)
 }
 
 /* ---- the build ---- */
-
-/* Drops what differs between trials of one build, or between checkouts. */
-static void
-build_strip(json_t *value)
-{
-    const char *key;
-    json_t *inner;
-
-    json_object_del(value, KNOBS_KEY);
-    json_object_del(value, "directory");
-    json_object_foreach (value, key, inner)
-        build_strip(inner);
-}
-
-/* Takes the value. Returns NULL without one. */
-static const char *
-build_digest(struct arena *a, json_t *value)
-{
-    json_auto_t *taken = value, *digest = NULL;
-    CLEANUP_FREE char *text = NULL;
-
-    if (taken == NULL)
-        return NULL;
-    build_strip(taken);
-    text = json_dumps(taken, JSON_SORT_KEYS | JSON_ENCODE_ANY);
-    digest = builds_digest(text, strlen(text));
-    return arena_strdup(a, json_string_value(digest));
-}
-
-static const char *
-build_subject(const char *bundle, const json_t *manifest, struct arena *a)
-{
-    CLEANUP_FREE char *path = xasprintf("%s/scenario.yaml", bundle);
-    struct error ignored = {0}; /* such trials share the default's subject */
-    json_auto_t *scenario = NULL;
-    json_t *word;
-
-    if (bundle_option(manifest, "system") != NULL)
-        return LEDGER_GIVEN_SYSTEM;
-    scenario = yaml_load_file(path, &ignored);
-    word = json_object_get(scenario, "system");
-    return build_digest(a, json_is_object(word)
-                               ? json_incref(word)
-                               : json_pack("{s:O?}", "name", word));
-}
 
 /* The nodes are asked for images and versions at the end. Then some may be
  * down, or run the other program of an upgrade. */
@@ -91,81 +39,6 @@ build_was_seen_whole(const struct ledger_trial *t)
         if (strcmp(t->findings[i].checker, "availability") == 0)
             return false;
     return true;
-}
-
-/* A program may log while it prints its version, so times of day are masked. */
-static const char *
-build_version(struct arena *a, const char *text)
-{
-    char *masked = text == NULL ? NULL : arena_strdup(a, text), *to = masked;
-
-    while (text != NULL && *text != '\0') {
-        int len = 0;
-
-        if (isdigit((unsigned char)*text))
-            sscanf(text, "%*2[0-9]:%*2[0-9]:%*[0-9.,]%n", &len);
-        *to++ = len > 0 ? '#' : *text;
-        text += len > 0 ? len : 1;
-    }
-    if (to != NULL)
-        *to = '\0';
-    return masked;
-}
-
-/* A word of a command counts as one of its files. But "--junitxml out.xml" and
- * "> test.log" name reports, which each trial writes anew. */
-static bool
-build_is_report(const char *hash_line, const char *definition)
-{
-    static const char *const endings[] = {".xml", ".json", ".html", ".log",
-                                          ".txt", ".out",  ".tap"};
-    const char *path = strstr(hash_line, "  ./"),
-               *ending = strrchr(hash_line, '.');
-    CLEANUP_FREE char *word = path == NULL ? NULL : xasprintf(" %s", path + 4);
-
-    for (size_t i = 0; word != NULL && i < ARRAY_LEN(endings); i++)
-        if (strcmp(ending, endings[i]) == 0)
-            return strstr(definition, word) != NULL ||
-                   strstr(definition, path + 1) != NULL;
-    return false;
-}
-
-void
-ledger_build_read_inputs(struct ledger_build *b, const char *bundle,
-                         struct arena *a)
-{
-    CLEANUP_FREE char *definition = issue_read(bundle, "system.json");
-    CLEANUP_FREE char *hashes = issue_read(bundle, ISSUE_HASHES);
-    json_t *files = hashes[0] == '\0' ? NULL : json_array();
-    char *save = NULL;
-
-    for (char *line = strtok_r(hashes, "\n", &save); line != NULL;
-         line = strtok_r(NULL, "\n", &save))
-        if (!build_is_report(line, definition))
-            json_array_append_new(files,
-                                  json_stringn(line, strcspn(line, " ")));
-    if (json_array_size(files) == 0)
-        json_decref(TAKE(files));
-    b->parts[BUILD_DEFINITION] =
-        build_digest(a, json_loads(definition, 0, NULL));
-    b->parts[BUILD_FILES] = build_digest(a, files);
-}
-
-static void
-bundle_read_build(struct ledger_trial *t, const json_t *manifest,
-                  struct arena *a)
-{
-    json_auto_t *facts = json_object();
-    const char **parts = t->build.parts;
-
-    inventory_facts(t->bundle, facts);
-    t->build.subject = build_subject(t->bundle, manifest, a);
-    ledger_build_read_inputs(&t->build, t->bundle, a);
-    if (!build_was_seen_whole(t))
-        return;
-    parts[BUILD_IMAGES] = bundle_copy_text(a, facts, "system_images");
-    parts[BUILD_VERSION] =
-        build_version(a, json_get_string(facts, "system_version"));
 }
 
 /* ---- what the trial showed ---- */
@@ -348,8 +221,12 @@ ledger_trial_read(struct ledger_trial *t, const json_t *manifest,
     bundle_read_suspects(t, manifest, a);
     bundle_read_reasons(t, manifest, a);
     bundle_read_faults(t, manifest, a);
-    if (t->bundle != NULL)
-        bundle_read_build(t, manifest, a);
+    if (t->bundle == NULL)
+        return;
+    t->build = build_load(t->bundle, manifest, a);
+    if (build_was_seen_whole(t))
+        build_load_reported(&t->build, t->bundle, t->started_ns, t->ended_ns,
+                            a);
 }
 
 void

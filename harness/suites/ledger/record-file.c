@@ -6,7 +6,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "base/json-get.h"
+#include "base/parse.h"
 #include "harness/suites/ledger/ledger.h"
 
 enum record_type {
@@ -19,19 +19,20 @@ enum record_type {
 
 struct record_field {
     const char *key; /* NULL ends a table */
+    size_t key_len;
     enum record_type type;
     size_t offset;
     const char *const *words;
 };
 
-static const char *const record_purposes[] = {"row",    "search", "calibration",
-                                              "shrink", "repeat", NULL};
+static const char *const record_purposes[] = {
+    "row", "search", "calibration", "shrink", "repeat", "build", NULL};
 static const char *const record_states[] = {"started", "interrupted",
                                             "finished", NULL};
 
 #define FIELD(type, name, kind, words)                                         \
     {                                                                          \
-#name, kind, offsetof(struct type, name), words                        \
+#name, sizeof(#name) - 1, kind, offsetof(struct type, name), words     \
     }
 #define TRIAL(name, kind) FIELD(ledger_trial, name, kind, NULL)
 #define FINDING(name, kind) FIELD(ledger_finding, name, kind, NULL)
@@ -39,7 +40,8 @@ static const char *const record_states[] = {"started", "interrupted",
 #define FAULT(name, kind) FIELD(ledger_fault, name, kind, NULL)
 #define PART(key, part)                                                        \
     {                                                                          \
-        key, RECORD_TEXT, offsetof(struct ledger_build, parts[part]), NULL     \
+        key, sizeof(key) - 1, RECORD_TEXT,                                     \
+            offsetof(struct build, parts[part]), NULL                          \
     }
 
 static const struct record_field record_trial[] = {
@@ -59,6 +61,7 @@ static const struct record_field record_trial[] = {
     TRIAL(offset, RECORD_NUMBER),
     TRIAL(bundle, RECORD_TEXT),
     TRIAL(operations, RECORD_NUMBER),
+    TRIAL(alike, RECORD_NUMBER),
     {0},
 };
 static const struct record_field record_status[] = {
@@ -66,11 +69,13 @@ static const struct record_field record_status[] = {
     {0},
 };
 static const struct record_field record_build[] = {
-    FIELD(ledger_build, subject, RECORD_TEXT, NULL),
+    FIELD(build, subject, RECORD_TEXT, NULL),
     PART("definition", BUILD_DEFINITION),
     PART("files", BUILD_FILES),
     PART("images", BUILD_IMAGES),
     PART("version", BUILD_VERSION),
+    PART("inputs", BUILD_INPUTS),
+    FIELD(build, hashes, RECORD_TEXT, NULL),
     {0},
 };
 static const struct record_field record_finding[] = {
@@ -186,10 +191,10 @@ ledger_trial_to_json(const struct ledger_trial *t)
     return json;
 }
 
-/* ---- reading ---- */
+/* ---- reading: a merge reads many records, so these are trees ---- */
 
 static bool
-record_read_value(const struct record_field *f, const json_t *value,
+record_read_value(const struct record_field *f, const struct tree *value,
                   struct arena *a, void *at)
 {
     unsigned word = 0;
@@ -198,126 +203,106 @@ record_read_value(const struct record_field *f, const json_t *value,
         return f->type != RECORD_NAME && f->type != RECORD_WORD;
     switch (f->type) {
     case RECORD_NUMBER:
-        *(int64_t *)at = json_integer_value(value);
-        return json_is_integer(value) && json_integer_value(value) >= 0;
+        *(int64_t *)at = value->kind == TREE_INT ? value->integer : -1;
+        return *(int64_t *)at >= 0;
     case RECORD_FLAG:
-        *(bool *)at = json_is_true(value);
-        return json_is_boolean(value);
+        *(bool *)at = value->kind == TREE_BOOL && value->truth;
+        return value->kind == TREE_BOOL;
     case RECORD_WORD:
-        while (f->words[word] != NULL && !json_string_is(value, f->words[word]))
+        while (f->words[word] != NULL && !tree_is(value, f->words[word]))
             word++;
         *(unsigned *)at = word;
         return f->words[word] != NULL;
     default:
-        if (json_is_string(value))
-            *(const char **)at = arena_strdup(a, json_string_value(value));
-        return json_is_string(value);
+        if (value->kind == TREE_STRING)
+            *(const char **)at = arena_strndup(a, value->text, value->count);
+        return value->kind == TREE_STRING;
     }
 }
 
+static const struct tree *
+record_find(const struct tree *map, const char *key, size_t len)
+{
+    for (size_t i = 0; i < map->count; i++) {
+        const struct tree *pair = &map->items[2 * i];
+
+        if (pair->count == len && pair->kind == TREE_STRING &&
+            memcmp(pair->text, key, len) == 0)
+            return pair + 1;
+    }
+    return NULL;
+}
+
+#define RECORD_FIND(map, key) record_find(map, key, sizeof(key) - 1)
+
 static bool
-record_read(const struct record_field *fields, const json_t *object,
+record_read(const struct record_field *fields, const struct tree *map,
             struct arena *a, void *into)
 {
-    bool ok = json_is_object(object);
+    bool ok = map != NULL && map->kind == TREE_MAP;
 
     for (const struct record_field *f = fields; ok && f->key != NULL; f++)
-        ok = record_read_value(f, json_object_get(object, f->key), a,
+        ok = record_read_value(f, record_find(map, f->key, f->key_len), a,
                                (char *)into + f->offset);
     return ok;
 }
 
 /* Returns the items, or NULL. */
 static void *
-record_read_list(const struct record_field *fields, const json_t *list,
+record_read_list(const struct record_field *fields, const struct tree *list,
                  size_t size, struct arena *a, size_t *ret_count)
 {
-    char *items = arena_alloc(a, json_array_size(list) * size + 1);
-    bool ok = json_is_array(list);
+    char *items;
 
-    *ret_count = json_array_size(list);
-    for (size_t i = 0; ok && i < *ret_count; i++)
-        ok = record_read(fields, json_array_get(list, i), a, items + i * size);
-    return ok ? items : NULL;
+    if (list == NULL || list->kind != TREE_LIST)
+        return NULL;
+    items = arena_alloc(a, list->count * size + 1);
+    for (size_t i = 0; i < list->count; i++)
+        if (!record_read(fields, &list->items[i], a, items + i * size))
+            return NULL;
+    *ret_count = list->count;
+    return items;
+}
+
+struct ledger_trial *
+ledger_trial_from_tree(struct arena *a, const struct tree *tree)
+{
+    static const struct tree none = {.kind = TREE_LIST};
+    struct ledger_trial *t = arena_alloc(a, sizeof(*t));
+
+    if (!record_read(record_trial, tree, a, t))
+        return NULL;
+    if (t->state == LEDGER_STARTED)
+        return t;
+    t->findings =
+        record_read_list(record_finding, RECORD_FIND(tree, "findings"),
+                         sizeof(*t->findings), a, &t->finding_count);
+    t->reasons = record_read_list(record_reason, RECORD_FIND(tree, "reasons"),
+                                  sizeof(*t->reasons), a, &t->reason_count);
+    t->faults = record_read_list(record_fault, RECORD_FIND(tree, "faults"),
+                                 sizeof(*t->faults), a, &t->fault_count);
+    t->suspects =
+        record_read_list(record_suspect, RECORD_FIND(tree, "suspects") ?: &none,
+                         sizeof(*t->suspects), a, &t->suspect_count);
+    if (t->findings == NULL || t->reasons == NULL || t->faults == NULL ||
+        t->suspects == NULL || !record_read(record_status, tree, a, t) ||
+        !record_read(record_build, RECORD_FIND(tree, "build"), a, &t->build))
+        return NULL;
+    return t;
 }
 
 struct ledger_trial *
 ledger_trial_from_json(struct arena *a, const json_t *json)
 {
-    struct ledger_trial *t = arena_alloc(a, sizeof(*t));
+    CLEANUP_FREE char *text = json_dumps(json, JSON_COMPACT);
+    CLEANUP(parse_release) struct parse parser;
+    struct tree tree;
 
-    if (!record_read(record_trial, json, a, t))
+    parse_init(&parser);
+    if (text == NULL)
         return NULL;
-    if (t->state == LEDGER_STARTED)
-        return t;
-    t->findings =
-        record_read_list(record_finding, json_object_get(json, "findings"),
-                         sizeof(*t->findings), a, &t->finding_count);
-    t->reasons =
-        record_read_list(record_reason, json_object_get(json, "reasons"),
-                         sizeof(*t->reasons), a, &t->reason_count);
-    t->faults = record_read_list(record_fault, json_object_get(json, "faults"),
-                                 sizeof(*t->faults), a, &t->fault_count);
-    t->suspects =
-        record_read_list(record_suspect, json_object_get(json, "suspects"),
-                         sizeof(*t->suspects), a, &t->suspect_count);
-    return (t->suspects != NULL || json_object_get(json, "suspects") == NULL) &&
-                   t->findings != NULL && t->reasons != NULL &&
-                   t->faults != NULL &&
-                   record_read(record_status, json, a, t) &&
-                   record_read(record_build, json_object_get(json, "build"), a,
-                               &t->build)
-               ? t
+    parse_begin(&parser, text, strlen(text), true);
+    return json_value(&parser, &tree) == PARSED
+               ? ledger_trial_from_tree(a, &tree)
                : NULL;
-}
-
-/* ---- questions ---- */
-
-bool
-ledger_trial_violates(const struct ledger_trial *t)
-{
-    for (size_t i = 0; i < t->finding_count; i++)
-        if (!t->findings[i].excused)
-            return true;
-    return false;
-}
-
-bool
-ledger_trial_is_excused(const struct ledger_trial *t)
-{
-    for (size_t i = 0; i < t->finding_count; i++)
-        if (t->findings[i].excused)
-            return true;
-    return false;
-}
-
-bool
-ledger_trial_shows(const struct ledger_trial *t, const char *signature)
-{
-    for (size_t i = 0; i < t->finding_count; i++) {
-        const struct ledger_finding *f = &t->findings[i];
-
-        if (!f->excused &&
-            (strcmp(f->signature, signature) == 0 ||
-             (f->former != NULL && strcmp(f->former, signature) == 0)))
-            return true;
-    }
-    return false;
-}
-
-bool
-ledger_trial_has_cause(const struct ledger_trial *t, enum report_cause cause)
-{
-    for (size_t i = 0; i < t->reason_count; i++)
-        if (t->reasons[i].cause == cause)
-            return true;
-    return false;
-}
-
-bool
-ledger_trial_is_newer(const struct ledger_trial *a,
-                      const struct ledger_trial *b)
-{
-    return a->started_ns != b->started_ns ? a->started_ns > b->started_ns
-                                          : strcmp(a->id, b->id) > 0;
 }

@@ -308,3 +308,16 @@ subject_scenario(const struct subject *s, const char *family, const char *id)
         "workload",
         json_deep_copy(json_get_path(s->families, family, "workload")));
 }
+
+struct gap_roles
+subject_roles(const struct subject *s)
+{
+    const struct layout *l = &s->system->layout;
+    struct gap_roles roles = {0};
+
+    for (const struct role *r = l->roles; r < l->roles + l->role_count; r++)
+        if (!r->helper && roles.count < ARRAY_LEN(roles.names))
+            snprintf(roles.names[roles.count++], sizeof(roles.names[0]), "%s",
+                     r->name);
+    return roles.count == 1 ? (struct gap_roles){0} : roles;
+}

@@ -8,6 +8,7 @@
 #include "base/json-get.h"
 #include "base/params.h"
 #include "base/process.h"
+#include "base/yaml.h"
 #include "harness/deployment/readiness.h"
 #include "harness/run/parts.h"
 #include "harness/run/slips.h"
@@ -15,6 +16,7 @@
 #include "harness/scenario/scenario.h"
 #include "harness/scenario/yaml-line.h"
 #include "harness/suites/gate/matrix.h"
+#include "harness/suites/ledger/build.h"
 #include "nemesis/plan/schedule.h"
 #include "workloads/catalog.h"
 
@@ -259,6 +261,41 @@ matrix_row_fill(const json_t *run, const struct scenario *s, int64_t window_ns,
                : matrix_row_windows(ret, run, s, window_ns, err);
 }
 
+/* Generated suites may have absolute paths, which differ between checkouts. */
+static void
+matrix_make_relative(json_t *value, const char *cwd)
+{
+    const char *text = json_string_value(value), *key;
+    size_t len = strlen(cwd);
+    json_t *inner;
+
+    if (text != NULL && strncmp(text, cwd, len) == 0 && text[len] == '/')
+        json_string_set(value, text + len + 1);
+    json_object_foreach (value, key, inner)
+        matrix_make_relative(inner, cwd);
+}
+
+/* Notes what the parts of a gate compare. */
+static void
+matrix_row_identify(struct matrix_row *row, const json_t *run,
+                    const struct scenario *s, bool names_system)
+{
+    CLEANUP(arena_release) struct arena a = {0};
+    CLEANUP_FREE char *cwd = get_current_dir_name();
+    json_auto_t *written = json_deep_copy(run);
+
+    if (row->definition == NULL)
+        json_object_set_new(
+            written, "scenario",
+            yaml_load_text("", s->text, strlen(s->text), &(struct error){0}));
+    if (cwd != NULL)
+        matrix_make_relative(written, cwd);
+    row->written = digest_of_json(written);
+    if (names_system)
+        row->subject = xstrdup(
+            build_subject(json_get_path(written, "scenario", "system"), &a));
+}
+
 static int
 matrix_row_load(const json_t *run, size_t number,
                 const struct matrix_options *o, struct matrix_row *ret,
@@ -281,6 +318,8 @@ matrix_row_load(const json_t *run, size_t number,
     if (result == 0 && matrix_row_fill(run, s, o->window_ns, ret, err) < 0)
         result = error_wrap(err, "%s (%s)", where,
                             json_get_string_or(run, "scenario", s->id));
+    if (result == 0 && o->derived == NULL)
+        matrix_row_identify(ret, run, s, o->target.system == NULL);
     scenario_free(s);
     return result;
 }
@@ -417,6 +456,7 @@ matrix_load(const struct matrix_options *options, struct matrix *ret,
     m.description = matrix_text(object, "description");
     m.release = json_get_bool(object, "release");
     m.object = object;
+    m.derived = o->derived != NULL;
     result = matrix_seed(object, &m, err) < 0
                  ? -1
                  : matrix_target(object, &o->target, err);
@@ -451,6 +491,7 @@ matrix_release(struct matrix *m)
         free(row->bug);
         free(row->blocked);
         free(row->unavailable);
+        free(row->subject);
         free(row->class);
         free(row->canary);
         json_decref(row->definition);

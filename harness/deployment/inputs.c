@@ -1,0 +1,411 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include <dirent.h>
+#include <fnmatch.h>
+#include <limits.h>
+
+#include "base/array.h"
+#include "base/buf.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/output.h"
+#include "base/parse.h"
+#include "harness/deployment/hash-cache.h"
+#include "harness/deployment/inputs.h"
+#include "systems/knobs.h"
+#include "systems/program/program.h"
+
+#define INPUTS_DEFINITION "the definition"
+
+/* Patterns of fnmatch(3). Only names show whether a command reads a file or
+ * writes it: the file's own, and that of the option before it. */
+#define INPUTS_SCRIPT "*.@(py|js|mjs|cjs|ts|rb|pl|php|lua|sh|go|java|clj|exs)"
+#define INPUTS_LOG "*.@(log|out|tap|html)"
+#define INPUTS_DATA "*.@(json|xml|txt)"
+#define INPUTS_READS "@(<|-c|*@(conf|setting)*)"
+#define INPUTS_WRITES                                                          \
+    "@(*>|-o|tee|?(*[-_/])@(out|log|report|result|junit|trace)*)"
+
+/* Why a file is listed. The first reason that applies to a name counts. */
+enum input_kind {
+    INPUT_COPIED,   /* to the nodes */
+    INPUT_WRITTEN,  /* by a command, so it is no input */
+    INPUT_ARGUMENT, /* of a command */
+    INPUT_USED,     /* below a path of 'uses' */
+    INPUT_MODULE,
+};
+
+struct input {
+    enum input_kind kind;
+    const char
+        *path; /* absolute, or "./" and a path in the system's directory */
+    const char *name;
+    struct digest digest;
+};
+
+struct inputs {
+    struct arena *arena;
+    const char *directory;
+    char output[PATH_MAX]; /* where this process writes bundles, or "" */
+    struct input *files;
+    size_t count, cap;
+};
+
+static bool
+inputs_match(const char *pattern, const char *text)
+{
+    return fnmatch(pattern, text, FNM_EXTMATCH | FNM_CASEFOLD) == 0;
+}
+
+static const char *
+inputs_join(const struct inputs *in, const char *dir, const char *name)
+{
+    bool ended = dir[0] == '\0' || dir[strlen(dir) - 1] == '/';
+
+    return arena_printf(in->arena, "%s%s%s", dir, ended ? "" : "/", name);
+}
+
+static const char *
+inputs_locate(const struct inputs *in, const char *path)
+{
+    return path[0] == '/' ? path : inputs_join(in, in->directory, path);
+}
+
+/* An absolute path differs between hosts, so only its last component counts. */
+static const char *
+inputs_portable_name(const char *path)
+{
+    const char *name = path;
+
+    for (const char *at = path; path[0] == '/' && at[1] != '\0'; at++)
+        if (*at == '/')
+            name = at + 1;
+    while (strncmp(name, "./", 2) == 0)
+        name += 2;
+    return name;
+}
+
+static void
+inputs_add(struct inputs *in, struct input file)
+{
+    file.name = inputs_portable_name(file.name);
+    ARRAY_GROW(in->files, in->count, in->cap, 16);
+    in->files[in->count++] = file;
+}
+
+/* ---- directories ---- */
+
+static bool
+inputs_holds_output(const struct inputs *in, const char *dir)
+{
+    CLEANUP_FREE char *real = realpath(dir, NULL);
+    size_t len = real == NULL ? 0 : strlen(real);
+
+    return len > 0 && strncmp(in->output, real, len) == 0 &&
+           (in->output[len] == '/' || in->output[len] == '\0');
+}
+
+static bool
+inputs_wants_directory(const struct inputs *in, enum input_kind kind,
+                       const char *path)
+{
+    const char *name = basename(path);
+
+    if (inputs_match("@(.|..|__pycache__)", name))
+        return false;
+    if (kind == INPUT_MODULE)
+        return strcmp(name, "lib") == 0 ||
+               path_exists(inputs_join(in, path, "__init__.py"));
+    return kind == INPUT_COPIED || !(inputs_match("@(.git|.*cache)", name) ||
+                                     inputs_holds_output(in, path));
+}
+
+/* Adds the files below 'dir' whose names match. It follows no link to a
+ * directory, and a link that is copied to the nodes stays a link. */
+static void
+inputs_add_below(struct inputs *in, struct input dir, const char *pattern)
+{
+    DIR *entries = opendir(inputs_locate(in, dir.path));
+
+    if (entries == NULL)
+        return;
+    for (const struct dirent *e; (e = readdir(entries)) != NULL;) {
+        const struct input below = {
+            .kind = dir.kind,
+            .path = inputs_join(in, dir.path, e->d_name),
+            .name = inputs_join(in, dir.name, e->d_name)};
+        const char *path = inputs_locate(in, below.path);
+        struct stat st;
+
+        if (lstat(path, &st) < 0)
+            continue;
+        if (S_ISDIR(st.st_mode) && inputs_wants_directory(in, dir.kind, path))
+            inputs_add_below(in, below, pattern);
+        if (S_ISLNK(st.st_mode) && dir.kind != INPUT_COPIED &&
+            stat(path, &st) < 0)
+            continue;
+        if (S_ISREG(st.st_mode) && inputs_match(pattern, e->d_name))
+            inputs_add(in, below);
+    }
+    closedir(entries);
+}
+
+/* ---- what the definition names ---- */
+
+static void
+inputs_make_portable(json_t *path)
+{
+    if (json_is_string(path))
+        json_string_set(path, inputs_portable_name(json_string_value(path)));
+}
+
+/* Adds a file or a directory, and replaces 'value' with its portable name. */
+static void
+inputs_add_path(struct inputs *in, enum input_kind kind, json_t *value)
+{
+    const char *path = json_string_value(value);
+    struct input root = {.kind = kind};
+    struct stat st;
+
+    if (path == NULL || path[0] == '\0')
+        return;
+    root.path = inputs_join(in, path[0] == '/' ? "" : ".", path);
+    root.name = inputs_portable_name(root.path);
+    inputs_make_portable(value);
+    if (stat(inputs_locate(in, root.path), &st) == 0 && S_ISREG(st.st_mode))
+        inputs_add(in, root);
+    else
+        inputs_add_below(in, root,
+                         kind == INPUT_USED ? "!(" INPUTS_LOG ")" : "*");
+}
+
+static void
+inputs_add_paths(struct inputs *in, json_t *keys)
+{
+    const char *name;
+    json_t *value;
+    size_t i;
+
+    inputs_add_path(in, INPUT_COPIED, json_object_get(keys, "binary"));
+    inputs_add_path(in, INPUT_COPIED,
+                    json_object_get(keys, SYSTEM_OTHER_PROGRAM));
+    inputs_make_portable(json_object_get(keys, "image"));
+    json_object_foreach (json_object_get(keys, "files"), name, value)
+        inputs_add_path(in, INPUT_COPIED, value);
+    json_array_foreach (json_object_get(keys, "uses"), i, value)
+        inputs_add_path(in, INPUT_USED, value);
+    json_object_foreach (json_object_get(keys, ROLES_KEY), name, value)
+        inputs_add_paths(in, value);
+}
+
+/* ---- commands ---- */
+
+/* Without a hint, a test command writes its data files, and others read them.
+ */
+static bool
+inputs_is_written(const char *before, const char *word, bool is_test)
+{
+    if (inputs_match(INPUTS_LOG, word) || inputs_match("*>", before))
+        return true;
+    if (!inputs_match(INPUTS_DATA, word) ||
+        inputs_match(INPUTS_READS, before) || inputs_match(INPUTS_READS, word))
+        return false;
+    return is_test || inputs_match(INPUTS_WRITES, before) ||
+           inputs_match(INPUTS_WRITES, word);
+}
+
+static const char *
+inputs_parent(const struct inputs *in, const char *path)
+{
+    return arena_strndup(in->arena, path, (size_t)(basename(path) - path));
+}
+
+/* 'dir' is where the command runs. */
+static void
+inputs_add_command(struct inputs *in, const char *dir, const char *command,
+                   bool is_test)
+{
+    char *rest = arena_strdup(in->arena, command);
+    const char *before = "";
+
+    for (const char *word; (word = strtok_r(rest, " \t\n", &rest)) != NULL;
+         before = word) {
+        const char *name = inputs_portable_name(word);
+        const struct input file = {
+            .kind = inputs_is_written(before, word, is_test) ? INPUT_WRITTEN
+                                                             : INPUT_ARGUMENT,
+            .path = inputs_join(in, dir, name),
+            .name = name};
+        struct stat st;
+
+        if (word[0] == '/' || stat(inputs_locate(in, file.path), &st) < 0 ||
+            !S_ISREG(st.st_mode))
+            continue;
+        inputs_add(in, file);
+        if (inputs_match(INPUTS_SCRIPT, name))
+            inputs_add_below(
+                in,
+                (struct input){.kind = INPUT_MODULE,
+                               .path = inputs_parent(in, file.path),
+                               .name = inputs_parent(in, name)},
+                arena_printf(in->arena, "*%s", strrchr(name, '.')));
+    }
+}
+
+static void
+inputs_add_commands(struct inputs *in, const json_t *params)
+{
+    const char *name;
+    json_t *one;
+
+    inputs_add_command(in, ".", json_get_text(params, "client"), false);
+    json_object_foreach (json_object_get(params, "workloads"), name, one) {
+        const char *dir = json_get_is(one, "directory", in->directory)
+                              ? "."
+                              : json_get_string_or(one, "directory", ".");
+
+        inputs_add_command(in, dir, json_get_text(one, "generator"), false);
+        inputs_add_command(in, dir, json_get_text(one, "checker"), false);
+        inputs_add_command(in, dir, json_get_text(one, "command"), true);
+    }
+}
+
+/* ---- the lists ---- */
+
+static int
+inputs_compare_paths(const void *a, const void *b)
+{
+    return strcmp(((const struct input *)a)->path,
+                  ((const struct input *)b)->path);
+}
+
+/* Files in different directories can have one name. */
+static int
+inputs_compare_names(const void *a, const void *b)
+{
+    const struct input *x = a, *y = b;
+    int order = strcmp(x->name, y->name);
+
+    if (order == 0)
+        order = strcmp(x->digest.hex, y->digest.hex);
+    return order != 0 ? order : (int)x->kind - (int)y->kind;
+}
+
+/* Escapes as sha256sum does. */
+static void
+inputs_put_path(struct buf *out, const struct input *f)
+{
+    buf_printf(out, "%s%s  ", strpbrk(f->path, "\\\n") == NULL ? "" : "\\",
+               f->digest.hex);
+    for (const char *at = f->path; *at != '\0'; at++) {
+        if (*at == '\\' || *at == '\n')
+            buf_puts(out, "\\");
+        buf_append(out, *at == '\n' ? "n" : at, 1);
+    }
+    buf_puts(out, "\n");
+}
+
+/* A name goes into JSON and messages, so it must be printable UTF-8. */
+static void
+inputs_put_name(struct buf *out, const struct input *f)
+{
+    bool is_text = utf8_valid(f->name, strlen(f->name));
+
+    buf_printf(out, "%s  ", f->digest.hex);
+    for (const unsigned char *at = (const void *)f->name; *at != '\0'; at++)
+        if (*at < ' ' || (*at > '~' && !is_text))
+            buf_printf(out, "\\x%02x", *at);
+        else
+            buf_append(out, at, 1);
+    buf_puts(out, "\n");
+}
+
+static const char *
+inputs_list_named(struct inputs *in)
+{
+    CLEANUP(buf_release) struct buf out = {.max = SIZE_MAX / 2};
+    const char *last = "";
+
+    qsort(in->files, in->count, sizeof(*in->files), inputs_compare_paths);
+    for (const struct input *f = in->files; f < in->files + in->count; f++) {
+        if (f->kind > INPUT_ARGUMENT || f->digest.hex[0] == '\0' ||
+            strcmp(f->path, last) == 0)
+            continue;
+        inputs_put_path(&out, f);
+        last = f->path;
+    }
+    return arena_strdup(in->arena, buf_text(&out));
+}
+
+static const char *
+inputs_list_all(struct inputs *in)
+{
+    CLEANUP(buf_release) struct buf out = {.max = SIZE_MAX / 2};
+
+    qsort(in->files, in->count, sizeof(*in->files), inputs_compare_names);
+    for (const struct input *f = in->files; f < in->files + in->count; f++) {
+        bool repeated = f > in->files && strcmp(f[-1].name, f->name) == 0 &&
+                        strcmp(f[-1].digest.hex, f->digest.hex) == 0;
+
+        if (!repeated && f->kind != INPUT_WRITTEN && f->digest.hex[0] != '\0')
+            inputs_put_name(&out, f);
+    }
+    return arena_strdup(in->arena, buf_text(&out));
+}
+
+/* The same files share a cache, whatever else their definition says. */
+static void
+inputs_hash_files(struct inputs *in)
+{
+    struct hash_cache cache;
+    struct digest name;
+    const char *first;
+
+    if (in->count == 0)
+        return;
+    first = inputs_locate(in, in->files[0].path);
+    name = digest_of(first, strlen(first));
+    hash_cache_open(&cache, name.hex);
+    for (struct input *f = in->files; f < in->files + in->count; f++)
+        f->digest = hash_cache_digest(&cache, inputs_locate(in, f->path));
+    hash_cache_close(&cache);
+}
+
+void
+inputs_strip_definition(json_t *params)
+{
+    const char *key;
+    json_t *inner;
+
+    json_object_del(params, KNOBS_KEY);
+    json_object_del(params, "directory");
+    json_object_foreach (params, key, inner)
+        inputs_strip_definition(inner);
+}
+
+struct input_hashes
+inputs_hash(const json_t *params, struct arena *a)
+{
+    CLEANUP(arena_release) struct arena scratch = {0};
+    json_auto_t *definition = json_deep_copy(params);
+    struct inputs in = {.arena = &scratch,
+                        .directory =
+                            json_get_string_or(params, "directory", ".")};
+    struct input_hashes hashes;
+
+    if (realpath(output_chosen(), in.output) == NULL)
+        in.output[0] = '\0';
+    inputs_add_paths(&in, definition);
+    inputs_add_commands(&in, params);
+    inputs_hash_files(&in);
+    inputs_strip_definition(definition);
+    inputs_add(&in, (struct input){.kind = INPUT_USED,
+                                   .path = "",
+                                   .name = INPUTS_DEFINITION,
+                                   .digest = digest_of_json(definition)});
+    hashes.named = arena_strdup(a, inputs_list_named(&in));
+    hashes.all = arena_strdup(a, inputs_list_all(&in));
+    free(in.files);
+    return hashes;
+}

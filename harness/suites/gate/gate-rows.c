@@ -1,0 +1,234 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Gives the pool the next row that waits, and saves the state after each
+ * change. */
+#include "config.h"
+
+#include <sys/param.h>
+
+#include "base/buf.h"
+#include "base/log.h"
+#include "base/signals.h"
+#include "harness/suites/gate/budget.h"
+#include "harness/suites/gate/gate-internal.h"
+
+/* ---- progress ---- */
+
+static const char *
+gate_lane_label(const void *row)
+{
+    return ((const struct gate_row *)row)->scenario;
+}
+
+static void
+gate_announce_duration(struct gate *g)
+{
+    CLEANUP(buf_release) struct buf text = {.max = ERROR_TEXT_MAX};
+    int64_t count = gate_state_count(g->state, ROW_WAITING), sum_ns = 0;
+    int64_t left_s = pool_left_ns(&g->pool) / NS_PER_S;
+    unsigned lanes = g->pool.lanes_wanted;
+
+    if (count == 0)
+        return;
+    FOR_EACH (row, g->state->rows)
+        sum_ns += row->state == ROW_WAITING ? row->window_ns : 0;
+    if (g->state->build_change != NULL)
+        gate_live_say(&g->live, xasprintf("the system has changed: %s\n",
+                                          g->state->build_change));
+    buf_printf(&text, "%" PRId64 " runs over ", count);
+    if (lanes == LANES_AUTO)
+        buf_puts(&text, "as many lanes as this host carries; in one lane");
+    else
+        buf_printf(&text, "%u %s;", lanes, lanes == 1 ? "lane" : "lanes");
+    sum_ns /= lanes == LANES_AUTO ? 1 : lanes;
+    buf_printf(&text, " their windows alone take %" PRId64 " min %" PRId64 " s",
+               sum_ns / NS_PER_S / 60, sum_ns / NS_PER_S % 60);
+    if (left_s > 0)
+        buf_printf(&text, "; the budget has %" PRId64 " min %" PRId64 " s left",
+                   left_s / 60, left_s % 60);
+    gate_live_say(&g->live, xasprintf("%s\n", buf_text(&text)));
+}
+
+static void
+gate_announce_begin(struct gate *g, const struct gate_row *row,
+                    const struct lane *l)
+{
+    gate_live_say(&g->live,
+                  xasprintf("row %" PRId64 "  lane %td  %s%s%s begins (%" PRId64
+                            " s)\n",
+                            row->number, l - g->pool.lanes + 1, row->scenario,
+                            row->bug == NULL ? "" : ", bug ", row->bug ?: "",
+                            row->window_ns / NS_PER_S));
+}
+
+static void
+gate_announce_end(struct gate *g, const struct gate_row *row,
+                  const struct gate_attempt *a)
+{
+    const char *word = row->known && row->state == ROW_DONE
+                           ? gate_row_word(row)
+                           : gate_outcome_name(a->outcome);
+
+    gate_live_say(&g->live,
+                  xasprintf("row %" PRId64 "  %s: %s%s%s\n", row->number,
+                            row->scenario, word, a->text == NULL ? "" : ": ",
+                            a->text ?: ""));
+}
+
+/* ---- the next trial ---- */
+
+/* Returns the next row that waits and fits into the budget, or NULL. */
+static struct gate_row *
+gate_next_row(struct gate *g)
+{
+    struct budget_time t = {.lanes = g->pool.allowed,
+                            .left_ns = pool_left_ns(&g->pool)};
+    struct gate_row *row = gate_state_next(g->state);
+    int64_t overhead_ns = budget_overhead_ns(g->state),
+            now_ns = pool_now_ns(&g->pool);
+
+    if (g->pool.budget_ns == 0)
+        return row;
+    for (const struct lane *l = g->pool.lanes; l < g->pool.lanes + LANES_MAX;
+         l++)
+        if (l->trial != NULL)
+            t.booked_ns += MAX(
+                l->started_ns + l->trial->window_ns + overhead_ns - now_ns, 0);
+    while (row != NULL && !budget_fit(g->state, row, &t))
+        row = gate_state_next(g->state);
+    return row;
+}
+
+/* Returns the trial that the row repeats because the host may explain its
+ * finding, or NULL. */
+static const struct ledger_trial *
+gate_excused_trial(const struct gate *g, const struct gate_row *row)
+{
+    size_t running = row->state == ROW_RUNNING;
+    const struct ledger_trial *t;
+
+    if ((!running && row->state != ROW_WAITING) ||
+        row->attempts.count <= running)
+        return NULL;
+    t = ledger_find(
+        &g->pool.ledger,
+        row->attempts.items[row->attempts.count - running - 1]->trial);
+    return t != NULL && ledger_trial_is_excused(t) ? t : NULL;
+}
+
+static struct job
+gate_job(const struct gate *g, struct gate_row *row, struct arena *a)
+{
+    const struct ledger_trial *excused = gate_excused_trial(g, row);
+
+    return (struct job){
+        .purpose = PURPOSE_ROW,
+        .row = row->number,
+        .scenario = row->definition == NULL
+                        ? row->scenario
+                        : arena_printf(a, "%s/row-%03" PRId64 ".yaml", g->dir,
+                                       row->number),
+        .definition = row->definition,
+        .stem = arena_printf(a, GATE_STEM_FORMAT, row->number,
+                             row->attempts.count + 1),
+        .output = g->options->output,
+        .seed = excused != NULL && excused->seed != NULL
+                    ? excused->seed
+                    : arena_printf(a, "%" PRIu64, gate_row_seed(g->state, row)),
+        .bug = row->bug,
+        .window_ns = row->window_ns,
+        .target =
+            gate_target_borrow(&g->state->plan.target, g->options->target.uri),
+        .ctx = row};
+}
+
+/* ---- the pool's callbacks ---- */
+
+static bool
+gate_start(void *ctx)
+{
+    CLEANUP(arena_release) struct arena a = {0};
+    struct gate *g = ctx;
+    struct gate_row *row = gate_next_row(g);
+    struct error err = {0};
+    const struct lane *lane;
+    struct job job;
+
+    if (row == NULL)
+        return false;
+    /* A shortened window must be in the plan before its trial can count. */
+    if (row->shortened && gate_state_save(g->dir, g->state, &err) < 0) {
+        pool_fail(&g->pool, &err);
+        return false;
+    }
+    job = gate_job(g, row, &a);
+    lane = pool_start(&g->pool, &job);
+    if (lane == NULL)
+        return false;
+    gate_row_add_attempt(row, lane->trial)->log =
+        xasprintf("%s.log", lane->stem);
+    gate_save(g);
+    gate_announce_begin(g, row, lane);
+    return true;
+}
+
+static void
+gate_finished(void *ctx, const struct lane *l, const json_t *manifest)
+{
+    (void)manifest;
+    gate_save(ctx);
+    gate_announce_end(ctx, l->ctx, gate_row_attempt_of(l->ctx, l->trial));
+}
+
+static void
+gate_tick(void *ctx)
+{
+    struct gate *g = ctx;
+    CLEANUP_FREE char *counts = xasprintf(
+        "%" PRId64 " done, %" PRId64 " waiting, %" PRId64 " blocked, of %zu",
+        gate_state_count(g->state, ROW_DONE),
+        gate_state_count(g->state, ROW_WAITING),
+        gate_state_count(g->state, ROW_BLOCKED), g->state->rows.count);
+
+    /* Such a retry gets the host to itself. */
+    FOR_EACH (row, g->state->rows)
+        if (gate_excused_trial(g, row) != NULL)
+            g->pool.allowed = 1;
+    if (signals_came() && !g->told_of_signal) {
+        g->told_of_signal = true;
+        log_info(
+            "gate",
+            "interrupted: ending the runs in progress; continue with --resume");
+    }
+    gate_live_draw(&g->live, &g->pool, counts);
+}
+
+static unsigned
+gate_lane_count(const struct gate *g)
+{
+    const struct provider_ops *provider =
+        provider_find(g->state->plan.target.provider ?: "");
+
+    if (provider != NULL && provider->host_count != NULL)
+        return 1;
+    if (g->options->lanes != GATE_LANES_DEFAULT)
+        return g->options->lanes;
+    return g->state->promises.count > 0 && provider != NULL &&
+                   (provider->traits & NODE_MACHINE) == 0
+               ? LANES_AUTO
+               : 1;
+}
+
+void
+gate_run_rows(struct gate *g)
+{
+    static const struct pool_ops ops = {
+        .start = gate_start, .finished = gate_finished, .tick = gate_tick};
+
+    g->pool.lanes_wanted = gate_lane_count(g);
+    lanes_auto_init(&g->pool.governor, g->dir, budget_overhead_ns(g->state));
+    gate_live_begin(&g->live, g->options->quiet);
+    g->live.label = gate_lane_label;
+    gate_announce_duration(g);
+    pool_run(&g->pool, &ops, g);
+    gate_live_end(&g->live);
+}

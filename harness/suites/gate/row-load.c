@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads the manifests of a row's attempts, and its scenario. */
+#include "config.h"
+
+#include "analyzer/analyzer.h"
+#include "artifacts/bundle.h"
+#include "base/json-get.h"
+#include "harness/suites/gate/row.h"
+
+static void
+row_copy(json_t **into, json_t *value)
+{
+    if (value == NULL)
+        return;
+    json_decref(*into);
+    *into = json_incref(value);
+}
+
+void
+gate_attempt_load(struct gate_attempt *a, const struct ledger_trial *t)
+{
+    json_auto_t *manifest = bundle_manifest(t->bundle);
+    json_auto_t *record = ledger_trial_to_json(t);
+    const char *message;
+    json_t *item;
+    size_t i;
+
+    if (t->bundle != NULL)
+        string_set(&a->bundle, t->bundle);
+    if (manifest == NULL && t->reason_count > 0)
+        string_set(&a->text, t->reasons[0].text);
+    row_copy(&a->manifest.findings, json_object_get(record, "findings"));
+    row_copy(&a->manifest.evidence, json_object_get(manifest, "evidence"));
+    row_copy(&a->manifest.reasons, json_object_get(manifest, "reasons"));
+    row_copy(&a->manifest.ambiguous, json_object_get(manifest, "ambiguous"));
+    row_copy(&a->manifest.resolved, json_object_get(manifest, "resolved"));
+    row_copy(&a->manifest.diagnosis, json_object_get(manifest, "diagnosis"));
+    json_object_foreach (json_object_get(manifest, "sometimes"), message, item)
+        counts_add(&a->sometimes, message, json_is_true(item));
+    json_array_foreach (json_object_get(manifest, "checkers"), i, item) {
+        string_set(&DICT_PUT(a->checkers, json_get_text(item, "checker"))->text,
+                   json_get_string(item, "verdict"));
+        if (json_get_is(item, "checker", FAILURE_CHECKER))
+            row_copy(&a->manifest.failure, item);
+    }
+    a->faults_confirmed = 0;
+    for (i = 0; i < t->fault_count; i++)
+        a->faults_confirmed += t->faults[i].confirmed;
+}
+
+int64_t
+gate_attempt_evidence(const struct gate_attempt *a, const char *name)
+{
+    const json_t *item = json_array_find(a->manifest.evidence, "name", name);
+
+    return item == NULL ? -1 : json_get_int(item, "value");
+}
+
+const char *
+gate_attempt_reason(const struct gate_attempt *a, struct gate_outcome o)
+{
+    const json_t *own =
+        json_array_find(a->manifest.reasons, "status", gate_outcome_name(o));
+
+    if (gate_outcome_is(o, STATUS_VIOLATION) && a->manifest.diagnosis != NULL)
+        return json_get_text(a->manifest.diagnosis, "headline");
+    return json_get_text(own ?: json_array_get(a->manifest.reasons, 0), "text");
+}
+
+struct gate_failure
+gate_attempt_failure(const struct gate_attempt *a)
+{
+    const json_t *f = a->manifest.failure;
+
+    return (struct gate_failure){
+        .name = f == NULL ? NULL : json_get_text(f, "failure"),
+        .expected = json_get_text(f, "expected"),
+        .observed = json_get_text(f, "observed"),
+        .reason = json_get_text(f, "reason")};
+}
+
+bool
+gate_attempt_fault_was_idle(const struct gate_attempt *a)
+{
+    CLEANUP_FREE char *path = xasprintf("%s/analysis.json", a->bundle ?: "");
+    json_auto_t *analysis = json_load_file(path, 0, NULL);
+    const json_t *fault =
+        json_array_get(json_get_path(analysis, "evidence", "faults"), 0);
+
+    return fault != NULL && json_get_int(fault, "acknowledged") == 0;
+}
+
+bool
+gate_row_must_hit_primary(const struct gate_row *row)
+{
+    return json_integer_value(
+               json_get_path(row->definition, "evidence", "primary_hits")) > 0;
+}
+
+void
+gate_row_list_faults(const struct gate_row *row, struct strings *kinds)
+{
+    json_t *faults =
+               json_get_path(row->definition, "nemesis", "flip_flop", "faults"),
+           *entry;
+    size_t i;
+
+    json_array_foreach (faults, i, entry)
+        if (json_get_string(entry, "fault") != NULL)
+            strings_add(kinds, json_get_string(entry, "fault"));
+}

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Gaps and roles as gate.json and hunt.json have them. */
+#include "config.h"
+
+#include <stdio.h>
+
+#include "base/json-get.h"
+#include "harness/suites/ledger/gaps.h"
+
+static const char *const gap_kinds[] = {[GAP_FAILOVER] = "failover",
+                                        [GAP_PRIMARY] = "primary",
+                                        [GAP_ROLE] = "role"};
+
+json_t *
+gaps_to_json(const struct gaps *gaps)
+{
+    json_t *list = json_array();
+
+    for (const struct gap *g = gaps->items; g < gaps->items + gaps->count; g++)
+        json_array_append_new(list,
+                              json_pack("{s:s, s:s}", "gap", gap_kinds[g->kind],
+                                        "text", g->text));
+    return list;
+}
+
+struct gaps
+gaps_from_json(const json_t *list)
+{
+    struct gaps gaps = {0};
+
+    while (gaps.count < json_array_size(list) &&
+           gaps.count < ARRAY_LEN(gaps.items)) {
+        const json_t *item = json_array_get(list, gaps.count);
+        struct gap *g = &gaps.items[gaps.count++];
+
+        while (g->kind < GAP_ROLE &&
+               !json_get_is(item, "gap", gap_kinds[g->kind]))
+            g->kind++;
+        snprintf(g->text, sizeof(g->text), "%s", json_get_text(item, "text"));
+    }
+    return gaps;
+}
+
+json_t *
+gap_roles_to_json(const struct gap_roles *roles)
+{
+    json_t *list = json_array();
+
+    for (size_t i = 0; i < roles->count; i++)
+        json_array_append_new(list, json_string(roles->names[i]));
+    return list;
+}
+
+struct gap_roles
+gap_roles_from_json(const json_t *list)
+{
+    struct gap_roles roles = {0};
+
+    for (; roles.count < json_array_size(list) &&
+           roles.count < ARRAY_LEN(roles.names);
+         roles.count++)
+        snprintf(roles.names[roles.count], sizeof(roles.names[0]), "%s",
+                 json_string_value(json_array_get(list, roles.count)) ?: "");
+    return roles;
+}

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "harness/suites/ledger/verdict.h"
+
+struct gaps_hits {
+    bool any, primary;
+    bool roles[NODE_COUNT_MAX];
+};
+
+/* A fault that hit several roles has them as "a, b". */
+static bool
+gaps_list_has(const char *list, const char *name)
+{
+    for (size_t len; list != NULL && *list != '\0';
+         list += len + strspn(list + len, ", ")) {
+        len = strcspn(list, ", ");
+        if (len == strlen(name) && memcmp(list, name, len) == 0)
+            return true;
+    }
+    return false;
+}
+
+static void
+gaps_add_hits(struct gaps_hits *h, const struct ledger_trial *t,
+              const struct gap_roles *roles)
+{
+    for (size_t i = 0; i < t->fault_count; i++) {
+        const struct ledger_fault *f = &t->faults[i];
+
+        if (f->confirmed == 0)
+            continue;
+        h->any = true;
+        h->primary |= f->primary;
+        for (size_t k = 0; roles != NULL && k < roles->count; k++)
+            h->roles[k] |= gaps_list_has(f->role, roles->names[k]);
+    }
+}
+
+static void
+gaps_add(struct gaps *gaps, enum gap_kind kind, bool unproven, const char *text,
+         const char *name)
+{
+    struct gap *gap = &gaps->items[gaps->count++];
+
+    gap->kind = kind;
+    snprintf(gap->text, sizeof(gap->text), "%s%.63s", text, name);
+    gaps->unproven |= unproven;
+}
+
+struct gaps
+gaps_find(const struct ledger *l, const struct verdict_plan *plan)
+{
+    bool row_aimed = false, whole = plan->whole;
+    struct gaps_hits hits = {0};
+    struct gaps gaps = {0};
+
+    for (size_t i = 0; i < l->count; i++) {
+        const struct ledger_trial *t = l->trials[i];
+        const struct verdict_row *row = verdict_row_of(plan, t);
+
+        if (row != NULL ? !row->canary : t->purpose == PURPOSE_SEARCH)
+            gaps_add_hits(&hits, t, plan->roles);
+        row_aimed |= row != NULL && row->aimed && t->state == LEDGER_FINISHED &&
+                     t->status <= STATUS_INSUFFICIENT;
+    }
+    /* A row that was left out may be the one that reaches a role. */
+    for (size_t i = 0; i < plan->row_count; i++)
+        whole &= !plan->rows[i].skipped;
+    if (plan->stalled)
+        gaps_add(&gaps, GAP_FAILOVER, plan->faults || plan->row_count > 0,
+                 "the system never failed over (if that is by design, set "
+                 "'failover: false')",
+                 "");
+    if ((plan->aimed || row_aimed) && !hits.primary)
+        gaps_add(&gaps, GAP_PRIMARY, row_aimed,
+                 "no fault hit a primary (does 'status' name one?)", "");
+    for (size_t i = 0; plan->roles != NULL && i < plan->roles->count; i++)
+        if (hits.any && !hits.roles[i])
+            gaps_add(&gaps, GAP_ROLE, whole, "no fault reached the role ",
+                     plan->roles->names[i]);
+    return gaps;
+}

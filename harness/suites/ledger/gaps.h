@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What the faults of a gate or a hunt were meant to do and never did. The last
+ * line names each gap. A search may miss the primary or a role by chance, so
+ * these gaps keep only rows from passing.
+ *
+ * Threads: any.
+ */
+#ifndef ORDEAL_HARNESS_LEDGER_GAPS_H
+#define ORDEAL_HARNESS_LEDGER_GAPS_H
+
+#include "base/limits.h"
+#include "harness/suites/ledger/ledger.h"
+
+struct verdict_plan;
+
+enum gap_kind { GAP_FAILOVER, GAP_PRIMARY, GAP_ROLE };
+
+struct gap {
+    enum gap_kind kind;
+    char text[128];
+};
+
+struct gaps {
+    struct gap items[2 + NODE_COUNT_MAX];
+    size_t count;
+    bool unproven; /* one of them rules out a pass */
+};
+
+/* The roles that faults may hit; none if the system has only one. */
+struct gap_roles {
+    char names[NODE_COUNT_MAX][64];
+    size_t count;
+};
+
+struct gaps gaps_find(const struct ledger *l, const struct verdict_plan *plan);
+
+/* ---- gaps-file.c: the keys "gaps" and "roles"; new references ---- */
+
+json_t *gaps_to_json(const struct gaps *gaps);
+struct gaps gaps_from_json(const json_t *list);
+json_t *gap_roles_to_json(const struct gap_roles *roles);
+struct gap_roles gap_roles_from_json(const json_t *list);
+
+#endif

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Questions about one record. */
+#include "config.h"
+
+#include <string.h>
+
+#include "harness/suites/ledger/ledger.h"
+
+bool
+ledger_trial_violates(const struct ledger_trial *t)
+{
+    for (size_t i = 0; i < t->finding_count; i++)
+        if (!t->findings[i].excused)
+            return true;
+    return false;
+}
+
+bool
+ledger_trial_is_excused(const struct ledger_trial *t)
+{
+    for (size_t i = 0; i < t->finding_count; i++)
+        if (t->findings[i].excused)
+            return true;
+    return false;
+}
+
+bool
+ledger_trial_shows(const struct ledger_trial *t, const char *signature)
+{
+    for (size_t i = 0; i < t->finding_count; i++) {
+        const struct ledger_finding *f = &t->findings[i];
+
+        if (!f->excused &&
+            (strcmp(f->signature, signature) == 0 ||
+             (f->former != NULL && strcmp(f->former, signature) == 0)))
+            return true;
+    }
+    return false;
+}
+
+bool
+ledger_trial_has_cause(const struct ledger_trial *t, enum report_cause cause)
+{
+    for (size_t i = 0; i < t->reason_count; i++)
+        if (t->reasons[i].cause == cause)
+            return true;
+    return false;
+}
+
+bool
+ledger_trial_is_newer(const struct ledger_trial *a,
+                      const struct ledger_trial *b)
+{
+    return a->started_ns != b->started_ns ? a->started_ns > b->started_ns
+                                          : strcmp(a->id, b->id) > 0;
+}
