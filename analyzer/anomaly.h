@@ -108,6 +108,8 @@ enum anomaly {
     FOUND_FORBIDDEN_ERROR,
     /* Further rules of those checkers. */
     FOUND_REUSED_OPERATION_ID,
+    FOUND_EFFECT_TWICE,
+    FOUND_EFFECT_MISSING,
     FOUND_CONFIRMED_LEASE_EXPIRED,
     FOUND_HOLD_PLACED_TWICE,
     FOUND_HOLD_ENDED_TWICE,
@@ -122,8 +124,9 @@ enum anomaly {
 
 /* Among several violations the lowest rank leads the diagnosis. */
 enum rank {
-    RANK_LOSS, /* lost values, which cause most other anomalies */
-    RANK_LOG,  /* lost log entries */
+    RANK_RETRY, /* a retry that explains lost and stale values */
+    RANK_LOSS,  /* lost values, which cause most other anomalies */
+    RANK_LOG,   /* lost log entries */
     RANK_CAUSE,
     RANK_SYMPTOM,
     RANK_UNSPECIFIC,

@@ -7,6 +7,7 @@
 #include "analyzer/promises.h"
 #include "base/cleanup.h"
 #include "base/json-get.h"
+#include "base/program/remembers.h"
 
 static bool
 promises_said(const json_t *meta, const char *key, bool otherwise)
@@ -40,6 +41,7 @@ promises_of(const json_t *meta)
 
     return (struct promises){
         .remembers = promises_said(meta, "remembers", otherwise),
+        .retries = run && json_object_get(meta, REMEMBERS_META) != NULL,
         .positions = json_get_is(meta, "positions", "total"),
         .primary = promises_said(meta, "primary", otherwise),
         .run = run,

@@ -14,6 +14,9 @@
 
 struct promises {
     bool remembers; /* operation ids: retries of one execute once */
+    /* It states its window, and duplicate_execution alone compares responses.
+     */
+    bool retries;
     bool positions; /* are one order of all writes */
     bool primary;   /* who answers a write is the only primary of its term */
     bool run;       /* the history is a run's, which names its scenario */

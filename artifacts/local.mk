@@ -9,7 +9,7 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/diagnosis/lost-positions.c \
 	%D%/diagnosis/lost-values.c \
 	%D%/diagnosis/names.c \
-	%D%/diagnosis/witness.c \
+	%D%/diagnosis/retries.c %D%/diagnosis/witness.c \
 	%D%/faults.c %D%/faults.h \
 	%D%/hunt/markup.c %D%/hunt/report.h %D%/hunt/text.c \
 	%D%/issue/archive.c %D%/issue/issue.h %D%/issue/markdown.c \

@@ -98,6 +98,8 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/ledger/verdict.c %D%/suites/ledger/verdict.h \
 	%D%/load/latency.c %D%/load/latency.h %D%/load/mix.c %D%/load/mix.h \
 	%D%/load/load.c %D%/load/load.h %D%/load/spread.h \
+	%D%/load/load-internal.h %D%/load/late-retries.c \
+	%D%/load/provoke.c %D%/load/window.c \
 	%D%/load/tamper.c %D%/load/tamper.h \
 	%D%/run/adhoc.c %D%/run/adhoc.h %D%/run/adhoc-nemesis.c \
 	%D%/run/guest.c %D%/run/guest.h %D%/run/run-guest.c \
@@ -374,6 +376,7 @@ dist_nemeses_DATA = \
 	scenarios/nemesis/power-cut.yaml
 deriveddir = $(pkgdatadir)/scenarios/derived
 dist_derived_DATA = scenarios/derived/fault-classes.yaml \
+	scenarios/derived/commit-kills.yaml \
 	scenarios/derived/fault-names.yaml \
 	scenarios/derived/hunt.yaml scenarios/derived/sequences.yaml \
 	scenarios/derived/walk.yaml scenarios/derived/moves.yaml \

@@ -34,6 +34,7 @@ struct attempt_result {
     /* Of FAIL: no new operation id fits into the system's memory. */
     bool memory_full;
     bool forbidden; /* the client says that this error must never occur */
+    bool duplicate; /* the system says that it has seen this key before */
     struct fields fields;
     struct position position;
     /* Leadership in which it was answered, growing with each new leader; 0: not
@@ -58,6 +59,9 @@ struct client_ops {
     void (*invoke)(struct client *c, const struct operation *op, unsigned node,
                    int64_t timeout_ns, struct arena *a,
                    struct attempt_result *ret);
+    /* Continues as another client of the system. Returns false, as NULL
+     * does, if the system cannot tell clients apart. */
+    bool (*renumber)(struct client *c, uint64_t client_id);
     void (*free)(struct client *c);
 };
 

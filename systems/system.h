@@ -24,6 +24,7 @@
 #include "systems/layout.h"
 #include "systems/memory.h"
 
+struct remembers; /* base/program/remembers.h */
 struct service;
 struct system;
 
@@ -51,6 +52,11 @@ struct system_promises {
     /* It remembers operation ids: a retry of an operation that was executed
      * gets the first answer, and is not executed again. */
     bool remembers;
+    /* What it remembers; NULL: nothing, or what its 'memory_new' says. */
+    const struct remembers *retries;
+    /* Its clients derive a key from the operation id alone, so that a second
+     * client program can send the same request. */
+    bool stateless_keys;
     /* Answers carry positions, and these are one total order. */
     bool positions;
     /* Clients must find the one node that serves them. */

@@ -72,3 +72,4 @@ ordeal-tsan:
 	$(MAKE) $(AM_MAKEFLAGS) -C tsan ordeal
 	cp -u tsan/ordeal $@
 CLEANFILES += ordeal-tsan
+EXTRA_DIST += %D%/retries/client.py %D%/retries/service.py

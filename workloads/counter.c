@@ -71,6 +71,7 @@ const struct workload_ops workload_counter_ops = {
     .capability = "counter",
     .model = "counter",
     .model_eventual = "pn-counter",
+    .key_read = "read",
     .checkers = counter_checkers,
     .new_ = counter_new,
     .setup = plain_no_setup,

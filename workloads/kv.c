@@ -78,6 +78,7 @@ const struct workload_ops workload_kv_ops = {
     .description = "put, append and get on strings by key",
     .capability = "kv",
     .model = "kv",
+    .key_read = "get",
     .checkers = kv_checkers,
     .new_ = kv_new,
     .setup = plain_no_setup,

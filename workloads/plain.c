@@ -21,10 +21,11 @@ plain_begin(struct plain *p, const struct workload_ops *ops,
         {"stay", 0, 1, &p->stay},
         {"attempt_timeout_ms", 1, 600000, &p->attempt_timeout_ms},
         {"give_up_ms", 1, 600000, &p->give_up_ms},
+        {"duplicate_percent", 0, 100, &p->base.duplicate_percent},
     };
     const struct generator_param impatient[] = {
         GENERATOR_IMPATIENT_PARAMS(&p->base)};
-    size_t count = 5;
+    size_t count = 6;
 
     assert(client_count > 0 && client_count <= CLIENT_COUNT_MAX);
     if (p->key_writes > 0)
@@ -39,6 +40,8 @@ plain_begin(struct plain *p, const struct workload_ops *ops,
     for (size_t i = 0; i < words->own_count; i++)
         known[count++] = words->own[i];
     p->base.ops = ops;
+    p->base.duplicate_percent = WORKLOAD_DUPLICATE_PERCENT;
+    p->base.holds_locks = p->blocks;
     p->client_count = client_count;
     generator_mix_init(&p->mix, words->actions, words->weights,
                        words->action_count);

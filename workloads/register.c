@@ -168,6 +168,7 @@ const struct workload_ops workload_register_ops = {
                    "each key; every value is unique",
     .capability = "register",
     .model = "cas-register",
+    .key_read = "read",
     .checkers = register_checkers,
     .new_ = register_new,
     .setup = register_setup,

@@ -55,6 +55,7 @@ const struct workload_ops workload_set_ops = {
                    "lost",
     .capability = "set",
     .model = "set-full",
+    .key_read = "read",
     .checkers = set_checkers,
     .new_ = set_new,
     .setup = plain_no_setup,

@@ -45,6 +45,9 @@ struct workload_step {
     bool gives_back;
 };
 
+/* The share of mutations that are retried on purpose, under 'remembers'. */
+#define WORKLOAD_DUPLICATE_PERCENT 20
+
 struct workload;
 
 struct workload_ops {
@@ -54,7 +57,8 @@ struct workload_ops {
     /* For systems that promise 'at_least_once' or 'eventual'; NULL: the same.
      */
     const char *model_at_least_once, *model_eventual;
-    bool transactions;           /* the model has levels of isolation */
+    bool transactions;    /* the model has levels of isolation */
+    const char *key_read; /* the function that reads one "key", or NULL */
     const char *const *checkers; /* that judge it, NULL-terminated */
     struct workload *(*new_)(const json_t *params, uint64_t seed,
                              unsigned client_count, struct error *err);
@@ -105,6 +109,12 @@ struct workload {
     /* Where no node is the primary: each client asks a node of its own first,
      * not any. */
     bool stay;
+    int64_t duplicate_percent; /* harness/load/provoke.c */
+    /* The user has set that share, and so the user's checker expects several
+     * responses to one operation. */
+    bool checks_duplicates;
+    /* Its clients hold locks, which end with their TTL or their program. */
+    bool holds_locks;
     /* Set by the runner: the system offers "delete". */
     bool deletes;
     /* Set by workload_new(), for workload_omits(). */

@@ -644,7 +644,7 @@ static_assert(DECODED_CALL < DECODED_OPEN && DECODED_OPEN < DECODED_DROP,
 /* Another attempt of the operation that 'other' stands for has ended. */
 static void
 operation_merge(struct calls *c, uint64_t *cell, uint32_t row,
-                const struct outcome *mine)
+                const struct outcome *mine, bool compare)
 {
     uint32_t other = (uint32_t)*cell - 1;
     uint32_t first = row < other ? row : other, second = row ^ other ^ first;
@@ -652,7 +652,7 @@ operation_merge(struct calls *c, uint64_t *cell, uint32_t row,
 
     row_read(c, other, &before);
     if (before.decoded == DECODED_CALL && mine->decoded == DECODED_CALL &&
-        c->contradiction == NULL &&
+        compare && c->contradiction == NULL &&
         !answers_equal(c, &before.call, &mine->call)) {
         c->contradiction = "two attempts of one operation were answered "
                            "differently";
@@ -711,8 +711,8 @@ row_settle(struct calls *c, uint32_t row, const struct record *invoke,
     }
     if (is_read(c, invoke, &read, err) < 0)
         return -1;
-    if (!read)
-        operation_merge(c, cell, row, o);
+    if (!read || invoke->first_counts)
+        operation_merge(c, cell, row, o, !invoke->first_counts);
     else if (o->decoded == DECODED_DROP)
         row_drop(c, row);
     else

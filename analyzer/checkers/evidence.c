@@ -397,7 +397,7 @@ evidence_ambiguities(const struct table *t)
     for (uint32_t op = 0; t->promises.remembers && op < o->count; op++) {
         bool ambiguous = false;
 
-        if (!o->mutation[op])
+        if (!o->mutation[op] || o->unresolvable[op])
             continue;
         for (uint32_t at = attempt_first(t, op); at != TABLE_NONE;
              at = attempt_next(t, at))

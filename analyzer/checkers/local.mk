@@ -17,7 +17,9 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/describe.c \
 	%D%/double-allocation.c \
 	%D%/dual-primary.c \
-	%D%/duplicate-execution.c \
+	%D%/retries/amounts.c %D%/retries/duplicate-execution.c \
+	%D%/retries/effects.c %D%/retries/elements.c \
+	%D%/retries/retries.h %D%/retries/rewrites.c \
 	%D%/early-expiration.c \
 	%D%/early-reuse.c \
 	%D%/facts.c %D%/facts.h \

@@ -17,7 +17,7 @@ unresolved_ambiguity_check(struct checker_run *run)
         struct text who;
 
         if (!o->mutation[op] || o->outcome[op] != OUTCOME_UNKNOWN ||
-            operation_id_was_taken(t, op))
+            o->unresolvable[op] || operation_id_was_taken(t, op))
             continue;
         who = describe_operation(t, op);
         checker_unknown(run, "the outcome of %s was never resolved", who.s);

@@ -42,16 +42,17 @@ struct record {
     /* Stable over retries; which of the two, if any, is the format's choice. */
     const char *operation_id; /* or NULL */
     struct id128 operation;   /* or zero */
-    bool unremembered;       /* the system does not remember operation ids: each
-                                attempt is an execution of its own */
-    uint32_t attempt;        /* from 1; 0: the format has none */
-    bool attempt_only;       /* FAIL: this attempt did not reach the system's
-                                state and tells nothing of it (our own
-                                histories: a refused connection) */
-    bool final;              /* a read after all had settled */
-    bool valueless;          /* the map has no field for the value */
-    bool unsure;             /* an unknown field may change the outcome */
-    uint32_t object;         /* a hash of the fields in record_reading.split */
+    bool unremembered; /* the system does not remember operation ids: each
+                          attempt is an execution of its own */
+    bool first_counts; /* further responses to its operation are ignored */
+    uint32_t attempt;  /* from 1; 0: the format has none */
+    bool attempt_only; /* FAIL: this attempt did not reach the system's
+                          state and tells nothing of it (our own
+                          histories: a refused connection) */
+    bool final;        /* a read after all had settled */
+    bool valueless;    /* the map has no field for the value */
+    bool unsure;       /* an unknown field may change the outcome */
+    uint32_t object;   /* a hash of the fields in record_reading.split */
     uint64_t term, position; /* position RECORD_POSITION_NONE: none */
     int64_t time_ns;         /* -1: none */
     uint64_t line;           /* of the file, from 1; of binary ones the

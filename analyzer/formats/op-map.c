@@ -250,6 +250,7 @@ op_map_identity(const struct tree *const *found, struct op_map_scratch *s,
     uint64_t n;
 
     ret->unremembered = found[KEY_ATTEMPT_OF] != NULL;
+    ret->first_counts = false;
     if (id != NULL && tree_is_text(id)) {
         ret->operation_id = id->text;
     } else if (id != NULL && id->kind == TREE_INT) {

@@ -259,6 +259,35 @@ findings_add_checkers(struct findings *f, const json_t *checkers)
     }
 }
 
+/* A model reports the effect of a wrong retry too, under a signature that users
+ * may have stored. That signature also matches the retry's finding. */
+static void
+findings_link_effects(json_t *all)
+{
+    static const enum anomaly links[][2] = {
+        {FOUND_EFFECT_TWICE, FOUND_COUNTER_HIGH},
+        {FOUND_EFFECT_TWICE, FOUND_DUPLICATE_ELEMENT},
+        {FOUND_EFFECT_TWICE, FOUND_DUPLICATE_ELEMENTS},
+        {FOUND_EFFECT_TWICE, FOUND_DUPLICATE_DELIVERY},
+        {FOUND_EFFECT_TWICE, FOUND_DUPLICATE_VALUE},
+        {FOUND_EFFECT_MISSING, FOUND_COUNTER_LOW},
+        {FOUND_EFFECT_MISSING, FOUND_LOST},
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(links); i++) {
+        const struct anomaly_info *symptom = anomaly_info(links[i][1]);
+        CLEANUP_FREE char *signature = xasprintf(
+            "duplicate_execution: %s", anomaly_info(links[i][0])->signature);
+        json_t *retry = json_array_find(all, "signature", signature);
+        json_t *model = json_array_find(all, "anomaly",
+                                        symptom->name ?: symptom->signature);
+
+        if (retry != NULL && model != NULL)
+            json_object_set(retry, "former",
+                            json_object_get(model, "signature"));
+    }
+}
+
 void
 findings_add(json_t *result, const struct table *t)
 {
@@ -272,6 +301,7 @@ findings_add(json_t *result, const struct table *t)
         json_object_set_new(result, "findings", json_array());
     f.all = json_object_get(result, "findings");
     findings_add_checkers(&f, json_object_get(result, "checkers"));
+    findings_link_effects(f.all);
 }
 
 json_t *

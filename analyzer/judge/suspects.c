@@ -183,6 +183,7 @@ suspects_take_error(struct suspects *s, uint32_t attempt, uint32_t count,
 
     log_template(error, strlen(error), masked);
     if (suspects_is_explained(error, lasting) ||
+        (t->promises.retries && remembers_expects_error(error)) ||
         text_has_phrase(error, usual) || suspects_is_forbidden(t, masked))
         return;
     signature = xasprintf("client error: %s",

@@ -12,23 +12,30 @@
 #include "base/json-get.h"
 #include "base/program/any-json.h"
 
-/* Returns the event after which only final reads begin, or UINT64_MAX. The
- * first sweep is not final: the test of progress and retries follow it. */
-static uint64_t
-feed_final_event(const struct table *t)
+/* Marks the events of attempts that ended after their operation's first
+ * response. A checker that did not ask for duplicates may count each 'ok' as an
+ * execution. */
+static bool *
+feed_hidden_events(const struct table *t)
 {
-    uint64_t event = UINT64_MAX;
+    const struct attempts *a = &t->attempts;
+    bool *hidden = xcalloc(t->event_count + 1ul, sizeof(*hidden));
 
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
-        const char *phase = fields_text(&r->fields, "name");
+    if (!t->promises.retries || json_get_bool(t->meta, "checks_duplicates"))
+        return hidden;
+    for (uint32_t op = 0; op < t->operations.count; op++) {
+        uint32_t first = attempt_first(t, op);
 
-        if (remark_is_note(r, "converged") ||
-            (remark_is_note(r, "phase") &&
-             (strcmp(phase, "sweep2") == 0 || strcmp(phase, "final") == 0)))
-            event = r->event;
+        for (uint32_t at = first; at != TABLE_NONE; at = attempt_next(t, at)) {
+            if (a->complete[at] <= t->operations.end[op])
+                continue;
+            hidden[a->invoke[at]] =
+                at != first; /* which begins the operation */
+            if (a->complete[at] != TABLE_NONE)
+                hidden[a->complete[at]] = true;
+        }
     }
-    return event;
+    return hidden;
 }
 
 /* Returns the keys that both lines of an attempt have. */
@@ -73,7 +80,8 @@ own_feed(const char *history, const struct table *t, FILE *out,
          struct error *err)
 {
     struct history_reader *reader = history_reader_open(history, err);
-    uint64_t final_event = feed_final_event(t);
+    uint64_t final_event = table_final_event(t);
+    CLEANUP_FREE bool *hidden = feed_hidden_events(t);
     json_auto_t *open = json_object();
     struct event e;
     int got = 1;
@@ -84,6 +92,8 @@ own_feed(const char *history, const struct table *t, FILE *out,
          i < t->event_count && (got = history_next(reader, &e, err)) > 0; i++) {
         json_auto_t *line = feed_line(&e, final_event, open);
 
+        if (hidden[i])
+            continue;
         json_dumpf(line, out, JSON_COMPACT);
         fputc('\n', out);
     }

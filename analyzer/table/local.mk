@@ -6,4 +6,5 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/errors.c %D%/errors.h \
 	%D%/load.c %D%/load.h \
 	%D%/outline.c %D%/outline.h \
+	%D%/results.c %D%/results.h \
 	%D%/table.c %D%/table.h

@@ -16,6 +16,12 @@ outline_complete(struct table *t, const struct event *e, uint32_t at,
     o->shard = shard[0] == '\0' ? 0 : table_name(t, shard);
     o->refused = code[0] != '\0' && strcmp(code, "ok") != 0;
     o->cached = fields_flag(&e->fields, "cached");
+    if (t->promises.retries && e->kind == EVENT_OK &&
+        !id128_is_zero(e->operation)) {
+        uint32_t acknowledged = t->id_count;
+
+        o->cached |= table_intern(t, e->operation) < acknowledged;
+    }
     o->placed = positions && e->kind == EVENT_OK && e->position.known;
     if (o->placed)
         t->attempts.placement[at] = (struct outline_place){

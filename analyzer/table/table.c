@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "analyzer/calls/column.h"
+#include "analyzer/table/results.h"
 #include "analyzer/table/table.h"
 #include "base/json-get.h"
 #include "base/log-template.h"
@@ -223,6 +224,23 @@ table_last_note(const struct table *t, const char *name)
     return NULL;
 }
 
+uint32_t
+table_final_event(const struct table *t)
+{
+    uint32_t event = TABLE_NONE;
+
+    for (uint32_t i = 0; i < t->remark_count; i++) {
+        const struct remark *r = &t->remarks[i];
+        const char *phase = fields_text(&r->fields, "name");
+
+        if (remark_is_note(r, "converged") ||
+            (remark_is_note(r, "phase") &&
+             (strcmp(phase, "sweep2") == 0 || strcmp(phase, "final") == 0)))
+            event = r->event;
+    }
+    return event;
+}
+
 /* ---- life ---- */
 
 static int64_t
@@ -263,6 +281,8 @@ table_new(const json_t *meta)
     if (t->model == NULL)
         t->model = "allocator";
     read_limits(json_object_get(t->meta, "limits"), &t->limits);
+    remembers_read(json_object_get(t->meta, REMEMBERS_META), &t->remembers,
+                   &(struct error){0});
     GROW(t->names, t->name_count, t->name_cap);
     t->names[t->name_count++] = "";
     return t;
@@ -300,6 +320,7 @@ table_free(struct table *t)
     COLUMN_FREE(t->ids, t->id_cap);
     COLUMN_FREE(t->names, t->name_cap);
     COLUMN_FREE(t->remarks, t->remark_cap);
+    free(t->results);
     table_free_building(t);
     json_decref(t->meta);
     arena_release(&t->arena);
@@ -447,7 +468,9 @@ same_contents(const struct table *t, uint32_t op, const struct invocation *in)
 
     return o->function[op] == in->function && o->holder[op] == in->holder &&
            o->lease[op] == in->lease && operation_amount(t, op) == in->amount &&
-           span_equal(t, o->resources[op], in->resources);
+           span_equal(t, o->resources[op], in->resources) &&
+           (t->remembers.reuse == KEY_REUSE_UNSTATED ||
+            span_equal(t, o->arguments[op], in->arguments));
 }
 
 /* A history without the field "mutation" has only the function to go by. */
@@ -482,6 +505,8 @@ operation_make(struct table *t, const struct event *e,
     o->holder[op] = in->holder;
     o->lease[op] = in->lease;
     o->resources[op] = in->resources;
+    if (in->arguments.count > 0)
+        o->arguments[op] = in->arguments;
     o->amount[op] = (uint64_t)in->amount == INDEX_NONE
                         ? NUMBER_NONE
                         : table_narrow(t, in->amount);
@@ -594,6 +619,8 @@ add_invoke(struct table *t, const struct event *e)
     }
     if (decode_invocation(t, e, &in) < 0)
         return;
+    if (results_are_kept(t) && !id128_is_zero(e->operation))
+        in.arguments = results_digest_arguments(t, e);
     at = table_open_attempt(t, e->process);
     if (at != TABLE_NONE) {
         table_cut(t,
@@ -641,6 +668,8 @@ add_answer(struct table *t, const struct event *e,
         0)
         return;
     add_details(t, &details, &answer);
+    if (results_are_kept(t) && !id128_is_zero(e->operation))
+        results_add(t, e, op);
     GROW(t->answers, t->answer_count, t->answer_cap);
     t->answers[t->answer_count] = answer;
     a->answer[at] = t->answer_count;
@@ -704,6 +733,8 @@ static void
 add_remark(struct table *t, const struct event *e)
 {
     struct remark *r;
+    struct id128 id;
+    uint32_t after;
 
     GROW(t->remarks, t->remark_count, t->remark_cap);
     r = &t->remarks[t->remark_count++];
@@ -713,6 +744,10 @@ add_remark(struct table *t, const struct event *e)
     r->node = table_name(t, e->node);
     r->function = arena_strdup(&t->arena, e->function);
     r->fields = fields_copy(&t->arena, &e->fields);
+    if (remark_is_note(r, REMEMBERS_UNRESOLVABLE) &&
+        fields_id(&r->fields, "operation", &id) &&
+        (after = index_get(&t->operation_index, t->operations.id, id)) != 0)
+        t->operations.unresolvable[after - 1] = true;
 }
 
 static void

@@ -34,6 +34,7 @@
 #include "analyzer/promises.h"
 #include "base/history.h"
 #include "base/map.h"
+#include "base/program/remembers.h"
 
 #define TABLE_NONE UINT32_MAX
 #define TABLE_EVENTS_MAX (UINT32_MAX - 1u)
@@ -205,6 +206,8 @@ struct expired {
     X(uint32_t, holder)        /* in ids */                                    \
     X(uint32_t, lease)         /* in ids */                                    \
     X(struct span, resources)  /* of ids */                                    \
+    X(struct span, arguments)  /* hashes (results.h) */                        \
+    X(bool, unresolvable)      /* by a note of the driver */                   \
     X(struct number, amount)   /* operation_amount(), operation_required() */  \
     X(uint32_t, invoke)        /* event */                                     \
     X(uint32_t, end)           /* event of the first answer, or NONE */        \
@@ -322,6 +325,7 @@ struct table {
     const char *model; /* "allocator", "quota", ...; of meta */
     struct promises promises;
     struct limits limits;
+    struct remembers remembers;
     bool outline; /* it has no operations and no answers (outline.h) */
 
     struct operations operations;
@@ -330,6 +334,8 @@ struct table {
     uint32_t answer_count, answer_cap;
     struct answer_details *details;
     uint32_t details_count, details_cap;
+    struct result *results; /* results.h */
+    uint32_t result_count, result_cap;
     int64_t *wide;
     uint32_t wide_count, wide_cap;
     struct number *times; /* table_time() */
@@ -383,6 +389,10 @@ void table_cut(struct table *t, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
 /* Returns the last note of this name, or NULL. */
 const struct remark *table_last_note(const struct table *t, const char *name);
+
+/* Returns the event after which only final reads begin, or TABLE_NONE. The
+ * first sweep is not final: the test of progress and retries follow it. */
+uint32_t table_final_event(const struct table *t);
 
 /* ---- what stands in numbers ---- */
 
@@ -608,7 +618,7 @@ struct invocation {
     int64_t client;
     int64_t amount; /* of a read: the index that it requires */
     uint32_t holder, lease;
-    struct span resources;
+    struct span resources, arguments;
 };
 int decode_invocation(struct table *t, const struct event *e,
                       struct invocation *ret);

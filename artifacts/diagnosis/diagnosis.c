@@ -110,6 +110,9 @@ diagnosis_new(const char *history, int64_t zero_ns, const json_t *checkers,
             diagnosis_name(&q, &d);
             diagnosis_from_witness(&q, &d);
         }
+        if (q.recall->table->promises.retries &&
+            json_get_is(checker, "checker", "duplicate_execution"))
+            diagnosis_from_retries(&q, &d);
         if (best.checker == NULL || diagnosis_leads(&d, &best)) {
             best = d;
             best_at = json_array_size(all);

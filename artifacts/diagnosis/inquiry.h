@@ -78,6 +78,18 @@ void diagnosis_from_witness(struct inquiry *q, struct diagnosis *d);
 /* losses.c: fills in everything if the violation is one of lost writes. */
 bool diagnosis_from_losses(struct inquiry *q, struct diagnosis *d);
 
+/* losses.c: the steps of a diagnosis, in the order of time. */
+void diagnosis_add_step(json_t *steps, int64_t time_ns, json_t *text,
+                        const char *node, const struct recall_attempt *a);
+void diagnosis_add_fault_step(json_t *steps, const struct fault_span *f,
+                              int64_t time_ns, const char *verb);
+void diagnosis_add_failover_steps(const struct inquiry *q, json_t *steps,
+                                  int64_t from_ns,
+                                  const struct recall_attempt *missed);
+
+/* retries.c: adds the steps of a duplicate execution. */
+void diagnosis_from_retries(struct inquiry *q, struct diagnosis *d);
+
 /* ---- blame.c ---- */
 
 struct fault_span blame_span(const json_t *fault);

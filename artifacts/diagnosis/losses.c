@@ -123,9 +123,9 @@ losses_example(const struct inquiry *q, const struct diagnosis *d,
 }
 
 /* Inserts the step in the order of time. Takes 'text'. */
-static void
-losses_step(json_t *steps, int64_t time_ns, json_t *text, const char *node,
-            const struct recall_attempt *a)
+void
+diagnosis_add_step(json_t *steps, int64_t time_ns, json_t *text,
+                   const char *node, const struct recall_attempt *a)
 {
     size_t at = json_array_size(steps);
 
@@ -148,27 +148,29 @@ losses_attempt_step(const struct inquiry *q, json_t *steps, uint32_t attempt,
     if (attempt == MAP_NONE)
         return;
     a = &q->recall->attempts[attempt];
-    losses_step(steps, a->end_ns,
-                json_sprintf("%s %s%s", inquiry_node(q, a), verb, what),
-                inquiry_node(q, a), a);
+    diagnosis_add_step(steps, a->end_ns,
+                       json_sprintf("%s %s%s", inquiry_node(q, a), verb, what),
+                       inquiry_node(q, a), a);
 }
 
-static void
-losses_fault_step(json_t *steps, const struct fault_span *f, int64_t time_ns,
-                  const char *verb)
+void
+diagnosis_add_fault_step(json_t *steps, const struct fault_span *f,
+                         int64_t time_ns, const char *verb)
 {
     CLEANUP(buf_release) struct buf text = {.max = HEADLINE_BYTES_MAX};
 
     blame_put_fault(f, NULL, &text);
-    losses_step(steps, time_ns, json_sprintf("%s %s", buf_text(&text), verb),
-                NULL, NULL);
+    diagnosis_add_step(steps, time_ns,
+                       json_sprintf("%s %s", buf_text(&text), verb), NULL,
+                       NULL);
 }
 
 /* Adds the first failovers in the span, when a note first showed them. With
  * shards, only the reader's node is known to belong to the write's shard. */
-static void
-losses_failover_steps(const struct inquiry *q, json_t *steps, int64_t from_ns,
-                      const struct recall_attempt *missed)
+void
+diagnosis_add_failover_steps(const struct inquiry *q, json_t *steps,
+                             int64_t from_ns,
+                             const struct recall_attempt *missed)
 {
     const struct table *t = q->recall->table;
     CLEANUP_FREE bool *backup = xcalloc(t->name_count, sizeof(*backup));
@@ -184,10 +186,11 @@ losses_failover_steps(const struct inquiry *q, json_t *steps, int64_t from_ns,
             (q->recall->shards.count == 0 ||
              strcmp(node, inquiry_node(q, missed)) == 0) &&
             count++ < LOSSES_FAILOVER_STEPS_MAX)
-            losses_step(steps, time_ns,
-                        json_sprintf(
-                            "%s reported that it had become the primary", node),
-                        NULL, NULL);
+            diagnosis_add_step(
+                steps, time_ns,
+                json_sprintf("%s reported that it had become the primary",
+                             node),
+                NULL, NULL);
     }
 }
 
@@ -214,7 +217,8 @@ losses_steps(const struct inquiry *q, const struct diagnosis *d,
         losses_attempt_step(q, steps, l->seen, "served ",
                             "the last read that saw it");
     losses_attempt_step(q, steps, l->missed, "", l->symptom);
-    losses_failover_steps(q, steps, from_ns, &q->recall->attempts[l->missed]);
+    diagnosis_add_failover_steps(q, steps, from_ns,
+                                 &q->recall->attempts[l->missed]);
     for (size_t i = 0; i < q->fault_count; i++) {
         const struct fault_span *f = &q->faults[i];
 
@@ -222,9 +226,9 @@ losses_steps(const struct inquiry *q, const struct diagnosis *d,
             (f->from_ns > to_ns || f->to_ns < from_ns ||
              ++others[losses_can_cause(q, l, f)] >= LOSSES_FAULT_STEPS_MAX))
             continue;
-        losses_fault_step(steps, f, f->from_ns, "began");
+        diagnosis_add_fault_step(steps, f, f->from_ns, "began");
         if (f == d->fault && f->to_ns < to_ns)
-            losses_fault_step(steps, f, f->to_ns, "was healed");
+            diagnosis_add_fault_step(steps, f, f->to_ns, "was healed");
     }
     return steps;
 }

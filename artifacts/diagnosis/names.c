@@ -40,6 +40,8 @@ diagnosis_identify(struct inquiry *q, struct diagnosis *d)
     /* If no read was behind, "stale read" must not lead. */
     if (json_array_size(rules) == 1 && json_array_find(rules, "anomaly", wrong))
         d->id = wrong;
+    if (strcmp(checker, "duplicate_execution") == 0 && rules != NULL)
+        d->id = json_get_text(json_array_get(rules, 0), "anomaly");
     d->found =
         names_is_own(checker) ? FOUND_NONE : anomaly_find(d->id, &suffix);
 }

@@ -24,10 +24,7 @@
 #include "base/log-template.h"
 #include "base/signals.h"
 #include "harness/deployment/note.h"
-#include "harness/load/latency.h"
-#include "harness/load/load.h"
-#include "harness/load/mix.h"
-#include "harness/load/spread.h"
+#include "harness/load/load-internal.h"
 #include "harness/load/tamper.h"
 #include "systems/own.h"
 
@@ -46,98 +43,16 @@
 #define LOAD_IMPATIENT_MEDIANS 10
 #define LOAD_IMPATIENT_MIN_NS (100 * NS_PER_MS)
 
-/* Operations whose attempts are counted on when they are sent again. */
-#define LOAD_COUNTED_MAX 1024
+/* Clients with a second connection, on which they race their own requests. */
+#define LOAD_TWINS_MAX 3
+/* An unknown outcome after so long is a timeout, perhaps that of a proxy. */
+#define LOAD_STALLED_NS (500 * NS_PER_MS)
 
 /* Draws in which a workload must yield a write; else it only reads. */
 #define LOAD_PROBE_DRAWS 1000
 
-struct load_counted {
-    struct id128 id;
-    uint32_t attempts;
-};
-
 /* More than the checker lists, so that it knows of the rest. */
 #define LOAD_FORBIDDEN_MAX 64
-
-struct load_client {
-    struct load *load;
-    unsigned index;
-    uint32_t process;
-    unsigned turn; /* a reader's next node */
-    struct client *client;
-    struct arena arena;
-    struct rng rng;
-    int64_t last_ns, spaced_ns; /* when the last operation was due, and was
-                                   spaced */
-    int64_t due_ns; /* when the operation under way was to be sent */
-    pthread_t thread;
-    bool running;
-    struct load_counted counted[LOAD_COUNTED_MAX];
-};
-
-/* An operation that was given up: owns a copy. */
-struct load_open {
-    struct arena arena;
-    struct operation op;
-    unsigned client;
-    int64_t mark; /* systems/memory.h */
-};
-
-struct load {
-    struct load_options o;
-    node_set nodes; /* that get operations */
-    int64_t deadline_ns;
-    _Atomic double rate;
-    _Atomic bool cancelled, aborted, failed;
-    _Atomic uint32_t changes; /* of these four; waiting clients sleep on it */
-    _Atomic uint32_t process_next;
-    _Atomic int primary;
-    struct memory *memory; /* how long the system remembers ids */
-    _Atomic uint64_t attempts[EVENT_KIND_COUNT];
-    _Atomic uint64_t operations, refused, retries, duplicates, given_up,
-        resolved, open_dropped, leader_changes, term;
-    _Atomic unsigned open_count;
-    struct spread readers, writers;
-    atomic_bool wrote;         /* any write has succeeded */
-    struct latency latency;    /* of recorded answers in the window */
-    _Atomic int64_t median_ns; /* running estimate, of answered attempts */
-
-    pthread_mutex_t workload_lock; /* next, done */
-    pthread_mutex_t lock;          /* what follows, and the term's note */
-    json_t *forbidden;             /* the errors that were noted, or NULL */
-    struct error error;
-    struct mix mix;
-    struct load_open *open[LOAD_OPEN_MAX];
-
-    /* Of the sweep under way; the cursor under workload_lock. */
-    struct {
-        int64_t deadline_ns;
-        unsigned cursor;
-        _Atomic uint64_t read, missed;
-    } sweep;
-
-    /* One more than o.client_count: the last is setup's. */
-    struct load_client *clients;
-};
-
-/* One operation on its way to an ending. */
-struct delivery {
-    struct load_client *by;
-    const struct operation *op;
-    enum route route;
-    int64_t until_ns;
-    int64_t timeout_ns; /* of an attempt; 0: the load's */
-    int64_t mark;
-    unsigned node;
-    bool pinned;     /* the first attempt goes to 'node' */
-    bool windowed;   /* ends with the load's window */
-    bool doubt;      /* some attempt was unknown */
-    bool gives_back; /* struct workload_step */
-    /* Does not wait for room in the system's memory, but makes it. */
-    bool makes_room;
-    struct attempt_result result;
-};
 
 enum ending {
     ENDING_RECORDED,
@@ -147,14 +62,14 @@ enum ending {
 
 /* ---- small parts ---- */
 
-static int64_t
+int64_t
 load_now(struct load *l)
 {
     return clock_now_ns(l->o.clock);
 }
 
 /* Whether attempts of any kind must end. */
-static bool
+bool
 load_halted(struct load *l)
 {
     return atomic_load(&l->failed) || atomic_load(&l->aborted) ||
@@ -162,7 +77,7 @@ load_halted(struct load *l)
 }
 
 /* Whether this client's part of the window is over. */
-static bool
+bool
 load_over(struct load *l)
 {
     return load_halted(l) || atomic_load(&l->cancelled) ||
@@ -188,7 +103,7 @@ load_sleep(struct load *l, uint32_t changes, int64_t until_ns)
         syscall(SYS_futex, &l->changes, FUTEX_WAIT_PRIVATE, changes, &ts);
 }
 
-static void
+void
 load_wait_until(struct load *l, int64_t until_ns)
 {
     for (;;) {
@@ -200,7 +115,7 @@ load_wait_until(struct load *l, int64_t until_ns)
     }
 }
 
-static void
+void
 load_keep_silent(struct load *l)
 {
     for (;;) {
@@ -244,14 +159,14 @@ load_check(struct load *l, struct error *err)
     return failed;
 }
 
-static uint32_t
+uint32_t
 load_fresh_process(struct load *l)
 {
     return atomic_fetch_add(&l->process_next, 1);
 }
 
 /* Attempts are numbered on over all sendings of one operation id. */
-static uint32_t
+uint32_t
 load_attempt_number(struct load_client *c, struct id128 id)
 {
     struct load_counted *counted = &c->counted[id.lo % LOAD_COUNTED_MAX];
@@ -318,7 +233,7 @@ load_believe(struct load *l, unsigned node, const struct attempt_result *r)
         atomic_compare_exchange_strong(&l->primary, &expected, next);
 }
 
-static unsigned
+unsigned
 load_first_node(struct load_client *c, enum route route)
 {
     struct load *l = c->load;
@@ -385,8 +300,10 @@ load_record_completion(struct delivery *p, uint32_t attempt,
                       .error = p->result.error,
                       .position = p->result.position,
                       .fields = p->result.fields};
+    int status = load_append(l, &e, HISTORY_BUFFERED);
 
-    return load_append(l, &e, HISTORY_BUFFERED);
+    p->end_event = e.index;
+    return status;
 }
 
 /* Notes the first of each error that the client has declared a violation. */
@@ -424,7 +341,7 @@ load_track_median(struct load *l, int64_t took_ns)
                                                : ns - step);
 }
 
-static int64_t
+int64_t
 load_short_timeout_ns(struct load *l)
 {
     int64_t ns = LOAD_IMPATIENT_MEDIANS * atomic_load(&l->median_ns);
@@ -462,6 +379,16 @@ load_wrote(const struct load *l, const struct operation *op,
            (r->position.known && strcmp(code, "value_mismatch") != 0);
 }
 
+bool
+load_declined(const struct delivery *p)
+{
+    const struct load *l = p->by->load;
+    bool opaque =
+        l->o.workload->own != NULL && own_model(l->o.workload->own) == NULL;
+
+    return !opaque && !load_wrote(l, p->op, &p->result);
+}
+
 static void
 load_track_spread(struct load *l, const struct delivery *p)
 {
@@ -470,7 +397,8 @@ load_track_spread(struct load *l, const struct delivery *p)
 
     if (p->op->mutation && !atomic_load(&l->wrote) && load_wrote(l, p->op, r))
         atomic_store(&l->wrote, true);
-    if (own_is_command(l->o.workload->own)) /* it asks any node */
+    /* A command asks any node, and a node can answer a repeat from memory. */
+    if (own_is_command(l->o.workload->own) || p->repeats)
         return;
     if (p->op->mutation ? l->o.system->promises.one_primary
                         : l->o.workload->own == NULL &&
@@ -483,25 +411,40 @@ load_track_spread(struct load *l, const struct delivery *p)
         spread_served(s, p->node);
 }
 
+/* Notes what an unknown outcome means for further retries (window.c). */
+static void
+load_track_doubt(struct delivery *p, bool timed_out)
+{
+    struct load *l = p->by->load;
+
+    p->doubt = true;
+    p->last |= p->result.duplicate || (timed_out && window_is_short(l));
+    p->by->stray |= !p->result.duplicate && window_covers(l, p->op);
+}
+
 /* -1: the history failed, and nothing (more) was sent. */
-static int
+int
 load_attempt(struct delivery *p)
 {
     struct load_client *c = p->by;
     struct load *l = c->load;
     uint32_t attempt = load_attempt_number(c, p->op->id);
     int64_t started_ns = load_now(l);
+    int64_t timeout_ns =
+        p->timeout_ns > 0 ? p->timeout_ns : l->o.attempt_timeout_ns;
     enum event_kind kind;
 
     if (load_record_invoke(p, attempt) < 0)
         return -1;
     memory_sending(l->memory, p->op);
-    c->client->ops->invoke(c->client, p->op, p->node,
-                           p->timeout_ns > 0 ? p->timeout_ns
-                                             : l->o.attempt_timeout_ns,
-                           &c->arena, &p->result);
+    c->client->ops->invoke(c->client, p->op, p->node, timeout_ns, &c->arena,
+                           &p->result);
     assert(p->result.kind == EVENT_OK || p->result.kind == EVENT_FAIL ||
            p->result.kind == EVENT_UNKNOWN);
+    if (p->result.kind == EVENT_UNKNOWN)
+        load_track_doubt(p, load_now(l) - started_ns >=
+                                MIN(timeout_ns, LOAD_STALLED_NS));
+    provoke_interpret(p);
     kind = p->gives_back && p->result.kind == EVENT_FAIL ? EVENT_UNKNOWN
                                                          : p->result.kind;
     if (load_record_completion(p, attempt, kind) < 0)
@@ -553,11 +496,8 @@ load_late(const struct delivery *p)
 static bool
 load_may_retry(const struct delivery *p)
 {
-    const struct load *l = p->by->load;
-
-    return p->doubt ? l->o.system->promises.remembers &&
-                          memory_holds(l->memory, p->mark)
-                    : true;
+    return !p->doubt || (!p->last && window_covers(p->by->load, p->op) &&
+                         window_holds(p->by, &p->mark));
 }
 
 /*
@@ -574,14 +514,16 @@ load_deliver(struct delivery *p)
     for (unsigned round = 0; !load_halted(l); round++) {
         if (round > 0)
             atomic_fetch_add(&l->retries, 1);
-        if (load_attempt(p) < 0)
+        if ((round == 0 && p->windowed ? provoke_first_attempt(p)
+                                       : load_attempt(p)) < 0)
             break;
         if (p->result.kind == EVENT_OK)
             return ENDING_RECORDED;
-        if (load_cannot_happen(&p->result))
+        if (load_cannot_happen(&p->result)) {
+            if (p->doubt)
+                load_note_unresolvable(l, p->op);
             return ENDING_REFUSED;
-        if (p->result.kind == EVENT_UNKNOWN)
-            p->doubt = true;
+        }
         if (!p->op->mutation || load_late(p) || !load_may_retry(p) ||
             (p->result.memory_full && p->makes_room))
             break;
@@ -610,6 +552,27 @@ load_tell_workload(struct load *l, unsigned client, const struct operation *op,
 }
 
 /* ---- what is open ---- */
+
+void
+load_note_unresolvable(struct load *l, const struct operation *op)
+{
+    struct note note = {.name = REMEMBERS_UNRESOLVABLE};
+
+    if (l->o.system->promises.retries == NULL)
+        return;
+    fields_set_id(&note.arena, &note.fields, "operation", op->id);
+    note_record(&note, l->o.history);
+}
+
+struct operation
+load_copy_operation(struct arena *a, const struct operation *op)
+{
+    struct operation copy = *op;
+
+    copy.function = arena_strdup(a, op->function);
+    copy.args = fields_copy(a, &op->args);
+    return copy;
+}
 
 static void
 load_open_free(struct load_open *o)
@@ -646,9 +609,7 @@ load_keep_open(struct delivery *p)
     struct load_open *o = xcalloc(1, sizeof(*o));
 
     arena_init(&o->arena);
-    o->op = *p->op;
-    o->op.function = arena_strdup(&o->arena, p->op->function);
-    o->op.args = fields_copy(&o->arena, &p->op->args);
+    o->op = load_copy_operation(&o->arena, p->op);
     o->client = c->index;
     o->mark = p->mark;
     load_open_put(l, o);
@@ -661,8 +622,10 @@ load_give_up(struct delivery *p)
 {
     struct load *l = p->by->load;
 
-    if (l->o.system->promises.remembers)
+    if (window_covers(l, p->op) && !p->last)
         load_keep_open(p);
+    else
+        load_note_unresolvable(l, p->op);
     atomic_fetch_add(&l->given_up, 1);
     p->by->process = load_fresh_process(l);
     p->result.kind = EVENT_UNKNOWN;
@@ -678,7 +641,7 @@ load_open_take_due(struct load *l, unsigned client)
     pthread_mutex_lock(&l->lock);
     for (unsigned i = 0; taken == NULL && i < LOAD_OPEN_MAX; i++) {
         if (l->open[i] != NULL && l->open[i]->client == client &&
-            memory_fades(l->memory, l->open[i]->mark)) {
+            window_fades(&l->clients[client], &l->open[i]->mark)) {
             taken = TAKE(l->open[i]);
             atomic_fetch_sub(&l->open_count, 1);
         }
@@ -701,6 +664,7 @@ load_reopen(struct load_client *c, struct load_open *o, int64_t until_ns,
                          .route = ROUTE_PRIMARY,
                          .until_ns = until_ns,
                          .mark = o->mark,
+                         .doubt = true,
                          .makes_room = ret_full != NULL};
     enum ending ending;
 
@@ -714,18 +678,22 @@ load_reopen(struct load_client *c, struct load_open *o, int64_t until_ns,
         load_open_free(o);
         return true;
     }
+    if (p.last) {
+        load_note_unresolvable(l, &o->op);
+        load_open_free(TAKE(o));
+    }
     if (ret_full != NULL && p.result.memory_full)
         *ret_full = true;
     /* An attempt without an answer still occupies its process. */
     c->process = load_fresh_process(l);
     load_open_put(l, o);
-    return false;
+    return p.last;
 }
 
 /* ---- a client thread ---- */
 
 /* A process whose last attempt may still be under way does nothing more. */
-static void
+void
 load_retire_in_doubt(struct delivery *p)
 {
     if (p->result.kind == EVENT_UNKNOWN)
@@ -755,8 +723,7 @@ load_run_step(struct load_client *c, const struct workload_step *step)
                          .route = step->route,
                          .until_ns = load_now(l) + l->o.give_up_ns,
                          .windowed = true,
-                         .gives_back = step->gives_back,
-                         .mark = memory_mark(l->memory)};
+                         .gives_back = step->gives_back};
     enum workload_role role =
         workload_role(l->o.workload, c->index, l->o.client_count);
     enum ending ending;
@@ -771,6 +738,11 @@ load_run_step(struct load_client *c, const struct workload_step *step)
     pthread_mutex_lock(&l->lock);
     mix_add(&l->mix, step->op.function);
     pthread_mutex_unlock(&l->lock);
+    if (provoke_reuse(&p)) {
+        load_tell_workload(l, c->index, &step->op, &p.result);
+        return;
+    }
+    p.mark = window_open(c, &step->op);
     ending = load_deliver(&p);
     if (atomic_load(&l->failed))
         return;
@@ -785,6 +757,11 @@ load_run_step(struct load_client *c, const struct workload_step *step)
         load_retire_in_doubt(&p);
     }
     load_tell_workload(l, c->index, &step->op, &p.result);
+    /* A system need not remember a refusal. */
+    if (ending == ENDING_RECORDED && provoke_is_on(l) && !load_declined(&p)) {
+        late_keep(&p);
+        provoke_after_write(&p);
+    }
     if (ending == ENDING_RECORDED && l->o.system->promises.remembers)
         load_send_duplicates(&p, step->duplicates);
 }
@@ -795,9 +772,9 @@ load_interval_ns(struct load *l)
 {
     double rate = atomic_load(&l->rate);
 
-    return rate <= 0
-               ? 0
-               : (int64_t)((double)l->o.client_count / rate * (double)NS_PER_S);
+    return rate <= 0 ? 0
+                     : (int64_t)((double)(l->o.client_count - l->waiting) /
+                                 rate * (double)NS_PER_S);
 }
 
 /* The rate may change meanwhile. */
@@ -862,9 +839,12 @@ load_leave(struct load_client *c)
     if (!holds)
         return;
     p.route = step.route;
+    p.mark = window_open(c, &step.op);
     p.gives_back = step.gives_back;
     if (load_deliver(&p) == ENDING_RECORDED)
         atomic_fetch_add(&l->operations, 1);
+    else if (p.doubt && window_covers(l, p.op))
+        load_give_up(&p);
     else
         load_retire_in_doubt(&p);
     load_tell_workload(l, c->index, &step.op, &p.result);
@@ -887,6 +867,8 @@ load_client_main(void *ctx)
             continue;
         }
         load_pace(c);
+        if (!load_over(l) && late_step(c))
+            continue;
         arena_reset(&c->arena);
         pthread_mutex_lock(&l->workload_lock);
         w->ops->next(w, c->index, &c->arena, &step);
@@ -907,15 +889,15 @@ load_client_main(void *ctx)
 /* ---- lifecycle ---- */
 
 static int
-load_client_init(struct load *l, unsigned i, struct error *err)
+load_client_init(struct load *l, struct load_client *c, unsigned i,
+                 struct error *err)
 {
-    struct load_client *c = &l->clients[i];
     struct workload *w = l->o.workload;
     struct rng root;
 
     rng_init(&root, l->o.seed);
     c->load = l;
-    c->index = c->turn = i;
+    c->index = c->turn = c->number = i;
     c->process = l->o.first_process + i;
     c->rng = rng_fork(&root, "load", i);
     arena_init(&c->arena);
@@ -927,6 +909,42 @@ load_client_init(struct load *l, unsigned i, struct error *err)
         return -1;
     c->client->usual_timeout_ns = l->o.attempt_timeout_ns;
     c->client = tamper_wrap(c->client, l->o.tamper);
+    return 0;
+}
+
+static void
+load_client_release(struct load_client *c)
+{
+    if (c->twin != NULL)
+        load_client_release(c->twin);
+    free(c->twin);
+    if (c->client != NULL)
+        c->client->ops->free(c->client);
+    for (size_t i = 0; i < ARRAY_LEN(c->kept); i++)
+        arena_release(&c->kept[i].arena);
+    arena_release(&c->arena);
+}
+
+static int
+load_init_clients(struct load *l, struct error *err)
+{
+    unsigned count = l->o.client_count;
+    bool twins = provoke_is_on(l) && l->o.system->promises.stateless_keys &&
+                 !l->o.workload->holds_locks;
+
+    l->clients = xcalloc(count + 1, sizeof(*l->clients));
+    for (unsigned i = 0; i <= count; i++) {
+        struct load_client *c = &l->clients[i];
+        bool writes = i < count &&
+                      workload_role(l->o.workload, i, count) != WORKLOAD_READER;
+
+        l->writer_count += writes;
+        if (twins && writes && i < LOAD_TWINS_MAX)
+            c->twin = xcalloc(1, sizeof(*c->twin));
+        if (load_client_init(l, c, i, err) < 0 ||
+            (c->twin != NULL && load_client_init(l, c->twin, i, err) < 0))
+            return error_wrap(err, "client %u", i);
+    }
     return 0;
 }
 
@@ -977,19 +995,18 @@ load_new(const struct load_options *options, struct error *err)
     if (l->o.system->memory_new != NULL)
         l->memory = l->o.system->memory_new(l->o.limits);
     l->o.limits = NULL;
+    if (l->o.system->promises.retries != NULL)
+        l->remembers = *l->o.system->promises.retries;
+    l->began_ns = load_now(l);
     atomic_store(&l->rate, options->rate);
     atomic_store(&l->primary, -1);
     atomic_store(&l->process_next,
                  options->first_process + options->client_count + 1);
     pthread_mutex_init(&l->workload_lock, NULL);
     pthread_mutex_init(&l->lock, NULL);
-    l->clients = xcalloc(options->client_count + 1, sizeof(*l->clients));
-    for (unsigned i = 0; i <= options->client_count; i++) {
-        if (load_client_init(l, i, err) < 0) {
-            error_wrap(err, "client %u", i);
-            load_free(l);
-            return NULL;
-        }
+    if (load_init_clients(l, err) < 0) {
+        load_free(l);
+        return NULL;
     }
     return l;
 }
@@ -1103,11 +1120,8 @@ load_free(struct load *l)
     load_abort(l);
     if (!load_join_threads(l, 0))
         return; /* a stuck thread keeps what it uses */
-    for (unsigned i = 0; i <= l->o.client_count; i++) {
-        if (l->clients[i].client != NULL)
-            l->clients[i].client->ops->free(l->clients[i].client);
-        arena_release(&l->clients[i].arena);
-    }
+    for (unsigned i = 0; i <= l->o.client_count; i++)
+        load_client_release(&l->clients[i]);
     for (unsigned i = 0; i < LOAD_OPEN_MAX; i++)
         load_open_free(l->open[i]);
     memory_free(l->memory);
@@ -1123,9 +1137,9 @@ load_free(struct load *l)
 /* Before the first fault a slow answer is no failure, and a write of unknown
  * outcome that must not be sent again would end the run. */
 static int64_t
-load_setup_timeout_ns(const struct load *l)
+load_setup_timeout_ns(struct load *l, const struct operation *op)
 {
-    return l->o.system->promises.remembers ||
+    return (window_covers(l, op) && !window_is_short(l)) ||
                    l->o.attempt_timeout_ns > LOAD_SETUP_ATTEMPT_NS
                ? 0
                : LOAD_SETUP_ATTEMPT_NS;
@@ -1155,12 +1169,13 @@ load_setup(struct load *l, int64_t deadline_ns, struct error *err)
         struct delivery p = {.by = c,
                              .op = &step.op,
                              .route = ROUTE_PRIMARY,
-                             .timeout_ns = load_setup_timeout_ns(l),
                              .until_ns = deadline_ns};
 
         arena_reset(&c->arena);
         if (!w->ops->setup(w, &c->arena, &step))
             return 0;
+        p.timeout_ns = load_setup_timeout_ns(l, &step.op);
+        p.mark = window_open(c, &step.op);
         if (load_deliver(&p) != ENDING_RECORDED) {
             if (load_check(l, err) < 0)
                 return -1;
@@ -1289,7 +1304,7 @@ load_ask(struct load *l, const struct operation *op, int node,
                          .op = op,
                          .route = ROUTE_ANY,
                          .until_ns = started_ns + l->o.give_up_ns,
-                         .mark = memory_mark(l->memory),
+                         .mark = window_open(c, op),
                          .node = node < 0 ? node_set_at(l->nodes, 0)
                                           : (unsigned)node};
 
@@ -1311,7 +1326,7 @@ load_send(struct load *l, const struct load_request *request,
         .by = c,
         .op = &request->step->op,
         .until_ns = request->until_ns,
-        .mark = memory_mark(l->memory),
+        .mark = window_open(c, &request->step->op),
         .node =
             node_set_from(l->nodes, request->node % l->o.cluster->node_count),
         .pinned = true,
@@ -1335,7 +1350,6 @@ load_single(struct load_client *c, const struct operation *op, unsigned node)
                              .op = op,
                              .route = ROUTE_ANY,
                              .node = node,
-                             .mark = memory_mark(l->memory),
                              .timeout_ns = l->o.attempt_timeout_ns <
                                                    LOAD_ATTEMPT_TIMEOUT_NS
                                                ? LOAD_ATTEMPT_TIMEOUT_NS
@@ -1390,6 +1404,7 @@ load_probe(struct load *l, unsigned node, enum load_probed *ret,
         *ret = PROBE_NO_WRITES;
         return 0;
     }
+    p.mark = window_open(c, &step.op);
     if (load_attempt(&p) < 0)
         return load_check(l, err);
     atomic_fetch_add(&l->operations, r->kind == EVENT_OK);
@@ -1432,7 +1447,7 @@ load_resolve_round(struct load *l, int64_t deadline_ns,
 
         if (o == NULL)
             continue;
-        if (!memory_holds(l->memory, o->mark)) {
+        if (!window_holds(&l->clients[o->client], &o->mark)) {
             ret->outside_window++;
             ret->unresolved++;
             continue;
@@ -1485,6 +1500,13 @@ load_resolve(struct load *l, int64_t deadline_ns,
         if (full)
             load_make_room(l, deadline_ns);
     }
+    for (unsigned i = 0; i < LOAD_OPEN_MAX; i++) {
+        const struct load_open *o = l->open[i];
+
+        if (o != NULL && !window_holds(&l->clients[o->client], &o->mark))
+            load_note_unresolvable(l, &o->op);
+    }
+    late_finish(l, deadline_ns);
     if (load_check(l, err) < 0)
         return -1;
     result.unresolved += atomic_load(&l->open_dropped);

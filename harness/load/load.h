@@ -9,7 +9,7 @@
  * One attempt is: the invocation is in the history (write(2) done), the client
  * sends at most one request, the completion is appended.  An operation:
  *
- *   step -> attempt --ok--> duplicates on purpose -> done
+ *   step -> attempt --ok--> provoked retries (provoke.c) -> done
  *             |  ^
  *       fail, |  | backoff, next node, the same operation id
  *     unknown +--+
@@ -22,7 +22,7 @@
  * so go on asking while the others wait for a node that hangs.
  *
  * A write is retried after doubt only where the system remembers operation ids,
- * and only while it still does (systems/memory.h): never as a second execution.
+ * and only while it still does (window.c): never as a second execution.
  * Where it does not remember them, an unanswered write stays open for ever.
  *
  * Threads: load_stats(), load_primary(), load_latency_ns(), load_failed(),
@@ -44,6 +44,15 @@
 #define LOAD_BACKOFF_MIN_NS (5 * NS_PER_MS)
 #define LOAD_BACKOFF_MAX_NS (200 * NS_PER_MS)
 
+/* The faults of a run, as far as clients time their retries by them. */
+struct load_faults {
+    _Atomic uint64_t active; /* a bit for each */
+    _Atomic uint64_t ended;
+};
+
+/* Call it with each event of the history, from any thread. */
+void load_faults_observe(struct load_faults *f, const struct event *e);
+
 /* Everything borrowed for the life of the load.  0 means the default. */
 struct load_options {
     const struct system *system;
@@ -60,6 +69,7 @@ struct load_options {
     int64_t attempt_timeout_ns, give_up_ns;
     /* Of the system (struct system_ops), read by load_new() only. */
     const json_t *limits;
+    const struct load_faults *faults; /* NULL: none are planned */
 };
 
 struct load_stats {

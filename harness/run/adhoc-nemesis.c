@@ -25,6 +25,11 @@
 /* A walk assumes this many failovers in an interval. */
 #define ADHOC_FAILOVERS_PER_INTERVAL 4
 
+/* A standard run of a system that deduplicates ends with kills between commit
+ * and reply, for this share of a window that is long enough. */
+#define ADHOC_COMMIT_KILLS_SHARE 3
+#define ADHOC_COMMIT_KILLS_WINDOW_NS_MIN (15 * NS_PER_S)
+
 /* The faults of a run without --nemesis, and of "all", with their class in a
  * system's "tolerates". */
 static const struct {
@@ -316,6 +321,27 @@ adhoc_set_walk(json_t *root, const struct adhoc_schedule *s,
                       err));
 }
 
+/* Returns the block of those kills that the nodes support, or NULL. */
+static json_t *
+adhoc_commit_kills(const struct adhoc_schedule *s, const struct adhoc *a)
+{
+    struct adhoc_schedule own = *s;
+    json_auto_t *file = NULL;
+    json_t *entry;
+    size_t i;
+
+    if (a->nemesis != NULL || s->system->promises.retries == NULL ||
+        a->window_ns < ADHOC_COMMIT_KILLS_WINDOW_NS_MIN ||
+        !system_tolerates(s->system, "crash"))
+        return NULL;
+    file = yaml_load_data("scenarios/derived/commit-kills.yaml",
+                          &(struct error){0});
+    own.kinds = json_array();
+    json_array_foreach (file, i, entry)
+        adhoc_try_entry(&own, entry);
+    return json_pack("{s:o}", "faults", own.kinds);
+}
+
 static void
 adhoc_set_schedule(json_t *root, struct adhoc_schedule *s,
                    const struct adhoc *a)
@@ -324,14 +350,24 @@ adhoc_set_schedule(json_t *root, struct adhoc_schedule *s,
     size_t nemeses = json_array_size(s->blocks), count = nemeses + (kinds > 0);
     int64_t length_ns = a->window_ns / (int64_t)MAX(count, 1);
     int64_t interval_ns = adhoc_interval_ns(a, s->system);
+    json_auto_t *kills = kinds > 0 ? adhoc_commit_kills(s, a) : NULL;
 
+    if (kills != NULL)
+        length_ns -= length_ns / ADHOC_COMMIT_KILLS_SHARE;
     if (kinds > 0)
         json_array_append_new(s->blocks, adhoc_mix(s, interval_ns, length_ns));
+    if (kills != NULL) {
+        json_array_append(s->blocks, kills);
+        count++;
+    }
     if (count > 0)
         json_object_set_new(root, "nemesis",
                             count == 1
                                 ? json_incref(json_array_get(s->blocks, 0))
                                 : adhoc_phases(s->blocks, length_ns));
+    if (kills != NULL)
+        json_object_set_new(kills, "length",
+                            adhoc_duration(a->window_ns - length_ns));
     json_object_set_new(json_object_get(root, "evidence"), "faults",
                         json_integer((json_int_t)(kinds + nemeses)));
     json_object_set_new(root, "id", json_string(buf_text(&s->id)));

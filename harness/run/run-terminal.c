@@ -386,7 +386,14 @@ run_print_verdict(const struct run *r, const json_t *suspects)
                        json_get_bool(item, "ok") ? "" : "  TOO FEW");
     }
     json_array_foreach (json_object_get(manifest, "checkers"), i, item) {
-        if (verbose && json_get_is(item, "verdict", "not_applicable"))
+        if (!json_get_is(item, "verdict", "not_applicable"))
+            continue;
+        if (status == STATUS_PASSED &&
+            trial_system(t)->promises.retries != NULL &&
+            json_get_is(item, "checker", "duplicate_execution"))
+            buf_printf(&out, "note    duplicate execution was not tested: %s\n",
+                       json_get_text(item, "reason"));
+        else if (verbose)
             buf_printf(&out, "skipped %s is not applicable: %s\n",
                        json_get_text(item, "checker"),
                        json_get_text(item, "reason"));

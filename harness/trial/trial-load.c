@@ -52,6 +52,7 @@ trial_load_options(struct trial *t)
         .client_count = (unsigned)t->spec.scenario->client_count,
         .rate = t->spec.scenario->rate,
         .tamper = t->spec.scenario->tamper,
+        .faults = t->plan.entry_count > 0 ? &t->load_faults : NULL,
     };
 
     if (t->workload->clients_max > 0 &&
@@ -130,7 +131,10 @@ trial_verify(struct trial *t, struct error *err)
 static void
 trial_tap(void *ctx, const struct event *event)
 {
-    nemesis_note_history(ctx, event);
+    struct trial *t = ctx;
+
+    load_faults_observe(&t->load_faults, event);
+    nemesis_note_history(t->nemesis, event);
 }
 
 static void
@@ -225,7 +229,7 @@ trial_start_nemesis(struct trial *t, bool early, struct error *err)
                trial_connect_nemesis, t, &ignored);
     if (nemesis_check(&t->world, &t->plan, err) < 0)
         return -1;
-    history_writer_tap(t->records.history, trial_tap, t->nemesis);
+    history_writer_tap(t->records.history, trial_tap, t);
     if (t->deployment->monitor != NULL)
         monitor_tap(t->deployment->monitor, trial_tap_log, t->nemesis);
     return nemesis_start(t->nemesis, err);

@@ -13,6 +13,7 @@
 #include "analyzer/analyzer.h"
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/program/remembers.h"
 #include "base/yaml.h"
 #include "harness/deployment/inventory.h"
 #include "harness/deployment/monitor.h"
@@ -46,6 +47,13 @@ trial_history_meta(const struct trial *t)
     json_object_set_new(meta, "zero_ns", json_integer(0));
     json_object_set_new(meta, "remembers",
                         json_boolean(trial_system(t)->promises.remembers));
+    if (trial_system(t)->promises.retries != NULL)
+        json_object_set_new(meta, REMEMBERS_META,
+                            json_deep_copy(json_object_get(
+                                trial_system(t)->params, REMEMBERS_KEY))
+                                ?: json_object());
+    if (t->workload->checks_duplicates)
+        json_object_set_new(meta, "checks_duplicates", json_true());
     json_object_set_new(meta, "primary",
                         json_boolean(trial_system(t)->promises.one_primary));
     json_object_set_new(

@@ -119,6 +119,7 @@ struct trial {
     struct nemesis *nemesis;
     struct workload *workload;
     struct load *load;
+    struct load_faults load_faults;
     atomic_bool window_ended; /* early, by the plan */
 
     struct trial_records records;

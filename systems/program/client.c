@@ -22,6 +22,7 @@
 #include "base/json-get.h"
 #include "base/params.h"
 #include "base/program/any-json.h"
+#include "base/program/remembers.h"
 #include "base/program/talk.h"
 #include "base/text/redact.h"
 #include "systems/functions.h"
@@ -396,9 +397,9 @@ program_take_answer(const struct program_client *pc, const json_t *json,
                     struct arena *a, struct attempt_result *ret)
 {
     static const char *const known[] = {
-        "id",       "outcome",   "result", "error",   "again",
-        "redirect", "position",  "term",   "request", "served_by",
-        "shard",    "violation", NULL};
+        "id",       "outcome",   "result",    "error",   "again",
+        "redirect", "position",  "term",      "request", "served_by",
+        "shard",    "violation", "duplicate", NULL};
     const json_t *result = json_object_get(json, "result");
     const json_t *again = json_object_get(json, "again");
     const char *error = json_get_string(json, "error");
@@ -431,6 +432,11 @@ program_take_answer(const struct program_client *pc, const json_t *json,
          (ret->forbidden && (ret->kind == EVENT_OK || error == NULL))))
         return "its 'violation' must be true or false, and needs 'fail' or "
                "'unknown' with an 'error'";
+    ret->duplicate = json_get_bool(json, "duplicate");
+    if (ret->duplicate && ret->kind == EVENT_FAIL)
+        return "a 'duplicate' has the outcome 'ok' or 'unknown'";
+    if (ret->duplicate)
+        error = REMEMBERS_DUPLICATE;
     if (ret->kind == EVENT_OK)
         return NULL;
     ret->again = again == NULL || json_is_true(again);
@@ -517,6 +523,21 @@ program_prepare(struct client *c)
     program_start(pc, program_first_node(&pc->layout, pc->cluster), &err);
 }
 
+static bool
+program_renumber(struct client *c, uint64_t client_id)
+{
+    struct program_client *pc = (struct program_client *)c;
+    CLEANUP_FREE char *protocol =
+        json_dumps(json_object_get(pc->params, PROTOCOL_KEY), JSON_ENCODE_ANY);
+
+    if (protocol != NULL && strstr(protocol, "{client") == NULL)
+        return false;
+    talk_end(&pc->talk);
+    pc->client_id = client_id;
+    program_prepare(c);
+    return true;
+}
+
 static void
 program_free(struct client *c)
 {
@@ -532,6 +553,7 @@ program_free(struct client *c)
 static const struct client_ops program_client_ops = {
     .prepare = program_prepare,
     .invoke = program_invoke,
+    .renumber = program_renumber,
     .free = program_free,
 };
 

@@ -8,6 +8,7 @@
 
 #include "base/json-get.h"
 #include "base/params.h"
+#include "base/program/remembers.h"
 #include "systems/crash-rules.h"
 #include "systems/knobs.h"
 #include "systems/own.h"
@@ -18,27 +19,27 @@
 
 #define PROGRAM_SERVES "serves"
 
-static const char *const program_keys[] = {"client",     "description",
-                                           "packages",   "files",
-                                           "prepare",    "install",
-                                           "start",      "stop",
-                                           "status",     "ports",
-                                           "peer_port",  "capabilities",
-                                           "promises",   "data",
-                                           "directory",  "setup",
-                                           "recovery_s", "binary",
-                                           "nodes",      "isolation",
-                                           "members",    SYSTEM_OTHER_PROGRAM,
-                                           "services",   NODE_SIZE_KEYS,
-                                           "tolerates",  "failover",
-                                           KNOBS_KEY,    ACTIONS_KEY,
-                                           "deletes",    CRASH_RULES_KEYS,
-                                           "env",        "version",
-                                           OWN_KEY,      ROLES_KEY,
-                                           "init",       CONTAINER_KEYS,
-                                           TIMEOUTS_KEY, PROTOCOL_KEY,
-                                           "restart",    "uses",
-                                           NULL};
+static const char *const program_keys[] = {"client",      "description",
+                                           "packages",    "files",
+                                           "prepare",     "install",
+                                           "start",       "stop",
+                                           "status",      "ports",
+                                           "peer_port",   "capabilities",
+                                           "promises",    "data",
+                                           "directory",   "setup",
+                                           "recovery_s",  "binary",
+                                           "nodes",       "isolation",
+                                           "members",     SYSTEM_OTHER_PROGRAM,
+                                           "services",    NODE_SIZE_KEYS,
+                                           "tolerates",   "failover",
+                                           KNOBS_KEY,     ACTIONS_KEY,
+                                           "deletes",     CRASH_RULES_KEYS,
+                                           "env",         "version",
+                                           OWN_KEY,       ROLES_KEY,
+                                           "init",        CONTAINER_KEYS,
+                                           TIMEOUTS_KEY,  PROTOCOL_KEY,
+                                           "restart",     "uses",
+                                           REMEMBERS_KEY, NULL};
 
 static const char *const program_promises[] = {
     "remembers", "positions", "one_primary", "at_least_once", "eventual", NULL};
@@ -224,6 +225,7 @@ program_has_status(const struct system *s)
 static int
 program_check_top(const json_t *params, struct error *err)
 {
+    struct remembers remembers;
     struct node_size size;
     unsigned recovery_s = 0, nodes = 0;
 
@@ -250,6 +252,8 @@ program_check_top(const json_t *params, struct error *err)
         program_check_strings(params, "uses", err) < 0 ||
         program_check_strings(params, "promises", err) < 0 ||
         program_check_promises(params, err) < 0 ||
+        remembers_read(json_object_get(params, REMEMBERS_KEY), &remembers,
+                       err) < 0 ||
         program_check_flag(params, "deletes", err) < 0 ||
         program_check_flag(params, "restart", err) < 0 ||
         program_check_flag(params, "failover", err) < 0)

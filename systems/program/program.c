@@ -17,12 +17,14 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/log.h"
+#include "base/program/remembers.h"
 #include "base/text/redact.h"
 #include "harness/devices/wallclock/wallclock.h"
 #include "systems/knobs.h"
 #include "systems/program/containers.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
+#include "systems/program/protocol.h"
 #include "systems/service.h"
 #include "systems/words.h"
 
@@ -463,6 +465,24 @@ program_promise(const json_t *params, const char *promise)
     return false;
 }
 
+/* With a window for each client, a client program may number its requests. */
+static void
+program_describe_retries(struct system *s)
+{
+    const json_t *stated = json_object_get(s->params, REMEMBERS_KEY);
+    struct error checked_later = {0};
+    struct remembers *r;
+
+    if (stated == NULL && !program_promise(s->params, REMEMBERS_KEY))
+        return;
+    r = arena_alloc(&s->arena, sizeof(*r));
+    remembers_read(stated, r, &checked_later);
+    s->promises.remembers = true;
+    s->promises.retries = r;
+    s->promises.stateless_keys =
+        r->requests_per_client == 0 || protocol_name(s->params) != NULL;
+}
+
 void
 program_describe(struct system *s, const char *name)
 {
@@ -490,11 +510,11 @@ program_describe(struct system *s, const char *name)
     s->recovery_ns = program_number(params, "recovery_s") * NS_PER_S;
     s->deletes = json_get_bool(params, "deletes");
     s->promises = (struct system_promises){
-        .remembers = program_promise(params, "remembers"),
         .positions = program_promise(params, "positions"),
         .one_primary = program_promise(params, "one_primary"),
         .at_least_once = program_promise(params, "at_least_once"),
         .eventual = program_promise(params, "eventual")};
+    program_describe_retries(s);
     if (isolation != NULL)
         s->promises.isolation =
             json_is_string(isolation) ? json_string_value(isolation) : "";

@@ -31,7 +31,8 @@ static const char *const roles_top_only[] = {
     "client",   PROTOCOL_KEY, "description", "packages",       "capabilities",
     "promises", "directory",  "recovery_s",  "nodes",          "isolation",
     "failover", "deletes",    KNOBS_KEY,     CRASH_RULES_KEYS, NODE_SIZE_KEYS,
-    OWN_KEY,    ROLES_KEY,    TIMEOUTS_KEY,  "uses",           NULL};
+    OWN_KEY,    ROLES_KEY,    TIMEOUTS_KEY,  "uses",           "remembers",
+    NULL};
 
 static bool
 roles_lists(const char *const words[], const char *word)

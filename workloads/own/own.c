@@ -90,11 +90,14 @@ own_take_params(struct own *o, struct generator_mix *mix, bool readers,
         {"stay", 0, 1, &stay},
         {"attempt_timeout_ms", 1, 600000, &attempt_ms},
         {"give_up_ms", 1, 600000, &give_up_ms},
-        {"duplicate_percent", 0, 100, &o->duplicate_percent},
+        {"duplicate_percent", 0, 100, &o->base.duplicate_percent},
         GENERATOR_IMPATIENT_PARAMS(&o->base),
         GENERATOR_READER_PARAM(&o->base),
     };
 
+    o->base.duplicate_percent = WORKLOAD_DUPLICATE_PERCENT;
+    o->base.checks_duplicates =
+        json_object_get(o->params, "duplicate_percent") != NULL;
     if (generator_params(o->name, o->params, known, ARRAY_LEN(known) - !readers,
                          mix, mix != NULL, err) < 0)
         return -1;
@@ -195,8 +198,8 @@ own_step(struct own *o, unsigned client, const json_t *operation,
         return false;
     }
     ret->pause_ns = pause_ms * NS_PER_MS;
-    ret->duplicates =
-        ret->op.mutation && (int64_t)rng_below(rng, 100) < o->duplicate_percent;
+    if (ret->op.mutation)
+        rng_below(rng, 100); /* keeps the operations of stored seeds */
     return true;
 }
 

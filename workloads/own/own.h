@@ -36,7 +36,6 @@ struct own {
     json_t *system_params;
     json_t *params; /* the scenario's, over those of the declaration */
     unsigned client_count;
-    int64_t duplicate_percent;
     json_t *setup, *final; /* lists of operations; NULL: not yet made */
     size_t set_up;
     struct rng rng[CLIENT_COUNT_MAX];

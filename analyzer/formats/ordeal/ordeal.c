@@ -165,6 +165,7 @@ ordeal_record(struct parse *ps, const struct event *e, struct typed *t,
     r->operation_id = NULL;
     r->operation = e->operation;
     r->unremembered = !t->promises.remembers;
+    r->first_counts = t->promises.retries;
     r->attempt = e->attempt;
     r->attempt_only = e->kind == EVENT_FAIL;
     r->final = r->valueless = r->unsure = false;

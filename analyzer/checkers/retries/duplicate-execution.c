@@ -1,0 +1,315 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * duplicate_execution: within the system's deduplication window, an operation
+ * is executed once however often it is sent. All of its responses have one
+ * result, its effect is there once (retries.h), and another operation under its
+ * key is not executed.
+ *
+ * The verdict is valid only if a second execution of some operation would have
+ * shown: in a result that differs from one execution to the next, or in a read.
+ */
+#include "config.h"
+
+#include <sys/param.h>
+
+#include "analyzer/checkers/retries/retries.h"
+#include "analyzer/table/results.h"
+#include "base/compare.h"
+
+/* How the results of one function differ. */
+struct variety {
+    uint64_t same_news, all_news; /* of its first result */
+    bool same_varies, all_varies; /* from one operation to another */
+    bool unstable;                /* between the responses to one operation */
+};
+
+struct duplicates {
+    struct checker_run *run;
+    struct variety *functions;
+    uint32_t *mutations_before; /* by operation, and one more */
+    /* Two results that differ only in fields that need not repeat, or NULL. */
+    const struct result *unstable[2];
+};
+
+static struct variety *
+variety_of(const struct duplicates *d, uint32_t op)
+{
+    const struct table *t = d->run->table;
+
+    return &d->functions[t->promises.own ? t->operations.name[op]
+                                         : t->operations.function[op]];
+}
+
+/* ---- the window ---- */
+
+static bool
+slots_are_known(const struct table *t, const struct answer *a,
+                const struct answer *b)
+{
+    return answer_slot(t, a) != SLOT_NONE && answer_slot(t, b) != SLOT_NONE;
+}
+
+static bool
+slots_have_passed(const struct table *t, const struct answer *a,
+                  const struct answer *b)
+{
+    return MAX(answer_slot(t, a), answer_slot(t, b)) -
+               (t->limits.ttl_slots + t->limits.retry_slots) >
+           MIN(answer_slot(t, a), answer_slot(t, b));
+}
+
+/* Returns whether the system may have forgotten the key between two responses.
+ * The driver never retries beyond a window for each client. */
+static bool
+window_has_closed(const struct duplicates *d, const struct answer *a,
+                  const struct answer *b)
+{
+    const struct table *t = d->run->table;
+    const struct remembers *r = &t->remembers;
+    uint32_t op = MIN(a->operation, b->operation),
+             end = MAX(a->event, b->event);
+    uint32_t later =
+        LOWER_BOUND(t->operations.count, i, t->operations.invoke[i] < end);
+    uint64_t elapsed_ns = (uint64_t)table_time(t, end) -
+                          (uint64_t)table_time(t, t->operations.invoke[op]);
+
+    return (slots_are_known(t, a, b) && slots_have_passed(t, a, b)) ||
+           (r->for_ns > 0 && elapsed_ns > (uint64_t)r->for_ns) ||
+           (r->requests > 0 &&
+            d->mutations_before[later] - d->mutations_before[op] > r->requests);
+}
+
+/* ---- two responses to one operation ---- */
+
+static struct text
+describe_result(const struct table *t, uint32_t answer)
+{
+    const struct answer *a = &t->answers[answer];
+    const struct result *r = results_find(t, answer);
+    struct text ret, at = describe_position(t, answer_index(t, a));
+
+    snprintf(ret.s, sizeof(ret.s), r == NULL ? "'%.130s'%.40s" : "%.130s%.40s",
+             r == NULL ? code_name(a->code) : r->text, at.s);
+    return ret;
+}
+
+static void
+report_two_results(struct checker_run *run, uint32_t first, uint32_t second)
+{
+    const struct table *t = run->table;
+    const struct answer *a = &t->answers[first], *b = &t->answers[second];
+    struct text who = describe_operation(t, a->operation);
+    struct text one = describe_result(t, first),
+                other = describe_result(t, second);
+
+    if (!checker_violation_at(run, a->event, b->event,
+                              "%s was executed twice: one attempt was answered "
+                              "%s (event %u), another %s (event %u)",
+                              who.s, one.s, a->event, other.s, b->event))
+        return;
+    witness_event(run, t->attempts.invoke[answer_attempt(t, a)]);
+    witness_event(run, a->event);
+    witness_event(run, t->attempts.invoke[answer_attempt(t, b)]);
+    witness_event(run, b->event);
+}
+
+static void
+compare_answers(struct duplicates *d, uint32_t first, uint32_t second)
+{
+    const struct table *t = d->run->table;
+    const struct answer *a = &t->answers[first], *b = &t->answers[second];
+    const struct result *x = results_find(t, first),
+                        *y = results_find(t, second);
+    bool moved = answer_index(t, a) != INDEX_NONE &&
+                 answer_index(t, b) != INDEX_NONE &&
+                 answer_index(t, a) != answer_index(t, b);
+    bool columns_differ = moved || !answer_same_result(t, a, b);
+
+    if (window_has_closed(d, a, b))
+        return;
+    if (x != NULL ? x->same_keys == y->same_keys && x->same != y->same
+                  : columns_differ && slots_are_known(t, a, b)) {
+        report_two_results(d->run, first, second);
+    } else if (columns_differ && !t->promises.retries) {
+        struct text who = describe_operation(t, a->operation);
+
+        checker_unknown(d->run,
+                        "%s was answered in two ways, but without slots the "
+                        "dedupe window cannot be checked",
+                        who.s);
+    } else if (x != NULL && x->all != y->all) {
+        variety_of(d, a->operation)->unstable = true;
+        d->unstable[0] = x;
+        d->unstable[1] = y;
+    }
+}
+
+static void
+compare_attempts(struct duplicates *d, uint32_t op)
+{
+    const struct table *t = d->run->table;
+    const uint32_t *answers = t->attempts.answer;
+
+    for (uint32_t i = attempt_first(t, op); i != TABLE_NONE;
+         i = attempt_next(t, i))
+        for (uint32_t j = attempt_next(t, i);
+             answers[i] != TABLE_NONE && j != TABLE_NONE &&
+             !checker_expired(d->run);
+             j = attempt_next(t, j))
+            if (answers[j] != TABLE_NONE)
+                compare_answers(d, answers[i], answers[j]);
+}
+
+/* ---- two operations under one key ---- */
+
+uint32_t
+answered_with_other_contents(const struct table *t, uint32_t op)
+{
+    const struct operations *o = &t->operations;
+
+    for (uint32_t other = operation_same_id(t, op);
+         other != TABLE_NONE && o->answer[op] != TABLE_NONE;
+         other = operation_same_id(t, other)) {
+        const struct answer *a = &t->answers[o->answer[op]], *b;
+
+        if (o->answer[other] == TABLE_NONE)
+            continue;
+        b = &t->answers[o->answer[other]];
+        if (slots_are_known(t, a, b) ? !slots_have_passed(t, a, b)
+                                     : t->remembers.reuse != KEY_REUSE_UNSTATED)
+            return other;
+    }
+    return TABLE_NONE;
+}
+
+static void
+check_reuse(const struct duplicates *d, uint32_t op)
+{
+    const struct table *t = d->run->table;
+    const struct operations *o = &t->operations;
+    uint32_t other = answered_with_other_contents(t, op);
+    struct text first, second;
+
+    if (other == TABLE_NONE ||
+        window_has_closed(d, &t->answers[o->answer[other]],
+                          &t->answers[o->answer[op]]))
+        return;
+    first = describe_operation(t, other);
+    second = describe_operation(t, op);
+    checker_rule(d->run, FOUND_REUSED_OPERATION_ID);
+    if (!checker_violation_at(
+            d->run, o->end[op], o->end[other],
+            "%s and %s have one idempotency key and different arguments, and "
+            "both were acknowledged: the later must %s",
+            first.s, second.s,
+            t->remembers.reuse == KEY_REUSE_REPLAYED ? "get the first result"
+                                                     : "be refused"))
+        return;
+    witness_operation(d->run, other);
+    witness_operation(d->run, op);
+}
+
+/* ---- what was at risk ---- */
+
+static void
+measure_variety(const struct duplicates *d)
+{
+    const struct table *t = d->run->table;
+
+    for (uint32_t i = 0; i < t->result_count; i++) {
+        const struct result *r = &t->results[i];
+        struct variety *v = variety_of(d, t->answers[r->answer].operation);
+
+        v->same_news = v->same_news ?: r->same_news;
+        v->all_news = v->all_news ?: r->all_news;
+        v->same_varies |= r->same_news != 0 && r->same_news != v->same_news;
+        v->all_varies |= r->all_news != 0 && r->all_news != v->all_news;
+    }
+}
+
+/* Returns whether a retry's response would have differed after a second
+ * execution. */
+static bool
+responses_would_show(const struct duplicates *d, uint32_t op)
+{
+    const struct table *t = d->run->table;
+    const struct attempts *a = &t->attempts;
+    const struct variety *v = variety_of(d, op);
+    unsigned responses = 0;
+
+    for (uint32_t at = attempt_first(t, op); at != TABLE_NONE;
+         at = attempt_next(t, at))
+        responses += a->outcome[at] == OUTCOME_OK ||
+                     strcmp(t->names[a->error[at]], REMEMBERS_DUPLICATE) == 0;
+    return responses > 1 && t->operations.outcome[op] == OUTCOME_OK &&
+           (!results_are_kept(t) || v->same_varies ||
+            (v->all_varies && !v->unstable));
+}
+
+static void
+state_evidence(const struct duplicates *d, const bool *observed)
+{
+    const struct table *t = d->run->table;
+    json_int_t retried = 0, shown = 0;
+
+    for (uint32_t op = 0; op < t->operations.count; op++) {
+        bool reuses = operation_same_id(t, op) != TABLE_NONE;
+
+        if (!reuses && attempt_first(t, op) == t->operations.attempt_last[op])
+            continue;
+        retried++;
+        shown += observed[op] || responses_would_show(d, op) ||
+                 (reuses && !results_are_kept(t));
+    }
+    d->run->finding.details =
+        json_pack("{s:I, s:I}", "retried", retried, "opportunities", shown);
+    if (retried == 0)
+        checker_not_applicable(d->run, "no operation id was sent twice");
+    else if (d->unstable[0] != NULL && t->remembers.same == NULL &&
+             (shown == 0 ||
+              (t->promises.own && t->promises.no_model &&
+               !variety_of(d, t->answers[d->unstable[0]->answer].operation)
+                    ->same_varies)))
+        checker_not_applicable(d->run,
+                               "one operation got %s and %s; list the fields "
+                               "that must repeat in 'remembers: {same: [...]}'",
+                               d->unstable[0]->text, d->unstable[1]->text);
+    else if (shown == 0)
+        checker_not_applicable(
+            d->run,
+            "%lld operations were retried, but no result and no read would "
+            "show a second execution (docs/RETRIES.md)",
+            retried);
+}
+
+static void
+duplicate_execution_check(struct checker_run *run)
+{
+    const struct table *t = run->table;
+    const struct operations *o = &t->operations;
+    CLEANUP_FREE struct variety *functions =
+        xcalloc(t->name_count + FUNCTION_COUNT, sizeof(*functions));
+    CLEANUP_FREE uint32_t *before = xcalloc(o->count + 1ul, sizeof(*before));
+    CLEANUP_FREE bool *observed = xcalloc(o->count + 1ul, sizeof(*observed));
+    struct duplicates d = {
+        .run = run, .functions = functions, .mutations_before = before};
+
+    for (uint32_t op = 0; t->remembers.requests > 0 && op < o->count; op++)
+        before[op + 1] = before[op] + o->mutation[op];
+    for (uint32_t op = 0; op < o->count && !checker_expired(run); op++) {
+        check_reuse(&d, op);
+        compare_attempts(&d, op);
+    }
+    effects_check(run, observed);
+    measure_variety(&d);
+    state_evidence(&d, observed);
+}
+
+const struct checker_ops checker_duplicate_execution_ops = {
+    .name = "duplicate_execution",
+    .description = "one operation id with one content has one execution",
+    .model = CHECKER_EVERY_MODEL,
+    .needs_memory = true,
+    .anomaly = FOUND_DUPLICATE_EXECUTION,
+    .check = duplicate_execution_check,
+};

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What the files of the checker duplicate_execution share.
+ *
+ * The effects of a retry show in the calls of the history's model. What is
+ * reported there is a violation whatever its cause. It is attributed to retries
+ * only if they explain it, and is otherwise left to the model.
+ */
+#ifndef ORDEAL_ANALYZER_CHECKERS_RETRIES_RETRIES_H
+#define ORDEAL_ANALYZER_CHECKERS_RETRIES_RETRIES_H
+
+#include "analyzer/calls/calls.h"
+#include "analyzer/checkers/checker.h"
+
+/* How a call's operation was sent. Failed attempts do not count. */
+struct sendings {
+    uint32_t operation;
+    uint32_t count;
+    uint32_t second_invoke; /* event, or TABLE_NONE */
+    uint32_t last_end;      /* event; TABLE_NONE: an attempt has not ended */
+    uint32_t last_invoke;   /* event */
+    bool by_retry;          /* it was acknowledged, but not its first attempt */
+};
+
+struct effects {
+    struct checker_run *run;
+    const struct calls *calls;
+    /* By operation: a later read would have shown a second execution. */
+    bool *observed;
+    uint32_t final_event; /* table_final_event() */
+    bool fresh_reads;     /* a read has all that was acknowledged before it */
+};
+
+/* ---- effects.c ---- */
+
+/* Checks the effects if the model shows them, and fills in 'observed'. */
+void effects_check(struct checker_run *run, bool *observed);
+
+/* Counts the attempts that began before the event. */
+struct sendings effects_sendings(const struct effects *e, uint32_t call,
+                                 uint32_t before);
+
+/* Return the events of a call; TABLE_NONE if it is open. */
+uint32_t effects_begin(const struct effects *e, uint32_t call);
+uint32_t effects_end(const struct effects *e, uint32_t call);
+
+/* Reports that the call 'read' shows the effect of 'write' twice or not at all.
+ */
+void effects_report(const struct effects *e, enum anomaly rule, uint32_t write,
+                    uint32_t read, const char *fmt, ...) PRINTF_LIKE(5, 6);
+
+void elements_check(const struct effects *e); /* sets, queues, logs, lists */
+void amounts_check(const struct effects *e);  /* counters, accounts */
+void rewrites_check(const struct effects *e); /* registers */
+
+#endif

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Results of mutations as digests, for a system that deduplicates and whose
+ * responses have no columns in the table.
+ */
+#ifndef ORDEAL_ANALYZER_TABLE_RESULTS_H
+#define ORDEAL_ANALYZER_TABLE_RESULTS_H
+
+#include "analyzer/table/table.h"
+
+/* "same" covers the fields that a retry must repeat, and "all" every field.
+ * "news" leaves out what only echoes an argument, and is 0 if nothing is left.
+ */
+struct result {
+    uint32_t answer;
+    uint64_t same_keys, same, same_news;
+    uint64_t all, all_news;
+    const char *text; /* shortened JSON */
+};
+
+static inline bool
+results_are_kept(const struct table *t)
+{
+    return t->promises.remembers &&
+           (t->promises.registers || t->promises.modeled);
+}
+
+/* While building: for an invocation, and before its answer is appended. */
+struct span results_digest_arguments(struct table *t, const struct event *e);
+void results_add(struct table *t, const struct event *e, uint32_t op);
+
+/* Returns NULL for an answer without a digest. */
+const struct result *results_find(const struct table *t, uint32_t answer);
+
+#endif

@@ -1,0 +1,212 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Sends acknowledged mutations again after each heal and failover, at every
+ * node. Clients keep two kinds for that:
+ *
+ *   recent   the last one before a fault, whose key may be neither durable nor
+ *            replicated yet
+ *   old      one that outlives several faults, and so a snapshot of its key; it
+ *            is also sent again when half of its window has passed
+ *
+ * Where the system remembers only a client's last requests, one client for
+ * each kind waits instead of pushing its mutation out of the window. The other
+ * clients take over its share of the rate.
+ */
+#include "config.h"
+
+#include "harness/load/load-internal.h"
+
+/* A waiting client must leave enough others to contend with each other. */
+#define LATE_RECENT_WRITERS_MIN 2
+#define LATE_OLD_WRITERS_MIN 5
+#define LATE_CLIENTS_MAX 16 /* that keep an old mutation */
+
+#define LATE_POLL_NS (50 * NS_PER_MS)
+#define LATE_BACKOFF_NS (200 * NS_PER_MS)
+/* Failed attempts while no node has answered, and afterwards: the others may be
+ * backups, which refuse all writes. */
+#define LATE_TRIES_MAX 100
+#define LATE_FURTHER_TRIES_MAX 5
+
+/* Grows with each heal and each failover. */
+static uint64_t
+late_epoch(const struct load *l)
+{
+    return (l->o.faults == NULL ? 0 : l->o.faults->ended) + l->leader_changes;
+}
+
+void
+load_faults_observe(struct load_faults *f, const struct event *e)
+{
+    const char *stage;
+    uint64_t bit;
+
+    if (e->kind != EVENT_FAULT)
+        return;
+    stage = fields_text(&e->fields, "stage");
+    bit = UINT64_C(1) << ((uint64_t)fields_number(&e->fields, "id") % 64);
+    if (strcmp(stage, "journalled") == 0)
+        f->active |= bit;
+    if (strcmp(stage, "proved_healed") == 0)
+        f->ended++;
+    if (strcmp(stage, "proved_healed") == 0 || strcmp(stage, "skipped") == 0)
+        f->active &= ~bit;
+}
+
+void
+kept_store(struct kept *k, const struct delivery *p)
+{
+    arena_reset(&k->arena);
+    k->op = load_copy_operation(&k->arena, p->op);
+    k->result = fields_copy(&k->arena, &p->result.fields);
+    k->mark = p->mark;
+    k->epoch = late_epoch(p->by->load);
+    k->pending = 0;
+    k->used = true;
+}
+
+/* Returns whether the client is the one that waits with this kind. */
+static bool
+late_is_keeper(const struct load_client *c, enum kept_kind kind)
+{
+    unsigned writers = c->load->writer_count;
+
+    if (c->load->o.faults == NULL)
+        return false;
+    return kind == KEPT_RECENT
+               ? writers >= LATE_RECENT_WRITERS_MIN && c->index == writers - 1
+               : writers >= LATE_OLD_WRITERS_MIN && c->index == writers - 2;
+}
+
+/* Returns whether the kept mutation has a retry ahead. */
+static bool
+late_is_wanted(const struct load_client *c, enum kept_kind kind)
+{
+    const struct kept *k = &c->kept[kind];
+
+    return k->used && window_holds(c, &k->mark) &&
+           (kind == KEPT_OLD || load_faults_active(c->load) ||
+            k->pending != 0 || k->epoch != late_epoch(c->load));
+}
+
+void
+late_keep(const struct delivery *p)
+{
+    struct load_client *c = p->by;
+
+    if (!provoke_applies(c->load, p->op) || c->load->o.workload->holds_locks)
+        return;
+    if (late_is_keeper(c, KEPT_RECENT) && !late_is_wanted(c, KEPT_RECENT))
+        kept_store(&c->kept[KEPT_RECENT], p);
+    else if ((c->index < LATE_CLIENTS_MAX || late_is_keeper(c, KEPT_OLD)) &&
+             !late_is_wanted(c, KEPT_OLD))
+        kept_store(&c->kept[KEPT_OLD], p);
+}
+
+static void
+late_read_key(struct load_client *c, const struct operation *op, unsigned node)
+{
+    const struct value *key = fields_get(&op->args, "key");
+    struct operation read = {.function = c->load->o.workload->ops->key_read};
+    struct delivery p = {
+        .by = c, .op = &read, .route = ROUTE_ANY, .node = node};
+
+    if (read.function == NULL || key == NULL)
+        return;
+    fields_set_string(&c->arena, &read.args, "claim", "linearizable");
+    fields_set(&c->arena, &read.args, "key", *key);
+    if (load_attempt(&p) == 0)
+        load_retire_in_doubt(&p);
+}
+
+/* The first read sees a lost write before the retry can repair it. The second
+ * sees a second execution before another write hides it. */
+static bool
+late_repeat(struct load_client *c, const struct kept *k, unsigned node)
+{
+    arena_reset(&c->arena);
+    late_read_key(c, &k->op, node);
+    if (!window_holds(c, &k->mark) || !provoke_repeat(c, &k->op, node))
+        return false;
+    late_read_key(c, &k->op, node);
+    return true;
+}
+
+/* Sends the mutation to one of the nodes that have not answered it yet. */
+static void
+late_try_node(struct load_client *c, struct kept *k)
+{
+    struct load *l = c->load;
+    unsigned node =
+        node_set_at(k->pending, rng_below(&c->rng, node_set_count(k->pending)));
+
+    if (late_repeat(c, k, node)) {
+        k->pending &=
+            l->o.system->promises.one_primary ? 0 : ~((node_set)1 << node);
+        k->tries_left = LATE_FURTHER_TRIES_MAX;
+        return;
+    }
+    k->next_ns = load_now(l) + LATE_BACKOFF_NS;
+    if (--k->tries_left == 0)
+        k->pending = 0;
+}
+
+/* Returns whether the client must wait with its mutation of this kind. */
+static bool
+late_serve(struct load_client *c, enum kept_kind kind)
+{
+    struct load *l = c->load;
+    struct kept *k = &c->kept[kind];
+    bool keeper = late_is_keeper(c, kind);
+    bool may_send = !load_faults_active(l) || (keeper && !window_is_short(l));
+    bool waits = keeper && window_closes_next(c, &k->mark);
+
+    if (k->epoch != late_epoch(l)) {
+        k->epoch = late_epoch(l);
+        k->pending = l->nodes;
+        k->tries_left = LATE_TRIES_MAX;
+    }
+    if (may_send && k->pending != 0 && load_now(l) >= k->next_ns) {
+        late_try_node(c, k);
+        /* Half of the old ones stay, so that their ages vary. */
+        k->used =
+            k->pending != 0 || (kind == KEPT_OLD && rng_below(&c->rng, 2) == 0);
+    } else if (may_send && !waits && l->remembers.requests_per_client != 1 &&
+               window_fades(c, &k->mark)) {
+        late_repeat(c, k, load_first_node(c, ROUTE_PRIMARY));
+        k->used = false;
+    }
+    return waits && k->used;
+}
+
+bool
+late_step(struct load_client *c)
+{
+    struct load *l = c->load;
+    bool waits = false;
+
+    for (enum kept_kind kind = KEPT_RECENT; kind <= KEPT_OLD; kind++)
+        waits |= late_is_wanted(c, kind) && late_serve(c, kind);
+    if (!waits)
+        return false;
+    l->waiting++;
+    load_wait_until(l, load_now(l) + LATE_POLL_NS);
+    load_keep_silent(l);
+    l->waiting--;
+    c->last_ns = load_now(l);
+    return true;
+}
+
+void
+late_finish(struct load *l, int64_t deadline_ns)
+{
+    for (unsigned i = 0; i < l->o.client_count; i++) {
+        struct load_client *c = &l->clients[i];
+
+        for (enum kept_kind kind = KEPT_RECENT; kind <= KEPT_OLD; kind++)
+            for (unsigned n = 0; n < node_set_count(l->nodes); n++)
+                if (late_is_wanted(c, kind) && !load_halted(l) &&
+                    load_now(l) < deadline_ns)
+                    late_repeat(c, &c->kept[kind], node_set_at(l->nodes, n));
+    }
+}

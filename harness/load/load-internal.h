@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the files of the client loop share. */
+#ifndef ORDEAL_HARNESS_LOAD_LOAD_INTERNAL_H
+#define ORDEAL_HARNESS_LOAD_LOAD_INTERNAL_H
+
+#include <pthread.h>
+#include <stdatomic.h>
+#include <string.h>
+
+#include "base/program/remembers.h"
+#include "harness/load/latency.h"
+#include "harness/load/load.h"
+#include "harness/load/mix.h"
+#include "harness/load/spread.h"
+
+/* Operations whose attempts are counted on when they are sent again. */
+#define LOAD_COUNTED_MAX 1024
+
+struct load_counted {
+    struct id128 id;
+    uint32_t attempts;
+};
+
+/* Where an operation's deduplication window began, in each unit. */
+struct window_mark {
+    int64_t memory; /* systems/memory.h */
+    int64_t time_ns;
+    uint64_t mutations, client_mutations;
+};
+
+enum kept_kind { KEPT_RECENT, KEPT_OLD, KEPT_REUSED, KEPT_KINDS };
+
+/* An acknowledged mutation whose key a client will send again. */
+struct kept {
+    bool used;
+    struct arena arena;
+    struct operation op;
+    struct fields result;
+    struct window_mark mark;
+    uint64_t epoch;   /* of heals and failovers, when it was last sent */
+    node_set pending; /* nodes that have not answered it in this epoch */
+    unsigned tries_left;
+    int64_t next_ns;
+};
+
+struct repeat_counts {
+    _Atomic unsigned answered, unanswered;
+};
+
+struct load_client {
+    struct load *load;
+    unsigned index;
+    uint32_t process;
+    unsigned turn; /* a reader's next node */
+    struct client *client;
+    struct arena arena;
+    struct rng rng;
+    int64_t last_ns, spaced_ns; /* when the last operation was due, and was
+                                   spaced */
+    int64_t due_ns; /* when the operation under way was to be sent */
+    pthread_t thread;
+    bool running;
+    struct load_counted counted[LOAD_COUNTED_MAX];
+
+    unsigned number;    /* by which the system knows the client */
+    uint64_t mutations; /* that it has begun */
+    bool stray;         /* an attempt without a response may still arrive */
+    struct load_client *twin; /* its second connection, or NULL */
+    struct kept kept[KEPT_KINDS];
+};
+
+/* An operation that was given up: owns a copy. */
+struct load_open {
+    struct arena arena;
+    struct operation op;
+    unsigned client;
+    struct window_mark mark;
+};
+
+struct load {
+    struct load_options o;
+    node_set nodes; /* that get operations */
+    int64_t deadline_ns;
+    _Atomic double rate;
+    _Atomic bool cancelled, aborted, failed;
+    _Atomic uint32_t changes; /* of these four; waiting clients sleep on it */
+    _Atomic uint32_t process_next;
+    _Atomic int primary;
+    struct memory *memory; /* how long the system remembers ids */
+    _Atomic uint64_t attempts[EVENT_KIND_COUNT];
+    _Atomic uint64_t operations, refused, retries, duplicates, given_up,
+        resolved, open_dropped, leader_changes, term;
+    _Atomic unsigned open_count;
+    struct spread readers, writers;
+    atomic_bool wrote;         /* any write has succeeded */
+    struct latency latency;    /* of recorded answers in the window */
+    _Atomic int64_t median_ns; /* running estimate, of answered attempts */
+
+    struct remembers remembers; /* zero: only 'memory' limits the window */
+    int64_t began_ns;
+    unsigned writer_count;      /* the first clients; the others only read */
+    _Atomic uint64_t mutations; /* that clients have begun */
+    _Atomic unsigned waiting;   /* clients, in late_step() */
+    _Atomic int64_t hung_up_ns;
+    struct repeat_counts repeats[251]; /* by the hash of a function */
+
+    pthread_mutex_t workload_lock; /* next, done */
+    pthread_mutex_t lock;          /* what follows, and the term's note */
+    json_t *forbidden;             /* the errors that were noted, or NULL */
+    struct error error;
+    struct mix mix;
+    struct load_open *open[LOAD_OPEN_MAX];
+
+    /* Of the sweep under way; the cursor under workload_lock. */
+    struct {
+        int64_t deadline_ns;
+        unsigned cursor;
+        _Atomic uint64_t read, missed;
+    } sweep;
+
+    /* One more than o.client_count: the last is setup's. */
+    struct load_client *clients;
+};
+
+/* One operation on its way to an ending. */
+struct delivery {
+    struct load_client *by;
+    const struct operation *op;
+    enum route route;
+    int64_t until_ns;
+    int64_t timeout_ns; /* of an attempt; 0: the load's */
+    struct window_mark mark;
+    unsigned node;
+    bool pinned;     /* the first attempt goes to 'node' */
+    bool windowed;   /* ends with the load's window */
+    bool doubt;      /* some attempt was unknown */
+    bool gives_back; /* struct workload_step */
+    /* Does not wait for room in the system's memory, but makes it. */
+    bool makes_room;
+    bool last;    /* no retry can resolve the doubt, or none is safe */
+    bool repeats; /* another attempt may have executed it */
+    bool races, hangs_up;
+    bool repeat_due; /* it is sent again after its acknowledgement */
+    /* Its key is reused, and this first result is expected; or NULL. */
+    const struct fields *replays;
+    struct attempt_result result;
+    uint64_t end_event; /* of 'result' in the history */
+};
+
+static inline bool
+load_faults_active(const struct load *l)
+{
+    return l->o.faults != NULL && l->o.faults->active != 0;
+}
+
+/* ---- load.c ---- */
+
+int64_t load_now(struct load *l);
+bool load_halted(struct load *l);
+bool load_over(struct load *l);
+void load_wait_until(struct load *l, int64_t until_ns);
+void load_keep_silent(struct load *l);
+uint32_t load_fresh_process(struct load *l);
+uint32_t load_attempt_number(struct load_client *c, struct id128 id);
+unsigned load_first_node(struct load_client *c, enum route route);
+int64_t load_short_timeout_ns(struct load *l);
+int load_attempt(struct delivery *p);
+void load_retire_in_doubt(struct delivery *p);
+/* Returns whether an 'ok' says that nothing changed, as a CAS mismatch does. */
+bool load_declined(const struct delivery *p);
+struct operation load_copy_operation(struct arena *a,
+                                     const struct operation *op);
+/* Records that the mutation stays indeterminate, through no fault of the
+ * system. */
+void load_note_unresolvable(struct load *l, const struct operation *op);
+
+/* ---- window.c ---- */
+
+/* Returns whether the system deduplicates the operation. */
+bool window_covers(const struct load *l, const struct operation *op);
+/* Call it once for each operation, before its first attempt. */
+struct window_mark window_open(struct load_client *c,
+                               const struct operation *op);
+/* A retry that is sent now is safe. */
+bool window_holds(const struct load_client *c, const struct window_mark *m);
+/* It is, but not for much longer. */
+bool window_fades(const struct load_client *c, const struct window_mark *m);
+/* The client's next mutation ends the window. */
+bool window_closes_next(const struct load_client *c,
+                        const struct window_mark *m);
+/* A fault can delay a request beyond the window. */
+bool window_is_short(struct load *l);
+
+/* ---- provoke.c ---- */
+
+bool provoke_is_on(const struct load *l);
+bool provoke_applies(struct load *l, const struct operation *op);
+/* Returns whether it sent the operation under an earlier one's key. */
+bool provoke_reuse(struct delivery *p);
+/* Stands in for load_attempt(), and may make two attempts. */
+int provoke_first_attempt(struct delivery *p);
+/* Adjusts the result of a provoked attempt, before it is recorded. */
+void provoke_interpret(struct delivery *p);
+void provoke_after_write(struct delivery *p);
+/* Sends an acknowledged mutation once more; returns whether it was answered. */
+bool provoke_repeat(struct load_client *c, const struct operation *op,
+                    unsigned node);
+
+/* ---- late-retries.c ---- */
+
+void kept_store(struct kept *k, const struct delivery *p);
+/* Offers an acknowledged write to be kept. */
+void late_keep(const struct delivery *p);
+/* Sends what is due. Returns true if the client must begin no operation yet. */
+bool late_step(struct load_client *c);
+/* Sends all kept mutations to each node, while no client thread runs. */
+void late_finish(struct load *l, int64_t deadline_ns);
+
+#endif
