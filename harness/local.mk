@@ -96,6 +96,9 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/ledger/suspects.c %D%/suites/ledger/suspects.h \
 	%D%/suites/ledger/trial.c \
 	%D%/suites/ledger/verdict.c %D%/suites/ledger/verdict.h \
+	%D%/suites/merge/admit.c %D%/suites/merge/gates.c \
+	%D%/suites/merge/merge.c %D%/suites/merge/merge.h %D%/suites/merge/merge-internal.h \
+	%D%/suites/merge/part-load.c %D%/suites/merge/search.c %D%/suites/merge/trials.c \
 	%D%/load/latency.c %D%/load/latency.h %D%/load/mix.c %D%/load/mix.h \
 	%D%/load/load.c %D%/load/load.h %D%/load/spread.h \
 	%D%/load/load-internal.h %D%/load/late-retries.c \

@@ -90,6 +90,14 @@ gate_attempt_fault_was_idle(const struct gate_attempt *a)
     return fault != NULL && json_get_int(fault, "acknowledged") == 0;
 }
 
+const char *
+gate_row_subject(const struct gate_row *row, struct arena *a)
+{
+    if (row->subject != NULL || row->definition == NULL)
+        return row->subject;
+    return build_subject(json_object_get(row->definition, "system"), a);
+}
+
 bool
 gate_row_must_hit_primary(const struct gate_row *row)
 {

@@ -125,6 +125,9 @@ struct gate_failure gate_attempt_failure(const struct gate_attempt *a);
 /* Returns whether no write was acknowledged during the run's first fault. */
 bool gate_attempt_fault_was_idle(const struct gate_attempt *a);
 
+/* Returns its subject, also in a gate of an older release if it can; or NULL.
+ */
+const char *gate_row_subject(const struct gate_row *row, struct arena *a);
 bool gate_row_must_hit_primary(const struct gate_row *row);
 /* Adds the kinds of fault that a derived row injects in turn. */
 void gate_row_list_faults(const struct gate_row *row, struct strings *kinds);

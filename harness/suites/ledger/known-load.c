@@ -182,3 +182,27 @@ known_release(struct known *k)
     json_decref(k->file);
     *k = (struct known){0};
 }
+
+static json_t *
+known_terms(json_t *entry)
+{
+    json_t *terms = json_copy(entry);
+
+    json_object_del(terms, "link");
+    json_object_del(terms, "note");
+    return terms;
+}
+
+bool
+known_file_has(const json_t *file, json_t *entry)
+{
+    json_auto_t *wanted = known_terms(entry);
+
+    for (size_t i = 0; i < json_array_size(file); i++) {
+        json_auto_t *terms = known_terms(json_array_get(file, i));
+
+        if (json_equal(terms, wanted))
+            return true;
+    }
+    return false;
+}

@@ -60,6 +60,10 @@ int known_load(struct known *k, const char *file, const char *system,
                int64_t wall_ns, struct error *err);
 void known_release(struct known *k);
 
+/* Returns whether a file (may be NULL) has the entry, whatever its link and
+ * note. */
+bool known_file_has(const json_t *file, json_t *entry);
+
 /* Returns the entry that fits a finding of the trial best. */
 struct known_match known_find(const struct known *k,
                               const struct ledger_trial *t,
