@@ -116,6 +116,9 @@ sim_draw_bug(struct sim_trial *t, const struct world_bug *bug)
     int64_t at_ns = SIM_DEPLOY_NS;
     size_t met = 0;
 
+    if (bug->scenario != NULL &&
+        strcmp(bug->scenario, t->run.scenario->id) != 0)
+        return;
     for (const struct sim_moment *m = t->moments; m < t->moments + t->count;
          m++)
         if (m->step == SIM_INJECT &&
@@ -140,7 +143,8 @@ sim_is_canary(const struct sim_trial *t)
 static void
 sim_draw(struct sim_trial *t)
 {
-    static const struct world_bug canary = {"linearizable: canary", NULL, 1};
+    static const struct world_bug canary = {"linearizable: canary",
+                                            .probability = 1};
     struct rng *luck = &world.state->entropy;
     int64_t window_ns = t->run.spec.window_ns;
 

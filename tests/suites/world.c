@@ -31,8 +31,8 @@ world_read(const json_t *file, struct error *err)
         "program",       "failover_ms", "failover_from_ms",
         "names_primary", "lost_node",   "dead_driver",
         "mishap",        "after",       NULL};
-    static const char *const bug_keys[] = {"signature", "needs", "probability",
-                                           NULL};
+    static const char *const bug_keys[] = {"signature", "needs", "scenario",
+                                           "probability", NULL};
     static const char *const mishaps[] = {
         "none", "interrupt", "kill", "lose-host", "fill-disk", "rebuild", NULL};
     json_t *bug;
@@ -45,6 +45,7 @@ world_read(const json_t *file, struct error *err)
             return -1;
         world.bugs[world.bug_count++] = (struct world_bug){
             .signature = json_get_text(bug, "signature"),
+            .scenario = json_get_string(bug, "scenario"),
             .needs = json_object_get(bug, "needs"),
             .probability = world_number(bug, "probability", 1)};
     }

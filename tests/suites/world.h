@@ -18,8 +18,9 @@
 
 struct world_bug {
     const char *signature;
-    const json_t *needs; /* kinds of fault, in this order */
-    double probability;  /* in a trial that has them */
+    const json_t *needs;  /* kinds of fault, in this order */
+    double probability;   /* in a trial that has them */
+    const char *scenario; /* it shows only in those with this id; or NULL */
 };
 
 enum world_mishap {

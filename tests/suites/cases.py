@@ -1,0 +1,265 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""cases.py [NAME...]: single situations of gates, hunts, shrinks and pins, under simulation."""
+import re
+import shutil
+import sys
+from typing import Callable
+
+sys.dont_write_bytecode = True
+from simulated import (HERE, INFRA, INSUFFICIENT, KILLED, PASSED, ROWS, UNKNOWN,  # noqa: E402
+                       USAGE, VIOLATION, Json, Result, World, attempt, bug, print_point, scenario)
+
+Case = Callable[[World], None]
+CASES: list[Case] = []
+STALE, LOST = "linearizable: stale read", "set-full: lost"
+
+
+def case(function: Case) -> Case:
+    CASES.append(function)
+    return function
+
+
+def row(fault_class: str, *faults: str, window_s: int = 6) -> Json:
+    return {"class": fault_class, "min_window": f"{window_s}s",
+            "scenario": scenario(fault_class, *faults, window_s=window_s)}
+
+
+def assert_has(text: str, pattern: str) -> None:
+    assert re.search(pattern, text, re.MULTILINE), f"no '{pattern}' in: {text[-1500:]}"
+
+
+def last_line(result: Result) -> str:
+    return result.out.splitlines()[-1]
+
+
+def failing_run(w: World) -> None:
+    w.keys["bugs"] = [bug(STALE, "kill")]
+    w.write("run.yaml", scenario("failing", "pause", "kill", "pause"))
+    w.run("run run.yaml --clients 1", VIOLATION)
+
+
+# ---- gates ----
+
+@case
+def a_known_finding_does_not_excuse_a_gate_without_a_row(w: World) -> None:
+    w.write("kv/known-findings.yaml", [{"signature": STALE, "link": "issue-1"}])
+    result = w.run("gate ./kv --budget 1s", INSUFFICIENT, bugs=[bug(STALE)])
+    assert_has(last_line(result), "never ran: .*crash")
+
+
+@case
+def a_budget_may_leave_out_one_class(w: World) -> None:
+    w.suite(row("crash", "kill"), row("pause", "pause", window_s=3600))
+    never_ran = last_line(w.run(f"{ROWS} --budget 5m", PASSED)).partition("never ran:")[2]
+    assert "pause" in never_ran and "crash" not in never_ran
+
+
+@case
+def a_budget_must_not_leave_out_all_faults(w: World) -> None:
+    w.suite(row("none"), row("crash", "kill", window_s=3600))
+    assert_has(last_line(w.run(f"{ROWS} --budget 5m", INSUFFICIENT)), "never ran: .*crash")
+    assert_has(w.last("runs/gates/*/junit.xml").read_text(),
+               '<error message="insufficient; no fault was tested')
+
+
+@case
+def control_rows_ask_for_no_fault(w: World) -> None:
+    w.suite(scenario("calm") | {"nemesis": "control"})
+    w.run(ROWS, PASSED)
+
+
+@case
+def a_short_row_names_the_fault_that_it_never_had(w: World) -> None:
+    assert_has(w.run("gate ./kv --only *-crash", PASSED).out, "^untested faults: stop ")
+
+
+@case
+def a_system_must_fail_over_unless_it_says_otherwise(w: World) -> None:
+    w.keys["failover_ms"] = 0
+    assert_has(last_line(w.run("gate ./kv", INSUFFICIENT)), "never failed over")
+    assert_has(w.last("runs/gates/*/summary.md").read_text(), "never failed over")
+    assert w.load("runs/gates/*/gate.json")["promises"][0]["cells"]["pause"]["state"] == "untested"
+    w.append("kv/system.yaml", "failover: false\n")
+    w.run("gate ./kv", PASSED)
+
+
+@case
+def a_failover_that_is_impossible_at_first_is_measured_later(w: World) -> None:
+    gate = w.run("gate ./kv --format json", PASSED, failover_from_ms=10000).json
+    assert gate["calibration"]["failover_ns"] > 0
+
+
+@case
+def a_fault_must_hit_the_primary(w: World) -> None:
+    result = w.run("gate ./kv", INSUFFICIENT, names_primary=False)
+    assert_has(last_line(result), "no fault hit a primary")
+
+
+@case
+def a_finished_gate_tests_a_new_build_again(w: World) -> None:
+    w.suite(*(scenario(name, "kill") | {"system": {"name": "./kv", "env": {"ROW": name}}}
+              for name in "ab"))
+    for words in ROWS, "gate ./rows.yaml":
+        w.run(words, PASSED)
+        resume = f"gate --resume '{w.last('runs/gates/*')}'"
+        w.run(resume, PASSED, bugs=[bug(LOST)])  # it runs nothing
+        away = w.last("kv/server").rename(w.home / "away")
+        assert_has(w.run(resume).err, "cannot tell whether.*server")
+        away.rename(w.home / "kv/server")
+        w.rebuild()
+        w.run(resume, VIOLATION, bugs=[bug(LOST)])
+
+
+@case
+def a_violation_outlives_its_gate_and_its_bundle(w: World) -> None:
+    w.suite(scenario("only"))
+    for after in range(1, 20):
+        w.run(ROWS, KILLED, bugs=[bug(STALE)], mishap="kill", after=after)
+        if w.trials():
+            break
+    shutil.rmtree(w.home / "runs/only")
+    w.run("gate --resume last", VIOLATION)
+
+
+@case
+def a_nightly_fails_with_the_finding_of_its_hunt(w: World) -> None:
+    """Only a hunt's trials show the bug. The name of the output is no pattern."""
+    w.keys["bugs"] = [bug(STALE) | {"scenario": "trial"}]
+    result = w.run("gate nightly --system ./kv --window 10s --budget 4m --output job[1]", VIOLATION)
+    assert_has(result.out, "^hunt  .*finding.*stale read")
+    gate = w.load("job*/gates/*/gate.json")
+    assert "violation" not in [one.get("status") for one in gate["rows"]]
+    assert gate["state"] == "finished"
+    assert gate["hunt"]["status"] == "violation" and gate["hunt"]["done"]
+    assert_has(w.last("job*/gates/*/junit.xml").read_text(), r'name="hunt".*\s*<failure')
+
+
+@case
+def a_part_starts_again_in_a_checkout_that_has_moved(w: World) -> None:
+    w.checkout("one")
+    w.suite(*(scenario(name, "kill") for name in "abc"), where="one")
+    w.run(f"{ROWS} --part 1/1", KILLED, where="one", mishap="kill", after=8)
+    w.last("one").rename(w.home / "moved")
+    w.run(f"{ROWS} --part 1/1", PASSED, where="moved")
+    w.run("merge moved", PASSED)
+
+
+# ---- hunts ----
+
+@case
+def a_hunt_fails_once_its_finding_is_no_longer_known(w: World) -> None:
+    entry = {"signature": STALE, "link": "issue-1"}
+    w.write("kv/known-findings.yaml", [entry])
+    result = w.run("hunt ./kv --nemesis none --time 25s", PASSED, bugs=[bug(STALE)])
+    assert_has(result.out, "^  known +issue-1$")
+    assert w.load("runs/hunts/*/finding-1/2*/manifest.json")["status"] == "violation"
+    resume = f"hunt --resume '{w.last('runs/hunts/kv-*')}'"
+    w.write("kv/known-findings.yaml", [])
+    w.run(resume, VIOLATION)
+    w.write("kv/known-findings.yaml", [entry | {"expires": "2020-01-31"}])
+    assert_has(w.run(resume, VIOLATION).out, "^  expired +2020-01-31$")
+
+
+@case
+def two_bugs_are_two_findings_and_each_is_shrunk_and_pinned(w: World) -> None:
+    w.keys |= {"lanes": 4, "bugs": [bug(STALE, "kill"), bug(LOST, "pause")]}
+    hunt = w.run("hunt ./kv --time 30m --nemesis crash,pause --max-findings 2 --pin --format json",
+                 VIOLATION).json
+    assert sorted((f["needs"], f["signatures"], f["pinned"]) for f in hunt["findings"]) \
+        == [(["kill"], [STALE], True), (["pause"], [LOST], True)], hunt["findings"]
+    assert_has(w.run(f"pin '{w.last('runs/hunts/*/finding-2')}'", PASSED).err, "pinned already")
+
+
+@case
+def shrinks_get_a_quarter_of_a_hunt(w: World) -> None:
+    hunt = w.run("hunt ./kv --time 3m --nemesis crash --format json", VIOLATION,
+                 bugs=[bug(STALE, "kill", probability=0.5)]).json
+    assert 0 < hunt["shrink_ms"] <= hunt["budget_ms"] / 4 + 3000
+
+
+@case
+def a_seed_repeats_a_hunt_exactly(w: World) -> None:
+    ledgers = []
+    for _ in range(2):
+        w.run("hunt ./kv --time 80s", VIOLATION, bugs=[bug(STALE, probability=0.5)], lost_node=0.1)
+        ledgers.append([path.read_text() for path in w.paths("runs/**/ledger.jsonl")])
+        shutil.rmtree(w.home / "runs")
+        w.last("world.yaml.state").unlink()
+    assert ledgers[0] == ledgers[1] and len(ledgers[0]) > 1
+
+
+# ---- shrinks and pins ----
+
+@case
+def twelve_faults_shrink_to_the_two_that_a_bug_needs(w: World) -> None:
+    text = (HERE / "../e2e/twelve-faults.yaml").read_text()
+    w.append("twelve.yaml", text.replace("reservation_contention", "register"))
+    for seed in 2, 3:
+        w.run(f"run twelve.yaml --system ./kv --provider local --seed {seed}", VIOLATION,
+              bugs=[bug(STALE, "stop", "partition")])
+        report = w.run("shrink runs/latest --format json", PASSED,
+                       bugs=[bug(STALE, "stop", "partition", probability=0.7)]).json
+        assert report["before"]["faults"] == 12 and report["needs"] == ["stop", "partition"]
+        assert report["odds"]["failed"] > 0
+
+
+@case
+def a_failure_that_does_not_recur_is_not_called_shrunk(w: World) -> None:
+    failing_run(w)
+    assert_has(w.run("shrink runs/latest", UNKNOWN, bugs=[]).out, "^result  not repeated")
+    assert not w.paths("runs/shrinks/*/shrunk.yaml")
+
+
+@case
+def a_shrink_counts_neither_a_missing_program_nor_another_build(w: World) -> None:
+    failing_run(w)
+    w.run("shrink runs/latest", INSUFFICIENT, mishap="interrupt", after=40)
+    answers = w.load("runs/shrinks/*/shrink.json")["answers"]
+    w.last("kv/server").unlink()
+    assert_has(w.run("shrink --resume last", USAGE).err, "server")
+    w.rebuild()
+    for _ in range(2):
+        assert_has(w.run("shrink --resume last", USAGE, bugs=[]).err, "system has changed")
+    assert w.load("runs/shrinks/*/shrink.json")["answers"] == answers
+
+
+@case
+def a_resumed_shrink_keeps_its_time_until_that_is_used_up(w: World) -> None:
+    failing_run(w)
+    w.run("shrink runs/latest --time 5s", KILLED, mishap="lose-host", after=1)
+    assert w.run("shrink --resume last --format json", INSUFFICIENT).json["spent_ms"] < 8000
+    w.run("shrink --resume last", PASSED)
+
+
+@case
+def a_pin_prefers_the_shrunk_scenario(w: World) -> None:
+    failing_run(w)
+    w.run("shrink runs/latest", PASSED)
+    assert w.run("pin --format json", PASSED).json["scenario"].endswith("/shrunk.yaml")
+
+
+@case
+def a_pin_says_why_it_gave_up(w: World) -> None:
+    failing_run(w)
+    assert_has(w.run("pin --time 30s --seed 10 --lanes 1", INSUFFICIENT, bugs=[]).out,
+               "in 2 finished tries\n.* --seed 12 ")
+    assert_has(w.run("pin", INFRA, bugs=[], lost_node=1).err, "does not run in the guest")
+    assert_has(w.run("pin kv", USAGE).err, "not a finished bundle")
+    w.last("kv/server").unlink()
+    assert_has(w.run("pin", USAGE).err, "cannot run: .*server")
+
+
+def main() -> int:
+    chosen = [one for one in CASES if any(name in one.__name__ for name in sys.argv[1:] or [""])]
+    failed = not chosen
+    for number, one in enumerate(chosen, 1):
+        problems = attempt(one, 1)
+        print_point(number, one, problems)
+        failed |= bool(problems)
+    print(f"1..{len(chosen)}")
+    return int(failed)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
