@@ -22,6 +22,10 @@ printf '#!/bin/sh\necho "not the ordeal of the tarball"\nexit 1\n' >"$work/bin/o
 chmod +x "$work"/bin/*
 PATH=$work/bin:$PATH
 
+# One job runs each derived suite.  The others run this one, which takes seconds.
+short=$work/short.yaml
+echo '{id: short, runs: [{scenario: {id: row, workload: register, window: 3s}}]}' >"$short"
+
 # suites FILE: that of pull requests, then that of the night.
 suites() {
     grep -E 'SUITE(:| ?=) ?' "$jobs/$1" | grep -owE 'ci|nightly' | xargs
@@ -36,6 +40,9 @@ job() {
         sed -nE "$3" "$jobs/$1"
     } >job.sh
     check "$1 runs" env HOME="$PWD" GITHUB_PATH=path GITHUB_STEP_SUMMARY=step.md sh -eux job.sh
+    check 'its gate has passed a row' json_is "$(echo ./*runs/gates/*/gate.json)" \
+        'any(row.get("status") == "passed" for row in j["rows"])'
+    [ "$2" != "$short" ] || return 0
     check 'its gate has proven a promise' json_is "$(echo ./*runs/gates/*/gate.json)" \
         'any(c["state"] == "proven" for c in j["promises"][0]["cells"].values())'
 }
@@ -58,10 +65,11 @@ job gitlab.yml nightly '/^  before_script:/,/^  artifacts:/ s/^    - //p'
 check "it installs the container image's packages" asked_for_the_packages
 check 'JUnit is where the job looks for it' grep -q 'failures="0" errors="0"' runs/gates/*/junit.xml
 mkdir -p "$work/Jenkinsfile/runs/gates/old"
-job Jenkinsfile nightly "s/.* sh '([^']*)'.*/\\1/p"
+job Jenkinsfile "$short" "s/.* sh '([^']*)'.*/\\1/p"
 check 'results of earlier builds are gone' test ! -e runs/gates/old
 check_status 'another tarball is refused' 1 env ORDEAL_SHA256="$(printf %064d 0)" sh -eu job.sh
 PATH=$work/gitlab.yml/ordeal/bin:$PATH
-job ordeal-nightly.service "$(suites ordeal-nightly.service)" 's/%h/./g; s/^Exec[A-Za-z]*=//p'
+check 'the service runs the nightly' [ "$(suites ordeal-nightly.service)" = nightly ]
+job ordeal-nightly.service "$short" 's/%h/./g; s/^Exec[A-Za-z]*=//p'
 check 'nothing is left' nothing_left
 done_testing
