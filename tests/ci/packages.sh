@@ -7,8 +7,9 @@ set -u
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 need bwrap namespaces dpkg
 cd "$work" || exit 99
-mkdir bin sbin run tree
+mkdir bin sbin run tree tree/tests
 cp "$ORDEAL_SRCDIR/bootstrap" "$ORDEAL_SRCDIR/build-packages" tree
+(cd "$ORDEAL_SRCDIR/tests" && cp -R run runner table "$work/tree/tests")
 cat >bin/apt-get <<'END'
 #!/bin/sh
 [ "$1" = install ] || exit 0
@@ -28,12 +29,13 @@ bootstrap() {
     rm -f asked policy others-policy preset
     PATH=$work/bin:$PATH ORDEAL_IMAGE=unused bwrap --unshare-user --uid 0 --unshare-net \
         --ro-bind / / --dev /dev --bind "$work" "$work" --bind "$work/sbin" /usr/sbin \
-        --bind "$work/run" /run --chdir "$work" tree/bootstrap "$1"
+        --bind "$work/run" /run --chdir "$work" tree/bootstrap "$@"
 }
-# asks PART PACKAGES: of six packages, that part installs these.
+# asks PART PACKAGES: of seven packages, that part installs these.
 asks() {
-    bootstrap "$1"
-    [ "$(grep -xE 'gcc|patchelf|nbdkit|iproute2|etcd-server|openssh-server' asked | xargs)" = "$2" ]
+    # shellcheck disable=SC2086 # a part and its operands
+    bootstrap $1
+    [ "$(grep -xE 'gcc|patchelf|nbdkit|iproute2|etcd-server|openssh-server|patroni' asked | xargs)" = "$2" ]
 }
 no_files() { ! find sbin run -type f | grep .; }
 
@@ -43,7 +45,13 @@ check 'tarball adds its tool' asks tarball 'gcc patchelf'
 check 'deps installs no package of the tests' asks deps 'gcc patchelf nbdkit'
 check 'neither does image' asks image 'gcc patchelf nbdkit'
 check 'check installs no server' asks check 'gcc patchelf nbdkit iproute2'
-check 'check-full installs everything' asks check-full \
+check 'the tier ci adds its own' asks 'check ci' 'gcc patchelf nbdkit iproute2 etcd-server'
+for name in found nightly; do
+    check "$name adds the servers of its shards" asks "check $name" \
+        'gcc patchelf nbdkit iproute2 etcd-server openssh-server patroni'
+done
+check_status 'an unknown shard is refused' 64 bootstrap check no-such-shard
+check 'check-full installs what all shards share' asks check-full \
     'gcc patchelf nbdkit iproute2 etcd-server openssh-server'
 check 'services may not start meanwhile' grep -x 101 policy
 check 'or be enabled' grep -xF 'disable *' preset
