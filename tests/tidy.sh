@@ -4,7 +4,8 @@
 #   tests/tidy.sh [CHECK...]
 # Each check is a function that prints what it finds.  It passes if it prints
 # nothing and all of its commands succeed, in every stage of a pipeline.
-# ORDEAL_TIDY=quick runs only the checks that need no linter, and 'full' the others.
+# ORDEAL_TIDY=quick runs only the checks that need no linter, and 'lint' the others
+# except cppcheck, which needs more cores and has its own row in tests/table.
 # shellcheck disable=SC2016 # awk programs
 [ -n "${BASH_VERSION-}" ] || exec bash "$0" "$@"
 set -u -o pipefail
@@ -44,7 +45,7 @@ sources() { files | grep -E '\.[ch]$'; }
 # point NAME CHECK [NEED...]
 point() {
     [[ $wanted = '  ' || $wanted = *" $2 "* ]] || return 0
-    case ${ORDEAL_TIDY-}:${3:+linter} in quick:linter | full:) return 0 ;; esac
+    case ${ORDEAL_TIDY-}:${3-} in quick:?* | lint: | lint:cppcheck) return 0 ;; esac
     have "$1" "${@:3}" || return 0
     # Not in a condition, where 'set -e' would have no effect.
     (set -e && "$2") >"$work/found" 2>&1

@@ -41,9 +41,9 @@ check 'an error of grep is not taken for no match' \
     finds 'exit status' unfinished
 check 'an unknown check fails' finds 'no such check' no_such_check
 
-check 'the quick check runs the checks without a linter, and the full check the others' \
+check 'the quick check runs the checks without a linter, and lint the others' \
     sh -c 'ORDEAL_TIDY=quick "$1" columns format | grep -c "^ok" | grep -x 1 &&
-        ORDEAL_TIDY=full "$1" columns format | grep "^ok 1 .*clang-format"' sh "$tidy"
+        ORDEAL_TIDY=lint "$1" columns format | grep "^ok 1 .*clang-format"' sh "$tidy"
 
 if have 'ESLint' /usr/bin/eslint; then
     echo old.js >tests/older-javascript
