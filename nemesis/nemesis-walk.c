@@ -5,7 +5,8 @@
  * A crash point is a class of file operation, with what preceded it
  * (harness/devices/datafs/board.h) and the state of its node. The trigger fires
  * once for each point, unless it has "revisit". So a restarted node gets one
- * operation further each time.
+ * operation further each time. The moment after an operation, before its call
+ * returns, is a point of its own: "fsync wal (done)".
  *
  * An episode brings nodes into a rare state, and names their points meanwhile.
  * It starts when the cluster is steady. A crash hides the operations after it,
@@ -228,33 +229,81 @@ walk_may_crash(const struct nemesis_walk *w, unsigned node)
             (w->crashes < crashes_max && node_set_has(w->inside, node)));
 }
 
-const char *
-nemesis_walk_offer(struct nemesis *n, const json_t *spec, unsigned node,
-                   const char *call)
+/* Returns a point's name without the state of its node. The caller frees. */
+static char *
+walk_name_operation(const struct nemesis_walk *w, const json_t *spec,
+                    const struct role *role, const char *call)
 {
-    struct nemesis_walk *w = n->walk;
-    const struct role *role = layout_role(&n->world.system->layout, node);
-    const char *state = walk_state(n, node), *context = board_context_of(call);
+    const char *context = board_context_of(call);
+    CLEANUP_FREE char *moment = json_get_is(spec, "when", "after")
+                                    ? board_name_done(call)
+                                    : xstrdup(call);
     /* An episode with a follow-up is costly: one point for each context. */
     bool follows =
         json_object_get(w->spec, "crashes") != NULL && context[0] != '\0';
-    CLEANUP_FREE char *operation =
-        xasprintf("%s%s%s", follows ? context : call,
-                  role == NULL ? "" : " on ", role == NULL ? "" : role->name);
+
+    return xasprintf("%s%s%s", follows ? context : moment,
+                     role == NULL ? "" : " on ",
+                     role == NULL ? "" : role->name);
+}
+
+/* Lists the trigger's point at this call, and returns its iterator; NULL if the
+ * plan leaves it out. */
+static void *
+walk_list_point(struct nemesis_walk *w, const json_t *spec, const char *state,
+                const struct role *role, const char *call)
+{
+    CLEANUP_FREE char *operation = walk_name_operation(w, spec, role, call);
     /* Episodes such as "absence/500" and "absence/8000" share their points. */
     CLEANUP_FREE char *name =
         xasprintf("%.*s: %s", (int)strcspn(state, "/"), state, operation);
-    void *point;
 
-    if (!walk_may_crash(w, node) || (role != NULL && role->helper) ||
-        walk_skips(w, spec, name, operation) ||
+    if (walk_skips(w, spec, name, operation) ||
         walk_is_foreign(spec, state, operation))
         return NULL;
     if (json_object_get(w->points, name) == NULL &&
         json_object_size(w->points) < WALK_POINTS_MAX)
         json_object_set_new(w->points, name,
                             json_pack("{s:s}", "operation", operation));
-    point = json_object_iter_at(w->points, name);
+    return json_object_iter_at(w->points, name);
+}
+
+/* A crash before a call hides the point after it. That point is listed at once,
+ * so it counts as not visited if the call never comes again. */
+static void
+walk_list_points_after(struct nemesis *n, const char *state,
+                       const struct role *role, const char *call)
+{
+    CLEANUP_FREE char *kind = xasprintf("%.*s", (int)strcspn(call, " "), call);
+
+    for (size_t i = 0; i < n->trigger_count; i++) {
+        const struct nemesis_trigger *t = &n->triggers[i];
+        const json_t *on = t->entry_count == 0 ? NULL : walk_entry(n, t)->on;
+        const json_t *kinds = json_object_get(on, "operation");
+
+        if (json_object_get(on, "crash_point") != NULL &&
+            json_get_is(on, "when", "after") &&
+            (kinds == NULL || json_string_is(kinds, kind) ||
+             json_array_has(kinds, kind)))
+            walk_list_point(n->walk, on, state, role, call);
+    }
+}
+
+const char *
+nemesis_walk_offer(struct nemesis *n, const json_t *spec, unsigned node,
+                   const char *call)
+{
+    struct nemesis_walk *w = n->walk;
+    const struct role *role = layout_role(&n->world.system->layout, node);
+    const char *state = walk_state(n, node);
+    void *point;
+
+    if (!walk_may_crash(w, node) || (role != NULL && role->helper))
+        return NULL;
+    point = walk_list_point(w, spec, state, role, call);
+    if (point == NULL)
+        return NULL;
+    walk_list_points_after(n, state, role, call);
     for (unsigned i = 0; i < NODE_COUNT_MAX; i++)
         if (w->nodes[i].claimed == json_object_iter_value(point))
             return NULL;

@@ -77,6 +77,26 @@ walk_allows_schedule(const struct walk_spec *spec, const json_t *schedule)
     return true;
 }
 
+/* Appends a crash of the table, and returns its trigger. */
+static json_t *
+walk_add_crash(const struct walk_spec *spec, json_t *crash, const char *during,
+               json_t *faults)
+{
+    json_t *on = json_pack(
+        "{s:s, s:s*, s:i}", "crash_point",
+        spec->points == NULL ? "*" : spec->points, "during", during, "limit",
+        spec->limit > 0 ? (int)spec->limit : TRIGGER_LIMIT_MAX);
+    json_t *entry = json_pack("{s:s, s:s, s:s, s:o}", "label", WALK_LABEL,
+                              "target", "event", "duration", "1ms", "on", on);
+
+    json_object_update(on, spec->share);
+    if (spec->sparse)
+        json_object_set(on, "sparse", json_true());
+    json_object_update_recursive(entry, crash);
+    json_array_append_new(faults, entry);
+    return on;
+}
+
 /* Appends the entries that crash a node. A lone kind takes all operations. */
 static void
 walk_add_crashes(const struct walk_spec *spec, const json_t *table,
@@ -90,28 +110,20 @@ walk_add_crashes(const struct walk_spec *spec, const json_t *table,
         json_array_foreach (
             json_array_get(rounds, (spec->round + k) % json_array_size(rounds)),
             i, crash) {
-            json_t *entry;
-
-            if (!walk_allows(spec, table, crash))
-                continue;
-            on = json_pack("{s:s, s:s*, s:i}", "crash_point",
-                           spec->points == NULL ? "*" : spec->points, "during",
-                           during, "limit",
-                           spec->limit > 0 ? (int)spec->limit
-                                           : TRIGGER_LIMIT_MAX);
-            json_object_update(on, spec->share);
-            if (spec->sparse)
-                json_object_set(on, "sparse", json_true());
-            entry = json_pack("{s:s, s:s, s:s, s:o}", "label", WALK_LABEL,
-                              "target", "event", "duration", "1ms", "on", on);
-            json_object_update_recursive(entry, crash);
-            json_array_append_new(faults, entry);
+            if (walk_allows(spec, table, crash))
+                on = walk_add_crash(spec, crash, during, faults);
         }
     if (json_equal(
             json_get_path(json_array_get(faults, first), "fault"),
             json_get_path(json_array_get(faults, json_array_size(faults) - 1),
                           "fault")))
         json_object_del(on, "operation");
+    json_array_foreach (json_object_get(table, "after_commit"), i, crash) {
+        if (!spec->more_rounds && walk_allows(spec, table, crash)) {
+            walk_add_crash(spec, crash, during, faults);
+            break;
+        }
+    }
 }
 
 static json_t *

@@ -270,9 +270,9 @@ const struct trigger_source trigger_source_file = {
 };
 
 const struct trigger_source trigger_source_crash_point = {
-    .keys = FAULT_KEYS("crash_point", "operation", "during", "occurrence",
-                       "sparse", "revisit", "multi_sector", "not", "part",
-                       "parts", "episode_part", "episode_parts"),
+    .keys = FAULT_KEYS("crash_point", "operation", "when", "during",
+                       "occurrence", "sparse", "revisit", "multi_sector", "not",
+                       "part", "parts", "episode_part", "episode_parts"),
     .check = source_file_check,
     .check_provider = source_file_check_provider,
     .arm = source_file_arm,

@@ -34,6 +34,13 @@ rounds:
   - - {fault: kill, on: {operation: write, occurrence: 3}}
     - {fault: power-cut, policy: subset, on: {operation: fsync, occurrence: 3}}
 
+# The first round loses the operation at each point. A run or a gate has no later round,
+# so it also crashes when the operation is durable and not yet answered. It takes the
+# first of these that the system tolerates: without power cuts, a write is durable.
+after_commit:
+  - {fault: power-cut, policy: drop, on: {operation: [fsync], when: after}}
+  - {fault: kill, on: {operation: [write, rename], when: after}}
+
 # Cheap ones first. One with 'lengths' or 'actions' is an episode for each of them. A
 # length counts acknowledged operations, and adds 10 ms for each to $patience. One
 # with 'follow_up' goes on after the crash, so no other episode covers its points.

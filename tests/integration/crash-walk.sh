@@ -80,6 +80,13 @@ forgets() {
     prepare forgets
     walk restart
 }
+# The client takes a lost response for a failure. Only a crash after the commit shows that.
+unanswered() {
+    prepare
+    sed -i 's/"unknown", "error": "closed"/"fail", "error": "closed", "again": False/' kv/client.py
+    walk restart
+}
+
 # At each compaction the server deletes its snapshot, and only then renames the new one.
 snapshot() {
     set_key capabilities '[register]'
@@ -150,7 +157,7 @@ sizes() {
     wait "$hunt"
 }
 
-for case in continued correct snapshot in_place first_start noisy action forgets hunted planned; do
+for case in unanswered continued correct snapshot in_place first_start noisy action forgets hunted planned; do
     start $case
 done
 wait
@@ -163,9 +170,11 @@ fi
 
 # ---- the points ----
 
-# results CASE: prints the distinct results of its crash points.
+# results CASE: prints the distinct results of its crash points. Only an episode is repeated,
+# so a call outside one may never come again for the point after it.
 results() {
-    json "$1/points.json" '" ".join(sorted({p.get("result", "none") for p in j["points"].values()}))'
+    json "$1/points.json" '" ".join(sorted({p.get("result", "none") for n, p in j["points"].items()
+        if "node" in p or not (n.startswith("serving: ") and "(done)" in n)}))'
 }
 # has_failed CASE TEXT: exactly one point has failed, and its name starts with the text.
 has_failed() {
@@ -175,7 +184,8 @@ has_failed() {
 
 check 'a correct server passes' exits correct/run 0
 check 'and survives each point' [ "$(results correct)" = survived ]
-check 'the run says how many' grep -E '([0-9]+) of \1 crash points survived' correct/run.out
+check 'the run says how many' grep -w "$(json correct/points.json \
+    '"%d of %d" % (sum("node" in p for p in j["points"].values()), len(j["points"]))') crash points survived" correct/run.out
 check 'each episode has its own points' json_is correct/points.json \
     'set(j["episodes"].values()) == {"finished"} and
         {e + ": rename db/meta.tmp after create db/meta.tmp" for e in j["episodes"]} <= set(j["points"])'
@@ -194,6 +204,9 @@ check 'writes that a recovery loses are a violation' exits forgets/run 1
 check 'and then no point is survived' [ "$(results forgets)" = undecided ]
 check 'so is a lost snapshot, although most keys are overwritten' json_is snapshot/manifest.json \
     '"linearizable" in [f["checker"] for f in j["findings"]]'
+check 'a crash between commit and reply shows a false failure' exits unanswered/run 1
+check 'it is a point of its own' json_is unanswered/points.json \
+    'any(n.startswith("restart: fsync db/wal (done)") and "node" in p for n, p in j["points"].items())'
 check 'the first start can be walked' has_failed first_start 'first-start: write db/meta'
 check 'so can an action' has_failed action 'action-rewrite: write db/meta'
 

@@ -23,6 +23,7 @@
 #define BOARD_RANDOM_NAMES 3
 #define BOARD_RANDOM_LETTERS 5
 #define BOARD_POINT_FILE_MAX 70
+#define BOARD_TEARS " (multi-sector)"
 #define BOARD_AFTER " after "
 
 /* ---- the file ---- */
@@ -330,6 +331,16 @@ board_context_of(const char *name)
     return after == NULL ? name + strlen(name) : after + 1;
 }
 
+/* A flush that is done cannot tear, so its size makes no other point. */
+char *
+board_name_done(const char *name)
+{
+    const char *context = strstr(name, BOARD_AFTER) ?: name + strlen(name);
+    const char *end = strstr(name, BOARD_TEARS) ?: context;
+
+    return xasprintf("%.*s (done)%s", (int)(end - name), name, context);
+}
+
 static struct board_point
 board_reach(struct board *b, struct board_class *c, bool multi_sector)
 {
@@ -346,7 +357,7 @@ board_reach(struct board *b, struct board_class *c, bool multi_sector)
              file_operation_names[c->operation], BOARD_POINT_FILE_MAX,
              c->file +
                  (len > BOARD_POINT_FILE_MAX ? len - BOARD_POINT_FILE_MAX : 0),
-             tears ? " (multi-sector)" : "");
+             tears ? BOARD_TEARS : "");
     snprintf(p.name, sizeof(p.name), "%.95s%s%.95s", own,
              b->preceding[0] == '\0' ? "" : BOARD_AFTER, b->preceding);
     if (c->operation != FILE_WRITE && c->operation != FILE_FSYNC &&

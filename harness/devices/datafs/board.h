@@ -52,6 +52,10 @@ struct board_point {
     unsigned occurrence;         /* from 1; 0: the call has no class */
 };
 
+/* Returns the name of the moment after a point's call: "fsync a (done) after
+ * rename b.tmp". The caller frees. */
+char *board_name_done(const char *name);
+
 /* Returns the end of a point's name: "after rename b.tmp", or "". */
 const char *board_context_of(const char *name);
 

@@ -117,7 +117,6 @@ struct visit {
     const struct intercept *intercept;
     const struct intercept_call *call;
     bool after;
-    struct board_point point;
     int code; /* a BOARD_FAIL rule's */
     /* By slot, else 0: the rule that the call waits for, and the number under
      * which that rule held it. */
@@ -131,7 +130,7 @@ visit_is_meant(const struct visit *v, const struct board_match *m)
         if (v->held[slot] == m->held)
             return true;
     return m->held == 0 && m->after == v->after &&
-           (m->occurrence == 0 || m->occurrence == v->point.occurrence);
+           (m->occurrence == 0 || m->occurrence == v->call->point.occurrence);
 }
 
 /* The description goes into JSON and onto terminals. */
@@ -141,7 +140,7 @@ visit_count_hit(const struct visit *v, struct board_rule *r)
     snprintf(r->call, sizeof(r->call), "%.16s %.180s",
              file_operation_names[v->call->operation], v->call->path);
     if (r->match.occurrence != 0)
-        memcpy(r->call, v->point.name, sizeof(r->call));
+        memcpy(r->call, v->call->point.name, sizeof(r->call));
     for (char *c = r->call; *c != '\0'; c++)
         *c = *c >= ' ' && *c <= '~' ? *c : '?';
     r->hits++;
@@ -254,14 +253,15 @@ visit_pause(struct visit *v, int64_t latency_ns)
 }
 
 int
-intercept_before(const struct intercept *i, const struct intercept_call *c)
+intercept_before(const struct intercept *i, struct intercept_call *c)
 {
     struct visit v = {.intercept = i, .call = c};
     struct board *b = i->board;
 
+    c->point.occurrence = 0;
     if (b->phase != BOARD_INSTALLING && !file_is_own(c->path)) {
         board_lock(b);
-        v.point = board_count(b, c->operation, c->path, c->multi_sector);
+        c->point = board_count(b, c->operation, c->path, c->multi_sector);
         board_unlock(b);
     }
     if (!visit_pause(&v, c->latency_ns))

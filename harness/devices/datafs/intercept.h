@@ -31,10 +31,11 @@ struct intercept_call {
     int64_t latency_ns; /* before the operation */
     int fd;             /* a write's file, and the bytes that it wrote */
     int64_t offset, length;
+    struct board_point point; /* intercept_before() sets it */
 };
 
 /* Returns 0, or the negative errno with which the call fails undone. */
-int intercept_before(const struct intercept *i, const struct intercept_call *c);
+int intercept_before(const struct intercept *i, struct intercept_call *c);
 void intercept_after(const struct intercept *i, const struct intercept_call *c,
                      bool succeeded);
 /* Notes a read of 'path' during a restart. */

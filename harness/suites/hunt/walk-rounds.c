@@ -76,6 +76,7 @@ rounds_spec(const struct hunt *h, const json_t *draft)
         .failover_ns = calibration_step_ns(&h->swarm.calibration),
         .kinds = h->swarm.whole_walk ? NULL : h->swarm.kinds,
         .round = (unsigned)rounds_current(h),
+        .more_rounds = true,
         .limit = ROUNDS_CRASHES_MAX};
 }
 
