@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/collections.h"
+#include "base/compare.h"
 
 void
 list_append(struct list *l, const void *item)
@@ -99,12 +100,28 @@ string_set(char **string, const char *text)
 }
 
 bool
+string_is(const char *a, const char *b)
+{
+    return a != NULL && b != NULL && strcmp(a, b) == 0;
+}
+
+bool
 strings_have(const struct strings *s, const char *text)
 {
     FOR_EACH (own, *s)
-        if (text != NULL && strcmp(own, text) == 0)
+        if (string_is(own, text))
             return true;
     return false;
+}
+
+int
+strings_compare(const struct strings *a, const struct strings *b)
+{
+    int order = COMPARE(a->count, b->count);
+
+    for (size_t i = 0; order == 0 && i < a->count; i++)
+        order = strcmp(a->items[i], b->items[i]);
+    return order;
 }
 
 void

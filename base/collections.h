@@ -96,12 +96,17 @@ void dict_release(struct dict *d);
 /* Replaces an allocated string with a copy of 'text'. Both may be NULL. */
 void string_set(char **string, const char *text);
 
+/* Returns whether both are the same text; false if either is NULL. */
+bool string_is(const char *a, const char *b);
+
 /* A short list of strings. */
 struct strings {
     LIST_OF(char);
 };
 
 bool strings_have(const struct strings *s, const char *text);
+/* Orders lists by their length, and then by their items. */
+int strings_compare(const struct strings *a, const struct strings *b);
 void strings_append(struct strings *s, const char *text);
 /* Appends the text unless the list has it. Returns whether it did. */
 bool strings_add(struct strings *s, const char *text);

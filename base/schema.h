@@ -79,6 +79,9 @@ struct schema {
     MEMBER_AT(#m, m.list, .kind = SCHEMA_LIST, .schema = &(of), __VA_ARGS__)
 #define MEMBER_DICT(m, of, ...) \
     MEMBER_AT(#m, m.dict, .kind = SCHEMA_DICT, .schema = &(of), __VA_ARGS__)
+/* The only field of a struct that is nothing but a dictionary. */
+#define MEMBER_ROWS(of) \
+    MEMBER_AT("", dict, .kind = SCHEMA_DICT, .schema = &(of), .bare = true)
 #define MEMBER_WORD(m, names) \
     MEMBER_AT(#m, m, .kind = SCHEMA_WORD, .words = (names))
 /* A value that owns nothing, and has conversions of its own. */

@@ -65,16 +65,37 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/gate/test-results-file.c \
 	%D%/suites/gate/test-results.h \
 	%D%/suites/hunt/aim.c \
+	%D%/suites/hunt/bundle-load.c %D%/suites/hunt/bundle-load.h \
+	%D%/suites/hunt/catalogue-file.c \
 	%D%/suites/hunt/catalogue.c %D%/suites/hunt/catalogue.h \
-	%D%/suites/hunt/differences.c %D%/suites/hunt/findings.c %D%/suites/hunt/shrinks.c \
-	%D%/suites/hunt/hunt.c %D%/suites/hunt/hunt.h %D%/suites/hunt/hunt-internal.h \
-	%D%/suites/hunt/import.c %D%/suites/hunt/results.c \
+	%D%/suites/hunt/conclusion.c \
+	%D%/suites/hunt/differences.c \
+	%D%/suites/hunt/draft.c %D%/suites/hunt/draft.h \
+	%D%/suites/hunt/findings.c \
+	%D%/suites/hunt/hunt-internal.h \
+	%D%/suites/hunt/hunt.c %D%/suites/hunt/hunt.h \
+	%D%/suites/hunt/import.c \
+	%D%/suites/hunt/log-events.c \
+	%D%/suites/hunt/moves.c \
+	%D%/suites/hunt/open.c \
+	%D%/suites/hunt/places.c \
+	%D%/suites/hunt/results.c \
+	%D%/suites/hunt/save.c \
+	%D%/suites/hunt/scenario-file.c \
 	%D%/suites/hunt/sequences.c \
-	%D%/suites/hunt/state.c \
+	%D%/suites/hunt/shrinks.c \
+	%D%/suites/hunt/sizes.c \
+	%D%/suites/hunt/state-file.c \
+	%D%/suites/hunt/state.h \
+	%D%/suites/hunt/swarm-internal.h \
+	%D%/suites/hunt/swarm-knobs.c \
+	%D%/suites/hunt/swarm-space.c \
 	%D%/suites/hunt/swarm.c %D%/suites/hunt/swarm.h \
-	%D%/suites/hunt/swarm-knobs.c %D%/suites/hunt/swarm-space.c %D%/suites/hunt/swarm-internal.h \
-	%D%/suites/hunt/turns.c %D%/suites/hunt/walk-rounds.c \
-	%D%/suites/hunt/log-events.c %D%/suites/hunt/moves.c %D%/suites/hunt/sizes.c \
+	%D%/suites/hunt/tables-load.c \
+	%D%/suites/hunt/tables.h \
+	%D%/suites/hunt/turns.c \
+	%D%/suites/hunt/walk-progress.c %D%/suites/hunt/walk-progress.h \
+	%D%/suites/hunt/walk-rounds.c \
 	%D%/suites/jobs/lane.c %D%/suites/jobs/lane.h \
 	%D%/suites/jobs/lanes-auto.c %D%/suites/jobs/lanes-auto.h \
 	%D%/suites/jobs/foreign-cpu.c %D%/suites/jobs/foreign-cpu.h \
@@ -97,6 +118,8 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/ledger/trial.c \
 	%D%/suites/ledger/verdict.c %D%/suites/ledger/verdict.h \
 	%D%/suites/merge/admit.c %D%/suites/merge/gates.c \
+	%D%/suites/merge/hunt-catalogue.c %D%/suites/merge/hunt-evidence.c \
+	%D%/suites/merge/hunts.c %D%/suites/merge/hunts.h \
 	%D%/suites/merge/merge.c %D%/suites/merge/merge.h %D%/suites/merge/merge-internal.h \
 	%D%/suites/merge/part-load.c %D%/suites/merge/search.c %D%/suites/merge/trials.c \
 	%D%/load/latency.c %D%/load/latency.h %D%/load/mix.c %D%/load/mix.h \
@@ -212,9 +235,6 @@ ordeal_LDADD = libordeal-driver.a $(ORDEAL_SERVE_LIBS) $(ORDEAL_NEMESIS_LIBS) \
 
 shelldir = $(pkgdatadir)/harness/cli
 dist_shell_DATA = %D%/cli/shell.py
-mergedir = $(pkgdatadir)/harness/suites/merge
-dist_merge_DATA = %D%/suites/merge/merge.py %D%/suites/merge/parts.py %D%/suites/merge/trials.py \
-	%D%/suites/merge/gates.py %D%/suites/merge/hunts.py %D%/suites/merge/catalogue.py
 replaydir = $(pkgdatadir)/harness/replay
 dist_replay_DATA = \
 	%D%/replay/bundles.py %D%/replay/cache.py %D%/replay/common.py \

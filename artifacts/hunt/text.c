@@ -258,6 +258,23 @@ hunt_problem_facts(const json_t *hunt, json_t *facts, struct buf *text)
     }
 }
 
+static void
+hunt_build_fact(const json_t *hunt, json_t *facts, struct buf *text)
+{
+    const char *change = json_get_string(hunt, "build_change");
+    int64_t count = json_get_int(hunt, "other_build_trials");
+
+    if (count == 0)
+        return;
+    buf_puts(text, "the system has changed");
+    if (change != NULL)
+        buf_printf(text, " (%s)", change);
+    buf_printf(text,
+               ": %" PRId64 " earlier trials count only for their findings",
+               count);
+    hunt_fact(facts, "builds", text);
+}
+
 json_t *
 hunt_report_coverage(const json_t *hunt)
 {
@@ -278,12 +295,7 @@ hunt_report_coverage(const json_t *hunt)
                    hunt_trials(hunt) * 3600000 / spent_ms,
                    json_get_int(hunt, "operations"));
     hunt_fact(facts, "trials", &text);
-    if (json_get_int(hunt, "other_build_trials") > 0)
-        buf_printf(&text,
-                   "the system has changed: %" PRId64
-                   " earlier trials count only for their findings",
-                   json_get_int(hunt, "other_build_trials"));
-    hunt_fact(facts, "builds", &text);
+    hunt_build_fact(hunt, facts, &text);
     if (json_object_size(json_object_get(hunt, "variants")) >
         json_array_size(json_object_get(hunt, "findings")))
         buf_printf(&text,

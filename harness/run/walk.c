@@ -59,9 +59,8 @@ walk_allows(const struct walk_spec *spec, const json_t *table,
         return row == NULL ||
                system_tolerates(spec->system, json_get_text(row, "class"));
     if (json_get_is(step, "fault", "action"))
-        return json_object_get(spec->kinds, action) != NULL;
-    return row == NULL ||
-           json_object_get(spec->kinds, json_get_text(row, "kind")) != NULL;
+        return strings_have(spec->kinds, action);
+    return row == NULL || strings_have(spec->kinds, json_get_text(row, "kind"));
 }
 
 bool

@@ -6,6 +6,7 @@
 #ifndef ORDEAL_HARNESS_RUN_WALK_H
 #define ORDEAL_HARNESS_RUN_WALK_H
 
+#include "base/collections.h"
 #include "systems/system.h"
 
 #define WALK_NAME "crash-points"
@@ -18,13 +19,13 @@ struct walk_spec {
     const char *workload;
     bool deletes; /* the workload's mix has them */
     int64_t failover_ns;
-    const json_t *kinds; /* of a hunt; NULL: what the system tolerates */
-    bool sparse;         /* only classes and contexts that have had no crash */
-    const char *points;  /* a pattern for those to visit; NULL: all */
-    json_t *share;       /* keys of the trigger for a hunt's part; or NULL */
-    unsigned round;      /* from 0 */
-    bool more_rounds;    /* they will follow, as in a hunt */
-    unsigned limit;      /* of crashes by each fault; 0: the most */
+    const struct strings *kinds; /* of a hunt; NULL: all that it tolerates */
+    bool sparse;        /* only classes and contexts that have had no crash */
+    const char *points; /* a pattern for those to visit; NULL: all */
+    json_t *share;      /* keys of the trigger for a hunt's part; or NULL */
+    unsigned round;     /* from 0 */
+    bool more_rounds;   /* they will follow, as in a hunt */
+    unsigned limit;     /* of crashes by each fault; 0: the most */
 };
 
 /*

@@ -68,20 +68,6 @@ kinds:
   io-error: {class: disk-errors, weight: 4, entry: {fault: io-error, error: [EIO, ENOSPC]}}
   corrupt: {class: corruption, weight: 4, entry: [{fault: file-truncate, target: one}, {fault: file-flip, target: one}]}
 
-# For grouping findings: faults that can do the same harm, and those whose harm
-# includes that of others. A finding that needs one is not new when it comes with another.
-alike:
-  - [net-drop, partition, pause, net-hold, net-delay, net-loss, net-reorder, net-duplicate, net-reset, net-drop-next, netem]
-  - [kill, stop]
-  - [clock-bump, clock-freeze, clock-strobe]
-  - [io-delay, disk-stall, disk-slow, fs-freeze]
-  - [io-error, disk-error, disk-fill]
-  - [file-flip, file-truncate]
-includes:
-  power-cut: [kill]
-  member-replace: [kill]
-  upgrade: [kill]
-
 # Changes of the load, which sequences use like kinds. A quarter of the swarm's trials
 # has one of the 'load_changes'.
 loads:
@@ -99,13 +85,12 @@ load_changes:
 sizes: {usual: 60, '5': 10, '1': 6, '2': 3, '4': 3, '7': 1, '6': 1}
 
 # A crash walk needs writes, and clients that do not wait for a crashed node.
-walk:
-  workload:
-    - {clients: 12}
-    - {reader_percent: 10}
-    - {weights: {read: 20, write: 70, cas: 10}}
-    - {weights: {read: 20, write: 55, cas: 10, delete: 15}}
-    - {attempt_timeout_ms: {T: [1, 1], min: 500, max: 5000, unit: number}}
+walk_workload:
+  - {clients: 12}
+  - {reader_percent: 10}
+  - {weights: {read: 20, write: 70, cas: 10}}
+  - {weights: {read: 20, write: 55, cas: 10, delete: 15}}
+  - {attempt_timeout_ms: {T: [1, 1], min: 500, max: 5000, unit: number}}
 
 # The targets of any kind; those named twice are twice as likely.
 targets: [primary, primary, one, one, one-backup, one-backup, backups, backups,

@@ -11,7 +11,7 @@
 
 # Clients that go on asking every node while writes are stuck. Each line is
 # applied to most trials.
-workload:
+sequence_workload:
   - {clients: [8, 12, 16]}
   - {stay: 1}
   - {reader_percent: [25, 40]}

@@ -213,7 +213,7 @@ def test_suspects_are_weighed_across_parts() -> None:
 def test_catalogues_are_joined() -> None:
     for index, other in (1, 2), (2, 1):
         write(Path(f"in/{index}"), index, 2, GOOD, catalogue={
-            "trials": 10 + index, "plans": {"7": {"of": index}},
+            "trials": 10 + index, "plans": {"7": {"round": index}},
             "events": {"both": {"seen": index}, f"own {index}": {"seen": 1, "plan": "7"}},
             "walk": {"legs": {"all": {"done": True}, "one": {"done": index == 1}}, "points": {
                 f"p{index}": {"round": 1, "survived": True, "earlier": False},
@@ -221,7 +221,8 @@ def test_catalogues_are_joined() -> None:
     hunt = merge(0, [])
     joined = json.loads(Path(hunt["directory"], "catalogue.json").read_text())
     assert (hunt["crash_points"]["survived"], hunt["crash_points"]["earlier"]) == (2, 0)
-    assert [joined["plans"][joined["events"][f"own {k}"]["plan"]]["of"] for k in (1, 2)] == [1, 2]
+    plans = [joined["plans"][joined["events"][f"own {k}"]["plan"]] for k in (1, 2)]
+    assert [plan["round"] for plan in plans] == [1, 2]
     assert (joined["trials"], joined["events"]["both"]["seen"]) == (12, 2)
     assert [name for name, leg in joined["walk"]["legs"].items() if leg["done"]] == ["all"]
     assert joined["walk"]["of_parts"]["1/2"]["legs"]["one"]["done"]

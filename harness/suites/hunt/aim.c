@@ -6,7 +6,7 @@
 #include <math.h>
 #include <string.h>
 
-#include "base/tally.h"
+#include "base/json-get.h"
 #include "harness/suites/hunt/catalogue.h"
 #include "harness/suites/hunt/swarm-internal.h"
 
@@ -21,50 +21,66 @@
 /* Labels of sequences end in their time, which is lower. */
 #define AIM_USE_MIN 10000000
 
+/* The cheapest event is next. These factors scale its cost. */
+/* What came only once may follow the host's load, not the plan. */
+#define AIM_COST_SEEN_ONCE 2
+/* Power cuts can tear long writes, and some moments matter in any system. */
+#define AIM_COST_PROMISING 0.55
+/* Code that runs only after faults is tested least. */
+#define AIM_COST_ROUTINE 2.5
+
 static double
-aim_frequency(const json_t *c, const json_t *event)
+aim_frequency(const struct catalogue *c, const struct system_event *event)
 {
-    return json_get_bool(event, "general")
-               ? 1
-               : json_get_number(event, "seen") /
-                     fmax(json_get_number(c, "trials"), 1);
+    return event->general ? 1
+                          : (double)event->seen / fmax((double)c->trials, 1);
 }
 
-/* Returns the event whose turn it is. With 'plan', only one that this plan is
- * likely to reach. */
-static const char *
-aim_next_event(const json_t *c, const struct swarm *s, const char *plan,
-               struct rng *rng)
+/* Returns the reactions that the table has for just this event, or NULL. */
+static const struct reactions *
+aim_own_reactions(const struct swarm *s, const struct system_event *event)
 {
-    const char *key, *best = NULL;
+    const struct general_event *row = DICT_GET(s->tables.events, event->name);
+
+    return row != NULL && row->reactions.count > 0 ? &row->reactions : NULL;
+}
+
+static double
+aim_cost(const struct catalogue *c, const struct swarm *s,
+         const struct system_event *event, struct rng *rng)
+{
+    double tries = (double)event->tries + 1;
+    double cost = tries * (0.7 + aim_frequency(c, event)) *
+                  (1 + rng_unit(rng) / 2) / swarm_damping(s, event->name);
+
+    if (event->echo ||
+        (!s->first_start && json_get_is(event->on, "during", "first-start")))
+        return INFINITY;
+    if (event->seen == 1)
+        cost *= AIM_COST_SEEN_ONCE;
+    if (event->multi_sector > 0 || aim_own_reactions(s, event) != NULL)
+        cost *= AIM_COST_PROMISING;
+    if (event->routine)
+        cost *= AIM_COST_ROUTINE;
+    return event->hits == 0 ? cost * tries : cost;
+}
+
+/* Returns the event whose turn it is, or NULL. With 'plan', only one that this
+ * plan is likely to reach. */
+static struct system_event *
+aim_next_event(const struct catalogue *c, const struct swarm *s,
+               const char *plan, struct rng *rng)
+{
+    struct system_event *best = NULL;
     double best_cost = INFINITY;
-    json_t *event;
 
-    json_object_foreach (json_object_get(c, "events"), key, event) {
-        double frequency = aim_frequency(c, event);
-        double cost = (json_get_number(event, "tries") + 1) *
-                      (0.7 + frequency) * (1 + rng_unit(rng) / 2) /
-                      swarm_damping(s, key);
+    FOR_EACH (event, c->events) {
+        double cost = aim_cost(c, s, event, rng);
 
-        if (json_get_bool(event, "echo") ||
-            (!s->first_start && json_get_is(json_object_get(event, "on"),
-                                            "during", "first-start")))
-            continue;
-        /* What came only once may follow the host's load, not the plan. */
-        if (json_get_int(event, "seen") == 1)
-            cost *= 2;
-        /* Power cuts can tear these; and some moments matter in any system. */
-        if (json_get_int(event, "multi_sector") > 0 ||
-            json_get_path(s->table, "events", key, "reactions") != NULL)
-            cost *= 0.55;
-        /* Code that runs only after faults is tested least. */
-        if (json_get_bool(event, "routine"))
-            cost *= 2.5;
-        if (json_get_int(event, "hits") == 0)
-            cost *= json_get_number(event, "tries") + 1;
-        if (cost < best_cost && (plan == NULL || frequency >= AIM_COMMON ||
-                                 json_get_is(event, "plan", plan))) {
-            best = key;
+        if (cost < best_cost &&
+            (plan == NULL || aim_frequency(c, event) >= AIM_COMMON ||
+             string_is(event->plan, plan))) {
+            best = event;
             best_cost = cost;
         }
     }
@@ -74,24 +90,24 @@ aim_next_event(const json_t *c, const struct swarm *s, const char *plan,
 /* Fires several times: spread over the trial, or in a row. Replicas do the same
  * things at about the same time, so a row hits them all at the same point. */
 static json_t *
-aim_trigger(const json_t *event, const json_t *reaction, const struct swarm *s,
-            struct rng *rng)
+aim_trigger(const struct system_event *event, const struct reaction *reaction,
+            const struct swarm *s, struct rng *rng)
 {
     static const unsigned limits[] = {2, 3, 6, 6};
-    json_t *on = json_deep_copy(json_object_get(event, "on"));
+    json_t *on = json_deep_copy(event->on);
     unsigned limit = limits[rng_below(rng, ARRAY_LEN(limits))];
-    int64_t count = json_get_int(event, "count");
+    int64_t count = event->count;
     uint64_t step;
 
-    json_object_update(on, json_object_get(reaction, "on"));
-    if (json_get_bool(event, "general"))
+    json_object_update(on, reaction->on);
+    if (event->general)
         count = json_object_get(on, "event") != NULL ? AIM_CLIENT_COUNT
                                                      : AIM_GENERAL_COUNT;
     else if (json_get_bool(on, "multi_sector"))
-        count = json_get_int(event, "multi_sector");
+        count = event->multi_sector;
     /* The count is that of another trial, which may have been much busier.
      * Until a fault has hit, the first occurrences are the safe ones. */
-    step = count <= limit || json_get_int(event, "hits") == 0
+    step = count <= limit || event->hits == 0
                ? 1
                : (uint64_t)count / (2 * limit) + 1;
     json_object_set_new(on, "limit", json_integer(limit));
@@ -102,94 +118,93 @@ aim_trigger(const json_t *event, const json_t *reaction, const struct swarm *s,
                             json_integer(1 + (json_int_t)rng_below(rng, step)));
     if (json_object_get(on, "file") == NULL && rng_chance(rng, 0.3))
         json_object_set_new(on, "after",
-                            swarm_duration(swarm_time_ms(s, rng, 0.002, 0.3)));
+                            draft_duration(swarm_time_ms(s, rng, 0.002, 0.3)));
     /* A crash loop must not spend the whole limit at one moment. */
     if (rng_chance(rng, 0.6))
         json_object_set_new(on, "cooldown",
-                            swarm_duration(swarm_time_ms(s, rng, 0.5, 2)));
+                            draft_duration(swarm_time_ms(s, rng, 0.5, 2)));
     return on;
 }
 
-/* Adds the event's next reaction that is possible in this draft. */
+/* Adds the reaction if it is possible in this draft. 'use' ends its label. */
 static bool
-aim_add(json_t *c, const char *key, const struct swarm *s, json_t *draft,
-        struct rng *rng)
+aim_add_reaction(const struct system_event *event,
+                 const struct reaction *reaction, int64_t use,
+                 const struct swarm *s, struct draft *draft, struct rng *rng)
 {
-    json_t *event = json_get_path(c, "events", key);
-    const json_t *reactions =
-        json_get_path(s->table, "events", key, "reactions");
-    int64_t use = AIM_USE_MIN + (int64_t)rng_below(rng, AIM_USE_MIN);
-    json_auto_t *label = json_sprintf(MOVES_FIRST_LABEL "-%" PRId64, use);
+    CLEANUP_FREE char *label = xasprintf(MOVES_FIRST_LABEL "-%" PRId64, use);
+    json_t *on, *keys;
 
-    if (reactions == NULL)
-        reactions = json_get_path(
-            s->table, "reactions",
-            json_get_path(event, "on", "file") != NULL ? "file" : "other");
-    /* The first reaction gets a second try if it missed. */
-    if (tally_add(event, "tries", 1) == 2 && json_get_int(event, "hits") == 0)
-        json_object_del(event, "turn");
-    /* Of hundreds of log templates each gets one try: not all with a kill. */
-    if (json_get_path(event, "on", "log") != NULL &&
-        json_object_get(event, "turn") == NULL && rng_chance(rng, 0.6))
-        tally_add(event, "turn",
-                  (int64_t)rng_below(rng, json_array_size(reactions)));
-    for (size_t i = 0; i < json_array_size(reactions); i++) {
-        size_t turn = (size_t)tally_add(event, "turn", 1) - 1;
-        const json_t *reaction =
-            json_array_get(reactions, turn % json_array_size(reactions));
-        json_t *on, *duration;
-
-        if (json_get_path(reaction, "on", "multi_sector") != NULL &&
-            json_get_int(event, "multi_sector") == 0)
-            continue;
-        on = aim_trigger(event, reaction, s, rng);
-        duration = swarm_duration(swarm_time_ms(s, rng, 0.02, 2.5));
-        if (!swarm_add_fault(
-                s, draft, json_get_text(reaction, "kind"),
-                json_pack("{s:O, s:s, s:o, s:o, s:O*}", "label", label,
-                          "target",
-                          json_get_string_or(reaction, "target", "event"), "on",
-                          on, "duration", duration, "policy",
-                          json_object_get(reaction, "policy")),
-                rng))
-            continue;
-        json_object_set_new(json_object_get(draft, "aimed"),
-                            json_string_value(label), json_string(key));
-        json_object_set_new(json_object_get(draft, "features"), key,
-                            json_true());
-        if (json_object_get(reaction, "target") == NULL &&
-            rng_chance(rng, AIM_FOLLOW_UP_SHARE))
-            moves_follow_up(s, draft, use, rng);
-        return true;
-    }
-    return false;
+    if (json_get_bool(reaction->on, "multi_sector") && event->multi_sector == 0)
+        return false;
+    on = aim_trigger(event, reaction, s, rng);
+    keys = json_pack("{s:s, s:s, s:o, s:o, s:s*}", "label", label, "target",
+                     reaction->target == NULL ? "event" : reaction->target,
+                     "on", on, "duration",
+                     draft_duration(swarm_time_ms(s, rng, 0.02, 2.5)), "policy",
+                     reaction->policy);
+    if (!swarm_add_fault(s, draft, reaction->kind, keys, rng))
+        return false;
+    string_set(&DICT_PUT(draft->aimed, label)->text, event->name);
+    counts_add(&draft->features, event->name, 1);
+    if (reaction->target == NULL && rng_chance(rng, AIM_FOLLOW_UP_SHARE))
+        moves_follow_up(s, draft, use, rng);
+    return true;
 }
 
-json_t *
-catalogue_aim(json_t *c, const struct swarm *s, struct rng *rng)
+/* Adds the event's next reaction that is possible in this draft. */
+static void
+aim_at(struct system_event *event, const struct swarm *s, struct draft *draft,
+       struct rng *rng)
 {
-    const char *key = aim_next_event(c, s, NULL, rng), *plan = "";
-    const json_t *event = key == NULL ? NULL : json_get_path(c, "events", key);
-    unsigned left = AIM_PAIRS_MIN +
-                    (unsigned)rng_below(rng, AIM_PAIRS_MAX - AIM_PAIRS_MIN + 1),
-             added = 0;
+    const struct reactions *reactions = aim_own_reactions(s, event);
+    int64_t use = AIM_USE_MIN + (int64_t)rng_below(rng, AIM_USE_MIN);
+
+    if (reactions == NULL)
+        reactions = json_object_get(event->on, "file") != NULL
+                        ? &s->tables.reactions.file
+                        : &s->tables.reactions.other;
+    /* The first reaction gets a second try if it missed. */
+    if (++event->tries == 2 && event->hits == 0)
+        event->turn = 0;
+    /* Of hundreds of log templates each gets one try: not all with a kill. */
+    if (json_object_get(event->on, "log") != NULL && event->turn == 0 &&
+        rng_chance(rng, 0.6))
+        event->turn = (int64_t)rng_below(rng, reactions->count);
+    for (size_t i = 0; i < reactions->count; i++) {
+        size_t turn = (size_t)event->turn++ % reactions->count;
+
+        if (aim_add_reaction(event, reactions->items[turn], use, s, draft, rng))
+            break;
+    }
+}
+
+struct draft *
+catalogue_aim(struct catalogue *c, const struct swarm *s, struct rng *rng)
+{
+    struct system_event *event = aim_next_event(c, s, NULL, rng);
+    uint64_t pairs =
+        AIM_PAIRS_MIN + rng_below(rng, AIM_PAIRS_MAX - AIM_PAIRS_MIN + 1);
+    const struct catalogue_plan *plan = NULL;
+    CLEANUP_DRAFT struct draft *draft = NULL;
     struct error ignored = {0};
-    json_auto_t *draft = NULL;
+    const char *adopted = "";
 
     if (event == NULL)
         return NULL;
     if (aim_frequency(c, event) < AIM_COMMON || rng_chance(rng, 0.3))
-        draft = swarm_adopt(
-            s, json_get_path(c, "plans", json_get_text(event, "plan")));
+        plan = DICT_GET(c->plans, event->plan);
+    if (plan != NULL && plan->draft != NULL)
+        draft = swarm_adopt(s, plan->draft);
     if (draft != NULL)
-        plan = json_get_text(event, "plan");
-    else if ((draft = swarm_draw(s, rng, &ignored)) == NULL)
+        adopted = event->plan;
+    else if ((draft = swarm_draw(s, SWARM_INDEPENDENT, rng, &ignored)) == NULL)
         return NULL;
-    json_object_set_new(draft, "aimed", json_object());
-    for (; left > 0 && key != NULL; left--) {
-        added += aim_add(c, key, s, draft, rng);
-        key = aim_next_event(c, s, plan, rng);
+    for (; pairs > 0 && event != NULL; pairs--) {
+        aim_at(event, s, draft, rng);
+        event = aim_next_event(c, s, adopted, rng);
     }
-    return added > 0 && swarm_check(s, draft, &ignored) == 0 ? TAKE(draft)
-                                                             : NULL;
+    if (draft->aimed.count == 0 || swarm_check(s, draft, &ignored) < 0)
+        return NULL;
+    return TAKE(draft);
 }

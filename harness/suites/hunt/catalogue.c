@@ -4,243 +4,188 @@
 
 #include <inttypes.h>
 #include <math.h>
-#include <string.h>
+#include <sys/param.h>
 
 #include "base/json-get.h"
-#include "base/tally.h"
-#include "harness/run/walk.h"
 #include "harness/suites/hunt/catalogue.h"
 
-/* Of one trial: text that defeats the masking must not fill the catalogue. */
+/* One trial adds at most so many events: text that defeats the masking must not
+ * fill the catalogue. */
 #define CATALOGUE_NEW_MAX 200
 
-/* The events of one trial: {KEY: {"on", "count"}}. */
-static void
-catalogue_count(json_t *seen, const char *key, json_t *on, int64_t count)
+void
+catalogue_attach(struct catalogue *c, struct swarm *s)
 {
-    if (json_object_get(seen, key) == NULL)
-        json_object_set_new(seen, key, json_pack("{s:O}", "on", on));
-    tally_add(json_object_get(seen, key), "count", count);
-    json_decref(on);
+    s->knob_yields = &c->yields;
+    c->first_start = s->first_start;
+    FOR_EACH (general, s->tables.events) {
+        struct system_event *event;
+
+        if (DICT_GET(c->events, general->name) != NULL ||
+            !swarm_can_trigger(s, general->on))
+            continue;
+        event = DICT_PUT(c->events, general->name);
+        event->on = json_incref(general->on);
+        event->general = true;
+    }
 }
 
-json_t *
-catalogue_open(json_t *old, const struct swarm *s)
-{
-    json_t *c = old, *row;
-    const char *key;
-
-    if (!json_is_object(json_object_get(c, "events")) ||
-        !json_is_object(json_object_get(c, "plans"))) {
-        json_decref(old);
-        c = json_pack("{s:i, s:{}, s:{}}", "trials", 0, "events", "plans");
-    }
-    json_object_set_new(c, "first_start", json_boolean(s->first_start));
-    json_object_foreach (json_object_get(s->table, "events"), key, row) {
-        json_t *on = json_object_get(row, "on");
-
-        if (json_get_path(c, "events", key) == NULL && swarm_can_trigger(s, on))
-            json_object_set_new(
-                json_object_get(c, "events"), key,
-                json_pack("{s:O, s:b}", "on", on, "general", 1));
-    }
-    return c;
-}
+/* ---- the events of one trial ---- */
 
 /* A class is one event for each phase of the daemon in which it came. */
 static void
-catalogue_count_class(json_t *seen, const json_t *class, bool in_window,
-                      bool first_start)
+events_add_class(struct system_events *seen, const struct file_class *class,
+                 const char *during, int64_t count)
 {
-    const char *operation = json_get_text(class, "operation");
-    const char *file = json_get_text(class, "file");
-    int64_t first = json_get_int(class, "first_start");
-    int64_t restart = json_get_int(class, "restart");
-    const struct {
-        const char *during;
-        int64_t count;
-    } phases[] = {
-        {"first-start", first_start ? first : 0},
-        {"restart", restart},
-        {"serving",
-         in_window ? json_get_int(class, "count") - first - restart : 0},
-    };
+    CLEANUP_FREE char *name = NULL;
+    struct system_event *event;
 
-    for (size_t i = 0; i < ARRAY_LEN(phases); i++) {
-        CLEANUP_FREE char *key =
-            xasprintf("file: %s %s (%s)", operation, file, phases[i].during);
-
-        if (phases[i].count <= 0)
-            continue;
-        catalogue_count(seen, key,
-                        json_pack("{s:s, s:s, s:s}", "file", file, "operation",
-                                  operation, "during", phases[i].during),
-                        phases[i].count);
-        tally_add(json_object_get(seen, key), "multi_sector",
-                  json_get_int(class, "multi_sector"));
-    }
+    if (count <= 0 || class->operation == NULL || class->file == NULL)
+        return;
+    name = xasprintf("file: %s %s (%s)", class->operation, class->file, during);
+    event = DICT_PUT(*seen, name);
+    if (event->on == NULL)
+        event->on = json_pack("{s:s, s:s, s:s}", "file", class->file,
+                              "operation", class->operation, "during", during);
+    event->count += count;
+    event->multi_sector += class->multi_sector;
 }
 
-static void
-catalogue_read_files(json_t *seen, const char *bundle, unsigned node,
-                     double from_s, double until_s, bool first_start)
+struct system_events
+system_events_read(const struct trial_bundle *b, const struct draft *draft,
+                   bool first_start, double until_s)
 {
-    CLEANUP_FREE char *path =
-        xasprintf("%s/nodes/n%u/file-operations.json", bundle, node);
-    json_auto_t *classes = json_load_file(path, 0, NULL);
-    json_t *class;
-    size_t i;
+    struct system_events seen = {0};
+    double from_s, to_s;
 
-    json_array_foreach (classes, i, class) {
-        if (json_get_number(class, "first_ms") <= until_s * 1e3)
-            catalogue_count_class(
-                seen, class, json_get_number(class, "last_ms") >= from_s * 1e3,
-                first_start);
+    if (b->window == NULL)
+        return seen;
+    from_s = (double)b->window->start_ns / 1e9;
+    to_s = from_s + (double)b->window->duration_ns / 1e9;
+    system_events_read_logs(&seen, b, from_s, fmin(until_s, to_s));
+    for (unsigned node = 1; node <= draft_node_count(draft); node++) {
+        struct file_classes classes = file_classes_load(b, node);
+
+        FOR_EACH (c, classes) {
+            if (c->first_ms > until_s * 1e3)
+                continue;
+            if (first_start)
+                events_add_class(&seen, c, "first-start", c->first_start);
+            events_add_class(&seen, c, "restart", c->restart);
+            if (c->last_ms >= from_s * 1e3)
+                events_add_class(&seen, c, "serving",
+                                 c->count - c->first_start - c->restart);
+        }
+        file_classes_release(&classes);
     }
+    return seen;
 }
 
-/* plan.json has the labels, the manifest what was injected. */
+/* ---- learning ---- */
+
 unsigned
-catalogue_count_hits(json_t *c, const json_t *draft, const char *bundle,
-                     const json_t *manifest)
+catalogue_count_hits(struct catalogue *c, const struct draft *draft,
+                     const struct trial_bundle *b)
 {
-    const json_t *aimed = json_object_get(draft, "aimed");
-    CLEANUP_FREE char *path = xasprintf("%s/plan.json", bundle);
-    json_auto_t *plan = aimed == NULL ? NULL : json_load_file(path, 0, NULL);
-    const json_t *planned = json_object_get(plan, "faults");
     unsigned count = 0;
-    json_t *fault;
-    size_t i;
 
-    json_array_foreach (json_object_get(manifest, "faults"), i, fault) {
-        const json_t *entry =
-            json_array_get(planned, (size_t)json_get_int(fault, "id") - 1);
-        const char *key = json_get_text(aimed, json_get_text(entry, "label"));
+    FOR_EACH (fault, b->faults) {
+        const struct named_text *aim = DICT_GET(draft->aimed, fault->label);
 
-        if (key[0] == '\0' || json_object_get(fault, "injected_ns") == NULL)
-            continue;
-        tally_add(json_get_path(c, "events", key), "hits", 1);
-        count++;
+        if (aim != NULL && fault->injected_ns > 0) {
+            DICT_GET(c->events, aim->text)->hits++;
+            count++;
+        }
     }
     return count;
 }
 
 static void
-catalogue_drop_unused_plans(json_t *c)
+catalogue_drop_unused_plans(struct catalogue *c)
 {
-    json_t *used = json_object(), *event;
-    const char *key;
+    struct catalogue_plans used = {0};
 
-    json_object_foreach (json_object_get(c, "events"), key, event) {
-        const char *id = json_get_text(event, "plan");
+    FOR_EACH (event, c->events) {
+        struct catalogue_plan *plan = DICT_GET(c->plans, event->plan);
 
-        json_object_set(used, id, json_get_path(c, "plans", id));
+        if (plan != NULL && plan->draft != NULL)
+            DICT_PUT(used, plan->name)->draft = TAKE(plan->draft);
     }
-    json_object_set_new(c, "plans", used);
+    FOR_EACH (plan, c->plans)
+        draft_free(plan->draft);
+    dict_release(&c->plans.dict);
+    c->plans = used;
 }
 
-json_t *
-catalogue_read(const char *bundle, const json_t *manifest, const json_t *draft,
-               bool first_start, double until_s)
+/* A plan is a draft without its aimed faults and crashes, which come last. */
+static void
+catalogue_add_plan(struct catalogue *c, const char *id,
+                   const struct draft *draft)
 {
-    int64_t node_count =
-        json_get_int(json_object_get(draft, "scenario"), "nodes");
-    json_t *seen = json_object(), *phase;
-    size_t i;
+    struct catalogue_plan *plan = DICT_PUT(c->plans, id);
+    json_t *faults, *entry;
+    size_t kept;
 
-    json_array_foreach (json_object_get(manifest, "phases"), i, phase) {
-        double from_s = json_get_number(phase, "start_ns") / 1e9;
+    draft_free(plan->draft);
+    plan->draft = draft_copy(draft);
+    faults = draft_faults(plan->draft);
+    json_array_foreach (faults, kept, entry) {
+        const char *label = json_get_string(entry, "label");
 
-        if (!json_get_is(phase, "phase", "load"))
-            continue;
-        catalogue_read_logs(
-            seen, bundle, manifest, from_s,
-            fmin(until_s,
-                 from_s + json_get_number(phase, "duration_ns") / 1e9));
-        for (unsigned node = 1; node <= node_count; node++)
-            catalogue_read_files(seen, bundle, node, from_s, until_s,
-                                 first_start);
-    }
-    return seen;
-}
-
-/* Returns the draft without its aimed faults and crash points, which come last.
- */
-static json_t *
-catalogue_plan_of(const json_t *draft)
-{
-    json_t *plan = json_deep_copy(draft), *entry;
-    json_t *faults = json_get_path(plan, "scenario", "nemesis", "faults");
-    size_t i;
-
-    json_array_foreach (faults, i, entry) {
-        const char *label = json_get_text(entry, "label");
-
-        if (json_get_path(draft, "aimed", label) != NULL ||
-            strcmp(label, WALK_LABEL) == 0)
+        if (DICT_GET(draft->aimed, label) != NULL ||
+            string_is(label, WALK_LABEL))
             break;
     }
-    while (json_array_remove(faults, i) == 0)
-        continue;
-    json_object_del(json_object_get(plan, "scenario"), "skip_crash_points");
-    return plan;
+    while (json_array_size(faults) > kept)
+        json_array_remove(faults, kept);
+    json_object_del(plan->draft->scenario, "skip_crash_points");
 }
 
 unsigned
-catalogue_learn(json_t *c, json_t *draft, const char *bundle,
-                const json_t *manifest, struct rng *rng)
+catalogue_learn(struct catalogue *c, const struct draft *draft,
+                const struct trial_bundle *b, struct rng *rng)
 {
-    json_auto_t *seen = catalogue_read(
-        bundle, manifest, draft, json_get_bool(c, "first_start"), INFINITY);
-    json_auto_t *id = json_sprintf("%" PRId64, tally_add(c, "trials", 1));
-    json_t *events = json_object_get(c, "events"), *now;
-    unsigned new_count = 0;
-    const char *key;
+    struct system_events seen =
+        system_events_read(b, draft, c->first_start, INFINITY);
+    CLEANUP_FREE char *id = xasprintf("%" PRId64, ++c->trials);
+    size_t before = c->events.count;
+    size_t max = MIN(before + CATALOGUE_NEW_MAX, CATALOGUE_EVENTS_MAX);
 
-    json_object_set_new(json_object_get(c, "plans"), json_string_value(id),
-                        catalogue_plan_of(draft));
-    json_object_foreach (seen, key, now) {
-        json_t *event = json_object_get(events, key);
+    catalogue_add_plan(c, id, draft);
+    FOR_EACH (now, seen) {
+        struct system_event *event = DICT_PUT_UP_TO(c->events, now->name, max);
 
-        if (event == NULL && new_count < CATALOGUE_NEW_MAX &&
-            json_object_size(events) < CATALOGUE_EVENTS_MAX) {
-            json_object_set(events, key, event = now);
-            new_count++;
-        }
-        if (json_get_bool(now, "echo"))
-            json_object_set(event, "echo", json_true());
-        if (json_get_bool(now, "routine") ||
-            json_array_size(json_object_get(manifest, "faults")) == 0)
-            json_object_set(event, "routine", json_true());
+        if (event == NULL)
+            continue;
+        if (event->on == NULL)
+            event->on = TAKE(now->on);
+        event->echo |= now->echo;
+        event->routine |= now->routine || b->faults.count == 0;
+        event->seen++;
         /* Each plan that reached it is equally likely to be the one kept. */
-        if (event != NULL &&
-            rng_below(rng, (uint64_t)tally_add(event, "seen", 1)) == 0) {
-            json_object_set(event, "plan", id);
-            json_object_set(event, "count", json_object_get(now, "count"));
-            json_object_set(event, "multi_sector",
-                            json_object_get(now, "multi_sector"));
+        if (rng_below(rng, (uint64_t)event->seen) == 0) {
+            string_set(&event->plan, id);
+            event->count = now->count;
+            event->multi_sector = now->multi_sector;
         }
     }
+    system_events_release(&seen);
     catalogue_drop_unused_plans(c);
-    return new_count;
+    return (unsigned)(c->events.count - before);
 }
 
 void
-catalogue_summarize(const json_t *c, json_t *report)
+catalogue_summarize(const struct catalogue *c, struct events_summary *sums)
 {
-    json_t *never = json_array(), *event;
-    json_int_t seen = 0;
-    const char *key;
-
-    json_object_foreach (json_object_get(c, "events"), key, event) {
-        if (json_get_bool(event, "general") || json_get_bool(event, "echo"))
+    strings_release(&sums->never_hit);
+    sums->seen = sums->hit = 0;
+    FOR_EACH (event, c->events) {
+        if (event->general || event->echo)
             continue;
-        seen++;
-        if (json_get_int(event, "hits") == 0)
-            json_array_append_new(never, json_string(key));
+        sums->seen++;
+        if (event->hits > 0)
+            sums->hit++;
+        else
+            strings_append(&sums->never_hit, event->name);
     }
-    json_object_set_new(report, "seen", json_integer(seen));
-    json_object_set_new(
-        report, "hit", json_integer(seen - (json_int_t)json_array_size(never)));
-    json_object_set_new(report, "never_hit", never);
 }

@@ -19,31 +19,27 @@
 #define DIFFERENCES_PASSING_SHARE 0.25
 
 void
-hunt_note_precursors(json_t *finding, const char *bundle,
-                     const json_t *manifest, const json_t *draft)
+hunt_note_precursors(struct hunt_finding *f, const struct hunt_trial *t)
 {
-    json_t *counts, *item;
-    json_auto_t *seen = NULL;
+    CLEANUP(system_events_release) struct system_events seen = {0};
     double anomaly_s = INFINITY;
-    const char *key;
-    size_t i;
 
-    if (manifest == NULL || draft == NULL ||
-        json_object_get(finding, "known") != NULL)
+    if (t->bundle.dir == NULL || t->draft == NULL || f->known != NULL)
         return;
-    json_array_foreach (json_object_get(manifest, "findings"), i, item) {
-        if (json_get_int(item, "time_ns") > 0 &&
-            json_array_has(json_object_get(finding, "signatures"),
-                           json_get_text(item, "signature")))
-            anomaly_s = fmin(anomaly_s, json_get_number(item, "time_ns") / 1e9);
+    for (size_t i = 0; i < t->record->finding_count; i++) {
+        const struct ledger_finding *own = &t->record->findings[i];
+
+        if (own->time_ns > 0 && strings_have(&f->signatures, own->signature))
+            anomaly_s = fmin(anomaly_s, (double)own->time_ns / 1e9);
     }
-    seen = catalogue_read(bundle, manifest, draft, false, anomaly_s);
-    counts = tally_row(finding, "precursors");
-    tally_add(finding, "compared", 1);
-    json_object_foreach (seen, key, item) {
-        if (json_object_get(counts, key) != NULL ||
-            json_object_size(counts) < DIFFERENCES_EVENTS_MAX)
-            tally_add(counts, key, 1);
+    seen = system_events_read(&t->bundle, t->draft, false, anomaly_s);
+    f->compared++;
+    FOR_EACH (event, seen) {
+        struct named_count *trials =
+            DICT_PUT_UP_TO(f->precursors, event->name, DIFFERENCES_EVENTS_MAX);
+
+        if (trials != NULL)
+            trials->value++;
     }
 }
 
@@ -57,37 +53,36 @@ struct difference {
 COMPARATOR(differences_compare, struct difference, DESC(weight) || ASC(order));
 
 void
-hunt_find_differences(json_t *finding, const json_t *catalogue)
+hunt_find_differences(struct hunt_finding *f, const struct catalogue *c)
 {
     struct difference all[DIFFERENCES_EVENTS_MAX] = {0};
-    double failing = json_get_number(finding, "compared");
-    double passing = json_get_number(catalogue, "trials");
-    json_t *list = json_array(), *count;
-    const char *event;
     size_t n = 0;
 
-    json_object_foreach (json_object_get(finding, "precursors"), event, count) {
-        struct difference d = {
-            event, json_integer_value(count),
-            json_get_int(json_get_path(catalogue, "events", event), "seen"), 0,
-            n};
-
-        d.weight = (double)d.failing / failing - (double)d.passing / passing;
+    hunt_finding_clear_differences(f);
+    if (c->trials < DIFFERENCES_PASSING_MIN || f->compared == 0)
+        return;
+    FOR_EACH (precursor, f->precursors) {
+        const struct system_event *event = DICT_GET(c->events, precursor->name);
+        int64_t seen = event == NULL ? 0 : event->seen;
+        double failing = (double)precursor->value / (double)f->compared;
+        double passing = (double)seen / (double)c->trials;
         /* A full catalogue has not counted the events that it lacks. */
-        if (n < ARRAY_LEN(all) && passing >= DIFFERENCES_PASSING_MIN &&
-            (double)d.failing >= DIFFERENCES_FAILING_SHARE * failing &&
-            (double)d.passing <= DIFFERENCES_PASSING_SHARE * passing &&
-            (d.passing > 0 || json_object_size(json_object_get(
-                                  catalogue, "events")) < CATALOGUE_EVENTS_MAX))
-            all[n++] = d;
+        bool counted = seen > 0 || c->events.count < CATALOGUE_EVENTS_MAX;
+
+        if (n == ARRAY_LEN(all) || !counted ||
+            failing < DIFFERENCES_FAILING_SHARE ||
+            passing > DIFFERENCES_PASSING_SHARE)
+            continue;
+        all[n] = (struct difference){precursor->name, precursor->value, seen,
+                                     failing - passing, n};
+        n++;
     }
     qsort(all, n, sizeof(*all), differences_compare);
     for (size_t i = 0; i < n && i < DIFFERENCES_SHOWN; i++)
-        json_array_append_new(
-            list, json_pack("{s:s, s:I, s:I, s:I, s:I}", "event", all[i].event,
-                            "failing", (json_int_t)all[i].failing, "of_failing",
-                            (json_int_t)failing, "passing",
-                            (json_int_t)all[i].passing, "of_passing",
-                            (json_int_t)passing));
-    json_object_set_new(finding, "differences", list);
+        *LIST_NEW(f->differences) =
+            (struct hunt_difference){.event = xstrdup(all[i].event),
+                                     .failing = all[i].failing,
+                                     .of_failing = f->compared,
+                                     .passing = all[i].passing,
+                                     .of_passing = c->trials};
 }

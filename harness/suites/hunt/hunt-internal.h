@@ -1,72 +1,96 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the files of a hunt share. */
+/*
+ * What the files of a hunt share with each other and with the merge.
+ *
+ *   turns.c draws a draft -> the pool runs it -> results.c counts it
+ *        ^                                          |            |
+ *        +------ swarm, catalogue, crash walk <-----+       findings.c
+ *                                                                |
+ *                                                            shrinks.c
+ */
 #ifndef ORDEAL_HARNESS_HUNT_HUNT_INTERNAL_H
 #define ORDEAL_HARNESS_HUNT_HUNT_INTERNAL_H
 
 #include "artifacts/hunt/report.h"
-#include "base/buf.h"
-#include "base/tally.h"
 #include "harness/suites/gate/live.h"
-#include "harness/suites/hunt/catalogue.h"
-#include "harness/suites/hunt/hunt.h"
-#include "harness/suites/ledger/verdict.h"
+#include "harness/suites/hunt/state.h"
+#include "harness/suites/ledger/groups.h"
 
-/* The context of a trial's lane is its draft, which it owns. That of a shrink's
- * lane is its finding. */
 struct hunt {
     const struct hunt_options *options;
     struct pool pool; /* its directory is absolute */
-    json_t *state;    /* hunt.json */
-    json_t *catalogue;
+    struct hunt_state state;
+    struct catalogue catalogue;
     struct known known;
-    json_t *retries; /* drafts of old findings */
-    json_t *excused; /* drafts that run again with the host to themselves */
     struct subject subject;
     struct swarm swarm;
     struct rng rng;
-    struct gate_live live;
-    unsigned controls;   /* workloads that have had their control trial */
-    unsigned drafts;     /* all but retries */
-    unsigned turn;       /* those that were no control */
-    unsigned rounds;     /* of the crash walk, that this process has ended */
-    bool walked_far;     /* beyond the first pass */
-    double walk_debt;    /* lane time that the walk has had beyond its share */
-    struct lane *sizing; /* tries a cluster size; or NULL */
 
-    int64_t reported_ns;  /* last time that all files were written */
+    struct drafts retries; /* of an earlier hunt's findings */
+    struct drafts excused; /* they run again with the host to themselves */
+    struct {
+        unsigned drafts;   /* all but retries */
+        unsigned controls; /* workloads that have had their control trial */
+        unsigned searches;
+    } turns;
+    struct {
+        double debt; /* lane time that the walk has had beyond its share */
+        bool beyond_first_pass, ended_a_round; /* in this process */
+        struct strings divided; /* the episodes that parts divide */
+    } walk;
+    struct lane *sizing;  /* tries a cluster size; or NULL */
+    int64_t shrinking;    /* the number of that finding, or 0 */
     unsigned void_streak; /* trials in a row without a verdict */
-    bool resumed, shrinking;
+    bool resumed;
     bool spent; /* no trial would end in time, or it has enough findings */
+
+    struct gate_live live;
+    json_t *saved;       /* hunt.json, which reports are made from */
+    int64_t reported_ns; /* the last time that all files were written */
 };
 
-/* ---- state.c ---- */
+/* A trial that has ended. */
+struct hunt_trial {
+    const struct ledger_trial *record;
+    struct trial_bundle bundle;
+    struct draft *draft; /* NULL unless it has just finished in this process */
+};
+
+/* Returns the draft that the lane runs and owns, or NULL. */
+static inline struct draft *
+hunt_draft_of(const struct lane *lane)
+{
+    return lane->trial == NULL ? NULL : lane->ctx;
+}
+
+/* ---- open.c ---- */
 
 int hunt_open(struct hunt *h, struct error *err); /* new or resumed */
-int hunt_open_merged(struct hunt *h, struct error *err);
 void hunt_close(struct hunt *h);
-/* Writes hunt.json; 'all': the catalogue and the reports, too. */
-void hunt_save(struct hunt *h, bool all);
+
+/* ---- save.c; a failure stops the pool ---- */
+
+void hunt_save(struct hunt *h);     /* hunt.json */
+void hunt_save_all(struct hunt *h); /* also the catalogue and the reports */
 /* Writes a file of the hunt's directory atomically. */
 void hunt_write(struct hunt *h, const char *name, const char *text);
-/* Returns an option as the first start had it, or NULL. */
-const char *hunt_option(const struct hunt *h, const char *name);
+void hunt_progress_line(struct hunt *h, struct buf *out);
 
 /* ---- turns.c ---- */
 
 /* Returns the next trial that would end within 'left_ns', or NULL. */
-json_t *hunt_next_fitting_draft(struct hunt *h, int64_t left_ns);
+struct draft *hunt_next_fitting_draft(struct hunt *h, int64_t left_ns);
+/* Returns a trial to run again, if nothing else runs and it fits. */
+struct draft *hunt_next_excused(struct hunt *h);
 
 /* ---- walk-rounds.c ---- */
 
 /* Returns a trial of the crash walk, or NULL if it is not the walk's turn. */
-json_t *hunt_walk_next(struct hunt *h, int64_t left_ns);
+struct draft *hunt_walk_next(struct hunt *h, int64_t left_ns);
 void hunt_walk_tick(struct hunt *h);
-/* Adds the crash points of a trial, and notes a "failed_point" in its draft.
- * Returns the number of new ones. */
-unsigned hunt_walk_learn(struct hunt *h, json_t *draft, const char *bundle);
-/* The catalogue is that of an earlier hunt, perhaps of another build. */
-void hunt_walk_inherit(struct hunt *h);
-void hunt_walk_summarize(struct hunt *h);
+/* Returns the number of new crash points. 'draft' may be NULL. */
+unsigned hunt_walk_learn(struct hunt *h, struct draft *draft,
+                         const struct trial_bundle *b);
 
 /* ---- sizes.c ---- */
 
@@ -82,47 +106,73 @@ void hunt_import(struct hunt *h);
 
 /* ---- results.c ---- */
 
-/* Adds the trials that have ended since the last call to hunt.json, then moves
- * or removes their bundles. 'lane' is the one that has just ended, or NULL. */
-void hunt_take_trials(struct hunt *h, const struct lane *lane);
+/* Counts the trials that have ended since the last call, then moves or removes
+ * their bundles. 'lane' is the one that has just ended, or NULL. */
+void hunt_count_trials(struct hunt *h, const struct lane *lane);
 /* The same, with the bundles that a killed hunt has left. */
-void hunt_take_leftovers(struct hunt *h);
-/* Returns the place that a finding, a suspect or a problem has for the bundle,
- * or NULL. */
+void hunt_count_leftovers(struct hunt *h);
+/* Adds to the problem with this status and cause. Returns it if it is new. */
+struct hunt_problem *hunt_add_problem(struct hunt_state *s,
+                                      const struct hunt_problem *problem);
+
+/* ---- places.c ---- */
+
+/* Returns the place that the state has for the bundle, or NULL. */
 const char *hunt_place_of(const struct hunt *h, const char *bundle);
+/* Sets '*place' to that one, or else to a new one in the folder. */
+void hunt_assign_place(const struct hunt *h, const char *bundle,
+                       const char *folder, char **place);
+/* Gives the bundle a place if it shows a new variant of a finding. */
+void hunt_keep_variant(struct hunt *h, const struct ledger_trial *t);
+void hunt_keep_suspects(struct hunt *h, const struct ledger_trial *t);
+/* Moves the bundle to its place, or removes it if it has none. */
+void hunt_move_to_place(struct hunt *h, const char *bundle);
+char *hunt_finding_folder(const struct hunt_finding *f); /* to free */
 
 /* ---- findings.c ---- */
 
-/* Groups the findings of a trial. 'manifest' and 'draft' may be NULL. */
-void hunt_add_findings(struct hunt *h, const struct ledger_trial *t,
-                       const json_t *manifest, json_t *draft);
-/* Groups the whole ledger again, and decides which findings are known. */
-void hunt_weigh_findings(struct hunt *h);
-/* The finding has got its "needs" and "shows". It may be gone afterwards. */
-void hunt_regroup(struct hunt *h, json_t *finding);
-/* Returns the signature that the finding is named after. */
-const char *hunt_lead(const json_t *finding);
+/* Gives each group of the ledger one finding, with a bundle if there is one.
+ * 'fresh' is the trial that is being counted, or NULL. */
+void hunt_regroup(struct hunt *h, const struct hunt_trial *fresh);
+/* Only removes the findings that are the same bug as a better one. */
+void hunt_drop_duplicates(struct hunt *h);
+/* Returns whether 'a' has better evidence than 'b' for the same bug. */
+bool hunt_finding_is_better(const struct hunt_finding *a,
+                            const struct hunt_finding *b);
+unsigned hunt_count_findings(const struct hunt *h, bool known);
 
 /* ---- differences.c ---- */
 
 /* Counts the events before the anomaly in a trial of the finding. */
-void hunt_note_precursors(json_t *finding, const char *bundle,
-                          const json_t *manifest, const json_t *draft);
-/* Sets its "differences". */
-void hunt_find_differences(json_t *finding, const json_t *catalogue);
+void hunt_note_precursors(struct hunt_finding *f, const struct hunt_trial *t);
+void hunt_find_differences(struct hunt_finding *f, const struct catalogue *c);
+
+/* ---- scenario-file.c ---- */
+
+/* Saves the scenario of the bundle as the finding's. */
+void hunt_save_scenario(struct hunt *h, struct hunt_finding *f,
+                        const struct trial_bundle *b);
+/* Loads the report (may be NULL) of 'ordeal shrink' into the finding, and saves
+ * the shrunk scenario as its own. */
+void hunt_load_shrink(struct hunt *h, struct hunt_finding *f,
+                      const json_t *report);
+/* Names finding-N/scenario.yaml as its scenario. 'more' adds to its command. */
+void hunt_name_scenario(const struct hunt *h, struct hunt_finding *f,
+                        const char *more);
 
 /* ---- shrinks.c ---- */
 
-/* Makes the scenario of the bundle the finding's. */
-void hunt_take_scenario(struct hunt *h, json_t *finding, const char *bundle,
-                        const json_t *manifest);
-/* Starts the shrink of a finding if one needs it, and returns whether it did.
- */
+/* Starts a shrink if a finding needs one, and returns whether it did. */
 bool hunt_start_shrink(struct hunt *h);
 void hunt_end_shrink(struct hunt *h, const struct lane *lane);
-/* How often the smallest failing scenario failed, or else the original one. */
-json_t *hunt_shrink_result(const json_t *report);
 
-void hunt_seal_part(struct hunt *h);
+/* ---- conclusion.c ---- */
+
+/* Sets the status of a hunt that has searched, and what it has not covered. */
+void hunt_judge(struct hunt *h);
+void hunt_note_verdict(struct hunt *h, const struct ledger_verdict *v);
+/* Saves and prints the result. A failure of the pool is an error, unless there
+ * is a violation to report. */
+int hunt_conclude(struct hunt *h, struct error *err);
 
 #endif

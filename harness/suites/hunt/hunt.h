@@ -6,9 +6,11 @@
  *   OUTPUT/hunts/SYSTEM-20260131T235959Z-5f0c/
  *       hunt.json        options, coverage and findings, saved after each trial
  *       ledger.jsonl     what each trial showed
- * (harness/suites/ledger/ledger.h) catalogue.json   what the next hunt of the
- * system starts from trial/           bundles of running trials finding-N/ a
- * bundle and scenario.yaml suspects/        a bundle for each suspect
+ *       catalogue.json   what the next hunt of the system starts from
+ *       trial/           bundles of running trials
+ *       finding-N/       a bundle and scenario.yaml
+ *       variants/        a bundle for each set of signatures and faults
+ *       suspects/        a bundle for each suspect
  *       no-verdict/      a few bundles of trials without a verdict
  *
  * Threads: one hunt per process, on the main thread (signals belong to it).
@@ -50,10 +52,5 @@ struct hunt_options {
 /* Returns 0 and the status, which is STATUS_PASSED if nothing new was found. */
 int hunt_run(const struct hunt_options *options, enum run_status *ret,
              struct error *err);
-
-/* The same for the options' 'dir', in which harness/suites/merge has joined
- * parts. */
-int hunt_judge_merge(const struct hunt_options *options, enum run_status *ret,
-                     struct error *err);
 
 #endif

@@ -11,10 +11,11 @@
 #include <ctype.h>
 #include <math.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "artifacts/bundle.h"
 #include "base/log-template.h"
-#include "base/tally.h"
+#include "base/parse.h"
 #include "harness/suites/hunt/catalogue.h"
 #include "nemesis/fault/fault.h"
 
@@ -26,23 +27,37 @@
 #define EVENTS_ECHO_SHARE 0.8
 #define EVENTS_ECHO_SECONDS_MIN 3
 
+/* Where the lines of one template came. */
+struct template_lines {
+    const char *name;
+    bool early;   /* before the window; the rest is about those in it */
+    bool running; /* on a node that was never restarted */
+    bool calm;    /* before any fault */
+    int64_t count;
+    int64_t seconds;     /* that had a line */
+    int64_t next_second; /* the first that is not counted yet */
+};
+
+struct log_lines {
+    DICT_OF(struct template_lines);
+};
+
 /* Returns when the first fault began; with 'node', the first that may have
  * restarted its daemon. */
 static double
-events_first_fault_s(const json_t *manifest, const char *node)
+events_first_fault_s(const struct trial_bundle *b, const char *node)
 {
     double first_s = INFINITY;
-    json_t *fault;
-    size_t i;
 
-    json_array_foreach (json_object_get(manifest, "faults"), i, fault) {
-        const struct fault_ops *ops = fault_find(json_get_text(fault, "fault"));
+    FOR_EACH (f, b->faults) {
+        const struct fault_ops *ops =
+            f->fault == NULL ? NULL : fault_find(f->fault);
 
-        if (ops != NULL && json_object_get(fault, "begun_ns") != NULL &&
+        if (ops != NULL && f->begun_ns > 0 &&
             (node == NULL ||
              ((ops->takes & (FAULT_TAKES_PROCESS | FAULT_TAKES_POWER)) != 0 &&
-              json_array_has(json_object_get(fault, "nodes"), node))))
-            first_s = fmin(first_s, json_get_number(fault, "begun_ns") / 1e9);
+              strings_have(&f->nodes, node))))
+            first_s = fmin(first_s, (double)f->begun_ns / 1e9);
     }
     return first_s;
 }
@@ -69,15 +84,12 @@ events_parse(const char *line, double *ret_s, unsigned *ret_node)
                : rest + text;
 }
 
-/* Returns {TEMPLATE: {"early", "count", "running", "calm", "seconds"}}: its
- * lines before the window, in it, of those on a node that was never restarted
- * and before any fault, and in how many seconds it came. */
-static json_t *
-events_count(FILE *file, const json_t *manifest, double from_s, double to_s)
+static struct log_lines
+events_count(FILE *file, const struct trial_bundle *b, double from_s,
+             double to_s)
 {
-    double restart_s[NODE_COUNT_MAX],
-        fault_s = events_first_fault_s(manifest, NULL);
-    json_t *templates = json_object();
+    double restart_s[NODE_COUNT_MAX], fault_s = events_first_fault_s(b, NULL);
+    struct log_lines templates = {0};
     CLEANUP_FREE char *line = NULL;
     char template[LOG_TEMPLATE_MAX];
     size_t size = 0;
@@ -85,59 +97,58 @@ events_count(FILE *file, const json_t *manifest, double from_s, double to_s)
     for (unsigned i = 0; i < NODE_COUNT_MAX; i++) {
         CLEANUP_FREE char *node = xasprintf("n%u", i + 1);
 
-        restart_s[i] = events_first_fault_s(manifest, node);
+        restart_s[i] = events_first_fault_s(b, node);
     }
     for (unsigned n = 0;
          n < EVENTS_LINES_MAX && getline(&line, &size, file) > 0; n++) {
         unsigned node;
         double at_s;
         const char *text = events_parse(line, &at_s, &node);
-        json_t *t;
+        struct template_lines *t;
 
         if (text == NULL || at_s > to_s ||
             strlen(log_event_template(text, strlen(text), template)) <
                 EVENTS_TEMPLATE_MIN)
             continue;
-        t = tally_row(templates, template);
-        tally_add(t, at_s < from_s ? "early" : "count", 1);
+        t = DICT_PUT(templates, template);
+        t->early |= at_s < from_s;
         if (at_s < from_s)
             continue;
-        tally_add(t, "running", at_s < restart_s[node]);
-        tally_add(t, "calm", at_s < fault_s);
-        tally_add(t, "seconds", json_get_int(t, "second") <= (int64_t)at_s);
-        json_object_set_new(t, "second", json_integer((json_int_t)at_s + 1));
+        t->count++;
+        t->running |= at_s < restart_s[node];
+        t->calm |= at_s < fault_s;
+        t->seconds += t->next_second <= (int64_t)at_s;
+        t->next_second = (int64_t)at_s + 1;
     }
     return templates;
 }
 
 void
-catalogue_read_logs(json_t *seen, const char *bundle, const json_t *manifest,
-                    double from_s, double to_s)
+system_events_read_logs(struct system_events *seen,
+                        const struct trial_bundle *b, double from_s,
+                        double to_s)
 {
-    CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_LOGS, bundle);
+    CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_LOGS, b->dir);
+    double echo_s =
+        fmax(EVENTS_ECHO_SECONDS_MIN, EVENTS_ECHO_SHARE * (to_s - from_s));
     FILE *file = fopen(path, "re");
-    json_auto_t *templates = NULL;
-    const char *template;
-    json_t *t;
+    struct log_lines templates;
 
     if (file == NULL)
         return;
-    templates = events_count(file, manifest, from_s, to_s);
+    templates = events_count(file, b, from_s, to_s);
     fclose(file);
-    json_object_foreach (templates, template, t) {
-        CLEANUP_FREE char *key = xasprintf("log: %s", template);
-        bool early = json_get_int(t, "early") > 0,
-             calm = json_get_int(t, "calm") > 0;
-        bool echo = early && calm &&
-                    json_get_number(t, "seconds") >=
-                        fmax(EVENTS_ECHO_SECONDS_MIN,
-                             EVENTS_ECHO_SHARE * (to_s - from_s));
+    FOR_EACH (t, templates) {
+        CLEANUP_FREE char *name = xasprintf("log: %s", t->name);
+        struct system_event *event;
 
-        if (json_get_int(t, early ? "running" : "count") > 0)
-            json_object_set_new(seen, key,
-                                json_pack("{s:{s:s}, s:O, s:b, s:b}", "on",
-                                          "log", template, "count",
-                                          json_object_get(t, "count"),
-                                          "routine", calm, "echo", echo));
+        if ((t->early && !t->running) || !utf8_valid(name, strlen(name)))
+            continue;
+        event = DICT_PUT(*seen, name);
+        event->on = json_pack("{s:s}", "log", t->name);
+        event->count = t->count;
+        event->routine = t->calm;
+        event->echo = t->early && t->calm && (double)t->seconds >= echo_s;
     }
+    dict_release(&templates.dict);
 }

@@ -27,36 +27,37 @@ moves_link(json_t *trigger, unsigned place)
             json_object_set_new(trigger, "fault", moves_label(place + i - 1));
 }
 
-/* Draws a move; with 'flag', one that has it. */
-static const json_t *
-moves_draw(const struct swarm *s, const char *flag, struct rng *rng)
-{
-    json_auto_t *fit = json_object();
-    const char *name;
-    json_t *move;
+/* Where a move stands. */
+enum moves_use { MOVES_OPENING, MOVES_LATER, MOVES_FOLLOW_UP };
 
-    json_object_foreach (json_object_get(s->moves, "moves"), name, move) {
-        if (flag == NULL || json_get_bool(move, flag))
-            json_object_set(fit, name, move);
-    }
-    return json_object_get(fit, swarm_choose(s, fit, "move", false, rng));
+static const struct move *
+moves_draw(const struct swarm *s, enum moves_use use, struct rng *rng)
+{
+    struct swarm_lottery lottery = {.sort = "move"};
+
+    FOR_EACH (move, s->tables.moves)
+        if (use == MOVES_LATER ||
+            (use == MOVES_OPENING ? move->opens : move->follows))
+            swarm_enter(s, &lottery, move->name, move->weight, rng);
+    return DICT_GET(s->tables.moves, lottery.winner);
 }
 
 /* Appends the move's steps. 'cue' is NULL for the first move. */
 static void
-moves_append(json_t *steps, const json_t *move, const json_t *cue,
+moves_append(json_t *steps, const struct move *move, const struct move_cue *cue,
              unsigned place)
 {
-    json_auto_t *own = json_deep_copy(json_object_get(move, "steps"));
+    json_auto_t *own = json_deep_copy(move->steps);
     json_t *step = json_array_get(own, 0);
     size_t i;
 
     json_object_set_new(step, "label", moves_label(place));
     if (cue != NULL) {
-        json_object_set_new(step, "on", json_pack("{s:s}", "fault", "last"));
-        json_object_update(json_object_get(step, "on"),
-                           json_object_get(cue, "on"));
-        json_object_set(step, "then", json_object_get(cue, "then"));
+        json_t *on = json_pack("{s:s}", "fault", "last");
+
+        json_object_update(on, cue->on);
+        json_object_update_new(
+            step, json_pack("{s:o, s:O*}", "on", on, "then", cue->then));
     }
     json_array_foreach (own, i, step) {
         moves_link(json_object_get(step, "on"), place);
@@ -66,22 +67,23 @@ moves_append(json_t *steps, const json_t *move, const json_t *cue,
 }
 
 int64_t
-moves_add(const struct swarm *s, json_t *draft, int64_t at_ms, struct rng *rng)
+moves_add(const struct swarm *s, struct draft *draft, int64_t at_ms,
+          struct rng *rng)
 {
     unsigned depth =
         MOVES_DEPTH_MIN +
         (unsigned)rng_below(rng, MOVES_DEPTH_MAX - MOVES_DEPTH_MIN + 1);
     json_auto_t *steps = json_array();
-    const json_t *cue = NULL;
+    const struct move_cue *cue = NULL;
     double length = MOVES_TAIL;
 
     for (unsigned place = 0; place < depth; place++) {
-        const json_t *move = moves_draw(s, place == 0 ? "opens" : NULL, rng);
-        json_auto_t *next = swarm_fill(s, json_object_get(move, "cues"), rng);
+        const struct move *move =
+            moves_draw(s, place == 0 ? MOVES_OPENING : MOVES_LATER, rng);
 
         moves_append(steps, move, cue, place);
-        length += json_get_number(cue, "length");
-        cue = json_get_path(s->moves, "cues", json_string_value(next));
+        length += cue == NULL ? 0 : cue->length;
+        cue = DICT_GET(s->tables.cues, swarm_pick(&move->cues, rng));
     }
     if (!sequence_add(s, draft, steps, at_ms, rng))
         return 0;
@@ -90,12 +92,12 @@ moves_add(const struct swarm *s, json_t *draft, int64_t at_ms, struct rng *rng)
 }
 
 void
-moves_follow_up(const struct swarm *s, json_t *draft, int64_t use,
+moves_follow_up(const struct swarm *s, struct draft *draft, int64_t use,
                 struct rng *rng)
 {
     json_auto_t *steps = json_array();
 
-    moves_append(steps, moves_draw(s, "follows", rng),
-                 json_get_path(s->moves, "cues", "returns"), 1);
+    moves_append(steps, moves_draw(s, MOVES_FOLLOW_UP, rng),
+                 DICT_GET(s->tables.cues, "returns"), 1);
     sequence_add(s, draft, steps, use, rng);
 }

@@ -9,7 +9,6 @@
 #include <math.h>
 
 #include "base/json-get.h"
-#include "base/tally.h"
 #include "harness/suites/hunt/swarm-internal.h"
 #include "nemesis/fault/target.h"
 
@@ -19,26 +18,22 @@
 #define SEQUENCE_LAST_SHARE 0.6
 
 /* Returns the sequence that ran least often, counting those in 'used'. */
-static const char *
-sequence_next(const struct swarm *s, const json_t *draft, const json_t *used,
-              bool last, struct rng *rng)
+static const struct fault_sequence *
+sequence_next(const struct swarm *s, const struct draft *draft,
+              const struct counts *used, bool last, struct rng *rng)
 {
-    int64_t nodes = json_get_int(json_object_get(draft, "scenario"), "nodes");
-    const char *name, *best = NULL;
+    const struct fault_sequence *best = NULL;
     double best_cost = INFINITY;
-    json_t *row;
 
-    json_object_foreach (json_object_get(s->sequences, "sequences"), name,
-                         row) {
-        CLEANUP_FREE char *feature = xasprintf("sequence %s", name);
-        double trials = swarm_trials(s, feature);
-        double cost = (trials + SEQUENCE_JITTER * (json_get_number(used, name) +
-                                                   rng_unit(rng))) /
+    FOR_EACH (sequence, s->tables.sequences) {
+        CLEANUP_FREE char *feature = xasprintf("sequence %s", sequence->name);
+        double uses = (double)counts_get(used, sequence->name) + rng_unit(rng);
+        double cost = (swarm_trials(s, feature) + SEQUENCE_JITTER * uses) /
                       swarm_damping(s, feature);
 
-        if (cost < best_cost && json_get_bool(row, "last") == last &&
-            json_get_int(row, "min_nodes") <= nodes) {
-            best = name;
+        if (cost < best_cost && sequence->last == last &&
+            sequence->min_nodes <= draft_node_count(draft)) {
+            best = sequence;
             best_cost = cost;
         }
     }
@@ -78,7 +73,7 @@ sequence_fill_step(const struct swarm *s, const json_t *step, int64_t at_ms,
                    json_t **ret_until, struct rng *rng)
 {
     json_t *keys = swarm_fill(s, step, rng), *on = json_object_get(keys, "on");
-    json_t *target = json_object_get(keys, "target");
+    const char *target = json_get_string(keys, "target");
     struct error ignored = {0};
     struct target_spec spec;
 
@@ -87,12 +82,12 @@ sequence_fill_step(const struct swarm *s, const json_t *step, int64_t at_ms,
     sequence_rename(json_object_get(keys, "until"), "fault", at_ms);
     *ret_until = json_incref(json_object_get(keys, "until"));
     if (on == NULL)
-        json_object_set_new(keys, "at", swarm_duration(at_ms));
+        json_object_set_new(keys, "at", draft_duration(at_ms));
     else if (json_object_get(keys, "then") != NULL)
         json_object_set_new(
             keys, "on", json_pack("[O, O]", on, json_object_get(keys, "then")));
-    if (target != NULL && !swarm_has_target(s, target) &&
-        target_parse(json_string_value(target), 0, &spec, &ignored) == 0 &&
+    if (target != NULL && !strings_have(&s->targets, target) &&
+        target_parse(target, 0, &spec, &ignored) == 0 &&
         !target_needs_event(spec.kind))
         json_object_set_new(keys, "target", json_string("one"));
     json_object_del(keys, "kinds");
@@ -103,10 +98,10 @@ sequence_fill_step(const struct swarm *s, const json_t *step, int64_t at_ms,
 }
 
 bool
-sequence_add(const struct swarm *s, json_t *draft, const json_t *steps,
+sequence_add(const struct swarm *s, struct draft *draft, const json_t *steps,
              int64_t at_ms, struct rng *rng)
 {
-    json_t *faults = json_get_path(draft, "scenario", "nemesis", "faults");
+    json_t *faults = draft_faults(draft);
     json_auto_t *ends = json_array(); /* of the entries that were added */
     size_t first = json_array_size(faults), i;
     json_t *step, *until;
@@ -115,8 +110,7 @@ sequence_add(const struct swarm *s, json_t *draft, const json_t *steps,
         const char *kind = sequence_draw_kind(s, step, rng);
 
         if (kind == NULL ||
-            json_get_int(step, "min_nodes") >
-                json_get_int(json_object_get(draft, "scenario"), "nodes"))
+            json_get_int(step, "min_nodes") > draft_node_count(draft))
             continue;
         if (swarm_add_fault(s, draft, kind,
                             sequence_fill_step(s, step, at_ms, &until, rng),
@@ -139,45 +133,39 @@ sequence_add(const struct swarm *s, json_t *draft, const json_t *steps,
 
 /* Adds the sequence whose turn it is, and returns its length. */
 static int64_t
-sequence_add_next(const struct swarm *s, json_t *draft, json_t *used, bool last,
-                  int64_t at_ms, struct rng *rng)
+sequence_add_next(const struct swarm *s, struct draft *draft,
+                  struct counts *used, bool last, int64_t at_ms,
+                  struct rng *rng)
 {
-    const char *name = sequence_next(s, draft, used, last, rng);
-    CLEANUP_FREE char *feature = NULL;
-    const json_t *row;
-    double length;
+    const struct fault_sequence *next =
+        sequence_next(s, draft, used, last, rng);
 
-    if (name == NULL)
+    if (next == NULL)
         return 0;
-    row = json_get_path(s->sequences, "sequences", name);
-    length = json_get_number(row, "length");
-    tally_add(used, name, 1);
     /* One that is impossible here has had its turn, too. */
-    feature = xasprintf("sequence %s", name);
-    json_object_set_new(json_object_get(draft, "features"), feature,
-                        json_true());
-    if (!sequence_add(s, draft, json_object_get(row, "steps"), at_ms, rng))
+    counts_add(used, next->name, 1);
+    draft_add_feature(draft, "sequence", next->name);
+    if (!sequence_add(s, draft, next->steps, at_ms, rng))
         return 0;
-    return swarm_time_ms(s, rng, length, length) +
-           json_get_int(row, "restarts") * s->calibration.start_ns / 2 /
-               NS_PER_MS;
+    return swarm_time_ms(s, rng, next->length, next->length) +
+           next->restarts * s->calibration.start_ns / 2 / NS_PER_MS;
 }
 
 int64_t
-sequences_add(const struct swarm *s, json_t *draft, int64_t active_ms,
+sequences_add(const struct swarm *s, struct draft *draft, int64_t active_ms,
               bool composed, struct rng *rng)
 {
-    json_t *faults = json_get_path(draft, "scenario", "nemesis", "faults");
-    size_t count = json_object_size(json_object_get(s->sequences, "sequences"));
+    json_t *faults = draft_faults(draft);
+    size_t count = s->tables.sequences.count;
     int64_t at_ms = swarm_time_ms(s, rng, 0.5, 1.5);
-    json_auto_t *used = json_object();
+    CLEANUP(counts_release) struct counts used = {0};
 
     while (count-- > 0 && at_ms < active_ms &&
            json_array_size(faults) + 2 * SEQUENCE_STEPS_MAX <= SWARM_DRAWN_MAX)
         at_ms += composed
                      ? moves_add(s, draft, at_ms, rng)
-                     : sequence_add_next(s, draft, used, false, at_ms, rng);
+                     : sequence_add_next(s, draft, &used, false, at_ms, rng);
     if (rng_chance(rng, SEQUENCE_LAST_SHARE))
-        at_ms += sequence_add_next(s, draft, used, true, at_ms, rng);
+        at_ms += sequence_add_next(s, draft, &used, true, at_ms, rng);
     return at_ms;
 }

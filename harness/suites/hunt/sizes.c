@@ -8,7 +8,6 @@
 
 #include <signal.h>
 
-#include "artifacts/bundle.h"
 #include "base/file.h"
 #include "harness/suites/hunt/hunt-internal.h"
 
@@ -23,12 +22,24 @@ sizes_allow(const struct hunt *h, const char *size)
 {
     uint64_t allowed = h->subject.system->node_counts;
     unsigned long count = strtoul(size, NULL, 10);
-    bool quorum = json_get_is(h->swarm.extra, "liveness", "quorum");
+    bool quorum = string_is(h->swarm.options->extra.liveness, "quorum");
 
-    return h->swarm.vary_nodes && h->subject.target.node_count == SIZES_USUAL &&
+    return h->swarm.options->nodes == 0 &&
+           h->subject.target.node_count == SIZES_USUAL &&
            (h->subject.provider->traits & NODE_MACHINE) == 0 &&
            count >= (quorum ? SIZES_USUAL : 1) &&
            (allowed == 0 || (allowed >> count & 1) != 0);
+}
+
+/* Returns the next size to try, or NULL. */
+static const char *
+sizes_next(const struct hunt *h)
+{
+    FOR_EACH (size, h->swarm.tables.sizes)
+        if (DICT_GET(h->state.sizes, size->name) == NULL &&
+            sizes_allow(h, size->name))
+            return size->name;
+    return NULL;
 }
 
 static int64_t
@@ -44,20 +55,13 @@ hunt_start_size(struct hunt *h)
                       *text = NULL;
     json_auto_t *scenario = NULL;
     struct error ignored = {0};
-    const char *size;
-    json_t *weight;
+    const char *size = sizes_next(h);
 
     if (h->sizing != NULL ||
         pool_left_ns(&h->pool) < 2 * sizes_patience_ns(h) ||
-        json_get_int(h->state, "trial_count") <=
-            SIZES_TRIALS_APART * (int64_t)json_object_size(h->swarm.sizes))
+        h->state.trial_count <=
+            SIZES_TRIALS_APART * (int64_t)h->state.sizes.count)
         return false;
-    json_object_foreach (json_object_get(h->swarm.table, "sizes"), size,
-                         weight) {
-        if (json_object_get(h->swarm.sizes, size) == NULL &&
-            sizes_allow(h, size))
-            break;
-    }
     if (size == NULL || dir_make(dir, 0755, &ignored) < 0)
         return false;
     scenario = subject_scenario(&h->subject, subject_first_family(&h->subject),
@@ -69,17 +73,16 @@ hunt_start_size(struct hunt *h)
         json_pack("[s, s+, s, s, s, s, s, s]", "run", dir, "/scenario.yaml",
                   "--nodes", size, "--window", "1s", "--output", dir),
         SIZES_DIR, 1, (void *)size);
-    hunt_save(h, false);
+    hunt_save(h);
     return h->sizing != NULL;
 }
 
 void
 hunt_watch_size(struct hunt *h)
 {
-    if (h->sizing != NULL &&
-        json_object_get(h->swarm.sizes, h->sizing->ctx) == NULL &&
+    if (h->sizing != NULL && DICT_GET(h->state.sizes, h->sizing->ctx) == NULL &&
         pool_now_ns(&h->pool) > h->sizing->started_ns + sizes_patience_ns(h)) {
-        json_object_set(h->swarm.sizes, h->sizing->ctx, json_false());
+        counts_add(&h->state.sizes, h->sizing->ctx, 0);
         pool_signal(&h->pool, h->sizing, SIGTERM);
     }
 }
@@ -89,13 +92,12 @@ hunt_end_size(struct hunt *h)
 {
     CLEANUP_FREE char *dir = xasprintf("%s/" SIZES_DIR, h->pool.dir);
     CLEANUP_FREE char *bundle = xasprintf("%s/latest", dir);
-    json_auto_t *manifest = bundle_manifest(bundle);
+    CLEANUP(trial_bundle_release) struct trial_bundle b = {0};
     const struct lane *lane = TAKE(h->sizing);
     struct error ignored = {0};
-    bool runs =
-        json_array_find(json_object_get(manifest, "phases"), "phase", "load");
+    bool runs = trial_bundle_load(&b, bundle) && b.window != NULL;
 
     if (!lane->signalled)
-        json_object_set(h->swarm.sizes, lane->ctx, json_boolean(runs));
+        counts_add(&h->state.sizes, lane->ctx, runs);
     dir_remove(dir, &ignored);
 }

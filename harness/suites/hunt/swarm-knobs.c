@@ -2,7 +2,6 @@
 /* The knob values of a draft. Timeouts stay as the calibration had them. */
 #include "config.h"
 
-#include "base/tally.h"
 #include "harness/suites/hunt/swarm-internal.h"
 #include "systems/knobs.h"
 
@@ -19,35 +18,37 @@ swarm_knobs(const struct swarm *s)
     return knobs;
 }
 
+static char *
+swarm_choice_name(const char *knob, size_t index)
+{
+    return xasprintf("knob %s %zu", knob, index);
+}
+
 static void
-swarm_set_knob(json_t *draft, const char *name, const json_t *values,
+swarm_set_knob(struct draft *draft, const char *name, const json_t *values,
                size_t index)
 {
-    json_array_append_new(json_object_get(draft, "choices"),
-                          json_sprintf("knob %s %zu", name, index));
+    LIST_ADD(draft->choices, swarm_choice_name(name, index));
     if (index > 0)
-        json_object_set(
-            tally_row(json_get_path(draft, "scenario", "system"), KNOBS_KEY),
-            name, json_array_get(values, index));
+        draft_set_knob(draft, name, json_array_get(values, index));
 }
 
 void
-swarm_draw_knobs(const struct swarm *s, json_t *draft, struct rng *rng)
+swarm_draw_knobs(const struct swarm *s, struct draft *draft, struct rng *rng)
 {
     json_auto_t *knobs = swarm_knobs(s);
     const char *name;
     json_t *values;
 
-    json_object_set_new(draft, "choices", json_array());
+    strings_release(&draft->choices);
     json_object_foreach (knobs, name, values) {
         size_t chosen = 0;
         double sum = 0;
 
         for (size_t i = 0; rng != NULL && i < json_array_size(values); i++) {
-            CLEANUP_FREE char *choice = xasprintf("knob %s %zu", name, i);
-            const json_t *row = json_object_get(s->yields, choice);
-            double weight = (json_get_number(row, "fruitful") + 1) /
-                            (json_get_number(row, "trials") + 2);
+            CLEANUP_FREE char *choice = swarm_choice_name(name, i);
+            struct yield y = yields_get(s->knob_yields, choice);
+            double weight = (double)(y.fruitful + 1) / (double)(y.trials + 2);
 
             sum += weight;
             if (rng_chance(rng, weight / sum))
@@ -58,13 +59,13 @@ swarm_draw_knobs(const struct swarm *s, json_t *draft, struct rng *rng)
 }
 
 void
-swarm_shrink_knobs(const struct swarm *s, json_t *draft, double limit)
+swarm_shrink_knobs(const struct swarm *s, struct draft *draft, double limit)
 {
     json_auto_t *knobs = swarm_knobs(s);
     const char *name;
     json_t *values;
 
-    json_object_set_new(draft, "choices", json_array());
+    strings_release(&draft->choices);
     json_object_foreach (knobs, name, values) {
         size_t chosen = 0;
 
@@ -80,38 +81,31 @@ swarm_shrink_knobs(const struct swarm *s, json_t *draft, double limit)
 }
 
 void
-swarm_record_yield(struct swarm *s, const json_t *draft, bool fruitful)
+swarm_record_yield(struct swarm *s, const struct draft *draft, bool fruitful)
 {
-    json_t *choice;
-    size_t i;
-
-    json_array_foreach (json_object_get(draft, "choices"), i, choice) {
-        json_t *row = tally_row(s->yields, json_string_value(choice));
-
-        tally_add(row, "trials", 1);
-        tally_add(row, "fruitful", fruitful);
-    }
+    FOR_EACH (choice, draft->choices)
+        yields_add(s->knob_yields, choice, fruitful);
 }
 
 void
-swarm_record_knobs(const struct swarm *s, const json_t *draft, json_t *counts)
+swarm_record_knobs(const struct swarm *s, const struct draft *draft,
+                   struct knob_coverage *coverage)
 {
-    json_auto_t *knobs = draft == NULL ? NULL : swarm_knobs(s);
+    json_auto_t *knobs = swarm_knobs(s);
     json_t *values, *value;
     const char *name;
     size_t i;
 
     json_object_foreach (knobs, name, values) {
-        const json_t *chosen =
-            json_get_path(draft, "scenario", "system", KNOBS_KEY, name);
+        const json_t *chosen = json_object_get(draft_knobs(draft), name);
 
         json_array_foreach (values, i, value) {
             CLEANUP_FREE char *text =
                 json_dumps(value, JSON_ENCODE_ANY | JSON_REAL_PRECISION(15));
 
-            tally_add(tally_row(counts, name),
-                      json_is_string(value) ? json_string_value(value) : text,
-                      chosen == NULL ? i == 0 : json_equal(chosen, value));
+            counts_add(&DICT_PUT(*coverage, name)->by_value,
+                       json_is_string(value) ? json_string_value(value) : text,
+                       chosen == NULL ? i == 0 : json_equal(chosen, value));
         }
     }
 }

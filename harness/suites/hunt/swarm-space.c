@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/json-get.h"
-#include "base/yaml.h"
 #include "harness/run/walk.h"
 #include "harness/scenario/expectation.h"
 #include "harness/suites/hunt/swarm-internal.h"
@@ -18,7 +17,7 @@
 #define SWARM_PROBES 8
 #define SWARM_FAULT_WEIGHT 4 /* that of a typical kind */
 #define SWARM_ACTION_WEIGHT 4
-#define SWARM_ALL "default"
+#define SWARM_ACTION_CLASS "actions"
 
 static int
 swarm_check_schedule(const struct swarm *s, const json_t *schedule,
@@ -33,13 +32,15 @@ swarm_check_schedule(const struct swarm *s, const json_t *schedule,
     return plan_check_system(&plan, s->subject->system, err);
 }
 
-/* Whether this entry alone can be planned. */
+/* Returns whether this entry alone can be planned. The long interval keeps the
+ * plan short. */
 static bool
 swarm_is_possible(const struct swarm *s, const json_t *entry)
 {
     json_auto_t *alone = json_deep_copy(entry);
-    json_auto_t *schedule = json_pack("{s:{s:s}, s:[O]}", "budget",
-                                      "nodes_down", "all", "faults", alone);
+    json_auto_t *schedule =
+        json_pack("{s:s, s:{s:s}, s:[O]}", "interval", "20m", "budget",
+                  "nodes_down", "all", "faults", alone);
     struct error ignored = {0};
 
     return swarm_check_schedule(s, schedule, 3600 * NS_PER_S,
@@ -57,77 +58,84 @@ swarm_can_trigger(const struct swarm *s, const json_t *on)
 }
 
 int
-swarm_check(const struct swarm *s, const json_t *draft, struct error *err)
+swarm_check(const struct swarm *s, const struct draft *draft, struct error *err)
 {
-    const json_t *scenario = json_object_get(draft, "scenario");
-
-    return swarm_check_schedule(s, json_object_get(scenario, "nemesis"),
-                                swarm_ms(scenario, "window") * NS_PER_MS,
-                                (unsigned)json_get_int(scenario, "nodes"), err);
+    return swarm_check_schedule(s, draft_schedule(draft),
+                                draft_window_ms(draft) * NS_PER_MS,
+                                draft_node_count(draft), err);
 }
 
-json_t *
+struct draft *
 swarm_empty_draft(const struct swarm *s, const char *family,
                   unsigned node_count)
 {
-    json_t *scenario = subject_scenario(s->subject, family, SWARM_SCENARIO_ID);
-    json_t *system = json_object_get(scenario, "system");
-    CLEANUP_FREE char *feature = xasprintf("workload %s", family);
+    const struct swarm_extra *extra = &s->options->extra;
+    struct draft *draft = xcalloc(1, sizeof(*draft));
+    json_t *system;
 
+    draft->family = xstrdup(family);
+    draft->scenario = subject_scenario(s->subject, family, SWARM_SCENARIO_ID);
+    system = json_object_get(draft->scenario, "system");
     if (json_is_string(system))
-        json_object_set_new(scenario, "system",
+        json_object_set_new(draft->scenario, "system",
                             json_pack("{s:O}", "name", system));
-    json_object_set_new(scenario, "nodes", json_integer(node_count));
-    json_object_update(scenario, s->extra);
-    return json_pack("{s:o, s:s, s:{s:b}}", "scenario", scenario, "family",
-                     family, "features", feature, 1);
+    json_object_update_new(
+        draft->scenario,
+        json_pack("{s:i, s:s*, s:s*}", "nodes", (int)node_count, "disk_model",
+                  extra->disk_model, "liveness", extra->liveness));
+    draft_add_feature(draft, "workload", family);
+    return draft;
 }
 
-json_t *
-swarm_adopt(const struct swarm *s, const json_t *old)
+static bool
+swarm_may_adopt(const struct swarm *s, const struct draft *old, bool walks)
+{
+    const struct walk_spec spec = {.system = s->subject->system,
+                                   .kinds = s->whole_walk ? NULL : &s->kinds};
+    json_auto_t *knobs = system_knobs(s->subject->system);
+    unsigned nodes = draft_node_count(old);
+    const char *name;
+    json_t *value;
+
+    if (!strings_have(&s->families, old->family) || nodes < 1 ||
+        nodes > NODE_COUNT_MAX ||
+        (s->options->nodes != 0 && nodes != s->subject->target.node_count))
+        return false;
+    FOR_EACH (feature, old->features)
+        if (strncmp(feature->name, "kind ", 5) == 0 &&
+            swarm_kind(s, feature->name + 5) == NULL)
+            return false;
+    json_object_foreach (draft_knobs(old), name, value)
+        if (json_object_get(knobs, name) == NULL)
+            return false;
+    /* The features of a walk do not list its kinds of fault. */
+    return !walks || walk_allows_schedule(&spec, draft_schedule(old));
+}
+
+struct draft *
+swarm_adopt(const struct swarm *s, const struct draft *old)
 {
     static const char *const kept[] = {"workload", "window", "links", "nemesis",
                                        "skip_crash_points"};
-    const json_t *from = json_object_get(old, "scenario");
-    unsigned nodes = (unsigned)json_get_int(from, "nodes");
-    const char *family = json_get_text(old, "family"), *name;
-    json_auto_t *knobs = system_knobs(s->subject->system), *draft = NULL;
-    json_t *to, *value, *chosen = json_get_path(from, "system", KNOBS_KEY);
-    const struct walk_spec spec = {.system = s->subject->system,
-                                   .kinds = s->whole_walk ? NULL : s->kinds};
-    /* The features of a walk do not list its kinds of fault. */
-    bool walks =
-        json_object_get(old, "leg") != NULL || json_get_bool(old, "of_walk");
-    struct error ignored = {0};
+    bool walks = old->leg != NULL || old->of_walk;
+    CLEANUP_DRAFT struct draft *draft = NULL;
+    const char *name;
+    json_t *value;
 
-    if (walks && !walk_allows_schedule(&spec, json_object_get(from, "nemesis")))
+    if (!swarm_may_adopt(s, old, walks))
         return NULL;
-    if (json_object_get(s->families, family) == NULL || nodes < 1 ||
-        nodes > NODE_COUNT_MAX ||
-        (!s->vary_nodes && nodes != s->subject->target.node_count))
-        return NULL;
-    json_object_foreach (json_object_get(old, "features"), name, value) {
-        if (strncmp(name, "kind ", 5) == 0 && swarm_kind(s, name + 5) == NULL)
-            return NULL;
-    }
-    json_object_foreach (chosen, name, value) {
-        if (json_object_get(knobs, name) == NULL)
-            return NULL;
-    }
-    draft = swarm_empty_draft(s, family, nodes);
-    to = json_object_get(draft, "scenario");
+    draft = swarm_empty_draft(s, old->family, draft_node_count(old));
     for (size_t i = 0; i < ARRAY_LEN(kept); i++)
-        json_object_set_new(to, kept[i],
-                            json_deep_copy(json_object_get(from, kept[i])));
-    json_object_set_new(json_object_get(to, "system"), KNOBS_KEY,
-                        json_deep_copy(chosen));
-    if (walks) {
-        json_object_set_new(draft, "of_walk", json_true());
-        json_object_del(to, "liveness");
-    }
-    json_object_update(json_object_get(draft, "features"),
-                       json_object_get(old, "features"));
-    return swarm_check(s, draft, &ignored) == 0 ? TAKE(draft) : NULL;
+        if ((value = json_object_get(old->scenario, kept[i])) != NULL)
+            json_object_set_new(draft->scenario, kept[i],
+                                json_deep_copy(value));
+    json_object_foreach (draft_knobs(old), name, value)
+        draft_set_knob(draft, name, value);
+    draft->of_walk = walks;
+    if (walks)
+        json_object_del(draft->scenario, "liveness");
+    counts_add_all(&draft->features, &old->features);
+    return swarm_check(s, draft, &(struct error){0}) == 0 ? TAKE(draft) : NULL;
 }
 
 /* ---- what the options enable ---- */
@@ -135,7 +143,7 @@ swarm_adopt(const struct swarm *s, const json_t *old)
 bool
 swarm_lists(const char *list, const char *name)
 {
-    for (const char *p = list; *p != '\0'; p += *p == ',') {
+    for (const char *p = list; p != NULL && *p != '\0'; p += *p == ',') {
         size_t len;
 
         p += strspn(p, " ");
@@ -147,22 +155,20 @@ swarm_lists(const char *list, const char *name)
     return false;
 }
 
-/* Every name in the list must be a key of 'names'. */
+/* Every name in the list must be one of 'names'. */
 static int
-swarm_check_list(const char *option, const char *list, const json_t *names,
-                 struct error *err)
+swarm_check_list(const char *option, const char *list,
+                 const struct strings *names, struct error *err)
 {
     CLEANUP(buf_release) struct buf all = {.max = ERROR_TEXT_MAX};
     CLEANUP_FREE char *copy = xstrdup(list);
     char *save = NULL, *word = strtok_r(copy, ", ", &save);
-    const char *name;
-    json_t *value;
 
-    while (word != NULL && json_object_get(names, word) != NULL)
+    while (strings_have(names, word))
         word = strtok_r(NULL, ", ", &save);
     if (word == NULL)
         return 0;
-    json_object_foreach ((json_t *)names, name, value)
+    FOR_EACH (name, *names)
         buf_printf(&all, "%s%s", all.len == 0 ? "" : ", ", name);
     return error_set(
         err, ERROR_CONFIG, "--%s: no '%.40s' here; there are: %s%s", option,
@@ -189,9 +195,9 @@ swarm_can_draw(const struct swarm *s, const json_t *template)
 /* With roles there may be shards, whose maintenance may run at the same time.
  */
 static json_t *
-swarm_action_targets(const struct swarm *s, const json_t *action)
+swarm_action_targets(const struct swarm *s, const struct system_action *action)
 {
-    const char *target = json_get_string_or(action, "target", "one");
+    const char *target = action->target == NULL ? "one" : action->target;
 
     if (s->subject->system->layout.role_count == 0 ||
         strcmp(target, "all") == 0)
@@ -200,33 +206,50 @@ swarm_action_targets(const struct swarm *s, const json_t *action)
                      json_sprintf("%s of each shard", target));
 }
 
+/* Takes the entry. */
+static void
+swarm_set_entry(struct swarm_kind *kind, json_t *entry)
+{
+    json_decref(kind->entry);
+    kind->entry = entry;
+}
+
+/* Takes the entry. */
+static struct swarm_kind *
+swarm_define_kind(struct swarm *s, const char *name, const char *class,
+                  double weight, json_t *entry)
+{
+    struct swarm_kind *kind = DICT_PUT(s->tables.kinds, name);
+
+    string_set(&kind->class, class);
+    kind->weight = weight;
+    swarm_set_entry(kind, entry);
+    return kind;
+}
+
 /* Each action of the system is a kind of its own. */
 static void
-swarm_add_actions(const struct swarm *s, json_t *kinds)
+swarm_define_actions(struct swarm *s)
 {
-    json_auto_t *actions = system_actions(s->subject->system);
-    const char *name;
-    json_t *action;
+    FOR_EACH (action, s->tables.actions) {
+        CLEANUP_FREE char *name = xasprintf("action:%s", action->name);
+        struct swarm_kind *kind = swarm_define_kind(
+            s, name, SWARM_ACTION_CLASS, SWARM_ACTION_WEIGHT,
+            json_pack("{s:s, s:s, s:o, s:s}", "fault", "action", "name",
+                      action->name, "target", swarm_action_targets(s, action),
+                      "duration", "1ms"));
 
-    json_object_foreach (actions, name, action) {
-        CLEANUP_FREE char *kind = xasprintf("action:%s", name);
-
-        json_object_set_new(
-            kinds, kind,
-            json_pack("{s:s, s:i, s:O*, s:{s:s, s:s, s:o, s:s}}", "class",
-                      "actions", "weight", SWARM_ACTION_WEIGHT, "except",
-                      json_object_get(action, "except"), "entry", "fault",
-                      "action", "name", name, "target",
-                      swarm_action_targets(s, action), "duration", "1ms"));
+        strings_add_all(&kind->except, &action->except);
     }
 }
 
-/* Enables those variants of a kind whose fault the list names. */
+/* Enables those variants of a kind whose fault the list names, and adds their
+ * faults to 'valid'. */
 static void
-swarm_narrow_kind(struct swarm *s, const char *name, json_t *kind,
-                  const char *wanted, json_t *names)
+swarm_narrow_kind(struct swarm *s, struct swarm_kind *kind, const char *wanted,
+                  struct strings *valid)
 {
-    json_t *entry = json_object_get(kind, "entry");
+    json_t *entry = kind->entry;
     json_auto_t *named = json_array();
 
     for (size_t i = 0; i == 0 || i < json_array_size(entry); i++) {
@@ -235,106 +258,108 @@ swarm_narrow_kind(struct swarm *s, const char *name, json_t *kind,
 
         if (swarm_lists(wanted, fault) && swarm_can_draw(s, one)) {
             json_array_append(named, one);
-            json_object_set_new(names, fault, json_null());
+            strings_add(valid, fault);
         }
     }
-    if (json_array_size(named) > 0 && json_object_get(s->kinds, name) == NULL) {
-        json_object_set(kind, "entry", named);
-        json_object_set(s->kinds, name, kind);
-    }
+    if (json_array_size(named) > 0 && strings_add(&s->kinds, kind->name))
+        swarm_set_entry(kind, TAKE(named));
+}
+
+static bool
+swarm_is_promised(const struct swarm *s, const char *class)
+{
+    return strcmp(class, SWARM_ACTION_CLASS) == 0 ||
+           (DICT_GET(s->tables.classes, class) != NULL &&
+            system_tolerates(s->subject->system, class));
 }
 
 static int
 swarm_find_kinds(struct swarm *s, const char *wanted, struct error *err)
 {
-    json_auto_t *names =
-        json_pack("{s:n, s:n, s:n}", SWARM_ALL, "none", "first-start");
+    CLEANUP(strings_release) struct strings valid = {0};
     json_auto_t *point = json_pack("{s:s}", "crash_point", "*");
-    json_t *kinds = json_object_get(s->table, "kinds"), *kind;
-    const char *name;
 
-    s->first_start = swarm_lists(wanted, "first-start");
+    s->first_start = swarm_lists(wanted, WALK_FIRST_START);
     s->whole_walk = swarm_lists(wanted, WALK_NAME);
     s->can_walk = swarm_can_trigger(s, point);
+    strings_add(&valid, SWARM_DEFAULT_KINDS);
+    strings_add(&valid, "none");
+    strings_add(&valid, WALK_FIRST_START);
     if (s->can_walk)
-        json_object_set_new(names, WALK_NAME, json_null());
-    swarm_add_actions(s, kinds);
-    json_object_foreach (kinds, name, kind) {
-        const char *class = json_get_text(kind, "class");
-        const json_t *row = json_object_get(s->subject->classes, class);
-        bool promised =
-            strcmp(class, "actions") == 0 ||
-            (row != NULL && system_tolerates(s->subject->system, class));
-
-        if (!swarm_can_draw(s, json_object_get(kind, "entry")))
-            json_object_set(kind, "entry", json_object_get(kind, "fallback"));
-        if (!swarm_can_draw(s, json_object_get(kind, "entry")))
+        strings_add(&valid, WALK_NAME);
+    swarm_define_actions(s);
+    FOR_EACH (kind, s->tables.kinds) {
+        if (kind->fallback != NULL && !swarm_can_draw(s, kind->entry))
+            swarm_set_entry(kind, TAKE(kind->fallback));
+        if (!swarm_can_draw(s, kind->entry))
             continue;
-        json_object_set_new(names, class, json_null());
-        json_object_set_new(names, name, json_null());
-        if (swarm_lists(wanted, name) || swarm_lists(wanted, class) ||
-            (promised && swarm_lists(wanted, SWARM_ALL)))
-            json_object_set(s->kinds, name, kind);
-        swarm_narrow_kind(s, name, kind, wanted, names);
+        strings_add(&valid, kind->class);
+        strings_add(&valid, kind->name);
+        if (swarm_lists(wanted, kind->name) ||
+            swarm_lists(wanted, kind->class) ||
+            (swarm_lists(wanted, SWARM_DEFAULT_KINDS) &&
+             swarm_is_promised(s, kind->class)))
+            strings_add(&s->kinds, kind->name);
+        swarm_narrow_kind(s, kind, wanted, &valid);
     }
     /* A fault that no kind has is a kind of its own. */
     for (const struct fault_ops *const *f = fault_all(); *f != NULL; f++) {
-        json_auto_t *own = json_pack("{s:s, s:i, s:o}", "class", (*f)->name,
-                                     "weight", SWARM_FAULT_WEIGHT, "entry",
-                                     fault_names_entry((*f)->name));
+        const char *name = (*f)->name;
 
-        if (json_object_get(names, (*f)->name) == NULL)
-            swarm_narrow_kind(s, (*f)->name, own, wanted, names);
+        if (swarm_lists(wanted, name) && !strings_have(&valid, name))
+            swarm_narrow_kind(s,
+                              swarm_define_kind(s, name, name,
+                                                SWARM_FAULT_WEIGHT,
+                                                fault_names_entry(name)),
+                              wanted, &valid);
     }
-    return swarm_check_list("nemesis", wanted, names, err);
+    return swarm_check_list("nemesis", wanted, &valid, err);
 }
 
-json_t *
+struct strings
 swarm_unused_options(const struct swarm *s)
 {
     CLEANUP(buf_release) struct buf names = {.max = ERROR_TEXT_MAX};
-    json_auto_t *seen = json_object();
-    json_t *options = json_array(), *kind;
-    const char *name;
+    CLEANUP(strings_release) struct strings classes = {0};
+    const struct swarm_extra *extra = &s->options->extra;
+    struct strings options = {0};
 
-    json_object_foreach (s->kinds, name, kind)
-        json_object_set(seen, json_get_text(kind, "class"), kind);
-    json_object_foreach (json_object_get(s->table, "kinds"), name, kind) {
-        const char *class = json_get_text(kind, "class");
-
-        if (json_object_get(seen, class) != NULL ||
-            !swarm_can_draw(s, json_object_get(kind, "entry")))
+    FOR_EACH (name, s->kinds)
+        strings_add(&classes, swarm_kind(s, name)->class);
+    FOR_EACH (kind, s->tables.kinds) {
+        if (strings_have(&classes, kind->class) ||
+            !swarm_can_draw(s, kind->entry))
             continue;
-        json_object_set(seen, class, kind);
-        buf_printf(&names, ",%s", class);
+        strings_append(&classes, kind->class);
+        buf_printf(&names, ",%s", kind->class);
     }
-    buf_puts(&names, s->can_walk && !s->first_start ? ",first-start" : "");
+    if (s->can_walk && !s->first_start)
+        buf_puts(&names, "," WALK_FIRST_START);
     if (names.len > 0)
-        json_array_append_new(
-            options, json_sprintf("--nemesis %s", buf_text(&names) + 1));
-    if (s->can_walk && !json_get_is(s->extra, "disk_model", "posix"))
-        json_array_append_new(options, json_string("--disk-model posix"));
+        LIST_ADD(options, xasprintf("--nemesis %s", buf_text(&names) + 1));
+    if (s->can_walk && !string_is(extra->disk_model, "posix"))
+        strings_append(&options, "--disk-model posix");
     if (s->subject->target.node_count > 2 &&
-        !json_get_is(s->extra, "liveness", "quorum"))
-        json_array_append_new(options, json_string("--liveness quorum"));
+        !string_is(extra->liveness, "quorum"))
+        strings_append(&options, "--liveness quorum");
     return options;
 }
 
 static int
-swarm_find_families(struct swarm *s, const json_t *options, struct error *err)
+swarm_find_families(struct swarm *s, struct error *err)
 {
-    const char *wanted = json_get_string(options, "workload"), *name;
-    const char *bug = json_get_string(options, "bug");
+    const char *wanted = s->options->workload, *bug = s->options->bug;
     json_auto_t *expected = bug == NULL ? NULL : expectation_of_bug(bug, err);
+    CLEANUP(strings_release) struct strings all = {0};
     struct error why = {0};
-    json_t *family;
 
+    FOR_EACH (family, s->tables.families)
+        strings_append(&all, family->name);
     if ((bug != NULL && expected == NULL) ||
-        (wanted != NULL &&
-         swarm_check_list("workload", wanted, s->subject->families, err) < 0))
+        (wanted != NULL && swarm_check_list("workload", wanted, &all, err) < 0))
         return -1;
     error_set(&why, ERROR_CONFIG, "--workload: name at least one");
-    json_object_foreach (s->subject->families, name, family) {
+    FOR_EACH (name, all) {
         const struct workload_ops *stock = workload_find(name);
 
         if ((wanted == NULL || swarm_lists(wanted, name)) &&
@@ -342,9 +367,9 @@ swarm_find_families(struct swarm *s, const json_t *options, struct error *err)
              expectation_check(expected, bug, s->subject->system->name,
                                stock == NULL ? NULL : stock->capability,
                                &why) == 0))
-            json_object_set(s->families, name, family);
+            strings_append(&s->families, name);
     }
-    if (json_object_size(s->families) > 0)
+    if (s->families.count > 0)
         return 0;
     *err = why;
     return -1;
@@ -353,7 +378,7 @@ swarm_find_families(struct swarm *s, const json_t *options, struct error *err)
 /* Outages of one role's quorum, which targets of the whole cluster rarely mean.
  */
 static void
-swarm_add_role_targets(const struct swarm *s, json_t *targets)
+swarm_add_role_targets(const struct swarm *s, struct strings *targets)
 {
     const struct layout *l = &s->subject->system->layout;
     node_set all = layout_targets(l, l->node_count);
@@ -364,64 +389,48 @@ swarm_add_role_targets(const struct swarm *s, json_t *targets)
         if (r->helper || group == all || node_set_count(group) < 2 ||
             !node_set_has(r->nodes, node_set_at(group, 0)))
             continue;
-        json_array_append_new(targets, json_sprintf("all of %s", r->group));
+        LIST_ADD(*targets, xasprintf("all of %s", r->group));
         if (node_set_count(group) > 2)
-            json_array_append_new(targets,
-                                  json_sprintf("majority of %s", r->group));
+            LIST_ADD(*targets, xasprintf("majority of %s", r->group));
     }
 }
 
 static void
 swarm_find_targets(struct swarm *s)
 {
-    json_t *target;
-    size_t i;
-
-    swarm_add_role_targets(s, json_object_get(s->table, "targets"));
-    json_array_foreach (json_object_get(s->table, "targets"), i, target) {
+    swarm_add_role_targets(s, &s->tables.targets);
+    FOR_EACH (target, s->tables.targets) {
         json_auto_t *entry =
-            json_pack("{s:s, s:O}", "fault", "null", "target", target);
+            json_pack("{s:s, s:s}", "fault", "null", "target", target);
 
         if (swarm_is_possible(s, entry))
-            json_array_append(s->targets, target);
+            strings_append(&s->targets, target);
     }
 }
 
 int
 swarm_open(struct swarm *s, const struct subject *subject,
-           const json_t *options, struct error *err)
+           const struct swarm_options *options, struct error *err)
 {
     *s = (struct swarm){.subject = subject,
-                        .calibration = calibration_assumed(subject),
-                        .table =
-                            yaml_load_data("scenarios/derived/hunt.yaml", err),
-                        .kinds = json_object(),
-                        .families = json_object(),
-                        .targets = json_array(),
-                        .extra = json_incref(json_object_get(options, "extra")),
-                        .features = json_object(),
-                        .vary_nodes = json_get_int(options, "nodes") == 0};
-    s->sequences =
-        s->table == NULL
-            ? NULL
-            : yaml_load_data("scenarios/derived/sequences.yaml", err);
-    s->moves = s->sequences == NULL
-                   ? NULL
-                   : yaml_load_data("scenarios/derived/moves.yaml", err);
-    if (s->moves == NULL || swarm_find_families(s, options, err) < 0)
+                        .options = options,
+                        .calibration = calibration_assumed(subject)};
+    if (tables_load(&s->tables, subject, err) < 0 ||
+        swarm_find_families(s, err) < 0)
         return -1;
     swarm_find_targets(s);
     return swarm_find_kinds(
-        s, json_get_string_or(options, "nemesis", SWARM_ALL), err);
+        s, options->nemesis == NULL ? SWARM_DEFAULT_KINDS : options->nemesis,
+        err);
 }
 
 void
 swarm_release(struct swarm *s)
 {
-    json_t *all[] = {s->table,   s->sequences, s->kinds,    s->families,
-                     s->targets, s->extra,     s->features, s->moves};
-
-    for (size_t i = 0; i < ARRAY_LEN(all); i++)
-        json_decref(all[i]);
+    tables_release(&s->tables);
+    strings_release(&s->kinds);
+    strings_release(&s->families);
+    strings_release(&s->targets);
+    dict_release(&s->features.dict);
     *s = (struct swarm){0};
 }

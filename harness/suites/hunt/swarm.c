@@ -13,6 +13,7 @@
 
 #define SWARM_TRIES 50
 #define SWARM_FAULTS_MAX 40
+#define SWARM_BLOWS_MAX 4
 #define SWARM_ACTIVE_MIN_MS 3000
 #define SWARM_ACTIVE_MAX_MS 150000
 /* Holds any sequence while it is added. */
@@ -38,25 +39,10 @@ swarm_time_ms(const struct swarm *s, struct rng *rng, double low, double high)
     return (int64_t)ceil(unit_ms * swarm_between(rng, low, high));
 }
 
-json_t *
-swarm_duration(int64_t ms)
+const char *
+swarm_pick(const struct strings *names, struct rng *rng)
 {
-    return json_sprintf("%" PRId64 "ms", ms < 1 ? 1 : ms);
-}
-
-int64_t
-swarm_ms(const json_t *object, const char *key)
-{
-    int64_t ns = 0;
-
-    duration_parse(json_get_text(object, key), &ns);
-    return ns / NS_PER_MS;
-}
-
-static json_t *
-swarm_pick(const json_t *list, struct rng *rng)
-{
-    return json_array_get(list, rng_below(rng, json_array_size(list)));
+    return names->items[rng_below(rng, names->count)];
 }
 
 static json_t *
@@ -72,7 +58,7 @@ swarm_fill_time(const struct swarm *s, const json_t *template, struct rng *rng)
     ms = ms < min ? min : max > 0 && ms > max ? max : ms;
     if (json_get_is(template, "unit", "number"))
         return json_integer(json_get_bool(template, "negative") ? -ms : ms);
-    return swarm_duration(ms);
+    return draft_duration(ms);
 }
 
 json_t *
@@ -82,7 +68,10 @@ swarm_fill(const struct swarm *s, const json_t *template, struct rng *rng)
     const char *key;
 
     if (json_is_array(template))
-        return swarm_fill(s, swarm_pick(template, rng), rng);
+        return swarm_fill(
+            s,
+            json_array_get(template, rng_below(rng, json_array_size(template))),
+            rng);
     if (!json_is_object(template))
         return json_deep_copy(template);
     if (json_object_get(template, "T") != NULL)
@@ -96,27 +85,34 @@ swarm_fill(const struct swarm *s, const json_t *template, struct rng *rng)
 /* ---- features ---- */
 
 void
-swarm_record(struct swarm *s, const json_t *draft, bool found)
+yields_add(struct yields *y, const char *name, bool fruitful)
 {
-    const char *name;
-    json_t *value;
+    struct yield *row = DICT_PUT(*y, name);
 
-    json_object_foreach (json_object_get(draft, "features"), name, value) {
-        const json_t *old = json_object_get(s->features, name);
+    row->trials++;
+    row->fruitful += fruitful;
+}
 
-        json_object_set_new(
-            s->features, name,
-            json_pack("[I, I]", json_integer_value(json_array_get(old, 0)) + 1,
-                      json_integer_value(json_array_get(old, 1)) + found));
-    }
+struct yield
+yields_get(const struct yields *y, const char *name)
+{
+    const struct yield *row = DICT_GET(*y, name);
+
+    return row == NULL ? (struct yield){0} : *row;
+}
+
+void
+swarm_record(struct swarm *s, const struct draft *draft, bool found)
+{
+    FOR_EACH (feature, draft->features)
+        yields_add(&s->features, feature->name, found);
 }
 
 double
 swarm_damping(const struct swarm *s, const char *feature)
 {
-    const json_t *counts = json_object_get(s->features, feature);
-    double clean = 1 - json_number_value(json_array_get(counts, 1)) /
-                           (json_number_value(json_array_get(counts, 0)) + 1);
+    struct yield y = yields_get(&s->features, feature);
+    double clean = 1 - (double)y.fruitful / (double)(y.trials + 1);
 
     return fmax(pow(clean, 3), 0.02);
 }
@@ -124,89 +120,77 @@ swarm_damping(const struct swarm *s, const char *feature)
 double
 swarm_trials(const struct swarm *s, const char *feature)
 {
-    return json_number_value(
-        json_array_get(json_object_get(s->features, feature), 0));
+    return (double)yields_get(&s->features, feature).trials;
 }
 
-const char *
-swarm_choose(const struct swarm *s, const json_t *map, const char *sort,
-             bool in_turn, struct rng *rng)
+void
+swarm_enter(const struct swarm *s, struct swarm_lottery *l, const char *name,
+            double weight, struct rng *rng)
 {
-    const char *name, *chosen = NULL;
-    double sum = 0;
-    json_t *row;
+    CLEANUP_FREE char *feature = xasprintf("%s %s", l->sort, name);
 
-    json_object_foreach ((json_t *)map, name, row) {
-        CLEANUP_FREE char *feature = xasprintf("%s %s", sort, name);
-        double weight = fmax(json_get_number(row, "weight"), 1);
-
-        if (in_turn)
-            weight /= pow(1 + swarm_trials(s, feature) / weight, 3);
-        weight *= swarm_damping(s, feature);
-        sum += weight;
-        if (rng_chance(rng, weight / sum))
-            chosen = name;
-    }
-    return chosen;
+    weight = fmax(weight, 1);
+    if (l->in_turn)
+        weight /= pow(1 + swarm_trials(s, feature) / weight, 3);
+    weight *= swarm_damping(s, feature);
+    l->sum += weight;
+    if (rng_chance(rng, weight / l->sum))
+        l->winner = name;
 }
 
 /* ---- faults ---- */
 
-const json_t *
+const struct swarm_kind *
 swarm_kind(const struct swarm *s, const char *name)
 {
-    const json_t *load = json_get_path(s->table, "loads", name);
-
-    return load != NULL ? load : json_object_get(s->kinds, name);
+    return strings_have(&s->kinds, name) ? DICT_GET(s->tables.kinds, name)
+                                         : DICT_GET(s->tables.loads, name);
 }
 
 static bool
-swarm_allows(const struct swarm *s, const json_t *draft, const json_t *kind)
+swarm_allows(const struct swarm *s, const struct draft *draft,
+             const struct swarm_kind *kind)
 {
-    const char *family = json_get_text(draft, "family");
+    const struct swarm_family *family =
+        DICT_GET(s->tables.families, draft->family);
 
-    return kind != NULL &&
-           !json_array_has(json_object_get(kind, "except"), family) &&
-           json_get_int(kind, "min_nodes") <=
-               json_get_int(json_object_get(draft, "scenario"), "nodes") &&
-           json_get_path(s->families, family, "exempt",
-                         json_get_text(kind, "class")) == NULL;
+    return kind != NULL && !strings_have(&kind->except, draft->family) &&
+           kind->min_nodes <= draft_node_count(draft) &&
+           DICT_GET(family->exempt, kind->class) == NULL;
 }
 
 /* Kinds may share a node, unless they would undo each other. */
 static void
-swarm_share_nodes(json_t *schedule)
+swarm_share_nodes(struct draft *draft)
 {
-    json_auto_t *seen = json_object(), *list = json_array();
+    CLEANUP(strings_release) struct strings names = {0};
     json_t *entry;
     size_t i;
 
-    json_array_foreach (json_object_get(schedule, "faults"), i, entry) {
-        if (json_object_get(seen, json_get_text(entry, "fault")) == NULL &&
-            fault_find(json_get_text(entry, "fault")) != NULL)
-            json_array_append(list, json_object_get(entry, "fault"));
-        json_object_set(seen, json_get_text(entry, "fault"), entry);
+    json_array_foreach (draft_faults(draft), i, entry) {
+        const char *name = json_get_text(entry, "fault");
+
+        if (fault_find(name) != NULL)
+            strings_add(&names, name);
     }
-    if (json_array_size(list) > 1)
-        json_object_set_new(schedule, "share_nodes", json_pack("[O]", list));
+    if (names.count > 1)
+        json_object_set_new(draft_schedule(draft), "share_nodes",
+                            json_pack("[o]", strings_to_json(&names)));
 }
 
 bool
-swarm_add_fault(const struct swarm *s, json_t *draft, const char *name,
+swarm_add_fault(const struct swarm *s, struct draft *draft, const char *name,
                 json_t *keys, struct rng *rng)
 {
-    const json_t *kind = swarm_kind(s, name);
-    json_t *scenario = json_object_get(draft, "scenario");
-    json_t *schedule = json_object_get(scenario, "nemesis");
-    json_t *faults = json_object_get(schedule, "faults");
-    CLEANUP_FREE char *feature = xasprintf("kind %s", name);
+    const struct swarm_kind *kind = swarm_kind(s, name);
+    json_t *faults = draft_faults(draft);
     json_auto_t *given = keys, *entry = NULL;
     struct error ignored = {0};
 
     if (!swarm_allows(s, draft, kind) ||
         json_array_size(faults) >= SWARM_FAULTS_MAX)
         return false;
-    entry = swarm_fill(s, json_object_get(kind, "entry"), rng);
+    entry = swarm_fill(s, kind->entry, rng);
     if (json_object_get(entry, "target") != NULL)
         json_object_del(given, "target");
     json_object_update(entry, given);
@@ -215,15 +199,17 @@ swarm_add_fault(const struct swarm *s, json_t *draft, const char *name,
         json_array_remove(faults, json_array_size(faults) - 1);
         return false;
     }
-    swarm_share_nodes(schedule);
-    json_object_set_new(json_object_get(draft, "features"), feature,
-                        json_true());
+    swarm_share_nodes(draft);
+    draft_add_feature(draft, "kind", name);
     return true;
 }
 
 /* What one trial's faults have in common. */
 struct swarm_style {
-    json_t *moves; /* [{"kind", "target"}] */
+    struct swarm_blow {
+        const char *kind, *target;
+    } blows[SWARM_BLOWS_MAX];
+    unsigned blow_count;
     enum { SWARM_APART, SWARM_BACK_TO_BACK, SWARM_OVERLAP } pace;
     double shortest, longest; /* durations, in failover times */
     double follow_share;      /* of faults, followed by one on the same node */
@@ -231,63 +217,69 @@ struct swarm_style {
     double until_share;       /* of faults, ended by the next election */
 };
 
-bool
-swarm_has_target(const struct swarm *s, const json_t *target)
+/* Mostly one of the kind's own targets, if the system has it. */
+static const char *
+swarm_draw_target(const struct swarm *s, const struct swarm_kind *kind,
+                  struct rng *rng)
 {
-    for (size_t i = 0; i < json_array_size(s->targets); i++)
-        if (json_equal(json_array_get(s->targets, i), target))
-            return true;
-    return false;
+    const char *wanted = kind->targets.count > 0 && rng_chance(rng, 0.7)
+                             ? swarm_pick(&kind->targets, rng)
+                             : NULL;
+
+    return strings_have(&s->targets, wanted) ? wanted
+                                             : swarm_pick(&s->targets, rng);
 }
 
-/* Mostly one of the kind's own targets, if the system has it. */
-static json_t *
-swarm_draw_target(const struct swarm *s, const json_t *kind, struct rng *rng)
+static const struct swarm_kind *
+swarm_draw_kind(const struct swarm *s, struct rng *rng)
 {
-    const json_t *own = json_object_get(kind, "targets");
-    json_t *wanted =
-        own != NULL && rng_chance(rng, 0.7) ? swarm_pick(own, rng) : NULL;
+    struct swarm_lottery lottery = {.sort = "kind"};
 
-    return swarm_has_target(s, wanted) ? wanted : swarm_pick(s->targets, rng);
+    FOR_EACH (name, s->kinds)
+        swarm_enter(s, &lottery, name, swarm_kind(s, name)->weight, rng);
+    return swarm_kind(s, lottery.winner);
+}
+
+static struct swarm_blow
+swarm_draw_blow(const struct swarm_style *style, struct rng *rng)
+{
+    return style->blows[rng_below(rng, style->blow_count)];
 }
 
 static void
 swarm_draw_style(const struct swarm *s, struct swarm_style *style,
                  struct rng *rng)
 {
-    unsigned move_count = 1 + (unsigned)rng_below(rng, 4);
+    unsigned wanted = 1 + (unsigned)rng_below(rng, SWARM_BLOWS_MAX);
     double typical = swarm_between(rng, 0.3, 4);
     bool narrow = rng_chance(rng, 0.6);
 
-    *style = (struct swarm_style){.moves = json_array(),
-                                  .pace = (unsigned)rng_below(rng, 3),
+    *style = (struct swarm_style){.pace = (unsigned)rng_below(rng, 3),
                                   .shortest = narrow ? typical / 2 : 0.05,
                                   .longest = narrow ? typical * 2 : 5};
     style->follow_share = rng_chance(rng, 0.5) ? 0.6 : 0;
     style->until_share = rng_chance(rng, 0.3) ? 0.7 : 0;
-    while (move_count-- > 0) {
-        const char *name = swarm_choose(s, s->kinds, "kind", false, rng);
-        const json_t *kind = json_object_get(s->kinds, name);
+    while (style->blow_count < wanted && !style->alone) {
+        const struct swarm_kind *kind = swarm_draw_kind(s, rng);
 
-        if (json_get_bool(kind, "alone")) {
-            json_array_clear(style->moves);
+        if (kind->alone) {
+            style->blow_count = 0;
             style->pace = SWARM_APART;
             style->alone = true;
-            style->follow_share = move_count = 0;
+            style->follow_share = 0;
         }
-        json_array_append_new(style->moves,
-                              json_pack("{s:s, s:O}", "kind", name, "target",
-                                        swarm_draw_target(s, kind, rng)));
+        style->blows[style->blow_count++] =
+            (struct swarm_blow){kind->name, swarm_draw_target(s, kind, rng)};
     }
 }
 
 /* A second fault on the node of the first, during it or right after it. */
 static void
-swarm_add_follower(const struct swarm *s, json_t *draft,
+swarm_add_follower(const struct swarm *s, struct draft *draft,
                    const struct swarm_style *style, json_t *first,
                    const char *first_kind, struct rng *rng)
 {
-    const char *kind = json_get_text(swarm_pick(style->moves, rng), "kind");
+    const char *kind = swarm_draw_blow(style, rng).kind;
     const char *step = strcmp(kind, first_kind) != 0 && rng_chance(rng, 0.7)
                            ? "injected"
                            : "healed";
@@ -300,37 +292,36 @@ swarm_add_follower(const struct swarm *s, json_t *draft,
     if (!swarm_add_fault(
             s, draft, kind,
             json_pack("{s:s, s:o, s:{s:O, s:s, s:o}}", "target", "event",
-                      "duration", swarm_duration(duration_ms), "on", "fault",
-                      name, "step", step, "after", swarm_duration(after_ms)),
+                      "duration", draft_duration(duration_ms), "on", "fault",
+                      name, "step", step, "after", draft_duration(after_ms)),
             rng))
         json_object_del(first, "label");
 }
 
 /* Returns the expected duration of the fault. */
 static int64_t
-swarm_add_timed(const struct swarm *s, json_t *draft,
+swarm_add_timed(const struct swarm *s, struct draft *draft,
                 const struct swarm_style *style, int64_t at_ms, int64_t left_ms,
                 struct rng *rng)
 {
-    json_t *faults = json_get_path(draft, "scenario", "nemesis", "faults");
-    const json_t *move = swarm_pick(style->moves, rng);
-    const char *kind = json_get_text(move, "kind");
-    json_t *target = json_object_get(move, "target");
-    bool until = json_string_is(target, "primary") &&
+    json_t *faults = draft_faults(draft);
+    struct swarm_blow blow = swarm_draw_blow(style, rng);
+    bool until = strcmp(blow.target, "primary") == 0 &&
                  rng_chance(rng, style->until_share);
     int64_t ms = until ? swarm_time_ms(s, rng, 1, 1.5)
                        : swarm_time_ms(s, rng, style->shortest, style->longest);
     int64_t limit_ms = until ? 2 * ms : ms;
     json_t *keys = json_pack(
-        "{s:O, s:o, s:o, s:o*}", "target", target, "at", swarm_duration(at_ms),
-        "duration", swarm_duration(limit_ms < left_ms ? limit_ms : left_ms),
-        "until", until ? json_pack("{s:s}", "status", "primary") : NULL);
+        "{s:s, s:o, s:o, s:o*}", "target", blow.target, "at",
+        draft_duration(at_ms), "duration",
+        draft_duration(limit_ms < left_ms ? limit_ms : left_ms), "until",
+        until ? json_pack("{s:s}", "status", "primary") : NULL);
 
-    if (swarm_add_fault(s, draft, kind, keys, rng) &&
+    if (swarm_add_fault(s, draft, blow.kind, keys, rng) &&
         rng_chance(rng, style->follow_share))
         swarm_add_follower(s, draft, style,
                            json_array_get(faults, json_array_size(faults) - 1),
-                           kind, rng);
+                           blow.kind, rng);
     return ms;
 }
 
@@ -346,7 +337,7 @@ swarm_forbid_overlap(json_t *schedule)
 }
 
 static void
-swarm_add_faults(const struct swarm *s, json_t *draft, int64_t end_ms,
+swarm_add_faults(const struct swarm *s, struct draft *draft, int64_t end_ms,
                  struct rng *rng)
 {
     int64_t at_ms = swarm_time_ms(s, rng, 0.2, 1.5);
@@ -354,7 +345,7 @@ swarm_add_faults(const struct swarm *s, json_t *draft, int64_t end_ms,
 
     swarm_draw_style(s, &style, rng);
     if (style.alone)
-        swarm_forbid_overlap(json_get_path(draft, "scenario", "nemesis"));
+        swarm_forbid_overlap(draft_schedule(draft));
     for (unsigned i = 0; i < SWARM_DRAWN_MAX && at_ms < end_ms; i++) {
         int64_t ms =
             swarm_add_timed(s, draft, &style, at_ms, end_ms - at_ms, rng);
@@ -364,7 +355,6 @@ swarm_add_faults(const struct swarm *s, json_t *draft, int64_t end_ms,
                      ? ms + swarm_time_ms(s, rng, 1, 3)
                      : ms + swarm_time_ms(s, rng, 0.05, 1);
     }
-    json_decref(style.moves);
 }
 
 /* ---- the rest of a trial ---- */
@@ -386,15 +376,15 @@ swarm_workload_takes(const struct swarm *s, const json_t *workload)
     return w != NULL;
 }
 
-/* Applies each of the table's changes of a workload with this chance. */
+/* Applies each of the changes of a workload with this chance. */
 static void
 swarm_vary_workload(const struct swarm *s, json_t *workload,
-                    const json_t *table, double chance, struct rng *rng)
+                    const json_t *changes, double chance, struct rng *rng)
 {
     json_t *template;
     size_t i;
 
-    json_array_foreach (json_object_get(table, "workload"), i, template) {
+    json_array_foreach (changes, i, template) {
         json_auto_t *change = swarm_fill(s, template, rng);
         json_auto_t *changed = json_copy(workload);
 
@@ -421,23 +411,31 @@ swarm_draw_rate(const struct swarm *s, json_t *workload, bool heavy,
 static unsigned
 swarm_draw_nodes(const struct swarm *s, unsigned least, struct rng *rng)
 {
-    const json_t *weights = json_object_get(s->table, "sizes");
     unsigned chosen = (unsigned)s->subject->target.node_count;
-    double sum = json_get_number(weights, "usual");
-    const char *size;
-    json_t *runs;
+    double sum = (double)counts_get(&s->tables.sizes, "usual");
 
-    json_object_foreach (s->sizes, size, runs) {
-        double weight = json_get_number(weights, size);
-        unsigned count = (unsigned)strtoul(size, NULL, 10);
+    FOR_EACH (runs, *s->sizes) {
+        double weight = (double)counts_get(&s->tables.sizes, runs->name);
+        unsigned count = (unsigned)strtoul(runs->name, NULL, 10);
 
-        if (!json_is_true(runs) || count < least)
+        if (runs->value == 0 || count < least)
             continue;
         sum += weight;
         if (rng_chance(rng, weight / sum))
             chosen = count;
     }
     return chosen;
+}
+
+static const char *
+swarm_draw_family(const struct swarm *s, struct rng *rng)
+{
+    struct swarm_lottery lottery = {.sort = "workload", .in_turn = true};
+
+    FOR_EACH (name, s->families)
+        swarm_enter(s, &lottery, name,
+                    DICT_GET(s->tables.families, name)->weight, rng);
+    return lottery.winner;
 }
 
 static int64_t
@@ -453,129 +451,125 @@ swarm_draw_active_ms(const struct swarm *s, double low, double high,
 }
 
 static void
-swarm_set_window(json_t *draft, int64_t active_ms)
+swarm_set_window(struct draft *draft, int64_t active_ms)
 {
-    json_object_set_new(json_object_get(draft, "scenario"), "window",
-                        swarm_duration(active_ms + SWARM_RESERVE_MS));
+    draft_set_window(draft, active_ms + SWARM_RESERVE_MS);
 }
 
 static void
-swarm_start_schedule(const struct swarm *s, json_t *scenario, struct rng *rng)
+swarm_start_schedule(const struct swarm *s, struct draft *draft,
+                     struct rng *rng)
 {
-    json_object_set_new(
-        scenario, "nemesis",
+    draft_set_schedule(
+        draft,
         json_pack("{s:s, s:i, s:{s:s}, s:b, s:o, s:[]}", "start_after", "0s",
                   "max_concurrent", PLAN_CONCURRENT_MAX, "budget", "nodes_down",
                   "all", "optional", 1, "wait",
-                  swarm_duration(swarm_time_ms(s, rng, 0.5, 1)), "faults"));
+                  draft_duration(swarm_time_ms(s, rng, 0.5, 1)), "faults"));
 }
 
 /* Draws everything but the faults. */
-static json_t *
+static struct draft *
 swarm_draw_setting(const struct swarm *s, bool heavy, unsigned nodes_min,
                    struct rng *rng)
 {
-    const char *family = swarm_choose(s, s->families, "workload", true, rng);
-    json_t *draft =
+    const char *family = swarm_draw_family(s, rng);
+    struct draft *draft =
         swarm_empty_draft(s, family, swarm_draw_nodes(s, nodes_min, rng));
-    json_t *scenario = json_object_get(draft, "scenario");
-    json_t *workload = json_object_get(scenario, "workload");
+    json_t *workload = draft_workload(draft);
 
     swarm_draw_rate(s, workload, heavy, rng);
-    swarm_vary_workload(s, workload, s->table, 0.5, rng);
+    swarm_vary_workload(s, workload, s->tables.workload, 0.5, rng);
     swarm_draw_knobs(s, draft, rng);
     if ((s->subject->provider->traits & NODE_SWITCHED) != 0 &&
         rng_chance(rng, 0.33))
-        json_object_set_new(
-            scenario, "links",
-            swarm_fill(s, json_object_get(s->table, "links"), rng));
-    swarm_start_schedule(s, scenario, rng);
+        json_object_set_new(draft->scenario, "links",
+                            swarm_fill(s, s->tables.links, rng));
+    swarm_start_schedule(s, draft, rng);
     return draft;
 }
 
-static json_t *
+static struct draft *
 swarm_draw_independent(const struct swarm *s, struct rng *rng)
 {
     /* Some bugs need contention, and faults would only thin it out. */
-    bool calm = json_object_size(s->kinds) == 0 || rng_chance(rng, 0.07);
-    json_t *draft = swarm_draw_setting(s, calm || rng_chance(rng, 0.2), 1, rng);
+    bool calm = s->kinds.count == 0 || rng_chance(rng, 0.07);
+    struct draft *draft =
+        swarm_draw_setting(s, calm || rng_chance(rng, 0.2), 1, rng);
     int64_t active_ms = swarm_draw_active_ms(s, 5, 12, rng);
 
     swarm_set_window(draft, active_ms);
     if (!calm && rng_chance(rng, 0.2)) {
-        json_t *keys =
-            swarm_fill(s, json_object_get(s->table, "slow_links"), rng);
+        json_t *keys = swarm_fill(s, s->tables.slow_links, rng);
 
-        json_object_set_new(keys, "duration", swarm_duration(active_ms));
+        json_object_set_new(keys, "duration", draft_duration(active_ms));
         swarm_add_fault(s, draft, "delay", keys, rng);
     }
     if (!calm)
         swarm_add_faults(s, draft, active_ms, rng);
-    if (!calm && rng_chance(rng, 0.25))
-        swarm_add_fault(
-            s, draft, rng_chance(rng, 0.5) ? "silence" : "burst",
-            swarm_fill(s, json_object_get(s->table, "load_changes"), rng), rng);
+    if (!calm && rng_chance(rng, 0.25)) {
+        json_t *keys = swarm_fill(s, s->tables.load_changes, rng);
+
+        swarm_add_fault(s, draft, rng_chance(rng, 0.5) ? "silence" : "burst",
+                        keys, rng);
+    }
     return draft;
 }
 
-static json_t *
+static struct draft *
 swarm_draw_sequential(const struct swarm *s, bool composed, struct rng *rng)
 {
-    json_t *draft = swarm_draw_setting(s, rng_chance(rng, 0.15), 3, rng);
+    struct draft *draft = swarm_draw_setting(s, rng_chance(rng, 0.15), 3, rng);
     /* The sequences should outlast what a trial costs without them. */
     int64_t active_ms = swarm_draw_active_ms(s, 5, 16, rng) +
                         s->calibration.overhead_ns / NS_PER_MS;
 
-    swarm_vary_workload(s, json_get_path(draft, "scenario", "workload"),
-                        s->sequences, 0.8, rng);
+    swarm_vary_workload(s, draft_workload(draft), s->tables.sequence_workload,
+                        0.8, rng);
     swarm_set_window(draft, SWARM_SEQUENCES_MAX_MS);
     swarm_set_window(draft, sequences_add(s, draft, active_ms, composed, rng));
     return draft;
 }
 
-json_t *
+struct draft *
 swarm_draw_walk(const struct swarm *s, bool drawn, struct rng *rng)
 {
-    json_t *draft =
+    struct draft *draft =
         drawn ? swarm_draw_setting(s, false, 1, rng)
-              : swarm_empty_draft(
-                    s, json_object_iter_key(json_object_iter(s->families)),
-                    (unsigned)s->subject->target.node_count);
-    json_t *workload = json_get_path(draft, "scenario", "workload");
+              : swarm_empty_draft(s, s->families.items[0],
+                                  (unsigned)s->subject->target.node_count);
+    json_t *workload = draft_workload(draft);
 
     if (drawn)
         return draft;
     swarm_draw_rate(s, workload, false, rng);
-    swarm_vary_workload(s, workload, json_object_get(s->table, "walk"), 1, rng);
+    swarm_vary_workload(s, workload, s->tables.walk_workload, 1, rng);
     swarm_draw_knobs(s, draft, NULL);
     return draft;
 }
 
-json_t *
+struct draft *
 swarm_draw_control(const struct swarm *s, const char *family, struct rng *rng)
 {
-    json_t *draft =
+    struct draft *draft =
         swarm_empty_draft(s, family, (unsigned)s->subject->target.node_count);
-    json_t *scenario = json_object_get(draft, "scenario");
     int64_t ms = swarm_draw_active_ms(s, 5, 5, rng);
 
-    swarm_draw_rate(s, json_object_get(scenario, "workload"), true, rng);
-    swarm_start_schedule(s, scenario, rng);
+    swarm_draw_rate(s, draft_workload(draft), true, rng);
+    swarm_start_schedule(s, draft, rng);
     swarm_set_window(draft,
                      ms < SWARM_CONTROL_MAX_MS ? ms : SWARM_CONTROL_MAX_MS);
     return draft;
 }
 
-enum swarm_sort { SWARM_INDEPENDENT, SWARM_LISTED, SWARM_COMPOSED };
-
-static json_t *
-swarm_draw_valid(const struct swarm *s, enum swarm_sort sort, struct rng *rng,
-                 struct error *err)
+struct draft *
+swarm_draw(const struct swarm *s, enum swarm_sort sort, struct rng *rng,
+           struct error *err)
 {
     struct error why = {0};
 
     for (unsigned i = 0; i < SWARM_TRIES; i++) {
-        json_auto_t *draft =
+        CLEANUP_DRAFT struct draft *draft =
             sort == SWARM_INDEPENDENT
                 ? swarm_draw_independent(s, rng)
                 : swarm_draw_sequential(s, sort == SWARM_COMPOSED, rng);
@@ -583,30 +577,11 @@ swarm_draw_valid(const struct swarm *s, enum swarm_sort sort, struct rng *rng,
         why = (struct error){0};
         /* Perhaps no sequence has the kinds of this hunt. */
         if (sort != SWARM_INDEPENDENT &&
-            json_array_size(
-                json_get_path(draft, "scenario", "nemesis", "faults")) == 0)
+            json_array_size(draft_faults(draft)) == 0)
             sort = SWARM_INDEPENDENT;
         else if (swarm_check(s, draft, &why) == 0)
             return TAKE(draft);
     }
     error_set(err, ERROR_CONFIG, "no trial can be planned: %s", why.text);
     return NULL;
-}
-
-json_t *
-swarm_draw(const struct swarm *s, struct rng *rng, struct error *err)
-{
-    return swarm_draw_valid(s, SWARM_INDEPENDENT, rng, err);
-}
-
-json_t *
-swarm_draw_sequences(const struct swarm *s, struct rng *rng, struct error *err)
-{
-    return swarm_draw_valid(s, SWARM_LISTED, rng, err);
-}
-
-json_t *
-swarm_draw_moves(const struct swarm *s, struct rng *rng, struct error *err)
-{
-    return swarm_draw_valid(s, SWARM_COMPOSED, rng, err);
 }

@@ -2,97 +2,136 @@
 /* Which trial comes next: a retry, a control, the crash walk or a search. */
 #include "config.h"
 
-#include <string.h>
-
 #include "harness/suites/hunt/hunt-internal.h"
 
 /* Drafts in a row that are too long for the rest of the budget end a hunt. */
 #define HUNT_FIT_TRIES 12
 /* Trials that are drawn blind before the catalogue is used. */
 #define HUNT_BLIND_TRIALS 2
-/* Listed sequences, independent faults, moves and aimed faults take these
- * turns. */
-#define HUNT_TURNS "sismasiamsa"
-/* Before that, each listed sequence gets an early try. */
-#define HUNT_FIRST_TURNS "sssassis"
 /* One draft in so many is a control: in a row they can take a whole budget. */
 #define HUNT_CONTROL_TURN 4
 
-/* Many bugs need no fault, so each workload runs once without any. */
-static json_t *
-hunt_next_control(struct hunt *h)
+enum turn {
+    TURN_INDEPENDENT = SWARM_INDEPENDENT,
+    TURN_LISTED = SWARM_LISTED,
+    TURN_COMPOSED = SWARM_COMPOSED,
+    TURN_AIMED,
+};
+
+/* A hunt opens mostly with listed sequences, so that each gets an early try. */
+static const enum turn turns_opening[] = {
+    TURN_LISTED, TURN_LISTED, TURN_LISTED,      TURN_AIMED,
+    TURN_LISTED, TURN_LISTED, TURN_INDEPENDENT, TURN_LISTED,
+};
+
+/* Then it repeats this cycle. A fixed order gives each sort its share even in a
+ * short hunt. */
+static const enum turn turns_cycle[] = {
+    TURN_LISTED,   TURN_INDEPENDENT, TURN_LISTED,      TURN_COMPOSED,
+    TURN_AIMED,    TURN_LISTED,      TURN_INDEPENDENT, TURN_AIMED,
+    TURN_COMPOSED, TURN_LISTED,      TURN_AIMED,
+};
+
+static struct draft *
+turns_next_retry(struct hunt *h)
 {
-    unsigned index = 0;
-    const char *family;
-    json_t *row;
+    struct draft *draft = NULL;
 
-    json_object_foreach (h->swarm.families, family, row) {
+    while (draft == NULL && h->retries.count > 0) {
+        CLEANUP_DRAFT struct draft *old = drafts_shift(&h->retries);
+
+        draft = swarm_adopt(&h->swarm, old);
+    }
+    return draft;
+}
+
+/* Many bugs need no fault, so each workload runs once without any. */
+static struct draft *
+turns_next_control(struct hunt *h)
+{
+    while (h->turns.controls < h->swarm.families.count) {
+        const char *family = h->swarm.families.items[h->turns.controls++];
         CLEANUP_FREE char *feature = xasprintf("control %s", family);
-        json_t *draft;
+        struct draft *draft;
 
-        if (++index <= h->controls || swarm_trials(&h->swarm, feature) > 0)
+        if (swarm_trials(&h->swarm, feature) > 0)
             continue;
-        h->controls = index;
         draft = swarm_draw_control(&h->swarm, family, &h->rng);
-        json_object_set(json_object_get(draft, "features"), feature,
-                        json_true());
+        counts_add(&draft->features, feature, 1);
         return draft;
     }
     return NULL;
 }
 
-static char
-hunt_next_turn(struct hunt *h)
+static enum turn
+turns_advance(struct hunt *h)
 {
-    unsigned turn = h->turn++;
+    unsigned count = h->turns.searches++;
 
-    return turn < strlen(HUNT_FIRST_TURNS)
-               ? HUNT_FIRST_TURNS[turn]
-               : HUNT_TURNS[turn % strlen(HUNT_TURNS)];
+    if (h->state.options.strategy == HUNT_SWARM)
+        return TURN_INDEPENDENT;
+    return count < ARRAY_LEN(turns_opening)
+               ? turns_opening[count]
+               : turns_cycle[count % ARRAY_LEN(turns_cycle)];
 }
 
-static json_t *
-hunt_next_draft(struct hunt *h, int64_t left_ns)
+static struct draft *
+turns_next_search(struct hunt *h)
 {
-    const char *strategy =
-        json_get_text(json_object_get(h->state, "options"), "strategy");
-    bool only_walks =
-        h->swarm.whole_walk && json_object_size(h->swarm.kinds) == 0;
-    json_t *draft = NULL;
-    char turn;
+    enum turn turn = turns_advance(h);
+    enum swarm_sort sort =
+        turn == TURN_AIMED ? SWARM_INDEPENDENT : (enum swarm_sort)turn;
+    struct draft *draft = NULL;
 
-    while (draft == NULL && json_array_size(h->retries) > 0) {
-        draft = swarm_adopt(&h->swarm, json_array_get(h->retries, 0));
-        json_array_remove(h->retries, 0);
-    }
-    if (draft == NULL && !only_walks && h->drafts++ % HUNT_CONTROL_TURN == 0)
-        draft = hunt_next_control(h);
-    if (draft == NULL &&
-        (h->swarm.whole_walk || strcmp(strategy, "swarm") != 0))
+    if (turn == TURN_AIMED && h->catalogue.trials >= HUNT_BLIND_TRIALS)
+        draft = catalogue_aim(&h->catalogue, &h->swarm, &h->rng);
+    return draft != NULL
+               ? draft
+               : swarm_draw(&h->swarm, sort, &h->rng, &h->pool.failure);
+}
+
+static struct draft *
+turns_next(struct hunt *h, int64_t left_ns)
+{
+    bool walks = h->swarm.whole_walk || h->state.options.strategy != HUNT_SWARM;
+    bool only_walks = h->swarm.whole_walk && h->swarm.kinds.count == 0;
+    struct draft *draft = turns_next_retry(h);
+
+    if (draft == NULL && !only_walks &&
+        h->turns.drafts++ % HUNT_CONTROL_TURN == 0)
+        draft = turns_next_control(h);
+    if (draft == NULL && walks)
         draft = hunt_walk_next(h, left_ns);
-    if (draft != NULL)
-        return draft;
-    turn = strcmp(strategy, "swarm") == 0 ? 'i' : hunt_next_turn(h);
-    if (turn == 's')
-        return swarm_draw_sequences(&h->swarm, &h->rng, &h->pool.failure);
-    if (turn == 'm')
-        return swarm_draw_moves(&h->swarm, &h->rng, &h->pool.failure);
-    if (turn == 'a' &&
-        json_get_int(h->catalogue, "trials") >= HUNT_BLIND_TRIALS)
-        draft = catalogue_aim(h->catalogue, &h->swarm, &h->rng);
-    return draft != NULL ? draft
-                         : swarm_draw(&h->swarm, &h->rng, &h->pool.failure);
+    return draft != NULL ? draft : turns_next_search(h);
 }
 
-json_t *
+static bool
+turns_fits(const struct hunt *h, const struct draft *draft, int64_t left_ns)
+{
+    return draft_window_ms(draft) * NS_PER_MS +
+               h->swarm.calibration.overhead_ns <=
+           left_ns;
+}
+
+struct draft *
 hunt_next_fitting_draft(struct hunt *h, int64_t left_ns)
 {
     for (unsigned i = 0; i < HUNT_FIT_TRIES; i++) {
-        json_auto_t *draft = hunt_next_draft(h, left_ns);
-        int64_t ms = swarm_ms(json_object_get(draft, "scenario"), "window");
+        CLEANUP_DRAFT struct draft *draft = turns_next(h, left_ns);
 
-        if (draft == NULL ||
-            ms * NS_PER_MS + h->swarm.calibration.overhead_ns <= left_ns)
+        if (draft == NULL || turns_fits(h, draft, left_ns))
+            return TAKE(draft);
+    }
+    return NULL;
+}
+
+struct draft *
+hunt_next_excused(struct hunt *h)
+{
+    while (pool_busy(&h->pool) == 0 && h->excused.count > 0) {
+        CLEANUP_DRAFT struct draft *draft = drafts_shift(&h->excused);
+
+        if (turns_fits(h, draft, pool_left_ns(&h->pool)))
             return TAKE(draft);
     }
     return NULL;

@@ -9,26 +9,18 @@
  * A leg costs more than its crashes, so the parts of a hunt divide the
  * episodes, and with them their points. Points of other states come in any
  * episode, and a hash divides them. A part runs the episodes of others last,
- * for its rare points of that kind. The catalogue has the state:
- *
- *   {"round": N, "legs": {LEG: {"tries": N, "done", "fruitful"}},
- *    "points": {NAME: {"operation", "round": 1 + that of its last visit,
- *                      "survived",
- *                      "failed": its node did not recover,
- *                      "earlier": only a former hunt has survived it}},
- *    "of_parts": in a merge, {"I/N": {"round", "legs"}}}
+ * for its rare points of that kind. The state is in walk-progress.h.
  */
 #include "config.h"
 
 #include <math.h>
 #include <sys/param.h>
 
-#include "artifacts/bundle.h"
+#include "base/json-get.h"
 #include "harness/devices/datafs/board.h"
 #include "harness/run/walk.h"
 #include "harness/suites/hunt/hunt-internal.h"
 
-#define ROUNDS_POINTS_MAX 4000
 #define ROUNDS_CRASHES_MAX 100 /* of a trial, by each fault */
 #define ROUNDS_TRIES_MAX 4
 /* A long episode crosses a threshold so often. Lower ones only slow it down. */
@@ -50,95 +42,105 @@ enum rounds_pass {
     ROUNDS_DRAWN, /* the only pass of later rounds */
 };
 
-static json_t *
-rounds_part(const struct hunt *h, const char *name)
-{
-    return tally_row(tally_row(h->catalogue, "walk"), name);
-}
+/* ---- the division among parts ---- */
 
-static int64_t
-rounds_current(const struct hunt *h)
-{
-    return json_get_int(json_object_get(h->catalogue, "walk"), "round");
-}
-
-static struct walk_spec
-rounds_spec(const struct hunt *h, const json_t *draft)
-{
-    return (struct walk_spec){
-        .system = h->subject.system,
-        .node_count =
-            (unsigned)json_get_int(json_object_get(draft, "scenario"), "nodes"),
-        .workload = json_get_text(draft, "family"),
-        .deletes = h->subject.system->deletes &&
-                   json_number_value(json_get_path(
-                       draft, "scenario", "workload", "weights", "delete")) > 0,
-        .failover_ns = calibration_step_ns(&h->swarm.calibration),
-        .kinds = h->swarm.whole_walk ? NULL : h->swarm.kinds,
-        .round = (unsigned)rounds_current(h),
-        .more_rounds = true,
-        .limit = ROUNDS_CRASHES_MAX};
-}
+/* A part has the points of an episode whose hash is 'index' of 'count'. */
+struct rounds_portion {
+    int index; /* from 1; 0: other parts have the episode */
+    int count;
+};
 
 /* These episodes are named after a state that comes in others, too. */
 static bool
 rounds_is_common(const char *episode)
 {
     return strcmp(episode, "restart") == 0 ||
-           strcmp(episode, "first-start") == 0;
+           strcmp(episode, WALK_FIRST_START) == 0;
 }
 
-/* Returns the trigger's keys for this part's points, or NULL for all. With more
- * parts than episodes, several parts share one. */
-static json_t *
-rounds_share_of(const struct hunt *h, const char *episode)
+/* Returns the name without a length: "absence/500" is "absence". To free. */
+static char *
+rounds_stem(const char *episode)
 {
-    const json_t *part = json_object_get(h->state, "part");
-    int index = (int)json_get_int(part, "index") - 1,
-        count = (int)json_get_int(part, "count");
-    json_auto_t *all =
-        count < 2
-            ? NULL
-            : walk_episodes(
-                  &(struct walk_spec){
-                      .system = h->subject.system,
-                      .node_count = (unsigned)h->subject.target.node_count,
-                      .workload = subject_first_family(&h->subject),
-                      .failover_ns = NS_PER_S},
-                  &(struct error){0});
-    json_auto_t *places = json_object(); /* "absence/500" is "absence" */
-    const char *name;
-    json_t *unused;
-    int place, groups;
+    return xasprintf("%.*s", (int)strcspn(episode, "/"), episode);
+}
 
-    if (count < 2)
+/* Lists the episodes that parts divide, which are the same for every draft. */
+static void
+rounds_list_divided(struct hunt *h)
+{
+    const struct walk_spec spec = {
+        .system = h->subject.system,
+        .node_count = (unsigned)h->subject.target.node_count,
+        .workload = subject_first_family(&h->subject),
+        .failover_ns = NS_PER_S};
+    CLEANUP(episodes_release) struct episodes all = {0};
+
+    episodes_load(&all, &spec);
+    FOR_EACH (episode, all) {
+        CLEANUP_FREE char *stem = rounds_stem(episode->name);
+
+        if (!rounds_is_common(episode->name))
+            strings_add(&h->walk.divided, stem);
+    }
+}
+
+/* With more parts than episodes, several parts share one. */
+static struct rounds_portion
+rounds_portion_of(const struct hunt *h, const char *episode)
+{
+    const struct strings *divided = &h->walk.divided;
+    int index = h->state.part.index - 1, count = h->state.part.count;
+    int teams = MAX(1, MIN(count, (int)divided->count)), team = 0;
+    CLEANUP_FREE char *stem = rounds_stem(episode);
+
+    for (size_t i = 0; i < divided->count; i++)
+        if (strcmp(divided->items[i], stem) == 0)
+            team = (int)i % teams;
+    return (struct rounds_portion){
+        .index = index % teams == team ? index / teams + 1 : 0,
+        .count = (count - team + teams - 1) / teams};
+}
+
+/* Returns the trigger's keys for this part's points, or NULL for all. */
+static json_t *
+rounds_portion_keys(const struct hunt *h, const char *episode)
+{
+    const struct part *part = &h->state.part;
+    struct rounds_portion portion = rounds_portion_of(h, episode);
+
+    if (part->count < 2)
         return NULL;
-    json_object_foreach (all, name, unused)
-        if (!rounds_is_common(name) &&
-            json_object_getn(places, name, strcspn(name, "/")) == NULL)
-            json_object_setn_new(
-                places, name, strcspn(name, "/"),
-                json_integer((json_int_t)json_object_size(places)));
-    groups = MAX(1, MIN(count, (int)json_object_size(places)));
-    place = (int)json_integer_value(
-                json_object_getn(places, episode, strcspn(episode, "/"))) %
-            groups;
-    return json_pack("{s:i, s:i, s:i, s:i}", "part", index + 1, "parts", count,
-                     "episode_part",
-                     index % groups == place ? index / groups + 1 : 0,
-                     "episode_parts", (count - place + groups - 1) / groups);
+    return json_pack("{s:i, s:i, s:i, s:i}", "part", part->index, "parts",
+                     part->count, "episode_part", portion.index,
+                     "episode_parts", portion.count);
 }
 
 static bool
 rounds_is_foreign(const struct hunt *h, const char *episode)
 {
-    json_auto_t *share = rounds_share_of(h, episode);
-
-    if (share == NULL || strcmp(episode, "first-start") == 0)
+    if (h->state.part.count < 2 || strcmp(episode, WALK_FIRST_START) == 0)
         return false;
     /* The crashes of any episode lead to restarts. */
     return rounds_is_common(episode) ||
-           json_get_int(share, "episode_part") == 0;
+           rounds_portion_of(h, episode).index == 0;
+}
+
+/* ---- the next leg ---- */
+
+static char *
+rounds_leg_name(const char *episode, enum rounds_pass pass)
+{
+    return xasprintf("%s %d", episode, pass);
+}
+
+static struct walk_leg
+rounds_leg(const struct hunt *h, const char *episode, enum rounds_pass pass)
+{
+    CLEANUP_FREE char *name = rounds_leg_name(episode, pass);
+    const struct walk_leg *leg = DICT_GET(h->catalogue.walk.at.legs, name);
+
+    return leg == NULL ? (struct walk_leg){0} : *leg;
 }
 
 /* Counts the lanes that run this leg; NULL: any. */
@@ -147,266 +149,219 @@ rounds_running(const struct hunt *h, const char *leg)
 {
     unsigned count = 0;
 
-    for (const struct lane *l = h->pool.lanes; l < h->pool.lanes + LANES_MAX;
-         l++)
-        count += l->trial != NULL && json_object_get(l->ctx, "leg") != NULL &&
-                 (leg == NULL || json_get_is(l->ctx, "leg", leg));
+    for (size_t i = 0; i < LANES_MAX; i++) {
+        const struct draft *draft = hunt_draft_of(&h->pool.lanes[i]);
+
+        count += draft != NULL && draft->leg != NULL &&
+                 (leg == NULL || strcmp(draft->leg, leg) == 0);
+    }
     return count;
 }
 
 /* A further length is tried if the one before it led to no new point: it may
  * not have reached the system's thresholds. Small knob values need none. */
 static bool
-rounds_wants(const struct hunt *h, const json_t *episode, enum rounds_pass pass)
+rounds_wants(const struct hunt *h, const struct episode *episode,
+             enum rounds_pass pass)
 {
-    const char *shorter = json_get_string(episode, "extends");
-    CLEANUP_FREE char *name = NULL;
-    const json_t *leg;
+    struct walk_leg shorter;
 
-    if (shorter == NULL)
-        return !json_get_bool(episode, "opt_in") || h->swarm.first_start;
-    name = xasprintf("%s %d", shorter, pass);
-    leg = json_object_get(rounds_part(h, "legs"), name);
-    return pass >= ROUNDS_DEFAULT && json_get_bool(leg, "done") &&
-           !json_get_bool(leg, "fruitful");
+    if (episode->extends == NULL)
+        return !episode->opt_in || h->swarm.first_start;
+    shorter = rounds_leg(h, episode->extends, pass);
+    return pass >= ROUNDS_DEFAULT && shorter.done && !shorter.fruitful;
+}
+
+/* Returns the pass's open episode with the fewest tries, or NULL. */
+static const struct episode *
+rounds_choose(const struct hunt *h, const struct episodes *episodes,
+              enum rounds_pass pass, bool foreign)
+{
+    const struct episode *best = NULL;
+    int64_t fewest = ROUNDS_TRIES_MAX;
+
+    FOR_EACH (episode, *episodes) {
+        CLEANUP_FREE char *name = rounds_leg_name(episode->name, pass);
+        struct walk_leg leg = rounds_leg(h, episode->name, pass);
+
+        if (leg.done || leg.tries >= fewest || rounds_running(h, name) > 0 ||
+            !rounds_wants(h, episode, pass) ||
+            rounds_is_foreign(h, episode->name) != foreign ||
+            (foreign && episode->follow_up))
+            continue;
+        fewest = leg.tries;
+        best = episode;
+    }
+    return best;
 }
 
 /* Returns the points that the round has visited. The state on disk at a point
  * that has failed would end every episode, so its whole context is skipped. */
 static json_t *
-rounds_skipped(const struct hunt *h, bool by_operation)
+rounds_skipped(const struct walk_progress *w, bool by_operation)
 {
-    json_auto_t *set = json_object();
-    json_t *words = json_array(), *point;
-    const char *name;
+    CLEANUP(strings_release) struct strings words = {0};
 
-    json_object_foreach (rounds_part(h, "points"), name, point) {
-        const char *operation = json_get_string_or(point, "operation", name);
+    FOR_EACH (point, w->points) {
+        const char *operation =
+            point->operation == NULL ? point->name : point->operation;
         const char *context = board_context_of(operation);
 
-        if (json_get_bool(point, "failed"))
-            json_object_set(set, context[0] == '\0' ? operation : context,
-                            point);
-        else if (json_get_int(point, "round") > rounds_current(h))
-            json_object_set(
-                set, by_operation && context != operation ? operation : name,
-                point);
+        if (point->failed)
+            strings_add(&words, context[0] == '\0' ? operation : context);
+        else if (point->round > w->at.round)
+            strings_add(&words, by_operation && context != operation
+                                    ? operation
+                                    : point->name);
     }
-    json_object_foreach (set, name, point)
-        json_array_append_new(words, json_string(name));
-    return words;
+    return strings_to_json(&words);
 }
 
-/* Returns the pass's open episode with the fewest tries, or NULL. */
-static const char *
-rounds_choose(const struct hunt *h, json_t *episodes, enum rounds_pass pass,
-              bool foreign)
+static struct walk_spec
+rounds_spec(const struct hunt *h, const struct draft *draft)
 {
-    int64_t fewest = ROUNDS_TRIES_MAX;
-    const char *name, *best = NULL;
-    json_t *episode;
+    const json_t *deletes =
+        json_get_path(draft_workload(draft), "weights", "delete");
 
-    json_object_foreach (episodes, name, episode) {
-        CLEANUP_FREE char *leg = xasprintf("%s %d", name, pass);
-        const json_t *state = json_object_get(rounds_part(h, "legs"), leg);
+    return (struct walk_spec){
+        .system = h->subject.system,
+        .node_count = draft_node_count(draft),
+        .workload = draft->family,
+        .deletes = h->subject.system->deletes && json_number_value(deletes) > 0,
+        .failover_ns = calibration_step_ns(&h->swarm.calibration),
+        .kinds = h->swarm.whole_walk ? NULL : &h->swarm.kinds,
+        .round = (unsigned)h->catalogue.walk.at.round,
+        .more_rounds = true,
+        .limit = ROUNDS_CRASHES_MAX};
+}
 
-        if (json_get_bool(state, "done") ||
-            json_get_int(state, "tries") >= fewest ||
-            rounds_running(h, leg) > 0 || !rounds_wants(h, episode, pass) ||
-            rounds_is_foreign(h, name) != foreign ||
-            (foreign && json_get_bool(episode, "follow_up")))
-            continue;
-        fewest = json_get_int(state, "tries");
-        best = name;
-    }
-    return best;
+/* Gives the draft the knob values, the window and the faults of a leg. */
+static void
+rounds_plan_leg(const struct hunt *h, struct draft *draft,
+                const struct episode *episode, enum rounds_pass pass,
+                int64_t left_ms)
+{
+    struct walk_spec spec = rounds_spec(h, draft);
+    json_auto_t *portion = rounds_portion_keys(h, episode->name);
+    CLEANUP_FREE char *own_points = xasprintf("%s: ", episode->name);
+    int64_t window_ms = episode->patience_ms +
+                        ROUNDS_WINDOW_STEPS * spec.failover_ns / NS_PER_MS;
+
+    /* A follow-up needs a cluster that lasts. It crashes at no routine point,
+     * and has the default knob values before the small ones. */
+    spec.share = portion;
+    spec.points = episode->follow_up ? own_points : NULL;
+    spec.sparse = pass == ROUNDS_NOVEL && !episode->follow_up;
+    if (pass == ROUNDS_SMALL || spec.sparse)
+        swarm_shrink_knobs(&h->swarm, draft,
+                           (double)episode->length / ROUNDS_CROSSINGS);
+    walk_adapt_workload(draft_workload(draft));
+    draft_set_window(draft, MIN(window_ms, left_ms));
+    draft_set_schedule(draft,
+                       walk_schedule(&spec, episode->name, &(struct error){0}));
+    json_object_del(draft->scenario, "liveness");
+    json_object_set_new(draft->scenario, "skip_crash_points",
+                        rounds_skipped(&h->catalogue.walk, spec.sparse));
+    draft->episode = xstrdup(episode->name);
+    draft->leg = rounds_leg_name(episode->name, pass);
+    draft->round = spec.round;
 }
 
 /* Returns a draft of the pass's next leg, or NULL. */
-static json_t *
-rounds_draft(struct hunt *h, enum rounds_pass pass, bool foreign,
-             int64_t left_ms)
+static struct draft *
+rounds_next_of_pass(struct hunt *h, enum rounds_pass pass, bool foreign,
+                    int64_t left_ms)
 {
-    json_auto_t *draft =
+    CLEANUP_DRAFT struct draft *draft =
         swarm_draw_walk(&h->swarm, pass == ROUNDS_DRAWN, &h->rng);
-    struct walk_spec spec = rounds_spec(h, draft);
-    struct error ignored = {0};
-    json_auto_t *episodes = walk_episodes(&spec, &ignored);
-    const char *name = rounds_choose(h, episodes, pass, foreign);
-    json_auto_t *share = name == NULL ? NULL : rounds_share_of(h, name);
-    json_t *scenario = json_object_get(draft, "scenario");
-    const json_t *episode = json_object_get(episodes, name);
-    bool follows = json_get_bool(episode, "follow_up");
-    int64_t window_ms = json_get_int(episode, "patience_ms") +
-                        ROUNDS_WINDOW_STEPS * spec.failover_ns / NS_PER_MS;
-    CLEANUP_FREE char *own = NULL;
+    const struct walk_spec spec = rounds_spec(h, draft);
+    CLEANUP(episodes_release) struct episodes episodes = {0};
+    const struct episode *episode;
 
-    h->swarm.can_walk = episodes != NULL;
-    if (name == NULL ||
-        (pass == ROUNDS_DEFAULT &&
-         json_array_size(json_object_get(draft, "choices")) == 0))
+    h->swarm.can_walk = episodes_load(&episodes, &spec);
+    episode = rounds_choose(h, &episodes, pass, foreign);
+    /* Without knobs, the default pass would repeat the one before it. */
+    if (episode == NULL ||
+        (pass == ROUNDS_DEFAULT && draft->choices.count == 0))
         return NULL;
-    /* A follow-up needs a cluster that lasts. It crashes at no routine point,
-     * and has the default knob values before the small ones. */
-    own = xasprintf("%s: ", name);
-    spec.share = share;
-    spec.points = follows ? own : NULL;
-    spec.sparse = pass == ROUNDS_NOVEL && !follows;
-    if (pass == ROUNDS_SMALL || spec.sparse)
-        swarm_shrink_knobs(&h->swarm, draft,
-                           json_get_number(episode, "length") /
-                               ROUNDS_CROSSINGS);
-    h->walked_far |= pass != ROUNDS_NOVEL;
-    walk_adapt_workload(json_object_get(scenario, "workload"));
-    json_object_del(scenario, "liveness");
-    json_object_update_new(
-        scenario,
-        json_pack("{s:o, s:o, s:o}", "window",
-                  swarm_duration(MIN(window_ms, left_ms)), "nemesis",
-                  walk_schedule(&spec, name, &ignored), "skip_crash_points",
-                  rounds_skipped(h, spec.sparse)));
-    json_object_update_new(draft,
-                           json_pack("{s:s, s:o, s:i}", "episode", name, "leg",
-                                     json_sprintf("%s %d", name, pass), "round",
-                                     (int)spec.round));
+    rounds_plan_leg(h, draft, episode, pass, left_ms);
+    h->walk.beyond_first_pass |= pass != ROUNDS_NOVEL;
     return TAKE(draft);
 }
+
+static struct draft *
+rounds_next_of_round(struct hunt *h, bool foreign, int64_t left_ms)
+{
+    struct draft *draft = NULL;
+
+    if (h->catalogue.walk.at.round > 0)
+        return rounds_next_of_pass(h, ROUNDS_DRAWN, foreign, left_ms);
+    for (enum rounds_pass p = ROUNDS_NOVEL;
+         draft == NULL && p <= ROUNDS_DEFAULT; p++)
+        draft = rounds_next_of_pass(h, p, foreign, left_ms);
+    return draft;
+}
+
+/* ---- the walk's share of the lanes ---- */
 
 static double
 rounds_share(const struct hunt *h)
 {
-    if (json_object_size(h->swarm.kinds) == 0)
+    if (h->swarm.kinds.count == 0)
         return 1;
-    return h->walked_far ? ROUNDS_LATER_SHARE : ROUNDS_FIRST_SHARE;
+    return h->walk.beyond_first_pass ? ROUNDS_LATER_SHARE : ROUNDS_FIRST_SHARE;
 }
 
 /* Shrinks have a share of their own. */
 void
 hunt_walk_tick(struct hunt *h)
 {
-    h->walk_debt += rounds_running(h, NULL);
-    for (const struct lane *l = h->pool.lanes; l < h->pool.lanes + LANES_MAX;
-         l++)
-        h->walk_debt -= l->trial == NULL ? 0 : rounds_share(h);
+    h->walk.debt += rounds_running(h, NULL);
+    for (size_t i = 0; i < LANES_MAX; i++)
+        if (h->pool.lanes[i].trial != NULL)
+            h->walk.debt -= rounds_share(h);
 }
 
-json_t *
+struct draft *
 hunt_walk_next(struct hunt *h, int64_t left_ns)
 {
     int64_t left_ms = (left_ns - h->swarm.calibration.overhead_ns) / NS_PER_MS;
     double lanes = rounds_share(h) * h->pool.allowed;
-    json_t *draft = NULL;
+    struct walk_position *at = &h->catalogue.walk.at;
+    unsigned running = rounds_running(h, NULL);
 
     if (left_ms < ROUNDS_WINDOW_MIN_MS ||
-        rounds_running(h, NULL) >=
-            (h->walk_debt > 0 ? floor(lanes) : ceil(lanes)))
+        running >= (h->walk.debt > 0 ? floor(lanes) : ceil(lanes)))
         return NULL;
+    if (h->state.part.count > 1 && h->walk.divided.count == 0)
+        rounds_list_divided(h);
+    /* If this round has no leg left, the next one begins. */
     for (unsigned i = 0; i < 2 && h->swarm.can_walk; i++) {
-        bool first = rounds_current(h) == 0;
-        enum rounds_pass last = first ? ROUNDS_DEFAULT : ROUNDS_DRAWN;
+        struct draft *draft = rounds_next_of_round(h, false, left_ms);
 
-        for (int foreign = 0;
-             foreign <= (json_object_get(h->state, "part") != NULL); foreign++)
-            for (enum rounds_pass p = first ? ROUNDS_NOVEL : ROUNDS_DRAWN;
-                 draft == NULL && p <= last; p++)
-                draft = rounds_draft(h, p, foreign, left_ms);
+        if (draft == NULL && h->state.part.count > 0)
+            draft = rounds_next_of_round(h, true, left_ms);
         if (draft != NULL || !h->swarm.can_walk ||
-            (first && rounds_running(h, NULL) > 0))
-            break;
-        tally_add(json_object_get(h->catalogue, "walk"), "round", 1);
-        json_object_clear(rounds_part(h, "legs"));
-        h->rounds++;
+            (at->round == 0 && running > 0))
+            return draft;
+        at->round++;
+        dict_release(&at->legs.dict);
+        h->walk.ended_a_round = true;
     }
-    return draft;
+    return NULL;
 }
 
 unsigned
-hunt_walk_learn(struct hunt *h, json_t *draft, const char *bundle)
+hunt_walk_learn(struct hunt *h, struct draft *draft,
+                const struct trial_bundle *b)
 {
-    CLEANUP_FREE char *path =
-        xasprintf("%s/" BUNDLE_CRASH_POINTS, bundle == NULL ? "" : bundle);
-    json_auto_t *walk = json_load_file(path, 0, NULL);
-    json_t *points = rounds_part(h, "points"), *seen, *leg;
-    size_t before = json_object_size(points);
-    const char *name, *state;
+    unsigned new_count = walk_learn(&h->catalogue.walk, draft, b);
 
-    json_object_foreach (json_object_get(walk, "points"), name, seen) {
-        json_t *point = json_object_size(points) < ROUNDS_POINTS_MAX
-                            ? tally_row(points, name)
-                            : json_object_get(points, name);
-
-        json_object_set(point, "operation", json_object_get(seen, "operation"));
-        if (json_object_get(seen, "node") == NULL)
-            continue;
-        tally_add(h->state, "aimed_faults", 1);
-        json_object_set_new(
-            point, "round",
-            json_integer(MAX(json_get_int(point, "round"),
-                             json_get_int(draft, "round") + 1)));
-        if (json_get_is(seen, "result", "survived"))
-            json_object_update_new(point, json_pack("{s:b, s:b}", "survived",
-                                                    true, "earlier", false));
-        if (json_get_is(seen, "result", "failed")) {
-            json_object_set(point, "failed", json_true());
-            json_object_set_new(draft, "failed_point", json_string(name));
-        }
-    }
-    leg = json_get_int(draft, "round") == rounds_current(h)
-              ? tally_row(rounds_part(h, "legs"), json_get_string(draft, "leg"))
-              : NULL;
-    state = json_get_text(json_object_get(walk, "episodes"),
-                          json_get_text(draft, "episode"));
-    tally_add(leg, "tries", 1);
-    if (strcmp(state, "finished") == 0 || strcmp(state, "not injected") == 0)
-        json_object_set(leg, "done", json_true());
-    if (json_object_size(points) > before)
-        json_object_set(leg, "fruitful", json_true());
+    FOR_EACH (point, b->points)
+        h->state.aimed_faults += point->node != NULL;
     /* A system without files has no crash points. */
-    if (json_object_size(points) == 0 && walk != NULL && h->rounds > 0)
+    if (b->walked && h->walk.ended_a_round &&
+        h->catalogue.walk.points.count == 0)
         h->swarm.can_walk = false;
-    return (unsigned)(json_object_size(points) - before);
-}
-
-void
-hunt_walk_inherit(struct hunt *h)
-{
-    const json_t *part = json_object_get(h->state, "part");
-    CLEANUP_FREE char *own =
-        xasprintf("%d/%d", (int)json_get_int(part, "index"),
-                  (int)json_get_int(part, "count"));
-    json_t *walk = json_object_get(h->catalogue, "walk"), *point;
-    const char *name;
-
-    json_object_update(walk, json_get_path(walk, "of_parts", own));
-    json_object_del(walk, "of_parts");
-    json_object_foreach (rounds_part(h, "points"), name, point) {
-        if (json_get_bool(point, "failed"))
-            json_object_clear(point);
-        json_object_set(point, "earlier", json_true());
-    }
-}
-
-void
-hunt_walk_summarize(struct hunt *h)
-{
-    json_t *sums =
-               json_pack("{s:I, s:i, s:i, s:i, s:i, s:[]}", "round",
-                         (json_int_t)rounds_current(h) + 1, "seen", 0,
-                         "visited", 0, "survived", 0, "earlier", 0, "failed"),
-           *point;
-    const char *name;
-
-    json_object_foreach (rounds_part(h, "points"), name, point) {
-        bool failed = json_get_bool(point, "failed");
-        bool survived = json_get_bool(point, "survived") && !failed;
-
-        tally_add(sums, "seen", 1);
-        tally_add(sums, "visited", json_get_int(point, "round") > 0);
-        tally_add(sums, "survived", survived);
-        tally_add(sums, "earlier", survived && json_get_bool(point, "earlier"));
-        if (failed)
-            json_array_append_new(json_object_get(sums, "failed"),
-                                  json_string(name));
-    }
-    json_object_set_new(h->state, "crash_points", sums);
+    return new_count;
 }

@@ -105,25 +105,15 @@ groups_explains(const struct finding_cause *a, const struct finding_cause *b)
            groups_faults_suffice(b->needs, a);
 }
 
-static int
-groups_compare_strings(const struct strings *a, const struct strings *b)
-{
-    int order = COMPARE(a->count, b->count);
-
-    for (size_t i = 0; order == 0 && i < a->count; i++)
-        order = strcmp(a->items[i], b->items[i]);
-    return order;
-}
-
 /* The smallest scenario comes first, and then the one that shows most. */
 static int
 groups_compare_causes(const void *left, const void *right)
 {
     const struct finding_cause *const *a = left, *const *b = right;
-    int order = groups_compare_strings((*a)->needs, (*b)->needs);
+    int order = strings_compare((*a)->needs, (*b)->needs);
 
     if (order == 0)
-        order = groups_compare_strings((*b)->shows, (*a)->shows);
+        order = strings_compare((*b)->shows, (*a)->shows);
     return order != 0 ? order : strcmp((*a)->signature, (*b)->signature);
 }
 

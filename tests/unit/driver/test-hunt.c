@@ -5,10 +5,11 @@
 #include "artifacts/bundle.h"
 #include "base/arena.h"
 #include "base/file.h"
-#include "base/json-get.h"
+#include "base/tally.h"
 #include "harness/run/parts.h"
 #include "harness/run/walk.h"
 #include "harness/suites/hunt/hunt-internal.h"
+#include "harness/suites/hunt/swarm-internal.h"
 #include "nemesis/fault/fault.h"
 #include "tests/lib/tap.h"
 
@@ -17,9 +18,7 @@
 static char dir[] = "/tmp/ordeal-test-hunt-XXXXXX";
 
 struct fixture {
-    struct subject subject;
-    struct swarm swarm;
-    struct rng rng;
+    struct hunt h;
     struct error err;
 };
 
@@ -28,25 +27,28 @@ setup(struct fixture *f, const char *system, const char *provider,
       const char *nemesis)
 {
     const struct target target = {.system = system, .provider = provider};
-    json_auto_t *options = json_pack("{s:s*}", "nemesis", nemesis);
+    struct swarm_options *options = &f->h.state.options.swarm;
 
-    *f = (struct fixture){0};
-    rng_init(&f->rng, 7);
-    CHECK_OK(subject_open(&f->subject, &target, &f->err), &f->err);
-    CHECK_OK(swarm_open(&f->swarm, &f->subject, options, &f->err), &f->err);
+    *f = (struct fixture){.h.state.options.strategy = HUNT_AIMED,
+                          .h.pool.lock_fd = -1};
+    string_set(&options->nemesis, nemesis);
+    rng_init(&f->h.rng, 7);
+    CHECK_OK(subject_open(&f->h.subject, &target, &f->err), &f->err);
+    CHECK_OK(swarm_open(&f->h.swarm, &f->h.subject, options, &f->err), &f->err);
+    f->h.swarm.knob_yields = &f->h.catalogue.yields;
+    f->h.swarm.sizes = &f->h.state.sizes;
 }
 
 static void
 teardown(struct fixture *f)
 {
-    swarm_release(&f->swarm);
-    subject_release(&f->subject);
+    hunt_close(&f->h);
 }
 
-static json_t *
-faults_of(const json_t *draft)
+static struct draft *
+draw(struct fixture *f, enum swarm_sort sort)
 {
-    return json_get_path(draft, "scenario", "nemesis", "faults");
+    return swarm_draw(&f->h.swarm, sort, &f->h.rng, &f->err);
 }
 
 /* Returns {FAULT: count} of DRAWS trials, each of which 'run' must accept. */
@@ -57,25 +59,24 @@ draw_many(struct fixture *f)
     size_t k;
 
     for (unsigned i = 0; i < DRAWS; i++) {
-        json_auto_t *draft = swarm_draw(&f->swarm, &f->rng, &f->err);
+        CLEANUP_DRAFT struct draft *draft = draw(f, SWARM_INDEPENDENT);
         struct scenario *s =
             draft == NULL
                 ? NULL
-                : scenario_from_json(
-                      "draft", json_object_get(draft, "scenario"), &f->err);
+                : scenario_from_json("draft", draft->scenario, &f->err);
 
         CHECK_OK(s == NULL ? -1 : parts_check(s, &f->err), &f->err);
         scenario_free(s);
-        json_array_foreach (faults_of(draft), k, entry) {
+        json_array_foreach (draft_faults(draft), k, entry) {
             const char *name = json_get_text(entry, "fault");
 
             if (fault_find(name) != NULL) /* not a control */
                 tally_add(counts, name, 1);
             CHECK(strcmp(name, "member-replace") != 0 ||
-                  json_get_int(json_get_path(draft, "scenario", "nemesis"),
+                  json_get_int(json_get_path(draft->scenario, "nemesis"),
                                "max_concurrent") == 1);
             CHECK(!json_get_is(entry, "links", "clients") ||
-                  !json_get_is(draft, "family", "lock"));
+                  !string_is(draft->family, "lock"));
         }
     }
     return counts;
@@ -136,24 +137,23 @@ static void
 test_every_workload_gets_its_share(void)
 {
     struct fixture f;
-    const char *name;
-    json_t *row;
 
     setup(&f, "etcd", "local", "kill");
     for (unsigned i = 0; i < 100; i++) {
-        json_auto_t *draft = swarm_draw(&f.swarm, &f.rng, &f.err);
+        CLEANUP_DRAFT struct draft *draft = draw(&f, SWARM_INDEPENDENT);
 
-        swarm_record(&f.swarm, draft, false);
+        swarm_record(&f.h.swarm, draft, false);
     }
-    json_object_foreach (f.swarm.families, name, row) {
+    FOR_EACH (name, f.h.swarm.families) {
         CLEANUP_FREE char *feature = xasprintf("workload %s", name);
-        json_auto_t *control = swarm_draw_control(&f.swarm, name, &f.rng);
+        CLEANUP_DRAFT struct draft *control =
+            swarm_draw_control(&f.h.swarm, name, &f.h.rng);
 
-        CHECK(swarm_trials(&f.swarm, feature) >= 2);
-        CHECK_OK(swarm_check(&f.swarm, control, &f.err), &f.err);
+        CHECK(swarm_trials(&f.h.swarm, feature) >= 2);
+        CHECK_OK(swarm_check(&f.h.swarm, control, &f.err), &f.err);
     }
-    CHECK(swarm_trials(&f.swarm, "workload set") >
-          swarm_trials(&f.swarm, "workload unique_ids"));
+    CHECK(swarm_trials(&f.h.swarm, "workload set") >
+          swarm_trials(&f.h.swarm, "workload unique_ids"));
     teardown(&f);
 }
 
@@ -166,13 +166,14 @@ test_times_follow_the_failover(void)
         struct fixture f;
 
         setup(&f, "etcd", "local", "kill");
-        f.swarm.calibration.scale_ns = (slow ? 10 : 1) * NS_PER_S;
-        f.swarm.calibration.start_ns = 0;
+        f.h.swarm.calibration.scale_ns = (slow ? 10 : 1) * NS_PER_S;
+        f.h.swarm.calibration.start_ns = 0;
         for (unsigned i = 0; i < DRAWS; i++) {
-            json_auto_t *draft = swarm_draw(&f.swarm, &f.rng, &f.err);
+            CLEANUP_DRAFT struct draft *draft = draw(&f, SWARM_INDEPENDENT);
 
-            sums[slow] +=
-                swarm_ms(json_array_get(faults_of(draft), 0), "duration");
+            const json_t *first = json_array_get(draft_faults(draft), 0);
+
+            sums[slow] += atoll(json_get_text(first, "duration"));
         }
         teardown(&f);
     }
@@ -182,13 +183,14 @@ test_times_follow_the_failover(void)
 static void
 test_what_causes_findings_is_drawn_less(void)
 {
-    json_auto_t *guilty = json_pack("{s:{s:b}}", "features", "kind kill", 1);
+    CLEANUP_DRAFT struct draft *guilty = xcalloc(1, sizeof(*guilty));
     json_auto_t *counts = NULL;
     struct fixture f;
 
     setup(&f, "etcd", "local", "kill,pause");
+    draft_add_feature(guilty, "kind", "kill");
     for (unsigned i = 0; i < 5; i++)
-        swarm_record(&f.swarm, guilty, true);
+        swarm_record(&f.h.swarm, guilty, true);
     counts = draw_many(&f);
     CHECK(json_get_int(counts, "pause") > 5 * json_get_int(counts, "kill"));
     teardown(&f);
@@ -198,29 +200,24 @@ test_what_causes_findings_is_drawn_less(void)
 static void
 check_steps_are_planned(const char *provider, const char *except)
 {
-    json_auto_t *table = NULL;
     struct fixture f;
-    const char *name;
-    json_t *row, *step;
+    json_t *step;
     size_t i;
 
     setup(&f, "nats", provider, NULL);
-    table = json_incref(json_object_get(f.swarm.sequences, "sequences"));
-    json_object_del(table, except);
-    json_object_foreach (table, name, row) {
-        json_object_set_new(f.swarm.sequences, "sequences",
-                            json_pack("{s:O}", name, row));
-        json_object_del(row, "last");
-        json_object_del(row, "min_nodes");
-        for (unsigned k = 0; k < 8; k++) {
-            json_auto_t *draft = swarm_draw_sequences(&f.swarm, &f.rng, &f.err);
-            const json_t *steps = json_object_get(row, "steps");
+    FOR_EACH (row, f.h.swarm.tables.sequences) {
+        for (unsigned k = 0; k < 8 && strcmp(row->name, except) != 0; k++) {
+            CLEANUP_DRAFT struct draft *draft = draw(&f, SWARM_LISTED);
+            const json_t *steps = row->steps;
 
-            CHECK_INT(json_array_size(faults_of(draft)),
+            json_array_clear(draft_faults(draft));
+            draft_set_window(draft, 3600000);
+            sequence_add(&f.h.swarm, draft, steps, 1000, &f.h.rng);
+            CHECK_INT(json_array_size(draft_faults(draft)),
                       json_array_size(steps));
             json_array_foreach (steps, i, step)
                 CHECK((json_object_get(step, "until") == NULL) ==
-                      (json_object_get(json_array_get(faults_of(draft), i),
+                      (json_object_get(json_array_get(draft_faults(draft), i),
                                        "until") == NULL));
         }
     }
@@ -238,26 +235,22 @@ static void
 test_sequences_take_turns_without_a_primary_too(void)
 {
     static const char *const systems[] = {"etcd", "rabbitmq"};
-    json_auto_t *sizes = json_pack("{s:b}", "5", true);
 
     for (size_t i = 0; i < ARRAY_LEN(systems); i++) {
         struct fixture f;
-        const char *name;
-        json_t *table, *row;
 
         setup(&f, systems[i], "local", NULL);
-        f.swarm.sizes = sizes;
-        table = json_object_get(f.swarm.sequences, "sequences");
-        for (size_t k = 0; k < 2 * json_object_size(table); k++) {
-            json_auto_t *draft = swarm_draw_sequences(&f.swarm, &f.rng, &f.err);
+        counts_add(&f.h.state.sizes, "5", 1);
+        for (size_t k = 0; k < 2 * f.h.swarm.tables.sequences.count; k++) {
+            CLEANUP_DRAFT struct draft *draft = draw(&f, SWARM_LISTED);
 
-            CHECK(json_array_size(faults_of(draft)) > 0);
-            swarm_record(&f.swarm, draft, false);
+            CHECK(json_array_size(draft_faults(draft)) > 0);
+            swarm_record(&f.h.swarm, draft, false);
         }
-        json_object_foreach (table, name, row) {
-            CLEANUP_FREE char *feature = xasprintf("sequence %s", name);
+        FOR_EACH (row, f.h.swarm.tables.sequences) {
+            CLEANUP_FREE char *feature = xasprintf("sequence %s", row->name);
 
-            CHECK(json_object_get(f.swarm.features, feature) != NULL);
+            CHECK(swarm_trials(&f.h.swarm, feature) > 0);
         }
         teardown(&f);
     }
@@ -274,10 +267,10 @@ test_moves_compose_to_a_depth_of_five(void)
 
     setup(&f, "nats", "local", NULL);
     for (unsigned i = 0; i < DRAWS; i++) {
-        json_auto_t *draft = swarm_draw_moves(&f.swarm, &f.rng, &f.err);
+        CLEANUP_DRAFT struct draft *draft = draw(&f, SWARM_COMPOSED);
 
         CHECK(draft != NULL);
-        json_array_foreach (faults_of(draft), k, entry) {
+        json_array_foreach (draft_faults(draft), k, entry) {
             const char *label = json_get_text(entry, "label");
 
             json_object_setn_new(seen, label, strcspn(label, "-"), json_true());
@@ -311,7 +304,7 @@ test_etcd_has_every_episode(void)
     struct fixture f;
 
     setup(&f, "etcd", "local", NULL);
-    spec.system = f.subject.system;
+    spec.system = f.h.subject.system;
     three = walk_episodes(&spec, &f.err);
     for (size_t i = 0; i < ARRAY_LEN(names); i++)
         CHECK(json_object_get(three, names[i]) != NULL);
@@ -325,86 +318,94 @@ test_etcd_has_every_episode(void)
 static void
 test_a_walk_is_adopted_only_with_its_faults(void)
 {
-    json_auto_t *old = NULL, *again = NULL;
+    CLEANUP_DRAFT struct draft *old = NULL, *again = NULL;
     struct fixture f;
 
     setup(&f, "etcd", "local", "crash,power");
-    old = swarm_draw_walk(&f.swarm, false, &f.rng);
-    json_object_set_new(old, "leg", json_string("restart 0"));
-    json_object_set_new(json_object_get(old, "scenario"), "nemesis",
+    old = swarm_draw_walk(&f.h.swarm, false, &f.h.rng);
+    old->leg = xstrdup("restart 0");
+    json_object_set_new(old->scenario, "nemesis",
                         json_pack("{s:[{s:s, s:s, s:s}]}", "faults", "fault",
                                   "power-cut", "at", "0s", "duration", "1ms"));
-    again = swarm_adopt(&f.swarm, old);
+    again = swarm_adopt(&f.h.swarm, old);
     CHECK(again != NULL);
     teardown(&f);
     setup(&f, "etcd", "local", "crash");
-    CHECK(swarm_adopt(&f.swarm, old) == NULL);
-    CHECK(swarm_adopt(&f.swarm, again) == NULL);
+    CHECK(swarm_adopt(&f.h.swarm, old) == NULL);
+    CHECK(swarm_adopt(&f.h.swarm, again) == NULL);
     teardown(&f);
 }
 
-/* Ends a leg of the walk with this point. Returns the next leg. */
-static json_t *
-walk_leg(struct hunt *h, json_t *draft, const char *name, const char *operation,
-         const char *result)
+/* Loads the directory as a bundle whose window is 1 s to 9 s. */
+static void
+load_bundle(struct trial_bundle *b)
 {
-    json_auto_t *ended = draft,
-                *file = json_pack("{s:{s:s}, s:{s:{s:s, s:s, s:s}}}",
-                                  "episodes", json_get_text(draft, "episode"),
-                                  "finished", "points", name, "operation",
-                                  operation, "node", "n1", "result", result);
+    json_auto_t *manifest = json_pack(
+        "{s:[{s:s, s:I, s:I}]}", "phases", "phase", "load", "start_ns",
+        (json_int_t)NS_PER_S, "duration_ns", (json_int_t)(8 * NS_PER_S));
+    CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_MANIFEST, dir);
+
+    CHECK_INT(json_dump_file(manifest, path, 0), 0);
+    CHECK(trial_bundle_load(b, dir));
+}
+
+/* Ends a leg of the walk with this point. Returns the next leg. */
+static struct draft *
+walk_leg(struct hunt *h, struct draft *draft, const char *name,
+         const char *operation, const char *result)
+{
+    CLEANUP(trial_bundle_release) struct trial_bundle b = {0};
+    CLEANUP_DRAFT struct draft *ended = draft;
+    json_auto_t *file =
+        json_pack("{s:{s:s}, s:{s:{s:s, s:s, s:s}}}", "episodes",
+                  draft->episode, "finished", "points", name, "operation",
+                  operation, "node", "n1", "result", result);
     CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_CRASH_POINTS, dir);
 
     CHECK_INT(json_dump_file(file, path, 0), 0);
-    hunt_walk_learn(h, ended, dir);
+    load_bundle(&b);
+    hunt_walk_learn(h, ended, &b);
     return hunt_walk_next(h, 3600 * NS_PER_S);
 }
 
 static bool
-skips(const json_t *draft, const char *word)
+skips(const struct draft *draft, const char *word)
 {
-    return json_array_has(json_get_path(draft, "scenario", "skip_crash_points"),
+    return json_array_has(json_get_path(draft->scenario, "skip_crash_points"),
                           word);
 }
 
 static void
 test_the_walk_visits_new_operations_first(void)
 {
-    json_auto_t *catalogue = json_object(), *state = json_object(),
-                *draft = NULL;
+    CLEANUP_DRAFT struct draft *draft = NULL;
     struct fixture f;
-    struct hunt h;
 
     setup(&f, "etcd", "local", "kill,isolate");
-    f.swarm.can_walk = true; /* also without FUSE */
-    h = (struct hunt){.swarm = f.swarm,
-                      .subject = f.subject,
-                      .rng = f.rng,
-                      .catalogue = catalogue,
-                      .state = state,
-                      .pool.allowed = 2};
-    draft = hunt_walk_next(&h, 3600 * NS_PER_S);
-    CHECK_INT(json_integer_value(json_get_path(draft, "scenario", "system",
+    f.h.swarm.can_walk = true; /* also without FUSE */
+    f.h.pool.allowed = 2;
+    draft = hunt_walk_next(&f.h, 3600 * NS_PER_S);
+    CHECK_INT(json_integer_value(json_get_path(draft->scenario, "system",
                                                "knobs", "snapshot-count")),
               10);
-    draft = walk_leg(&h, draft, "restart: write a", "write a", "survived");
-    draft = walk_leg(&h, draft, "restart: write b", "write b", "failed");
+    draft = walk_leg(&f.h, draft, "restart: write a", "write a", "survived");
+    draft = walk_leg(&f.h, draft, "restart: write b", "write b", "failed");
     CHECK(skips(draft, "write a") && skips(draft, "write b"));
-    while (!json_get_is(draft, "episode", "handover"))
-        draft = walk_leg(&h, draft, "restart: write a", "write a", "survived");
+    while (!string_is(draft->episode, "handover"))
+        draft =
+            walk_leg(&f.h, draft, "restart: write a", "write a", "survived");
     CHECK(!skips(draft, "write a"));
     do
-        draft = walk_leg(&h, draft, "restart: write a", "write a", "survived");
-    while (!json_get_is(draft, "episode", "restart"));
+        draft =
+            walk_leg(&f.h, draft, "restart: write a", "write a", "survived");
+    while (!string_is(draft->episode, "restart"));
     CHECK(skips(draft, "restart: write a") && !skips(draft, "write a"));
     CHECK(skips(draft, "write b"));
-    hunt_walk_summarize(&h);
-    CHECK_INT(
-        json_integer_value(json_get_path(state, "crash_points", "survived")),
-        1);
+    walk_summarize(&f.h.catalogue.walk, &f.h.state.crash_points);
+    CHECK_INT(f.h.state.crash_points.survived, 1);
     /* The next hunt may test a build with a fix. */
-    hunt_walk_inherit(&h);
-    draft = walk_leg(&h, draft, "restart: write a", "write a", "survived");
+    walk_inherit(&f.h.catalogue.walk, &f.h.state.part);
+    draft = walk_leg(&f.h, draft, "restart: write a", "write a", "survived");
     CHECK(!skips(draft, "write b"));
     teardown(&f);
 }
@@ -413,18 +414,15 @@ static void
 test_controls_get_every_fourth_turn(void)
 {
     struct fixture f;
-    struct hunt h;
 
     setup(&f, "etcd", "local", "kill");
-    h = (struct hunt){.swarm = f.swarm, .rng = f.rng};
-    CHECK(json_object_size(f.swarm.families) >= 4);
+    CHECK(f.h.swarm.families.count >= 4);
     for (unsigned i = 0; i < 16; i++) {
-        json_auto_t *draft = hunt_next_fitting_draft(&h, INT64_MAX);
-        CLEANUP_FREE char *control =
-            xasprintf("control %s", json_get_text(draft, "family"));
+        CLEANUP_DRAFT struct draft *draft =
+            hunt_next_fitting_draft(&f.h, INT64_MAX);
+        CLEANUP_FREE char *control = xasprintf("control %s", draft->family);
 
-        CHECK_INT(json_get_path(draft, "features", control) != NULL,
-                  i % 4 == 0);
+        CHECK_INT(counts_get(&draft->features, control), i % 4 == 0);
     }
     teardown(&f);
 }
@@ -432,36 +430,30 @@ test_controls_get_every_fourth_turn(void)
 static void
 test_a_long_draft_does_not_end_the_hunt(void)
 {
-    json_auto_t *retries = json_array(), *fits = NULL;
-    json_t *retry;
+    CLEANUP_DRAFT struct draft *fits = NULL;
     struct fixture f;
-    struct hunt h;
 
     setup(&f, "etcd", "local", "kill");
-    retry = swarm_draw(&f.swarm, &f.rng, &f.err);
-    json_object_set_new(json_object_get(retry, "scenario"), "window",
-                        json_string("1000s"));
-    json_array_append_new(retries, retry);
-    h = (struct hunt){.swarm = f.swarm, .rng = f.rng, .retries = retries};
-    fits = hunt_next_fitting_draft(&h, 500 * NS_PER_S);
+    draft_set_window(LIST_ADD(f.h.retries, draw(&f, SWARM_INDEPENDENT)),
+                     1000000);
+    fits = hunt_next_fitting_draft(&f.h, 500 * NS_PER_S);
     CHECK(fits != NULL);
-    CHECK(swarm_ms(json_object_get(fits, "scenario"), "window") < 500000);
-    CHECK(hunt_next_fitting_draft(&h, NS_PER_S) == NULL);
+    CHECK(draft_window_ms(fits) < 500000);
+    CHECK(hunt_next_fitting_draft(&f.h, NS_PER_S) == NULL);
     teardown(&f);
 }
 
-/* Learns a trial whose window is 1 s to 9 s, with these lines of nodes.log. */
+/* Learns a trial with these lines of nodes.log. */
 static unsigned
-learn(struct fixture *f, json_t *catalogue, json_t *draft, const char *lines)
+learn(struct fixture *f, const struct draft *draft, const char *lines)
 {
-    json_auto_t *manifest = json_pack(
-        "{s:[{s:s, s:I, s:I}]}", "phases", "phase", "load", "start_ns",
-        (json_int_t)NS_PER_S, "duration_ns", (json_int_t)(8 * NS_PER_S));
+    CLEANUP(trial_bundle_release) struct trial_bundle b = {0};
     CLEANUP_FREE char *path = xasprintf("%s/nodes.log", dir);
 
     CHECK_OK(file_write_atomic(path, lines, strlen(lines), 0644, &f->err),
              &f->err);
-    return catalogue_learn(catalogue, draft, dir, manifest, &f->rng);
+    load_bundle(&b);
+    return catalogue_learn(&f->h.catalogue, draft, &b, &f->h.rng);
 }
 
 static void
@@ -472,38 +464,34 @@ test_rare_events_come_first_with_their_plan(void)
         "    2.000000s  n1   db.log   snapshot 100 taken\n"
         "    2.500000s  n2   db.log   snapshot 200 taken\n"
         "    3.000000s  n2   console.log   init: ready\n";
-    json_auto_t *catalogue = NULL, *parent = NULL, *aimed = NULL,
-                *report = json_object();
+    CLEANUP_DRAFT struct draft *parent = NULL, *aimed = NULL;
     const json_t *first;
     struct fixture f;
 
     setup(&f, "etcd", "local", "kill");
-    json_object_del(f.swarm.table, "events");
-    catalogue = catalogue_open(NULL, &f.swarm);
     for (unsigned i = 0; i < 20; i++) {
-        json_auto_t *draft = swarm_draw(&f.swarm, &f.rng, &f.err);
+        CLEANUP_DRAFT struct draft *draft = draw(&f, SWARM_INDEPENDENT);
 
-        CHECK_INT(learn(&f, catalogue, draft, common), i == 0);
+        CHECK_INT(learn(&f, draft, common), i == 0);
     }
-    parent = swarm_draw(&f.swarm, &f.rng, &f.err);
+    parent = draw(&f, SWARM_INDEPENDENT);
     for (unsigned i = 0; i < 2; i++)
-        learn(&f, catalogue, parent,
-              "    4.000000s  n3   db.log   truncating to 17\n");
-    aimed = catalogue_aim(catalogue, &f.swarm, &f.rng);
-    first =
-        json_array_get(faults_of(aimed), json_array_size(faults_of(parent)));
+        learn(&f, parent, "    4.000000s  n3   db.log   truncating to 17\n");
+    aimed = catalogue_aim(&f.h.catalogue, &f.h.swarm, &f.h.rng);
+    first = json_array_get(draft_faults(aimed),
+                           json_array_size(draft_faults(parent)));
     CHECK_STR(json_get_text(json_object_get(first, "on"), "log"),
               "truncating to #");
-    CHECK(json_equal(json_get_path(aimed, "scenario", "workload"),
-                     json_get_path(parent, "scenario", "workload")));
-    CHECK(json_object_size(json_object_get(catalogue, "plans")) == 2);
-    catalogue_summarize(catalogue, report);
-    CHECK_INT(json_get_int(report, "seen"), 2);
+    CHECK(json_equal(json_get_path(aimed->scenario, "workload"),
+                     json_get_path(parent->scenario, "workload")));
+    CHECK(f.h.catalogue.plans.count == 2);
+    catalogue_summarize(&f.h.catalogue, &f.h.state.events);
+    CHECK_INT(f.h.state.events.seen, 2);
     teardown(&f);
 
     /* A later hunt without that fault must not take the plan. */
     setup(&f, "etcd", "local", "pause");
-    CHECK(swarm_adopt(&f.swarm, aimed) == NULL);
+    CHECK(swarm_adopt(&f.h.swarm, aimed) == NULL);
     teardown(&f);
 }
 
@@ -511,13 +499,13 @@ static void
 test_log_noise_is_no_event(void)
 {
     CLEANUP(buf_release) struct buf log = {.max = 65536};
-    json_auto_t *catalogue = NULL, *draft = NULL, *report = json_object();
-    const json_t *events;
+    CLEANUP_DRAFT struct draft *draft = NULL;
+    const struct strings *events;
     struct fixture f;
 
     setup(&f, "etcd", "local", "kill");
-    catalogue = catalogue_open(NULL, &f.swarm);
-    draft = swarm_draw(&f.swarm, &f.rng, &f.err);
+    catalogue_attach(&f.h.catalogue, &f.h.swarm);
+    draft = draw(&f, SWARM_INDEPENDENT);
     buf_puts(&log, "    0.500000s  n1   db.log           os.arch=amd64\n");
     for (int second = 0; second < 9; second++)
         buf_printf(&log, "    %d.600000s  n1   db.log           status asked\n",
@@ -527,11 +515,11 @@ test_log_noise_is_no_event(void)
              "    8.700000s  n1   db.log           changed state 3->1\n"
              "    8.800000s  n1   db.log            at Peer.run(Peer.java:7)\n"
              "    8.800000s  n1   db.log           Caused by: Timeout\n");
-    learn(&f, catalogue, draft, buf_text(&log));
-    catalogue_summarize(catalogue, report);
-    events = json_object_get(report, "never_hit");
-    CHECK_INT(json_array_size(events), 2);
-    CHECK(json_array_has(events, "log: changed state 2->3"));
+    learn(&f, draft, buf_text(&log));
+    catalogue_summarize(&f.h.catalogue, &f.h.state.events);
+    events = &f.h.state.events.never_hit;
+    CHECK_INT(events->count, 2);
+    CHECK(strings_have(events, "log: changed state 2->3"));
     teardown(&f);
 }
 

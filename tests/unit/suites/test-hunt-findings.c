@@ -5,12 +5,14 @@
 #include <string.h>
 
 #include "artifacts/hunt/report.h"
-#include "base/yaml.h"
+#include "base/json-get.h"
 #include "harness/suites/hunt/hunt-internal.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 #define STALE "linearizable: register, stale read"
 #define SPLIT "dual_primary"
+#define OUTAGE "quorum_liveness"
 #define CRASH "unexpected_exit: kv, exit status 1"
 
 static const struct hunt_options options = {.quiet = true};
@@ -18,29 +20,28 @@ static const struct hunt_options options = {.quiet = true};
 static void
 hunt_begin(struct hunt *h)
 {
-    CLEANUP_FREE char *path =
-        xasprintf("%s/scenarios/derived/hunt.yaml", getenv("ORDEAL_SRCDIR"));
-    struct error err = {0};
-
-    *h = (struct hunt){
-        .options = &options,
-        .pool.runner = runner_host(),
-        .pool.lock_fd = -1,
-        .state = json_pack("{s:[], s:i}", "findings", "trial_count", 0),
-        .swarm.table = yaml_load_file(path, &err)};
-    CHECK(h->swarm.table != NULL);
+    *h = (struct hunt){.options = &options,
+                       .pool.runner = runner_host(),
+                       .pool.lock_fd = -1,
+                       .live.quiet = true};
 }
 
-static json_t *
+static struct hunt_finding *
 finding_at(const struct hunt *h, size_t index)
 {
-    return json_array_get(json_object_get(h->state, "findings"), index);
+    return h->state.findings.items[index];
 }
 
 static size_t
 finding_count(const struct hunt *h)
 {
-    return json_array_size(json_object_get(h->state, "findings"));
+    return h->state.findings.count;
+}
+
+static const char *
+checker_of(const char *signature)
+{
+    return string_is(signature, CRASH) ? "unexpected_exit" : signature;
 }
 
 /* A trial with up to two kinds of fault, and up to two signatures. */
@@ -50,30 +51,31 @@ trial(struct hunt *h, const char *kind, const char *other_kind,
 {
     struct ledger_fault faults[] = {{.kind = kind}, {.kind = other_kind}};
     struct ledger_finding findings[] = {
-        {.signature = signature,
-         .checker =
-             strcmp(signature, CRASH) == 0 ? "unexpected_exit" : "other"},
-        {.signature = other, .checker = "other"}};
+        {.signature = signature, .checker = checker_of(signature)},
+        {.signature = other, .checker = checker_of(other)}};
     const struct ledger_trial t = {.purpose = PURPOSE_SEARCH,
                                    .state = LEDGER_FINISHED,
                                    .status = STATUS_VIOLATION,
+                                   .ended_ns = (int64_t)h->pool.ledger.count,
                                    .faults = faults,
                                    .fault_count = !!kind + !!other_kind,
                                    .findings = findings,
                                    .finding_count = 1 + !!other};
 
     pool_record(&h->pool, &t);
-    hunt_add_findings(h, &t, NULL, NULL);
+    hunt_regroup(h, NULL);
 }
 
 static void
 shrunk(struct hunt *h, size_t index, const char *needs, const char *shows,
        const char *shows_too)
 {
-    json_object_update_new(finding_at(h, index),
-                           json_pack("{s:[s*], s:[s, s*]}", "needs", needs,
-                                     "shows", shows, shows_too));
-    hunt_regroup(h, finding_at(h, index));
+    json_auto_t *report =
+        json_pack("{s:{s:i}, s:[s*], s:[s, s*]}", "odds", "failed", 1, "needs",
+                  needs, "signatures", shows, shows_too);
+
+    hunt_load_shrink(h, finding_at(h, index), report);
+    hunt_regroup(h, NULL);
 }
 
 static void
@@ -88,10 +90,10 @@ test_one_anomaly_of_two_bugs(void)
     CHECK_INT(finding_count(&h), 1);
     shrunk(&h, 0, "pause", STALE, NULL);
     CHECK_INT(finding_count(&h), 2);
-    CHECK_INT(json_get_int(finding_at(&h, 0), "trials"), 2);
+    CHECK_INT(finding_at(&h, 0)->trials, 2);
     shrunk(&h, 1, "power-cut", STALE, NULL);
     CHECK_INT(finding_count(&h), 2);
-    CHECK_INT(json_get_int(finding_at(&h, 1), "trials"), 1);
+    CHECK_INT(finding_at(&h, 1)->trials, 1);
 }
 
 static void
@@ -106,9 +108,9 @@ test_two_anomalies_of_one_bug(void)
     CHECK_INT(finding_count(&h), 2);
     shrunk(&h, 1, "net-drop", SPLIT, STALE);
     CHECK_INT(finding_count(&h), 1);
-    CHECK_INT(json_get_int(finding_at(&h, 0), "trials"), 2);
+    CHECK_INT(finding_at(&h, 0)->trials, 2);
     trial(&h, NULL, NULL, CRASH, NULL);
-    CHECK_INT(json_get_int(finding_at(&h, 1), "number"), 3);
+    CHECK_INT(finding_at(&h, 1)->number, 3);
 }
 
 static void
@@ -140,7 +142,7 @@ test_a_kill_suffices_for_what_a_power_cut_showed(void)
     trial(&h, "kill", NULL, STALE, NULL);
     shrunk(&h, 1, "kill", STALE, NULL);
     CHECK_INT(finding_count(&h), 1);
-    CHECK(json_array_has(json_object_get(finding_at(&h, 0), "needs"), "kill"));
+    CHECK(strings_have(finding_at(&h, 0)->needs, "kill"));
 }
 
 /* The stale read needs no fault, so it also comes with the crash. */
@@ -162,25 +164,98 @@ test_two_bugs_in_one_trial(void)
 }
 
 static void
+test_an_outage_after_a_crash_is_its_consequence(void)
+{
+    CLEANUP(hunt_close) struct hunt h;
+
+    hunt_begin(&h);
+    trial(&h, "kill", NULL, CRASH, NULL);
+    trial(&h, "kill", NULL, OUTAGE, CRASH);
+    CHECK_INT(finding_count(&h), 1);
+    trial(&h, "pause", NULL, OUTAGE, NULL);
+    CHECK_INT(finding_count(&h), 2);
+}
+
+/* Runs drawn trials, and shrinks some findings with drawn results. */
+static void
+hunt_at_random(struct hunt *h, struct rng *rng)
+{
+    static const char *const kinds[] = {"kill", "power-cut", "pause",
+                                        "net-drop", "clock-bump"};
+    static const char *const signatures[] = {STALE,  SPLIT, CRASH,
+                                             "lost", NULL,  NULL};
+
+    for (unsigned i = 0; i < 12; i++) {
+        const char *kind = kinds[rng_below(rng, ARRAY_LEN(kinds))];
+        const char *other = signatures[rng_below(rng, ARRAY_LEN(signatures))];
+        size_t index;
+
+        trial(h, kind, NULL, signatures[rng_below(rng, 4)], other);
+        index = rng_below(rng, finding_count(h));
+        if (rng_chance(rng, 0.3) && finding_at(h, index)->needs == NULL)
+            shrunk(h, index, kind, finding_at(h, index)->lead, other);
+    }
+}
+
+static void
+test_the_order_of_records_does_not_matter(void)
+{
+    struct rng rng;
+
+    rng_init(&rng, test_seed());
+    for (uint64_t n = test_trials(300); n > 0; n--) {
+        CLEANUP(hunt_close) struct hunt h;
+        CLEANUP(strings_release) struct strings reported = {0};
+        json_auto_t *before = NULL, *after = NULL;
+        struct ledger *l = &h.pool.ledger;
+
+        hunt_begin(&h);
+        hunt_at_random(&h, &rng);
+        before = hunt_state_to_json(&h.state);
+        for (size_t i = 1; i < l->count; i++) {
+            const struct ledger_trial *t = l->trials[i];
+            size_t k = rng_below(&rng, i + 1);
+
+            l->trials[i] = l->trials[k];
+            l->trials[k] = t;
+        }
+        hunt_regroup(&h, NULL);
+        after = hunt_state_to_json(&h.state);
+        CHECK(json_equal(before, after));
+        FOR_EACH (f, h.state.findings)
+            strings_add_all(&reported, &f->signatures);
+        for (size_t i = 0; i < l->count; i++)
+            for (size_t k = 0; k < l->trials[i]->finding_count; k++)
+                CHECK(strings_have(&reported,
+                                   l->trials[i]->findings[k].signature));
+    }
+}
+
+static void
 test_differences(void)
 {
-    json_auto_t *finding =
-        json_pack("{s:i, s:{s:i, s:i, s:i, s:i}}", "compared", 4, "precursors",
-                  "usual", 4, "telling", 3, "chance", 1, "most telling", 4);
-    json_auto_t *catalogue =
-        json_pack("{s:i, s:{s:{s:i}, s:{s:i}}}", "trials", 40, "events",
-                  "usual", "seen", 30, "telling", "seen", 2);
-    const json_t *list;
+    CLEANUP(hunt_close) struct hunt h;
+    struct hunt_finding *f;
 
-    hunt_find_differences(finding, catalogue);
-    list = json_object_get(finding, "differences");
-    CHECK_INT(json_array_size(list), 2);
-    CHECK(json_get_is(json_array_get(list, 0), "event", "most telling"));
-    CHECK_INT(json_get_int(json_array_get(list, 1), "failing"), 3);
-    CHECK_INT(json_get_int(json_array_get(list, 1), "passing"), 2);
-    json_object_set_new(catalogue, "trials", json_integer(2));
-    hunt_find_differences(finding, catalogue);
-    CHECK_INT(json_array_size(json_object_get(finding, "differences")), 0);
+    hunt_begin(&h);
+    f = LIST_NEW(h.state.findings);
+    f->compared = 4;
+    counts_add(&f->precursors, "usual", 4);
+    counts_add(&f->precursors, "telling", 3);
+    counts_add(&f->precursors, "chance", 1);
+    counts_add(&f->precursors, "most telling", 4);
+    h.catalogue.trials = 40;
+    DICT_PUT(h.catalogue.events, "usual")->seen = 30;
+    DICT_PUT(h.catalogue.events, "telling")->seen = 2;
+    hunt_find_differences(f, &h.catalogue);
+    CHECK_INT(f->differences.count, 2);
+    CHECK_STR(f->differences.items[0]->event, "most telling");
+    CHECK_INT(f->differences.items[1]->failing, 3);
+    CHECK_INT(f->differences.items[1]->passing, 2);
+
+    h.catalogue.trials = 2;
+    hunt_find_differences(f, &h.catalogue);
+    CHECK_INT(f->differences.count, 0);
 }
 
 /* The whole plan passed each time. The outcome says whether another failed. */
@@ -193,13 +268,16 @@ test_outcome_of_a_shrink(void)
         json_auto_t *report =
             json_pack("{s:s, s:[{s:b, s:i, s:i}]}", "outcome", outcomes[i],
                       "steps", "original", true, "runs", 3, "failed", 0);
-        json_auto_t *finding = json_pack("{s:s, s:o}", "bundle", "b", "shrunk",
-                                         hunt_shrink_result(report));
-        json_auto_t *hunt = json_object();
-        json_auto_t *facts = hunt_report_finding(hunt, finding);
-        CLEANUP_FREE char *text = json_dumps(facts, 0);
+        CLEANUP(buf_release) struct buf text = {.max = 65536};
+        CLEANUP(hunt_close) struct hunt h;
 
-        CHECK(strstr(text, outcomes[i]) != NULL);
+        hunt_begin(&h);
+        trial(&h, "kill", NULL, STALE, NULL);
+        string_set(&finding_at(&h, 0)->bundle, "b");
+        hunt_load_shrink(&h, finding_at(&h, 0), report);
+        h.saved = hunt_state_to_json(&h.state);
+        hunt_report_text(h.saved, &text);
+        CHECK(strstr(buf_text(&text), outcomes[i]) != NULL);
     }
 }
 
@@ -211,6 +289,8 @@ main(void)
     RUN(test_anomalies_of_a_shrunk_scenario);
     RUN(test_a_kill_suffices_for_what_a_power_cut_showed);
     RUN(test_two_bugs_in_one_trial);
+    RUN(test_an_outage_after_a_crash_is_its_consequence);
+    RUN(test_the_order_of_records_does_not_matter);
     RUN(test_differences);
     RUN(test_outcome_of_a_shrink);
     return tap_done();

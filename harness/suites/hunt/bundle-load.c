@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include "artifacts/bundle.h"
+#include "artifacts/diagnosis/diagnosis.h"
+#include "base/json-get.h"
+#include "base/schema.h"
+#include "harness/suites/hunt/bundle-load.h"
+
+#define SCHEMA_OF struct bundle_phase
+static const struct schema phase_schema =
+    SCHEMA(MEMBER(phase), MEMBER(start_ns), MEMBER(duration_ns));
+#undef SCHEMA_OF
+
+#define SCHEMA_OF struct bundle_fault
+static const struct schema fault_schema =
+    SCHEMA(MEMBER(id), MEMBER(fault), MEMBER(label), MEMBER(nodes),
+           MEMBER(begun_ns), MEMBER(injected_ns));
+#undef SCHEMA_OF
+
+#define SCHEMA_OF struct bundle_point
+static const struct schema point_schema =
+    SCHEMA(MEMBER(operation), MEMBER(node), MEMBER(result));
+#undef SCHEMA_OF
+
+#define SCHEMA_OF struct trial_bundle
+static const struct schema manifest_schema =
+    SCHEMA(MEMBER_LIST(phases, phase_schema), MEMBER_LIST(faults, fault_schema),
+           MEMBER(sometimes, .as_flags = true), MEMBER(errors),
+           MEMBER(diagnosis), MEMBER(checkers));
+#undef SCHEMA_OF
+
+#define SCHEMA_OF struct trial_bundle
+static const struct schema plan_schema =
+    SCHEMA(MEMBER_LIST(faults, fault_schema));
+#undef SCHEMA_OF
+
+#define SCHEMA_OF struct trial_bundle
+static const struct schema walk_schema =
+    SCHEMA(MEMBER_DICT(points, point_schema),
+           MEMBER_DICT(episodes, named_text_schema));
+#undef SCHEMA_OF
+
+#define SCHEMA_OF struct file_class
+static const struct schema class_schema = SCHEMA(
+    MEMBER(operation), MEMBER(file), MEMBER(count), MEMBER(first_start),
+    MEMBER(restart), MEMBER(multi_sector), MEMBER(first_ms), MEMBER(last_ms));
+#undef SCHEMA_OF
+
+#define SCHEMA_OF struct file_classes
+static const struct schema classes_schema = SCHEMA(MEMBER_AT(
+    "", list, .kind = SCHEMA_LIST, .schema = &class_schema, .bare = true));
+#undef SCHEMA_OF
+
+/* Only plan.json has the labels of the faults. */
+static void
+trial_bundle_load_labels(struct trial_bundle *b)
+{
+    struct trial_bundle plan = {0};
+
+    schema_load_file(&plan_schema, b->dir, "plan.json", &plan);
+    FOR_EACH (f, b->faults)
+        if (f->id >= 1 && (size_t)f->id <= plan.faults.count)
+            string_set(&f->label, plan.faults.items[f->id - 1]->label);
+    schema_release(&plan_schema, &plan);
+}
+
+bool
+trial_bundle_load(struct trial_bundle *b, const char *dir)
+{
+    if (dir == NULL || schema_load_file(&manifest_schema, dir, BUNDLE_MANIFEST,
+                                        b) == SCHEMA_UNREADABLE)
+        return false;
+    b->dir = xstrdup(dir);
+    b->diagnosed = json_get_string(b->diagnosis, "checker");
+    FOR_EACH (phase, b->phases)
+        if (string_is(phase->phase, "load"))
+            b->window = phase;
+    trial_bundle_load_labels(b);
+    b->walked = schema_load_file(&walk_schema, dir, BUNDLE_CRASH_POINTS, b) !=
+                SCHEMA_UNREADABLE;
+    return true;
+}
+
+void
+trial_bundle_release(struct trial_bundle *b)
+{
+    schema_release(&manifest_schema, b);
+    schema_release(&walk_schema, b);
+    free(b->dir);
+    *b = (struct trial_bundle){0};
+}
+
+static const json_t *
+trial_bundle_first_crash(const struct trial_bundle *b, const char *checker)
+{
+    return json_array_get(
+        json_object_get(json_array_find(b->checkers, "checker", checker),
+                        "crashes"),
+        0);
+}
+
+/* The title of a crash has its masked log line. */
+char *
+trial_bundle_title(const struct trial_bundle *b, const struct ledger_finding *f)
+{
+    const json_t *diagnosis = diagnosis_of(b->diagnosis, f->checker);
+    bool crashed =
+        diagnosis != NULL && trial_bundle_first_crash(b, f->checker) != NULL;
+
+    return xasprintf("%s%s",
+                     json_get_string_or(diagnosis, "anomaly", f->signature),
+                     crashed ? f->signature + strcspn(f->signature, ":") : "");
+}
+
+/* The diagnosis describes only the first of several crashes. */
+const char *
+trial_bundle_headline(const struct trial_bundle *b,
+                      const struct ledger_finding *f)
+{
+    const json_t *crash = trial_bundle_first_crash(b, f->checker);
+    const char *text = f->text == NULL ? "" : f->text;
+
+    if (crash != NULL && !json_get_is(crash, "text", text))
+        return text;
+    return json_get_string_or(diagnosis_of(b->diagnosis, f->checker),
+                              "headline", text);
+}
+
+struct file_classes
+file_classes_load(const struct trial_bundle *b, unsigned node)
+{
+    CLEANUP_FREE char *name = xasprintf("nodes/n%u/file-operations.json", node);
+    struct file_classes classes = {0};
+
+    schema_load_file(&classes_schema, b->dir, name, &classes);
+    return classes;
+}
+
+void
+file_classes_release(struct file_classes *classes)
+{
+    schema_release(&classes_schema, classes);
+}

@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The end of a hunt: its verdict, what it never ran, and its report. */
+#include "config.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/json-get.h"
+#include "base/log.h"
+#include "base/print.h"
+#include "base/signals.h"
+#include "base/text/terminal.h"
+#include "harness/suites/hunt/hunt-internal.h"
+#include "nemesis/plan/fault-names.h"
+
+static void
+hunt_add_tested(const struct hunt *h, const struct ledger_trial *t,
+                struct strings *tested)
+{
+    /* An imported trial has no workload, but the hunt has their sums. */
+    if (t->workload != NULL)
+        strings_add(tested, t->workload);
+    else
+        FOR_EACH (workload, h->state.workloads)
+            strings_add(tested, workload->name);
+    for (size_t i = 0; i < t->fault_count; i++) {
+        if (t->faults[i].confirmed > 0)
+            strings_add(tested, t->faults[i].kind);
+        if (t->faults[i].first_start)
+            strings_add(tested, WALK_FIRST_START);
+    }
+}
+
+/* Returns the workloads and the confirmed faults of trials with a verdict. */
+static struct strings
+hunt_list_tested(const struct hunt *h, const struct ledger_verdict *v)
+{
+    struct strings tested = {0};
+
+    for (size_t i = 0; i < h->pool.ledger.count; i++) {
+        const struct ledger_trial *t = h->pool.ledger.trials[i];
+        enum run_status status = verdict_of_trial(t, NULL, &h->known).status;
+
+        if (status == STATUS_VIOLATION ||
+            (status == STATUS_PASSED && t->purpose == PURPOSE_SEARCH &&
+             v->counts[i]))
+            hunt_add_tested(h, t, &tested);
+    }
+    if (h->state.crash_points.visited > 0)
+        strings_add(&tested, WALK_NAME);
+    return tested;
+}
+
+/* Kinds of fault are named as --nemesis has them, or else by their class. */
+static struct strings
+hunt_list_asked(const struct swarm *s, const json_t *fault_names)
+{
+    const char *wanted = s->options->nemesis;
+    struct strings asked = {0};
+
+    FOR_EACH (kind, s->kinds) {
+        bool named = swarm_lists(wanted, kind) &&
+                     json_object_get(fault_names, kind) != NULL;
+
+        strings_add(&asked,
+                    named ? kind : DICT_GET(s->tables.kinds, kind)->class);
+    }
+    FOR_EACH (class, s->tables.classes)
+        if (class->blocked &&
+            (wanted == NULL || swarm_lists(wanted, SWARM_DEFAULT_KINDS)))
+            strings_add(&asked, class->name);
+    if (s->first_start)
+        strings_add(&asked, WALK_FIRST_START);
+    if (s->whole_walk)
+        strings_add(&asked, WALK_NAME);
+    strings_add_all(&asked, &s->families);
+    return asked;
+}
+
+static void
+hunt_note_never_ran(struct hunt *h, const struct ledger_verdict *v)
+{
+    struct error ignored = {0}; /* the swarm has read the same tables */
+    json_auto_t *fault_names = fault_names_load(&ignored);
+    struct strings asked = hunt_list_asked(&h->swarm, fault_names);
+    struct strings tested = hunt_list_tested(h, v);
+
+    strings_release(&h->state.never_ran);
+    FOR_EACH (name, asked) {
+        bool ran = strings_have(&tested, name);
+
+        FOR_EACH (fault, tested)
+            ran |= json_get_path(fault_names, name, fault) != NULL;
+        if (!ran)
+            strings_append(&h->state.never_ran, name);
+    }
+    strings_release(&asked);
+    strings_release(&tested);
+}
+
+void
+hunt_note_verdict(struct hunt *h, const struct ledger_verdict *v)
+{
+    struct hunt_state *s = &h->state;
+
+    s->status = v->status;
+    s->no_fault_tested = v->faults_asked && !v->faults_tested;
+    s->other_build_trials = (int64_t)v->other_build_count;
+    string_set(&s->build_change, v->build_change);
+}
+
+void
+hunt_judge(struct hunt *h)
+{
+    struct hunt_state *s = &h->state;
+    const struct verdict_plan plan = {
+        .faults = h->swarm.kinds.count > 0 || h->swarm.first_start ||
+                  h->swarm.whole_walk,
+        .unfinished = signals_came(),
+        .stalled = s->calibration.stalled,
+        .aimed = h->subject.system->status != NULL && s->workloads.count > 0 &&
+                 s->faults.count > 0,
+        .roles = &s->roles,
+        .strict = s->strict};
+    CLEANUP(verdict_release) struct ledger_verdict v = {0};
+
+    verdict_decide(&h->pool.ledger, &plan, &h->known, &v);
+    hunt_note_verdict(h, &v);
+    hunt_note_never_ran(h, &v);
+    s->gaps = v.gaps;
+    s->part.judged = true;
+    s->part.search = v.search;
+    part_seal(&s->part, h->pool.dir, &h->known);
+}
+
+int
+hunt_conclude(struct hunt *h, struct error *err)
+{
+    CLEANUP(buf_release) struct buf text = {.max = HUNT_REPORT_BYTES_MAX};
+    const struct error *failure = &h->pool.failure;
+
+    h->state.stage = signals_came() || failure->kind != ERROR_NONE
+                         ? HUNT_INTERRUPTED
+                         : HUNT_FINISHED;
+    hunt_save_all(h);
+    gate_live_end(&h->live);
+    if (h->options->as_json)
+        print_json(stdout, h->saved);
+    else if (!h->options->silent)
+        hunt_report_text(h->saved, &text);
+    terminal_print(stdout, buf_text(&text), strlen("signature  "));
+    if (failure->kind == ERROR_NONE)
+        return 0;
+    if (h->state.status == STATUS_VIOLATION) {
+        log_error("hunt", "%s", failure->text);
+        return 0;
+    }
+    *err = *failure;
+    return -1;
+}

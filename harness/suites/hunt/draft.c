@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include <inttypes.h>
+
+#include "base/clock.h"
+#include "base/tally.h"
+#include "harness/suites/hunt/draft.h"
+#include "systems/knobs.h"
+
+#define SCHEMA_OF struct draft
+const struct schema draft_schema = SCHEMA(
+    MEMBER(scenario), MEMBER(family), MEMBER(features, .as_flags = true),
+    MEMBER_SPARSE(choices),
+    MEMBER_DICT(aimed, named_text_schema, .sparse = true), MEMBER(episode),
+    MEMBER(leg), MEMBER_SPARSE(round), MEMBER_SPARSE(of_walk),
+    MEMBER(failed_point), MEMBER_AS("suspect", excuses, .sparse = true));
+#undef SCHEMA_OF
+
+struct draft *
+draft_copy(const struct draft *d)
+{
+    json_auto_t *saved = NULL;
+    struct draft *copy;
+
+    if (d == NULL)
+        return NULL;
+    saved = schema_save(&draft_schema, d);
+    copy = xcalloc(1, sizeof(*copy));
+    schema_load(&draft_schema, saved, copy);
+    return copy;
+}
+
+void
+draft_free(struct draft *d)
+{
+    schema_free(&draft_schema, d);
+}
+
+void
+draft_free_p(struct draft **d)
+{
+    draft_free(*d);
+}
+
+struct draft *
+drafts_shift(struct drafts *queue)
+{
+    return queue->count == 0 ? NULL : list_remove(&queue->list, 0);
+}
+
+void
+drafts_release(struct drafts *queue)
+{
+    FOR_EACH (d, *queue)
+        draft_free(d);
+    list_release(&queue->list);
+}
+
+void
+draft_add_feature(struct draft *d, const char *sort, const char *name)
+{
+    CLEANUP_FREE char *feature = xasprintf("%s %s", sort, name);
+
+    counts_add(&d->features, feature, 1);
+}
+
+unsigned
+draft_node_count(const struct draft *d)
+{
+    return (unsigned)json_get_int(d->scenario, "nodes");
+}
+
+int64_t
+draft_window_ms(const struct draft *d)
+{
+    int64_t ns = 0;
+
+    duration_parse(json_get_text(d->scenario, "window"), &ns);
+    return ns / NS_PER_MS;
+}
+
+json_t *
+draft_workload(const struct draft *d)
+{
+    return json_object_get(d->scenario, "workload");
+}
+
+json_t *
+draft_schedule(const struct draft *d)
+{
+    return json_object_get(d->scenario, "nemesis");
+}
+
+json_t *
+draft_faults(const struct draft *d)
+{
+    return json_object_get(draft_schedule(d), "faults");
+}
+
+json_t *
+draft_knobs(const struct draft *d)
+{
+    return json_get_path(d->scenario, "system", KNOBS_KEY);
+}
+
+void
+draft_set_window(struct draft *d, int64_t ms)
+{
+    json_object_set_new(d->scenario, "window", draft_duration(ms));
+}
+
+void
+draft_set_schedule(struct draft *d, json_t *schedule)
+{
+    json_object_set_new(d->scenario, "nemesis", schedule);
+}
+
+void
+draft_set_knob(struct draft *d, const char *name, json_t *value)
+{
+    json_object_set(
+        tally_row(json_object_get(d->scenario, "system"), KNOBS_KEY), name,
+        value);
+}
+
+json_t *
+draft_duration(int64_t ms)
+{
+    return json_sprintf("%" PRId64 "ms", ms < 1 ? 1 : ms);
+}

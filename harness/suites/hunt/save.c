@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Writes the files of a hunt. */
+#include "config.h"
+
+#include <string.h>
+
+#include "base/file.h"
+#include "harness/suites/hunt/hunt-internal.h"
+#include "harness/suites/ledger/suspects.h"
+
+void
+hunt_write(struct hunt *h, const char *name, const char *text)
+{
+    CLEANUP_FREE char *path = xasprintf("%s/%s", h->pool.dir, name);
+    struct error err = {0};
+
+    if (file_write_atomic(path, text, strlen(text), 0644, &err) < 0)
+        pool_fail(&h->pool, &err);
+}
+
+static void
+hunt_write_json(struct hunt *h, const char *name, const json_t *json,
+                size_t flags)
+{
+    CLEANUP_FREE char *text = json_dumps(json, flags);
+
+    hunt_write(h, name, text);
+}
+
+static void
+hunt_write_report(struct hunt *h, const char *name,
+                  void (*render)(const json_t *, struct buf *))
+{
+    CLEANUP(buf_release) struct buf text = {.max = HUNT_REPORT_BYTES_MAX};
+
+    render(h->saved, &text);
+    hunt_write(h, name, buf_text(&text));
+}
+
+void
+hunt_save(struct hunt *h)
+{
+    struct hunt_state *s = &h->state;
+
+    json_decref(s->running);
+    s->running = pool_processes(&h->pool);
+    s->spent_ms = pool_spent_ns(&h->pool) / NS_PER_MS;
+    walk_summarize(&h->catalogue.walk, &s->crash_points);
+    catalogue_summarize(&h->catalogue, &s->events);
+    json_decref(h->saved);
+    h->saved = hunt_state_to_json(s);
+    hunt_write_json(h, HUNT_FILE, h->saved, JSON_INDENT(1));
+}
+
+static void
+hunt_list_suspects(struct hunt *h)
+{
+    json_auto_t *kept = json_object();
+
+    FOR_EACH (place, h->state.suspect_bundles)
+        if (place->text != NULL)
+            json_object_set_new(
+                kept, place->name,
+                json_sprintf("%s/%s", h->pool.dir, place->text));
+    json_decref(h->state.suspects);
+    h->state.suspects = suspects_list(
+        &h->pool.ledger, &(struct verdict_plan){0}, &h->known, kept);
+}
+
+void
+hunt_save_all(struct hunt *h)
+{
+    json_auto_t *catalogue = catalogue_to_json(&h->catalogue);
+
+    /* A merge has no exact counts, and keeps the differences of the part. */
+    if (h->state.parts == NULL)
+        FOR_EACH (finding, h->state.findings)
+            hunt_find_differences(finding, &h->catalogue);
+    hunt_list_suspects(h);
+    hunt_save(h);
+    h->reported_ns = pool_spent_ns(&h->pool);
+    hunt_write_json(h, CATALOGUE_FILE, catalogue, JSON_COMPACT);
+    hunt_write_report(h, "report.html", hunt_report_html);
+    hunt_write_report(h, "junit.xml", hunt_report_junit);
+}
+
+void
+hunt_progress_line(struct hunt *h, struct buf *out)
+{
+    json_object_set_new(h->saved, "spent_ms",
+                        json_integer(pool_spent_ns(&h->pool) / NS_PER_MS));
+    hunt_report_line(h->saved, out);
+}

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What a hunt draws from: hunt.yaml, sequences.yaml and moves.yaml of
+ * scenarios/derived, which explain the fields. A json_t here is a template for
+ * a piece of a scenario; swarm_fill() makes its choices.
+ *
+ * Threads: one.
+ */
+#ifndef ORDEAL_HARNESS_HUNT_TABLES_H
+#define ORDEAL_HARNESS_HUNT_TABLES_H
+
+#include "base/collections.h"
+#include "harness/run/walk.h"
+#include "harness/suites/gate/subject.h"
+
+struct swarm_kind {
+    const char *name;
+    char *class;
+    double weight;
+    int64_t min_nodes;
+    bool alone; /* no other fault may overlap it */
+    struct strings targets;
+    struct strings except; /* workloads */
+    json_t *entry, *fallback;
+};
+
+/* A fault to aim at an event. */
+struct reaction {
+    char *kind;
+    char *target, *policy; /* may be NULL */
+    json_t *on;            /* adds to the event's trigger */
+};
+
+struct reactions {
+    LIST_OF(struct reaction);
+};
+
+/* An event that every system has. */
+struct general_event {
+    const char *name;
+    json_t *on;
+    struct reactions reactions; /* empty: the usual ones */
+};
+
+struct fault_sequence {
+    const char *name;
+    double length; /* in failover times */
+    int64_t restarts, min_nodes;
+    bool last;
+    json_t *steps;
+};
+
+struct move {
+    const char *name;
+    double weight;
+    bool opens, follows;
+    struct strings cues;
+    json_t *steps;
+};
+
+struct move_cue {
+    const char *name;
+    double length; /* in failover times */
+    json_t *on, *then;
+};
+
+struct swarm_family {
+    const char *name;
+    double weight;
+    struct texts exempt; /* by class of faults that it need not survive */
+};
+
+struct fault_class {
+    const char *name;
+    bool blocked; /* only this host cannot inject it */
+};
+
+struct system_action {
+    const char *name;
+    char *target;          /* or NULL */
+    struct strings except; /* workloads */
+};
+
+struct swarm_tables {
+    DICT_OF(struct swarm_kind) kinds, loads;
+    struct counts sizes; /* weights */
+    struct strings targets;
+    DICT_OF(struct general_event) events;
+    struct usual_reactions {
+        struct reactions file, other;
+    } reactions;
+    json_t *load_changes, *links, *slow_links;
+    /* Lists of changes to a workload. */
+    json_t *workload, *walk_workload, *sequence_workload;
+    DICT_OF(struct fault_sequence) sequences;
+    DICT_OF(struct move) moves;
+    DICT_OF(struct move_cue) cues;
+
+    /* The subject has these. */
+    DICT_OF(struct swarm_family) families;
+    DICT_OF(struct fault_class) classes;
+    DICT_OF(struct system_action) actions;
+};
+
+int tables_load(struct swarm_tables *t, const struct subject *subject,
+                struct error *err);
+void tables_release(struct swarm_tables *t); /* also after a failure */
+
+/* An episode of the crash walk (scenarios/derived/walk.yaml). */
+struct episode {
+    const char *name;
+    int64_t length, patience_ms;
+    bool opt_in, follow_up;
+    char *extends; /* the next shorter episode, for a further length */
+};
+
+struct episodes {
+    DICT_OF(struct episode);
+};
+
+/* Returns false if the system cannot have a walk. */
+bool episodes_load(struct episodes *e, const struct walk_spec *spec);
+void episodes_release(struct episodes *e);
+
+#endif
