@@ -444,7 +444,9 @@ nemesis_skip(struct nemesis *n, const struct plan_entry *e, const char *reason)
 {
     if (!e->ops->control)
         nemesis_count(n, &n->summary.skipped);
-    nemesis_mark(n, e, NULL, "skipped", reason);
+    /* An optional trigger may have many entries to spare. */
+    if (e->on == NULL || e->required)
+        nemesis_mark(n, e, NULL, "skipped", reason);
     nemesis_record(n, &(struct nemesis_step){
                           .entry = e, .stage = "skipped", .error = reason});
 }
