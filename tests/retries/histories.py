@@ -1,0 +1,99 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""The checker duplicate_execution on seeded histories with overlapping attempts."""
+import json
+import os
+import random
+import subprocess
+from typing import Any, Iterator
+
+CHECK = os.path.join(os.environ["ORDEAL_BUILDDIR"], "ordeal-check")
+SEED = int(os.environ.get("ORDEAL_SEED", 1))
+TRIALS = int(os.environ.get("ORDEAL_TRIALS", 10))
+# A model's mutation and its read.
+FUNCTIONS = {"counter": ("add", "read"), "set-full": ("add", "read"),
+             "total-queue": ("enqueue", "drain"), "unique-ids": ("generate", "")}
+VICTIM, BYSTANDER = 20, 30
+
+
+class World:
+    """Each client is a generator, and a seed interleaves their steps."""
+
+    def __init__(self, model: str, bug: str, seed: int) -> None:
+        self.model, self.bug, self.random = model, bug, random.Random(seed)
+        self.events: list[dict[str, Any]] = []
+        self.applied: list[int] = []
+        self.results: dict[int, dict[str, int]] = {}
+
+    def record(self, **event: Any) -> None:
+        self.events.append({"time": len(self.events) * 1000000, **event})
+
+    def execute(self, number: int, value: int) -> dict[str, int]:
+        if number not in self.results or (self.bug, number) == ("twice", VICTIM):
+            times = {("missing", VICTIM): 0, ("unrelated", BYSTANDER): 2}
+            self.applied += [value] * times.get((self.bug, number), 1)
+            self.results[number] = {"value": len(self.applied)} if "ids" in self.model else {}
+        return self.results[number]
+
+    def mutate(self, number: int) -> Iterator[None]:
+        value = 1000000 if number == BYSTANDER else number
+        outcomes = {VICTIM: ["unknown", "ok", "ok"], BYSTANDER: ["ok"]}.get(
+            number, [*self.random.choices(["ok", "unknown", "fail"], k=number % 3), "ok"])
+        for attempt, outcome in enumerate(outcomes, 1):
+            same = {"process": len(self.events), "f": FUNCTIONS[self.model][0], "node": "n1",
+                    "op": f"{number:032x}", "attempt": attempt}
+            args = {} if "ids" in self.model else {"key": 0, "value": value}
+            self.record(type="invoke", fields={**args, "mutation": True}, **same)
+            yield
+            arrives = outcome == "ok" or outcome == "unknown" and self.random.random() < 0.5
+            result = self.execute(number, value) if arrives else {}
+            yield
+            self.record(type=outcome, **same,
+                        fields={**result, "at": len(self.events)} if outcome == "ok" else {})
+
+    def read(self) -> Iterator[None]:
+        same = {"process": len(self.events), "f": FUNCTIONS[self.model][1], "node": "n1"}
+        if same["f"]:
+            self.record(type="invoke", fields={"key": 0, "mutation": False}, **same)
+            yield
+            value = sum(self.applied) if self.model == "counter" else self.applied[:]
+            self.applied = [] if same["f"] == "drain" else self.applied
+            yield
+            self.record(type="ok", fields={"value": value}, **same)
+
+    def history(self, window: dict[str, Any]) -> str:
+        waiting = [step for number in range(1, 60) for step in (self.mutate(number), self.read())]
+        while waiting:
+            client = self.random.choice(waiting[:3])
+            if next(client, "done") == "done":
+                waiting.remove(client)
+        self.record(type="note", f="phase", fields={"name": "sweep2"})
+        list(self.read())
+        meta = {"system": "s", "scenario": "s", "model": self.model, "remembers": True,
+                "retries": window, "stale_reads": False}
+        return "".join(json.dumps(line) + "\n" for line in [
+            {"ordeal-history": 1, "meta": meta}, *self.events,
+            {"ordeal-history-seal": {"events": len(self.events)}}])
+
+
+def signatures(history: str) -> list[str]:
+    done = subprocess.run([CHECK, "--format=json", "--checker=duplicate_execution", "-"],
+                          input=history, stdout=subprocess.PIPE, text=True, check=False)
+    return [finding["signature"] for finding in json.loads(done.stdout)["findings"]]
+
+
+EFFECTS = {"": [], "twice": ["duplicate_execution: effect applied twice"], "unrelated": [],
+           "missing": ["duplicate_execution: duplicate without effect"]}
+CASES = [*((model, bug, {}, expected) for model in list(FUNCTIONS)[:3]
+           for bug, expected in EFFECTS.items()),
+         ("unique-ids", "", {}, []),
+         ("unique-ids", "", {"same": ["at"]}, ["duplicate_execution"]),
+         ("unique-ids", "twice", {"for": "1h"}, ["duplicate_execution"]),
+         ("unique-ids", "twice", {"for": "1ms"}, [])]
+for point, (model, bug, window, expected) in enumerate(CASES, 1):
+    wrong = {seed: found for seed in range(SEED, SEED + TRIALS)
+             if (found := signatures(World(model, bug, seed).history(window))) != expected}
+    print(f"{'not ok' if wrong else 'ok'} {point} - {model}, {bug or 'honest'}, {window}")
+    if wrong:
+        print(f"# expected {expected}; by seed: {wrong}")
+print(f"1..{len(CASES)}")
