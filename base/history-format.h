@@ -97,7 +97,7 @@ bool history_text_valid(const char *text, size_t len);
 int history_append_as_is(struct history_writer *w, struct event *event,
                          struct error *err);
 
-/* ---- JSONL, in history-json.c, behind history_reader_open ---- */
+/* ---- JSONL, in history/json.c, behind history_reader_open ---- */
 
 struct history_text;
 struct parse;

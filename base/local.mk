@@ -16,10 +16,10 @@ libordeal_base_a_SOURCES = \
 	%D%/error.c %D%/error.h \
 	%D%/file.c %D%/file.h \
 	%D%/heap.h \
-	%D%/history-format.c %D%/history-format.h \
-	%D%/history-json.c \
-	%D%/history-reader.c \
-	%D%/history-writer.c \
+	%D%/history/format.c %D%/history-format.h \
+	%D%/history/json.c \
+	%D%/history/reader.c \
+	%D%/history/writer.c \
 	%D%/history.h \
 	%D%/host-load.c %D%/host-load.h \
 	%D%/id128.c %D%/id128.h \
