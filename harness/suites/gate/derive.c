@@ -23,6 +23,7 @@
 #define DERIVE_COMBINED_RANKS 2
 #define DERIVE_COMBINED_FAULTS_MIN 4
 #define DERIVE_FAULTS_MIN 2
+#define DERIVE_COMMIT_KILLS_NS (20 * NS_PER_S)
 #define DERIVE_WALK_MIN_NS (60 * NS_PER_S)
 
 struct derive {
@@ -300,6 +301,26 @@ derive_walk(struct derive *d, const char *family)
     json_object_set_new(row, "min_window", derive_duration(DERIVE_WALK_MIN_NS));
 }
 
+/* A timed kill seldom falls between a commit and its reply. These wait for
+ * events that a slow system may not reach, so the row requires none. */
+static void
+derive_commit_kills(struct derive *d, const char *family)
+{
+    json_auto_t *kills = subject_commit_kills(d->subject);
+    json_t *row;
+
+    if (json_array_size(kills) == 0 || subject_is_command(d->subject, family) ||
+        subject_untested(d->subject, family, "crash") != NULL)
+        return;
+    row = derive_add(
+        d, family, "commit-crash",
+        MAX(DERIVE_COMMIT_KILLS_NS, derive_window(d, DERIVE_FAULTS_MIN)), 0);
+    json_object_set_new(row, "class", json_string("crash"));
+    json_object_set_new(json_object_get(row, "scenario"), "nemesis",
+                        json_pack("{s:{s:s}, s:O}", "budget", "nodes_down",
+                                  "all", "faults", kills));
+}
+
 static void
 derive_calm(struct derive *d, const char *family)
 {
@@ -354,6 +375,11 @@ derive_canary(struct derive *d, const char *family)
                                        "rolled all nodes back to a backup")));
     json_object_update(json_object_get(scenario, "workload"),
                        json_object_get(canary, "workload"));
+    /* The workload's checker must notice the rollback, not a provoked retry. */
+    if (tamper == NULL && d->subject->system->promises.retries != NULL &&
+        !subject_is_command(d->subject, family))
+        json_object_set_new(json_object_get(scenario, "workload"),
+                            "duplicate_percent", json_integer(0));
     if (tamper != NULL)
         json_object_set(scenario, "tamper", tamper);
     else
@@ -383,6 +409,7 @@ derive_rows(struct derive *d)
             json_array_append_new(classes, json_string(name));
         derive_class(d, first, name);
     }
+    derive_commit_kills(d, first);
     json_object_foreach (d->subject->families, name, item) {
         if (name != first && subject_has_canary(d->subject, name))
             derive_canary(d, name);

@@ -187,6 +187,21 @@ subject_find_faults(struct subject *s, struct error *err)
     return 0;
 }
 
+json_t *
+subject_commit_kills(const struct subject *s)
+{
+    json_t *kills =
+        s->system->promises.retries == NULL
+            ? NULL
+            : subject_table("derived/commit-kills", &(struct error){0});
+
+    for (size_t i = json_array_size(kills); i-- > 0;)
+        if (subject_check_entry(s, json_array_get(kills, i),
+                                &(struct error){0}) < 0)
+            json_array_remove(kills, i);
+    return kills;
+}
+
 /* ---- the whole ---- */
 
 /* Notes the functions that each promise goes without. If slips refuse only some
@@ -317,7 +332,7 @@ subject_roles(const struct subject *s)
 
     for (const struct role *r = l->roles; r < l->roles + l->role_count; r++)
         if (!r->helper && roles.count < ARRAY_LEN(roles.names))
-            snprintf(roles.names[roles.count++], sizeof(roles.names[0]), "%s",
-                     r->name);
+            snprintf(roles.names[roles.count++], sizeof(roles.names[0]),
+                     "%.63s", r->name);
     return roles.count == 1 ? (struct gap_roles){0} : roles;
 }

@@ -69,6 +69,10 @@ bool subject_has_canary(const struct subject *s, const char *family);
 /* Returns the number of nodes that faults may hit. */
 unsigned subject_node_count(const struct subject *s);
 
+/* Returns those kills between commit and reply that the nodes support; none
+ * unless the system deduplicates retries. New reference. */
+json_t *subject_commit_kills(const struct subject *s);
+
 struct gap_roles subject_roles(const struct subject *s);
 
 #endif
