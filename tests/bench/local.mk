@@ -203,8 +203,8 @@ bench-hunt-real: all
 	$(srcdir)/%D%/bench-hunt-real ./ordeal$(EXEEXT) $(BENCH_HUNT_REAL)
 EXTRA_DIST += %D%/bench-hunt-real
 
-# 'make bench-merge [BENCH_MERGE="100 500"]': a merge of 1,000 made-up parts with
-# 500 trials each; it needs 1.5 GB in /tmp.
+# 'make bench-merge [BENCH_MERGE="100 500 --baseline OTHER/ordeal"]': a merge of
+# 1,000 made-up parts with 500 trials each; it needs 1.5 GB in /tmp.
 BENCH_MERGE =
 .PHONY: bench-merge
 bench-merge: all

@@ -348,6 +348,38 @@ accepts_record(const char *text, size_t len)
     return true;
 }
 
+/* Returns whether the trial has ended. */
+static bool
+scans_as_it_joins(const char *text, size_t len)
+{
+    CLEANUP(ledger_release) struct ledger scanned = {0};
+    CLEANUP_FREE char *copy = memcpy(xcalloc(len + 1, 1), text, len);
+
+    ledger_scan(&scanned, copy, len);
+    if (join(text, len) < 0)
+        return false;
+    CHECK_INT(scanned.count, ledger.count);
+    for (size_t i = 0; i < ledger.count; i++)
+        CHECK(same(ledger_find(&scanned, ledger.trials[i]->id),
+                   ledger.trials[i]));
+    return ledger.count > 0 && ledger.trials[0]->state != LEDGER_STARTED;
+}
+
+static void
+test_a_scan_reads_the_same_records(void)
+{
+    CLEANUP(ledger_release) struct ledger format = {0};
+    struct ledger_trial t = {.id = "0123456789abcdef",
+                             .scenario = "register-crash-restart"};
+    CLEANUP_FREE char *first = ledger_format(&format, &t, NULL), *last = NULL,
+                      *both = NULL;
+
+    t.state = LEDGER_FINISHED;
+    last = ledger_format(&format, &t, NULL);
+    both = xasprintf("%s\n%s\n", first, last);
+    fuzz(both, scans_as_it_joins, 1);
+}
+
 static void
 test_mutated_records(void)
 {
@@ -490,6 +522,7 @@ main(void)
     RUN(test_damaged_lines_are_skipped);
     RUN(test_a_later_format_is_refused);
     RUN(test_the_most_advanced_record_counts);
+    RUN(test_a_scan_reads_the_same_records);
     RUN(test_mutated_records);
     RUN(test_mutated_known_findings);
     RUN(test_released_bundles);
