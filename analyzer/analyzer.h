@@ -120,7 +120,7 @@ const char *analyzer_model_listed(size_t i);
 bool analyzer_level_is_real_time(const char *level);
 
 /* Returns what the valid checkers stand for: "no crash". The caller frees. */
-char *analyzer_properties(const json_t *checkers);
+char *analyzer_properties(const json_t *checkers, const char *model_name);
 
 /* The file that holds the history: 'path' itself, or that of a bundle.  The
  * caller frees. */

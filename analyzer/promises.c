@@ -35,6 +35,7 @@ promises_of(const json_t *meta)
 {
     bool run = json_is_string(json_object_get(meta, "scenario"));
     bool own = run && json_object_get(meta, "own") != NULL;
+    bool reservations = run && json_get_is(meta, "model", "reservations");
     bool otherwise = !run || json_object_get(meta, "system") == NULL ||
                      json_get_is(meta, "system", "replica") ||
                      json_get_is(meta, "system", "custom");
@@ -49,6 +50,15 @@ promises_of(const json_t *meta)
                      json_get_is(meta, "model", "cas-register"),
         .modeled = run && promises_modeled(meta),
         .own = own,
-        .no_model = own && json_get_is(meta, "model", "none"),
+        .no_model = reservations || (own && json_get_is(meta, "model", "none")),
+        .allocations = reservations ||
+                       (run && !own && json_get_is(meta, "model", "slots")),
+        .reservations = reservations,
     };
+}
+
+bool
+promises_fault_moves_clocks(const char *fault)
+{
+    return strncmp(fault, "clock-", 6) == 0 || strncmp(fault, "vm-", 3) == 0;
 }

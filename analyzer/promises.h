@@ -25,9 +25,14 @@ struct promises {
     bool modeled;
     bool own;      /* a user has named its functions */
     bool no_model; /* and no model reads them */
+    /* Its workload is "slots" or "reservations"; the latter has no model. */
+    bool allocations, reservations;
 };
 
 /* 'meta' is an object, or NULL. */
 struct promises promises_of(const json_t *meta);
+
+/* Returns whether a node's clock can jump or drift under this fault. */
+bool promises_fault_moves_clocks(const char *fault);
 
 #endif

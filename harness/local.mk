@@ -179,6 +179,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/trial/trial-network.c \
 	%D%/trial/trial-own.c \
 	%D%/trial/trial-primaries.c \
+	%D%/trial/trial-audit.c \
 	%D%/trial/trial-catch-up.c \
 	%D%/trial/trial-progress.c \
 	%D%/trial/trial-records.c \

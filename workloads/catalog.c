@@ -5,11 +5,22 @@
 #include "workloads/catalog.h"
 #include "workloads/own/own.h"
 
+const struct workload_ops *
+workload_stock(const json_t *system_params, const char *name)
+{
+    const struct workload_ops *stock = workload_find(name);
+    const json_t *own = own_declaration(system_params, name);
+    bool replaced = own_has_functions(own) || own_is_command(own);
+
+    return stock != NULL && stock->yields_name && replaced ? NULL : stock;
+}
+
 const json_t *
 workload_own(const struct system *s, const char *name)
 {
-    return workload_find(name) == NULL ? own_declaration(s->params, name)
-                                       : NULL;
+    return workload_stock(s->params, name) == NULL
+               ? own_declaration(s->params, name)
+               : NULL;
 }
 
 const char *
@@ -34,7 +45,7 @@ catalog_add_own(const struct system *s, bool commands, json_t *all)
     json_t *one;
 
     json_object_foreach (json_object_get(s->params, OWN_KEY), name, one) {
-        if (workload_find(name) == NULL && own_is_command(one) == commands)
+        if (workload_own(s, name) != NULL && own_is_command(one) == commands)
             json_object_set_new(all, name, json_string(own_description(one)));
     }
 }
@@ -46,7 +57,8 @@ workloads_of(const struct system *s)
 
     for (const struct workload_ops *const *w = workload_registry; *w != NULL;
          w++)
-        if (system_serves(s, (*w)->capability))
+        if (system_serves(s, (*w)->capability) &&
+            workload_own(s, (*w)->name) == NULL)
             json_object_set_new(all, (*w)->name,
                                 json_string((*w)->description));
     catalog_add_own(s, false, all);
@@ -54,17 +66,37 @@ workloads_of(const struct system *s)
     return all;
 }
 
+/* A scenario's parameters override the system's, and those override what
+ * follows from its HTTP requests. */
+static struct workload *
+catalog_stock_new(const struct workload_ops *stock, const struct own_spec *spec,
+                  struct error *err)
+{
+    const struct system *s = spec->system;
+    const json_t *requests =
+        json_get_path(s->params, "protocol", "requests", stock->capability);
+    json_auto_t *declared = json_deep_copy(
+        json_object_get(own_declaration(s->params, stock->name), "params"));
+    json_auto_t *all = requests != NULL && stock->infer_params != NULL
+                           ? stock->infer_params(requests)
+                           : json_object();
+
+    json_object_update_recursive(all, declared);
+    json_object_update_recursive(all, (json_t *)spec->params);
+    return stock->new_(all, spec->seed, spec->client_count, err);
+}
+
 struct workload *
 workload_new(const struct system *s, const char *name, const json_t *params,
              uint64_t seed, unsigned client_count, struct error *err)
 {
-    const struct workload_ops *stock = workload_find(name);
+    const struct workload_ops *stock = workload_stock(s->params, name);
     const json_t *declaration = own_declaration(s->params, name);
     const struct own_spec spec = {s, name, params, seed, client_count};
     struct workload *w = NULL;
 
     if (stock != NULL)
-        w = stock->new_(params, seed, client_count, err);
+        w = catalog_stock_new(stock, &spec, err);
     else if (declaration == NULL)
         error_set(err, ERROR_CONFIG, "system '%s' has no workload '%s'",
                   s->name, name);

@@ -9,6 +9,10 @@
 #include "systems/own.h"
 #include "workloads/workload.h"
 
+/* Returns the stock workload that the name means for this system, or NULL. */
+const struct workload_ops *workload_stock(const json_t *system_params,
+                                          const char *name);
+
 /* Checks the system's key "workloads", except the names of models. CONFIG
  * errors. */
 int workloads_check(const struct system *s, struct error *err);

@@ -168,6 +168,15 @@ plain_read(const char *function, struct arena *a, struct workload_step *ret)
     fields_set_string(a, &ret->op.args, "claim", "linearizable");
 }
 
+bool
+plain_accepted(const struct attempt_result *r)
+{
+    const char *code = "ok";
+
+    fields_string(&r->fields, "code", &code);
+    return r->kind == EVENT_OK && strcmp(code, "ok") == 0;
+}
+
 struct value
 plain_micro_operation(struct arena *a, const char *write, int64_t key,
                       int64_t number)

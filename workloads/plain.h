@@ -75,6 +75,9 @@ void plain_mutation(struct plain *p, unsigned client, const char *function,
 void plain_read(const char *function, struct arena *a,
                 struct workload_step *ret);
 
+/* Returns whether the system responded, and not with a refusal. */
+bool plain_accepted(const struct attempt_result *r);
+
 /* [write, key, number], or ["r", key, null] for number 0: one step of a
  * transaction. */
 struct value plain_micro_operation(struct arena *a, const char *write,

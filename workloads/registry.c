@@ -32,6 +32,7 @@ const struct workload_ops *const workload_registry[] = {
     &workload_log_ops,
     &workload_monotonic_ops,
     &workload_long_fork_ops,
+    &workload_reservations_ops,
     NULL,
 };
 

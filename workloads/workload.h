@@ -43,6 +43,17 @@ struct workload_step {
      * system answers.  A refusal is recorded as 'unknown': the system may take
      * it back by itself, as it does when a lease ends. */
     bool gives_back;
+    /* The clients send such steps at the same instant. */
+    bool races;
+};
+
+/* What the runner and a workload tell each other at each step of an audit. */
+struct workload_audit {
+    bool clocks_moved; /* from the runner: a TTL need not end in time */
+    unsigned client;   /* sends the step; the workload may choose another */
+    int64_t remaining; /* falls when the audit makes progress */
+    int64_t expiry_ns; /* the step may be refused for so long */
+    int64_t pool_size; /* as the user states it; 0: unknown */
 };
 
 /* The share of mutations that are retried on purpose, under 'remembers'. */
@@ -60,6 +71,11 @@ struct workload_ops {
     bool transactions;    /* the model has levels of isolation */
     const char *key_read; /* the function that reads one "key", or NULL */
     const char *const *checkers; /* that judge it, NULL-terminated */
+    /* A user's workload may have this name, and then replaces this one. */
+    bool yields_name;
+    /* Returns the default parameters that follow from the requests of
+     * 'protocol: http'. NULL: none do. */
+    json_t *(*infer_params)(const json_t *requests);
     struct workload *(*new_)(const json_t *params, uint64_t seed,
                              unsigned client_count, struct error *err);
     /* Operations that must be recorded before clients start; false: done. */
@@ -87,6 +103,10 @@ struct workload_ops {
      * is not called for it. NULL: the mutations of 'next' are such writes. */
     void (*probe)(struct workload *w, struct arena *a,
                   struct workload_step *ret);
+    /* After the last heal, the next step that looks for a leak in a pool;
+     * false: done. NULL: there is no pool. */
+    bool (*audit)(struct workload *w, struct workload_audit *audit,
+                  struct arena *a, struct workload_step *ret);
     /* Makes a client that replaces the system's. NULL: the system's. */
     struct client *(*client_new)(struct workload *w, const struct system *s,
                                  uint64_t client_id, struct error *err);
@@ -176,5 +196,6 @@ extern const struct workload_ops workload_monotonic_ops;
 extern const struct workload_ops workload_long_fork_ops;
 extern const struct workload_ops workload_counter_ops;
 extern const struct workload_ops workload_slots_ops;
+extern const struct workload_ops workload_reservations_ops;
 
 #endif

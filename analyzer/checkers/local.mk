@@ -32,6 +32,10 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/order.c %D%/order.h \
 	%D%/phantom-result.c \
 	%D%/pool-overcommit.c \
+	%D%/pools/pool-leak.c \
+	%D%/pools/reservation-grants.c \
+	%D%/pools/reservation-reads.c \
+	%D%/pools/reservations.c %D%/pools/reservations.h \
 	%D%/position-conflict.c \
 	%D%/quota-overspend.c \
 	%D%/registry.c \

@@ -6,6 +6,8 @@
 
 extern const struct checker_ops checker_duplicate_execution_ops;
 extern const struct checker_ops checker_double_allocation_ops;
+extern const struct checker_ops checker_reservation_grants_ops;
+extern const struct checker_ops checker_pool_leak_ops;
 extern const struct checker_ops checker_early_reuse_ops;
 extern const struct checker_ops checker_bundle_atomicity_ops;
 extern const struct checker_ops checker_retired_vs_not_found_ops;
@@ -36,6 +38,8 @@ extern const struct checker_ops checker_failure_outcome_ops;
 const struct checker_ops *const checker_registry[] = {
     &checker_duplicate_execution_ops,
     &checker_double_allocation_ops,
+    &checker_reservation_grants_ops,
+    &checker_pool_leak_ops,
     &checker_early_reuse_ops,
     &checker_bundle_atomicity_ops,
     &checker_retired_vs_not_found_ops,

@@ -18,6 +18,7 @@
 
 #include "analyzer/checkers/judge-read.h"
 #include "analyzer/checkers/order.h"
+#include "analyzer/checkers/pools/reservations.h"
 
 /* The position of what an answer shows, or of what it did. */
 static uint64_t
@@ -196,7 +197,9 @@ stale_read_check(struct checker_run *run)
     free(known.known);
     if (blocks)
         block_values_check(run, false);
-    if (stale_values_check(run)) {
+    if (t->promises.reservations) {
+        reservations_check_reads(run);
+    } else if (stale_values_check(run)) {
         run->finding.not_applicable &= !checked;
     } else if (!checked && t->promises.no_model) {
         checker_not_applicable(run, "no read has a position");

@@ -643,12 +643,27 @@ words_is_stale_cas(const struct calls *c, const struct decision *d)
     return any;
 }
 
+/* Returns whether each free of the core's slot follows an allocation of its
+ * own. Only two holders at once can make such a history invalid. */
+static bool
+words_frees_are_held(const struct calls *c, const struct decision *d)
+{
+    int64_t held = 0;
+
+    for (uint32_t i = 0; held >= 0 && i < c->count; i++)
+        if (c->key[i] == c->key[d->core[0]])
+            held += c->function[i] == LOCK_ACQUIRE ? 1 : -1;
+    return held >= 0;
+}
+
 /* Returns the anomaly of a core that neither engine nor story has named. */
 static enum anomaly
 words_anomaly(const struct calls *c, const struct decision *d)
 {
     if (names_have("mutex fenced-lock lease lease-kernel", c->model->name))
         return FOUND_MUTUAL_EXCLUSION;
+    if (strcmp(c->model->name, "slots") == 0 && words_frees_are_held(c, d))
+        return FOUND_SLOT_GRANTED_TWICE;
     return words_is_stale_cas(c, d) ? FOUND_STALE_CAS : FOUND_NON_LINEARIZABLE;
 }
 

@@ -121,6 +121,7 @@ findings_setting(enum anomaly a)
     case FOUND_NO_PROGRESS_ON_NODE:
     case FOUND_NO_READS:
     case FOUND_STUCK_REPLICA:
+    case FOUND_POOL_LEAK:
     case FOUND_NO_CONVERGENCE:
         return "recovery_s";
     case FOUND_DUPLICATE_DELIVERY:

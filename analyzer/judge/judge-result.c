@@ -489,7 +489,7 @@ static const char *const judge_properties[][2] = {
 };
 
 char *
-analyzer_properties(const json_t *checkers)
+analyzer_properties(const json_t *checkers, const char *model_name)
 {
     CLEANUP(buf_release) struct buf out = {.max = JUDGE_TEXT_MAX};
 
@@ -506,6 +506,9 @@ analyzer_properties(const json_t *checkers)
         for (size_t k = 0; k < ARRAY_LEN(judge_properties); k++)
             if (strcmp(name, judge_properties[k][0]) == 0)
                 no = "", words = judge_properties[k][1];
+        if (strcmp(name, "linearizable") == 0 &&
+            strcmp(model_name, "slots") == 0)
+            no = "no ", words = anomaly_info(FOUND_SLOT_HELD)->name;
         if (words != NULL && json_get_is(result, "verdict", "valid"))
             buf_printf(&out, "%s%s%s", out.len > 0 ? ", " : "", no, words);
     }

@@ -48,9 +48,11 @@ static const struct register_function {
     {"send", FUNCTION_SEND},
     {"poll", FUNCTION_POLL},
     {"inc", FUNCTION_INC},
+    {"reserve", FUNCTION_RESERVE},
+    {"confirm", FUNCTION_CONFIRM},
 };
 /* The last ones may mean something else in a user's workload. */
-#define REGISTER_STOCK_ONLY 3
+#define REGISTER_STOCK_ONLY 5
 
 static void
 register_push(struct table *t, uint64_t hi, uint64_t lo)
@@ -111,7 +113,7 @@ decode_register_invocation(struct table *t, const struct event *e,
                   e->function);
         return -1;
     }
-    if (i == count || t->promises.no_model)
+    if (i == count || (t->promises.own && t->promises.no_model))
         ret->function = fields_flag(&e->fields, "mutation") ? FUNCTION_WRITE
                                                             : FUNCTION_READ;
     else
@@ -124,7 +126,8 @@ decode_register_invocation(struct table *t, const struct event *e,
     for (i = 0; i < ARRAY_LEN(keys); i++)
         register_push_value(t, fields_get(&e->fields, keys[i]));
     ret->resources.count = t->list_count - ret->resources.first;
-    return 0;
+    return t->promises.allocations ? decode_allocation_invocation(t, e, ret)
+                                   : 0;
 }
 
 void
@@ -143,7 +146,8 @@ decode_register_answer(struct table *t, const struct event *e, enum function f,
     }
     if (fields_string(&e->fields, "code", &code))
         ret->code = (uint8_t)code_find(code);
-    if (!function_is_read(f) && ret->code != CODE_VALUE_MISMATCH)
+    if (!function_is_read(f) && ret->code != CODE_VALUE_MISMATCH &&
+        !(t->promises.reservations && ret->code != CODE_OK))
         return;
     ret->applied = ret->index;
     ret->index = NUMBER_NONE;

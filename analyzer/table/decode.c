@@ -533,6 +533,8 @@ decode_answer(struct table *t, const struct event *e, enum function f,
     }
     if (t->promises.registers || t->promises.modeled) {
         decode_register_answer(t, e, f, ret);
+        if (t->promises.allocations)
+            decode_allocation_answer(t, e, f, details);
         return 0;
     }
     reading_init(x, t, e, f);

@@ -659,6 +659,19 @@ int decode_register_invocation(struct table *t, const struct event *e,
 void decode_register_answer(struct table *t, const struct event *e,
                             enum function f, struct answer *ret);
 
+/*
+ * ---- decode-allocations.c: slots and reservations ----
+ *
+ * A reservation's operations have 'holder' and one resource; a reserve has its
+ * TTL in ms as 'amount', and its fencing token as 'created' of the details. The
+ * details' 'holder' is the holder that was read, or the slot that was
+ * allocated; their 'resources' are listed slots. A free's slot is its 'holder'.
+ */
+int decode_allocation_invocation(struct table *t, const struct event *e,
+                                 struct invocation *ret);
+void decode_allocation_answer(struct table *t, const struct event *e,
+                              enum function f, struct answer_details *ret);
+
 /* A number of a span; one that is not there is -1. */
 int64_t table_number(const struct table *t, struct span span, unsigned i);
 

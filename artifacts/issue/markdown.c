@@ -187,6 +187,7 @@ markdown_expected(const struct issue *issue, struct buf *out)
         {"unique-ids", "No id is generated twice."},
         {"duplicate_execution", "A retried operation is executed once."},
         {"double_allocation", "A resource has at most one holder."},
+        {"pool_leak", "What no client holds can be granted again."},
         {"position_conflict",
          "Each log index belongs to one write, in real-time order."},
         {"agreement", "Replicas converge after the last write."},

@@ -777,6 +777,16 @@ load_interval_ns(struct load *l)
                                  rate * (double)NS_PER_S);
 }
 
+/* Paced clients take turns, and so never race. This delay ends at the same
+ * instant for all of them, and is too short to lower the rate. */
+static int64_t
+load_race_delay_ns(struct load *l)
+{
+    int64_t interval_ns = load_interval_ns(l);
+
+    return interval_ns == 0 ? 0 : interval_ns - load_now(l) % interval_ns;
+}
+
 /* The rate may change meanwhile. */
 static void
 load_pace(struct load_client *c)
@@ -873,6 +883,8 @@ load_client_main(void *ctx)
         pthread_mutex_lock(&l->workload_lock);
         w->ops->next(w, c->index, &c->arena, &step);
         pthread_mutex_unlock(&l->workload_lock);
+        if (step.races)
+            step.pause_ns += load_race_delay_ns(l);
         load_space(c, step.spacing_ns);
         load_wait_until(l, load_now(l) + step.pause_ns);
         if (step.spacing_ns + step.pause_ns > 0) {
@@ -1320,7 +1332,7 @@ int
 load_send(struct load *l, const struct load_request *request,
           struct load_answer *ret, struct error *err)
 {
-    struct load_client *c = &l->clients[0];
+    struct load_client *c = &l->clients[request->client];
     int64_t started_ns = load_now(l);
     struct delivery p = {
         .by = c,

@@ -142,6 +142,7 @@ int load_ask(struct load *l, const struct operation *op, int node,
 
 struct load_request {
     const struct workload_step *step;
+    unsigned client;
     unsigned node; /* of the first attempt */
     int64_t
         until_ns; /* refused attempts are retried at other nodes until then */
@@ -149,7 +150,7 @@ struct load_request {
 };
 
 /*
- * Delivers one step of the workload as its client 0, while no client thread
+ * Delivers one step of the workload as that client, while no client thread
  * runs, and tells the workload the result. *ret is valid until the next call.
  */
 int load_send(struct load *l, const struct load_request *request,

@@ -318,7 +318,8 @@ run_put_checked(const struct trial *t, const json_t *manifest, struct buf *out)
         if (t->spec.scenario->node_count > 1 ||
             !json_get_is(item, "checker", "dual_primary"))
             json_array_append(checkers, item);
-    properties = analyzer_properties(checkers);
+    properties = analyzer_properties(
+        checkers, json_get_text(t->verdict.analysis, "model"));
     json_array_foreach (json_object_get(manifest, "faults"), i, item)
         if (json_get_is(item, "effect", "confirmed"))
             tally_add(counts, json_get_text(item, "fault"), 1);

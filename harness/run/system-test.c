@@ -512,6 +512,7 @@ system_ask_capability(struct system_test *t, const char *capability,
 
     for (size_t i = 0; workload_registry[i] != NULL; i++) {
         if (strcmp(workload_registry[i]->capability, capability) != 0 ||
+            workload_own(t->system, workload_registry[i]->name) != NULL ||
             signals_came())
             continue;
         workloads++;

@@ -58,6 +58,20 @@ doubts_weigh_kills(struct trial *t, const json_t *evidence)
     }
 }
 
+/* Indeterminate operations may excuse a pool that never grants again. */
+static void
+doubts_check_pool(struct trial *t)
+{
+    const json_t *leak =
+        json_array_find(json_object_get(t->verdict.analysis, "checkers"),
+                        "checker", "pool_leak");
+
+    if (json_is_false(json_object_get(leak, "granted")))
+        trial_mark(t, STATUS_INSUFFICIENT,
+                   "nothing was granted after the last heal, and indeterminate "
+                   "operations may have used up the pool; make it larger");
+}
+
 void
 trial_weigh_doubts(struct trial *t)
 {
@@ -69,6 +83,7 @@ trial_weigh_doubts(struct trial *t)
         return;
     doubts_weigh_functions(t, evidence);
     doubts_weigh_kills(t, evidence);
+    doubts_check_pool(t);
     if (t->ending.declined &&
         json_get_path(evidence, "error_counts", LOAD_NO_SPACE) != NULL)
         trial_mark(t, STATUS_INSUFFICIENT,

@@ -483,7 +483,9 @@ trial_phase_resolve(struct trial *t, struct error *err)
 
     if (!t->verdict.serves || t->workload->broken != NULL)
         return 0;
-    return load_resolve(
-        t->load, clock_now_ns(clock_monotonic()) + TRIAL_RESOLVE_TIMEOUT_NS,
-        &resolved, err);
+    if (load_resolve(t->load,
+                     clock_now_ns(clock_monotonic()) + TRIAL_RESOLVE_TIMEOUT_NS,
+                     &resolved, err) < 0)
+        return -1;
+    return trial_audit_pool(t, err);
 }

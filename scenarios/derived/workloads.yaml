@@ -44,10 +44,17 @@ unique_ids:
     does: repeated ids
     tamper: {function: generate, how: replay}
 slots:
-  promise: a slot has one holder
+  promise: no double allocation of slots
   canary:
     does: granted slots that were taken
     tamper: {function: allocate, how: replay}
+reservations:
+  weight: 2
+  promise: no double allocation of named resources
+  canary:
+    does: granted resources that were taken
+    tamper: {function: reserve, how: replay}
+    workload: {keys: 6}
 reservation_contention: {promise: a resource has one lease}
 locked_register: {promise: fencing tokens prevent lost updates}
 lock:

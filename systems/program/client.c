@@ -140,9 +140,10 @@ program_greeting(const struct program_client *pc, unsigned node)
     if (protocol_name(pc->params) == NULL)
         return greeting;
     json_object_set_new(greeting, "options", protocol_options(pc->params));
-    json_object_set_new(
-        greeting, "functions",
-        json_deep_copy(json_object_get(functions_stock(), pc->capability)));
+    if (pc->own == NULL)
+        json_object_set_new(
+            greeting, "functions",
+            json_deep_copy(json_object_get(functions_stock(), pc->capability)));
     json_object_set_new(greeting, "servers",
                         json_integer(node_set_count(servers)));
     return greeting;

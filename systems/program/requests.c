@@ -26,9 +26,10 @@ requests_omit(const json_t *params, const char *workload, const char *function)
 static json_t *
 requests_functions(const json_t *params, const char *workload)
 {
-    return functions_of(workload)
-               ?: json_object_get(own_declaration(params, workload),
-                                  "operations");
+    const json_t *own = own_declaration(params, workload);
+
+    return own_has_functions(own) ? json_object_get(own, "operations")
+                                  : functions_of(workload);
 }
 
 char *

@@ -137,6 +137,8 @@ class Description:
     def functions(self, workload: str) -> Any:
         if "operations" in self.own.get(workload, {}):
             return own_functions(self.own[workload])
+        if "generator" in self.own.get(workload, {}):
+            return None
         return self.given["stock"].get(workload)
 
     def check_retries(self, workload: str, name: str, function: Message,

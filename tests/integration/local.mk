@@ -50,6 +50,7 @@ EXTRA_DIST += %D%/threads.yaml
 EXTRA_DIST += tests/lib/page.sh
 
 EXTRA_DIST += %D%/oracles-client.py
+EXTRA_DIST += %D%/pools-server.py
 check_PROGRAMS += test-trials
 test_trials_SOURCES = %D%/test-trials.c
 test_trials_LDADD = $(ordeal_LDADD)

@@ -222,6 +222,10 @@ test_own_workloads_LDADD = $(test_workloads_LDADD) $(ORDEAL_PROVIDER_LIBS) \
 	$(ORDEAL_YAML_LIBS) $(ORDEAL_BASE_LIBS)
 EXTRA_test_own_workloads_DEPENDENCIES = ordeal-leash
 
+UNIT_TESTS += test-pools
+test_pools_SOURCES = %D%/systems/test-pools.c
+test_pools_LDADD = $(test_workloads_LDADD)
+
 UNIT_TESTS += test-plain-workloads
 test_plain_workloads_SOURCES = %D%/driver/test-plain-workloads.c
 test_plain_workloads_LDADD = $(test_workloads_LDADD)

@@ -10,7 +10,7 @@
 #define CHECK_TIMEOUT_MAX_NS (86400 * NS_PER_S)
 
 /* "directory" is set where a file changes another system. */
-static const char *const check_stock_keys[] = {"checker", "timeout",
+static const char *const check_stock_keys[] = {"checker", "params", "timeout",
                                                "directory", NULL};
 static const char *const check_declared_keys[] = {
     "operations", "setup",  "final",   "description", "checker", "model",
@@ -48,15 +48,21 @@ static int
 check_stock(const struct system *s, const struct workload_ops *stock,
             const json_t *one, struct error *err)
 {
+    struct workload *w;
+
     if (own_has_functions(one) || own_is_command(one))
         return error_set(err, ERROR_CONFIG,
                          "'%s' is a stock workload, which takes only a "
-                         "checker; give yours another name",
+                         "checker and params; give yours another name",
                          stock->name);
     if (params_check_keys(one, check_stock_keys, err) < 0)
         return -1;
-    if (json_object_get(one, "checker") == NULL)
-        return error_set(err, ERROR_CONFIG, "'checker' is missing");
+    if (json_object_get(one, "checker") == NULL &&
+        json_object_get(one, "params") == NULL)
+        return error_set(err, ERROR_CONFIG, "'params' or 'checker' is missing");
+    if ((w = workload_new(s, stock->name, NULL, 0, 1, err)) == NULL)
+        return -1;
+    w->ops->free(w);
     return system_serves(s, stock->capability)
                ? 0
                : error_set(err, ERROR_CONFIG,
@@ -92,7 +98,7 @@ static int
 check_one(const struct system *s, const char *name, const json_t *one,
           struct error *err)
 {
-    const struct workload_ops *stock = workload_find(name);
+    const struct workload_ops *stock = workload_stock(s->params, name);
     bool generates = json_object_get(one, "generator") != NULL;
     bool declares = json_object_get(one, "operations") != NULL;
     size_t len = strlen(name);

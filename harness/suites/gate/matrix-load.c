@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "analyzer/analyzer.h"
 #include "base/arena.h"
 #include "base/clock.h"
 #include "base/json-get.h"
@@ -68,13 +69,16 @@ matrix_canary_checkers(const struct scenario *s)
 {
     const struct workload_ops own = {
         .model = own_model(own_declaration(s->system_params, s->workload))};
-    const struct workload_ops *stock = workload_find(s->workload);
+    const struct workload_ops *stock =
+        workload_stock(s->system_params, s->workload);
     const struct workload_ops *w = stock == NULL ? &own : stock;
     const char *const models[] = {w->model, w->model_at_least_once,
                                   w->model_eventual};
     json_t *any =
         json_pack("[s, s, s]", "linearizable", "lost_write", "stale_read");
 
+    if (stock != NULL && analyzer_model_name(stock->model) == NULL)
+        json_array_append_new(any, json_string(stock->checkers[0]));
     if (stock == NULL)
         json_array_append_new(any, json_string("own_checker"));
     for (size_t i = 0; i < ARRAY_LEN(models); i++)

@@ -84,7 +84,8 @@ subject_find_families(struct subject *s, struct error *err)
             json_object_set_new(table, workload_registry[i]->name,
                                 json_object());
     json_object_foreach (table, name, row) {
-        const struct workload_ops *ops = workload_find(name);
+        const struct workload_ops *ops =
+            workload_stock(s->system->params, name);
 
         if (ops != NULL && subject_add_family(s, ops, row, err) < 0)
             return -1;

@@ -1,0 +1,292 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * pool_leak: what no client can hold is granted again. A pool may refuse for a
+ * while, so only the last operation of a stalled audit counts (note "audit"):
+ * the driver has repeated it for the recovery time.
+ */
+#include "config.h"
+
+#include <sys/param.h>
+
+#include "analyzer/checkers/pools/reservations.h"
+#include "analyzer/table/errors.h"
+
+struct audit {
+    const struct remark *note;
+    uint32_t stuck; /* the operation that it ended on; NONE: it completed */
+};
+
+static void
+leak_report(struct checker_run *run, const struct audit *audit,
+            const char *what)
+{
+    const struct remark *note = audit->note;
+
+    checker_violation(run, "for %.0f s after the last heal, %s",
+                      (double)fields_number(&note->fields, "waited_ns") / 1e9,
+                      what);
+    checker_timed(run, remark_began_ns(note), note->time_ns);
+    witness_operation(run, audit->stuck);
+    witness_event(run, note->event);
+}
+
+static bool
+leak_is_refusal(const struct table *t, const struct audit *audit,
+                enum function function)
+{
+    uint32_t op = audit->stuck;
+
+    return op != TABLE_NONE && t->operations.function[op] == function &&
+           operation_accepted(t, op) == NULL && !operation_is_pending(t, op) &&
+           strcmp(t->names[t->attempts.error[t->operations.attempt_last[op]]],
+                  "no_space") != 0 &&
+           !errors_blame_client(t, audit->note);
+}
+
+/* ---- reservations ---- */
+
+static bool
+leak_has_expired(const struct reservations *r, const struct reservation *v,
+                 uint32_t event)
+{
+    const struct table *t = r->table;
+    int64_t ttl_ns = reservation_ttl_ns(t, v);
+
+    return ttl_ns > 0 && v->granted < event && v->confirm == TABLE_NONE &&
+           !v->reused && r->clocks_moved == TABLE_NONE &&
+           table_time(t, event) - table_time(t, v->granted) > ttl_ns;
+}
+
+static void
+leak_check_reservations(struct checker_run *run, const struct audit *audit)
+{
+    const struct table *t = run->table;
+    CLEANUP(reservations_release) struct reservations r = {0};
+    CLEANUP(buf_release) struct buf text = {.max = WITNESS_TEXT_MAX};
+    const struct tenure *last;
+    uint32_t resource, sent;
+
+    if (!leak_is_refusal(t, audit, FUNCTION_RESERVE))
+        return;
+    resource = operation_resource(t, audit->stuck);
+    sent = t->operations.invoke[audit->stuck];
+    reservations_init(&r, t);
+    for (const struct reservation *v = r.all; v < r.all + r.count; v++)
+        if (v->resource == resource && v->gone > sent &&
+            !leak_has_expired(&r, v, sent))
+            return;
+    last = reservations_before(&r, resource, sent);
+    buf_printf(&text, "resource %s was refused, but ",
+               describe_id(t, resource).s);
+    if (last == NULL)
+        buf_puts(&text, "no client was ever given it; the resources from 0 to "
+                        "'keys' - 1 must exist and begin free");
+    else if (last->of->gone < sent)
+        buf_printf(&text, "its last reservation had ended with %s",
+                   describe_operation(t, last->of->gone_by).s);
+    else
+        buf_printf(&text, "its last reservation, %s, had expired",
+                   describe_operation(t, last->op).s);
+    leak_report(run, audit, buf_text(&text));
+    if (last != NULL)
+        witness_operation(run,
+                          last->of->gone < sent ? last->of->gone_by : last->op);
+}
+
+/* ---- slots ---- */
+
+/* The pool at the end of the history. */
+struct census {
+    struct census_slot {
+        uint32_t granted; /* the last such response; 0: none */
+        bool certain;     /* no free was sent since */
+        bool possible;    /* no such free has succeeded */
+    } * slots;            /* by id */
+    uint32_t certain, possible;
+    uint32_t peak;    /* of 'certain': the pool has at least so many */
+    uint32_t pending; /* allocations that may have taken a slot unseen */
+    uint32_t retries; /* attempts of allocations that must not take another */
+    bool exhausted, listed;
+};
+
+static void
+census_release(struct census *c)
+{
+    free(c->slots);
+}
+
+static void
+census_add_request(struct census *c, const struct table *t, uint32_t op)
+{
+    const struct operations *o = &t->operations;
+    uint32_t arrived = 0;
+
+    if (o->function[op] == FUNCTION_FREE && o->holder[op] != TABLE_NONE) {
+        c->certain -= c->slots[o->holder[op]].certain;
+        c->slots[o->holder[op]].certain = false;
+    }
+    if (o->function[op] != FUNCTION_ALLOCATE)
+        return;
+    c->pending += operation_is_pending(t, op);
+    for (uint32_t at = attempt_first(t, op); at != TABLE_NONE;
+         at = attempt_next(t, at))
+        if (t->attempts.outcome[at] != OUTCOME_FAIL && arrived++ > 0)
+            c->retries++;
+}
+
+static void
+census_add_response(struct census *c, const struct table *t,
+                    const struct answer *a)
+{
+    const struct operations *o = &t->operations;
+    uint32_t op = a->operation, id = answer_details(t, a)->holder;
+    const struct answer *first = operation_accepted(t, op);
+    struct census_slot *slot;
+
+    c->listed |= o->function[op] == FUNCTION_READ;
+    c->exhausted |= o->function[op] == FUNCTION_ALLOCATE && !a->found;
+    if (o->function[op] == FUNCTION_FREE && a == first &&
+        o->holder[op] != TABLE_NONE &&
+        (slot = &c->slots[o->holder[op]])->granted < o->invoke[op]) {
+        c->possible -= slot->possible;
+        slot->possible = false;
+    }
+    if (id == TABLE_NONE ||
+        (first != NULL && a != first && answer_details(t, first)->holder == id))
+        return;
+    slot = &c->slots[id];
+    c->certain += !slot->certain;
+    c->possible += !slot->possible;
+    c->peak = MAX(c->peak, c->certain);
+    *slot = (struct census_slot){a->event, true, true};
+}
+
+static void
+census_init(struct census *c, const struct table *t)
+{
+    const struct operations *o = &t->operations;
+    uint32_t op = 0, i = 0;
+
+    *c =
+        (struct census){.slots = xcalloc(t->id_count + 1ul, sizeof(*c->slots))};
+    while (op < o->count || i < t->answer_count)
+        if (i == t->answer_count ||
+            (op < o->count && o->invoke[op] < t->answers[i].event))
+            census_add_request(c, t, op++);
+        else
+            census_add_response(c, t, &t->answers[i++]);
+}
+
+/* Returns how many listed slots no client can hold, and describes them. */
+static int64_t
+leak_check_listing(struct checker_run *run, struct census *c,
+                   const struct answer *read, struct buf *text)
+{
+    const struct table *t = run->table;
+    struct span list = answer_details(t, read)->resources;
+    uint32_t unheld = 0, ungiven = 0;
+
+    for (uint32_t i = 0; i < list.count; i++) {
+        struct census_slot *slot = &c->slots[t->lists[list.first + i]];
+
+        unheld += !slot->possible;
+        ungiven += !slot->possible && slot->granted == 0;
+        slot->possible = true; /* it counts once */
+    }
+    buf_printf(text,
+               "the system listed %u slots that no client holds, of which %u "
+               "were never given to a client",
+               unheld, ungiven);
+    /* No lost free explains those, but a retry does. */
+    if (ungiven > c->pending && unheld - c->pending <= c->retries)
+        run->finding.anomaly = FOUND_DUPLICATE_EXECUTION;
+    return unheld;
+}
+
+static void
+leak_check_slots(struct checker_run *run, const struct audit *audit)
+{
+    const struct table *t = run->table;
+    const struct operations *o = &t->operations;
+    int64_t size = fields_number(&audit->note->fields, "pool_size"), lost = 0;
+    CLEANUP(buf_release) struct buf text = {.max = WITNESS_TEXT_MAX};
+    CLEANUP(census_release) struct census c;
+
+    census_init(&c, t);
+    if (leak_is_refusal(t, audit, FUNCTION_ALLOCATE)) {
+        lost = MAX(size, c.peak) - c.possible;
+        buf_printf(&text,
+                   "no slot was granted, but clients held at most %u of a pool "
+                   "of at least %lld",
+                   c.possible, (long long)MAX(size, c.peak));
+    } else if (audit->stuck != TABLE_NONE &&
+               o->function[audit->stuck] == FUNCTION_READ &&
+               o->answer[audit->stuck] != TABLE_NONE) {
+        lost = leak_check_listing(run, &c, &t->answers[o->answer[audit->stuck]],
+                                  &text);
+    }
+    if (c.pending > 0)
+        buf_printf(&text, "; indeterminate allocations explain at most %u",
+                   c.pending);
+    if (c.retries > 0 && c.retries >= lost - c.pending)
+        buf_printf(&text,
+                   "; there were %u retries of allocations, and each duplicate "
+                   "execution leaks a slot",
+                   c.retries);
+    if (lost > c.pending)
+        leak_report(run, audit, buf_text(&text));
+    else if (size == 0 && !c.exhausted && !c.listed)
+        checker_not_applicable(run, "the pool never ran out; set 'pool_size', "
+                                    "or list its slots with 'read'");
+}
+
+/* ---- both ---- */
+
+/* Returns whether anything was granted after the last heal. */
+static bool
+leak_granted_again(const struct table *t)
+{
+    const struct operations *o = &t->operations;
+    const struct remark *healed = table_last_note(t, "ready");
+
+    for (uint32_t op = o->count;
+         op-- > 0 && (healed == NULL || o->invoke[op] > healed->event);)
+        if ((o->function[op] == FUNCTION_ALLOCATE ||
+             o->function[op] == FUNCTION_RESERVE) &&
+            operation_accepted(t, op) != NULL)
+            return true;
+    return false;
+}
+
+static void
+pool_leak_check(struct checker_run *run)
+{
+    const struct table *t = run->table;
+    const struct operations *o = &t->operations;
+    struct audit audit = {table_last_note(t, "audit"), TABLE_NONE};
+    bool granted = leak_granted_again(t);
+
+    if (fields_flag(&audit.note->fields, "stalled"))
+        for (uint32_t op = 0;
+             op < o->count && o->invoke[op] < audit.note->event; op++)
+            audit.stuck = op;
+    if (t->promises.reservations)
+        leak_check_reservations(run, &audit);
+    else if (t->promises.allocations)
+        leak_check_slots(run, &audit);
+    if (audit.stuck != TABLE_NONE)
+        checker_not_applicable(run, "the audit did not get past %s",
+                               describe_operation(t, audit.stuck).s);
+    else if (!granted)
+        checker_not_applicable(run, "nothing was granted after the last heal");
+    run->finding.details = json_pack("{s:b}", "granted", granted);
+}
+
+const struct checker_ops checker_pool_leak_ops = {
+    .name = "pool_leak",
+    .description = "what no client holds is granted again after the last heal",
+    .model = CHECKER_EVERY_MODEL,
+    .note = "audit",
+    .anomaly = FOUND_POOL_LEAK,
+    .check = pool_leak_check,
+};

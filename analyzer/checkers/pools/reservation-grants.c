@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * double_allocation, of reservations: tenures of different holders do not
+ * overlap, a holder can confirm during its tenure, and fencing tokens grow and
+ * are checked. A double allocation breaks the other rules too, so they skip its
+ * reservations.
+ */
+#include "config.h"
+
+#include "analyzer/checkers/pools/reservations.h"
+
+static void
+grants_add_witness(struct checker_run *run, const struct tenure *a,
+                   const struct tenure *b)
+{
+    witness_event(run, run->table->operations.invoke[a->op]);
+    witness_event(run, a->from);
+    witness_event(run, run->table->operations.invoke[b->op]);
+    witness_event(run, b->from);
+}
+
+static void
+grants_report_overlap(struct checker_run *run, const struct tenure *b)
+{
+    const struct table *t = run->table;
+    const struct tenure *a = b->conflict;
+
+    checker_rule(run, FOUND_DOUBLE_ALLOCATION);
+    if (checker_violation_at(
+            run, b->from, TABLE_NONE,
+            "resource %s was granted to holder %s by %s, and to holder %s by "
+            "%s; no release%s can lie in between",
+            describe_id(t, b->of->resource).s, describe_id(t, a->of->holder).s,
+            describe_operation(t, a->op).s, describe_id(t, b->of->holder).s,
+            describe_operation(t, b->op).s,
+            reservation_ttl_ns(t, a->of) > 0 ? " or expiry" : ""))
+        grants_add_witness(run, a, b);
+}
+
+static void
+grants_check_token(struct checker_run *run, const struct reservations *r,
+                   const struct tenure *b)
+{
+    const struct table *t = run->table;
+    const struct tenure *last =
+        reservations_before(r, b->of->resource, t->operations.invoke[b->op]);
+    const struct tenure *a = last == NULL ? NULL : last->newest;
+    bool confirms = b->op != b->of->reserve;
+
+    if (a == NULL || b->of->token == SLOT_NONE || a->of == b->of ||
+        a->of->token < b->of->token ||
+        (confirms && a->of->granted < b->of->granted))
+        return;
+    checker_rule(run, confirms ? FOUND_STALE_HOLDER : FOUND_TOKEN_NOT_GROWING);
+    if (checker_violation_at(
+            run, b->from, TABLE_NONE,
+            "%s of resource %s succeeded with fencing token %lld, after %s had "
+            "got token %lld",
+            describe_operation(t, b->op).s, describe_id(t, b->of->resource).s,
+            (long long)b->of->token, describe_operation(t, a->op).s,
+            (long long)a->of->token))
+        grants_add_witness(run, a, b);
+}
+
+static void
+grants_check_refusal(struct checker_run *run, const struct tenure *a)
+{
+    const struct table *t = run->table;
+    const struct operations *o = &t->operations;
+    uint32_t op = a->of->confirm;
+
+    if (op == TABLE_NONE || o->invoke[op] < a->from || o->end[op] >= a->until ||
+        operation_accepted(t, op) != NULL)
+        return;
+    checker_rule(run, FOUND_LOST_RESERVATION);
+    if (checker_violation_at(
+            run, o->end[op], TABLE_NONE,
+            "%s was refused, but holder %s had got resource %s by %s, and %s",
+            describe_operation(t, op).s, describe_id(t, a->of->holder).s,
+            describe_id(t, a->of->resource).s, describe_operation(t, a->op).s,
+            reservation_ttl_ns(t, a->of) > 0 ? "its TTL had not passed"
+                                             : "the workload has no 'ttl_ms'"))
+        grants_add_witness(run, a,
+                           &(struct tenure){.op = op, .from = o->end[op]});
+}
+
+static void
+grants_check(struct checker_run *run)
+{
+    CLEANUP(reservations_release) struct reservations r;
+    struct finding *f = &run->finding;
+    bool held = false;
+
+    reservations_init(&r, run->table);
+    for (uint32_t i = 0; i < r.tenure_count && !checker_expired(run); i++) {
+        const struct tenure *one = &r.tenures[i];
+
+        held |= one->from < one->until;
+        if (one->conflict != NULL)
+            grants_report_overlap(run, one);
+        if (one->of->contested)
+            continue;
+        grants_check_token(run, &r, one);
+        grants_check_refusal(run, one);
+    }
+    f->anomaly = f->rules[f->first_rule].anomaly;
+    if (!held)
+        checker_not_applicable(run, "no reservation was certainly held");
+}
+
+const struct checker_ops checker_reservation_grants_ops = {
+    .name = "double_allocation",
+    .description = "a resource has one reservation at a time",
+    .model = "reservations",
+    .anomaly = FOUND_DOUBLE_ALLOCATION,
+    .check = grants_check,
+};

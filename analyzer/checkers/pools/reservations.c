@@ -1,0 +1,268 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include <sys/param.h>
+
+#include "analyzer/checkers/pools/reservations.h"
+#include "base/compare.h"
+
+/* A reservation may expire early by a tenth of its TTL, for clock skew, and at
+ * least by this, for deadlines that are stored in whole seconds. */
+#define RESERVATION_SKEW_MIN_NS NS_PER_S
+
+const struct answer *
+operation_accepted(const struct table *t, uint32_t op)
+{
+    bool takes = function_takes((enum function)t->operations.function[op]);
+    uint32_t first = TABLE_NONE;
+
+    for (uint32_t at = attempt_first(t, op); at != TABLE_NONE;
+         at = attempt_next(t, at)) {
+        uint32_t i = t->attempts.answer[at];
+
+        if (i < first && t->answers[i].code == CODE_OK &&
+            (!takes || t->answers[i].found))
+            first = i;
+    }
+    return first == TABLE_NONE ? NULL : &t->answers[first];
+}
+
+int64_t
+reservation_ttl_ns(const struct table *t, const struct reservation *v)
+{
+    return MIN(MAX(operation_amount(t, v->reserve), 0), INT32_MAX) * NS_PER_MS;
+}
+
+struct reservation *
+reservations_find(const struct reservations *r, uint32_t resource,
+                  uint32_t holder)
+{
+    uint32_t i = map_get(&r->by_holder, (struct id128){resource, holder});
+
+    return i == MAP_NONE ? NULL : &r->all[i];
+}
+
+const struct tenure *
+reservations_before(const struct reservations *r, uint32_t resource,
+                    uint32_t event)
+{
+    const struct tenure *all = r->tenures;
+    uint32_t end = LOWER_BOUND(r->tenure_count, i,
+                               all[i].of->resource == resource
+                                   ? all[i].from < event
+                                   : all[i].of->resource < resource);
+
+    return end > 0 && all[end - 1].of->resource == resource ? &all[end - 1]
+                                                            : NULL;
+}
+
+/* ---- reservations ---- */
+
+static void
+reservations_add_reserve(struct reservations *r, uint32_t op)
+{
+    const struct table *t = r->table;
+    const struct answer *grant = operation_accepted(t, op);
+    struct reservation v = {
+        .resource = operation_resource(t, op),
+        .holder = t->operations.holder[op],
+        .reserve = op,
+        .granted = grant == NULL ? TABLE_NONE : grant->event,
+        .release_sent = TABLE_NONE,
+        .gone = TABLE_NONE,
+        .confirm = TABLE_NONE,
+        .token = grant == NULL
+                     ? SLOT_NONE
+                     : table_slot(t, answer_details(t, grant)->created)};
+    uint32_t *place;
+
+    if (grant == NULL && !operation_is_pending(t, op)) {
+        for (uint32_t at = attempt_first(t, op); at != TABLE_NONE;
+             at = attempt_next(t, at))
+            if (t->attempts.outcome[at] == OUTCOME_UNKNOWN)
+                *map_put(&r->refused, (struct id128){v.resource, v.holder}) =
+                    op;
+        return;
+    }
+    place = map_put(&r->by_holder, (struct id128){v.resource, v.holder});
+    if (*place != MAP_NONE) {
+        r->all[*place].reused = true;
+        return;
+    }
+    *place = r->count;
+    r->all[r->count++] = v;
+}
+
+/* A read that returns a holder proves that its reserve has taken effect. */
+static void
+reservations_add_read(struct reservations *r, const struct answer *read)
+{
+    const struct table *t = r->table;
+    struct reservation *v =
+        reservations_find(r, operation_resource(t, read->operation),
+                          answer_details(t, read)->holder);
+
+    if (v != NULL && t->operations.invoke[v->reserve] < read->event)
+        v->granted = MIN(v->granted, read->event);
+}
+
+/* Returns the first event at which the reservation may have expired. */
+static uint32_t
+reservations_expiry(const struct reservations *r, const struct reservation *v)
+{
+    const struct table *t = r->table;
+    int64_t ttl_ns = reservation_ttl_ns(t, v);
+    int64_t safe_ns = ttl_ns - MAX(ttl_ns / 10, RESERVATION_SKEW_MIN_NS);
+    int64_t sent_ns = table_time(t, t->operations.invoke[v->reserve]);
+    uint32_t event;
+
+    if (ttl_ns == 0)
+        return TABLE_NONE;
+    event = LOWER_BOUND(t->event_count, i,
+                        table_time(t, (uint32_t)i) - sent_ns < safe_ns);
+    return MIN(event, r->clocks_moved);
+}
+
+/* A release need not remove an expired reservation. A late confirm, or a clock
+ * that jumps back, can then revive it. */
+static bool
+reservations_may_revive(const struct reservations *r,
+                        const struct reservation *v, uint32_t release)
+{
+    const struct operations *o = &r->table->operations;
+
+    if (o->end[release] < reservations_expiry(r, v))
+        return false;
+    if (v->confirm != TABLE_NONE && o->end[v->confirm] > o->invoke[release])
+        return true;
+    return r->clocks_moved != TABLE_NONE &&
+           (v->confirm == TABLE_NONE ||
+            operation_accepted(r->table, v->confirm) == NULL);
+}
+
+static void
+reservations_add_follow_up(struct reservations *r, uint32_t op)
+{
+    const struct table *t = r->table;
+    const struct operations *o = &t->operations;
+    struct reservation *v =
+        reservations_find(r, operation_resource(t, op), o->holder[op]);
+    const struct answer *grant;
+
+    if (v == NULL || v->reused || o->outcome[op] == OUTCOME_FAIL)
+        return;
+    if (o->function[op] == FUNCTION_CONFIRM) {
+        v->confirm = MIN(v->confirm, op);
+        return;
+    }
+    v->release_sent = MIN(v->release_sent, o->invoke[op]);
+    /* An earlier release may have overtaken the reserve. */
+    grant = operation_accepted(t, v->reserve);
+    if (grant == NULL || grant->event > o->invoke[op] ||
+        o->end[op] >= v->gone || reservations_may_revive(r, v, op))
+        return;
+    v->gone = o->end[op];
+    v->gone_by = op;
+}
+
+/* ---- tenures ---- */
+
+/* However early a tenure may end, that is not before its request was sent. */
+static void
+reservations_add_tenure(struct reservations *r, struct reservation *v,
+                        uint32_t op, uint32_t from, uint32_t expiry)
+{
+    r->tenures[r->tenure_count++] =
+        (struct tenure){.of = v,
+                        .op = op,
+                        .from = from,
+                        .until = MAX(MIN(expiry, v->release_sent),
+                                     r->table->operations.invoke[op])};
+}
+
+COMPARATOR(tenure_compare, struct tenure, ASC(of->resource) || ASC(from));
+
+/* Two tenures conflict if neither can have ended before the other began. */
+static void
+reservations_link_tenures(struct reservations *r)
+{
+    struct tenure *oldest = r->tenures; /* that has not ended */
+
+    qsort(r->tenures, r->tenure_count, sizeof(*r->tenures), tenure_compare);
+    for (struct tenure *b = r->tenures; b < r->tenures + r->tenure_count; b++) {
+        struct tenure *a;
+
+        b->longest = b->newest = b;
+        if (b == r->tenures || b[-1].of->resource != b->of->resource) {
+            oldest = b;
+            continue;
+        }
+        if (b[-1].longest->until > b->until)
+            b->longest = b[-1].longest;
+        if (b[-1].newest->of->token >= b->of->token)
+            b->newest = b[-1].newest;
+        while (oldest < b && oldest->until <= b->from)
+            oldest++;
+        for (a = oldest; a < b && (a->of == b->of || a->until <= b->from);)
+            a++;
+        if (a < b && a->from < b->until) {
+            b->conflict = a;
+            a->of->contested = b->of->contested = true;
+        }
+    }
+}
+
+static uint32_t
+reservations_first_clock_fault(const struct table *t)
+{
+    for (uint32_t i = 0; i < t->remark_count; i++) {
+        const struct remark *m = &t->remarks[i];
+
+        if (m->fault && promises_fault_moves_clocks(m->function) &&
+            strcmp(fields_text(&m->fields, "stage"), "planned") != 0)
+            return m->event;
+    }
+    return TABLE_NONE;
+}
+
+void
+reservations_init(struct reservations *r, const struct table *t)
+{
+    const struct operations *o = &t->operations;
+
+    *r = (struct reservations){
+        .table = t,
+        .all = xcalloc(o->count + 1ul, sizeof(*r->all)),
+        .tenures = xcalloc(o->count + 1ul, sizeof(*r->tenures)),
+        .clocks_moved = reservations_first_clock_fault(t)};
+    for (uint32_t op = 0; op < o->count; op++)
+        if (o->function[op] == FUNCTION_RESERVE)
+            reservations_add_reserve(r, op);
+    for (uint32_t op = 0; op < o->count; op++)
+        if (o->function[op] == FUNCTION_READ && o->answer[op] != TABLE_NONE)
+            reservations_add_read(r, &t->answers[o->answer[op]]);
+        else if (o->function[op] == FUNCTION_CONFIRM ||
+                 o->function[op] == FUNCTION_RELEASE)
+            reservations_add_follow_up(r, op);
+    for (struct reservation *v = r->all; v < r->all + r->count; v++) {
+        const struct answer *confirmed =
+            v->confirm == TABLE_NONE ? NULL : operation_accepted(t, v->confirm);
+
+        if (v->granted != TABLE_NONE && !v->reused)
+            reservations_add_tenure(r, v, v->reserve, v->granted,
+                                    reservations_expiry(r, v));
+        if (confirmed != NULL)
+            reservations_add_tenure(r, v, v->confirm, confirmed->event,
+                                    TABLE_NONE);
+    }
+    reservations_link_tenures(r);
+}
+
+void
+reservations_release(struct reservations *r)
+{
+    free(r->all);
+    free(r->tenures);
+    map_release(&r->by_holder);
+    map_release(&r->refused);
+}

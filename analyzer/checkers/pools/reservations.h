@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What a history of the workload "reservations" proves about each reservation.
+ * A holder reserves once, so no search is needed. Two spans bound its life:
+ *
+ *   reserve sent   acknowledged       release sent   acknowledged
+ *        |--------------|==================|--------------|
+ *        possibly held   certainly held: a tenure
+ *
+ * A tenure also ends when its TTL may have passed. A successful confirm begins
+ * a second tenure, which has no TTL. All bounds are event numbers, and
+ * TABLE_NONE is "never". docs/dev/SOUNDNESS.md has the argument.
+ *
+ * Threads: each checker builds its own.
+ */
+#ifndef ORDEAL_ANALYZER_CHECKERS_POOLS_RESERVATIONS_H
+#define ORDEAL_ANALYZER_CHECKERS_POOLS_RESERVATIONS_H
+
+#include "analyzer/checkers/checker.h"
+
+struct reservation {
+    uint32_t resource, holder; /* in the table's ids */
+    uint32_t reserve;          /* the operation */
+    uint32_t granted;          /* the first response that shows it */
+    uint32_t release_sent;     /* the first release that did not fail */
+    uint32_t gone, gone_by;    /* the response that ends it; its operation */
+    uint32_t confirm;          /* the first that did not fail, or NONE */
+    int64_t token;             /* SLOT_NONE: none */
+    bool reused;    /* its holder reserved twice, so nothing is certain */
+    bool contested; /* it is part of a double allocation */
+};
+
+struct tenure {
+    struct reservation *of;
+    uint32_t op;          /* the reserve or confirm */
+    uint32_t from, until; /* empty if 'until' is not after 'from' */
+    /* An earlier tenure of another holder that it overlaps, or NULL. */
+    const struct tenure *conflict;
+    /* Of the resource's tenures up to this one: that with the latest end, and
+     * that with the highest token. */
+    const struct tenure *longest, *newest;
+};
+
+struct reservations {
+    const struct table *table;
+    struct reservation *all; /* those that may have been granted */
+    uint32_t count;
+    struct map by_holder;
+    struct map refused;     /* by resource and holder too: retried reserves */
+    struct tenure *tenures; /* by resource, then by 'from' */
+    uint32_t tenure_count;
+    uint32_t clocks_moved; /* the first fault that can move a clock */
+};
+
+void reservations_init(struct reservations *r, const struct table *t);
+void reservations_release(struct reservations *r);
+
+/* Returns NULL if the holder cannot have got the resource. */
+struct reservation *reservations_find(const struct reservations *r,
+                                      uint32_t resource, uint32_t holder);
+
+/* Returns the last tenure that began before the event, or NULL. */
+const struct tenure *reservations_before(const struct reservations *r,
+                                         uint32_t resource, uint32_t event);
+
+/* Returns the operation's first response that is no refusal, or NULL. */
+const struct answer *operation_accepted(const struct table *t, uint32_t op);
+
+/* Returns whether the operation may take effect at any later time. */
+static inline bool
+operation_is_pending(const struct table *t, uint32_t op)
+{
+    return t->operations.outcome[op] == OUTCOME_UNKNOWN;
+}
+
+static inline uint32_t
+operation_resource(const struct table *t, uint32_t op)
+{
+    return t->lists[t->operations.resources[op].first];
+}
+
+/* Returns the reservation's TTL; 0: it has none. */
+int64_t reservation_ttl_ns(const struct table *t, const struct reservation *v);
+
+/* The part of the checker stale_read for these histories. */
+void reservations_check_reads(struct checker_run *run);
+
+#endif

@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The audit of a pool: after the last heal, the clients give back what they
+ * hold, and ask for all that must then be free. A refused step is repeated, by
+ * each client and at each node, for the recovery time: a pool may reclaim
+ * lazily. The note "audit" ends it, for the checker pool_leak.
+ */
+#include "config.h"
+
+#include "analyzer/promises.h"
+#include "base/signals.h"
+#include "harness/deployment/note.h"
+#include "harness/trial/trial-internal.h"
+
+#define AUDIT_PAUSE_NS (50 * NS_PER_MS)
+/* For one step to find a node that serves. */
+#define AUDIT_STEP_NS (2 * NS_PER_S)
+
+static bool
+audit_clocks_moved(const struct plan *p)
+{
+    for (size_t i = 0; i < p->entry_count; i++)
+        if (promises_fault_moves_clocks(p->entries[i].ops->name))
+            return true;
+    return false;
+}
+
+int
+trial_audit_pool(struct trial *t, struct error *err)
+{
+    struct workload *w = t->workload;
+    struct clock *clock = clock_monotonic();
+    struct workload_audit audit = {.clocks_moved =
+                                       audit_clocks_moved(&t->plan)};
+    struct rng rng;
+    CLEANUP(arena_release) struct arena a = {0};
+    struct note note = {.name = "audit"};
+    int64_t least = INT64_MAX, since_ns = clock_now_ns(clock);
+    unsigned node = 0, repeats = 0;
+    bool stalled = false;
+
+    if (w->ops->audit == NULL || !t->ending.all_serve || t->ending.troubled ||
+        t->spec.manual || t->spec.scenario->tamper != NULL)
+        return 0;
+    rng_init(&rng, t->spec.seed);
+    while (!signals_hurry()) {
+        struct workload_step step;
+        struct load_request request = {.step = &step, .node = node};
+        struct load_answer answer;
+
+        arena_reset(&a);
+        audit.client =
+            (unsigned)rng_below(&rng, t->spec.scenario->client_count);
+        if (!w->ops->audit(w, &audit, &a, &step))
+            break;
+        if (audit.remaining < least) {
+            least = audit.remaining;
+            since_ns = clock_now_ns(clock);
+            repeats = 0;
+        } else if (repeats++ > 0) {
+            stalled = clock_now_ns(clock) - since_ns >=
+                      trial_recovery_ns(t) + audit.expiry_ns;
+            if (stalled)
+                break;
+            clock_sleep_ns(clock, AUDIT_PAUSE_NS);
+            request.node++;
+        }
+        request.client = audit.client;
+        request.until_ns = clock_now_ns(clock) + AUDIT_STEP_NS;
+        if (load_send(t->load, &request, &answer, err) < 0)
+            return -1;
+        node = answer.node;
+    }
+    if (signals_hurry())
+        return 0;
+    note_int(&note, "waited_ns", clock_now_ns(clock) - since_ns);
+    note_bool(&note, "stalled", stalled);
+    if (audit.pool_size > 0)
+        note_int(&note, "pool_size", audit.pool_size);
+    note_record(&note, t->records.history);
+    return 0;
+}

@@ -1,0 +1,453 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The workloads slots and reservations against a simulated service, with
+ * concurrent clients, lost and delayed messages, retries, pauses and clock
+ * jumps. No honest history has a finding, and each planted bug has its own.
+ */
+#include "config.h"
+
+#include <unistd.h>
+
+#include "analyzer/analyzer.h"
+#include "base/json-get.h"
+#include "base/map.h"
+#include "tests/lib/seed.h"
+#include "tests/lib/tap.h"
+#include "workloads/workload.h"
+
+#define CLIENTS 5u
+#define RESOURCES 12
+#define TICKS 3000u
+#define TTL_MS 2500
+#define AUDIT_REPEATS 10
+#define PATH "test-pools.ordeal"
+
+enum bug {
+    HONEST,
+    GRANTS_TAKEN,
+    EXPIRES_EARLY,
+    EXPIRES_CONFIRMED,
+    NEVER_EXPIRES,
+    RELEASES_OTHERS,
+    CONFIRMS_STALE,
+    REPEATS_TOKENS,
+    FORGETS,
+    READS_OLD,
+    LEAKS,
+    STOPS_GRANTING,
+    EXECUTES_RETRIES,
+    HAS_NO_KEYS,
+};
+
+enum trait {
+    SLOTS = 1,
+    REMEMBERS = 2,
+    EXPIRES = 4,
+    READS = 8,
+    LOSSY = 16,
+    JUMPS = 32,
+    TRAITS_END = 64,
+};
+
+struct message {
+    struct operation op;
+    struct attempt_result result;
+    unsigned client;
+    uint32_t process;
+    bool executed;
+    bool awaited;   /* the workload gets its result */
+    bool timed_out; /* it may still be executed */
+};
+
+struct world {
+    struct clock clock;
+    int64_t now_ns, skew_ns;
+    struct rng rng;
+    struct arena arena;
+    unsigned traits, tick;
+    enum bug bug;
+    struct workload *workload;
+    struct history_writer *history;
+    struct row {
+        int64_t holder, former, expires_ns; /* holder 0: free */
+    } rows[RESOURCES];
+    int64_t token;
+    struct map keys;
+    struct attempt_result stored[TICKS];
+    struct message flight[TICKS], old;
+    uint32_t flight_count, process_count;
+    bool busy[CLIENTS];
+};
+
+static int64_t
+world_now(struct clock *c)
+{
+    return ((struct world *)c)->now_ns;
+}
+
+static bool
+one_in(struct world *w, unsigned n)
+{
+    return rng_below(&w->rng, n) == 0;
+}
+
+/* ---- the service ---- */
+
+static bool
+stopped(const struct world *w)
+{
+    return w->bug == STOPS_GRANTING && w->tick > TICKS / 2;
+}
+
+static void
+serve_slots(struct world *w, const struct operation *op, struct fields *ret)
+{
+    struct value taken[RESOURCES];
+    size_t count = 0;
+    int64_t slot = 0;
+
+    if (strcmp(op->function, "free") == 0) {
+        if (w->bug != LEAKS || w->tick < TICKS / 2 || !one_in(w, 10))
+            w->rows[fields_number(&op->args, "value")].holder = 0;
+    } else if (!op->mutation) {
+        for (; slot < RESOURCES; slot++)
+            if (w->rows[slot].holder != 0)
+                taken[count++] =
+                    (struct value){.type = VALUE_INT, .integer = slot};
+        fields_set_list(&w->arena, ret, "value", taken, count);
+    } else {
+        while (slot < RESOURCES && w->rows[slot].holder != 0 &&
+               !(w->bug == GRANTS_TAKEN && one_in(w, 40)))
+            slot++;
+        if (slot == RESOURCES || stopped(w))
+            return;
+        w->rows[slot].holder = 1;
+        fields_set_int(&w->arena, ret, "value", slot);
+    }
+}
+
+/* Expiry is lazy: a holder can confirm until another takes the resource.
+ * Returns false for a refusal. */
+static bool
+serve_reservations(struct world *w, const struct operation *op,
+                   struct fields *ret)
+{
+    struct row *row = &w->rows[fields_number(&op->args, "resource")];
+    int64_t holder = fields_number(&op->args, "holder");
+    int64_t ttl_ns = fields_number(&op->args, "ttl_ms") * NS_PER_MS;
+    int64_t now_ns = w->now_ns + w->skew_ns;
+    int64_t current = row->expires_ns > now_ns ? row->holder : 0;
+
+    if (!op->mutation) {
+        current = w->bug == READS_OLD && one_in(w, 5) ? row->former : current;
+        if (current != 0)
+            fields_set_int(&w->arena, ret, "value", current);
+    } else if (strcmp(op->function, "reserve") == 0) {
+        if (stopped(w) ||
+            (current != 0 && !(w->bug == GRANTS_TAKEN && one_in(w, 5))))
+            return false;
+        *row = (struct row){holder, current, INT64_MAX};
+        if (ttl_ns > 0 && w->bug != NEVER_EXPIRES) /* in whole seconds */
+            row->expires_ns =
+                (now_ns + ttl_ns / (w->bug == EXPIRES_EARLY ? 4 : 1)) /
+                NS_PER_S * NS_PER_S;
+        if (w->bug == FORGETS && one_in(w, 3))
+            row->holder = 0;
+        w->token += w->bug != REPEATS_TOKENS;
+        fields_set_int(&w->arena, ret, "token", w->token);
+    } else if (strcmp(op->function, "confirm") == 0) {
+        if (row->holder != holder)
+            return w->bug == CONFIRMS_STALE && current == 0;
+        if (w->bug != EXPIRES_CONFIRMED)
+            row->expires_ns = INT64_MAX;
+    } else if (current != holder && w->bug != RELEASES_OTHERS) {
+        return one_in(w, 2); /* an idempotent DELETE says ok */
+    } else if (w->bug != LEAKS || !one_in(w, 10)) {
+        *row = (struct row){.former = holder};
+    }
+    return true;
+}
+
+static void
+execute(struct world *w, struct message *m)
+{
+    uint32_t known = map_get(&w->keys, m->op.id);
+    struct fields *fields = &m->result.fields;
+
+    m->executed = true;
+    m->result = (struct attempt_result){.kind = EVENT_OK};
+    if (known == MAP_NONE ||
+        (w->bug == EXECUTES_RETRIES && strcmp(m->op.function, "free") != 0)) {
+        if (w->traits & SLOTS)
+            serve_slots(w, &m->op, fields);
+        else if (!serve_reservations(w, &m->op, fields))
+            fields_set_string(&w->arena, fields, "code", "refused");
+    }
+    /* Responses never differ, so only its effect shows a second execution. */
+    if (known != MAP_NONE)
+        m->result = w->stored[known];
+    else if (m->op.mutation && w->bug != HAS_NO_KEYS) {
+        known = w->keys.count;
+        *map_put(&w->keys, m->op.id) = known;
+        w->stored[known] = m->result;
+    }
+}
+
+/* ---- the driver ---- */
+
+static void
+append(struct world *w, struct event *e)
+{
+    struct error err = {0};
+
+    w->now_ns += 1000;
+    CHECK_OK(history_append(w->history, e, HISTORY_BUFFERED, &err), &err);
+}
+
+static void
+record(struct world *w, const struct message *m, enum event_kind kind)
+{
+    append(w,
+           &(struct event){.kind = kind,
+                           .process = m->process,
+                           .operation = m->op.id,
+                           .attempt = 1,
+                           .function = m->op.function,
+                           .node = "n1",
+                           .fields = kind == EVENT_INVOKE ? m->op.args
+                                     : kind == EVENT_OK   ? m->result.fields
+                                                        : (struct fields){0}});
+}
+
+static void
+send_attempt(struct world *w, unsigned client, struct operation op,
+             bool awaited)
+{
+    struct message *m = &w->flight[w->flight_count++];
+
+    *m = (struct message){.op = op,
+                          .client = client,
+                          .process = w->process_count++,
+                          .awaited = awaited};
+    w->busy[client] |= awaited;
+    record(w, m, EVENT_INVOKE);
+}
+
+static void
+finish(struct world *w, const struct message *m, const struct attempt_result *r)
+{
+    record(w, m, r->kind);
+    if (!m->awaited)
+        return;
+    if (r->kind == EVENT_UNKNOWN && (w->traits & REMEMBERS)) {
+        send_attempt(w, m->client, m->op, true);
+        return;
+    }
+    w->busy[m->client] = false;
+    w->workload->ops->done(w->workload, m->client, &m->op, r);
+    if (m->op.mutation && one_in(w, 10))
+        w->old = *m;
+}
+
+/* Moves one message on. */
+static void
+deliver(struct world *w, bool lossy)
+{
+    struct message *m = &w->flight[rng_below(&w->rng, w->flight_count)];
+
+    if (m->timed_out) {
+        if (!one_in(w, 30))
+            return;
+        if (!m->executed && one_in(w, 2))
+            execute(w, m);
+    } else if (lossy && one_in(w, 60)) {
+        m->timed_out = true;
+        finish(w, m, &(struct attempt_result){.kind = EVENT_UNKNOWN});
+        return;
+    } else if (!m->executed) {
+        execute(w, m);
+        return;
+    } else {
+        finish(w, m, &m->result);
+    }
+    *m = w->flight[--w->flight_count];
+}
+
+static void
+tick(struct world *w)
+{
+    unsigned client = (unsigned)rng_below(&w->rng, CLIENTS);
+    bool retries = (w->traits & REMEMBERS) && w->bug != HAS_NO_KEYS;
+    struct workload_step step;
+
+    w->now_ns += one_in(w, 300) ? 3 * NS_PER_S : 10 * NS_PER_MS;
+    if ((w->traits & JUMPS) && one_in(w, 500)) {
+        append(w, &(struct event){.kind = EVENT_FAULT,
+                                  .process = HISTORY_PROCESS_NONE,
+                                  .function = "clock-bump"});
+        w->skew_ns = ((int64_t)rng_below(&w->rng, 200) - 100) * NS_PER_S;
+    }
+    if (retries && w->old.op.mutation && one_in(w, 30)) {
+        send_attempt(w, w->old.client, w->old.op, false);
+    } else if (!w->busy[client]) {
+        w->workload->ops->next(w->workload, client, &w->arena, &step);
+        send_attempt(w, client, step.op, true);
+        if (retries && step.op.mutation && one_in(w, 8))
+            send_attempt(w, client, step.op, false);
+    } else {
+        deliver(w, w->traits & LOSSY);
+    }
+}
+
+/* Returns whether it stalled. */
+static bool
+audit(struct world *w)
+{
+    struct workload_audit state = {.clocks_moved = w->traits & JUMPS};
+    struct event note = {.kind = EVENT_NOTE,
+                         .process = HISTORY_PROCESS_NONE,
+                         .function = "audit"};
+    struct workload_step step;
+    int64_t least = INT64_MAX;
+    unsigned repeats = 0;
+
+    for (;;) {
+        while (w->flight_count > 0)
+            deliver(w, false);
+        if (!w->workload->ops->audit(w->workload, &state, &w->arena, &step))
+            break;
+        repeats = state.remaining < least ? 0 : repeats + 1;
+        least = repeats == 0 ? state.remaining : least;
+        if (repeats == AUDIT_REPEATS)
+            break;
+        w->now_ns += repeats > 1 ? NS_PER_S : 0;
+        send_attempt(w, state.client, step.op, true);
+    }
+    fields_set_bool(&w->arena, &note.fields, "stalled",
+                    repeats == AUDIT_REPEATS);
+    if (state.pool_size > 0)
+        fields_set_int(&w->arena, &note.fields, "pool_size", state.pool_size);
+    append(w, &note);
+    return repeats == AUDIT_REPEATS;
+}
+
+/* Returns the analysis of one run. */
+static json_t *
+simulate(unsigned traits, enum bug bug, uint64_t seed)
+{
+    const struct workload_ops *ops =
+        traits & SLOTS ? &workload_slots_ops : &workload_reservations_ops;
+    json_auto_t *params =
+        traits & SLOTS
+            ? json_pack("{s:i, s:i}", "listing", (traits & READS) != 0,
+                        "pool_size", bug == EXECUTES_RETRIES ? RESOURCES : 0)
+            : json_pack("{s:i, s:i, s:{s:i}}", "keys", RESOURCES, "ttl_ms",
+                        traits & EXPIRES ? TTL_MS : 0, "weights", "read",
+                        traits & READS ? 30 : 0);
+    json_auto_t *meta =
+        json_pack("{s:s, s:s, s:s, s:b}", "system", "toy", "scenario", "toy",
+                  "model", ops->model, "remembers", traits & REMEMBERS);
+    CLEANUP_FREE struct world *w = xcalloc(1, sizeof(*w));
+    struct error err = {0};
+    json_t *result = NULL;
+
+    if (traits & REMEMBERS)
+        json_object_set_new(meta, "retries",
+                            json_pack("{s:s}", "for", "forever"));
+    w->clock.now_ns = world_now;
+    w->now_ns = 1000 * NS_PER_S;
+    w->traits = traits;
+    w->bug = bug;
+    rng_init(&w->rng, seed);
+    w->workload = ops->new_(params, seed, CLIENTS, &err);
+    unlink(PATH);
+    w->history = history_writer_open(PATH, meta, &w->clock, &err);
+    for (; w->tick < TICKS; w->tick++)
+        tick(w);
+    json_auto_t *stalled = json_boolean(audit(w));
+
+    history_seal(w->history, &err);
+    analyzer_run(PATH, &(struct analyzer_options){.origin = ORIGIN_RUN},
+                 &result, &err);
+    json_object_set(result, "stalled", stalled);
+    ops->free(w->workload);
+    map_release(&w->keys);
+    arena_release(&w->arena);
+    unlink(PATH);
+    return result;
+}
+
+static void
+test_honest_services_pass_without_a_stalled_audit(void)
+{
+    for (unsigned i = 0; i < test_trials(3 * TRAITS_END); i++) {
+        json_auto_t *result =
+            simulate(i % TRAITS_END, HONEST, test_case_seed(i));
+
+        if (!json_get_is(result, "verdict", "valid") ||
+            json_get_bool(result, "stalled"))
+            printf("# case %u: %s\n", i,
+                   json_get_text(
+                       json_array_get(json_object_get(result, "findings"), 0),
+                       "text"));
+        CHECK_STR(json_get_text(result, "verdict"), "valid");
+        CHECK(!json_get_bool(result, "stalled"));
+    }
+}
+
+static void
+test_planted_bugs_are_found_by_name(void)
+{
+    static const struct {
+        unsigned traits;
+        enum bug bug;
+        const char *anomaly;
+    } cases[] = {
+        {LOSSY | READS, GRANTS_TAKEN, "double allocation"},
+        {REMEMBERS | EXPIRES | JUMPS, GRANTS_TAKEN, "double allocation"},
+        {EXPIRES, EXPIRES_EARLY, "double allocation"},
+        {EXPIRES, EXPIRES_CONFIRMED, "double allocation"},
+        {EXPIRES, NEVER_EXPIRES, "pool leak"},
+        {EXPIRES, RELEASES_OTHERS, "double allocation"},
+        {EXPIRES, CONFIRMS_STALE, "stale fencing token accepted"},
+        {LOSSY, REPEATS_TOKENS, "nonmonotonic fencing token"},
+        {0, FORGETS, "lost reservation"},
+        {REMEMBERS | LOSSY | READS, READS_OLD, "stale read"},
+        {REMEMBERS | LOSSY, LEAKS, "pool leak"},
+        {EXPIRES, STOPS_GRANTING, "pool leak"},
+        {REMEMBERS | READS, EXECUTES_RETRIES, "duplicate execution"},
+        {REMEMBERS | READS | LOSSY, HAS_NO_KEYS, "duplicate execution"},
+        {SLOTS | REMEMBERS | LOSSY, GRANTS_TAKEN, "double allocation"},
+        {SLOTS | REMEMBERS | LOSSY, LEAKS, "pool leak"},
+        {SLOTS | READS, LEAKS, "pool leak"},
+        {SLOTS, STOPS_GRANTING, "pool leak"},
+        {SLOTS | REMEMBERS, EXECUTES_RETRIES, "pool leak"},
+        {SLOTS | REMEMBERS | READS, EXECUTES_RETRIES, "duplicate execution"},
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        unsigned found = 0;
+
+        for (unsigned k = 0; k < 10; k++) {
+            json_auto_t *result =
+                simulate(cases[i].traits, cases[i].bug, test_case_seed(k));
+
+            found += json_array_find(json_object_get(result, "findings"),
+                                     "anomaly", cases[i].anomaly) != NULL;
+        }
+        printf("# case %zu, %s: %u of 10\n", i, cases[i].anomaly, found);
+        /* Few holders are late, and few retries leave a trace. */
+        CHECK(found >= (cases[i].bug == CONFIRMS_STALE ||
+                                cases[i].bug >= EXECUTES_RETRIES
+                            ? 1
+                            : 7));
+    }
+}
+
+int
+main(void)
+{
+    RUN(test_honest_services_pass_without_a_stalled_audit);
+    RUN(test_planted_bugs_are_found_by_name);
+    return tap_done();
+}

@@ -1,0 +1,376 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Resources that the client names: a seat, a room, a user name. Each reserve
+ * has a new holder, so every response identifies one reservation.
+ *
+ * Most reservations are soon confirmed or released. A few confirmed ones are
+ * kept across faults. With a TTL, a few are abandoned: their client confirms or
+ * releases only after another has got the resource, like one that was paused.
+ */
+#include "config.h"
+
+#include <string.h>
+
+#include "base/array.h"
+#include "base/map.h"
+#include "workloads/plain.h"
+
+/* A client with so many reservations to finish makes no new one. */
+#define RESERVATIONS_ACTIVE_MAX 2
+/* At most one resource in so many is kept, and as many are abandoned. */
+#define RESERVATIONS_IDLE_SHARE 6
+/* Steps of all clients; 20 s at the default rate, which outlasts a fault. */
+#define RESERVATIONS_KEPT_STEPS 800
+/* A run does not wait for a longer TTL to pass. */
+#define RESERVATIONS_AWAITED_TTL_MS 10000
+
+enum holding_state { HOLDING_ACTIVE, HOLDING_KEPT, HOLDING_ABANDONED };
+
+/* A reservation that its client has yet to release. */
+struct holding {
+    unsigned client;
+    int64_t resource, holder;
+    json_t *grant; /* the result; NULL: the reserve is indeterminate */
+    enum holding_state state;
+    uint64_t kept_until; /* a step */
+    bool confirm_sent;
+    struct id128 release; /* the last one that was generated */
+};
+
+struct reservations_workload {
+    struct plain plain;
+    int64_t ttl_ms, fenced;
+    struct holding *holdings;
+    size_t count, cap;
+    uint64_t steps;
+    bool bare; /* grants have no id or token, so a release needs none */
+    int64_t contested, changed; /* the resources to race for, and to read */
+    /* How many indeterminate operations may keep each resource taken. */
+    unsigned doubts[PLAIN_KEYS_MAX];
+    struct map open; /* by operation id; 1: it counts in 'doubts' */
+    bool auditing;
+    int64_t audited; /* resources */
+};
+
+enum { ACTION_RESERVE, ACTION_CONFIRM, ACTION_RELEASE, ACTION_READ };
+static const char *const reservations_actions[] = {"reserve", "confirm",
+                                                   "release", "read"};
+static const int reservations_weights[] = {30, 20, 20, 30};
+
+static struct workload *
+reservations_new(const json_t *params, uint64_t seed, unsigned client_count,
+                 struct error *err)
+{
+    struct reservations_workload *w = xcalloc(1, sizeof(*w));
+    const struct generator_param own[] = {
+        {"ttl_ms", 0, INT32_MAX, &w->ttl_ms},
+        {"fenced", 0, 1, &w->fenced},
+    };
+    const struct plain_words words = {
+        reservations_actions, reservations_weights,
+        ARRAY_LEN(reservations_weights), own, ARRAY_LEN(own)};
+
+    w->plain.keys = 24;
+    w->plain.read_action = "read";
+    w->fenced = 1;
+    if (plain_begin(&w->plain, &workload_reservations_ops, &words, params, seed,
+                    client_count, err) == 0)
+        return &w->plain.base;
+    free(w);
+    return NULL;
+}
+
+static bool
+reservations_mention(const json_t *requests, const char *function,
+                     const char *placeholder)
+{
+    CLEANUP_FREE char *text =
+        json_dumps(json_object_get(requests, function), 0);
+
+    return text != NULL && strstr(text, placeholder) != NULL;
+}
+
+static json_t *
+reservations_infer_params(const json_t *requests)
+{
+    bool fenced = reservations_mention(requests, "release", "{holder") ||
+                  reservations_mention(requests, "release", "{reservation") ||
+                  reservations_mention(requests, "release", "{token");
+    bool expires = reservations_mention(requests, "reserve", "{ttl_ms");
+
+    return json_pack("{s:i, s:i}", "fenced", fenced, "ttl_ms",
+                     expires ? 4000 : 0);
+}
+
+static bool
+reservations_sends(const struct reservations_workload *w, unsigned action)
+{
+    return w->plain.mix.weights[action] > 0 &&
+           !workload_omits(&w->plain.base, reservations_actions[action]);
+}
+
+/* ---- steps ---- */
+
+static void
+reservations_reserve(struct reservations_workload *w, unsigned client,
+                     int64_t resource, struct arena *a,
+                     struct workload_step *ret)
+{
+    plain_mutation(&w->plain, client, "reserve", ret);
+    fields_set_int(a, &ret->op.args, "resource", resource);
+    fields_set_int(a, &ret->op.args, "holder", plain_value(&w->plain, client));
+    if (w->ttl_ms > 0)
+        fields_set_int(a, &ret->op.args, "ttl_ms", w->ttl_ms);
+}
+
+/* Makes the confirm or the release of a reservation. */
+static void
+reservations_follow_up(struct reservations_workload *w, struct holding *h,
+                       unsigned action, struct arena *a,
+                       struct workload_step *ret)
+{
+    static const char *const carried[][2] = {{"value", "reservation"},
+                                             {"token", "token"}};
+
+    plain_mutation(&w->plain, h->client, reservations_actions[action], ret);
+    fields_set_int(a, &ret->op.args, "resource", h->resource);
+    fields_set_int(a, &ret->op.args, "holder", h->holder);
+    for (size_t i = 0; i < ARRAY_LEN(carried); i++) {
+        const json_t *json = json_object_get(h->grant, carried[i][0]);
+        struct error ignored = {0};
+        struct value value;
+
+        if (json != NULL && value_from_json(a, json, &value, &ignored) == 0)
+            fields_set(a, &ret->op.args, carried[i][1], value);
+    }
+    if (action == ACTION_CONFIRM)
+        h->confirm_sent = true;
+    else
+        h->release = ret->op.id;
+}
+
+static void
+reservations_read(int64_t resource, struct arena *a, struct workload_step *ret)
+{
+    plain_read("read", a, ret);
+    fields_set_int(a, &ret->op.args, "resource", resource);
+}
+
+static void
+reservations_next(struct workload *base, unsigned client, struct arena *a,
+                  struct workload_step *ret)
+{
+    struct reservations_workload *w = (struct reservations_workload *)base;
+    unsigned action = plain_action(&w->plain, client), active = 0;
+    bool aimed = rng_below(&w->plain.clients[client].rng, 2) == 0;
+    int64_t any = plain_key(&w->plain, client);
+    struct holding *oldest = NULL;
+
+    w->steps++;
+    for (size_t i = 0; i < w->count; i++) {
+        struct holding *h = &w->holdings[i];
+
+        if (h->state == HOLDING_KEPT && h->kept_until <= w->steps)
+            h->state = HOLDING_ACTIVE;
+        if (h->client == client && h->state == HOLDING_ACTIVE && active++ == 0)
+            oldest = h;
+    }
+    if (action == ACTION_READ && reservations_sends(w, ACTION_READ)) {
+        reservations_read(aimed ? w->changed : any, a, ret);
+    } else if (action == ACTION_CONFIRM && oldest != NULL &&
+               oldest->grant != NULL && !oldest->confirm_sent &&
+               id128_is_zero(oldest->release)) {
+        reservations_follow_up(w, oldest, ACTION_CONFIRM, a, ret);
+    } else if (oldest != NULL && reservations_sends(w, ACTION_RELEASE) &&
+               (action != ACTION_RESERVE ||
+                active >= RESERVATIONS_ACTIVE_MAX)) {
+        reservations_follow_up(w, oldest, ACTION_RELEASE, a, ret);
+    } else {
+        reservations_reserve(w, client, aimed ? w->contested : any, a, ret);
+        ret->races = aimed;
+    }
+}
+
+static bool
+reservations_sweep(struct workload *base, unsigned *cursor, struct arena *a,
+                   struct workload_step *ret)
+{
+    struct reservations_workload *w = (struct reservations_workload *)base;
+    int64_t resource;
+
+    if (!reservations_sends(w, ACTION_READ) ||
+        !plain_sweep_key(&w->plain, cursor, &resource))
+        return false;
+    reservations_read(resource, a, ret);
+    return true;
+}
+
+/* Releases all that need not expire, and then reserves each resource. */
+static bool
+reservations_audit(struct workload *base, struct workload_audit *audit,
+                   struct arena *a, struct workload_step *ret)
+{
+    struct reservations_workload *w = (struct reservations_workload *)base;
+
+    if (!reservations_sends(w, ACTION_RELEASE))
+        return false;
+    w->auditing = true;
+    while (w->audited < w->plain.keys && w->doubts[w->audited] > 0)
+        w->audited++;
+    audit->remaining = (int64_t)w->count + w->plain.keys - w->audited;
+    for (size_t i = 0; i < w->count; i++) {
+        struct holding *h = &w->holdings[i];
+
+        if (h->state == HOLDING_ABANDONED && !audit->clocks_moved) {
+            audit->expiry_ns = w->ttl_ms * NS_PER_MS;
+            continue;
+        }
+        audit->client = h->client;
+        reservations_follow_up(w, h, ACTION_RELEASE, a, ret);
+        return true;
+    }
+    if (w->audited == w->plain.keys)
+        return false;
+    reservations_reserve(w, audit->client, w->audited, a, ret);
+    /* A clock that jumped back may have revived an expired reservation. */
+    w->audited += audit->clocks_moved && w->ttl_ms > 0;
+    return true;
+}
+
+/* ---- results ---- */
+
+/* Draws whether the reservation becomes kept or abandoned. */
+static void
+reservations_draw_idle(struct reservations_workload *w, struct holding *h,
+                       enum holding_state state)
+{
+    struct rng *rng = &w->plain.clients[h->client].rng;
+    int64_t others = 0;
+
+    for (size_t i = 0; i < w->count; i++)
+        others += w->holdings[i].state == state;
+    if (w->auditing || others >= w->plain.keys / RESERVATIONS_IDLE_SHARE ||
+        rng_below(rng, RESERVATIONS_IDLE_SHARE) != 0)
+        return;
+    h->state = state;
+    h->kept_until = w->steps + rng_below(rng, RESERVATIONS_KEPT_STEPS);
+}
+
+static void
+reservations_record_grant(struct reservations_workload *w, struct holding *h,
+                          const struct fields *result)
+{
+    json_decref(h->grant);
+    h->grant = fields_to_json(result);
+    w->bare = fields_get(result, "value") == NULL &&
+              fields_get(result, "token") == NULL;
+    h->release = (struct id128){0, 0};
+    for (size_t i = 0; i < w->count; i++)
+        if (w->holdings[i].resource == h->resource)
+            w->holdings[i].state = HOLDING_ACTIVE;
+    if (w->auditing && h->resource == w->audited)
+        w->audited++;
+    if (w->ttl_ms == 0)
+        reservations_draw_idle(w, h, HOLDING_KEPT);
+    else if (w->fenced && w->ttl_ms <= RESERVATIONS_AWAITED_TTL_MS)
+        reservations_draw_idle(w, h, HOLDING_ABANDONED);
+}
+
+/* Without fencing, a second release could end another client's reservation. */
+static void
+reservations_record_release(struct reservations_workload *w, struct holding *h,
+                            const struct attempt_result *r)
+{
+    if (r->kind == EVENT_FAIL ? r->again
+                              : r->kind == EVENT_UNKNOWN && w->fenced)
+        return;
+    w->doubts[h->resource] += r->kind != EVENT_OK && h->grant != NULL;
+    json_decref(h->grant);
+    w->count--;
+    memmove(h, h + 1, (size_t)(w->holdings + w->count - h) * sizeof(*h));
+}
+
+static void
+reservations_track_doubt(struct reservations_workload *w, struct id128 id,
+                         int64_t resource, bool open)
+{
+    if (open == (map_get(&w->open, id) == 1))
+        return;
+    *map_put(&w->open, id) = open;
+    if (open)
+        w->doubts[resource]++;
+    else
+        w->doubts[resource]--;
+}
+
+static void
+reservations_done(struct workload *base, unsigned client,
+                  const struct operation *op, const struct attempt_result *r)
+{
+    struct reservations_workload *w = (struct reservations_workload *)base;
+    int64_t resource = fields_number(&op->args, "resource");
+    int64_t holder = fields_number(&op->args, "holder");
+    bool accepted = plain_accepted(r), open = r->kind == EVENT_UNKNOWN;
+    struct holding *h = NULL;
+
+    if (!op->mutation)
+        return;
+    for (size_t i = 0; i < w->count; i++)
+        if (w->holdings[i].holder == holder)
+            h = &w->holdings[i];
+    if (accepted)
+        w->changed = resource;
+    if (strcmp(op->function, "release") == 0) {
+        if (h != NULL && id128_equal(h->release, op->id))
+            reservations_record_release(w, h, r);
+    } else if (strcmp(op->function, "confirm") == 0) {
+        reservations_track_doubt(w, op->id, resource, open && w->ttl_ms > 0);
+        if (h != NULL && accepted)
+            reservations_draw_idle(w, h, HOLDING_KEPT);
+    } else {
+        reservations_track_doubt(w, op->id, resource, open);
+        if (resource == w->contested)
+            w->contested = plain_key(&w->plain, client);
+        if (h == NULL && (accepted || (open && w->fenced && w->bare))) {
+            ARRAY_GROW(w->holdings, w->count, w->cap, 32);
+            h = &w->holdings[w->count++];
+            *h = (struct holding){
+                .client = client, .resource = resource, .holder = holder};
+        }
+        if (accepted)
+            reservations_record_grant(w, h, &r->fields);
+    }
+}
+
+static void
+reservations_free(struct workload *base)
+{
+    struct reservations_workload *w = (struct reservations_workload *)base;
+
+    for (size_t i = 0; i < w->count; i++)
+        json_decref(w->holdings[i].grant);
+    free(w->holdings);
+    map_release(&w->open);
+    free(w);
+}
+
+static const char *const reservations_checkers[] = {"double_allocation",
+                                                    "stale_read", NULL};
+
+const struct workload_ops workload_reservations_ops = {
+    .name = "reservations",
+    .description = "resources that clients reserve, confirm and release; no "
+                   "double allocation",
+    .capability = "reservations",
+    .model = "reservations",
+    .checkers = reservations_checkers,
+    .yields_name = true,
+    .infer_params = reservations_infer_params,
+    .new_ = reservations_new,
+    .setup = plain_no_setup,
+    .next = reservations_next,
+    .done = reservations_done,
+    .sweep = reservations_sweep,
+    .audit = reservations_audit,
+    .free = reservations_free,
+};
