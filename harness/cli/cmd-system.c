@@ -246,7 +246,8 @@ system_main(const struct command *self, int argc, char **argv)
     const struct option_spec specs[] = {
         {"example", 0, OPTION_STRING, &example, "NAME",
          "what 'new' writes: kv (default), a sharded store; raft, a replicated "
-         "one; or payments, which has roles and its own workload"},
+         "one; payments, which has roles and its own workload; or booking, an "
+         "HTTP service on PostgreSQL"},
         {"lang", 0, OPTION_STRING, &language, "NAME",
          "the language of kv: python (default), go, rust or java"},
         {"nodes", 0, OPTION_UINT, &node_count, "N",

@@ -36,3 +36,9 @@ payments:
     payments/db.py: its database
     payments/client.py: how clients send requests (docs/CLIENTS.md)
     payments/checker.py: its invariant (docs/OWN-WORKLOADS.md)
+booking:
+  python:
+    booking/system.yaml: its roles, its HTTP requests and a switch for bugs (docs/BOOKING.md)
+    booking/api.py: the service
+    booking/schema.sql: its tables
+    booking/postgres.sh: starts PostgreSQL and its standby
