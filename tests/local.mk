@@ -10,6 +10,7 @@ include tests/corpora/local.mk
 include tests/diagnosis/local.mk
 include tests/examples/local.mk
 include tests/images/local.mk
+include tests/dedupe/local.mk
 include tests/protocols/local.mk
 include tests/raft/local.mk
 include tests/real-bugs/local.mk

@@ -1,0 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
+name: mongodb
+binary: ./mongodb/release
+protocol: {deduplicate: true}
