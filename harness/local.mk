@@ -31,6 +31,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/deployment/run-delay.c %D%/deployment/run-delay.h \
 	%D%/suites/gate/budget.c %D%/suites/gate/budget.h \
 	%D%/suites/gate/build-id.c %D%/suites/gate/build-id.h \
+	%D%/suites/gate/calibration-file.c \
 	%D%/suites/gate/calibration.c %D%/suites/gate/calibration.h \
 	%D%/suites/gate/claims.c %D%/suites/gate/claims.h \
 	%D%/suites/gate/derive.c %D%/suites/gate/derive.h \
@@ -121,6 +122,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/merge/hunt-catalogue.c %D%/suites/merge/hunt-evidence.c \
 	%D%/suites/merge/hunts.c %D%/suites/merge/hunts.h \
 	%D%/suites/merge/merge.c %D%/suites/merge/merge.h %D%/suites/merge/merge-internal.h \
+	%D%/suites/merge/read-ahead.c %D%/suites/merge/read-ahead.h \
 	%D%/suites/merge/part-load.c %D%/suites/merge/search.c %D%/suites/merge/trials.c \
 	%D%/load/latency.c %D%/load/latency.h %D%/load/mix.c %D%/load/mix.h \
 	%D%/load/load.c %D%/load/load.h %D%/load/spread.h \

@@ -96,12 +96,18 @@ inputs_add(struct inputs *in, struct input file)
 
 /* ---- directories ---- */
 
+/* A resumed gate may write elsewhere than its first start did. */
 static bool
 inputs_holds_output(const struct inputs *in, const char *dir)
 {
     CLEANUP_FREE char *real = realpath(dir, NULL);
     size_t len = real == NULL ? 0 : strlen(real);
+    glob_t gates;
 
+    if (dir_glob(dir, "gates/*/gate.json", &gates) == 0) {
+        globfree(&gates);
+        return true;
+    }
     return len > 0 && strncmp(in->output, real, len) == 0 &&
            (in->output[len] == '/' || in->output[len] == '\0');
 }

@@ -172,24 +172,6 @@ calibration_scenario(const struct subject *s, bool again)
 }
 
 static void
-calibration_read_phases(const json_t *manifest, struct calibration *c)
-{
-    json_t *phase;
-    size_t i;
-
-    c->overhead_ns = NS_PER_S; /* the process, and the end of its nodes */
-    json_array_foreach (json_object_get(manifest, "phases"), i, phase) {
-        int64_t ns = json_get_int(phase, "duration_ns");
-
-        if (json_get_is(phase, "phase", "deploy") ||
-            json_get_is(phase, "phase", "verify"))
-            c->start_ns += ns;
-        if (!json_get_is(phase, "phase", "load"))
-            c->overhead_ns += ns;
-    }
-}
-
-static void
 calibration_set_scale(const struct subject *s, struct calibration *c)
 {
     const char *fault = calibration_fault(s);
@@ -346,30 +328,6 @@ calibration_assumed(const struct subject *s)
         c.failover_ns = CALIBRATION_SCALE_UNSURE_NS;
     calibration_set_scale(s, &c);
     return c;
-}
-
-json_t *
-calibration_to_json(const struct calibration *c)
-{
-    return json_pack("{s:b, s:b, s:I, s:I, s:I, s:I, s:f}", "measured",
-                     c->measured, "stalled", c->stalled, "start_ns",
-                     (json_int_t)c->start_ns, "overhead_ns",
-                     (json_int_t)c->overhead_ns, "failover_ns",
-                     (json_int_t)c->failover_ns, "scale_ns",
-                     (json_int_t)c->scale_ns, "throughput", c->throughput);
-}
-
-struct calibration
-calibration_from_json(const json_t *json)
-{
-    return (struct calibration){
-        .measured = json_get_bool(json, "measured"),
-        .stalled = json_get_bool(json, "stalled"),
-        .start_ns = json_get_int(json, "start_ns"),
-        .overhead_ns = json_get_int(json, "overhead_ns"),
-        .failover_ns = json_get_int(json, "failover_ns"),
-        .scale_ns = json_get_int(json, "scale_ns"),
-        .throughput = json_get_number(json, "throughput")};
 }
 
 char *

@@ -56,6 +56,9 @@ struct calibration calibration_assumed(const struct subject *s);
  * or cannot begin. */
 bool calibration_read_history(const char *path, struct calibration *c);
 
+/* Sets the times of the start and of the overhead. */
+void calibration_read_phases(const json_t *manifest, struct calibration *c);
+
 json_t *calibration_to_json(const struct calibration *c); /* new reference */
 struct calibration calibration_from_json(const json_t *json);
 

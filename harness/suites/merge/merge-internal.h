@@ -70,12 +70,18 @@ enum merge_content { HOLDS_NOTHING, HOLDS_PART, HOLDS_WHOLE_RUN, HOLDS_MERGE };
 /* Returns what p->dir holds, and fills in a part. */
 enum merge_content merge_part_load(struct merge *m, struct merge_part *p);
 
+/* Fills an empty ledger from the part's file. Returns the file's digest; none
+ * if it cannot be read. Threads: any. */
+struct digest merge_part_load_ledger(const struct merge_part *p,
+                                     struct ledger *l);
+
 /*
- * Fills an empty ledger with the part's trials, all of them ended, and with the
- * findings that only its state file has. Returns false if its ledger is
- * missing, or has changed since the part finished.
+ * Ends the trials that the part left open, and adds the findings that only its
+ * state file has. Returns false if its ledger is missing, or has changed since
+ * the part finished.
  */
-bool merge_part_load_trials(const struct merge_part *p, struct ledger *l);
+bool merge_part_settle(const struct merge_part *p, struct ledger *l,
+                       struct digest digest);
 
 /* Returns where a bundle is now: the part may have been moved. */
 const char *merge_part_locate(const struct merge_part *p, const char *bundle,

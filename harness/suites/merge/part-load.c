@@ -20,9 +20,8 @@ part_load_state(const struct merge_part *p)
     return json_load_file(path, 0, NULL);
 }
 
-/* Returns the digest of the file; none if it cannot be read. */
-static struct digest
-part_load_ledger(const struct merge_part *p, struct ledger *l)
+struct digest
+merge_part_load_ledger(const struct merge_part *p, struct ledger *l)
 {
     CLEANUP_FREE char *path = xasprintf("%s/" LEDGER_FILE, p->dir);
     size_t len = 0;
@@ -53,7 +52,7 @@ part_has_lost_its_state(const struct merge_part *p)
 {
     CLEANUP(ledger_release) struct ledger l = {0};
 
-    part_load_ledger(p, &l);
+    merge_part_load_ledger(p, &l);
     for (size_t i = 0; i < l.count; i++)
         if (l.trials[i]->purpose == PURPOSE_SEARCH ||
             l.trials[i]->purpose == PURPOSE_ROW)
@@ -224,9 +223,10 @@ part_recover_findings(const struct merge_part *p, struct ledger *l)
 }
 
 bool
-merge_part_load_trials(const struct merge_part *p, struct ledger *l)
+merge_part_settle(const struct merge_part *p, struct ledger *l,
+                  struct digest digest)
 {
-    const struct digest digest = part_load_ledger(p, l);
+
     bool readable = digest.hex[0] != '\0';
     bool sealed = readable && strcmp(digest.hex, p->part.ledger.hex) == 0;
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Joins the parts' ledgers, with one part in memory at a time.
+ * Joins the parts' ledgers, with a few in memory at a time.
  *
  * Most trials of a search pass and show nothing. One record, with their number
- * as "alike", stands for each unbroken series of them on one build. Of a part
+ * as "alike", stands for each series of them on one build. Of a part
  * that does not count, only the violations are written.
  */
 #include "config.h"
@@ -16,7 +16,7 @@
 
 #include "base/array.h"
 #include "harness/suites/gate/results.h"
-#include "harness/suites/merge/merge-internal.h"
+#include "harness/suites/merge/read-ahead.h"
 
 struct joint {
     struct merge *merge;
@@ -317,13 +317,16 @@ merge_trials(struct merge *m, struct error *err)
 {
     const char *path = arena_printf(&m->arena, "%s/" LEDGER_FILE, m->dir);
     struct joint j = {.merge = m, .file = fopen(path, "we")};
+    struct read_ahead ledgers = {.merge = m};
     bool failed;
 
     if (j.file == NULL)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "%s", path);
     MERGE_EACH_PART (p, m) {
+        const struct digest digest = read_ahead_next(&ledgers, &j.ledger);
+
         j.part = p;
-        merge_admit(m, p, !merge_part_load_trials(p, &j.ledger));
+        merge_admit(m, p, !merge_part_settle(p, &j.ledger, digest));
         if (p->counts)
             trials_add_all(&j);
         else

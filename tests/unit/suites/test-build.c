@@ -58,6 +58,7 @@ test_inputs_count_and_outputs_do_not(void)
         {"uses: [python3, vendor]", "vendor/x/y.txt", true},
         {"uses: [vendor]", "vendor/.git/index", false},
         {"uses: [.]", "runs/a/manifest.json", false},
+        {"uses: [.]", "earlier/gates/ci/gate.json", false},
         {"uses: [.]", "gate.log", false},
         {"client: main.py routes.json", "routes.json", true},
         {"client: main.py --log-file a.json", "a.json", false},

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The figures in state files, and in a manifest. */
+#include "config.h"
+
+#include "base/json-get.h"
+#include "harness/suites/gate/calibration.h"
+
+json_t *
+calibration_to_json(const struct calibration *c)
+{
+    return json_pack("{s:b, s:b, s:I, s:I, s:I, s:I, s:f}", "measured",
+                     c->measured, "stalled", c->stalled, "start_ns",
+                     (json_int_t)c->start_ns, "overhead_ns",
+                     (json_int_t)c->overhead_ns, "failover_ns",
+                     (json_int_t)c->failover_ns, "scale_ns",
+                     (json_int_t)c->scale_ns, "throughput", c->throughput);
+}
+
+struct calibration
+calibration_from_json(const json_t *json)
+{
+    return (struct calibration){
+        .measured = json_get_bool(json, "measured"),
+        .stalled = json_get_bool(json, "stalled"),
+        .start_ns = json_get_int(json, "start_ns"),
+        .overhead_ns = json_get_int(json, "overhead_ns"),
+        .failover_ns = json_get_int(json, "failover_ns"),
+        .scale_ns = json_get_int(json, "scale_ns"),
+        .throughput = json_get_number(json, "throughput")};
+}
+
+void
+calibration_read_phases(const json_t *manifest, struct calibration *c)
+{
+    json_t *phase;
+    size_t i;
+
+    c->overhead_ns = NS_PER_S; /* the process, and the end of its nodes */
+    json_array_foreach (json_object_get(manifest, "phases"), i, phase) {
+        int64_t ns = json_get_int(phase, "duration_ns");
+
+        if (json_get_is(phase, "phase", "deploy") ||
+            json_get_is(phase, "phase", "verify"))
+            c->start_ns += ns;
+        if (!json_get_is(phase, "phase", "load"))
+            c->overhead_ns += ns;
+    }
+}
