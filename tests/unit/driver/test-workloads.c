@@ -181,6 +181,16 @@ a_protocol_serves(const char *capability)
     return false;
 }
 
+/* Returns whether a model or a checker is made for such histories. */
+static bool
+has_judge(const char *model)
+{
+    for (unsigned i = 0; checker_registry[i] != NULL; i++)
+        if (strcmp(checker_registry[i]->model ?: "", model) == 0)
+            return true;
+    return model_find(model) != NULL;
+}
+
 static void
 test_they_are_judged(void)
 {
@@ -188,7 +198,7 @@ test_they_are_judged(void)
         const struct workload_ops *ops = workload_registry[i];
 
         CHECK(workload_find(ops->name) == ops);
-        CHECK(model_find(ops->model) != NULL);
+        CHECK(has_judge(ops->model));
         CHECK(system_serves(&system_replica, ops->capability) ||
               a_protocol_serves(ops->capability));
         for (unsigned c = 0; ops->checkers[c] != NULL; c++)
