@@ -66,6 +66,7 @@ slip 64 7 "did you mean 'absent'" s/absent/absnet/
 slip 64 7 'must list HTTP statuses' s/404/4xx/
 slip 64 9 'list the same response' '4s/.*/  in_progress: [409]/'
 slip 64 11 "must have 'value'" 's|, value: /id||' slots
+check '... also for a hunt with other workloads' says 64 web.yaml:11: hunt ./web.yaml
 slip 64 4 'reads {operation} as a map' "s|text/plain|{operation}|; $remembers"
 slip 64 4 "did you mean 'operation'" "s|text/plain|'{operation_id}'|; $remembers"
 slip 64 11 'no server can recognize' '/^nodes/a remembers: {functions: [allocate]}' slots

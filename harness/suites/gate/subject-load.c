@@ -218,9 +218,12 @@ subject_check_requests(struct subject *s, const struct scenario *probe,
     json_object_foreach (s->families, name, family) {
         CLEANUP_FREE char *note =
             requests_list_omitted(s->system->params, name);
-        struct error ignored = {0};
+        struct error slip = {0};
 
-        usable |= slips_check(probe, name, &ignored) == 0;
+        if (slips_check(probe, name, &slip) == 0)
+            usable = true;
+        else
+            json_object_set_new(family, "slip", json_string(slip.text));
         if (note != NULL)
             json_object_set_new(family, "omits", json_string(note));
     }

@@ -369,6 +369,12 @@ swarm_find_families(struct swarm *s, struct error *err)
                                &why) == 0))
             strings_append(&s->families, name);
     }
+    FOR_EACH (name, s->families) {
+        const json_t *slip = json_get_path(s->subject->families, name, "slip");
+
+        if (slip != NULL)
+            return error_set(err, ERROR_CONFIG, "%s", json_string_value(slip));
+    }
     if (s->families.count > 0)
         return 0;
     *err = why;
