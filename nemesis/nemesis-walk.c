@@ -60,7 +60,7 @@ struct nemesis_walk {
     const json_t *spec;
     node_set inside, spared;
     unsigned crashes;
-    bool injected, rehearses;
+    bool entered, injected, rehearses;
 
     int64_t calm_ns, steady_ns; /* since when; 0: it is not */
     int64_t look_ns, watch_ns;
@@ -223,6 +223,9 @@ walk_may_crash(const struct nemesis_walk *w, unsigned node)
 {
     int64_t crashes_max = json_get_int(w->spec, "crashes");
 
+    /* The episode's own fault is on its way, and would overtake this one. */
+    if (w->spec != NULL && !w->entered)
+        return false;
     return w->warm && !w->over && !w->rehearses && !w->nodes[node].dying &&
            w->nodes[node].claimed == NULL && !node_set_has(w->spared, node) &&
            (crashes_max == 0 ||
@@ -381,6 +384,7 @@ walk_enter(struct nemesis *n, const struct nemesis_active *a)
     struct nemesis_walk *w = n->walk;
     node_set targets = a->entry->ops->control ? 0 : a->fault.targets;
 
+    w->entered = true;
     w->spared = json_get_is(w->spec, "crash", "others") ? targets : 0;
     w->inside = w->spared != 0 || json_get_is(w->spec, "crash", "all")
                     ? ~w->spared
@@ -423,7 +427,7 @@ walk_next(struct nemesis *n)
             json_string(w->injected ? "finished" : "not injected"));
     w->spec = NULL;
     w->inside = w->spared = w->crashes = 0;
-    w->injected = w->rehearses = false;
+    w->entered = w->injected = w->rehearses = false;
     for (; w->turn < n->trigger_count; w->turn++) {
         const struct nemesis_trigger *t = &n->triggers[w->turn];
         const char *name = walk_episode_of(n, t);

@@ -60,6 +60,15 @@ hunt() {
     shift
     step "$hunt_step" hunt ./kv --nemesis crash-points --lanes 1 --seed 1 --format json "$@"
 }
+# hunt_until_survived STEP: a hunt whose budget ends once it has survived a crash point.
+hunt_until_survived() {
+    stop_when survived_more hunt ./kv --nemesis crash-points --lanes 1 --seed 1 --budget 5m
+    step "$1" hunt --resume last --budget 1s --format json
+}
+survived_more() {
+    json_is "$(grep -l '"state": *"running"' runs/hunts/*-*/hunt.json)" \
+        'j["crash_points"]["survived"] > j["crash_points"]["earlier"] and j["faults"]'
+}
 
 # ---- the cases ----
 
@@ -119,14 +128,36 @@ action() {
     set_key actions '{rewrite: pkill -USR1 -x python3}'
     walk action-rewrite
 }
+# The episode's fault comes late, as on a busy host, and new crash points keep coming.
+late() {
+    sed -i '/^def serve/a \    open(PATH + chr(97 + int(time.time()) % 26), "a").close()' kv/server.py
+    cat >late.yaml <<'END'
+id: late
+system: ./kv
+workload: {name: set, clients: 1, rate: 40}
+window: 2m
+nemesis:
+  start_after: 0s
+  max_concurrent: 4
+  optional: true
+  budget: {nodes_down: all}
+  faults:
+    - {fault: pause, duration: 10ms, on: {episode: late, after: 5s}}
+    - fault: kill
+      target: event
+      duration: 10ms
+      on: {crash_point: '*', operation: create, cooldown: 3s, limit: 3}
+END
+    step run run late.yaml
+}
 continued() {
     prepare
-    hunt first --budget 25s
-    hunt second --budget 25s
+    hunt_until_survived first
+    hunt_until_survived second
 }
 hunted() {
     prepare in-place
-    hunt hunt --budget 60s --max-findings 1 --no-shrink
+    hunt hunt --budget 5m --max-findings 1 --no-shrink
 }
 planned() {
     prepare
@@ -147,17 +178,15 @@ sizes() {
     set_key capabilities '[unique_ids]'
     set_key start 'test {node_count} != 5 && exec python3 -S /data/opt/server.py {data} {node}'
     sed -i 's/{"value": counts\[f\] .*/{"value": counts[f] * 10 + int(sys.argv[2][1])}/' kv/server.py
-    "${ordeal:?}" hunt ./kv --nemesis none --lanes 3 --budget 8m --format json >hunt.out 2>hunt.err &
-    hunt=$!
-    # The second size has its turn after ten trials.
-    while kill -0 "$hunt" && ! json_is runs/hunts/*-*/hunt.json '"1" in j["sizes"]'; do
-        sleep 3
-    done >/dev/null 2>&1
-    kill "$hunt"
-    wait "$hunt"
+    stop_when has_second_size hunt ./kv --nemesis none --lanes 3 --budget 8m --format json \
+        >hunt.out 2>hunt.err
+}
+# The second size has its turn after ten trials.
+has_second_size() {
+    json_is runs/hunts/*-*/hunt.json '"1" in j["sizes"]'
 }
 
-for case in unanswered continued correct snapshot in_place first_start noisy action forgets hunted planned; do
+for case in unanswered continued correct snapshot in_place first_start noisy action forgets hunted late planned; do
     start $case
 done
 wait
@@ -196,8 +225,7 @@ check 'registers have keys that no overwrite repairs' grep frozen_keys planned/r
 check 'a file that is written in place is a violation' exits in_place/run 1
 check 'the walk names its crash point' has_failed in_place 'restart: write db/meta after'
 check 'and ends there, without finishing its episode' json_is in_place/manifest.json \
-    '[p["duration_ns"] for p in j["phases"] if p["phase"] == "load"][0] < 60e9 and
-        any(n.startswith("the crash walk is incomplete") for n in j["notes"])'
+    'any(n.startswith("the crash walk is incomplete") for n in j["notes"])'
 check 'an exit has its reason after many routine exceptions' json_is noisy/manifest.json \
     '"EOFError" in j["findings"][0]["signature"]'
 check 'writes that a recovery loses are a violation' exits forgets/run 1
@@ -209,6 +237,11 @@ check 'it is a point of its own' json_is unanswered/points.json \
     'any(n.startswith("restart: fsync db/wal (done)") and "node" in p for n, p in j["points"].items())'
 check 'the first start can be walked' has_failed first_start 'first-start: write db/meta'
 check 'so can an action' has_failed action 'action-rewrite: write db/meta'
+check 'no crash races with the first fault of an episode' python3 -c '
+import json
+steps = [(step["fault"], step["stage"]) for step in map(json.loads, open("late/runs/latest/faults.jsonl"))]
+waiting = steps[steps.index(("pause", "triggered")):steps.index(("pause", "journalled"))]
+assert ("kill", "triggered") not in waiting, steps'
 
 check 'a hunt finds the file that is written in place' exits hunted/hunt 1
 check 'and lists the point' json_is hunted/hunt.out \

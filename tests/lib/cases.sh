@@ -39,6 +39,15 @@ step() {
     "${ordeal:?}" "$@" >"$step_name.out" 2>"$step_name.err"
     echo $? >"$step_name.status"
 }
+# stop_when CONDITION ARGUMENT...: runs Ordeal, and interrupts it once that command succeeds.
+stop_when() {
+    stop_condition=$1
+    shift
+    "${ordeal:?}" "$@" &
+    until "$stop_condition" || ! kill -0 $!; do sleep 1; done >/dev/null 2>&1
+    kill $!
+    wait $!
+}
 # shellcheck disable=SC2120 # its arguments are optional
 gate() {
     step gate gate ./rows.yaml --system ./kv "$@"
