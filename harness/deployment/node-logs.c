@@ -31,8 +31,11 @@
 #define LOGS_SIGNALLED 128 /* plus the signal */
 #define LOGS_NO_PROGRAM 127
 #define LOGS_LINE_MAX 4000u /* in nodes.log */
-/* For what the logs had when the run ended, and for a node that is silent. */
+/* What the logs had when the run ended is read for this long, and for at least
+ * this many answers of 1 to 4 MiB.  So the verdict on a backlog below that size
+ * does not depend on the speed of the host. */
 #define LOGS_DRAIN_NS (60 * NS_PER_S)
+#define LOGS_DRAIN_ANSWERS_MIN 128
 #define LOGS_DRAIN_FAILURES_MAX 3
 /* How long a node waits for news, and how long it may take to say so. */
 #define LOGS_WAIT_MS "1000"
@@ -404,7 +407,7 @@ logs_drain(struct logs_node *n)
 {
     int64_t deadline_ns = clock_now_ns(clock_monotonic()) + LOGS_DRAIN_NS;
     CLEANUP_FREE char *text = NULL;
-    unsigned failures = 0;
+    unsigned failures = 0, answers = 0;
     int64_t owed = -1;
 
     do {
@@ -413,7 +416,9 @@ logs_drain(struct logs_node *n)
         else
             failures++;
     } while (owed != 0 && failures < LOGS_DRAIN_FAILURES_MAX &&
-             !signals_hurry() && clock_now_ns(clock_monotonic()) < deadline_ns);
+             !signals_hurry() &&
+             (++answers < LOGS_DRAIN_ANSWERS_MIN ||
+              clock_now_ns(clock_monotonic()) < deadline_ns));
     for (size_t i = 0; i < n->file_count; i++)
         logs_count_loss(n, &n->files[i]);
     if (owed < 0)

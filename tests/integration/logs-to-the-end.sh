@@ -136,6 +136,24 @@ sed -i 's/counts.get("write", 0) > 5/"cas" in counts/' inotify/kv/server.py
 start inotify
 wait
 
+# The flood appears during the last reads, and the host then stalls the driver for a minute.
+if [ -n "${ORDEAL_NIGHTLY-}" ]; then
+    sed '/^mv/d' flood/kv/first.sh | prepare stalled
+    sed -i '/^def attempt/a\    request["last"] = "sweep2" in open("../runs/current/status.json").read()' \
+        stalled/kv/client.py
+    sed -i '/^def serve/a\    if request["last"] and os.path.exists("flood"): os.rename("flood", "flood.log")' \
+        stalled/kv/server.py
+    env -C stalled "$ordeal" run ./scenario.yaml --system ./kv >stalled/out 2>stalled/err &
+    until grep -qs collect stalled/runs/current/status.json &&
+        find stalled -name nodes.log -size +20M | grep -q . || ! kill -0 $!; do
+        sleep 0.05
+    done
+    driver=$(json stalled/runs/current/status.json 'j["pid"]')
+    kill -STOP "$driver" && sleep 61 && kill -CONT "$driver"
+    wait $!
+    echo $? >stalled/status
+fi
+
 # ---- the points ----
 
 exits() {
@@ -189,4 +207,6 @@ check 'assertions that share a line, with infinite numbers, are read' finds sdk 
 check 'the limit of inotify excuses no exit' exits inotify 1
 check 'and is no full disk' sh -c '! grep no_space inotify/events && grep -q exit inotify/events'
 check "an exit names the key 'exits'" grep "^hint .*'exits' in system.yaml" inotify/out
+[ -z "${ORDEAL_NIGHTLY-}" ] ||
+    check 'a slow host checks a flood to its end, too' finds stalled 'BUG: behind the flood'
 done_testing
