@@ -19,6 +19,7 @@
 #include "base/clock.h"
 #include "base/rng.h"
 #include "systems/allocdb/codec.h"
+#include "tests/lib/seed.h"
 
 #define FUZZ_BYTES_MAX 512
 
@@ -187,7 +188,7 @@ main(void)
     CLEANUP(buf_release) struct buf b;
     struct rng r;
 
-    rng_init(&r, 20261224);
+    rng_init(&r, test_case_seed(20261224));
     buf_init(&b, FUZZ_BYTES_MAX);
     do {
         buf_reset(&b);

@@ -19,6 +19,7 @@
 #include "harness/devices/fabric/flows.h"
 #include "harness/devices/fabric/link.h"
 #include "tests/lib/frames.h"
+#include "tests/lib/seed.h"
 
 #define FUZZ_FRAME_MAX 400
 
@@ -188,7 +189,7 @@ main(void)
         clock_now_ns(clock_monotonic()) + (int64_t)(seconds * NS_PER_S);
     struct rng r;
 
-    rng_init(&r, 20240607);
+    rng_init(&r, test_case_seed(20240607));
     while (clock_now_ns(clock_monotonic()) < until) {
         uint8_t bytes[FUZZ_FRAME_MAX];
         size_t len = fuzz_seed(&r, bytes);

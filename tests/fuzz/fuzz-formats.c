@@ -27,6 +27,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/rng.h"
+#include "tests/lib/seed.h"
 
 #define FUZZ_INPUT_MAX ((size_t)64 << 10)
 
@@ -518,7 +519,7 @@ main(void)
     struct rng r;
     bool good;
 
-    rng_init(&r, 20260301);
+    rng_init(&r, test_case_seed(20260301));
     do {
         const char *seed = fuzz_seeds[rng_below(&r, ARRAY_LEN(fuzz_seeds))];
         size_t len = strlen(seed);

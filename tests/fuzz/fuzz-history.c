@@ -20,6 +20,7 @@
 #include "base/history-format.h"
 #include "base/parse.h"
 #include "tests/lib/random-event.h"
+#include "tests/lib/seed.h"
 
 #define FUZZ_REPAIR 'R' /* the rest is a file whose checksums are made good */
 #define FUZZ_INPUT_MAX (1u << 20)
@@ -220,7 +221,7 @@ main(void)
     struct rng r;
     bool good;
 
-    rng_init(&r, 20260131);
+    rng_init(&r, test_case_seed(20260131));
     for (unsigned i = 0; i == 0 || clock_now_ns(clock) < deadline; i++) {
         size_t len;
         CLEANUP_FREE unsigned char *seed = fuzz_seed(&r, i % 4 == 3, &len);

@@ -15,6 +15,7 @@
 
 #include "base/rng.h"
 #include "systems/http-parser.h"
+#include "tests/lib/seed.h"
 
 #define FUZZ_BODY_MAX 300
 
@@ -104,7 +105,7 @@ main(void)
 {
     struct rng r;
 
-    rng_init(&r, 9112);
+    rng_init(&r, test_case_seed(9112));
     for (unsigned i = 0; i < 10000; i++)
         fuzz_once(&r);
     printf("ok 1 - responses are parsed alike however they are split\n1..1\n");

@@ -23,6 +23,7 @@
 #include "base/rng.h"
 #include "kubevirt/client.h"
 #include "kubevirt/websocket.h"
+#include "tests/lib/seed.h"
 
 #define FUZZ_INPUT_MAX ((size_t)16 << 10)
 /* On a busy host, too: enough to see every kind of answer. */
@@ -203,7 +204,7 @@ main(void)
     struct rng r;
     bool good;
 
-    rng_init(&r, 20260302);
+    rng_init(&r, test_case_seed(20260302));
     do {
         size_t i = rng_below(&r, ARRAY_LEN(fuzz_seeds));
 

@@ -29,6 +29,7 @@
 #include "replica/engine-plain.h"
 #include "replica/snapshot.h"
 #include "replica/vsr.h"
+#include "tests/lib/seed.h"
 
 #define FUZZ_INPUT_MAX (1u << 20)
 
@@ -425,7 +426,7 @@ main(void)
     struct rng r;
     bool good = true;
 
-    rng_init(&r, 20260131);
+    rng_init(&r, test_case_seed(20260131));
     for (unsigned i = 0; i < 400 || clock_now_ns(clock) < deadline_ns; i++) {
         struct buf seed;
 

@@ -10,6 +10,7 @@
 #include "systems/compose/compose.h"
 #include "systems/program/containers.h"
 #include "systems/program/program.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 static struct compose_result result;
@@ -250,7 +251,7 @@ text_stays_text(void)
                                         "~",      "\xf0\x9f\x99\x82"};
     struct rng r;
 
-    rng_init(&r, 1);
+    rng_init(&r, test_case_seed(1));
     for (unsigned i = 0; i < 40; i++) {
         CLEANUP(buf_release) struct buf text = {.max = 100};
         json_auto_t *words = NULL;
@@ -309,7 +310,7 @@ mutations(void)
     unsigned imported = 0;
     struct rng r;
 
-    rng_init(&r, 2);
+    rng_init(&r, test_case_seed(2));
     put("compose.yaml", stack);
     seed = yaml_load_foreign("compose.yaml", &err);
     for (unsigned i = 0; i < 200; i++) {

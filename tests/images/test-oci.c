@@ -18,6 +18,7 @@
 #include "base/rng.h"
 #include "systems/oci/oci.h"
 #include "systems/oci/source.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 /* Types: f file, d directory, l symbolic link, h hard link, c device. */
@@ -167,7 +168,7 @@ layers_stay_inside(void)
     unsigned applied = 0;
     struct rng r;
 
-    rng_init(&r, 1);
+    rng_init(&r, test_case_seed(1));
     mkdir("outside", 0755);
     CHECK_OK(file_write_atomic("outside/file", "x", 1, 0644, &err), &err);
     for (size_t i = 0; i < ARRAY_LEN(watched); i++)
@@ -320,7 +321,7 @@ mutated_images(void)
     unsigned refused = 0;
     struct rng r;
 
-    rng_init(&r, 2);
+    rng_init(&r, test_case_seed(2));
     for (unsigned i = 0; i < 1500; i++) {
         const struct entry *image = &images[i % 2];
         CLEANUP_FREE char *data = xcalloc(1, image->len);

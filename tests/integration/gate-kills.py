@@ -147,7 +147,7 @@ def kill_and_resume(work: str, way: str, moment: float, before: float, recover: 
 
 def main() -> int:
     host.need("local-nodes")
-    seed = int(os.environ.get("ORDEAL_SEED", time.time()))
+    seed = int(os.environ.get("ORDEAL_SEED", 1))
     rng = random.Random(seed)
     results = []
 

@@ -370,31 +370,23 @@ static void
 test_latency_bites_and_heals(void)
 {
     struct nbd_handle *h;
-    int64_t quick = INT64_MAX, start;
-    unsigned char block[BLOCK];
+    unsigned char block[BLOCK] = {0};
     int64_t cookies[8];
 
     fixture_setup(&f);
     h = client_open(&f);
     tell(&f, "latency kind=write ns=200000000");
     CHECK(timed_write(h) >= 200 * NS_PER_MS);
-    /* requests wait side by side, as in a disk's queue */
-    start = clock_now_ns(clock_monotonic());
+    tell(&f, "latency kind=write ns=0");
+    CHECK_INT(block_write(h, 1, 1, 0), 0);
+    CHECK_INT(stat_of(&f, "write.delayed"), 1);
+    /* Requests wait side by side, as in a disk's queue. */
+    tell(&f, "latency kind=write ns=60000000000");
     for (int i = 0; i < 8; i++)
         cookies[i] = nbd_aio_pwrite(h, block, BLOCK, (uint64_t)i * BLOCK,
                                     NBD_NULL_COMPLETION, 0);
-    for (int i = 0; i < 8; i++)
-        CHECK(answered(h, cookies[i], 5000));
-    CHECK(clock_now_ns(clock_monotonic()) - start < 1200 * NS_PER_MS);
-    CHECK_INT(stat_of(&f, "write.delayed"), 9);
-    tell(&f, "latency kind=write ns=0");
-    for (int i = 0; i < 10; i++) {
-        int64_t ns = timed_write(h);
-
-        quick = ns < quick ? ns : quick;
-    }
-    CHECK(quick < 100 * NS_PER_MS);
-    CHECK_INT(stat_of(&f, "write.delayed"), 9);
+    while (stat_of(&f, "write.delayed") < 9)
+        CHECK(!answered(h, cookies[0], 10));
     nbd_close(h);
     fixture_teardown(&f);
 }

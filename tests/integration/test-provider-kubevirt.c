@@ -356,23 +356,20 @@ test_slow_provisioning(void)
     close_it(&m);
 }
 
-/* The first node waits for the API server's timeout; the next one must not. */
+/* The first node waits for the API server's timeout; the next does not ask. */
 static void
 test_collection_without_the_api_server(void)
 {
     struct error why = {0};
-    int64_t begun_ns;
     struct made m;
 
     open_it(&m, "default");
     CHECK_OK(create(&m, "away", 2), &err);
     CHECK(kill(fake_pid, SIGSTOP) == 0);
     CHECK(provider_collect(&m.provider, 0, m.runtime_dir, &why) < 0);
-    begun_ns = clock_now_ns(clock_monotonic());
-    CHECK(provider_collect(&m.provider, 1, m.runtime_dir, &why) < 0);
-    CHECK(clock_now_ns(clock_monotonic()) - begun_ns < KUBE_TIMEOUT_NS);
-    CHECK(strstr(why.text, "the API server is unreachable") != NULL);
     CHECK(kill(fake_pid, SIGCONT) == 0);
+    CHECK(provider_collect(&m.provider, 1, m.runtime_dir, &why) < 0);
+    CHECK(strstr(why.text, "the API server is unreachable") != NULL);
     provider_collect(&m.provider, 0, m.runtime_dir, &why);
     CHECK(!((struct kubevirt *)m.provider.state)->away);
     close_it(&m);

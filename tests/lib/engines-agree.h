@@ -15,19 +15,11 @@
 
 #include "analyzer/engines/engine.h"
 #include "base/buf.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 static const struct engine_ops *const agree_engines[] = {
     &engine_configurations, &engine_depth, &engine_narrow, &engine_portfolio};
-
-/* How many random histories: ORDEAL_TRIALS, or these. */
-static inline uint64_t
-agree_trials(uint64_t usual)
-{
-    const char *text = getenv("ORDEAL_TRIALS");
-
-    return text == NULL ? usual : strtoull(text, NULL, 10);
-}
 
 /* Brute force is factorial in the calls: what is asked is never near this. */
 static inline struct budget

@@ -6,6 +6,7 @@
 #define ORDEAL_TESTS_LIB_EXACT_DEFINITION_H
 
 #include "tests/lib/exact-trial.h"
+#include "tests/lib/seed.h"
 
 /* What is promised of a few calls, word for word. */
 struct definition {
@@ -21,11 +22,11 @@ static inline void
 definition_run(const struct definition *definition, uint64_t usual)
 {
     const struct model_ops *model = model_find(definition->model);
-    uint64_t seen[3] = {0}, count = agree_trials(usual);
+    uint64_t seen[3] = {0}, count = test_trials(usual);
 
     for (uint64_t seed = 0; seed < count; seed++) {
         struct rng rng;
-        rng_init(&rng, seed);
+        rng_init(&rng, test_case_seed(seed));
         struct calls *c = trial_intervals(model, &rng);
         definition->fill(c, &rng);
         enum verdict expected = definition->truth(c);

@@ -11,6 +11,7 @@
 
 #include "base/rng.h"
 #include "tests/lib/engines-agree.h"
+#include "tests/lib/seed.h"
 
 #define TRIAL_CALLS_MAX 9
 
@@ -119,12 +120,12 @@ trial_agrees(struct trial *t, const struct problem *p, struct decision *d)
 static inline bool
 trial_run(struct trial *t, uint64_t usual)
 {
-    uint64_t count = agree_trials(usual);
+    uint64_t count = test_trials(usual);
 
     for (uint64_t seed = 0; seed < count; seed++) {
         struct rng rng;
         struct decision d;
-        rng_init(&rng, seed);
+        rng_init(&rng, test_case_seed(seed));
         struct calls *c = trial_intervals(t->model, &rng);
         t->fill(c, &rng);
         struct problem p = {.calls = c, .count = c->count, .key = VALUE_ABSENT};

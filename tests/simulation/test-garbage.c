@@ -14,6 +14,7 @@
 #include <stdlib.h>
 
 #include "base/rng.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 #include "tests/simulation/sim.h"
 
@@ -226,7 +227,7 @@ lone_start(struct lone *l, uint64_t seed)
     struct error err;
     struct vsr_actions actions = l->actions;
     *l = (struct lone){.actions = actions};
-    rng_init(&l->rng, seed);
+    rng_init(&l->rng, test_case_seed(seed));
     vsr_config_init(&c, (uint8_t)rng_below(&l->rng, 3), 3, seed);
     c.bootstrap = rng_chance(&l->rng, 0.7);
     c.log_entries_max = 256;

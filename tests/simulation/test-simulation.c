@@ -22,6 +22,7 @@
 #include <stdlib.h>
 #include <sys/wait.h>
 
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 #include "tests/simulation/sim.h"
 
@@ -32,14 +33,6 @@
 static struct sim_report sum;
 static uint64_t machines[MACHINE_COUNT], judged;
 static unsigned mutation;
-
-static uint64_t
-environment(const char *name, uint64_t otherwise)
-{
-    const char *text = getenv(name);
-
-    return text == NULL ? otherwise : strtoull(text, NULL, 10);
-}
 
 static void
 add(const struct sim_report *r)
@@ -80,8 +73,8 @@ tell(uint64_t seed, const struct sim_report *r)
 static void
 test_schedules_keep_every_rule(void)
 {
-    uint64_t first = environment("ORDEAL_SEED", 1);
-    uint64_t count = environment("ORDEAL_SCHEDULES", SCHEDULES);
+    uint64_t first = test_seed();
+    uint64_t count = test_number("ORDEAL_SCHEDULES", SCHEDULES);
     printf("# seeds from %llu, %llu schedules\n", (unsigned long long)first,
            (unsigned long long)count);
     for (uint64_t seed = first; seed < first + count; seed++) {
@@ -127,7 +120,7 @@ test_seeds_of_mended_bugs(void)
 static void
 test_schedules_were_rough(void)
 {
-    uint64_t ran = environment("ORDEAL_SCHEDULES", SCHEDULES);
+    uint64_t ran = test_number("ORDEAL_SCHEDULES", SCHEDULES);
 
     if (ran < SCHEDULES)
         return; /* the rare faults may be missing */

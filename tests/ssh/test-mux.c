@@ -8,6 +8,7 @@
 
 #include "base/rng.h"
 #include "harness/nodes/remote/mux.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 #define PORT_COUNT 8 /* higher ports refuse */
@@ -126,7 +127,7 @@ test_streams_are_intact_and_independent(void)
     struct rng rng;
     size_t ended = 0;
 
-    rng_init(&rng, 7);
+    rng_init(&rng, test_case_seed(7));
     setup(&f);
     for (size_t i = 0; i < ARRAY_LEN(flows); i += 2) {
         int near = open_stream(&f, (uint16_t)(i / 2), MUX_CONNECTED);
@@ -199,7 +200,7 @@ test_random_frames(void)
         struct rng rng;
         bool alive = true;
 
-        rng_init(&rng, seed);
+        rng_init(&rng, test_case_seed(seed));
         setup(&f);
         close(open_stream(&f, 0, MUX_CONNECTED));
         for (int i = 0; i < 200 && alive; i++) {

@@ -4,6 +4,7 @@
 
 #include "analyzer/calls/model.h"
 #include "base/rng.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 static void
@@ -504,7 +505,7 @@ test_random_attempts(void)
     struct plain plain[PLAY_IDS];
     struct rng r;
 
-    rng_init(&r, 20260212);
+    rng_init(&r, test_case_seed(20260212));
     for (int i = 0; i < 500; i++)
         play(&r, plain);
 }

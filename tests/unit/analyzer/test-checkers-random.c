@@ -10,7 +10,7 @@
  *
  * Two searches: with positions (what has an index stands in that order, what
  * has none may go between) and without (any order that keeps real time).  The
- * seed is printed; ORDEAL_TEST_SEED sets it, ORDEAL_TEST_TRIALS the number of
+ * seed is printed; ORDEAL_SEED sets it, ORDEAL_TRIALS the number of
  * trials.
  */
 #include "config.h"
@@ -18,6 +18,7 @@
 #include <stdlib.h>
 
 #include "tests/lib/random-trial.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 #define SEED_DEFAULT 20260131
@@ -753,14 +754,9 @@ test_garbage_is_judged(void)
 int
 main(void)
 {
-    const char *text = getenv("ORDEAL_TEST_SEED");
-
-    seed = text == NULL ? SEED_DEFAULT : strtoull(text, NULL, 0);
-    text = getenv("ORDEAL_TEST_TRIALS");
-    trials = text == NULL ? 20000 : strtol(text, NULL, 0);
-    text = getenv("ORDEAL_TEST_FIRST");
-    first = text == NULL ? 0 : strtol(text, NULL, 0);
-    printf("# seed %llu\n", (unsigned long long)seed);
+    seed = test_case_seed(SEED_DEFAULT);
+    trials = (long)test_trials(20000);
+    first = (long)test_number("ORDEAL_TEST_FIRST", 0);
     RUN(test_correct_histories);
     RUN(test_corrupted_histories);
     RUN(test_once_wrong);

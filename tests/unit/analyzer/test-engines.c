@@ -4,7 +4,7 @@
  * sequential model, valid ones and corrupted ones.  Verdicts must agree, orders
  * replay, cores be invalid.
  *
- * ORDEAL_TRIALS histories a model, ORDEAL_TEST_SEED.
+ * ORDEAL_TRIALS histories a model, ORDEAL_SEED.
  */
 #include "config.h"
 
@@ -15,22 +15,15 @@
 #include "analyzer/explain/check.h"
 #include "tests/lib/engines-agree.h"
 #include "tests/lib/random-models.h"
+#include "tests/lib/seed.h"
 
 #define TRIALS_DEFAULT 1500
 #define SEED_DEFAULT 20260101
 
-static uint64_t
-number_from_environment(const char *name, uint64_t otherwise)
-{
-    const char *text = getenv(name);
-
-    return text == NULL ? otherwise : strtoull(text, NULL, 10);
-}
-
 static void
 trials(const struct random_model *model, uint64_t seed)
 {
-    uint64_t count = agree_trials(TRIALS_DEFAULT);
+    uint64_t count = test_trials(TRIALS_DEFAULT);
     uint64_t counts[3] = {0};
 
     for (uint64_t i = 0; i < count; i++) {
@@ -60,7 +53,7 @@ trials(const struct random_model *model, uint64_t seed)
 static void
 test_agree_with_brute_force(void)
 {
-    uint64_t seed = number_from_environment("ORDEAL_TEST_SEED", SEED_DEFAULT);
+    uint64_t seed = test_case_seed(SEED_DEFAULT);
 
     printf("# seed %" PRIu64 "\n", seed);
     for (uint32_t i = 0; i < RANDOM_MODEL_COUNT; i++) {
@@ -125,11 +118,11 @@ planted_trials(const struct random_model *model, uint64_t seed, uint64_t count)
 static void
 test_planted_faults(void)
 {
-    uint64_t seed = number_from_environment("ORDEAL_TEST_SEED", SEED_DEFAULT);
+    uint64_t seed = test_case_seed(SEED_DEFAULT);
 
     for (uint32_t i = 0; i < RANDOM_MODEL_COUNT; i++) {
         planted_trials(&random_models[i], seed,
-                       agree_trials(TRIALS_DEFAULT) / 5 + 1);
+                       test_trials(TRIALS_DEFAULT) / 5 + 1);
     }
 }
 
@@ -166,40 +159,35 @@ program_of(const char *model)
     return random_model_find(model) != NULL ? "test-engines" : NULL;
 }
 
-/* Whether the make variable has the word. */
+/* Whether tests/table has a nightly row for the program. */
 static bool
-nightly_runs(const char *makefile, const char *program)
+nightly_runs(const char *program)
 {
-    const char *at = strstr(makefile, "\nNIGHTLY_TESTS =");
+    const char *top = getenv("ORDEAL_SRCDIR");
     size_t len = strlen(program);
+    bool nightly = false, found = false;
+    char path[512], line[512];
 
-    while (at != NULL && (at = strpbrk(at + 1, " \t\n")) != NULL) {
-        if (*at == '\n' && at[-1] != '\\') {
-            return false;
+    snprintf(path, sizeof(path), "%s/tests/table", top == NULL ? "." : top);
+    FILE *f = fopen(path, "r");
+    CHECK(f != NULL);
+    while (!found && fgets(line, sizeof(line), f) != NULL) {
+        if (line[0] == '[') {
+            nightly = strncmp(line, "[nightly ", strlen("[nightly ")) == 0;
         }
-        if (strncmp(at + 1, program, len) == 0 &&
-            strchr(" \t\n", at[1 + len]) != NULL) {
-            return true;
-        }
+        found = nightly && strncmp(line, program, len) == 0 && line[len] == ' ';
     }
-    return false;
+    fclose(f);
+    return found;
 }
 
 static void
 test_every_model_is_tried(void)
 {
-    const char *top = getenv("ORDEAL_SRCDIR");
-    char path[512], text[16384];
-
-    snprintf(path, sizeof(path), "%s/tests/local.mk", top == NULL ? "." : top);
-    FILE *f = fopen(path, "r");
-    CHECK(f != NULL);
-    text[fread(text, 1, sizeof(text) - 1, f)] = '\0';
-    fclose(f);
-    CHECK(!nightly_runs(text, "test-nothing"));
+    CHECK(!nightly_runs("test-nothing"));
     for (size_t i = 0; model_registry[i] != NULL; i++) {
         const char *program = program_of(model_registry[i]->name);
-        bool tried = program != NULL && nightly_runs(text, program);
+        bool tried = program != NULL && nightly_runs(program);
         if (!tried) {
             printf("# nobody tries %s at night\n", model_registry[i]->name);
         }
@@ -255,8 +243,8 @@ open_trial(const struct calls *c, uint64_t counts[3])
 static void
 test_agree_on_open_calls(void)
 {
-    uint64_t seed = number_from_environment("ORDEAL_TEST_SEED", SEED_DEFAULT);
-    uint64_t count = agree_trials(TRIALS_DEFAULT) / 5 + 1;
+    uint64_t seed = test_case_seed(SEED_DEFAULT);
+    uint64_t count = test_trials(TRIALS_DEFAULT) / 5 + 1;
 
     for (uint32_t m = 0; m < RANDOM_MODEL_COUNT; m++) {
         uint64_t counts[3] = {0};

@@ -9,6 +9,7 @@
 #include "analyzer/calls/functions.h"
 #include "base/arena.h"
 #include "tests/lib/exact-definition.h"
+#include "tests/lib/seed.h"
 
 /* ---- counter ---- */
 
@@ -799,7 +800,7 @@ fork_by_definition(const struct calls *c, uint32_t a, uint32_t b)
 static void
 test_long_fork_by_definition(void)
 {
-    uint64_t seen[3] = {0}, count = agree_trials(20000);
+    uint64_t seen[3] = {0}, count = test_trials(20000);
 
     for (uint64_t seed = 0; seed < count; seed++) {
         struct rng rng;
@@ -807,7 +808,7 @@ test_long_fork_by_definition(void)
         struct decision d;
         bool fork = false;
 
-        rng_init(&rng, seed);
+        rng_init(&rng, test_case_seed(seed));
         screen_new("long-fork");
         for (uint32_t k = 0; k < 6; k++) {
             uint32_t write = screen_put(LONG_FORK_WRITE, k, false);

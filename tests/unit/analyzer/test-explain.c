@@ -14,6 +14,7 @@
 #include "analyzer/explain/suppose.h"
 #include "analyzer/explain/words.h"
 #include "base/rng.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 static uint32_t
@@ -739,14 +740,13 @@ check_suppositions(const struct calls *c, struct rng *r)
 static void
 check_random(const char *model)
 {
-    const char *trials = getenv("ORDEAL_TEST_TRIALS");
-    int count = trials == NULL ? 1500 : (int)strtol(trials, NULL, 10);
+    int count = (int)test_trials(1500);
     const struct model_ops *m = model_find(model);
     struct rng root;
     int invalid = 0;
 
     CHECK(m != NULL);
-    rng_init(&root, 31);
+    rng_init(&root, test_case_seed(31));
     for (int i = 0; i < count; i++) {
         struct rng r = rng_fork(&root, model, (uint64_t)i);
         struct calls *c = random_calls(m, &r);

@@ -18,6 +18,7 @@
 #include "base/history.h"
 #include "base/rng.h"
 #include "tests/lib/host.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 #define SCRATCH "test-formats.tmp"
@@ -161,7 +162,7 @@ test_edn_shortcut(void)
     struct rng rng;
     uint32_t read = 0;
 
-    rng_init(&rng, 1);
+    rng_init(&rng, test_case_seed(1));
     for (uint32_t i = 0; i < 50000; i++) {
         char text[512] = "[", quick[4096];
         size_t len = 1;
@@ -576,7 +577,7 @@ test_limo_with_many_threads(void)
     struct buf b;
     struct rng r;
 
-    rng_init(&r, 7);
+    rng_init(&r, test_case_seed(7));
     buf_init(&b, 16 << 20);
     for (int i = 0; i < 40000; i++) {
         uint64_t t = rng_below(&r, LIMO_THREADS);

@@ -17,6 +17,7 @@
 #include "analyzer/models/registry.h"
 #include "tests/lib/engines-agree.h"
 #include "tests/lib/random-trial.h"
+#include "tests/lib/seed.h"
 
 #define TRIALS_DEFAULT 5000
 /* Brute force takes twelve; of so many concurrent ones, too long. */
@@ -176,13 +177,13 @@ within_window(const struct trial *t)
 static void
 test_played_histories_are_valid(void)
 {
-    uint64_t count = agree_trials(TRIALS_DEFAULT), judged = 0, brute = 0;
+    uint64_t count = test_trials(TRIALS_DEFAULT), judged = 0, brute = 0;
 
     for (uint64_t seed = 0; seed < count; seed++) {
         struct trial t;
         struct rng rng;
 
-        rng_init(&rng, seed);
+        rng_init(&rng, test_case_seed(seed));
         trial_generate(&t, &rng, 3 + (int)(seed % 7));
         if (!within_window(&t)) {
             continue;
@@ -202,14 +203,14 @@ test_played_histories_are_valid(void)
 static void
 test_changed_histories_are_mostly_not(void)
 {
-    uint64_t count = agree_trials(TRIALS_DEFAULT);
+    uint64_t count = test_trials(TRIALS_DEFAULT);
     uint64_t judged = 0, invalid = 0, brute = 0;
 
     for (uint64_t seed = 0; seed < count; seed++) {
         struct trial t;
         struct rng rng;
 
-        rng_init(&rng, seed);
+        rng_init(&rng, test_case_seed(seed));
         trial_generate(&t, &rng, 1 + (int)(seed % 5));
         trial_corrupt(&t, &rng);
         if (within_window(&t)) {

@@ -14,6 +14,7 @@
 #include "analyzer/models/registry.h"
 #include "base/rng.h"
 #include "tests/lib/engines-agree.h"
+#include "tests/lib/seed.h"
 
 #define TRIALS_DEFAULT 8000
 #define OPS_MAX 8
@@ -507,14 +508,14 @@ trial_print(const struct trial *t)
 static void
 compare(uint64_t seed_from, bool corrupt)
 {
-    uint64_t count = agree_trials(TRIALS_DEFAULT);
+    uint64_t count = test_trials(TRIALS_DEFAULT);
     uint64_t invalid = 0, weak = 0, orders = 0;
 
     for (uint64_t seed = seed_from; seed < seed_from + count; seed++) {
         struct trial t;
         struct rng r;
 
-        rng_init(&r, seed);
+        rng_init(&r, test_case_seed(seed));
         trial_play(&t, &r);
         if (corrupt) {
             trial_corrupt(&t, &r);

@@ -12,6 +12,7 @@
 #include "analyzer/models/registry.h"
 #include "base/rng.h"
 #include "tests/lib/engines-agree.h"
+#include "tests/lib/seed.h"
 
 #define TRIALS_DEFAULT 4000
 #define OPS_MAX 6
@@ -374,14 +375,14 @@ print(const struct trial *t)
 static void
 compare(bool quota, bool told, bool change)
 {
-    uint64_t count = agree_trials(TRIALS_DEFAULT), seed = 0;
+    uint64_t count = test_trials(TRIALS_DEFAULT), seed = 0;
     uint64_t invalid = 0, weaker = 0, wrong = 0;
 
     for (; seed < count && wrong == 0; seed++) {
         struct trial t = {.quota = quota};
         struct rng r;
 
-        rng_init(&r, seed);
+        rng_init(&r, test_case_seed(seed));
         play(&t, &r, told);
         if (change) {
             corrupt(&t, &r);

@@ -7,7 +7,7 @@
  *
  *   ORDEAL_TRIALS=1000000 build/test-retries
  *
- * ORDEAL_TEST_SEED repeats; a history that is judged wrongly is left in
+ * ORDEAL_SEED repeats; a history that is judged wrongly is left in
  * retries-failed.jsonl.
  */
 #include "config.h"
@@ -24,6 +24,7 @@
 #include "base/buf.h"
 #include "base/file.h"
 #include "base/rng.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 #define TRIALS_DEFAULT 6000
@@ -443,20 +444,12 @@ compare_converted(const struct play *p, const char *path, const char *format,
     fclose(out);
 }
 
-static uint64_t
-number_from_environment(const char *name, uint64_t otherwise)
-{
-    const char *text = getenv(name);
-
-    return text == NULL ? otherwise : strtoull(text, NULL, 10);
-}
-
 static void
 test_every_attempt_is_an_execution(void)
 {
     static const char *const formats[] = {"jsonl", "edn", "json"};
-    uint64_t count = number_from_environment("ORDEAL_TRIALS", TRIALS_DEFAULT);
-    uint64_t seed = number_from_environment("ORDEAL_TEST_SEED", SEED_DEFAULT);
+    uint64_t count = test_trials(TRIALS_DEFAULT);
+    uint64_t seed = test_case_seed(SEED_DEFAULT);
     uint64_t valid = 0, retried = 0;
     struct orders *o = xcalloc(1, sizeof(*o));
     struct play *p = xcalloc(1, sizeof(*p));

@@ -13,6 +13,7 @@
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/rng.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 #define CLIENTS 4
@@ -144,7 +145,7 @@ verdict(enum kind kind, uint64_t seed, bool lags, const char *meta)
     struct error err = {0};
 
     *w = (struct world){.kind = kind, .lags = lags, .out = fopen(path, "w")};
-    rng_init(&w->rng, seed);
+    rng_init(&w->rng, test_case_seed(seed));
     fprintf(w->out,
             "{\"ordeal-history\":1,\"meta\":{\"scenario\":\"s\",\"system\":"
             "\"s\",\"model\":\"%s\"%s}}\n",

@@ -16,6 +16,7 @@
 #include "base/buf.h"
 #include "base/rng.h"
 #include "tests/lib/host.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 #include "tests/lib/txn-builder.h"
 
@@ -1057,18 +1058,7 @@ random_agrees(uint64_t seed, const char *model, bool repeated,
 static unsigned
 random_count(void)
 {
-    const char *text = getenv("ORDEAL_TXN_TRIALS");
-
-    return text == NULL ? 2000 : (unsigned)strtoul(text, NULL, 10);
-}
-
-/* ORDEAL_SEED: of the first history. */
-static uint64_t
-random_first(void)
-{
-    const char *text = getenv("ORDEAL_SEED");
-
-    return text == NULL ? 1 : strtoull(text, NULL, 10);
+    return (unsigned)test_trials(2000);
 }
 
 /* Returns how many were judged wrongly: a few of them are enough. */
@@ -1076,7 +1066,7 @@ static unsigned
 random_level(const char *model, bool repeated)
 {
     unsigned verdicts[3] = {0}, count = random_count(), wrong = 0;
-    uint64_t first = random_first();
+    uint64_t first = test_seed();
 
     for (uint64_t seed = first; seed < first + count; seed++) {
         wrong += !random_agrees(seed, model, repeated, verdicts);
@@ -1329,7 +1319,7 @@ store_calls(uint64_t seed, const char *model, uint32_t txns, uint32_t values)
 static void
 correct_level(const char *model)
 {
-    uint64_t first = random_first();
+    uint64_t first = test_seed();
     unsigned count = random_count() / 40;
 
     for (uint64_t seed = first; seed < first + count; seed++) {

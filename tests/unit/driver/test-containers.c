@@ -7,6 +7,7 @@
 #include "base/json-get.h"
 #include "base/map.h"
 #include "base/rng.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 #define SEEDS 20
@@ -45,7 +46,7 @@ test_map_matches_a_list(void)
         struct map m = {0}, interned = {0};
         struct rng rng;
 
-        rng_init(&rng, seed);
+        rng_init(&rng, test_case_seed(seed));
         for (uint32_t step = 0; step < STEPS; step++) {
             struct id128 key = {rng_below(&rng, 2), rng_below(&rng, 500)
                                                         << (seed * 3)};
@@ -78,7 +79,7 @@ test_heap_matches_a_list(void)
         struct heap h = {0};
         struct rng rng;
 
-        rng_init(&rng, seed);
+        rng_init(&rng, test_case_seed(seed));
         for (uint32_t step = 0; step < STEPS || count > 0; step++) {
             uint64_t number = rng_u64(&rng) >> (seed * 3);
             uint64_t action = step < STEPS ? rng_below(&rng, 4) : 0;

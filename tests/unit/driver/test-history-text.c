@@ -7,6 +7,7 @@
 #include "analyzer/history-tool.h"
 #include "base/file.h"
 #include "tests/lib/random-event.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 #define FILE_MAX (64u << 20)
@@ -73,7 +74,7 @@ write_random(struct fixture *f, uint64_t seed, size_t count, bool seal)
 
     CHECK(w != NULL);
     json_decref(meta);
-    rng_init(&rng, seed);
+    rng_init(&rng, test_case_seed(seed));
     for (size_t i = 0; i < count; i++) {
         struct event e = random_event(&f->arena, &rng, i);
 

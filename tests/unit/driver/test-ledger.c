@@ -3,7 +3,7 @@
  * The ledger's file and records, and records from the bundles of earlier
  * releases. The tests with mutated bytes find most under the sanitizers:
  *
- *   ORDEAL_TRIALS=1000000 ORDEAL_TEST_SEED=7 build/test-ledger
+ *   ORDEAL_TRIALS=1000000 ORDEAL_SEED=7 build/test-ledger
  */
 #include "config.h"
 
@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/rng.h"
 #include "harness/suites/ledger/known.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 #define TRIALS_DEFAULT 3000
@@ -282,14 +283,6 @@ test_the_most_advanced_record_counts(void)
 
 /* ---- mutated bytes ---- */
 
-static uint64_t
-number_from_environment(const char *name, uint64_t otherwise)
-{
-    const char *text = getenv(name);
-
-    return text == NULL ? otherwise : strtoull(text, NULL, 10);
-}
-
 /* Changes or deletes a few places, and returns the new length. */
 static size_t
 mutate(struct rng *r, char *text, size_t len)
@@ -315,11 +308,11 @@ mutate(struct rng *r, char *text, size_t len)
 static void
 fuzz(const char *text, bool (*accepts)(const char *, size_t), unsigned cost)
 {
-    uint64_t count = number_from_environment("ORDEAL_TRIALS", TRIALS_DEFAULT);
+    uint64_t count = test_trials(TRIALS_DEFAULT);
     bool seen[2] = {false, false};
     struct rng r;
 
-    rng_init(&r, number_from_environment("ORDEAL_TEST_SEED", 1));
+    rng_init(&r, test_seed());
     CHECK(accepts(text, strlen(text)));
     for (uint64_t i = 0; i < count; i += cost) {
         CLEANUP_FREE char *copy = xstrdup(text);

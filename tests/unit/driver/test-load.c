@@ -596,17 +596,16 @@ fate_nobody_is_ready(const struct operation *op, unsigned node,
 static void
 test_cancel_ends_the_window(void)
 {
-    int64_t start = clock_now_ns(clock_monotonic());
+    const struct load_options patient = {.give_up_ns = 3600 * NS_PER_S};
     struct error err = {0};
     struct fixture f;
 
-    setup(&f, 8, 100, NULL);
+    setup(&f, 8, 100, &patient);
     fake.fate = fate_nobody_is_ready;
-    CHECK_OK(load_start(f.load, in_ms(60000), &err), &err);
+    CHECK_OK(load_start(f.load, in_ms(3600000), &err), &err);
     clock_sleep_ns(clock_monotonic(), 300 * NS_PER_MS);
     load_cancel(f.load);
     CHECK_OK(load_join(f.load, &err), &err);
-    CHECK(clock_now_ns(clock_monotonic()) - start < 2 * NS_PER_S);
     teardown(&f);
 }
 

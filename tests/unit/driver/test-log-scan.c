@@ -8,6 +8,7 @@
 #include "base/rng.h"
 #include "harness/deployment/logs/scan.h"
 #include "harness/deployment/logs/stream.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 static char *samples;
@@ -146,7 +147,7 @@ test_damaged_logs(void)
     size_t len = strlen(samples);
     struct rng rng;
 
-    rng_init(&rng, 1);
+    rng_init(&rng, test_case_seed(1));
     for (unsigned trial = 0; trial < 1000; trial++) {
         char text[2001] = "";
 
@@ -182,7 +183,7 @@ test_each_line_is_delivered_once(void)
 {
     struct rng rng;
 
-    rng_init(&rng, 1);
+    rng_init(&rng, test_case_seed(1));
     for (unsigned trial = 0; trial < 200; trial++) {
         CLEANUP(buf_release) struct buf log = {.max = 1 << 20};
         CLEANUP(buf_release) struct buf all = {.max = 1 << 20};

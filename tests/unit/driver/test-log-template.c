@@ -5,6 +5,7 @@
 #include "base/log-template.h"
 #include "base/parse.h"
 #include "base/rng.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 static const char *const samples[][2] = {
@@ -69,7 +70,7 @@ test_any_bytes_give_bounded_text(void)
     char text[LOG_TEMPLATE_MAX];
     struct rng rng;
 
-    rng_init(&rng, 1);
+    rng_init(&rng, test_case_seed(1));
     for (unsigned trial = 0; trial < 20000; trial++) {
         const char *seed = samples[rng_below(&rng, 10)][0];
         size_t len = 1 + rng_below(&rng, 600);

@@ -4,7 +4,7 @@
  * known findings, and examples of the rules for rows and searches. A property
  * that fails prints the seed of its case.
  *
- *   ORDEAL_TRIALS=1000000 ORDEAL_TEST_SEED=7 build/test-verdict
+ *   ORDEAL_TRIALS=1000000 ORDEAL_SEED=7 build/test-verdict
  */
 #include "config.h"
 
@@ -14,6 +14,7 @@
 #include "base/file.h"
 #include "base/rng.h"
 #include "harness/suites/ledger/verdict.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 #define TRIALS_DEFAULT 10000
@@ -371,17 +372,8 @@ static void
 holds(bool ok, const char *text, int line)
 {
     if (!ok)
-        printf("# line %d, ORDEAL_TEST_SEED=%" PRIu64 ": %s\n", line, seed,
-               text);
+        printf("# line %d, ORDEAL_SEED=%" PRIu64 ": %s\n", line, seed, text);
     CHECK(ok);
-}
-
-static uint64_t
-number_from_environment(const char *name, uint64_t otherwise)
-{
-    const char *text = getenv(name);
-
-    return text == NULL ? otherwise : strtoull(text, NULL, 10);
 }
 
 /* The property must SEE() each of its 'kinds' of case. A slow one runs only
@@ -390,10 +382,10 @@ static void
 for_all(void (*property)(struct rng *, struct world *), unsigned kinds,
         unsigned cost)
 {
-    uint64_t count = number_from_environment("ORDEAL_TRIALS", TRIALS_DEFAULT);
+    uint64_t count = test_trials(TRIALS_DEFAULT);
 
     seen = 0;
-    seed = number_from_environment("ORDEAL_TEST_SEED", 1);
+    seed = test_seed();
     for (uint64_t i = 0; i < count; i += cost, seed++) {
         struct world w;
         struct rng r;

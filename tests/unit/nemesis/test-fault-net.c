@@ -257,15 +257,12 @@ test_partition_heals_itself(void)
 static void
 test_disarmed_timer_ends_at_once(void)
 {
-    struct clock *clock = clock_monotonic();
     struct fixture f;
-    int64_t before;
 
     setup(&f, "partition", "{}", 1);
+    f.fault.lease_ns = 3600 * NS_PER_S;
     CHECK_OK(fault_inject(&f.fault, &f.err), &f.err);
-    before = clock_now_ns(clock);
     CHECK_OK(fault_heal(&f.fault, &f.err), &f.err);
-    CHECK(clock_now_ns(clock) - before < 5 * NS_PER_S);
     CHECK_INT(ns_timer_of(&cluster.guests[0], "ordeal-heal-partition")->pid,
               -1);
     CHECK_INT(ns_timer_of(&cluster.guests[0], "ordeal-heal-partition")->status,

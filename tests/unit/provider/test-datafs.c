@@ -15,6 +15,7 @@
 #include "base/process.h"
 #include "base/rng.h"
 #include "harness/devices/datafs/tree.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 #define DIRS 3 /* names of directories, of which one is free */
@@ -388,7 +389,7 @@ try_cut(enum cut_policy policy, uint64_t seed)
         .policy = policy, .seed = seed, .percent = 50, .unit_bytes = 512};
     struct cut_result result;
 
-    rng_init(&f.rng, seed);
+    rng_init(&f.rng, test_case_seed(seed));
     open_tree();
     for (int i = 0, steps = 1 + pick(STEPS - 1); i < steps; i++)
         step();

@@ -11,6 +11,7 @@
 #include "base/file.h"
 #include "base/rng.h"
 #include "harness/devices/datafs/tree.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 #define SEEDS 40
@@ -310,7 +311,7 @@ test_posix_keeps_what_was_made_durable(void)
         size_t durable = seed % ARRAY_LEN(paths);
         struct rng rng;
 
-        rng_init(&rng, seed);
+        rng_init(&rng, test_case_seed(seed));
         play(DISK_POSIX, "fsync d");
         for (int i = 0; i < RANDOM_STEPS; i++)
             random_step(&rng);

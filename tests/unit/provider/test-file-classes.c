@@ -13,6 +13,7 @@
 #include "harness/devices/datafs/board.h"
 #include "harness/devices/datafs/disk-log.h"
 #include "harness/suites/crash-states/crash-moments.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 static char dir[64];
@@ -54,7 +55,7 @@ test_a_mask_matches_its_path(void)
     static const char letters[] = "ab0Fz9/.-*?[]\\!\n\xff";
     struct rng rng;
 
-    rng_init(&rng, 1);
+    rng_init(&rng, test_case_seed(1));
     for (int trial = 0; trial < 3000; trial++) {
         size_t len = 1 + rng_below(&rng, trial % 10 == 0 ? 600 : 12);
         char path[601] = "x", glob[FILE_PATTERN_MAX];

@@ -21,6 +21,7 @@
 #include "base/rng.h"
 #include "harness/devices/platter/cut.h"
 #include "harness/devices/platter/stable.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 #define SECTOR STORE_SECTOR_BYTES
@@ -326,7 +327,7 @@ trial(uint64_t seed, struct tally *t)
     struct world w = {.fd = memfd_create("platter", MFD_CLOEXEC)};
     uint64_t bound;
 
-    rng_init(&w.rng, seed);
+    rng_init(&w.rng, test_case_seed(seed));
     bound = rng_chance(&w.rng, 0.5) ? STORE_BOUND_BYTES
                                     : 1 + rng_below(&w.rng, 40 * SECTOR);
     CHECK(w.fd >= 0 && ftruncate(w.fd, SECTORS * SECTOR) == 0);
@@ -355,8 +356,7 @@ trial(uint64_t seed, struct tally *t)
 static void
 test_against_the_reference(void)
 {
-    const char *more = getenv("ORDEAL_PLATTER_TRIALS");
-    unsigned trials = more != NULL ? (unsigned)strtoul(more, NULL, 10) : TRIALS;
+    unsigned trials = (unsigned)test_trials(TRIALS);
     struct tally t = {0};
 
     for (unsigned i = 0; i < trials; i++)

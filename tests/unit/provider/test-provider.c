@@ -95,16 +95,14 @@ test_programs_end_at_their_deadline(void)
 {
     CLEANUP_FREE char *pid_file = xasprintf("%s/pid", scratch);
     CLEANUP_FREE char *script =
-        xasprintf("sleep 60 & echo $! > %s; wait", pid_file);
+        xasprintf("sleep 3600 & echo $! > %s; wait", pid_file);
     CLEANUP_FREE char *text = NULL;
     struct process_result r;
     struct process_options o = {.output_max = 10};
-    int64_t start = clock_now_ns(clock_monotonic());
 
     process_result_init(&r);
     CHECK(run(&r, SHELL(script), &o, 1) < 0);
     CHECK_INT(err.kind, ERROR_TRANSIENT);
-    CHECK(clock_now_ns(clock_monotonic()) - start < 5 * NS_PER_S);
     text = file_read(pid_file, 100, NULL, &err);
     CHECK(text != NULL);
     for (int64_t end = in_seconds(5); runs(strtol(text, NULL, 10));)

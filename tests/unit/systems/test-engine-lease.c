@@ -16,6 +16,7 @@
 #include "base/rng.h"
 #include "replica/bytes.h"
 #include "replica/engine-lease.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 struct step {
@@ -586,7 +587,7 @@ check_round_trip(enum bug bug)
         uint64_t digest, index;
 
         setup(NULL, bug);
-        rng_init(&r, seed);
+        rng_init(&r, test_case_seed(seed));
         random_run(&r, 600);
         buf_init(&image, 64u << 20);
         buf_init(&again, 64u << 20);
@@ -651,7 +652,7 @@ test_snapshot_damage(void)
     struct rng r;
 
     setup(NULL, BUG_NONE);
-    rng_init(&r, 7);
+    rng_init(&r, test_case_seed(7));
     random_run(&r, 100);
     buf_init(&image, 64u << 20);
     engine->ops->save(engine, &image);

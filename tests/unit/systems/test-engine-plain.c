@@ -17,6 +17,7 @@
 #include "base/arena.h"
 #include "base/rng.h"
 #include "replica/engine-plain.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 #define STEPS 600
@@ -702,7 +703,7 @@ static void
 world_init(struct world *w, int kind, uint64_t seed)
 {
     memset(w, 0, sizeof(*w));
-    rng_init(&w->rng, seed);
+    rng_init(&w->rng, test_case_seed(seed));
     w->spec.kind = kind;
     w->engine = engine_new(engines[kind], &limits, BUG_NONE);
     w->calls = calls_new_raw(kind == QUOTA ? &model_quota : &model_pool);

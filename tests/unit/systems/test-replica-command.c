@@ -10,6 +10,7 @@
 #include "replica/id-map.h"
 #include "replica/json.h"
 #include "replica/options.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 static void
@@ -137,7 +138,7 @@ test_id_map(void)
     struct id_map m;
     struct rng r;
 
-    rng_init(&r, 1);
+    rng_init(&r, test_case_seed(1));
     id_map_init(&m, IDS);
     memset(model, 0xff, sizeof(model));
     for (unsigned i = 0; i < 100000; i++) {
