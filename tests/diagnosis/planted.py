@@ -11,17 +11,19 @@ the test requires as many detections as that rate gives in 999 of 1000 tests.
 """
 import concurrent.futures
 import json
-import math
 import os
 import re
 import subprocess
 import sys
 from typing import Any, NamedTuple
 
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lib"))
+import chance  # noqa: E402
+
+SEED = int(os.environ.get("ORDEAL_SEED", 1))
 ORDEAL = os.path.join(os.environ["ORDEAL_BUILDDIR"], "ordeal")
 JOBS = 4  # the runs mostly wait
 LAG_S = 1.0  # a log line gets its time when it reaches the driver
-FALSE_ALARMS = 0.001  # how often a bug may fall short of its minimum by chance
 RARE = 0.6  # a bug with at most this detection rate gets twice the seeds
 
 Json = dict[str, Any]
@@ -145,19 +147,9 @@ def mistake(name: str, bundle: str, manifest: Json) -> str:
     return ""
 
 
-def minimum(seeds: int, rate: float) -> int:
-    """Returns the FALSE_ALARMS quantile of the binomial distribution, but at least 1."""
-    below = 0.0
-    for count in range(seeds):
-        below += math.comb(seeds, count) * rate**count * (1 - rate)**(seeds - count)
-        if below > FALSE_ALARMS:
-            return max(count, 1)
-    return seeds
-
-
 def verdicts(name: str, bundles: list[str]) -> list[tuple[str, bool]]:
     points, anomalies = [], []
-    for seed, bundle in enumerate(bundles, 1):
+    for seed, bundle in enumerate(bundles, SEED):
         with open(os.path.join(bundle, "manifest.json")) as file:
             manifest = json.load(file)
         if "diagnosis" in manifest:
@@ -165,7 +157,7 @@ def verdicts(name: str, bundles: list[str]) -> list[tuple[str, bool]]:
             points.append((f"{name}, seed {seed}: {manifest['diagnosis']['headline']}"
                            + (wrong and ": " + wrong), not wrong))
             anomalies.append(manifest["diagnosis"]["anomaly"])
-    found, least = len(anomalies), minimum(len(bundles), BUGS[name].rate)
+    found, least = len(anomalies), max(1, chance.minimum(len(bundles), BUGS[name].rate))
     points.append((f"{name} is found with {found} of {len(bundles)} seeds, at least {least}",
                    found >= least))
     usual, *others = BUGS[name].anomalies
@@ -181,7 +173,7 @@ def main() -> int:
     points = [("each planted bug has a scenario",
                {line.split()[0] for line in listed.splitlines()} == set(BUGS))]
     with concurrent.futures.ThreadPoolExecutor(JOBS) as pool:
-        runs = {name: [pool.submit(run, name, seed + 1)
+        runs = {name: [pool.submit(run, name, SEED + seed)
                        for seed in range(seeds * (2 if BUGS[name].rate <= RARE else 1))]
                 for name in names}
         for name in names:

@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 # On a bare Debian the packages are built, lintian finds nothing, and an ordinary
-# user runs a cluster with what apt installed.  Of the supported releases, the day
+# user runs a cluster with what apt installed.  Of the supported releases, the seed
 # chooses one; it downloads some 350 MB, so it is part of check-nightly.
 #
 #   bare-debian.sh [RELEASE...]     these
@@ -51,7 +51,7 @@ machines_stay() {
 }
 
 if [ $# = 0 ]; then
-    case $(($(date +%s) / 86400 % 2)) in
+    case $((ORDEAL_SEED % 2)) in
     0) set -- bookworm ;;
     1) set -- trixie ;;
     esac

@@ -6,8 +6,8 @@
 # the process that holds the cluster is killed between the steps of faults, and
 # recovery proves that nothing is left: a sample; by night (ORDEAL_NIGHTLY) and with
 # --only-deaths (about ten minutes) each fault once, three at a time, one of them
-# at a step that the day chooses (ORDEAL_MATRIX_SEED=N: another) and two in force, so
-# that twelve days have them all; with --all-deaths each fault alone at each step,
+# at a step that ORDEAL_SEED chooses and two in force, so
+# that twelve consecutive seeds have them all; with --all-deaths each fault alone at each step,
 # which takes hours.
 #
 #   fault-matrix.sh [--only-deaths | --all-deaths] [FAULT...]     only these
@@ -18,7 +18,7 @@ need_vm
 deaths_only=
 case ${1-} in --only-deaths | --all-deaths) deaths_only=$1 && shift ;; esac
 only=$*
-seed=${ORDEAL_MATRIX_SEED-$(($(date +%s) / 86400))}
+seed=$ORDEAL_SEED
 
 # shellcheck source=tests/lib/fault-rows.sh
 . "$ORDEAL_SRCDIR/tests/lib/fault-rows.sh"

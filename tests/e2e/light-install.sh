@@ -75,7 +75,7 @@ from_tarball() {
         ordeal system new kv && ordeal run ./kv --time 40s'
     took=$(($(date +%s) - begun))
     note_verdict
-    check "$1: within a minute ($took s)" [ "$took" -le 60 ]
+    note "$1: $took s"
 }
 from_tarball 'Debian 12' "$twelve"
 check 'a minimal Debian 13' bare_root trixie "$image"

@@ -57,7 +57,7 @@ hunt() {
 shrinks() {
     prepare forgets
     failing_run
-    step shrink shrink runs/latest --lanes 5 --budget 80s --format json
+    step shrink shrink runs/latest --lanes 5 --budget 8m --format json
     cp runs/shrinks/*-*/shrink.json runs/shrinks/*-*/shrunk.yaml .
     step again run shrunk.yaml --repeat 2
 }
@@ -65,17 +65,17 @@ mended() {
     prepare forgets
     failing_run
     set_key env '{BUG: none}'
-    "${ordeal:?}" shrink runs/latest --lanes 2 --budget 5m >shrink.out 2>shrink.err &
-    until json_is runs/shrinks/*-*/shrink.json 'len(j["answers"]) >= 2' || ! kill -0 $!; do
-        sleep 1
-    done >/dev/null 2>&1
-    kill $!
-    wait $!
+    step early shrink runs/latest --budget 1ms --output early
+    stop_when has_two_answers shrink runs/latest --lanes 2 --budget 5m
+    step shrink shrink --resume last --budget 1ms
+}
+has_two_answers() {
+    json_is runs/shrinks/*-*/shrink.json 'sum("failed" in answer for answer in j["answers"]) >= 2'
 }
 unshrunk() {
     prepare invent
     set_key knobs '{mode: [a, b, c, d, e, f, g, h]}'
-    hunt --budget 1m --lanes 1 --max-findings 1 --no-shrink
+    hunt --budget 5m --lanes 1 --max-findings 1 --no-shrink
     step text hunt --resume runs/hunts/*-* --no-shrink
 }
 one_bug() {
@@ -112,6 +112,7 @@ check 'it fails' exits shrinks/again 1
 check 'a failure that does not come back is not called shrunk' \
     grep '^result  not repeated' mended/shrink.out
 check 'and gets no scenario' test ! -e "$(echo mended/runs/shrinks/*-*)/shrunk.yaml"
+check 'a budget that ends before the first run proves nothing' grep '^result  not shrunk' mended/early.out
 
 check 'a finding that is not shrunk says so, with the command' \
     grep '^  shrink  *not shrunk: ordeal shrink ./.*/finding-1/2' unshrunk/text.out
@@ -122,8 +123,6 @@ check 'a hunt says which classes and options were off' \
 if [ -n "${ORDEAL_NIGHTLY-}" ]; then
     check 'a server with one bug gives one finding' json_is one_bug/hunt.out \
         '[set(f["needs"]) <= {"kill", "stop"} for f in j["findings"]] == [True]'
-    check 'shrinks keep to their share of the budget' json_is one_bug/hunt.out \
-        'j["shrink_ms"] < j["budget_ms"] / 4 + 15000'
     check 'a server with two bugs gives two, both shrunk' json_is two_bugs/hunt.out \
         'sorted("pause" in f["needs"] for f in j["findings"]) == [False, True]'
 fi

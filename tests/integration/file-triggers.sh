@@ -1,10 +1,12 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 # Faults at file operations, on the Raft server of tests/raft.  With
-# ORDEAL_NIGHTLY, its storage bugs must fall in 9 of 10 runs each.
+# ORDEAL_NIGHTLY, its storage bugs must be found as well.
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
+# shellcheck source=tests/lib/chance.sh disable=SC1091
+. "$ORDEAL_SRCDIR/tests/lib/chance.sh"
 work=${work:?}
 bundle=$ORDEAL_OUTPUT/latest
 scenarios=$ORDEAL_SRCDIR/tests/raft/scenarios
@@ -80,19 +82,10 @@ check 'and the lost write' grep 'n1 lost an unflushed write of db/raft/log' "$wo
 
 [ -n "${ORDEAL_NIGHTLY-}" ] || done_testing
 
-falls() {
-    fell=0
-    for _ in 1 2 3 4 5 6 7 8 9 10; do
-        raft "$1" "$scenarios/$1.yaml"
-        [ $? != 1 ] || fell=$((fell + 1))
-    done
-    echo "$1 fell in $fell of 10 runs" | tee "$work/fell"
-    [ "$fell" -ge 9 ]
-}
-
 for bug in torn-tail compact-first; do
-    check "$bug falls in 9 of 10 runs" falls $bug
-    note "$(cat "$work/fell")"
+    echo $bug >"$work/raft/bug"
+    check_rate "$bug is found" 90 10 run_shows '^violation' 'unexpected_exit|fatal_log|availability' \
+        "$scenarios/$bug.yaml" --system "$work/raft"
     check "its scenario passes on a correct server" raft none "$scenarios/$bug.yaml"
 done
 

@@ -2,7 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # A signal ends each wait, heals what can be healed, and leaves the rest in the journal.
 # The cases run in parallel, each in its own directory.  The points come last.
+#
+#   interrupts.sh [SECONDS]     for an idle host: each case must end that soon
 set -u
+limit=${1-}
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 # shellcheck source=tests/lib/cases.sh disable=SC1091
@@ -51,9 +54,15 @@ three_nodes() {
     "$ordeal" system new kv
     sed -i 's/python3 \([/c]\)/python3 -S \1/' kv/system.yaml
 }
-# Each wait would last 30 s or more. After its 10 s, a busy host writes a report and ends nodes.
-ended_soon() {
-    cat "$1/seconds" && [ "$(cat "$1/seconds")" -le 18 ]
+# cut_short CASE: Ordeal ended before the wait's own timeout, of which 2 s may precede the signal.
+cut_short() {
+    case $1 in
+    setup | action | system_test) timeout=600 ;;
+    stop | in_gate) timeout=120 ;;
+    client | final_reads) timeout=60 ;;
+    *) timeout=30 ;;
+    esac
+    [ "$(cat "$1/seconds")" -le "${limit:-$((timeout - 2))}" ]
 }
 # pending CASE COUNT: the journal has faults, and so many of them are not healed.
 pending() {
@@ -144,7 +153,8 @@ done
 wait
 
 for case in $cases; do
-    check "$case: a signal ends the wait" ended_soon "$case"
+    check "$case: a signal ends the wait" cut_short "$case"
+    note "after $(cat "$case/seconds") s"
     case $case in
     checker) status=2 ;; # a checker has no verdict
     system_test) status=3 ;;

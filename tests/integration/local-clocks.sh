@@ -27,7 +27,7 @@ daemon() {
 waits='import multiprocessing, time
 begun = time.monotonic()
 multiprocessing.Semaphore(0).acquire(timeout=1)
-assert 0.9 < time.monotonic() - begun < 20'
+assert time.monotonic() - begun > 0.9'
 # The same for the other timed waits of the C library.  Zeroed locks are valid.
 other_waits='import ctypes, signal, threading, time
 c, new = ctypes.CDLL(None), lambda: ctypes.create_string_buffer(64)

@@ -31,20 +31,13 @@ runs:
     window: 16s
   - scenario: block_register-acknowledged-failover
     window: 16s
-  - scenario: reservation_contention-partition-heal
-    window: 30s
+  - scenario: ../planted/deposed.yaml
     bug: stale-read
-  - scenario: reservation_contention-partition-heal
-    window: 30s
+  - scenario: ../planted/deposed.yaml
     bug: ack-before-commit
-  - scenario: ambiguous_write_retry-mixed-failover
-    window: 30s
+  - scenario: ../planted/restart-all.yaml
     bug: forget-operations
-  - scenario: block_register-acknowledged-failover
-    window: 20s
-    bug: lost-write-on-failover
-  - scenario: reservation_contention-power-cut
-    window: 30s
+  - scenario: ../planted/power-loss.yaml
     bug: no-fsync
   - scenario: reservation_contention-control
     window: 10s
@@ -58,23 +51,18 @@ runs:
   - scenario: reservation_contention-control
     window: 10s
     bug: divergent-apply
-  - scenario: lease_safety-control
-    window: 10s
+  - scenario: ../planted/bundles.yaml
     bug: partial-bundle
-  - scenario: lease_safety-control
-    window: 10s
+  - scenario: ../planted/bundles.yaml
     bug: reuse-before-reclaim
-  - scenario: expiration_and_recovery-control
-    window: 10s
+  - scenario: ../planted/stray-ticks.yaml
     bug: tick-on-backup
-  - scenario: retry_pressure-crash-restart
-    window: 20s
+  - scenario: ../planted/restart.yaml
     bug: snapshot-drops-operations
   - scenario: quota-control
     window: 10s
     bug: overspend
-  - scenario: pool_holds-control
-    window: 10s
+  - scenario: ../planted/full-pools.yaml
     bug: overcommit
   - scenario: block_register-control
     window: 10s

@@ -5,7 +5,7 @@ test_one_request_SOURCES = %D%/test-one-request.c tests/lib/toy-server.h
 test_one_request_LDADD = $(ORDEAL_DRIVER_LIBS) $(ORDEAL_WORKLOADS_LIBS) \
 	$(ORDEAL_SYSTEMS_LIBS) $(ORDEAL_PROVIDER_LIBS)
 
-EXTRA_DIST += %D%/local-runs.yaml
+EXTRA_DIST += %D%/local-runs.yaml tests/planted
 
 EXTRA_DIST += %D%/etcd-runs.yaml
 

@@ -20,7 +20,7 @@ if [ -z "${ORDEAL_NIGHTLY-}" ]; then
 #!/bin/sh
 real=$ORDEAL_BUILDDIR/ordeal
 case $1 in
-pin | replay) exec "$real" "$1" --help ;;
+pin | replay) exec "$real" "$@" --help ;;
 gate) exec "$real" plan ci --system "$2" ;;
 hunt)
     finding=runs/hunts/raft-by-day/finding-1
@@ -30,8 +30,12 @@ id: stale-read
 system: {name: ./raft, knobs: {election_ms: 250}}
 provider: local
 workload: {name: register, rate: 100, keys: 2, reader_percent: 50, impatient_percent: 50}
-window: 4500ms
-nemesis: {faults: [{fault: net-drop, target: primary, at: 500ms, duration: 2s}]}
+window: 2m
+nemesis:
+  faults:
+    - {fault: net-drop, target: primary, at: 500ms, duration: 1m,
+       until: {event: ok, function: write, node: others, nth: 15}}
+    - {fault: end-window, on: {fault: net-drop, step: healed}}
 YAML
     "$real" run $finding/scenario.yaml
     status=$?
@@ -44,9 +48,11 @@ exec "$real" "$@"
 END
     chmod 755 "$work/bin/ordeal"
     PATH=$work/bin:$PATH
+    follow TUTORIAL '^ordeal (hunt|pin|replay|gate) '
+else
+    follow TUTORIAL
 fi
 
-follow TUTORIAL
 set -- runs/hunts/raft-*/finding-1/*/manifest.json
 check 'the bug was found by what clients saw' json_is "$1" \
     'any(c["checker"] == "linearizable" and c["verdict"] == "invalid" for c in j["checkers"])'

@@ -5,6 +5,8 @@
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
+# shellcheck source=tests/lib/chance.sh disable=SC1091
+. "$ORDEAL_SRCDIR/tests/lib/chance.sh"
 work=${work:?}
 cd "$work" || exit
 
@@ -125,13 +127,9 @@ check 'although it recovers' entry sharded availability "c['verdict'] == 'valid'
 
 # Both followers lose more entries than the flow-control window holds.
 raft wedge
-cp "$ORDEAL_SRCDIR/tests/raft/scenarios/backups-only.yaml" wedge/run.yaml
 # An election repairs it, so not every run has the defect at its end.
-for _ in 1 2 3 4 5; do
-    start wedge
-    wait
-    [ "$(cat wedge/status)" = 0 ] || break
-done
-check 'a Raft leader that never frees its window' ends wedge 1 '^why  *violation: availability: \(no progress\|stuck replica\)'
+check_rate 'a Raft leader that never frees its window' 60 8 \
+    run_shows '^why +violation: availability: (no progress|stuck replica)' availability \
+    wedge/scenarios/backups-only.yaml --system ./wedge
 check 'nothing is left' nothing_left
 done_testing

@@ -5,6 +5,8 @@
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
+# shellcheck source=tests/lib/chance.sh disable=SC1091
+. "$ORDEAL_SRCDIR/tests/lib/chance.sh"
 ordeal=${ordeal:?}
 need_local_nodes
 cd "${work:?}" || exit 99
@@ -64,12 +66,6 @@ nemesis:
     - {fault: kill, target: event, duration: 10ms,
        on: [{event: ok, after: 300ms}, {log: finished scheduled compaction, limit: 3}]}
 END
-revision_goes_back() {
-    for _ in $(seq 12); do
-        "$ordeal" run revision.yaml 2>&1 | grep '^why .*position_conflict' && return
-    done
-    return 1
-}
 
 # etcd issue 18089 needs a watch that starts at a compacted delete.
 cat >dropped.yaml <<'END'
@@ -86,15 +82,11 @@ nemesis:
     - {fault: action, name: compact, target: one, duration: 1ms,
        on: {event: ok, function: write, every: 8, limit: 50}}
 END
-delete_is_dropped() {
-    for _ in 1 2 3; do
-        "$ordeal" run dropped.yaml 2>&1 | grep '^why .*list-append.* -[0-9]' && return
-    done
-    return 1
-}
 if affected etcd-server 3.4.23; then
-    check 'etcd: a watch drops a delete at the compacted revision' delete_is_dropped
-    check 'etcd: a revision goes back after a delete' revision_goes_back
+    check_rate 'etcd: a watch drops a delete at the compacted revision' 70 6 \
+        run_shows '^why .*list-append.* -[0-9]' list-append dropped.yaml
+    check_rate 'etcd: a revision goes back after a delete' 30 20 \
+        run_shows '^why .*position_conflict' 'position_conflict|stale_read|replica_divergence' revision.yaml
 fi
 echo '{id: lock, system: etcd, workload: {name: lock, clients: 12}}' >lock.yaml
 check 'etcd: its known findings accept a lock with two holders' is_documented etcd lock.yaml 30s
@@ -154,18 +146,14 @@ nemesis:
   faults:
     - {fault: net-reset, target: one-backup, at: [3s, 6s, 9s, 12s, 15s, 18s], duration: 100ms}
 END
-# The nodes' logs decide whether a run hit the race. Its verdict does not matter:
-# ZOOKEEPER-4409 often follows, which is a violation.
+# The nodes' logs decide whether a run hit the race. The crash of ZOOKEEPER-4409 often follows.
 hits_the_race() {
-    for _ in 1 2 3 4 5; do
-        "$ordeal" run catch-up.yaml >catch-up.out 2>&1
-        grep -A1 -h '^java.lang.NullPointerException' runs/latest/nodes/*/zookeeper.log |
-            grep Learner.syncWithLeader && return
-    done
-    return 1
+    run_shows . 'fatal_log|unexpected_exit|availability' catch-up.yaml || return
+    grep -A1 -h '^java.lang.NullPointerException' runs/latest/nodes/*/zookeeper.log |
+        grep Learner.syncWithLeader
 }
-check 'a follower logs a NullPointerException as it catches up' hits_the_race
+check_rate 'a follower logs a NullPointerException as it catches up' 50 10 hits_the_race
 check 'which is the first suspect' sh -c \
-    'grep -m 1 "^suspect" catch-up.out | grep "NullPointerException.*Learner.syncWithLeader"'
+    'grep -m 1 "^suspect" trial.out | grep "NullPointerException.*Learner.syncWithLeader"'
 check 'of at most five' json_is runs/latest/analysis.json 'len(j["suspects"]) <= 5'
 done_testing

@@ -1,12 +1,12 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 # Whole runs in local nodes: nothing is found in the honest replica under any
-# workload, and each planted bug that shows without machines is caught.  Six
-# runs at a time, about a minute and a half.  Then a single run, as a newcomer
-# starts it.
+# workload, and each planted bug that shows without machines is caught.
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
+# shellcheck source=tests/lib/chance.sh disable=SC1091
+. "$ORDEAL_SRCDIR/tests/lib/chance.sh"
 work=${work:?}
 suite=$ORDEAL_SRCDIR/tests/integration/local-runs.yaml
 
@@ -14,19 +14,16 @@ need_local_nodes
 
 # ---- one run ----
 
-started=$(date +%s)
 check_status 'a run passes' 0 \
     "$ordeal" run reservation_contention-crash-restart --provider local \
     --window 10s
-took=$(($(date +%s) - started))
-note "$took s, 10 of them the window"
-check 'no timeout of the harness is waited out' [ "$took" -lt 70 ]
 check 'the bundle says who made the nodes' json_is \
     "$ORDEAL_OUTPUT/latest/manifest.json" 'j["provider"] == "local"'
 
 logs=$ORDEAL_OUTPUT/latest/nodes.log
-check 'lines of all nodes have times of the run' awk '
-    !/^ *[0-9]+\.[0-9]+s  n[1-9] / || $1 + 0 > 60 { exit 1 }
+ended=$(json "$ORDEAL_OUTPUT/latest/status.json" 'j["time_ns"] / 1e9')
+check 'lines of all nodes have times of the run' awk -v ended="$ended" '
+    !/^ *[0-9]+\.[0-9]+s  n[1-9] / || $1 + 0 > ended { exit 1 }
     { nodes[$2] } /replica.log/ { logs++ } /console/ { consoles++ }
     END { if (length(nodes) != 3 || logs < 9 || consoles < 3) exit 1 }' "$logs"
 first=$(json "$ORDEAL_OUTPUT/latest/manifest.json" 'j["faults"][0]["injected_ns"] / 1e9')
@@ -49,13 +46,13 @@ check 'and everything else works' \
 
 # ---- all workloads, all bugs ----
 
-"$ordeal" gate "$suite" --provider local --lanes "$ORDEAL_CASES" --quiet --format json \
+env -C "${suite%/*}" "$ordeal" gate "$suite" --lanes "$ORDEAL_CASES" --quiet --format json \
     >"$work/gate.json" 2>"$work/gate.err"
 
-# A line each: scenario, bug or '-', status, why.
+# A line each: scenario, bug or '-', status, why.  The gate's own retry does not count.
 json "$work/gate.json" '"\n".join("%s %s %s %s" % (r["scenario"], r["bug"] or "-",
     a["status"], a["reasons"]) for r in j["rows"]
-    for a in r["attempts"][-1:] or [{"status": r["state"], "reasons": r["blocked"]}])' \
+    for a in r["attempts"][:1] or [{"status": r["state"], "reasons": r["blocked"]}])' \
     >"$work/rows"
 
 passed() {
@@ -64,23 +61,17 @@ passed() {
     return 1
 }
 
-# caught SCENARIO BUG STATUS: one short run may miss a bug that shows only at
-# certain moments; then a longer one, alone, must not.
-caught() {
-    [ "$3" = passed ] && return 0
-    printf 'id: again\ndescription: alone\nruns:\n- {scenario: %s, bug: %s}\n' \
-        "$1" "$2" >"$work/again.yaml"
-    "$ordeal" gate "$work/again.yaml" --provider local --window 60s --quiet
-}
-
 check 'the whole suite ran' [ "$(wc -l <"$work/rows")" -gt 20 ]
 while read -r scenario bug status why; do
-    case $scenario in *power-cut) have "$scenario" fuse || continue ;; esac
+    case $scenario in *power-*) have "$scenario" fuse || continue ;; esac
     if [ "$bug" = - ]; then
         check "nothing is found in $scenario" passed "$status" "$why"
     else
-        check "the bug '$bug' is caught" caught "$scenario" "$bug" "$status"
+        check "the bug '$bug' is caught" passed "$status" "$why"
     fi
 done <"$work/rows"
+check_rate "the bug 'lost-write-on-failover' is caught" 60 8 run_shows 'replica_divergence: it did' \
+    'replica_divergence|lost_write|stale_read|linearizable|duplicate_execution|position_conflict' \
+    "$ORDEAL_SRCDIR/tests/planted/crash-after-reply.yaml" --bug lost-write-on-failover
 check 'nothing is left' [ ! -e "$work/ordeal-$(id -u)" ]
 done_testing

@@ -4,6 +4,8 @@
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
+# shellcheck source=tests/lib/chance.sh disable=SC1091
+. "$ORDEAL_SRCDIR/tests/lib/chance.sh"
 need_local_nodes
 cd "${work:?}" || exit 99
 
@@ -40,13 +42,9 @@ printf 'name: valkey-cluster\nbinary: "%s"\nrecovery_s: 15\n' "${release:?}" >va
 test_system ./valkey.yaml
 
 # The abort is a race, and load is not its cause.
-aborts() {
-    for _ in 1 2 3; do
-        ORDEAL_IGNORE_STARVATION=1 "$ordeal" run valkey-slot-migration --system ./valkey.yaml >out
-        grep '^why *violation: unexpected_exit: .*isPausedActions' out && return
-    done
-    cat out
-    return 1
-}
-check 'concurrent imports and exports abort a server' aborts
+sed '/^expect:/d' "$ORDEAL_SRCDIR/scenarios/valkey-slot-migration.yaml" >migration.yaml
+# The failover after it may lose writes.
+check_rate 'concurrent imports and exports abort a server' 70 6 \
+    run_shows '^why +violation: unexpected_exit: .*isPausedActions' \
+    'unexpected_exit|fatal_log|availability|set-full|stale_read' migration.yaml --system ./valkey.yaml
 done_testing

@@ -2,6 +2,7 @@
 """An operator of a real API server: kubectl, and the driver with the rights that the
 shipped Role gives to its service account."""
 
+import fcntl
 import json
 import os
 import signal
@@ -167,11 +168,25 @@ class Driver:
         """It goes on in steps, and stands still when that is true."""
         while True:
             os.kill(self.pid, signal.SIGSTOP)
+            while Path(f"/proc/{self.pid}/stat").read_text().rpartition(") ")[2][0] not in "TZ":
+                time.sleep(0.001)
             if condition():
                 return
             os.kill(self.pid, signal.SIGCONT)
             time.sleep(step_s)
             self.must_run()
+
+    def stop_in(self, phases: list[str]) -> None:
+        """Stops it in the first of these phases, however short that is."""
+        bundle = os.open(self.status_file.parent, os.O_RDONLY)
+        try:
+            # The kernel stops the driver each time that it replaces status.json.
+            fcntl.fcntl(bundle, fcntl.F_SETOWN, self.pid)
+            fcntl.fcntl(bundle, fcntl.F_SETSIG, signal.SIGSTOP)
+            fcntl.fcntl(bundle, fcntl.F_NOTIFY, fcntl.DN_RENAME | fcntl.DN_MULTISHOT)
+            self.stop_when(lambda: self.phase() in phases)
+        finally:
+            os.close(bundle)
 
     def kill(self) -> None:
         """As the kernel does it when memory is short."""

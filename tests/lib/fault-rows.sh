@@ -12,7 +12,7 @@ row() {
         echo '--target n2 act=mkdir${IFS}/run/x proof=test${IFS}-d${IFS}/run/x heal=rm${IFS}-rf${IFS}/run/x'
         ;;
     kill) echo "--target primary" ;;
-    crash-point) echo "--target primary point=before-append within=5s" ;;
+    crash-point) echo "--target primary point=before-append within=40s" ;;
     clock-bump | clock-strobe | clock-drift | clock-freeze) echo "--target n2" ;;
     net-drop | net-hold | net-reset | net-drop-next) echo "--target n3" ;;
     net-drop-response) echo "--target all" ;;
@@ -85,14 +85,10 @@ inject() {
         ;;
     net-drop-response) "$ordeal" load reservation_contention --rate 20 >/dev/null ;;
     esac
-    # The primary may change before it is told where to end: then again.
-    for _ in 1 2 3 4; do
-        # shellcheck disable=SC2086
-        "$ordeal" fault inject "$1" $args "$2" "$3" >"$work/injected" 2>&1
-        injected=$?
-        cat "$work/injected"
-        grep -q 'was not reached' "$work/injected" || break
-    done
+    # shellcheck disable=SC2086
+    "$ordeal" fault inject "$1" $args "$2" "$3" >"$work/injected" 2>&1
+    injected=$?
+    cat "$work/injected"
     [ -z "$writer" ] || kill "$writer" 2>/dev/null
     [ "$1" != net-drop-response ] || "$ordeal" load --stop >/dev/null 2>&1
     return "$injected"

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=sh
 # 'follow PAGE' runs the commands of a page of the manual in $work/PAGE, and stays
-# there. Source it after tap.sh.
+# there. A second argument is a pattern of the commands that the caller has replaced.
+# Source it after tap.sh.
 work=${work:?}
 
 # A file for each command of a page; a here-document belongs to its command.
@@ -23,8 +24,11 @@ follow() {
     check "$1 has its commands" [ -e command-08 ]
     for command in command-*; do
         expected=$(sed -n 's/.*# exit status \([0-9]*\)$/\1/p' "$command")
-        check_status "$(head -n 1 "$command")" "${expected:-0}" \
-            sh "$command" </dev/null
+        name=$(head -n 1 "$command")
+        if [ $# = 2 ] && grep -qE "$2" "$command"; then
+            name="only a stand-in for: $name"
+        fi
+        check_status "$name" "${expected:-0}" sh "$command" </dev/null
     done
 }
 
