@@ -64,6 +64,8 @@ struct analyzer_options {
     struct read_limit *limit;
     /* What the Jepsen run of this history says about itself, or NULL. */
     const struct run_settings *run;
+    /* The run is under way, so a write that reads miss may still come back. */
+    bool growing;
     bool joined; /* the file is the logs of several clients in a row */
     /* Adds the minimal core (docs/CHECKERS.md) to whatever is invalid. */
     bool core_wanted;

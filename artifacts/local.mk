@@ -7,7 +7,6 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/diagnosis/inquiry.h \
 	%D%/diagnosis/losses.c \
 	%D%/diagnosis/lost-positions.c \
-	%D%/diagnosis/lost-values.c \
 	%D%/diagnosis/names.c \
 	%D%/diagnosis/retries.c %D%/diagnosis/witness.c \
 	%D%/faults.c %D%/faults.h \
@@ -18,11 +17,10 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/page/cycle.c \
 	%D%/page/excerpt.c \
 	%D%/page/fault-moments.c \
-	%D%/page/ladder.c \
+	%D%/page/ladder.c %D%/page/ladder.h \
 	%D%/page/logs.c \
 	%D%/page/page.c %D%/page/page.h \
 	%D%/page/plots.c \
-	%D%/page/recall.c %D%/page/recall.h \
 	%D%/page/service.c \
 	%D%/page/timeline.c %D%/page/timeline.h \
 	%D%/page/violation.c \

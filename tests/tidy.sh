@@ -132,7 +132,7 @@ analyzer/formats
 analyzer/calls
 analyzer/engines analyzer/formats/ordeal
 analyzer/models analyzer/table analyzer/engines/search analyzer/engines/txn
-analyzer/engines/exact
+analyzer/engines/exact analyzer/losses
 analyzer/explain
 analyzer/checkers
 analyzer/own
@@ -196,7 +196,7 @@ layers() {
 # Diagnoses and reports may also read the analyzer's table, and never open a history.
 public_headers() {
     sources | grep -vE '^(analyzer|tests)/' | search -nE '#include "analyzer/.*/' |
-        filter -vE '^artifacts/.*"analyzer/table/'
+        filter -vE '^artifacts/.*"analyzer/(table|losses)/'
     sources | filter '^artifacts/' | search -n 'history_reader_open('
 }
 

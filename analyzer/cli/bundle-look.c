@@ -14,7 +14,6 @@
 #include "analyzer/judge/findings.h"
 #include "analyzer/own/own.h"
 #include "artifacts/bundle.h"
-#include "artifacts/diagnosis/diagnosis.h"
 #include "base/cleanup.h"
 #include "base/json-get.h"
 
@@ -34,7 +33,6 @@ look_compare(struct bundle_look *look, const char *dir)
     if (manifest == NULL)
         manifest = json_load_file(path, 0, NULL);
     look->checkers = json_incref(json_object_get(manifest, "checkers"));
-    look->diagnosis = json_incref(json_object_get(manifest, "diagnosis"));
 }
 
 void
@@ -61,7 +59,6 @@ bundle_look_release(struct bundle_look *look)
 {
     json_decref(look->found);
     json_decref(look->checkers);
-    json_decref(look->diagnosis);
 }
 
 size_t
@@ -91,7 +88,6 @@ bundle_look_add(const struct bundle_look *look, bool all_checkers,
             report_add_entry(result, json_deep_copy(checker));
     }
     findings_add(result, NULL);
-    diagnosis_add_finding(result, look->diagnosis);
 }
 
 void

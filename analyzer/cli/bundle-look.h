@@ -17,7 +17,7 @@ struct bundle_look {
     /* {"state": "finished|running|abandoned", "phase": ..., "differences":
      * [{"path", "what"}]}, as it stands in the result; NULL: no bundle. */
     json_t *found;
-    json_t *checkers, *diagnosis; /* of the run, or NULL */
+    json_t *checkers; /* of the run, or NULL */
 };
 
 void bundle_look_init(struct bundle_look *look, const char *path);

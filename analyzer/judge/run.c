@@ -21,6 +21,7 @@
 #include "analyzer/judge/findings.h"
 #include "analyzer/judge/judge-model.h"
 #include "analyzer/judge/suspects.h"
+#include "analyzer/losses/losses.h"
 #include "analyzer/own/own.h"
 #include "analyzer/table/load.h"
 #include "base/json-get.h"
@@ -389,6 +390,11 @@ analyzer_run(const char *path, const struct analyzer_options *options,
         json_object_get(result, "core") == NULL)
         run_add_core(history, t, options, result);
     findings_add(result, t);
+    if (!options->growing &&
+        report_is(result, RUN_LINEARIZABLE, VERDICT_INVALID))
+        json_array_append_new(
+            json_object_get(result, "findings"),
+            losses_find(history, json_get_int(t->meta, "zero_ns")));
     if (t->promises.run)
         suspects_add(result, t);
     *ret = result;

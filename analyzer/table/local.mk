@@ -8,4 +8,5 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/load.c %D%/load.h \
 	%D%/outline.c %D%/outline.h \
 	%D%/results.c %D%/results.h \
+	%D%/recall.c %D%/recall.h \
 	%D%/table.c %D%/table.h

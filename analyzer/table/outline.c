@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include "analyzer/formats/format.h"
 #include "analyzer/table/outline.h"
 #include "base/cleanup.h"
 
@@ -47,10 +48,22 @@ outline_add(struct table *t, const struct event *e, bool positions)
         outline_complete(t, e, open, positions);
 }
 
+/* The history may be compressed. */
+static struct history_reader *
+outline_open(const char *path, struct error *err)
+{
+    const struct format_ops *format;
+    struct history_reader *reader;
+
+    if (format_open_ours(path, NULL, &format, &reader, err) < 0)
+        return NULL;
+    return reader != NULL ? reader : history_reader_open(path, err);
+}
+
 struct table *
 outline_read(const char *path, bool positions, struct error *problem)
 {
-    struct history_reader *reader = history_reader_open(path, problem);
+    struct history_reader *reader = outline_open(path, problem);
     struct table *t =
         table_new(reader == NULL ? NULL : history_reader_meta(reader));
     struct event e;
@@ -84,7 +97,7 @@ outline_visit(const struct table *t, const char *path, outline_visitor *visit,
 {
     CLEANUP_FREE uint32_t *after = outline_attempts_by_event(t);
     struct error ignored = {0}; /* outline_read has reported it */
-    struct history_reader *reader = history_reader_open(path, &ignored);
+    struct history_reader *reader = outline_open(path, &ignored);
     struct event e;
 
     while (reader != NULL && history_next(reader, &e, &ignored) > 0 &&

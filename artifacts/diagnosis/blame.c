@@ -23,70 +23,44 @@ blame_lists(const char *list, const char *name)
 }
 
 struct fault_span
-blame_span(const json_t *fault)
+blame_span(struct arena *arena, const json_t *fault)
 {
-    static const char *const kinds[] = {
-        [DESTROYS_MEMORY] = "kill, stop, crash-point, upgrade, vm-evict",
-        [DESTROYS_DISK] =
-            "power-cut, vm-reset, vm-nmi, vm-stop, vm-kill, vm-replace, "
-            "vm-rollback, member-replace, data-rollback, file-truncate, "
-            "file-flip, file-rollback, disk-corrupt, disk-stale, disk-error, "
-            "disk-lying-flush, io-error"};
+    const json_t *nodes = json_object_get(fault, "nodes");
     const json_t *begun = json_object_get(fault, "begun_ns");
     const json_t *healed = json_object_get(fault, "healed_ns");
-    struct fault_span f = {.json = fault, .destroys = DESTROYS_DISK};
+    struct fault_span f = {.json = fault};
 
     f.from_ns = json_get_int(fault, "injected_ns");
     f.begun_ns = begun != NULL ? json_integer_value(begun) : f.from_ns;
     f.to_ns = json_is_integer(healed) ? json_integer_value(healed) : INT64_MAX;
-    f.node_count = json_array_size(json_object_get(fault, "nodes"));
-    while (f.destroys != DESTROYS_NOTHING &&
-           !blame_lists(kinds[f.destroys], json_get_text(fault, "fault")))
-        f.destroys--;
+    f.node_count = json_array_size(nodes);
+    f.nodes = arena_alloc(arena, (f.node_count + 1) * sizeof(*f.nodes));
+    for (size_t i = 0; i < f.node_count; i++)
+        f.nodes[i] = json_string_value(json_array_get(nodes, i)) ?: "";
+    fault_kind_destroys(json_get_text(fault, "fault"), &f.destroys);
     return f;
-}
-
-bool
-blame_hits(const struct fault_span *f, const char *node)
-{
-    return node == NULL ||
-           json_array_has(json_object_get(f->json, "nodes"), node);
-}
-
-const struct fault_span *
-blame_active(const struct inquiry *q, const char *node, int64_t from_ns,
-             int64_t to_ns)
-{
-    const struct fault_span *first = NULL;
-
-    for (size_t i = 0; i < q->fault_count; i++) {
-        const struct fault_span *f = &q->faults[i];
-
-        if (f->from_ns <= to_ns && f->to_ns >= from_ns &&
-            (first == NULL || f->from_ns < first->from_ns) &&
-            blame_hits(f, node))
-            first = f;
-    }
-    return first;
 }
 
 const struct fault_span *
 blame(const struct inquiry *q, const char *node, int64_t from_ns, int64_t to_ns)
 {
-    const struct fault_span *own = blame_active(q, node, from_ns, to_ns);
-    const struct fault_span *other = blame_active(q, NULL, from_ns, to_ns);
+    const struct fault_span *own =
+        fault_spans_active(&q->faults, node, from_ns, to_ns);
+    const struct fault_span *other =
+        fault_spans_active(&q->faults, NULL, from_ns, to_ns);
     const struct fault_span *last = NULL;
 
     if (own != NULL)
         return own;
-    for (const struct fault_span *f = q->faults; f < q->faults + q->fault_count;
-         f++) {
-        if (f->begun_ns <= to_ns && to_ns < f->from_ns && blame_hits(f, node))
+    for (const struct fault_span *f = q->faults.items;
+         f < q->faults.items + q->faults.count; f++) {
+        if (f->begun_ns <= to_ns && to_ns < f->from_ns &&
+            fault_span_hits(f, node))
             return f;
         if (f->to_ns <= from_ns && (last == NULL || f->to_ns > last->to_ns))
             last = f;
-        if (f->to_ns <= from_ns && f->to_ns >= from_ns - BLAME_RECENT_NS &&
-            (own == NULL || f->to_ns > own->to_ns) && blame_hits(f, node))
+        if (f->to_ns <= from_ns && f->to_ns >= from_ns - FAULT_SPAN_RECENT_NS &&
+            (own == NULL || f->to_ns > own->to_ns) && fault_span_hits(f, node))
             own = f;
     }
     other = other != NULL ? other : last;
@@ -111,7 +85,7 @@ void
 blame_put_fault(const struct fault_span *f, const char *node, struct buf *out)
 {
     json_t *nodes = json_object_get(f->json, "nodes"), *name;
-    bool own = node != NULL && f->node_count == 1 && blame_hits(f, node);
+    bool own = node != NULL && f->node_count == 1 && fault_span_hits(f, node);
     CLEANUP_FREE char *place = faults_place(f->json);
     size_t i;
 
@@ -139,8 +113,7 @@ blame_put(struct diagnosis *d, const char *relation)
     }
     /* Only a lost write or an outage may precede its cause. */
     if (relation == NULL)
-        relation = strncmp(d->anomaly, "lost ", 5) != 0 &&
-                           d->rank != RANK_OUTAGE &&
+        relation = !d->lost_write && d->rank != RANK_OUTAGE &&
                            d->time_ns < d->fault->from_ns
                        ? "during"
                        : blame_relation(d->fault, d->time_ns);

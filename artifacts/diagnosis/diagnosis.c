@@ -61,11 +61,12 @@ diagnosis_open(struct inquiry *q, const json_t *faults)
     arena_init(&q->arena);
     q->recall = recall_new(q->history, q->zero_ns);
     q->model = q->recall->model;
-    q->faults = xcalloc(json_array_size(faults) + 1, sizeof(*q->faults));
+    q->faults.items =
+        xcalloc(json_array_size(faults) + 1, sizeof(*q->faults.items));
     json_array_foreach ((json_t *)faults, i, fault) {
         if (json_is_integer(json_object_get(fault, "injected_ns")) &&
             !json_get_is(fault, "fault", "null"))
-            q->faults[q->fault_count++] = blame_span(fault);
+            q->faults.items[q->faults.count++] = blame_span(&q->arena, fault);
     }
 }
 
@@ -128,19 +129,9 @@ diagnosis_new(const char *history, int64_t zero_ns, const json_t *checkers,
     json_object_set(ret, "others", all);
     recall_free(q.recall);
     json_decref(q.rechecked);
-    free(q.faults);
+    free(q.faults.items);
     arena_release(&q.arena);
     return ret;
-}
-
-void
-diagnosis_add_finding(json_t *analysis, const json_t *diagnosis)
-{
-    json_t *findings = json_object_get(analysis, "findings");
-    const json_t *own = diagnosis_of(diagnosis, "linearizable");
-
-    if (json_array_find(findings, "checker", "linearizable") != NULL)
-        json_array_append(findings, json_object_get(own, "finding"));
 }
 
 void
@@ -150,7 +141,6 @@ diagnosis_attach(json_t *analysis, const char *bundle_dir, const json_t *faults)
     json_t *diagnosis = diagnosis_new(
         history, 0, json_object_get(analysis, "checkers"), analysis, faults);
 
-    diagnosis_add_finding(analysis, diagnosis);
     if (diagnosis != NULL)
         json_object_set_new(analysis, "diagnosis", diagnosis);
 }

@@ -24,12 +24,7 @@ json_t *diagnosis_new(const char *history, int64_t zero_ns,
                       const json_t *checkers, const json_t *analysis,
                       const json_t *faults);
 
-/* Adds a lost write to a register to the "findings" of an analysis, if the
- * diagnosis has one and the history is not linearizable. */
-void diagnosis_add_finding(json_t *analysis, const json_t *diagnosis);
-
-/* Adds "diagnosis" to a run's analysis, where its report looks for it, and its
- * finding. */
+/* Adds "diagnosis" to a run's analysis, where its report looks for it. */
 void diagnosis_attach(json_t *analysis, const char *bundle_dir,
                       const json_t *faults);
 

@@ -4,23 +4,12 @@
 #define ORDEAL_ARTIFACTS_DIAGNOSIS_INQUIRY_H
 
 #include "analyzer/anomaly.h"
+#include "analyzer/losses/losses.h"
 #include "analyzer/table/outline.h"
 #include "artifacts/diagnosis/diagnosis.h"
-#include "artifacts/page/recall.h"
 #include "base/map.h"
 
 #define HEADLINE_BYTES_MAX 2048
-/* A deposed primary can serve for this long after its fault was healed. */
-#define BLAME_RECENT_NS (30 * NS_PER_S)
-
-enum destroys { DESTROYS_NOTHING, DESTROYS_MEMORY, DESTROYS_DISK };
-
-struct fault_span {
-    int64_t begun_ns, from_ns, to_ns; /* it can act before it is injected */
-    const json_t *json;
-    size_t node_count;
-    enum destroys destroys;
-};
 
 struct inquiry {
     const char *history, *model;
@@ -28,8 +17,7 @@ struct inquiry {
     const json_t *analysis;
     json_t *rechecked; /* the result of diagnosis_identify's check, or NULL */
     struct recall *recall;
-    struct fault_span *faults; /* those that were injected */
-    size_t fault_count;
+    struct fault_spans faults;
     struct arena arena;
 };
 
@@ -41,6 +29,7 @@ struct diagnosis {
     enum anomaly found;  /* the same; FOUND_NONE for a user's checker */
     const char *anomaly; /* its name */
     enum rank rank;
+    bool lost_write; /* its time is that of the write */
     int64_t count;
     int64_t time_ns, event;         /* -1: unknown */
     const char *node;               /* NULL: unknown */
@@ -57,7 +46,7 @@ json_t *diagnosis_line(const char *text);
 static inline const char *
 inquiry_node(const struct inquiry *q, const struct recall_attempt *a)
 {
-    return q->recall->nodes.names[a->node];
+    return recall_node(q->recall, a);
 }
 
 static inline bool
@@ -92,15 +81,10 @@ void diagnosis_from_retries(struct inquiry *q, struct diagnosis *d);
 
 /* ---- blame.c ---- */
 
-struct fault_span blame_span(const json_t *fault);
+struct fault_span blame_span(struct arena *arena, const json_t *fault);
 
 /* Returns whether the name is in a list such as "a, b". */
 bool blame_lists(const char *list, const char *name);
-bool blame_hits(const struct fault_span *f, const char *node);
-
-/* Returns the first fault on the node that is active in the span, or NULL. */
-const struct fault_span *blame_active(const struct inquiry *q, const char *node,
-                                      int64_t from_ns, int64_t to_ns);
 
 /* Returns the most likely cause of what the node (or NULL) did in the span, or
  * NULL if no fault began before its end. */
@@ -118,28 +102,6 @@ void blame_put_fault(const struct fault_span *f, const char *node,
 void blame_put(struct diagnosis *d, const char *relation);
 
 /* ---- lost writes ---- */
-
-/* Attempts are indexes into the recall, or MAP_NONE. */
-struct loss {
-    uint32_t write, seen, missed;
-    uint32_t rival;   /* a concurrent append to the key that survived */
-    const char *what; /* "the add of 7 to key 0" */
-    const char *rival_what;
-    const char *symptom; /* of 'missed': "served the first read without it" */
-};
-
-struct losses {
-    struct loss *items;
-    size_t count, cap;
-    bool exact; /* false: more may be lost */
-    bool by_position;
-    bool doubtful; /* the witness's read may be only stale */
-    bool observed; /* the writes were read, but never acknowledged */
-};
-
-/* lost-values.c: by the values of registers, sets, lists and queues. */
-void losses_by_value(struct inquiry *q, const struct diagnosis *d,
-                     struct losses *ret);
 
 /* lost-positions.c: by log positions that were acknowledged twice. */
 void losses_by_position(struct inquiry *q, struct losses *ret);

@@ -23,7 +23,7 @@ losses_can_cause(const struct inquiry *q, const struct loss *l,
 {
     const struct recall_attempt *all = q->recall->attempts, *w = &all[l->write];
     bool hits =
-        blame_hits(f, inquiry_node(q, w)) ||
+        fault_span_hits(f, inquiry_node(q, w)) ||
         (w->shard != 0 && blame_lists(json_get_text(f->json, "shard"),
                                       q->recall->shards.names[w->shard - 1]));
 
@@ -32,7 +32,7 @@ losses_can_cause(const struct inquiry *q, const struct loss *l,
     if (f->destroys == DESTROYS_NOTHING)
         return (hits || (w->shard == 0 && json_get_bool(f->json, "primary"))) &&
                f->to_ns >= w->start_ns &&
-               !blame_hits(f, inquiry_node(q, &all[l->missed]));
+               !fault_span_hits(f, inquiry_node(q, &all[l->missed]));
     return f->from_ns >= (l->seen == MAP_NONE ? w : &all[l->seen])->start_ns &&
            (hits || w->shard == 0);
 }
@@ -48,14 +48,15 @@ losses_blame(const struct inquiry *q, const struct loss *l, unsigned *ret_count)
     int64_t from_ns = l->seen == MAP_NONE ? w->start_ns : all[l->seen].start_ns;
     int64_t to_ns = all[l->missed].end_ns;
 
-    for (f = q->faults, *ret_count = 0; f < q->faults + q->fault_count; f++)
+    for (f = q->faults.items, *ret_count = 0;
+         f < q->faults.items + q->faults.count; f++)
         if (losses_can_cause(q, l, f) &&
             ((*ret_count)++ == 0 || f->destroys > best->destroys))
             best = f;
     if (best != NULL && best->destroys != DESTROYS_NOTHING)
         return best;
     *ret_count = 1;
-    f = blame_active(q, node, w->end_ns, w->end_ns);
+    f = fault_spans_active(&q->faults, node, w->end_ns, w->end_ns);
     if (f == NULL)
         f = blame(q, node, from_ns, to_ns > from_ns ? to_ns : from_ns);
     /* The writer's node lost it by itself, if no other was primary since. */
@@ -65,7 +66,7 @@ losses_blame(const struct inquiry *q, const struct loss *l, unsigned *ret_count)
              ? r->nodes.count == 1
              : r->views[r->view_count - 1].time_ns < f->begun_ns))
         return NULL;
-    return f != NULL && (best == NULL || blame_hits(f, node)) ? f : best;
+    return f != NULL && (best == NULL || fault_span_hits(f, node)) ? f : best;
 }
 
 /* Any read that lacks a lost element stands for the first one. */
@@ -107,7 +108,7 @@ losses_example(const struct inquiry *q, const struct diagnosis *d,
         /* Only a fault of one node makes that node special. */
         if (f != NULL)
             key = (struct id128){
-                .hi = (uint64_t)(f - q->faults + 1) * 2 + (possible > 1),
+                .hi = (uint64_t)(f - q->faults.items + 1) * 2 + (possible > 1),
                 .lo = (uint64_t)(f->node_count == 1 ? w->node : 0) << 8 |
                       (uint8_t)blame_relation(f, w->end_ns)[0]};
         g = &groups[map_intern(&keys, key)];
@@ -219,8 +220,8 @@ losses_steps(const struct inquiry *q, const struct diagnosis *d,
     losses_attempt_step(q, steps, l->missed, "", l->symptom);
     diagnosis_add_failover_steps(q, steps, from_ns,
                                  &q->recall->attempts[l->missed]);
-    for (size_t i = 0; i < q->fault_count; i++) {
-        const struct fault_span *f = &q->faults[i];
+    for (size_t i = 0; i < q->faults.count; i++) {
+        const struct fault_span *f = &q->faults.items[i];
 
         if (f != d->fault &&
             (f->from_ns > to_ns || f->to_ns < from_ns ||
@@ -261,59 +262,12 @@ losses_put_shards(const struct inquiry *q, const struct losses *all,
                        q->recall->shards.names[i - 1]);
 }
 
-/* Returns the attempt that proves the write: itself, or its last read. */
-static const struct recall_attempt *
-losses_voucher(const struct inquiry *q, const struct losses *all,
-               const struct loss *l)
-{
-    return &q->recall->attempts[all->observed ? l->seen : l->write];
-}
-
-static const char *
-losses_witness(struct inquiry *q, const struct losses *all,
-               const struct loss *l)
-{
-    const struct recall_attempt *w = losses_voucher(q, all, l);
-    const struct recall_attempt *missed = &q->recall->attempts[l->missed];
-
-    return arena_printf(
-        &q->arena, "%s %s%s (event %u), and %s %s (event %u)",
-        inquiry_node(q, w), all->observed ? "returned " : "acknowledged ",
-        l->what, w->from, inquiry_node(q, missed), l->symptom, missed->from);
-}
-
-/* A read that misses a write looks the same whether the write comes back or
- * not. The first loss that lasts is therefore a finding of its own, which a
- * known stale read does not excuse. */
-static json_t *
-losses_finding(struct inquiry *q, const struct losses *all)
-{
-    const struct recall_attempt *a = q->recall->attempts;
-    const struct table *t = q->recall->table;
-    const char *name = anomaly_info(FOUND_LOST)->name;
-    const char *former =
-        arena_printf(&q->arena, "linearizable: %s",
-                     json_get_string_or(t->meta, "workload", t->model));
-    const struct loss *l = all->items;
-
-    for (size_t i = 1; i < all->count; i++)
-        if (a[all->items[i].missed].end_ns < a[l->missed].end_ns)
-            l = &all->items[i];
-    return json_pack(
-        "{s:s++, s:s, s:s, s:s, s:[s*], s:[i, i], s:I, s:o}", "signature",
-        former, ", ", name, "former", former, "checker", "linearizable",
-        "anomaly", name, "nodes", inquiry_node(q, &a[l->missed]), "events",
-        (int)losses_voucher(q, all, l)->from, (int)a[l->missed].from, "time_ns",
-        (json_int_t)a[l->missed].end_ns, "text",
-        diagnosis_line(losses_witness(q, all, l)));
-}
-
 static void
 losses_explain(struct inquiry *q, const struct losses *all, struct diagnosis *d)
 {
     uint32_t size;
     const struct loss *l = losses_example(q, d, all, &size);
-    const struct recall_attempt *w = losses_voucher(q, all, l);
+    const struct recall_attempt *w = losses_voucher(q->recall, all, l);
     const struct recall_attempt *missed = &q->recall->attempts[l->missed];
     bool update;
 
@@ -324,7 +278,7 @@ losses_explain(struct inquiry *q, const struct losses *all, struct diagnosis *d)
     d->steps = losses_steps(q, d, l);
     if (!losses_in_witness(q, d, l)) {
         d->own_events = json_pack("[i, i]", (int)w->from, (int)missed->from);
-        d->witness = losses_witness(q, all, l);
+        d->witness = losses_witness(q->recall, &q->arena, all, l);
     }
     if (all->doubtful) {
         d->rank = RANK_SYMPTOM;
@@ -334,9 +288,10 @@ losses_explain(struct inquiry *q, const struct losses *all, struct diagnosis *d)
         return;
     }
     d->rank = all->by_position ? RANK_LOG : RANK_LOSS;
+    d->lost_write = true;
     d->count = (int64_t)all->count;
     if (json_get_is(d->checker, "checker", "linearizable"))
-        d->finding = losses_finding(q, all);
+        d->finding = losses_finding(q->recall, &q->arena, all);
     if (all->observed) {
         d->anomaly = "lost write";
         buf_printf(&d->headline,
@@ -346,9 +301,11 @@ losses_explain(struct inquiry *q, const struct losses *all, struct diagnosis *d)
     }
     /* A concurrent writer overwrote it, and no fault explains that. */
     update = l->rival != MAP_NONE &&
-             blame_active(q, NULL, w->start_ns, missed->end_ns) == NULL &&
+             fault_spans_active(&q->faults, NULL, w->start_ns,
+                                missed->end_ns) == NULL &&
              (d->fault == NULL ||
-              blame_active(q, d->node, d->fault->from_ns, w->end_ns) == NULL);
+              fault_spans_active(&q->faults, d->node, d->fault->from_ns,
+                                 w->end_ns) == NULL);
     d->anomaly = update ? "lost update" : "lost write";
     buf_printf(&d->headline, "%s%s%zu acknowledged write%s lost",
                update ? "lost update: " : "", all->exact ? "" : "at least ",
@@ -373,6 +330,9 @@ bool
 diagnosis_from_losses(struct inquiry *q, struct diagnosis *d)
 {
     const char *checker = json_get_text(d->checker, "checker");
+    const struct loss_search search = {
+        q->history, q->recall, q->faults, &q->arena,
+        d->found == FOUND_STALE_READ ? &d->events : NULL};
     struct losses all = {0};
     bool explained;
 
@@ -382,7 +342,7 @@ diagnosis_from_losses(struct inquiry *q, struct diagnosis *d)
         losses_by_position(q, &all);
     else if (strcmp(checker, "linearizable") == 0 ||
              strncmp(checker, "list-append", 11) == 0 || d->found == FOUND_LOST)
-        losses_by_value(q, d, &all);
+        losses_by_value(&search, &all);
     explained =
         all.count > 0 &&
         (!all.doubtful || losses_blame(q, all.items, &(unsigned){0}) != NULL);

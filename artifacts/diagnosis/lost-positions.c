@@ -26,8 +26,9 @@ positions_collide(struct inquiry *q, uint32_t *held, uint32_t next,
     if (!stays)
         *held = next;
     /* Without a fault the positions are more likely wrong than the log. */
-    if (!a->wrote || blame_active(q, NULL, INT64_MIN,
-                                  q->recall->attempts[next].end_ns) == NULL)
+    if (!a->wrote ||
+        fault_spans_active(&q->faults, NULL, INT64_MIN,
+                           q->recall->attempts[next].end_ns) == NULL)
         return;
     ARRAY_GROW(ret->items, ret->count, ret->cap, 64);
     ret->items[ret->count++] = (struct loss){

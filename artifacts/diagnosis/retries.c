@@ -37,8 +37,8 @@ retries_fault_steps(const struct inquiry *q, json_t *steps, int64_t from_ns,
 {
     unsigned count = 0;
 
-    for (size_t i = q->fault_count; i-- > 0;) {
-        const struct fault_span *f = &q->faults[i];
+    for (size_t i = q->faults.count; i-- > 0;) {
+        const struct fault_span *f = &q->faults.items[i];
 
         if (f->begun_ns > to_ns || f->to_ns < from_ns ||
             count++ >= RETRIES_FAULT_STEPS_MAX)

@@ -80,8 +80,8 @@ witness_operations(const struct inquiry *q, struct diagnosis *d)
     if (wrong == NULL)
         return false;
     /* A lost write is the fault of the node that acknowledged it. */
-    if (write == NULL ||
-        (d->found != FOUND_LOST && d->found != FOUND_LOST_WRITE))
+    d->lost_write = d->found == FOUND_LOST || d->found == FOUND_LOST_WRITE;
+    if (write == NULL || !d->lost_write)
         write = wrong;
     d->event = wrong->from;
     d->time_ns = write->end_ns;
@@ -92,14 +92,14 @@ witness_operations(const struct inquiry *q, struct diagnosis *d)
               wrong->end_ns);
     /* What destroyed the node's state within the witness outweighs a fault
      * that destroyed none and is over. */
-    for (size_t i = q->fault_count; i-- > 0 && d->fault != NULL &&
-                                    d->fault->destroys == DESTROYS_NOTHING &&
-                                    d->fault->to_ns < write->start_ns;)
-        if (q->faults[i].destroys != DESTROYS_NOTHING &&
-            blame_hits(&q->faults[i], d->node) &&
-            q->faults[i].from_ns >= first->start_ns &&
-            q->faults[i].begun_ns <= wrong->end_ns)
-            d->fault = &q->faults[i];
+    for (size_t i = q->faults.count; i-- > 0 && d->fault != NULL &&
+                                     d->fault->destroys == DESTROYS_NOTHING &&
+                                     d->fault->to_ns < write->start_ns;)
+        if (q->faults.items[i].destroys != DESTROYS_NOTHING &&
+            fault_span_hits(&q->faults.items[i], d->node) &&
+            q->faults.items[i].from_ns >= first->start_ns &&
+            q->faults.items[i].begun_ns <= wrong->end_ns)
+            d->fault = &q->faults.items[i];
     return true;
 }
 
@@ -191,7 +191,8 @@ witness_is_reference(const struct inquiry *q, const char *node, int64_t time_ns)
     for (; i < r->view_count && r->views[i].time_ns <= time_ns; i++)
         if (strcmp(r->views[i].primary, node) != 0)
             return false;
-    return i > 0 && blame_active(q, node, INT64_MIN, time_ns) == NULL;
+    return i > 0 &&
+           fault_spans_active(&q->faults, node, INT64_MIN, time_ns) == NULL;
 }
 
 /* Returns the node that differs from such a primary, or else the one that the
@@ -260,7 +261,7 @@ witness_outage(const struct inquiry *q, const struct witness *w,
             last_ns = a->end_ns;
     }
     if (last_ns >= 0 && witness_is_stall(d)) {
-        d->fault = blame_active(q, d->node, last_ns, d->time_ns);
+        d->fault = fault_spans_active(&q->faults, d->node, last_ns, d->time_ns);
         d->time_ns = last_ns;
     }
 }
@@ -317,8 +318,9 @@ witness_notes(struct inquiry *q, struct witness *w, struct diagnosis *d)
     if (d->fault == NULL)
         d->fault = blame(q, d->node, d->time_ns, d->time_ns);
     /* Any earlier loss of state may have broken an invariant. */
-    for (const struct fault_span *f = q->faults;
-         json_get_is(note, "f", "assertion") && f < q->faults + q->fault_count;
+    for (const struct fault_span *f = q->faults.items;
+         json_get_is(note, "f", "assertion") &&
+         f < q->faults.items + q->faults.count;
          f++)
         d->possible_faults +=
             f == d->fault ||

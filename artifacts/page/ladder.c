@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "analyzer/table/outline.h"
-#include "artifacts/page/recall.h"
+#include "artifacts/page/ladder.h"
 #include "base/buf.h"
 #include "base/compare.h"
 #include "base/value-text.h"

@@ -17,7 +17,7 @@
 
 #include <jansson.h>
 
-#include "artifacts/page/recall.h"
+#include "artifacts/page/ladder.h"
 #include "base/buf.h"
 
 #define PAGE_FILE "report.html"

@@ -77,6 +77,7 @@ live_look(struct live_judge *j, uint64_t judged)
 {
     const struct analyzer_options options = {.deadline_ns = LIVE_LOOK_MAX_NS,
                                              .origin = ORIGIN_RUN,
+                                             .growing = true,
                                              .stop = &j->stopping,
                                              .jobs = 1};
     struct error ignored = {0};

@@ -143,7 +143,7 @@ UNIT_TESTS += test-fault
 test_fault_SOURCES = %D%/nemesis/test-fault.c tests/lib/fake-held.c tests/lib/fake-remote.c \
 	tests/lib/fault-fixture.h \
 	tests/lib/fake-remote.h
-test_fault_LDADD = $(ORDEAL_NEMESIS_LIBS) $(ORDEAL_REMOTE_LIBS)
+test_fault_LDADD = $(ORDEAL_NEMESIS_LIBS) $(ORDEAL_REMOTE_LIBS) $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-fault-pairs
 test_fault_pairs_SOURCES = %D%/nemesis/test-fault-pairs.c tests/lib/fake-held.c \
 	tests/lib/fake-remote.c tests/lib/fake-remote.h tests/lib/fault-pairs.h

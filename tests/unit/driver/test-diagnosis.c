@@ -3,8 +3,6 @@
  * whose cause is known. JSON is written with single quotes. */
 #include "config.h"
 
-#include <sys/stat.h>
-
 #include "analyzer/analyzer.h"
 #include "artifacts/diagnosis/diagnosis.h"
 #include "base/history.h"
@@ -244,24 +242,18 @@ test_a_write_that_comes_back_is_not_lost(void)
               "(likely cause)");
 }
 
-/* Returns the last finding of the history, as a run's manifest has it. */
+/* Returns the last finding of the bare history. */
 static const json_t *
 last_finding(void)
 {
-    static const char dir[] = "test-diagnosis.bundle";
-    CLEANUP_FREE char *path = xasprintf("%s/" HISTORY_FILE_NAME, dir);
-    json_auto_t *faults = parse("[" FAULT("kill", "n1", 3, 4) "]");
     struct error err = {0};
     json_t *all;
 
     CHECK(history_seal(writer, &err) == 0);
-    mkdir(dir, 0700);
-    CHECK(rename(PATH, path) == 0);
     json_decref(TAKE(found));
-    CHECK_OK(analyzer_run(path, &(struct analyzer_options){0}, &found, &err),
+    CHECK_OK(analyzer_run(PATH, &(struct analyzer_options){0}, &found, &err),
              &err);
-    diagnosis_attach(found, dir, faults);
-    CHECK(unlink(path) == 0 && rmdir(dir) == 0);
+    unlink(PATH);
     all = json_object_get(found, "findings");
     return json_array_get(all, json_array_size(all) - 1);
 }
@@ -269,9 +261,15 @@ last_finding(void)
 static void
 begin_with_a_stale_read(void)
 {
+    const struct event kill = {.kind = EVENT_FAULT,
+                               .process = HISTORY_PROCESS_NONE,
+                               .function = "kill"};
+
     begin("cas-register");
     put(1, "n1", "write", "1");
     put(2, "n1", "write", "2");
+    event(kill, 3, "{'id':1,'stage':'injected','nodes':['n1']}");
+    event(kill, 4, "{'id':1,'stage':'healed','nodes':['n1']}");
     get(6, "n2", "1");
     note(8, NULL, "phase", "{'name':'sweep'}");
 }

@@ -6,6 +6,7 @@
  */
 #include "config.h"
 
+#include "analyzer/losses/fault-spans.h"
 #include "base/arena.h"
 #include "harness/devices/fabric/shape.h"
 #include "nemesis/fault/registry.h"
@@ -143,6 +144,16 @@ matrix_row(size_t i)
     CHECK(fake_is_clean(f.fake));
     json_decref(undo);
     teardown(&f);
+}
+
+static void
+test_the_analyzer_knows_what_each_fault_destroys(void)
+{
+    enum destroys destroys;
+
+    for (const struct fault_ops *const *f = fault_all(); *f != NULL; f++)
+        if (!fault_kind_destroys((*f)->name, &destroys))
+            CHECK_STR((*f)->name, "a row of analyzer/losses/fault-spans.c");
 }
 
 static void
@@ -1081,6 +1092,7 @@ test_a_long_way_hides_no_node(void)
 int
 main(void)
 {
+    RUN(test_the_analyzer_knows_what_each_fault_destroys);
     RUN(test_matrix_of_all_faults);
     RUN(test_a_long_way_hides_no_node);
     RUN(test_lost_connection_is_inconclusive);

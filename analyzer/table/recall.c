@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "analyzer/table/outline.h"
-#include "artifacts/page/recall.h"
+#include "analyzer/table/recall.h"
 #include "base/array.h"
 #include "base/buf.h"
 #include "base/json-get.h"

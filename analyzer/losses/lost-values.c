@@ -18,7 +18,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "artifacts/diagnosis/inquiry.h"
+#include "analyzer/losses/losses.h"
+#include "analyzer/table/outline.h"
 #include "base/array.h"
 #include "base/compare.h"
 #include "base/value-text.h"
@@ -59,7 +60,7 @@ struct request {
 };
 
 struct values {
-    struct inquiry *q;
+    const struct loss_search *q;
     const struct recall_attempt *attempts;
     enum shape shape;
     struct map key_ids, write_ids;
@@ -94,7 +95,7 @@ values_keep(struct values *s, const struct value *v)
     if (v != NULL && (v->type == VALUE_INT || v->type == VALUE_STRING))
         ret = *v;
     if (ret.type == VALUE_STRING)
-        ret.string.text = arena_strdup(&s->q->arena, v->string.text);
+        ret.string.text = arena_strdup(s->q->arena, v->string.text);
     return ret;
 }
 
@@ -165,20 +166,22 @@ values_write(struct values *s, uint32_t key, const struct value *v,
  * destroyed between the two, or if its node had no fault since the write, and
  * the write's node had a recent one. */
 static bool
-values_may_be_loss(const struct inquiry *q, const struct recall_attempt *write,
+values_may_be_loss(const struct loss_search *q,
+                   const struct recall_attempt *write,
                    const struct recall_attempt *read)
 {
     if (read->start_ns >= q->recall->final_ns)
         return true;
-    for (size_t i = 0; i < q->fault_count; i++)
-        if (q->faults[i].destroys != DESTROYS_NOTHING &&
-            q->faults[i].from_ns >= write->start_ns &&
-            q->faults[i].begun_ns <= read->end_ns)
+    for (size_t i = 0; i < q->faults.count; i++)
+        if (q->faults.items[i].destroys != DESTROYS_NOTHING &&
+            q->faults.items[i].from_ns >= write->start_ns &&
+            q->faults.items[i].begun_ns <= read->end_ns)
             return true;
-    return !blame_active(q, inquiry_node(q, read), write->start_ns,
-                         read->end_ns) &&
-           blame_active(q, inquiry_node(q, write),
-                        write->start_ns - BLAME_RECENT_NS, read->end_ns);
+    return !fault_spans_active(&q->faults, recall_node(q->recall, read),
+                               write->start_ns, read->end_ns) &&
+           fault_spans_active(&q->faults, recall_node(q->recall, write),
+                              write->start_ns - FAULT_SPAN_RECENT_NS,
+                              read->end_ns);
 }
 
 /* Returns the last write that was acknowledged before the read, or MAP_NONE. */
@@ -252,7 +255,8 @@ values_observe(struct values *s, uint32_t key, uint32_t found, uint32_t attempt)
             w->latest = latest;
         }
         if (a->end_ns > s->missing_ns ||
-            blame_active(s->q, NULL, s->missing_ns, read->end_ns) != NULL)
+            fault_spans_active(&s->q->faults, NULL, s->missing_ns,
+                               read->end_ns) != NULL)
             s->missing_ns = read->end_ns;
         w->missed_long |= read->start_ns - s->missing_ns >= VALUES_LASTING_NS;
         w->missed_finally = read->start_ns >= s->q->recall->final_ns;
@@ -468,7 +472,7 @@ values_text(struct values *s, const struct value *v)
     CLEANUP(buf_release) struct buf text = {.max = VALUES_TEXT_MAX};
 
     value_text(&text, v);
-    return arena_strdup(&s->q->arena, buf_text(&text));
+    return arena_strdup(s->q->arena, buf_text(&text));
 }
 
 /* 'miss' has the read that lacks the write. */
@@ -477,7 +481,7 @@ values_loss(struct values *s, uint32_t at, const struct write *miss)
 {
     static const char *const verbs[] = {"write", "add", "append", "enqueue"};
     const struct write *w = &s->writes[at];
-    struct arena *a = &s->q->arena;
+    struct arena *a = s->q->arena;
     uint32_t rival = s->shape == SHAPE_LIST ? values_rival(s, at) : MAP_NONE;
     struct loss loss = {
         .write = w->attempt,
@@ -513,13 +517,14 @@ values_loss(struct values *s, uint32_t at, const struct write *miss)
 /* Returns the write to name for a read of the witness that misses 'w' and may
  * be only stale. MAP_NONE: that write is ambiguous, or it came back. */
 static uint32_t
-values_doubtful(const struct values *s, const struct diagnosis *d,
-                const struct write *w)
+values_doubtful(const struct values *s, const struct write *w)
 {
     const struct recall_attempt *read = &s->attempts[w->missed];
     const struct write *latest;
 
-    if (w->piece || w->latest == MAP_NONE || !diagnosis_shows(d, read))
+    if (w->piece || w->latest == MAP_NONE ||
+        (map_get(s->q->stale_read, map_key(read->from)) == MAP_NONE &&
+         map_get(s->q->stale_read, map_key(read->to)) == MAP_NONE))
         return MAP_NONE;
     latest = &s->writes[w->latest];
     if (w->instead != MAP_NONE &&
@@ -550,8 +555,7 @@ values_add_observed(struct values *s, struct losses *ret)
 }
 
 void
-losses_by_value(struct inquiry *q, const struct diagnosis *d,
-                struct losses *ret)
+losses_by_value(const struct loss_search *q, struct losses *ret)
 {
     static const struct {
         const char *model;
@@ -565,7 +569,8 @@ losses_by_value(struct inquiry *q, const struct diagnosis *d,
 
     s.requests = xcalloc(q->recall->count + 1, sizeof(*s.requests));
     for (size_t i = 0; i < ARRAY_LEN(shapes); i++)
-        if (strncmp(q->model, shapes[i].model, strlen(shapes[i].model)) == 0) {
+        if (strncmp(q->recall->model, shapes[i].model,
+                    strlen(shapes[i].model)) == 0) {
             s.shape = shapes[i].shape;
             outline_visit(q->recall->table, q->history, values_visit, &s);
         }
@@ -574,14 +579,14 @@ losses_by_value(struct inquiry *q, const struct diagnosis *d,
         if ((ret->exact || s.writes[i].piece) &&
             s.attempts[s.writes[i].attempt].wrote)
             s.writes[i].missed = values_first_miss(&s, &s.writes[i]);
-    ret->doubtful = d->found == FOUND_STALE_READ;
+    ret->doubtful = q->stale_read != NULL;
     for (uint32_t i = 0; i < s.write_ids.count; i++)
         if (s.writes[i].missed != MAP_NONE && values_is_lost(&s, &s.writes[i]))
             ret->doubtful = false;
     for (uint32_t i = 0; i < s.write_ids.count; i++) {
         struct write *w = &s.writes[i];
         uint32_t at = w->missed == MAP_NONE   ? MAP_NONE
-                      : ret->doubtful         ? values_doubtful(&s, d, w)
+                      : ret->doubtful         ? values_doubtful(&s, w)
                       : values_is_lost(&s, w) ? i
                                               : MAP_NONE;
 

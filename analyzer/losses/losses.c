@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include "analyzer/anomaly.h"
+#include "analyzer/losses/losses.h"
+#include "analyzer/table/table.h"
+#include "base/json-get.h"
+#include "base/text/quote.h"
+
+#define LOSSES_TEXT_MAX 8192
+
+const struct recall_attempt *
+losses_voucher(const struct recall *r, const struct losses *all,
+               const struct loss *l)
+{
+    return &r->attempts[all->observed ? l->seen : l->write];
+}
+
+const char *
+losses_witness(const struct recall *r, struct arena *arena,
+               const struct losses *all, const struct loss *l)
+{
+    const struct recall_attempt *w = losses_voucher(r, all, l);
+    const struct recall_attempt *missed = &r->attempts[l->missed];
+
+    return arena_printf(
+        arena, "%s %s%s (event %u), and %s %s (event %u)", recall_node(r, w),
+        all->observed ? "returned " : "acknowledged ", l->what, w->from,
+        recall_node(r, missed), l->symptom, missed->from);
+}
+
+json_t *
+losses_finding(const struct recall *r, struct arena *arena,
+               const struct losses *all)
+{
+    const struct recall_attempt *a = r->attempts;
+    const struct table *t = r->table;
+    const char *name = anomaly_info(FOUND_LOST)->name;
+    const char *former =
+        arena_printf(arena, "linearizable: %s",
+                     json_get_string_or(t->meta, "workload", t->model));
+    const struct loss *l = all->items;
+    CLEANUP(buf_release) struct buf text = {.max = LOSSES_TEXT_MAX};
+    const char *witness;
+
+    for (size_t i = 1; i < all->count; i++)
+        if (a[all->items[i].missed].end_ns < a[l->missed].end_ns)
+            l = &all->items[i];
+    witness = losses_witness(r, arena, all, l);
+    text_plain(&text, witness, strlen(witness));
+    return json_pack(
+        "{s:s++, s:s, s:s, s:s, s:[s*], s:[i, i], s:I, s:o}", "signature",
+        former, ", ", name, "former", former, "checker", "linearizable",
+        "anomaly", name, "nodes", recall_node(r, &a[l->missed]), "events",
+        (int)losses_voucher(r, all, l)->from, (int)a[l->missed].from, "time_ns",
+        (json_int_t)a[l->missed].end_ns, "text", json_string(buf_text(&text)));
+}
+
+json_t *
+losses_find(const char *history, int64_t zero_ns)
+{
+    struct recall *r = recall_new(history, zero_ns);
+    const struct loss_search search = {history, r, fault_spans_of(r, &r->arena),
+                                       &r->arena, NULL};
+    struct losses all = {0};
+    json_t *finding;
+
+    losses_by_value(&search, &all);
+    finding = all.count == 0 ? NULL : losses_finding(r, &r->arena, &all);
+    free(all.items);
+    recall_free(r);
+    return finding;
+}
