@@ -40,6 +40,7 @@ libordeal_base_a_SOURCES = \
 	%D%/program/any-json.c %D%/program/any-json.h \
 	%D%/program/python.c %D%/program/python.h \
 	%D%/program/talk.c %D%/program/talk.h \
+	%D%/text/quantity.c %D%/text/quantity.h \
 	%D%/rng.c %D%/rng.h \
 	%D%/self.c %D%/self.h \
 	%D%/schema.c %D%/schema.h \

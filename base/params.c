@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/params.h"
 #include "base/suggest.h"
+#include "base/text/quantity.h"
 
 int
 params_check_keys(const json_t *object, const char *const keys[],
@@ -30,6 +31,10 @@ params_check_keys(const json_t *object, const char *const keys[],
             i++;
         if (keys[i] != NULL)
             continue;
+        if (strstr(key, "\u00a0") != NULL)
+            return error_set(
+                err, ERROR_CONFIG,
+                "unknown key '%.64s': it has a no-break space (U+00A0)", key);
         close = suggest(key, keys);
         if (close.text[0] != '\0')
             return error_set(err, ERROR_CONFIG, "unknown key '%s'%s", key,
@@ -71,8 +76,8 @@ params_number(const json_t *object, const char *key, double min, double max,
         return 0;
     if (!json_is_number(value) || json_number_value(value) < min ||
         json_number_value(value) > max)
-        return error_set(err, ERROR_CONFIG, "%s: not a number from %g to %g",
-                         key, min, max);
+        return error_set(err, ERROR_CONFIG, "%s: not a number from %g to %g%s",
+                         key, min, max, quantity_advice(value));
     *ret = json_number_value(value);
     return 0;
 }
@@ -82,13 +87,15 @@ params_whole(const json_t *object, const char *key, unsigned min, unsigned max,
              unsigned *ret, struct error *err)
 {
     const json_t *value = json_object_get(object, key);
-    json_int_t n = json_integer_value(value);
+    int64_t n;
 
     if (value == NULL)
         return 0;
-    if (!json_is_integer(value) || n < (json_int_t)min || n > (json_int_t)max)
+    if (!quantity_whole(key, value, &n) || n < (json_int_t)min ||
+        n > (json_int_t)max)
         return error_set(err, ERROR_CONFIG,
-                         "%s: not a whole number from %u to %u", key, min, max);
+                         "%s: not a whole number from %u to %u%s", key, min,
+                         max, quantity_advice(value));
     *ret = (unsigned)n;
     return 0;
 }

@@ -39,8 +39,13 @@ yaml_fail(struct yaml_source *s, const yaml_mark_t *mark, const char *what)
 
 /* Returns advice on the mistakes that libyaml's words do not explain. */
 static const char *
-yaml_advice(const char *problem)
+yaml_advice(const struct yaml_source *s, const char *problem)
 {
+    if (memmem(s->text, s->len, "\n\u00a0", 3) != NULL ||
+        memmem(s->text, s->len, ":\u00a0", 3) != NULL ||
+        memmem(s->text, s->len, "-\u00a0", 3) != NULL)
+        return "; the file has no-break spaces (U+00A0) where YAML needs "
+               "spaces";
     if (strstr(problem, "cannot start any token") != NULL)
         return "; indent with spaces, not tabs, and put text that begins with "
                "@, ` or % in quotes";
@@ -73,7 +78,7 @@ yaml_event_next(struct yaml_source *s, yaml_event_t *ret)
         snprintf(context, sizeof(context), " %s that begins on line %zu",
                  p->context, p->context_mark.line + 1);
     error_set(s->err, ERROR_CONFIG, "%s:%zu: %s%s%s", s->name, line + 1,
-              problem, context, yaml_advice(problem));
+              problem, context, yaml_advice(s, problem));
     return false;
 }
 

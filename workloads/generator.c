@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/suggest.h"
+#include "base/text/quantity.h"
 #include "workloads/generator.h"
 
 /* ---- mixes ---- */
@@ -48,13 +49,14 @@ static int
 generator_integer(const char *workload, const json_t *v, const char *key,
                   int64_t min, int64_t max, int64_t *ret, struct error *err)
 {
-    if (!json_is_integer(v) || json_integer_value(v) < min ||
-        json_integer_value(v) > max)
+    int64_t n;
+
+    if (!quantity_whole(key, v, &n) || n < min || n > max)
         return error_set(err, ERROR_CONFIG,
                          "%s: '%s' must be an integer from %" PRId64
-                         " to %" PRId64,
-                         workload, key, min, max);
-    *ret = json_integer_value(v);
+                         " to %" PRId64 "%s",
+                         workload, key, min, max, quantity_advice(v));
+    *ret = n;
     return 0;
 }
 

@@ -24,6 +24,7 @@
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/params.h"
+#include "base/text/quantity.h"
 #include "harness/devices/wallclock/wallclock.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/registry.h"
@@ -85,14 +86,22 @@ static int
 clock_step(struct fault *f, unsigned doublings, int64_t *ret_ns,
            struct error *err)
 {
+    const json_t *step = json_object_get(f->params, "step");
+    int64_t ns;
     double ms = 0.0;
     struct rng rng;
 
     rng_init(&rng, f->seed);
-    if (params_number(f->params, "step", -CLOCK_STEP_MAX_MS, CLOCK_STEP_MAX_MS,
-                      &ms, err) < 0)
-        return -1;
-    if (json_object_get(f->params, "step") == NULL)
+    if (quantity_duration(step, &ns))
+        ms = (double)ns / (double)NS_PER_MS;
+    else if (step != NULL)
+        ms = json_is_number(step) ? json_number_value(step) : INFINITY;
+    if (fabs(ms) > CLOCK_STEP_MAX_MS)
+        return error_set(
+            err, ERROR_CONFIG,
+            "step: not a duration from -24h to 24h, nor as many milliseconds%s",
+            quantity_advice(step));
+    if (step == NULL)
         ms = (rng_chance(&rng, 0.5) ? 1000.0 : -1000.0) *
              (double)(1u << rng_below(&rng, doublings + 1));
     /* Less could not be told from a slow answer. */

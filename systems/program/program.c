@@ -18,6 +18,7 @@
 #include "base/json-get.h"
 #include "base/log.h"
 #include "base/program/remembers.h"
+#include "base/text/quantity.h"
 #include "base/text/redact.h"
 #include "harness/devices/wallclock/wallclock.h"
 #include "systems/knobs.h"
@@ -507,7 +508,9 @@ program_describe(struct system *s, const char *name)
         .memory_mib = program_number(params, "memory_mib"),
         .vcpus = program_number(params, "vcpus"),
         .data_disk_mib = program_number(params, "data_disk_mib")};
-    s->recovery_ns = program_number(params, "recovery_s") * NS_PER_S;
+    if (!quantity_duration(json_object_get(params, "recovery_s"),
+                           &s->recovery_ns))
+        s->recovery_ns = program_number(params, "recovery_s") * NS_PER_S;
     s->deletes = json_get_bool(params, "deletes");
     s->promises = (struct system_promises){
         .positions = program_promise(params, "positions"),

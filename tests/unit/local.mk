@@ -287,6 +287,9 @@ test_calls_LDADD = $(ORDEAL_ANALYZER_LIBS)
 UNIT_TESTS += test-retries
 test_retries_SOURCES = %D%/analyzer/test-retries.c
 test_retries_LDADD = $(ORDEAL_ANALYZER_LIBS)
+UNIT_TESTS += test-quantity
+test_quantity_SOURCES = %D%/base/test-quantity.c
+test_quantity_LDADD = $(ORDEAL_BASE_LIBS)
 UNIT_TESTS += test-exact-register
 test_exact_register_SOURCES = %D%/analyzer/test-exact-register.c \
 	tests/lib/exact-trial.h
