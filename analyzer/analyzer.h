@@ -26,6 +26,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 
+struct check_progress;
 struct read_limit;
 struct run_settings;
 struct table;
@@ -66,6 +67,10 @@ struct analyzer_options {
     const struct run_settings *run;
     /* The run is under way, so a write that reads miss may still come back. */
     bool growing;
+    /* The field of an imported history's completions that orders the commits
+     * of transactions, or NULL. */
+    const char *version_order;
+    struct check_progress *progress; /* is told how far the check is, or NULL */
     bool joined; /* the file is the logs of several clients in a row */
     /* Adds the minimal core (docs/CHECKERS.md) to whatever is invalid. */
     bool core_wanted;

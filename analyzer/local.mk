@@ -5,17 +5,20 @@ libordeal_analyzer_a_SOURCES = \
 	%D%/anomaly.c %D%/anomaly.h \
 	%D%/history-tool.h \
 	%D%/promises.c %D%/promises.h \
+	%D%/progress.h \
 	%D%/verdict.h \
 	%D%/calls/calls.c %D%/calls/calls.h \
 	%D%/calls/calls-read.c \
 	%D%/calls/column.c %D%/calls/column.h \
 	%D%/calls/decode.h \
+	%D%/calls/echo.c %D%/calls/echo.h \
 	%D%/calls/functions.h \
 	%D%/calls/keying.c %D%/calls/keying.h \
 	%D%/calls/model.c %D%/calls/model.h \
 	%D%/calls/txn.c %D%/calls/txn.h \
 	%D%/calls/txn-level.c %D%/calls/txn-level.h \
 	%D%/calls/unused.c %D%/calls/unused.h \
+	%D%/judge/coverage.c \
 	%D%/judge/findings.c %D%/judge/findings.h \
 	%D%/judge/suspects.c %D%/judge/suspects.h \
 	%D%/judge/guess.c \
@@ -49,6 +52,7 @@ libordeal_check_a_SOURCES = \
 	%D%/cli/cli.c \
 	%D%/cli/history-tool.c \
 	%D%/cli/join.c %D%/cli/join.h \
+	%D%/cli/progress-line.c %D%/cli/progress-line.h \
 	%D%/cli/rewrite.c \
 	%D%/cli/runs.c %D%/cli/runs.h \
 	%D%/cli/sources.c %D%/cli/sources.h

@@ -137,6 +137,13 @@ report_judge(const struct run_report *r, struct arena *a,
             report_judge_checker(r, checker, a, &reasons[count]) &&
             !(reasons[count].status == STATUS_UNKNOWN && report_never_began(r)))
             count++;
+        /* This remains if the checker's findings are all known. */
+        if (count < max && json_get_string(checker, "unchecked") != NULL)
+            reasons[count++] = (struct report_reason){
+                .status = STATUS_UNKNOWN,
+                .cause = CAUSE_CHECKER,
+                .name = json_get_text(checker, "checker"),
+                .text = json_get_text(checker, "unchecked")};
     }
     for (i = 0; i < r->evidence_count && count < max; i++) {
         const struct report_evidence *e = &r->evidence[i];

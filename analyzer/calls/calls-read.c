@@ -34,11 +34,20 @@ is_entry(const struct tree *t)
     return t->kind == TREE_MAP && t->count == 1;
 }
 
+static bool
+read_is_watched(const struct reading *r)
+{
+    return r->options->watch != NULL && !r->plain && !r->entries &&
+           !r->file.reading.literal;
+}
+
 static int
 read_record(void *arg, const struct record *r, struct error *err)
 {
     struct reading *reading = arg;
 
+    if (read_is_watched(reading))
+        reading->options->watch(reading->options->watch_arg, r, err);
     reading->calls->from_empty = reading->file.from_empty;
     if (is_entry(r->value) && r->value->items[1].kind == TREE_NIL)
         reading->asked |=
@@ -96,6 +105,8 @@ read_once(struct reading *r, const char *path, const char *from,
     status = format_read(path, from, ret_format, &r->file,
                          r->plain || r->entries ? read_changed : read_record, r,
                          err);
+    if (status == 0 && read_is_watched(r))
+        options.watch(options.watch_arg, NULL, err);
     r->calls->from_empty = r->file.from_empty;
     r->calls->binary = status == 0 && *ret_format == &format_ordeal;
     r->calls->reading = r->file.reading;

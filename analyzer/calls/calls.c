@@ -28,6 +28,7 @@
 
 #include "analyzer/calls/column.h"
 #include "analyzer/calls/decode.h"
+#include "analyzer/calls/echo.h"
 #include "analyzer/calls/keying.h"
 #include "analyzer/calls/txn-level.h"
 #include "analyzer/calls/txn.h"
@@ -86,6 +87,7 @@ struct building {
     uint64_t cell_mask, cell_count;
     unsigned cell_shift;
     struct unused *unused;
+    struct echoes echoes;
 };
 
 /* ---- columns ---- */
@@ -253,6 +255,15 @@ calls_new(const struct calls_options *options, struct error *err)
     c->lenient = options->lenient;
     c->unread.allowed = options->leave_unread && model->answering != NULL;
     c->keying = options->bare ? KEYING_BARE : KEYING_UNSEEN;
+    if (c->reading.version_order != NULL &&
+        (!model_has_transactions(model) || model->step != NULL)) {
+        error_set(err, ERROR_CONFIG,
+                  "--version-order needs --model rw-register or list-append, "
+                  "not '%s'",
+                  model->name);
+        calls_free(c);
+        return NULL;
+    }
     if (options->initial != NULL) {
         int status = -1;
 
@@ -302,6 +313,7 @@ calls_free(struct calls *c)
         COLUMN_FREE(c->position, c->cap);
     free(c->lists);
     free(c->failed);
+    free(c->mismatch);
     map_release(&c->clients);
     values_free(c->values);
     building_free(c->building);
@@ -946,6 +958,12 @@ attempt_end(struct calls *c, struct slot *s, const struct record *end,
         (ok != NULL || o.decoded != DECODED_DROP))
         unused_look(&c->building->unused, c, &s->invoke, ok, &o.call,
                     c->invoke[s->row]);
+    if (ok != NULL)
+        echo_compare(&c->building->echoes, c, invoke, ok, &o.call);
+    if (invoke->final)
+        c->failed_final_line = ok != NULL ? 0 : calls_line(invoke->line);
+    c->failures +=
+        failed && (o.decoded == DECODED_DROP || c->model->step == NULL);
     if (c->lenient && attempt_weaken(c, invoke, end, &o, err) < 0)
         return -1;
     if (failed && end->attempt_only)
@@ -1114,6 +1132,11 @@ calls_finish(struct calls *c, struct error *err)
     for (uint32_t i = 0; i < open; i++)
         if (attempt_end(c, &b->slots[i], NULL, 0, err) < 0)
             return line_wrap(b->slots[i].invoke.line, err);
+    if (c->reading.version_order != NULL && c->position == NULL)
+        return error_set(err, ERROR_CONFIG,
+                         " --version-order: no completion has the field '%s'",
+                         c->reading.version_order);
+    echo_finish(&b->echoes, c);
     unused_settle(b->unused, c);
     model_passed_settle(c);
     calls_compact(c);

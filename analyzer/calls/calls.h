@@ -80,6 +80,11 @@ struct calls {
     struct record_reading reading;
     const char *remark;   /* what the model assumed, for people; or NULL */
     const char *unproven; /* why the verdict cannot be valid; or NULL */
+    char
+        *mismatch; /* names a response that differs from its request; or NULL */
+    uint32_t failures; /* attempts that certainly did not happen */
+    uint32_t
+        failed_final_line; /* of a final read behind which none succeeded */
     bool changed, change_failed; /* some change has succeeded, or has not */
     bool change_open;            /* one has an unknown outcome */
     struct unjudged unjudged;
@@ -130,6 +135,10 @@ struct calls_options {
     /* Answers that one of model_ops.answering may understand are noted in
      * calls.unread: the caller must see to them. */
     bool leave_unread;
+    /* Also gets the records of calls_read, and NULL behind the last. Optional.
+     */
+    record_sink *watch;
+    void *watch_arg;
     bool bare; /* values carry no keys, though the first seemed to (keying.h) */
 };
 

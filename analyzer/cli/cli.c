@@ -18,6 +18,7 @@
 #include "analyzer/checkers/report.h"
 #include "analyzer/cli/bundle-look.h"
 #include "analyzer/cli/join.h"
+#include "analyzer/cli/progress-line.h"
 #include "analyzer/cli/sources.h"
 #include "analyzer/formats/formats.h"
 #include "analyzer/judge/judge-model.h"
@@ -157,6 +158,8 @@ cli_apply(struct cli *cli)
     /* Copied from an error or from a history it may have its colon. */
     for (const char **name = cli->ignored.items; *name != NULL; name++)
         *name += **name == ':';
+    if (o->version_order != NULL)
+        o->version_order += *o->version_order == ':';
     o->checkers = cli->checkers.count > 0 ? cli->checkers.items : NULL;
     o->ignore = cli->ignored.count > 0 ? cli->ignored.items : NULL;
     o->knossos = strcmp(cli->semantics, "knossos") == 0;
@@ -208,6 +211,9 @@ cli_parse(struct cli *cli, int argc, char **argv, int *ret_count,
          "default) or knossos (it tells nothing)"},
         {"initial", 0, OPTION_STRING, &o->initial, "VALUE",
          "what the state begins with (default: the model's)"},
+        {"version-order", 0, OPTION_STRING, &o->version_order, "FIELD",
+         "the field with each transaction's commit timestamp or revision, "
+         "which orders the writes to a key"},
         {"negative-balances", 0, OPTION_FLAG, &o->overdrafts, NULL,
          "a bank whose accounts may be overdrawn"},
         {"ignore", 0, OPTION_LIST, &cli->ignored, "FIELD",
@@ -403,6 +409,7 @@ cli_check_source(void *arg, const struct source *s)
 {
     struct cli *cli = arg;
     struct analyzer_options options = cli->options;
+    struct progress_line line;
     struct bundle_look look;
     json_t *result = NULL, *only;
     struct error err = {0};
@@ -415,7 +422,11 @@ cli_check_source(void *arg, const struct source *s)
     bundle_look_init(&look, s->path);
     bundle_look_warn(&look, s->name, stderr);
     options.recorded = look.checkers;
-    if (analyzer_run(s->path, &options, &result, &err) < 0) {
+    progress_line_start(&line);
+    options.progress = &line.progress;
+    int status = analyzer_run(s->path, &options, &result, &err);
+    progress_line_stop(&line);
+    if (status < 0) {
         cli_fail(cli, s, &err);
     } else {
         bundle_look_add(&look, cli->options.checkers == NULL, result);

@@ -89,6 +89,16 @@ decision_release(struct decision *d)
     memset(d, 0, sizeof(*d));
 }
 
+struct decision *
+survey_add(struct survey *s)
+{
+    struct decision **at = &s->examples;
+
+    while (*at != NULL)
+        at = &(*at)->more;
+    return *at = xcalloc(1, sizeof(**at));
+}
+
 void
 engine_decide(const struct engine_ops *e, const struct problem *p,
               struct budget *b, struct decision *ret)

@@ -24,6 +24,7 @@
 
 #include "analyzer/anomaly.h"
 #include "analyzer/calls/model.h"
+#include "analyzer/progress.h"
 #include "analyzer/verdict.h"
 #include "base/clock.h"
 
@@ -43,9 +44,10 @@ problem_call(const struct problem *p, uint32_t i)
 
 struct budget {
     struct clock *clock;
-    int64_t deadline_ns; /* absolute */
-    size_t memory_bytes; /* cap */
-    atomic_bool *cancel; /* or NULL */
+    int64_t deadline_ns;             /* absolute */
+    size_t memory_bytes;             /* cap */
+    atomic_bool *cancel;             /* or NULL */
+    struct check_progress *progress; /* or NULL */
     /* Steps after which it has expired too, so that what comes of it does not
      * depend on how busy the machine is; 0: as many as there is time for. */
     uint64_t steps_max;
@@ -105,6 +107,9 @@ struct decision {
     enum anomaly anomaly;  /* INVALID; FOUND_NONE: the engine cannot name it */
     uint32_t key;          /* INVALID, by check_calls: that of the problem */
     struct decision *more; /* INVALID: the next distinct anomaly, or NULL */
+    /* INVALID: what released signatures call it, if that is another name. */
+    enum anomaly former;
+    const char *former_suffix;
     /* INVALID, of transactions. */
     struct decision_txn {
         const char *suffix; /* of the anomaly: "-realtime"; NULL: none */
@@ -142,6 +147,15 @@ struct decision {
 
 void decision_release(struct decision *d);
 
+/* The anomalies of a problem, also those behind its first wrong response. */
+struct survey {
+    struct decision *examples; /* a list through 'more' */
+    bool *wrong_reads;         /* by call */
+};
+
+/* Appends a zeroed example. */
+struct decision *survey_add(struct survey *s);
+
 struct engine_ops {
     const char *name, *description; /* one line */
     /* It also decides calls of many keys in one problem (without a key of its
@@ -153,6 +167,10 @@ struct engine_ops {
      * others says who answered). */
     void (*decide)(const struct problem *p, struct budget *b,
                    struct decision *ret);
+    /* Optional. Adds an example of each anomaly that one pass finds. Returns
+     * true if there is no other; else marks the reads that it found wrong. */
+    bool (*survey)(const struct problem *p, struct budget *b,
+                   struct survey *ret);
 };
 
 /* Runs one engine with the contract checked. */
@@ -186,6 +204,7 @@ extern const struct engine_ops engine_portfolio;
 
 /* Exact ones. */
 extern const struct engine_ops engine_register; /* zones: unique values */
+extern const struct engine_ops engine_chains;   /* and compare-and-set */
 extern const struct engine_ops engine_queue, engine_stack, engine_set;
 extern const struct engine_ops engine_queue_pairs,
     engine_stack_frames; /* repeated values */

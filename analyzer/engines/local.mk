@@ -3,6 +3,9 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/exact/bank.c \
 	%D%/search/brute.c \
 	%D%/search/configurations.c \
+	%D%/exact/chains.c %D%/exact/chains.h \
+	%D%/exact/chains-order.c \
+	%D%/exact/chains-witness.c \
 	%D%/exact/container.c %D%/exact/container.h \
 	%D%/exact/counter-totals.c %D%/exact/counter-totals.h \
 	%D%/exact/counter.c \
@@ -41,6 +44,8 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/txn/txn-events.c %D%/txn/txn-events.h \
 	%D%/txn/txn-graph.c %D%/txn/txn-graph.h \
 	%D%/txn/txn-infer.c \
+	%D%/txn/txn-lost.c %D%/txn/txn-lost.h \
+	%D%/txn/txn-versions.c %D%/txn/txn-versions.h \
 	%D%/txn/txn-orders.c \
 	%D%/txn/txn-replay.c \
 	%D%/txn/txn-run.c %D%/txn/txn-run.h \

@@ -222,6 +222,10 @@ explain_certificate(const struct calls *c, const struct check_result *r,
     }
     if (c->reading.by_time)
         fputs(",\n \"by-time\": true", out);
+    if (c->reading.version_order != NULL) {
+        fputs(",\n \"version-order\": ", out);
+        put_string(out, c->reading.version_order);
+    }
     if (c->reading.literal)
         fputs(",\n \"literal\": true", out);
     if (c->unjudged.names[0] != '\0') {

@@ -38,19 +38,21 @@
 #define PROOF_STEPS_PER_CALL 400
 /* How long the anomalies of further invalid parts are looked for. */
 #define OTHER_PARTS_NS (20 * NS_PER_S)
-/* The same for those behind wrong reads, and how many of a part are skipped. */
-#define BEHIND_READS_NS (3 * NS_PER_S)
-#define BEHIND_READS_MAX 8
+/* The same for those behind wrong reads. */
+#define BEHIND_READS_NS (5 * NS_PER_S)
+/* So many of a part's wrong reads are taken in their order, which costs more.
+ */
+#define BEHIND_READS_ORDERED 8
 
 struct judged {
     enum verdict verdict;
-    bool ordered;
+    bool noted, ordered;
     uint32_t *order, order_count;
 };
 
 struct check {
     const struct calls *c;
-    const struct check_options *options;
+    struct check_options options;
     struct check_result *ret;
     struct clock *clock;
     int64_t begin_ns, deadline_ns;
@@ -64,6 +66,7 @@ struct check {
     uint32_t worst;         /* part of ret->decision, or none */
     uint32_t worst_rank;    /* check_shown_at() of that decision */
     bool has_worst;
+    bool exact_only; /* no search may use up the time of other parts yet */
 };
 
 static struct budget
@@ -72,9 +75,10 @@ check_budget(struct check *k)
     return (struct budget){
         .clock = k->clock,
         .deadline_ns = k->deadline_ns,
+        .progress = k->options.progress,
         .memory_bytes = k->memory_bytes / k->jobs,
-        .cancel = k->options->stop != NULL ? (atomic_bool *)k->options->stop
-                                           : &k->never,
+        .cancel = k->options.stop != NULL ? (atomic_bool *)k->options.stop
+                                          : &k->never,
     };
 }
 
@@ -181,7 +185,8 @@ part_decide(struct check *k, const struct problem *p, struct decision *ret)
     const struct model_ops *m = p->calls->model;
     const struct engine_ops *const general[] = {&engine_witness,
                                                 &engine_portfolio, NULL};
-    const struct engine_ops *const *const lists[] = {m->exact, general};
+    const struct engine_ops *const *const lists[] = {
+        m->exact, k->exact_only ? NULL : general};
 
     *ret = (struct decision){.verdict = VERDICT_UNKNOWN, .engine = "none"};
     snprintf(ret->reason, sizeof(ret->reason),
@@ -232,7 +237,7 @@ check_shown_at(const struct calls *c, const struct decision *d)
 static bool
 check_drops_reads(const struct check *k)
 {
-    return k->options->all_anomalies && k->c->from_empty &&
+    return k->options.all_anomalies && k->c->from_empty &&
            k->c->model->pure != NULL && k->c->model->touches == NULL;
 }
 
@@ -245,7 +250,8 @@ part_rewind(struct check *k, const struct problem *p, struct decision *d)
     const struct engine_ops *const *e = c->model->exact;
     uint32_t low = 0, high = check_shown_at(c, d);
 
-    if (d->verdict != VERDICT_INVALID || e == NULL || !check_drops_reads(k))
+    if (d->verdict != VERDICT_INVALID || e == NULL || d->culprit != 0 ||
+        !check_drops_reads(k))
         return;
     while (*e != NULL && strcmp((*e)->name, d->engine) != 0)
         e++;
@@ -300,6 +306,11 @@ check_note(struct check *k, uint32_t part, struct decision *d)
     struct judged *j = &k->judged[part];
     uint32_t rank = check_shown_at(k->c, d);
 
+    if (k->options.progress != NULL) {
+        k->options.progress->decided += d->verdict != VERDICT_UNKNOWN;
+        k->options.progress->invalid += d->verdict == VERDICT_INVALID;
+    }
+    j->noted = true;
     j->verdict = d->verdict;
     j->ordered = d->verdict == VERDICT_VALID && d->order != NULL;
     j->order = d->order;
@@ -336,18 +347,25 @@ check_thread(void *arg)
         }
         const struct problem *p = &k->ret->parts.problems[part];
         struct decision d;
+        if (k->judged[part].noted)
+            continue;
         part_decide(k, p, &d);
         part_rewind(k, p, &d);
-        check_note(k, part, &d);
+        if (k->exact_only && d.verdict == VERDICT_UNKNOWN)
+            decision_release(&d);
+        else
+            check_note(k, part, &d);
     }
 }
 
 static void
-check_parts(struct check *k)
+check_parts(struct check *k, bool exact_only)
 {
     pthread_t threads[CHECK_JOBS_MAX];
     unsigned started = 0;
 
+    k->exact_only = exact_only;
+    k->next = 0;
     while (started + 1 < k->jobs &&
            pthread_create(&threads[started], NULL, check_thread, k) == 0) {
         started++;
@@ -443,7 +461,7 @@ check_prove_part(struct check *k)
     if (!check_holds_core(&r->problem, d)) {
         check_problem_of_core(r);
     }
-    if (!k->options->no_shrink && d->core_count > 0 && d->core_firm == NULL) {
+    if (!k->options.no_shrink && d->core_count > 0 && d->core_firm == NULL) {
         /* Half of what is left: the second opinion needs time too. */
         int64_t left_ns = k->deadline_ns - clock_now_ns(k->clock);
         struct budget b = check_budget(k);
@@ -456,7 +474,7 @@ check_prove_part(struct check *k)
     if (d->verdict != VERDICT_INVALID) {
         r->invalid_parts--;
         r->unknown_parts++;
-    } else if (!k->options->no_shrink) {
+    } else if (!k->options.no_shrink) {
         explain_words(&r->problem, d);
     }
 }
@@ -587,9 +605,10 @@ check_other_parts(struct check *k)
     }
 }
 
-/* Adopts one violation of the part. If a read completes it, returns true and
- * removes that read and its later repeats from 'members', which are p's. */
-static bool
+/* Adopts one violation of the part. If a read completes it, removes that read
+ * and its later repeats from 'members', which are p's, and returns INVALID.
+ * UNKNOWN: the check cannot go on. */
+static enum verdict
 check_skip_read(struct check *k, struct problem *p, uint32_t *members,
                 bool rewind)
 {
@@ -602,9 +621,11 @@ check_skip_read(struct check *k, struct problem *p, uint32_t *members,
         part_rewind(k, p, d);
     if (d->verdict != VERDICT_INVALID || !check_name(k, p, d) ||
         part_culprit(c, d) == 0) {
+        bool valid = d->verdict == VERDICT_VALID;
+
         decision_release(d);
         free(d);
-        return false;
+        return valid ? VERDICT_VALID : VERDICT_UNKNOWN;
     }
     read = part_culprit(c, d) - 1;
     check_adopt(k, p, d);
@@ -616,29 +637,74 @@ check_skip_read(struct check *k, struct problem *p, uint32_t *members,
             c->a[call] != c->a[read] || c->result[call] != c->result[read])
             members[p->count++] = call;
     }
-    return c->model->pure(c, read) && p->count > 0;
+    return c->model->pure(c, read) ? VERDICT_INVALID : VERDICT_UNKNOWN;
 }
 
-/* A wrong read leaves the state defined, so the check of its part can go on.
- * The first round takes the engine's own violation, however late it is. */
+/* Adopts what the exact engines find in one pass. Returns whether that is all.
+ */
+static bool
+check_survey(struct check *k, const struct problem *p, bool *wrong_reads)
+{
+    bool whole = false;
+
+    for (const struct engine_ops *const *e = k->c->model->exact;
+         e != NULL && *e != NULL && !whole; e++) {
+        struct survey found = {.wrong_reads = wrong_reads};
+        struct budget b = check_budget(k);
+
+        whole = (*e)->survey != NULL && (*e)->survey(p, &b, &found);
+        for (struct decision *d = found.examples; d != NULL; d = d->more) {
+            d->engine = (*e)->name;
+            if (d->anomaly == FOUND_NONE || check_place(k, d) != NULL)
+                check_name(k, p, d);
+        }
+        check_adopt(k, p, found.examples);
+    }
+    return whole;
+}
+
+/* Skips wrong reads until the rest of the part is valid, and returns whether it
+ * got there. The first round takes the engine's own violation, however late. */
+static bool
+check_to_the_end(struct check *k, struct problem p, const bool *wrong_reads)
+{
+    CLEANUP_FREE uint32_t *members = xcalloc(p.count, sizeof(*members));
+    enum verdict verdict = VERDICT_INVALID;
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < p.count; i++)
+        if (!wrong_reads[problem_call(&p, i)])
+            members[count++] = problem_call(&p, i);
+    p.members = members;
+    p.count = count;
+    for (unsigned n = 0; verdict == VERDICT_INVALID && p.count > 0 &&
+                         clock_now_ns(k->clock) < k->deadline_ns;
+         n++)
+        verdict =
+            check_skip_read(k, &p, members, n > 0 && n <= BEHIND_READS_ORDERED);
+    return verdict == VERDICT_VALID || p.count == 0;
+}
+
+/* A wrong read leaves the state defined, so the check of its part can go on. */
 static void
 check_behind_reads(struct check *k)
 {
+    const struct parts *parts = &k->ret->parts;
+
+    if (!check_drops_reads(k))
+        return;
+    CLEANUP_FREE bool *wrong_reads = xcalloc(k->c->count, sizeof(bool));
+    CLEANUP_FREE bool *done = xcalloc(parts->count, sizeof(bool));
+
+    for (uint32_t i = 0; i < parts->count; i++)
+        done[i] = k->judged[i].verdict != VERDICT_INVALID ||
+                  check_survey(k, &parts->problems[i], wrong_reads);
     int64_t until_ns = clock_now_ns(k->clock) + BEHIND_READS_NS;
 
     k->deadline_ns = until_ns < k->deadline_ns ? until_ns : k->deadline_ns;
-    for (uint32_t i = 0; check_drops_reads(k) && i < k->ret->parts.count; i++) {
-        struct problem p = k->ret->parts.problems[i];
-        CLEANUP_FREE uint32_t *members = xcalloc(p.count, sizeof(*members));
-        bool more = k->judged[i].verdict == VERDICT_INVALID;
-
-        for (uint32_t n = 0; more && n < p.count; n++)
-            members[n] = problem_call(&p, n);
-        p.members = members;
-        for (unsigned n = 0; more && n <= BEHIND_READS_MAX; n++)
-            more = clock_now_ns(k->clock) < k->deadline_ns &&
-                   check_skip_read(k, &p, members, n > 0);
-    }
+    for (uint32_t i = 0; i < parts->count; i++)
+        k->ret->abandoned_parts +=
+            !done[i] && !check_to_the_end(k, parts->problems[i], wrong_reads);
 }
 
 /* ---- merging orders ---- */
@@ -802,8 +868,8 @@ check_contradiction(const struct calls *c, struct check_result *r)
 static unsigned
 check_jobs(const struct check *k)
 {
-    long jobs = k->options->jobs > 0 ? (long)k->options->jobs
-                                     : sysconf(_SC_NPROCESSORS_ONLN);
+    long jobs = k->options.jobs > 0 ? (long)k->options.jobs
+                                    : sysconf(_SC_NPROCESSORS_ONLN);
     long useful = (long)(k->c->count / CALLS_PER_THREAD) + 1;
 
     if (jobs > useful) {
@@ -822,10 +888,17 @@ check_judge(struct check *k)
 {
     struct check_result *r = k->ret;
 
-    k->judged = xcalloc((size_t)r->parts.count + 1, sizeof(*k->judged));
+    k->judged = arena_alloc(&r->arena,
+                            ((size_t)r->parts.count + 1) * sizeof(*k->judged));
     k->jobs = check_jobs(k);
     pthread_mutex_init(&k->lock, NULL);
-    check_parts(k);
+    if (k->options.progress != NULL) {
+        k->options.progress->parts = r->parts.count;
+        k->options.progress->decided = k->options.progress->invalid = 0;
+    }
+    if (r->parts.count > 1)
+        check_parts(k, true);
+    check_parts(k, false);
     pthread_mutex_destroy(&k->lock);
     k->jobs = 1;
     r->problem = r->parts.problems[k->worst];
@@ -835,21 +908,32 @@ check_judge(struct check *k)
             check_together(k);
         }
     }
-    if (r->decision.verdict == VERDICT_INVALID) {
-        check_prove_invalid(k);
+    r->verdict = r->decision.verdict;
+    for (uint32_t i = 0; i < r->parts.count; i++) {
+        free(k->judged[i].order);
     }
+    r->pending = memcpy(arena_alloc(&r->arena, sizeof(*k)), k, sizeof(*k));
+}
+
+void
+check_explain(struct check_result *r)
+{
+    struct check *k = TAKE(r->pending);
+
+    if (k == NULL || r->verdict != VERDICT_INVALID)
+        return;
+    k->ret = r;
+    check_progress_enter(k->options.progress, CHECK_EXPLAINING);
+    check_prove_invalid(k);
     r->verdict = r->decision.verdict;
     for (struct decision *d = &r->decision; d != NULL; d = d->more) {
         d->key = r->problem.key;
     }
-    if (r->verdict == VERDICT_INVALID && k->options->all_anomalies) {
+    if (r->verdict == VERDICT_INVALID && k->options.all_anomalies) {
         check_other_parts(k);
         check_behind_reads(k);
     }
-    for (uint32_t i = 0; i < r->parts.count; i++) {
-        free(k->judged[i].order);
-    }
-    free(k->judged);
+    r->elapsed_ns = clock_now_ns(k->clock) - k->begin_ns;
 }
 
 /* Nothing ran, or nothing was read: that is not green.  Operations that all
@@ -866,13 +950,14 @@ check_nothing(struct check_result *r)
 }
 
 void
-check_calls(const struct calls *c, const struct check_options *options,
-            struct check_result *ret)
+check_decide(const struct calls *c, const struct check_options *options,
+             struct check_result *ret)
 {
-    struct check k = {.c = c, .options = options, .ret = ret};
+    struct check k = {.c = c, .options = *options, .ret = ret};
 
     memset(ret, 0, sizeof(*ret));
     arena_init(&ret->arena);
+    check_progress_enter(options->progress, CHECK_DECIDING);
     k.clock = clock_monotonic();
     k.begin_ns = clock_now_ns(k.clock);
     k.deadline_ns =
@@ -894,6 +979,14 @@ check_calls(const struct calls *c, const struct check_options *options,
         check_judge(&k);
     }
     ret->elapsed_ns = clock_now_ns(k.clock) - k.begin_ns;
+}
+
+void
+check_calls(const struct calls *c, const struct check_options *options,
+            struct check_result *ret)
+{
+    check_decide(c, options, ret);
+    check_explain(ret);
 }
 
 void

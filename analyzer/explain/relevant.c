@@ -362,6 +362,39 @@ relevant_stakes(const struct problem *p, uint8_t *role)
     return !s.all;
 }
 
+/* Any write that overlaps the firm calls may explain a refusal. For the older
+ * values that no call names, the initial one stands in. False: it cannot,
+ * because a firm call expects it. */
+static bool
+relevant_to_refusals(const struct problem *p, uint8_t *role, struct map *s)
+{
+    const struct calls *c = p->calls;
+    uint32_t initial = c->initial == VALUE_ABSENT ? VALUE_NIL : c->initial;
+    uint32_t from = CALL_OPEN, to = 0;
+
+    for (uint32_t i = 0; i < p->count; i++) {
+        uint32_t call = problem_call(p, i);
+
+        if (role[i] != SUPPOSED_FIRM) {
+            role[i] = SUPPOSED_OUT;
+            continue;
+        }
+        relevant_name(c, call, s);
+        from = c->invoke[call] < from ? c->invoke[call] : from;
+        to = c->complete[call] > to ? c->complete[call] : to;
+    }
+    if (seen_has(s, initial))
+        return false;
+    for (uint32_t i = 0; i < p->count; i++) {
+        uint32_t call = problem_call(p, i);
+
+        if (c->complete[call] >= from && c->invoke[call] <= to &&
+            !c->model->pure(c, call))
+            relevant_name(c, call, s);
+    }
+    return true;
+}
+
 void
 relevant_maybes(const struct problem *p, uint8_t *role)
 {
@@ -388,6 +421,8 @@ relevant_maybes(const struct problem *p, uint8_t *role)
         all = relevant_to_all(c, call) &&
               (firm || c->function[call] == REGISTER_APPEND);
     }
+    if (all && c->model == &model_cas_register)
+        all = !relevant_to_refusals(p, role, &s);
     if (all)
         relevant_all(p, role);
     /* In one direction, a chain of compare-and-sets takes a pass per link. */

@@ -6,7 +6,8 @@
  * the history remains one without them.
  *
  *   registers       a value is put there by a call that names it; except
- *                   that a refused compare-and-set may be due to any value
+ *                   that a refused compare-and-set may be due to any
+ *                   concurrent write
  *   queue, stack,   each value has a life of its own; taking all calls of a
  *   set             value away leaves the order of the others (linearizability-
  *                   preserving values, Lee and Mathur, OOPSLA 2025)

@@ -599,7 +599,7 @@ shrink_earlier(struct shrink *sh, struct context *x, struct decision *d)
         return false;
     shrink_store(sh, x, d);
     d->headline[0] = '\0';
-    d->anomaly = FOUND_NONE;
+    d->anomaly = d->former = FOUND_NONE;
     d->culprit = 0;
     return true;
 }

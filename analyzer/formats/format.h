@@ -82,6 +82,7 @@ record_function(const char *name)
 struct record_reading {
     const char *const *ignore; /* --ignore, NULL-terminated */
     const char *split;         /* unknown fields that name the object */
+    const char *version_order; /* the field that gives record.position */
     bool by_time;              /* deliver records in the order of their times */
     bool literal; /* an op map's 'value' is the value, whatever it holds and
                      whatever stands beside it */

@@ -165,7 +165,9 @@ op_map_pick_other(const struct tree *key, const struct tree *value,
             : op_map_meaning(key->text);
     enum record_type type;
 
-    if (meaning == KEY_NOTHING)
+    if (meaning == KEY_NOTHING ||
+        (s->file != NULL && s->file->reading.version_order != NULL &&
+         tree_is(key, s->file->reading.version_order)))
         return;
     /* A literal reading keeps an explicit nil. */
     if (s->file != NULL && found[KEY_VALUE] != NULL &&
@@ -587,6 +589,21 @@ op_map_enum(struct op_map_scratch *s, const struct tree **found,
     ret->value = inner[KEY_VALUE] != NULL ? inner[KEY_VALUE] : &s->nil;
 }
 
+/* Reads the commit timestamp or revision that --version-order names. */
+static enum op_map_status
+op_map_version(const struct tree *map, struct op_map_scratch *s,
+               struct record *ret)
+{
+    const char *name = s->file->reading.version_order;
+    const struct tree *version = name == NULL ? NULL : tree_get(map, name);
+
+    if (ret->type != RECORD_OK || tree_is_nil(version) ||
+        op_map_u64(version, &ret->position))
+        return OP_MAP_RECORD;
+    return op_map_wrong(
+        s, "--version-order: '%.40s' is not an integer from 0 to 2^64", name);
+}
+
 enum op_map_status
 op_map_record(const struct tree *map, struct op_map_scratch *s,
               struct record *ret)
@@ -642,7 +659,9 @@ op_map_record(const struct tree *map, struct op_map_scratch *s,
     op_map_refused(found[KEY_SUCCESS], ret);
     if (op_map_compared(ret, s->compared))
         ret->value = s->compared;
-    return op_map_identity(found, s, ret);
+    return op_map_identity(found, s, ret) == OP_MAP_ERROR
+               ? OP_MAP_ERROR
+               : op_map_version(map, s, ret);
 }
 
 /* By its fields, whatever they are called. */

@@ -46,6 +46,7 @@ struct values {
     uint64_t mask;   /* cells - 1 */
     uint32_t *stack; /* words of the lists being numbered */
     uint32_t stack_count, stack_cap;
+    bool numeric_text;
     struct arena arena;
 };
 
@@ -275,8 +276,10 @@ values_text(struct values *v, const char *text, size_t len)
     struct value_entry e = {.kind = ENTRY_TEXT, .text = text};
     int64_t n;
 
-    if (text_to_int(text, len, &n))
+    if (text_to_int(text, len, &n)) {
+        v->numeric_text = true;
         return values_int(v, n);
+    }
     assert(len <= ENTRY_COUNT_MAX);
     e.count = (uint32_t)len & ENTRY_COUNT_MAX;
     return values_intern(v, &e, bytes_hash(text, len, 0));
@@ -363,6 +366,12 @@ values_entry(const struct values *v, uint32_t number)
     uint32_t i = number - VALUE_SMALL_MAX - 1;
 
     return number <= VALUE_SMALL_MAX || i >= v->count ? NULL : &v->entries[i];
+}
+
+bool
+values_have_numeric_text(const struct values *v)
+{
+    return v->numeric_text;
 }
 
 bool

@@ -38,6 +38,9 @@ uint32_t values_number(struct values *v, const struct tree *t);
 uint32_t values_int(struct values *v, int64_t n);
 uint32_t values_text(struct values *v, const char *text, size_t len);
 
+/* Returns whether some text has been numbered as the integer that it spells. */
+bool values_have_numeric_text(const struct values *v);
+
 bool values_to_int(const struct values *v, uint32_t number, int64_t *ret);
 const char *values_to_text(const struct values *v, uint32_t number,
                            size_t *ret_len);

@@ -175,14 +175,18 @@ findings_add_anomaly(struct findings *f, const char *id, const json_t *witness)
     const struct anomaly_info *info = anomaly_info(a);
     CLEANUP_FREE char *whole = xasprintf(
         "%s%s%s%s", bare, linearizable ? ", " : ": ", info->signature, suffix);
+    CLEANUP_FREE char *former =
+        xasprintf("%s%s %s", bare, linearizable ? "," : ":",
+                  json_get_text(witness, "former"));
     enum rank rank;
     const char *name = anomaly_name(id, &rank);
 
     f->setting = linearizable ? NULL : findings_setting(a);
     findings_append(
         f, a == FOUND_NONE || names_alike(f->checker, id) ? bare : whole,
-        info->released != NULL && names_have(info->released, family) ? whole
-                                                                     : bare,
+        json_object_get(witness, "former") != NULL                     ? former
+        : info->released != NULL && names_have(info->released, family) ? whole
+                                                                       : bare,
         name != NULL ? name : info->signature, witness);
 }
 

@@ -15,8 +15,11 @@
 #include "analyzer/judge/judge-model.h"
 #include "analyzer/models/registry.h"
 
-/* Enough to have seen each function of a mixed load. */
-#define GUESS_RECORDS_MAX 20000
+/* The first guess needs only these records. The reading by its model shows the
+ * rest to guess_watch, so that a long file is seldom parsed twice. */
+#define GUESS_RECORDS_FIRST 20000
+/* Of each shape, so many further records are looked at. */
+#define GUESS_RECORDS_PER_SHAPE 1000
 #define GUESS_FUNCTIONS_MAX 32
 #define GUESS_NAME_MAX 48
 
@@ -53,6 +56,10 @@ struct guess {
     char names[GUESS_FUNCTIONS_MAX][GUESS_NAME_MAX];
     unsigned count, records, looks;
     bool invoked, stopped;
+    bool whole; /* it has seen the end of the file */
+    const struct format_ops *format;
+    struct map shapes;
+    uint32_t shape_counts[1024];
     bool asked;    /* reads are invoked with [key nil] */
     bool numbered; /* locks are asked for with a number, which answers repeat */
 };
@@ -221,21 +228,16 @@ guess_answer(struct guess *g, const struct record *r)
                                                           : 0u;
 }
 
-static int
-guess_add(void *arg, const struct record *r, struct error *err)
+static void
+guess_look(struct guess *g, const struct record *r)
 {
-    struct guess *g = arg;
     unsigned i = 0;
 
-    if (g->records++ == GUESS_RECORDS_MAX || g->file.model != NULL) {
-        g->stopped = true;
-        return error_set(err, ERROR_CONFIG, "enough");
-    }
     if (r->type == RECORD_OK)
         guess_answer(g, r);
     g->invoked |= r->type == RECORD_INVOKE;
     if (r->type != RECORD_INVOKE && g->invoked)
-        return 0;
+        return;
     g->asked |= g->invoked && guess_is_pair(r->value) &&
                 r->value->items[1].kind == TREE_NIL &&
                 names_have(NAMES_READ, r->function);
@@ -259,6 +261,57 @@ guess_add(void *arg, const struct record *r, struct error *err)
     if (i == g->count && i < GUESS_FUNCTIONS_MAX)
         snprintf(g->names[g->count++], GUESS_NAME_MAX, "%s", r->function);
     guess_micro_operations(g, r->value);
+}
+
+static int
+guess_add(void *arg, const struct record *r, struct error *err)
+{
+    struct guess *g = arg;
+
+    if (g->records++ == GUESS_RECORDS_FIRST || g->file.model != NULL) {
+        g->stopped = true;
+        return error_set(err, ERROR_CONFIG, "enough");
+    }
+    guess_look(g, r);
+    return 0;
+}
+
+/* Hashes the kinds of a value and of its first items, and the initials of the
+ * names of micro-operations. */
+static uint64_t
+guess_shape(const struct tree *t, unsigned depth)
+{
+    uint64_t shape = t->kind;
+
+    if (depth == 2)
+        return tree_is_text(t) ? (uint8_t)t->text[0] : shape;
+    if (t->kind == TREE_MAP)
+        return shape + 8 * t->count;
+    for (uint32_t i = 0;
+         t->kind == TREE_LIST && i < t->count && i < (depth == 0 ? 3 : 1); i++)
+        shape = shape * 263 + guess_shape(&t->items[i], depth + 1);
+    return shape;
+}
+
+int
+guess_watch(void *arg, const struct record *r, struct error *err)
+{
+    struct guess *g = arg;
+    uint64_t function;
+    uint32_t shape;
+
+    (void)err;
+    g->whole |= r == NULL;
+    if (g->whole)
+        return 0;
+    function =
+        r->function_number ?: bytes_hash(r->function, strlen(r->function), 0);
+    shape = map_intern(&g->shapes,
+                       (struct id128){8 * function + 2 * r->type + r->final,
+                                      guess_shape(r->value, 0)});
+    if (shape >= ARRAY_LEN(g->shape_counts) ||
+        g->shape_counts[shape]++ < GUESS_RECORDS_PER_SHAPE)
+        guess_look(g, r);
     return 0;
 }
 
@@ -379,21 +432,15 @@ guess_fails(const struct guess *g, const char *path, struct error *err)
                      path, functions);
 }
 
-int
-model_guess(const char *path, const struct analyzer_options *o,
-            const struct model_ops *ret[MODEL_GUESSES_MAX], struct error *err)
+static int
+guess_choose(const struct guess *seen, const char *path,
+             const struct model_ops *ret[MODEL_GUESSES_MAX], struct error *err)
 {
-    CLEANUP_FREE struct guess *g = xcalloc(1, sizeof(*g));
-    const struct format_ops *format = NULL;
+    struct guess copy = *seen, *g = &copy; /* choosing changes the looks */
+    const struct format_ops *format = g->format;
     const char *names;
     unsigned count;
 
-    g->file.reading.ignore = o->ignore;
-    g->file.reading.limit = o->limit;
-    g->file.reading.joined = o->joined;
-    if (format_read(path, o->from, &format, &g->file, guess_add, g, err) < 0 &&
-        !g->stopped)
-        return -1;
     names = g->file.model != NULL ? g->file.model : guess_models(g);
     if (names == NULL)
         names = guess_plain(g);
@@ -406,4 +453,43 @@ model_guess(const char *path, const struct analyzer_options *o,
         (ret[0] == &model_mutex || ret[0] == &model_fenced_lock))
         ret[count++] = &model_lease;
     return count > 0 ? (int)count : guess_fails(g, path, err);
+}
+
+int
+guess_first(struct guess **ret_guess, const char *path,
+            const struct analyzer_options *o,
+            const struct model_ops *ret[MODEL_GUESSES_MAX], struct error *err)
+{
+    struct guess *g = *ret_guess = xcalloc(1, sizeof(*g));
+    int count;
+
+    g->file.reading.ignore = o->ignore;
+    g->file.reading.limit = o->limit;
+    g->file.reading.joined = o->joined;
+    if (format_read(path, o->from, &g->format, &g->file, guess_add, g, err) <
+            0 &&
+        !g->stopped)
+        return -1;
+    g->whole = !g->stopped || g->file.model != NULL;
+    count = guess_choose(g, path, ret, err);
+    return count > 0 ? count : guess_final(g, path, ret, err);
+}
+
+int
+guess_final(struct guess *g, const char *path,
+            const struct model_ops *ret[MODEL_GUESSES_MAX], struct error *err)
+{
+    if (!g->whole && format_read(path, g->format->name, &g->format, &g->file,
+                                 guess_watch, g, err) < 0)
+        return -1;
+    g->whole = true;
+    return guess_choose(g, path, ret, err);
+}
+
+void
+guess_free_p(struct guess **g)
+{
+    if (*g != NULL)
+        map_release(&(*g)->shapes);
+    free(*g);
 }

@@ -27,11 +27,12 @@
 
 /* The models that come into question; how many, or -1. */
 static int
-judge_choose(const char *path, const struct analyzer_options *o,
+judge_choose(struct guess **ret_guess, const char *path,
+             const struct analyzer_options *o,
              const struct model_ops *ret[MODEL_GUESSES_MAX], struct error *err)
 {
     if (o->model == NULL)
-        return model_guess(path, o, ret, err);
+        return guess_first(ret_guess, path, o, ret, err);
     ret[0] = model_find(o->model);
     if (ret[0] == NULL)
         return error_set(err, ERROR_CONFIG,
@@ -51,6 +52,7 @@ judge_reading(const struct analyzer_options *o, const struct model_ops *model,
                                   .guessed = guessed,
                                   .reading.ignore = o->ignore,
                                   .reading.limit = o->limit,
+                                  .reading.version_order = o->version_order,
                                   .reading.joined = o->joined,
                                   .reading.by_time = o->joined,
                                   .reading.unversioned =
@@ -65,7 +67,10 @@ judge_read(struct judgement *j, const struct model_ops *model,
     struct calls_options options = judge_reading(j->options, model, j->guessed);
     int64_t started = clock_now_ns(clock_monotonic());
 
+    check_progress_enter(j->options->progress, CHECK_READING);
     options.leave_unread = true;
+    options.watch = j->guess == NULL ? NULL : guess_watch;
+    options.watch_arg = j->guess;
     j->calls = calls_read(&options, j->path, j->options->from, &j->format, err);
     j->read_ns = clock_now_ns(clock_monotonic()) - started;
     if (j->calls == NULL)
@@ -93,12 +98,22 @@ judge_check(struct judgement *j)
         /* The catalog lists those of transactions. */
         .all_anomalies =
             !j->no_shrink && !model_has_transactions(j->calls->model),
+        .progress = j->options->progress,
         .stop = j->options->stop,
     };
     int64_t started = clock_now_ns(clock_monotonic());
 
-    check_calls(j->calls, &options, &j->result);
+    check_decide(j->calls, &options, &j->result);
     j->check_ns = clock_now_ns(clock_monotonic()) - started;
+}
+
+static void
+judge_explain(struct judgement *j)
+{
+    int64_t started = clock_now_ns(clock_monotonic());
+
+    check_explain(&j->result);
+    j->check_ns += clock_now_ns(clock_monotonic()) - started;
 }
 
 /* Whether clients tried to change the state, and the history is explained
@@ -122,7 +137,7 @@ static void
 judge_untested(struct judgement *j)
 {
     struct check_result *r = &j->result;
-    const char *reason = j->calls->unproven;
+    const char *reason = j->calls->mismatch ?: j->calls->unproven;
 
     if (r->verdict != VERDICT_VALID)
         return;
@@ -602,6 +617,39 @@ judge_agree(const char *path, const struct judgement *all, unsigned count,
     return judge_ask(path, all, count, err);
 }
 
+/* Chooses the models and applies the run's settings to *o. Reads the history by
+ * the first model, which leaves first->calls NULL if it fails. Returns the
+ * number of models, or -1. */
+static int
+judge_begin(struct judgement *first, struct analyzer_options *o,
+            const struct model_ops *models[MODEL_GUESSES_MAX],
+            struct run_effect *run, struct error *err)
+{
+    CLEANUP(guess_free_p) struct guess *guess = NULL;
+    const struct analyzer_options given = *o;
+    int count = judge_choose(&guess, first->path, o, models, err);
+    const struct model_ops *tried;
+
+    if ((count = judge_apply_run(o, models, count, run)) < 0)
+        return -1;
+    first->guess = guess;
+    first->guessed = count > 1;
+    judge_read(first, tried = models[0], err);
+    first->guess = NULL;
+    if (guess == NULL)
+        return count;
+    *o = given;
+    count = judge_apply_run(o, models,
+                            guess_final(guess, first->path, models, err), run);
+    if (count > 0 && models[0] == tried && first->guessed == (count > 1))
+        return count;
+    judge_release(first);
+    first->guessed = count > 1;
+    if (count > 0)
+        judge_read(first, models[0], err);
+    return count;
+}
+
 int
 judge_model(const char *path, const struct analyzer_options *given,
             json_t **ret, struct error *err)
@@ -609,17 +657,20 @@ judge_model(const char *path, const struct analyzer_options *given,
     struct analyzer_options settled = *given, *options = &settled;
     struct run_effect run;
     const struct model_ops *models[MODEL_GUESSES_MAX];
-    struct judgement all[MODEL_GUESSES_MAX] = {{0}};
+    struct judgement all[MODEL_GUESSES_MAX] = {
+        {.path = path, .options = options}};
     int count, chosen, result = -1;
 
     if (judge_names(path, options, err) < 0)
         return -1;
-    count = judge_choose(path, options, models, err);
-    count = judge_apply_run(options, models, count, &run);
+    count = judge_begin(&all[0], options, models, &run, err);
     for (int i = 0; i < count; i++) {
-        all[i] = (struct judgement){
-            .path = path, .options = options, .guessed = count > 1};
-        if (judge_read(&all[i], models[i], err) < 0)
+        if (i > 0) {
+            all[i] = (struct judgement){
+                .path = path, .options = options, .guessed = true};
+            judge_read(&all[i], models[i], err);
+        }
+        if (all[i].calls == NULL)
             continue;
         if (all[i].calls->unread.line == 0)
             judge_assumed(&all[i]);
@@ -628,8 +679,10 @@ judge_model(const char *path, const struct analyzer_options *given,
     }
     judge_prefer(all, count);
     chosen = count < 0 ? -1 : judge_agree(path, all, (unsigned)count, err);
-    if (chosen >= 0)
+    if (chosen >= 0) {
+        judge_explain(&all[chosen]);
         judge_unjudged(&all[chosen], &run);
+    }
     /* A reading that was cut off may have been the one that counts. */
     if (options->limit != NULL && options->limit->reached != NULL)
         error_set(err, ERROR_CONFIG, "%s: %s", path, options->limit->reached);
@@ -648,9 +701,10 @@ judge_is_literal(const char *path, const struct analyzer_options *options)
     const struct model_ops *models[MODEL_GUESSES_MAX];
     CLEANUP(judge_release)
     struct judgement j = {.path = path, .options = options};
+    CLEANUP(guess_free_p) struct guess *guess = NULL;
     struct error ignored;
 
-    return judge_choose(path, options, models, &ignored) > 0 &&
+    return judge_choose(&guess, path, options, models, &ignored) > 0 &&
            judge_read(&j, models[0], &ignored) == 0 && j.calls->reading.literal;
 }
 
@@ -676,5 +730,6 @@ judge_calls(const char *path, const struct analyzer_options *options,
         .path = path, .options = options, .format = format, .calls = calls};
 
     judge_verdict(&j);
+    judge_explain(&j);
     return judge_conclude(&j, ret, err);
 }

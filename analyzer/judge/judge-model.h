@@ -18,9 +18,22 @@
  * read.
  */
 #define MODEL_GUESSES_MAX 4
-int model_guess(const char *path, const struct analyzer_options *o,
+struct guess;
+
+/* Guesses by the first records. The caller frees *ret_guess, also after -1. */
+int guess_first(struct guess **ret_guess, const char *path,
+                const struct analyzer_options *o,
                 const struct model_ops *ret[MODEL_GUESSES_MAX],
                 struct error *err);
+
+/* For calls_options.watch; 'arg' is the guess. */
+record_sink guess_watch;
+
+/* Guesses by all records, and reads them unless guess_watch has seen them. */
+int guess_final(struct guess *g, const char *path,
+                const struct model_ops *ret[MODEL_GUESSES_MAX],
+                struct error *err);
+void guess_free_p(struct guess **g);
 
 /*
  * Applies the settings of the history's run where the options leave the choice

@@ -201,6 +201,25 @@ judge_example(const struct calls *c, const struct decision *d)
         "lines", lines, "text", json_string(d->headline));
 }
 
+/* Users have stored a lost append under the name of its worst cycle. If that
+ * type remains without the lost appends, it names another bug. */
+static void
+judge_add_former(const struct decision *d, const json_t *catalog,
+                 json_t *example)
+{
+    CLEANUP_FREE char *type = NULL;
+
+    if (d->former == FOUND_NONE)
+        return;
+    type = xasprintf("%s%s", anomaly_info(d->former)->signature,
+                     d->former_suffix ?: "");
+    json_object_set_new(
+        example, "former",
+        json_string(json_array_find(catalog, "type", type) == NULL
+                        ? type
+                        : "G0-realtime"));
+}
+
 /* Returns an example of each anomaly; 'catalog' is that of transactions, or
  * NULL. */
 static json_t *
@@ -209,8 +228,13 @@ judge_examples(const struct judgement *j, const json_t *catalog)
     json_t *all = json_array(), *item, *txn;
     size_t i, k;
 
-    for (const struct decision *d = &j->result.decision; d != NULL; d = d->more)
-        json_array_append_new(all, judge_example(j->calls, d));
+    for (const struct decision *d = &j->result.decision; d != NULL;
+         d = d->more) {
+        json_t *example = judge_example(j->calls, d);
+
+        judge_add_former(d, catalog, example);
+        json_array_append_new(all, example);
+    }
     json_array_foreach ((json_t *)catalog, i, item) {
         const char *type = json_get_text(item, "type");
         json_t *lines;
@@ -234,6 +258,8 @@ judge_checker(const struct judgement *j)
     const struct model_ops *model = j->calls->model;
     const struct check_result *r = &j->result;
     const char *advice = j->options->brief ? r->decision.advice : NULL;
+    uint32_t unchecked =
+        r->abandoned_parts + (model->step != NULL ? r->unknown_parts : 0);
     json_t *checker = json_pack(
         "{s:s, s:s, s:I}", "checker",
         model->step != NULL ? "linearizable" : model->name, "verdict",
@@ -250,6 +276,12 @@ judge_checker(const struct judgement *j)
                             judge_anomaly(j->calls, &r->decision));
         json_object_set_new(checker, "witness", judge_witness(j));
     }
+    if (r->verdict == VERDICT_INVALID && unchecked > 0)
+        json_object_set_new(
+            checker, "unchecked",
+            json_sprintf("%u of %u keys could not be checked to the end, so "
+                         "there may be other anomalies",
+                         unchecked, r->parts.count));
     return checker;
 }
 
@@ -270,8 +302,11 @@ judge_anomalies(const struct judgement *j, json_t *ret)
     struct budget b = {
         .clock = clock_monotonic(),
         .deadline_ns =
-            clock_now_ns(clock_monotonic()) - j->check_ns +
-            (o->deadline_ns > 0 ? o->deadline_ns : CHECK_DEADLINE_DEFAULT_NS),
+            clock_now_ns(clock_monotonic()) +
+            read_limit_left_ns(o->limit, (o->deadline_ns > 0
+                                              ? o->deadline_ns
+                                              : CHECK_DEADLINE_DEFAULT_NS) -
+                                             j->check_ns),
         .memory_bytes =
             o->memory_bytes > 0 ? o->memory_bytes : CHECK_MEMORY_DEFAULT,
         .cancel = (atomic_bool *)o->stop};
@@ -415,6 +450,21 @@ judge_again(const struct judgement *j, json_t *ret)
                                         "reentrant-mutex: it may"));
 }
 
+/* Appends to the remark what limits the meaning of the verdict. */
+static void
+judge_caveats(const struct judgement *j, json_t *ret)
+{
+    CLEANUP(buf_release) struct buf text = {.max = JUDGE_TEXT_MAX};
+
+    buf_puts(&text, json_get_text(ret, "remark"));
+    if (j->result.verdict == VERDICT_VALID && !j->calls->from_empty)
+        coverage_remarks(j->calls, &text);
+    if (j->result.verdict == VERDICT_INVALID && j->calls->mismatch != NULL)
+        buf_printf(&text, "%s%s", text.len > 0 ? "; " : "", j->calls->mismatch);
+    if (text.len > 0)
+        json_object_set_new(ret, "remark", json_string(buf_text(&text)));
+}
+
 json_t *
 judge_result(const struct judgement *j)
 {
@@ -464,6 +514,7 @@ judge_result(const struct judgement *j)
         json_object_set_new(ret, "remark",
                             json_string("the lines are not in the order of "
                                         "their times, which counts"));
+    judge_caveats(j, ret);
     if (j->result.verdict != VERDICT_VALID) {
         explain_text(c, &j->result, j->options->brief, j->options->columns,
                      &text);
@@ -537,12 +588,18 @@ judge_model_print_how(const json_t *result, FILE *out)
     const char *why = json_get_string(result, "explanation");
     const char *remark = json_get_string(result, "remark");
     const char *fields = json_get_string(result, "unjudged_fields");
+    const char *unchecked =
+        json_get_string(json_array_find(json_object_get(result, "checkers"),
+                                        "checker", "linearizable"),
+                        "unchecked");
 
     if (json_object_get(result, "run_settings") != NULL)
         fprintf(out, "  from the settings of the run: %s\n",
                 json_get_string(result, "run_settings"));
     if (remark != NULL)
         fprintf(out, "  %s\n", remark);
+    if (unchecked != NULL)
+        fprintf(out, "  %s\n", unchecked);
     if (fields != NULL)
         fprintf(out, "  unknown fields, not judged: %s\n", fields);
     if (json_get_bool(result, "core_unfinished"))

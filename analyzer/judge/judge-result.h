@@ -10,6 +10,7 @@ struct judgement {
     const char *path;
     const struct analyzer_options *options;
     const struct format_ops *format;
+    struct guess *guess; /* watches the reading, or NULL */
     struct calls *calls;
     struct check_result result;
     int64_t read_ns, check_ns;
@@ -20,5 +21,8 @@ struct judgement {
 
 /* The result of judge_model. */
 json_t *judge_result(const struct judgement *j);
+
+/* coverage.c: appends remarks on how little a valid history shows. */
+void coverage_remarks(const struct calls *c, struct buf *out);
 
 #endif

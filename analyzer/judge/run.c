@@ -195,6 +195,7 @@ run_checkers(const struct table *t, const struct load *l,
 
     if (choose(w, options, &template, err) < 0)
         return -1;
+    check_progress_enter(options->progress, CHECK_DECIDING);
     facts_init(&facts, t);
     work_run(w);
     *ret = report_new(t);
@@ -232,7 +233,8 @@ static bool
 run_asks_model(const struct analyzer_options *o)
 {
     return o->from != NULL || o->model != NULL || o->initial != NULL ||
-           o->certificate != NULL || o->core != NULL || o->html != NULL;
+           o->certificate != NULL || o->core != NULL || o->html != NULL ||
+           o->version_order != NULL;
 }
 
 static struct analyzer_options

@@ -17,8 +17,8 @@ static const char *const cas_register_functions[] = {
 };
 static const char *const cas_register_aliases[] = {"cas", NULL};
 
-static const struct engine_ops *const cas_register_exact[] = {&engine_register,
-                                                              NULL};
+static const struct engine_ops *const cas_register_exact[] = {
+    &engine_register, &engine_chains, NULL};
 
 const struct model_ops model_cas_register = {
     .name = "cas-register",

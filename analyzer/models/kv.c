@@ -317,7 +317,8 @@ static const char *const kv_functions[] = {
 
 static const char *const kv_aliases[] = {"key-value", NULL};
 
-static const struct engine_ops *const kv_exact[] = {&engine_register, NULL};
+static const struct engine_ops *const kv_exact[] = {&engine_register,
+                                                    &engine_chains, NULL};
 
 static const struct model_ops *const kv_answering[] = {&model_kv_before,
                                                        &model_kv_after, NULL};

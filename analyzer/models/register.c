@@ -392,7 +392,7 @@ static const char *const register_functions[] = {
     [REGISTER_READ] = "read", [REGISTER_WRITE] = "write", NULL};
 
 static const struct engine_ops *const register_exact[] = {&engine_register,
-                                                          NULL};
+                                                          &engine_chains, NULL};
 
 const struct model_ops model_register = {
     .name = "register",

@@ -19,8 +19,13 @@ total_queue_decode_drain(struct calls *c, const struct record *end,
     if (model_ended(end) != ENDED_OK) {
         return model_plain_end(end);
     }
+    /* Jepsen's drain records its dequeues as operations of their own. */
+    if (tree_is(end->value, "exhausted")) {
+        return DECODED_CALL;
+    }
     if (!tree_is_nil(end->value) && end->value->kind != TREE_LIST) {
-        return model_bad_value(c, end, "a drain answers no list", err);
+        return model_bad_value(
+            c, end, "a drain answers no list, and not 'exhausted'", err);
     }
     for (uint32_t i = 0; !tree_is_nil(end->value) && i < end->value->count;
          i++) {

@@ -45,14 +45,23 @@ bench-checkers: checkers-bench$(EXEEXT)
 # 'make bench-analyzer': the whole table of the analyzer's goals, a few minutes;
 # PORCUPINE=DIR, a checkout, is run beside it.
 PORCUPINE =
-EXTRA_DIST += %D%/bench-analyzer %D%/bench-command %D%/plot-scaling \
+EXTRA_DIST += %D%/bench-analyzer %D%/bench-command %D%/bench-grid %D%/plot-scaling \
 	docs/analyzer-scaling.svg
 .PHONY: bench-analyzer
 bench-analyzer: ordeal$(EXEEXT) checkers-bench$(EXEEXT) txn-bench$(EXEEXT) \
 	engines-bench$(EXEEXT) exact-bench$(EXEEXT) check-bench$(EXEEXT) \
-	allocator-bench$(EXEEXT) ordeal-check$(EXEEXT)
+	allocator-bench$(EXEEXT) ordeal-check$(EXEEXT) make-history$(EXEEXT)
 	ORDEAL_SRCDIR=$(srcdir) ORDEAL_BUILDDIR=. \
 		$(srcdir)/%D%/bench-analyzer $(PORCUPINE)
+
+# 'make bench-grid [GRID="--sizes 100000 register/*"]': only its grid of histories.
+check_PROGRAMS += make-history
+make_history_SOURCES = tests/lib/make-history.c
+make_history_LDADD = $(ORDEAL_BASE_LIBS)
+GRID =
+.PHONY: bench-grid
+bench-grid: ordeal-check$(EXEEXT) make-history$(EXEEXT)
+	set -f; ORDEAL_BUILDDIR=. $(srcdir)/%D%/bench-grid $(GRID)
 
 # 'make bench-txn [BENCH_TRANSACTIONS=N]': how fast transactions are judged.
 EXTRA_PROGRAMS += txn-bench

@@ -190,6 +190,7 @@ fuzz_model(int fd, const char *from, size_t len)
 {
     const struct model_ops *models[MODEL_GUESSES_MAX];
     const struct analyzer_options how = {.from = from};
+    CLEANUP(guess_free_p) struct guess *guess = NULL;
     struct calls_options options = {0};
     const struct format_ops *format;
     struct error err = {0};
@@ -200,9 +201,10 @@ fuzz_model(int fd, const char *from, size_t len)
     while (model_registry[count] != NULL)
         count++;
     fuzz_fd_path(path, sizeof(path), fd);
-    options.model = len % 2 == 0 && model_guess(path, &how, models, &err) > 0
-                        ? models[0]
-                        : model_registry[len / 2 % count];
+    options.model =
+        len % 2 == 0 && guess_first(&guess, path, &how, models, &err) > 0
+            ? models[0]
+            : model_registry[len / 2 % count];
     c = calls_read(&options, path, from, &format, &err);
     if (c == NULL && (err.kind == ERROR_NONE || err.kind == ERROR_BUG))
         abort();

@@ -34,6 +34,10 @@ struct counter {
     const struct calls *c;
     struct budget *b;
     struct decision *d;
+    struct survey *survey; /* or NULL */
+    uint32_t base; /* a read that proves a later one too low, or EXACT_NONE */
+    bool falls;    /* some amount is negative */
+    bool surveyed[2]; /* a read was too low, too high */
     int64_t initial;
     int64_t amount;  /* of all additions; 0: they differ */
     uint64_t *adds;  /* answer and call, rising; open ones last */
@@ -179,7 +183,7 @@ counter_put_excess(const struct counter *k, uint32_t read, __int128 excess,
  * the largest go first.
  */
 static void
-counter_invalid(struct counter *k, uint32_t read, bool high)
+counter_invalid(struct counter *k, uint32_t read, bool high, struct decision *d)
 {
     CLEANUP(buf_release) struct buf excess = {.max = 512};
     struct counter_bound b = {0}, best = {0};
@@ -187,8 +191,10 @@ counter_invalid(struct counter *k, uint32_t read, bool high)
     __int128 seen = sign * (__int128)counter_seen(k, read);
     uint32_t fewest, tried = 0;
 
-    counter_bound_from(k, read, high, EXACT_NONE, &best);
-    fewest = counter_fewest(k, seen, &best);
+    counter_bound_from(k, read, high, k->base, &best);
+    fewest = counter_fewest(k, seen, &best) + (k->base != EXACT_NONE);
+    if (k->base != EXACT_NONE)
+        d->former = FOUND_NON_LINEARIZABLE;
     for (uint32_t i = k->p->count; i-- > 0 && tried < COUNTER_BASES_MAX;) {
         uint32_t base = problem_call(k->p, i);
 
@@ -212,18 +218,27 @@ counter_invalid(struct counter *k, uint32_t read, bool high)
     bool none = best.base == EXACT_NONE;
     if (high)
         counter_put_excess(k, read, best.bound - seen, &excess);
-    exact_invalid(
-        exact_found(k->d, high ? FOUND_COUNTER_HIGH : FOUND_COUNTER_LOW),
-        best.sure.items, best.sure.count,
-        "'%s' is too %s: %s%s%sit cannot be %s %" PRId64 "%s",
-        exact_call(k->c, read).text, high ? "high" : "low",
-        none ? "" : "after '", none ? "" : exact_call(k->c, best.base).text,
-        none ? "" : "' ", high ? "above" : "below",
-        (int64_t)(sign * best.bound), buf_text(&excess));
-    k->d->core_firm = xcalloc(k->d->core_count, sizeof(*k->d->core_firm));
-    memset(k->d->core_firm, true, k->d->core_count);
+    exact_invalid(exact_found(d, high ? FOUND_COUNTER_HIGH : FOUND_COUNTER_LOW),
+                  best.sure.items, best.sure.count,
+                  "'%s' is too %s: %s%s%sit cannot be %s %" PRId64 "%s",
+                  exact_call(k->c, read).text, high ? "high" : "low",
+                  none ? "" : "after '",
+                  none ? "" : exact_call(k->c, best.base).text,
+                  none ? "" : "' ", high ? "above" : "below",
+                  (int64_t)(sign * best.bound), buf_text(&excess));
+    d->core_firm = xcalloc(d->core_count, sizeof(*d->core_firm));
+    memset(d->core_firm, true, d->core_count);
     exact_list_release(&best.sure);
     exact_list_release(&b.sure);
+}
+
+/* Marks a read that is out of bounds. The first on each side is an example. */
+static void
+counter_survey_read(struct counter *k, uint32_t read, bool high)
+{
+    if (!k->surveyed[high])
+        counter_invalid(k, read, high, survey_add(k->survey));
+    k->surveyed[high] = k->survey->wrong_reads[read] = true;
 }
 
 /* ---- bounds ---- */
@@ -275,11 +290,96 @@ counter_bounds(struct counter *k)
             return false;
         }
         int64_t seen = counter_seen(k, read);
-        if (seen < low || seen > high) {
-            counter_invalid(k, read, seen > high);
+        if ((seen < low || seen > high) && k->survey != NULL) {
+            counter_survey_read(k, read, seen > high);
+        } else if (seen < low || seen > high) {
+            counter_invalid(k, read, seen > high, k->d);
             return false;
         }
         k->reads[i] = (uint64_t)(uint32_t)i << 32 | read;
+    }
+    return true;
+}
+
+/* ---- floors ---- */
+
+/* Of each read, by response: its value without the acknowledged additions that
+ * it may include. 'best' is the read up to this one with the most. */
+struct counter_floor {
+    __int128 surplus;
+    uint32_t best;
+};
+
+static void
+counter_rank_floor(struct counter_floor *floors, uint32_t at)
+{
+    uint32_t before = at == 0 ? 0 : floors[at - 1].best;
+
+    floors[at].best =
+        floors[at].surplus >= floors[before].surplus ? at : before;
+}
+
+/* Takes an addition off the last reads, which it may have preceded. */
+static void
+counter_lower_floors(const struct counter *k, struct counter_floor *floors,
+                     uint32_t count, uint32_t add)
+{
+    uint32_t at = count;
+
+    while (at > 0 &&
+           k->c->complete[(uint32_t)k->reads[at - 1]] > k->c->invoke[add])
+        at--;
+    for (; at < count; at++) {
+        floors[at].surplus -= counter_amount(k, add);
+        counter_rank_floor(floors, at);
+    }
+}
+
+/* Each indeterminate addition widens the bounds for good. But a counter that
+ * only rises is at least an earlier read plus what was added since. */
+static bool
+counter_floors(struct counter *k)
+{
+    const struct calls *c = k->c;
+    CLEANUP_FREE struct counter_floor *floors =
+        xcalloc(k->read_count + 1ul, sizeof(*floors));
+    uint32_t count = 0, ended = 0;
+    __int128 sure = 0, all = k->initial;
+
+    for (uint32_t i = 0; i < k->add_count; i++)
+        all += counter_amount(k, k->by_invoke[i]);
+    for (uint32_t i = 0; !k->falls && all <= INT64_MAX && i < k->p->count;
+         i++) {
+        uint32_t call = problem_call(k->p, i);
+
+        if (i % EXACT_POLL_CALLS == 0 && exact_expired(k->b, k->d))
+            return false;
+        for (; count < k->read_count &&
+               c->complete[(uint32_t)k->reads[count]] < c->invoke[call];
+             count++) {
+            uint32_t read = (uint32_t)k->reads[count];
+            bool wrong = k->survey != NULL && k->survey->wrong_reads[read];
+
+            floors[count].surplus =
+                (wrong ? INT64_MIN : counter_seen(k, read)) - sure;
+            counter_rank_floor(floors, count);
+        }
+        for (; ended < k->add_count && k->adds[ended] >> 32 < c->invoke[call];
+             ended++) {
+            sure += counter_amount(k, (uint32_t)k->adds[ended]);
+            counter_lower_floors(k, floors, count, (uint32_t)k->adds[ended]);
+        }
+        if (count == 0 || c->function[call] != COUNTER_READ ||
+            c->complete[call] == CALL_OPEN ||
+            counter_seen(k, call) >=
+                floors[floors[count - 1].best].surplus + sure)
+            continue;
+        k->base = (uint32_t)k->reads[floors[count - 1].best];
+        if (k->survey == NULL) {
+            counter_invalid(k, call, false, k->d);
+            return false;
+        }
+        counter_survey_read(k, call, false);
     }
     return true;
 }
@@ -439,6 +539,7 @@ counter_read_calls(struct counter *k)
         if (n == 0 && c->complete[call] == CALL_OPEN) {
             continue;
         }
+        k->falls |= n < 0;
         k->amount = k->add_count == 0 || k->amount == n ? n : 0;
         k->adds[k->add_count] = (uint64_t)c->complete[call] << 32 | call;
         k->by_invoke[k->add_count++] = call;
@@ -448,9 +549,15 @@ counter_read_calls(struct counter *k)
 }
 
 static void
-counter_decide(const struct problem *p, struct budget *b, struct decision *ret)
+counter_check(const struct problem *p, struct budget *b, struct survey *survey,
+              struct decision *ret)
 {
-    struct counter k = {.p = p, .c = p->calls, .b = b, .d = ret};
+    struct counter k = {.p = p,
+                        .c = p->calls,
+                        .b = b,
+                        .d = ret,
+                        .survey = survey,
+                        .base = EXACT_NONE};
     size_t most = (size_t)p->count + 2;
     bool totals = false;
 
@@ -483,7 +590,8 @@ counter_decide(const struct problem *p, struct budget *b, struct decision *ret)
     k.first = xrealloc(NULL, most * sizeof(*k.first));
     k.last = xrealloc(NULL, most * sizeof(*k.last));
     k.line = xrealloc(NULL, most * sizeof(*k.line));
-    if (counter_read_calls(&k) && counter_bounds(&k)) {
+    if (counter_read_calls(&k) && counter_bounds(&k) && counter_floors(&k) &&
+        survey == NULL) {
         counter_exact(&k);
     }
     free(k.adds);
@@ -496,8 +604,24 @@ counter_decide(const struct problem *p, struct budget *b, struct decision *ret)
     budget_give(b, k.bytes);
 }
 
+static void
+counter_decide(const struct problem *p, struct budget *b, struct decision *ret)
+{
+    counter_check(p, b, NULL, ret);
+}
+
+static bool
+counter_survey(const struct problem *p, struct budget *b, struct survey *ret)
+{
+    CLEANUP(decision_release) struct decision unused = {0};
+
+    counter_check(p, b, ret, &unused);
+    return false;
+}
+
 const struct engine_ops engine_counter = {
     .name = "counter",
     .description = "reads within bounds; equal amounts exactly",
     .decide = counter_decide,
+    .survey = counter_survey,
 };

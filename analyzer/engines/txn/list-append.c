@@ -18,6 +18,7 @@
 #include <string.h>
 
 #include "analyzer/engines/txn/txn-run.h"
+#include "analyzer/engines/txn/txn-versions.h"
 #include "base/arena.h"
 
 /* Per key. */
@@ -1004,6 +1005,7 @@ lists_because(struct txn_case *t, void *engine, const struct txn_hop *hop,
     } else if (hop->kind == TXN_UPDATE) {
         known = lists_because_update(l, hop, out);
     }
+    known = known || txn_versions_because(t, hop, out);
     assert(known); /* every edge was made of one of these */
 }
 

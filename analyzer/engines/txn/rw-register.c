@@ -20,6 +20,7 @@
 
 #include "analyzer/engines/txn/txn-run.h"
 #include "analyzer/engines/txn/txn-solve.h"
+#include "analyzer/engines/txn/txn-versions.h"
 #include "analyzer/engines/txn/txn-writers.h"
 
 #define REGISTERS_AHEAD 24
@@ -458,6 +459,7 @@ registers_because(struct txn_case *t, void *engine, const struct txn_hop *hop,
     } else if (hop->kind == TXN_RW || hop->kind == TXN_UPDATE) {
         known = registers_because_rw(r, hop, out);
     }
+    known = known || txn_versions_because(t, hop, out);
     assert(known); /* every edge was made of one of these */
 }
 

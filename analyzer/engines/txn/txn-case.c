@@ -12,6 +12,7 @@
 #include "analyzer/engines/exact.h"
 #include "analyzer/engines/txn/txn-case.h"
 #include "analyzer/engines/txn/txn-solve.h"
+#include "analyzer/engines/txn/txn-versions.h"
 #include "analyzer/engines/txn/txn-writers.h"
 #include "base/arena.h"
 #include "base/compare.h"
@@ -875,7 +876,7 @@ txn_case_judge(struct txn_case *t, const struct txn_reads *reads,
 {
     bool orders = txn_level_info(t->level)->base >= BASE_READ_COMMITTED;
 
-    if (!txn_case_finish(t)) {
+    if (!txn_versions_add(t, reads) || !txn_case_finish(t)) {
         return false;
     }
     if (t->catalog != NULL) {

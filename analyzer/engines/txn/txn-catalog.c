@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "analyzer/engines/txn/txn-catalog.h"
+#include "analyzer/engines/txn/txn-lost.h"
 #include "analyzer/engines/txn/txn-run.h"
 #include "base/json-get.h"
 
@@ -182,7 +183,10 @@ json_t *
 txn_catalog(const struct calls *c, const struct decision *verdict,
             struct budget *b)
 {
-    struct problem whole = {c, NULL, c->count, VALUE_ABSENT};
+    CLEANUP(txn_lost_release) struct txn_lost lost = {0};
+    CLEANUP_FREE uint32_t *lists = NULL;
+    struct calls rest = *c;
+    struct problem whole = {&rest, NULL, c->count, VALUE_ABSENT};
     txn_judge *judge = strncmp(c->model->name, "list-append", 11) == 0
                            ? list_append_judge
                            : rw_register_judge;
@@ -191,6 +195,8 @@ txn_catalog(const struct calls *c, const struct decision *verdict,
     json_t *ret = json_array();
     struct txn_case t;
 
+    if (verdict->anomaly == FOUND_LOST && txn_lost_find(&whole, b, &lost))
+        rest.lists = lists = txn_lost_erase(c, &lost);
     if (txn_case_init(&t, &whole, b, txn_level_of(c->model), true)) {
         t.catalog = &catalog;
         t.witness.text.max = CATALOG_TEXT_MAX;

@@ -340,6 +340,7 @@ txn_orders_applies(const struct problem *p)
     const char *name = p->calls->model->name;
 
     return p->count <= ORDERS_TXNS_MAX &&
+           p->calls->reading.version_order == NULL &&
            (strncmp(name, "list-append", 11) == 0 ||
             strncmp(name, "rw-register", 11) == 0) &&
            txn_level_info(txn_level_of(p->calls->model))->base >= BASE_PREFIX;

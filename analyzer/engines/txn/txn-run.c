@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "analyzer/engines/exact.h"
+#include "analyzer/engines/txn/txn-lost.h"
 #include "analyzer/engines/txn/txn-run.h"
 
 #define RUN_STEPS 10000000
@@ -137,6 +139,48 @@ run_headline(const struct txn_runner *s, const struct problem *p,
                 cut ? most - 3 : most, buf_text(&text), cut ? "..." : "");
 }
 
+/* Replaces the decision if an append was lost, and returns whether it did. */
+static bool
+run_lost_append(const struct txn_runner *s, const struct problem *p,
+                struct decision *d)
+{
+    static const char title[] = "lost write: ";
+    CLEANUP(txn_lost_release) struct txn_lost lost = {0};
+    CLEANUP(decision_release) struct decision calls = {0};
+    const struct calls *c = p->calls;
+    struct decision cycle = {0};
+
+    if (s->judge != list_append_judge ||
+        txn_level_info(s->level)->order != ORDER_REAL_TIME ||
+        !txn_lost_find(p, s->budget, &lost))
+        return false;
+    exact_invalid(
+        &calls, (uint32_t[]){lost.writer, lost.later_writer, lost.reader}, 3,
+        "%sthe append of %s to key %s was acknowledged (%s %u), but the last "
+        "read of that key (%s %u) lacks it and shows a later append; %u lost "
+        "in all",
+        title, exact_value(c, lost.value).text, exact_value(c, lost.key).text,
+        calls_unit(c), c->line[lost.writer], calls_unit(c),
+        c->line[lost.reader], lost.appends.count);
+    struct problem core = {c, calls.core, calls.core_count, VALUE_ABSENT};
+
+    txn_run(s, &core, s->level, true, &cycle);
+    if (cycle.verdict != VERDICT_INVALID) {
+        decision_release(&cycle);
+        return false;
+    }
+    txn_shrink(s, p, &cycle);
+    cycle.former = d->anomaly;
+    cycle.former_suffix = d->txn.suffix;
+    decision_release(d);
+    *d = cycle;
+    d->anomaly = FOUND_LOST;
+    d->txn.suffix = "";
+    d->txn.example_at = sizeof(title) - 1;
+    memcpy(d->headline, calls.headline, sizeof(d->headline));
+    return true;
+}
+
 /* ---- the verdict ---- */
 
 /* Whether a level with real time, as strong or stronger, has an order that will
@@ -198,6 +242,9 @@ txn_decide(txn_judge *judge, const struct problem *p, struct budget *b,
     if (ret->verdict == VERDICT_INVALID) {
         s.steps_max =
             2 * b->steps + RUN_STEPS + RUN_STEPS_PER_CALL * (uint64_t)p->count;
+        check_progress_enter(b->progress, CHECK_EXPLAINING);
+        if (run_lost_append(&s, p, ret))
+            return;
         bool unique = txn_shrink(&s, p, ret);
         struct problem core = {p->calls, ret->core, ret->core_count,
                                VALUE_ABSENT};

@@ -44,11 +44,23 @@ known_pattern(const struct known_entry *e, const char *signature)
     return NULL;
 }
 
+/* The oldest signatures of linearizability end before the anomaly. */
+static const char *
+known_former_pattern(const struct known_entry *e, const char *former)
+{
+    static const char checker[] = "linearizable: ";
+    CLEANUP_FREE char *oldest = NULL;
+
+    if (former != NULL && strncmp(former, checker, strlen(checker)) == 0)
+        oldest = xasprintf("%.*s", (int)strcspn(former, ","), former);
+    return known_pattern(e, former) ?: known_pattern(e, oldest);
+}
+
 bool
 known_names(const struct known_entry *e, const struct ledger_finding *f)
 {
     return known_pattern(e, f->signature) != NULL ||
-           known_pattern(e, f->former) != NULL;
+           known_former_pattern(e, f->former) != NULL;
 }
 
 /* A fault that began after the finding cannot be its cause. */
@@ -87,7 +99,7 @@ known_find(const struct known *k, const struct ledger_trial *t,
                 : e->expired               ? KNOWN_EXPIRED
                                            : KNOWN_ACCEPTED;
         if (known_pattern(e, f->signature) == NULL)
-            m.pattern = known_pattern(e, f->former);
+            m.pattern = known_former_pattern(e, f->former);
         if (m.fit > best.fit)
             best = m;
     }

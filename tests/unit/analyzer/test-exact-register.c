@@ -6,6 +6,7 @@
 #include "config.h"
 
 #include "analyzer/calls/functions.h"
+#include "analyzer/explain/suppose.h"
 #include "tests/lib/exact-trial.h"
 
 /* Values 1, 2, ... are written once each; reads see one of them or the initial
@@ -102,6 +103,141 @@ test_agrees_on_texts(void)
                       .unknown_max_percent = 20};
 
     CHECK(trial_run(&t, 30000));
+}
+
+/* ---- chains of compare-and-sets ---- */
+
+/* A call expects or reads the value of a nearby one. Some histories have mostly
+ * refusals and open writes, which is where the engine must search. */
+static void
+chains_fill(struct calls *c, struct rng *rng)
+{
+    static const char *const mixes[] = {"rwcf", "rcc", "wwfff", "wWCfffr",
+                                        "rrwWcC"};
+    const char *mix = mixes[rng_below(rng, ARRAY_LEN(mixes))];
+    uint32_t written = 0;
+
+    for (uint32_t i = 0; i < c->count; i++) {
+        char kind = mix[rng_below(rng, strlen(mix))];
+        uint32_t near = rng_chance(rng, 0.6)
+                            ? written
+                            : written + 1 - (uint32_t)rng_below(rng, 4);
+        uint32_t seen = near == 0 || near > c->count ? VALUE_NIL : near;
+
+        if (kind == 'W' || kind == 'C')
+            c->complete[i] = CALL_OPEN;
+        bool open = c->complete[i] == CALL_OPEN;
+
+        if (kind == 'r') {
+            c->result[i] = open ? VALUE_ABSENT : seen;
+        } else if (kind == 'w' || kind == 'W') {
+            c->function[i] = REGISTER_WRITE;
+            c->a[i] = ++written;
+        } else {
+            c->function[i] = REGISTER_CAS;
+            c->result[i] = open ? VALUE_ABSENT : kind != 'f';
+            c->a[i] = seen;
+            c->b[i] = c->result[i] == 0 ? 99 : ++written;
+        }
+    }
+}
+
+static void
+chains_fill_texts(struct calls *c, struct rng *rng)
+{
+    chains_fill(c, rng);
+    for (uint32_t i = 0; i < c->count; i++) {
+        uint32_t *values[] = {&c->a[i], c->function[i] == REGISTER_READ
+                                            ? &c->result[i]
+                                            : &c->b[i]};
+
+        for (size_t k = 0; k < ARRAY_LEN(values); k++)
+            if (*values[k] < VALUE_ABSENT)
+                *values[k] =
+                    value_of_text(c, (char[]){'v', (char)*values[k]}, 2);
+    }
+}
+
+static void
+test_chains_agree_with_brute_force(void)
+{
+    CHECK(trial_run(&(struct trial){.model = model_find("cas-register"),
+                                    .engine = &engine_chains,
+                                    .fill = chains_fill},
+                    20000));
+    CHECK(trial_run(&(struct trial){.model = model_find("kv"),
+                                    .engine = &engine_chains,
+                                    .fill = chains_fill_texts},
+                    5000));
+}
+
+/* Returns whether the firm calls contradict whatever the others did. */
+static bool
+witness_holds(const struct problem *p, const struct decision *d)
+{
+    CLEANUP_FREE uint8_t *role = xcalloc(p->count, 1);
+    CLEANUP(suppose_release) struct suppose s;
+    struct budget b = agree_budget();
+
+    suppose_init(&s, p);
+    memset(role, SUPPOSED_MAYBE, p->count);
+    for (uint32_t i = 0; i < d->core_count; i++)
+        if ((d->core_firm == NULL || d->core_firm[i]) &&
+            p->calls->complete[d->core[i]] != CALL_OPEN)
+            role[d->core[i]] = SUPPOSED_FIRM;
+    return suppose_decide(&s, role, CALL_OPEN - 1, &b, NULL, NULL) ==
+           VERDICT_INVALID;
+}
+
+static bool
+chains_agree(const struct problem *p)
+{
+    CLEANUP(decision_release) struct decision d, search, examples = {0};
+    struct budget b = agree_budget();
+    struct survey survey = {0};
+    char reason[REASON_TEXT_MAX];
+
+    engine_decide(&engine_chains, p, &b, &d);
+    engine_decide(&engine_configurations, p, &b, &search);
+    bool good = engine_chains.survey(p, &b, &survey) &&
+                d.verdict == search.verdict &&
+                (survey.examples == NULL) == (d.verdict == VERDICT_VALID) &&
+                (d.verdict == VERDICT_VALID
+                     ? problem_replay(p, d.order, d.order_count, reason)
+                     : witness_holds(p, &d));
+
+    examples.more = survey.examples;
+    for (const struct decision *e = examples.more; e != NULL; e = e->more)
+        good = good && witness_holds(p, e);
+    if (!good)
+        trial_print(p->calls, &d);
+    return good;
+}
+
+static void
+test_chains_agree_with_the_search(void)
+{
+    bool good = true;
+
+    for (uint64_t seed = 0; good && seed < agree_trials(10000); seed++) {
+        struct calls *c = calls_new_raw(model_find("cas-register"));
+        struct rng rng;
+
+        rng_init(&rng, seed);
+        uint32_t count = 2 + (uint32_t)rng_below(&rng, 18);
+        uint64_t width = 1 + rng_below(&rng, 7);
+
+        /* The ranks all differ. */
+        for (uint32_t i = 0; i < count; i++)
+            calls_append(c, REGISTER_READ, i, 8 * i,
+                         8 * i + 1 + 9 * (uint32_t)rng_below(&rng, width));
+        chains_fill(c, &rng);
+        good = chains_agree(&(struct problem){c, NULL, count, VALUE_ABSENT});
+        if (!good)
+            printf("# seed %llu\n", (unsigned long long)seed);
+        calls_free(c);
+    }
+    CHECK(good);
 }
 
 /* ---- long histories ---- */
@@ -328,6 +464,8 @@ main(void)
     RUN(test_agrees_with_brute_force);
     RUN(test_agrees_with_idle_cas);
     RUN(test_agrees_on_texts);
+    RUN(test_chains_agree_with_brute_force);
+    RUN(test_chains_agree_with_the_search);
     RUN(test_long_one_key);
     RUN(test_long_many_keys);
     RUN(test_many_at_one_rank);

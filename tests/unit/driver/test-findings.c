@@ -219,6 +219,10 @@ test_former_signatures(void)
         &err);
     CHECK_INT(known_find(&known, &t, &f).fit, KNOWN_ACCEPTED);
     CHECK_STR(known_find(&known, &t, &f).pattern, f.former);
+    struct ledger_finding renamed = f;
+
+    renamed.former = "linearizable: register, non-linearizable response";
+    CHECK_STR(known_find(&known, &t, &renamed).pattern, f.former);
     CHECK_INT(fit(f.signature), KNOWN_NEW);
     CHECK_OK(load("- {signature: 'linearizable: *', link: a}\n", 0, &err),
              &err);
