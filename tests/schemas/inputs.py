@@ -212,7 +212,8 @@ def differences(described: Iterable[str], *places: Place,
 def in_source(path: str, pattern: str) -> set[str]:
     """The strings in each match, with macros expanded."""
     text = " ".join(re.findall(pattern, read(path), re.S))
-    headers = "".join(read(header) for part in ("systems", "harness/nodes/provider") for header in
+    parts = "base/program", "systems", "harness/nodes/provider"
+    headers = "".join(read(header) for part in parts for header in
                       glob.glob(part + "/**/*.h", root_dir=SOURCE, recursive=True))
     for macro in re.findall(r"\b[A-Z]+_[A-Z_]+\b", text):
         text += "".join(re.findall(rf"#define {macro}\b(.*)", headers.replace("\\\n", "")))
