@@ -5,6 +5,7 @@
 #include "analyzer/calls/model.h"
 #include "analyzer/checkers/checker.h"
 #include "base/json-get.h"
+#include "base/yaml.h"
 #include "systems/program/protocol.h"
 #include "tests/lib/fake-system.h"
 #include "tests/lib/tap.h"
@@ -181,6 +182,16 @@ a_protocol_serves(const char *capability)
     return false;
 }
 
+static bool
+the_example_serves(const char *capability)
+{
+    struct error err = {0};
+    json_auto_t *system =
+        yaml_load_data("systems/example/booking/system.yaml", &err);
+
+    return json_get_path(system, "protocol", "requests", capability) != NULL;
+}
+
 /* Returns whether a model or a checker is made for such histories. */
 static bool
 has_judge(const char *model)
@@ -200,7 +211,8 @@ test_they_are_judged(void)
         CHECK(workload_find(ops->name) == ops);
         CHECK(has_judge(ops->model));
         CHECK(system_serves(&system_replica, ops->capability) ||
-              a_protocol_serves(ops->capability));
+              a_protocol_serves(ops->capability) ||
+              the_example_serves(ops->capability));
         for (unsigned c = 0; ops->checkers[c] != NULL; c++)
             CHECK(checker_find(ops->checkers[c]) != NULL ||
                   strcmp(ops->checkers[c], ops->model) == 0);
