@@ -236,15 +236,15 @@ shrink_remove_bundle(const char *bundle)
         log_warning("shrink", "%s, continuing", err.text);
 }
 
-/* Whether the run had another definition or other files than the first one. */
-static bool
-shrink_is_other_build(const struct shrink *s, const struct ledger_trial *t)
+/* Returns the build of the first run that counts, which may be this one. */
+static const struct build *
+shrink_first_build(const struct shrink *s, const struct ledger_trial *t)
 {
     const struct ledger_trial *const *first = s->pool.ledger.trials;
 
     while (*first != t && !repeat_counts(*first))
         first++;
-    return build_differs(&(*first)->build, &t->build);
+    return &(*first)->build;
 }
 
 /* Only the last bundle that failed is kept. */
@@ -285,7 +285,7 @@ shrink_catch_up(struct shrink *s)
         const struct ledger_trial *t = s->pool.ledger.trials[i];
 
         if (repeat_counts(t) && !shrink_has_counted(s, t) &&
-            !shrink_is_other_build(s, t) && t->row > 0 &&
+            !build_differs(shrink_first_build(s, t), &t->build) && t->row > 0 &&
             (size_t)t->row <= search_case_count(s->search))
             shrink_count(s, t);
     }
@@ -331,12 +331,15 @@ shrink_finished(void *ctx, const struct lane *l, const json_t *manifest)
     CLEANUP_FREE char *path = l->ctx;
     struct shrink *s = ctx;
     struct error err = {0};
+    CLEANUP_FREE char *change =
+        build_name_change(shrink_first_build(s, l->trial), &l->trial->build);
 
     unlink(path);
-    if (repeat_counts(l->trial) && shrink_is_other_build(s, l->trial)) {
+    if (repeat_counts(l->trial) && change != NULL) {
         error_set(&err, ERROR_CONFIG,
-                  "the system has changed since this shrink began; restore it "
-                  "and resume, or start a new shrink");
+                  "the system has changed since this shrink began (%s); "
+                  "restore it and resume, or start a new shrink",
+                  change);
         pool_fail(&s->pool, &err);
         return;
     }
