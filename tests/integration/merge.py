@@ -103,6 +103,15 @@ def test_a_part_that_tested_no_fault_is_no_pass() -> None:
     merge(4, ["no-verdict"])
 
 
+def test_a_system_that_failed_over_in_no_part_is_no_pass() -> None:
+    stalled = [{"gap": "failover", "text": "the system never failed over"}]
+    write(Path("in/1"), 1, 2, GOOD, gaps=stalled)
+    write(Path("stalled"), 2, 2, GOOD, gaps=stalled)
+    write(Path("failed over"), 2, 2, GOOD)
+    assert merge(4, [], "in", "stalled")["gaps"] == stalled
+    assert merge(0, [], "in", "failed over")["gaps"] == []
+
+
 def test_an_argument_without_a_part_is_named() -> None:
     write(Path("in/1"), 1, 1, GOOD)
     Path("attempt.zip").write_bytes(b"PK")

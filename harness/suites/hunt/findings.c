@@ -150,13 +150,27 @@ hunt_drop_unmatched(struct hunt *h, const struct matching *m)
     }
 }
 
+/* A finding that goes takes its shrink along, which may change the groups. */
+static void
+matching_settle(struct matching *m, struct hunt *h)
+{
+    for (;;) {
+        size_t before = h->state.findings.count;
+
+        matching_init(m, h);
+        hunt_drop_unmatched(h, m);
+        if (h->state.findings.count == before)
+            return;
+        matching_release(m);
+    }
+}
+
 void
 hunt_drop_duplicates(struct hunt *h)
 {
     CLEANUP(matching_release) struct matching m;
 
-    matching_init(&m, h);
-    hunt_drop_unmatched(h, &m);
+    matching_settle(&m, h);
 }
 
 /* ---- evidence ---- */
@@ -336,8 +350,7 @@ hunt_regroup(struct hunt *h, const struct hunt_trial *fresh)
 {
     CLEANUP(matching_release) struct matching m;
 
-    matching_init(&m, h);
-    hunt_drop_unmatched(h, &m);
+    matching_settle(&m, h);
     FOR_EACH (group, m.groups.bugs) {
         struct hunt_finding *f = m.owners[group->index];
 

@@ -195,11 +195,14 @@ groups_claim_of(const struct grouping *g, const struct finding_group *shrunk,
     if (!possible)
         return CLAIM_NONE;
     if (strings_have(&shrunk->signatures, f->signature) ||
-        strings_have(&shrunk->signatures, f->former) ||
-        (shown && strings_have(first->grouped, f->signature)))
+        strings_have(&shrunk->signatures, f->former))
         return CLAIM_RELATED;
-    if (!shown || named || known)
+    if (!shown)
         return CLAIM_NONE;
+    /* These do not join a group merely because its scenario shows them. */
+    if (named || known)
+        return strings_have(first->grouped, f->signature) ? CLAIM_RELATED
+                                                          : CLAIM_NONE;
     return groups_lists(groups_naming, first->checker) ? CLAIM_BESIDE_CRASH
                                                        : CLAIM_RELATED;
 }
