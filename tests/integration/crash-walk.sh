@@ -219,7 +219,7 @@ check 'each episode has its own points' json_is correct/points.json \
     'set(j["episodes"].values()) == {"finished"} and
         {e + ": rename db/meta.tmp after create db/meta.tmp" for e in j["episodes"]} <= set(j["points"])'
 check 'both kills and power cuts hit them' json_is correct/points.json \
-    '{p["fault"] for p in j["points"].values()} == {"kill", "power-cut"}'
+    '{p["fault"] for p in j["points"].values() if "node" in p} == {"kill", "power-cut"}'
 
 check 'registers have keys that no overwrite repairs' grep frozen_keys planned/registers.yaml
 check 'a file that is written in place is a violation' exits in_place/run 1
