@@ -219,11 +219,11 @@ test_chains_agree_with_the_search(void)
 {
     bool good = true;
 
-    for (uint64_t seed = 0; good && seed < agree_trials(10000); seed++) {
+    for (uint64_t seed = 0; good && seed < test_trials(10000); seed++) {
         struct calls *c = calls_new_raw(model_find("cas-register"));
         struct rng rng;
 
-        rng_init(&rng, seed);
+        rng_init(&rng, (test_seed() << 32) + seed);
         uint32_t count = 2 + (uint32_t)rng_below(&rng, 18);
         uint64_t width = 1 + rng_below(&rng, 7);
 
@@ -234,7 +234,7 @@ test_chains_agree_with_the_search(void)
         chains_fill(c, &rng);
         good = chains_agree(&(struct problem){c, NULL, count, VALUE_ABSENT});
         if (!good)
-            printf("# seed %llu\n", (unsigned long long)seed);
+            printf("# trial %llu\n", (unsigned long long)seed);
         calls_free(c);
     }
     CHECK(good);
