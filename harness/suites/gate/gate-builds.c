@@ -6,12 +6,14 @@
 #include "harness/suites/gate/gate-internal.h"
 #include "harness/suites/ledger/builds.h"
 
+struct checkout {
+    const char *name;
+    struct build build;
+};
+
 /* Many rows test one system, which is hashed once. */
 struct checkouts {
-    DICT_OF(struct {
-        const char *name;
-        struct build build;
-    }) by_params;
+    DICT_OF(struct checkout) by_params;
     struct arena arena;
 };
 
@@ -22,7 +24,8 @@ gate_check_build(struct gate *g, struct checkouts *seen, const struct system *s,
 {
     const char *noted = *fingerprint;
     struct error err = {0};
-    struct build before, *now;
+    struct checkout *now;
+    struct build before;
     struct digest params;
 
     if (s == NULL) {
@@ -33,16 +36,16 @@ gate_check_build(struct gate *g, struct checkouts *seen, const struct system *s,
         return true;
     }
     params = digest_of_json(s->params);
-    now = &DICT_PUT(seen->by_params, params.hex)->build;
-    if (now->parts[BUILD_INPUTS] == NULL)
-        *now = build_of_checkout(s->params, &seen->arena);
+    now = DICT_PUT(seen->by_params, params.hex);
+    if (now->build.parts[BUILD_INPUTS] == NULL)
+        now->build = build_of_checkout(s->params, &seen->arena);
     before = build_from_fingerprint(noted, &seen->arena);
-    if (builds_note_checkout(&g->pool.ledger, row, now, clock_wall_ns(), &noted,
-                             &err) < 0)
+    if (builds_note_checkout(&g->pool.ledger, row, &now->build, clock_wall_ns(),
+                             &noted, &err) < 0)
         pool_fail(&g->pool, &err);
     else
         string_set(fingerprint, noted);
-    return !build_differs(&before, now);
+    return !build_differs(&before, &now->build);
 }
 
 static void
@@ -78,10 +81,14 @@ gate_check_row_systems(struct gate *g, struct checkouts *seen)
     if (!same)
         FOR_EACH (one, *shared)
             string_set(&one->text, NULL);
-    FOR_EACH (row, g->state->rows)
-        if (row->subject != NULL && row->fingerprint != NULL)
-            string_set(&DICT_PUT(*shared, row->subject)->text,
-                       row->fingerprint);
+    FOR_EACH (row, g->state->rows) {
+        struct named_text *one;
+
+        if (row->subject == NULL || row->fingerprint == NULL)
+            continue;
+        one = DICT_PUT(*shared, row->subject);
+        string_set(&one->text, row->fingerprint);
+    }
 }
 
 void

@@ -18,6 +18,10 @@
 #include "harness/suites/gate/results.h"
 #include "harness/suites/merge/read-ahead.h"
 
+struct subject_alias {
+    const char *name, *shared;
+};
+
 struct joint {
     struct merge *merge;
     FILE *file;
@@ -27,10 +31,7 @@ struct joint {
     /* Of the current part. */
     struct merge_part *part;
     struct ledger ledger;
-    DICT_OF(struct {
-        const char *name;
-        const char *shared;
-    }) subjects;
+    DICT_OF(struct subject_alias) subjects;
     struct ledger_trial series; /* its faults are allocated */
     size_t fault_cap;
 };
@@ -152,14 +153,14 @@ trials_shared_subject(struct joint *j, const struct ledger_trial *t)
 static const char *
 trials_map_subject(struct joint *j, const struct ledger_trial *t)
 {
-    const char **shared;
+    struct subject_alias *alias;
 
     if (t->build.subject == NULL)
         return NULL;
-    shared = &DICT_PUT(j->subjects, t->build.subject)->shared;
-    if (*shared == NULL)
-        *shared = trials_shared_subject(j, t);
-    return *shared;
+    alias = DICT_PUT(j->subjects, t->build.subject);
+    if (alias->shared == NULL)
+        alias->shared = trials_shared_subject(j, t);
+    return alias->shared;
 }
 
 /* Keeps a build of the part beyond its ledger. */
