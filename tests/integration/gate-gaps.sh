@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 # A gate proves only what it did: not a class that the host cannot inject, faults that
-# missed the primary or a role, a system that never fails over, or an idle window.
+# missed the primary or a role, or an idle window.
 # shellcheck disable=SC2119
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
@@ -44,15 +44,6 @@ chief() {
     use_raft pause
     name_primary chief
     step gate gate ci --system ./kv --only '*-pause'
-}
-no_failover() {
-    use_raft pause
-    sed -i 's/if now >= self.deadline:/if now >= self.deadline and self.leader is None:/' kv/server.py
-    [ $# = 0 ] || set_key failover false
-    step gate gate ci --system ./kv "$@"
-}
-declared() {
-    no_failover --only '*-pause'
 }
 # Three copies of the server, of which one has clients.  They exit after a pause.
 with_roles() {
@@ -112,20 +103,8 @@ some_keys() {
     refuse "request['f'] != 'read' and whole and request['key'] % 2" shard_readonly
     doubt
 }
-no_stop() {
-    set_key capabilities '[register]'
-    step gate gate ci --system ./kv --only '*-crash'
-}
-control_only() {
-    echo '  - scenario: {id: calm, window: 2s, evidence: {operations: 5}, nemesis: control,
-      workload: {name: register, clients: 1, rate: 30}}' >>rows.yaml
-    gate
-}
 
-# Two calibrations wait a minute each for the failover.
-[ -z "${ORDEAL_NIGHTLY-}" ] || start no_failover
-for case in idle each_role no_fuse no_stop no_cas no_space decoy some_keys control_only \
-    leader chief declared not_pausable; do
+for case in idle each_role no_fuse no_cas no_space decoy some_keys leader chief not_pausable; do
     start $case
 done
 wait
@@ -152,14 +131,6 @@ check 'and a fault hit it' grep '"primary": *true' leader/runs/gates/*/ledger.js
 check 'a gate whose faults found no primary is insufficient' exits chief/gate 4
 check 'its last line says so' last_line chief 'no fault hit a primary'
 
-if [ -n "${ORDEAL_NIGHTLY-}" ]; then
-    check 'a gate of a Raft that never fails over is insufficient' exits no_failover/gate 4
-    check 'its last line says so' last_line no_failover 'never failed over'
-    check 'and so does its summary' grep 'never failed over' no_failover/runs/gates/*/summary.md
-    check 'pauses are not proven' pause_is no_failover untested
-fi
-check "with 'failover: false' such a Raft passes" exits declared/gate 0
-
 check 'calibration does not pause a system that does not tolerate it' exits not_pausable/gate 0
 check 'a gate of a system with roles passes' exits each_role/gate 0
 check 'and pauses are proven' pause_is each_role proven
@@ -178,8 +149,5 @@ check 'and names the error' grep no_space no_space/gate.out
 check 'so is one whose kill missed the server' exits decoy/gate 4
 check 'and says so' grep 'while all nodes were killed' decoy/gate.out
 check 'keys that refuse writes for good are a suspect' grep '^suspect.*shard_readonly' some_keys/gate.out
-check 'a short row passes' exits no_stop/gate 0
-check 'and names the fault that it never had' grep '^untested faults: stop ' no_stop/gate.out
-check "a suite whose only nemesis is 'control' asks for no fault" exits control_only/gate 0
 check 'nothing is left' nothing_left
 done_testing

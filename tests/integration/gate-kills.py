@@ -25,7 +25,7 @@ import host  # noqa: E402
 
 ORDEAL = os.environ["ORDEAL_BUILDDIR"] + "/ordeal"
 SYSTEM = os.path.join(SOURCE, "tests/released/9d9eafcd/home", "faulty")
-MOMENTS = 30 if os.environ.get("ORDEAL_NIGHTLY") else 6
+MOMENTS = 6  # each way with and without a recovery; tests/suites/laws.py tries every record
 WAYS = ["SIGKILL of the gate", "SIGKILL of the gate and its runs", "SIGTERM"]
 SUITE = """id: rows
 provider: local

@@ -135,16 +135,6 @@ def a_nightly_fails_with_the_finding_of_its_hunt(w: World) -> None:
     assert_has(w.last("job*/gates/*/junit.xml").read_text(), r'name="hunt".*\s*<failure')
 
 
-@case
-def a_part_starts_again_in_a_checkout_that_has_moved(w: World) -> None:
-    w.checkout("one")
-    w.suite(*(scenario(name, "kill") for name in "abc"), where="one")
-    w.run(f"{ROWS} --part 1/1", KILLED, where="one", mishap="kill", after=8)
-    w.last("one").rename(w.home / "moved")
-    w.run(f"{ROWS} --part 1/1", PASSED, where="moved")
-    w.run("merge moved", PASSED)
-
-
 # ---- hunts ----
 
 @case

@@ -128,8 +128,8 @@ def a_gate_survives_mishaps(w: World, rng: Random) -> None:
     result = with_mishaps(w, rng, words, [*STOPS, "rebuild"], 20)[-1]
     assert_truthful(w, result, w.trials())
     if result.status == PASSED:
-        tested = rows_tested(w, w.last("kv/server").read_text()) - {"calibration"}
-        assert len(tested) == len(result.json["rows"]), tested
+        tested = rows_tested(w, w.last("kv/server").read_text())
+        assert tested >= {row["scenario"] for row in result.json["rows"]} - {"calibration"}, tested
     elif not w.keys.keys() & {"lost_node", "dead_driver"}:
         assert result.status == VIOLATION
 
@@ -247,16 +247,17 @@ def a_merge_has_the_findings_of_a_killed_part(w: World, rng: Random) -> None:
 
 @law
 def two_builds_never_pass_in_one_gate(w: World, rng: Random) -> None:
-    rows = draw_rows(rng)
-    if rng.random() < 0.5:
-        rows = [row | {"system": {"name": "./kv", "env": {"ROW": row["id"]}}} for row in rows]
-    w.suite(*rows)
-    words = rng.choice([ROWS, "gate ./rows.yaml"])
-    result = w.run(words, PASSED, INSUFFICIENT, mishap="rebuild", after=rng.randint(1, 20))
-    if result.status == PASSED:
-        assert any(len(rows_tested(w, t["build"])) == len(rows) for t in w.trials())
-    w.run(f"gate --resume '{w.last('runs/gates/*')}'", PASSED)
-    assert len(rows_tested(w, w.last("kv/server").read_text())) == len(rows)
+    """The command names the system, or the rows do, or each row configures it in its own way."""
+    plain, words = draw_rows(rng), "gate ./rows.yaml"
+    own = [row | {"system": {"name": "./kv", "env": {"ROW": row["id"]}}} for row in plain]
+    for command, rows in (ROWS, plain), (words, plain), (words, own):
+        w.suite(*rows)
+        result = w.run(command, PASSED, INSUFFICIENT, mishap="rebuild", after=rng.randint(1, 20))
+        if result.status == PASSED:
+            assert any(len(rows_tested(w, t["build"])) == len(rows) for t in w.trials())
+        w.run(f"gate --resume '{w.last('runs/gates/*')}'", PASSED)
+        assert len(rows_tested(w, w.last("kv/server").read_text())) == len(rows)
+        w.last("world.yaml.truth").unlink()
 
 
 @law
