@@ -20,9 +20,6 @@ CLEANFILES =
 DISTCLEANFILES = source-dir
 noinst_SCRIPTS =
 EXTRA_DIST =
-TESTS =
-LOG_DRIVER = false
-TEST_LOG_DRIVER = false
 pkgdatadir = $(datadir)/ordeal
 
 include base/local.mk
