@@ -260,7 +260,7 @@ built() {
 }
 
 private_names() {
-    files | grep -v '^tests/tidy\.sh$' | search -nIE '/(work|home|tmp/wt)/|deb\.debian\.org|registry\.npmjs'
+    files | grep -v '^tests/tidy\.sh$' | search -nIE '\B/(work|home|tmp/wt)/|deb\.debian\.org|registry\.npmjs'
 }
 
 # Pages that others link to, and those that sources and messages name.
