@@ -33,7 +33,8 @@ check 'the honest replica recovers before each flush' \
 
 # This server keeps its register in a page without a checksum, as the difference of two sectors.
 # Each write changes both, so each torn write gives a value that nobody wrote.
-cp -R --no-preserve=mode "$ORDEAL_SRCDIR/tests/released/9d9eafcd/home/faulty" "$work/kv"
+recorded=$ORDEAL_SRCDIR/tests/released/9d9eafcd/home
+cp -R --no-preserve=mode "$recorded/faulty" "$work/kv"
 cat >"$work/page.py" <<'END'
 page = os.open(sys.argv[1] + "/page", os.O_RDWR | os.O_CREAT)
 if sectors := os.read(page, 1024).split():
