@@ -77,11 +77,18 @@ struct dict {
         };                                                                     \
     }
 
+/* Gives a row its type. cppcheck cannot parse a cast with __typeof__. */
+#define DICT_ROW(d, row)                                                       \
+    __extension__({                                                            \
+        __typeof__(*(d).items) row_ = (row);                                   \
+        row_;                                                                  \
+    })
+
 /* Returns the row, or NULL. The name may be NULL. */
-#define DICT_GET(d, name) ((__typeof__(*(d).items))dict_get(&(d).dict, name))
+#define DICT_GET(d, name) DICT_ROW(d, dict_get(&(d).dict, name))
 /* Returns the row, after adding a zeroed one if necessary. */
 #define DICT_PUT(d, name)                                                      \
-    ((__typeof__(*(d).items))dict_put(&(d).dict, name, sizeof(**(d).items)))
+    DICT_ROW(d, dict_put(&(d).dict, name, sizeof(**(d).items)))
 /* The same, but returns NULL instead of growing beyond 'max' rows. */
 #define DICT_PUT_UP_TO(d, name, max)                                           \
     ((d).count < (max) ? DICT_PUT(d, name) : DICT_GET(d, name))

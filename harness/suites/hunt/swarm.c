@@ -98,7 +98,9 @@ yields_get(const struct yields *y, const char *name)
 {
     const struct yield *row = DICT_GET(*y, name);
 
-    return row == NULL ? (struct yield){0} : *row;
+    if (row == NULL)
+        return (struct yield){0};
+    return *row;
 }
 
 void

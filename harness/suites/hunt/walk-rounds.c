@@ -140,7 +140,9 @@ rounds_leg(const struct hunt *h, const char *episode, enum rounds_pass pass)
     CLEANUP_FREE char *name = rounds_leg_name(episode, pass);
     const struct walk_leg *leg = DICT_GET(h->catalogue.walk.at.legs, name);
 
-    return leg == NULL ? (struct walk_leg){0} : *leg;
+    if (leg == NULL)
+        return (struct walk_leg){0};
+    return *leg;
 }
 
 /* Counts the lanes that run this leg; NULL: any. */
