@@ -190,7 +190,7 @@ static const struct anomaly_info anomalies[FOUND_COUNT] = {
     [FOUND_FAILED_TEST] = {"failed-test", "failed-test", "failed test",
                            RANK_CAUSE, NULL},
     [FOUND_REUSED_OPERATION_ID] = {"reused-operation-id", "reused operation id",
-                                   "reused idempotency key", RANK_CAUSE, NULL},
+                                   NULL, RANK_CAUSE, NULL},
     [FOUND_EFFECT_TWICE] = {"effect-twice", "effect applied twice",
                             "duplicate execution", RANK_RETRY, NULL},
     [FOUND_EFFECT_MISSING] = {"effect-missing", "duplicate without effect",

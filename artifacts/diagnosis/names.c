@@ -34,14 +34,15 @@ diagnosis_identify(struct inquiry *q, struct diagnosis *d)
 {
     const char *checker = json_get_text(d->checker, "checker"), *suffix;
     const json_t *rules = json_object_get(d->checker, "witnesses");
+    const char *first = json_get_text(json_array_get(rules, 0), "anomaly");
     const char *wrong = anomaly_info(FOUND_WRONG_STATE)->id;
 
     d->id = json_get_string(d->checker, "anomaly") ?: names_recheck(q, checker);
     /* If no read was behind, "stale read" must not lead. */
     if (json_array_size(rules) == 1 && json_array_find(rules, "anomaly", wrong))
         d->id = wrong;
-    if (strcmp(checker, "duplicate_execution") == 0 && rules != NULL)
-        d->id = json_get_text(json_array_get(rules, 0), "anomaly");
+    if (anomaly_info(anomaly_find(first, &suffix))->rank == RANK_RETRY)
+        d->id = first;
     d->found =
         names_is_own(checker) ? FOUND_NONE : anomaly_find(d->id, &suffix);
 }
