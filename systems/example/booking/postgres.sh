@@ -25,9 +25,9 @@ shared_buffers = 16MB
 wal_keep_size = 64MB
 wal_retrieve_retry_interval = 500ms
 # An API server that is paused or cut off must not keep its locks.
-idle_in_transaction_session_timeout = 2s
+idle_in_transaction_session_timeout = 10s
 idle_session_timeout = 30s
-lock_timeout = 2s
+lock_timeout = 10s
 END
     postgres --single -j -F -c exit_on_error=on postgres <"${0%/*}/schema.sql"
     ;;
