@@ -60,7 +60,7 @@ class Database:
                 connection = self.connect()
                 yield connection.cursor()
             except psycopg2.Error as error:
-                raise Unavailable(type(error).__name__) from error
+                raise Unavailable("the database is unavailable") from error
             connection.commit()
             self.idle.put(connection)
             connection = None
@@ -148,8 +148,8 @@ class Handler(BaseHTTPRequestHandler):
             status, body = 400, {"error": "malformed request"}
         except Unavailable as error:
             status, body = 503, {"error": str(error)}
-        except psycopg2.Error as error:
-            status, body = 500, {"error": type(error).__name__}
+        except psycopg2.Error:
+            status, body = 500, {"error": "connection lost during commit"}
         data = json.dumps(body).encode()
         self.send_response_only(status)
         self.send_header("Content-Type", "application/json")
