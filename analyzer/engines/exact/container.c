@@ -126,6 +126,12 @@ container_go(struct container *k, uint32_t call)
         exact_invalid(k->d, core, 3, "%s was taken twice: '%s' and '%s'",
                       exact_value(c, value).text, exact_call(c, e->go).text,
                       exact_call(c, call).text);
+        /* This is minimal, unless a removal ended before the put began. */
+        if (c->complete[call] >= e->come_begin) {
+            k->d->core_firm = xcalloc(3, sizeof(*k->d->core_firm));
+            for (uint32_t i = 0; i < 3; i++)
+                k->d->core_firm[i] = k->d->core[i] != e->come;
+        }
         exact_edge(k->d, e->come, e->go, EDGE_OBSERVED);
         exact_edge(k->d, e->come, call, EDGE_OBSERVED);
         return false;

@@ -223,7 +223,7 @@ test_chains_agree_with_the_search(void)
         struct calls *c = calls_new_raw(model_find("cas-register"));
         struct rng rng;
 
-        rng_init(&rng, (test_seed() << 32) + seed);
+        rng_init(&rng, test_case_seed(seed));
         uint32_t count = 2 + (uint32_t)rng_below(&rng, 18);
         uint64_t width = 1 + rng_below(&rng, 7);
 
