@@ -14,13 +14,16 @@ unresolved_ambiguity_check(struct checker_run *run)
     const struct operations *o = &t->operations;
 
     for (uint32_t op = 0; op < o->count && !checker_expired(run); op++) {
+        const char *error = t->names[t->attempts.error[o->attempt_last[op]]];
         struct text who;
 
         if (!o->mutation[op] || o->outcome[op] != OUTCOME_UNKNOWN ||
             o->unresolvable[op] || operation_id_was_taken(t, op))
             continue;
         who = describe_operation(t, op);
-        checker_unknown(run, "the outcome of %s was never resolved", who.s);
+        checker_unknown(
+            run, "the outcome of %s was never resolved%s%s", who.s,
+            error[0] == '\0' ? "" : "; its last attempt ended with ", error);
         witness_event(run, o->invoke[op]);
     }
 }

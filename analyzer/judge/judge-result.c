@@ -539,6 +539,18 @@ static const char *const judge_properties[][2] = {
     {"agreement", "convergence"},
 };
 
+static void
+judge_put_untested(const json_t *result, struct buf *out)
+{
+    json_t *function;
+    size_t i;
+
+    json_array_foreach (json_object_get(result, "untested"), i, function)
+        buf_printf(out, "%s%s", i == 0 ? " (not tested for " : ", ",
+                   json_string_value(function) ?: "");
+    buf_puts(out, i == 0 ? "" : ")");
+}
+
 char *
 analyzer_properties(const json_t *checkers, const char *model_name)
 {
@@ -560,8 +572,13 @@ analyzer_properties(const json_t *checkers, const char *model_name)
         if (strcmp(name, "linearizable") == 0 &&
             strcmp(model_name, "slots") == 0)
             no = "no ", words = anomaly_info(FOUND_SLOT_HELD)->name;
-        if (words != NULL && json_get_is(result, "verdict", "valid"))
-            buf_printf(&out, "%s%s%s", out.len > 0 ? ", " : "", no, words);
+        /* Without a model, a result that the key determines looks the same. */
+        if (json_get_bool(result, "results_only"))
+            no = "", words = "one result for all retries";
+        if (words == NULL || !json_get_is(result, "verdict", "valid"))
+            continue;
+        buf_printf(&out, "%s%s%s", out.len > 0 ? ", " : "", no, words);
+        judge_put_untested(result, &out);
     }
     return xstrdup(buf_text(&out));
 }

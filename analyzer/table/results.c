@@ -94,7 +94,7 @@ results_are_acknowledgements(enum function f)
 static json_t *
 results_select(const struct table *t, enum function f, json_t *all)
 {
-    bool opaque = t->promises.own && t->promises.no_model;
+    bool opaque = results_are_opaque(t);
     json_t *same = remembers_select(&t->remembers, all, opaque);
 
     if (opaque || results_are_acknowledgements(f))

@@ -25,6 +25,13 @@ results_are_kept(const struct table *t)
            (t->promises.registers || t->promises.modeled);
 }
 
+/* Returns whether the fields of results mean nothing to the analyzer. */
+static inline bool
+results_are_opaque(const struct table *t)
+{
+    return t->promises.own && t->promises.no_model;
+}
+
 /* While building: for an invocation, and before its answer is appended. */
 struct span results_digest_arguments(struct table *t, const struct event *e);
 void results_add(struct table *t, const struct event *e, uint32_t op);

@@ -27,7 +27,7 @@ retries_attempt_steps(const struct inquiry *q, json_t *steps, size_t attempt,
         json_sprintf(a->outcome == RECALL_OK ? "%s acknowledged %s"
                                              : "%s left %s without a result",
                      node, first ? "the first attempt" : "the retry"),
-        node, a);
+        node, first ? NULL : a);
 }
 
 /* Adds the last faults in the span; returns whether there was any. */

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The checker duplicate_execution on seeded histories with overlapping attempts."""
+import itertools
 import json
 import os
 import random
@@ -76,10 +77,28 @@ class World:
             {"ordeal-history-seal": {"events": len(self.events)}}])
 
 
-def signatures(history: str) -> list[str]:
+def check(history: str) -> Any:
     done = subprocess.run([CHECK, "--format=json", "--checker=duplicate_execution", "-"],
                           input=history, stdout=subprocess.PIPE, text=True, check=False)
-    return [finding["signature"] for finding in json.loads(done.stdout)["findings"]]
+    return json.loads(done.stdout)
+
+
+def signatures(history: str) -> list[str]:
+    return [finding["signature"] for finding in check(history)["findings"]]
+
+
+def untested(result: Any) -> Any:
+    """Returns what a pass leaves out if 'refund' answers result(number, amount, attempt)."""
+    meta = {"system": "s", "scenario": "s", "model": "none", "own": "operations",
+            "remembers": True, "retries": {"same": ["id"]}}
+    lines: list[Any] = [{"ordeal-history": 1, "meta": meta}]
+    for number, attempt in itertools.product(range(100, 160), [1, 2]):
+        same = {"time": len(lines), "process": 0, "op": f"{number:032x}", "attempt": attempt,
+                "f": "refund" if number % 2 else "charge"}
+        answer = result(number, number % 7, attempt) if number % 2 else {"id": number}
+        lines += [{**same, "type": "invoke", "fields": {"amount": number % 7, "mutation": True}},
+                  {**same, "type": "ok", "fields": answer}]
+    return check("".join(json.dumps(line) + "\n" for line in lines))["checkers"][0]["untested"]
 
 
 EFFECTS = {"": [], "twice": ["duplicate_execution: effect applied twice"], "unrelated": [],
@@ -96,4 +115,12 @@ for point, (model, bug, window, expected) in enumerate(CASES, 1):
     print(f"{'not ok' if wrong else 'ok'} {point} - {model}, {bug or 'honest'}, {window}")
     if wrong:
         print(f"# expected {expected}; by seed: {wrong}")
-print(f"1..{len(CASES)}")
+RESULTS = {"generated": lambda number, amount, attempt: {"id": number},
+           "constant": lambda number, amount, attempt: {"id": "ok"},
+           "echoed": lambda number, amount, attempt: {"id": amount},
+           "computed": lambda number, amount, attempt: {"id": amount * 100 + 50},
+           "left out of replays": lambda number, _, attempt: {"id": number} if attempt == 1 else {}}
+for point, (name, result) in enumerate(RESULTS.items(), len(CASES) + 1):
+    good = untested(result) == ([] if name == "generated" else ["refund"])
+    print(f"{'ok' if good else 'not ok'} {point} - what a result that is {name} can show")
+print(f"1..{len(CASES) + len(RESULTS)}")

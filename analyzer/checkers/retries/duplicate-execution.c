@@ -4,9 +4,6 @@
  * is executed once however often it is sent. All of its responses have one
  * result, its effect is there once (retries.h), and another operation under its
  * key is not executed.
- *
- * The verdict is valid only if a second execution of some operation would have
- * shown: in a result that differs from one execution to the next, or in a read.
  */
 #include "config.h"
 
@@ -16,29 +13,10 @@
 #include "analyzer/table/results.h"
 #include "base/compare.h"
 
-/* How the results of one function differ. */
-struct variety {
-    uint64_t same_news, all_news; /* of its first result */
-    bool same_varies, all_varies; /* from one operation to another */
-    bool unstable;                /* between the responses to one operation */
-};
-
 struct duplicates {
     struct checker_run *run;
-    struct variety *functions;
     uint32_t *mutations_before; /* by operation, and one more */
-    /* Two results that differ only in fields that need not repeat, or NULL. */
-    const struct result *unstable[2];
 };
-
-static struct variety *
-variety_of(const struct duplicates *d, uint32_t op)
-{
-    const struct table *t = d->run->table;
-
-    return &d->functions[t->promises.own ? t->operations.name[op]
-                                         : t->operations.function[op]];
-}
 
 /* ---- the window ---- */
 
@@ -137,10 +115,6 @@ compare_answers(struct duplicates *d, uint32_t first, uint32_t second)
                         "%s was answered in two ways, but without slots the "
                         "dedupe window cannot be checked",
                         who.s);
-    } else if (x != NULL && x->all != y->all) {
-        variety_of(d, a->operation)->unstable = true;
-        d->unstable[0] = x;
-        d->unstable[1] = y;
     }
 }
 
@@ -209,90 +183,14 @@ check_reuse(const struct duplicates *d, uint32_t op)
     witness_operation(d->run, op);
 }
 
-/* ---- what was at risk ---- */
-
-static void
-measure_variety(const struct duplicates *d)
-{
-    const struct table *t = d->run->table;
-
-    for (uint32_t i = 0; i < t->result_count; i++) {
-        const struct result *r = &t->results[i];
-        struct variety *v = variety_of(d, t->answers[r->answer].operation);
-
-        v->same_news = v->same_news ?: r->same_news;
-        v->all_news = v->all_news ?: r->all_news;
-        v->same_varies |= r->same_news != 0 && r->same_news != v->same_news;
-        v->all_varies |= r->all_news != 0 && r->all_news != v->all_news;
-    }
-}
-
-/* Returns whether a retry's response would have differed after a second
- * execution. */
-static bool
-responses_would_show(const struct duplicates *d, uint32_t op)
-{
-    const struct table *t = d->run->table;
-    const struct attempts *a = &t->attempts;
-    const struct variety *v = variety_of(d, op);
-    unsigned responses = 0;
-
-    for (uint32_t at = attempt_first(t, op); at != TABLE_NONE;
-         at = attempt_next(t, at))
-        responses += a->outcome[at] == OUTCOME_OK ||
-                     strcmp(t->names[a->error[at]], REMEMBERS_DUPLICATE) == 0;
-    return responses > 1 && t->operations.outcome[op] == OUTCOME_OK &&
-           (!results_are_kept(t) || v->same_varies ||
-            (v->all_varies && !v->unstable));
-}
-
-static void
-state_evidence(const struct duplicates *d, const bool *observed)
-{
-    const struct table *t = d->run->table;
-    json_int_t retried = 0, shown = 0;
-
-    for (uint32_t op = 0; op < t->operations.count; op++) {
-        bool reuses = operation_same_id(t, op) != TABLE_NONE;
-
-        if (!reuses && attempt_first(t, op) == t->operations.attempt_last[op])
-            continue;
-        retried++;
-        shown += observed[op] || responses_would_show(d, op) ||
-                 (reuses && !results_are_kept(t));
-    }
-    d->run->finding.details =
-        json_pack("{s:I, s:I}", "retried", retried, "opportunities", shown);
-    if (retried == 0)
-        checker_not_applicable(d->run, "no operation id was sent twice");
-    else if (d->unstable[0] != NULL && t->remembers.same == NULL &&
-             (shown == 0 ||
-              (t->promises.own && t->promises.no_model &&
-               !variety_of(d, t->answers[d->unstable[0]->answer].operation)
-                    ->same_varies)))
-        checker_not_applicable(d->run,
-                               "one operation got %s and %s; list the fields "
-                               "that must repeat in 'remembers: {same: [...]}'",
-                               d->unstable[0]->text, d->unstable[1]->text);
-    else if (shown == 0)
-        checker_not_applicable(
-            d->run,
-            "%lld operations were retried, but no result and no read would "
-            "show a second execution (docs/RETRIES.md)",
-            retried);
-}
-
 static void
 duplicate_execution_check(struct checker_run *run)
 {
     const struct table *t = run->table;
     const struct operations *o = &t->operations;
-    CLEANUP_FREE struct variety *functions =
-        xcalloc(t->name_count + FUNCTION_COUNT, sizeof(*functions));
     CLEANUP_FREE uint32_t *before = xcalloc(o->count + 1ul, sizeof(*before));
     CLEANUP_FREE bool *observed = xcalloc(o->count + 1ul, sizeof(*observed));
-    struct duplicates d = {
-        .run = run, .functions = functions, .mutations_before = before};
+    struct duplicates d = {.run = run, .mutations_before = before};
 
     for (uint32_t op = 0; t->remembers.requests > 0 && op < o->count; op++)
         before[op + 1] = before[op] + o->mutation[op];
@@ -301,8 +199,7 @@ duplicate_execution_check(struct checker_run *run)
         compare_attempts(&d, op);
     }
     effects_check(run, observed);
-    measure_variety(&d);
-    state_evidence(&d, observed);
+    opportunities_count(run, observed);
 }
 
 const struct checker_ops checker_duplicate_execution_ops = {

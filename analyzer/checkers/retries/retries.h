@@ -31,6 +31,9 @@ struct effects {
     bool fresh_reads;     /* a read has all that was acknowledged before it */
 };
 
+/* Makes the checker not applicable if no second execution could have shown. */
+void opportunities_count(struct checker_run *run, const bool *observed);
+
 /* ---- effects.c ---- */
 
 /* Checks the effects if the model shows them, and fills in 'observed'. */
