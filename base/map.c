@@ -26,8 +26,8 @@
 #define MAP_RUN 16
 
 /* A run whose cells are taken goes on in the cells of the next one, where each
- * number has its own again, this often; then in an odd stride, which reaches
- * every cell and leaves a long row of consecutive numbers at once. */
+ * number has its own again, this often; then cell by cell, which finds a free
+ * one whatever the numbers are. */
 #define MAP_RUNS_TRIED 4
 
 /* The cell of a key: its own, or the free one where it belongs. */
@@ -44,8 +44,7 @@ index_cell(const struct index *x, const struct id128 *keys, struct id128 key)
     for (unsigned tried = 0;
          x->cells[at] != 0 && !id128_equal(keys[x->cells[at] - 1], key);
          tried++)
-        at = (at + (tried < MAP_RUNS_TRIED ? MAP_RUN : h >> 32 | 1)) &
-             (x->cap - 1);
+        at = (at + (tried < MAP_RUNS_TRIED ? MAP_RUN : 1)) & (x->cap - 1);
     return &x->cells[at];
 }
 

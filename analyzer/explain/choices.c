@@ -17,6 +17,8 @@
  * machine; and time, where states are so large that steps are slow. */
 #define CHOICES_STEPS 400000
 #define CHOICES_NS (2 * NS_PER_S)
+/* Beyond this, preparing one search takes longer than both limits allow. */
+#define CHOICES_OPEN_MAX 1000
 
 struct choosing {
     const struct problem *p;
@@ -97,7 +99,8 @@ words_choices(const struct problem *p, const struct decision *d,
     suppose_init(&s, p);
     for (uint32_t i = 0; i < p->count; i++)
         *ret_total += choosing_takes(&ch, i);
-    for (int of_core = 1; of_core >= 0; of_core--)
+    for (int of_core = 1; of_core >= 0 && *ret_total <= CHOICES_OPEN_MAX;
+         of_core--)
         for (uint32_t i = 0; i < p->count && count < CHOICES_MAX; i++)
             if (choosing_takes(&ch, i) &&
                 (words_number(d, problem_call(p, i)) > 0) == of_core &&

@@ -98,7 +98,7 @@ def lost_appends() -> Iterator[Point]:
 
 def mismatches() -> Iterator[Point]:
     transfer = {"from": 0, "to": 1, "amount": 2}
-    for model, f, request, response, *rest in (
+    cases: tuple[tuple[Any, ...], ...] = (
             ("rw-register", "txn", [["r", 1, None], ["w", 1, 6]], [["r", 1, None]]),
             ("multi-register", "txn", [["write", 1, 6]], [["write", 1, 7]]),
             ("list-append", "txn", [["append", 1, 6]], [["append", 2, 6]]),
@@ -109,7 +109,8 @@ def mismatches() -> Iterator[Point]:
             ("register", "read", [1, None], [2, None]),
             ("bank", "transfer", transfer, {**transfer, "amount": 3},
              call("read", None, {"0": 1, "1": 2})),
-            ("fifo-queue", "enqueue", 1, 9, call("enqueue", 2), call("enqueue", 3))):
+            ("fifo-queue", "enqueue", 1, 9, call("enqueue", 2), call("enqueue", 3)))
+    for model, f, request, response, *rest in cases:
         write(call(f, request, response), *rest)
         result = check("--model", model)
         named = "line 2 does not match its request in line 1" in result.get("explanation", "")
@@ -179,8 +180,10 @@ def behind_wrong_reads() -> Iterator[Point]:
                 any("unchecked" in checker for checker in result["checkers"]))
 
     def stale(f: str, values: list[int]) -> list[tuple[str, Json, Json]]:
-        return [(f, {"value": 1}, {}), *(one for n, value in enumerate(values, 1) for one in (
-            (f, {"value": value}, {}), ("read", {}, {"value": n})))]
+        calls: list[tuple[str, Json, Json]] = [(f, {"value": 1}, {})]
+        for n, value in enumerate(values, 1):
+            calls += [(f, {"value": value}, {}), ("read", {}, {"value": n})]
+        return calls
 
     write_run("counter", [*stale("add", [1] * 500), ("read", {}, {"value": 502})])
     yield "a high counter behind low ones", outcome(), (["counter too high", "counter too low"],
