@@ -17,15 +17,36 @@
 #define RESULT_DUMP                                                            \
     (JSON_COMPACT | JSON_ENCODE_ANY | JSON_SORT_KEYS | JSON_ENSURE_ASCII)
 
-/* 7 and "7" have one hash. */
 static uint64_t
-results_hash(const json_t *json)
+results_hash_text(const char *text, uint64_t seed)
 {
-    CLEANUP_FREE char *text = json_is_string(json)
-                                  ? xstrdup(json_string_value(json))
-                                  : json_dumps(json, RESULT_DUMP);
+    return bytes_hash(text, strlen(text), seed);
+}
 
-    return text == NULL ? 0 : bytes_hash(text, strlen(text), 0);
+/* A replay may come out of a database, so 7, 7.0 and "7" have one hash. */
+static uint64_t
+results_hash(json_t *json)
+{
+    uint64_t hash = json_typeof(json) + 1;
+    const char *key;
+    char number[32];
+    json_t *item;
+    size_t i;
+
+    if (json_is_string(json))
+        return results_hash_text(json_string_value(json), 0);
+    if (json_is_number(json)) {
+        if (json_is_real(json))
+            snprintf(number, sizeof(number), "%.17g", json_real_value(json));
+        else
+            snprintf(number, sizeof(number), "%lld", json_integer_value(json));
+        return results_hash_text(number, 0);
+    }
+    json_object_foreach (json, key, item)
+        hash += results_hash_text(key, results_hash(item));
+    json_array_foreach (json, i, item)
+        hash = bytes_hash(&hash, sizeof(hash), results_hash(item));
+    return hash;
 }
 
 /* Appends a hash of each scalar in a value to the table's lists. */
@@ -136,10 +157,9 @@ results_add(struct table *t, const struct event *e, uint32_t op)
         json_object_set_new(all, "position",
                             json_integer((json_int_t)e->position.index));
     same = results_select(t, (enum function)t->operations.function[op], all);
-    json_object_foreach (same, key, value) {
-        r.same_keys += bytes_hash(key, strlen(key), 0);
-        r.same += bytes_hash(key, strlen(key), results_hash(value));
-    }
+    json_object_foreach (same, key, value)
+        r.same_keys += results_hash_text(key, 0);
+    r.same = results_hash(same);
     r.same_news = results_news(t, same, arguments);
     r.all = results_hash(all);
     r.all_news = results_news(t, all, arguments);

@@ -98,7 +98,8 @@ def untested(result: Any) -> Any:
         answer = result(number, number % 7, attempt) if number % 2 else {"id": number}
         lines += [{**same, "type": "invoke", "fields": {"amount": number % 7, "mutation": True}},
                   {**same, "type": "ok", "fields": answer}]
-    return check("".join(json.dumps(line) + "\n" for line in lines))["checkers"][0]["untested"]
+    found = check("".join(json.dumps(line) + "\n" for line in lines))
+    return found["findings"] or found["checkers"][0]["untested"]
 
 
 EFFECTS = {"": [], "twice": ["duplicate_execution: effect applied twice"], "unrelated": [],
@@ -116,11 +117,13 @@ for point, (model, bug, window, expected) in enumerate(CASES, 1):
     if wrong:
         print(f"# expected {expected}; by seed: {wrong}")
 RESULTS = {"generated": lambda number, amount, attempt: {"id": number},
+           "generated and replayed as a float": lambda number, _, attempt: {
+               "id": number if attempt == 1 else ["json:", f"{number}.0"]},
            "constant": lambda number, amount, attempt: {"id": "ok"},
            "echoed": lambda number, amount, attempt: {"id": amount},
            "computed": lambda number, amount, attempt: {"id": amount * 100 + 50},
            "left out of replays": lambda number, _, attempt: {"id": number} if attempt == 1 else {}}
 for point, (name, result) in enumerate(RESULTS.items(), len(CASES) + 1):
-    good = untested(result) == ([] if name == "generated" else ["refund"])
+    good = untested(result) == ([] if "generated" in name else ["refund"])
     print(f"{'ok' if good else 'not ok'} {point} - what a result that is {name} can show")
 print(f"1..{len(CASES) + len(RESULTS)}")
