@@ -236,8 +236,7 @@ test_plain_workloads_LDADD = $(test_workloads_LDADD)
 UNIT_TESTS += test-reservation-contention
 test_reservation_contention_SOURCES = %D%/driver/test-reservation-contention.c \
 	tests/lib/fake-system.h
-test_reservation_contention_LDADD = $(ORDEAL_WORKLOADS_LIBS) \
-	$(ORDEAL_SYSTEMS_LIBS) $(ORDEAL_ANALYZER_LIBS)
+test_reservation_contention_LDADD = $(test_workloads_LDADD)
 
 UNIT_TESTS += test-system-replica
 test_system_replica_SOURCES = %D%/systems/test-system-replica.c tests/lib/toy-server.h \
