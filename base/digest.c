@@ -40,7 +40,9 @@ digest_of_json(const json_t *value)
     CLEANUP_FREE char *text =
         json_dumps(value, JSON_SORT_KEYS | JSON_ENCODE_ANY);
 
-    return text == NULL ? (struct digest){0} : digest_of(text, strlen(text));
+    if (text == NULL)
+        return (struct digest){0};
+    return digest_of(text, strlen(text));
 }
 
 struct digest
