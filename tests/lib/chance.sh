@@ -35,6 +35,11 @@ run_shows() {
     "$ordeal" run "$@" --seed "$trial_seed" --output "$work/runs" >"$work/trial.out"
     trial_status=$?
     cat "$work/trial.out"
+    # With --bug, a miss is 'insufficient' for that reason alone.
+    if [ "$trial_status" = 4 ] && json_is "$work/runs/latest/manifest.json" "len(j['reasons']) == 1 and
+        [e['name'] for e in j['evidence'] if not e['ok']] == ['planted_bug_found']"; then
+        return 1
+    fi
     [ "$trial_status" -le 1 ] && json_is "$work/runs/latest/manifest.json" \
         "{c['checker'] for c in j['checkers'] if c['verdict'] == 'invalid'} <=
             set('$trial_checkers'.split('|'))" || return 2
