@@ -17,6 +17,7 @@
 #include "base/json-get.h"
 #include "base/log.h"
 #include "harness/deployment/loss.h"
+#include "harness/deployment/note.h"
 #include "harness/devices/fabric/switch.h"
 #include "harness/trial/trial-internal.h"
 
@@ -352,6 +353,20 @@ trial_judge_loss(struct trial *t)
     return intervals;
 }
 
+/* The note keeps the analyzer from blaming the system for an outage. */
+static void
+trial_note_dial_failure(struct trial *t, const char *why)
+{
+    struct note note = {.name = "dial_failed"};
+
+    trial_mark(t, STATUS_INFRA, "attempts failed on the side of Ordeal: %s",
+               why);
+    if (t->records.history == NULL)
+        return;
+    note_text(&note, "text", why);
+    note_record(&note, t->records.history);
+}
+
 void
 trial_network_collect(struct trial *t)
 {
@@ -361,8 +376,7 @@ trial_network_collect(struct trial *t)
     json_t *all;
 
     if (dialer != NULL && dial_check(dialer, &err) < 0)
-        trial_mark(t, STATUS_INFRA, "attempts failed on the side of Ordeal: %s",
-                   err.text);
+        trial_note_dial_failure(t, err.text);
     if (sw == NULL)
         return;
     if (trial_cluster(t)->client_host_count > 0)

@@ -163,6 +163,18 @@ host_at_quota(const struct table *t, struct buf *why)
     return true;
 }
 
+/* A node that Ordeal could not even try to reach says nothing of the system. */
+static bool
+host_failed_to_dial(const struct table *t, struct buf *why)
+{
+    const struct remark *note = table_last_note(t, "dial_failed");
+
+    if (note != NULL)
+        buf_printf(why, "Ordeal itself failed (%s)",
+                   fields_text(&note->fields, "text"));
+    return note != NULL;
+}
+
 void
 host_withdraw(struct checker_run *run, const char *why)
 {
@@ -192,7 +204,8 @@ host_review(struct checker_run *run)
         return;
     if (host_was_full(t, end_ns, NULL, &why) || host_killed(t, end_ns, &why) ||
         host_starved_wait(t, end_ns, wait_s, &why) ||
-        exits_host_explains(t, end_ns, &why) || host_at_quota(t, &why))
+        exits_host_explains(t, end_ns, &why) || host_at_quota(t, &why) ||
+        host_failed_to_dial(t, &why))
         host_withdraw(run, buf_text(&why));
 }
 

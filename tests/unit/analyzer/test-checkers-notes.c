@@ -265,6 +265,8 @@ test_a_starved_or_full_host(void)
         {"availability", "when n2 exited",
          SERVICES WRITE STARVED(2) DIES CALM_6 DOWN},
         {"availability", "space quota", QUOTA DOWN},
+        {"availability", "Ordeal itself failed (no data)",
+         CALM_6 DOWN NOTE("dial_failed", "'text':'no data'")},
         {"availability", NULL, FILL QUOTA DOWN},
         {"unexpected_exit", NULL, SERVICES WRITE STARVED(1) DIES},
         {"unexpected_exit", "starved at that moment",
