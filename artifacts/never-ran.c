@@ -51,8 +51,13 @@ never_ran_put(struct buf *out, const json_t *state)
 {
     const json_t *names = json_object_get(state, "never_ran");
     size_t count = json_array_size(names);
+    const char *stale = json_get_string(state, "stale");
 
     suspects_put_count(out, state);
+    if (stale != NULL) {
+        buf_puts(out, "; ");
+        text_plain(out, stale, strlen(stale));
+    }
     if (json_get_bool(state, "no_fault_tested"))
         buf_puts(out, "; no fault was tested to a verdict");
     never_ran_put_texts(out, json_get_path(state, "parts", "notes"));

@@ -41,7 +41,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/gate/gate-internal.h \
 	%D%/suites/gate/gate-open.c \
 	%D%/suites/gate/gate-rows.c \
-	%D%/suites/gate/gate-share.c \
+	%D%/suites/gate/gate-share.c %D%/suites/gate/gate-sources.c \
 	%D%/suites/gate/gate.c %D%/suites/gate/gate.h \
 	%D%/suites/gate/import.c \
 	%D%/suites/gate/junit.c \

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <ctype.h>
 #include <dirent.h>
 #include <fnmatch.h>
 #include <limits.h>
 
 #include "base/array.h"
 #include "base/buf.h"
+#include "base/collections.h"
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/output.h"
@@ -17,23 +19,29 @@
 #include "systems/program/program.h"
 
 #define INPUTS_DEFINITION "the definition"
+#define INPUTS_KNOBS "the knobs"
+/* A larger script is a bundle, which imports nothing. */
+#define INPUTS_SCRIPT_BYTES_MAX (1u << 20)
 
 /* Patterns of fnmatch(3). Only names show whether a command reads a file or
  * writes it: the file's own, and that of the option before it. */
 #define INPUTS_SCRIPT "*.@(py|js|mjs|cjs|ts|rb|pl|php|lua|sh|go|java|clj|exs)"
-#define INPUTS_LOG "*.@(log|out|tap|html)"
-#define INPUTS_DATA "*.@(json|xml|txt)"
-#define INPUTS_READS "@(<|-c|*@(conf|setting)*)"
+#define INPUTS_CONFIG "*.@(yaml|yml|toml|ini|conf|cfg|properties|sql)"
+#define INPUTS_LOG "@(*.@(log|tap)|*@(report|result|cov)*.html)"
+#define INPUTS_DATA "*.@(json|xml|txt|html)"
+#define INPUTS_READS "@(<|-c|*@(conf|cfg|setting|expected)*)"
 #define INPUTS_WRITES                                                          \
-    "@(*>|-o|tee|?(*[-_/])@(out|log|report|result|junit|trace)*)"
+    "@(*>|-o|tee|?(*[-_/])"                                                    \
+    "@(@(out|log)?(s|file|dir)?([!a-z]*)|@(output|report|result|junit|trace)*" \
+    "))"
 
 /* Why a file is listed. The first reason that applies to a name counts. */
 enum input_kind {
     INPUT_COPIED,   /* to the nodes */
     INPUT_WRITTEN,  /* by a command, so it is no input */
     INPUT_ARGUMENT, /* of a command */
-    INPUT_USED,     /* below a path of 'uses' */
-    INPUT_MODULE,
+    INPUT_USED,     /* below a path of 'uses', or a module */
+    INPUT_MODULE, /* a script's directory, of which only packages are entered */
 };
 
 struct input {
@@ -42,6 +50,8 @@ struct input {
         *path; /* absolute, or "./" and a path in the system's directory */
     const char *name;
     struct digest digest;
+    bool in_piece; /* of a word; stored hashes of named files lack these */
+    bool linked;   /* its path leads through a link to a directory */
 };
 
 struct inputs {
@@ -94,6 +104,15 @@ inputs_add(struct inputs *in, struct input file)
     in->files[in->count++] = file;
 }
 
+/* "*.out" is a log or a compiled program. */
+static bool
+inputs_is_log(const char *name, const struct stat *st)
+{
+    return inputs_match(INPUTS_LOG, name) ||
+           (inputs_match("!(a).out", basename(name)) &&
+            (st->st_mode & S_IXUSR) == 0);
+}
+
 /* ---- directories ---- */
 
 /* A resumed gate may write elsewhere than its first start did. */
@@ -127,8 +146,20 @@ inputs_wants_directory(const struct inputs *in, enum input_kind kind,
                                      inputs_holds_output(in, path));
 }
 
-/* Adds the files below 'dir' whose names match. It follows no link to a
- * directory, and a link that is copied to the nodes stays a link. */
+/* Returns whether a link in 'dir' leads to 'dir' or one of its ancestors. */
+static bool
+inputs_link_leads_up(const struct inputs *in, const char *dir, const char *link)
+{
+    CLEANUP_FREE char *from = realpath(dir, NULL), *to = realpath(link, NULL);
+    const char *prefix = inputs_join(in, to ?: "", "");
+
+    return strncmp(inputs_join(in, from ?: "", ""), prefix, strlen(prefix)) ==
+           0;
+}
+
+/* Adds the files below 'dir' whose names match. A path has at most one link to
+ * a directory, so the walk ends. A link that is copied to the nodes stays a
+ * link. */
 static void
 inputs_add_below(struct inputs *in, struct input dir, const char *pattern)
 {
@@ -137,21 +168,28 @@ inputs_add_below(struct inputs *in, struct input dir, const char *pattern)
     if (entries == NULL)
         return;
     for (const struct dirent *e; (e = readdir(entries)) != NULL;) {
-        const struct input below = {
-            .kind = dir.kind,
-            .path = inputs_join(in, dir.path, e->d_name),
-            .name = inputs_join(in, dir.name, e->d_name)};
+        struct input below = {.kind = dir.kind == INPUT_MODULE ? INPUT_USED
+                                                               : dir.kind,
+                              .linked = dir.linked,
+                              .path = inputs_join(in, dir.path, e->d_name),
+                              .name = inputs_join(in, dir.name, e->d_name)};
         const char *path = inputs_locate(in, below.path);
         struct stat st;
 
         if (lstat(path, &st) < 0)
             continue;
+        if (S_ISLNK(st.st_mode)) {
+            if (dir.kind == INPUT_COPIED || stat(path, &st) < 0 ||
+                (S_ISDIR(st.st_mode) &&
+                 (dir.linked ||
+                  inputs_link_leads_up(in, inputs_locate(in, dir.path), path))))
+                continue;
+            below.linked = true;
+        }
         if (S_ISDIR(st.st_mode) && inputs_wants_directory(in, dir.kind, path))
             inputs_add_below(in, below, pattern);
-        if (S_ISLNK(st.st_mode) && dir.kind != INPUT_COPIED &&
-            stat(path, &st) < 0)
-            continue;
-        if (S_ISREG(st.st_mode) && inputs_match(pattern, e->d_name))
+        if (S_ISREG(st.st_mode) && inputs_match(pattern, e->d_name) &&
+            (dir.kind == INPUT_COPIED || !inputs_is_log(below.name, &st)))
             inputs_add(in, below);
     }
     closedir(entries);
@@ -182,8 +220,7 @@ inputs_add_path(struct inputs *in, enum input_kind kind, json_t *value)
     if (stat(inputs_locate(in, root.path), &st) == 0 && S_ISREG(st.st_mode))
         inputs_add(in, root);
     else
-        inputs_add_below(in, root,
-                         kind == INPUT_USED ? "!(" INPUTS_LOG ")" : "*");
+        inputs_add_below(in, root, "*");
 }
 
 static void
@@ -212,7 +249,7 @@ inputs_add_paths(struct inputs *in, json_t *keys)
 static bool
 inputs_is_written(const char *before, const char *word, bool is_test)
 {
-    if (inputs_match(INPUTS_LOG, word) || inputs_match("*>", before))
+    if (inputs_match("*>", before))
         return true;
     if (!inputs_match(INPUTS_DATA, word) ||
         inputs_match(INPUTS_READS, before) || inputs_match(INPUTS_READS, word))
@@ -227,35 +264,126 @@ inputs_parent(const struct inputs *in, const char *path)
     return arena_strndup(in->arena, path, (size_t)(basename(path) - path));
 }
 
-/* 'dir' is where the command runs. */
+/* Adds each word that follows a keyword for imports on a line of the script. */
+static void
+inputs_list_imports(const char *script, struct counts *words)
+{
+    static const char *const keywords[] = {
+        "import",       "import_module", "from", "require", "require_relative",
+        "require_once", "include",       "use",  "load",    "source",
+        "sys"};
+    CLEANUP_FREE char *text =
+        file_read(script, INPUTS_SCRIPT_BYTES_MAX, NULL, &(struct error){0});
+
+    for (char *lines = text, *line; (line = strsep(&lines, "\n")) != NULL;) {
+        bool imports = strncmp(line + strspn(line, " \t"), ". ", 2) == 0;
+
+        for (char *at = line; *at != '\0'; at++)
+            if (ispunct((unsigned char)*at) && *at != '_' && *at != '-')
+                *at = ' ';
+        for (const char *word;
+             (word = strtok_r(line, " \t\r", &line)) != NULL;) {
+            if (imports)
+                counts_add(words, word, 1);
+            for (size_t i = 0; !imports && i < ARRAY_LEN(keywords); i++)
+                imports = strcmp(word, keywords[i]) == 0;
+        }
+    }
+}
+
+/* A script may lie at the top of a large tree, so a directory beside it counts
+ * only if it is a package, or if a module that counts imports it. */
+static void
+inputs_add_modules(struct inputs *in, struct input script)
+{
+    const struct input top = {.kind = INPUT_MODULE,
+                              .path = inputs_parent(in, script.path),
+                              .name = inputs_parent(in, script.name)};
+    const char *pattern =
+        arena_printf(in->arena, "*%s", strrchr(script.name, '.'));
+    CLEANUP(counts_release) struct counts tried = {0};
+    size_t next = in->count;
+
+    inputs_add_below(in, top, pattern);
+    for (; next < in->count; next++) {
+        CLEANUP(counts_release) struct counts words = {0};
+
+        inputs_list_imports(inputs_locate(in, in->files[next].path), &words);
+        FOR_EACH (word, words) {
+            struct input dir = {.kind = INPUT_USED};
+            const char *path;
+
+            if (counts_get(&tried, word->name) > 0)
+                continue;
+            counts_add(&tried, word->name, 1);
+            dir.path = inputs_join(in, top.path, word->name);
+            dir.name = inputs_join(in, top.name, word->name);
+            path = inputs_locate(in, dir.path);
+            if (path_exists(path) && inputs_wants_directory(in, dir.kind, path))
+                inputs_add_below(in, dir, pattern);
+        }
+    }
+}
+
+/* A word of a command, or a piece of one, as in "--rules=a.json". */
+struct command_word {
+    const char *dir; /* where the command runs */
+    const char *before, *text;
+    bool is_test, is_piece;
+};
+
+static void
+inputs_add_word(struct inputs *in, struct command_word w)
+{
+    const char *name = inputs_portable_name(w.text);
+    struct input file = {.kind = INPUT_USED,
+                         .path = inputs_join(in, w.dir, name),
+                         .name = name,
+                         .in_piece = w.is_piece};
+    const char *path = inputs_locate(in, file.path);
+    struct stat st;
+
+    if (w.text[0] == '/' || stat(path, &st) < 0)
+        return;
+    /* The command may also write there, so not every file counts. */
+    if (S_ISDIR(st.st_mode) && !inputs_match(INPUTS_WRITES, w.before) &&
+        !inputs_match(INPUTS_WRITES, name) &&
+        inputs_wants_directory(in, file.kind, path))
+        inputs_add_below(in, file,
+                         inputs_match(INPUTS_READS, w.before) ||
+                                 inputs_match(INPUTS_READS, name)
+                             ? "*"
+                             : "@(" INPUTS_SCRIPT "|" INPUTS_CONFIG ")");
+    if (!S_ISREG(st.st_mode))
+        return;
+    file.kind = inputs_is_log(name, &st) ||
+                        inputs_is_written(w.before, w.text, w.is_test)
+                    ? INPUT_WRITTEN
+                    : INPUT_ARGUMENT;
+    inputs_add(in, file);
+    if (inputs_match(INPUTS_SCRIPT, name))
+        inputs_add_modules(in, file);
+}
+
 static void
 inputs_add_command(struct inputs *in, const char *dir, const char *command,
                    bool is_test)
 {
-    char *rest = arena_strdup(in->arena, command);
-    const char *before = "";
+    static const char separators[] = "=\"';,()<";
+    struct command_word w = {.dir = dir, .before = "", .is_test = is_test};
 
-    for (const char *word; (word = strtok_r(rest, " \t\n", &rest)) != NULL;
-         before = word) {
-        const char *name = inputs_portable_name(word);
-        const struct input file = {
-            .kind = inputs_is_written(before, word, is_test) ? INPUT_WRITTEN
-                                                             : INPUT_ARGUMENT,
-            .path = inputs_join(in, dir, name),
-            .name = name};
-        struct stat st;
+    for (char *rest = arena_strdup(in->arena, command);
+         (w.text = strtok_r(rest, " \t\n", &rest)) != NULL; w.before = w.text) {
+        struct command_word piece = w;
 
-        if (word[0] == '/' || stat(inputs_locate(in, file.path), &st) < 0 ||
-            !S_ISREG(st.st_mode))
+        inputs_add_word(in, w);
+        if (strpbrk(w.text, separators) == NULL)
             continue;
-        inputs_add(in, file);
-        if (inputs_match(INPUTS_SCRIPT, name))
-            inputs_add_below(
-                in,
-                (struct input){.kind = INPUT_MODULE,
-                               .path = inputs_parent(in, file.path),
-                               .name = inputs_parent(in, name)},
-                arena_printf(in->arena, "*%s", strrchr(name, '.')));
+        piece.is_piece = true;
+        for (char *left = arena_strdup(in->arena, w.text);
+             (piece.text = strtok_r(left, separators, &left)) != NULL;
+             piece.before = piece.text)
+            inputs_add_word(in, piece);
     }
 }
 
@@ -335,8 +463,8 @@ inputs_list_named(struct inputs *in)
 
     qsort(in->files, in->count, sizeof(*in->files), inputs_compare_paths);
     for (const struct input *f = in->files; f < in->files + in->count; f++) {
-        if (f->kind > INPUT_ARGUMENT || f->digest.hex[0] == '\0' ||
-            strcmp(f->path, last) == 0)
+        if (f->kind > INPUT_ARGUMENT || f->in_piece ||
+            f->digest.hex[0] == '\0' || strcmp(f->path, last) == 0)
             continue;
         inputs_put_path(&out, f);
         last = f->path;
@@ -398,6 +526,7 @@ inputs_hash(const json_t *params, struct arena *a)
     struct inputs in = {.arena = &scratch,
                         .directory =
                             json_get_string_or(params, "directory", ".")};
+    const json_t *knobs = json_object_get(params, KNOBS_KEY);
     struct input_hashes hashes;
 
     if (realpath(output_chosen(), in.output) == NULL)
@@ -410,6 +539,11 @@ inputs_hash(const json_t *params, struct arena *a)
                                    .path = "",
                                    .name = INPUTS_DEFINITION,
                                    .digest = digest_of_json(definition)});
+    if (json_object_size(knobs) > 0)
+        inputs_add(&in, (struct input){.kind = INPUT_USED,
+                                       .path = "",
+                                       .name = INPUTS_KNOBS,
+                                       .digest = digest_of_json(knobs)});
     hashes.named = arena_strdup(a, inputs_list_named(&in));
     hashes.all = arena_strdup(a, inputs_list_all(&in));
     free(in.files);

@@ -3,11 +3,12 @@
  * The inputs of a system: what on this host decides how it behaves in a trial
  * (docs/GATE.md, "What a build is").
  *
- *   - its definition, without the chosen knobs
+ *   - its definition, with the knobs that it declares (scenario_build_params)
  *   - the files below 'binary', 'other_binary', 'files' and 'uses'
  *   - the files that the commands of its client and workloads name, unless the
  *     command writes them
- *   - the modules beside such a file, if it is a script
+ *   - the modules beside such a file, if it is a script, and the directories
+ *     beside it that they import
  *
  * Threads: any.
  */

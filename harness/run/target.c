@@ -77,9 +77,9 @@ target_apply(const struct target *t, struct scenario *s, struct error *err)
     return 0;
 }
 
-struct system *
-target_load_system(const char *name, const json_t *definition,
-                   struct error *err)
+json_t *
+target_build_params(const char *name, const json_t *definition,
+                    struct error *err)
 {
     CLEANUP(scenario_free_p)
     struct scenario *s = definition == NULL
@@ -89,5 +89,7 @@ target_load_system(const char *name, const json_t *definition,
     struct system *made =
         s == NULL ? NULL : system_new(s->system, s->system_params, err);
 
-    return made == NULL || system_check(made, err) < 0 ? NULL : TAKE(made);
+    return made == NULL || system_check(made, err) < 0
+               ? NULL
+               : scenario_build_params(s);
 }

@@ -27,9 +27,9 @@ int target_apply(const struct target *t, struct scenario *s, struct error *err);
  * its own: that system lists several values for them. NULL if none does. */
 json_t *target_kept_knobs(const char *system, json_t *knobs);
 
-/* Returns the checked system of a scenario: of 'definition', or without one of
- * the scenario of that name. CONFIG errors. */
-struct system *target_load_system(const char *name, const json_t *definition,
-                                  struct error *err);
+/* Checks the system of 'definition', or without one of the scenario of that
+ * name, and returns its scenario_build_params(). CONFIG errors. */
+json_t *target_build_params(const char *name, const json_t *definition,
+                            struct error *err);
 
 #endif

@@ -525,14 +525,20 @@ scenario_change_system(json_t *params, json_t *own)
     json_object_update(params, own);
 }
 
-/* A description needs no client program if test commands are its workloads.
- * Takes 'params'. */
+/* A description needs no client program if test commands are its workloads. */
+static bool
+scenario_describes_workloads(const json_t *params)
+{
+    return json_object_get(params, "workloads") != NULL &&
+           (json_object_get(params, "ports") != NULL ||
+            json_object_get(params, "roles") != NULL);
+}
+
+/* Takes 'params'. */
 static json_t *
 scenario_without_client(json_t *params, const char *file, struct error *err)
 {
-    if (json_object_get(params, "workloads") == NULL ||
-        (json_object_get(params, "ports") == NULL &&
-         json_object_get(params, "roles") == NULL))
+    if (!scenario_describes_workloads(params))
         return params;
     json_object_set_new(params, "client", json_string(""));
     if (scenario_read_program(params, file, err) == 0)
@@ -598,7 +604,20 @@ scenario_use_system(struct scenario *s, const char *name, struct error *err)
     s->system_params = params;
     free(s->system_path);
     s->system_path = TAKE(file);
+    json_decref(s->declared_knobs);
+    s->declared_knobs = json_deep_copy(json_object_get(params, "knobs"));
     return 0;
+}
+
+json_t *
+scenario_build_params(const struct scenario *s)
+{
+    json_t *params = json_copy(s->system_params);
+
+    json_object_del(params, "knobs");
+    if (s->declared_knobs != NULL)
+        json_object_set(params, "knobs", s->declared_knobs);
+    return params;
 }
 
 void
@@ -628,6 +647,10 @@ scenario_read_system(struct scenario *s, struct error *err)
         scenario_change_system(s->system_params, own);
     else if (file != NULL)
         error_wrap(err, "system");
+    else if (json_object_get(own, "client") == NULL &&
+             (scenario_protocol(own) != NULL ||
+              scenario_describes_workloads(own)))
+        json_object_set_new(own, "client", json_string(""));
     json_decref(own);
 }
 
@@ -828,6 +851,7 @@ scenario_free(struct scenario *s)
 {
     if (s == NULL)
         return;
+    json_decref(s->declared_knobs);
     free(s->path);
     free(s->text);
     free(s->id);

@@ -48,6 +48,7 @@ struct scenario {
     json_t *schedule;  /* nemesis object or NULL */
     char *system_path; /* the file that describes the system, or NULL */
     json_t *knobs; /* of the system that scenario_load_for() dropped, or NULL */
+    json_t *declared_knobs; /* as 'system_path' lists them, or NULL */
     uint64_t node_count, client_count;
     bool names_node_count; /* it has the key 'nodes' */
     double rate; /* operations per second over all clients; 0: unlimited */
@@ -74,6 +75,10 @@ struct scenario *scenario_load_for(const char *name, const char *system,
  * messages, and may be NULL. */
 struct scenario *scenario_from_json(const char *name, const json_t *root,
                                     struct error *err);
+/* Returns the system's parameters without the knob values that the scenario
+ * chose: what its build is hashed from. New reference. */
+json_t *scenario_build_params(const struct scenario *s);
+
 void scenario_free(struct scenario *s);
 
 static inline void

@@ -186,8 +186,9 @@ trial_add_inputs(struct trial *t, struct bundle *bundle, struct error *err)
     const struct scenario *s = t->spec.scenario;
     json_auto_t *plan = plan_to_json(&t->plan);
     CLEANUP_FREE char *text = trial_scenario_text(s);
+    json_auto_t *build = scenario_build_params(s);
 
-    inventory_hash(s->system_params, bundle_dir(bundle));
+    inventory_hash(build, bundle_dir(bundle));
     if (bundle_add_json(bundle, "plan.json", plan, err) < 0 ||
         bundle_add(bundle, "scenario.yaml", text, strlen(text), err) < 0)
         return -1;

@@ -21,7 +21,15 @@ def both_parts(w: World, status: int) -> None:
 
 def merge(w: World, status: int, text: str = "", dirs: str = "runs") -> None:
     out = w.run(f"merge {dirs} -o merged", status).out
-    assert text in out, out
+    assert text in out and "is missing" not in out, out
+
+
+def forget_results(w: World) -> None:
+    """Leaves the gate as if it had been killed during its first trial."""
+    ledger = w.last("runs/gates/*/ledger.jsonl")
+    ledger.write_text(ledger.read_text().splitlines(True)[0])
+    w.write(str(ledger.with_name("gate.json")),
+            w.load("runs/gates/*/gate.json") | {"state": "running", "findings": []})
 
 
 def test_last_night_does_not_cover_tonight(w: World) -> None:
@@ -50,6 +58,7 @@ def two_checkouts(w: World, settings: str, text: str) -> None:
 
 def test_two_checkouts_must_have_one_build(w: World) -> None:
     two_checkouts(w, "xx", "another build of the system (server)")
+    assert not w.load("merged/gates/*/gate.json")["never_ran"]
 
 
 def test_so_must_rows_with_different_settings(w: World) -> None:
@@ -69,7 +78,7 @@ def test_parts_must_have_the_same_scenario_files(w: World) -> None:
     for index, fault in (1, "kill"), (2, "pause"):
         w.write("a.yaml", scenario("a", fault))
         w.run(f"{ROWS} --part {index}/2", PASSED)
-    merge(w, INSUFFICIENT, "has another")
+    merge(w, INSUFFICIENT, "has another version of a.yaml")
 
 
 def test_parts_must_have_the_same_options(w: World) -> None:
@@ -106,6 +115,83 @@ def test_a_module_beside_a_checker_is_part_of_the_build(w: World) -> None:
     change_and_resume(w, "workloads: {register: {checker: python3 check.py}}", "rules.py")
 
 
+def test_so_is_a_directory_that_a_module_imports(w: World) -> None:
+    w.append("kv/check.py", "from rules.core import judge\n")
+    w.append("kv/rules/core.py", "import helpers.deep.sets\n")
+    change_and_resume(w, "workloads: {register: {checker: python3 check.py}}",
+                      "helpers/deep/sets.py")
+
+
+def test_so_is_a_linked_directory(w: World) -> None:
+    for name, other in ("lib", "ext"), ("ext", "lib"):
+        (w.home / name).mkdir()
+        (w.home / name / "link").symlink_to(f"../{other}")
+        (w.home / name / "up").symlink_to("..")
+    change_and_resume(w, "uses: [../lib]", "../lib/link/store.so")
+
+
+def test_declared_knobs_are_part_of_the_build_and_chosen_ones_are_not(w: World) -> None:
+    definition = w.last("kv/system.yaml")
+    text = definition.read_text().rstrip() + " {sync}\n"
+    w.suite(scenario("a", "kill"),
+            scenario("b") | {"system": {"name": "./kv", "knobs": {"sync": 0}}})
+    for out, words in enumerate([ROWS, "gate ./rows.yaml"]):
+        definition.write_text(text + "knobs: {sync: [1, 0]}")
+        w.run(f"{words} --part 1/2 -o parts{out}", PASSED)
+        w.run(words, PASSED)
+        definition.write_text(text + "knobs: {sync: [0, 1]}")
+        w.run(f"{words} --part 2/2 -o parts{out}", PASSED)
+        merge(w, INSUFFICIENT, "(the knobs)", f"parts{out}")
+        earlier = len(w.trials())
+        w.run(f"gate --resume {w.last('runs/gates/*')}", PASSED)
+        assert len(w.trials()) == earlier + 2
+
+
+def test_a_system_that_cannot_be_loaded_does_not_pass(w: World) -> None:
+    two_rows(w)
+    w.run(ROWS, PASSED)
+    resume = f"gate --resume {w.last('runs/gates/*')}"
+    assert f"{w.home}\n" in w.run(resume, INSUFFICIENT, where="runs").out
+    w.run(resume, PASSED)
+    w.append("kv/system.yaml", "bogus: 1\n")
+    w.run(resume, INSUFFICIENT)
+    assert "bogus" in w.last("runs/gates/*/junit.xml").read_text()
+
+
+def test_an_edited_suite_does_not_pass_on_its_old_rows(w: World) -> None:
+    w.write("a.yaml", scenario("a", "kill"))
+    w.suite({"scenario": "a.yaml"})
+    w.run(ROWS, PASSED)
+    resume = f"gate --resume {w.last('runs/gates/*')} --format json"
+    edits: Json = {"a.yaml": {"window": "9s"},
+                   "rows.yaml": {"runs": [{"scenario": "a.yaml"}] * 2}}
+    for file, keys in edits.items():
+        before = w.load(file)
+        w.write(file, before | keys)
+        assert f"{file} has changed" in w.run(resume, INSUFFICIENT).json["stale"]
+        w.write(file, before | {"description": "the same"})
+        w.run(resume, PASSED)
+
+
+def test_nor_does_a_system_that_promises_more(w: World) -> None:
+    w.run("gate ./kv", PASSED)
+    definition = w.last("kv/system.yaml")
+    text = definition.read_text()
+    for old, new in ("[register", "[set, register"), ("[crash", "[power, crash"):
+        definition.write_text(text.replace(old, new))
+        gate = w.run(f"gate --resume {w.last('runs/gates/*')} --format json", INSUFFICIENT).json
+        assert "workloads or fault classes" in gate["stale"]
+
+
+def test_a_run_without_a_manifest_keeps_its_signature(w: World) -> None:
+    w.suite(scenario("a"))
+    w.run(f"{ROWS} --part 1/1", VIOLATION, bugs=[bug(CRASH)])
+    forget_results(w)
+    manifest = w.last("runs/a/2*/manifest.json")
+    manifest.rename(manifest.with_name("analysis.json"))
+    merge(w, VIOLATION, CRASH)
+
+
 def test_a_crash_beside_a_canary_is_a_violation(w: World) -> None:
     w.keys["bugs"] = [bug(CRASH)]
     w.suite({"scenario": scenario("a-canary"), "canary": "replayed a response"})
@@ -125,10 +211,7 @@ def test_a_later_fault_excuses_no_finding_of_a_killed_part(w: World) -> None:
     w.write("kv/known-findings.yaml", [{"signature": CRASH, "link": "1", "faults": ["pause"]}])
     w.suite(scenario("a", "kill", "kill", "pause"))
     w.run(f"{ROWS} --part 1/1", VIOLATION, bugs=[bug(CRASH, "kill")])
-    ledger = w.last("runs/gates/*/ledger.jsonl")
-    ledger.write_text(ledger.read_text().splitlines(True)[0])
-    w.write(str(ledger.with_name("gate.json")),
-            w.load("runs/gates/*/gate.json") | {"state": "running", "findings": []})
+    forget_results(w)
     merge(w, VIOLATION, "known only after pause")
 
 

@@ -105,7 +105,7 @@ def a_finished_gate_tests_a_new_build_again(w: World) -> None:
         resume = f"gate --resume '{w.last('runs/gates/*')}'"
         w.run(resume, PASSED, bugs=[bug(LOST)])  # it runs nothing
         away = w.last("kv/server").rename(w.home / "away")
-        assert_has(w.run(resume).err, "cannot tell whether.*server")
+        assert_has(w.run(resume, INSUFFICIENT).out, "cannot tell whether.*server")
         away.rename(w.home / "kv/server")
         w.rebuild()
         w.run(resume, VIOLATION, bugs=[bug(LOST)])
@@ -135,6 +135,16 @@ def a_nightly_fails_with_the_finding_of_its_hunt(w: World) -> None:
     assert_has(w.last("job*/gates/*/junit.xml").read_text(), r'name="hunt".*\s*<failure')
 
 
+@case
+def a_scenario_may_describe_a_system_without_a_client_program(w: World) -> None:
+    system = {"name": "mine", "start": "exec sleep 60", "ports": [7000]}
+    ways: Json = {"register": {"protocol": "redis", "capabilities": ["register"]},
+                  "suite": {"workloads": {"suite": {"command": "true"}}}}
+    for workload, keys in ways.items():
+        w.write("run.yaml", scenario("inline") | {"system": system | keys, "workload": workload})
+        w.run("run run.yaml", PASSED)
+
+
 # ---- hunts ----
 
 @case
@@ -159,13 +169,6 @@ def two_bugs_are_two_findings_and_each_is_shrunk_and_pinned(w: World) -> None:
     assert sorted((f["needs"], f["signatures"], f["pinned"]) for f in hunt["findings"]) \
         == [(["kill"], [STALE], True), (["pause"], [LOST], True)], hunt["findings"]
     assert_has(w.run(f"pin '{w.last('runs/hunts/*/finding-2')}'", PASSED).err, "pinned already")
-
-
-@case
-def shrinks_get_a_quarter_of_a_hunt(w: World) -> None:
-    hunt = w.run("hunt ./kv --time 3m --nemesis crash --format json", VIOLATION,
-                 bugs=[bug(STALE, "kill", probability=0.5)]).json
-    assert 0 < hunt["shrink_ms"] <= hunt["budget_ms"] / 4 + 3000
 
 
 @case

@@ -322,6 +322,21 @@ def budgets_hold_across_a_resume(w: World, rng: Random) -> None:
     assert spent_s <= budget_s + 2 * GRACE_S, spent_s
 
 
+@law
+def shrinks_keep_to_a_quarter_of_a_hunt(w: World, rng: Random) -> None:
+    w.keys |= {"lanes": rng.randint(1, 3),
+               "bugs": [bug(signature, *rng.sample(FAULTS, i), probability=0.9 - 0.5 * i)
+                        for i, signature in enumerate(SIGNATURES[:2])]}
+    budget_s = rng.randint(100, 160)
+    hunt = w.run(f"{HUNT} --time {budget_s}s {JSON}", mishap="interrupt",
+                 after=rng.randint(5, 80)).json
+    if hunt["state"] != "finished":
+        hunt = w.run(f"hunt --resume last {JSON}").json
+    own_ms = sum(json.loads(path.read_text())["spent_ms"]
+                 for path in w.paths("runs/hunts/kv-*/finding-*/shrinks/*/shrink.json"))
+    assert 0 < max(own_ms, hunt["shrink_ms"]) / 1000 <= budget_s / 4 + GRACE_S, own_ms
+
+
 def main() -> int:
     first = int(os.environ.get("ORDEAL_SEED", 1))
     count = int(os.environ.get("ORDEAL_TRIALS", 6))

@@ -2,7 +2,6 @@
 /* Looks at the checkout, to notice a rebuild that no trial has shown. */
 #include "config.h"
 
-#include "base/log.h"
 #include "harness/suites/gate/gate-internal.h"
 #include "harness/suites/ledger/builds.h"
 
@@ -17,28 +16,39 @@ struct checkouts {
     struct arena arena;
 };
 
-/* Returns false if the system has changed. Without a system, 'why' says why. */
+static void
+gate_mark_unloadable(struct gate *g, const struct error *why)
+{
+    CLEANUP_FREE char *cwd = get_current_dir_name();
+    const char *first = g->state->plan.cwd;
+    bool moved = first != NULL && !string_is(cwd, first);
+
+    gate_mark_stale(
+        g, xasprintf("cannot tell whether the system has changed: %s%s%s",
+                     why->text, moved ? "; the gate began in " : "",
+                     moved ? first : ""));
+}
+
+/* Returns false if the system has changed. Without 'params', 'why' says why. */
 static bool
-gate_check_build(struct gate *g, struct checkouts *seen, const struct system *s,
+gate_check_build(struct gate *g, struct checkouts *seen, const json_t *params,
                  const struct error *why, int64_t row, char **fingerprint)
 {
     const char *noted = *fingerprint;
     struct error err = {0};
     struct checkout *now;
     struct build before;
-    struct digest params;
+    struct digest key;
 
-    if (s == NULL) {
+    if (params == NULL) {
         if (noted != NULL)
-            log_warning("gate",
-                        "cannot tell whether the system has changed: %s",
-                        why->text);
+            gate_mark_unloadable(g, why);
         return true;
     }
-    params = digest_of_json(s->params);
-    now = DICT_PUT(seen->by_params, params.hex);
+    key = digest_of_json(params);
+    now = DICT_PUT(seen->by_params, key.hex);
     if (now->build.parts[BUILD_INPUTS] == NULL)
-        now->build = build_of_checkout(s->params, &seen->arena);
+        now->build = build_of_checkout(params, &seen->arena);
     before = build_from_fingerprint(noted, &seen->arena);
     if (builds_note_checkout(&g->pool.ledger, row, &now->build, clock_wall_ns(),
                              &noted, &err) < 0)
@@ -46,6 +56,30 @@ gate_check_build(struct gate *g, struct checkouts *seen, const struct system *s,
     else
         string_set(fingerprint, noted);
     return !build_differs(&before, &now->build);
+}
+
+/* Derived rows cover the workloads and fault classes that the system had when
+ * the gate began. */
+static void
+gate_check_coverage(struct gate *g, const struct subject *s)
+{
+    char **noted = &g->state->plan.coverage;
+    json_auto_t *coverage = json_object();
+    const char *workload;
+    struct digest now;
+    json_t *unused;
+
+    json_object_foreach (s->families, workload, unused)
+        json_object_set(coverage, workload,
+                        json_object_get(s->system->params, SUBJECT_TOLERATES)
+                            ?: json_null());
+    now = digest_of_json(coverage);
+    if (*noted == NULL || g->options->resume == NULL)
+        string_set(noted, now.hex);
+    else if (!string_is(*noted, now.hex))
+        gate_mark_stale(
+            g, xstrdup("the system's workloads or fault classes have changed "
+                       "since this gate began, so start a new gate"));
 }
 
 static void
@@ -57,8 +91,10 @@ gate_check_given_system(struct gate *g, struct checkouts *seen)
     struct error why = {0};
     bool loaded = subject_open(&s, &target, &why) == 0;
 
-    gate_check_build(g, seen, loaded ? s.system : NULL, &why, 0,
+    gate_check_build(g, seen, loaded ? s.system->params : NULL, &why, 0,
                      &g->state->plan.fingerprint);
+    if (loaded && g->state->plan.calibration.scale_ns > 0)
+        gate_check_coverage(g, &s);
 }
 
 static void
@@ -69,12 +105,11 @@ gate_check_row_systems(struct gate *g, struct checkouts *seen)
 
     FOR_EACH (row, g->state->rows) {
         struct error why = {0};
-        CLEANUP(system_free_p)
-        struct system *s =
-            target_load_system(row->scenario, row->definition, &why);
+        json_auto_t *params =
+            target_build_params(row->scenario, row->definition, &why);
 
-        same &=
-            gate_check_build(g, seen, s, &why, row->number, &row->fingerprint);
+        same &= gate_check_build(g, seen, params, &why, row->number,
+                                 &row->fingerprint);
     }
     /* A part that has dropped the rows of others cannot hash their systems
      * again. */

@@ -39,6 +39,14 @@ void gate_run_rows(struct gate *g);
 /* Compares each system with its last fingerprint, and records a rebuild. */
 void gate_check_builds(struct gate *g);
 
+/* Notes the files that a new state was made from; compares them with that. */
+void gate_note_sources(struct gate_state *state, const char *suite);
+void gate_check_sources(struct gate *g);
+
+/* Keeps this start of the gate from running trials and from passing. Takes the
+ * reason. */
+void gate_mark_stale(struct gate *g, char *why);
+
 /* Makes the new state that of the options' part: removes the rows of others.
  * 'm' is the whole suite. CONFIG errors. */
 int gate_keep_share(struct gate *g, const struct gate_options *o,

@@ -85,6 +85,7 @@ gate_make_state(struct gate *g, const struct gate_options *o, json_t *derived,
                          "%s%s%s' lists them",
                          o->only, o->suite, derived == NULL ? "" : " --system ",
                          derived == NULL ? "" : o->target.system);
+    gate_note_sources(g->state, o->suite);
     return gate_keep_share(g, o, &m, err);
 }
 
@@ -237,6 +238,7 @@ gate_open_old(struct gate *g, const char *resume, int64_t budget_ns,
     }
     g->state->progress = GATE_RUNNING;
     g->state->outcome.ended = false;
+    string_set(&g->state->stale, NULL);
     return 0;
 }
 
@@ -286,6 +288,8 @@ gate_open(struct gate *g, struct error *err)
         (g->state->plan.pending != NULL && gate_calibrate(g, err) < 0))
         return -1;
     gate_check_builds(g);
+    if (o->resume != NULL)
+        gate_check_sources(g);
     gate_save(g);
     return 0;
 }

@@ -27,7 +27,7 @@ gate_announce_duration(struct gate *g)
     int64_t left_s = pool_left_ns(&g->pool) / NS_PER_S;
     unsigned lanes = g->pool.lanes_wanted;
 
-    if (count == 0)
+    if (count == 0 || g->pool.stopping)
         return;
     FOR_EACH (row, g->state->rows)
         sum_ns += row->state == ROW_WAITING ? row->window_ns : 0;

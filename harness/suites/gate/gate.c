@@ -35,6 +35,14 @@ gate_save(struct gate *g)
         log_warning("gate", "%s, continuing", err.text);
 }
 
+void
+gate_mark_stale(struct gate *g, char *why)
+{
+    free(g->state->stale);
+    g->state->stale = why;
+    g->pool.stopping = true;
+}
+
 static void
 gate_close(struct gate *g)
 {
@@ -132,6 +140,8 @@ gate_is_finished(const struct gate_state *state)
         if (row->state == ROW_WAITING || row->state == ROW_RUNNING ||
             row->other_build)
             return false;
+    if (state->stale != NULL && state->plan.hunts && state->hunt == NULL)
+        return false;
     return !signals_came() && (state->hunt == NULL || state->hunt->done);
 }
 

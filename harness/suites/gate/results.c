@@ -22,7 +22,8 @@ gate_verdict_plan(const struct gate_state *state)
                  .stalled = state->plan.calibration.stalled,
                  .roles = &state->plan.roles,
                  .unfinished = (state->hunt != NULL && !state->hunt->done) ||
-                               state->merged.incomplete},
+                               state->merged.incomplete ||
+                               state->stale != NULL},
         .rows = xcalloc(state->rows.count + 1, sizeof(*p.rows)),
         .expectations = json_array()};
 
@@ -240,10 +241,10 @@ results_list_never_ran(struct gate_state *state)
 
     strings_release(&state->never_ran);
     FOR_EACH (row, state->rows)
-        if (row->outcome.ended && row->class != NULL)
+        if ((row->outcome.ended || row->other_build) && row->class != NULL)
             strings_add(&ran, row->class);
     FOR_EACH (row, state->rows) {
-        if (row->outcome.ended)
+        if (row->outcome.ended || row->other_build)
             continue;
         if (row->class != NULL && row->faults &&
             !strings_have(&ran, row->class))

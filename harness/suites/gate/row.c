@@ -73,7 +73,7 @@ gate_row_word(const struct gate_row *row)
 {
     switch (row->state) {
     case ROW_BLOCKED:
-        return "BLOCKED";
+        return row->other_build ? "outdated" : "BLOCKED";
     case ROW_SKIPPED:
         return row_skip_names[row->skipped];
     case ROW_DONE:

@@ -102,7 +102,8 @@ struct gate_attempt *gate_row_attempt_of(const struct gate_row *row,
 
 /* Returns whether the row has passed only because its findings are known. */
 bool gate_row_is_known(const struct gate_row *row);
-/* Returns its status, "known", "BLOCKED", why it is skipped, or "missing". */
+/* Returns its status, "known", "BLOCKED", "outdated", why it is skipped, or
+ * "missing". */
 const char *gate_row_word(const struct gate_row *row);
 /* Returns why the row has not simply passed, or "". */
 const char *gate_row_reason(const struct gate_row *row);

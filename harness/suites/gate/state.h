@@ -58,6 +58,9 @@ struct gate_plan {
     struct calibration calibration; /* zeroed unless the suite is derived */
     struct gap_roles roles;
     char *fingerprint; /* of the target's system (ledger/builds.h), or NULL */
+    char *cwd;         /* where it began, or NULL */
+    struct texts sources; /* a digest for each suite or scenario file */
+    char *coverage; /* a digest of what its rows were derived for, or NULL */
     struct part part;
     struct gate_share share;
 };
@@ -164,6 +167,7 @@ struct gate_state {
     bool no_fault_tested;
     int64_t other_build_trials;
     char *build_change; /* what sets them apart, or NULL */
+    char *stale; /* why its results may not hold for the checkout, or NULL */
 };
 
 struct gate_state *gate_state_new(const struct matrix *m, uint64_t seed,

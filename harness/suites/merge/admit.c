@@ -114,19 +114,37 @@ merge_choose_plan(struct merge *m, struct error *err)
 
 /* ---- one part ---- */
 
+/* Returns a suite or scenario file that differs between two gates, or NULL. */
+static const char *
+admit_changed_source(const struct gate_state *a, const struct gate_state *b)
+{
+    if (a != NULL && b != NULL)
+        FOR_EACH (one, a->plan.sources)
+            FOR_EACH (other, b->plan.sources)
+                if (string_is(one->name, other->name) &&
+                    !string_is(one->text, other->text ?: ""))
+                    return one->name;
+    return NULL;
+}
+
 /* Returns how the part differs from the model, or NULL. */
 static const char *
 admit_why_foreign(struct merge *m, const struct merge_part *p)
 {
+    const char *file;
+
     if (p->is_gate != m->model->is_gate)
         return p->is_gate ? "is of a gate; merge gates and hunts apart"
                           : "is of a hunt; merge gates and hunts apart";
     if (p->part.count != m->summary.count)
         return arena_printf(&m->arena, "is not one of %d parts",
                             m->summary.count);
-    if (!part_same_plan(&p->part, &m->model->part))
-        return "has another system, suite, option or release of Ordeal";
-    return NULL;
+    if (part_same_plan(&p->part, &m->model->part))
+        return NULL;
+    file = admit_changed_source(p->gate, m->model->gate);
+    return file != NULL
+               ? arena_printf(&m->arena, "has another version of %s", file)
+               : "has another system, suite, option or release of Ordeal";
 }
 
 static bool
@@ -244,7 +262,7 @@ void
 merge_check_complete(struct merge *m)
 {
     CLEANUP(builds_release) struct builds newest = {0};
-    int last_admitted = 0, covered = 0;
+    int last_present = 0, covered = 0;
 
     for (size_t i = 0; i < m->build_records.count; i++)
         builds_add(&newest, m->build_records.trials[i]);
@@ -252,12 +270,13 @@ merge_check_complete(struct merge *m)
         admit_check_build(m, p, &newest);
     }
     MERGE_EACH_PART (p, m) {
-        if (!p->admitted)
+        if (p->part.count != m->summary.count ||
+            p->is_gate != m->model->is_gate)
             continue;
-        admit_note_missing(m, last_admitted + 1, p->part.index - 1);
-        last_admitted = p->part.index;
+        admit_note_missing(m, last_present + 1, p->part.index - 1);
+        last_present = p->part.index;
         covered += p->covers && p->part.index == covered + 1;
     }
-    admit_note_missing(m, last_admitted + 1, m->summary.count);
+    admit_note_missing(m, last_present + 1, m->summary.count);
     m->summary.incomplete |= covered < m->summary.count;
 }

@@ -19,6 +19,7 @@ gates_clear_share(struct gate_state *state)
     state->plan.part = (struct part){0};
     state->plan.scope = state->plan.share.gate;
     state->spent_ns = 0;
+    string_set(&state->stale, NULL);
 }
 
 /* Takes the row. That of a calibration comes back from the ledger, as do the

@@ -176,8 +176,15 @@ part_settle_trial(const struct merge_part *p, struct ledger *l,
     if (manifest != NULL) {
         ledger_trial_read(&t, manifest, &a);
     } else if (json_get_is(last, "status", run_status_name(STATUS_VIOLATION))) {
-        t.bundle = NULL;
+        /* The analysis is written before the manifest. */
+        json_auto_t *analysis = json_load_file(
+            arena_printf(&a, "%s/analysis.json", t.bundle ?: p->dir), 0, NULL);
+        const char *bundle = TAKE(t.bundle);
+
+        json_object_set(last, "findings",
+                        json_object_get(analysis, "findings"));
         ledger_trial_read(&t, last, &a);
+        t.bundle = analysis == NULL ? NULL : bundle;
     }
     ledger_append(l, &t, NULL, &(struct error){0});
 }

@@ -306,9 +306,8 @@ shrink_void(struct shrink *s, const struct ledger_trial *t)
     if (s->void_count < SHRINK_VOID_MAX)
         return;
     if (search_best(s->search) != SEARCH_CASE_NONE) {
-        CLEANUP(system_free_p)
-        struct system *system =
-            target_load_system(NULL, s->state.scenario, &err);
+        json_auto_t *system =
+            target_build_params(NULL, s->state.scenario, &err);
 
         if (system == NULL)
             pool_fail(&s->pool, &err);
