@@ -2,6 +2,7 @@
 /* 'ordeal gate': a whole suite over lanes. */
 #include "config.h"
 
+#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -115,6 +116,21 @@ gate_run_hunt(const struct gate_hunt_order *order, struct error *err)
     return hunt_run(&o, &ignored, err);
 }
 
+/* Returns the output directory that holds the gate to resume, so that its
+ * bundles stay together; or NULL. The caller frees. */
+static char *
+gate_find_output(const char *resume)
+{
+    CLEANUP_FREE char *dir = resume == NULL || getenv("ORDEAL_OUTPUT") != NULL
+                                 ? NULL
+                                 : realpath(resume, NULL);
+    char *parent = dir == NULL ? NULL : dirname(dir);
+
+    return parent != NULL && strcmp(basename(parent), "gates") == 0
+               ? xstrdup(dirname(parent))
+               : NULL;
+}
+
 static int
 gate_start(const struct command *self, struct gate_options *o,
            const char *tests, const char *write_tests)
@@ -136,7 +152,7 @@ gate_start(const struct command *self, struct gate_options *o,
 static int
 gate_main(const struct command *self, int argc, char **argv)
 {
-    CLEANUP_FREE char *tree = self_build_tree();
+    CLEANUP_FREE char *tree = self_build_tree(), *home = NULL;
     const char *tests = tree, *write_tests = NULL, *lanes = NULL,
                *nemesis = NULL, *share = NULL;
     CLEANUP(buf_release) struct buf only = {.max = SIZE_MAX / 2};
@@ -198,7 +214,8 @@ gate_main(const struct command *self, int argc, char **argv)
     if ((lanes != NULL && lanes_parse(lanes, &o.lanes, &err) < 0) ||
         part_parse(share, &o.part, &err) < 0)
         return usage_error(self, "%s", err.text);
-    o.output = output_choose(o.output);
+    home = gate_find_output(o.resume);
+    o.output = output_choose(o.output ?: home);
     return gate_start(self, &o, tests, write_tests);
 }
 

@@ -192,6 +192,31 @@ def test_a_run_without_a_manifest_keeps_its_signature(w: World) -> None:
     merge(w, VIOLATION, CRASH)
 
 
+def test_a_change_during_the_last_row_is_noticed(w: World) -> None:
+    two_rows(w)
+    last_record = w.run(ROWS, PASSED).writes - 5  # two states and three reports follow
+    assert "changed  server" in w.run(ROWS, INSUFFICIENT, mishap="rebuild", after=last_record).out
+    assert len({t["build"] for t in w.trials()}) == 1
+
+
+def test_a_resumed_part_keeps_its_bundles(w: World) -> None:
+    two_rows(w)
+    w.run(f"{ROWS} --part 1/1 -o part", INSUFFICIENT, mishap="interrupt", after=3)
+    w.run(f"{ROWS} --part 1/1 -o later", PASSED)
+    assert "unfinished" not in w.run("merge part later -o merged", PASSED).out
+    w.run(f"gate --resume {w.last('part/gates/*')}", PASSED)
+    assert w.paths("part/b/2*") and not w.paths("runs")
+
+
+def test_a_hunt_notices_other_knobs(w: World) -> None:
+    definition = w.last("kv/system.yaml")
+    text = definition.read_text().rstrip() + " {sync}\n"
+    definition.write_text(text + "knobs: {sync: [1, 2, 3]}")
+    assert "changed" not in w.run("hunt ./kv --time 2m", PASSED).out
+    definition.write_text(text + "knobs: {sync: [0]}")
+    assert "the knobs" in w.run(f"hunt --resume {w.last('runs/hunts/kv-*')}", INSUFFICIENT).out
+
+
 def test_a_crash_beside_a_canary_is_a_violation(w: World) -> None:
     w.keys["bugs"] = [bug(CRASH)]
     w.suite({"scenario": scenario("a-canary"), "canary": "replayed a response"})

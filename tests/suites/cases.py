@@ -145,6 +145,23 @@ def a_scenario_may_describe_a_system_without_a_client_program(w: World) -> None:
         w.run("run run.yaml", PASSED)
 
 
+@case
+def some_row_must_be_able_to_show_a_duplicate(w: World) -> None:
+    w.keys["shows_duplicates"] = "*-canary"
+    w.run("gate ./kv", PASSED)
+    w.append("kv/system.yaml", "remembers: {for: 1h}\n")
+    result = w.run("gate ./kv", INSUFFICIENT)
+    assert "duplicates: as simulated" in last_line(result) and "proven" not in result.out
+    for pattern, status in ("none", INSUFFICIENT), ("*-pause", PASSED):
+        for i in 1, 2:
+            w.run(f"gate ./kv --part {i}/2 -o parts{status}", PASSED, shows_duplicates=pattern)
+        w.run(f"merge parts{status}", status)
+    w.suite(scenario("written"))
+    assert_has(last_line(w.run(ROWS, PASSED)), "no row checked retries")
+    w.append("kv/system.yaml", "workloads: {register: {checker: 'true'}}\n")
+    w.run("gate ./kv", PASSED)
+
+
 # ---- hunts ----
 
 @case

@@ -7,6 +7,7 @@
 #include "config.h"
 
 #include <assert.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <sys/param.h>
@@ -389,6 +390,15 @@ sim_manifest(struct sim_trial *t, enum run_status status, json_t *reasons)
                               json_pack("{s:s, s:s}", "checker",
                                         json_get_text(finding, "checker"),
                                         "verdict", "invalid"));
+    if (world.shows_duplicates != NULL)
+        json_array_append_new(checkers,
+                              json_pack("{s:s, s:s, s:s}", "checker",
+                                        "duplicate_execution", "verdict",
+                                        fnmatch(world.shows_duplicates,
+                                                t->run.scenario->id, 0) == 0
+                                            ? "valid"
+                                            : "not_applicable",
+                                        "reason", "as simulated"));
     if (records->faults_file != NULL)
         fflush(records->faults_file);
     json_object_update_new(

@@ -2,6 +2,7 @@
 /* Looks at the checkout, to notice a rebuild that no trial has shown. */
 #include "config.h"
 
+#include "base/log.h"
 #include "harness/suites/gate/gate-internal.h"
 #include "harness/suites/ledger/builds.h"
 
@@ -14,6 +15,7 @@ struct checkout {
 struct checkouts {
     DICT_OF(struct checkout) by_params;
     struct arena arena;
+    bool has_old_fingerprint;
 };
 
 static void
@@ -50,6 +52,9 @@ gate_check_build(struct gate *g, struct checkouts *seen, const json_t *params,
     if (now->build.parts[BUILD_INPUTS] == NULL)
         now->build = build_of_checkout(params, &seen->arena);
     before = build_from_fingerprint(noted, &seen->arena);
+    seen->has_old_fingerprint |= noted != NULL &&
+                                 before.parts[BUILD_INPUTS] == NULL &&
+                                 !build_differs(&before, &now->build);
     if (builds_note_checkout(&g->pool.ledger, row, &now->build, clock_wall_ns(),
                              &noted, &err) < 0)
         pool_fail(&g->pool, &err);
@@ -135,6 +140,10 @@ gate_check_builds(struct gate *g)
         gate_check_given_system(g, &seen);
     else
         gate_check_row_systems(g, &seen);
+    if (seen.has_old_fingerprint)
+        log_warning("gate",
+                    "an older release began this gate, and recorded no knobs, "
+                    "modules or 'uses'; if you change those, start a new gate");
     dict_release(&seen.by_params.dict);
     arena_release(&seen.arena);
 }

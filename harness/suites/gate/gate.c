@@ -160,10 +160,9 @@ gate_run(const struct gate_options *options, enum run_status *ret,
     earlier_count = g.pool.ledger.count;
     gate_run_rows(&g);
     gate_hunt(&g);
-    /* The ledger cannot compare rows that configure a system in different ways.
-     */
-    if (g.state->plan.target.system == NULL &&
-        g.pool.ledger.count > MAX(earlier_count, 1))
+    /* No trial shows a change during the last one, or between rows that
+     * configure a system in different ways. */
+    if (g.pool.ledger.count > MAX(earlier_count, 1))
         gate_check_builds(&g);
     *ret = gate_update(&g);
     g.state->progress =

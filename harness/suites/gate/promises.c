@@ -75,12 +75,16 @@ promises_doubt(const struct gate_state *state, const struct gate_promise *p,
 {
     static const char *const depose[] = {"crash", "partition", "pause",
                                          CLASS_COMBINED};
+    bool deposes = false;
 
     if (p->canary != CANARY_DETECTED && p->canary != CANARY_NONE)
         return "the workload's canary was not detected";
     for (size_t i = 0; i < ARRAY_LEN(depose); i++)
-        if (strcmp(class, depose[i]) == 0 && state->gaps.count > 0)
-            return state->gaps.items[0].text;
+        deposes |= strcmp(class, depose[i]) == 0;
+    for (size_t i = 0; i < state->gaps.count; i++)
+        if (state->gaps.items[i].kind == GAP_RETRIES ? state->plan.scope.whole
+                                                     : deposes)
+            return state->gaps.items[i].text;
     return NULL;
 }
 

@@ -18,6 +18,7 @@ gate_verdict_plan(const struct gate_state *state)
     struct gate_verdict_plan p = {
         .plan = {.release = state->plan.scope.release,
                  .whole = state->plan.scope.whole,
+                 .retries = state->plan.retries,
                  .strict = state->plan.strict,
                  .stalled = state->plan.calibration.stalled,
                  .roles = &state->plan.roles,
@@ -73,7 +74,8 @@ results_explain_missed_canary(const char *deed, const struct gate_attempt *a,
         return xasprintf(
             "canary missed: the client or the workload is blind. Ordeal %s, "
             "and no response showed it. Does the client answer from a cache, "
-            "or does the system keep its data outside {data}?",
+            "does the system keep its data outside {data}, or does your own "
+            "checker accept too much?",
             deed);
     return xasprintf("canary missed: no response showed that Ordeal %s; %s",
                      deed,

@@ -220,6 +220,7 @@ static const struct schema state_schema = SCHEMA(
     MEMBER_AT("pending", plan.pending, .kind = SCHEMA_POINTER,
               .schema = &pending_schema),
     IN(plan, strict), IN(plan, fingerprint), TIME(spent_ns),
+    IN(plan, retries, .sparse = true),
     IN(plan, cwd), IN(plan, coverage), MEMBER(stale),
     MEMBER_AT("sources", plan.sources, .kind = SCHEMA_DICT,
               .schema = &named_text_schema, .sparse = true),

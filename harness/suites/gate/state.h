@@ -52,8 +52,9 @@ struct gate_plan {
     struct gate_scope scope;
     int64_t budget_ns; /* 0: none */
     bool strict;
-    bool hunts;                     /* with what the rows leave of the budget */
-    char *known_file;               /* or NULL */
+    bool retries;     /* some row must check retries for duplicates */
+    bool hunts;       /* with what the rows leave of the budget */
+    char *known_file; /* or NULL */
     struct gate_pending *pending;   /* NULL once it is calibrated */
     struct calibration calibration; /* zeroed unless the suite is derived */
     struct gap_roles roles;

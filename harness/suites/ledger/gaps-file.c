@@ -9,7 +9,8 @@
 
 static const char *const gap_kinds[] = {[GAP_FAILOVER] = "failover",
                                         [GAP_PRIMARY] = "primary",
-                                        [GAP_ROLE] = "role"};
+                                        [GAP_ROLE] = "role",
+                                        [GAP_RETRIES] = "retries"};
 
 json_t *
 gaps_to_json(const struct gaps *gaps)
@@ -33,7 +34,7 @@ gaps_from_json(const json_t *list)
         const json_t *item = json_array_get(list, gaps.count);
         struct gap *g = &gaps.items[gaps.count++];
 
-        while (g->kind < GAP_ROLE &&
+        while (g->kind < GAP_RETRIES &&
                !json_get_is(item, "gap", gap_kinds[g->kind]))
             g->kind++;
         snprintf(g->text, sizeof(g->text), "%s", json_get_text(item, "text"));

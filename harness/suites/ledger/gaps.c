@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/parse.h"
 #include "harness/suites/ledger/verdict.h"
 
 struct gaps_hits {
@@ -47,13 +48,38 @@ gaps_add(struct gaps *gaps, enum gap_kind kind, bool unproven, const char *text,
     struct gap *gap = &gaps->items[gaps->count++];
 
     gap->kind = kind;
-    snprintf(gap->text, sizeof(gap->text), "%s%.63s", text, name);
+    snprintf(gap->text, sizeof(gap->text), "%s%s", text, name);
+    for (size_t len = strlen(gap->text); !utf8_valid(gap->text, len);)
+        gap->text[--len] = '\0';
     gaps->unproven |= unproven;
 }
 
-struct gaps
-gaps_find(const struct ledger *l, const struct verdict_plan *plan)
+/* Returns why no row could show a duplicate execution, or NULL. */
+static const char *
+gaps_why_retries_unchecked(const struct ledger *l,
+                           const struct verdict_plan *plan, const bool *counts)
 {
+    const char *why = NULL;
+
+    for (size_t i = 0; i < l->count; i++) {
+        const struct ledger_trial *t = l->trials[i];
+        const struct verdict_row *row = verdict_row_of(plan, t);
+
+        if (row == NULL || row->canary || !counts[i])
+            continue;
+        if (t->retries_checked)
+            return NULL;
+        why = why ?: t->retries_unchecked;
+    }
+    return why;
+}
+
+struct gaps
+gaps_find(const struct ledger *l, const struct verdict_plan *plan,
+          const bool *counts)
+{
+    const char *unchecked =
+        plan->retries ? gaps_why_retries_unchecked(l, plan, counts) : NULL;
     bool row_aimed = false, whole = plan->whole;
     struct gaps_hits hits = {0};
     struct gaps gaps = {0};
@@ -82,5 +108,8 @@ gaps_find(const struct ledger *l, const struct verdict_plan *plan)
         if (hits.any && !hits.roles[i])
             gaps_add(&gaps, GAP_ROLE, whole, "no fault reached the role ",
                      plan->roles->names[i]);
+    if (unchecked != NULL)
+        gaps_add(&gaps, GAP_RETRIES, plan->whole,
+                 "no row checked retries for duplicates: ", unchecked);
     return gaps;
 }

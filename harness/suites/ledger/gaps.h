@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What the faults of a gate or a hunt were meant to do and never did. The last
+ * What the trials of a gate or a hunt were meant to do and never did. The last
  * line names each gap. A search may miss the primary or a role by chance, so
  * these gaps keep only rows from passing.
  *
@@ -14,15 +14,15 @@
 
 struct verdict_plan;
 
-enum gap_kind { GAP_FAILOVER, GAP_PRIMARY, GAP_ROLE };
+enum gap_kind { GAP_FAILOVER, GAP_PRIMARY, GAP_ROLE, GAP_RETRIES };
 
 struct gap {
     enum gap_kind kind;
-    char text[128];
+    char text[320];
 };
 
 struct gaps {
-    struct gap items[2 + NODE_COUNT_MAX];
+    struct gap items[3 + NODE_COUNT_MAX];
     size_t count;
     bool unproven; /* one of them rules out a pass */
 };
@@ -33,7 +33,9 @@ struct gap_roles {
     size_t count;
 };
 
-struct gaps gaps_find(const struct ledger *l, const struct verdict_plan *plan);
+/* 'counts' says for each trial whether it counts towards a pass. */
+struct gaps gaps_find(const struct ledger *l, const struct verdict_plan *plan,
+                      const bool *counts);
 
 /* ---- gaps-file.c: the keys "gaps" and "roles"; new references ---- */
 

@@ -61,6 +61,8 @@ static const struct record_field record_trial[] = {
     TRIAL(offset, RECORD_NUMBER),
     TRIAL(bundle, RECORD_TEXT),
     TRIAL(operations, RECORD_NUMBER),
+    TRIAL(retries_unchecked, RECORD_TEXT),
+    TRIAL(retries_checked, RECORD_FLAG),
     TRIAL(alike, RECORD_NUMBER),
     {0},
 };

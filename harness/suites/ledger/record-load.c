@@ -201,6 +201,18 @@ bundle_read_faults(struct ledger_trial *t, const json_t *manifest,
     }
 }
 
+static void
+bundle_read_retries(struct ledger_trial *t, const json_t *manifest)
+{
+    const json_t *entry = json_array_find(json_object_get(manifest, "checkers"),
+                                          "checker", "duplicate_execution");
+
+    t->retries_checked = json_get_is(entry, "verdict", "valid") ||
+                         json_get_is(entry, "verdict", "invalid");
+    if (!t->retries_checked)
+        t->retries_unchecked = json_get_string(entry, "reason");
+}
+
 void
 ledger_trial_read(struct ledger_trial *t, const json_t *manifest,
                   struct arena *a)
@@ -221,6 +233,8 @@ ledger_trial_read(struct ledger_trial *t, const json_t *manifest,
     bundle_read_suspects(t, manifest, a);
     bundle_read_reasons(t, manifest, a);
     bundle_read_faults(t, manifest, a);
+    if (t->purpose == PURPOSE_ROW)
+        bundle_read_retries(t, manifest);
     if (t->bundle == NULL)
         return;
     t->build = build_load(t->bundle, manifest, a);

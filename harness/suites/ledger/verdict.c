@@ -398,13 +398,13 @@ verdict_decide(const struct ledger *l, const struct verdict_plan *plan,
     struct ledger_verdict v = {
         .rows = xcalloc(plan->row_count + 1, sizeof(*v.rows)),
         .counts = xcalloc(l->count + 1, sizeof(*v.counts)),
-        .gaps = gaps_find(l, plan),
         .faults_asked = plan->faults};
     json_auto_t *suspects =
         plan->strict ? suspects_list(l, plan, known, NULL) : NULL;
     bool only_canaries = plan->row_count > 0;
 
     verdict_compare_builds(&v, l);
+    v.gaps = gaps_find(l, plan, v.counts);
     for (size_t i = 0; i < l->count; i++)
         if (l->trials[i]->state != LEDGER_STARTED)
             verdict_add_trial(&v, plan, known, l->trials[i], v.counts[i]);

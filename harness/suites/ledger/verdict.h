@@ -49,6 +49,7 @@ struct verdict_plan {
     bool unfinished; /* its search or its repeats were interrupted */
     bool stalled;    /* the system did not fail over in its calibration */
     bool aimed;      /* its search aimed faults at the primary */
+    bool retries;    /* some row must check retries for duplicates */
     bool whole;      /* its rows are meant to reach every role */
     const struct gap_roles *roles; /* or NULL */
     bool strict; /* a suspect that is not known is a violation */

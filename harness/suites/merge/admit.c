@@ -194,6 +194,8 @@ admit_run(struct merge *m, struct merge_part *p)
     if (is_copy)
         return;
     p->counts = true;
+    if (latest != NULL && (!p->finished || p->no_verdict != NULL))
+        return; /* the later run has done its share */
     if (!p->finished)
         admit_note(m, p, PART_UNFINISHED, "is unfinished");
     else if (p->no_verdict != NULL)
