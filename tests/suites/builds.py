@@ -4,8 +4,8 @@
 import sys
 
 sys.dont_write_bytecode = True
-from simulated import (INSUFFICIENT, PASSED, ROWS, VIOLATION, World, attempt, bug,  # noqa: E402
-                       print_point, scenario)
+from simulated import (INSUFFICIENT, PASSED, ROWS, VIOLATION, Json, World, attempt,  # noqa: E402
+                       bug, print_point, scenario)
 
 CRASH = "unexpected_exit: kv, signal 11"
 
@@ -203,7 +203,7 @@ def test_a_resumed_part_keeps_its_bundles(w: World) -> None:
     two_rows(w)
     w.run(f"{ROWS} --part 1/1 -o part", INSUFFICIENT, mishap="interrupt", after=3)
     w.run(f"{ROWS} --part 1/1 -o later", PASSED)
-    assert "unfinished" not in w.run("merge part later -o merged", PASSED).out
+    assert "unfinished earlier run" in w.run("merge part later -o merged", PASSED).out
     w.run(f"gate --resume {w.last('part/gates/*')}", PASSED)
     assert w.paths("part/b/2*") and not w.paths("runs")
 

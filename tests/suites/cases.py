@@ -230,7 +230,7 @@ def a_shrink_counts_neither_a_missing_program_nor_another_build(w: World) -> Non
     assert_has(w.run("shrink --resume last", USAGE).err, "server")
     w.rebuild()
     for _ in range(2):
-        assert_has(w.run("shrink --resume last", USAGE, bugs=[]).err, "system has changed")
+        assert_has(w.run("shrink --resume last", USAGE, bugs=[]).err, "has changed.*server")
     assert w.load("runs/shrinks/*/shrink.json")["answers"] == answers
 
 

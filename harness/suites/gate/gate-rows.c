@@ -34,7 +34,7 @@ gate_announce_duration(struct gate *g)
     if (g->state->build_change != NULL)
         gate_live_say(&g->live, xasprintf("the system has changed: %s\n",
                                           g->state->build_change));
-    buf_printf(&text, "%" PRId64 " runs over ", count);
+    buf_printf(&text, "%" PRId64 " run%s over ", count, count == 1 ? "" : "s");
     if (lanes == LANES_AUTO)
         buf_puts(&text, "as many lanes as this host carries; in one lane");
     else

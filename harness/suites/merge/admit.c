@@ -194,10 +194,10 @@ admit_run(struct merge *m, struct merge_part *p)
     if (is_copy)
         return;
     p->counts = true;
-    if (latest != NULL && (!p->finished || p->no_verdict != NULL))
-        return; /* the later run has done its share */
     if (!p->finished)
-        admit_note(m, p, PART_UNFINISHED, "is unfinished");
+        admit_note(m, p, PART_UNFINISHED,
+                   latest == NULL ? "is unfinished"
+                                  : "has an unfinished earlier run");
     else if (p->no_verdict != NULL)
         admit_note(
             m, p, PART_NO_VERDICT,
