@@ -148,6 +148,10 @@ suspects_setting_hint(const char *setting)
                        "in system.yaml"},
         {"promises", "if it may deliver a message twice, add at_least_once to "
                      "'promises' in system.yaml"},
+        {"ttl_ms", "if reservations expire by then, set the workload's "
+                   "parameter 'ttl_ms' to their TTL"},
+        {"value", "no read ever showed a grant; check where 'read' takes its "
+                  "'value' from"},
         {"isolation",
          "if it promises a weaker level, set 'isolation' in system.yaml"},
     };

@@ -37,6 +37,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/pools/reservation-grants.c \
 	%D%/pools/reservation-reads.c \
 	%D%/pools/reservations.c %D%/pools/reservations.h \
+	%D%/pools/slot-listings.c \
 	%D%/position-conflict.c \
 	%D%/quota-overspend.c \
 	%D%/registry.c \

@@ -199,6 +199,9 @@ stale_read_check(struct checker_run *run)
         block_values_check(run, false);
     if (t->promises.reservations) {
         reservations_check_reads(run);
+    } else if (t->promises.allocations) {
+        slots_check_listings(run);
+        run->finding.not_applicable &= !checked;
     } else if (stale_values_check(run)) {
         run->finding.not_applicable &= !checked;
     } else if (!checked && t->promises.no_model) {

@@ -181,7 +181,9 @@ findings_add_anomaly(struct findings *f, const char *id, const json_t *witness)
     enum rank rank;
     const char *name = anomaly_name(id, &rank);
 
-    f->setting = linearizable ? NULL : findings_setting(a);
+    f->setting = linearizable ? NULL
+                              : json_get_string_or(f->entry, "setting",
+                                                   findings_setting(a));
     findings_append(
         f, a == FOUND_NONE || names_alike(f->checker, id) ? bare : whole,
         json_object_get(witness, "former") != NULL                     ? former

@@ -570,7 +570,9 @@ analyzer_properties(const json_t *checkers, const char *model_name)
             if (strcmp(name, judge_properties[k][0]) == 0)
                 no = "", words = judge_properties[k][1];
         if (strcmp(name, "linearizable") == 0 &&
-            strcmp(model_name, "slots") == 0)
+            strcmp(model_name, "slots") == 0 &&
+            !json_get_bool(json_array_find(checkers, "checker", "pool_leak"),
+                           "unrivaled"))
             no = "no ", words = anomaly_info(FOUND_SLOT_HELD)->name;
         /* Without a model, a result that the key determines looks the same. */
         if (json_get_bool(result, "results_only"))

@@ -10,7 +10,7 @@
 #include "base/cleanup.h"
 
 /* Returns the id of a number, or of the hash of another value; TABLE_NONE for
- * null. */
+ * null. One response may have "7" where another has 7. */
 static uint32_t
 allocation_intern(struct table *t, const struct value *v)
 {
@@ -18,7 +18,11 @@ allocation_intern(struct table *t, const struct value *v)
 
     if (v == NULL || v->type == VALUE_NULL)
         return TABLE_NONE;
-    if (!value_id(v, &id)) {
+    if (v->type == VALUE_STRING && v->string.len > 0 && v->string.len < 19 &&
+        strspn(v->string.text, "0123456789") == v->string.len &&
+        (v->string.text[0] != '0' || v->string.len == 1)) {
+        id = (struct id128){.lo = strtoull(v->string.text, NULL, 10)};
+    } else if (!value_id(v, &id)) {
         json_auto_t *json = value_to_json(v);
         CLEANUP_FREE char *text = json_dumps(json, JSON_ENCODE_ANY);
         size_t len = text == NULL ? 0 : strlen(text);

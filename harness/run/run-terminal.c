@@ -394,6 +394,12 @@ run_print_verdict(const struct run *r, const json_t *suspects)
             json_get_is(item, "checker", "duplicate_execution"))
             buf_printf(&out, "note    duplicate execution was not tested: %s\n",
                        json_get_text(item, "reason"));
+        else if (status == STATUS_PASSED && t->workload->ops->audit != NULL &&
+                 (json_get_is(item, "checker", "pool_leak") ||
+                  json_get_is(item, "checker", "double_allocation")))
+            buf_printf(&out, "note    %s was not tested: %s\n",
+                       json_get_text(item, "checker"),
+                       json_get_text(item, "reason"));
         else if (verbose)
             buf_printf(&out, "skipped %s is not applicable: %s\n",
                        json_get_text(item, "checker"),

@@ -58,18 +58,23 @@ doubts_weigh_kills(struct trial *t, const json_t *evidence)
     }
 }
 
-/* Indeterminate operations may excuse a pool that never grants again. */
+/* A pool that indeterminate operations use up later has still been tested under
+ * a fault. */
 static void
 doubts_check_pool(struct trial *t)
 {
-    const json_t *leak =
-        json_array_find(json_object_get(t->verdict.analysis, "checkers"),
-                        "checker", "pool_leak");
+    const json_t *all = json_object_get(t->verdict.analysis, "checkers");
+    const json_t *leak = json_array_find(all, "checker", "pool_leak");
+    const json_t *grants = json_array_find(all, "checker", "double_allocation");
 
-    if (json_is_false(json_object_get(leak, "granted")))
-        trial_mark(t, STATUS_INSUFFICIENT,
-                   "nothing was granted after the last heal, and indeterminate "
-                   "operations may have used up the pool; make it larger");
+    if (json_get_bool(leak, "used_up"))
+        trial_mark(
+            t, STATUS_INSUFFICIENT,
+            "nothing was granted after the first fault, and indeterminate "
+            "operations may have used up the pool; make it larger");
+    else if (leak != NULL && json_get_is(grants, "verdict", "not_applicable"))
+        trial_mark(t, STATUS_INSUFFICIENT, "%s",
+                   json_get_text(grants, "reason"));
 }
 
 void

@@ -139,8 +139,14 @@ workloads_check(const struct system *s, struct error *err)
                          "'" OWN_KEY "' must map at most %d names to workloads",
                          CHECK_WORKLOADS_MAX);
     json_object_foreach (all, name, one) {
-        if (check_one(s, name, one, err) < 0)
-            return error_wrap(err, OWN_KEY ": %.40s", name);
+        size_t len = strlen(name);
+
+        if (check_one(s, name, one, err) == 0)
+            continue;
+        /* Errors in parameters begin with the workload's name. */
+        if (strncmp(err->text, name, len) != 0 || err->text[len] != ':')
+            error_wrap(err, "%.40s", name);
+        return error_wrap(err, OWN_KEY);
     }
     return 0;
 }

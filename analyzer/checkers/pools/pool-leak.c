@@ -14,6 +14,8 @@
 struct audit {
     const struct remark *note;
     uint32_t stuck; /* the operation that it ended on; NONE: it completed */
+    bool held;      /* a client certainly holds something at the end */
+    bool unrivaled; /* no slot was asked for while one was held */
 };
 
 static void
@@ -57,8 +59,27 @@ leak_has_expired(const struct reservations *r, const struct reservation *v,
            table_time(t, event) - table_time(t, v->granted) > ttl_ns;
 }
 
+/* Returns whether a resource that had to be free was granted again. */
+static bool
+leak_was_testable(const struct reservations *r)
+{
+    const struct table *t = r->table;
+    const struct remark *healed = table_last_note(t, "ready");
+
+    for (const struct reservation *v = r->all; v < r->all + r->count; v++) {
+        uint32_t sent = t->operations.invoke[v->reserve];
+
+        if (v->granted != TABLE_NONE &&
+            (healed == NULL || sent > healed->event) &&
+            (r->clocks_moved == TABLE_NONE || reservation_ttl_ns(t, v) == 0) &&
+            reservations_before(r, v->resource, sent) != NULL)
+            return true;
+    }
+    return false;
+}
+
 static void
-leak_check_reservations(struct checker_run *run, const struct audit *audit)
+leak_check_reservations(struct checker_run *run, struct audit *audit)
 {
     const struct table *t = run->table;
     CLEANUP(reservations_release) struct reservations r = {0};
@@ -66,11 +87,16 @@ leak_check_reservations(struct checker_run *run, const struct audit *audit)
     const struct tenure *last;
     uint32_t resource, sent;
 
+    reservations_init(&r, t);
+    for (uint32_t i = 0; i < r.tenure_count; i++)
+        audit->held |= r.tenures[i].until == TABLE_NONE;
+    if (audit->stuck == TABLE_NONE && !leak_was_testable(&r))
+        checker_not_applicable(run, "no resource that had been reserved was "
+                                    "certainly free after the last heal");
     if (!leak_is_refusal(t, audit, FUNCTION_RESERVE))
         return;
     resource = operation_resource(t, audit->stuck);
     sent = t->operations.invoke[audit->stuck];
-    reservations_init(&r, t);
     for (const struct reservation *v = r.all; v < r.all + r.count; v++)
         if (v->resource == resource && v->gone > sent &&
             !leak_has_expired(&r, v, sent))
@@ -106,7 +132,10 @@ struct census {
     uint32_t peak;    /* of 'certain': the pool has at least so many */
     uint32_t pending; /* allocations that may have taken a slot unseen */
     uint32_t retries; /* attempts of allocations that must not take another */
-    bool exhausted, listed;
+    uint32_t kept;    /* 'possible' after the last free */
+    bool exhausted;
+    bool listed;  /* a listing was not empty */
+    bool rivaled; /* an allocation was answered while a slot was held */
 };
 
 static void
@@ -121,7 +150,8 @@ census_add_request(struct census *c, const struct table *t, uint32_t op)
     const struct operations *o = &t->operations;
     uint32_t arrived = 0;
 
-    if (o->function[op] == FUNCTION_FREE && o->holder[op] != TABLE_NONE) {
+    if (o->function[op] == FUNCTION_FREE && o->holder[op] != TABLE_NONE &&
+        o->outcome[op] != OUTCOME_FAIL) {
         c->certain -= c->slots[o->holder[op]].certain;
         c->slots[o->holder[op]].certain = false;
     }
@@ -143,13 +173,17 @@ census_add_response(struct census *c, const struct table *t,
     const struct answer *first = operation_accepted(t, op);
     struct census_slot *slot;
 
-    c->listed |= o->function[op] == FUNCTION_READ;
+    c->listed |= o->function[op] == FUNCTION_READ &&
+                 answer_details(t, a)->resources.count > 0;
+    c->rivaled |= o->function[op] == FUNCTION_ALLOCATE &&
+                  a == &t->answers[o->answer[op]] && c->certain > 0;
     c->exhausted |= o->function[op] == FUNCTION_ALLOCATE && !a->found;
     if (o->function[op] == FUNCTION_FREE && a == first &&
         o->holder[op] != TABLE_NONE &&
         (slot = &c->slots[o->holder[op]])->granted < o->invoke[op]) {
         c->possible -= slot->possible;
         slot->possible = false;
+        c->kept = c->possible;
     }
     if (id == TABLE_NONE ||
         (first != NULL && a != first && answer_details(t, first)->holder == id))
@@ -194,9 +228,9 @@ leak_check_listing(struct checker_run *run, struct census *c,
         slot->possible = true; /* it counts once */
     }
     buf_printf(text,
-               "the system listed %u slots that no client holds, of which %u "
-               "were never given to a client",
-               unheld, ungiven);
+               "the system listed %u slot%s that no client holds: %u freed, "
+               "and %u never given to a client",
+               unheld, unheld == 1 ? "" : "s", unheld - ungiven, ungiven);
     /* No lost free explains those, but a retry does. */
     if (ungiven > c->pending && unheld - c->pending <= c->retries)
         run->finding.anomaly = FOUND_DUPLICATE_EXECUTION;
@@ -204,7 +238,7 @@ leak_check_listing(struct checker_run *run, struct census *c,
 }
 
 static void
-leak_check_slots(struct checker_run *run, const struct audit *audit)
+leak_check_slots(struct checker_run *run, struct audit *audit)
 {
     const struct table *t = run->table;
     const struct operations *o = &t->operations;
@@ -213,6 +247,8 @@ leak_check_slots(struct checker_run *run, const struct audit *audit)
     CLEANUP(census_release) struct census c;
 
     census_init(&c, t);
+    audit->held = c.certain > 0;
+    audit->unrivaled = !c.rivaled;
     if (leak_is_refusal(t, audit, FUNCTION_ALLOCATE)) {
         lost = MAX(size, c.peak) - c.possible;
         buf_printf(&text,
@@ -228,7 +264,9 @@ leak_check_slots(struct checker_run *run, const struct audit *audit)
     if (c.pending > 0)
         buf_printf(&text, "; indeterminate allocations explain at most %u",
                    c.pending);
-    if (c.retries > 0 && c.retries >= lost - c.pending)
+    if (c.retries > 0 && c.retries >= lost - c.pending &&
+        (leak_is_refusal(t, audit, FUNCTION_ALLOCATE) ||
+         run->finding.anomaly == FOUND_DUPLICATE_EXECUTION))
         buf_printf(&text,
                    "; there were %u retries of allocations, and each duplicate "
                    "execution leaks a slot",
@@ -238,16 +276,28 @@ leak_check_slots(struct checker_run *run, const struct audit *audit)
     else if (size == 0 && !c.exhausted && !c.listed)
         checker_not_applicable(run, "the pool never ran out; set 'pool_size', "
                                     "or list its slots with 'read'");
+    else if (!c.listed && c.kept + c.pending >= MAX(size, c.peak))
+        checker_not_applicable(
+            run, "indeterminate operations could explain an empty pool");
 }
 
 /* ---- both ---- */
 
-/* Returns whether anything was granted after the last heal. */
+static const struct remark *
+leak_first_heal(const struct table *t)
+{
+    for (uint32_t i = 0; i < t->remark_count; i++)
+        if (t->remarks[i].fault &&
+            strcmp(fields_text(&t->remarks[i].fields, "stage"), "healed") == 0)
+            return &t->remarks[i];
+    return NULL;
+}
+
+/* 'healed' may be NULL, for the whole history. */
 static bool
-leak_granted_again(const struct table *t)
+leak_granted_since(const struct table *t, const struct remark *healed)
 {
     const struct operations *o = &t->operations;
-    const struct remark *healed = table_last_note(t, "ready");
 
     for (uint32_t op = o->count;
          op-- > 0 && (healed == NULL || o->invoke[op] > healed->event);)
@@ -263,8 +313,9 @@ pool_leak_check(struct checker_run *run)
 {
     const struct table *t = run->table;
     const struct operations *o = &t->operations;
-    struct audit audit = {table_last_note(t, "audit"), TABLE_NONE};
-    bool granted = leak_granted_again(t);
+    struct audit audit = {.note = table_last_note(t, "audit"),
+                          .stuck = TABLE_NONE};
+    bool granted = leak_granted_since(t, table_last_note(t, "ready"));
 
     if (fields_flag(&audit.note->fields, "stalled"))
         for (uint32_t op = 0;
@@ -279,7 +330,9 @@ pool_leak_check(struct checker_run *run)
                                describe_operation(t, audit.stuck).s);
     else if (!granted)
         checker_not_applicable(run, "nothing was granted after the last heal");
-    run->finding.details = json_pack("{s:b}", "granted", granted);
+    run->finding.details =
+        json_pack("{s:b, s:b}", "unrivaled", audit.unrivaled, "used_up",
+                  !audit.held && !leak_granted_since(t, leak_first_heal(t)));
 }
 
 const struct checker_ops checker_pool_leak_ops = {

@@ -84,28 +84,77 @@ grants_check_refusal(struct checker_run *run, const struct tenure *a)
                            &(struct tenure){.op = op, .from = o->end[op]});
 }
 
+/* Returns the tenure that a refused reserve would have overlapped, or NULL. */
+static const struct tenure *
+grants_find_defended(const struct reservations *r, uint32_t op)
+{
+    const struct table *t = r->table;
+    const struct operations *o = &t->operations;
+    const struct tenure *last;
+
+    if (o->function[op] != FUNCTION_RESERVE || o->outcome[op] != OUTCOME_OK ||
+        operation_accepted(t, op) != NULL)
+        return NULL;
+    last = reservations_before(r, operation_resource(t, op), o->end[op]);
+    return last != NULL && last->longest->until > o->end[op] ? last->longest
+                                                             : NULL;
+}
+
+/* A service may protect only confirmed reservations, or only the others.
+ * Returns the names of the kinds that no other holder asked for. */
+static json_t *
+grants_list_untested(struct checker_run *run, const struct reservations *r)
+{
+    static const char *const kinds[] = {"unconfirmed reservations",
+                                        "confirmed reservations"};
+    const struct operations *o = &run->table->operations;
+    bool exists[2] = {true, false}, tested[2] = {false, false};
+    json_t *untested = json_array();
+
+    for (uint32_t op = 0; op < o->count; op++) {
+        const struct tenure *a = grants_find_defended(r, op);
+
+        exists[1] |= o->function[op] == FUNCTION_CONFIRM;
+        if (a != NULL)
+            tested[a->of->confirm != TABLE_NONE &&
+                   o->invoke[a->of->confirm] < o->end[op]] = true;
+    }
+    if (!tested[0] && !tested[1])
+        checker_not_applicable(run,
+                               "no reserve met a resource that was certainly "
+                               "held; lower 'keys', or raise 'ttl_ms'");
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
+        if (exists[i] && !tested[i])
+            json_array_append_new(untested, json_string(kinds[i]));
+    return untested;
+}
+
 static void
 grants_check(struct checker_run *run)
 {
     CLEANUP(reservations_release) struct reservations r;
     struct finding *f = &run->finding;
-    bool held = false;
+    bool overlaps = false, ttl_explains = true;
 
     reservations_init(&r, run->table);
     for (uint32_t i = 0; i < r.tenure_count && !checker_expired(run); i++) {
         const struct tenure *one = &r.tenures[i];
 
-        held |= one->from < one->until;
-        if (one->conflict != NULL)
+        if (one->conflict != NULL) {
             grants_report_overlap(run, one);
+            overlaps = true;
+            ttl_explains &= reservation_may_be_shorter(
+                run->table, one->conflict->op, one->from);
+        }
         if (one->of->contested)
             continue;
         grants_check_token(run, &r, one);
         grants_check_refusal(run, one);
     }
     f->anomaly = f->rules[f->first_rule].anomaly;
-    if (!held)
-        checker_not_applicable(run, "no reservation was certainly held");
+    f->details =
+        json_pack("{s:o, s:s*}", "untested", grants_list_untested(run, &r),
+                  "setting", overlaps && ttl_explains ? "ttl_ms" : NULL);
 }
 
 const struct checker_ops checker_reservation_grants_ops = {

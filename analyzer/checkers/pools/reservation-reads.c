@@ -85,10 +85,10 @@ reads_report(struct checker_run *run, const struct answer *read,
     else
         buf_printf(&why, "holder %s", describe_id(t, holder).s);
     if (w->of == NULL && again)
-        buf_printf(
-            &why,
-            ", so one attempt of %s took effect, but its retry was refused",
-            describe_operation(t, w->op).s);
+        buf_printf(&why,
+                   ", so %s was executed twice: one attempt took effect, and "
+                   "its retry was refused",
+                   describe_operation(t, w->op).s);
     else if (w->of == NULL)
         buf_puts(&why, ", to which it was never granted");
     else
@@ -114,19 +114,41 @@ reads_report(struct checker_run *run, const struct answer *read,
     witness_event(run, w->event);
 }
 
+/* Returns whether an earlier state of the resource would have been wrong. */
+static bool
+reads_could_be_stale(const struct reservations *r, const struct answer *read)
+{
+    const struct operations *o = &r->table->operations;
+    uint32_t op = read->operation;
+    const struct tenure *last =
+        reservations_before(r, operation_resource(r->table, op), o->invoke[op]);
+
+    return o->claim[op] == CLAIM_LINEARIZABLE && last != NULL &&
+           (last->longest->until > read->event ||
+            last->of->gone < o->invoke[op]);
+}
+
 void
 reservations_check_reads(struct checker_run *run)
 {
     const struct table *t = run->table;
     CLEANUP(reservations_release) struct reservations r;
     struct finding *f = &run->finding;
-    bool retries_explain = true, any = false;
+    bool retries_explain = true, ttl_explains = true;
+    bool tested = false, any_holder = false;
 
     reservations_init(&r, t);
     for (uint32_t i = 0; i < t->answer_count && !checker_expired(run); i++) {
-        struct wrong_read w = reads_classify(&r, &t->answers[i]);
+        const struct answer *read = &t->answers[i];
+        struct wrong_read w = reads_classify(&r, read);
 
-        any |= t->operations.function[t->answers[i].operation] == FUNCTION_READ;
+        if (t->operations.function[read->operation] != FUNCTION_READ)
+            continue;
+        tested |= reads_could_be_stale(&r, read);
+        any_holder |= answer_details(t, read)->holder != TABLE_NONE;
+        if (w.anomaly != FOUND_NONE)
+            ttl_explains &= w.of != NULL &&
+                            reservation_may_be_shorter(t, w.op, read->event);
         if (w.anomaly == FOUND_STALE_READ && w.retry == TABLE_NONE)
             retries_explain = false;
     }
@@ -139,8 +161,11 @@ reservations_check_reads(struct checker_run *run)
             reads_report(run, &t->answers[i], &w);
     }
     f->anomaly = f->rules[f->first_rule].anomaly;
-    if (!any)
-        checker_not_applicable(run, "no read succeeded");
+    if (f->verdict == VERDICT_INVALID && (ttl_explains || !any_holder))
+        f->details =
+            json_pack("{s:s}", "setting", any_holder ? "ttl_ms" : "value");
+    if (!tested)
+        checker_not_applicable(run, "no read followed a grant or a release");
     else if (json_get_bool(t->meta, "stale_reads"))
         checker_not_applicable(
             run, "the system does not promise linearizable reads");

@@ -7,8 +7,11 @@
 #include "base/compare.h"
 
 /* A reservation may expire early by a tenth of its TTL, for clock skew, and at
- * least by this, for deadlines that are stored in whole seconds. */
+ * least by this, for deadlines that are stored in whole seconds. It must last
+ * half of its TTL, or a short one would promise nothing. */
 #define RESERVATION_SKEW_MIN_NS NS_PER_S
+/* Nobody is suspected of a TTL below this. */
+#define RESERVATION_TTL_MIN_NS (400 * NS_PER_MS)
 
 const struct answer *
 operation_accepted(const struct table *t, uint32_t op)
@@ -31,6 +34,14 @@ int64_t
 reservation_ttl_ns(const struct table *t, const struct reservation *v)
 {
     return MIN(MAX(operation_amount(t, v->reserve), 0), INT32_MAX) * NS_PER_MS;
+}
+
+bool
+reservation_may_be_shorter(const struct table *t, uint32_t op, uint32_t event)
+{
+    return t->operations.function[op] == FUNCTION_RESERVE &&
+           table_time(t, event) - table_time(t, t->operations.invoke[op]) >=
+               RESERVATION_TTL_MIN_NS;
 }
 
 struct reservation *
@@ -112,7 +123,8 @@ reservations_expiry(const struct reservations *r, const struct reservation *v)
 {
     const struct table *t = r->table;
     int64_t ttl_ns = reservation_ttl_ns(t, v);
-    int64_t safe_ns = ttl_ns - MAX(ttl_ns / 10, RESERVATION_SKEW_MIN_NS);
+    int64_t safe_ns =
+        ttl_ns - MIN(MAX(ttl_ns / 10, RESERVATION_SKEW_MIN_NS), ttl_ns / 2);
     int64_t sent_ns = table_time(t, t->operations.invoke[v->reserve]);
     uint32_t event;
 

@@ -82,7 +82,13 @@ operation_resource(const struct table *t, uint32_t op)
 /* Returns the reservation's TTL; 0: it has none. */
 int64_t reservation_ttl_ns(const struct table *t, const struct reservation *v);
 
-/* The part of the checker stale_read for these histories. */
+/* Returns whether a shorter TTL than the workload's would plausibly have ended
+ * the tenure of this reserve or confirm before the event. */
+bool reservation_may_be_shorter(const struct table *t, uint32_t op,
+                                uint32_t event);
+
+/* The parts of the checker stale_read for reservations, and for slots. */
 void reservations_check_reads(struct checker_run *run);
+void slots_check_listings(struct checker_run *run);
 
 #endif

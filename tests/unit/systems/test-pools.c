@@ -25,6 +25,8 @@
 enum bug {
     HONEST,
     GRANTS_TAKEN,
+    GRANTS_UNCONFIRMED,
+    READS_NOTHING,
     EXPIRES_EARLY,
     EXPIRES_CONFIRMED,
     NEVER_EXPIRES,
@@ -47,6 +49,9 @@ enum trait {
     LOSSY = 16,
     JUMPS = 32,
     TRAITS_END = 64,
+    SHORT_TTL = 64,
+    INSTANT_TTL = 128,
+    HEALS = 256, /* a fault ends early in the run */
 };
 
 struct message {
@@ -70,6 +75,7 @@ struct world {
     struct history_writer *history;
     struct row {
         int64_t holder, former, expires_ns; /* holder 0: free */
+        unsigned granted;                   /* the tick */
     } rows[RESOURCES];
     int64_t token;
     struct map keys;
@@ -111,7 +117,8 @@ serve_slots(struct world *w, const struct operation *op, struct fields *ret)
             w->rows[fields_number(&op->args, "value")].holder = 0;
     } else if (!op->mutation) {
         for (; slot < RESOURCES; slot++)
-            if (w->rows[slot].holder != 0)
+            if (w->rows[slot].holder != 0 && w->bug != READS_NOTHING &&
+                (w->bug != READS_OLD || w->rows[slot].granted + 20 < w->tick))
                 taken[count++] =
                     (struct value){.type = VALUE_INT, .integer = slot};
         fields_set_list(&w->arena, ret, "value", taken, count);
@@ -122,6 +129,7 @@ serve_slots(struct world *w, const struct operation *op, struct fields *ret)
         if (slot == RESOURCES || stopped(w))
             return;
         w->rows[slot].holder = 1;
+        w->rows[slot].granted = w->tick;
         fields_set_int(&w->arena, ret, "value", slot);
     }
 }
@@ -140,13 +148,15 @@ serve_reservations(struct world *w, const struct operation *op,
 
     if (!op->mutation) {
         current = w->bug == READS_OLD && one_in(w, 5) ? row->former : current;
-        if (current != 0)
+        if (current != 0 && w->bug != READS_NOTHING)
             fields_set_int(&w->arena, ret, "value", current);
     } else if (strcmp(op->function, "reserve") == 0) {
+        if (w->bug == GRANTS_UNCONFIRMED && row->expires_ns != INT64_MAX)
+            current = 0;
         if (stopped(w) ||
             (current != 0 && !(w->bug == GRANTS_TAKEN && one_in(w, 5))))
             return false;
-        *row = (struct row){holder, current, INT64_MAX};
+        *row = (struct row){holder, current, INT64_MAX, w->tick};
         if (ttl_ns > 0 && w->bug != NEVER_EXPIRES) /* in whole seconds */
             row->expires_ns =
                 (now_ns + ttl_ns / (w->bug == EXPIRES_EARLY ? 4 : 1)) /
@@ -287,6 +297,14 @@ tick(struct world *w)
                                   .function = "clock-bump"});
         w->skew_ns = ((int64_t)rng_below(&w->rng, 200) - 100) * NS_PER_S;
     }
+    if ((w->traits & HEALS) && w->tick == TICKS / 10) {
+        struct event e = {.kind = EVENT_FAULT,
+                          .process = HISTORY_PROCESS_NONE,
+                          .function = "pause"};
+
+        fields_set_string(&w->arena, &e.fields, "stage", "healed");
+        append(w, &e);
+    }
     if (retries && w->old.op.mutation && one_in(w, 30)) {
         send_attempt(w, w->old.client, w->old.op, false);
     } else if (!w->busy[client]) {
@@ -342,8 +360,11 @@ simulate(unsigned traits, enum bug bug, uint64_t seed)
             ? json_pack("{s:i, s:i}", "listing", (traits & READS) != 0,
                         "pool_size", bug == EXECUTES_RETRIES ? RESOURCES : 0)
             : json_pack("{s:i, s:i, s:{s:i}}", "keys", RESOURCES, "ttl_ms",
-                        traits & EXPIRES ? TTL_MS : 0, "weights", "read",
-                        traits & READS ? 30 : 0);
+                        traits & INSTANT_TTL ? 1
+                        : traits & SHORT_TTL ? 1000
+                        : traits & EXPIRES   ? TTL_MS
+                                             : 0,
+                        "weights", "read", traits & READS ? 30 : 0);
     json_auto_t *meta =
         json_pack("{s:s, s:s, s:s, s:b}", "system", "toy", "scenario", "toy",
                   "model", ops->model, "remembers", traits & REMEMBERS);
@@ -405,6 +426,9 @@ test_planted_bugs_are_found_by_name(void)
     } cases[] = {
         {LOSSY | READS, GRANTS_TAKEN, "double allocation"},
         {REMEMBERS | EXPIRES | JUMPS, GRANTS_TAKEN, "double allocation"},
+        {SHORT_TTL, GRANTS_UNCONFIRMED, "double allocation"},
+        {SLOTS | READS, READS_NOTHING, "stale read"},
+        {SLOTS | REMEMBERS | LOSSY | READS, READS_OLD, "stale read"},
         {EXPIRES, EXPIRES_EARLY, "double allocation"},
         {EXPIRES, EXPIRES_CONFIRMED, "double allocation"},
         {EXPIRES, NEVER_EXPIRES, "pool leak"},
@@ -444,10 +468,41 @@ test_planted_bugs_are_found_by_name(void)
     }
 }
 
+static void
+test_results_say_what_was_tested_and_what_to_set(void)
+{
+    static const struct {
+        unsigned traits;
+        enum bug bug;
+        const char *checker, *text;
+    } cases[] = {
+        {INSTANT_TTL, GRANTS_UNCONFIRMED, "double_allocation",
+         "unconfirmed reservations"},
+        {EXPIRES | JUMPS, HONEST, "pool_leak", "not_applicable"},
+        {EXPIRES, HONEST, "pool_leak", "\"valid"},
+        {SLOTS, HONEST, "pool_leak", "\"valid"},
+        {READS, READS_NOTHING, "stale_read", "\"setting\": \"value"},
+        {SLOTS | LOSSY | HEALS, STOPS_GRANTING, "pool_leak",
+         "\"used_up\": false"},
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        json_auto_t *result = simulate(cases[i].traits, cases[i].bug, 1);
+        CLEANUP_FREE char *text =
+            json_dumps(json_array_find(json_object_get(result, "checkers"),
+                                       "checker", cases[i].checker),
+                       0);
+
+        printf("# %s\n", text);
+        CHECK(strstr(text, cases[i].text) != NULL);
+    }
+}
+
 int
 main(void)
 {
     RUN(test_honest_services_pass_without_a_stalled_audit);
     RUN(test_planted_bugs_are_found_by_name);
+    RUN(test_results_say_what_was_tested_and_what_to_set);
     return tap_done();
 }
