@@ -491,10 +491,15 @@ program_invoke(struct client *c, const struct operation *op, unsigned node,
             PROGRAM_GRACE_NS);
     *ret = (struct attempt_result){.redirect = -1};
     if (outcome == TALK_ANSWERED) {
+        json_error_t syntax;
         json_auto_t *json = json_loadb(buf_text(&pc->answer), pc->answer.len,
-                                       JSON_REJECT_DUPLICATES, NULL);
+                                       JSON_REJECT_DUPLICATES, &syntax);
 
-        why = program_take_answer(pc, json, a, ret);
+        why = json == NULL &&
+                      json_error_code(&syntax) == json_error_numeric_overflow
+                  ? "a number does not fit in 64 bits with a sign; send it as "
+                    "a string"
+                  : program_take_answer(pc, json, a, ret);
         if (why == NULL && ret->kind == EVENT_OK)
             why = pc->own != NULL
                       ? program_check_own_value(pc->own, op, &ret->fields)

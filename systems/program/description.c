@@ -9,13 +9,16 @@
 #include "base/json-get.h"
 #include "base/params.h"
 #include "base/program/remembers.h"
+#include "base/suggest.h"
 #include "systems/crash-rules.h"
+#include "systems/functions.h"
 #include "systems/knobs.h"
 #include "systems/own.h"
 #include "systems/program/containers.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
 #include "systems/program/protocol.h"
+#include "systems/program/requests.h"
 
 #define PROGRAM_SERVES "serves"
 
@@ -221,6 +224,71 @@ program_has_status(const struct system *s)
     return s->status != NULL || program_names_no_primary(s->params);
 }
 
+static void
+program_add_function(json_t *names, const char *workload, const char *function)
+{
+    json_array_append_new(names, json_string(function));
+    json_array_append_new(names, json_sprintf("%s.%s", workload, function));
+}
+
+/* Returns each function as NAME and WORKLOAD.NAME; NULL if only a generator
+ * knows them. */
+static json_t *
+program_list_functions(const json_t *params)
+{
+    json_auto_t *names = json_array();
+    const char *workload, *name;
+    json_t *one, *item;
+    size_t i;
+
+    json_array_foreach (json_object_get(params, "capabilities"), i, one)
+        json_object_foreach (functions_of(json_string_value(one)), name, item)
+            program_add_function(names, json_string_value(one), name);
+    json_object_foreach (requests_declared(params), workload, one)
+        json_object_foreach (one, name, item)
+            program_add_function(names, workload, name);
+    json_object_foreach (json_object_get(params, OWN_KEY), workload, one) {
+        if (json_object_get(one, "generator") != NULL)
+            return NULL;
+        json_object_foreach (json_object_get(one, "operations"), name, item)
+            program_add_function(names, workload, name);
+        json_array_foreach (json_object_get(one, "setup"), i, item)
+            program_add_function(names, workload,
+                                 json_get_text(item, "function"));
+    }
+    return json_incref(names);
+}
+
+/* A protocol's default may name functions that this system leaves out. */
+static int
+program_check_remembered(const json_t *params, const json_t *listed,
+                         struct error *err)
+{
+    json_auto_t *known = listed == NULL ? NULL : program_list_functions(params);
+    const char *protocol = protocol_name(params);
+    const json_t *usual =
+        protocol == NULL
+            ? NULL
+            : json_get_path(protocol_table(), protocol, REMEMBERS_KEY);
+
+    if (known == NULL ||
+        json_equal(listed, json_object_get(usual, "functions")))
+        return 0;
+    for (size_t i = 0; i < json_array_size(listed); i++) {
+        struct suggestion s = {
+            .word = json_string_value(json_array_get(listed, i))};
+
+        if (json_array_has(known, s.word))
+            continue;
+        suggest_consider_all(&s, json_incref(known));
+        return error_set(err, ERROR_CONFIG,
+                         "'" REMEMBERS_KEY
+                         "': 'functions': no workload has '%.80s'%s",
+                         s.word, s.text);
+    }
+    return 0;
+}
+
 /* The keys that no role can have. */
 static int
 program_check_top(const json_t *params, struct error *err)
@@ -254,6 +322,7 @@ program_check_top(const json_t *params, struct error *err)
         program_check_promises(params, err) < 0 ||
         remembers_read(json_object_get(params, REMEMBERS_KEY), &remembers,
                        err) < 0 ||
+        program_check_remembered(params, remembers.functions, err) < 0 ||
         program_check_flag(params, "deletes", err) < 0 ||
         program_check_flag(params, "restart", err) < 0 ||
         program_check_flag(params, "failover", err) < 0)

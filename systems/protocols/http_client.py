@@ -62,6 +62,7 @@ class Protocol(WebClient):
         self.readers = {name: Reader(one["value"]) for name, one in self.stock.items()
                         if "value" in one}
         self.number = greeting.get("client", 0)
+        self.failed = ""  # the operation of the last request, if that certainly had no effect
         self.headers = parse_headers(options["headers"])
         if options["user"]:
             login = encode(f"{options['user']}:{options['password']}")
@@ -83,13 +84,20 @@ class Protocol(WebClient):
         method, path = request.method, request.path.fill(values)
         body = request.body.fill(values) if request.body else None
         self.sent.append(f"{method} {path} {body or ''}".rstrip())
+        failed, self.failed = self.failed, ""
         response = self.send(method, path, None if body is None else body.encode(), headers)
         meaning = request.meaning(response, mutation)
         if meaning == "in_progress":
             raise Failed("in_progress")
         if meaning == "reused":
             raise Failed("key_reused", again=False)
+        # A stored error is all that retries will ever get. A known failure stays one.
+        if mutation and (meaning is None or (meaning == "fail" and failed != values["operation"])
+                         ) and request.is_duplicate(response):
+            self.facts["duplicate"] = True
+            raise Indeterminate("duplicate")
         if meaning == "fail":
+            self.failed = values["operation"]
             if leader := urlsplit(response.headers.get("Location", "")).netloc:
                 self.facts["redirect"] = leader
             raise Failed(error_of(response))

@@ -13,6 +13,15 @@ MISSING = "missing"  # among conditions: a response with nothing at the place of
 NOTHING = object()
 
 
+def integer_or_text(digits: str) -> int | str:
+    """Ordeal's integers have 64 bits with a sign. A larger id is passed as text."""
+    return int(digits) if len(digits) <= 20 and -2**63 <= int(digits) < 2**63 else digits
+
+
+def parse_json(text: str | bytes) -> Any:
+    return json.loads(text, parse_int=integer_or_text)
+
+
 def is_place(text: Any) -> bool:
     return isinstance(text, str) and bool(re.match("body$|header:.|/", text))
 
@@ -38,7 +47,7 @@ def pick(response: Response, place: str) -> Any:
         return response.body.decode(errors="replace").strip()
     if place.startswith("header:"):
         return response.headers.get(place[len("header:"):].strip(), NOTHING)
-    return follow(json.loads(response.body), place.split("/")[1:] if place != "/" else [])
+    return follow(parse_json(response.body), place.split("/")[1:] if place != "/" else [])
 
 
 def is_false(value: Any) -> bool:

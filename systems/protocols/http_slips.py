@@ -39,7 +39,7 @@ def own_functions(declaration: Message) -> Message:
         for step in declaration.get(key, []):
             one = functions.setdefault(step["function"], {"args": {}, "reads": key == "final"})
             one.update(args=one["args"] | (step.get("args") or {}), optional=False)
-    return {name: {**one, "own": True, "spare": list(one["args"])}
+    return {name: {**one, "own": declaration.get("model", "none"), "spare": list(one["args"])}
             for name, one in functions.items()}
 
 
@@ -103,14 +103,38 @@ def check_response(function: Message, request: Request, mutation: bool) -> Itera
         if key in declared and not (key == "absent" and {"value", "removes"} & set(function)):
             yield Slip(f"'{key}' has no meaning for this function, so such a response is "
                        "indeterminate; list it under 'fail' if nothing happened")
+    if "refused" in declared and function.get("own", "none") not in ("none", "reservations"):
+        yield Slip(f"'refused' gives the outcome ok, which the model {function['own']} may take "
+                   "for a success; list it under 'fail' if nothing happened")
     rules = [rule for rule in request.rules
              if rule[0] != "ok" and (mutation or rule[0] not in RETRIES)]
+    successes = [one.status for key, one in request.rules if key == "ok" and not one.places]
+    for key, one in rules:
+        if key in ("in_progress", "reused") and not one.places and one.status in (
+                successes if "ok" in declared else (200, 201, 204)):
+            yield Slip(f"'{key}' lists {one.status}, which means success; tell them apart by the "
+                       "body, or list the successes under 'ok'", True)
     for (first, one), (second, other) in itertools.combinations(rules, 2):
         alike = {first, second} in ({first}, {"absent", refusal}, {"fail", "in_progress"})
         if not alike and (one.status, one.places) == (other.status, other.places):
             yield Slip(f"'{first}' and '{second}' list the same response; tell them apart by the "
                        f"body, as in {{status: {one.status or 409}, /error: busy}}",
                        second in RETRIES)
+
+
+def check_holder(requests: dict[str, Request], shared: set[str]) -> Iterator[Slip]:
+    users = [name for name, one in requests.items() if name == "read" or "holder" in one.names]
+    if users and "reserve" in requests and "holder" not in requests["reserve"].names | shared:
+        yield Slip(f"reserve: the request never sends {{holder}}; '{users[0]}' needs it", True)
+
+
+def keys_of(request: Request, shared: Message) -> list[str]:
+    """Returns the headers, strings and parts of the path that contain {operation}."""
+    declared = request.declared
+    headers = {name.lower(): one for name, one in (shared | declared.get("headers", {})).items()}
+    words = [*map(str, headers.values()), *json.dumps(declared.get("json")).split('"'),
+             *re.split(r'[/?&"\s]', f"{declared['path']} {declared.get('body', '')}")]
+    return [word for word in words if re.search(r"\{operation[|}]", word)]
 
 
 def check_essentials(name: str, requests: dict[str, Request]) -> None:
@@ -149,6 +173,15 @@ class Description:
         listed = remembers.get("functions") if isinstance(remembers, dict) else None
         if listed is not None and not {name, f"{workload}.{name}"} & set(listed):
             return
+        keys = keys_of(request, self.headers)
+        if keys and all(re.search(r"\{node[|}]", key) for key in keys):
+            yield Slip("the idempotency key contains {node}, so a retry at another node has a new "
+                       "key; use {operation} alone",
+                       "remembers" not in self.given.get("promises", []))
+        if keys and function.get("args") and (remembers or {}).get("reuse") == "refused" and (
+                "reused" not in dict(request.rules)):
+            yield Slip("no response is declared for a key with other arguments; "
+                       "'reuse: refused' needs one, such as 'reused: [422]'", True)
         if name == "cas" and "version" in request.names:
             if listed:
                 yield Slip("a cas by {version} reads first, so it cannot be retried; remove it "
@@ -189,6 +222,8 @@ class Description:
                     check_response(function, request, mutation),
                     self.check_retries(workload, name, function, request) if mutation else ()):
                 yield slip._replace(text=f"{name}: {slip.text}")
+        if functions is self.given["stock"]["reservations"]:
+            yield from check_holder(requests, self.shared)
         for name in missing if requests else functions:
             yield Slip(f"it must have a request for '{name}'", True)
 
@@ -209,6 +244,15 @@ class Description:
             if why := misspelling({"headers": self.headers}, word):
                 yield Slip(why, unsent=word)
 
+    def check_same(self) -> None:
+        fields = sorted({"code"}.union(*(
+            {"value", "position"} & set(one) | set(one.get("result", {}))
+            for requests in self.options["requests"].values() for one in requests.values())))
+        for name in self.given.get("remembers", {}).get("same", []):
+            if not any(f"{name}.".startswith(f"{field}.") for field in fields):
+                raise caller.Refusal(f"remembers: same: no request declares the field '{name}'; "
+                                     + suggest(name, fields))
+
     def slips(self) -> Iterator[Message]:
         workloads = dict.fromkeys([
             *self.options["requests"], *self.given.get("capabilities", []),
@@ -222,6 +266,7 @@ class Description:
                 yield {"workload": workload, "text": f"protocol: {slip.text}",
                        "unsent": slip.unsent,
                        "fatal": slip.fatal or (deduplicates and slip.unsent == "operation")}
+        self.check_same()
 
 
 def find_slips(given: Message) -> list[Message]:

@@ -7,6 +7,7 @@ import re
 from collections.abc import Callable
 from typing import Any
 
+from http_places import parse_json
 from web import Response
 
 TEXT_MAX = 1000  # Ordeal shortens an error further, after it has removed secrets
@@ -52,7 +53,7 @@ def text(value: Any) -> Any:
 
 
 def items(value: Any, length: int | None = None) -> list[Any]:
-    found = json.loads(value) if isinstance(value, str) else value
+    found = parse_json(value) if isinstance(value, str) else value
     if not isinstance(found, list) or length not in (None, len(found)):
         raise ValueError
     return found

@@ -211,7 +211,7 @@ def retries() -> None:
         "http", "shop", duplicate=["header:Replayed", 410], reused=422,
         in_progress={"status": 409, "/error": "busy"},
         headers={"Key": "{client}-{operation}", "Token": {"secret": "TOKEN"}, "Id": "{0-f}"},
-        requests={"shop": {"read": {"path": "/", "value": "/id"}, "pay": {"path": "/"},
+        requests={"shop": {"read": {"path": "/", "value": "/id"}, "pay": {"path": "/", "fail": 402},
                            "order": {"path": "/", "value": "/id"},
                            "reserve": {"path": "/", "refused": 409}}})
     expect("a first request", client.ask("pay", {}, 200, "Replayed: false"), duplicate=None)
@@ -221,7 +221,12 @@ def retries() -> None:
     expect("a replay", client.ask("order", {"id": 7}, 200, "Replayed: true"), duplicate=True,
            result={"value": 7})
     expect("a replayed error", client.ask("pay", {}, 500, "Replayed: true"), outcome="unknown",
-           duplicate=None)
+           duplicate=True)
+    expect("a replayed failure", client.ask("pay", {}, 402, "Replayed: true"), duplicate=True)
+    client.ask("pay", {}, 402)
+    expect("... that is known", client.ask("pay", {}, 402, "Replayed: true"), outcome="fail")
+    expect("large ids", client.ask("order", {"id": [2**63 - 1, 2**63]}),
+           result={"value": [2**63 - 1, str(2**63)]})
     expect("a replayed refusal", client.ask("reserve", {}, 409, "Replayed: true"), duplicate=True,
            result={"code": "refused"})
     expect("a duplicate", client.ask("pay", {}, 410), outcome="ok", duplicate=True)

@@ -70,6 +70,16 @@ check '... also for a hunt with other workloads' says 64 web.yaml:11: hunt ./web
 slip 64 4 'reads {operation} as a map' "s|text/plain|{operation}|; $remembers"
 slip 64 4 "did you mean 'operation'" "s|text/plain|'{operation_id}'|; $remembers"
 slip 64 11 'no server can recognize' '/^nodes/a remembers: {functions: [allocate]}' slots
+slip 64 8 'key contains {node}' "s|text/plain|'{node}-{operation}'|; /^nodes/a remembers: {}"
+slip 64 8 "needs one, such as 'reused" "s|text/plain|'{operation}'|; /^nodes/a remembers: {reuse: refused}"
+slip 64 8 '201, which means success' '4s/.*/  in_progress: [201]/'
+slip 64 17 "did you mean 'shop.pay'" '/^nodes/a remembers: {functions: [write, shop.pya]}'
+slip 64 5 "did you mean 'write'" '2,15c client: cat\ncapabilities: [register]
+/^nodes/a remembers: {functions: [wirte]}'
+slip 64 17 "field '/value'; did you mean 'value'" '/^nodes/a remembers: {same: [value.id, /value]}'
+slip 64 15 'workloads: slots: [^s]' 's/^workloads: {/&slots: {params: {poolsize: 8}}, /'
+slip 64 10 'never sends {holder}' "11,12d; s|slots:|reservations: {reserve: {@, refused: 409}, \
+release: {@}, read: {@, value: /v}}|; s|@|path: '/{resource}'|g" reservations
 slip 64 7 ':key is no placeholder' 's/{key}/:key/; 10,15d'
 for command in run gate hunt 'system test'; do
     # shellcheck disable=SC2086 # one command has two words
@@ -82,6 +92,8 @@ slip 0 10 "did you mean 'slots'" s/slots:/slot:/
 slip 0 11 "allocate: it must have" 's|, value: /id||'
 slip 0 14 "did you mean 'order'" 's/{order}/{ordre}/' shop
 slip 0 8 "'absent' has no meaning" 's/PUT,/& absent: [404],/'
+slip 0 8 'key contains {node}' "s|text/plain|'{node}-{operation}'|; $remembers"
+slip 0 14 'may take for a success' 's/none/unique-ids/; s/pay:/generate:/; s|/pay,|& refused: 402,|'
 slip 0 8 'never sends {operation}' "$remembers"
 
 need_local_nodes
@@ -104,4 +116,10 @@ check "a suspect has the server's text, and its former signature" json_is runs/l
 check 'cas is not sent' sh -c 'grep -qw write events && ! grep -w cas events'
 sed -i s/PUT/POST/ web.yaml
 check "system test quotes the server" says 3 'http_400: the field ttl is required' system test ./web.yaml
+cat >client.sh <<'END'
+read -r line && echo '{"protocol": 1}'
+read -r line && echo '{"id": 1, "outcome": "ok", "result": {"value": 9223372036854775808}}'
+END
+sed '2,15c client: sh client.sh\ncapabilities: [unique_ids]' right.yaml >web.yaml
+check "a client program's id that is too large" says 3 'send it as a string' system test ./web.yaml
 done_testing
