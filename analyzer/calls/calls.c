@@ -61,6 +61,8 @@
 /* An open call: its invocation, copied into 'bytes'. */
 struct slot {
     uint32_t row, next_free;
+    uint32_t outer; /* the slot of the drain around this dequeue, or NONE */
+    bool itemized;  /* this drain has had such a dequeue */
     struct record invoke;
     struct tree value, key;
     unsigned char *bytes;
@@ -314,6 +316,7 @@ calls_free(struct calls *c)
     free(c->lists);
     free(c->failed);
     free(c->mismatch);
+    free(c->wording);
     map_release(&c->clients);
     values_free(c->values);
     building_free(c->building);
@@ -813,7 +816,9 @@ add_invoke(struct calls *c, const struct record *r, struct error *err)
     if (split_key(c, NULL, &r, &bare, err) < 0)
         return -1;
     cell = process_slot(b, r->process);
-    if (*cell != NONE)
+    if (*cell != NONE && drains(&b->slots[*cell].invoke, r))
+        b->slots[*cell].itemized = true;
+    else if (*cell != NONE)
         return error_set(err, ERROR_CONFIG,
                          "process %lld invokes '%s' before its '%s' of line "
                          "%llu has completed",
@@ -821,6 +826,8 @@ add_invoke(struct calls *c, const struct record *r, struct error *err)
                          b->slots[*cell].invoke.function,
                          (unsigned long long)b->slots[*cell].invoke.line);
     s = slot_take(b);
+    s->outer = *cell;
+    s->itemized = false;
     slot_keep(s, r, building_name(b, r));
     *cell = (uint32_t)(s - b->slots);
     s->row = row_begin(c, (uint32_t)r->process, calls_line(r->line));
@@ -951,6 +958,12 @@ attempt_end(struct calls *c, struct slot *s, const struct record *end,
         o.decoded = c->model->decode(c, invoke, end, &o.call, err);
     if (o.decoded == DECODED_ERROR)
         return -1;
+    if (s->itemized && ok != NULL && o.call.list != 0)
+        return error_set(err, ERROR_CONFIG,
+                         "a drain has both dequeues of its own and a list of "
+                         "values; record only one of them");
+    if (s->itemized)
+        o.call.b = CALL_ITEMIZED;
     assert(end != NULL || o.decoded != DECODED_CALL); /* no answer came */
     assert(o.decoded == DECODED_DROP || o.call.function < FUNCTION_NONE);
     /* Histories that begin empty are runs, cores, or of a fixed format. */
@@ -1008,8 +1021,16 @@ add_completion(struct calls *c, const struct record *r, struct error *err)
             "process %lld completes '%s' without having invoked it",
             (long long)r->process, r->function);
     s = &b->slots[*cell];
+    /* A drain that times out leaves its last dequeue open. */
+    if (s->outer != NONE && names_alike("drain", r->function)) {
+        if (attempt_end(c, s, NULL, 0, err) < 0)
+            return -1;
+        *cell = s->outer;
+        slot_give(b, s);
+        s = &b->slots[*cell];
+    }
     if (!same_function(&s->invoke, r)) {
-        if (!drains(&s->invoke, r))
+        if (s->itemized || !drains(&s->invoke, r))
             return error_set(err, ERROR_CONFIG,
                              "process %lld completes '%s', but what it invoked "
                              "last is the '%s' of line %llu",
@@ -1024,7 +1045,7 @@ add_completion(struct calls *c, const struct record *r, struct error *err)
     rank = c->rank_count++;
     if (attempt_end(c, s, r, rank, err) < 0)
         return -1;
-    *cell = NONE;
+    *cell = s->outer;
     slot_give(b, s);
     return 0;
 }
@@ -1104,6 +1125,13 @@ calls_overlap(struct calls *c)
     c->rank_count = 2 * c->count;
 }
 
+static void
+slot_mark_open(struct building *b, uint32_t slot)
+{
+    for (; slot != NONE; slot = b->slots[slot].outer)
+        b->slots[slot].next_free = NONE - 1;
+}
+
 COMPARATOR(slot_compare, struct slot, ASC(row));
 
 int
@@ -1114,11 +1142,9 @@ calls_finish(struct calls *c, struct error *err)
 
     /* The slots in use, in the order of their rows. */
     for (uint32_t i = 0; i < PROCESSES_SMALL; i++)
-        if (b->small[i] != NONE)
-            b->slots[b->small[i]].next_free = NONE - 1;
+        slot_mark_open(b, b->small[i]);
     for (uint32_t i = 0; i < b->processes.count; i++)
-        if (b->processes.values[i] != NONE)
-            b->slots[b->processes.values[i]].next_free = NONE - 1;
+        slot_mark_open(b, b->processes.values[i]);
     for (uint32_t i = 0; i < b->slot_count; i++) {
         if (b->slots[i].next_free != NONE - 1) {
             free(b->slots[i].bytes);

@@ -34,6 +34,9 @@
 #define CALLS_NAMED_MAX 64
 #define CALLS_MAX (UINT32_MAX - 1u)
 
+/* In column b: the drain's dequeues are calls of their own. */
+#define CALL_ITEMIZED 1u
+
 #define CALL_COLUMNS(X)                                                        \
     X(uint8_t, function) /* of the model */                                    \
     X(uint32_t, process)                                                       \
@@ -82,6 +85,7 @@ struct calls {
     const char *unproven; /* why the verdict cannot be valid; or NULL */
     char
         *mismatch; /* names a response that differs from its request; or NULL */
+    char *wording; /* owns the text of 'remark' or 'unproven'; or NULL */
     uint32_t failures; /* attempts that certainly did not happen */
     uint32_t
         failed_final_line; /* of a final read behind which none succeeded */

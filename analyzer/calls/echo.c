@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <ctype.h>
 #include <inttypes.h>
+#include <string.h>
 
 #include "analyzer/calls/decode.h"
 #include "analyzer/calls/echo.h"
@@ -14,7 +16,13 @@ static void
 echo_mismatch(struct calls *c, uint64_t request, uint64_t response,
               const char *how)
 {
-    if (c->mismatch == NULL)
+    if (c->mismatch != NULL)
+        return;
+    if (request == response)
+        c->mismatch = xasprintf("a response in %s %" PRIu64
+                                " does not match its request: %s",
+                                calls_unit(c), response, how);
+    else
         c->mismatch =
             xasprintf("the response in %s %" PRIu64
                       " does not match its request in %s %" PRIu64 ": %s",
@@ -111,23 +119,109 @@ echo_is_altered(const struct tree *asked, const struct tree *got)
            asked->items[1].kind == got->items[1].kind;
 }
 
-/* A single value that differs may be a version or a count of rows, so it counts
- * only if the function's other responses repeat their arguments. */
+/* Returns whether a test of membership is answered [another element, truth]. */
+static bool
+echo_is_other_element(const struct record *invoke, const struct tree *got)
+{
+    return tree_is_pair(got) && got->items[1].kind == TREE_BOOL &&
+           names_have("contains contains? member", invoke->function) &&
+           !echo_fits(invoke->value, &got->items[0]);
+}
+
+/* Returns whether the response only reports a status, or adds to the argument.
+ */
+static bool
+echo_is_status(const struct record *invoke, const struct tree *got)
+{
+    const struct tree *asked = invoke->value;
+
+    if (got->kind == TREE_LIST && asked->kind != TREE_LIST) {
+        for (uint32_t i = 0; i < got->count; i++)
+            if (echo_fits(asked, &got->items[i]))
+                return true;
+        return got->count == 0;
+    }
+    if (tree_is_text(got) &&
+        (got->count == 0 || tree_denies(got) ||
+         (!tree_is_nil(invoke->key) && echo_fits(invoke->key, got)) ||
+         names_have(
+             "ok +ok ack acked done success true yes stored written created "
+             "updated added queued accepted applied committed",
+             got->text)))
+        return true;
+    return got->kind == TREE_NIL || got->kind == TREE_MAP ||
+           (got->kind != asked->kind &&
+            (got->kind == TREE_BOOL || got->kind == TREE_KEYWORD));
+}
+
+static bool
+echo_is_word(const struct tree *t)
+{
+    int64_t n;
+
+    return tree_is_text(t) && !tree_whole(t, &n);
+}
+
+/* Returns whether two texts have their letters and digits at the same places.
+ */
+static bool
+echo_look_alike(const struct tree *a, const struct tree *b)
+{
+    for (uint32_t i = 0; a->count == b->count && i < a->count; i++) {
+        unsigned char x = (unsigned char)a->text[i],
+                      y = (unsigned char)b->text[i];
+
+        if (!islower(x) != !islower(y) || !isupper(x) != !isupper(y) ||
+            !isdigit(x) != !isdigit(y))
+            return false;
+    }
+    return a->count == b->count;
+}
+
+/* Previous values and versions can equal their arguments by chance. */
+static void
+echo_follow(struct echo_tally *t, const struct tree *asked,
+            const struct tree *got)
+{
+    int64_t n = 0;
+
+    if (t->not_previous && t->not_count)
+        return;
+    t->not_previous |= t->begun && tree_hash(got, 0) != t->last_argument;
+    t->not_count |=
+        !tree_whole(got, &n) || n < 0 || (t->begun && n - 1 != t->last_number);
+    t->last_argument = tree_hash(asked, 0);
+    t->last_number = n;
+    t->begun = true;
+}
+
 static void
 echo_argument(struct echo_tally *t, struct calls *c,
               const struct record *invoke, const struct record *ok)
 {
-    if (echo_fits(invoke->value, ok->value)) {
-        uint64_t hash = t->varied ? 0 : tree_hash(invoke->value, 0);
+    const struct tree *asked = invoke->value, *got = ok->value;
+
+    if (got->kind == TREE_MAP && asked->kind != TREE_MAP)
+        got = tree_get(got, "value") ?: got;
+    echo_follow(t, asked, got);
+    if (echo_fits(asked, got)) {
+        uint64_t hash = t->varied ? 0 : tree_hash(asked, 0);
 
         t->first = t->same++ == 0 ? hash : t->first;
         t->varied |= hash != t->first;
-    } else if (echo_is_altered(invoke->value, ok->value)) {
+    } else if (echo_is_altered(asked, ok->value) ||
+               echo_is_other_element(invoke, got)) {
         echo_mismatch(c, invoke->line, ok->line, ECHO_OTHER_VALUE);
-    } else if (invoke->value->kind == ok->value->kind &&
-               ok->value->kind != TREE_MAP && t->different++ == 0) {
-        t->lines[0] = invoke->line;
-        t->lines[1] = ok->line;
+    } else if (!echo_is_status(invoke, got)) {
+        if (t->different++ == 0) {
+            t->lines[0] = invoke->line;
+            t->lines[1] = ok->line;
+        }
+        if (t->text.lines[0] == 0 && echo_is_word(asked) && echo_is_word(got) &&
+            memmem(got->text, got->count, asked->text, asked->count) == NULL)
+            t->text = (struct echo_text){{invoke->line, ok->line},
+                                         value_number(c, got),
+                                         echo_look_alike(asked, got)};
     }
 }
 
@@ -156,11 +250,31 @@ echo_compare(struct echoes *e, struct calls *c, const struct record *invoke,
         echo_mismatch(c, invoke->line, ok->line, how);
 }
 
+static bool
+echo_was_written(const struct calls *c, uint32_t value)
+{
+    for (uint32_t i = 0; i < c->count; i++)
+        if (c->a[i] == value || c->b[i] == value)
+            return true;
+    return value == c->initial;
+}
+
+/* A value that differs may be a version or a count of rows, so it counts only
+ * if most other responses repeat their arguments. A text that nobody wrote
+ * needs less, but a function may always return an id or a status of its own. */
 void
 echo_finish(const struct echoes *e, struct calls *c)
 {
     for (const struct echo_tally *t = e->functions;
-         t < e->functions + ARRAY_LEN(e->functions); t++)
-        if (t->different > 0 && t->varied && t->same / 2 >= t->different)
+         t < e->functions + ARRAY_LEN(e->functions); t++) {
+        if (t->different > 0 && t->varied && t->same / 2 >= t->different &&
+            t->not_previous && t->not_count)
             echo_mismatch(c, t->lines[0], t->lines[1], ECHO_OTHER_VALUE);
+        if (t->text.lines[0] != 0 &&
+            (t->same >= t->different ||
+             (t->different == 1 && t->text.lookalike)) &&
+            !echo_was_written(c, t->text.value))
+            echo_mismatch(c, t->text.lines[0], t->text.lines[1],
+                          ECHO_OTHER_VALUE);
+    }
 }

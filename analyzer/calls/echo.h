@@ -18,6 +18,16 @@ struct echoes {
         bool varied;    /* another one came back too */
         uint32_t same, different;
         uint64_t lines[2]; /* of the first different pair */
+        /* The first text that came back for another text. */
+        struct echo_text {
+            uint64_t lines[2];
+            uint32_t value;
+            bool lookalike;
+        } text;
+        /* Whether the responses are no previous values, and no count. */
+        bool begun, not_previous, not_count;
+        uint64_t last_argument; /* a hash */
+        int64_t last_number;
     } functions[UINT8_MAX + 1];
 };
 

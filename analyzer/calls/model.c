@@ -318,11 +318,12 @@ bool
 model_field_natural(const struct tree *map, const char *name, int64_t *ret)
 {
     const struct tree *t = tree_get(map, name);
+    int64_t n;
 
-    if (t == NULL || t->kind != TREE_INT || t->integer < 0) {
+    if (t == NULL || !tree_whole(t, &n) || n < 0) {
         return false;
     }
-    *ret = t->integer;
+    *ret = n;
     return true;
 }
 

@@ -36,10 +36,13 @@
  * history has the same core on a busy machine. */
 #define PROOF_STEPS 1000000
 #define PROOF_STEPS_PER_CALL 400
-/* How long the anomalies of further invalid parts are looked for. */
+/* Steps can be slow. Where the anomaly has its name already, each of the two
+ * also ends after this time, since the verdict waits for them. */
+#define PROOF_NAMED_NS (2 * NS_PER_S)
+#define PROOF_NAMED_NS_PER_CALL (100 * NS_PER_US)
+/* How long the anomalies of further invalid parts, and those behind wrong
+ * reads, are looked for. */
 #define OTHER_PARTS_NS (20 * NS_PER_S)
-/* The same for those behind wrong reads. */
-#define BEHIND_READS_NS (5 * NS_PER_S)
 /* So many of a part's wrong reads are taken in their order, which costs more.
  */
 #define BEHIND_READS_ORDERED 8
@@ -86,6 +89,17 @@ static uint64_t
 check_proof_steps(uint32_t calls)
 {
     return PROOF_STEPS + PROOF_STEPS_PER_CALL * (uint64_t)calls;
+}
+
+static void
+check_limit_proof(const struct decision *d, uint32_t calls, struct budget *b)
+{
+    int64_t until_ns = clock_now_ns(b->clock) + PROOF_NAMED_NS +
+                       PROOF_NAMED_NS_PER_CALL * calls;
+
+    if (d->anomaly != FOUND_NONE && d->anomaly != FOUND_NON_LINEARIZABLE &&
+        until_ns < b->deadline_ns)
+        b->deadline_ns = until_ns;
 }
 
 /* ---- one part ---- */
@@ -139,6 +153,7 @@ part_confirm(struct check *k, const struct problem *p, struct decision *d)
     }
     struct budget b = check_budget(k);
     b.steps_max = check_proof_steps(core.count) + 2 * k->steps;
+    check_limit_proof(d, p->count, &b);
     struct decision again;
     engine_decide(second, &core, &b, &again);
     enum verdict verdict = again.verdict;
@@ -467,6 +482,7 @@ check_prove_part(struct check *k)
         struct budget b = check_budget(k);
         b.deadline_ns -= left_ns > 0 ? left_ns / 2 : 0;
         b.steps_max = check_proof_steps(r->problem.count);
+        check_limit_proof(d, r->problem.count, &b);
         r->unfinished = !explain_shrink(&r->problem, d, &b);
     }
     r->confirmed_by = part_confirm(k, &r->problem, d);
@@ -699,9 +715,6 @@ check_behind_reads(struct check *k)
     for (uint32_t i = 0; i < parts->count; i++)
         done[i] = k->judged[i].verdict != VERDICT_INVALID ||
                   check_survey(k, &parts->problems[i], wrong_reads);
-    int64_t until_ns = clock_now_ns(k->clock) + BEHIND_READS_NS;
-
-    k->deadline_ns = until_ns < k->deadline_ns ? until_ns : k->deadline_ns;
     for (uint32_t i = 0; i < parts->count; i++)
         k->ret->abandoned_parts +=
             !done[i] && !check_to_the_end(k, parts->problems[i], wrong_reads);

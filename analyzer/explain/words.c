@@ -195,6 +195,20 @@ register_lost_update(struct story *s)
     return false;
 }
 
+/* Returns whether the contradiction needs a refusal before the last one. */
+static bool
+register_refused_before(const struct story *s)
+{
+    for (uint32_t i = 0; i < s->d->core_count; i++) {
+        uint32_t call = s->d->core[i];
+
+        if (call != s->last && words_firm(s->d, i) &&
+            s->c->function[call] == REGISTER_CAS && s->c->result[call] == 0)
+            return true;
+    }
+    return false;
+}
+
 static bool
 register_headline(struct story *s)
 {
@@ -213,7 +227,11 @@ register_headline(struct story *s)
         buf_printf(&s->out, "a change from %s was refused to client %u though ",
                    story_value(s, seen), story_client(s, s->last));
         subject(s, "register");
-        buf_printf(&s->out, " certainly held %s", story_value(s, seen));
+        buf_printf(&s->out,
+                   register_refused_before(s)
+                       ? " held %s, unless an earlier refusal was wrong"
+                       : " certainly held %s",
+                   story_value(s, seen));
         return true;
     }
     /* What is read of text may be made of several pieces. */

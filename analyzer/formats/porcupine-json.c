@@ -500,6 +500,20 @@ output_of_error(const struct operation *o, const struct tree *nil,
     }
 }
 
+/* Takes the key that an Output repeats. Go writes an unset one as "" or 0, and
+ * a map that is read may have a field of that name. */
+static void
+output_of_key(const struct operation *o, struct record *r)
+{
+    const struct tree *key = field(&o->output, "key k");
+
+    if (r->type == RECORD_OK && r->key != NULL &&
+        r->key != field(&o->input, "name") && !tree_is_nil(key) &&
+        !tree_is(key, "") && (key->kind != TREE_INT || key->integer != 0) &&
+        (r->value != &o->output || !names_have(NAMES_TELLING, r->function)))
+        r->key = key;
+}
+
 /* ---- programs with a model of their own ---- */
 
 static enum dialect
@@ -660,6 +674,7 @@ record_finish(struct operations *all, const struct operation *o, bool end,
     if (end) {
         output_of_tag(all, o, &nil, r);
         output_of_error(o, &nil, r);
+        output_of_key(o, r);
     }
     if (all->dialect == DIALECT_VERSIONS)
         dialect_add_version(map, room, r);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Remarks on how little a valid history shows. They change no verdict. */
+/* Remarks on how little a history shows. They change no verdict. */
 #include "config.h"
 
 #include "analyzer/calls/functions.h"
@@ -59,6 +59,72 @@ coverage_unordered(const struct calls *c, struct buf *out)
                    "the version order leaves out %u of the commits", count);
 }
 
+/* Returns whether reads of the list follow the append, and none shows it. */
+static bool
+coverage_is_missing(const struct calls *c, uint32_t writer,
+                    const struct txn_op *append)
+{
+    bool followed = false;
+    struct txn_op op;
+
+    for (uint32_t i = writer + 1; i < c->count; i++) {
+        for (uint32_t at = 0; txn_next(c, i, &at, &op);) {
+            if (op.kind != TXN_READ || !op.known || op.key != append->key ||
+                c->invoke[i] < c->complete[writer])
+                continue;
+            followed = true;
+            for (uint32_t k = 0; k < op.count; k++)
+                if (op.elements[k] == append->value)
+                    return false;
+        }
+    }
+    return followed;
+}
+
+/* Only a later append in the list tells a lost write from stale reads. */
+static void
+coverage_missing_append(const struct calls *c, const struct decision *d,
+                        struct buf *out)
+{
+    struct txn_op op;
+
+    for (uint32_t i = 0; i < d->core_count; i++) {
+        for (uint32_t at = 0; txn_next(c, d->core[i], &at, &op);) {
+            if (op.kind != TXN_APPEND ||
+                !coverage_is_missing(c, d->core[i], &op))
+                continue;
+            buf_printf(coverage_next(out),
+                       "an append of %s %u is missing from all later reads: it "
+                       "is lost, or they are stale; a final append and read of "
+                       "its key would tell",
+                       calls_unit(c), c->line[d->core[i]]);
+            return;
+        }
+    }
+}
+
+static void
+coverage_numeric_text(const struct calls *c, struct buf *out)
+{
+    if (values_have_numeric_text(c->values))
+        buf_puts(coverage_next(out),
+                 "some numbers are text, and \"1\" was taken to equal 1");
+}
+
+void
+coverage_violation_remarks(const struct calls *c, const struct decision *d,
+                           struct buf *out)
+{
+    if (c->mismatch != NULL)
+        buf_puts(coverage_next(out), c->mismatch);
+    if (c->from_empty)
+        return;
+    if (d->anomaly == FOUND_G_SINGLE && d->txn.suffix != NULL &&
+        d->txn.suffix[0] != '\0')
+        coverage_missing_append(c, d, out);
+    coverage_numeric_text(c, out);
+}
+
 void
 coverage_remarks(const struct calls *c, struct buf *out)
 {
@@ -73,7 +139,5 @@ coverage_remarks(const struct calls *c, struct buf *out)
         buf_printf(coverage_next(out),
                    "%u operations failed, and only %u succeeded", c->failures,
                    c->answered);
-    if (values_have_numeric_text(c->values))
-        buf_puts(coverage_next(out),
-                 "some numbers are text, and \"1\" was taken to equal 1");
+    coverage_numeric_text(c, out);
 }

@@ -423,6 +423,13 @@ guess_fails(const struct guess *g, const char *path, struct error *err)
     char functions[256] = "";
     size_t len = 0;
 
+    if ((g->looks & (LOOK_READS | LOOK_WRITES | LOOK_APPENDS | LOOK_WORDS)) ==
+        LOOK_READS)
+        return error_set(
+            err, ERROR_CONFIG,
+            "%s: its transactions neither write nor append, so they do not "
+            "show the model; give --model rw-register or --model list-append",
+            path);
     for (unsigned i = 0; i < g->count && len < sizeof(functions); i++)
         len += (size_t)snprintf(functions + len, sizeof(functions) - len,
                                 "%s'%s'", i == 0 ? "" : ", ", g->names[i]);

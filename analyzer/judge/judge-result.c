@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/resource.h>
 
+#include "analyzer/calls/functions.h"
 #include "analyzer/calls/txn.h"
 #include "analyzer/checkers/checker.h"
 #include "analyzer/engines/exact.h"
@@ -201,17 +202,44 @@ judge_example(const struct calls *c, const struct decision *d)
         "lines", lines, "text", json_string(d->headline));
 }
 
+#define JUDGE_LONG_CHAIN 200
+
+/* Returns whether the witness follows a long run of compare-and-sets without a
+ * plain write. Users have stored those as a non-linearizable response. */
+static bool
+judge_follows_long_chain(const struct calls *c, const struct decision *d)
+{
+    if ((c->model != &model_cas_register && c->model != &model_kv) ||
+        (d->anomaly != FOUND_STALE_READ && d->anomaly != FOUND_TWO_WINNERS &&
+         d->anomaly != FOUND_STALE_CAS && d->anomaly != FOUND_REFUSED_CAS))
+        return false;
+    for (uint32_t i = 0, at = 0, length = 0; i < c->count && at < d->core_count;
+         i++) {
+        if (i == d->core[at] && length >= JUDGE_LONG_CHAIN)
+            return true;
+        at += i == d->core[at];
+        if (c->key[i] != c->key[d->core[0]] || c->complete[i] == CALL_OPEN)
+            continue;
+        if (c->function[i] == REGISTER_WRITE)
+            length = 0;
+        length += c->function[i] == REGISTER_CAS && c->result[i] != 0;
+    }
+    return false;
+}
+
 /* Users have stored a lost append under the name of its worst cycle. If that
  * type remains without the lost appends, it names another bug. */
 static void
-judge_add_former(const struct decision *d, const json_t *catalog,
-                 json_t *example)
+judge_add_former(const struct calls *c, const struct decision *d,
+                 const json_t *catalog, json_t *example)
 {
     CLEANUP_FREE char *type = NULL;
+    enum anomaly former =
+        judge_follows_long_chain(c, d) ? FOUND_NON_LINEARIZABLE : d->former;
 
-    if (d->former == FOUND_NONE)
+    if (former == FOUND_NONE)
         return;
-    type = xasprintf("%s%s", anomaly_info(d->former)->signature,
+    type = xasprintf("%s%s", anomaly_info(former)->signature,
                      d->former_suffix ?: "");
     json_object_set_new(
         example, "former",
@@ -232,7 +260,7 @@ judge_examples(const struct judgement *j, const json_t *catalog)
          d = d->more) {
         json_t *example = judge_example(j->calls, d);
 
-        judge_add_former(d, catalog, example);
+        judge_add_former(j->calls, d, catalog, example);
         json_array_append_new(all, example);
     }
     json_array_foreach ((json_t *)catalog, i, item) {
@@ -279,9 +307,11 @@ judge_checker(const struct judgement *j)
     if (r->verdict == VERDICT_INVALID && unchecked > 0)
         json_object_set_new(
             checker, "unchecked",
-            json_sprintf("%u of %u keys could not be checked to the end, so "
-                         "there may be other anomalies",
-                         unchecked, r->parts.count));
+            json_sprintf(
+                "%u of %u keys could not be checked to the end, so "
+                "there may be other anomalies; run it with fewer clients or a "
+                "shorter window, and write no value twice",
+                unchecked, r->parts.count));
     return checker;
 }
 
@@ -459,8 +489,8 @@ judge_caveats(const struct judgement *j, json_t *ret)
     buf_puts(&text, json_get_text(ret, "remark"));
     if (j->result.verdict == VERDICT_VALID && !j->calls->from_empty)
         coverage_remarks(j->calls, &text);
-    if (j->result.verdict == VERDICT_INVALID && j->calls->mismatch != NULL)
-        buf_printf(&text, "%s%s", text.len > 0 ? "; " : "", j->calls->mismatch);
+    if (j->result.verdict == VERDICT_INVALID)
+        coverage_violation_remarks(j->calls, &j->result.decision, &text);
     if (text.len > 0)
         json_object_set_new(ret, "remark", json_string(buf_text(&text)));
 }

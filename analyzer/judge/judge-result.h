@@ -24,5 +24,8 @@ json_t *judge_result(const struct judgement *j);
 
 /* coverage.c: appends remarks on how little a valid history shows. */
 void coverage_remarks(const struct calls *c, struct buf *out);
+/* Appends what limits the meaning of a violation. */
+void coverage_violation_remarks(const struct calls *c, const struct decision *d,
+                                struct buf *out);
 
 #endif

@@ -20,9 +20,10 @@ bank_decode_transfer(struct calls *c, const struct record *invoke,
     const struct tree *to = tree_get(invoke->value, "to");
     const struct tree *amount = tree_get(invoke->value, "amount");
     CLEANUP(model_words_release) struct model_words w = {0};
+    int64_t n;
 
     if (from == NULL || to == NULL || amount == NULL ||
-        amount->kind != TREE_INT) {
+        !value_to_int(c, value_number(c, amount), &n)) {
         return model_bad_value(c, invoke,
                                "its value must be {from, to, amount}", err);
     }
@@ -33,6 +34,14 @@ bank_decode_transfer(struct calls *c, const struct record *invoke,
     /* The total is the same whether or not it took effect. */
     ret->used |= USED_ANSWER;
     return model_plain_end(end);
+}
+
+static bool
+bank_is_balance(struct calls *c, const struct tree *t)
+{
+    int64_t n;
+
+    return t->kind < TREE_LIST && value_to_int(c, value_number(c, t), &n);
 }
 
 /* {account balance}, the pairs [account balance], or balances in order. */
@@ -62,7 +71,7 @@ bank_decode_read(struct calls *c, const struct record *invoke,
             asked != NULL && asked->kind != TREE_NIL ? *asked : account,
             all->items[i]};
         const struct tree *pair = map ? &all->items[2 * i]
-                                  : alone[1].kind == TREE_INT
+                                  : bank_is_balance(c, &alone[1])
                                       ? alone
                                       : all->items[i].items;
 

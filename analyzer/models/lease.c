@@ -16,6 +16,8 @@
 #include "config.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
@@ -26,23 +28,79 @@ enum { STATE_OWNER, STATE_UNTIL, STATE_WORDS = 3 };
 /* Longer ones never expire within a history; products do not overflow. */
 #define TTL_MAX_MS (INT64_C(1) << 40)
 
+/* Reads a number of units, or a duration such as "5s". */
+static bool
+lease_parse_ms(const char *text, double unit_ms, double *ret)
+{
+    int64_t ns;
+    char *end;
+
+    *ret = strtod(text, &end) * unit_ms;
+    if (end != text && *end == '\0')
+        return true;
+    if (!duration_parse(text, &ns))
+        return false;
+    *ret = (double)ns / (double)NS_PER_MS;
+    return true;
+}
+
+/* Returns whether the field, which may be NULL, limits the lease. */
+static bool
+lease_ttl_ms(struct calls *c, uint64_t line, const struct tree *t,
+             double unit_ms, int64_t *ret)
+{
+    double ms = -1;
+
+    if (t == NULL)
+        return false;
+    if (t->kind == TREE_INT || t->kind == TREE_REAL) {
+        ms = unit_ms * (t->kind == TREE_INT ? (double)t->integer : t->real);
+    } else if (t->kind >= TREE_LIST ||
+               (tree_is_text(t) && strpbrk(t->text, "0123456789") != NULL &&
+                !lease_parse_ms(t->text, unit_ms, &ms))) {
+        unjudged_doubt(
+            &c->unjudged, DOUBT_HISTORY, line,
+            "the ttl is neither a number nor a duration such as \"5s\"");
+        return false;
+    }
+    if (!(ms >= 0))
+        return false;
+    *ret = ms > (double)TTL_MAX_MS ? TTL_MAX_MS : (int64_t)ms;
+    return true;
+}
+
+static int
+lease_initial(struct calls *c, const char *text, uint32_t *ret,
+              struct error *err)
+{
+    double ms;
+
+    if (!lease_parse_ms(text, 1, &ms))
+        return error_set(err, ERROR_CONFIG,
+                         "model 'lease' takes the clock skew as a number of "
+                         "milliseconds or a duration, not '%.64s'",
+                         text);
+    *ret = value_of_int(c, ms > (double)TTL_MAX_MS ? TTL_MAX_MS + 1
+                           : ms > 0                ? (int64_t)(ms + 0.999)
+                                                   : 0);
+    return 0;
+}
+
 /* 'value' says for how long it was lent: what was asked for, or granted. */
 static int64_t
-lease_until(const struct calls *c, const struct record *invoke,
+lease_until(struct calls *c, const struct record *invoke,
             const struct tree *value)
 {
-    int64_t ttl, seconds, skew;
+    int64_t ttl, skew;
 
-    if (model_field_natural(value, "ttl_s", &seconds)) {
-        ttl = seconds > TTL_MAX_MS / 1000 ? TTL_MAX_MS : seconds * 1000;
-    } else if (!model_field_natural(value, "ttl_ms", &ttl) &&
-               !model_field_natural(value, "ttl", &ttl)) {
+    if (!lease_ttl_ms(c, invoke->line, tree_get(value, "ttl_s"), 1000, &ttl) &&
+        !lease_ttl_ms(c, invoke->line, tree_get(value, "ttl_ms"), 1, &ttl) &&
+        !lease_ttl_ms(c, invoke->line, tree_get(value, "ttl"), 1, &ttl)) {
         return LEASE_UNTIL_NEVER;
     }
     if (invoke->time_ns < 0) {
         return INT64_MIN;
     }
-    ttl = ttl > TTL_MAX_MS ? TTL_MAX_MS : ttl;
     if (c->initial == VALUE_ABSENT || !value_to_int(c, c->initial, &skew)) {
         skew = ttl / 10 + 1;
     }
@@ -219,7 +277,7 @@ const struct model_ops model_lease = {
     .fields = LOCK_FIELDS,
     .decode = lease_decode,
     .prepare = lock_prepare,
-    .initial = model_initial_int,
+    .initial = lease_initial,
     .init = lease_init,
     .step = lease_step,
     .pure = lease_pure,

@@ -17,6 +17,9 @@
 #include "analyzer/models/registry.h"
 #include "base/map.h"
 
+/* With so many empty registers for each loaded one, the store began empty. */
+#define EMPTY_PER_LOADED 10
+
 static enum decoded
 rw_register_decode(struct calls *c, const struct record *invoke,
                    const struct record *end, struct call *ret,
@@ -207,6 +210,53 @@ rw_register_replace(struct calls *c, const struct rw_firsts *f)
     }
 }
 
+static uint32_t
+rw_count_empty(const struct calls *c, const struct rw_written *written)
+{
+    CLEANUP(map_release) struct map keys = {0};
+    struct txn_op op;
+
+    for (uint32_t i = 0; i < c->count; i++)
+        for (uint32_t at = 0; txn_next(c, i, &at, &op);)
+            if (c->function[i] == TXN_DONE && op.kind == TXN_READ && op.known &&
+                op.count == 0 &&
+                *rw_written_slot(written, op.key, VALUE_NIL) == 0)
+                map_intern(&keys, map_key(op.key));
+    return keys.count;
+}
+
+/* Names the first initial value, other than 0, that was only inferred. */
+static void
+rw_firsts_report(struct calls *c, const struct rw_written *written,
+                 const struct rw_firsts *f)
+{
+    uint32_t place = 0, empty;
+    char key[64], value[64];
+
+    while (place < f->keys.count &&
+           (f->all[place].value == VALUE_NIL || f->all[place].value == 0))
+        place++;
+    if (!f->loaded || place == f->keys.count)
+        return;
+    uint32_t line = c->line[f->all[place].reader];
+
+    value_print(c, (uint32_t)f->keys.keys[place].lo, key, sizeof(key));
+    value_print(c, f->all[place].value, value, sizeof(value));
+    empty = rw_count_empty(c, written);
+    if (empty / EMPTY_PER_LOADED >= f->keys.count)
+        c->unproven = c->wording =
+            xasprintf("key %s was read as %s (%s %u), which was never written, "
+                      "and %u other keys begin empty; give --initial nil if "
+                      "all do, or else --initial with that value",
+                      key, value, calls_unit(c), line, empty);
+    else if (c->remark == NULL)
+        c->remark = c->wording =
+            xasprintf("what a register began with is shown as nil, such as the "
+                      "never-written %s of key %s (%s %u); if all begin empty: "
+                      "--initial nil",
+                      value, key, calls_unit(c), line);
+}
+
 static void
 rw_register_prepare(struct calls *c)
 {
@@ -222,6 +272,7 @@ rw_register_prepare(struct calls *c)
     }
     if (f.keys.count > 0) {
         rw_firsts_weigh(c, &written, &f);
+        rw_firsts_report(c, &written, &f);
     }
     if (f.keys.count > 0 || c->initial < VALUE_ABSENT) {
         rw_register_replace(c, &f);

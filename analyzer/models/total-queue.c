@@ -9,12 +9,35 @@
 #include "analyzer/engines/engine.h"
 #include "analyzer/models/registry.h"
 
+/* Keeps what a drain had received before it broke off. A list of mixed types is
+ * an error's description. */
+static void
+total_queue_decode_partial(struct calls *c, const struct tree *all,
+                           struct call *ret)
+{
+    CLEANUP(model_words_release) struct model_words w = {0};
+
+    for (uint32_t i = 0; i < all->count; i++) {
+        if (all->items[i].kind != all->items[0].kind)
+            return;
+        model_words_add(&w, value_number(c, &all->items[i]));
+    }
+    ret->list = model_words_list(c, &w);
+    if (ret->list != 0)
+        c->remark = "the values of an indeterminate drain may be delivered "
+                    "again, so they do not count as duplicates";
+}
+
 static enum decoded
 total_queue_decode_drain(struct calls *c, const struct record *end,
                          struct call *ret, struct error *err)
 {
     CLEANUP(model_words_release) struct model_words w = {0};
 
+    if (end != NULL && end->type == RECORD_INFO &&
+        end->value->kind == TREE_LIST) {
+        total_queue_decode_partial(c, end->value, ret);
+    }
     /* What a drain without an answer took is not known. */
     if (model_ended(end) != ENDED_OK) {
         return model_plain_end(end);

@@ -83,6 +83,14 @@ def late_functions() -> Iterator[Point]:
     yield "a late read of a set", signatures(check()), ["set-full: lost"]
 
 
+def long_chains() -> Iterator[Point]:
+    for length, former in ((20, ""), (500, ", non-linearizable response")):
+        write(call("write", 0), *(call("cas", [n, n + 1]) for n in range(length)),
+              call("read", None, length - 1))
+        yield (f"a stale read behind {length} compare-and-sets keeps its stored signature",
+               check()["findings"][0]["former"], f"linearizable: cas-register{former}")
+
+
 def lost_appends() -> Iterator[Point]:
     lost = [*(call("txn", [["append", 1, n]]) for n in (5, 6, 7)),
             call("txn", [["r", 1, None]], [["r", 1, [5, 7]]])]
@@ -94,6 +102,8 @@ def lost_appends() -> Iterator[Point]:
     yield ("a lost append and an aborted read do not hide each other",
            [(f["signature"], f.get("former")) for f in check()["findings"]],
            [("list-append: lost", "list-append: G0-realtime"), ("list-append: G1a", None)])
+    write(*lost[:2], call("txn", [["r", 1, None]], [["r", 1, [5]]]))
+    yield "an append that may be lost", "line 3 is missing" in check().get("remark", ""), True
 
 
 def mismatches() -> Iterator[Point]:
@@ -118,6 +128,85 @@ def mismatches() -> Iterator[Point]:
     write(call("txn", [["r", 1, None], ["r", 2, None]], [["r", 2, None], ["r", 1, None]]),
           call("txn", [["w", 1, 1]], None))
     yield "reordered reads and a bare acknowledgement", check()["verdict"], "valid"
+
+
+def echoes() -> Iterator[Point]:
+    exact: list[Any] = [(n, n) for n in (1, 2, 3)]
+    cases: dict[str, list[list[Any]]] = {
+        "unknown": [*([*exact, (4, other)] for other in ("99", "zz", [9, 9], {"value": 9})),
+                    [("a", "b")], [("v0", "v0"), ("a", "other")]],
+        "valid": [[("a", "a"), ("b", "b"), ("CD", "OK")], [*exact, (4, "OK")], [("a", "SAVED")],
+                  [*exact, (4, [4, 17])], [*exact, (9, 4)], [("a", None), ("b", "a")],
+                  [(1, None), (1, 1), (2, 1), (2, 2)], [("x7", "v1"), ("x3", "v2")]]}
+    for verdict, histories in cases.items():
+        for pairs in histories:
+            write(*(call("write", asked, got) for asked, got in pairs))
+            yield f"writes and their responses: {pairs}", check("-mregister")["verdict"], verdict
+    write(call("add", 1), call("contains", 1, [2, True]))
+    yield "a response about another element", check("-mset")["verdict"], "unknown"
+    for key in ("x", "", "y"):
+        write([{"Input": {"op": "put", "key": "x", "value": "a"}, "Call": 0, "Return": 1,
+                "Output": {"key": key, "value": "a"}}])
+        yield (f"Porcupine's Output has the key '{key}'",
+               "line 1 does not match its request: " in check().get("explanation", ""), key == "y")
+
+
+def initial_values() -> Iterator[Point]:
+    ghost = call("txn", [["r", 99, None]], [["r", 99, 77]])
+    write(ghost)
+    yield "transactions that only read", "neither write" in check()["verdict"], True
+    yield "an inferred initial value", "77 of key 99" in check("-mrw-register")["remark"], True
+    write(ghost, *(call("txn", [["r", key, None], ["w", key, 1]]) for key in range(20)))
+    yield ("a never-written value among empty registers",
+           [check(option)["verdict"] for option in ("--jobs=1", "--initial=nil", "--initial=77")],
+           ["unknown", "invalid", "valid"])
+
+
+def numbers_as_text() -> Iterator[Point]:
+    for ttl, skew, verdict in (("5000", "0", "valid"), ("5s", "0", "valid"), (5.5, "0", "valid"),
+                               ("7s", "100ms", "invalid"), (7000, "2s", "valid"),
+                               ("PT5S", "0", "unknown"), ("forever", "0", "invalid")):
+        write([{**event, "process": n, "time": n * 6 * 10**9}
+               for n in (0, 1) for event in call("acquire", {"ttl": ttl})])
+        yield f"ttl {ttl}, skew {skew}", check("-mlease", "--initial", skew)["verdict"], verdict
+    write(call("read", None, ["5", "5"]), call("transfer", {"from": 0, "to": 1, "amount": "2"}),
+          call("read", None, ["3", "8"]))
+    yield ("amounts as text", (check()["verdict"], "are text" in check().get("remark", "")),
+           ("invalid", True))
+
+
+def drains() -> Iterator[Point]:
+    begin, end = call("drain", None, "exhausted")
+    timeout = {**end, "type": "info", "value": "timeout"}
+    one, two = call("dequeue", None, 1), call("dequeue", None, 2)
+    for text, events, signature in (
+            ("around its dequeues", [begin, *one, *two, end], "valid"),
+            ("without a value", [begin, *one, end], "total-queue: lost"),
+            ("that never ends", [begin, one[0]], "valid"),
+            ("that times out", [begin, *one, timeout], "valid"),
+            ("after a timeout", [begin, *one, timeout, begin, end], "total-queue: lost"),
+            ("after an open dequeue", [begin, *one, two[0], timeout, begin, end], "valid")):
+        write(call("enqueue", 1), call("enqueue", 2), events)
+        yield f"a drain {text}", signatures(check()), [signature]
+    for values, verdict in (([1, 9], "invalid"), ([1], "valid"), (["timeout"], "valid")):
+        write(call("enqueue", 1), [begin, {**timeout, "value": values}], call("drain", None, [1]))
+        yield (f"an indeterminate drain of {values}",
+               (check("--certificate=c.json")["verdict"], verified()), (verdict, True))
+
+
+def refusals() -> Iterator[Point]:
+    def race(count: int, survivor: int) -> Json:
+        write([{**call("write", n)[i], "process": n} for i in (0, 1) for n in range(count)],
+              *(call("cas", [n, -1], type="fail") for n in range(count) if n != survivor))
+        return check("--deadline=10s")
+
+    yield "refusals leave one of 200 concurrent writes", race(200, 7)["verdict"], "valid"
+    yield "no single refusal is certainly wrong", "certainly" in race(3, -1)["explanation"], False
+    write([{**call("write", -n)[0], "process": n} for n in range(1, 31)],
+          *(call("write", n) + call("cas", [n, 99], type="fail") for n in range(31)))
+    yield ("a hard witness does not hold the verdict until the deadline",
+           signatures(check("--deadline=24h")),
+           ["linearizable: cas-register, refused compare-and-set"])
 
 
 def is_serial(order: tuple[tuple[int, list[Any]], ...]) -> bool:
@@ -235,7 +324,8 @@ def main() -> int:
         os.chdir(work)
         for number, (text, got, wanted) in enumerate(itertools.chain(
                 late_functions(), lost_appends(), mismatches(), behind_wrong_reads(), remarks(),
-                version_orders(rng), padding(rng), interruption(rng)), 1):
+                echoes(), initial_values(), numbers_as_text(), drains(), refusals(),
+                long_chains(), version_orders(rng), padding(rng), interruption(rng)), 1):
             print(f"ok {number} - {text}" if got == wanted else
                   f"not ok {number} - {text}\n#   got {got}, wanted {wanted}", flush=True)
             failed |= got != wanted

@@ -10,6 +10,9 @@
  *   a spare: a plain write that is not settled. Spares that no later refusal
  *   names are interchangeable, so only their number matters.
  *
+ * Cuts divide the chains into groups. The last chain of a group must last until
+ * a later one or a spare begins, so the search keeps one such closer back.
+ *
  * Failure modes: many concurrent plain writes whose order only refusals decide
  * can exceed the limit of steps; the verdict is then UNKNOWN.
  */
@@ -36,6 +39,10 @@ struct order_version {
     uint32_t child, sibling; /* unsettled compare-and-sets */
     uint32_t best_child;     /* chosen by order_prolong */
     uint32_t place;          /* in the trail */
+    /* Of heads only. */
+    uint32_t group;   /* the head of its last chain */
+    uint32_t closers; /* at that head: how many are left */
+    bool closes;
 };
 
 /* A state between two chains. */
@@ -247,6 +254,43 @@ order_run(struct order *o, uint32_t at, uint32_t time)
 
 /* ---- the search ---- */
 
+static void
+order_find_closers(struct order *o)
+{
+    const struct chains *s = o->s;
+    uint32_t spare = o->spares[0].after, group = 0, relief = 0;
+    uint32_t earliest = spare == 0 ? CHAINS_NEVER : order_began(o, spare);
+
+    for (uint32_t i = s->chain_count; i-- > 1;) {
+        uint32_t head = s->chains[i].head, tail = head;
+
+        if (group == 0 || o->cut[i + 1]) {
+            group = head;
+            relief = earliest;
+        }
+        while (s->versions[tail].next != EXACT_NONE)
+            tail = s->versions[tail].next;
+        uint32_t latest = chains_ended(s, s->versions[tail].settler);
+
+        o->versions[head].group = group;
+        o->versions[head].closes = o->versions[tail].child != 0 ||
+                                   order_deadline(o, tail, latest) >= relief;
+        o->versions[group].closers += o->versions[head].closes;
+        earliest = MIN(earliest, order_began(o, head));
+    }
+}
+
+/* Returns whether none of the current group's remaining chains can end it. */
+static bool
+order_lacks_closer(const struct order *o)
+{
+    uint32_t chain = o->chains[0].after;
+
+    return chain != 0 &&
+           o->versions[o->versions[o->s->chains[chain].head].group].closers ==
+               0;
+}
+
 /* Returns the next head to try, or 0: chains by urgency, and then spares. */
 static uint32_t
 order_choose(const struct order *o, struct order_frame *f)
@@ -274,16 +318,20 @@ order_choose(const struct order *o, struct order_frame *f)
     return 0;
 }
 
-/* Applies link_remove or link_restore to the lists that hold a head. */
+/* Takes a head out of what is left, or puts it back. */
 static void
-order_relink(struct order *o, uint32_t head,
-             void (*change)(struct link *, uint32_t))
+order_set_taken(struct order *o, uint32_t head, bool taken)
 {
+    void (*change)(struct link *, uint32_t) =
+        taken ? link_remove : link_restore;
     uint32_t chain = o->s->versions[head].chain;
+    uint32_t *closers = &o->versions[o->versions[head].group].closers;
 
     change(chain == EXACT_NONE ? o->spares : o->heads, head);
     if (chain != EXACT_NONE)
         change(o->chains, chain);
+    if (o->versions[head].closes)
+        *closers = taken ? *closers - 1 : *closers + 1;
 }
 
 static struct id128
@@ -304,7 +352,7 @@ order_try(struct order *o, const struct order_frame *f, uint32_t head)
                                .plain_spares = f->plain_spares,
                                .used_spare = f->used_spare || spare};
 
-    order_relink(o, head, link_remove);
+    order_set_taken(o, head, true);
     o->trail_count = f->trail_count;
     if (spare || o->s->chains[chain].zone.last <= order_horizon(o)) {
         next.time = order_run(o, head, f->time);
@@ -323,10 +371,11 @@ order_try(struct order *o, const struct order_frame *f, uint32_t head)
         next.taken.lo ^= rng_u64(&hash);
     }
     if (next.time != 0 &&
+        (o->cut[next.chain_count] || !order_lacks_closer(o)) &&
         next.plain_spares < map_get(&o->dead_ends, order_key(&next)))
         o->frames[++o->depth] = next;
     else
-        order_relink(o, head, link_restore);
+        order_set_taken(o, head, false);
 }
 
 /* Returns whether every order passes a state that is no better than this. */
@@ -344,6 +393,7 @@ order_search(struct order *o)
     uint64_t left = ORDER_DEAD_ENDS_MIN +
                     (uint64_t)ORDER_DEAD_ENDS_PER_CHAIN * s->chain_count;
 
+    order_find_closers(o);
     o->frames[0].time = order_run(o, 0, 0);
     o->frames[0].trail_count = o->trail_count;
     o->frames[0].chain_count = 1;
@@ -366,7 +416,7 @@ order_search(struct order *o)
             return VERDICT_UNKNOWN;
         o->bytes += ORDER_DEAD_END_BYTES;
         *map_put(&o->dead_ends, order_key(f)) = f->plain_spares;
-        order_relink(o, f->head, link_restore);
+        order_set_taken(o, f->head, false);
         o->depth--;
         left--;
     }

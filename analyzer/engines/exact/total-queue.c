@@ -140,6 +140,31 @@ total_take(struct total_queue *q, uint32_t call, uint32_t value)
     exact_list_release(&core);
 }
 
+/* The values of an open drain may still be inside, but they were put in. Texts
+ * of which none was put in describe an error. */
+static void
+total_check_partial(struct total_queue *q, uint32_t call)
+{
+    const uint32_t *values = call_list(q->c, call), *unexpected = NULL;
+    uint32_t core[] = {call, EXACT_NONE};
+    int64_t n;
+
+    for (uint32_t k = call_list_count(q->c, call); k-- > 0;) {
+        const struct total_value *v = total_value(q, values[k]);
+
+        if (v == NULL)
+            unexpected = &values[k];
+        else
+            core[1] = v->last;
+    }
+    if (unexpected != NULL &&
+        (core[1] != EXACT_NONE || value_to_int(q->c, *unexpected, &n)))
+        exact_invalid(exact_found(q->d, FOUND_UNEXPECTED), core,
+                      core[1] == EXACT_NONE ? 1 : 2,
+                      "unexpected: %s came out, but was never put in",
+                      exact_value(q->c, *unexpected).text);
+}
+
 static bool
 total_takes(struct total_queue *q)
 {
@@ -156,7 +181,10 @@ total_takes(struct total_queue *q)
         }
         if (c->complete[call] == CALL_OPEN) {
             q->open += !drain;
-            q->open_drain = q->open_drain || drain;
+            q->open_drain |=
+                drain && (c->b[call] != CALL_ITEMIZED || q->drain == CALL_OPEN);
+            if (drain)
+                total_check_partial(q, call);
             continue;
         }
         if (!drain && c->result[call] != VALUE_NIL) {
@@ -199,7 +227,7 @@ total_lost(struct total_queue *q)
         }
         for (uint32_t i = 0; q->open > 0 && i < q->p->count; i++) {
             uint32_t call = problem_call(q->p, i);
-            if (q->c->function[call] != TOTAL_QUEUE_ENQUEUE &&
+            if (q->c->function[call] == TOTAL_QUEUE_DEQUEUE &&
                 q->c->complete[call] == CALL_OPEN) {
                 exact_list_add(&core, call);
             }
