@@ -736,9 +736,8 @@ test_linearizable_knows_which_table_is_full(void)
 static void
 test_linearizable_without_positions(void)
 {
-    static const char id[] =
-        "{'code':'ok','slot':0,'epoch':1,'deadline':5,"
-        "'lease':'#000000010000000000000000000000%02x'}";
+    static const char id[] = "{'code':'ok','slot':0,'epoch':1,'deadline':5,"
+                             "'lease':'#000000010000000000000000000000%02x'}";
     char result[128];
 
     for (int twice = 0; twice < 2; twice++) {
