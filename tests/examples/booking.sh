@@ -10,8 +10,8 @@ cd "$work" || exit 99
 
 check 'the example is written' "$ordeal" system new seats --example booking
 if [ "$provider" = local ]; then
-    need package:postgresql package:python3-psycopg2
-    faults=standard size=
+    need package:postgresql package:python3-psycopg2 fuse
+    faults=kill,partition,pause,power-cut size=
     check 'system test misses nothing' "$ordeal" system test ./seats
 else
     # Without KVM, the reboot after a power cut would take most of the window.
