@@ -190,6 +190,8 @@ bool window_closes_next(const struct load_client *c,
                         const struct window_mark *m);
 /* A fault can delay a request beyond the window. */
 bool window_is_short(struct load *l);
+/* It can, and one is active. */
+bool window_is_at_risk(struct load *l);
 
 /* ---- provoke.c ---- */
 

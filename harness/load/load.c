@@ -496,8 +496,9 @@ load_late(const struct delivery *p)
 static bool
 load_may_retry(const struct delivery *p)
 {
-    return !p->doubt || (!p->last && window_covers(p->by->load, p->op) &&
-                         window_holds(p->by, &p->mark));
+    return !p->doubt ||
+           (!p->last && window_covers(p->by->load, p->op) &&
+            window_holds(p->by, &p->mark) && !window_is_at_risk(p->by->load));
 }
 
 /*
@@ -636,7 +637,7 @@ load_open_take_due(struct load *l, unsigned client)
 {
     struct load_open *taken = NULL;
 
-    if (atomic_load(&l->open_count) == 0)
+    if (atomic_load(&l->open_count) == 0 || window_is_at_risk(l))
         return NULL;
     pthread_mutex_lock(&l->lock);
     for (unsigned i = 0; taken == NULL && i < LOAD_OPEN_MAX; i++) {

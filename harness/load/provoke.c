@@ -159,7 +159,10 @@ provoke_hang_up(struct delivery *p)
         return status;
     /* At once, while the node may still be working on the first. */
     atomic_fetch_add(&c->load->retries, 1);
-    return load_attempt(p);
+    p->races = true;
+    status = load_attempt(p);
+    p->races = false;
+    return status;
 }
 
 /* A lost response can only be resolved where repeats get an answer. */
@@ -203,8 +206,13 @@ provoke_reuse(struct delivery *p)
     struct load *l = c->load;
     struct kept *k = &c->kept[KEPT_REUSED];
     struct operation op = *p->op;
+    const struct value *value = fields_get(&op.args, "value");
     struct delivery q = *p;
 
+    /* A client must not return the micro-operations of another transaction. */
+    if (l->remembers.reuse == KEY_REUSE_REPLAYED && value != NULL &&
+        value->type == VALUE_LIST)
+        return false;
     if (!k->used || !op.mutation || !window_holds(c, &k->mark) ||
         load_faults_active(l) || !provoke_can_reuse(&k->op, &op))
         return false;
@@ -229,7 +237,7 @@ provoke_first_attempt(struct delivery *p)
     struct load *l = c->load;
 
     if (!provoke_applies(l, p->op) || !window_holds(c, &p->mark) ||
-        (load_faults_active(l) && window_is_short(l)) ||
+        window_is_at_risk(l) ||
         !provoke_chance(c, l->o.workload->duplicate_percent))
         return load_attempt(p);
     if (c->twin != NULL && provoke_chance(c, PROVOKE_RACE_PERCENT))
@@ -284,7 +292,7 @@ provoke_after_write(struct delivery *p)
     unsigned node = p->node;
 
     if (!p->repeat_due || load_over(l) || load_rate(l) < 0 ||
-        !window_holds(c, &p->mark))
+        window_is_at_risk(l) || !window_holds(c, &p->mark))
         return;
     if (l->remembers.reuse != KEY_REUSE_UNSTATED &&
         !l->o.workload->holds_locks && provoke_chance(c, PROVOKE_REUSE_PERCENT))

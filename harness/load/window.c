@@ -9,7 +9,8 @@
  *
  *  - A window for each client never closes on such an attempt, because the
  *    client continues under a new number.
- *  - If a fault can outlast the window, an attempt that timed out is the last.
+ *  - If a fault can outlast the window, no retry is sent during a fault, and an
+ *    attempt that timed out is the last.
  */
 #include "config.h"
 
@@ -112,4 +113,10 @@ window_is_short(struct load *l)
 
     return (r->for_ns > 0 && r->for_ns < WINDOW_SHORT_NS) ||
            (r->requests > 0 && r->requests < per_ns * WINDOW_SHORT_NS);
+}
+
+bool
+window_is_at_risk(struct load *l)
+{
+    return load_faults_active(l) && window_is_short(l);
 }

@@ -15,6 +15,8 @@
 #define AUDIT_PAUSE_NS (50 * NS_PER_MS)
 /* For one step to find a node that serves. */
 #define AUDIT_STEP_NS (2 * NS_PER_S)
+/* So many indeterminate steps in a row end the audit of a large pool. */
+#define AUDIT_UNKNOWN_MAX 20
 
 static bool
 audit_clocks_moved(const struct plan *p)
@@ -36,14 +38,14 @@ trial_audit_pool(struct trial *t, struct error *err)
     CLEANUP(arena_release) struct arena a = {0};
     struct note note = {.name = "audit"};
     int64_t least = INT64_MAX, since_ns = clock_now_ns(clock);
-    unsigned node = 0, repeats = 0;
+    unsigned node = 0, repeats = 0, unknown = 0;
     bool stalled = false;
 
     if (w->ops->audit == NULL || !t->ending.all_serve || t->ending.troubled ||
         t->spec.manual || t->spec.scenario->tamper != NULL)
         return 0;
     rng_init(&rng, t->spec.seed);
-    while (!signals_hurry()) {
+    while (!signals_hurry() && !stalled) {
         struct workload_step step;
         struct load_request request = {.step = &step, .node = node};
         struct load_answer answer;
@@ -70,6 +72,8 @@ trial_audit_pool(struct trial *t, struct error *err)
         if (load_send(t->load, &request, &answer, err) < 0)
             return -1;
         node = answer.node;
+        unknown = answer.result.kind == EVENT_UNKNOWN ? unknown + 1 : 0;
+        stalled = unknown >= AUDIT_UNKNOWN_MAX;
     }
     if (signals_hurry())
         return 0;

@@ -182,6 +182,12 @@ class Description:
                 "reused" not in dict(request.rules)):
             yield Slip("no response is declared for a key with other arguments; "
                        "'reuse: refused' needs one, such as 'reused: [422]'", True)
+        unsent = sorted({arg for arg, kind in function.get("args", {}).items()
+                         if not str(kind).endswith("?")} - request.names - self.shared)
+        if keys and unsent and (remembers or {}).get("reuse") == "refused" and (
+                name not in ("free", "release", "confirm") and "version" not in request.names):
+            yield Slip(f"the request never sends {{{unsent[0]}}}, so the server cannot see that a "
+                       "reused key has other arguments; send it, or remove 'reuse'", True)
         if name == "cas" and "version" in request.names:
             if listed:
                 yield Slip("a cas by {version} reads first, so it cannot be retried; remove it "

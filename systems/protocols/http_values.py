@@ -17,6 +17,8 @@ BOOLEANS = {"true": True, "yes": True, "ok": True, "success": True, "false": Fal
 
 def boolean(value: Any) -> bool:
     """A number counts the objects that were changed."""
+    if value is None or value == "":
+        return False
     text = str(value).lower()
     if text.isdigit():
         return int(text) > 0
