@@ -115,7 +115,8 @@ inputs_is_log(const char *name, const struct stat *st)
 
 /* ---- directories ---- */
 
-/* A resumed gate may write elsewhere than its first start did. */
+/* A resumed gate may write elsewhere than its first start did, and the lanes of
+ * a suite write below its own directory. */
 static bool
 inputs_holds_output(const struct inputs *in, const char *dir)
 {
@@ -123,12 +124,15 @@ inputs_holds_output(const struct inputs *in, const char *dir)
     size_t len = real == NULL ? 0 : strlen(real);
     glob_t gates;
 
-    if (dir_glob(dir, "gates/*/gate.json", &gates) == 0) {
+    if (dir_glob(dir, "gates/*/gate.json", &gates) == 0 ||
+        dir_glob(dir, "hunts/*/hunt.json", &gates) == 0) {
         globfree(&gates);
         return true;
     }
     return len > 0 && strncmp(in->output, real, len) == 0 &&
-           (in->output[len] == '/' || in->output[len] == '\0');
+           (in->output[len] == '\0' ||
+            inputs_match("/@(gates|hunts|shrinks|repeats|pins)/*",
+                         in->output + len));
 }
 
 static bool
@@ -513,7 +517,8 @@ inputs_strip_definition(json_t *params)
     json_t *inner;
 
     json_object_del(params, KNOBS_KEY);
-    json_object_del(params, "directory");
+    if (json_get_string(params, "directory") != NULL) /* a role is a map */
+        json_object_del(params, "directory");
     json_object_foreach (params, key, inner)
         inputs_strip_definition(inner);
 }

@@ -173,6 +173,15 @@ def test_an_edited_suite_does_not_pass_on_its_old_rows(w: World) -> None:
         w.run(resume, PASSED)
 
 
+def test_a_part_with_old_rows_does_not_pass_in_a_merge(w: World) -> None:
+    w.write("a.yaml", scenario("a", "kill"))
+    w.suite({"scenario": "a.yaml"})
+    w.run(f"{ROWS} --part 1/1", PASSED)
+    w.write("a.yaml", w.load("a.yaml") | {"window": "9s"})
+    w.run(f"gate --resume {w.last('runs/gates/*')}", INSUFFICIENT)
+    merge(w, INSUFFICIENT, "a.yaml has changed")
+
+
 def test_nor_does_a_system_that_promises_more(w: World) -> None:
     w.run("gate ./kv", PASSED)
     definition = w.last("kv/system.yaml")

@@ -79,7 +79,7 @@ gate_check_coverage(struct gate *g, const struct subject *s)
                         json_object_get(s->system->params, SUBJECT_TOLERATES)
                             ?: json_null());
     now = digest_of_json(coverage);
-    if (*noted == NULL || g->options->resume == NULL)
+    if (*noted == NULL)
         string_set(noted, now.hex);
     else if (!string_is(*noted, now.hex))
         gate_mark_stale(

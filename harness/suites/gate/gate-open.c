@@ -265,7 +265,11 @@ gate_open_new(struct gate *g, struct error *err)
         part_unfinished(&g->state->plan.part, o->output, "gates/*/" GATE_FILE);
     if (begun != NULL) {
         gate_state_free_p(&g->state);
-        return gate_open_old(g, begun, 0, err);
+        if (gate_open_old(g, begun, 0, err) < 0)
+            return -1;
+        /* Its rows are those that were just derived. */
+        string_set(&g->state->plan.coverage, NULL);
+        return 0;
     }
     g->dir =
         work_dir_new(o->output, "gates", g->state->plan.suite, g->opened_ns);

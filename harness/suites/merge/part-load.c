@@ -85,6 +85,8 @@ part_why_no_verdict(const struct merge_part *p, const json_t *state)
 {
     enum run_status search = p->part.search;
 
+    if (p->gate != NULL && p->gate->stale != NULL)
+        return p->gate->stale;
     if (!p->part.judged)
         run_status_parse(
             json_get_text(json_object_get(state, "hunt"), "status"), &search);

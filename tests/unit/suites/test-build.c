@@ -57,7 +57,7 @@ test_inputs_count_and_outputs_do_not(void)
         {"roles: {db: {binary: release/}}", "release/lib/a b.so", true},
         {"uses: [python3, vendor]", "vendor/x/y.txt", true},
         {"uses: [vendor]", "vendor/.git/index", false},
-        {"uses: [.]", "runs/a/manifest.json", false},
+        {"uses: [.]", "build/runs/a/manifest.json", false},
         {"uses: [.]", "earlier/gates/ci/gate.json", false},
         {"uses: [.]", "gate.log", false},
         {"client: main.py routes.json", "routes.json", true},
@@ -71,6 +71,7 @@ test_inputs_count_and_outputs_do_not(void)
         {"uses: [vendor]", "vendor/page.html", true},
         {"uses: [vendor]", "vendor/htmlcov/index.html", false},
         {"client: ./a.out", "a.out", true},
+        {"uses: [.]", "build/store.so", true},
         {"client: main.py", "lib/deep/y.py", true},
         {"client: main.py login.json", "login.json", true},
         {"client: main.py --rules=a.json", "a.json", true},
@@ -192,7 +193,7 @@ main(void)
     if (mkdtemp(dir) == NULL || chdir(dir) < 0)
         return 1;
     setenv("ORDEAL_CACHE_DIR", arena_printf(&arena, "%s/.cache", dir), 1);
-    output_choose("runs");
+    output_choose("build/runs");
     RUN(test_inputs_count_and_outputs_do_not);
     RUN(test_the_path_of_a_checkout_does_not_matter);
     RUN(test_the_current_time_is_no_version);
