@@ -13,5 +13,5 @@ has_all_files() {
     done <"$work/files" | { ! grep .; }
 }
 check 'make distdir succeeds' make -s -C "$ORDEAL_BUILDDIR" distdir distdir="$work/archive"
-check 'no file is missing' has_all_files
+[ ! -e "$ORDEAL_SRCDIR/.git" ] || check 'no file is missing' has_all_files
 done_testing

@@ -12,5 +12,6 @@ knobs:
 start:
   - exec redis-server --dir {data} --protected-mode no --appendonly yes --appendfsync always
   - --aof-use-rdb-preamble {aof-use-rdb-preamble}
+  - --aof-load-corrupt-tail-max-size 1048576 # else it refuses to start after a torn write
 actions:
   rewrite-aof: redis-cli bgrewriteaof
