@@ -4,7 +4,6 @@ AC_INIT([ordeal], [0.1.0], [], [ordeal])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_SRCDIR([base/history.h])
 AC_CONFIG_HEADERS([config.h])
-AC_REQUIRE_AUX_FILE([tap-driver.sh])
 AM_INIT_AUTOMAKE([1.16 foreign subdir-objects tar-pax no-dist-gzip dist-xz
                   -Wall -Wno-portability])
 AM_SILENT_RULES([yes])
