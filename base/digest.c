@@ -57,7 +57,9 @@ digest_of_file(const char *path)
     while (fd >= 0 &&
            (len = TEMP_FAILURE_RETRY(read(fd, block, sizeof(block)))) > 0)
         sha256_update(&md, (size_t)len, block);
-    return len < 0 ? (struct digest){0} : digest_finish(&md);
+    if (len < 0)
+        return (struct digest){0};
+    return digest_finish(&md);
 }
 
 struct digest

@@ -201,8 +201,9 @@ echo_argument(struct echo_tally *t, struct calls *c,
 {
     const struct tree *asked = invoke->value, *got = ok->value;
 
-    if (got->kind == TREE_MAP && asked->kind != TREE_MAP)
-        got = tree_get(got, "value") ?: got;
+    if (got->kind == TREE_MAP && asked->kind != TREE_MAP &&
+        tree_get(got, "value") != NULL)
+        got = tree_get(got, "value");
     echo_follow(t, asked, got);
     if (echo_fits(asked, got)) {
         uint64_t hash = t->varied ? 0 : tree_hash(asked, 0);
