@@ -350,6 +350,9 @@ daemon_prove_node_up(struct fault *f, const struct daemon *hit, enum proof *ret,
     int64_t *look_ns =
         &((struct daemon_fault *)f->state)->look_ns[i][d->number];
     enum node_role role = daemon_role(f, i);
+    /* A daemon may need the peers that another fault keeps down, and the heal
+     * of that fault waits for this proof. */
+    bool must_answer = (others_hide(f, FAULT_HOLDS_DAEMON) & f->targets) == 0;
     bool other;
 
     *ret = PROOF_MISMATCH;
@@ -371,7 +374,8 @@ daemon_prove_node_up(struct fault *f, const struct daemon *hit, enum proof *ret,
     else if (daemon_has_exited(f, d, &now))
         *ret = PROOF_CONFIRMED;
     else
-        *ret = now.pid != 0 && !now.stopped && other && role != ROLE_UNKNOWN
+        *ret = now.pid != 0 && !now.stopped && other &&
+                       (role != ROLE_UNKNOWN || !must_answer)
                    ? PROOF_CONFIRMED
                    : PROOF_MISMATCH;
     return 0;
@@ -393,7 +397,7 @@ daemon_look_restored(struct fault *f, const struct daemon *hit, enum proof *ret,
 {
     const struct daemon *d = daemon_to_restore(hit, &(struct daemon){0});
     struct process_id now = {0};
-    bool runs, again;
+    bool runs, again, held;
 
     if (daemon_look(d, &now, err) < 0)
         return -1;
@@ -403,7 +407,8 @@ daemon_look_restored(struct fault *f, const struct daemon *hit, enum proof *ret,
                         json_string(runs    ? "runs, does not answer"
                                     : again ? DAEMON_EXITED
                                             : "no"));
-    *ret = runs || again ? PROOF_CONFIRMED : PROOF_MISMATCH;
+    held = others_hide(f, FAULT_HOLDS_DAEMON) >> d->n.index & 1;
+    *ret = runs || again || held ? PROOF_CONFIRMED : PROOF_MISMATCH;
     return 0;
 }
 

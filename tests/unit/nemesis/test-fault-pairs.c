@@ -59,6 +59,31 @@ test_neither_of_two_proves_or_ends_the_other(void)
     fake_free(fake);
 }
 
+/* The only daemon that may start has no quorum, so it does not answer. */
+static void
+test_a_heal_does_not_wait_for_daemons_that_another_fault_holds(void)
+{
+    struct others others = {.count = 0};
+    struct fake *fake = fake_new(3);
+    struct pair backups, all;
+    int64_t healed_ns;
+
+    fake->world.others = &others;
+    pair_begin(&backups, &faults[0], &fake->world, 6);
+    /* Unlike a power cut, a kill needs daemons that run. */
+    fake->nodes[1].running = fake->nodes[2].running = true;
+    fake->nodes[1].gone_ns = fake->nodes[2].gone_ns = 0;
+    pair_begin(&all, &faults[0], &fake->world, 7);
+    CHECK_OK(fault_heal(&all.f, &all.err), &all.err);
+    fake->nodes[0].mute = true;
+    healed_ns = fake->clock.now_ns;
+    CHECK_INT(fault_prove(&all.f, FAULT_HEALED), PROOF_CONFIRMED);
+    CHECK(fake->clock.now_ns - healed_ns < FAULT_HEAL_TIMEOUT_NS);
+    pair_end(&all);
+    pair_end(&backups);
+    fake_free(fake);
+}
+
 /* All that the fakes can play and that does harm are in the table. */
 static void
 test_every_fault_is_paired(void)
@@ -82,6 +107,7 @@ int
 main(void)
 {
     RUN(test_neither_of_two_proves_or_ends_the_other);
+    RUN(test_a_heal_does_not_wait_for_daemons_that_another_fault_holds);
     RUN(test_every_fault_is_paired);
     return tap_done();
 }
