@@ -15,7 +15,8 @@
 /* So many attempts of a function do not all fail by chance. */
 #define CLAIMS_ATTEMPTS_MIN 50
 
-#define CLAIMS_PARTITIONS "partition vm-partition vm-link-down vm-unplug"
+#define CLAIMS_PARTITIONS                                                      \
+    "partition net-drop net-hold vm-partition vm-link-down vm-unplug"
 #define CLAIMS_RESTARTS                                                        \
     "kill stop crash-point power-cut upgrade vm-kill vm-stop vm-reset vm-nmi"
 

@@ -172,6 +172,9 @@ def durability() -> Iterator[Point]:
         yield f"durability: {name}", script.read(1).claim("durability"), expected
     text = Script().write(1).inject("kill").heal().read(1).check()
     yield "a kill is no power cut", "durability (1; not tested for power cuts)" in text, True
+    for fault in "partition", "net-drop", "net-hold", "pause":
+        text = Script(nodes=["n1", "n2"]).inject(fault).write(1).read(1).heal().read(1).check()
+        yield f"is {fault} a partition?", "under partitions" not in text, fault != "pause"
 
 
 def stale_reads() -> Iterator[Point]:
