@@ -1210,12 +1210,15 @@ load_free(struct load *l)
 /* Before the first fault a slow answer is no failure, and a write of unknown
  * outcome that must not be sent again would end the run. */
 static int64_t
-load_setup_timeout_ns(struct load *l, const struct operation *op)
+load_setup_timeout_ns(struct load *l, const struct operation *op,
+                      int64_t deadline_ns)
 {
+    int64_t ns = MAX(LOAD_SETUP_ATTEMPT_NS, (deadline_ns - load_now(l)) / 2);
+
     return (window_covers(l, op) && !window_is_short(l)) ||
-                   l->o.attempt_timeout_ns > LOAD_SETUP_ATTEMPT_NS
+                   l->o.attempt_timeout_ns > ns
                ? 0
-               : LOAD_SETUP_ATTEMPT_NS;
+               : ns;
 }
 
 /* They began at the same time; the last is the one that sets up. */
@@ -1247,7 +1250,7 @@ load_setup(struct load *l, int64_t deadline_ns, struct error *err)
         arena_reset(&c->arena);
         if (!w->ops->setup(w, &c->arena, &step))
             return 0;
-        p.timeout_ns = load_setup_timeout_ns(l, &step.op);
+        p.timeout_ns = load_setup_timeout_ns(l, &step.op, deadline_ns);
         p.mark = window_open(c, &step.op);
         if (load_deliver(&p) != ENDING_RECORDED) {
             if (load_check(l, err) < 0)

@@ -132,7 +132,8 @@ trial_set_up_load(struct trial *t, struct error *err)
 {
     const struct load_options options = trial_load_options(t);
     struct load_sweep_result sweep = {0};
-    int64_t each_ns = trial_patience(t, TRIAL_SETUP_TIMEOUT_NS);
+    int64_t each_ns = trial_patience(
+        t, MAX(TRIAL_SETUP_TIMEOUT_NS, trial_system(t)->recovery_ns));
     int64_t timeout_ns =
         options.attempt_timeout_ns ?: t->workload->attempt_timeout_ns;
 

@@ -632,6 +632,27 @@ test_setup_says_what_is_missing(void)
     teardown(&f);
 }
 
+static enum fake_fate
+fate_needs_20_s(const struct operation *op, unsigned node, uint64_t request)
+{
+    return fake.timeout_ns > 20 * NS_PER_S ? FAKE_ANSWER
+                                           : FAKE_EXECUTE_SILENTLY;
+}
+
+static void
+test_a_longer_setup_waits_longer_for_its_only_attempt(void)
+{
+    struct system forgetful = fake_system;
+    struct error err = {0};
+    struct fixture f;
+
+    forgetful.promises.remembers = false;
+    setup(&f, 2, 0, &(struct load_options){.system = &forgetful});
+    fake.fate = fate_needs_20_s;
+    CHECK_OK(load_setup(f.load, in_ms(90000), &err), &err);
+    teardown(&f);
+}
+
 static void
 test_a_history_that_cannot_be_written_stops_all(void)
 {
@@ -832,6 +853,7 @@ main(void)
     RUN(test_cancel_ends_the_window);
     RUN(test_locks_are_given_back_after_the_window);
     RUN(test_setup_says_what_is_missing);
+    RUN(test_a_longer_setup_waits_longer_for_its_only_attempt);
     RUN(test_a_history_that_cannot_be_written_stops_all);
     return tap_done();
 }
