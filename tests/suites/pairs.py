@@ -6,6 +6,7 @@ Each law gets $ORDEAL_TRIALS seeds, from $ORDEAL_SEED on. The pairs that a hunt 
 with what its trials really did.
 """
 import itertools
+import json
 import os
 import re
 import subprocess
@@ -71,6 +72,15 @@ def ten_minutes_on_etcd_cover_the_basic_pairs(w: World) -> None:
     check = subprocess.run([sys.executable, HERE / "../bench/bench-pairs", hunt["directory"]],
                            capture_output=True, text=True)
     assert check.returncode == 0, check.stdout + check.stderr
+
+
+def a_short_hunt_restarts_a_voter_among_three_nodes(w: World) -> None:
+    """It stands for all sequences: sweeps, the walk and the basic pairs must leave them lanes."""
+    w.run("hunt etcd --provider local --time 4m", episode_ms=7000, lanes=4, failover_ms=500)
+    records = map(json.loads, w.last("runs/hunts/etcd-*/ledger.jsonl").read_text().splitlines())
+    sizes = [record["definition"]["nodes"] for record in records
+             if '{"status": "term", "node": "backups"}' in json.dumps(record.get("definition"))]
+    assert sizes[:1] == [3], sizes
 
 
 def a_lock_alone_stays_exempt(w: World) -> None:
@@ -144,7 +154,8 @@ LAWS = [ten_minutes_on_etcd_cover_the_basic_pairs, a_lock_alone_stays_exempt,
         only_what_happened_is_covered,
         a_size_that_only_started_was_not_tested, the_next_hunt_continues_even_after_a_narrow_one,
         a_resumed_hunt_keeps_its_pairs_until_a_rebuild, a_merge_has_the_pairs_of_its_parts,
-        a_finding_belongs_to_the_workload_that_showed_it]
+        a_finding_belongs_to_the_workload_that_showed_it,
+        a_short_hunt_restarts_a_voter_among_three_nodes]
 
 
 def main() -> int:

@@ -131,6 +131,8 @@ void hunt_plan_episode(const struct hunt *h, struct draft *draft,
 /* ---- state-sweeps.c ---- */
 
 bool hunt_sweeps_states(const struct hunt *h);
+/* Returns whether the first round's episodes may still have novel states. */
+bool hunt_sweeps_come_first(const struct hunt *h);
 /* Returns an episode to record, or NULL if it is not the sweeps' turn. */
 struct draft *hunt_next_episode(struct hunt *h, int64_t left_ns);
 /* Starts a state sweep if one is due, and returns whether it did. */

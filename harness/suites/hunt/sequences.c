@@ -7,14 +7,13 @@
 #include "config.h"
 
 #include <math.h>
+#include <sys/param.h>
 
 #include "base/json-get.h"
 #include "harness/suites/hunt/swarm-internal.h"
 #include "nemesis/fault/target.h"
 
 #define SEQUENCE_STEPS_MAX 4
-/* Lanes that draw at the same time must not all take the same turn. */
-#define SEQUENCE_JITTER 1.5
 #define SEQUENCE_LAST_SHARE 0.6
 
 /* Returns the sequence that ran least often, counting those in 'used'. */
@@ -28,8 +27,8 @@ sequence_next(const struct swarm *s, const struct draft *draft,
     FOR_EACH (sequence, s->tables.sequences) {
         CLEANUP_FREE char *feature = xasprintf("sequence %s", sequence->name);
         double uses = (double)counts_get(used, sequence->name) + rng_unit(rng);
-        double cost = (swarm_trials(s, feature) + SEQUENCE_JITTER * uses) /
-                      swarm_damping(s, feature);
+        double cost =
+            (swarm_trials(s, feature) + uses) / swarm_damping(s, feature);
 
         if (cost < best_cost && sequence->last == last &&
             sequence->min_nodes <= draft_node_count(draft)) {
@@ -38,6 +37,22 @@ sequence_next(const struct swarm *s, const struct draft *draft,
         }
     }
     return best;
+}
+
+/* Most sequences leave a bare quorum of three nodes. On more nodes, their first
+ * turn would be wasted. */
+bool
+sequences_want_usual_size(const struct swarm *s)
+{
+    FOR_EACH (sequence, s->tables.sequences) {
+        CLEANUP_FREE char *feature = xasprintf("sequence %s", sequence->name);
+
+        if (MAX(sequence->min_nodes, 3) <=
+                (int64_t)s->subject->target.node_count &&
+            swarm_trials(s, feature) < 1)
+            return true;
+    }
+    return false;
 }
 
 /* Draws one of the step's kinds that this hunt may use; NULL if none. */

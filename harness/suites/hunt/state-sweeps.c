@@ -19,7 +19,10 @@
 
 /* The share of the lanes' time for episodes and sweeps. */
 #define SWEEPS_FIRST_SHARE 0.5
-#define SWEEPS_LATER_SHARE 0.15
+#define SWEEPS_LATER_SHARE 0.2
+/* A sweep never waits for a timer, so it costs the CPU time of so many trials.
+ * The later share allows for that. */
+#define SWEEPS_LANE_COST 2
 /* After so long, a more novel recording may be waiting. */
 #define SWEEPS_TRIAL_NS (30 * NS_PER_S)
 /* A sweep begins with a control, so a slow system gets the time of so many
@@ -73,20 +76,36 @@ sweeps_running(const struct hunt *h)
     return running;
 }
 
+bool
+hunt_sweeps_come_first(const struct hunt *h)
+{
+    if (!hunt_sweeps_states(h) || h->state.crash_states.round > 0)
+        return false;
+    FOR_EACH (r, h->state.crash_states.recordings)
+        if (r->of_episode && r->novelty >= SWEEPS_EARLY_NOVELTY)
+            return true;
+    return !h->sweeps.all_begun || sweeps_running(h).episodes > 0;
+}
+
 static double
 sweeps_share(const struct hunt *h)
 {
-    return h->state.crash_states.round == 0 ? SWEEPS_FIRST_SHARE
-                                            : SWEEPS_LATER_SHARE;
+    return hunt_sweeps_come_first(h) ? SWEEPS_FIRST_SHARE : SWEEPS_LATER_SHARE;
 }
 
+/* Sweeps cannot save up what they leave of their first share. */
 void
 hunt_sweeps_tick(struct hunt *h)
 {
     struct sweeps_running running = sweeps_running(h);
+    unsigned extra = 0;
 
-    h->sweeps.debt +=
-        running.sweeps + running.episodes - sweeps_share(h) * running.trials;
+    if (!hunt_sweeps_come_first(h)) {
+        extra = (SWEEPS_LANE_COST - 1) * running.sweeps;
+        h->sweeps.debt = fmax(h->sweeps.debt, 0);
+    }
+    h->sweeps.debt += running.sweeps + running.episodes + extra -
+                      sweeps_share(h) * (running.trials + extra);
 }
 
 static bool
@@ -94,10 +113,11 @@ sweeps_have_lane(const struct hunt *h)
 {
     struct sweeps_running running = sweeps_running(h);
     double lanes = sweeps_share(h) * h->pool.allowed;
+    double least = hunt_sweeps_come_first(h) ? lanes : lanes / SWEEPS_LANE_COST;
 
     return hunt_sweeps_states(h) &&
            running.sweeps + running.episodes <
-               (h->sweeps.debt > 0 ? floor(lanes) : ceil(lanes));
+               (h->sweeps.debt > 0 ? floor(least) : ceil(lanes));
 }
 
 /* ---- episodes ---- */

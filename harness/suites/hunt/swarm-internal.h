@@ -96,6 +96,8 @@ int64_t moves_add(const struct swarm *s, struct draft *draft, int64_t at_ms,
 void moves_follow_up(const struct swarm *s, struct draft *draft, int64_t use,
                      struct rng *rng);
 
+/* Returns whether a sequence still waits for its first turn on that size. */
+bool sequences_want_usual_size(const struct swarm *s);
 /* Appends fault sequences until 'active_ms' is reached. Returns their end. */
 int64_t sequences_add(const struct swarm *s, struct draft *draft,
                       int64_t active_ms, bool composed, struct rng *rng);

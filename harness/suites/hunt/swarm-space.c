@@ -480,5 +480,6 @@ swarm_release(struct swarm *s)
     strings_release(&s->sharing);
     free(s->pair_tries);
     dict_release(&s->features.dict);
+    counts_release(&s->running);
     *s = (struct swarm){0};
 }

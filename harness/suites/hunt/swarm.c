@@ -127,7 +127,8 @@ swarm_damping(const struct swarm *s, const char *feature)
 double
 swarm_trials(const struct swarm *s, const char *feature)
 {
-    return (double)yields_get(&s->features, feature).trials;
+    return (double)(yields_get(&s->features, feature).trials +
+                    counts_get(&s->running, feature));
 }
 
 void
@@ -434,12 +435,15 @@ static struct draft *
 swarm_draw_sequential(const struct swarm *s, bool composed, struct rng *rng)
 {
     CLEANUP(setting_release) struct setting set = {0};
-    struct draft *draft = swarm_draw_setting(
-        s, &set, SWARM_QUORUM | (rng_chance(rng, 0.15) ? SWARM_HEAVY : 0), rng);
+    struct draft *draft;
     /* The sequences should outlast what a trial costs without them. */
     int64_t active_ms = swarm_draw_active_ms(s, 5, 16, rng) +
                         s->calibration.overhead_ns / NS_PER_MS;
 
+    if (!composed && sequences_want_usual_size(s))
+        setting_add(&set, pairs_size(s, s->subject->target.node_count));
+    draft = swarm_draw_setting(
+        s, &set, SWARM_QUORUM | (rng_chance(rng, 0.15) ? SWARM_HEAVY : 0), rng);
     swarm_vary_workload(s, draft_workload(draft), s->tables.sequence_workload,
                         0.8, rng);
     swarm_set_window(draft, SWARM_SEQUENCES_MAX_MS);

@@ -56,6 +56,7 @@ struct swarm {
     /* Those of the tables that are enabled and possible. */
     struct strings kinds, families, targets;
     struct yields features; /* a trial is fruitful if it has a finding */
+    struct counts running;  /* the features of the drafts under way */
     struct strings sharing; /* the families that can share a trial */
     size_t workload_count_max;
     unsigned shared_failures; /* shared trials in a row without a verdict */
@@ -129,7 +130,7 @@ struct draft *swarm_draw_blackout(const struct swarm *s, struct rng *rng);
 
 /* Counts the draft's features. */
 void swarm_record(struct swarm *s, const struct draft *draft, bool found);
-/* Returns how many counted drafts had the feature. */
+/* Returns how many counted or running drafts have the feature. */
 double swarm_trials(const struct swarm *s, const char *feature);
 /* Returns 1, or less for a feature whose trials had findings. */
 double swarm_damping(const struct swarm *s, const char *feature);

@@ -204,9 +204,22 @@ turns_fits(const struct hunt *h, const struct draft *draft, int64_t left_ns)
            left_ns;
 }
 
+static void
+turns_count_running(struct hunt *h)
+{
+    counts_release(&h->swarm.running);
+    for (size_t i = 0; i < LANES_MAX; i++) {
+        const struct draft *draft = hunt_draft_of(&h->pool.lanes[i]);
+
+        if (draft != NULL)
+            counts_add_all(&h->swarm.running, &draft->features);
+    }
+}
+
 struct draft *
 hunt_next_fitting_draft(struct hunt *h, int64_t left_ns)
 {
+    turns_count_running(h);
     for (unsigned i = 0; i < HUNT_FIT_TRIES; i++) {
         CLEANUP_DRAFT struct draft *draft = turns_next(h, left_ns);
         CLEANUP(setting_release) struct setting planned = {0};

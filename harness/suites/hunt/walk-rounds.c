@@ -305,18 +305,23 @@ rounds_next_of_round(struct hunt *h, bool foreign, int64_t left_ms)
 
 /* ---- the walk's share of the lanes ---- */
 
+/* The first sweeps and the basic pairs run episodes too. Without a part of the
+ * walk's share, they would leave no lane to the other trials. */
 static double
 rounds_share(const struct hunt *h)
 {
-    return h->swarm.kinds.count == 0 ? 1 : ROUNDS_SHARE;
+    if (h->swarm.kinds.count == 0)
+        return 1;
+    return hunt_sweeps_come_first(h) || hunt_basic_pairs_running(h) > 0
+               ? ROUNDS_SHARE / 2
+               : ROUNDS_SHARE;
 }
 
-/* Shrinks have a share of their own. The basic pairs take half of theirs from
- * the walk. */
+/* Shrinks have a share of their own. */
 void
 hunt_walk_tick(struct hunt *h)
 {
-    h->walk.debt += rounds_running(h, NULL) + hunt_basic_pairs_running(h) / 2.0;
+    h->walk.debt += rounds_running(h, NULL);
     for (size_t i = 0; i < LANES_MAX; i++)
         if (h->pool.lanes[i].trial != NULL)
             h->walk.debt -= rounds_share(h);
