@@ -82,7 +82,9 @@ join_checker(json_t *result, const char *name, const json_t *entry)
     report_add_entry(result, copy);
 }
 
-/* Adds the items of the list 'key' whose signatures are new. */
+/* Adds the items of the list 'key' whose signatures are new. A repeated one
+ * gets the earlier time, since a known finding covers only what follows its
+ * faults. */
 static void
 join_signatures(json_t *result, const char *key, const char *name,
                 const json_t *other)
@@ -91,11 +93,16 @@ join_signatures(json_t *result, const char *key, const char *name,
     size_t i;
 
     json_array_foreach (json_object_get(other, key), i, item) {
+        json_t *same =
+            json_array_find(all, "signature", json_get_text(item, "signature"));
+        int64_t time_ns = json_get_int(item, "time_ns");
+
         if (all == NULL)
             json_object_set_new(result, key, all = json_array());
-        if (!json_array_find(all, "signature",
-                             json_get_text(item, "signature")))
+        if (same == NULL)
             json_array_append_new(all, join_copy(item, name));
+        else if (time_ns > 0 && time_ns < json_get_int(same, "time_ns"))
+            json_object_set_new(same, "time_ns", json_integer(time_ns));
     }
 }
 

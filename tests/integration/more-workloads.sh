@@ -73,4 +73,12 @@ check_status 'a violation in both' 1 "$ordeal" check run --format json
 check 'both are findings of one checker' json_is out \
     '{f.get("workload") for f in j["findings"]} == {None, "b"} and
      [c["checker"] for c in j["checkers"]].count("linearizable") == 1'
+
+# Both histories become sets, whose signatures name no workload. The first fails later.
+sed -i 's/cas-register/set-full/; s/"write"/"add"/; s/"value":7/"value":[1,7]/' \
+    run/history.ordeal run/workloads/b/history.ordeal
+sed -i 's/"time":[0-9]/&0/' run/history.ordeal
+check_status 'the same violation in both' 1 "$ordeal" check run --format json
+check 'is one finding, with the earlier time' json_is out \
+    '[f["time_ns"] for f in j["findings"]] == [4]'
 done_testing
