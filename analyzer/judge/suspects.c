@@ -17,6 +17,7 @@ struct suspects {
     int64_t first_fault_ns; /* INT64_MAX: there was none */
     json_t *all, *routine;  /* by signature */
     uint32_t last_fault;    /* its last event */
+    const json_t *checkers;
 };
 
 /* Returns the suspect of that signature. The first event is its example. */
@@ -50,6 +51,27 @@ suspects_see(struct suspects *s, const char *kind, const char *signature,
 
 /* ---- logs and exits ---- */
 
+/* Returns whether a finding has this message: loggers often print it once more
+ * before they panic or exit. */
+static bool
+suspects_is_crash_message(const struct suspects *s, const char *template)
+{
+    size_t len = strlen(template), i, k;
+    json_t *checker, *crash;
+
+    json_array_foreach (s->checkers, i, checker) {
+        json_array_foreach (json_object_get(checker, "crashes"), k, crash) {
+            const char *message = json_get_string_or(
+                crash, "error", json_get_text(crash, "line"));
+
+            if (len > 0 && len <= strlen(message) &&
+                strcmp(message + strlen(message) - len, template) == 0)
+                return true;
+        }
+    }
+    return false;
+}
+
 /* 'r' is a note "suspect" or "repeated". */
 static void
 suspects_take_log(struct suspects *s, const struct remark *r)
@@ -71,6 +93,8 @@ suspects_take_log(struct suspects *s, const struct remark *r)
     if (is_line && !repeated && r->time_ns < s->first_fault_ns &&
         strcmp(fields_text(&r->fields, "template"), FINDINGS_OVERFLOW) != 0)
         json_object_set_new(s->routine, signature, json_true());
+    if (suspects_is_crash_message(s, fields_text(&r->fields, "template")))
+        return;
     buf_printf(&text, "%s logged ", s->table->names[r->node]);
     crash_describe(r, &text);
     suspect = suspects_see(s, is_line ? "error" : "exception", signature,
@@ -266,7 +290,8 @@ void
 suspects_add(json_t *result, const struct table *t)
 {
     json_auto_t *all = findings_excused(result, t), *routine = json_object();
-    struct suspects s = {t, INT64_MAX, all, routine, 0};
+    struct suspects s = {
+        t, INT64_MAX, all, routine, 0, json_object_get(result, "checkers")};
     json_t *usual = json_array(), *unused;
     const char *signature;
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "analyzer/analyzer.h"
+#include "analyzer/judge/suspects.h"
 #include "analyzer/table/table.h"
 #include "base/json-get.h"
 #include "tests/lib/tap.h"
@@ -524,6 +525,34 @@ test_any_number_of_error_texts(void)
     CHECK_STR(t->names[node], "n1");
 }
 
+#define ERROR_LINE(template)                                                   \
+    AT("n2", "suspect", "'kind':'error','template':'" template "'")
+#define TWO_ERRORS                                                             \
+    SERVICES WRITE "{'type':'fault','f':'null','fields':{'stage':'journalled'" \
+                   "}}," ERROR_LINE("no entry #") ERROR_LINE("no entry")
+
+static size_t
+count_suspects(const char *events)
+{
+    json_auto_t *meta = json_pack("{s:s, s:s, s:b}", "scenario", "s", "model",
+                                  "total-queue", "remembers", false);
+    CLEANUP(table_free_p) struct table *t = table_new(meta);
+
+    check("unexpected_exit", events);
+    fill(t, events);
+    suspects_add(result, t);
+    return json_array_size(json_object_get(result, "suspects"));
+}
+
+static void
+test_no_suspect_repeats_a_finding(void)
+{
+    CHECK_INT(count_suspects(TWO_ERRORS), 2);
+    CHECK_INT(count_suspects(TWO_ERRORS DIES LAST_WORDS("panic: no entry 7")),
+              1);
+    CHECK_INT(count_suspects(TWO_ERRORS AT_START("no entry 7")), 1);
+}
+
 int
 main(void)
 {
@@ -542,5 +571,6 @@ main(void)
     RUN(test_mutations);
     RUN(test_any_number_of_error_texts);
     json_decref(result);
+    RUN(test_no_suspect_repeats_a_finding);
     return tap_done();
 }
