@@ -116,7 +116,8 @@ hunt_report_body(const json_t *hunt, const struct hunt_location *at,
     if (json_array_size(never) == 0)
         return;
     buf_puts(out,
-             "<details><summary>Events at which no fault was injected</summary>"
+             "<details><summary>Events at which no fault was aimed, except "
+             "by the walk</summary>"
              "<pre tabindex=\"0\">");
     json_array_foreach ((json_t *)never, i, item) {
         text_xml(out, json_is_string(item) ? json_string_value(item) : "");

@@ -142,8 +142,10 @@ hunt_event_facts(const json_t *hunt, json_t *facts, struct buf *text)
         return;
     buf_printf(text,
                "%" PRId64 " types of log line and file operation seen; a fault "
-               "was injected at %" PRId64 " of them",
+               "was aimed at %" PRId64 " of them",
                json_get_int(events, "seen"), json_get_int(events, "hit"));
+    if (json_integer_value(json_get_path(hunt, "crash_points", "visited")) > 0)
+        buf_puts(text, ", not counting the walk's crashes");
     hunt_fact(facts, "events", text);
     if (json_object_get(hunt, "parts") != NULL)
         return;

@@ -360,6 +360,17 @@ test_outcome_of_a_shrink(void)
     }
 }
 
+static void
+test_aimed_faults_exclude_the_walk(void)
+{
+    json_auto_t *hunt = json_pack("{s:{s:i}, s:{s:i}}", "events", "seen", 9,
+                                  "crash_points", "visited", 3);
+    json_auto_t *facts = hunt_report_coverage(hunt);
+    CLEANUP_FREE char *text = json_dumps(facts, 0);
+
+    CHECK(strstr(text, "at 0 of them, not counting the walk's") != NULL);
+}
+
 int
 main(void)
 {
@@ -375,5 +386,6 @@ main(void)
     RUN(test_a_crash_report_does_not_precede_its_crash);
     RUN(test_a_violation_is_a_verdict);
     RUN(test_outcome_of_a_shrink);
+    RUN(test_aimed_faults_exclude_the_walk);
     return tap_done();
 }
