@@ -6,6 +6,7 @@
 #include "analyzer/analyzer.h"
 #include "base/arena.h"
 #include "base/clock.h"
+#include "base/collections.h"
 #include "base/json-get.h"
 #include "base/params.h"
 #include "base/process.h"
@@ -448,9 +449,9 @@ matrix_block_unready(struct matrix *m)
     }
 }
 
-int
-matrix_load(const struct matrix_options *options, struct matrix *ret,
-            struct error *err)
+static int
+matrix_load_suite(const struct matrix_options *options, struct matrix *ret,
+                  struct error *err)
 {
     struct matrix_options own = *options, *o = &own;
     json_t *object = o->derived != NULL ? json_incref(o->derived)
@@ -483,8 +484,38 @@ matrix_load(const struct matrix_options *options, struct matrix *ret,
         matrix_release(&m);
         return -1;
     }
-    matrix_block_unready(&m);
     *ret = m;
+    return 0;
+}
+
+/* Returns whether all rows have this system, and test none of its promises. */
+static bool
+matrix_is_written_for(const struct matrix_options *o, const char *system)
+{
+    CLEANUP(matrix_release) struct matrix m = {0};
+
+    if (matrix_load_suite(o, &m, &(struct error){0}) < 0)
+        return false;
+    for (size_t i = 0; i < m.row_count; i++)
+        if (m.rows[i].class != NULL || !string_is(m.rows[i].system, system))
+            return false;
+    return true;
+}
+
+int
+matrix_load(const struct matrix_options *o, struct matrix *ret,
+            struct error *err)
+{
+    struct matrix_options as_written = *o;
+
+    /* Replacing the replica by itself would drop the rows' arguments. */
+    as_written.target.system = NULL;
+    if (o->target.system != NULL && system_is_reference(o->target.system) &&
+        matrix_is_written_for(&as_written, o->target.system))
+        o = &as_written;
+    if (matrix_load_suite(o, ret, err) < 0)
+        return -1;
+    matrix_block_unready(ret);
     return 0;
 }
 

@@ -266,6 +266,26 @@ test_the_suite_of_ci(void)
     matrix_release(&all);
 }
 
+static bool
+replica_replaces(const char *suite)
+{
+    const struct matrix_options o = {.suite = suite,
+                                     .target.system = "replica"};
+    CLEANUP(matrix_release) struct matrix m = {0};
+    struct error err = {0};
+
+    CHECK_OK(matrix_load(&o, &m, &err), &err);
+    return m.target.system != NULL;
+}
+
+static void
+test_the_replica_replaces_only_other_systems(void)
+{
+    CHECK(!replica_replaces("ci"));
+    CHECK(!replica_replaces("nightly"));
+    CHECK(replica_replaces("silence"));
+}
+
 int
 main(void)
 {
@@ -274,5 +294,6 @@ main(void)
     RUN(test_bugs_of_another_system);
     RUN(test_all_scenarios);
     RUN(test_the_suite_of_ci);
+    RUN(test_the_replica_replaces_only_other_systems);
     return tap_done();
 }
