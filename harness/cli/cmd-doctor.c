@@ -13,6 +13,7 @@
 #include "base/program/python.h"
 #include "base/text/terminal.h"
 #include "harness/cli/commands.h"
+#include "harness/deployment/deployment.h"
 #include "harness/deployment/readiness.h"
 #include "harness/nodes/provider/supervise.h"
 #include "harness/run/guest.h"
@@ -127,12 +128,13 @@ static int
 doctor_main(const struct command *self, int argc, char **argv)
 {
     bool light = provider_find(PROVIDER_DEFAULT)->machine == NULL;
-    struct doctor_options o = {.self = self,
-                               .provider = light ? "local" : PROVIDER_DEFAULT};
+    const char *usual = light ? "local" : PROVIDER_DEFAULT;
+    struct doctor_options o = {
+        .self = self, .provider = deployment_provider_wanted() ?: usual};
     const struct option_spec specs[] = {
         {"provider", 0, OPTION_STRING, &o.provider, "NAME",
-         "the provider to check (default: " PROVIDER_DEFAULT
-         ", or local in a build without it)"},
+         "the provider to check (default: $ORDEAL_PROVIDER, "
+         "else " PROVIDER_DEFAULT ", or local in a build without it)"},
         {"quick", 'q', OPTION_FLAG, &o.quick, NULL, "start no machine"},
         {"format", 0, OPTION_FORMAT, &o.json, "text|json", "how to print"},
     };

@@ -53,6 +53,9 @@ check 'with --system they stay on virtual machines, and name local nodes' plans 
 check 'the gate names them once' prints 3 '^[^;]*(;[^-]*)?; --provider local needs no virtual machines$' \
     gate ci --system ./kv
 check 'so does the doctor' prints 3 '^--provider local' doctor --quick
+export ORDEAL_PROVIDER=cloud
+check 'which follows ORDEAL_PROVIDER' prints 64 "no provider 'cloud'" doctor --quick
+unset ORDEAL_PROVIDER
 check 'a name of a suite and a system stays the suite' plans "j[0]['system'] == 'replica'" allocdb
 points "'patroni'" plan postgres
 points "'patroni'" gate postgres
