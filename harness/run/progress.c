@@ -62,7 +62,8 @@ progress_draw(struct progress *p)
         p->line[0] = '\0';
         return;
     }
-    if (v.ok + v.fail + v.unknown > 0)
+    /* A rate since an earlier phase would describe neither. */
+    if (v.ok + v.fail + v.unknown > 0 && strcmp(v.phase, p->last_phase) == 0)
         progress_per_second(rates, sizeof(rates), p, &v, now);
     if (v.left_ns > 0)
         snprintf(left, sizeof(left), " %lld s left",

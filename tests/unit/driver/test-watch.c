@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What 'ordeal watch' makes of a bundle that grows. */
+/* What 'ordeal watch' makes of a bundle that grows, and a run's progress line.
+ */
 #include "config.h"
 
+#include <semaphore.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -10,7 +12,9 @@
 #include "base/arena.h"
 #include "base/file.h"
 #include "base/json-get.h"
+#include "harness/run/progress.h"
 #include "tests/lib/tap.h"
+#include "tests/lib/virtual-clock.h"
 
 struct fixture {
     char dir[64];
@@ -219,6 +223,48 @@ test_look_at_nothing(void)
     json_decref(look);
 }
 
+struct scripted_run {
+    struct clock_virtual time;
+    unsigned looks;
+    sem_t done;
+};
+
+static void
+scripted_look(void *ctx, struct progress_view *ret)
+{
+    struct scripted_run *run = ctx;
+
+    run->time.now_ns += 10 * NS_PER_S;
+    snprintf(ret->phase, sizeof(ret->phase),
+             run->looks == 0 ? "deploy" : "load");
+    ret->ok = UINT64_C(500) * run->looks++;
+    ret->resting = run->looks > 3;
+    if (run->looks == 3)
+        sem_post(&run->done);
+}
+
+static void
+test_a_rate_is_that_of_one_phase(void)
+{
+    struct scripted_run run = {0};
+    int saved = dup(STDERR_FILENO);
+    FILE *file = tmpfile();
+    struct progress *p;
+    char text[256] = "";
+
+    clock_virtual_init(&run.time, NS_PER_S);
+    sem_init(&run.done, 0, 0);
+    dup2(fileno(file), STDERR_FILENO);
+    p = progress_start(&run.time.clock, scripted_look, &run);
+    sem_wait(&run.done);
+    progress_stop(p);
+    dup2(saved, STDERR_FILENO);
+    close(saved);
+    CHECK(pread(fileno(file), text, sizeof(text) - 1, 0) > 0);
+    fclose(file);
+    CHECK_STR(text, "deploy\nload\nload  ok 50/s fail 0/s unknown 0/s\n");
+}
+
 int
 main(void)
 {
@@ -226,5 +272,6 @@ main(void)
     RUN(test_fold_and_watch_follow_the_stages);
     RUN(test_screen_fits_and_tells);
     RUN(test_look_at_nothing);
+    RUN(test_a_rate_is_that_of_one_phase);
     return tap_done();
 }
