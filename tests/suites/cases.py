@@ -300,6 +300,14 @@ def a_saved_scenario_has_the_rate_of_its_last_runs(w: World) -> None:
 
 
 @case
+def an_unfinished_shrink_says_how_to_measure_the_rate(w: World) -> None:
+    failing_run(w)
+    out = w.run("shrink runs/latest", INSUFFICIENT, mishap="interrupt", after=40).out
+    assert "failure_rate:" not in w.last("runs/shrinks/*/shrunk.yaml").read_text()
+    assert_has(out, r"shrunk.yaml\s+--repeat\s+20\s+run that before a fix")
+
+
+@case
 def a_failure_that_does_not_recur_is_not_called_shrunk(w: World) -> None:
     failing_run(w)
     assert_has(w.run("shrink runs/latest", UNKNOWN, bugs=[]).out, "^result  not repeated")

@@ -145,9 +145,10 @@ repeat_load_rate(const struct run_options *o, const char *name,
     if (s == NULL || rate->failed == 0)
         return error_set(err, ERROR_CONFIG,
                          "--repeat auto: '%.200s' has no " FAILURE_RATE_KEY
-                         ". Measure it on the unfixed build: 'ordeal shrink "
-                         "BUNDLE' saves a scenario with its rate, and 'ordeal "
-                         "run FILE --repeat 20' prints the line to add to FILE",
+                         ". Measure it on the unfixed build: 'ordeal run FILE "
+                         "--repeat 20' prints the line to add to FILE if a run "
+                         "fails, and a finished 'ordeal shrink BUNDLE' saves "
+                         "a scenario with it",
                          name);
     if (repeat_changing_option(o, s) != NULL)
         return error_set(err, ERROR_CONFIG,
@@ -169,9 +170,11 @@ repeat_load_rate(const struct run_options *o, const char *name,
     return 0;
 }
 
-/* Returns the rate that the runs have measured for a scenario file, or NULL. */
+/* Returns the rate that the runs have measured for a scenario file, or NULL.
+ * Sets '*ret_option' if an option makes it the rate of another scenario. */
 static json_t *
-repeat_measured_rate(const struct run_options *o, const struct ledger *l)
+repeat_measured_rate(const struct run_options *o, const struct ledger *l,
+                     const char **ret_option)
 {
     CLEANUP(failure_rate_release) struct failure_rate rate = {0};
     CLEANUP(scenario_free_p) struct scenario *s = NULL;
@@ -179,14 +182,18 @@ repeat_measured_rate(const struct run_options *o, const struct ledger *l)
     if (o->scenario != NULL && scenario_is_file(o->scenario))
         s = scenario_load_for(o->scenario, o->target.system,
                               &(struct error){0});
-    if (s == NULL || repeat_changing_option(o, s) != NULL ||
-        json_object_size(o->target.knobs) > 0)
+    if (s == NULL)
         return NULL;
     for (size_t i = 0; i < l->count; i++)
         if (repeat_counts(l->trials[i]))
             fix_measure(&rate, l->trials[i],
                         ledger_trial_violates(l->trials[i]));
-    return failure_rate_to_json(&rate);
+    if (rate.failed == 0)
+        return NULL;
+    *ret_option = json_object_size(o->target.knobs) > 0
+                      ? "--knob"
+                      : repeat_changing_option(o, s);
+    return *ret_option == NULL ? failure_rate_to_json(&rate) : NULL;
 }
 
 static void
@@ -344,8 +351,10 @@ static void
 repeat_print(const struct repeat *r, const char *name, bool one_build)
 {
     json_auto_t *summary = repeat_summary(&r->pool.ledger, name);
+    const char *option = NULL;
     json_t *rate =
-        one_build ? repeat_measured_rate(&r->options, &r->pool.ledger) : NULL;
+        one_build ? repeat_measured_rate(&r->options, &r->pool.ledger, &option)
+                  : NULL;
     CLEANUP_FREE char *line = json_dumps(rate, 0);
 
     json_object_set_new(summary, FAILURE_RATE_KEY, rate);
@@ -358,6 +367,11 @@ repeat_print(const struct repeat *r, const char *name, bool one_build)
         printf("next    to test a fix with --repeat auto, set this in the "
                "scenario:\n        " FAILURE_RATE_KEY ": %s\n",
                line);
+    else if (option != NULL)
+        printf("next    to measure a " FAILURE_RATE_KEY
+               " for --repeat auto, leave out %s; the scenario must have all "
+               "settings\n",
+               option);
 }
 
 /* Prints the answer of REPEAT_AUTO, and returns its status. */

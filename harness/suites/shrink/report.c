@@ -269,7 +269,12 @@ shrink_report_text(const struct shrink_report *r, struct buf *out)
                (long long)(s->spent_ns / NS_PER_S));
     if (r->again != NULL)
         buf_printf(out, "again   %s%s\n", r->again,
-                   r->rate.failed > 0 ? " --repeat auto" : "");
+                   r->rate.failed > 0 ? " --repeat auto" : " --repeat 20");
+    if (r->again != NULL && r->rate.failed == 0)
+        buf_puts(
+            out,
+            "        run that before a fix, to measure the " FAILURE_RATE_KEY
+            " for --repeat auto\n");
     if (s->failed_bundle != NULL)
         buf_printf(out, "bundle  %s\n", s->failed_bundle);
     report_put_saved_state(out, r);
