@@ -235,6 +235,9 @@ shrink_add_happened(json_t *state, const struct shrink_options *o,
     CLEANUP(happened_release) struct happened h = happened_of(&run, plan);
     struct shrink_size before =
         shrink_size_of(plan, (unsigned)json_get_int(state, "clients"));
+    const json_t *chosen = o->signature != NULL || o->checker != NULL
+                               ? json_array_get(findings, 0)
+                               : NULL;
     json_t *times = json_array();
 
     for (size_t i = 0; i < h.plan.entry_count; i++)
@@ -250,9 +253,7 @@ shrink_add_happened(json_t *state, const struct shrink_options *o,
     json_object_set_new(
         state, "anomaly",
         json_string(diagnosis_anomaly(
-            manifest, o->signature == NULL
-                          ? json_object_get(manifest, "diagnosis")
-                          : json_array_get(findings, 0))));
+            manifest, chosen ?: json_object_get(manifest, "diagnosis"))));
 }
 
 static bool
