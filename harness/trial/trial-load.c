@@ -377,6 +377,21 @@ trial_extend_window(struct trial *t, int64_t planned_ns)
     return deadline_ns;
 }
 
+/* A failed load fails the phase. A broken workload stops only its own clients.
+ */
+static bool
+trial_can_load(const struct trial *t)
+{
+    bool any = false;
+
+    for (; t != NULL; t = t->next) {
+        if (load_failed(t->load))
+            return false;
+        any |= t->workload->broken == NULL;
+    }
+    return any;
+}
+
 int
 trial_phase_load(struct trial *t, struct error *err)
 {
@@ -401,8 +416,8 @@ trial_phase_load(struct trial *t, struct error *err)
         return -1;
     }
     while (clock_now_ns(clock_monotonic()) < deadline && !signals_came() &&
-           !load_failed(t->load) && !trial_is_frozen(t) &&
-           t->workload->broken == NULL && !atomic_load(&t->window_ended)) {
+           trial_can_load(t) && !trial_is_frozen(t) &&
+           !atomic_load(&t->window_ended)) {
         int64_t left_ns = deadline - clock_now_ns(clock_monotonic());
 
         trial_show_fault(t, shown);
@@ -411,6 +426,8 @@ trial_phase_load(struct trial *t, struct error *err)
         trial_network_poll(t);
         deadline = trial_extend_window(t, planned_ns);
     }
+    if (!trial_can_load(t))
+        trial_cancel_loads(t);
     if (deadline > planned_ns)
         trial_remark(t, "slow restarts extended the window by %.1f s",
                      (double)(deadline - planned_ns) / 1e9);
