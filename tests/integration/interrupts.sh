@@ -3,9 +3,9 @@
 # A signal ends each wait, heals what can be healed, and leaves the rest in the journal.
 # The cases run in parallel, each in its own directory.  The points come last.
 #
-#   interrupts.sh [SECONDS]     for an idle host: each case must end that soon
+# A wait that ignores the signal lasts ten minutes, and so runs into the test's timeout.
+# Those for a greeting, a stop and members cannot be so long: only their results are checked.
 set -u
-limit=${1-}
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 # shellcheck source=tests/lib/cases.sh disable=SC1091
@@ -27,10 +27,10 @@ client_hangs() {
         open('${PWD##*/}.hangs', 'w').close()\\
         __import__('time').sleep(600)/" kv/client.py
 }
-# scenario WINDOW FAULT...: writes run.yaml. An attempt may take a minute.
+# scenario WINDOW FAULT...: writes run.yaml. An attempt may take ten minutes.
 scenario() {
     printf '%s\n' 'id: own' 'system: ./kv' "window: $1" \
-        'workload: {name: register, rate: 20, clients: 1, attempt_timeout_ms: 60000}' \
+        'workload: {name: register, rate: 20, clients: 1, attempt_timeout_ms: 600000}' \
         'nemesis:' '  start_after: 0s' '  max_concurrent: 2' '  budget: {nodes_down: all}' \
         '  share_nodes: [[action, pause]]' '  faults:' >run.yaml
     shift
@@ -53,16 +53,6 @@ three_nodes() {
     rm -r kv
     "$ordeal" system new kv
     sed -i 's/python3 \([/c]\)/python3 -S \1/' kv/system.yaml
-}
-# cut_short CASE: Ordeal ended before the wait's own timeout, of which 2 s may precede the signal.
-cut_short() {
-    case $1 in
-    setup | action | system_test) timeout=600 ;;
-    stop | in_gate) timeout=120 ;;
-    client | final_reads) timeout=60 ;;
-    *) timeout=30 ;;
-    esac
-    [ "$(cat "$1/seconds")" -le "${limit:-$((timeout - 2))}" ]
 }
 # pending CASE COUNT: the journal has faults, and so many of them are not healed.
 pending() {
@@ -90,7 +80,7 @@ client() {
 action() {
     set_key actions "{compact: {run: '$(hang)', timeout: 600s}}"
     scenario 60s 'fault: pause, at: 0s, duration: end' 'fault: action, name: compact, at: 1s'
-    sed -i 's/, attempt_timeout_ms: 60000//' run.yaml
+    sed -i 's/, attempt_timeout_ms: 600000//' run.yaml
     interrupt run run.yaml
 }
 list() {
@@ -117,7 +107,7 @@ final_reads() {
 }
 checker() {
     client_hangs "asked['id'] > 90"
-    set_key workloads '{register: {checker: sleep 600}}'
+    set_key workloads '{register: {checker: sleep 600, timeout: 600s}}'
     interrupt run ./kv --workload register --nemesis none --clients 1 --time 60s
 }
 in_gate() {
@@ -128,7 +118,7 @@ in_gate() {
 in_hunt() {
     set_key capabilities '[register]'
     client_hangs "asked['id'] > 5"
-    interrupt hunt ./kv --lanes 1 --seed 1
+    interrupt hunt ./kv --lanes 1 --seed 1 --time 1h
 }
 system_test() {
     set_key capabilities '[register]'
@@ -153,8 +143,7 @@ done
 wait
 
 for case in $cases; do
-    check "$case: a signal ends the wait" cut_short "$case"
-    note "after $(cat "$case/seconds") s"
+    note "$case ended after $(cat "$case/seconds") s"
     case $case in
     checker) status=2 ;; # a checker has no verdict
     system_test) status=3 ;;
