@@ -198,18 +198,33 @@ smaller_schedule(const struct plan *plan, unsigned repeats, bool silent)
     return schedule;
 }
 
-/* Crash points and episodes are repeated by their triggers, not in phases. */
+/* One with a file trigger does not count, since a node takes few of those. */
+static bool
+smaller_follows_fault(const struct plan_entry *e)
+{
+    return json_object_get(json_array_get(e->on, 0) ?: e->on, "fault") !=
+               NULL &&
+           json_object_get(trigger_last_link(e->on), "file") == NULL;
+}
+
+/* Crash points and episodes are repeated by their triggers, not in phases. So
+ * are the faults that follow them. */
 static struct plan
 smaller_revisit(const struct plan *once, unsigned times)
 {
     struct plan plan = smaller_empty(once);
+    bool walks = false;
 
+    for (size_t i = 0; i < once->entry_count; i++)
+        walks |= smaller_at_crash_point(&once->entries[i]) ||
+                 smaller_in_episode(&once->entries[i]);
     for (size_t i = 0; i < once->entry_count; i++) {
         const struct plan_entry *e = &once->entries[i];
         bool point = times > 1 && smaller_at_crash_point(e);
         bool episode = times > 1 && smaller_in_episode(e);
+        bool follows = walks && smaller_follows_fault(e);
 
-        for (unsigned k = point || episode ? times : 1; k > 0; k--) {
+        for (unsigned k = point || episode || follows ? times : 1; k > 0; k--) {
             json_t *on = smaller_append(&plan, e)->on;
 
             if (point)

@@ -248,7 +248,8 @@ test_crash_points_and_episodes_are_repeated(void)
     static const char text[] =
         "{id: t, workload: register, window: 9s, nemesis: {faults: ["
         "{fault: kill, target: event, on: {crash_point: 'fsync log'}},"
-        "{fault: pause, on: {episode: nap}}]}}";
+        "{fault: pause, label: a, on: {episode: nap}},"
+        "{fault: stop, on: {fault: a, step: healed}}]}}";
     struct error err = {0};
     json_auto_t *scenario = yaml_load_text("test", text, strlen(text), &err);
     json_auto_t *plan = plan_of(scenario, 1, 9 * NS_PER_S);
@@ -257,7 +258,7 @@ test_crash_points_and_episodes_are_repeated(void)
     const json_t *faults = json_object_get(again, "faults");
 
     CHECK(json_get_is(three, "window", "27s"));
-    CHECK_INT(json_array_size(faults), 6);
+    CHECK_INT(json_array_size(faults), 9);
     CHECK(json_is_true(
         json_get_path(json_array_get(faults, 2), "on", "revisit")));
     CHECK_INT(json_integer_value(
