@@ -46,6 +46,11 @@ def of_dimensions(pairs: Pairs, *dimensions: str) -> Pairs:
     return {pair for pair in pairs if all(name.split()[0] in dimensions for name in pair)}
 
 
+def scenarios(w: World) -> list[Json]:
+    lines = w.last("runs/hunts/*-*/ledger.jsonl").read_text().splitlines()
+    return [record["definition"] for record in map(json.loads, lines) if "definition" in record]
+
+
 def widen(w: World, shares: bool = True) -> None:
     """Gives the system more workloads, a knob and episodes."""
     path = w.last("kv/system.yaml")
@@ -77,10 +82,16 @@ def ten_minutes_on_etcd_cover_the_basic_pairs(w: World) -> None:
 def a_short_hunt_restarts_a_voter_among_three_nodes(w: World) -> None:
     """It stands for all sequences: sweeps, the walk and the basic pairs must leave them lanes."""
     w.run("hunt etcd --provider local --time 4m", episode_ms=7000, lanes=4, failover_ms=500)
-    records = map(json.loads, w.last("runs/hunts/etcd-*/ledger.jsonl").read_text().splitlines())
-    sizes = [record["definition"]["nodes"] for record in records
-             if '{"status": "term", "node": "backups"}' in json.dumps(record.get("definition"))]
+    sizes = [one["nodes"] for one in scenarios(w)
+             if '{"status": "term", "node": "backups"}' in json.dumps(one)]
     assert sizes[:1] == [3], sizes
+
+
+def locks_keep_their_standby_client_in_a_shared_trial(w: World) -> None:
+    w.run("hunt etcd --provider local --time 30s")
+    control = next(one for one in scenarios(w) if "more_workloads" in one)
+    clients = {one["name"]: one["clients"] for one in control["more_workloads"]}
+    assert clients["lock"] == clients["lease"] == 6 > clients["set"], clients
 
 
 def a_lock_alone_stays_exempt(w: World) -> None:
@@ -155,7 +166,8 @@ LAWS = [ten_minutes_on_etcd_cover_the_basic_pairs, a_lock_alone_stays_exempt,
         a_size_that_only_started_was_not_tested, the_next_hunt_continues_even_after_a_narrow_one,
         a_resumed_hunt_keeps_its_pairs_until_a_rebuild, a_merge_has_the_pairs_of_its_parts,
         a_finding_belongs_to_the_workload_that_showed_it,
-        a_short_hunt_restarts_a_voter_among_three_nodes]
+        a_short_hunt_restarts_a_voter_among_three_nodes,
+        locks_keep_their_standby_client_in_a_shared_trial]
 
 
 def main() -> int:

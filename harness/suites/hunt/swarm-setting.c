@@ -20,21 +20,30 @@
 /* The workloads of a trial divide so many clients. Each has a connection, and
  * servers limit those. */
 #define SWARM_SHARED_CLIENTS 48
+/* With fewer, no client stands by to contend for a lock after a restart. */
+#define SWARM_LOCK_CLIENTS_MIN 6
 
 /* ---- workloads ---- */
 
-static bool
-swarm_workload_takes(const struct swarm *s, const json_t *workload)
+/* Returns NULL if it refuses these parameters. */
+static struct workload *
+swarm_new_workload(const struct swarm *s, const json_t *workload)
 {
     json_auto_t *params = json_copy((json_t *)workload);
-    struct error ignored = {0};
-    struct workload *w;
 
     json_object_del(params, "name");
     json_object_del(params, "clients");
     json_object_del(params, "rate");
-    w = workload_new(s->subject->system, json_get_text(workload, "name"),
-                     params, 0, SCENARIO_CLIENTS_DEFAULT, &ignored);
+    return workload_new(s->subject->system, json_get_text(workload, "name"),
+                        params, 0, SCENARIO_CLIENTS_DEFAULT,
+                        &(struct error){0});
+}
+
+static bool
+swarm_workload_takes(const struct swarm *s, const json_t *workload)
+{
+    struct workload *w = swarm_new_workload(s, workload);
+
     if (w != NULL)
         w->ops->free(w);
     return w != NULL;
@@ -103,15 +112,19 @@ swarm_draw_workload(const struct swarm *s, const char *family,
 
 /* Leaves the workload its share of a trial with 'count' of them. */
 static void
-swarm_divide_load(json_t *workload, int64_t count)
+swarm_divide_load(const struct swarm *s, json_t *workload, int64_t count)
 {
     int64_t clients =
         json_get_int(workload, "clients") ?: SCENARIO_CLIENTS_DEFAULT;
     int64_t rate = json_get_int(workload, "rate");
+    int64_t share = SWARM_SHARED_CLIENTS / count;
+    struct workload *w = swarm_new_workload(s, workload);
 
-    json_object_set_new(
-        workload, "clients",
-        json_integer(MIN(clients, SWARM_SHARED_CLIENTS / count)));
+    if (w != NULL && w->holds_locks)
+        share = MAX(share, SWARM_LOCK_CLIENTS_MIN);
+    if (w != NULL)
+        w->ops->free(w);
+    json_object_set_new(workload, "clients", json_integer(MIN(clients, share)));
     json_object_set_new(
         workload, "rate",
         json_integer(MAX(rate / count, (int64_t)SWARM_RATE_MIN)));
@@ -131,7 +144,7 @@ swarm_draw_workloads(const struct swarm *s, struct draft *draft,
             continue;
         workload = swarm_draw_workload(s, v->value, set, flags, rng);
         if (count > 1)
-            swarm_divide_load(workload, (int64_t)count);
+            swarm_divide_load(s, workload, (int64_t)count);
         if (string_is(v->value, draft->family)) {
             json_object_set_new(draft->scenario, "workload", workload);
         } else {
