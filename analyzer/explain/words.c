@@ -248,7 +248,12 @@ register_headline(struct story *s)
                    story_value(s, seen), calls_unit(c), failed);
     } else if (!register_anyone_puts(s, seen)) {
         s->anomaly = FOUND_NEVER_WRITTEN;
-        buf_printf(&s->out, ", and nothing ever wrote %s",
+        /* The read may stand for a refused compare-and-set. */
+        buf_printf(&s->out,
+                   c->b[s->last] == seen
+                       ? ", in the refusal of its own change to %s; that "
+                         "change may have been executed twice"
+                       : ", and nothing ever wrote %s",
                    story_value(s, seen));
     } else if (s->firm_count == 1) {
         buf_printf(&s->out,
