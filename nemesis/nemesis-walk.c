@@ -54,6 +54,7 @@ struct nemesis_walk {
     struct walk_node nodes[NODE_COUNT_MAX];
     node_set members; /* have been primary or backup */
     bool warm, over;
+    bool revisits; /* a crash since the last steady state has "revisit" */
 
     /* The episode: its trigger, and its "on" while it runs. */
     unsigned turn;
@@ -340,6 +341,7 @@ nemesis_walk_claim(struct nemesis *n, unsigned node, const char *point,
 
     w->nodes[node].claimed = json_object_get(w->points, point);
     w->nodes[node].entry = e;
+    w->revisits |= json_get_bool(e->on, "revisit");
     /* A context that an episode has brought gets all of its operations. */
     walk_cover(w, json_get_text(w->nodes[node].claimed, "operation"),
                !node_set_has(w->inside, node));
@@ -524,6 +526,10 @@ walk_look(struct nemesis *n, const struct target_view *view, int64_t now_ns)
     for (unsigned i = 0; i < NODE_COUNT_MAX; i++)
         if (!node_set_has(unsteady, i))
             walk_set_recovered(&w->nodes[i]);
+    /* A routine call is a crash point only once in each context. */
+    if (w->revisits)
+        walk_reset_contexts(n);
+    w->revisits = false;
     return walk_next(n);
 }
 

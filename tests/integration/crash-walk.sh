@@ -150,6 +150,27 @@ nemesis:
 END
     step run run late.yaml
 }
+# The shrinker repeats a crash point in this way. No rare operation precedes this one.
+revisited() {
+    cat >again.yaml <<'END'
+id: again
+system: ./kv
+workload: {name: set, clients: 1, rate: 40}
+window: 2m
+nemesis:
+  start_after: 0s
+  max_concurrent: 4
+  optional: true
+  budget: {nodes_down: all}
+  faults:
+    - fault: kill
+      target: event
+      duration: 10ms
+      on: {crash_point: 'serving: fsync db/wal', not: after, revisit: true, limit: 3}
+    - {fault: end-window, on: {fault: kill, step: proved_healed, nth: 3}}
+END
+    step run run again.yaml
+}
 continued() {
     prepare
     hunt_until_survived first
@@ -186,7 +207,8 @@ has_second_size() {
     json_is runs/hunts/*-*/hunt.json '"1" in j["sizes"]'
 }
 
-for case in unanswered continued correct snapshot in_place first_start noisy action forgets hunted late planned; do
+for case in unanswered continued correct snapshot in_place first_start noisy action forgets hunted late \
+    revisited planned; do
     start $case
 done
 wait
@@ -242,6 +264,8 @@ import json
 steps = [(step["fault"], step["stage"]) for step in map(json.loads, open("late/runs/latest/faults.jsonl"))]
 waiting = steps[steps.index(("pause", "triggered")):steps.index(("pause", "journalled"))]
 assert ("kill", "triggered") not in waiting, steps'
+check 'a routine point can be revisited' \
+    [ "$(grep -c '"kill","stage":"injected"' revisited/runs/latest/faults.jsonl)" = 3 ]
 
 check 'a hunt finds the file that is written in place' exits hunted/hunt 1
 check 'and lists the point' json_is hunted/hunt.out \

@@ -213,7 +213,10 @@ report_put_result(struct buf *out, const struct shrink_report *r)
     if (with.len > 0)
         buf_printf(out, "with    %s\n", buf_text(&with) + strlen(", "));
     if (search_times(r->result) > 1)
-        buf_printf(out, "repeats up to %u times in each run\n",
+        buf_printf(out,
+                   r->after.faults > 0
+                       ? "repeats up to %u times in each run\n"
+                       : "window  %u times as long in each run\n",
                    search_times(r->result));
     if (r->odds.runs > 0) {
         odds_interval(r->odds, &low, &high);

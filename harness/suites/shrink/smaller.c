@@ -155,17 +155,22 @@ smaller_mend(const struct plan *plan, struct plan_entry *e)
         json_decref(TAKE(e->until));
 }
 
-/* Of "STATE: CLASS after CONTEXT" the class is left. */
+/* Of "STATE: CLASS after CONTEXT" the class is left. The state "primary" stays
+ * too, since no other fault is needed to reach it. */
 static void
 smaller_loosen(json_t *on)
 {
-    const char *class = strstr(json_get_text(on, "crash_point"), ": ");
-    const char *end = class == NULL ? NULL : board_context_of(class);
+    const char *point = json_get_text(on, "crash_point");
+    const char *class = strstr(point, ": "), *end;
 
-    if (class != NULL)
-        json_object_set_new(on, "crash_point",
-                            json_stringn(class + 2, (size_t)(end - class - 2 -
-                                                             (*end != '\0'))));
+    if (class == NULL)
+        return;
+    end = board_context_of(class);
+    if (strncmp(point, "primary: ", strlen("primary: ")) != 0)
+        point = class + 2;
+    json_object_set_new(
+        on, "crash_point",
+        json_stringn(point, (size_t)(end - point - (*end != '\0'))));
 }
 
 /* Returns the faults that the case leaves, with its durations and lead. */

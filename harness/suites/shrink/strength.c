@@ -100,6 +100,12 @@ strength_find_writes(struct strength_finder *f, const struct workload *w)
             strength_propose(
                 f, STRENGTH_WRITES, "weights",
                 json_pack("{s:i}", reads[i], STRENGTH_READ_WEIGHT));
+    /* A compare-and-set is a write that can observe an anomaly too. */
+    if (json_get_int(mix, "cas") > 0 &&
+        json_get_int(mix, "cas") < json_get_int(mix, "write"))
+        strength_propose(
+            f, STRENGTH_WRITES, "weights",
+            json_pack("{s:O}", "cas", json_object_get(mix, "write")));
     if (w->reader_percent > 0)
         strength_propose(f, STRENGTH_WRITES, "reader_percent", json_integer(0));
     if (f->scenario->rate > 0)

@@ -234,11 +234,14 @@ test_a_fault_that_is_left_alone_can_fire(void)
     json_auto_t *chain = trigger_alone("[{fault: a}, {file: log}]", false);
     json_auto_t *exact = trigger_alone(point, false);
     json_auto_t *loose = trigger_alone(point, true);
+    json_auto_t *primary =
+        trigger_alone("{crash_point: 'primary: fsync a after rename b'}", true);
 
     CHECK(json_get_is(chain, "file", "log"));
     CHECK_STR(json_get_text(exact, "crash_point"),
               "restart: fsync log after the start");
     CHECK_STR(json_get_text(loose, "crash_point"), "fsync log");
+    CHECK_STR(json_get_text(primary, "crash_point"), "primary: fsync a");
 }
 
 /* Phases cannot repeat them: a point has one visit, and an episode one turn. */
