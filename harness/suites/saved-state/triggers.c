@@ -12,6 +12,7 @@
 
 #include <string.h>
 
+#include "harness/devices/datafs/tree.h"
 #include "harness/suites/crash-states/disk-files.h"
 #include "harness/suites/saved-state/saved-internal.h"
 
@@ -39,7 +40,7 @@ saved_share_file(const struct crash *a, const struct crash *b)
     return x != NULL && y != NULL && strcmp(x->path, y->path) == 0;
 }
 
-/* Whether the trigger for operation 'index' fires at 'op'. */
+/* Whether 'op' has the class of operation 'index'. */
 static bool
 aim_matches(const struct aim *a, unsigned index,
             const struct crash_operation *op)
@@ -51,6 +52,32 @@ aim_matches(const struct aim *a, unsigned index,
     return a->same_file ? strcmp(op->path, own->path) == 0
                         : file_matches(a->globs[index], op->path) ||
                               file_matches(a->globs[index], op->to);
+}
+
+static bool
+aim_spans_sectors(const struct crash_operation *op)
+{
+    return op->operation == FILE_WRITE &&
+           op->offset % TREE_SECTOR_BYTES + op->length > TREE_SECTOR_BYTES;
+}
+
+/* Whether the crash tore that write. One within a sector cannot replace it. */
+static bool
+aim_is_torn(const struct aim *a, unsigned index)
+{
+    const struct crash *c = a->crash;
+
+    return (c->policy == CUT_TORN_TAIL || c->policy == CUT_TEAR) &&
+           index == c->operation_count - 1 &&
+           aim_spans_sectors(&c->operations[index]);
+}
+
+/* Whether the trigger for operation 'index' fires at 'op'. */
+static bool
+aim_fires(const struct aim *a, unsigned index, const struct crash_operation *op)
+{
+    return aim_matches(a, index, op) &&
+           (!aim_is_torn(a, index) || aim_spans_sectors(op));
 }
 
 /* Counts the operations from 'from_ns' up to the crash. */
@@ -72,7 +99,8 @@ aim_count(struct aim *a, int64_t from_ns, struct error *err)
             if (!aim_matches(a, i, &call->is))
                 continue;
             a->frequencies[i]++;
-            a->ordinals[i] += call->is.time_ns >= from_ns &&
+            a->ordinals[i] += aim_fires(a, i, &call->is) &&
+                              call->is.time_ns >= from_ns &&
                               call->is.time_ns <= ops[i].time_ns;
         }
     return 0;
@@ -93,11 +121,12 @@ static json_t *
 aim_link(const struct aim *a, unsigned index, int64_t nth)
 {
     return json_pack(
-        "{s:s, s:s, s:s, s:s, s:o*, s:o*}", "file", a->globs[index],
+        "{s:s, s:s, s:s, s:s, s:o*, s:o*, s:o*}", "file", a->globs[index],
         "operation",
         file_operation_names[a->crash->operations[index].operation], "when",
         "after", "node", "event", "same_file",
-        a->same_file ? json_true() : NULL, "nth",
+        a->same_file ? json_true() : NULL, "multi_sector",
+        aim_is_torn(a, index) ? json_true() : NULL, "nth",
         nth > 1 && nth <= AIM_NTH_MAX ? json_integer(nth) : NULL);
 }
 
@@ -184,7 +213,7 @@ saved_aim_crash(const struct saved *s, unsigned index, int64_t from_ns,
     if (a.ordinals[landmark] > AIM_NTH_MAX)
         ret->delay_ns = c->operations[landmark].time_ns - from_ns;
     for (unsigned i = landmark + 1; i <= last; i++)
-        nth += aim_matches(&a, last, &c->operations[i]);
+        nth += aim_fires(&a, last, &c->operations[i]);
     if (landmark < last)
         json_array_append_new(ret->links, aim_link(&a, last, nth));
     if (index == 0 && responded &&
