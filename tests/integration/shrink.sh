@@ -69,5 +69,8 @@ check 'and it says so' grep -q '^fixed, with 99 % confidence' "$work/out"
 check_status 'another window has another rate' 64 "$ordeal" run "$shrunk" --repeat auto --time 1s
 check_status 'a scenario without a rate is refused' 64 "$ordeal" run "$scenario" --repeat auto
 check 'with the way to get one' grep -q 'unfixed' "$work/err"
+sed 's/^failure_rate:.*/failure_rate: {failed: 1, runs: 1, faults: {kil: 1}}/' "$shrunk" >"$work/typo.yaml"
+check_status 'so is a rate with a misspelt fault' 64 "$ordeal" run "$work/typo.yaml" --repeat auto
+check 'which it names' grep -q "no fault 'kil'" "$work/err"
 check 'nothing is left at the end' [ ! -e "$work/ordeal-$(id -u)" ]
 done_testing

@@ -314,6 +314,18 @@ def a_failure_that_does_not_recur_is_not_called_shrunk(w: World) -> None:
     assert not w.paths("runs/shrinks/*/shrunk.yaml")
 
 
+@case
+def repeats_that_change_the_anomaly_are_reported_and_left_out(w: World) -> None:
+    failing_run(w)
+    out = w.run("shrink", PASSED,
+                bugs=[bug(STALE, "kill", probability=0.6) | {"without": {"once": 0}},
+                      bug("availability: no-progress", "kill") | {"without": {"repeats": 0}}]).out
+    assert_has(out, "^also    availability: no-progress in")
+    assert_has(w.last("runs/shrinks/*/shrunk.yaml").read_text(), "^failure_rate:")
+    assert any("no-progress" in path.read_text()
+               for path in w.paths("runs/shrinks/*/runs/*/*/manifest.json"))
+
+
 def needs_strength(signature: str) -> Json:
     return bug(signature, "kill") | {"lasts_ms": 1500, "without": {"long": 0, "patient": 0}}
 

@@ -150,6 +150,8 @@ sim_probability(const struct sim_trial *t, const struct world_bug *bug,
                         json_get_int(params, "attempt_timeout_ms") * NS_PER_MS >
                             last->duration_ns},
         {"impatient", impatient},
+        {"once", plan_fault_count(&t->run.trial->plan) == 1},
+        {"repeats", plan_fault_count(&t->run.trial->plan) > 1},
         {"others", t->run.scenario->more_count > 0},
         {"writes", reads != NULL && json_integer_value(reads) < 10},
         {"silence",
@@ -258,7 +260,8 @@ sim_draw(struct sim_trial *t)
     if (sim_is_canary(t))
         sim_draw_bug(t, &canary);
     qsort(t->moments, t->count, sizeof(*t->moments), sim_compare);
-    t->loses_node = rng_chance(luck, world.lost_node);
+    t->loses_node = rng_chance(luck, world.lost_node) ||
+                    strings_have(&t->workloads, world.broken_workload);
     t->driver_dies = rng_chance(luck, world.dead_driver);
     if (t->loses_node || t->driver_dies)
         window_ns = (int64_t)rng_below(luck, (uint64_t)window_ns + 1);

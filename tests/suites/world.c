@@ -41,6 +41,7 @@ world_read(const json_t *file, struct error *err)
                                        "state_bug",
                                        "episode_ms",
                                        "failing_sizes",
+                                       "broken_workload",
                                        "harmless_faults",
                                        NULL};
     static const char *const bug_keys[] = {
@@ -77,6 +78,7 @@ world_read(const json_t *file, struct error *err)
     world.failing_sizes = json_object_get(file, "failing_sizes");
     world.harmless_faults = json_object_get(file, "harmless_faults");
     world.at_risk = json_object_get(file, "at_risk");
+    world.broken_workload = json_get_string(file, "broken_workload");
     world.state_bug = json_get_string(file, "state_bug");
     world.lost_node = json_get_number(file, "lost_node");
     world.dead_driver = json_get_number(file, "dead_driver");

@@ -54,6 +54,7 @@ extern struct world {
     uint64_t failover_ms, failover_from_ms;
     int64_t episode_ms; /* 0: no episode begins */
     const json_t *failing_sizes, *harmless_faults;
+    const char *broken_workload; /* its trials lose a node; or NULL */
     bool names_primary;
     const json_t *at_risk;
     const char *state_bug; /* the signature that state sweeps find, or NULL */

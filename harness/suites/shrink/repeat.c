@@ -21,6 +21,7 @@
 #include "harness/suites/shrink/fix-check.h"
 #include "harness/suites/shrink/repeat.h"
 #include "harness/suites/shrink/report.h"
+#include "nemesis/fault/registry.h"
 
 /* ---- the summary ---- */
 
@@ -135,6 +136,8 @@ repeat_load_rate(const struct run_options *o, const char *name,
                  struct failure_rate *rate, struct error *err)
 {
     CLEANUP(scenario_free_p) struct scenario *s = NULL;
+    const char *kind;
+    json_t *count;
 
     if (o->scenario != NULL) {
         s = scenario_load_for(o->scenario, o->target.system, err);
@@ -155,6 +158,11 @@ repeat_load_rate(const struct run_options *o, const char *name,
                          "--repeat auto: the " FAILURE_RATE_KEY " was not "
                          "measured with %s; leave that out, or give a number",
                          repeat_changing_option(o, s));
+    json_object_foreach (rate->faults, kind, count)
+        if (fault_find(kind) == NULL)
+            return error_set(err, ERROR_CONFIG,
+                             FAILURE_RATE_KEY ": there is no fault '%.64s'",
+                             kind);
     if (fix_passes_needed(rate) > REPEAT_MAX)
         return error_set(err, ERROR_CONFIG,
                          "--repeat auto: this " FAILURE_RATE_KEY " needs over "
@@ -401,6 +409,10 @@ repeat_conclude(const struct repeat *r, const char *name,
     } else {
         repeat_print_counts(summary, name);
         repeat_print_answer(&r->rate, &c);
+        if (c.answer == FIX_FIXED &&
+            json_object_size(r->options.target.knobs) > 0)
+            printf("        only with the values of --knob; the scenario's own "
+                   "were not tested\n");
     }
     if (c.answer != FIX_FIXED)
         return run_status_worst(v->status, STATUS_INSUFFICIENT);

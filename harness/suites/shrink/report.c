@@ -112,6 +112,20 @@ report_add_result(struct shrink_report *r, const struct ledger *ledger)
     r->kept_bundle = report_is_result(s, r->state->failed_case);
 }
 
+static void
+report_add_others(struct shrink_report *r, const struct ledger *l)
+{
+    for (size_t i = 0; i < l->count; i++) {
+        const char *signature =
+            shrink_state_other_finding(r->state, r->search, l->trials[i]);
+        struct shrink_other *other =
+            signature == NULL ? NULL : DICT_PUT(r->others, signature);
+
+        if (other != NULL && other->runs++ == 0)
+            other->bundle = l->trials[i]->bundle;
+    }
+}
+
 /* "Shrunk" means smaller, and seen to fail. */
 static enum report_outcome
 report_outcome(const struct shrink_report *r, unsigned hits)
@@ -149,6 +163,7 @@ shrink_report_of(const struct shrink_state *state, const struct search *search,
     }
     if (search_best(search) != SEARCH_CASE_NONE)
         report_add_result(&r, ledger);
+    report_add_others(&r, ledger);
     outcome = report_outcome(&r, hits);
     r.outcome = names[outcome];
     if (search_stage(search) == SEARCH_LOST)
@@ -167,6 +182,7 @@ shrink_report_release(struct shrink_report *r)
 {
     plan_release(&r->plan);
     json_decref(r->signatures);
+    dict_release(&r->others.dict);
     failure_rate_release(&r->rate);
     free(r->needed);
     free(r->again);
@@ -213,11 +229,10 @@ report_put_result(struct buf *out, const struct shrink_report *r)
     if (with.len > 0)
         buf_printf(out, "with    %s\n", buf_text(&with) + strlen(", "));
     if (search_times(r->result) > 1)
-        buf_printf(out,
-                   r->after.faults > 0
-                       ? "repeats up to %u times in each run\n"
-                       : "window  %u times as long in each run\n",
-                   search_times(r->result));
+        buf_printf(out, "repeats up to %u times in each run of %.1f s\n",
+                   search_times(r->result),
+                   (double)r->after.window_ns * (r->result->repeats ?: 1) /
+                       1e9);
     if (r->odds.runs > 0) {
         odds_interval(r->odds, &low, &high);
         buf_printf(out, "fails   %u of %u runs (95%% CI: %.0f%% to %.0f%%)\n",
@@ -281,5 +296,11 @@ shrink_report_text(const struct shrink_report *r, struct buf *out)
     if (s->failed_bundle != NULL)
         buf_printf(out, "bundle  %s\n", s->failed_bundle);
     report_put_saved_state(out, r);
+    FOR_EACH (other, r->others) {
+        buf_puts(out, "also    ");
+        text_plain(out, other->name, strlen(other->name));
+        buf_printf(out, " in %u run%s: %s\n", other->runs,
+                   other->runs == 1 ? "" : "s", other->bundle ?: "no bundle");
+    }
     buf_printf(out, "more    %s\n", r->dir);
 }

@@ -7,6 +7,7 @@
 #ifndef ORDEAL_HARNESS_SHRINK_REPORT_H
 #define ORDEAL_HARNESS_SHRINK_REPORT_H
 
+#include "base/collections.h"
 #include "harness/suites/shrink/fix-check.h"
 #include "harness/suites/shrink/state.h"
 
@@ -18,6 +19,17 @@ struct shrink_needed {
     struct odds without;
 };
 
+/* A violation other than the one that is shrunk, by its signature. */
+struct shrink_other {
+    char *name;
+    const char *bundle; /* of its first run */
+    unsigned runs;
+};
+
+struct shrink_others {
+    DICT_OF(struct shrink_other);
+};
+
 struct shrink_report {
     const struct shrink_state *state;
     const struct search *search;
@@ -25,6 +37,7 @@ struct shrink_report {
     const char *outcome;
     const char *remark; /* on how the search ended, or NULL */
     unsigned runs;
+    struct shrink_others others;
 
     /* The smallest case that fails. If it is NULL, the rest is empty. */
     const struct search_case *result;

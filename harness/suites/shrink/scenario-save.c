@@ -215,6 +215,7 @@ smaller_revisit(const struct plan *once, unsigned times)
     struct plan plan = smaller_empty(once);
     bool walks = false;
 
+    times = MIN(times, MAX(TRIGGER_LIMIT_MAX / MAX(once->entry_count, 1), 1));
     for (size_t i = 0; i < once->entry_count; i++)
         walks |= smaller_at_crash_point(&once->entries[i]) ||
                  smaller_in_episode(&once->entries[i]);

@@ -112,12 +112,10 @@ search_times(const struct search_case *c)
     return MAX(c->repeats, 1) * (c->loose ? SEARCH_VISITS : 1);
 }
 
-/* Each visit of a loose case takes one of a node's 64 file triggers. */
 void
 search_multiply_repeats(struct search_case *c, unsigned factor)
 {
-    c->repeats = MIN(MAX(c->repeats, 1) * factor,
-                     SEARCH_REPEATS_MAX * (c->loose ? 1u : 3u));
+    c->repeats = MIN(MAX(c->repeats, 1) * factor, SEARCH_REPEATS_MAX * 3u);
 }
 
 bool
@@ -709,13 +707,16 @@ search_compared(struct search *s)
 }
 
 /* What failed by chance does not fail again: the case before it is confirmed
- * instead. */
+ * instead. But first the repeats go, since a later fault may undo the harm. */
 static void
 search_confirmed(struct search *s)
 {
     const struct search_case *best = &s->cases[s->best];
 
-    if (search_answer(s, s->question) != ODDS_GONE) {
+    if (s->strengthens && !s->hurried && s->cases[s->question].odds.hits == 0 &&
+        search_repeats(s) > 1) {
+        s->repeats_max = 1;
+    } else if (search_answer(s, s->question) != ODDS_GONE) {
         s->step++;
     } else if (best->stage == SEARCH_BASE ||
                (s->strengthens && s->cases[best->from].odds.hits == 0)) {

@@ -286,7 +286,21 @@ shrink_first_build(const struct shrink *s, const struct ledger_trial *t)
     return &(*first)->build;
 }
 
-/* Only the last bundle that failed is kept. */
+static bool
+shrink_has_new_other_finding(const struct shrink *s,
+                             const struct ledger_trial *t)
+{
+    const char *own = shrink_state_other_finding(&s->state, s->search, t);
+
+    for (size_t i = 0; own != NULL && s->pool.ledger.trials[i] != t; i++)
+        if (string_is(shrink_state_other_finding(&s->state, s->search,
+                                                 s->pool.ledger.trials[i]),
+                      own))
+            return false;
+    return own != NULL;
+}
+
+/* It keeps the last bundle that failed, and the first of each other finding. */
 static void
 shrink_count(struct shrink *s, const struct ledger_trial *t)
 {
@@ -302,7 +316,11 @@ shrink_count(struct shrink *s, const struct ledger_trial *t)
         s->state.failed_case = number;
     }
     shrink_save(s);
-    if (s->pool.failure.kind == ERROR_NONE && t->bundle != NULL)
+    if (s->pool.failure.kind != ERROR_NONE || t->bundle == NULL)
+        return;
+    if (shrink_has_new_other_finding(s, t))
+        recording_delete(t->bundle);
+    else
         shrink_remove_bundle(spare);
 }
 
@@ -564,6 +582,7 @@ shrink_finish(struct shrink *s, enum run_status *ret, struct error *err)
     struct shrink_report report =
         shrink_report_of(&s->state, s->search, &s->pool.ledger, s->pool.dir);
     struct error why = {0};
+    bool lost;
 
     /* "--resume last" must find a shrink whose result is not written yet. */
     s->state.spent_ns = pool_spent_ns(&s->pool);
@@ -585,9 +604,11 @@ shrink_finish(struct shrink *s, enum run_status *ret, struct error *err)
              (report.odds.hits > 0 || report.odds.runs == 0))
         *s->options->ret_scenario =
             xasprintf("%s/" SHRINK_SCENARIO, s->pool.dir);
-    *ret = stage == SEARCH_DONE   ? STATUS_PASSED
-           : stage == SEARCH_LOST ? STATUS_UNKNOWN
-                                  : STATUS_INSUFFICIENT;
+    lost =
+        stage == SEARCH_LOST || (report.odds.runs > 0 && report.odds.hits == 0);
+    *ret = stage < SEARCH_DONE ? STATUS_INSUFFICIENT
+           : lost              ? STATUS_UNKNOWN
+                               : STATUS_PASSED;
     return 0;
 }
 

@@ -41,6 +41,21 @@ shrink_state_recurs(const struct shrink_state *s, const struct search *search,
     return false;
 }
 
+const char *
+shrink_state_other_finding(const struct shrink_state *s,
+                           const struct search *search,
+                           const struct ledger_trial *t)
+{
+    if (t->state != LEDGER_FINISHED || t->row <= 0 ||
+        (size_t)t->row > search_case_count(search) ||
+        shrink_state_recurs(s, search, t))
+        return NULL;
+    for (size_t i = 0; i < t->finding_count; i++)
+        if (!t->findings[i].excused)
+            return t->findings[i].signature;
+    return NULL;
+}
+
 json_t *
 shrink_state_scenario(const struct shrink_state *s, const struct plan *plan,
                       const struct search_case *c)

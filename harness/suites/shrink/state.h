@@ -90,6 +90,11 @@ json_t *shrink_state_scenario(const struct shrink_state *s,
                               const struct plan *plan,
                               const struct search_case *c);
 
+/* Returns the first signature of a run with only other violations, or NULL. */
+const char *shrink_state_other_finding(const struct shrink_state *s,
+                                       const struct search *search,
+                                       const struct ledger_trial *t);
+
 struct shrink_size shrink_size_of(const struct plan *plan, unsigned clients);
 
 /* ---- from-bundle.c and state-file.c. Errors are CONFIG, and leave '*s' to be
