@@ -69,11 +69,43 @@ gaps_add_promise(struct gaps *gaps, const struct exposure_item *item)
         gaps_add(gaps, GAP_PROMISE, true, line, "");
 }
 
+/* Returns a workload whose searches all ended as 'infra' although others ran,
+ * or NULL. It has no properties, so no untested promise would name it. */
+static const char *
+gaps_find_broken_workload(const struct ledger *l, const bool *counts)
+{
+    CLEANUP(strings_release) struct strings ran = {0};
+
+    for (size_t i = 0; i < l->count; i++) {
+        const struct ledger_trial *t = l->trials[i];
+
+        if (!counts[i] || t->purpose != PURPOSE_SEARCH ||
+            (i > 0 && t == l->trials[i - 1]) ||
+            (t->status == STATUS_INFRA && t->finding_count == 0))
+            continue;
+        /* The sums of older releases do not list their workloads. */
+        if (t->workload == NULL || (t->alike > 1 && t->property_count == 0))
+            return NULL;
+        strings_add(&ran, t->workload);
+        for (size_t k = 0; k < t->property_count; k++)
+            strings_add(&ran, t->properties[k].workload ?: t->workload);
+    }
+    for (size_t i = 0; ran.count > 0 && i < l->count; i++) {
+        const struct ledger_trial *t = l->trials[i];
+
+        if (counts[i] && t->purpose == PURPOSE_SEARCH && t->workload != NULL &&
+            !strings_have(&ran, t->workload))
+            return t->workload;
+    }
+    return NULL;
+}
+
 struct gaps
 gaps_find(const struct ledger *l, const struct verdict_plan *plan,
           const bool *counts)
 {
     bool row_aimed = false, whole = plan->whole;
+    const char *broken = gaps_find_broken_workload(l, counts);
     struct gaps_hits hits = {0};
     struct gaps gaps = {0};
 
@@ -95,6 +127,9 @@ gaps_find(const struct ledger *l, const struct verdict_plan *plan,
         gaps_add(&gaps, GAP_HOST, true,
                  "not tested on this host (--nemesis can leave it out): ",
                  plan->blocked);
+    if (broken != NULL && !plan->partial)
+        gaps_add(&gaps, GAP_PROMISE, true,
+                 "no trial had a verdict for the workload ", broken);
     if (plan->stalled)
         gaps_add(&gaps, GAP_FAILOVER, plan->faults || plan->row_count > 0,
                  "the system never failed over (if that is by design, set "
