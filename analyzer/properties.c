@@ -286,7 +286,8 @@ properties_put_unmet(const json_t *properties, const char *prefix,
     absent |= properties_list_unmet(properties, PROPERTY_RESTARTS, &list);
     if (list.len > 0)
         buf_printf(out, "%sunder %s; %s\n", prefix, buf_text(&list),
-                   absent ? "add them with --nemesis" : "run longer");
+                   absent ? "add them with --nemesis, or hunt longer"
+                          : "run longer");
 }
 
 void

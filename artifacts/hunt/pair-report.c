@@ -60,9 +60,13 @@ pair_group_count(const struct pair_table *t, enum pair_dimension first,
 static void
 pair_group_describe(const struct pair_group *g, struct buf *out)
 {
+    int64_t earlier = g->possible - g->covered - g->untried;
+
     buf_printf(out, "%s and %s: %" PRId64 " of %" PRId64,
                pair_dimension_names[g->first], pair_dimension_names[g->second],
                g->covered, g->possible);
+    if (earlier > 0)
+        buf_printf(out, " (%" PRId64 " more earlier)", earlier);
 }
 
 /* The terminal shows only these groups. */

@@ -7,7 +7,8 @@
 # 'kinds'; 'then' is a second trigger after 'on'. The next sequence starts
 # after 'length' failover times, plus the time for 'restarts' in a row. One
 # with 'last' ends a trial, because later faults or writes would hide its harm.
-# One with 'min_nodes' waits for a trial with so many.
+# One with 'min_nodes' waits for a trial with so many. One that must win a
+# race has several 'tries' in a row.
 
 # Clients that go on asking every node while writes are stuck. Each line is
 # applied to most trials.
@@ -106,6 +107,7 @@ sequences:
       - {kinds: [isolate], label: c, target: event, on: {fault: b}, then: {status: primary, after: {T: [0.3, 0.6]}}, duration: {T: [3, 3]}}
   # Election safety: a voter restarts, and a second candidate asks in that term.
   voter-restarts:
+    tries: 3
     length: 6.5
     restarts: 1
     steps:

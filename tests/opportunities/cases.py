@@ -28,6 +28,7 @@ MODELS = {
     "total-queue": f"{READS} duplicate_delivery", "fifo-queue": f"{READS} duplicate_delivery",
     "total-queue:at-least-once": "lost_write", "unique-ids": "unique_ids",
     "mutex": "mutual_exclusion", "lease": "mutual_exclusion", "slots": "double_allocation"}
+ADVICE = "add them with --nemesis, or hunt longer"
 
 
 def falsify(path: str, label: str) -> set[str]:
@@ -267,9 +268,9 @@ def unmet_faults() -> Iterator[Point]:
         return script.read(1)
 
     for name, script, expected in (
-            ("a pause", under(pair(), "pause"), ["partitions, restarts; add them with --nemesis"]),
-            ("a kill", under(pair(), "kill"), ["partitions; add them with --nemesis"]),
-            ("one node", under(Script()), ["restarts; add them with --nemesis"]),
+            ("a pause", under(pair(), "pause"), ["partitions, restarts; " + ADVICE]),
+            ("a kill", under(pair(), "kill"), ["partitions; " + ADVICE]),
+            ("one node", under(Script()), ["restarts; " + ADVICE]),
             ("both", under(pair(), "stop", "partition"), []),
             ("an early CAS", under(Script().write(2).cas(2, 3, "ok").cas(2, 4), "kill"),
              ["restarts (compare-and-set); run longer"])):

@@ -13,7 +13,8 @@ import subprocess
 import sys
 
 sys.dont_write_bytecode = True
-from simulated import HERE, PASSED, VIOLATION, Json, World, attempt, bug, print_point  # noqa: E402
+from simulated import (HERE, INSUFFICIENT, PASSED, VIOLATION, Json, World, attempt,  # noqa: E402
+                       bug, print_point)
 
 Pairs = set[frozenset[str]]
 HUNT = "hunt ./kv --nemesis crash,pause --no-shrink --format json"
@@ -94,6 +95,27 @@ def locks_keep_their_standby_client_in_a_shared_trial(w: World) -> None:
     assert clients["lock"] == clients["lease"] == 6 > clients["set"], clients
 
 
+def a_workload_that_never_works_rules_out_a_pass(w: World) -> None:
+    widen(w, shares=False)
+    hunt = w.run("hunt ./kv --time 10m --format json", INSUFFICIENT, broken_workload="set").json
+    assert hunt["trials"]["passed"] > hunt["trials"]["infra"]
+    assert [gap["text"] for gap in hunt["gaps"]] == ["no trial had a verdict for the workload set"]
+
+
+def the_first_crash_meets_all_workloads(w: World) -> None:
+    widen(w)
+    w.run("hunt ./kv --time 30s")
+    crash = scenarios(w)[2]  # after the calibration and the control
+    assert [one["target"] for one in crash["nemesis"]["faults"]] == ["all"]
+    assert len(crash["more_workloads"]) == 4
+
+
+def one_node_owes_no_partition(w: World) -> None:
+    hunt = w.run("hunt ./kv --nodes 1 --time 30s --format json").json
+    names = {name for pair in pairs_of(hunt, ".x") for name in pair}
+    assert "fault kill" in names and "fault isolate" not in names, names
+
+
 def a_lock_alone_stays_exempt(w: World) -> None:
     hunt = w.run("hunt etcd --provider local --workload lock --time 1m --format json",
                  episode_ms=7000).json
@@ -167,7 +189,8 @@ LAWS = [ten_minutes_on_etcd_cover_the_basic_pairs, a_lock_alone_stays_exempt,
         a_resumed_hunt_keeps_its_pairs_until_a_rebuild, a_merge_has_the_pairs_of_its_parts,
         a_finding_belongs_to_the_workload_that_showed_it,
         a_short_hunt_restarts_a_voter_among_three_nodes,
-        locks_keep_their_standby_client_in_a_shared_trial]
+        locks_keep_their_standby_client_in_a_shared_trial, one_node_owes_no_partition,
+        a_workload_that_never_works_rules_out_a_pass, the_first_crash_meets_all_workloads]
 
 
 def main() -> int:

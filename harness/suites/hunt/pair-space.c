@@ -359,6 +359,16 @@ space_define_sizes(struct swarm *s)
                 fmax(1, strtod(size, NULL) / (double)usual);
 }
 
+static bool
+space_fault_has_size(const struct swarm *s, const struct swarm_kind *kind)
+{
+    FOR_EACH (v, s->pairs->values)
+        if (v->dimension == PAIR_NODES && v->weight > 0 &&
+            space_fault_allows(s, kind, v))
+            return true;
+    return false;
+}
+
 static void
 space_define_values(struct swarm *s)
 {
@@ -369,7 +379,8 @@ space_define_values(struct swarm *s)
 
     space_define_sizes(s);
     FOR_EACH (kind, s->kinds)
-        space_define(s, PAIR_FAULT, kind, swarm_kind(s, kind)->weight);
+        if (space_fault_has_size(s, swarm_kind(s, kind)))
+            space_define(s, PAIR_FAULT, kind, swarm_kind(s, kind)->weight);
     space_define(s, PAIR_FAULT, PAIR_NO_FAULT, 1);
     FOR_EACH (family, s->families)
         space_define(s, PAIR_WORKLOAD, family,

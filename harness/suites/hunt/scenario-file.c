@@ -19,16 +19,17 @@
 #include "harness/scenario/readable.h"
 #include "harness/scenario/system-path.h"
 #include "harness/suites/hunt/hunt-internal.h"
+#include "nemesis/plan/trigger.h"
 
 #define HUNT_PLAN_FAULTS_SHOWN 5
 
 static void
 hunt_put_fault(struct buf *out, const json_t *entry)
 {
-    static const char *const triggers[] = {"when", "operation",   "file",
-                                           "log",  "status",      "event",
-                                           "step", "crash_point", "episode"};
-    const json_t *on = json_object_get(entry, "on");
+    static const char *const triggers[] = {"when", "operation", "file",
+                                           "log",  "status",    "event",
+                                           "step", "episode"};
+    const json_t *on = trigger_last_link(json_object_get(entry, "on"));
 
     buf_printf(out, "%s %s",
                json_get_string_or(json_object_get(entry, "params"), "name",
@@ -39,6 +40,12 @@ hunt_put_fault(struct buf *out, const json_t *entry)
     buf_puts(out, on == NULL                             ? ""
                   : json_object_get(on, "fault") != NULL ? " after a fault is"
                                                          : " on");
+    /* The name of a crash point includes its operation. */
+    if (json_get_string(on, "crash_point") != NULL) {
+        buf_printf(out, " %s", json_get_string(on, "crash_point"));
+        return;
+    }
+    buf_puts(out, json_object_get(on, "event") != NULL ? " event" : "");
     for (size_t i = 0; i < ARRAY_LEN(triggers); i++)
         if (json_get_string(on, triggers[i]) != NULL)
             buf_printf(out, " %s", json_get_string(on, triggers[i]));

@@ -154,16 +154,18 @@ sequence_add_next(const struct swarm *s, struct draft *draft,
 {
     const struct fault_sequence *next =
         sequence_next(s, draft, used, last, rng);
+    int64_t ms = 0;
 
     if (next == NULL)
         return 0;
     /* One that is impossible here has had its turn, too. */
     counts_add(used, next->name, 1);
     draft_add_feature(draft, "sequence", next->name);
-    if (!sequence_add(s, draft, next->steps, at_ms, rng))
-        return 0;
-    return swarm_time_ms(s, rng, next->length, next->length) +
-           next->restarts * s->calibration.start_ns / 2 / NS_PER_MS;
+    for (int64_t i = 0; i < MAX(next->tries, 1); i++)
+        if (sequence_add(s, draft, next->steps, at_ms + ms, rng))
+            ms += swarm_time_ms(s, rng, next->length, next->length) +
+                  next->restarts * s->calibration.start_ns / 2 / NS_PER_MS;
+    return ms;
 }
 
 int64_t

@@ -540,7 +540,7 @@ swarm_blackout_kind(const struct swarm *s)
 }
 
 struct draft *
-swarm_draw_blackout(const struct swarm *s, struct rng *rng)
+swarm_draw_blackout(const struct swarm *s, bool shared, struct rng *rng)
 {
     const struct swarm_kind *kind = swarm_blackout_kind(s);
     CLEANUP(setting_release) struct setting set = {0};
@@ -548,7 +548,9 @@ swarm_draw_blackout(const struct swarm *s, struct rng *rng)
     int64_t at_ms = SWARM_ACTIVE_MIN_MS * 2 / 3;
 
     swarm_add_first_workload(s, &set);
-    draft = swarm_draw_calm(s, &set, SWARM_DEFAULTS, rng);
+    setting_add(&set, pair_table_find(s->pairs, PAIR_FAULT, kind->name));
+    draft = swarm_draw_calm(s, &set,
+                            SWARM_DEFAULTS | (shared ? SWARM_SHARED : 0), rng);
     if (!swarm_add_fault(
             s, draft, kind->name,
             json_pack("{s:s, s:o, s:s, s:s*}", "target", "all", "at",

@@ -126,7 +126,8 @@ struct draft *swarm_draw_control(const struct swarm *s, const char *family,
 const struct swarm_kind *swarm_blackout_kind(const struct swarm *s);
 /* Returns a draft that puts durability at risk: that crash hits all nodes right
  * after writes. NULL if the system allows no such crash. */
-struct draft *swarm_draw_blackout(const struct swarm *s, struct rng *rng);
+struct draft *swarm_draw_blackout(const struct swarm *s, bool shared,
+                                  struct rng *rng);
 
 /* Counts the draft's features. */
 void swarm_record(struct swarm *s, const struct draft *draft, bool found);

@@ -30,8 +30,8 @@ static const struct schema general_schema =
 
 #define SCHEMA_OF struct fault_sequence
 static const struct schema sequence_schema =
-    SCHEMA(MEMBER(length), MEMBER(restarts), MEMBER(min_nodes), MEMBER(last),
-           MEMBER(steps));
+    SCHEMA(MEMBER(length), MEMBER(restarts), MEMBER(tries), MEMBER(min_nodes),
+           MEMBER(last), MEMBER(steps));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct move

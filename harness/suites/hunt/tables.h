@@ -45,7 +45,7 @@ struct general_event {
 struct fault_sequence {
     const char *name;
     double length; /* in failover times */
-    int64_t restarts, min_nodes;
+    int64_t restarts, tries, min_nodes;
     bool last;
     json_t *steps;
 };

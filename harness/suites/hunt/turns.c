@@ -128,7 +128,8 @@ turns_next_control(struct hunt *h)
     return swarm_draw_control(&h->swarm, family, &h->rng);
 }
 
-/* Drawn faults may not crash all nodes for a long time. */
+/* Drawn faults may not crash all nodes for a long time. The first try has all
+ * workloads; later ones give one of them the whole load. */
 static struct draft *
 turns_next_blackout(struct hunt *h)
 {
@@ -143,7 +144,8 @@ turns_next_blackout(struct hunt *h)
     h->turns.blackouts++;
     return exposure_covers(&exposure, EXPOSURE_DURABILITY, NULL, kind->class)
                ? NULL
-               : swarm_draw_blackout(&h->swarm, &h->rng);
+               : swarm_draw_blackout(&h->swarm, h->turns.blackouts == 1,
+                                     &h->rng);
 }
 
 static enum turn
