@@ -95,6 +95,10 @@ END
     check 'and names both crashes' grep 'create db/wal.starting; in its recovery, .*db/wal.repair' out
     check_status 'and its scenario repeats them' 1 \
         "$ordeal" run "$ORDEAL_OUTPUT/latest/state/scenario.yaml" --stop-on-violation --quiet
+    record '/^tolerates/d; s/^whole = .*/whole = wal.read().removesuffix("\\n")/' >/dev/null 2>&1
+    check_status 'a sweep finds a server that cannot read a torn record' 1 sweep
+    check 'and its scenario waits for a write that can tear' \
+        grep multi_sector "$ORDEAL_OUTPUT/latest/state/scenario.yaml"
     record '/^tolerates/d; /os.fsync(wal/d
         s/^def serve.*/&\n    if whole: return {"outcome": "unknown"}/' >/dev/null 2>&1
     check_status 'a loss is no finding while its control answers no read' 3 sweep
