@@ -38,7 +38,7 @@ struct monitor_node {
     struct crashes *crashes;
     const struct system *part;
     struct starts *starts; /* as the services of the part */
-    bool sampled;
+    bool sampled, committed;
     struct system_status status;
 };
 
@@ -326,9 +326,21 @@ monitor_sample(struct monitor *m, unsigned node, int64_t timeout_ns)
     if (status.role == ROLE_PRIMARY || status.role == ROLE_BACKUP)
         n->starts[0].started_ns = 0;
     n->sampled = true;
+    n->committed |= status.commit_index > 0;
     n->status = status;
     pthread_mutex_unlock(&m->lock);
     return status;
+}
+
+bool
+monitor_has_committed(struct monitor *m, unsigned node)
+{
+    bool committed;
+
+    pthread_mutex_lock(&m->lock);
+    committed = m->nodes[node].committed;
+    pthread_mutex_unlock(&m->lock);
+    return committed;
 }
 
 /* ---- lifecycle ---- */

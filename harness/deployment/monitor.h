@@ -42,6 +42,8 @@ bool monitor_was_starved(struct monitor *m);
 /* Queries a node's status, and records it if it changed. */
 struct system_status monitor_sample(struct monitor *m, unsigned node,
                                     int64_t timeout_ns);
+/* Whether a sample of the node had a commit position above 0. */
+bool monitor_has_committed(struct monitor *m, unsigned node);
 
 /*
  * Takes the last samples, collects the nodes' files as DIR/NODE/, and records

@@ -12,12 +12,27 @@
 #include "config.h"
 
 #include "base/signals.h"
+#include "harness/deployment/monitor.h"
 #include "harness/deployment/note.h"
 #include "harness/trial/trial-internal.h"
 
 #define CATCH_UP_ASK_TIMEOUT_NS (2 * NS_PER_S)
 #define CATCH_UP_POLL_NS (50 * NS_PER_MS)
 #define CATCH_UP_WRITE_NS NS_PER_S
+
+/* A witness stays at position 0 by design. A backup that was further has fallen
+ * back to it, as most do in a restart. */
+static bool
+catch_up_is_comparable(struct trial *t, unsigned node,
+                       const struct system_status *s)
+{
+    struct monitor *monitor = t->deployment->monitor;
+
+    if (s->commit_index > 0)
+        return s->digest.index > 0;
+    return s->role == ROLE_BACKUP && s->digest.text[0] != '\0' &&
+           monitor != NULL && monitor_has_committed(monitor, node);
+}
 
 /* Returns the nodes that report a comparable position. */
 static node_set
@@ -28,7 +43,7 @@ catch_up_ask(struct trial *t, struct system_status *ret)
     system_ask_nodes(trial_system(t), trial_cluster(t), CATCH_UP_ASK_TIMEOUT_NS,
                      ret);
     for (unsigned i = 0; i < trial_cluster(t)->node_count; i++)
-        if (ret[i].digest.index > 0 && ret[i].commit_index > 0)
+        if (catch_up_is_comparable(t, i, &ret[i]))
             nodes |= (node_set)1 << i;
     return nodes;
 }

@@ -31,6 +31,9 @@ def status(node: str, late: bool) -> Json:
 
 def position(node: str, count: int) -> Json:
     """A lazy n3 hears of a commit with the next one; a lagging n3 stops at 20."""
+    if {"emptied", "witness"} & set(DEFECTS):
+        count = 0 if node == "n3" and (count >= 40 or "witness" in DEFECTS) else count + 1
+        return {"commit": count, "digest": count}
     if node == "n3":
         count = min(count, 20) if "lagging" in DEFECTS else max(count - 1, 0)
     return {"commit": count, "digest": count} if {"lazy", "lagging"} & set(DEFECTS) else {}

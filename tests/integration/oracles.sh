@@ -67,6 +67,8 @@ store stuck 'stuck no-terms' 'name: set'
 store read-only read-only 'name: append'
 store leader-only leader-only 'name: set'
 store lagging lagging 'name: set'
+store emptied emptied 'name: set'
+store witness witness 'name: set'
 store lazy lazy 'name: set'
 raft diverge
 cat >diverge/run.yaml <<'END'
@@ -98,6 +100,8 @@ check 'backups may refuse everything, also a former leader' ends leader-only 0 '
 check 'its terms were compared' entry leader-only dual_primary "c['verdict'] == 'valid'"
 check 'a replica that never catches up' ends lagging 1 'stuck replica: n3 stayed at commit position 20 '
 check 'is named in the headline' grep -i 'stuck replica on n3' lagging/out
+check 'so is one that fell back to 0' ends emptied 1 'stuck replica: n3 stayed at commit position 0 '
+check 'but no witness that never left it' ends witness 0 '^passed'
 check 'one that is always a write behind is not stuck' ends lazy 0 '^passed'
 check 'a Raft follower that applies differently' \
     ends diverge 1 '^why  *violation: replica_divergence: .*n3'
