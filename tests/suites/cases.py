@@ -405,6 +405,16 @@ def a_pin_shrinks_once_on_the_host_and_shows_its_progress(w: World) -> None:
 
 
 @case
+def a_pin_limits_the_rate_of_its_first_try(w: World) -> None:
+    w.keys["bugs"] = [bug(STALE, "kill")]
+    w.write("run.yaml", scenario("busy", "kill") | {"workload": {"name": "register", "rate": 0}})
+    w.run("run run.yaml", VIOLATION)
+    w.run("pin --lanes 1", PASSED)
+    options = w.load("runs/latest/manifest.json")["options"]
+    assert float(options[options.index("--rate") + 1]) == 100, options
+
+
+@case
 def a_pin_says_why_it_gave_up(w: World) -> None:
     failing_run(w)
     assert_has(w.run("pin --time 30s --seed 10 --lanes 1", INSUFFICIENT, bugs=[]).out,

@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/signals.h"
 #include "base/text/terminal.h"
+#include "harness/scenario/scenario.h"
 #include "harness/suites/jobs/pool.h"
 #include "harness/suites/pin/goals.h"
 #include "harness/suites/pin/pin.h"
@@ -27,6 +28,10 @@
 #define PIN_SHRINK_SHARE 4
 #define PIN_SHRINK_MIN_NS (30 * NS_PER_S)
 #define PIN_SHRINK_MAX_NS (300 * NS_PER_S)
+/* A guest skips idle time, and clients without a rate limit leave it none. So
+ * only one of so many tries keeps that load. */
+#define PIN_UNLIMITED_TURN 8
+#define PIN_LIMITED_RATE "100"
 #define PIN_TEXT_BYTES_MAX (1u << 20)
 
 /* The tries for one goal. */
@@ -160,13 +165,17 @@ pin_start(void *ctx)
     struct pin *p = ctx;
     CLEANUP_FREE char *seed =
         xasprintf("%" PRIu64, p->first_seed + p->pool.ledger.count);
+    json_auto_t *limit =
+        p->goal->unlimited && p->pool.ledger.count % PIN_UNLIMITED_TURN != 1
+            ? json_pack("[s, s]", "--rate", PIN_LIMITED_RATE)
+            : NULL;
     const struct job job = {.purpose = PURPOSE_REPEAT,
                             .scenario = p->goal->scenario,
                             .output = p->pool.dir,
                             .seed = seed,
                             .plan = p->goal->plan,
                             .bug = p->goal->bug,
-                            .options = p->goal->options,
+                            .options = limit ?: p->goal->options,
                             .target.provider = REPORT_DETERMINISTIC,
                             .tied = true};
 
@@ -339,6 +348,7 @@ static void
 pin_shrink(const struct pin_options *o, struct pin_goal *goal,
            int64_t budget_ns, struct arena *a)
 {
+    CLEANUP(scenario_free_p) struct scenario *shrunk = NULL;
     CLEANUP_FREE char *scenario = NULL;
     const struct shrink_options options = {
         .runner = o->runner,
@@ -365,6 +375,8 @@ pin_shrink(const struct pin_options *o, struct pin_goal *goal,
     if (scenario == NULL)
         return;
     goal->scenario = arena_strdup(a, scenario);
+    shrunk = scenario_load_for(scenario, NULL, &(struct error){0});
+    goal->unlimited = shrunk != NULL && shrunk->rate <= 0;
     goal->plan = NULL;
     json_array_clear(goal->options);
 }
