@@ -67,6 +67,19 @@ report_result_to_json(const struct shrink_report *r, json_t *json)
     json_object_set(json, "signatures", r->signatures);
 }
 
+static json_t *
+report_others_to_json(const struct shrink_report *r)
+{
+    json_t *others = json_array();
+
+    FOR_EACH (other, r->others)
+        json_array_append_new(others,
+                              json_pack("{s:s, s:i, s:s*}", "signature",
+                                        other->name, "runs", (int)other->runs,
+                                        "bundle", other->bundle));
+    return others;
+}
+
 json_t *
 shrink_report_to_json(const struct shrink_report *r)
 {
@@ -80,6 +93,7 @@ shrink_report_to_json(const struct shrink_report *r)
         report_steps_to_json(r->search), "failed_bundle", s->failed_bundle);
 
     json_object_set_new(json, "saved_state", shrink_report_saved_state(r));
+    json_object_set_new(json, "other_findings", report_others_to_json(r));
     json_object_set_new(json, "directory", json_string(r->dir));
     if (r->result != NULL)
         report_result_to_json(r, json);
