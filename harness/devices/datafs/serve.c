@@ -550,8 +550,7 @@ serve_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t size,
     int rc;
 
     serve_describe(&call, req, FILE_WRITE, f, NULL);
-    call.multi_sector =
-        (size_t)offset % TREE_SECTOR_BYTES + size > TREE_SECTOR_BYTES;
+    call.multi_sector = tree_spans_sectors(offset, (int64_t)size);
     call.mapped = fi->writepage;
     call.fd = f->live;
     call.offset = offset;

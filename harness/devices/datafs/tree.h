@@ -106,6 +106,13 @@ void tree_path(const struct tree *t, const struct tree_file *f,
 
 int64_t tree_unflushed_sectors(struct tree *t, const struct tree_file *f);
 
+/* Whether a power cut can tear that write. */
+static inline bool
+tree_spans_sectors(int64_t offset, int64_t length)
+{
+    return offset % TREE_SECTOR_BYTES + length > TREE_SECTOR_BYTES;
+}
+
 /* These return a reference, which tree_forget() ends. */
 int tree_lookup(struct tree *t, struct tree_file *parent, const char *name,
                 struct tree_file **ret);

@@ -55,10 +55,10 @@ aim_matches(const struct aim *a, unsigned index,
 }
 
 static bool
-aim_spans_sectors(const struct crash_operation *op)
+aim_can_tear(const struct crash_operation *op)
 {
     return op->operation == FILE_WRITE &&
-           op->offset % TREE_SECTOR_BYTES + op->length > TREE_SECTOR_BYTES;
+           tree_spans_sectors(op->offset, op->length);
 }
 
 /* Whether the crash tore that write. One within a sector cannot replace it. */
@@ -69,7 +69,7 @@ aim_is_torn(const struct aim *a, unsigned index)
 
     return (c->policy == CUT_TORN_TAIL || c->policy == CUT_TEAR) &&
            index == c->operation_count - 1 &&
-           aim_spans_sectors(&c->operations[index]);
+           aim_can_tear(&c->operations[index]);
 }
 
 /* Whether the trigger for operation 'index' fires at 'op'. */
@@ -77,7 +77,7 @@ static bool
 aim_fires(const struct aim *a, unsigned index, const struct crash_operation *op)
 {
     return aim_matches(a, index, op) &&
-           (!aim_is_torn(a, index) || aim_spans_sectors(op));
+           (!aim_is_torn(a, index) || aim_can_tear(op));
 }
 
 /* Counts the operations from 'from_ns' up to the crash. */
