@@ -4,11 +4,11 @@
 # listed only if moves.yaml and the crash walk rarely or never produce it.
 #
 # A step is an entry of a schedule, written as in hunt.yaml. It is one of its
-# 'kinds'; 'then' is a second trigger after 'on'. The next sequence starts
-# after 'length' failover times, plus the time for 'restarts' in a row. One
-# with 'last' ends a trial, because later faults or writes would hide its harm.
-# One with 'min_nodes' waits for a trial with so many. One that must win a
-# race has several 'tries' in a row.
+# 'kinds', which may name a class; 'then' is a second trigger after 'on'. The
+# next sequence starts after 'length' failover times, plus the time for
+# 'restarts' in a row. One with 'last' ends a trial, because later faults or
+# writes would hide its harm. One with 'min_nodes' waits for a trial with so
+# many. One that must win a race has several 'tries' in a row.
 
 # Clients that go on asking every node while writes are stuck. Each line is
 # applied to most trials.
@@ -138,6 +138,22 @@ sequences:
       - {kinds: [hold], label: a, target: one-backup, direction: out, connections: open, duration: {T: [5, 7]}}
       - {kinds: [isolate], label: b, target: primary, on: {fault: a, after: {T: [0.1, 0.5]}}, duration: {T: [3, 3]}, until: {status: primary, after: {T: [0.1, 0.5]}}}
       - {kinds: [isolate, pause], target: primary, on: {fault: b, step: healed, after: {T: [0.2, 0.8]}}, duration: {T: [1.5, 2]}}
+  # ABA: the system's actions may move a role away and back, unseen across one slow link.
+  actions-over-slow-link:
+    tries: 4
+    length: 3
+    steps:
+      - {kinds: [actions], label: a}
+      - kinds: [hold]
+        label: b
+        target: n1
+        peers: n2
+        direction: both
+        on: {fault: a, step: healed}
+        duration: {T: [2, 3], max: 6000}
+        until: {fault: d, step: healed}
+      - {kinds: [actions], label: c, on: {fault: b, after: {T: [0.1, 0.3], max: 500}}}
+      - {kinds: [actions], label: d, on: {fault: c, step: healed, after: {T: [0.3, 0.6], max: 1000}}}
   # Torn writes, in a row: only some tears leave bytes that look like a record.
   torn-writes:
     length: 6

@@ -55,19 +55,28 @@ sequences_want_usual_size(const struct swarm *s)
     return false;
 }
 
-/* Draws one of the step's kinds that this hunt may use; NULL if none. */
+/* Draws one of the step's kinds that this hunt may use; NULL if none. A class
+ * stands for its kinds. */
 static const char *
 sequence_draw_kind(const struct swarm *s, const json_t *step, struct rng *rng)
 {
     const char *chosen = NULL;
     unsigned count = 0;
-    json_t *kind;
+    json_t *item;
     size_t i;
 
-    json_array_foreach (json_object_get(step, "kinds"), i, kind) {
-        if (swarm_kind(s, json_string_value(kind)) != NULL &&
-            rng_below(rng, ++count) == 0)
-            chosen = json_string_value(kind);
+    json_array_foreach (json_object_get(step, "kinds"), i, item) {
+        const char *name = json_string_value(item);
+
+        if (swarm_kind(s, name) != NULL) {
+            if (rng_below(rng, ++count) == 0)
+                chosen = name;
+            continue;
+        }
+        FOR_EACH (kind, s->kinds)
+            if (string_is(swarm_kind(s, kind)->class, name) &&
+                rng_below(rng, ++count) == 0)
+                chosen = kind;
     }
     return chosen;
 }
