@@ -57,6 +57,15 @@ read_field(unsigned node, const char *path, const char *field)
     return v;
 }
 
+/* A slow fsync may cause a failover at any time. */
+static int64_t
+read_primary(const char *path, const char *field)
+{
+    json_auto_t *json = cluster_read(&cluster, path);
+
+    return json == NULL ? -1 : cluster_integer(json, field);
+}
+
 static const char *
 refusal(unsigned node, const char *path)
 {
@@ -72,7 +81,7 @@ refusal(unsigned node, const char *path)
 /* ---- the engines ---- */
 
 static void
-quota_commands(unsigned primary)
+quota_commands(void)
 {
     CHECK(answers(1,
                   "\"command\":\"create_bucket\",\"bucket\":5,\"limit\":10,"
@@ -87,9 +96,9 @@ quota_commands(unsigned primary)
                   "insufficient_funds", "balance=5"));
     CHECK(answers(3, "\"command\":\"debit\",\"bucket\":5,\"amount\":1",
                   "operation_conflict", ""));
-    CHECK_INT(read_field(primary, "/v1/bucket/5", "balance"), 5);
-    CHECK_INT(read_field(primary, "/v1/bucket/5", "since"), 2);
-    CHECK_STR(refusal(primary, "/v1/lease/5"), "no_such_route");
+    CHECK_INT(read_primary("/v1/bucket/5", "balance"), 5);
+    CHECK_INT(read_primary("/v1/bucket/5", "since"), 2);
+    CHECK_STR(refusal(0, "/v1/lease/5"), "no_such_route");
 }
 
 static void
@@ -101,7 +110,7 @@ quota_after(unsigned node)
 }
 
 static void
-pool_commands(unsigned primary)
+pool_commands(void)
 {
     CHECK(answers(1, "\"command\":\"create_pool\",\"pool\":1,\"total\":5", "ok",
                   "pool=1"));
@@ -120,8 +129,8 @@ pool_commands(unsigned primary)
     CHECK(answers(5, "\"command\":\"confirm_hold\",\"hold\":7", "ok",
                   "pool=1 hold=7"));
     json_decref(cluster_tick(&cluster, 5));
-    CHECK_INT(read_field(primary, "/v1/pool/1", "consumed"), 2);
-    CHECK_INT(read_field(primary, "/v1/pool/1", "held"), 0);
+    CHECK_INT(read_primary("/v1/pool/1", "consumed"), 2);
+    CHECK_INT(read_primary("/v1/pool/1", "held"), 0);
     CHECK(answers(6, "\"command\":\"confirm_hold\",\"hold\":8", "hold_expired",
                   ""));
 }
@@ -136,7 +145,7 @@ pool_after(unsigned node)
 }
 
 static void
-block_commands(unsigned primary)
+block_commands(void)
 {
     CHECK(answers(1, "\"command\":\"write\",\"block\":3,\"value\":7", "ok",
                   "version=1"));
@@ -148,7 +157,7 @@ block_commands(unsigned primary)
                   "ok", "version=2"));
     CHECK(answers(4, "\"command\":\"write\",\"block\":1024,\"value\":7",
                   "block_not_found", ""));
-    CHECK_INT(read_field(primary, "/v1/block/3", "value"), 8);
+    CHECK_INT(read_primary("/v1/block/3", "value"), 8);
 }
 
 static void
@@ -169,7 +178,7 @@ fill(unsigned count, uint64_t operation)
 }
 
 static void
-engine_life(const char *name, void (*commands)(unsigned primary),
+engine_life(const char *name, void (*commands)(void),
             void (*after)(unsigned node))
 {
     const char *arguments[] = {
@@ -180,7 +189,7 @@ engine_life(const char *name, void (*commands)(unsigned primary),
     cluster_init(&cluster, arguments);
     primary = CLUSTER_UP(&cluster);
     CHECK_STR(cluster_status_field(&cluster, primary, "engine"), name);
-    commands(primary);
+    commands();
     CHECK(cluster_digests_agree(&cluster, primary));
     /* From the log. */
     for (unsigned i = 0; i < CLUSTER_NODES; i++)

@@ -467,8 +467,8 @@ until_answered(struct replica_cluster *c, const char *path, const char *body)
 
             if (c->pids[i] == 0 || c->paused[i])
                 continue;
-            if (http_client_call(&h, "POST", path, body, 1000, &status,
-                                 &json) == 0)
+            if (http_client_call(&h, *body == '\0' ? "GET" : "POST", path, body,
+                                 1000, &status, &json) == 0)
                 http_client_close(&h);
             if (status == 200)
                 return json;
@@ -497,6 +497,12 @@ cluster_tick(struct replica_cluster *c, uint64_t slot)
         xasprintf("{\"client\":1,\"slot\":%" PRIu64 "}", slot);
 
     return until_answered(c, "/v1/tick", body);
+}
+
+json_t *
+cluster_read(struct replica_cluster *c, const char *path)
+{
+    return until_answered(c, path, "");
 }
 
 /* ---- answers ---- */

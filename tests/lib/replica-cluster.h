@@ -134,6 +134,7 @@ int cluster_primary(struct replica_cluster *c, int timeout_ms);
 json_t *cluster_command(struct replica_cluster *c, uint64_t operation,
                         const char *fields);
 json_t *cluster_tick(struct replica_cluster *c, uint64_t slot);
+json_t *cluster_read(struct replica_cluster *c, const char *path);
 
 /* ---- answers ---- */
 
