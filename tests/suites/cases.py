@@ -329,6 +329,15 @@ def repeats_that_change_the_anomaly_are_reported_and_left_out(w: World) -> None:
                for path in w.paths("runs/shrinks/*/runs/*/*/manifest.json"))
 
 
+@case
+def one_lane_sweeps_an_episode_before_it_searches_on(w: World) -> None:
+    report = w.run("hunt ./kv --nemesis crash,pause --time 2m --format json", lanes=1,
+                   state_bug=STALE).json
+    # Without FUSE, nothing is recorded.
+    if "--disk-model posix" in report["off"]:
+        assert [finding["of_sweep"] for finding in report["findings"]] == [True]
+
+
 def needs_strength(signature: str) -> Json:
     return bug(signature, "kill") | {"lasts_ms": 1500, "without": {"long": 0, "patient": 0}}
 

@@ -109,7 +109,7 @@ hunt_sweeps_tick(struct hunt *h)
 }
 
 static bool
-sweeps_have_lane(const struct hunt *h)
+sweeps_have_lane(const struct hunt *h, bool ignore_debt)
 {
     struct sweeps_running running = sweeps_running(h);
     double lanes = sweeps_share(h) * h->pool.allowed;
@@ -117,7 +117,8 @@ sweeps_have_lane(const struct hunt *h)
 
     return hunt_sweeps_states(h) &&
            running.sweeps + running.episodes <
-               (h->sweeps.debt > 0 ? floor(least) : ceil(lanes));
+               (h->sweeps.debt > 0 && !ignore_debt ? floor(least)
+                                                   : ceil(lanes));
 }
 
 /* ---- episodes ---- */
@@ -171,7 +172,7 @@ hunt_next_episode(struct hunt *h, int64_t left_ns)
     size_t knob = 0;
     json_t *rate;
 
-    if (!sweeps_have_lane(h) || left_ms < HUNT_EPISODE_MIN_MS)
+    if (!sweeps_have_lane(h, false) || left_ms < HUNT_EPISODE_MIN_MS)
         return NULL;
     sweeps_end_round_if_done(h);
     draft = swarm_draw_walk(&h->swarm, s->round > 1, &h->rng);
@@ -247,7 +248,7 @@ hunt_start_sweep(struct hunt *h)
     struct hunt_recording *best = NULL;
 
     /* Sweeps side by side try the same features, and each fills a CPU. */
-    if (!sweeps_have_lane(h) || left_ns < NS_PER_S ||
+    if (left_ns < NS_PER_S ||
         sweeps_running(h).sweeps >=
             MAX(1, floor(sweeps_share(h) * h->pool.allowed / 2)))
         return false;
@@ -255,7 +256,10 @@ hunt_start_sweep(struct hunt *h)
         if (r->trial == NULL && (r->of_episode || h->sweeps.all_begun) &&
             r->novelty >= (best == NULL ? novelty_min : best->novelty + 1))
             best = r;
+    /* An episode is wasted if the hunt ends before its first sweep. So the debt
+     * delays the next episode instead. */
     return best != NULL &&
+           sweeps_have_lane(h, best->of_episode && best->sweeps == 0) &&
            sweeps_start(h, best, novelty_min, MIN(left_ns, trial_ns));
 }
 
