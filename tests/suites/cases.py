@@ -420,10 +420,12 @@ def a_pin_shrinks_once_on_the_host_and_shows_its_progress(w: World) -> None:
 def a_pin_limits_the_rate_of_its_first_try(w: World) -> None:
     w.keys["bugs"] = [bug(STALE, "kill")]
     w.write("run.yaml", scenario("busy", "kill") | {"workload": {"name": "register", "rate": 0}})
-    w.run("run run.yaml", VIOLATION)
-    w.run("pin --lanes 1", PASSED)
-    options = w.load("runs/latest/manifest.json")["options"]
-    assert float(options[options.index("--rate") + 1]) == 100, options
+    for commands in ["pin --lanes 1"], ["shrink", "pin --lanes 1"]:
+        w.run("run run.yaml", VIOLATION)
+        for command in commands:
+            w.run(command, PASSED)
+        options = w.load("runs/latest/manifest.json")["options"]
+        assert float(options[options.index("--rate") + 1]) == 100, options
 
 
 @case

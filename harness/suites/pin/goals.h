@@ -16,7 +16,6 @@ struct pin_goal {
     json_t *signatures;     /* a list; any of them counts */
     const char *unshrunk;   /* a bundle that is worth a shrink first, or NULL */
     const char *lead;       /* the signature for that shrink */
-    bool unlimited;         /* its new shrunk scenario has no rate limit */
     uint64_t seed;
     const char *home; /* of its pinned bundle; NULL: among the other runs */
 };

@@ -40,6 +40,7 @@ struct pin {
     const struct pin_goal *goal;
     struct pool pool;
     uint64_t first_seed;
+    bool limits_rate;
     unsigned try_count, infra_count; /* of those that have ended */
     const char *bundle, *signature;  /* NULL until it is pinned */
     json_t *others;    /* the bundle of each other violation, by signature */
@@ -166,7 +167,7 @@ pin_start(void *ctx)
     CLEANUP_FREE char *seed =
         xasprintf("%" PRIu64, p->first_seed + p->pool.ledger.count);
     json_auto_t *limit =
-        p->goal->unlimited && p->pool.ledger.count % PIN_UNLIMITED_TURN != 1
+        p->limits_rate && p->pool.ledger.count % PIN_UNLIMITED_TURN != 1
             ? json_pack("[s, s]", "--rate", PIN_LIMITED_RATE)
             : NULL;
     const struct job job = {.purpose = PURPOSE_REPEAT,
@@ -292,6 +293,17 @@ pin_lane_count(const struct pin_options *o)
     return (unsigned)MAX(MIN(count, LANES_MAX), 1);
 }
 
+/* A bundle's own plan is tried with its own options. */
+static bool
+pin_limits_rate(const struct pin_goal *goal)
+{
+    CLEANUP(scenario_free_p) struct scenario *s = NULL;
+
+    if (goal->plan == NULL)
+        s = scenario_load_for(goal->scenario, NULL, &(struct error){0});
+    return s != NULL && s->rate <= 0;
+}
+
 static int
 pin_search(const struct pin_options *o, const struct pin_goal *goal,
            int64_t budget_ns, bool *ret_pinned, struct error *err)
@@ -302,6 +314,7 @@ pin_search(const struct pin_options *o, const struct pin_goal *goal,
     struct pin p = {.options = o,
                     .goal = goal,
                     .first_seed = o->seed == NULL ? goal->seed : *o->seed,
+                    .limits_rate = pin_limits_rate(goal),
                     .others = json_object(),
                     .live = !o->quiet && isatty(STDERR_FILENO) &&
                             strcmp(getenv("TERM") ?: "", "dumb") != 0};
@@ -348,7 +361,6 @@ static void
 pin_shrink(const struct pin_options *o, struct pin_goal *goal,
            int64_t budget_ns, struct arena *a)
 {
-    CLEANUP(scenario_free_p) struct scenario *shrunk = NULL;
     CLEANUP_FREE char *scenario = NULL;
     const struct shrink_options options = {
         .runner = o->runner,
@@ -375,8 +387,6 @@ pin_shrink(const struct pin_options *o, struct pin_goal *goal,
     if (scenario == NULL)
         return;
     goal->scenario = arena_strdup(a, scenario);
-    shrunk = scenario_load_for(scenario, NULL, &(struct error){0});
-    goal->unlimited = shrunk != NULL && shrunk->rate <= 0;
     goal->plan = NULL;
     json_array_clear(goal->options);
 }
