@@ -261,6 +261,23 @@ def two_bugs_are_two_findings_and_each_is_shrunk_and_pinned(w: World) -> None:
 
 
 @case
+def shrinks_get_the_time_that_a_stopped_search_leaves(w: World) -> None:
+    w.keys |= {"lanes": 2, "bugs": [bug(STALE, "kill"), bug(LOST, "pause")]}
+    hunt = w.run("hunt ./kv --time 7m --nemesis crash,pause --strategy swarm --max-findings 2 "
+                 "--format json", VIOLATION).json
+    assert len(w.paths("runs/hunts/kv-*/finding-*/shrinks/*/shrunk.yaml")) == 2, hunt["findings"]
+
+
+@case
+def one_lane_sweeps_an_episode_before_it_searches_on(w: World) -> None:
+    report = w.run("hunt ./kv --nemesis crash,pause --time 2m --format json", lanes=1,
+                   state_bug=STALE).json
+    # Without FUSE, nothing is recorded.
+    if "--disk-model posix" in report["off"]:
+        assert [finding["of_sweep"] for finding in report["findings"]] == [True]
+
+
+@case
 def a_seed_repeats_a_hunt_exactly(w: World) -> None:
     ledgers = []
     for _ in range(2):
@@ -330,12 +347,10 @@ def repeats_that_change_the_anomaly_are_reported_and_left_out(w: World) -> None:
 
 
 @case
-def one_lane_sweeps_an_episode_before_it_searches_on(w: World) -> None:
-    report = w.run("hunt ./kv --nemesis crash,pause --time 2m --format json", lanes=1,
-                   state_bug=STALE).json
-    # Without FUSE, nothing is recorded.
-    if "--disk-model posix" in report["off"]:
-        assert [finding["of_sweep"] for finding in report["findings"]] == [True]
+def a_shrink_that_starves_its_host_takes_fewer_lanes(w: World) -> None:
+    failing_run(w)
+    report = w.run("shrink --format json", PASSED, lanes=12, starved_above=3).json
+    assert report["needs"] == ["kill"] and report["odds"]["failed"] == 10, report
 
 
 def needs_strength(signature: str) -> Json:

@@ -49,13 +49,15 @@ struct sim_trial {
     struct sim_moment *moments;
     size_t count, cap, next;
     int64_t zero_ns, load_end_ns;
-    bool interrupted, loses_node, driver_dies;
+    bool interrupted, loses_node, driver_dies, excused;
     char *build; /* the text of the world's program */
     json_t *findings;
     json_t *episodes; /* when each ends */
     struct strings workloads;
     const char *leading; /* the workload of its bug, or NULL */
 };
+
+static unsigned sim_running_count;
 
 /* ---- drawing ---- */
 
@@ -337,6 +339,11 @@ sim_record(struct sim_trial *t, const struct sim_moment *m)
         sim_record_stage(t, m, "healed");
         break;
     case SIM_FINDING:
+        if (world.starved_above > 0 &&
+            sim_running_count > world.starved_above) {
+            t->excused = true;
+            break;
+        }
         json_array_append_new(
             t->findings,
             json_pack("{s:s, s:s%, s:s, s:s, s:I}", "signature", m->signature,
@@ -405,6 +412,7 @@ sim_print(const struct sim_trial *t, const char *event, const char *status)
 static void
 sim_free(struct sim_trial *t)
 {
+    sim_running_count--;
     trial_free(t->run.trial);
     system_free(t->run.system);
     scenario_free(t->run.scenario);
@@ -454,6 +462,7 @@ sim_trial_start(const struct run_options *options, int output,
     struct sim_trial *t = xcalloc(1, sizeof(*t));
     struct run *r = &t->run;
 
+    sim_running_count++;
     t->options = *options;
     if (!options->seed_given)
         t->options.seed = rng_fresh_seed();
@@ -490,6 +499,7 @@ sim_reasons(const struct sim_trial *t, bool died, json_t *list)
          "a simulated bug"},
         {died, STATUS_INFRA, CAUSE_OTHER, "the driver died"},
         {t->loses_node, STATUS_INFRA, CAUSE_OTHER, "the host of n1 is lost"},
+        {t->excused, STATUS_INFRA, CAUSE_CHECKER, "the host was starved"},
         {t->interrupted, STATUS_INSUFFICIENT, CAUSE_INTERRUPTED,
          "interrupted by a signal"},
     };
@@ -612,6 +622,10 @@ sim_manifest(struct sim_trial *t, enum run_status status, json_t *reasons)
                               json_pack("{s:s, s:s}", "checker",
                                         json_get_text(finding, "checker"),
                                         "verdict", "invalid"));
+    if (t->excused)
+        json_array_append_new(
+            checkers,
+            json_pack("{s:s, s:b}", "checker", "availability", "infra", true));
     json_object_set_new(manifest, "properties", sim_properties(t));
     sim_describe_workloads(t, manifest);
     if (records->faults_file != NULL)

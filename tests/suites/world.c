@@ -34,6 +34,7 @@ world_read(const json_t *file, struct error *err)
                                        "failover_from_ms",
                                        "names_primary",
                                        "lost_node",
+                                       "starved_above",
                                        "dead_driver",
                                        "mishap",
                                        "after",
@@ -80,6 +81,7 @@ world_read(const json_t *file, struct error *err)
     world.at_risk = json_object_get(file, "at_risk");
     world.broken_workload = json_get_string(file, "broken_workload");
     world.state_bug = json_get_string(file, "state_bug");
+    world.starved_above = json_get_int(file, "starved_above");
     world.lost_node = json_get_number(file, "lost_node");
     world.dead_driver = json_get_number(file, "dead_driver");
     world.mishap_after = (uint64_t)json_get_int(file, "after");

@@ -58,6 +58,7 @@ extern struct world {
     bool names_primary;
     const json_t *at_risk;
     const char *state_bug; /* the signature that state sweeps find, or NULL */
+    int64_t starved_above; /* so many running trials; 0: never */
     double lost_node, dead_driver; /* probabilities for each trial */
     enum world_mishap mishap;
     uint64_t mishap_after; /* so many writes */

@@ -56,6 +56,9 @@ hunt_start_shrink(struct hunt *h)
     int64_t ms = h->state.budget_ms / HUNT_SHRINK_SHARE - h->state.shrink_ms;
 
     ms = MIN(ms, MAX(ms / 2, HUNT_SHRINK_USUAL_MS));
+    /* After --max-findings, no search competes for the rest of the budget. */
+    if (h->spent && h->state.options.findings_max > 0)
+        ms = MAX(ms, HUNT_SHRINK_USUAL_MS);
     ms = MIN(ms, pool_left_ns(&h->pool) / NS_PER_MS);
     if (h->shrinking != 0 || h->saving != NULL || h->options->no_shrink ||
         ms < HUNT_SHRINK_MIN_MS + h->swarm.calibration.overhead_ns / NS_PER_MS)

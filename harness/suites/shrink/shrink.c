@@ -65,6 +65,8 @@ struct shrink {
     int64_t favourite_ns;
     size_t asked, void_case;
     unsigned void_count;
+    unsigned lanes_max;  /* 0 until the host has starved a run */
+    int64_t relieved_ns; /* when that limit was last lowered */
     bool records_disks;
     bool runs_to_end; /* another finding might stop a run too early */
 };
@@ -356,8 +358,9 @@ shrink_count_voids(const struct shrink *s, int64_t row)
     for (size_t i = 0; i < s->pool.ledger.count; i++) {
         const struct ledger_trial *t = s->pool.ledger.trials[i];
 
-        count +=
-            t->row == row && t->state == LEDGER_FINISHED && !repeat_counts(t);
+        count += t->row == row && t->state == LEDGER_FINISHED &&
+                 !repeat_counts(t) &&
+                 (s->lanes_max == 1 || !ledger_trial_is_excused(t));
     }
     return count;
 }
@@ -398,6 +401,20 @@ shrink_void(struct shrink *s, const struct ledger_trial *t)
     pool_fail(&s->pool, &err);
 }
 
+/* A starved host excuses a liveness violation, and the shrink's own lanes may
+ * be that load. Halves them, and returns false if there was only one. */
+static bool
+shrink_relieve_host(struct shrink *s, const struct lane *excused)
+{
+    unsigned lanes = s->lanes_max ?: MAX(pool_busy(&s->pool), s->pool.allowed);
+
+    if (excused->started_ns < s->relieved_ns)
+        return true;
+    s->lanes_max = MAX(lanes / 2, 1);
+    s->relieved_ns = pool_now_ns(&s->pool);
+    return lanes > 1;
+}
+
 /* ---- the loop ---- */
 
 static void
@@ -430,7 +447,8 @@ shrink_finished(void *ctx, const struct lane *l, const json_t *manifest)
         shrink_count(s, l->trial);
         return;
     }
-    if (l->trial->state == LEDGER_FINISHED)
+    if (l->trial->state == LEDGER_FINISHED &&
+        !(ledger_trial_is_excused(l->trial) && shrink_relieve_host(s, l)))
         shrink_void(s, l->trial);
     else if (manifest != NULL)
         shrink_remove_bundle(l->bundle);
@@ -479,6 +497,10 @@ shrink_tick(void *ctx)
                          ? s->pool.allowed
                          : MAX(s->pool.allowed, SHRINK_RESERVE_RUNS);
 
+    if (s->lanes_max > 0) {
+        s->pool.allowed = MIN(s->pool.allowed, s->lanes_max);
+        lanes = MIN(lanes, s->lanes_max);
+    }
     if (left_ns <= 0)
         pool_stop(&s->pool);
     else if (search_stage(s->search) == SEARCH_CONFIRM)
