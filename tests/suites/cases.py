@@ -368,6 +368,14 @@ def a_failure_that_does_not_recur_is_strengthened_across_a_resume(w: World) -> N
 
 
 @case
+def a_strengthened_plan_keeps_its_durations(w: World) -> None:
+    failing_run(w)
+    steps = w.run("shrink --format json", PASSED, bugs=[needs_strength(STALE)]).json["steps"]
+    texts = " ".join(step["text"] for step in steps)
+    assert "as long" in texts and "less time for" not in texts, texts
+
+
+@case
 def a_stronger_plan_must_show_the_same_finding(w: World) -> None:
     failing_run(w)
     w.run("shrink", UNKNOWN, bugs=[needs_strength("linearizable: lost write")])

@@ -475,10 +475,13 @@ search_propose_rate(struct search *s, struct search_case *c)
     return s->strengthens && s->step == 0;
 }
 
-/* All of them, then each alone. */
+/* All of them, then each alone. A case that needed strengthening has no rate to
+ * spare, and a few lucky runs would undo its gain. */
 static bool
 search_propose_durations(struct search *s, struct search_case *c)
 {
+    if (search_is_stronger(c))
+        return false;
     for (; s->step <= s->fault_count; s->step++) {
         bool shorter = false;
 
