@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # The fault sequences that 'ordeal hunt' takes in turn (docs/HUNT.md). They use
-# only roles and status changes, so they apply to any system. A sequence is
+# no log lines or file names, so they apply to any system. A sequence is
 # listed only if moves.yaml and the crash walk rarely or never produce it.
 #
 # A step is an entry of a schedule, written as in hunt.yaml. It is one of its
