@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """cases.py [NAME...]: single situations of gates, hunts, shrinks and pins, under simulation."""
-import json
 import re
 import shutil
 import sys
@@ -339,7 +338,7 @@ def repeats_that_change_the_anomaly_are_reported_and_left_out(w: World) -> None:
                 bugs=[bug(STALE, "kill", probability=0.6) | {"without": {"once": 0}},
                       bug("availability: no-progress", "kill") | {"without": {"repeats": 0}}]).out
     assert_has(out, "^also    availability: no-progress in")
-    report = json.loads(w.last("runs/shrinks/*/report.json").read_text())
+    report = w.load("runs/shrinks/*/report.json")
     assert [one["signature"] for one in report["other_findings"]] == ["availability: no-progress"]
     assert_has(w.last("runs/shrinks/*/shrunk.yaml").read_text(), "^failure_rate:")
     assert any("no-progress" in path.read_text()
