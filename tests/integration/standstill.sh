@@ -33,9 +33,11 @@ done
 check 'with --keep the nodes wait' grep 'all nodes are paused' "$work/kept"
 check_status 'commands that need them say so' 64 "$ordeal" fault facts
 check 'why' grep 'are paused' "$work/err"
+sleep 15 # beyond NAMESPACE_REPLY_TIMEOUT_S, while the monitor keeps connecting
 check 'they go on' "$ordeal" finish
 wait
 check 'to the verdict' grep '^violation' "$work/kept"
+check_status 'a long pause is no failure of the nodes' 1 grep 'infra' "$work/kept"
 
 if have 'a shell on a terminal' tmux; then
     terminal="tmux -S $work/tmux -f /dev/null"

@@ -94,9 +94,10 @@ standstill_stop_process(struct standstill_node *n, pid_t pid)
     n->stopped[n->count++] = pid;
 }
 
-/* How many it stopped. */
+/* Returns how many it stopped. The node's init runs on: it makes the driver's
+ * sockets, and the node counts as lost if it does not answer. */
 static size_t
-standstill_look(struct standstill_node *n)
+standstill_look(struct standstill_node *n, pid_t init)
 {
     DIR *proc = opendir("/proc");
     struct dirent *entry;
@@ -106,7 +107,7 @@ standstill_look(struct standstill_node *n)
         pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
         char other[64];
 
-        if (pid > 0 && standstill_namespace(pid, other) &&
+        if (pid > 0 && pid != init && standstill_namespace(pid, other) &&
             strcmp(other, n->namespace) == 0 && standstill_runs(pid))
             standstill_stop_process(n, pid);
     }
@@ -127,7 +128,7 @@ standstill_stop_local(struct standstill_node *n, struct error *err)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "node %s",
                            node->name);
     for (int i = 0; i < STANDSTILL_LOOKS_MAX; i++)
-        if (standstill_look(n) == 0)
+        if (standstill_look(n, first) == 0)
             return 0;
     return error_set(err, ERROR_ENVIRONMENT,
                      "node %s starts processes faster than they are stopped",

@@ -7,7 +7,7 @@
  *                    -> standstill_end
  *
  * Machines are paused.  Of a local node every process is stopped, but for
- * those that were stopped before, which stay so.
+ * its init and those that were stopped before, which stay so.
  *
  * Threads: one at a time.
  */
