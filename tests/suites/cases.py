@@ -9,6 +9,8 @@ from typing import Callable
 sys.dont_write_bytecode = True
 from simulated import (HERE, INFRA, INSUFFICIENT, KILLED, PASSED, ROWS, UNKNOWN,  # noqa: E402
                        USAGE, VIOLATION, Json, Result, World, attempt, bug, print_point, scenario)
+sys.path.insert(0, str(HERE / "../lib"))
+import host  # noqa: E402
 
 Case = Callable[[World], None]
 CASES: list[Case] = []
@@ -271,9 +273,7 @@ def shrinks_get_the_time_that_a_stopped_search_leaves(w: World) -> None:
 def one_lane_sweeps_an_episode_before_it_searches_on(w: World) -> None:
     report = w.run("hunt ./kv --nemesis crash,pause --time 2m --format json", lanes=1,
                    state_bug=STALE).json
-    # Without FUSE, nothing is recorded.
-    if "--disk-model posix" in report["off"]:
-        assert [finding["of_sweep"] for finding in report["findings"]] == [True]
+    assert [finding["of_sweep"] for finding in report["findings"]] == [True]
 
 
 @case
@@ -476,10 +476,16 @@ def a_shrink_keeps_no_recording(w: World) -> None:
     assert not w.paths("runs/shrinks/**/disk.log")
 
 
+RECORD_DISKS = [one_lane_sweeps_an_episode_before_it_searches_on]
+
+
 def main() -> int:
     chosen = [one for one in CASES if any(name in one.__name__ for name in sys.argv[1:] or [""])]
     failed = not chosen
     for number, one in enumerate(chosen, 1):
+        if one in RECORD_DISKS and (directive := host.skip("fuse")):
+            print(f"ok {number} - {one.__name__}{directive}")
+            continue
         problems = attempt(one, 1)
         print_point(number, one, problems)
         failed |= bool(problems)
