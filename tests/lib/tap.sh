@@ -124,12 +124,7 @@ json_is() {
 # This test's virtual machines and helpers that still run (QEMU command lines
 # name the private directory).
 ours_running() {
-    for p in /proc/[0-9]*; do
-        [ "$(stat -c %u "$p" 2>/dev/null)" = "$(id -u)" ] || continue
-        grep -q '^State:[[:space:]]*Z' "$p/status" 2>/dev/null && continue
-        tr '\0' ' ' <"$p/cmdline" 2>/dev/null |
-            grep -E '^(/usr/bin/)?(qemu-system|nbdkit|bwrap)' | grep -F "$work"
-    done
+    pgrep -a -u "$(id -u)" -f '^(/usr/bin/)?(qemu-system|nbdkit|bwrap)' | grep -F "$work"
 }
 nothing_left() {
     [ -z "$(ours_running)" ] && return 0
