@@ -54,7 +54,6 @@ serves() {
 # Commands to all nodes, one after the other: the primary gets to work.
 # It replaces its background shell, so that killing that ends the writes.
 writes() {
-    "$ordeal" status --format json >"$work/ports.json"
     exec python3 - "$work/ports.json" <<'END' >/dev/null 2>&1
 import json, sys, time, urllib.request
 ports = [n["client_port"] for n in json.load(open(sys.argv[1]))]
@@ -80,6 +79,8 @@ inject() {
     writer=
     case $1 in
     crash-point | file-rollback)
+        # Not in the background: 'status' would wait for the injection to end.
+        "$ordeal" status --format json >"$work/ports.json"
         writes &
         writer=$!
         [ "$1" = crash-point ] || sleep 5
