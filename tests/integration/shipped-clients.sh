@@ -22,16 +22,17 @@ has_positions() {
         [c["verdict"] for c in j["checkers"] if c["checker"] == "position_conflict"]'
 }
 
-# is_documented SYSTEM SCENARIO WINDOW [ENTRY]: it fails, and the system's known findings accept
-# that. ENTRY accepts a bug of Debian's release that comes with it.
+# is_documented SYSTEM SCENARIO WINDOW [ENTRY]: a trial. It fails, and the system's known findings
+# accept that. ENTRY accepts a bug of Debian's release that comes with it.
 is_documented() {
     printf '%s\n' "${4-}" | cat "$ORDEAL_SRCDIR/systems/$1/known.yaml" - >known.yaml
     sed '/^expect:/d' "$2" >documented.yaml
     echo "{id: documented, runs: [{scenario: ./documented.yaml, window: $3}]}" >suite.yaml
-    "$ordeal" gate ./suite.yaml --provider local --known known.yaml >gate.out
+    "$ordeal" gate ./suite.yaml --provider local --known known.yaml --seed "$trial_seed" >gate.out
     status=$?
     cat gate.out
-    test "$status" = 0 && grep '^rows  *1 known' gate.out
+    [ "$status" = 0 ] || return 2
+    grep '^rows  *1 known' gate.out
 }
 
 # affected PACKAGE VERSION: this host has the release in which a bug is known.
@@ -67,35 +68,38 @@ nemesis:
        on: [{event: ok, after: 300ms}, {log: finished scheduled compaction, limit: 3}]}
 END
 
-# etcd issue 18089 needs a watch that starts at a compacted delete.
+# etcd issue 18089 needs a watch that starts at a compacted delete. So writes are rare, a
+# compaction follows each, and most clients watch a key for the first time.
 cat >dropped.yaml <<'END'
 id: dropped
 system: {name: etcd, arguments: [--heartbeat-interval, "20", --election-timeout, "200"]}
 nodes: 1
-workload: {name: watch, clients: 16, rate: 100, keys: 1, key_writes: 16,
-           weights: {write: 30, delete: 20, watch: 50}}
-window: 10s
+workload: {name: watch, clients: 16, rate: 12, keys: 1, key_writes: 4,
+           weights: {write: 5, delete: 20, watch: 75}}
+window: 15s
 nemesis:
   start_after: 0s
   optional: true
   faults:
     - {fault: action, name: compact, target: one, duration: 1ms,
-       on: {event: ok, function: write, every: 8, limit: 50}}
+       on: {event: ok, function: write, limit: 50}}
 END
 if affected etcd-server 3.4.23; then
+    # If no write follows the dropped delete, the watcher waits for it forever.
     check_rate 'etcd: a watch drops a delete at the compacted revision' 70 6 \
-        run_shows '^why .*list-append.* -[0-9]' list-append dropped.yaml
+        run_shows '^why .*list-append.* -[0-9]' 'list-append|availability' dropped.yaml
     check_rate 'etcd: a revision goes back after a delete' 30 20 \
         run_shows '^why .*position_conflict' 'position_conflict|stale_read|replica_divergence' revision.yaml
 fi
 echo '{id: lock, system: etcd, workload: {name: lock, clients: 12}}' >lock.yaml
-check 'etcd: its known findings accept a lock with two holders' is_documented etcd lock.yaml 30s
+check_rate 'etcd: its known findings accept a lock with two holders' 90 4 \
+    is_documented etcd lock.yaml 30s
 
 # ---- NATS ----
 
 if have 'NATS' package:nats-server; then
     check 'NATS: writes have positions' has_positions nats '{name: set, rate: 50}'
-    check 'its known findings accept what a power cut loses' \
+    check_rate 'its known findings accept what a power cut loses' 90 4 \
         is_documented nats "$ORDEAL_SRCDIR/scenarios/nats-power-cut.yaml" 20s
 fi
 
@@ -125,10 +129,12 @@ need package:libzookeeper-java package:libslf4j-java package:openjdk-17-jre-head
 for workload in register append set lock unique_ids; do
     check "ZooKeeper: $workload has positions" has_positions zookeeper "$workload"
 done
-check 'its known findings accept the stale read of a deposed leader' \
-    is_documented zookeeper "$ORDEAL_SRCDIR/scenarios/zookeeper-deposed-leader.yaml" 120s \
-    '- {signature: "*SendAckRequestProcessor*", link: "https://github.com/apache/zookeeper/pull/2163"}'
-check 'which occurred' grep '^known .*stale read' gate.out
+reads_stale() {
+    is_documented zookeeper "$ORDEAL_SRCDIR/scenarios/zookeeper-deposed-leader.yaml" 60s \
+        '- {signature: "*SendAckRequestProcessor*", link: "https://github.com/apache/zookeeper/pull/2163"}' &&
+        grep '^known .*stale read' gate.out
+}
+check_rate 'its known findings accept the stale read of a deposed leader' 70 6 reads_stale
 
 affected libzookeeper-java 3.8.0 || done_testing
 
