@@ -8,8 +8,17 @@ runs:
     window: 30s
   - scenario: unfenced_register-control
     window: 30s
-  - scenario: lease-long-pause
-    window: 220s
+  # etcd revokes 16 leases at a time. With more, a deposed leader need not win a
+  # race: it forwards the rest to its successor.
+  - scenario:
+      id: lease-long-pause
+      system: etcd
+      nodes: 3
+      workload: {name: lease, clients: 48, keys: 24, ttl_ms: 8000, renew_ms: 1000,
+                 work_ms: 60000, attempt_timeout_ms: 60000, give_up_ms: 60000}
+      nemesis: long-pause
+      window: 110s
+      expect: linearizable
   - scenario: whole_lists-control
     window: 30s
   - scenario: redis-failover
