@@ -4,11 +4,10 @@
 # machines.  A row each: its effect is proven, its heal is proven, healing
 # twice is harmless; with the proof.  A fault that has no row here fails.  Then
 # the process that holds the cluster is killed between the steps of faults, and
-# recovery proves that nothing is left: a sample; by night (ORDEAL_NIGHTLY) and with
-# --only-deaths (about ten minutes) each fault once, three at a time, one of them
-# at a step that ORDEAL_SEED chooses and two in force, so
-# that twelve consecutive seeds have them all; with --all-deaths each fault alone at each step,
-# which takes hours.
+# recovery proves that nothing is left.  Each death has up to three faults in force, one of them
+# at a step that ORDEAL_SEED chooses, and needs a new cluster.  So the seed also chooses a fifth
+# of the deaths.  --only-deaths has them all (about ten minutes).  --all-deaths has each fault
+# alone at each step, which takes hours.
 #
 #   fault-matrix.sh [--only-deaths | --all-deaths] [FAULT...]     only these
 # shellcheck source=tests/lib/tap.sh
@@ -141,6 +140,7 @@ deaths_of_today() {
 # death_of_today FAULT...: each day another of them, and its next step.
 death_of_today() {
     life=$((life + 1))
+    [ -n "$deaths_only$only" ] || [ $(((life + seed) % 5)) = 0 ] || return 0
     turns=$(((life + seed) % $#))
     while [ $turns -gt 0 ]; do
         dying=$1 && shift
@@ -157,13 +157,8 @@ death_of_today() {
 
 if [ "$deaths_only" = --all-deaths ]; then
     all_deaths
-elif [ -n "$deaths_only${ORDEAL_NIGHTLY-}" ]; then
-    note "seed of the steps: $seed"
-    deaths_of_today
 else
-    death injected partition
-    death journalled pause
-    death healed clock-freeze
+    deaths_of_today
 fi
 "$ordeal" down >/dev/null 2>&1
 check 'nothing is left' nothing_left

@@ -71,16 +71,19 @@ for f in m["files"]:
     assert h == f["sha256"], f["path"]
 assert any(f["path"] == "history.ordeal" for f in m["files"])
 END
-check_status 'its plan is replayed' 0 "$ordeal" run \
-    expiration_and_recovery-crash-restart --plan "$bundle/plan.json" --output "$work/again"
-check 'as it was' cmp "$bundle/plan.json" "$work/again/latest/plan.json"
 no_secret() { ! grep -rlE 'PRIVATE KEY' "$work/runs/"; }
 check 'no private key is in any bundle' no_secret
 
-# A run in which nearly nothing happens is no evidence, however short.
-check_status 'a run with too little of everything is insufficient' 4 \
-    "$ordeal" run reservation_contention-control --window 10s --rate 2
-check 'and says of what' grep -q 'operations .* TOO FEW' "$work/out"
+# These do not depend on the provider, and run-plan.sh replays a plan on machines.
+if [ "${ORDEAL_PROVIDER-}" = local ]; then
+    check_status 'its plan is replayed' 0 "$ordeal" run \
+        expiration_and_recovery-crash-restart --plan "$bundle/plan.json" --output "$work/again"
+    check 'as it was' cmp "$bundle/plan.json" "$work/again/latest/plan.json"
+    # A run in which nearly nothing happens is no evidence, however short.
+    check_status 'a run with too little of everything is insufficient' 4 \
+        "$ordeal" run reservation_contention-control --window 10s --rate 2
+    check 'and says of what' grep -q 'operations .* TOO FEW' "$work/out"
+fi
 
 # A daemon that the driver knows only by a YAML file.
 cat >"$work/mine.yaml" <<END
