@@ -199,7 +199,7 @@ deployment_close(struct deployment *d)
     }
     /* What is left is found by its directory. */
     if (ended && d->runtime_dir[0] != '\0' &&
-        dir_remove(d->runtime_dir, &err) < 0)
+        runtime_dir_remove(d->runtime_dir, &err) < 0)
         log_warning("teardown", "%s, continuing", err.text);
     workers_put(d->workers);
     free(d->harm_path);

@@ -52,12 +52,14 @@ recover_dead_status(const char *path)
                   (int)(strlen(path) - strlen(BUNDLE_STATUS)), path);
     json_t *status = json_load_file(path, 0, NULL);
     const char *state = json_get_string(status, "state");
+    const char *runtime = json_get_text(status, "runtime_dir");
     int pid = (int)json_get_int(status, "pid");
     uint64_t then = (uint64_t)json_get_int(status, "start_ticks");
     uint64_t now = 0;
     bool alive = pid > 0 && process_start_ticks(pid, &now) && now == then;
 
-    if (state != NULL && !path_exists(manifest) && !alive)
+    if (state != NULL && !path_exists(manifest) && !alive &&
+        (runtime[0] == '\0' || !runtime_dir_is_foreign(runtime)))
         return status;
     json_decref(status);
     return NULL;

@@ -19,6 +19,7 @@
 #include "harness/deployment/loss.h"
 #include "harness/deployment/note.h"
 #include "harness/devices/fabric/switch.h"
+#include "harness/nodes/provider/runtime-dir.h"
 #include "harness/trial/trial-internal.h"
 
 /* One in so many: the kernel's table of sockets is read each time. */
@@ -375,7 +376,8 @@ trial_network_collect(struct trial *t)
     struct error err;
     json_t *all;
 
-    if (dialer != NULL && dial_check(dialer, &err) < 0)
+    if (runtime_dir_check(t->deployment->runtime_dir, &err) < 0 ||
+        (dialer != NULL && dial_check(dialer, &err) < 0))
         trial_note_dial_failure(t, err.text);
     if (sw == NULL)
         return;

@@ -24,7 +24,7 @@ export SYSTEM="$work/raft" RESULTS="$work/results" PARTS=3 BUDGET=25s
 script() { sed -n '/^            - |$/,/^          [a-z]/ s/^              //p' "$jobs/kubernetes-$1.yml"; }
 # pod INDEX: starts it, as $!.
 pod() {
-    JOB_COMPLETION_INDEX=$1 TMPDIR=$(mktemp -d "$work/p.XXX") \
+    JOB_COMPLETION_INDEX=$1 TMPDIR=$(mktemp -d "$work/XXX") \
         unshare -rpf --mount-proc --kill-child sh -c "$(script parts)" >>"pod-$1.log" 2>&1 &
 }
 pod_ends() { pod "$1" && wait $!; }

@@ -22,6 +22,7 @@ libordeal_provider_a_SOURCES = \
 	%D%/registry.c \
 	%D%/reset.c \
 	%D%/runtime-dir.c %D%/runtime-dir.h \
+	%D%/runtime-lock.c %D%/runtime-lock.h \
 	%D%/ssh/create.c \
 	%D%/ssh/host.c %D%/ssh/host.h \
 	%D%/ssh/link.c %D%/ssh/link.h \

@@ -26,6 +26,7 @@
 #include "base/limits.h"
 #include "base/process.h"
 #include "harness/nodes/provider/runtime-dir.h"
+#include "harness/nodes/provider/runtime-lock.h"
 
 /* "/var/tmp/ordeal-1000" fits; socket paths below it stay under 108. */
 #define RUNTIME_BASE_MAX 32
@@ -108,7 +109,32 @@ runtime_dir_mark(const char *path, const char *run_id, struct error *err)
     if (!process_start_ticks(getpid(), &ticks))
         return error_set(err, ERROR_ENVIRONMENT, "/proc/self/stat: unreadable");
     owner = xasprintf("%d %" PRIu64 " %s\n", (int)getpid(), ticks, run_id);
+    runtime_lock_take(path);
     return file_write_atomic(owner_path, owner, strlen(owner), 0600, err);
+}
+
+static bool
+runtime_dir_read_mark(const char *path, int *ret_pid, uint64_t *ret_ticks)
+{
+    CLEANUP_FREE char *owner_path = xasprintf("%s/owner", path);
+    CLEANUP_FREE char *text =
+        file_read(owner_path, 256, NULL, &(struct error){0});
+
+    return text != NULL && sscanf(text, "%d %" SCNu64, ret_pid, ret_ticks) == 2;
+}
+
+bool
+runtime_dir_is_foreign(const char *path)
+{
+    uint64_t noted, ticks;
+    int pid = -1, holder;
+
+    if (runtime_dir_read_mark(path, &pid, &noted) &&
+        process_start_ticks(pid, &ticks) && ticks == noted)
+        return false;
+    /* An owner that is dying here may still hold the lock. */
+    holder = runtime_lock_holder(path);
+    return holder >= 0 && holder != pid;
 }
 
 int
@@ -135,7 +161,7 @@ runtime_dir_create(const char *run_id, char ret[static RUNTIME_DIR_SIZE],
                                path);
         }
         if (runtime_dir_mark(path, run_id, err) < 0) {
-            dir_remove(path, &ignored);
+            runtime_dir_remove(path, &ignored);
             return -1;
         }
         memcpy(ret, path, sizeof(path));
@@ -160,6 +186,7 @@ runtime_dir_remove(const char *path, struct error *err)
     char base[RUNTIME_DIR_SIZE];
     char *slash;
 
+    runtime_lock_release(path);
     if (dir_remove(path, err) < 0)
         return -1;
     snprintf(base, sizeof(base), "%s", path);
@@ -187,7 +214,8 @@ runtime_dir_list_base(const char *base, char (*ret)[RUNTIME_DIR_SIZE],
             strspn(entry->d_name, "0123456789abcdef") != 8)
             continue;
         snprintf(path, sizeof(path), "%s/%.8s", base, entry->d_name);
-        if (runtime_dir_check(path, &ignored) == 0)
+        if (runtime_dir_check(path, &ignored) == 0 &&
+            !runtime_dir_is_foreign(path))
             memcpy(ret[count++], path, sizeof(path));
     }
     if (dir != NULL)
@@ -251,17 +279,13 @@ runtime_dir_is_made(void *path)
 bool
 runtime_dir_owner(const char *path, int *ret_pid)
 {
-    CLEANUP_FREE char *owner_path = xasprintf("%s/owner", path);
-    struct error err = {0};
-    CLEANUP_FREE char *text = NULL;
     struct clock *clock = clock_monotonic();
     uint64_t noted, ticks;
     int pid;
 
     clock_poll(clock, clock_now_ns(clock) + RUNTIME_MARK_S * NS_PER_S,
                5 * NS_PER_MS, runtime_dir_is_made, (void *)path);
-    text = file_read(owner_path, 256, NULL, &err);
-    if (text == NULL || sscanf(text, "%d %" SCNu64, &pid, &noted) != 2)
+    if (!runtime_dir_read_mark(path, &pid, &noted))
         return false;
     /* A busy host needs a moment to end a driver that was killed. */
     clock_poll(clock, clock_now_ns(clock) + 10 * NS_PER_S, 5 * NS_PER_MS,
@@ -285,6 +309,11 @@ runtime_dir_is_left(const char *path, struct error *err)
         return error_set(err, ERROR_CONFIG,
                          "'%s' is in use by process %d: end that first", path,
                          pid);
+    if (runtime_dir_is_foreign(path))
+        return error_set(err, ERROR_CONFIG,
+                         "'%s' is in use by a process of another PID "
+                         "namespace: end that first",
+                         path);
     return 1;
 }
 

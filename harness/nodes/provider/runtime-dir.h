@@ -32,7 +32,12 @@ int runtime_dir_adopt(const char *path, const char *run_id, struct error *err);
 /* Removes it, and the directory above when that is empty now. */
 int runtime_dir_remove(const char *path, struct error *err);
 
-/* All of this user's, living or left over; at most RUNTIME_DIR_COUNT_MAX. */
+/* Whether its owner is alive in another PID namespace, such as a container that
+ * shares /tmp. The pids in such a directory mean nothing here. */
+bool runtime_dir_is_foreign(const char *path);
+
+/* All of this user's, living or left over, but no foreign ones; at most
+ * RUNTIME_DIR_COUNT_MAX. */
 size_t runtime_dir_list(char (*ret)[RUNTIME_DIR_SIZE], size_t max);
 
 /* Whether it was made with another $TMPDIR: it lies below /tmp, and this
