@@ -479,7 +479,16 @@ test_killed_at_any_moment(void)
 {
     static const int delays_ms[] = {60, 200, 350, 500, 700, 1000, 1500, 2500};
     struct clock *clock = clock_monotonic();
+    char own[RUNTIME_DIR_SIZE] = "";
+    CLEANUP_FREE char *link = NULL;
+    struct error err = {0};
 
+    /* The probe of KVM has no directory. A private name for the image tells it
+     * from the machines of other tests. */
+    CHECK_OK(runtime_dir_create("image", own, &err), &err);
+    link = xasprintf("%s/image", own);
+    CHECK(own[0] != '\0' && symlink(image_dir, link) == 0);
+    setenv("ORDEAL_TEST_IMAGE", link, 1);
     recover_all();
     for (size_t i = 0; i < ARRAY_LEN(delays_ms); i++) {
         char *argv[] = {(char *)program, (char *)"--hold", NULL};
@@ -500,8 +509,10 @@ test_killed_at_any_moment(void)
         CHECK_INT(orphans_count(ORPHANS_NBDKIT, recovered.dirs[i]), 0);
         CHECK(!path_exists(recovered.dirs[i]));
     }
-    /* The probe of KVM has no directory. */
-    CHECK_INT(orphans_count(ORPHANS_QEMU, image_dir), 0);
+    CHECK_INT(orphans_count(ORPHANS_QEMU, link), 0);
+    setenv("ORDEAL_TEST_IMAGE", image_dir, 1);
+    unlink(link);
+    CHECK_OK(runtime_dir_remove(own, &err), &err);
 }
 
 static int
