@@ -80,7 +80,9 @@ BUGS = {
     "reuse-before-reclaim": Bug("lease_safety", ["early reuse"]),
     "overspend": Bug("quota", ["quota overspend"]),
     "overcommit": Bug("pool_holds", ["pool overcommit"], options={"rate": 300}),
-    "stale-cas": Bug("block_register", ["lost update"]),
+    # With more clients, a later response can overtake that of the CAS and become the witness.
+    "stale-cas": Bug("block_register", ["lost update"],
+                     options={"clients": 1, "weights": {"write": 50, "cas_old": 50}}),
     # Each run tears an entry. That may be any command, and about half of the tears are
     # harmless: the replica discards an entry with a torn header.
     "unchecked-log": Bug(
