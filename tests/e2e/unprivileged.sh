@@ -10,7 +10,7 @@ user=64321
 chmod 711 "$work"
 mkdir -p "$work/u/run" "$work/cache/images"
 [ "${ORDEAL_PROVIDER-}" = local ] ||
-    cp -r "$image" "$work/cache/images"
+    cp -RP "$image" "${image%/*}/by-recipe" "$work/cache/images"
 chown -R $user:$user "$work/u" "$work/cache"
 chmod 700 "$work/u/run"
 as_user() {
