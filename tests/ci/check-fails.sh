@@ -48,12 +48,18 @@ check 'its directory is gone' [ ! -e "$(tail -n 1 build/directories)" ]
 check 'the directory of the failure stays' ls "$kept"/*/evidence
 check 'so does its log' grep '^not ok 1' "$log"
 check 'a resumed run leaves out a pass' ends 0 'without 1 tests' 'exit 1' --resume
+check 'and says where it passed' grep '^passed at commit .* with seed 1: a:tests/t.sh' output
 check 'an exit status fails' ends 1 'exit status 3' 'echo ok; echo 1..1; exit 3'
 check 'a resumed run repeats a failure' ends 1 'signal 9' 'kill -9 $$' --resume
 check 'an early exit fails' ends 1 'planned none' "$holds; exit 0"
 check 'a test without points fails' ends 1 'no points' ''
 check 'a failure that is marked TODO fails' ends 1 '1 failed' \
     'echo "not ok $((tap_count += 1)) # TODO later"'
+check 'a point without a command fails' ends 1 'not ok 1' 'check "test 1 = 2"'
+check 'a mistyped command fails' ends 1 'chek: .*not found' "$holds; chek it false"
+check 'so does a point in a subshell' ends 1 '1 failed' "$holds; (check it false) >/dev/null"
+check "a write to /dev/stderr keeps the log" ends 1 '| # tests/t.sh, ORDEAL_SEED' \
+    'check it false; echo warning >/dev/stderr'
 check 'the directory is short enough for clusters of any user' ends 0 '^1 passed' \
     'base=$TMPDIR/ordeal-65534; check short [ ${#base} -lt 32 ]'
 
@@ -67,6 +73,9 @@ for name in nightly b b:t.sh; do
 done
 check 'each night has its own seed' [ "$(sort -u build/seeds | wc -l)" = 3 ]
 check 'that seed is printed' grep "seed $(tail -n 1 build/seeds)," output
+check 'a night fails' ends 1 '1 failed' "$nightly; exit 1" b
+check 'a resumed run keeps its seed' ends 0 '^1 passed' \
+    'check seed [ "$ORDEAL_SEED" = "$(tail -n 1 seeds)" ]' b --resume
 export ORDEAL_SEED=7
 check 'a given seed is used' ends 0 'seed 7,' 'check seed [ "$ORDEAL_SEED" = 7 ]' b
 check 'an unknown name is refused' ends 64 "no tier, shard or test 'c'" '' c
@@ -77,6 +86,8 @@ refused='skip not allowed'
 check 'a listed skip passes' ends 0 ' 0 failed, 1 skipped$' 'need env:LISTED'
 check 'an unlisted skip fails' ends 1 "$refused.*no-such-program" 'need no-such-program'
 check 'unless any is accepted' ends 0 ' 1 skipped' 'need no-such-program' --any-skip
+check 'which a resumed run does not take for a pass' ends 1 "$refused" 'need no-such-program' --resume
+check 'a skip in other words fails' ends 1 "$refused" 'echo "ok $((tap_count += 1)) # Skipped: x"'
 check 'a skip that is listed for another test fails' ends 1 "$refused" 'need env:OTHERS'
 check 'a skip without a probe fails' ends 1 "$refused" 'echo "1..0 # SKIP no reason"; exit 0'
 export LISTED=yes

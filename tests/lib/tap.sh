@@ -66,13 +66,14 @@ check() {
     tap_count=$((tap_count + 1))
     tap_name=$1
     shift
-    if "$@" >"$work/check.out" 2>&1; then
+    if { [ $# != 0 ] && "$@"; } >"$work/check.out" 2>&1; then
         echo "ok $tap_count - $tap_name"
     else
         echo "not ok $tap_count - $tap_name"
         printf '#   %s\n' "failed: $*"
         tail -n 20 "$work/check.out" | sed 's/^/#   /'
         tap_failures=$((tap_failures + 1))
+        touch "$work/.failed" # a subshell's count is lost
     fi
 }
 
@@ -176,6 +177,6 @@ need_release() {
 
 done_testing() {
     echo "1..$tap_count"
-    [ "$tap_failures" = 0 ] && tap_passed=yes
+    [ "$tap_failures" = 0 ] && [ ! -e "$work/.failed" ] && tap_passed=yes
     exit
 }

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """One row's run: its environment, directory, log and result."""
+import json
 import math
 import os
 import re
 import subprocess
 import time
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from pathlib import Path
 
 import points
@@ -27,6 +28,15 @@ class Result:
     details: str = ""
 
 
+@dataclass
+class Record:
+    """The last run of a row, for --resume."""
+    commit: str
+    seed: str
+    passed: bool = False
+    needs_any_skip: bool = False
+
+
 def excerpt(log: Path) -> list[str]:
     """Returns the lines around the first failed point, or else the last lines."""
     lines = log.read_text(errors="replace").splitlines()
@@ -40,6 +50,7 @@ class Job:
     row: Row
     source: Path
     build: Path
+    commit: str
     seed: str
     any_skip: bool
 
@@ -48,6 +59,21 @@ class Job:
         """Only the log of a pass gets this name, so no run overwrites that of a failure."""
         name = re.sub(r"[/ ]", "-", self.row.name.removeprefix("tests/"))
         return self.build / "test-logs" / self.row.shard / f"{name}.log"
+
+    @property
+    def record_path(self) -> Path:
+        return self.passed_log.with_suffix(".json")
+
+    def read_record(self) -> Record | None:
+        try:
+            return Record(**json.loads(self.record_path.read_text()))
+        except (OSError, ValueError, TypeError):
+            return None
+
+    def write_record(self, passed: bool = False, skipped: bool = False) -> None:
+        record = Record(self.commit, self.seed, passed, skipped and self.any_skip)
+        self.record_path.parent.mkdir(parents=True, exist_ok=True)
+        self.record_path.write_text(json.dumps(asdict(record)))
 
     def environment(self, directory: str) -> dict[str, str]:
         dropped = ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "XDG_RUNTIME_DIR")
@@ -82,7 +108,8 @@ class Job:
             if problem := supervisor.finish(row.timeout_s, min(GRACE_S, row.timeout_s)):
                 file.write(f"# {problem}\n".encode())
                 return points.Points(failed=[problem])
-        found = points.parse(supervisor.stdout.decode(errors="replace"), supervisor.test.returncode)
+        found = points.parse(supervisor.stdout.decode(errors="replace"),
+                             supervisor.stderr.decode(errors="replace"), supervisor.test.returncode)
         if not self.any_skip:
             points.refuse_skips(found, row.test, environment)
         return found
@@ -94,7 +121,6 @@ class Job:
         directory = subprocess.check_output(["mktemp", "-d", "/tmp/ord.XXXXX"], text=True).strip()
         os.chmod(directory, 0o755)  # some tests change their user
         log = self.passed_log.with_suffix(Path(directory).suffix + ".log")
-        log.parent.mkdir(parents=True, exist_ok=True)
         self.record_for_claims("FAIL")
         begun = time.monotonic()
         found = self.execute(directory, log)
@@ -108,6 +134,7 @@ class Job:
         else:
             self.record_for_claims("PASS" if found.passed else "SKIP")
             log.replace(self.passed_log)
+            self.write_record(passed=True, skipped=bool(found.skipped))
             subprocess.call(["find", directory, "-xdev", "-type", "d", "!", "-perm", "-700",
                              "-exec", "chmod", "u+rwx", "{}", ";"])
             subprocess.call(["rm", "-rf", "--one-file-system", directory])

@@ -36,9 +36,15 @@ def parse_options() -> argparse.Namespace:
         help="how many cores to fill (default: all)")
     add("--list", action="store_true", help="print the selected rows, or all, and run nothing")
     add("--no-build", action="store_true", help="do not run make first")
-    add("--resume", action="store_true", help="leave out the tests that passed last time")
+    add("--resume", action="store_true",
+        help="leave out the tests that passed last time, and keep the seeds of the others")
     add("--any-skip", action="store_true", help="accept skips that tests/allowed-skips lacks")
-    return parser.parse_intermixed_args()
+    options = parser.parse_intermixed_args()
+    if options.cores <= 0:
+        parser.error("--cores must be positive")
+    if not (os.environ.get("ORDEAL_SEED") or "0").isdecimal():
+        parser.error("ORDEAL_SEED must be a number")
+    return options
 
 
 def describe_commit() -> str:
@@ -112,14 +118,31 @@ def print_result(job: Job, result: Result) -> None:
         print(textwrap.indent(text, "     "), flush=True)
 
 
-def run(jobs: list[Job], options: argparse.Namespace) -> int:
-    title = (f"{' '.join(options.names or ['check'])}: commit {describe_commit()}, "
-             f"seed {' and '.join(dict.fromkeys(job.seed for job in jobs))}")
-    if options.resume:
-        count = len(jobs)
-        jobs = [job for job in jobs if not job.passed_log.exists()]
-        title += f", without {count - len(jobs)} tests that passed earlier"
+def resume(jobs: list[Job]) -> list[Job]:
+    """Returns the jobs that have not passed. They keep their seeds, or a failure could vanish."""
+    rest = []
     for job in jobs:
+        if last := job.read_record():
+            passed = last.passed and (job.any_skip or not last.needs_any_skip)
+            print(f"{'passed' if passed else 'did not pass'} at commit {last.commit} with seed "
+                  f"{last.seed}: {job.row.shard}:{job.row.name}")
+            if passed:
+                continue
+            job.seed = last.seed
+        rest.append(job)
+    return rest
+
+
+def run(selected: list[Job], options: argparse.Namespace) -> int:
+    jobs = resume(selected) if options.resume else selected
+    title = " ".join(options.names or ["check"])
+    if jobs:
+        title += (f": commit {jobs[0].commit}, "
+                  f"seed {' and '.join(dict.fromkeys(job.seed for job in jobs))}")
+    if options.resume:
+        title += f", without {len(selected) - len(jobs)} tests that passed earlier"
+    for job in jobs:
+        job.write_record()
         job.passed_log.unlink(missing_ok=True)
     print(f"== {title}, {len(jobs)} tests on {float(options.cores):g} cores", flush=True)
     begun = time.monotonic()
@@ -157,8 +180,10 @@ def main() -> int:
             print(f"{row.tier:8} {row.shard:16} {row.name}")
         return 0
     seeds = {"check": FIXED_SEED, "ci": FIXED_SEED, "nightly": random.randrange(2, 1 << 31)}
-    return run([Job(row, SOURCE, options.build.resolve(),
-                    os.environ.get("ORDEAL_SEED") or str(seeds[row.tier]), options.any_skip)
+    commit = describe_commit()
+    return run([Job(row, SOURCE, options.build.resolve(), commit,
+                    {**os.environ, **row.environment}.get("ORDEAL_SEED") or str(seeds[row.tier]),
+                    options.any_skip)
                 for row in rows], options)
 
 

@@ -5,7 +5,9 @@ import subprocess
 from dataclasses import dataclass, field
 from pathlib import Path
 
-SKIP = re.compile(r"# *SKIP\b *(.*)", re.IGNORECASE)
+SKIP = re.compile(r"# *SKIP\S* *(.*)", re.IGNORECASE)
+# A shell goes on after a mistyped command. These are the words of dash and of bash.
+NOT_FOUND = re.compile(r"^\S+: (?:line )?\d+: \S+: (?:command )?not found$", re.MULTILINE)
 PROBE_LACKS = 77
 
 
@@ -16,9 +18,9 @@ class Points:
     skipped: list[str] = field(default_factory=list)  # the reasons
 
 
-def parse(output: str, status: int) -> Points:
+def parse(output: str, errors: str, status: int) -> Points:
     """A test also fails by its exit status, or if it does not report the points it planned."""
-    points = Points()
+    points = Points(failed=NOT_FOUND.findall(errors))
     plans = []
     count = 0
     for line in output.split("\n"):

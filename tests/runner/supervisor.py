@@ -48,7 +48,7 @@ class Supervisor:
 
     def __init__(self, command: list[str], environment: dict[str, str], log: BinaryIO) -> None:
         self.log = log
-        self.stdout = bytearray()
+        self.stdout, self.stderr = bytearray(), bytearray()
         self.interrupted = False
         self.childless = False
         for number in STOP_SIGNALS:
@@ -59,14 +59,16 @@ class Supervisor:
         for option, value in (PR_SET_CHILD_SUBREAPER, 1), (PR_SET_PDEATHSIG, signal.SIGTERM):
             if libc.prctl(option, ctypes.c_ulong(value), 0, 0, 0) != 0:
                 raise OSError(ctypes.get_errno(), "prctl failed")
-        self.reader, writer = os.pipe()
+        # If stderr were the log itself, '>/dev/stderr' would truncate it.
+        (err_reader, err_writer), (out_reader, out_writer) = os.pipe(), os.pipe()
+        self.streams = {err_reader: self.stderr, out_reader: self.stdout}
         self.test = subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL,
-                                     stdout=writer, stderr=log, start_new_session=True)
+                                     stdout=out_writer, stderr=err_writer, start_new_session=True)
 
     def copy_output(self, timeout_s: float) -> None:
-        if select.select([self.reader], [], [], timeout_s)[0]:
-            data = os.read(self.reader, 1 << 20)  # all that a pipe can hold
-            self.stdout += data
+        for reader in select.select(list(self.streams), [], [], timeout_s)[0]:
+            data = os.read(reader, 1 << 20)  # all that a pipe can hold
+            self.streams[reader] += data
             self.log.write(data)
 
     def reap(self) -> None:

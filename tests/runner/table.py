@@ -73,6 +73,7 @@ def select(rows: list[Row], name: str) -> list[Row]:
     if group := [row for row in rows if name in (row.tier, row.shard)]:
         return group
     within, _, test = name.rpartition(":")
+    test = test.removeprefix("./")
     found = [row for row in rows
              if f"/{row.test}".endswith(f"/{test}") and within in ("", row.tier, row.shard)]
     tests = sorted({row.test for row in found})
