@@ -337,6 +337,7 @@ claims_count_linearizable(const json_t *result, struct opportunities *o)
         o->of[PROPERTY_DOUBLE_ALLOCATION].by_model)
         return;
     if (reads->listed) {
+        free(n->reason);
         *n = *reads;
         n->reason = xstrdup(reads->reason ?: info->reason);
         n->remedy = reads->remedy ?: info->remedy;

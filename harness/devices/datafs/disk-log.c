@@ -230,7 +230,8 @@ disk_log_boot(struct disk_log *l, const char *directory,
 
     l->now_ns = clock_now_ns(clock_monotonic()) - l->begin.zero_ns;
     l->booting = true;
-    while (walk != NULL && l->begin.end == 0 && (f = fts_read(walk)) != NULL) {
+    /* glibc's fts_close() can leak unless fts_read() was called. */
+    while (walk != NULL && (f = fts_read(walk)) != NULL && l->begin.end == 0) {
         if (f->fts_level == 0 && f->fts_info == FTS_D)
             disk_log_add(l, &(struct disk_event){.kind = DISK_BOOT,
                                                  .file = f->fts_statp->st_ino});

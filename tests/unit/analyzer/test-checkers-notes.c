@@ -570,7 +570,7 @@ main(void)
     RUN(test_failure_outcome);
     RUN(test_mutations);
     RUN(test_any_number_of_error_texts);
-    json_decref(result);
     RUN(test_no_suspect_repeats_a_finding);
+    json_decref(result);
     return tap_done();
 }

@@ -909,6 +909,7 @@ test_summary_calls_no_found_anomaly_inapplicable(void)
     r.analysis = analysis;
     summary_render(&r, &out);
     CHECK(strstr(buf_text(&out), "lost_write is not applicable") == NULL);
+    report_release(&r);
 }
 
 /* ---- repro.sh ---- */
