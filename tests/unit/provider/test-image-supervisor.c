@@ -587,12 +587,31 @@ check_tree_crashes(struct fixture *f)
     CHECK_INT(crashes_logged(f), 3);
 }
 
+static bool
+is_reaped(void *pid)
+{
+    return kill(*(pid_t *)pid, 0) < 0;
+}
+
+/* The shim's scan may predate the tree. It reaps orphans between scans. */
+static bool
+scan_ends(struct fixture *f)
+{
+    struct clock *clock = clock_monotonic();
+    pid_t pid = sleeper(f, "orphan");
+
+    return pid > 0 && kill(pid, SIGKILL) == 0 &&
+           clock_poll(clock, clock_now_ns(clock) + 10 * NS_PER_S, 2 * NS_PER_MS,
+                      is_reaped, &pid);
+}
+
 /* The first crash shows that the shim has seen the tree. */
 static void
 check_tree_crash_reaped(struct fixture *f)
 {
     CHECK(tree_start(f, TREE));
-    CHECK(sleeper(f, "reaped") > 0);
+    CHECK(sleeper(f, "reaped") > 0 && sleeper(f, "child") > 0);
+    CHECK(scan_ends(f));
     CHECK(crash_is_logged(f, "child", "sleep", SIGSEGV));
     CHECK(crash_is_logged(f, "reaped", "sleep", SIGSEGV));
     CHECK(file_gets(f, "waited", ""));
