@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # 'make check-corpora [CORPORA=DIR]': every history with a known verdict.
-EXTRA_DIST += %D%/check-corpora
+EXTRA_DIST += %D%/check-corpora %D%/recorded.tsv
 CORPORA =
 .PHONY: check-corpora
 check-corpora: ordeal$(EXEEXT)
