@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <strings.h>
 
+#include "base/arena.h"
 #include "base/cleanup.h"
+#include "base/file.h"
 #include "base/output.h"
 
 static char output_given[PATH_MAX];
@@ -48,6 +52,48 @@ output_latest(const char *given, char **argv, int count)
     fprintf(stderr, "using the latest bundle: %s\n", real);
     argv[0] = path;
     return 1;
+}
+
+/* The lanes of a suite write below the suite's own directory. Returns what the
+ * user chose, without links; NULL if it does not exist. */
+static char *
+output_find_top(void)
+{
+    char *real = realpath(output_chosen(), NULL);
+
+    for (size_t i = real == NULL ? 0 : strlen(real); i-- > 0;)
+        if (fnmatch("/@(gates|hunts|shrinks|repeats|pins)/*[0-9]T[0-9]*Z*",
+                    real + i, FNM_EXTMATCH) == 0)
+            real[i] = '\0';
+    return real;
+}
+
+bool
+output_is_in(const char *dir)
+{
+    static const char *const signs[] = {
+        "gates/*/gate.json", "hunts/*/hunt.json", "latest/history.ordeal"};
+    CLEANUP_FREE char *real = realpath(dir, NULL), *top = output_find_top();
+    glob_t found;
+
+    for (size_t i = 0; i < ARRAY_LEN(signs); i++)
+        if (dir_glob(dir, signs[i], &found) == 0) {
+            globfree(&found);
+            return true;
+        }
+    return real != NULL && top != NULL && strcmp(real, top) == 0;
+}
+
+char *
+output_below(const char *dir)
+{
+    CLEANUP_FREE char *real = realpath(dir, NULL), *top = output_find_top();
+    size_t len = real == NULL ? 0 : strlen(real);
+
+    return len > 0 && top != NULL && strncmp(real, top, len) == 0 &&
+                   top[len] == '/'
+               ? xstrdup(top + len + 1)
+               : NULL;
 }
 
 bool

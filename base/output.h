@@ -17,6 +17,14 @@ const char *output_chosen(void);
  * it into argv[0], and names it on standard error. Returns the new count. */
 int output_latest(const char *given, char **argv, int count);
 
+/* Returns whether 'dir' is the output directory of this command or of an
+ * earlier one. */
+bool output_is_in(const char *dir);
+
+/* Returns the path from 'dir' to this command's output directory, or NULL if
+ * that lies elsewhere. The caller frees. */
+char *output_below(const char *dir);
+
 /* Returns whether that directory has an entry of this name for itself. */
 bool output_name_is_reserved(const char *name);
 

@@ -43,6 +43,7 @@ enum input_kind {
     INPUT_ARGUMENT, /* of a command */
     INPUT_USED,     /* below a path of 'uses', or a module */
     INPUT_MODULE, /* a script's directory, of which only packages are entered */
+    INPUT_LINK,   /* copied as a link, so its target's name is its content */
 };
 
 struct input {
@@ -58,7 +59,6 @@ struct input {
 struct inputs {
     struct arena *arena;
     const char *directory;
-    char output[PATH_MAX]; /* where this process writes bundles, or "" */
     struct input *files;
     size_t count, cap;
 };
@@ -116,39 +116,19 @@ inputs_is_log(const char *name, const struct stat *st)
 
 /* ---- directories ---- */
 
-/* A resumed gate may write elsewhere than its first start did, and the lanes of
- * a suite write below its own directory. */
-static bool
-inputs_holds_output(const struct inputs *in, const char *dir)
-{
-    CLEANUP_FREE char *real = realpath(dir, NULL);
-    size_t len = real == NULL ? 0 : strlen(real);
-    glob_t gates;
-
-    if (dir_glob(dir, "gates/*/gate.json", &gates) == 0 ||
-        dir_glob(dir, "hunts/*/hunt.json", &gates) == 0) {
-        globfree(&gates);
-        return true;
-    }
-    return len > 0 && strncmp(in->output, real, len) == 0 &&
-           (in->output[len] == '\0' ||
-            inputs_match("/@(gates|hunts|shrinks|repeats|pins)/*",
-                         in->output + len));
-}
-
 static bool
 inputs_wants_directory(const struct inputs *in, enum input_kind kind,
                        const char *path)
 {
     const char *name = basename(path);
 
-    if (inputs_match("@(.|..|__pycache__)", name))
+    if (inputs_match("@(.|..|.git|__pycache__)", name))
         return false;
     if (kind == INPUT_MODULE)
         return strcmp(name, "lib") == 0 ||
                path_exists(inputs_join(in, path, "__init__.py"));
-    return kind == INPUT_COPIED || !(inputs_match("@(.git|.*cache)", name) ||
-                                     inputs_holds_output(in, path));
+    return (kind == INPUT_COPIED || !inputs_match(".*cache", name)) &&
+           !output_is_in(path);
 }
 
 /* Returns whether a link in 'dir' leads to 'dir' or one of its ancestors. */
@@ -163,8 +143,7 @@ inputs_link_leads_up(const struct inputs *in, const char *dir, const char *link)
 }
 
 /* Adds the files below 'dir' whose names match. A path has at most one link to
- * a directory, so the walk ends. A link that is copied to the nodes stays a
- * link. */
+ * a directory, so the walk ends. */
 static void
 inputs_add_below(struct inputs *in, struct input dir, const char *pattern)
 {
@@ -181,10 +160,15 @@ inputs_add_below(struct inputs *in, struct input dir, const char *pattern)
         const char *path = inputs_locate(in, below.path);
         struct stat st;
 
-        if (lstat(path, &st) < 0)
+        /* In a submodule or a worktree, .git is a file. */
+        if (strcmp(e->d_name, ".git") == 0 || lstat(path, &st) < 0)
             continue;
-        if (S_ISLNK(st.st_mode)) {
-            if (dir.kind == INPUT_COPIED || stat(path, &st) < 0 ||
+        if (S_ISLNK(st.st_mode) && dir.kind == INPUT_COPIED) {
+            below.kind = INPUT_LINK;
+            if (!output_is_in(path))
+                inputs_add(in, below);
+        } else if (S_ISLNK(st.st_mode)) {
+            if (stat(path, &st) < 0 ||
                 (S_ISDIR(st.st_mode) &&
                  (dir.linked ||
                   inputs_link_leads_up(in, inputs_locate(in, dir.path), path))))
@@ -493,6 +477,15 @@ inputs_list_all(struct inputs *in)
     return arena_strdup(in->arena, buf_text(&out));
 }
 
+static struct digest
+inputs_hash_link(const char *path)
+{
+    char target[PATH_MAX];
+    ssize_t len = readlink(path, target, sizeof(target));
+
+    return len < 0 ? (struct digest){0} : digest_of(target, (size_t)len);
+}
+
 /* The same files share a cache, whatever else their definition says. */
 static void
 inputs_hash_files(struct inputs *in)
@@ -506,8 +499,12 @@ inputs_hash_files(struct inputs *in)
     first = inputs_locate(in, in->files[0].path);
     name = digest_of(first, strlen(first));
     hash_cache_open(&cache, name.hex);
-    for (struct input *f = in->files; f < in->files + in->count; f++)
-        f->digest = hash_cache_digest(&cache, inputs_locate(in, f->path));
+    for (struct input *f = in->files; f < in->files + in->count; f++) {
+        const char *path = inputs_locate(in, f->path);
+
+        f->digest = f->kind == INPUT_LINK ? inputs_hash_link(path)
+                                          : hash_cache_digest(&cache, path);
+    }
     hash_cache_close(&cache);
 }
 
@@ -536,8 +533,6 @@ inputs_hash(const json_t *params, struct arena *a)
     const json_t *knobs = json_object_get(params, KNOBS_KEY);
     struct input_hashes hashes;
 
-    if (realpath(output_chosen(), in.output) == NULL)
-        in.output[0] = '\0';
     inputs_add_paths(&in, definition);
     inputs_add_commands(&in, params);
     inputs_hash_files(&in);

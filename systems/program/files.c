@@ -21,6 +21,7 @@
 
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/output.h"
 #include "base/process.h"
 #include "base/text/redact.h"
 #include "systems/program/program.h"
@@ -192,17 +193,21 @@ program_unpack(const struct system_node *n, int archive, const char *options,
     return rc;
 }
 
-/* All that is in the directory, or the one file, into the directory 'to'. */
+/* Copies the one file, or all that is in the directory except Ordeal's output,
+ * into the directory 'to'. */
 int
 program_send(const struct system_node *n, const char *from, const char *to,
              struct error *err)
 {
     static const char script[] =
-        "[ ! -d \"$1\" ] || exec tar -C \"$1\" -cf \"$2\" .\n"
+        "[ ! -d \"$1\" ] || exec tar -C \"$1\" -cf \"$2\" "
+        "${3:+\"--exclude=./$3\"} .\n"
         "exec tar -C \"$(dirname \"$1\")\" -chf \"$2\" \"$(basename \"$1\")\"";
     CLEANUP_FREE char *path =
         xasprintf("%s/%s.tar", n->cluster->runtime_dir, service_node(n)->name);
-    const char *const argv[] = {"sh", "-c", script, "pack", from, path, NULL};
+    CLEANUP_FREE char *output = output_below(from);
+    const char *const argv[] = {"sh", "-c", script, "pack",
+                                from, path, output, NULL};
     CLEANUP_CLOSE int archive = -1;
 
     if (process_must(argv, PROGRAM_COPY_TIMEOUT_NS, err) < 0)

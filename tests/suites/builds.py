@@ -130,6 +130,36 @@ def test_so_is_a_linked_directory(w: World) -> None:
     change_and_resume(w, "uses: [../lib]", "../lib/link/store.so")
 
 
+def copy_whole_directory(w: World, where: str = ".") -> None:
+    definition = w.last(f"{where}/kv/system.yaml")
+    definition.write_text(definition.read_text().replace("server: server", "app: ."))
+
+
+def test_a_copied_link_is_part_of_the_build(w: World) -> None:
+    copy_whole_directory(w)
+    link = w.home / "kv/current"
+    for release in "v1", "v2":
+        w.append(f"kv/{release}/server", release)
+    link.symlink_to("v1")
+    two_rows(w)
+    w.run(ROWS, PASSED)
+    link.unlink()
+    link.symlink_to("v2")
+    resumed = w.run(f"gate --resume {w.last('runs/gates/*')}", VIOLATION, bugs=[bug(CRASH)])
+    assert "changed  current\n" in resumed.out
+
+
+def test_git_and_the_output_are_not_part_of_the_build(w: World) -> None:
+    for index, where in enumerate(["first", "second"], 1):
+        w.checkout(where)
+        copy_whole_directory(w, where)
+        w.append(f"{where}/kv/.git/index", where)
+        w.append(f"{where}/kv/submodule/.git", where)
+        w.suite(scenario("a", "kill"), scenario("b"), where=where)
+        w.run(f"{ROWS} --part {index}/2 -o kv/runs", PASSED, where=where)
+    merge(w, PASSED, dirs="first second")
+
+
 def test_declared_knobs_are_part_of_the_build_and_chosen_ones_are_not(w: World) -> None:
     definition = w.last("kv/system.yaml")
     text = definition.read_text().rstrip() + " {sync}\n"
