@@ -12,6 +12,7 @@
 #define ORDEAL_BASE_ERROR_H
 
 #include <stdarg.h>
+#include <stdbool.h>
 
 #include "base/cleanup.h"
 
@@ -24,11 +25,17 @@ enum error_kind {
 };
 
 #define ERROR_TEXT_MAX 512
+#define ERROR_PATH_MAX 160
 
 struct error {
     enum error_kind kind;
     int code; /* errno, or 0 */
     char text[ERROR_TEXT_MAX];
+    /* The keys that lead to the mistake in the user's file, outermost first.
+     * Each ends with a NUL. An item of a list has its index as its key. */
+    char path[ERROR_PATH_MAX];
+    unsigned path_size;
+    bool located; /* the text names that file already */
 };
 
 /* Sets the error.  Returns -1, so that 'return error_set(...)' reads well. */
@@ -41,5 +48,16 @@ int error_errno(struct error *err, enum error_kind kind, int code,
 
 /* Puts "context: " in front of what the error says.  Returns -1. */
 int error_wrap(struct error *err, const char *fmt, ...) PRINTF_LIKE(2, 3);
+
+/* Sets an ERROR_CONFIG whose path is 'key'.  These four return -1. */
+int error_key(struct error *err, const char *key, const char *fmt, ...)
+    PRINTF_LIKE(3, 4);
+
+/* Put a key or an index in front of the path.  The text stays. */
+int error_at(struct error *err, const char *key);
+int error_at_index(struct error *err, size_t index);
+
+/* Puts a key in front of both the path and the text. */
+int error_wrap_key(struct error *err, const char *key);
 
 #endif

@@ -7,6 +7,13 @@
 #define NODE_COUNT_MAX 32
 #define NODE_NAME_MAX 64
 
+/* A system.yaml is written by people: its lists and its services. */
+#define SYSTEM_LIST_MAX 32
+#define SYSTEM_SERVICES_MAX 8
+
+/* Ports of a node, besides that of its remote, that are dialed. */
+#define NODE_PORT_COUNT_MAX 31
+
 /* Each is a thread, a connection to each node, and often a program. */
 #define CLIENT_COUNT_MAX 1000
 

@@ -222,7 +222,6 @@ struct service {
     const char *new_file; /* ... the marker of the first start */
 };
 
-#define SYSTEM_SERVICES_MAX 8
 /* What users may write for the name of a service. */
 #define SERVICE_ALL "all"
 #define SERVICE_MAIN "main"

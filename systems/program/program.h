@@ -19,8 +19,6 @@
 /* Of which node's status a client is asked, instead of an operation. */
 #define PROGRAM_STATUS "status"
 
-#define SYSTEM_LIST_MAX 32 /* of each list of a description */
-
 /* Fills the instance from its parameters, which may be wrong: program_check()
  * reports that. */
 void program_describe(struct system *s, const char *name);

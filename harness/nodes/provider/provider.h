@@ -33,9 +33,6 @@
 #include "base/limits.h"
 #include "harness/nodes/remote/remote.h"
 
-/* Ports of a node, besides that of its remote, that are dialed. */
-#define NODE_PORT_COUNT_MAX 31
-
 struct node {
     char name[NODE_NAME_MAX];   /* "n1".. */
     unsigned index;             /* 0.. */
