@@ -140,6 +140,30 @@ def derived_gate(home: Home) -> list[str]:
         written_suite=(home.run("plan ./derived.yaml").returncode, 0))
 
 
+def gate_with_other_binary(home: Home) -> list[str]:
+    """It keeps its rows, and the interrupted one still switches a node's binary."""
+    old = home.stored("gate-versions/gates/*/gate.json")
+    status, gate = home.json("gate --resume last --output gate-versions --lanes 2")
+    return differences(
+        status=(status, 0), rows=(statuses(gate), dict.fromkeys(statuses(old), "passed")),
+        finished_rows=(seeds(gate["rows"][:2]), seeds(old["rows"][:2])),
+        switched=(gate["rows"][2]["attempts"][-1]["faults_confirmed"] > 0, True))
+
+
+def saved_state(home: Home) -> list[str]:
+    """Its scenario fails again, and its bug report has its data."""
+    issue = home.run("report state/latest --issue --output issue")
+    status = home.run("run state/latest/state/scenario.yaml --stop-on-violation").returncode
+    old, run = home.stored("state/latest/manifest.json"), home.stored("runs/latest/manifest.json")
+    return differences(
+        issue=(issue.returncode, 0), status=(status, 1),
+        names_its_data=(any("data.tar.gz" in open(path).read()
+                            for path in glob.glob(home.path + "/issue/*.md")), True),
+        same_finding=(old["findings"][0]["signature"] in
+                      [one.get(key) for one in run["findings"] for key in ("signature", "former")],
+                      True))
+
+
 def hunt(home: Home) -> list[str]:
     """It runs further trials, and keeps its known finding and its new one."""
     old = home.stored("hunt/hunts/*/hunt.json")
@@ -342,9 +366,12 @@ class Point(NamedTuple):
 NODES = ["local-nodes"]
 POINTS = [
     Point("a hunt is resumed", "home", NODES, hunt),
-    Point("known findings match by their signatures", "home", NODES, known_signatures),
-    Point("a gate that was killed is resumed", "home", NODES, killed_gate),
-    Point("a derived gate is resumed", "home", NODES, derived_gate),
+    Point("known findings match by their signatures", "home/signatures.yaml", NODES,
+          known_signatures),
+    Point("a gate that was killed is resumed", "home/suite.yaml", NODES, killed_gate),
+    Point("a derived gate is resumed", "home/derived.yaml", NODES, derived_gate),
+    Point("a gate with 'other_binary' is resumed", "home/versions", NODES, gate_with_other_binary),
+    Point("a saved state opens", "home/state.yaml", NODES + ["fuse"], saved_state),
     Point("a shrink is resumed", "home", NODES, shrink),
     Point("recorded file operations are replayed", "home", NODES + ["fuse"], crash_states),
     Point("histories keep their signatures and anomaly names", "findings.json", [], histories),

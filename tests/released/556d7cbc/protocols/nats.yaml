@@ -1,0 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
+name: mine
+start: exec mydb
+protocol: {name: nats, deduplicate: true}
