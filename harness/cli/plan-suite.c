@@ -5,12 +5,15 @@
 #include <string.h>
 
 #include "base/file.h"
+#include "base/log.h"
 #include "base/output.h"
 #include "base/print.h"
 #include "harness/cli/plan-suite.h"
 #include "harness/scenario/system-path.h"
 #include "harness/suites/gate/budget.h"
 #include "harness/suites/gate/derive.h"
+#include "harness/suites/gate/promises.h"
+#include "harness/suites/gate/results.h"
 #include "harness/suites/gate/state.h"
 #include "harness/suites/gate/suite-file.h"
 #include "harness/suites/jobs/lanes-auto.h"
@@ -84,6 +87,20 @@ plan_print_text(const struct gate_state *state, const char *basis,
                lanes == 1 ? "lane" : "lanes");
     if (!state->plan.scope.release)
         printf("\nSuite '%s' counts for no release.\n", state->plan.suite);
+}
+
+static void
+plan_warn_of_classes(const struct matrix *m, struct gate_state *state)
+{
+    CLEANUP(gate_verdict_plan_release) struct gate_verdict_plan p = {0};
+    struct gaps gaps = {0};
+
+    promises_begin_suite(state, m);
+    state->plan.scope.whole = m->derived;
+    p = gate_verdict_plan(state);
+    gaps_add_classes(&gaps, &p.plan);
+    for (size_t i = 0; i < gaps.count; i++)
+        log_warning("plan", "this gate cannot pass: %s", gaps.items[i].text);
 }
 
 /* The file has the rows that fit, with the windows that they got. */
@@ -185,6 +202,7 @@ plan_suite(const struct plan_suite *o, struct error *err)
     state = gate_state_new(&m, 0, 0);
     state->plan.calibration = c;
     total_ns = budget_simulate(state, o->budget_ns, lanes);
+    plan_warn_of_classes(&m, state);
     if (o->write != NULL)
         return plan_write(o->write, &m, state, basis, err);
     if (o->as_json)

@@ -5,7 +5,9 @@
 # 'min_nodes' and 'not_on' (a provider) say so where the fault itself cannot.
 # An entry without a duration lasts longer than a failover. None of them breaks
 # durability. Combined rows overlap the classes with 'background' and those
-# without it; a class with 'alone' never overlaps another.
+# without it; a class with 'alone' never overlaps another. A single node need
+# not survive a class with 'between_nodes'. A class has the entries under
+# 'if_declared' only if the system's 'tolerates' names it.
 crash:
   faults:
     - {fault: kill, target: primary}
@@ -14,6 +16,7 @@ crash:
     - {fault: kill, target: majority, duration: 1s, min_nodes: 3}
     - {fault: stop, target: one, timeout: 60s, duration: 1s}
 partition:
+  between_nodes: true
   background: true
   faults:
     - {fault: partition, target: primary, shape: isolate}
@@ -53,13 +56,18 @@ network:
     - {fault: net-duplicate, target: one, duplicate: 0.3, min_nodes: 2}
     - {fault: netem, target: one, delay: 200ms, jitter: 150ms, min_nodes: 2}
 disk:
-  hint: on local nodes, a hunt delays file operations instead (io-delay)
+  hint: local nodes delay file operations instead, if 'tolerates' names the class
   background: true
   faults:
     - {fault: disk-stall, target: primary, not_on: kubevirt}
     - {fault: disk-slow, target: one, delay: 100ms, not_on: kubevirt}
     - {fault: disk-stall, target: one, not_on: kubevirt}
     - {fault: fs-freeze, target: one}
+  # These cannot be proven on a system that writes no file.
+  if_declared:
+    - {fault: io-delay, target: primary}
+    - {fault: io-delay, target: one}
+    - {fault: io-delay, target: one, delay: 100ms}
 membership:
   alone: true
   faults:

@@ -321,6 +321,27 @@ def an_older_pass_never_covers_a_newer_failure_to_run(w: World, rng: Random) -> 
     w.run("merge runs --output merged", INFRA, INSUFFICIENT)
 
 
+@law
+def a_passing_gate_drops_no_declared_class(w: World, rng: Random) -> None:
+    classes = ["crash", *rng.sample(["pause", "partition", "power", "clock", "network", "disk"], 2),
+               *rng.choice([[], [], ["membership"]])]
+    system = w.last("kv/system.yaml")
+    system.write_text(system.read_text().replace("crash, pause, partition", ", ".join(classes)))
+    w.write("ssh.yaml", {"hosts": ["a.invalid", "b.invalid", "c.invalid"]} | rng.choice(
+        [{"data": "directory"}, {"allow": ["clock"], "power_off": "true", "power_on": "true"}]))
+    for provider in "local", "libvirt", "ssh", "kubevirt":
+        words = f"gate ./kv --provider {provider}"
+        gate = w.run(f"{words} {JSON}", PASSED, INSUFFICIENT)
+        cells = gate.json["promises"][0]["cells"]
+        held = {name for name in classes if cells[name]["state"] == "proven"}
+        assert (gate.status == PASSED) == (held == {*classes}), held
+        assert gate.json.get("untestable", {}).keys() == {*classes} - held
+        if gate.status != PASSED and provider == "ssh":
+            w.run(f"{words} --nemesis {','.join(sorted(held))}", PASSED)
+            w.run(f"{words} --part 1/1 --output part", PASSED)
+            w.run("merge part --output merged", INSUFFICIENT)
+
+
 # ---- time ----
 
 @law

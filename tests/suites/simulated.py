@@ -86,8 +86,9 @@ class World:
         """The keys change the world for this command. Its status must be one of those given."""
         self.write("world.yaml", self.keys | keys)
         environment = {name: value for name, value in os.environ.items()
-                       if name not in ("ORDEAL_OUTPUT", "ORDEAL_PROVIDER")}
+                       if name not in ("ORDEAL_OUTPUT", "ORDEAL_PROVIDER", "ORDEAL_KUBEVIRT")}
         environment |= {"ORDEAL_WORLD": f"{self.home}/world.yaml",
+                        "ORDEAL_SSH": f"{self.home}/ssh.yaml",
                         "ORDEAL_CACHE_DIR": f"{self.home}/cache"}
         done = subprocess.run([str(PROGRAM), *shlex.split(words)], cwd=self.home / where,
                               env=environment, stdin=subprocess.DEVNULL, capture_output=True,

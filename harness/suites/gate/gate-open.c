@@ -42,21 +42,6 @@ gate_load_known(struct gate *g, struct error *err)
                       err);
 }
 
-/* Rows with a class of faults are evidence for the promises of one system. */
-static void
-gate_begin_promises(struct gate *g, const struct matrix *m)
-{
-    CLEANUP(subject_release) struct subject subject = {0};
-    struct error ignored = {0}; /* each row is blocked for the same reason */
-    size_t i = 0;
-
-    while (i < m->row_count && m->rows[i].class == NULL)
-        i++;
-    if (i < m->row_count && m->target.system != NULL &&
-        subject_open(&subject, &m->target, &ignored) == 0)
-        promises_begin(g->state, &subject);
-}
-
 /* 'derived' is the suite if it was derived, else NULL. */
 static int
 gate_make_state(struct gate *g, const struct gate_options *o, json_t *derived,
@@ -73,7 +58,7 @@ gate_make_state(struct gate *g, const struct gate_options *o, json_t *derived,
     if (matrix_load(&options, &m, err) < 0)
         return -1;
     g->state = gate_state_new(&m, gate_seed(o, &m), g->opened_ns);
-    gate_begin_promises(g, &m);
+    promises_begin_suite(g->state, &m);
     plan = &g->state->plan;
     plan->budget_ns = o->budget_ns;
     plan->scope.whole = derived != NULL;

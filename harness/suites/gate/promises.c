@@ -48,6 +48,21 @@ promises_begin(struct gate_state *state, const struct subject *s)
             promises_add_cell(p, WALK_NAME, NULL);
     }
     state->plan.roles = subject_roles(s);
+    subject_list_untestable(s, &state->plan.untestable);
+}
+
+void
+promises_begin_suite(struct gate_state *state, const struct matrix *m)
+{
+    CLEANUP(subject_release) struct subject subject = {0};
+    struct error ignored = {0}; /* each row is blocked for the same reason */
+    size_t i = 0;
+
+    while (i < m->row_count && m->rows[i].class == NULL)
+        i++;
+    if (i < m->row_count && m->target.system != NULL &&
+        subject_open(&subject, &m->target, &ignored) == 0)
+        promises_begin(state, &subject);
 }
 
 /* ---- from the rows ---- */

@@ -24,6 +24,7 @@ gate_verdict_plan(const struct gate_state *state)
                  .strict = state->plan.strict,
                  .stalled = state->plan.calibration.stalled,
                  .roles = &state->plan.roles,
+                 .untestable = &state->plan.untestable,
                  .unfinished = (state->hunt != NULL && !state->hunt->done) ||
                                state->merged.incomplete ||
                                state->stale != NULL},

@@ -224,6 +224,8 @@ static const struct schema state_schema = SCHEMA(
     IN(plan, cwd), IN(plan, coverage), MEMBER(stale),
     MEMBER_AT("sources", plan.sources, .kind = SCHEMA_DICT,
               .schema = &named_text_schema, .sparse = true),
+    MEMBER_AT("untestable", plan.untestable, .kind = SCHEMA_DICT,
+              .schema = &named_text_schema, .sparse = true),
     CUSTOM("gaps", gaps, gaps), MEMBER(suspects),
     MEMBER_LIST(properties, exposure_item_schema),
     MEMBER_LIST(findings, finding_schema), MEMBER(unused_faults),

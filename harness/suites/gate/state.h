@@ -59,6 +59,7 @@ struct gate_plan {
     struct gate_pending *pending;   /* NULL once it is calibrated */
     struct calibration calibration; /* zeroed unless the suite is derived */
     struct gap_roles roles;
+    struct texts untestable; /* from subject_list_untestable() */
     char *fingerprint; /* of the target's system (ledger/builds.h), or NULL */
     char *cwd;         /* where it began, or NULL */
     struct texts sources; /* a digest for each suite or scenario file */

@@ -143,6 +143,22 @@ subject_check_entry(const struct subject *s, json_t *entry, struct error *err)
     return lack.kind == ERROR_NONE ? 0 : -1;
 }
 
+/* Without a list, a system tolerates all classes and has declared none. */
+static bool
+subject_declares(const struct subject *s, const char *class)
+{
+    const json_t *params = s->system->params;
+    bool named =
+        json_array_has(json_object_get(params, SUBJECT_TOLERATES), class);
+    const char *name;
+    json_t *role;
+
+    json_object_foreach (json_object_get(params, ROLES_KEY), name, role)
+        named |=
+            json_array_has(json_object_get(role, SUBJECT_TOLERATES), class);
+    return named && system_tolerates(s->system, class);
+}
+
 /* The first entry that needs no primary gives the reason for an empty class. */
 static void
 subject_filter_class(const struct subject *s, const char *name, json_t *class)
@@ -190,9 +206,44 @@ subject_find_faults(struct subject *s, struct error *err)
     s->classes = subject_table("derived/fault-classes", err);
     if (s->classes == NULL)
         return -1;
-    json_object_foreach (s->classes, name, class)
+    json_object_foreach (s->classes, name, class) {
+        if (subject_declares(s, name))
+            json_array_extend(json_object_get(class, "faults"),
+                              json_object_get(class, "if_declared"));
         subject_filter_class(s, name, class);
+    }
     return 0;
+}
+
+/* Returns whether some workload has a promise that the class could break. */
+static bool
+subject_is_exposed(const struct subject *s, const char *class)
+{
+    const char *name;
+    json_t *family;
+
+    if (s->target.node_count == 1 &&
+        json_is_true(json_get_path(s->classes, class, "between_nodes")))
+        return false;
+    json_object_foreach (s->families, name, family)
+        if (json_get_path(family, "exempt", class) == NULL)
+            return true;
+    return false;
+}
+
+void
+subject_list_untestable(const struct subject *s, struct texts *classes)
+{
+    const char *name;
+    json_t *class;
+
+    json_object_foreach (s->classes, name, class) {
+        const char *why = json_get_string(class, "untested");
+
+        if (why != NULL && subject_declares(s, name) &&
+            subject_is_exposed(s, name))
+            string_set(&DICT_PUT(*classes, name)->text, why);
+    }
 }
 
 const char *

@@ -69,6 +69,10 @@ bool subject_has_canary(const struct subject *s, const char *family);
 /* Returns why this host cannot inject a tolerated class, or NULL. */
 const char *subject_host_lack(const struct subject *s);
 
+/* Adds each class that 'tolerates' names and no row on these nodes can test,
+ * with the reason. */
+void subject_list_untestable(const struct subject *s, struct texts *classes);
+
 /* Returns the number of nodes that faults may hit. */
 unsigned subject_node_count(const struct subject *s);
 

@@ -69,6 +69,33 @@ gaps_add_promise(struct gaps *gaps, const struct exposure_item *item)
         gaps_add(gaps, GAP_PROMISE, true, line, "");
 }
 
+static bool
+gaps_has_row(const struct verdict_plan *plan, const char *class)
+{
+    for (size_t i = 0; i < plan->row_count; i++)
+        if (string_is(plan->rows[i].class, class) && plan->rows[i].blocking)
+            return true;
+    return false;
+}
+
+void
+gaps_add_classes(struct gaps *gaps, const struct verdict_plan *plan)
+{
+    size_t listed = 0;
+
+    if (plan->untestable == NULL || (!plan->whole && !plan->release))
+        return;
+    FOR_EACH (class, *plan->untestable) {
+        CLEANUP_FREE char *text =
+            xasprintf("'tolerates' has %.40s, which no row can test (--nemesis "
+                      "can leave it out): ",
+                      class->name);
+
+        if (!gaps_has_row(plan, class->name) && listed++ < GAPS_CLASSES_MAX)
+            gaps_add(gaps, GAP_PROMISE, true, text, class->text ?: "");
+    }
+}
+
 /* Returns a workload whose searches all ended as 'infra' although others ran,
  * or NULL. It has no properties, so no untested promise would name it. */
 static const char *
@@ -127,6 +154,7 @@ gaps_find(const struct ledger *l, const struct verdict_plan *plan,
         gaps_add(&gaps, GAP_HOST, true,
                  "not tested on this host (--nemesis can leave it out): ",
                  plan->blocked);
+    gaps_add_classes(&gaps, plan);
     if (broken != NULL && !plan->partial)
         gaps_add(&gaps, GAP_PROMISE, true,
                  "no trial had a verdict for the workload ", broken);

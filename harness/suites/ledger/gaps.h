@@ -14,6 +14,7 @@
 
 /* The reports list any further untested promises. */
 #define GAPS_PROMISES_MAX 3
+#define GAPS_CLASSES_MAX 12 /* more than there are classes of faults */
 
 struct verdict_plan;
 
@@ -25,7 +26,7 @@ struct gap {
 };
 
 struct gaps {
-    struct gap items[4 + NODE_COUNT_MAX + GAPS_PROMISES_MAX];
+    struct gap items[4 + NODE_COUNT_MAX + GAPS_PROMISES_MAX + GAPS_CLASSES_MAX];
     size_t count;
     bool unproven; /* one of them rules out a pass */
 };
@@ -39,6 +40,9 @@ struct gap_roles {
 /* 'counts' says for each trial whether it counts towards a pass. */
 struct gaps gaps_find(const struct ledger *l, const struct verdict_plan *plan,
                       const bool *counts);
+
+/* Adds each declared class that the plan owes and has no row for. */
+void gaps_add_classes(struct gaps *gaps, const struct verdict_plan *plan);
 
 /* Adds a promise that was never at risk, which rules out a pass. */
 void gaps_add_promise(struct gaps *gaps, const struct exposure_item *item);

@@ -14,6 +14,8 @@
  *    and no trial with a verdict had a confirmed one.
  * 5. Suspects change nothing, unless the plan is strict.
  * 6. It is 'insufficient' if a promise was never at risk (exposure.h).
+ * 7. A whole suite, or that of a release, is 'insufficient' if it has no row
+ *    for a class of faults that the system declares.
  *
  * Threads: any.
  */
@@ -59,6 +61,8 @@ struct verdict_plan {
     bool whole;          /* its rows are meant to reach every role */
     const char *blocked; /* why the host lacks a promised fault, or NULL */
     const struct gap_roles *roles; /* or NULL */
+    /* By declared class: why some provider cannot test it. May be NULL. */
+    const struct texts *untestable;
     bool strict; /* a suspect that is not known is a violation */
 };
 
