@@ -25,6 +25,7 @@ libordeal_base_a_SOURCES = \
 	%D%/host-load.c %D%/host-load.h \
 	%D%/id128.c %D%/id128.h \
 	%D%/json-get.h \
+	%D%/keys/check.c %D%/keys/keys.c %D%/keys/keys.h %D%/keys/table.c \
 	%D%/limits.h \
 	%D%/log.c %D%/log.h \
 	%D%/log-template.c %D%/log-template.h \

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include <assert.h>
+
+#include "base/clock.h"
+#include "base/json-get.h"
+#include "base/keys/keys.h"
+#include "base/text/quantity.h"
+
+const struct key *
+key_find(unsigned place, const char *name)
+{
+    FOR_EACH_KEY (k, place) {
+        if (strcmp(k->name, name) == 0)
+            return k;
+    }
+    return NULL;
+}
+
+const struct key *
+key_row(unsigned place, const char *name)
+{
+    const struct key *row_in_key_table = key_find(place, name);
+
+    assert(row_in_key_table != NULL);
+    return row_in_key_table;
+}
+
+unsigned
+key_nested_place(const struct key *k, const json_t *value)
+{
+    unsigned unmarked = 0;
+
+    for (const struct key_place *p = key_places; p->name != NULL; p++) {
+        if ((k->nested & p->place) == 0 || !json_is_object(value))
+            continue;
+        if (p->marker == NULL)
+            unmarked = p->place;
+        else if (json_object_get(value, p->marker) != NULL)
+            return p->place;
+    }
+    return unmarked;
+}
+
+/* ---- values ---- */
+
+const char *
+keys_text(const json_t *map, unsigned place, const char *name)
+{
+    return json_get_string_or(map, name, key_row(place, name)->fallback);
+}
+
+bool
+keys_flag(const json_t *map, unsigned place, const char *name)
+{
+    const char *fallback = key_row(place, name)->fallback ?: "false";
+    const json_t *value = json_object_get(map, name);
+
+    return value != NULL ? json_is_true(value) : strcmp(fallback, "true") == 0;
+}
+
+int64_t
+keys_whole(const json_t *map, unsigned place, const char *name)
+{
+    int64_t n = strtoll(key_row(place, name)->fallback ?: "0", NULL, 10);
+
+    quantity_whole(name, json_object_get(map, name), &n);
+    return n;
+}
+
+int64_t
+keys_duration_ns(const json_t *map, unsigned place, const char *name)
+{
+    int64_t ns;
+
+    return duration_parse(keys_text(map, place, name) ?: "", &ns) ? ns : 0;
+}
+
+/* ---- the walk ---- */
+
+static void
+keys_visit_value(const struct key_value *v,
+                 void (*visit)(const struct key_value *, void *), void *context)
+{
+    visit(v, context);
+    keys_visit(v->value, key_nested_place(v->key, v->value), visit, context);
+}
+
+void
+keys_visit(const json_t *map, unsigned place,
+           void (*visit)(const struct key_value *, void *), void *context)
+{
+    FOR_EACH_KEY (k, place) {
+        json_t *whole = json_object_get(map, k->name);
+        struct key_value v = {k, place, (json_t *)map, whole};
+        const char *name;
+        size_t i;
+
+        if (k->shape == KEY_LIST) {
+            json_array_foreach (whole, i, v.value)
+                keys_visit_value(&v, visit, context);
+        } else if (k->shape == KEY_NAMED) {
+            json_object_foreach (whole, name, v.value)
+                keys_visit_value(&v, visit, context);
+        } else if (whole != NULL) {
+            keys_visit_value(&v, visit, context);
+        }
+    }
+}

@@ -1,0 +1,468 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* After a change, 'make -C build schema' rewrites docs/schemas/system.json. */
+#include "config.h"
+
+#include "base/keys/keys.h"
+#include "base/limits.h"
+#include "base/program/remembers.h"
+
+#define AT_NODE (AT_TOP | AT_ROLE)
+#define AT_DAEMON (AT_NODE | AT_SERVICE)
+#define AT_FUNCTIONS (AT_DECLARED_WORKLOAD | AT_GENERATED_WORKLOAD)
+#define AT_OWN_WORKLOAD (AT_FUNCTIONS | AT_TEST_COMMAND)
+
+#define KEY_SECRET_TEXT (KEY_TEXT | KEY_EMPTY | KEY_MAP)
+#define KEY_RESPONSES (KEY_WHOLE | KEY_TEXT | KEY_MAP | KEY_ARRAY)
+#define KEY_ANY                                                                \
+    (KEY_FLAG | KEY_REAL | KEY_TEXT | KEY_EMPTY | KEY_MAP | KEY_ARRAY |        \
+     KEY_NULL)
+
+#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+const struct key_place key_places[] = {
+    {AT_TOP, "system", "at the top level", NULL},
+    {AT_ROLE, "role", "in a role", NULL},
+    {AT_SERVICE, "daemon", "in a service", NULL},
+    {AT_PROCESS, "process", "in a service with 'process'", "process"},
+    {AT_MEMBERS, "members", "in 'members'", NULL},
+    {AT_ACTION, "action", "in an action", NULL},
+    {AT_REMEMBERS, "remembers", "in 'remembers'", NULL},
+    {AT_PROTOCOL, "protocol", "in 'protocol'", NULL},
+    {AT_TLS, "tls", "in 'tls'", NULL},
+    {AT_STOCK_WORKLOAD, "stock_workload", "in a stock workload", NULL},
+    {AT_DECLARED_WORKLOAD, "workload", "in a workload with 'operations'", NULL},
+    {AT_GENERATED_WORKLOAD, "generated_workload",
+     "in a workload with 'generator'", "generator"},
+    {AT_TEST_COMMAND, "test_command", "in a workload with 'command'",
+     "command"},
+    {AT_OPERATION, "operation", "in an operation", NULL},
+    {AT_STEP, "step", "in a step of 'setup' or 'final'", NULL},
+    {AT_ARGUMENT, "drawn", "in an argument", NULL},
+    {AT_EACH, "each", "in a part of a command", "each"},
+    {AT_SECRET, "secret", "in a secret", "secret"},
+    {0},
+};
+
+const struct key key_table[] = {
+    /* ---- the top level ---- */
+    {"name", AT_TOP, KEY_TEXT, .flags = KEY_OWN_CHECK,
+     .help = "The system's name: lowercase letters, digits and '-'. Or the "
+             "name or path of another system, which this file changes."},
+    {"description", AT_TOP, KEY_TEXT, .flags = KEY_OWN_CHECK,
+     .help = "One line for 'ordeal list'."},
+    {"client", AT_TOP, KEY_TEXT | KEY_EMPTY, .build = KEY_BUILD_PROGRAM,
+     .flags = KEY_OWN_CHECK,
+     .help = "The command that runs the client program, on this host and in "
+             "this directory."},
+    {"protocol", AT_TOP, KEY_TEXT | KEY_MAP, .nested = AT_PROTOCOL,
+     .flags = KEY_OWN_CHECK,
+     .help = "One of Ordeal's clients instead of 'client': a name, or a map "
+             "with 'name' and options."},
+    {"capabilities", AT_TOP, KEY_TEXT, .shape = KEY_LIST,
+     .count_max = SYSTEM_LIST_MAX, .example = "[register]",
+     .help = "The stock workloads that the system can serve."},
+    {"workloads", AT_TOP, KEY_MAP, .shape = KEY_NAMED, .count_max = 64,
+     .nested = AT_OWN_WORKLOAD, .flags = KEY_OWN_ITEM_CHECK,
+     .help = "Your own workloads, checkers and test commands, by name."},
+    {"deletes", AT_TOP, KEY_FLAG,
+     .help =
+         "true: the client offers 'delete' in the workloads register and kv."},
+    {"remembers", AT_TOP, KEY_MAP, .nested = AT_REMEMBERS,
+     .example = "{for: 24h}",
+     .help = "Which idempotency keys the system keeps."},
+    {"promises", AT_TOP, KEY_WORD, .shape = KEY_LIST,
+     .count_max = SYSTEM_LIST_MAX,
+     .words = WORDS("remembers", "positions", "one_primary", "at_least_once",
+                    "eventual", "independent_workloads"),
+     .help = "remembers: operations are idempotent. positions: writes return a "
+             "log position. one_primary: one node serves. at_least_once: a "
+             "queue may redeliver. eventual: eventual consistency. "
+             "independent_workloads: each workload has its own data."},
+    {"isolation", AT_TOP, KEY_TEXT,
+     .words = WORDS("strict-serializable", "serializable", "snapshot-isolation",
+                    "repeatable-read", "prefix", "causal", "read-atomic",
+                    "read-committed", "read-uncommitted"),
+     .help = "The isolation level that transactions claim (default: "
+             "strict-serializable)."},
+    {"failover", AT_TOP, KEY_FLAG, .fallback = "true",
+     .help =
+         "false: by design no node takes over from a primary that is gone."},
+    {"recovery_s", AT_TOP, KEY_WHOLE, .min = 1, .max = 600, .fallback = "45",
+     .help = "The seconds that nodes may take to accept a write after the last "
+             "heal."},
+    {"nodes", AT_TOP, KEY_WHOLE, .min = 1, .max = NODE_COUNT_MAX,
+     .help = "The only number of nodes on which the system runs; 1 for a "
+             "server without peers."},
+    {"packages", AT_TOP, KEY_TEXT, .shape = KEY_LIST,
+     .count_max = SYSTEM_LIST_MAX,
+     .help = "Debian packages that nodes need. Local nodes use those of this "
+             "host."},
+    {"uses", AT_TOP, KEY_TEXT, .shape = KEY_LIST, .count_max = SYSTEM_LIST_MAX,
+     .build = KEY_BUILD_USED,
+     .help = "Further paths of this host that belong to the build, and Debian "
+             "packages that the guest of a deterministic run needs."},
+    {"roles", AT_TOP, KEY_MAP, .shape = KEY_NAMED, .nested = AT_ROLE,
+     .flags = KEY_OWN_ITEM_CHECK,
+     .help =
+         "Groups of nodes with their own count, programs and ports, by name."},
+    {"knobs", AT_TOP, KEY_TEXT | KEY_EMPTY | KEY_REAL | KEY_FLAG | KEY_ARRAY,
+     .shape = KEY_NAMED, .build = KEY_BUILD_NOTHING, .flags = KEY_OWN_CHECK,
+     .help = "Settings that a hunt varies, each with its values; the first is "
+             "the default. Commands use them as {NAME}."},
+    {"init", AT_TOP, KEY_COMMAND,
+     .help = "A command that runs once, on the first node, when all nodes "
+             "accept connections."},
+    {"timeouts", AT_TOP, KEY_TEXT, .shape = KEY_LIST, .flags = KEY_OWN_CHECK,
+     .help = "The knobs whose last value is a short timeout, which hunts on "
+             "local nodes use."},
+    {"fatal", AT_TOP, KEY_TEXT, .shape = KEY_LIST, .flags = KEY_OWN_CHECK,
+     .help = "Regular expressions: a log line that matches is a finding."},
+    {"ignore", AT_TOP, KEY_TEXT, .shape = KEY_LIST, .flags = KEY_OWN_CHECK,
+     .help = "Regular expressions: a crash report with a matching line is "
+             "ignored."},
+    {"exits", AT_TOP, KEY_WHOLE | KEY_TEXT, .shape = KEY_LIST,
+     .flags = KEY_OWN_CHECK,
+     .help = "Exit statuses and signals with which the daemon ends by design."},
+    {"directory", AT_TOP, KEY_TEXT, .build = KEY_BUILD_NOTHING,
+     .flags = KEY_OWN_CHECK,
+     .help = "Where the system's files are. Ordeal sets it to this file's "
+             "directory."},
+    {"memory_mib", AT_TOP, KEY_WHOLE, .min = 64, .max = 65536,
+     .fallback = "192", .help = "The memory of a virtual machine, in MiB."},
+    {"vcpus", AT_TOP, KEY_WHOLE, .min = 1, .max = 64, .fallback = "1",
+     .help = "The CPUs of a virtual machine."},
+    {"data_disk_mib", AT_TOP, KEY_WHOLE, .min = 16, .max = 65536,
+     .fallback = "256", .help = "The size of a node's data disk, in MiB."},
+
+    /* ---- a node: a role inherits these, and may replace them ---- */
+    {"binary", AT_NODE, KEY_PATH, .build = KEY_BUILD_COPIED,
+     .help = "Your program, or the directory of a release. Nodes have it first "
+             "in their PATH."},
+    {"other_binary", AT_NODE, KEY_PATH, .build = KEY_BUILD_COPIED,
+     .help = "Another version of 'binary', for the fault 'upgrade'."},
+    {"files", AT_NODE, KEY_PATH | KEY_EMPTY, .shape = KEY_NAMED,
+     .build = KEY_BUILD_COPIED, .example = "{/data/opt/my.conf: my.conf}",
+     .flags = KEY_MERGED,
+     .help = "Path on each node: file or directory beside this file. /data/opt "
+             "is the place for them."},
+    {"prepare", AT_NODE, KEY_COMMAND,
+     .help =
+         "A command that fills {data} once, for all nodes and for later runs."},
+    {"install", AT_NODE, KEY_COMMAND,
+     .help = "A command that runs once on each node, before its first start."},
+    {"setup", AT_NODE, KEY_COMMAND,
+     .help =
+         "A command that runs once on each node, right after its first start."},
+    {"version", AT_NODE, KEY_COMMAND,
+     .help = "A command that prints the system's version for the bundle."},
+    {"restart", AT_NODE, KEY_FLAG,
+     .help =
+         "true: a daemon that exits before all nodes serve is started again."},
+    {"peer_port", AT_NODE, KEY_WHOLE, .min = 1, .max = 65535,
+     .flags = KEY_OWN_CHECK,
+     .help = "The port between nodes (default: the first of 'ports')."},
+    {"status", AT_NODE, KEY_FLAG | KEY_WORD, .words = WORDS("serves"),
+     .help = "true: the client answers the function 'status'. serves: the "
+             "same, but it names no primary."},
+    {"services", AT_NODE, KEY_MAP, .shape = KEY_NAMED,
+     .count_max = SYSTEM_SERVICES_MAX - 1, .nested = AT_SERVICE | AT_PROCESS,
+     .flags = KEY_OWN_ITEM_CHECK,
+     .help = "Further daemons on the nodes, by name."},
+    {"members", AT_NODE, KEY_MAP, .nested = AT_MEMBERS,
+     .help = "The commands with which the fault 'member-replace' removes and "
+             "adds a member."},
+    {"actions", AT_NODE, KEY_COMMAND | KEY_MAP, .shape = KEY_NAMED,
+     .count_max = SYSTEM_LIST_MAX, .nested = AT_ACTION | AT_EACH,
+     .flags = KEY_MERGED,
+     .help = "Maintenance that must do no harm, by name: a command, or a map "
+             "with 'run'."},
+    {"tolerates", AT_NODE, KEY_TEXT, .shape = KEY_LIST, .flags = KEY_OWN_CHECK,
+     .help = "The fault classes that the promises survive (default: all)."},
+
+    /* ---- a daemon: the main service of a node, or a further one ---- */
+    {"start", AT_DAEMON, KEY_COMMAND,
+     .help = "The command that runs the daemon in the foreground. Begin the "
+             "last command with 'exec'."},
+    {"stop", AT_DAEMON, KEY_COMMAND,
+     .help = "A command that runs before the daemon gets SIGTERM."},
+    {"ports", AT_DAEMON, KEY_WHOLE, .shape = KEY_LIST, .min = 1, .max = 65535,
+     .count_max = NODE_PORT_COUNT_MAX, .example = "[7000]",
+     .help = "The ports that clients use, the main one first."},
+    {"data", AT_DAEMON, KEY_TEXT, .shape = KEY_LIST,
+     .count_max = SYSTEM_LIST_MAX,
+     .help =
+         "Files below {data} that file faults may damage, as shell patterns."},
+    {"env", AT_DAEMON,
+     KEY_TEXT | KEY_EMPTY | KEY_REAL | KEY_FLAG | KEY_NULL | KEY_MAP,
+     .shape = KEY_NAMED, .nested = AT_EACH | AT_SECRET,
+     .flags = KEY_MERGED | KEY_OWN_ITEM_CHECK,
+     .help = "Environment variables of all commands. A value takes templates, "
+             "or is {secret: VARIABLE}."},
+    {"image", AT_DAEMON, KEY_IMAGE | KEY_NULL,
+     .help = "A container image to run: an archive, an OCI layout, or a name "
+             "in a registry."},
+    {"entrypoint", AT_DAEMON, KEY_COMMAND | KEY_WHOLE | KEY_ARRAY | KEY_NULL,
+     .flags = KEY_OF_IMAGE | KEY_OWN_CHECK,
+     .help = "Replaces the image's ENTRYPOINT, and discards its CMD."},
+    {"command", AT_DAEMON, KEY_COMMAND | KEY_WHOLE | KEY_ARRAY | KEY_NULL,
+     .flags = KEY_OF_IMAGE | KEY_OWN_CHECK,
+     .help = "Replaces the image's CMD."},
+    {"user", AT_DAEMON, KEY_TEXT | KEY_WHOLE, .flags = KEY_OF_IMAGE,
+     .help = "The container's USER or USER:GROUP."},
+    {"volumes", AT_DAEMON, KEY_TEXT | KEY_ARRAY | KEY_MAP, .shape = KEY_LIST,
+     .nested = AT_EACH, .flags = KEY_OF_IMAGE,
+     .help = "Mounts of the container: /PATH, NAME:/PATH or "
+             "/ON/THE/NODE:/PATH, with or without :ro."},
+    {"working_dir", AT_DAEMON, KEY_TEXT, .flags = KEY_OF_IMAGE,
+     .help = "Replaces the image's WORKDIR."},
+    {"hostname", AT_DAEMON, KEY_COMMAND, .flags = KEY_OF_IMAGE | KEY_OWN_CHECK,
+     .help = "The container's host name (default: the node's name)."},
+    {"stop_signal", AT_DAEMON, KEY_TEXT, .example = "SIGINT",
+     .flags = KEY_OF_IMAGE, .help = "Replaces the image's STOPSIGNAL."},
+
+    /* ---- the place of a role in the cluster ---- */
+    {"count", AT_ROLE, KEY_WHOLE, .min = 1, .max = NODE_COUNT_MAX,
+     .fallback = "1", .help = "The role's number of nodes."},
+    {"after", AT_ROLE, KEY_TEXT, .shape = KEY_LIST,
+     .help = "Roles that must serve before this one starts."},
+    {"clients", AT_ROLE, KEY_FLAG,
+     .help = "true: operations go to these nodes."},
+    {"helper", AT_ROLE, KEY_FLAG, .help = "true: no fault hits these nodes."},
+    {"job", AT_ROLE, KEY_FLAG,
+     .help =
+         "true: a helper that runs its image or its 'setup' once, to its end."},
+    {"aliases", AT_ROLE, KEY_TEXT, .shape = KEY_LIST,
+     .count_max = SYSTEM_LIST_MAX,
+     .help = "Further host names of its first node; one that ends with "
+             "{role_number} is for each node."},
+    {"group", AT_ROLE, KEY_TEXT,
+     .help = "Roles with the same group replicate one another, and have one "
+             "primary."},
+    {"init", AT_ROLE, KEY_COMMAND,
+     .help = "A command that runs once, on the role's first node, when its "
+             "nodes accept connections."},
+
+    /* ---- further services ---- */
+    {"nodes", AT_SERVICE | AT_PROCESS, KEY_TEXT, .shape = KEY_LIST,
+     .example = "[n1, n2]",
+     .help = "The nodes on which it runs (default: all)."},
+    {"hit_by_default", AT_SERVICE, KEY_FLAG,
+     .help = "true: kill, stop and pause without a 'service' hit it too."},
+    {"process", AT_PROCESS, KEY_TEXT,
+     .help = "Instead of 'start': the name of a process that the main service "
+             "starts, as 'ps -o comm' shows it."},
+
+    /* ---- members ---- */
+    {"list", AT_MEMBERS, KEY_COMMAND, .flags = KEY_REQUIRED,
+     .help = "Prints the name or address of each member."},
+    {"remove", AT_MEMBERS, KEY_COMMAND, .flags = KEY_REQUIRED,
+     .help = "Removes {member}; runs on a remaining member."},
+    {"add", AT_MEMBERS, KEY_COMMAND,
+     .help = "Adds {member}; runs on a remaining member."},
+    {"join", AT_MEMBERS, KEY_COMMAND,
+     .help = "Prepares the first start of the new member; runs on it."},
+    {"stop_first", AT_MEMBERS, KEY_FLAG,
+     .help = "true: the daemon stops before 'remove'."},
+    {"start_first", AT_MEMBERS, KEY_FLAG,
+     .help = "true: the daemon starts before 'add'."},
+    {"exits", AT_MEMBERS, KEY_WHOLE, .shape = KEY_LIST, .min = 1, .max = 255,
+     .count_max = SYSTEM_LIST_MAX,
+     .help = "Exit statuses with which a removed daemon may end."},
+
+    /* ---- actions ---- */
+    {"run", AT_ACTION, KEY_COMMAND, .flags = KEY_REQUIRED,
+     .help = "The command. It exits with 0 if the action took place."},
+    {"target", AT_ACTION, KEY_WORD,
+     .words = WORDS("one", "primary", "one-backup", "all"), .fallback = "one",
+     .help = "Where a hunt runs it."},
+    {"timeout", AT_ACTION, KEY_DURATION, .min = 1, .max = 600,
+     .fallback = "30s", .help = "The time limit of the command."},
+    {"except", AT_ACTION, KEY_TEXT, .shape = KEY_LIST,
+     .flags = KEY_OWN_ITEM_CHECK,
+     .help = "Workloads with which a hunt does not run it."},
+
+    /* ---- remembers ---- */
+    {"for", AT_REMEMBERS, KEY_DURATION | KEY_WORD, .words = WORDS("forever"),
+     .example = "24h",
+     .help = "How long a key is kept: a duration, or forever."},
+    {"requests", AT_REMEMBERS, KEY_WHOLE, .min = 1, .max = 1000000000,
+     .help = "The number of most recent mutations whose keys are kept."},
+    {"requests_per_client", AT_REMEMBERS, KEY_WHOLE, .min = 1,
+     .max = 1000000000,
+     .help = "The number of each client's most recent mutations whose keys are "
+             "kept."},
+    {"same", AT_REMEMBERS, KEY_TEXT, .shape = KEY_LIST,
+     .count_max = REMEMBERS_LIST_MAX, .example = "[value]",
+     .help = "The result fields that a retry must repeat."},
+    {"functions", AT_REMEMBERS, KEY_TEXT, .shape = KEY_LIST,
+     .count_max = REMEMBERS_LIST_MAX, .example = "[add]",
+     .help = "The mutations that are deduplicated."},
+    {"reuse", AT_REMEMBERS, KEY_WORD, .words = WORDS("refused", "replayed"),
+     .help = "What a key with different arguments gets."},
+
+    /* ---- options: protocols.yaml has each protocol's, with defaults ---- */
+    {"name", AT_PROTOCOL, KEY_TEXT,
+     .help =
+         "The protocol. A file that changes another system may leave it out."},
+    {"tls", AT_PROTOCOL, KEY_FLAG | KEY_MAP, .nested = AT_TLS,
+     .help = "true, or a map with the files 'ca', 'cert' and 'key', and the "
+             "'name' that certificates must have."},
+    {"user", AT_PROTOCOL, KEY_SECRET_TEXT, .nested = AT_SECRET,
+     .help = "The user name."},
+    {"password", AT_PROTOCOL, KEY_SECRET_TEXT, .nested = AT_SECRET,
+     .help = "The password; may be {secret: VARIABLE}."},
+    {"database", AT_PROTOCOL, KEY_SECRET_TEXT, .nested = AT_SECRET,
+     .help = "The database."},
+    {"prefix", AT_PROTOCOL, KEY_SECRET_TEXT, .nested = AT_SECRET,
+     .help = "The prefix of the client's tables."},
+    {"isolation", AT_PROTOCOL, KEY_TEXT,
+     .help = "The level that transactions ask for, and are checked at."},
+    {"topology", AT_PROTOCOL, KEY_TEXT,
+     .help = "Which nodes get operations: single-primary; multi-primary "
+             "(postgres, mysql), cluster (redis) or routers (mongodb)."},
+    {"append", AT_PROTOCOL, KEY_TEXT,
+     .help =
+         "read-modify-write: a transaction reads a list and writes it back."},
+    {"wait", AT_PROTOCOL, KEY_WHOLE,
+     .help = "The replicas that WAIT must confirm after each write."},
+    {"shard_slots", AT_PROTOCOL, KEY_ARRAY,
+     .help = "Slots that never migrate, which then name the shards."},
+    {"auth_database", AT_PROTOCOL, KEY_SECRET_TEXT, .nested = AT_SECRET,
+     .help = "The database that has the user."},
+    {"write_concern", AT_PROTOCOL, KEY_SECRET_TEXT | KEY_WHOLE,
+     .nested = AT_SECRET, .help = "majority, a number or a tag."},
+    {"read_concern", AT_PROTOCOL, KEY_TEXT,
+     .help = "The read concern. The check stays the same."},
+    {"access_key", AT_PROTOCOL, KEY_SECRET_TEXT, .nested = AT_SECRET,
+     .help = "Without it, requests are unsigned."},
+    {"secret_key", AT_PROTOCOL, KEY_SECRET_TEXT, .nested = AT_SECRET,
+     .help = "The secret key; may be {secret: VARIABLE}."},
+    {"bucket", AT_PROTOCOL, KEY_SECRET_TEXT, .nested = AT_SECRET,
+     .help = "The bucket, which the client creates."},
+    {"region", AT_PROTOCOL, KEY_SECRET_TEXT, .nested = AT_SECRET,
+     .help = "The region in signatures."},
+    {"token", AT_PROTOCOL, KEY_SECRET_TEXT, .nested = AT_SECRET,
+     .help = "The authentication token; may be {secret: VARIABLE}."},
+    {"stream", AT_PROTOCOL, KEY_SECRET_TEXT, .nested = AT_SECRET,
+     .help = "The JetStream stream."},
+    {"create", AT_PROTOCOL, KEY_FLAG,
+     .help = "false: the stream exists already."},
+    {"cas", AT_PROTOCOL, KEY_FLAG,
+     .help = "false: the server has no conditional PUT (default: true)."},
+    {"sync", AT_PROTOCOL, KEY_FLAG,
+     .help = "A sync before each read (default: true)."},
+    {"vhost", AT_PROTOCOL, KEY_SECRET_TEXT, .nested = AT_SECRET,
+     .help = "The virtual host."},
+    {"queue_type", AT_PROTOCOL, KEY_TEXT,
+     .help = "The type of the client's queues."},
+    {"headers", AT_PROTOCOL, KEY_SECRET_TEXT | KEY_REAL | KEY_FLAG,
+     .shape = KEY_NAMED, .nested = AT_SECRET, .flags = KEY_OWN_ITEM_CHECK,
+     .help = "Headers of all requests; values may be {secret: VARIABLE}."},
+    {"deduplicate", AT_PROTOCOL, KEY_FLAG,
+     .help = "true: writes carry the server's kind of idempotency key, and "
+             "Ordeal retries them."},
+    {"duplicate", AT_PROTOCOL, KEY_RESPONSES, .flags = KEY_OWN_CHECK,
+     .help =
+         "The HTTP responses that mean that a request was executed before."},
+    {"in_progress", AT_PROTOCOL, KEY_RESPONSES, .flags = KEY_OWN_CHECK,
+     .help = "The HTTP responses that mean that the first request with this "
+             "key is still in progress."},
+    {"reused", AT_PROTOCOL, KEY_RESPONSES, .flags = KEY_OWN_CHECK,
+     .help = "The HTTP responses that mean that the key was used with other "
+             "arguments."},
+    {"requests", AT_PROTOCOL, KEY_MAP,
+     .help = "For each workload, the HTTP request of each function."},
+    {"status", AT_PROTOCOL, KEY_MAP,
+     .help = "The HTTP request of the function 'status'."},
+    {"ca", AT_TLS, KEY_PATH, .build = KEY_BUILD_CREDENTIAL,
+     .flags = KEY_OWN_CHECK,
+     .help = "The certificates of the authorities that the client trusts."},
+    {"cert", AT_TLS, KEY_PATH, .build = KEY_BUILD_CREDENTIAL,
+     .flags = KEY_OWN_CHECK, .help = "The client's certificate."},
+    {"key", AT_TLS, KEY_PATH, .build = KEY_BUILD_CREDENTIAL,
+     .flags = KEY_OWN_CHECK, .help = "The client's private key."},
+    {"name", AT_TLS, KEY_TEXT, .flags = KEY_OWN_CHECK,
+     .help = "The name that the servers' certificates must have."},
+
+    /* ---- workloads ---- */
+    {"description", AT_OWN_WORKLOAD, KEY_TEXT,
+     .help = "The promise that it tests."},
+    {"operations", AT_DECLARED_WORKLOAD, KEY_MAP | KEY_NULL, .shape = KEY_NAMED,
+     .nested = AT_OPERATION,
+     .help = "The functions that clients call, by name."},
+    {"setup", AT_DECLARED_WORKLOAD, KEY_MAP, .shape = KEY_LIST,
+     .nested = AT_STEP, .example = "[{function: open}]",
+     .help = "With 'operations': what runs before the load."},
+    {"final", AT_DECLARED_WORKLOAD, KEY_MAP, .shape = KEY_LIST,
+     .nested = AT_STEP, .example = "[{function: read}]",
+     .help = "With 'operations': the final reads."},
+    {"generator", AT_GENERATED_WORKLOAD, KEY_TEXT, .build = KEY_BUILD_PROGRAM,
+     .help = "Instead of 'operations': the command of a generator program."},
+    {"command", AT_TEST_COMMAND, KEY_COMMAND, .build = KEY_BUILD_TEST,
+     .help = "Instead of 'operations': a test command, which runs again and "
+             "again under faults."},
+    {"checker", AT_FUNCTIONS | AT_STOCK_WORKLOAD, KEY_TEXT,
+     .build = KEY_BUILD_PROGRAM,
+     .help = "The command of a checker program, which reads the history."},
+    {"model", AT_FUNCTIONS, KEY_TEXT,
+     .help = "A stock model that checks the history, or none."},
+    {"params", AT_FUNCTIONS | AT_STOCK_WORKLOAD, KEY_MAP,
+     .help = "Defaults of the workload's parameters."},
+    {"canary", AT_FUNCTIONS, KEY_MAP | KEY_FLAG, .flags = KEY_OWN_CHECK,
+     .help = "How a gate breaks the promise to test the checker: a 'tamper', "
+             "or false for no canary."},
+    {"timeout", AT_OWN_WORKLOAD | AT_STOCK_WORKLOAD, KEY_DURATION, .min = 0,
+     .max = 86400,
+     .help = "The time limit of the checker, the command or one response of "
+             "the generator."},
+    {"parallel", AT_TEST_COMMAND, KEY_WHOLE, .min = 1, .max = CLIENT_COUNT_MAX,
+     .help = "With 'command': how many runs at a time."},
+    {"inconclusive", AT_TEST_COMMAND, KEY_WHOLE, .shape = KEY_LIST, .min = 1,
+     .max = 255,
+     .help = "With 'command': exit statuses that mean that the cluster was "
+             "unavailable."},
+    {"image", AT_TEST_COMMAND, KEY_IMAGE,
+     .help = "With 'command': the container image in which it runs."},
+    {"directory", AT_OWN_WORKLOAD | AT_STOCK_WORKLOAD, KEY_TEXT,
+     .build = KEY_BUILD_NOTHING,
+     .help = "Where its programs run (default: beside this file)."},
+    {"weight", AT_OPERATION, KEY_WHOLE, .min = 0, .max = 1000, .fallback = "1",
+     .help = "Its share of the mix."},
+    {"mutation", AT_OPERATION, KEY_FLAG, .help = "false: it only reads."},
+    {"args", AT_OPERATION, KEY_ANY, .shape = KEY_NAMED, .nested = AT_ARGUMENT,
+     .flags = KEY_OWN_ITEM_CHECK,
+     .help = "Its arguments: constants, or maps that say how they are drawn."},
+    {"function", AT_STEP, KEY_TEXT, .flags = KEY_REQUIRED,
+     .help = "The function that the client gets."},
+    {"args", AT_STEP, KEY_ANY, .shape = KEY_NAMED, .nested = AT_ARGUMENT,
+     .flags = KEY_OWN_ITEM_CHECK,
+     .help = "Its arguments. Each combination of their values runs."},
+    {"range", AT_ARGUMENT, KEY_REAL, .shape = KEY_LIST, .flags = KEY_OWN_CHECK,
+     .help = "[LOW, HIGH]: one of these integers."},
+    {"choice", AT_ARGUMENT, KEY_ANY, .shape = KEY_LIST, .nested = AT_ARGUMENT,
+     .flags = KEY_OWN_CHECK, .help = "One of these values."},
+    {"unique", AT_ARGUMENT, KEY_FLAG, .flags = KEY_OWN_CHECK,
+     .help = "An integer that no other operation gets."},
+    {"from", AT_ARGUMENT, KEY_TEXT, .flags = KEY_OWN_CHECK,
+     .help = "FUNCTION.KEY: an argument or result of an earlier operation."},
+    {"map", AT_ARGUMENT, KEY_ANY, .shape = KEY_NAMED, .nested = AT_ARGUMENT,
+     .flags = KEY_OWN_ITEM_CHECK, .help = "A map of arguments."},
+    {"prefix", AT_ARGUMENT, KEY_TEXT | KEY_EMPTY,
+     .help = "Beside 'range' or 'unique': makes the integer a string with this "
+             "prefix."},
+
+    /* ---- templates and secrets ---- */
+    {"each", AT_EACH, KEY_COMMAND, .flags = KEY_REQUIRED,
+     .help = "Text that is repeated for every node, with that node's {node} "
+             "and {address}."},
+    {"by", AT_EACH, KEY_TEXT | KEY_EMPTY,
+     .help = "What joins the parts (default: a space)."},
+    {"role", AT_EACH, KEY_TEXT | KEY_ARRAY,
+     .help = "Only the nodes of this role, or of these roles."},
+    {"secret", AT_SECRET, KEY_TEXT, .flags = KEY_OWN_CHECK | KEY_REQUIRED,
+     .help = "The variable in Ordeal's environment that has the value."},
+    {"file", AT_SECRET, KEY_PATH, .build = KEY_BUILD_CREDENTIAL,
+     .flags = KEY_OWN_CHECK,
+     .help = "The file that has it instead, such as .env."},
+    {0},
+};
