@@ -13,6 +13,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from pathlib import Path
 from typing import Any, Callable, NamedTuple
 
 Json = dict[str, Any]
@@ -151,14 +152,13 @@ def gate_with_other_binary(home: Home) -> list[str]:
 
 
 def saved_state(home: Home) -> list[str]:
-    """Its scenario fails again, and its bug report has its data."""
+    """Its scenario fails again, and its bug report has its script."""
     issue = home.run("report state/latest --issue --output issue")
     status = home.run("run state/latest/state/scenario.yaml --stop-on-violation").returncode
     old, run = home.stored("state/latest/manifest.json"), home.stored("runs/latest/manifest.json")
     return differences(
         issue=(issue.returncode, 0), status=(status, 1),
-        names_its_data=(any("data.tar.gz" in open(path).read()
-                            for path in glob.glob(home.path + "/issue/*.md")), True),
+        has_its_script=("restart.sh" in Path(home.path, "issue.md").read_text(), True),
         same_finding=(old["findings"][0]["signature"] in
                       [one.get(key) for one in run["findings"] for key in ("signature", "former")],
                       True))
