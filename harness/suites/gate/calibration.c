@@ -241,6 +241,7 @@ calibration_run(const struct subject *s, struct pool *pool, bool again,
                                 .job = {.purpose = PURPOSE_CALIBRATION,
                                         .definition = scenario,
                                         .output = output,
+                                        .target.provider = s->target.provider,
                                         .target.uri = s->target.uri}};
     const char *why = "no operation succeeded";
 
