@@ -20,6 +20,7 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/page/excerpt.c \
 	%D%/page/fault-moments.c \
 	%D%/page/figures.c %D%/page/figures.h \
+	%D%/page/gate-tables.c %D%/page/gate-tables.h \
 	%D%/page/html.c %D%/page/html.h \
 	%D%/page/ladder.c %D%/page/ladder.h \
 	%D%/page/logs.c \

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include <fnmatch.h>
-
 #include "artifacts/never-ran.h"
 #include "artifacts/suspects.h"
 #include "base/arena.h"
@@ -65,10 +63,7 @@ never_ran_put_knobs(struct buf *out, const json_t *state, const char *before,
             xasprintf("%s=%s", name, json_string_value(value) ?: other);
 
         buf_puts(&words, words.len == 0 ? "--knob " : " --knob ");
-        if (fnmatch("*[![:alnum:]_=.,:/-]*", word, 0) == 0)
-            text_shell(&words, word);
-        else
-            buf_puts(&words, word);
+        text_shell_word(&words, word);
     }
     if (words.len == 0)
         return;

@@ -9,4 +9,8 @@
 /* Data that ships: "scenarios/x.yaml".  The caller frees. */
 char *paths_data(const char *relative);
 
+/* Returns the relative path from the directory 'from' to 'to', or NULL if
+ * either does not exist. The caller frees. */
+char *path_between(const char *from, const char *to);
+
 #endif

@@ -64,7 +64,10 @@ hunt_finding_html(const json_t *hunt, const json_t *finding,
     buf_printf(out, "<h2 id=\"finding-%" PRId64 "\">%s %" PRId64 ": ", number,
                known ? "Known finding" : "Finding", number);
     html_put(out, "", json_get_text(finding, "title"), "</h2>\n");
-    hunt_draw_timeline(finding, manifest, out);
+    picture_draw_finding(
+        manifest, json_get_text(finding, "lead"),
+        json_get_text(finding, "checker"),
+        "The faults of the trial that found it, before shrinking.", out);
     buf_printf(out, "<dl%s>\n", known ? "" : " class=\"card\"");
     hunt_facts_markup(hunt_report_finding(hunt, finding), hunt_as_list, out);
     buf_puts(out, "</dl>\n");
@@ -72,6 +75,19 @@ hunt_finding_html(const json_t *hunt, const json_t *finding,
         buf_printf(out,
                    "<p><a href=\"%s%s%s\">The report of this run</a></p>\n",
                    at->before, json_get_text(finding, "bundle"), at->after);
+}
+
+void
+hunt_report_findings(const json_t *hunt, const struct hunt_location *at,
+                     struct buf *out)
+{
+    json_t *item;
+    size_t i;
+
+    for (int known = 0; known < 2; known++)
+        json_array_foreach (json_object_get(hunt, "findings"), i, item)
+            if ((json_object_get(item, "known") != NULL) == known)
+                hunt_finding_html(hunt, item, at, out);
 }
 
 void
@@ -100,10 +116,7 @@ hunt_report_body(const json_t *hunt, const struct hunt_location *at,
     text_xml(out, json_get_text(hunt, "provider"));
     never_ran_put_knobs(out, hunt, " and ", text_xml);
     buf_puts(out, "</span></p>\n");
-    for (int known = 0; known < 2; known++)
-        json_array_foreach (json_object_get(hunt, "findings"), i, item)
-            if ((json_object_get(item, "known") != NULL) == known)
-                hunt_finding_html(hunt, item, at, out);
+    hunt_report_findings(hunt, at, out);
     suspects_html(out, json_object_get(hunt, "suspects"));
     html_untested(out, "<h2>Not tested</h2>\n", hunt);
     hunt_draw_crash_points(hunt, out);
@@ -129,23 +142,16 @@ hunt_report_body(const json_t *hunt, const struct hunt_location *at,
 void
 hunt_report_html(const json_t *hunt, struct buf *out)
 {
-    buf_puts(out,
-             "<!DOCTYPE html>\n<html lang=\"en\"><head><meta "
-             "charset=\"utf-8\"><meta name=\"viewport\" "
-             "content=\"width=device-width,initial-scale=1\">\n<meta "
-             "http-equiv=\"Content-Security-Policy\" content=\"default-src "
-             "'none'; style-src 'unsafe-inline'\">\n<title>Hunt of ");
-    text_xml(out, json_get_text(hunt, "system"));
-    buf_printf(out,
-               "</title><style>%s</style></head><body><main>\n<h1>Hunt of ",
-               page_parts.page_css);
-    text_xml(out, json_get_text(hunt, "system"));
-    buf_puts(out, "</h1>\n");
+    CLEANUP_FREE char *title =
+        xasprintf("Hunt of %s", json_get_text(hunt, "system"));
+
+    html_begin(out, title);
+    html_put(out, "<h1>", title, "</h1>\n");
     hunt_report_body(hunt,
                      &(struct hunt_location){json_get_text(hunt, "directory"),
                                              "", "/" PAGE_FILE},
                      out);
-    buf_puts(out, "</main></body></html>\n");
+    buf_puts(out, HTML_END);
 }
 
 /* 'element' NULL: the case passed. Takes the facts. */

@@ -369,16 +369,15 @@ timeline_draw_violation(struct buf *out, const struct finding_timeline *t,
 }
 
 void
-hunt_draw_timeline(const json_t *finding, const json_t *manifest,
-                   struct buf *out)
+picture_draw_finding(const json_t *manifest, const char *signature,
+                     const char *checker, const char *caption, struct buf *out)
 {
     CLEANUP(buf_release) struct buf lanes = {.max = out->max};
-    const json_t *lead =
-        json_array_find(json_object_get(manifest, "findings"), "signature",
-                        json_get_text(finding, "lead"));
-    struct finding_timeline t = {.diagnosis = diagnosis_of_finding(
-                                     json_object_get(manifest, "diagnosis"),
-                                     lead, json_get_text(finding, "checker"))};
+    const json_t *lead = json_array_find(json_object_get(manifest, "findings"),
+                                         "signature", signature);
+    struct finding_timeline t = {
+        .diagnosis = diagnosis_of_finding(
+            json_object_get(manifest, "diagnosis"), lead, checker)};
     double y = PICTURE_ROW;
 
     if (t.diagnosis == NULL)
@@ -391,15 +390,13 @@ hunt_draw_timeline(const json_t *finding, const json_t *manifest,
         axis_draw(out, t.axis, y);
         buf_puts(out, buf_text(&lanes));
         timeline_draw_violation(out, &t, y);
-        buf_printf(
-            out, PICTURE_END "<p class=\"dim\">%s%s</p>\n",
-            t.faults.count == 0
-                ? "No fault came before the violation."
-                : "The faults of the trial that found it, before shrinking.",
-            json_get_path(t.diagnosis, "fault", "id") != NULL &&
-                    !json_get_bool(t.diagnosis, "failover")
-                ? " The likely cause has a bold border."
-                : "");
+        buf_printf(out, PICTURE_END "<p class=\"dim\">%s%s</p>\n",
+                   t.faults.count == 0 ? "No fault came before the violation."
+                                       : caption,
+                   json_get_path(t.diagnosis, "fault", "id") != NULL &&
+                           !json_get_bool(t.diagnosis, "failover")
+                       ? " The likely cause has a bold border."
+                       : "");
     }
     list_release(&t.faults.list);
     strings_release(&t.nodes);

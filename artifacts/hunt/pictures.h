@@ -15,7 +15,8 @@
 void hunt_draw_crash_points(const json_t *hunt, struct buf *out);
 void hunt_draw_coverage(const json_t *hunt, struct buf *out);
 /* Draws the faults and the violation of the trial that has this manifest. */
-void hunt_draw_timeline(const json_t *finding, const json_t *manifest,
-                        struct buf *out);
+void picture_draw_finding(const json_t *manifest, const char *signature,
+                          const char *checker, const char *caption,
+                          struct buf *out);
 
 #endif

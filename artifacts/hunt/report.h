@@ -43,6 +43,9 @@ struct hunt_location {
     const char *before, *after; /* around the path in a link to a bundle */
 };
 
+/* Appends a section for each finding, the new ones first. */
+void hunt_report_findings(const json_t *hunt, const struct hunt_location *at,
+                          struct buf *out);
 /* Appends the page's content. */
 void hunt_report_body(const json_t *hunt, const struct hunt_location *at,
                       struct buf *out);

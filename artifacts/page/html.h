@@ -16,6 +16,11 @@
     "<p>This run is a gate's canary: Ordeal broke the system on purpose, "     \
     "to show that the checkers notice. A violation is expected.</p>\n"
 
+#define HTML_END "</main></body></html>\n"
+
+/* Begins a page that has its style inside, and runs no script. */
+void html_begin(struct buf *out, const char *title);
+
 /* Appends 'text' as text between two pieces of HTML. */
 void html_put(struct buf *out, const char *before, const char *text,
               const char *after);

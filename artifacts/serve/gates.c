@@ -8,26 +8,11 @@
 #include <string.h>
 
 #include "artifacts/never-ran.h"
+#include "artifacts/page/gate-tables.h"
 #include "artifacts/serve/view.h"
 #include "artifacts/suspects.h"
 #include "base/tally.h"
 #include "base/text/quote.h"
-
-/* A run that passed is a sample, so pages say "held" where the file says
- * "proven". */
-static void
-gate_state_cell(struct view *v, const char *state, const char *why)
-{
-    const char *word = strcasecmp(state, "proven") == 0 ? "held"
-                       : string_is(state, "NOT PROVEN") ? "not shown"
-                       : string_is(state, "PARTIAL")    ? "partial"
-                       : string_is(state, "BLOCKED")    ? "blocked"
-                                                        : state;
-
-    html_put(v->out, "<td title=\"", why, "\">");
-    html_put(v->out, "<span class=\"tag ", word, "\">");
-    html_put(v->out, "", word, "</span></td>");
-}
 
 /* ---- the list ---- */
 
@@ -147,63 +132,6 @@ gate_rows(struct view *v, const json_t *gate)
     buf_puts(v->out, "</tbody></table>\n");
 }
 
-static void
-gate_claims(struct view *v, const json_t *gate)
-{
-    const json_t *claims = json_object_get(gate, "claims"), *claim;
-    size_t i;
-
-    if (json_array_size(claims) == 0)
-        return;
-    buf_puts(v->out, "<h2>Claims</h2>\n<table class=\"runs\"><thead><tr><th>"
-                     "claim</th><th>state</th><th>what is missing</th></tr>"
-                     "</thead><tbody>\n");
-    json_array_foreach ((json_t *)claims, i, claim) {
-        buf_puts(v->out, "<tr><td>");
-        text_xml(v->out, json_get_string_or(claim, "claim", "?"));
-        buf_puts(v->out, "</td>");
-        gate_state_cell(v, json_get_text(claim, "state"), "");
-        buf_puts(v->out, "<td>");
-        text_xml(v->out, json_get_text(claim, "missing"));
-        buf_puts(v->out, "</td></tr>\n");
-    }
-    buf_puts(v->out, "</tbody></table>\n");
-}
-
-static void
-gate_promises(struct view *v, const json_t *gate)
-{
-    json_t *promises = json_object_get(gate, "promises"), *promise, *cell;
-    const char *class;
-    size_t i;
-
-    if (json_array_size(promises) == 0)
-        return;
-    buf_puts(v->out, "<h2>Promises by fault class</h2>\n<div class=\"scroll\" "
-                     "tabindex=\"0\" role=\"region\" "
-                     "aria-label=\"promises\"><table><thead><tr><th>"
-                     "promise</th><th>canary");
-    json_object_foreach (json_object_get(json_array_get(promises, 0), "cells"),
-                         class, cell) {
-        buf_puts(v->out, "</th><th>");
-        text_xml(v->out, class);
-    }
-    buf_puts(v->out, "</th></tr></thead><tbody>\n");
-    json_array_foreach (promises, i, promise) {
-        buf_puts(v->out, "<tr><td>");
-        html_put(v->out, "", json_get_text(promise, "promise"), "</td>");
-        gate_state_cell(v, json_get_text(promise, "canary"), "");
-        json_object_foreach (json_object_get(promise, "cells"), class, cell)
-            gate_state_cell(v,
-                            json_get_bool(cell, "known")
-                                ? "known"
-                                : json_get_text(cell, "state"),
-                            json_get_text(cell, "why"));
-        buf_puts(v->out, "</tr>\n");
-    }
-    buf_puts(v->out, "</tbody></table></div>\n");
-}
-
 bool
 view_gate(struct view *v, const char *name)
 {
@@ -226,12 +154,12 @@ view_gate(struct view *v, const char *name)
     never_ran_put_knobs(v->out, gate, " with ", text_xml);
     buf_puts(v->out, "</span></p>\n");
     view_findings(v, &series);
+    gate_rows(v, gate);
     html_untested(v->out, "<h2>Not tested</h2>\n", gate);
     html_properties(v->out, gate);
-    gate_promises(v, gate);
-    gate_rows(v, gate);
+    html_gate_promises(v->out, gate);
     suspects_html(v->out, json_object_get(gate, "suspects"));
-    gate_claims(v, gate);
+    html_gate_claims(v->out, gate);
     buf_puts(v->out, "</section>\n");
     view_foot(v);
     return true;

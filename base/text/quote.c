@@ -3,6 +3,7 @@
 #include "config.h"
 
 #include <ctype.h>
+#include <fnmatch.h>
 #include <stdint.h>
 #include <string.h>
 
@@ -124,6 +125,15 @@ text_shell(struct buf *out, const char *text)
             buf_append(out, p, 1);
     }
     buf_puts(out, "'");
+}
+
+void
+text_shell_word(struct buf *out, const char *text)
+{
+    if (*text == '\0' || fnmatch("*[![:alnum:]_=.,:/-]*", text, 0) == 0)
+        text_shell(out, text);
+    else
+        buf_puts(out, text);
 }
 
 void

@@ -19,6 +19,8 @@ void text_plain(struct buf *out, const char *text, size_t len);
 
 /* One word of a POSIX shell, in single quotes. */
 void text_shell(struct buf *out, const char *text);
+/* The same, but without quotes where it needs none. */
+void text_shell_word(struct buf *out, const char *text);
 
 /* Percent-encodes each byte that is neither unreserved nor in 'kept'. */
 void text_url(struct buf *out, const char *text, const char *kept);

@@ -59,46 +59,45 @@ build_next_input(char **rest)
     return (struct build_input){line, line + DIGEST_HEX_LEN + 2};
 }
 
-/* Walks both sorted lists. Returns NULL if no input was changed, added or
- * removed. */
-static char *
-build_name_inputs(const char *one, const char *other)
+struct strings
+build_list_changed_inputs(const struct build *one, const struct build *other)
 {
-    CLEANUP_FREE char *copy_a = xstrdup(one), *copy_b = xstrdup(other);
+    bool listed = one->hashes != NULL && other->hashes != NULL;
+    CLEANUP_FREE char *copy_a = xstrdup(listed ? one->hashes : "");
+    CLEANUP_FREE char *copy_b = xstrdup(listed ? other->hashes : "");
     char *rest_a = copy_a, *rest_b = copy_b;
     struct build_input a = build_next_input(&rest_a),
                        b = build_next_input(&rest_b);
-    const char *first = NULL;
-    size_t count = 0;
+    struct strings names = {0};
 
     while (a.name != NULL || b.name != NULL) {
         int order = a.name == NULL   ? 1
                     : b.name == NULL ? -1
                                      : strcmp(a.name, b.name);
 
-        if ((order != 0 || memcmp(a.digest, b.digest, DIGEST_HEX_LEN) != 0) &&
-            count++ == 0)
-            first = order <= 0 ? a.name : b.name;
+        if (order != 0 || memcmp(a.digest, b.digest, DIGEST_HEX_LEN) != 0)
+            strings_append(&names, order <= 0 ? a.name : b.name);
         if (order <= 0)
             a = build_next_input(&rest_a);
         if (order >= 0)
             b = build_next_input(&rest_b);
     }
-    if (count <= 1)
-        return xstrdup_or_null(first);
-    return xasprintf("%s and %zu more %s", first, count - 1,
-                     count == 2 ? "file" : "files");
+    return names;
 }
 
 char *
 build_name_change(const struct build *a, const struct build *b)
 {
     enum build_part part = build_compare(a, b);
-    char *files = NULL;
+    CLEANUP(strings_release) struct strings files = {0};
 
     if (part == BUILD_PART_COUNT)
         return NULL;
-    if (part == BUILD_INPUTS && a->hashes != NULL && b->hashes != NULL)
-        files = build_name_inputs(a->hashes, b->hashes);
-    return files != NULL ? files : xstrdup(build_part_names[part]);
+    if (part == BUILD_INPUTS)
+        files = build_list_changed_inputs(a, b);
+    if (files.count <= 1)
+        return xstrdup(files.count == 0 ? build_part_names[part]
+                                        : files.items[0]);
+    return xasprintf("%s and %zu more %s", files.items[0], files.count - 1,
+                     files.count == 2 ? "file" : "files");
 }

@@ -17,7 +17,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/arena.h"
+#include "base/collections.h"
 
 enum build_part {
     BUILD_DEFINITION, /* system.yaml, without the chosen knobs */
@@ -39,6 +39,11 @@ struct build {
 };
 
 bool build_differs(const struct build *a, const struct build *b);
+
+/* Returns the inputs that were changed, added or removed, if both builds list
+ * theirs. */
+struct strings build_list_changed_inputs(const struct build *one,
+                                         const struct build *other);
 
 /* Names what differs: "config.json and 2 more files", "the output of
  * 'version'". Returns NULL if nothing does. The caller frees. */

@@ -51,6 +51,14 @@ builds_release(struct builds *all)
 }
 
 const struct build *
+builds_newest(const struct builds *all, const char *subject)
+{
+    const struct newest_build *n = builds_find(all, subject);
+
+    return n == NULL ? NULL : &n->build;
+}
+
+const struct build *
 builds_successor(const struct builds *all, const struct build *b)
 {
     const struct newest_build *n = builds_find(all, b->subject);

@@ -26,6 +26,10 @@ struct builds {
 void builds_add(struct builds *all, const struct ledger_trial *t);
 void builds_release(struct builds *all);
 
+/* Returns the newest build of the subject, or NULL. */
+const struct build *builds_newest(const struct builds *all,
+                                  const char *subject);
+
 /* Returns the newest build of b's subject if it differs from b, else NULL. */
 const struct build *builds_successor(const struct builds *all,
                                      const struct build *b);
