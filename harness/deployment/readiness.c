@@ -165,6 +165,20 @@ readiness_first(void *ctx, const char *name, const struct diagnosis *f)
 }
 
 int
+readiness_disk(struct error *err)
+{
+    struct diagnosis found = {0};
+    struct error first = {0};
+
+    readiness_output(NULL, &found);
+    if (found.ok)
+        return 0;
+    readiness_first(&first, "output", &found);
+    *err = first;
+    return -1;
+}
+
+int
 readiness_quick(const struct provider_ops *provider, const json_t *params,
                 struct error *err)
 {

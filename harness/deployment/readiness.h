@@ -25,4 +25,7 @@ int readiness_look(const struct provider_ops *provider, const json_t *params,
 int readiness_quick(const struct provider_ops *provider, const json_t *params,
                     struct error *err);
 
+/* The same for the disk space in the output directory alone. */
+int readiness_disk(struct error *err);
+
 #endif

@@ -169,18 +169,13 @@ pool_find_lane(struct pool *p, bool reuse)
     return empty;
 }
 
-static json_t *
-pool_words(const struct job *job)
+void
+job_add_options(const struct job *job, json_t *words)
 {
-    json_t *words =
-        job->purpose == PURPOSE_STATES
-            ? json_pack("[s, s]", "crash-states", "-")
-            : json_pack("[s, s, s, s]", "run", "-", "--quiet", "--verbose");
     CLEANUP_FREE char *window =
         xasprintf("%" PRId64 "ms", (int64_t)(job->window_ns / NS_PER_MS));
     CLEANUP_FREE char *nodes = xasprintf("%" PRIu64, job->target.node_count);
 
-    lane_add_option(words, "format", "json");
     lane_add_option(words, "seed", job->seed);
     lane_add_option(words, "window", job->window_ns > 0 ? window : NULL);
     lane_add_option(words, "plan", job->plan);
@@ -197,6 +192,18 @@ pool_words(const struct job *job)
         json_array_append_new(words, json_string("--record-disks"));
     if (job->stop)
         json_array_append_new(words, json_string("--stop-on-violation"));
+}
+
+static json_t *
+pool_words(const struct job *job)
+{
+    json_t *words =
+        job->purpose == PURPOSE_STATES
+            ? json_pack("[s, s]", "crash-states", "-")
+            : json_pack("[s, s, s, s]", "run", "-", "--quiet", "--verbose");
+
+    lane_add_option(words, "format", "json");
+    job_add_options(job, words);
     return words;
 }
 
@@ -303,9 +310,8 @@ static void
 pool_end_trial(struct pool *p, struct lane *l, bool ended,
                const struct pool_ops *ops, void *ctx)
 {
-    CLEANUP_FREE char *problem = ended ? lane_describe_end(l) : NULL;
     json_auto_t *manifest =
-        settle_trial(p, l->trial, l->bundle, l->signalled, problem);
+        settle_trial(p, l->trial, l->bundle, l->signalled, ended ? l : NULL);
 
     l->trial = ledger_find(&p->ledger, l->trial->id);
     /* Without its last record, the files lead the next process to the bundle.

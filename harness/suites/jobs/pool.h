@@ -64,6 +64,9 @@ struct job {
     void *ctx;
 };
 
+/* Appends the job's options of 'ordeal run' to a list of words. */
+void job_add_options(const struct job *job, json_t *words);
+
 struct pool_ops {
     /* A lane is free. Returns whether it has started something. The pool's run
      * ends when it starts nothing and nothing runs. */

@@ -6,12 +6,14 @@
 #include <libgen.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/wait.h>
 
 #include "artifacts/bundle.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/log.h"
+#include "harness/deployment/readiness.h"
 #include "harness/suites/jobs/settle.h"
 
 /* A run that was asked to end still heals, reads, collects and checks. */
@@ -61,10 +63,24 @@ settle_bundle(struct runner *r, const char *bundle, struct error *err)
     return 0;
 }
 
+/* A gate has checked its rows, so only the host can keep one from starting. */
+static enum run_status
+settle_status_without_bundle(const struct ledger_trial *t,
+                             const struct lane *ended)
+{
+    bool by_host = ended != NULL && WIFEXITED(ended->wait_status) &&
+                   WEXITSTATUS(ended->wait_status) == EXIT_INFRA;
+
+    return t->purpose == PURPOSE_ROW && !by_host ? STATUS_INTERNAL
+                                                 : STATUS_INFRA;
+}
+
 json_t *
 settle_trial(struct pool *p, const struct ledger_trial *started,
-             const char *bundle, bool signalled, const char *problem)
+             const char *bundle, bool signalled, const struct lane *ended)
 {
+    CLEANUP_FREE char *problem =
+        ended == NULL ? NULL : lane_describe_end(ended);
     CLEANUP(arena_release) struct arena a = {0};
     struct ledger_trial t = *started;
     struct error err = {0};
@@ -84,8 +100,13 @@ settle_trial(struct pool *p, const struct ledger_trial *started,
         t.status = STATUS_PASSED;
     else
         ledger_trial_fail(
-            &t, t.purpose == PURPOSE_ROW ? STATUS_INTERNAL : STATUS_INFRA,
+            &t, settle_status_without_bundle(&t, ended),
             problem == NULL ? "the run left no manifest" : problem, &a);
+    if (t.purpose == PURPOSE_ROW && t.status != STATUS_PASSED &&
+        t.status != STATUS_VIOLATION && readiness_disk(&err) < 0) {
+        pool_fail(p, &err);
+        signalled = true;
+    }
     /* A run that passed was not cut short, whatever it was asked. */
     t.state = (signalled && t.status != STATUS_PASSED) ||
                       ledger_trial_has_cause(&t, CAUSE_INTERRUPTED)

@@ -7,11 +7,13 @@
 
 /*
  * Finishes the bundle (may be NULL) if its driver died, and records the trial.
- * 'signalled': it was asked to end early. 'problem' (may be NULL) says how its
- * process ended. If the bundle cannot be finished, the pool fails and the trial
- * stays open. Returns the manifest as a new reference, or NULL.
+ * 'signalled': it was asked to end early. 'ended' is its lane if the process
+ * has ended, else NULL. If the bundle cannot be finished, the pool fails and
+ * the trial stays open. A full disk fails the pool too, and a row that it broke
+ * counts as interrupted. Returns the manifest as a new reference, or NULL.
  */
 json_t *settle_trial(struct pool *p, const struct ledger_trial *started,
-                     const char *bundle, bool signalled, const char *problem);
+                     const char *bundle, bool signalled,
+                     const struct lane *ended);
 
 #endif
