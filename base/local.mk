@@ -15,6 +15,8 @@ libordeal_base_a_SOURCES = \
 	%D%/dial.c %D%/dial.h \
 	%D%/digest.c %D%/digest.h \
 	%D%/error.c %D%/error.h \
+	%D%/fault-timeline.c %D%/fault-timeline.h \
+	%D%/fault-traits.c %D%/fault-traits.h \
 	%D%/file.c %D%/file.h \
 	%D%/hash.h %D%/heap.h \
 	%D%/history/format.c %D%/history-format.h \
