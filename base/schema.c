@@ -135,7 +135,9 @@ schema_load_one(const struct schema_field *f, const struct tree *t, void *at)
         *(bool *)at = t->kind == TREE_BOOL && t->truth;
         return t->kind == TREE_BOOL;
     case SCHEMA_STRING:
-        string_set(at, t->kind == TREE_STRING ? t->text : NULL);
+        string_set(at, t->kind == TREE_STRING ? t->text
+                       : f->never_null        ? ""
+                                              : NULL);
         return t->kind == TREE_STRING;
     case SCHEMA_JSON:
         *(json_t **)at = schema_tree_to_json(t);
@@ -161,6 +163,24 @@ schema_load_one(const struct schema_field *f, const struct tree *t, void *at)
     abort();
 }
 
+static json_t *
+schema_load_rest(const struct schema *schema, const struct tree *t)
+{
+    json_t *rest = json_object();
+
+    for (size_t i = 0; t->kind == TREE_MAP && i < t->count; i++) {
+        const char *key = t->items[2 * i].text;
+        const struct schema_field *f = schema->fields;
+
+        while (f->key != NULL && strcmp(f->key, key) != 0)
+            f++;
+        if (f->key == NULL)
+            json_object_set_new(rest, key,
+                                schema_tree_to_json(&t->items[2 * i + 1]));
+    }
+    return rest;
+}
+
 static bool
 schema_load_tree(const struct schema *schema, const struct tree *t, void *into)
 {
@@ -169,7 +189,10 @@ schema_load_tree(const struct schema *schema, const struct tree *t, void *into)
     for (const struct schema_field *f = schema->fields; f->key != NULL; f++) {
         const struct tree *value = f->bare ? t : tree_get(t, f->key);
 
-        if (!tree_is_nil(value))
+        if (f->rest)
+            *(json_t **)((char *)into + f->offset) =
+                schema_load_rest(schema, t);
+        else if (!tree_is_nil(value))
             ok &= schema_load_one(f, value, (char *)into + f->offset);
         else if (f->never_null)
             string_set((void *)((char *)into + f->offset), "");
@@ -298,10 +321,24 @@ schema_save(const struct schema *schema, const void *from)
             return TAKE(value);
         if (value == NULL && f->nullable)
             value = json_null();
-        if (value != NULL && !(f->sparse && schema_is_empty(value)))
+        if (f->rest)
+            json_object_update_missing(object, value);
+        else if (value != NULL && !(f->sparse && schema_is_empty(value)))
             json_object_set(object, f->key, value);
     }
     return TAKE(object);
+}
+
+void *
+schema_copy(const struct schema *schema, const void *from)
+{
+    json_auto_t *saved = schema_save(schema, from);
+    void *copy = xcalloc(1, schema->size);
+
+    /* A part that is silently missing could be a finding. */
+    if (schema_load(schema, saved, copy) == SCHEMA_UNREADABLE)
+        abort();
+    return copy;
 }
 
 /* ---- freeing ---- */
@@ -314,7 +351,10 @@ schema_release_one(const struct schema_field *f, void *at)
     case SCHEMA_REAL:
     case SCHEMA_BOOL:
     case SCHEMA_WORD:
+        break;
     case SCHEMA_CUSTOM:
+        if (f->release != NULL)
+            f->release(at);
         break;
     case SCHEMA_STRING:
         string_set(at, NULL);

@@ -46,11 +46,13 @@ struct schema_field {
     const char *const *words;    /* of an enum, to NULL; "" is not saved */
     void (*load)(const json_t *json, void *into); /* of a custom value */
     json_t *(*save)(const void *from);
+    void (*release)(void *value); /* or NULL */
     bool sparse;     /* 0, false and an empty collection are not saved */
     bool nullable;   /* NULL is saved as null */
     bool never_null; /* an absent string loads as "" */
     bool as_flags;   /* counts are saved as booleans */
     bool bare;       /* the schema's only field stands without an object */
+    bool rest;       /* a JSON object with the keys that no other field has */
 };
 
 struct schema {
@@ -87,6 +89,7 @@ struct schema {
 /* A value that owns nothing, and has conversions of its own. */
 #define MEMBER_CUSTOM(m, from, to) \
     MEMBER_AT(#m, m, .kind = SCHEMA_CUSTOM, .load = (from), .save = (to))
+#define MEMBER_REST(m) MEMBER_AS("", m, .rest = true)
 /* clang-format on */
 
 enum schema_result {
@@ -107,6 +110,8 @@ enum schema_result schema_load_file(const struct schema *schema,
 
 /* Returns a new reference. Text that is not UTF-8 is left out. */
 json_t *schema_save(const struct schema *schema, const void *from);
+/* Returns a new struct with all that would be saved. */
+void *schema_copy(const struct schema *schema, const void *from);
 /* Frees what the fields own. */
 void schema_release(const struct schema *schema, void *object);
 /* Also frees the struct, which may be NULL. */
