@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What engines and checkers find, as data. One table gives each anomaly its
+ * What engines and checkers find, as data. One row gives each anomaly its
  * words, so a signature and a diagnosis cannot disagree, and neither depends on
  * the sentence of a witness. Users store signatures: a row's words never
  * change.
@@ -12,12 +12,15 @@
 
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "base/cleanup.h"
 
 /* Stands for the findings beyond a limit, so that known ones hide no other. */
 #define FINDINGS_OVERFLOW "more than can be listed"
 
+/* The anomalies that several files name. A checker declares its others itself.
+ */
 enum anomaly {
     FOUND_NONE,
     /* Registers, and other linearizable types. */
@@ -80,48 +83,19 @@ enum anomaly {
     FOUND_ABORTED_READ,
     FOUND_NO_ORDER,
     /* Checkers of a run. */
-    FOUND_CRASH,
-    FOUND_FATAL_LOG,
-    FOUND_SDK_ASSERTIONS,
     FOUND_SPLIT_BRAIN,
-    FOUND_DIVERGENCE,
-    FOUND_EARLY_EXPIRATION,
     FOUND_STALE_HOLDER,
     FOUND_LOST_WRITE,
-    FOUND_PHANTOM_RESULT,
-    FOUND_BUNDLE_ATOMICITY,
-    FOUND_RETIRED_VS_NOT_FOUND,
     FOUND_POSITION_CONFLICT,
     FOUND_DUPLICATE_EXECUTION,
     FOUND_DOUBLE_ALLOCATION,
-    FOUND_EARLY_REUSE,
-    FOUND_QUOTA_OVERSPEND,
-    FOUND_POOL_OVERCOMMIT,
-    FOUND_HOLD_MISUSE,
     FOUND_POOL_LEAK,
-    FOUND_LOST_RESERVATION,
-    FOUND_TOKEN_NOT_GROWING,
-    FOUND_NO_CONVERGENCE,
     FOUND_NO_RECOVERY,
-    FOUND_STUCK_REPLICA,
     FOUND_NO_PROGRESS,
     FOUND_NO_PROGRESS_ON_NODE,
-    FOUND_FAILURE_OUTCOME,
-    FOUND_FAILED_TEST,
-    FOUND_NO_READS,
-    FOUND_FORBIDDEN_ERROR,
     /* Further rules of those checkers. */
-    FOUND_REUSED_OPERATION_ID,
     FOUND_EFFECT_TWICE,
     FOUND_EFFECT_MISSING,
-    FOUND_CONFIRMED_LEASE_EXPIRED,
-    FOUND_HOLD_PLACED_TWICE,
-    FOUND_HOLD_ENDED_TWICE,
-    FOUND_WRONG_HOLDER,
-    FOUND_RETIRED_TOO_EARLY,
-    FOUND_POSITION_OUT_OF_ORDER,
-    FOUND_TERM_DECREASED,
-    FOUND_STALE_FENCED_READ,
     FOUND_WRONG_STATE,
     FOUND_COUNT,
 };
@@ -145,6 +119,12 @@ struct anomaly_info {
     enum rank rank;
     /* The checkers whose signature named it in release 9d9eafcd, or NULL. */
     const char *released;
+    /* The key of system.yaml that can declare it intended; NULL: the checker's.
+     */
+    const char *setting;
+    /* Sets of PROPERTY_BIT: what it violates besides its checker's property,
+     * and what it cannot hide if the check went on to the end. */
+    uint32_t violates, spares;
 };
 
 const struct anomaly_info *anomaly_info(enum anomaly a);
@@ -152,6 +132,10 @@ const struct anomaly_info *anomaly_info(enum anomaly a);
 /* Returns the anomaly with this id, or FOUND_NONE. The id of a cycle may end
  * with Elle's "-process" or "-realtime"; *ret_suffix is that, or "". */
 enum anomaly anomaly_find(const char *id, const char **ret_suffix);
+
+/* Also knows the checkers' own anomalies. An unknown id gets FOUND_NONE's row.
+ */
+const struct anomaly_info *anomaly_lookup(const char *id);
 
 /* Returns the name and the rank that a diagnosis gives an id; NULL if it has no
  * name of its own. The name is static, or 'id' itself. */

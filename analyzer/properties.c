@@ -5,155 +5,130 @@
 #include <inttypes.h>
 
 #include "analyzer/properties.h"
+#include "base/collections.h"
 #include "base/json-get.h"
 #include "base/text/quote.h"
 
 const char *const property_state_names[] = {"held", "untested", "violated",
                                             "unknown", NULL};
 
-static const struct property_info property_table[PROPERTY_COUNT] = {
-    [PROPERTY_LINEARIZABLE] = {"linearizable", "linearizable", NULL,
-                               "no response depended on an earlier operation",
-                               "read what was written", true},
+static const struct property_info property_table[PROPERTY_OWN] = {
+    [PROPERTY_LINEARIZABLE] =
+        {.id = "linearizable",
+         .text = "linearizable",
+         .reason = "no response depended on an earlier operation",
+         .remedy = "read what was written",
+         .flags = PROPERTY_OF_DATA | PROPERTY_MAJOR | PROPERTY_NEEDS_CHANGE |
+                  PROPERTY_WHOLE_MODEL},
     [PROPERTY_ISOLATION] =
-        {"isolation", "isolation", NULL,
-         "no transaction read a key while another one wrote it",
-         "use more clients, a higher rate or fewer keys", true},
-    [PROPERTY_STALE_READ] = {"stale_read", "no stale read", "stale_read",
-                             "no read followed an acknowledged write whose old "
-                             "value would have been wrong",
-                             "read what was written, and write no value twice",
-                             true},
-    [PROPERTY_LOST_WRITE] = {"lost_write", "no lost write", "lost_write",
-                             "no read depended on an acknowledged write",
-                             "read each key at the end", true},
+        {.id = "isolation",
+         .text = "isolation",
+         .reason = "no transaction read a key while another one wrote it",
+         .remedy = "use more clients, a higher rate or fewer keys",
+         .flags = PROPERTY_OF_DATA | PROPERTY_MAJOR | PROPERTY_NEEDS_CHANGE |
+                  PROPERTY_WHOLE_MODEL},
+    [PROPERTY_STALE_READ] =
+        {.id = "stale_read",
+         .text = "no stale read",
+         .reason = "no read followed an acknowledged write whose old value "
+                   "would have been wrong",
+         .remedy = "read what was written, and write no value twice",
+         .flags = PROPERTY_OF_DATA | PROPERTY_MAJOR | PROPERTY_NEEDS_CHANGE |
+                  PROPERTY_OPTIONAL | PROPERTY_FRESH},
+    [PROPERTY_LOST_WRITE] = {.id = "lost_write",
+                             .text = "no lost write",
+                             .reason =
+                                 "no read depended on an acknowledged write",
+                             .remedy = "read each key at the end",
+                             .flags = PROPERTY_OF_DATA | PROPERTY_MAJOR |
+                                      PROPERTY_NEEDS_CHANGE | PROPERTY_NO_LOSS},
     [PROPERTY_DURABILITY] =
-        {"durability", "durability", "lost_write",
-         "no write of the last 2 s before a crash of all nodes was read after "
-         "it",
-         "raise the rate, or leave more time between faults", true},
+        {.id = "durability",
+         .text = "durability",
+         .reason = "no write of the last 2 s before a crash of all nodes was "
+                   "read after it",
+         .remedy = "raise the rate, or leave more time between faults",
+         .flags = PROPERTY_OF_DATA | PROPERTY_MAJOR | PROPERTY_NEEDS_CHANGE |
+                  PROPERTY_NO_LOSS},
     [PROPERTY_COMPARE_AND_SET] =
-        {"compare_and_set", "compare-and-set", NULL,
-         "no compare-and-set was refused after another write had replaced its "
-         "value",
-         "use more clients, a higher rate or fewer keys", true},
+        {.id = "compare_and_set",
+         .text = "compare-and-set",
+         .reason = "no compare-and-set was refused after another write had "
+                   "replaced its value",
+         .remedy = "use more clients, a higher rate or fewer keys",
+         .flags = PROPERTY_OF_DATA | PROPERTY_MAJOR | PROPERTY_NEEDS_CHANGE},
     [PROPERTY_DOUBLE_ALLOCATION] =
-        {"double_allocation", "no double allocation", "double_allocation",
-         "no request competed for a resource that was certainly held",
-         "run longer, or with more clients", true},
+        {.id = "double_allocation",
+         .text = "no double allocation",
+         .reason = "no request competed for a resource that was certainly held",
+         .remedy = "run longer, or with more clients",
+         .flags = PROPERTY_OF_DATA | PROPERTY_MAJOR | PROPERTY_NEEDS_CHANGE |
+                  PROPERTY_WHOLE_MODEL},
     [PROPERTY_MUTUAL_EXCLUSION] =
-        {"mutual_exclusion", "mutual exclusion", NULL,
-         "no client asked for a lock while another one held it",
-         "use more clients or fewer locks, or hold them longer", true},
-    [PROPERTY_UNIQUE_IDS] = {"unique_ids", "unique ids", NULL,
-                             "fewer than two ids were generated",
-                             "run longer, or with more clients", true},
-    [PROPERTY_DUPLICATE_DELIVERY] = {"duplicate_delivery",
-                                     "no duplicate delivery", NULL,
-                                     "no dequeue followed a delivery",
-                                     "run longer, or with more clients", true},
+        {.id = "mutual_exclusion",
+         .text = "mutual exclusion",
+         .reason = "no client asked for a lock while another one held it",
+         .remedy = "use more clients or fewer locks, or hold them longer",
+         .flags = PROPERTY_OF_DATA | PROPERTY_MAJOR | PROPERTY_NEEDS_CHANGE |
+                  PROPERTY_WHOLE_MODEL},
+    [PROPERTY_UNIQUE_IDS] = {.id = "unique_ids",
+                             .text = "unique ids",
+                             .reason = "fewer than two ids were generated",
+                             .remedy = "run longer, or with more clients",
+                             .flags = PROPERTY_OF_DATA | PROPERTY_MAJOR |
+                                      PROPERTY_NEEDS_CHANGE |
+                                      PROPERTY_WHOLE_MODEL},
+    [PROPERTY_DUPLICATE_DELIVERY] =
+        {.id = "duplicate_delivery",
+         .text = "no duplicate delivery",
+         .reason = "no dequeue followed a delivery",
+         .remedy = "run longer, or with more clients",
+         .flags = PROPERTY_OF_DATA | PROPERTY_MAJOR | PROPERTY_NEEDS_CHANGE},
     [PROPERTY_DUPLICATE_EXECUTION] =
-        {"duplicate_execution", "no duplicate execution", "duplicate_execution",
-         "no retry would have shown a second execution",
-         "see 'remembers' and 'duplicate_percent' in docs/RETRIES.md", true},
-    [PROPERTY_OWN_CHECKER] = {"own_checker", "own_checker", "own_checker",
-                              "no operation succeeded",
-                              "look at the client's errors", true},
-    [PROPERTY_TEST_COMMAND] = {"test_command", "test_command", "test_command",
-                               "no test succeeded",
-                               "look at the command's output", true},
-    [PROPERTY_EARLY_REUSE] =
-        {"early_reuse", "no early reuse", "early_reuse",
-         "no reserve asked for a resource of a revoked lease",
-         "use a workload that revokes", false},
-    [PROPERTY_BUNDLE_ATOMICITY] = {"bundle_atomicity", "no atomicity violation",
-                                   "bundle_atomicity",
-                                   "no two resources of one bundle were read",
-                                   "use a workload with bundles", false},
-    [PROPERTY_LEASE_STATE] = {"lease_state", "no wrong lease state",
-                              "retired_vs_not_found",
-                              "no request named a retired lease",
-                              "run longer, or lower 'history_slots'", false},
-    [PROPERTY_EARLY_EXPIRATION] =
-        {"early_expiration", "no early lease expiry", "early_expiration",
-         "no tick came before the deadline of a reserved lease",
-         "use a workload with ticks", false},
-    [PROPERTY_STALE_HOLDER] = {"stale_holder",
-                               "no stale fencing token accepted",
-                               "stale_holder",
-                               "no command had an old epoch or a wrong holder",
-                               "use a workload with stale holders", false},
-    [PROPERTY_FENCING] =
-        {"fencing", "fencing", "fencing",
-         "no write failed because its client had lost the lock",
-         "raise 'late_percent', and return 'fail' for an old token", true},
-    [PROPERTY_PHANTOM_RESULT] = {"phantom_result", "no phantom result",
-                                 "phantom_result", "no read found anything",
-                                 "run longer, or with more clients", false},
-    [PROPERTY_POSITION_CONFLICT] = {"position_conflict",
-                                    "no log position conflict",
-                                    "position_conflict",
-                                    "fewer than two writes have a position",
-                                    "return the 'position' of each write",
-                                    false},
-    [PROPERTY_QUOTA_OVERSPEND] = {"quota_overspend", "no quota overspend",
-                                  "quota_overspend",
-                                  "no debit exceeded its bucket",
-                                  "run longer, or with more clients", true},
-    [PROPERTY_POOL_OVERCOMMIT] = {"pool_overcommit", "no pool overcommit",
-                                  "pool_overcommit",
-                                  "no hold exceeded its pool",
-                                  "run longer, or with more clients", true},
-    [PROPERTY_HOLD_MISUSE] = {"hold_misuse", "no hold misuse", "hold_misuse",
-                              "no command named a hold that had ended",
-                              "run longer, or with more clients", false},
+        {.id = "duplicate_execution",
+         .text = "no duplicate execution",
+         .reason = "no retry would have shown a second execution",
+         .remedy = "see 'remembers' and 'duplicate_percent' in docs/RETRIES.md",
+         .flags = PROPERTY_OF_DATA | PROPERTY_MAJOR},
     [PROPERTY_FUNCTIONS] =
-        {"functions", "all functions", NULL, "no operation began",
-         "look at the client's errors, or give the function the weight 0",
-         false},
-    [PROPERTY_POOL_LEAK] = {"pool_leak", "no pool leak", "pool_leak",
-                            "the pool was not audited", "see docs/WORKLOADS.md",
-                            true},
-    [PROPERTY_CONVERGENCE] = {"convergence", "convergence", "agreement",
-                              "no write succeeded",
-                              "look at the client's errors", true},
-    [PROPERTY_PROGRESS] =
-        {"progress", "progress", "availability",
-         "no write was sent after the last heal",
-         "let the workload write, and leave the system space for it", false},
-    [PROPERTY_QUORUM_PROGRESS] = {"quorum_progress", "progress with a quorum",
-                                  "quorum_liveness",
-                                  "no fault stayed on a minority",
-                                  "end the schedule with a fault on a minority",
-                                  true},
-    [PROPERTY_SPLIT_BRAIN] =
-        {"split_brain", "no split brain", "dual_primary",
-         "no election was seen",
-         "report 'role' and 'term' in 'status', and partition the primary",
-         false},
-    [PROPERTY_DIVERGENCE] = {"divergence", "no replica divergence",
-                             "replica_divergence", "no digests were compared",
-                             "report 'commit' and 'digest' in 'status'", false},
-    [PROPERTY_CRASH] = {"crash", "no crash", "unexpected_exit",
-                        "no operation succeeded", "look at the client's errors",
-                        false},
-    [PROPERTY_FATAL_LOG] = {"fatal_log", "no fatal error", "fatal_log",
-                            "no operation succeeded",
-                            "look at the client's errors", false},
-    [PROPERTY_ASSERTIONS] = {"assertions", "no failed assertion",
-                             "sdk_assertions", "no assertion was reached",
-                             "run longer, or with other faults", true},
-    [PROPERTY_FAILURE_OUTCOME] = {"failure_outcome",
-                                  "no unexpected failure outcome",
-                                  "failure_outcome", "no fault was proven",
-                                  "run the scenario with its fault", true},
+        {.id = "functions",
+         .text = "all functions",
+         .reason = "no operation began",
+         .remedy =
+             "look at the client's errors, or give the function the weight 0",
+         .flags = PROPERTY_OF_RUN},
 };
+
+static_assert(PROPERTY_OWN <= 32, "PROPERTY_BIT needs more bits");
 
 const struct property_info *
 property_info(enum property p)
 {
-    assert((unsigned)p < PROPERTY_COUNT);
-    return &property_table[p];
+    static const struct property_info none;
+
+    if (p < PROPERTY_OWN)
+        return &property_table[p];
+    return checker_own_property(p - PROPERTY_OWN) ?: &none;
+}
+
+bool
+property_in(enum property p, uint32_t set)
+{
+    return p < PROPERTY_OWN && (set >> p & 1) != 0;
+}
+
+bool
+property_has(enum property p, unsigned flags)
+{
+    return (property_info(p)->flags & flags) != 0;
+}
+
+enum property
+property_next(enum property from, unsigned flags)
+{
+    while (from < PROPERTY_COUNT && !property_has(from, flags))
+        from++;
+    return from;
 }
 
 enum property
@@ -161,7 +136,7 @@ property_find(const char *id)
 {
     enum property p = 0;
 
-    while (p < PROPERTY_COUNT && strcmp(property_table[p].id, id) != 0)
+    while (p < PROPERTY_COUNT && !string_is(property_info(p)->id, id))
         p++;
     return p;
 }
@@ -169,7 +144,7 @@ property_find(const char *id)
 bool
 property_concerns_data(const char *id)
 {
-    return property_find(id) < PROPERTY_FUNCTIONS;
+    return property_has(property_find(id), PROPERTY_OF_DATA);
 }
 
 const char *
@@ -244,7 +219,7 @@ properties_is_reported(const json_t *item, bool all)
 
     return json_get_is(item, "state", "untested") &&
            (all || json_get_bool(item, "promised") ||
-            (p < PROPERTY_COUNT && property_table[p].major));
+            property_has(p, PROPERTY_MAJOR));
 }
 
 /* Appends the faults to a list if a held property has not met them. It names

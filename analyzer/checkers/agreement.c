@@ -23,11 +23,38 @@ agreement_check(struct checker_run *run)
     witness_event(run, note->event);
 }
 
+static void
+agreement_count(struct opportunities *o, enum property p)
+{
+    const struct table *t = o->table;
+    uint32_t write = 0;
+
+    while (write < t->answer_count &&
+           !t->operations.mutation[t->answers[write].operation])
+        write++;
+    if (write < t->answer_count)
+        opportunities_add_run(o, p);
+}
+
 const struct checker_ops checker_agreement_ops = {
     .name = "agreement",
     .description = "eventually consistent nodes converge after the last heal",
     .model = CHECKER_EVERY_MODEL,
     .note = "converged",
-    .anomaly = FOUND_NO_CONVERGENCE,
+    .expects = "Replicas converge after the last write.",
+    .kind = CHECKER_DATA,
+    .setting = "recovery_s",
+    .property = {.id = "convergence",
+                 .text = "convergence",
+                 .reason = "no write succeeded",
+                 .remedy = "look at the client's errors",
+                 .flags = PROPERTY_OF_RUN | PROPERTY_MAJOR |
+                          PROPERTY_NEEDS_PEERS | PROPERTY_PROMISED,
+                 .count = agreement_count},
+    .anomalies = {{.id = "no-convergence",
+                   .signature = "no-convergence",
+                   .name = "no convergence",
+                   .rank = RANK_SYMPTOM,
+                   .released = "agreement"}},
     .check = agreement_check,
 };

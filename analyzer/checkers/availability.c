@@ -13,6 +13,8 @@
 #include "analyzer/checkers/checker.h"
 #include "analyzer/table/errors.h"
 
+enum { STUCK_REPLICA, NO_READS };
+
 /* Without final reads, lost writes can go unnoticed: the witness says so. */
 static void
 availability_explain_unread(const struct table *t, struct buf *text)
@@ -98,7 +100,7 @@ availability_check_catch_up(struct checker_run *run, const struct remark *note)
                       (long long)fields_number(&note->fields, "commit"),
                       (double)fields_number(&note->fields, "waited_ns") / 1e9,
                       (long long)fields_number(&note->fields, "highest"));
-    run->finding.anomaly = FOUND_STUCK_REPLICA;
+    run->finding.anomaly = FOUND_OWN(STUCK_REPLICA);
     checker_timed(run, remark_began_ns(note), note->time_ns);
     witness_event(run, note->event);
 }
@@ -115,7 +117,7 @@ availability_check_reads(struct checker_run *run, const struct remark *note)
         errors_blame_client(run->table, note))
         return;
     errors_describe(run->table, note, &more);
-    availability_break(run, FOUND_NO_READS, note);
+    availability_break(run, FOUND_OWN(NO_READS), note);
     checker_violation(run, "no reads: %s for %.0f s after the last heal%s",
                       fields_text(&note->fields, "text"),
                       (double)fields_number(&note->fields, "waited_ns") / 1e9,
@@ -156,12 +158,66 @@ availability_check(struct checker_run *run)
     witness_event(run, note->event);
 }
 
+static bool
+availability_has_error(const struct table *t, const char *error)
+{
+    for (uint32_t i = 1; i < t->name_count; i++)
+        if (strcmp(t->names[i], error) == 0)
+            return true;
+    return false;
+}
+
+/* A workload may only read, and a pool may be empty by design. A full disk must
+ * not pass for either. */
+static void
+availability_count(struct opportunities *o, enum property p)
+{
+    const struct table *t = o->table;
+    const struct remark *note = table_last_note(t, "progress");
+    const char *why;
+
+    if (note == NULL)
+        return;
+    if (!fields_string(&note->fields, "untested", &why)) {
+        o->of[p].promised = true;
+        opportunities_add_run(o, p);
+    } else if (availability_has_error(t, "no_space")) {
+        o->of[p].promised = true;
+        opportunities_explain(
+            o, p, "give it more space, or write less",
+            "the system refused all writes after the last heal with the error "
+            "no_space, so its recovery was not tested");
+    } else {
+        opportunities_explain(o, p, NULL, "%s", why);
+    }
+}
+
 const struct checker_ops checker_availability_ops = {
     .name = "availability",
     .description = "all nodes serve and writes succeed after the last heal",
     .anomaly = FOUND_NO_PROGRESS,
     .model = CHECKER_EVERY_MODEL,
     .note = "ready",
+    .expects = "The cluster serves again after all faults are healed.",
+    .kind = CHECKER_OUTAGE,
+    .setting = "recovery_s",
+    .property =
+        {.id = "progress",
+         .text = "progress",
+         .reason = "no write was sent after the last heal",
+         .remedy = "let the workload write, and leave the system space for it",
+         .flags = PROPERTY_OF_RUN,
+         .count = availability_count},
+    .anomalies = {[STUCK_REPLICA] = {.id = "stuck-replica",
+                                     .signature = "stuck-replica",
+                                     .name = "stuck replica",
+                                     .rank = RANK_OUTAGE,
+                                     .released = "availability"},
+                  [NO_READS] = {.id = "no-reads",
+                                .signature = "no-reads",
+                                .name = "no reads",
+                                .rank = RANK_OUTAGE,
+                                .released = "availability"}},
     .check = availability_check,
 };
 
@@ -176,11 +232,32 @@ quorum_liveness_check(struct checker_run *run)
     availability_check_progress(run, note, when);
 }
 
+static void
+quorum_liveness_count(struct opportunities *o, enum property p)
+{
+    const struct table *t = o->table;
+    const char *why;
+
+    if (fields_string(&table_last_note(t, "quorum")->fields, "untested", &why))
+        opportunities_explain(o, p, NULL, "%s", why);
+    else
+        opportunities_add_run(o, p);
+}
+
 const struct checker_ops checker_quorum_liveness_ops = {
     .name = "quorum_liveness",
     .description = "writes succeed on a majority while a minority stays faulty",
     .anomaly = FOUND_NO_PROGRESS,
     .model = CHECKER_EVERY_MODEL,
     .note = "quorum",
+    .expects = "A connected majority makes progress.",
+    .kind = CHECKER_OUTAGE,
+    .setting = "recovery_s",
+    .property = {.id = "quorum_progress",
+                 .text = "progress with a quorum",
+                 .reason = "no fault stayed on a minority",
+                 .remedy = "end the schedule with a fault on a minority",
+                 .flags = PROPERTY_OF_RUN | PROPERTY_MAJOR | PROPERTY_PROMISED,
+                 .count = quorum_liveness_count},
     .check = quorum_liveness_check,
 };

@@ -207,5 +207,8 @@ const struct checker_ops checker_block_lost_write_ops = {
     .description = "what was acknowledged is there after the heal (blocks)",
     .model = "block",
     .anomaly = FOUND_LOST_WRITE,
+    .expects = "No acknowledged write is lost.",
+    .kind = CHECKER_DATA,
+    .decides = PROPERTY_BITS_LOSS,
     .check = block_lost_write_check,
 };

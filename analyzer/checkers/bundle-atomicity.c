@@ -268,10 +268,27 @@ bundle_atomicity_check(struct checker_run *run)
     bundles_release(&bundles);
 }
 
+static bool
+bundle_atomicity_tested_by(const struct response *r)
+{
+    return r->other_member;
+}
+
 const struct checker_ops checker_bundle_atomicity_ops = {
     .name = "bundle_atomicity",
     .description = "the members of a bundle change together",
     .needs = CHECKER_NEEDS(RESERVE_BUNDLE),
-    .anomaly = FOUND_BUNDLE_ATOMICITY,
+    .expects = "The resources of a bundle change together.",
+    .kind = CHECKER_DATA,
+    .property = {.id = "bundle_atomicity",
+                 .text = "no atomicity violation",
+                 .reason = "no two resources of one bundle were read",
+                 .remedy = "use a workload with bundles",
+                 .flags = PROPERTY_OF_DATA,
+                 .tested_by = bundle_atomicity_tested_by},
+    .anomalies = {{.id = "bundle-atomicity",
+                   .signature = "bundle-atomicity",
+                   .name = "atomicity violation",
+                   .rank = RANK_SYMPTOM}},
     .check = bundle_atomicity_check,
 };

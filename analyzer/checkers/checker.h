@@ -65,6 +65,7 @@ struct checker_run {
     const struct calls *calls;
     uint32_t line_offset;
     struct opportunities *opportunities; /* shared with the other checkers */
+    enum property property;              /* the number of its own property */
     struct clock *clock;
     int64_t deadline_ns;     /* absolute */
     size_t memory_bytes;     /* cap of a search; 0: its own */
@@ -75,9 +76,29 @@ struct checker_run {
     struct finding finding; /* begins as VALID */
 };
 
+/* Stands for anomalies[i] of the checker that uses it. */
+#define FOUND_OWN(i) ((enum anomaly)(FOUND_COUNT + (i)))
+
+/* All that Ordeal knows about a checker (docs/dev/EXTENDING.md). */
 struct checker_ops {
     const char *name, *description; /* one line */
-    enum anomaly anomaly; /* of a violation, unless checker_rule says another */
+    const char *expects;            /* a whole sentence, for bug reports */
+    enum checker_kind kind;
+    /* The key of system.yaml that can declare a violation intended, or NULL. */
+    const char *setting;
+    /* What a valid verdict claims: a property of its own, or shared ones (a set
+     * of PROPERTY_BIT), or nothing. */
+    struct property_info property;
+    uint32_t decides;
+    bool claims_nothing;
+    /* The anomaly of a violation, unless checker_rule says another. The default
+     * is the first of its own. */
+    enum anomaly anomaly;
+    struct anomaly_info anomalies[CHECKER_RULES_MAX];
+    bool never_invalid; /* it only says when a history is undecided */
+    /* A user's program gives the verdict, so there is no 'check' (own/own.h).
+     * The program may also name the anomalies. */
+    bool by_user, names_anomalies;
     /* CHECKER_NEEDS() bits: without a response to one of these functions the
      * checker is not applicable. */
     uint64_t needs;
@@ -100,6 +121,21 @@ bool checker_judges(const struct checker_ops *ops, const struct table *t);
 /* NULL-terminated. */
 extern const struct checker_ops *const checker_registry[];
 const struct checker_ops *checker_find(const char *name); /* NULL: none */
+
+/* The same, and the checkers that stand for users' programs. */
+extern const struct checker_ops *const checker_declarations[];
+
+/* Returns the declaration behind an entry of a result, whose name may have a
+ * suffix after a colon. Models and unknown names get one with only a kind. */
+const struct checker_ops *checker_declaration(const char *name);
+
+/* Returns the number of the checker's own property. */
+enum property checker_property(const struct checker_ops *ops);
+bool checker_decides(const struct checker_ops *ops, enum property p);
+
+/* Resolves FOUND_NONE and FOUND_OWN. */
+const struct anomaly_info *checker_anomaly(const struct checker_ops *ops,
+                                           enum anomaly a);
 
 /*
  * To be asked in every loop: true when the deadline has passed; the finding is

@@ -53,5 +53,8 @@ const struct checker_ops checker_double_allocation_ops = {
     .description = "a resource has one lease at a time",
     .needs = CHECKER_NEEDS(RESERVE) | CHECKER_NEEDS(RESERVE_BUNDLE),
     .anomaly = FOUND_DOUBLE_ALLOCATION,
+    .expects = "A resource has at most one holder.",
+    .kind = CHECKER_DATA,
+    .decides = PROPERTY_BIT(DOUBLE_ALLOCATION),
     .check = double_allocation_check,
 };

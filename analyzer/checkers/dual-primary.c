@@ -14,6 +14,7 @@
 #include "analyzer/checkers/order.h"
 #include "analyzer/checkers/shard.h"
 #include "base/compare.h"
+#include "base/json-get.h"
 
 struct commit {
     uint64_t term;
@@ -150,10 +151,47 @@ dual_primary_check(struct checker_run *run)
                                     "term, and no write has a primary's term");
 }
 
+/* Counts the elections: each term after a shard's first could have got two
+ * primaries. */
+static void
+dual_primary_count(struct opportunities *o, enum property p)
+{
+    const struct table *t = o->table;
+    json_auto_t *terms = json_object();
+
+    for (uint32_t i = 0; i < t->remark_count; i++) {
+        const struct remark *r = &t->remarks[i];
+        CLEANUP_FREE char *shard = NULL;
+        int64_t term;
+
+        if ((!remark_is_note(r, "primary") && !remark_is_note(r, "view")) ||
+            !fields_int(&r->fields, "term", &term))
+            continue;
+        shard = xasprintf("%s/%s", fields_text(&r->fields, "group"),
+                          fields_text(&r->fields, "shard"));
+        if (json_object_get(terms, shard) != NULL) {
+            if (term <= json_get_int(terms, shard))
+                continue;
+            opportunities_add(o, p, r->event, r->event);
+        }
+        json_object_set_new(terms, shard, json_integer(term));
+    }
+}
+
 const struct checker_ops checker_dual_primary_ops = {
     .name = "dual_primary",
     .description = "a term has one primary",
     .model = CHECKER_EVERY_MODEL,
     .anomaly = FOUND_SPLIT_BRAIN,
+    .expects = "A term has at most one primary.",
+    .kind = CHECKER_PROTOCOL,
+    .property =
+        {.id = "split_brain",
+         .text = "no split brain",
+         .reason = "no election was seen",
+         .remedy =
+             "report 'role' and 'term' in 'status', and partition the primary",
+         .flags = PROPERTY_OF_CLUSTER | PROPERTY_NEEDS_PEERS,
+         .count = dual_primary_count},
     .check = dual_primary_check,
 };

@@ -7,6 +7,8 @@
 
 #include "analyzer/checkers/checker.h"
 
+enum { EARLY_EXPIRATION, CONFIRMED_LEASE_EXPIRED };
+
 static void
 report(struct checker_run *run, uint32_t op, uint32_t lease, int64_t slot,
        int64_t deadline)
@@ -64,7 +66,7 @@ check_confirmed(struct checker_run *run, uint32_t row)
     id = describe_id(t, e->lease);
     tick = describe_operation(t, e->operation);
     confirm = describe_operation(t, view.confirmed_by);
-    checker_rule(run, FOUND_CONFIRMED_LEASE_EXPIRED);
+    checker_rule(run, FOUND_OWN(CONFIRMED_LEASE_EXPIRED));
     if (!checker_violation_at(run, t->operations.end[e->operation], TABLE_NONE,
                               "%s expired lease %s, which %s had confirmed: a "
                               "confirmed lease never expires",
@@ -108,10 +110,33 @@ early_expiration_check(struct checker_run *run)
     }
 }
 
+static bool
+early_expiration_tested_by(const struct response *r)
+{
+    return r->early_tick;
+}
+
 const struct checker_ops checker_early_expiration_ops = {
     .name = "early_expiration",
     .description = "no lease expires before its deadline or once confirmed",
     .needs = CHECKER_NEEDS(TICK),
-    .anomaly = FOUND_EARLY_EXPIRATION,
+    .expects =
+        "No lease expires before its deadline, or after it was confirmed.",
+    .kind = CHECKER_DATA,
+    .property = {.id = "early_expiration",
+                 .text = "no early lease expiry",
+                 .reason =
+                     "no tick came before the deadline of a reserved lease",
+                 .remedy = "use a workload with ticks",
+                 .flags = PROPERTY_OF_DATA,
+                 .tested_by = early_expiration_tested_by},
+    .anomalies = {[EARLY_EXPIRATION] = {.id = "early-expiration",
+                                        .signature = "early-expiration",
+                                        .name = "early lease expiry",
+                                        .rank = RANK_CAUSE},
+                  [CONFIRMED_LEASE_EXPIRED] = {.id = "confirmed-lease-expired",
+                                               .signature =
+                                                   "confirmed lease expired",
+                                               .rank = RANK_CAUSE}},
     .check = early_expiration_check,
 };

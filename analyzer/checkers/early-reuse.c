@@ -48,10 +48,28 @@ early_reuse_check(struct checker_run *run)
     }
 }
 
+static bool
+early_reuse_tested_by(const struct response *r)
+{
+    return r->answer->code == CODE_RESOURCE_BUSY && r->revoked;
+}
+
 const struct checker_ops checker_early_reuse_ops = {
     .name = "early_reuse",
     .description = "what was revoked is granted again only when reclaimed",
     .needs = CHECKER_NEEDS(REVOKE),
-    .anomaly = FOUND_EARLY_REUSE,
+    .expects = "A resource of a revoked lease is granted again only after the "
+               "lease is reclaimed.",
+    .kind = CHECKER_DATA,
+    .property = {.id = "early_reuse",
+                 .text = "no early reuse",
+                 .reason = "no reserve asked for a resource of a revoked lease",
+                 .remedy = "use a workload that revokes",
+                 .flags = PROPERTY_OF_DATA,
+                 .tested_by = early_reuse_tested_by},
+    .anomalies = {{.id = "early-reuse",
+                   .signature = "early-reuse",
+                   .name = "early reuse",
+                   .rank = RANK_CAUSE}},
     .check = early_reuse_check,
 };

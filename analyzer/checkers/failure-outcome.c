@@ -173,11 +173,36 @@ failure_outcome_check(struct checker_run *run)
                   observed, "reason", why);
 }
 
+static void
+failure_outcome_count(struct opportunities *o, enum property p)
+{
+    const struct table *t = o->table;
+
+    for (uint32_t i = 0; i < t->remark_count; i++) {
+        const struct remark *r = &t->remarks[i];
+
+        if (remark_is_note(r, "failure"))
+            opportunities_add(o, p, 0, r->event);
+    }
+}
+
 const struct checker_ops checker_failure_outcome_ops = {
     .name = FAILURE_CHECKER,
     .description = "a failure has the outcome that the failure matrix expects",
     .model = CHECKER_EVERY_MODEL,
     .note = "failure",
-    .anomaly = FOUND_FAILURE_OUTCOME,
+    .expects = "The failure has the outcome that the failure matrix states.",
+    .kind = CHECKER_DATA,
+    .property = {.id = "failure_outcome",
+                 .text = "no unexpected failure outcome",
+                 .reason = "no fault was proven",
+                 .remedy = "run the scenario with its fault",
+                 .flags =
+                     PROPERTY_OF_CLUSTER | PROPERTY_MAJOR | PROPERTY_PROMISED,
+                 .count = failure_outcome_count},
+    .anomalies = {{.id = "failure-outcome",
+                   .signature = "failure-outcome",
+                   .name = "unexpected failure outcome",
+                   .rank = RANK_OUTAGE}},
     .check = failure_outcome_check,
 };

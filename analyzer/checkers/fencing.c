@@ -63,7 +63,7 @@ fencing_check_write(struct checker_run *run, struct fencing *f, uint32_t op)
     if (o->outcome[op] == OUTCOME_FAIL &&
         risks_between(&run->opportunities->risks, o->invoke[op],
                       t->attempts.complete[o->attempt_last[op]], false) == 0)
-        opportunities_add(run->opportunities, PROPERTY_FENCING, granted,
+        opportunities_add(run->opportunities, run->property, granted,
                           o->invoke[op]);
     if (o->answer[op] == TABLE_NONE ||
         t->answers[o->answer[op]].code != CODE_OK)
@@ -104,5 +104,15 @@ const struct checker_ops checker_fencing_ops = {
     .model = CHECKER_EVERY_MODEL,
     .applies = fencing_applies,
     .anomaly = FOUND_STALE_HOLDER,
+    .expects = "A write with an old fencing token is refused.",
+    .kind = CHECKER_DATA,
+    .property = {.id = "fencing",
+                 .text = "fencing",
+                 .reason =
+                     "no write failed because its client had lost the lock",
+                 .remedy =
+                     "raise 'late_percent', and return 'fail' for an old token",
+                 .flags = PROPERTY_OF_DATA | PROPERTY_MAJOR |
+                          PROPERTY_COUNTED_IN_CHECK},
     .check = fencing_check,
 };

@@ -10,6 +10,8 @@
 #include "analyzer/checkers/checker.h"
 #include "analyzer/checkers/holds.h"
 
+enum { HOLD_MISUSE, HOLD_PLACED_TWICE, HOLD_ENDED_TWICE };
+
 static void
 hold_report(struct checker_run *run, uint32_t hold, uint32_t first,
             uint32_t second, const char *rule)
@@ -77,12 +79,12 @@ hold_misuse_check(struct checker_run *run)
         const struct hold_fact *h = &holds.items[i];
 
         if (h->placed_again != TABLE_NONE) {
-            checker_rule(run, FOUND_HOLD_PLACED_TWICE);
+            checker_rule(run, FOUND_OWN(HOLD_PLACED_TWICE));
             hold_report(run, h->id, h->placed, h->placed_again,
                         "a hold is placed once");
         }
         if (h->ended_again != TABLE_NONE) {
-            checker_rule(run, FOUND_HOLD_ENDED_TWICE);
+            checker_rule(run, FOUND_OWN(HOLD_ENDED_TWICE));
             hold_report(run, h->id, h->ended, h->ended_again,
                         "a hold ends once");
         }
@@ -91,12 +93,39 @@ hold_misuse_check(struct checker_run *run)
     }
 }
 
+static bool
+hold_misuse_tested_by(const struct response *r)
+{
+    return r->function >= FUNCTION_PLACE_HOLD &&
+           r->function <= FUNCTION_EXPIRE_HOLD &&
+           (r->answer->code == CODE_ALREADY_EXISTS ||
+            r->answer->code == CODE_HOLD_EXPIRED ||
+            r->answer->code == CODE_INVALID_STATE);
+}
+
 const struct checker_ops checker_hold_misuse_ops = {
     .name = "hold_misuse",
     .description = "a hold is placed once and ends once, at a time that allows "
                    "it",
     .model = "pool",
     .needs = CHECKER_NEEDS(PLACE_HOLD),
-    .anomaly = FOUND_HOLD_MISUSE,
+    .expects = "A hold is placed once and ends once, at a time that allows it.",
+    .kind = CHECKER_DATA,
+    .property = {.id = "hold_misuse",
+                 .text = "no hold misuse",
+                 .reason = "no command named a hold that had ended",
+                 .remedy = "run longer, or with more clients",
+                 .flags = PROPERTY_OF_DATA,
+                 .tested_by = hold_misuse_tested_by},
+    .anomalies = {[HOLD_MISUSE] = {.id = "hold-misuse",
+                                   .signature = "hold-misuse",
+                                   .name = "hold misuse",
+                                   .rank = RANK_CAUSE},
+                  [HOLD_PLACED_TWICE] = {.id = "hold-placed-twice",
+                                         .signature = "hold placed twice",
+                                         .rank = RANK_CAUSE},
+                  [HOLD_ENDED_TWICE] = {.id = "hold-ended-twice",
+                                        .signature = "hold ended twice",
+                                        .rank = RANK_CAUSE}},
     .check = hold_misuse_check,
 };

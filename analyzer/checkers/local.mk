@@ -41,7 +41,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/pools/slot-listings.c \
 	%D%/position-conflict.c \
 	%D%/quota-overspend.c \
-	%D%/registry.c \
+	%D%/registry.c analyzer/checkers.h \
 	%D%/replica-divergence.c \
 	%D%/retired-vs-not-found.c \
 	%D%/runtime/crash.c \

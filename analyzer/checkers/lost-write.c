@@ -271,5 +271,8 @@ const struct checker_ops checker_lost_write_ops = {
     .name = "lost_write",
     .description = "what was acknowledged is there after the heal",
     .anomaly = FOUND_LOST_WRITE,
+    .expects = "No acknowledged write is lost.",
+    .kind = CHECKER_DATA,
+    .decides = PROPERTY_BITS_LOSS,
     .check = lost_write_check,
 };

@@ -29,5 +29,8 @@ const struct checker_ops checker_missing_operation_id_ops = {
     .description = "every mutation carries an operation id",
     .model = CHECKER_EVERY_MODEL,
     .needs_memory = true,
+    .never_invalid = true,
+    .kind = CHECKER_DATA,
+    .claims_nothing = true,
     .check = missing_operation_id_check,
 };

@@ -145,9 +145,27 @@ phantom_result_check(struct checker_run *run)
     }
 }
 
+static bool
+phantom_result_tested_by(const struct response *r)
+{
+    return function_is_read(r->function) && r->answer->found &&
+           !r->answer->retired;
+}
+
 const struct checker_ops checker_phantom_result_ops = {
     .name = "phantom_result",
     .description = "everything an answer shows was made by some operation",
-    .anomaly = FOUND_PHANTOM_RESULT,
+    .expects = "A response shows only what some operation created.",
+    .kind = CHECKER_DATA,
+    .property = {.id = "phantom_result",
+                 .text = "no phantom result",
+                 .reason = "no read found anything",
+                 .remedy = "run longer, or with more clients",
+                 .flags = PROPERTY_OF_DATA,
+                 .tested_by = phantom_result_tested_by},
+    .anomalies = {{.id = "phantom-result",
+                   .signature = "phantom-result",
+                   .name = "phantom result",
+                   .rank = RANK_SYMPTOM}},
     .check = phantom_result_check,
 };

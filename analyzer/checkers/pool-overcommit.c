@@ -199,11 +199,28 @@ pool_overcommit_check(struct checker_run *run)
     }
 }
 
+static bool
+pool_overcommit_tested_by(const struct response *r)
+{
+    return r->answer->code == CODE_INSUFFICIENT_CAPACITY;
+}
+
 const struct checker_ops checker_pool_overcommit_ops = {
     .name = "pool_overcommit",
     .description = "held and consumed never exceed a pool",
     .model = "pool",
     .needs = CHECKER_NEEDS(PLACE_HOLD),
-    .anomaly = FOUND_POOL_OVERCOMMIT,
+    .expects = "Held and consumed capacity never exceed the pool.",
+    .kind = CHECKER_DATA,
+    .property = {.id = "pool_overcommit",
+                 .text = "no pool overcommit",
+                 .reason = "no hold exceeded its pool",
+                 .remedy = "run longer, or with more clients",
+                 .flags = PROPERTY_OF_DATA | PROPERTY_MAJOR,
+                 .tested_by = pool_overcommit_tested_by},
+    .anomalies = {{.id = "pool-overcommit",
+                   .signature = "pool-overcommit",
+                   .name = "pool overcommit",
+                   .rank = RANK_CAUSE}},
     .check = pool_overcommit_check,
 };

@@ -13,6 +13,8 @@
 #include "analyzer/checkers/checker.h"
 #include "analyzer/checkers/order.h"
 
+enum { POSITION_OUT_OF_ORDER, TERM_DECREASED };
+
 /* Somebody says that this operation, or expiry, stands at this index. */
 struct entry {
     uint64_t index, term;
@@ -140,14 +142,14 @@ check_order(struct checker_run *run, struct entries *all)
         else
             latest = e;
         if (e.end < latest.invoke) {
-            checker_rule(run, FOUND_POSITION_OUT_OF_ORDER);
+            checker_rule(run, FOUND_OWN(POSITION_OUT_OF_ORDER));
             report(run, &latest, &e,
                    "the second was answered before the first was invoked");
         }
         if (e.lease != TABLE_NONE || !run->table->promises.primary)
             continue;
         if (termed && term.term > e.term) {
-            checker_rule(run, FOUND_TERM_DECREASED);
+            checker_rule(run, FOUND_OWN(TERM_DECREASED));
             report(run, &term, &e,
                    "the term of the first is higher, and terms never fall");
         }
@@ -181,7 +183,7 @@ check_read(struct checker_run *run, struct entries *e, uint32_t answer)
         return;
     read = describe_answer(t, answer);
     who = describe_operation(t, last.operation);
-    checker_rule(run, FOUND_POSITION_OUT_OF_ORDER);
+    checker_rule(run, FOUND_OWN(POSITION_OUT_OF_ORDER));
     if (!checker_violation_at(run, a->event, TABLE_NONE,
                               "%s shows the state of position %llu, but %s at "
                               "position %llu was invoked only after that",
@@ -216,10 +218,42 @@ position_conflict_check(struct checker_run *run)
     free(e.latest);
 }
 
+static void
+position_conflict_count(struct opportunities *o, enum property p)
+{
+    const struct table *t = o->table;
+    uint32_t placed = TABLE_NONE;
+
+    for (uint32_t i = 0; t->promises.positions && i < t->answer_count; i++) {
+        const struct answer *a = &t->answers[i];
+
+        if (a->cached || answer_index(t, a) == INDEX_NONE)
+            continue;
+        if (placed != TABLE_NONE)
+            opportunities_add(o, p, placed, a->event);
+        placed = a->event;
+    }
+}
+
 const struct checker_ops checker_position_conflict_ops = {
     .name = "position_conflict",
     .description = "positions are one order and agree with real time",
     .model = CHECKER_EVERY_MODEL,
     .anomaly = FOUND_POSITION_CONFLICT,
+    .expects = "Each log index belongs to one write, in real-time order.",
+    .kind = CHECKER_DATA,
+    .property = {.id = "position_conflict",
+                 .text = "no log position conflict",
+                 .reason = "fewer than two writes have a position",
+                 .remedy = "return the 'position' of each write",
+                 .flags = PROPERTY_OF_DATA | PROPERTY_OPTIONAL,
+                 .count = position_conflict_count},
+    .anomalies = {[POSITION_OUT_OF_ORDER] = {.id = "position-out-of-order",
+                                             .signature =
+                                                 "position out of order",
+                                             .rank = RANK_CAUSE},
+                  [TERM_DECREASED] = {.id = "term-decreased",
+                                      .signature = "term decreased",
+                                      .rank = RANK_CAUSE}},
     .check = position_conflict_check,
 };

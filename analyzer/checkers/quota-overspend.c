@@ -155,11 +155,28 @@ quota_overspend_check(struct checker_run *run)
     }
 }
 
+static bool
+quota_overspend_tested_by(const struct response *r)
+{
+    return r->answer->code == CODE_INSUFFICIENT_FUNDS;
+}
+
 const struct checker_ops checker_quota_overspend_ops = {
     .name = "quota_overspend",
     .description = "no bucket gives more than it was filled with",
     .model = "quota",
     .needs = CHECKER_NEEDS(DEBIT),
-    .anomaly = FOUND_QUOTA_OVERSPEND,
+    .expects = "No bucket gives more than it was filled with.",
+    .kind = CHECKER_DATA,
+    .property = {.id = "quota_overspend",
+                 .text = "no quota overspend",
+                 .reason = "no debit exceeded its bucket",
+                 .remedy = "run longer, or with more clients",
+                 .flags = PROPERTY_OF_DATA | PROPERTY_MAJOR,
+                 .tested_by = quota_overspend_tested_by},
+    .anomalies = {{.id = "quota-overspend",
+                   .signature = "quota-overspend",
+                   .name = "quota overspend",
+                   .rank = RANK_CAUSE}},
     .check = quota_overspend_check,
 };

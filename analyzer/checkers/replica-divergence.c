@@ -54,8 +54,7 @@ replica_divergence_check(struct checker_run *run)
             *at = i;
         compared |= t->remarks[*at].node != r->node;
         if (t->remarks[*at].node != r->node)
-            opportunities_add(run->opportunities, PROPERTY_DIVERGENCE, 0,
-                              r->event);
+            opportunities_add(run->opportunities, run->property, 0, r->event);
         compare(run, &t->remarks[*at], r, index);
     }
     if (!compared)
@@ -71,6 +70,18 @@ const struct checker_ops checker_replica_divergence_ops = {
     .name = "replica_divergence",
     .description = "replicas have one state at one position",
     .model = CHECKER_EVERY_MODEL,
-    .anomaly = FOUND_DIVERGENCE,
+    .expects = "Replicas have the same state at the same log index.",
+    .kind = CHECKER_DATA,
+    .property = {.id = "divergence",
+                 .text = "no replica divergence",
+                 .reason = "no digests were compared",
+                 .remedy = "report 'commit' and 'digest' in 'status'",
+                 .flags = PROPERTY_OF_CLUSTER | PROPERTY_NEEDS_PEERS |
+                          PROPERTY_COUNTED_IN_CHECK},
+    .anomalies = {{.id = "divergence",
+                   .signature = "divergence",
+                   .name = "replica divergence",
+                   .rank = RANK_CAUSE,
+                   .released = "replica_divergence"}},
     .check = replica_divergence_check,
 };

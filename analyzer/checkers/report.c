@@ -66,10 +66,7 @@ static const char *
 report_anomaly(const struct checker_ops *ops, const struct finding *f,
                enum anomaly rule)
 {
-    return anomaly_info(rule != FOUND_NONE         ? rule
-                        : f->anomaly != FOUND_NONE ? f->anomaly
-                                                   : ops->anomaly)
-        ->id;
+    return checker_anomaly(ops, rule != FOUND_NONE ? rule : f->anomaly)->id;
 }
 
 static json_t *

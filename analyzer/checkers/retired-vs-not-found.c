@@ -9,6 +9,8 @@
 
 #include "analyzer/checkers/checker.h"
 
+enum { RETIRED_VS_NOT_FOUND, RETIRED_TOO_EARLY };
+
 static void
 retired_report(struct checker_run *run, uint32_t answer, uint32_t lease,
                const char *what)
@@ -81,7 +83,7 @@ retired_read(struct checker_run *run, uint32_t answer)
         return;
     }
     if (!view.may_be_gone && !retired_possible(run, lease, &vp)) {
-        checker_rule(run, FOUND_RETIRED_TOO_EARLY);
+        checker_rule(run, FOUND_OWN(RETIRED_TOO_EARLY));
         retired_report(run, answer, lease,
                        "says that it retired, but neither it nor any lease "
                        "with a higher id can have by then");
@@ -101,7 +103,7 @@ retired_command(struct checker_run *run, uint32_t op)
         return;
     lease_outlook(f, lease, &vp, &view);
     if ((view.states & STATES_ENDED) == 0) {
-        checker_rule(run, FOUND_RETIRED_TOO_EARLY);
+        checker_rule(run, FOUND_OWN(RETIRED_TOO_EARLY));
         retired_report(run, o->answer[op], lease,
                        "was answered 'reservation_retired', but no release, "
                        "expiry or reclaim of it can have happened by then");
@@ -124,12 +126,33 @@ retired_check(struct checker_run *run)
     }
 }
 
+static bool
+retired_vs_not_found_tested_by(const struct response *r)
+{
+    return r->answer->retired || r->answer->code == CODE_RESERVATION_RETIRED;
+}
+
 const struct checker_ops checker_retired_vs_not_found_ops = {
     .name = "retired_vs_not_found",
     .description = "what is gone is retired, and nothing else is",
     .needs = CHECKER_NEEDS(GET_LEASE) | CHECKER_NEEDS(CONFIRM) |
              CHECKER_NEEDS(RELEASE) | CHECKER_NEEDS(REVOKE) |
              CHECKER_NEEDS(RECLAIM),
-    .anomaly = FOUND_RETIRED_VS_NOT_FOUND,
+    .expects = "Only a lease that has ended and left the history is reported "
+               "as retired.",
+    .kind = CHECKER_DATA,
+    .property = {.id = "lease_state",
+                 .text = "no wrong lease state",
+                 .reason = "no request named a retired lease",
+                 .remedy = "run longer, or lower 'history_slots'",
+                 .flags = PROPERTY_OF_DATA,
+                 .tested_by = retired_vs_not_found_tested_by},
+    .anomalies = {[RETIRED_VS_NOT_FOUND] = {.id = "retired-vs-not-found",
+                                            .signature = "retired-vs-not-found",
+                                            .name = "wrong lease state",
+                                            .rank = RANK_SYMPTOM},
+                  [RETIRED_TOO_EARLY] = {.id = "retired-too-early",
+                                         .signature = "retired too early",
+                                         .rank = RANK_CAUSE}},
     .check = retired_check,
 };

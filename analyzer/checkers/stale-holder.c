@@ -7,6 +7,8 @@
 
 #include "analyzer/checkers/checker.h"
 
+enum { WRONG_HOLDER };
+
 static void
 report(struct checker_run *run, uint32_t op, uint32_t other, const char *why)
 {
@@ -79,7 +81,7 @@ check_accepted(struct checker_run *run, uint32_t op,
                "answer shows");
     } else if (creator != TABLE_NONE &&
                o->holder[t->answers[creator].operation] != o->holder[op]) {
-        checker_rule(run, FOUND_WRONG_HOLDER);
+        checker_rule(run, FOUND_OWN(WRONG_HOLDER));
         report(run, op, t->answers[creator].operation,
                "though another holder had been granted it");
     }
@@ -129,10 +131,29 @@ stale_holder_check(struct checker_run *run)
     }
 }
 
+static bool
+stale_holder_tested_by(const struct response *r)
+{
+    return r->answer->code == CODE_HOLDER_MISMATCH ||
+           r->answer->code == CODE_STALE_EPOCH;
+}
+
 const struct checker_ops checker_stale_holder_ops = {
     .name = "stale_holder",
     .description = "an old epoch, a wrong holder or an ended lease is refused",
     .needs = CHECKER_NEEDS(CONFIRM) | CHECKER_NEEDS(RELEASE),
     .anomaly = FOUND_STALE_HOLDER,
+    .expects = "A command with an old epoch, a wrong holder or an ended lease "
+               "is refused.",
+    .kind = CHECKER_DATA,
+    .property = {.id = "stale_holder",
+                 .text = "no stale fencing token accepted",
+                 .reason = "no command had an old epoch or a wrong holder",
+                 .remedy = "use a workload with stale holders",
+                 .flags = PROPERTY_OF_DATA,
+                 .tested_by = stale_holder_tested_by},
+    .anomalies = {[WRONG_HOLDER] = {.id = "wrong-holder",
+                                    .signature = "wrong holder",
+                                    .rank = RANK_CAUSE}},
     .check = stale_holder_check,
 };

@@ -20,6 +20,8 @@
 #include "analyzer/checkers/order.h"
 #include "analyzer/checkers/pools/reservations.h"
 
+enum { STALE_FENCED_READ };
+
 /* The position of what an answer shows, or of what it did. */
 static uint64_t
 known_index(const struct table *t, uint32_t answer)
@@ -125,7 +127,7 @@ before_fence(struct checker_run *run, uint32_t answer)
         answer_applied(t, a) >= required)
         return false;
     read = describe_answer(t, answer);
-    checker_rule(run, FOUND_STALE_FENCED_READ);
+    checker_rule(run, FOUND_OWN(STALE_FENCED_READ));
     if (checker_violation_at(run, a->event, TABLE_NONE,
                              "fenced %s asked for a state at or after position "
                              "%llu and got that of position %llu",
@@ -219,5 +221,12 @@ const struct checker_ops checker_stale_read_ops = {
     .description = "a read keeps the claim it made, by value and by position",
     .model = CHECKER_EVERY_MODEL,
     .anomaly = FOUND_STALE_READ,
+    .expects = "A read reflects every write that was acknowledged before the "
+               "read began.",
+    .kind = CHECKER_DATA,
+    .decides = PROPERTY_BIT(STALE_READ),
+    .anomalies = {[STALE_FENCED_READ] = {.id = "stale-fenced-read",
+                                         .signature = "stale fenced read",
+                                         .rank = RANK_CAUSE}},
     .check = stale_read_check,
 };

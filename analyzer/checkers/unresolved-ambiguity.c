@@ -34,5 +34,8 @@ const struct checker_ops checker_unresolved_ambiguity_ops = {
     .runs_only = true,
     .model = CHECKER_EVERY_MODEL,
     .needs_memory = true,
+    .never_invalid = true,
+    .kind = CHECKER_DATA,
+    .claims_nothing = true,
     .check = unresolved_ambiguity_check,
 };

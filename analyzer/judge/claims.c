@@ -20,35 +20,9 @@
 #define CLAIMS_RESTARTS                                                        \
     "kill stop crash-point power-cut upgrade vm-kill vm-stop vm-reset vm-nmi"
 
-#define BIT(name) (UINT64_C(1) << PROPERTY_##name)
-#define CLAIMS_LOSS (BIT(LOST_WRITE) | BIT(DURABILITY))
-
-/* A model that stands for one of these stands for nothing stronger. */
-#define CLAIMS_WHOLE_MODEL                                                     \
-    (BIT(LINEARIZABLE) | BIT(ISOLATION) | BIT(MUTUAL_EXCLUSION) |              \
-     BIT(DOUBLE_ALLOCATION) | BIT(UNIQUE_IDS))
-
-/* What an anomaly violates, and what can be told apart from it if the check
- * went on to the end. An anomaly without a row may hide any other. */
-static const struct effect {
-    uint64_t violates, spares;
-} claims_effects[FOUND_COUNT] = {
-    [FOUND_STALE_READ] = {BIT(STALE_READ), BIT(COMPARE_AND_SET)},
-    [FOUND_FALSE_EMPTY] = {BIT(STALE_READ), 0},
-    [FOUND_COUNTER_LOW] = {BIT(STALE_READ), BIT(DUPLICATE_EXECUTION)},
-    [FOUND_NONMONOTONIC] = {BIT(STALE_READ), 0},
-    [FOUND_NEVER_WRITTEN] = {0, UINT64_MAX},
-    [FOUND_FAILED_WRITE] = {0, UINT64_MAX},
-    [FOUND_UNEXPECTED] = {0, UINT64_MAX},
-    [FOUND_TWO_WINNERS] = {BIT(COMPARE_AND_SET), 0},
-    [FOUND_STALE_CAS] = {BIT(COMPARE_AND_SET), 0},
-    [FOUND_REFUSED_CAS] = {BIT(COMPARE_AND_SET), 0},
-    [FOUND_LOST] = {CLAIMS_LOSS, BIT(DUPLICATE_DELIVERY)},
-    [FOUND_LOST_RESERVATION] = {CLAIMS_LOSS, 0},
-    [FOUND_DUPLICATE_ELEMENT] = {0, CLAIMS_LOSS},
-    [FOUND_DUPLICATE_DELIVERY] = {BIT(DUPLICATE_DELIVERY), CLAIMS_LOSS},
-    [FOUND_TAKEN_TWICE] = {BIT(DUPLICATE_DELIVERY), 0},
-    [FOUND_DUPLICATE_EXECUTION] = {BIT(DUPLICATE_EXECUTION), 0},
+/* The sum of a checker's anomalies (struct anomaly_info). */
+struct effect {
+    uint32_t violates, spares;
 };
 
 static void
@@ -57,10 +31,11 @@ claims_add_effect(struct effect *sum, const json_t *witness)
     const char *suffix;
     enum anomaly a = anomaly_find(json_get_text(witness, "anomaly"), &suffix);
 
-    sum->violates |= claims_effects[a].violates;
-    sum->spares &= claims_effects[a].spares;
+    sum->violates |=
+        anomaly_lookup(json_get_text(witness, "anomaly"))->violates;
+    sum->spares &= anomaly_lookup(json_get_text(witness, "anomaly"))->spares;
     if (a == FOUND_G_SINGLE && strcmp(suffix, "-realtime") == 0)
-        sum->violates |= BIT(STALE_READ);
+        sum->violates |= PROPERTY_BIT(STALE_READ);
 }
 
 /* Returns whether the model's check goes on behind an anomaly. A check of
@@ -81,7 +56,7 @@ claims_effect(const json_t *checker, bool thorough)
 {
     struct effect sum = {0, thorough && json_object_get(checker, "unchecked") ==
                                             NULL
-                                ? UINT64_MAX
+                                ? UINT32_MAX
                                 : 0};
     const json_t *witness;
     size_t i;
@@ -92,12 +67,12 @@ claims_effect(const json_t *checker, bool thorough)
     return sum;
 }
 
-/* A checker program's results may have a suffix after the name. */
+/* Returns whether the checker declares the property. */
 static bool
-claims_is_checker(const json_t *checker, const char *name)
+claims_is_checker(const json_t *checker, enum property p)
 {
-    return name != NULL &&
-           strncmp(json_get_text(checker, "checker"), name, strlen(name)) == 0;
+    return checker_decides(
+        checker_declaration(json_get_text(checker, "checker")), p);
 }
 
 static bool
@@ -119,7 +94,7 @@ claims_ask_checkers(const json_t *result, const struct opportunities *o,
     size_t i;
 
     json_array_foreach (json_object_get(result, "checkers"), i, checker) {
-        bool own = claims_is_checker(checker, property_info(p)->checker);
+        bool own = claims_is_checker(checker, p);
         bool decides = own ||
                        names_have(o->of[p].helpers ?: "",
                                   json_get_text(checker, "checker")) ||
@@ -127,13 +102,13 @@ claims_ask_checkers(const json_t *result, const struct opportunities *o,
         bool invalid = json_get_is(checker, "verdict", "invalid");
         struct effect e = claims_effect(checker, claims_is_thorough(result, o));
 
-        if (invalid && (own || e.violates >> p & 1 ||
-                        (decides && CLAIMS_WHOLE_MODEL >> p & 1)))
+        if (invalid && (own || property_in(p, e.violates) ||
+                        (decides && property_has(p, PROPERTY_WHOLE_MODEL))))
             state = PROPERTY_VIOLATED;
         else if (!decides ||
                  json_get_is(checker, "verdict", REPORT_NOT_APPLICABLE))
             continue;
-        else if (invalid ? (e.spares >> p & 1) == 0
+        else if (invalid ? !property_in(p, e.spares)
                          : !json_get_is(checker, "verdict", "valid"))
             state = state == PROPERTY_VIOLATED ? state : PROPERTY_UNKNOWN;
         json_array_append(names, json_object_get(checker, "checker"));
@@ -149,7 +124,7 @@ claims_decide(const json_t *result, struct opportunities *o, enum property p,
 
     if (p == PROPERTY_DURABILITY && !o->risks.any_total)
         return PROPERTY_UNTESTED;
-    if (CLAIMS_LOSS >> p & 1 &&
+    if (property_has(p, PROPERTY_NO_LOSS) &&
         json_array_find(json_object_get(result, "findings"), "anomaly",
                         anomaly_info(FOUND_LOST)->name) != NULL)
         return PROPERTY_VIOLATED;
@@ -197,13 +172,15 @@ static json_t *
 claims_untested_parts(const json_t *result, const struct opportunities *o,
                       enum property p)
 {
-    const json_t *checker =
-        json_array_find(json_object_get(result, "checkers"), "checker",
-                        property_info(p)->checker ?: "");
     json_auto_t *parts = json_array();
+    const json_t *checker;
+    size_t i;
 
-    json_array_extend(parts, json_object_get(checker, "untested"));
-    if (o->table != NULL && o->table->promises.run && p < PROPERTY_FUNCTIONS)
+    json_array_foreach (json_object_get(result, "checkers"), i, checker)
+        if (claims_is_checker(checker, p))
+            json_array_extend(parts, json_object_get(checker, "untested"));
+    if (o->table != NULL && o->table->promises.run &&
+        property_has(p, PROPERTY_OF_DATA))
         claims_add_unmet_faults(o, p, parts);
     return json_array_size(parts) > 0 ? json_incref(parts) : NULL;
 }
@@ -243,19 +220,15 @@ claims_list_checker(struct opportunities *o, const json_t *checker)
     bool skipped = json_get_is(checker, "verdict", REPORT_NOT_APPLICABLE);
     bool alone = o->table != NULL &&
                  json_array_size(json_object_get(o->table->meta, "nodes")) == 1;
-    uint64_t meaningless =
-        (skipped ? BIT(STALE_READ) | BIT(POSITION_CONFLICT) : 0) |
-        (alone && !json_get_is(checker, "verdict", "invalid")
-             ? BIT(SPLIT_BRAIN) | BIT(DIVERGENCE) | BIT(CONVERGENCE)
-             : 0);
-    uint64_t promised = BIT(OWN_CHECKER) | BIT(TEST_COMMAND) |
-                        BIT(CONVERGENCE) | BIT(FAILURE_OUTCOME);
+    unsigned meaningless = (skipped ? PROPERTY_OPTIONAL : 0) |
+                           (alone && !json_get_is(checker, "verdict", "invalid")
+                                ? PROPERTY_NEEDS_PEERS
+                                : 0);
 
     for (enum property p = 0; p < PROPERTY_COUNT; p++) {
-        if (!claims_is_checker(checker, property_info(p)->checker) ||
-            meaningless >> p & 1)
+        if (!claims_is_checker(checker, p) || property_has(p, meaningless))
             continue;
-        opportunities_list(o, p, promised >> p & 1);
+        opportunities_list(o, p, property_has(p, PROPERTY_PROMISED));
         if (!skipped)
             continue;
         opportunities_discard(o, p);
@@ -351,7 +324,7 @@ claims_discard_bypassed(struct opportunities *o)
 {
     bool wrote = o->table->operations.mutation[o->risks.bypass];
 
-    for (enum property p = 0; p < PROPERTY_SPLIT_BRAIN; p++) {
+    FOR_EACH_PROPERTY (p, PROPERTY_OF_DATA | PROPERTY_OF_RUN) {
         opportunities_discard(o, p);
         opportunities_explain(
             o, p,
@@ -365,6 +338,8 @@ claims_discard_bypassed(struct opportunities *o)
 void
 claims_add_properties(json_t *result, struct opportunities *o)
 {
+    static const unsigned scopes[] = {PROPERTY_OF_DATA, PROPERTY_OF_RUN,
+                                      PROPERTY_OF_CLUSTER};
     json_t *all = json_array();
     const json_t *checker;
     size_t i;
@@ -381,8 +356,9 @@ claims_add_properties(json_t *result, struct opportunities *o)
     claims_count_linearizable(result, o);
     if (o->risks.bypass != TABLE_NONE)
         claims_discard_bypassed(o);
-    for (enum property p = 0; p < PROPERTY_COUNT; p++)
-        if (o->of[p].listed)
-            json_array_append_new(all, claims_item(result, o, p));
+    for (i = 0; i < ARRAY_LEN(scopes); i++)
+        FOR_EACH_PROPERTY (p, scopes[i])
+            if (o->of[p].listed)
+                json_array_append_new(all, claims_item(result, o, p));
     json_object_set_new(result, "properties", all);
 }

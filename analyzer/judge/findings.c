@@ -177,33 +177,6 @@ findings_append(struct findings *f, const char *signature, const char *former,
         findings_backdate(same, json_get_int(finding, "time_ns"));
 }
 
-/* Returns the key of system.yaml that can declare the anomaly intended. */
-static const char *
-findings_setting(enum anomaly a)
-{
-    switch (a) {
-    case FOUND_NO_RECOVERY:
-    case FOUND_NO_PROGRESS:
-    case FOUND_NO_PROGRESS_ON_NODE:
-    case FOUND_NO_READS:
-    case FOUND_STUCK_REPLICA:
-    case FOUND_POOL_LEAK:
-    case FOUND_NO_CONVERGENCE:
-        return "recovery_s";
-    case FOUND_DUPLICATE_DELIVERY:
-        return "promises";
-    case FOUND_LOST_UPDATE:
-    case FOUND_FRACTURED_READ:
-    case FOUND_CAUSALITY_VIOLATION:
-    case FOUND_G_SINGLE:
-    case FOUND_G_NONADJACENT:
-    case FOUND_G2_ITEM:
-        return "isolation";
-    default:
-        return NULL;
-    }
-}
-
 /* No setting is offered for the signal of a defect, such as SIGSEGV. */
 static const char *
 findings_crash_setting(const struct findings *f, const json_t *crash)
@@ -212,8 +185,8 @@ findings_crash_setting(const struct findings *f, const json_t *crash)
         json_array_get(json_object_get(crash, "events"),
                        json_array_size(json_object_get(crash, "events")) - 1);
 
-    if (strcmp(f->checker, "fatal_log") == 0)
-        return "ignore";
+    if (!checker_is(f->checker, CHECKER_CRASH))
+        return checker_declaration(f->checker)->setting;
     for (uint32_t i = 0; f->table != NULL && i < f->table->remark_count; i++) {
         const struct remark *r = &f->table->remarks[i];
 
@@ -237,8 +210,9 @@ findings_add_anomaly(struct findings *f, const char *id, const json_t *witness)
     CLEANUP_FREE char *family =
         xasprintf("%.*s", (int)strcspn(f->checker, ":"), f->checker);
     const char *suffix;
-    enum anomaly a = anomaly_find(id, &suffix);
-    const struct anomaly_info *info = anomaly_info(a);
+    const struct anomaly_info *info = anomaly_lookup(id);
+    bool unnamed = anomaly_info(anomaly_find(id, &suffix)) == info &&
+                   info == anomaly_info(FOUND_NONE);
     CLEANUP_FREE char *whole = xasprintf(
         "%s%s%s%s", bare, linearizable ? ", " : ": ", info->signature, suffix);
     CLEANUP_FREE char *former =
@@ -247,11 +221,14 @@ findings_add_anomaly(struct findings *f, const char *id, const json_t *witness)
     enum rank rank;
     const char *name = anomaly_name(id, &rank);
 
-    f->setting = linearizable ? NULL
-                              : json_get_string_or(f->entry, "setting",
-                                                   findings_setting(a));
+    f->setting =
+        linearizable
+            ? NULL
+            : json_get_string_or(
+                  f->entry, "setting",
+                  info->setting ?: checker_declaration(f->checker)->setting);
     findings_append(
-        f, a == FOUND_NONE || names_alike(f->checker, id) ? bare : whole,
+        f, unnamed || names_alike(f->checker, id) ? bare : whole,
         json_object_get(witness, "former") != NULL                     ? former
         : info->released != NULL && names_have(info->released, family) ? whole
                                                                        : bare,

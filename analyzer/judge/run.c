@@ -34,7 +34,6 @@
 /* A core is an addition to a verdict that stands. */
 #define CORE_DEADLINE_NS (20 * NS_PER_S)
 
-#define CHECKERS_MAX 64
 #define THREADS_MAX 8
 
 struct work {
@@ -103,7 +102,8 @@ work_add(struct work *w, const struct checker_ops *ops,
 {
     assert(w->count < CHECKERS_MAX);
     w->ops[w->count] = ops;
-    w->runs[w->count++] = *template;
+    w->runs[w->count] = *template;
+    w->runs[w->count++].property = checker_property(ops);
 }
 
 /* The one of that name for such a history; NULL: none. */

@@ -112,7 +112,7 @@ static void
 join_property(json_t *all, const char *name, const json_t *item)
 {
     const char *id = json_get_text(item, "property");
-    json_t *same = property_find(id) < PROPERTY_SPLIT_BRAIN
+    json_t *same = !property_has(property_find(id), PROPERTY_OF_CLUSTER)
                        ? NULL
                        : json_array_find(all, "property", id);
 

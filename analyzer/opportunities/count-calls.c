@@ -131,8 +131,9 @@ count_sets(struct scan *s)
 static void
 count_list_unchecked_losses(struct scan *s)
 {
-    for (enum property p = PROPERTY_LOST_WRITE;
-         s->out->table != NULL && p <= PROPERTY_DURABILITY; p++) {
+    if (s->out->table == NULL)
+        return;
+    FOR_EACH_PROPERTY (p, PROPERTY_NO_LOSS) {
         count_list(s, p, false);
         opportunities_explain(
             s->out, p, "run the workload 'set' too",
@@ -190,7 +191,7 @@ count_bank(struct scan *s)
         scan_additions(s);
         return;
     }
-    for (enum property p = PROPERTY_STALE_READ; p <= PROPERTY_DURABILITY; p++)
+    FOR_EACH_PROPERTY (p, PROPERTY_FRESH | PROPERTY_NO_LOSS)
         opportunities_explain(s->out, p, "run all checkers",
                               "the checker stale_read did not run");
 }
@@ -222,7 +223,7 @@ count_queues(struct scan *s)
     for (uint32_t i = 0; i < c->count; i++)
         if (c->complete[i] == CALL_OPEN && c->function[i] != QUEUE_ENQUEUE)
             excused += c->function[i] == QUEUE_DEQUEUE ? 1 : c->count;
-    for (enum property p = PROPERTY_LOST_WRITE; p <= PROPERTY_DURABILITY; p++)
+    FOR_EACH_PROPERTY (p, PROPERTY_NO_LOSS)
         if (s->out->of[p].total > 0 && s->out->of[p].total <= excused) {
             opportunities_discard(s->out, p);
             opportunities_explain(s->out, p, "give 'enqueue' a higher weight",
@@ -335,7 +336,7 @@ static const struct {
 static void
 count_limit_promises(struct opportunities *o)
 {
-    for (enum property p = 0; p < PROPERTY_DUPLICATE_EXECUTION; p++)
+    FOR_EACH_PROPERTY (p, PROPERTY_NEEDS_CHANGE)
         o->of[p].promised &=
             o->of[p == PROPERTY_DURABILITY ? PROPERTY_LOST_WRITE : p].total > 0;
 }

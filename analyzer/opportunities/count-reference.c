@@ -24,39 +24,9 @@ struct reference {
     struct object *objects; /* by id */
     uint32_t last_lease;
     int64_t last_deadline;
+    enum property tested[PROPERTY_COUNT]; /* those with 'tested_by' */
+    unsigned tested_count;
 };
-
-static enum property
-reference_defended(enum function f, const struct answer *a)
-{
-    bool hold = f >= FUNCTION_PLACE_HOLD && f <= FUNCTION_EXPIRE_HOLD;
-
-    if (a->retired)
-        return PROPERTY_LEASE_STATE;
-    if (function_is_read(f))
-        return a->found ? PROPERTY_PHANTOM_RESULT : PROPERTY_COUNT;
-    switch (a->code) {
-    case CODE_RESOURCE_BUSY:
-        return PROPERTY_DOUBLE_ALLOCATION;
-    case CODE_RESERVATION_RETIRED:
-        return PROPERTY_LEASE_STATE;
-    case CODE_HOLDER_MISMATCH:
-    case CODE_STALE_EPOCH:
-        return PROPERTY_STALE_HOLDER;
-    case CODE_INSUFFICIENT_FUNDS:
-        return PROPERTY_QUOTA_OVERSPEND;
-    case CODE_INSUFFICIENT_CAPACITY:
-        return PROPERTY_POOL_OVERCOMMIT;
-    case CODE_VALUE_MISMATCH:
-        return PROPERTY_COMPARE_AND_SET;
-    case CODE_ALREADY_EXISTS:
-    case CODE_HOLD_EXPIRED:
-    case CODE_INVALID_STATE:
-        return hold ? PROPERTY_HOLD_MISUSE : PROPERTY_COUNT;
-    default:
-        return PROPERTY_COUNT;
-    }
-}
 
 /* Returns the first object that the operation is about, or NULL. */
 static struct object *
@@ -75,21 +45,26 @@ reference_object(const struct reference *r, uint32_t op)
     return &r->objects[t->lists[ids.first]];
 }
 
+/* Returns whether the lease was last read through another resource. */
+static bool
+reference_read_member(struct reference *r, const struct answer *a,
+                      const struct object *x)
+{
+    uint32_t member = (uint32_t)(x - r->objects) + 1, before;
+
+    if (a->lease == TABLE_NONE)
+        return false;
+    before = r->objects[a->lease].member_read;
+    r->objects[a->lease].member_read = member;
+    return before != 0 && before != member;
+}
+
 static void
 reference_read(struct reference *r, const struct answer *a, struct object *x)
 {
     const struct operations *o = &r->out->table->operations;
     uint32_t began = o->invoke[a->operation];
-    uint32_t member = (uint32_t)(x - r->objects) + 1;
 
-    if (a->lease != TABLE_NONE) {
-        struct object *lease = &r->objects[a->lease];
-
-        if (lease->member_read != 0 && lease->member_read != member)
-            opportunities_add(r->out, PROPERTY_BUNDLE_ATOMICITY, began,
-                              a->event);
-        lease->member_read = member;
-    }
     if (o->claim[a->operation] != CLAIM_LINEARIZABLE)
         return;
     x->last_read = MAX(x->last_read, began);
@@ -119,17 +94,24 @@ reference_respond(struct reference *r, const struct answer *a)
 {
     const struct table *t = r->out->table;
     enum function f = t->operations.function[a->operation];
-    enum property defended = reference_defended(f, a);
     uint32_t began = t->operations.invoke[a->operation];
     struct object *x = reference_object(r, a->operation);
+    const struct response response = {
+        .function = f,
+        .answer = a,
+        .revoked = x != NULL && x->revoked,
+        .early_tick = f == FUNCTION_TICK &&
+                      operation_amount(t, a->operation) < r->last_deadline,
+        .other_member =
+            x != NULL && function_is_read(f) && reference_read_member(r, a, x)};
 
-    if (f == FUNCTION_TICK &&
-        operation_amount(t, a->operation) < r->last_deadline)
-        defended = PROPERTY_EARLY_EXPIRATION;
-    if (defended == PROPERTY_DOUBLE_ALLOCATION && x != NULL && x->revoked)
-        defended = PROPERTY_EARLY_REUSE;
-    if (defended != PROPERTY_COUNT)
-        opportunities_add(r->out, defended, began, a->event);
+    if (a->code == CODE_RESOURCE_BUSY && !response.revoked)
+        opportunities_add(r->out, PROPERTY_DOUBLE_ALLOCATION, began, a->event);
+    if (a->code == CODE_VALUE_MISMATCH)
+        opportunities_add(r->out, PROPERTY_COMPARE_AND_SET, began, a->event);
+    for (unsigned i = 0; i < r->tested_count; i++)
+        if (property_info(r->tested[i])->tested_by(&response))
+            opportunities_add(r->out, r->tested[i], began, a->event);
     if (x != NULL && function_is_read(f))
         reference_read(r, a, x);
     else if (x != NULL && a->code == CODE_OK)
@@ -143,13 +125,19 @@ opportunities_count_reference(struct opportunities *o)
     const struct operations *ops = &t->operations;
     CLEANUP_FREE struct object *objects =
         xcalloc(t->id_count + 1ul, sizeof(*objects));
-    struct reference r = {o, objects, TABLE_NONE, SLOT_NONE};
+    struct reference r = {.out = o,
+                          .objects = objects,
+                          .last_lease = TABLE_NONE,
+                          .last_deadline = SLOT_NONE};
     bool blocks = strcmp(t->model, "block") == 0;
     bool leases = strcmp(t->model, "allocator") == 0;
 
-    for (enum property p = PROPERTY_STALE_READ; p <= PROPERTY_DURABILITY; p++)
+    FOR_EACH_PROPERTY (p, PROPERTY_FRESH | PROPERTY_NO_LOSS)
         opportunities_list(o, p, p != PROPERTY_STALE_READ)->by_model =
             !blocks && !leases;
+    for (enum property p = 0; p < PROPERTY_COUNT; p++)
+        if (o->of[p].listed && property_info(p)->tested_by != NULL)
+            r.tested[r.tested_count++] = p;
     if (blocks)
         opportunities_list(o, PROPERTY_COMPARE_AND_SET, false)->by_model = true;
     if (json_get_is(t->meta, "workload", "reservation_contention"))

@@ -6,107 +6,21 @@
 #include "analyzer/opportunities/opportunities.h"
 #include "base/json-get.h"
 
-/* Counts the elections: each term after a shard's first could have got two
- * primaries. */
-static void
-count_elections(struct opportunities *o)
+void
+opportunities_count_responses(struct opportunities *o, enum property p)
 {
     const struct table *t = o->table;
-    json_auto_t *terms = json_object();
 
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
-        CLEANUP_FREE char *shard = NULL;
-        int64_t term;
-
-        if ((!remark_is_note(r, "primary") && !remark_is_note(r, "view")) ||
-            !fields_int(&r->fields, "term", &term))
-            continue;
-        shard = xasprintf("%s/%s", fields_text(&r->fields, "group"),
-                          fields_text(&r->fields, "shard"));
-        if (json_object_get(terms, shard) != NULL) {
-            if (term <= json_get_int(terms, shard))
-                continue;
-            opportunities_add(o, PROPERTY_SPLIT_BRAIN, r->event, r->event);
-        }
-        json_object_set_new(terms, shard, json_integer(term));
-    }
+    for (uint32_t i = 0; i < t->answer_count; i++)
+        opportunities_add(o, p, t->operations.invoke[t->answers[i].operation],
+                          t->answers[i].event);
 }
 
-/* Ordeal cannot know what a user's checker looks at, so each response counts.
- */
-static void
-count_answers(struct opportunities *o)
+void
+opportunities_count_load(struct opportunities *o, enum property p)
 {
-    const struct table *t = o->table;
-    uint32_t placed = TABLE_NONE;
-
-    for (uint32_t i = 0; i < t->answer_count; i++) {
-        const struct answer *a = &t->answers[i];
-
-        for (enum property p = PROPERTY_OWN_CHECKER; p <= PROPERTY_TEST_COMMAND;
-             p++)
-            if (o->of[p].listed)
-                opportunities_add(o, p, t->operations.invoke[a->operation],
-                                  a->event);
-        if (!t->promises.positions || a->cached ||
-            answer_index(t, a) == INDEX_NONE)
-            continue;
-        if (placed != TABLE_NONE)
-            opportunities_add(o, PROPERTY_POSITION_CONFLICT, placed, a->event);
-        placed = a->event;
-    }
-}
-
-static bool
-count_has_error(const struct table *t, const char *error)
-{
-    for (uint32_t i = 1; i < t->name_count; i++)
-        if (strcmp(t->names[i], error) == 0)
-            return true;
-    return false;
-}
-
-/* A workload may only read, and a pool may be empty by design. A full disk must
- * not pass for either. */
-static void
-count_progress(struct opportunities *o, enum property p, const char *name)
-{
-    const struct remark *note = table_last_note(o->table, name);
-    const char *why;
-
-    if (note == NULL)
-        return;
-    if (!fields_string(&note->fields, "untested", &why)) {
-        o->of[p].promised = true;
+    if (o->table->answer_count > 0)
         opportunities_add_run(o, p);
-    } else if (p == PROPERTY_PROGRESS &&
-               count_has_error(o->table, "no_space")) {
-        o->of[p].promised = true;
-        opportunities_explain(
-            o, p, "give it more space, or write less",
-            "the system refused all writes after the last heal with the error "
-            "no_space, so its recovery was not tested");
-    } else {
-        o->of[p].promised = p == PROPERTY_QUORUM_PROGRESS;
-        opportunities_explain(o, p, NULL, "%s", why);
-    }
-}
-
-static void
-count_notes(struct opportunities *o)
-{
-    const struct table *t = o->table;
-
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
-
-        if (remark_is_note(r, "assertion") &&
-            strcmp(fields_text(&r->fields, "result"), "unmet") != 0)
-            opportunities_add(o, PROPERTY_ASSERTIONS, r->event, t->event_count);
-        if (remark_is_note(r, "failure"))
-            opportunities_add(o, PROPERTY_FAILURE_OUTCOME, 0, r->event);
-    }
 }
 
 /* Any system that takes writes can lose or repeat one, so a run says it if no
@@ -121,7 +35,7 @@ count_list_unchecked(struct opportunities *o)
         writes = ops->mutation[op];
     if (!writes || o->model == &model_echo)
         return;
-    for (enum property p = PROPERTY_LOST_WRITE; p <= PROPERTY_DURABILITY; p++) {
+    FOR_EACH_PROPERTY (p, PROPERTY_NO_LOSS) {
         if (o->of[p].listed)
             continue;
         opportunities_list(o, p, false);
@@ -175,7 +89,7 @@ count_discard_unchanged(struct opportunities *o)
 
     if (op == TABLE_NONE)
         return;
-    for (enum property p = 0; p < PROPERTY_DUPLICATE_EXECUTION; p++) {
+    FOR_EACH_PROPERTY (p, PROPERTY_NEEDS_CHANGE) {
         opportunities_discard(o, p);
         opportunities_explain(o, p,
                               "look at the responses with 'ordeal history cat'",
@@ -187,7 +101,6 @@ void
 opportunities_count_table(struct opportunities *o)
 {
     const struct table *t = o->table;
-    uint32_t write = 0;
 
     if (!t->promises.modeled && !t->promises.registers && !t->promises.own)
         opportunities_count_reference(o);
@@ -195,18 +108,7 @@ opportunities_count_table(struct opportunities *o)
         count_discard_unchanged(o);
     if (t->promises.run)
         count_list_unchecked(o);
-    count_answers(o);
-    count_elections(o);
-    count_notes(o);
-    count_progress(o, PROPERTY_PROGRESS, "progress");
-    count_progress(o, PROPERTY_QUORUM_PROGRESS, "quorum");
-    if (t->answer_count == 0)
-        return;
-    opportunities_add_run(o, PROPERTY_CRASH);
-    opportunities_add_run(o, PROPERTY_FATAL_LOG);
-    while (write < t->answer_count &&
-           !t->operations.mutation[t->answers[write].operation])
-        write++;
-    if (write < t->answer_count)
-        opportunities_add_run(o, PROPERTY_CONVERGENCE);
+    for (enum property p = 0; p < PROPERTY_COUNT; p++)
+        if (o->of[p].listed && property_info(p)->count != NULL)
+            property_info(p)->count(o, p);
 }

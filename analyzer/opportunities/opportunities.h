@@ -96,6 +96,20 @@ bool opportunities_have_rivals(const struct opportunities *o);
 void opportunities_count_table(struct opportunities *o);
 void opportunities_count_reference(struct opportunities *o);
 
+/* For property_info.count. One counts each response. The other counts the load
+ * and each fault, if there was a response. */
+void opportunities_count_responses(struct opportunities *o, enum property p);
+void opportunities_count_load(struct opportunities *o, enum property p);
+
+/* A response of the reference API, for property_info.tested_by. */
+struct response {
+    enum function function;
+    const struct answer *answer;
+    bool revoked;      /* its resource belongs to a revoked lease */
+    bool early_tick;   /* it ticks before the deadline of a reserved lease */
+    bool other_member; /* its lease was last read through another resource */
+};
+
 /* Counts what a model checks. 'untimed': the calls have no real-time order. */
 void opportunities_count_calls(struct opportunities *o, const struct calls *c,
                                bool untimed);

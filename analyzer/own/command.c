@@ -13,6 +13,7 @@
 #include "base/log-template.h"
 #include "base/tally.h"
 
+#define COMMAND_ANOMALY "failed-test"
 #define COMMAND_FAILURES_MAX 16
 #define COMMAND_TESTS_MAX 1024
 #define COMMAND_QUOTE_LINES 20
@@ -149,9 +150,8 @@ command_add_test(json_t *entry, const char *line, const char *test,
     if (json_array_size(all) <= COMMAND_TESTS_MAX)
         json_array_append_new(
             all, json_pack("{s:s, s:s, s:s, s:[I, I], s:s}", "anomaly",
-                           anomaly_info(FOUND_FAILED_TEST)->id, "test", test,
-                           "line", masked, "events",
-                           (json_int_t)json_get_int(invoke, "index"),
+                           COMMAND_ANOMALY, "test", test, "line", masked,
+                           "events", (json_int_t)json_get_int(invoke, "index"),
                            (json_int_t)e->index, "text", text));
 }
 
@@ -253,8 +253,8 @@ own_check_command(const char *history, const struct table *t, json_t *result)
     const struct remark *broken = table_last_note(t, "workload_broken");
     json_auto_t *entry =
         json_pack("{s:s, s:s, s:i, s:s, s:[], s:[]}", "checker", OWN_COMMAND,
-                  "verdict", "invalid", "count", 0, "anomaly",
-                  anomaly_info(FOUND_FAILED_TEST)->id, "crashes", "witnesses");
+                  "verdict", "invalid", "count", 0, "anomaly", COMMAND_ANOMALY,
+                  "crashes", "witnesses");
     struct error err = {0};
     struct history_reader *reader = history_reader_open(history, &err);
     const char *doubt = reader == NULL ? err.text : NULL;
@@ -274,3 +274,21 @@ own_check_command(const char *history, const struct table *t, json_t *result)
     else
         own_conclude(t, OWN_COMMAND, doubt, result);
 }
+
+const struct checker_ops checker_own_command_ops = {
+    .name = OWN_COMMAND,
+    .description = "each finished run of the test command passes",
+    .kind = CHECKER_DATA,
+    .by_user = true,
+    .expects = "Each finished run of the test command passes.",
+    .property = {.id = "test_command",
+                 .text = "test_command",
+                 .reason = "no test succeeded",
+                 .remedy = "look at the command's output",
+                 .flags = PROPERTY_OF_DATA | PROPERTY_MAJOR | PROPERTY_PROMISED,
+                 .count = opportunities_count_responses},
+    .anomalies = {{.id = COMMAND_ANOMALY,
+                   .signature = "failed-test",
+                   .name = "failed test",
+                   .rank = RANK_CAUSE}},
+};

@@ -80,3 +80,12 @@ own_check(const char *history, const struct table *t,
         own_conclude(t, OWN_GENERATOR, fields_text(&broken->fields, "text"),
                      result);
 }
+
+const struct checker_ops checker_own_generator_ops = {
+    .name = OWN_GENERATOR,
+    .description = "the user's generator runs to the end",
+    .kind = CHECKER_DATA,
+    .by_user = true,
+    .never_invalid = true,
+    .claims_nothing = true,
+};

@@ -211,3 +211,19 @@ own_check_program(const char *history, const struct table *t,
         doubt = program_failure(&talk, status, timeout_ns);
     own_conclude(t, OWN_CHECKER, doubt, result);
 }
+
+const struct checker_ops checker_own_program_ops = {
+    .name = OWN_CHECKER,
+    .description = "the user's checker program accepts the history",
+    .kind = CHECKER_DATA,
+    .by_user = true,
+    .names_anomalies = true,
+    .expects = "The checker program accepts the history.",
+    /* Ordeal cannot know what the program looks at, so each response counts. */
+    .property = {.id = "own_checker",
+                 .text = "own_checker",
+                 .reason = "no operation succeeded",
+                 .remedy = "look at the client's errors",
+                 .flags = PROPERTY_OF_DATA | PROPERTY_MAJOR | PROPERTY_PROMISED,
+                 .count = opportunities_count_responses},
+};

@@ -161,7 +161,8 @@ falsify(struct calls *c, const struct opportunity *x)
         else
             falsify_list(c, x, &w);
         c->list[x->call] = calls_list(c, w.items, w.count);
-    } else if (x->property >= PROPERTY_UNIQUE_IDS) {
+    } else if (x->property == PROPERTY_UNIQUE_IDS ||
+               x->property == PROPERTY_DUPLICATE_DELIVERY) {
         c->result[x->call] = c->result[x->cause];
     } else if (c->model == &model_counter || c->model == &model_pn_counter) {
         c->result[x->call] = sum_before(c, x->cause);

@@ -1010,5 +1010,9 @@ const struct checker_ops checker_linearizable_ops = {
     .description = "the allocator model explains every answer, in some order "
                    "of executions",
     .anomaly = FOUND_NON_LINEARIZABLE,
+    .expects = "Operations are linearizable: each takes effect atomically "
+               "between its request and its response.",
+    .kind = CHECKER_DATA,
+    .claims_nothing = true, /* it reports for the model, which does */
     .check = linearizable_check,
 };

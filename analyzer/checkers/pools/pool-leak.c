@@ -329,14 +329,14 @@ pool_leak_check(struct checker_run *run)
         checker_not_applicable(run, "nothing was granted after the last heal");
     used_up = !audit.held && !leak_granted_since(t, leak_first_heal(t));
     run->finding.details = json_pack("{s:b}", "used_up", used_up);
-    opportunities_list(run->opportunities, PROPERTY_POOL_LEAK, used_up);
+    opportunities_list(run->opportunities, run->property, used_up);
     if (used_up)
         opportunities_explain(
-            run->opportunities, PROPERTY_POOL_LEAK, "make it larger",
+            run->opportunities, run->property, "make it larger",
             "nothing was granted after the first fault, and indeterminate "
             "operations may have used up the pool");
     else
-        opportunities_add_run(run->opportunities, PROPERTY_POOL_LEAK);
+        opportunities_add_run(run->opportunities, run->property);
 }
 
 const struct checker_ops checker_pool_leak_ops = {
@@ -345,5 +345,13 @@ const struct checker_ops checker_pool_leak_ops = {
     .model = CHECKER_EVERY_MODEL,
     .note = "audit",
     .anomaly = FOUND_POOL_LEAK,
+    .expects = "What no client holds can be granted again.",
+    .kind = CHECKER_DATA,
+    .property = {.id = "pool_leak",
+                 .text = "no pool leak",
+                 .reason = "the pool was not audited",
+                 .remedy = "see docs/WORKLOADS.md",
+                 .flags = PROPERTY_OF_RUN | PROPERTY_MAJOR |
+                          PROPERTY_COUNTED_IN_CHECK},
     .check = pool_leak_check,
 };

@@ -10,6 +10,8 @@
 #include "analyzer/checkers/pools/reservations.h"
 #include "base/json-get.h"
 
+enum { LOST_RESERVATION, TOKEN_NOT_GROWING };
+
 static void
 grants_add_witness(struct checker_run *run, const struct tenure *a,
                    const struct tenure *b)
@@ -52,7 +54,8 @@ grants_check_token(struct checker_run *run, const struct reservations *r,
         a->of->token < b->of->token ||
         (confirms && a->of->granted < b->of->granted))
         return;
-    checker_rule(run, confirms ? FOUND_STALE_HOLDER : FOUND_TOKEN_NOT_GROWING);
+    checker_rule(run,
+                 confirms ? FOUND_STALE_HOLDER : FOUND_OWN(TOKEN_NOT_GROWING));
     if (checker_violation_at(
             run, b->from, TABLE_NONE,
             "%s of resource %s succeeded with fencing token %lld, after %s had "
@@ -73,7 +76,7 @@ grants_check_refusal(struct checker_run *run, const struct tenure *a)
     if (op == TABLE_NONE || o->invoke[op] < a->from || o->end[op] >= a->until ||
         operation_accepted(t, op) != NULL)
         return;
-    checker_rule(run, FOUND_LOST_RESERVATION);
+    checker_rule(run, FOUND_OWN(LOST_RESERVATION));
     if (checker_violation_at(
             run, o->end[op], TABLE_NONE,
             "%s was refused, but holder %s had got resource %s by %s, and %s",
@@ -160,7 +163,7 @@ grants_count(struct opportunities *out, const struct reservations *r)
                           "lower 'keys', or raise 'ttl_ms'",
                           "no reserve met a resource that was certainly held");
     /* A lost release shows as a leak. */
-    for (enum property p = PROPERTY_LOST_WRITE; p <= PROPERTY_DURABILITY; p++)
+    FOR_EACH_PROPERTY (p, PROPERTY_NO_LOSS)
         opportunities_list(out, p, false)->helpers =
             "double_allocation stale_read pool_leak";
     for (uint32_t op = o->count; op-- > 0;) {
@@ -211,5 +214,17 @@ const struct checker_ops checker_reservation_grants_ops = {
     .description = "a resource has one reservation at a time",
     .model = "reservations",
     .anomaly = FOUND_DOUBLE_ALLOCATION,
+    .expects = "A resource has at most one holder.",
+    .kind = CHECKER_DATA,
+    .decides = PROPERTY_BIT(DOUBLE_ALLOCATION),
+    .anomalies = {[LOST_RESERVATION] = {.id = "lost-reservation",
+                                        .signature = "lost reservation",
+                                        .name = "lost reservation",
+                                        .rank = RANK_CAUSE,
+                                        .violates = PROPERTY_BITS_LOSS},
+                  [TOKEN_NOT_GROWING] = {.id = "nonmonotonic-token",
+                                         .signature = "nonmonotonic token",
+                                         .name = "nonmonotonic fencing token",
+                                         .rank = RANK_CAUSE}},
     .check = grants_check,
 };

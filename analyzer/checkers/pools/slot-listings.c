@@ -181,7 +181,7 @@ listings_count_holds(const struct listings *l, const struct checker_run *run)
                     risks_crash_between(&out->risks, h->from, h->until) != 0;
     }
     /* A lost release shows as a leak. */
-    for (enum property p = PROPERTY_LOST_WRITE; p <= PROPERTY_DURABILITY; p++) {
+    FOR_EACH_PROPERTY (p, PROPERTY_NO_LOSS) {
         opportunities_list(out, p, false)->helpers =
             "stale_read linearizable pool_leak";
         if (!reuses && !l->tested)

@@ -13,6 +13,8 @@
 #include "analyzer/table/results.h"
 #include "base/compare.h"
 
+enum { REUSED_OPERATION_ID };
+
 struct duplicates {
     struct checker_run *run;
     uint32_t *mutations_before; /* by operation, and one more */
@@ -170,7 +172,7 @@ check_reuse(const struct duplicates *d, uint32_t op)
         return;
     first = describe_operation(t, other);
     second = describe_operation(t, op);
-    checker_rule(d->run, FOUND_REUSED_OPERATION_ID);
+    checker_rule(d->run, FOUND_OWN(REUSED_OPERATION_ID));
     if (!checker_violation_at(
             d->run, o->end[op], o->end[other],
             "%s and %s have one idempotency key and different arguments, and "
@@ -208,5 +210,11 @@ const struct checker_ops checker_duplicate_execution_ops = {
     .model = CHECKER_EVERY_MODEL,
     .needs_memory = true,
     .anomaly = FOUND_DUPLICATE_EXECUTION,
+    .expects = "A retried operation is executed once.",
+    .kind = CHECKER_DATA,
+    .decides = PROPERTY_BIT(DUPLICATE_EXECUTION),
+    .anomalies = {[REUSED_OPERATION_ID] = {.id = "reused-operation-id",
+                                           .signature = "reused operation id",
+                                           .rank = RANK_CAUSE}},
     .check = duplicate_execution_check,
 };

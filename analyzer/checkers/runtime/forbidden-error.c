@@ -33,6 +33,12 @@ const struct checker_ops checker_forbidden_error_ops = {
     .description = "no attempt ends with an error that its client forbids",
     .model = CHECKER_EVERY_MODEL,
     .note = "forbidden",
-    .anomaly = FOUND_FORBIDDEN_ERROR,
+    .expects = "No request ends with an error that its client forbids.",
+    .kind = CHECKER_PROTOCOL,
+    .claims_nothing = true,
+    .anomalies = {{.id = "forbidden-error",
+                   .signature = "forbidden-error",
+                   .name = "forbidden error",
+                   .rank = RANK_CAUSE}},
     .check = forbidden_error_check,
 };

@@ -64,11 +64,36 @@ sdk_assertions_check(struct checker_run *run)
     json_object_set_new(run->finding.details, "sometimes", sometimes);
 }
 
+static void
+sdk_assertions_count(struct opportunities *o, enum property p)
+{
+    const struct table *t = o->table;
+
+    for (uint32_t i = 0; i < t->remark_count; i++) {
+        const struct remark *r = &t->remarks[i];
+
+        if (remark_is_note(r, "assertion") &&
+            strcmp(fields_text(&r->fields, "result"), "unmet") != 0)
+            opportunities_add(o, p, r->event, t->event_count);
+    }
+}
+
 const struct checker_ops checker_sdk_assertions_ops = {
     .name = "sdk_assertions",
     .description = "no Antithesis assertion in the system's own code fails",
     .model = CHECKER_EVERY_MODEL,
     .note = "assertion",
-    .anomaly = FOUND_SDK_ASSERTIONS,
+    .expects = "No assertion in the system's own code fails.",
+    .kind = CHECKER_ASSERTION,
+    .property = {.id = "assertions",
+                 .text = "no failed assertion",
+                 .reason = "no assertion was reached",
+                 .remedy = "run longer, or with other faults",
+                 .flags = PROPERTY_OF_CLUSTER | PROPERTY_MAJOR,
+                 .count = sdk_assertions_count},
+    .anomalies = {{.id = "sdk-assertions",
+                   .signature = "sdk-assertions",
+                   .name = "failed assertion",
+                   .rank = RANK_CAUSE}},
     .check = sdk_assertions_check,
 };
