@@ -32,20 +32,18 @@ params_check_keys(const json_t *object, const char *const keys[],
         if (keys[i] != NULL)
             continue;
         if (strstr(key, "\u00a0") != NULL)
-            return error_set(
-                err, ERROR_CONFIG,
+            return error_key(
+                err, key,
                 "unknown key '%.64s': it has a no-break space (U+00A0)", key);
         close = suggest(key, keys);
         if (close.text[0] != '\0')
-            return error_set(err, ERROR_CONFIG, "unknown key '%s'%s", key,
-                             close.text);
+            return error_key(err, key, "unknown key '%s'%s", key, close.text);
         for (i = 0; keys[i] != NULL; i++)
             buf_printf(&list, "%s%s", i == 0 ? "" : ", ", keys[i]);
         if (i == 0)
-            return error_set(err, ERROR_CONFIG,
-                             "unknown key '%.64s' (there are none)", key);
-        return error_set(err, ERROR_CONFIG,
-                         "unknown key '%.64s' (there are: %s)", key,
+            return error_key(err, key, "unknown key '%.64s' (there are none)",
+                             key);
+        return error_key(err, key, "unknown key '%.64s' (there are: %s)", key,
                          buf_text(&list));
     }
     return 0;
@@ -61,8 +59,7 @@ params_duration(const json_t *object, const char *key, int64_t *ret_ns,
         return 0;
     if (!json_is_string(value) ||
         !duration_parse(json_string_value(value), ret_ns))
-        return error_set(err, ERROR_CONFIG, "%s: not a duration like \"1.5s\"",
-                         key);
+        return error_key(err, key, "%s: not a duration like \"1.5s\"", key);
     return 0;
 }
 
@@ -76,8 +73,8 @@ params_number(const json_t *object, const char *key, double min, double max,
         return 0;
     if (!json_is_number(value) || json_number_value(value) < min ||
         json_number_value(value) > max)
-        return error_set(err, ERROR_CONFIG, "%s: not a number from %g to %g%s",
-                         key, min, max, quantity_advice(value));
+        return error_key(err, key, "%s: not a number from %g to %g%s", key, min,
+                         max, quantity_advice(value));
     *ret = json_number_value(value);
     return 0;
 }
@@ -93,9 +90,8 @@ params_whole(const json_t *object, const char *key, unsigned min, unsigned max,
         return 0;
     if (!quantity_whole(key, value, &n) || n < (json_int_t)min ||
         n > (json_int_t)max)
-        return error_set(err, ERROR_CONFIG,
-                         "%s: not a whole number from %u to %u%s", key, min,
-                         max, quantity_advice(value));
+        return error_key(err, key, "%s: not a whole number from %u to %u%s",
+                         key, min, max, quantity_advice(value));
     *ret = (unsigned)n;
     return 0;
 }
@@ -109,7 +105,7 @@ params_string(const json_t *object, const char *key, const char **ret,
     if (value == NULL)
         return 0;
     if (!json_is_string(value))
-        return error_set(err, ERROR_CONFIG, "%s: not a string", key);
+        return error_key(err, key, "%s: not a string", key);
     *ret = json_string_value(value);
     return 0;
 }
@@ -140,6 +136,6 @@ params_word(const char *key, const char *text, const char *const words[],
         }
         buf_printf(&list, "%s%s", i == 0 ? "" : ", ", words[i]);
     }
-    return error_set(err, ERROR_CONFIG, "%s: '%.64s' " PARAMS_WORDS "%s", key,
-                     text, buf_text(&list));
+    return error_key(err, key, "%s: '%.64s' " PARAMS_WORDS "%s", key, text,
+                     buf_text(&list));
 }

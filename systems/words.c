@@ -6,7 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/params.h"
+#include "base/json-get.h"
+#include "base/keys/keys.h"
 #include "systems/knobs.h"
 #include "systems/service.h"
 #include "systems/words.h"
@@ -258,13 +259,11 @@ static int
 words_fill_each(struct buf *out, const json_t *map, const struct words_place *p,
                 const char *where, struct error *err)
 {
-    static const char *const keys[] = {"each", "by", "role", NULL};
     const json_t *each = json_object_get(map, "each");
-    const char *by = " ";
+    const char *by = json_get_string_or(map, "by", " ");
     node_set nodes;
 
-    if (params_check_keys(map, keys, err) < 0 ||
-        params_string(map, "by", &by, err) < 0 ||
+    if (keys_check(map, AT_EACH, err) < 0 ||
         words_each_nodes(p, json_object_get(map, "role"), &nodes, err) < 0)
         return error_wrap(err, "%s", where);
     for (unsigned i = 0; i < node_set_count(nodes); i++) {

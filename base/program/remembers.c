@@ -6,75 +6,30 @@
 #include "base/cleanup.h"
 #include "base/hash.h"
 #include "base/json-get.h"
-#include "base/params.h"
+#include "base/keys/keys.h"
 #include "base/program/remembers.h"
-
-#define REMEMBERS_REQUESTS_MAX 1000000000
-
-static int
-remembers_read_names(const json_t *json, const char *key, const char *example,
-                     const json_t **ret, struct error *err)
-{
-    const json_t *list = json_object_get(json, key);
-    bool good = list == NULL || (json_is_array(list) &&
-                                 json_array_size(list) <= REMEMBERS_LIST_MAX);
-
-    for (size_t i = 0; good && i < json_array_size(list); i++)
-        good = json_string_length(json_array_get(list, i)) > 0;
-    if (!good)
-        return error_set(err, ERROR_CONFIG,
-                         "'%s' must be a list of at most %d names, such as %s",
-                         key, REMEMBERS_LIST_MAX, example);
-    *ret = list;
-    return 0;
-}
-
-static int
-remembers_read_window(const json_t *json, struct remembers *r,
-                      struct error *err)
-{
-    bool timed = json_object_get(json, "for") != NULL;
-
-    if (timed && !json_get_is(json, "for", "forever") &&
-        (params_duration(json, "for", &r->for_ns, err) < 0 || r->for_ns <= 0))
-        return error_set(err, ERROR_CONFIG,
-                         "'for' must be a duration, such as 90s, 10m or 24h, "
-                         "or 'forever'");
-    if (params_whole(json, "requests", 1, REMEMBERS_REQUESTS_MAX, &r->requests,
-                     err) < 0)
-        return -1;
-    r->requests_per_client = !timed && r->requests == 0;
-    return params_whole(json, "requests_per_client", 1, REMEMBERS_REQUESTS_MAX,
-                        &r->requests_per_client, err);
-}
 
 int
 remembers_read(const json_t *json, struct remembers *ret, struct error *err)
 {
-    static const char *const keys[] = {
-        "for",   "requests", "requests_per_client", "same", "functions",
-        "reuse", NULL};
-    static const char *const reuses[] = {"refused", "replayed", NULL};
-    struct remembers r = {0};
-    unsigned reuse = KEY_REUSE_UNSTATED;
+    json_auto_t *top = json_pack("{s:O*}", REMEMBERS_KEY, json);
 
     *ret = (struct remembers){.requests_per_client = 1,
                               .reuse = KEY_REUSE_UNSTATED};
-    if (json == NULL)
-        return 0;
-    if (!json_is_object(json))
-        return error_set(err, ERROR_CONFIG,
-                         "'" REMEMBERS_KEY
-                         "' must be a map, such as {for: 24h}");
-    if (params_check_keys(json, keys, err) < 0 ||
-        remembers_read_window(json, &r, err) < 0 ||
-        remembers_read_names(json, "same", "[value]", &r.same, err) < 0 ||
-        remembers_read_names(json, "functions", "[add]", &r.functions, err) <
-            0 ||
-        params_choice(json, "reuse", reuses, &reuse, err) < 0)
-        return error_wrap(err, "'" REMEMBERS_KEY "'");
-    r.reuse = (enum key_reuse)reuse;
-    *ret = r;
+    if (keys_check_one(top, AT_TOP, REMEMBERS_KEY, err) < 0)
+        return -1;
+    ret->for_ns = keys_duration_ns(json, AT_REMEMBERS, "for");
+    ret->requests = (unsigned)keys_whole(json, AT_REMEMBERS, "requests");
+    ret->requests_per_client =
+        (unsigned)keys_whole(json, AT_REMEMBERS, "requests_per_client");
+    if (ret->requests_per_client == 0 && ret->requests == 0 &&
+        json_object_get(json, "for") == NULL)
+        ret->requests_per_client = 1;
+    ret->same = json_object_get(json, "same");
+    ret->functions = json_object_get(json, "functions");
+    if (json_object_get(json, "reuse") != NULL)
+        ret->reuse = json_get_is(json, "reuse", "refused") ? KEY_REUSE_REFUSED
+                                                           : KEY_REUSE_REPLAYED;
     return 0;
 }
 

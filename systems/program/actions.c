@@ -5,32 +5,17 @@
 #include <stdio.h>
 
 #include "base/json-get.h"
-#include "base/params.h"
+#include "base/keys/keys.h"
 #include "systems/knobs.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
 #include "systems/service.h"
 
-#define ACTION_TIMEOUT_NS (30 * NS_PER_S)
-#define ACTION_TIMEOUT_MAX_NS (600 * NS_PER_S)
-
 static int
 actions_check_one(const json_t *action, struct error *err)
 {
-    static const char *const keys[] = {"run", "target", "timeout", "except",
-                                       NULL};
-    static const char *const targets[] = {"one", "primary", "one-backup", "all",
-                                          NULL};
     const json_t *except = json_object_get(action, "except");
-    int64_t timeout_ns = ACTION_TIMEOUT_NS;
-    unsigned target = 0;
 
-    if (params_check_keys(action, keys, err) < 0 ||
-        params_choice(action, "target", targets, &target, err) < 0 ||
-        params_duration(action, "timeout", &timeout_ns, err) < 0)
-        return -1;
-    if (timeout_ns < NS_PER_S || timeout_ns > ACTION_TIMEOUT_MAX_NS)
-        return error_set(err, ERROR_CONFIG, "'timeout' must be 1s to 600s");
     if (except != NULL && !json_is_string(json_array_get(except, 0)))
         return error_set(err, ERROR_CONFIG,
                          "'except' must be a list of workloads");
@@ -40,20 +25,13 @@ actions_check_one(const json_t *action, struct error *err)
 int
 program_check_actions(const struct system *s, struct error *err)
 {
-    const json_t *given = json_object_get(s->params, ACTIONS_KEY);
     json_auto_t *actions = system_actions(s);
     const char *name;
     json_t *action;
 
-    if (given != NULL &&
-        (!json_is_object(given) || json_object_size(given) > SYSTEM_LIST_MAX))
-        return error_set(err, ERROR_CONFIG,
-                         "'" ACTIONS_KEY "' must map at most %d names to "
-                         "commands",
-                         SYSTEM_LIST_MAX);
     json_object_foreach (actions, name, action) {
         if (actions_check_one(action, err) < 0 ||
-            program_check_command(s->params, action, "run", false, err) < 0)
+            program_check_keys(s->params, action, AT_ACTION, err) < 0)
             return error_wrap(err, "action '%.64s'", name);
     }
     return 0;
@@ -67,7 +45,8 @@ program_act(const struct system_node *n, const char *name, struct error *err)
         program_place(n->cluster, n->index, params);
     json_auto_t *actions = system_actions(n->system);
     const json_t *action = json_object_get(actions, name);
-    struct exec_options options = {.timeout_ns = ACTION_TIMEOUT_NS};
+    struct exec_options options = {
+        .timeout_ns = keys_duration_ns(action, AT_ACTION, "timeout")};
     CLEANUP(buf_release) struct buf text = {.max = WORDS_COMMAND_MAX};
     CLEANUP(exec_result_release) struct exec_result result;
     const char *argv[] = {"sh", "-ec", NULL, NULL};
@@ -77,8 +56,7 @@ program_act(const struct system_node *n, const char *name, struct error *err)
     exec_result_init(&result);
     if (environment_begin(&text, params, &place, err) < 0)
         return -1;
-    if (params_duration(action, "timeout", &options.timeout_ns, err) < 0 ||
-        words_fill_command(&text, json_object_get(action, "run"), &place, name,
+    if (words_fill_command(&text, json_object_get(action, "run"), &place, name,
                            err) < 0)
         return -1;
     argv[2] = buf_text(&text);

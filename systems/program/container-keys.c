@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/json-get.h"
-#include "base/params.h"
 #include "systems/oci/oci.h"
 #include "systems/oci/source.h"
 #include "systems/program/containers.h"
@@ -177,10 +176,6 @@ container_volumes(const json_t *keys, const json_t *config, const char *service,
     const char *path;
     size_t i;
 
-    if (list != NULL && !json_is_array(list)) {
-        error_set(err, ERROR_CONFIG, "'volumes' must be a list");
-        return NULL;
-    }
     json_object_foreach (json_object_get(config, "Volumes"), path, item) {
         if (container_add_volume(volumes, service, NULL, path, false, err) < 0)
             return NULL;
@@ -204,20 +199,14 @@ static int
 container_check_scalars(const json_t *params, const json_t *keys,
                         struct error *err)
 {
-    const json_t *user = json_object_get(keys, "user");
-    const char *image = "", *dir = "/", *signal = "TERM";
+    const char *image = json_get_text(keys, "image");
+    const char *dir = json_get_string_or(keys, "working_dir", "/");
+    const char *signal = json_get_string_or(keys, "stop_signal", "TERM");
 
-    if (params_string(keys, "image", &image, err) < 0 ||
-        params_string(keys, "working_dir", &dir, err) < 0 ||
-        params_string(keys, "stop_signal", &signal, err) < 0 ||
-        program_check_command(params, keys, "hostname", false, err) < 0)
+    if (program_check_command(params, keys, "hostname", false, err) < 0)
         return -1;
     if (oci_check(image, json_get_string(params, "directory"), err) < 0)
         return error_wrap(err, "'image'");
-    if (user != NULL && !json_is_integer(user) && json_string_length(user) == 0)
-        return error_set(err, ERROR_CONFIG,
-                         "'user' must be a name or a number, with or without "
-                         ":GROUP");
     if (dir[0] != '/')
         return error_set(err, ERROR_CONFIG,
                          "'working_dir' must be an absolute path");
@@ -255,16 +244,11 @@ container_check_env(const json_t *params, const json_t *keys, struct error *err)
 int
 container_check(const json_t *params, const json_t *keys, struct error *err)
 {
-    static const char *const own[] = {CONTAINER_KEYS};
     struct cluster none = {0};
     struct words_place place = program_place(&none, 0, params);
     json_auto_t *entrypoint = NULL, *command = NULL, *volumes = NULL;
     const json_t *image = json_object_get(keys, "image");
 
-    for (size_t i = 0; image == NULL && i < ARRAY_LEN(own); i++)
-        if (json_object_get(keys, own[i]) != NULL)
-            return error_set(err, ERROR_CONFIG, "'%s' needs an 'image'",
-                             own[i]);
     if (container_check_env(params, keys, err) < 0)
         return -1;
     /* With null a role does without the system's image. */

@@ -12,10 +12,6 @@
 #include "systems/system.h"
 #include "systems/words.h"
 
-#define CONTAINER_KEYS                                                         \
-    "image", "entrypoint", "command", "user", "volumes", "working_dir",        \
-        "hostname", "stop_signal"
-
 /* In a bundle, nodes/NODE/SERVICE CONTAINER_RECORD has "image", "id", "digest",
  * "user", "volumes" and "outside", the files written outside the volumes. */
 #define CONTAINER_RECORD ".image.json"

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The keys of a system.yaml (docs/SYSTEM-YAML.md), checked before a start.
+ * Checks a system.yaml (docs/SYSTEM-YAML.md) before a start: by the table of
+ * keys, and by the rules that span several keys.
  */
 #include "config.h"
 
 #include <string.h>
 
 #include "base/json-get.h"
-#include "base/params.h"
+#include "base/keys/keys.h"
 #include "base/program/remembers.h"
 #include "base/suggest.h"
-#include "systems/crash-rules.h"
 #include "systems/functions.h"
 #include "systems/knobs.h"
 #include "systems/own.h"
@@ -21,44 +21,6 @@
 #include "systems/program/requests.h"
 
 #define PROGRAM_SERVES "serves"
-
-static const char *const program_keys[] = {"client",      "description",
-                                           "packages",    "files",
-                                           "prepare",     "install",
-                                           "start",       "stop",
-                                           "status",      "ports",
-                                           "peer_port",   "capabilities",
-                                           "promises",    "data",
-                                           "directory",   "setup",
-                                           "recovery_s",  "binary",
-                                           "nodes",       "isolation",
-                                           "members",     SYSTEM_OTHER_PROGRAM,
-                                           "services",    NODE_SIZE_KEYS,
-                                           "tolerates",   "failover",
-                                           KNOBS_KEY,     ACTIONS_KEY,
-                                           "deletes",     CRASH_RULES_KEYS,
-                                           "env",         "version",
-                                           OWN_KEY,       ROLES_KEY,
-                                           "init",        CONTAINER_KEYS,
-                                           TIMEOUTS_KEY,  PROTOCOL_KEY,
-                                           "restart",     "uses",
-                                           REMEMBERS_KEY, NULL};
-
-static const char *const program_promises[] = {
-    "remembers",   "positions",
-    "one_primary", "at_least_once",
-    "eventual",    "independent_workloads",
-    NULL};
-
-bool
-program_knows_key(const char *key)
-{
-    const char *const *known = program_keys;
-
-    while (*known != NULL && strcmp(*known, key) != 0)
-        known++;
-    return *known != NULL;
-}
 
 uint16_t
 program_port(const json_t *params)
@@ -92,82 +54,16 @@ program_place(const struct cluster *c, unsigned node, const json_t *params)
 }
 
 static int
-program_check_strings(const json_t *params, const char *key, struct error *err)
+program_check_ports(const json_t *keys, bool required, struct error *err)
 {
-    const json_t *list = json_object_get(params, key);
-    size_t i;
-    json_t *item;
-
-    if (list != NULL &&
-        (!json_is_array(list) || json_array_size(list) > SYSTEM_LIST_MAX))
-        return error_set(err, ERROR_CONFIG,
-                         "'%s' must be a list of at most %d words", key,
-                         SYSTEM_LIST_MAX);
-    json_array_foreach ((json_t *)list, i, item) {
-        if (json_string_length(item) == 0)
-            return error_set(err, ERROR_CONFIG, "'%s' must be a list of words",
-                             key);
-    }
-    return 0;
-}
-
-static bool
-program_is_port(const json_t *json)
-{
-    return json_integer_value(json) > 0 && json_integer_value(json) < 65536;
-}
-
-static int
-program_check_ports(const json_t *params, bool required, struct error *err)
-{
-    const json_t *ports = json_object_get(params, "ports");
-    const json_t *peer = json_object_get(params, "peer_port");
-    size_t i;
-    json_t *port;
-
+    if (json_array_size(json_object_get(keys, "ports")) > 0)
+        return keys_check_one(keys, AT_TOP, "peer_port", err);
     /* With [] a role does without the ports of the top level. */
-    if (!required && (ports == NULL ||
-                      (json_is_array(ports) && json_array_size(ports) == 0)))
-        return 0;
-    if (json_array_size(ports) == 0 ||
-        json_array_size(ports) > NODE_PORT_COUNT_MAX)
-        return error_set(err, ERROR_CONFIG,
-                         "'ports' must be a list of the ports of a node that "
-                         "are asked, clients' first, for example [7000]; at "
-                         "most %d",
-                         NODE_PORT_COUNT_MAX);
-    json_array_foreach ((json_t *)ports, i, port) {
-        if (!program_is_port(port))
-            return error_set(err, ERROR_CONFIG,
-                             "'ports': each must be a number from 1 to 65535");
-    }
-    if (peer != NULL && !program_is_port(peer))
-        return error_set(err, ERROR_CONFIG,
-                         "'peer_port' must be a number from 1 to 65535");
-    return 0;
-}
-
-static int
-program_check_promises(const json_t *params, struct error *err)
-{
-    const json_t *list = json_object_get(params, "promises");
-    size_t i;
-    json_t *promise;
-
-    json_array_foreach ((json_t *)list, i, promise) {
-        bool known = false;
-
-        for (const char *const *p = program_promises; *p != NULL; p++)
-            known = known || strcmp(*p, json_string_value(promise)) == 0;
-        if (!known)
-            return error_set(
-                err, ERROR_CONFIG,
-                "'promises': there is no '%.40s'; there are remembers, "
-                "positions, one_primary, at_least_once, eventual and "
-                "independent_workloads",
-                json_string_value(promise));
-    }
-    return 0;
+    return required
+               ? error_key(err, "ports",
+                           "'ports' must be a list of the ports that clients "
+                           "use, the main one first, for example [7000]")
+               : 0;
 }
 
 int
@@ -182,31 +78,58 @@ program_check_command(const json_t *params, const json_t *map, const char *key,
 
     words_place_any(&place, &none);
     place.member = of_member ? none.nodes : NULL;
-    return command == NULL
-               ? 0
-               : words_fill_command(&ignored, command, &place, where, err);
+    if (command != NULL &&
+        words_fill_command(&ignored, command, &place, where, err) < 0)
+        return error_at(err, key);
+    return 0;
+}
+
+static int
+program_check_templates(const json_t *params, const json_t *map, unsigned place,
+                        struct error *err)
+{
+    FOR_EACH_KEY (k, place) {
+        json_t *value = json_object_get(map, k->name), *unused;
+        const char *name;
+
+        if ((k->flags & KEY_OWN_CHECK) != 0)
+            continue;
+        if (k->shape == KEY_ONE &&
+            program_check_templates(params, value, key_nested_place(k, value),
+                                    err) < 0)
+            return error_wrap_key(err, k->name);
+        if (k->type != KEY_COMMAND)
+            continue;
+        if (k->shape != KEY_NAMED &&
+            program_check_command(params, map, k->name, place == AT_MEMBERS,
+                                  err) < 0)
+            return -1;
+        json_object_foreach (k->shape == KEY_NAMED ? value : NULL, name,
+                             unused) {
+            if (program_check_command(params, value, name, false, err) < 0)
+                return error_wrap_key(err, k->name);
+        }
+    }
+    return 0;
 }
 
 int
-program_check_flag(const json_t *map, const char *key, struct error *err)
+program_check_keys(const json_t *params, const json_t *map, unsigned place,
+                   struct error *err)
 {
-    const json_t *flag = json_object_get(map, key);
-
-    if (flag == NULL || json_is_boolean(flag))
-        return 0;
-    return error_set(err, ERROR_CONFIG, "'%s' must be true or false", key);
+    return keys_check(map, place, err) < 0
+               ? -1
+               : program_check_templates(params, map, place, err);
 }
 
 int
 program_check_service(const json_t *params, const json_t *keys,
                       struct error *err)
 {
-    if (program_check_strings(keys, "data", err) < 0 ||
-        program_check_ports(
+    if (program_check_ports(
             keys, keys == params && json_object_get(params, ROLES_KEY) == NULL,
             err) < 0 ||
-        program_check_command(params, keys, "start", false, err) < 0 ||
-        program_check_command(params, keys, "stop", false, err) < 0 ||
+
         container_check(params, keys, err) < 0)
         return -1;
     if (json_object_get(keys, "start") == NULL && !container_is(keys))
@@ -293,19 +216,11 @@ program_check_remembered(const json_t *params, const json_t *listed,
     return 0;
 }
 
-/* The keys that no role can have. */
 static int
 program_check_top(const json_t *params, struct error *err)
 {
     struct remembers remembers;
-    struct node_size size;
-    unsigned recovery_s = 0, nodes = 0;
 
-    if (params_check_keys(params, program_keys, err) < 0 ||
-        params_whole(params, "recovery_s", 1, 600, &recovery_s, err) < 0 ||
-        params_whole(params, "nodes", 1, NODE_COUNT_MAX, &nodes, err) < 0 ||
-        provider_node_size(params, &size, err) < 0)
-        return -1;
     if (protocol_check(params, err) < 0)
         return -1;
     if (json_string_length(json_object_get(params, "client")) == 0 &&
@@ -319,39 +234,10 @@ program_check_top(const json_t *params, struct error *err)
         return error_set(err, ERROR_CONFIG,
                          "'capabilities' must be a list of what clients may "
                          "ask, for example [register]");
-    if (program_check_strings(params, "capabilities", err) < 0 ||
-        program_check_strings(params, "packages", err) < 0 ||
-        program_check_strings(params, "uses", err) < 0 ||
-        program_check_strings(params, "promises", err) < 0 ||
-        program_check_promises(params, err) < 0 ||
-        remembers_read(json_object_get(params, REMEMBERS_KEY), &remembers,
-                       err) < 0 ||
-        program_check_remembered(params, remembers.functions, err) < 0 ||
-        program_check_flag(params, "deletes", err) < 0 ||
-        program_check_flag(params, "restart", err) < 0 ||
-        program_check_flag(params, "failover", err) < 0)
+    if (remembers_read(json_object_get(params, REMEMBERS_KEY), &remembers,
+                       err) < 0)
         return -1;
-    return program_check_command(params, params, "init", false, err);
-}
-
-static int
-program_check_node(const json_t *params, struct error *err)
-{
-    const json_t *status = json_object_get(params, "status");
-
-    if (status != NULL && !json_is_boolean(status) &&
-        !program_names_no_primary(params))
-        return error_set(err, ERROR_CONFIG,
-                         "'status' must be true, false, or '" PROGRAM_SERVES
-                         "' if it names no primary");
-    if (program_check_members(params, err) < 0 ||
-        environment_check(params, err) < 0 ||
-        program_check_command(params, params, "prepare", false, err) < 0 ||
-        program_check_command(params, params, "install", false, err) < 0 ||
-        program_check_command(params, params, "version", false, err) < 0 ||
-        program_check_command(params, params, "setup", false, err) < 0)
-        return -1;
-    return program_check_service(params, params, err);
+    return program_check_remembered(params, remembers.functions, err);
 }
 
 /* A knob would hide the built-in {NAME}. */
@@ -376,13 +262,21 @@ program_check_knob_names(const json_t *params, struct error *err)
 int
 program_check(const struct system *s, struct error *err)
 {
+    bool has_parts =
+        s->role == NULL && json_object_get(s->params, ROLES_KEY) != NULL;
+    json_auto_t *keys = has_parts ? program_copy_uninherited(s->params, AT_TOP)
+                                  : json_incref(s->params);
+
     if (knobs_check(s, err) < 0 ||
         program_check_knob_names(s->params, err) < 0 ||
+        program_check_keys(s->params, keys, AT_TOP, err) < 0 ||
         program_check_top(s->params, err) < 0)
         return -1;
-    if (s->role == NULL && json_object_get(s->params, ROLES_KEY) != NULL)
+    if (has_parts)
         return program_check_roles(s, err);
-    if (program_check_node(s->params, err) == 0 &&
+    if (program_check_members(s->params, err) == 0 &&
+        environment_check(s->params, err) == 0 &&
+        program_check_service(s->params, s->params, err) == 0 &&
         program_check_files(s, err) == 0 &&
         program_check_actions(s, err) == 0 &&
         program_check_services(s, err) == 0)

@@ -7,7 +7,7 @@
 
 #include "base/file.h"
 #include "base/json-get.h"
-#include "base/params.h"
+#include "base/keys/keys.h"
 #include "base/text/quote.h"
 #include "base/text/redact.h"
 #include "systems/compose/compose.h"
@@ -82,10 +82,9 @@ int
 environment_check_secret(const json_t *params, const json_t *value,
                          struct error *err)
 {
-    static const char *const keys[] = {"secret", "file", NULL};
     const char *variable = json_get_text(value, "secret"), *secret;
 
-    if (params_check_keys(value, keys, err) < 0)
+    if (keys_check(value, AT_SECRET, err) < 0)
         return error_wrap(err, "a map is {secret: VARIABLE}, and text that "
                                "begins with { needs quotes");
     if (!environment_is_name(variable))
@@ -109,16 +108,12 @@ environment_check_secret(const json_t *params, const json_t *value,
 int
 environment_check(const json_t *params, struct error *err)
 {
-    const json_t *env = json_object_get(params, "env");
     CLEANUP(buf_release) struct buf text = {.max = WORDS_COMMAND_MAX};
-    struct cluster none;
+    struct cluster none = {0};
     struct words_place place = program_place(&none, 0, params);
     const char *name;
     json_t *value;
 
-    if (env != NULL && !json_is_object(env))
-        return error_set(err, ERROR_CONFIG,
-                         "'env' must be a map of names to values");
     json_object_foreach (json_object_get(params, "env"), name, value) {
         /* No shell stands between Ordeal and a container: "discovery.type". */
         if (!environment_is_name(name) &&

@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "base/json-get.h"
-#include "base/params.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
 #include "systems/service.h"
@@ -17,53 +16,14 @@
 /* A tool in Java or Erlang needs seconds to start. */
 #define MEMBERS_COMMAND_NS (30 * NS_PER_S)
 
-static const char *const members_commands[] = {"list", "remove", "add", "join"};
-
-static int
-members_check_exits(const json_t *exits, struct error *err)
-{
-    bool good = exits == NULL || (json_is_array(exits) &&
-                                  json_array_size(exits) <= SYSTEM_LIST_MAX);
-    json_t *status;
-    size_t i;
-
-    json_array_foreach ((json_t *)exits, i, status)
-        good = good && json_integer_value(status) > 0 &&
-               json_integer_value(status) < 256;
-    return good ? 0
-                : error_set(err, ERROR_CONFIG,
-                            "'exits' must be a list of at most %d statuses "
-                            "from 1 to 255",
-                            SYSTEM_LIST_MAX);
-}
-
 int
 program_check_members(const json_t *params, struct error *err)
 {
-    static const char *const keys[] = {"list",  "remove",     "add",
-                                       "join",  "stop_first", "start_first",
-                                       "exits", NULL};
     const json_t *members = json_object_get(params, "members");
 
-    if (members == NULL)
-        return 0;
-    if (json_is_object(members) &&
-        (params_check_keys(members, keys, err) < 0 ||
-         program_check_flag(members, "stop_first", err) < 0 ||
-         program_check_flag(members, "start_first", err) < 0 ||
-         members_check_exits(json_object_get(members, "exits"), err) < 0))
-        return error_wrap(err, "'members'");
-    if (json_object_get(members, "list") == NULL ||
-        json_object_get(members, "remove") == NULL ||
-        (json_object_get(members, "add") == NULL &&
-         !json_get_bool(members, "start_first")))
-        return error_set(err, ERROR_CONFIG,
-                         "'members' must be a map with the commands 'list', "
-                         "'remove' and 'add'");
-    for (size_t i = 0; i < ARRAY_LEN(members_commands); i++)
-        if (program_check_command(params, members, members_commands[i], true,
-                                  err) < 0)
-            return error_wrap(err, "'members'");
+    if (members != NULL && json_object_get(members, "add") == NULL &&
+        !json_get_bool(members, "start_first"))
+        return error_key(err, "members", "members: 'add' is missing");
     return 0;
 }
 

@@ -29,11 +29,12 @@ const char *const *program_list(struct system *s, const json_t *list);
 int program_check(const struct system *s, struct error *err);
 int program_check_command(const json_t *params, const json_t *map,
                           const char *key, bool of_member, struct error *err);
-int program_check_flag(const json_t *map, const char *key, struct error *err);
+/* keys_check(), and the templates of the commands. */
+int program_check_keys(const json_t *params, const json_t *map, unsigned place,
+                       struct error *err);
 /* The keys that all services have. */
 int program_check_service(const json_t *params, const json_t *keys,
                           struct error *err);
-bool program_knows_key(const char *key);
 /* Whether the client program answers PROGRAM_STATUS for these nodes. */
 bool program_has_status(const struct system *s);
 struct words_place program_place(const struct cluster *c, unsigned node,
@@ -51,6 +52,9 @@ int program_check_name(const char *name, bool taken, struct error *err);
 /* roles.c */
 void program_describe_roles(struct system *s);
 int program_check_roles(const struct system *s, struct error *err);
+/* Copies the top level or a role without the keys that roles inherit. Only a
+ * part shows which of their values counts. */
+json_t *program_copy_uninherited(const json_t *map, unsigned place);
 
 /* serving.c: the callbacks of struct system_ops and struct system. */
 bool program_serves(const struct system *s, const struct cluster *c,

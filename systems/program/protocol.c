@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/json-get.h"
+#include "base/keys/keys.h"
 #include "base/log.h"
 #include "base/params.h"
 #include "base/paths.h"
@@ -203,10 +204,6 @@ static int
 protocol_check_option(const json_t *params, const char *option, json_t *value,
                       struct error *err)
 {
-    static const char *const types[] = {
-        [JSON_OBJECT] = "a map",           [JSON_ARRAY] = "a list",
-        [JSON_STRING] = "text, in quotes", [JSON_INTEGER] = "a whole number",
-        [JSON_TRUE] = "true or false",     [JSON_FALSE] = "true or false"};
     json_t *usual = json_object_get(protocol_entry(params, "options"), option);
     json_t *values = json_object_get(protocol_entry(params, "choices"), option);
     const char *words[PROTOCOL_WORDS_MAX + 1], *key;
@@ -227,15 +224,7 @@ protocol_check_option(const json_t *params, const char *option, json_t *value,
             environment_check_secret(params, item, err) < 0)
             return error_wrap(err, "'%s': %.80s", option, key);
     }
-    if (json_integer_value(value) < 0)
-        return error_set(err, ERROR_CONFIG, "'%s' cannot be negative", option);
-    if (json_is_null(usual) || json_typeof(usual) == json_typeof(value) ||
-        (json_is_boolean(usual) && json_is_boolean(value)) ||
-        (strcmp(option, "tls") == 0 && json_is_object(value)) ||
-        (strcmp(option, "write_concern") == 0 && json_is_integer(value)))
-        return 0;
-    return error_set(err, ERROR_CONFIG, "'%s' must be %s", option,
-                     types[json_typeof(usual)]);
+    return 0;
 }
 
 int
@@ -266,6 +255,8 @@ protocol_check(const json_t *params, struct error *err)
             protocol_check_option(params, option, value, err) < 0)
             return error_wrap(err, PROTOCOL_KEY);
     }
+    if (keys_check(given, AT_PROTOCOL, err) < 0)
+        return error_wrap(err, PROTOCOL_KEY);
     if (strcmp(name, "http") == 0 &&
         json_object_size(json_object_get(given, "requests")) == 0)
         return error_set(err, ERROR_CONFIG,

@@ -10,36 +10,24 @@
 #include <string.h>
 
 #include "base/json-get.h"
-#include "base/params.h"
+#include "base/keys/keys.h"
 #include "base/suggest.h"
-#include "systems/crash-rules.h"
-#include "systems/knobs.h"
-#include "systems/own.h"
 #include "systems/program/containers.h"
 #include "systems/program/program.h"
-#include "systems/program/protocol.h"
 
 #define ROLES_HOST_MAX 253 /* RFC 1035 */
 #define ROLES_IDLE "exec sleep 100000000"
 
-/* Keys that place a role in the cluster; its part does not get them. */
-static const char *const roles_own[] = {"count",  "after",   "clients",
-                                        "helper", "aliases", "group",
-                                        "init",   "job",     NULL};
-static const char *const roles_merged[] = {"env", "files", ACTIONS_KEY, NULL};
-static const char *const roles_top_only[] = {
-    "client",   PROTOCOL_KEY, "description", "packages",       "capabilities",
-    "promises", "directory",  "recovery_s",  "nodes",          "isolation",
-    "failover", "deletes",    KNOBS_KEY,     CRASH_RULES_KEYS, NODE_SIZE_KEYS,
-    OWN_KEY,    ROLES_KEY,    TIMEOUTS_KEY,  "uses",           "remembers",
-    NULL};
-
-static bool
-roles_lists(const char *const words[], const char *word)
+json_t *
+program_copy_uninherited(const json_t *map, unsigned place)
 {
-    while (*words != NULL && strcmp(*words, word) != 0)
-        words++;
-    return *words != NULL;
+    json_t *copy = json_copy((json_t *)map);
+
+    FOR_EACH_KEY (k, place) {
+        if ((k->places & AT_TOP) != 0 && (k->places & AT_ROLE) != 0)
+            json_object_del(copy, k->name);
+    }
+    return copy;
 }
 
 /* ---- describe ---- */
@@ -59,8 +47,10 @@ roles_params(const struct system *whole, const struct role *r)
     }
     json_object_foreach (json_get_path(whole->params, ROLES_KEY, r->name), key,
                          value) {
-        if (roles_lists(roles_own, key) ||
-            (roles_lists(roles_merged, key) &&
+        const struct key *k = key_find(AT_ROLE, key);
+
+        if (k == NULL || (k->places & AT_TOP) == 0 ||
+            ((k->flags & KEY_MERGED) != 0 &&
              json_object_update(json_object_get(params, key), value) == 0))
             continue;
         json_object_set(params, key, value);
@@ -146,11 +136,8 @@ roles_check_after(const json_t *map, const struct layout *l,
     const char *name;
     size_t i;
 
-    if (after != NULL && !json_is_array(after))
-        return error_set(err, ERROR_CONFIG, "'after' must be a list of roles");
     json_array_foreach ((json_t *)after, i, item) {
-        struct suggestion close = {
-            .word = json_is_string(item) ? json_string_value(item) : ""};
+        struct suggestion close = {.word = json_string_value(item)};
 
         if (json_object_get(map, close.word) != NULL ||
             layout_named(l, close.word) != 0)
@@ -189,9 +176,7 @@ roles_check_aliases(const struct layout *l, json_t *taken, const char *role,
 {
     static const char letters[] = "abcdefghijklmnopqrstuvwxyz0123456789._-"
                                   "ABCDEFGHIJKLMNOPQRSTUVWXYZ";
-    bool good =
-        aliases == NULL ||
-        (json_is_array(aliases) && json_array_size(aliases) <= SYSTEM_LIST_MAX);
+    bool good = true;
     json_t *alias;
     size_t i;
 
@@ -199,9 +184,9 @@ roles_check_aliases(const struct layout *l, json_t *taken, const char *role,
         const char *name = json_string_value(alias);
         size_t len = json_string_length(alias);
         const struct role *r = layout_find(l, role, strlen(role));
-        const char *rest = len == 0 ? "" : name + strspn(name, letters);
+        const char *rest = name + strspn(name, letters);
 
-        good = good && len > 0 && len <= ROLES_HOST_MAX &&
+        good = good && len <= ROLES_HOST_MAX &&
                (rest[0] == '\0' ||
                 (rest != name && strcmp(rest, "{role_number}") == 0));
         /* It may repeat a name that the node has anyway, or take "n1". */
@@ -213,39 +198,24 @@ roles_check_aliases(const struct layout *l, json_t *taken, const char *role,
     }
     return good ? 0
                 : error_set(err, ERROR_CONFIG,
-                            "'aliases' must be a list of at most %d host names",
-                            SYSTEM_LIST_MAX);
+                            "'aliases' must be a list of host names");
 }
 
 static int
 roles_check_keys(const struct system *s, const char *name, const json_t *keys,
-                 unsigned *count, struct error *err)
+                 struct error *err)
 {
-    const char *group = NULL, *key;
-    json_t *unused;
+    const char *group = json_get_string(keys, "group");
+    json_auto_t *own = program_copy_uninherited(keys, AT_ROLE);
 
     if (!json_is_object(keys))
         return error_set(err, ERROR_CONFIG,
                          "it must be a map with the command 'start'");
-    json_object_foreach ((json_t *)keys, key, unused) {
-        if (roles_lists(roles_top_only, key))
-            return error_set(err, ERROR_CONFIG,
-                             "'%s' belongs at the top level%s", key,
-                             strcmp(key, "nodes") == 0 ? "; use 'count'" : "");
-        if (!roles_lists(roles_own, key) && !program_knows_key(key)) {
-            struct suggestion close = suggest(key, roles_own);
-
-            if (close.text[0] != '\0')
-                return error_set(err, ERROR_CONFIG, "unknown key '%.40s'%s",
-                                 key, close.text);
-        }
-    }
-    if (program_check_name(name, false, err) < 0 ||
-        params_whole(keys, "count", 1, NODE_COUNT_MAX, count, err) < 0 ||
-        program_check_flag(keys, "clients", err) < 0 ||
-        program_check_flag(keys, "helper", err) < 0 ||
-        program_check_flag(keys, "job", err) < 0 ||
-        params_string(keys, "group", &group, err) < 0 ||
+    if (json_object_get(keys, "nodes") != NULL)
+        return error_key(err, "nodes",
+                         "'nodes' belongs at the top level; use 'count'");
+    if (keys_check(own, AT_ROLE, err) < 0 ||
+        program_check_name(name, false, err) < 0 ||
         roles_check_after(json_object_get(s->params, ROLES_KEY), &s->layout,
                           json_object_get(keys, "after"), err) < 0)
         return -1;
@@ -267,14 +237,13 @@ roles_check_map(const struct system *s, struct error *err)
                          "'" ROLES_KEY
                          "' must be a map of names to their keys");
     json_object_foreach (map, name, keys) {
-        unsigned count = 1;
 
-        if (roles_check_keys(s, name, keys, &count, err) < 0 ||
+        if (roles_check_keys(s, name, keys, err) < 0 ||
             roles_claim_host(&s->layout, hosts, name, err) < 0 ||
             roles_check_aliases(&s->layout, hosts, name,
                                 json_object_get(keys, "aliases"), err) < 0)
             return error_wrap(err, ROLES_KEY ": %.40s", name);
-        total += count;
+        total += (uint64_t)keys_whole(keys, AT_ROLE, "count");
     }
     if (total > NODE_COUNT_MAX)
         return error_set(err, ERROR_CONFIG,
@@ -293,11 +262,11 @@ static int
 roles_check_part(const struct system *part, struct error *err)
 {
     const struct role *r = part->role;
+    json_auto_t *own = program_copy_uninherited(
+        json_get_path(part->params, ROLES_KEY, r->name), AT_ROLE);
 
     if (program_check(part, err) < 0 ||
-        program_check_command(part->params,
-                              json_get_path(part->params, ROLES_KEY, r->name),
-                              "init", false, err) < 0)
+        program_check_keys(part->params, own, AT_ROLE, err) < 0)
         return -1;
     if (r->job && !container_is(part->params) &&
         json_get_path(part->params, ROLES_KEY, r->name, "setup") == NULL)

@@ -10,8 +10,7 @@
 #include <string.h>
 
 #include "base/json-get.h"
-#include "base/params.h"
-#include "systems/program/containers.h"
+#include "base/keys/keys.h"
 #include "systems/program/program.h"
 
 #define SERVICES_NAME_MAX 32    /* svc's limit */
@@ -204,7 +203,6 @@ services_check_nodes(const json_t *nodes, struct error *err)
 static int
 services_check_process(const json_t *keys, struct error *err)
 {
-    static const char *const known[] = {"process", "nodes", NULL};
     size_t len = json_string_length(json_object_get(keys, "process"));
 
     if (len == 0 || len > SERVICES_PROCESS_MAX)
@@ -213,7 +211,7 @@ services_check_process(const json_t *keys, struct error *err)
             "'process' must be a name as 'ps -o comm' shows it, at "
             "most %d characters",
             SERVICES_PROCESS_MAX);
-    if (params_check_keys(keys, known, err) < 0)
+    if (keys_check(keys, AT_PROCESS, err) < 0)
         return error_wrap(err, "beside 'process'");
     return services_check_nodes(json_object_get(keys, "nodes"), err);
 }
@@ -222,17 +220,13 @@ static int
 services_check_one(const struct system *s, const json_t *keys,
                    struct error *err)
 {
-    static const char *const known[] = {
-        "start",          "stop", "ports",        "data", "nodes",
-        "hit_by_default", "env",  CONTAINER_KEYS, NULL};
 
     if (!json_is_object(keys))
         return error_set(err, ERROR_CONFIG,
                          "it must be a map with the command 'start'");
     if (json_object_get(keys, "process") != NULL)
         return services_check_process(keys, err);
-    if (params_check_keys(keys, known, err) < 0 ||
-        program_check_flag(keys, "hit_by_default", err) < 0 ||
+    if (program_check_keys(s->params, keys, AT_SERVICE, err) < 0 ||
         services_check_nodes(json_object_get(keys, "nodes"), err) < 0)
         return -1;
     return program_check_service(s->params, keys, err);
@@ -247,12 +241,6 @@ program_check_services(const struct system *s, struct error *err)
     const char *name;
     json_t *keys;
 
-    if (map != NULL &&
-        (!json_is_object(map) || json_object_size(map) >= SYSTEM_SERVICES_MAX))
-        return error_set(err, ERROR_CONFIG,
-                         "'services' must be a map of at most %d names to "
-                         "their keys",
-                         SYSTEM_SERVICES_MAX - 1);
     json_object_foreach ((json_t *)map, name, keys) {
         if (program_check_name(name, strcmp(name, s->name) == 0, err) < 0 ||
             services_check_one(s, keys, err) < 0)

@@ -52,7 +52,7 @@ check_status 'one that never ran proves nothing' 4 "$ordeal" run run.yaml
 scenario kv register 9s 'fault: member-replace, target: one, at: 1s, duration: 1s'
 check 'members need commands' refused "'members'"
 echo 'members: {list: "true"}' >>kv/system.yaml
-check 'all of them' refused "'list', 'remove' and 'add'"
+check 'all of them' refused "members: 'remove' is missing"
 # These succeed only while the member is down, or only while it is up.
 sed -i '$d' kv/system.yaml
 cat >>kv/system.yaml <<'END'

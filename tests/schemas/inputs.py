@@ -220,10 +220,6 @@ def in_source(path: str, pattern: str) -> set[str]:
     return set(re.findall(r'"([a-z_]+)"', text))
 
 
-def array(path: str, name: str) -> set[str]:
-    return in_source(path, rf"\b{name}\[\] = \{{.*?\}}")
-
-
 def branch(part: Json, key: str, value: str) -> Json:
     """What a schema adds when the key has this value."""
     return next(case["then"] for case in part["allOf"] if
@@ -237,25 +233,26 @@ def check_system_keys() -> None:
         point(f"system.yaml: keys of {name}",
               differences(parts[name]["properties"], *places, taken=taken))
 
-    top, roles = array("systems/program/description.c", "program_keys"), "systems/program/roles.c"
-    check("system", lambda more: system(**more), taken=top | {"name"})
-    check("role", lambda more: system(roles={"db": more}),
-          taken=top - array(roles, "roles_top_only") | array(roles, "roles_own"))
+    written = subprocess.check_output([os.path.join(os.path.dirname(ORDEAL), "write-schema")])
+    point("system.json follows from the table of keys",
+          ["run 'make -C build schema'"] * (written.decode() != read("docs/schemas/system.json")))
+    check("system", lambda more: system(**more), taken=parts["system"]["properties"])
+    check("role", lambda more: system(roles={"db": more}), taken=parts["role"]["properties"])
     check("daemon", lambda more: system(services={"other": {"start": "true", **more}}))
     check("process", lambda more: system(services={"other": {"process": "x", **more}}))
     check("members", lambda more: system(members={"list": "x", "remove": "x", "add": "x", **more}))
     check("action", lambda more: system(actions={"compact": {"run": "true", **more}}))
     check("each", lambda more: system(start=["true", {"each": "{node}", **more}]))
     check("secret", lambda more: system(env={"KEY": {"secret": "PATH", **more}}))
-    check("workload", lambda more: own(operations={"put": None}, model="none", **more),
-          lambda more: own(generator="true", model="none", **more),
-          lambda more: own(command="true", **more))
+    check("workload", lambda more: own(operations={"put": None}, model="none", **more))
+    check("generated_workload", lambda more: own(generator="true", model="none", **more))
+    check("test_command", lambda more: own(command="true", **more))
     check("operation", operation)
     check("drawn", lambda more: operation({"args": {"key": {"range": [0, 1], **more}}}))
     check("step", lambda more: own(operations={"put": None}, model="none",
                                    setup=[{"function": "put", **more}]))
     protocols = load("systems/protocols/protocols.yaml")
-    found = compare(parts["protocol_name"]["enum"], protocols)
+    found = compare(parts["protocol"]["properties"]["name"]["enum"], protocols)
     found += compare(parts["protocol"]["properties"],
                      ["name", *(key for one in protocols.values() for key in one["options"])])
     for name in protocols:

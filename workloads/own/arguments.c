@@ -10,7 +10,7 @@
 
 #include <inttypes.h>
 
-#include "base/params.h"
+#include "base/keys/keys.h"
 #include "base/program/any-json.h"
 #include "workloads/own/own.h"
 
@@ -63,21 +63,18 @@ static int
 arguments_check_one(const json_t *t, bool listed, json_t *sources,
                     struct error *err)
 {
-    static const char *const keys[] = {"range", "unique", "choice", "from",
-                                       "map",   "prefix", NULL};
     const json_t *prefix = json_object_get(t, "prefix"), *v;
 
     if (!json_is_object(t))
         return arguments_check_list(t, listed, sources, err);
-    if (params_check_keys(t, keys, err) < 0)
+    if (keys_check(t, AT_ARGUMENT, err) < 0)
         return -1;
     if (json_object_size(t) != 1u + (prefix != NULL))
         return error_set(err, ERROR_CONFIG,
                          "it needs exactly one of range, unique, choice, from "
                          "and map");
-    if (prefix != NULL &&
-        (!json_is_string(prefix) || (json_object_get(t, "range") == NULL &&
-                                     json_object_get(t, "unique") == NULL)))
+    if (prefix != NULL && json_object_get(t, "range") == NULL &&
+        json_object_get(t, "unique") == NULL)
         return error_set(err, ERROR_CONFIG,
                          "'prefix' must be text, beside range or unique");
     if ((v = json_object_get(t, "range")) != NULL)
@@ -98,10 +95,7 @@ arguments_check_one(const json_t *t, bool listed, json_t *sources,
                                "'choice' must be a list of values");
     if ((v = json_object_get(t, "from")) != NULL)
         return arguments_check_from(v, sources, err);
-    v = json_object_get(t, "map");
-    return json_is_object(v)
-               ? arguments_check(v, listed, sources, err)
-               : error_set(err, ERROR_CONFIG, "'map' must be a map");
+    return arguments_check(json_object_get(t, "map"), listed, sources, err);
 }
 
 int

@@ -2,47 +2,9 @@
 /* The key "workloads" of a system, checked before anything starts. */
 #include "config.h"
 
-#include "base/params.h"
+#include "base/keys/keys.h"
 #include "workloads/catalog.h"
 #include "workloads/own/own.h"
-
-#define CHECK_WORKLOADS_MAX 64
-#define CHECK_TIMEOUT_MAX_NS (86400 * NS_PER_S)
-
-/* "directory" is set where a file changes another system. */
-static const char *const check_stock_keys[] = {"checker", "params", "timeout",
-                                               "directory", NULL};
-static const char *const check_declared_keys[] = {
-    "operations", "setup",  "final",   "description", "checker", "model",
-    "params",     "canary", "timeout", "directory",   NULL};
-static const char *const check_generated_keys[] = {
-    "generator", "description", "checker",   "model", "params",
-    "canary",    "timeout",     "directory", NULL};
-static const char *const check_command_keys[] = {
-    "command", "description", "parallel",  "inconclusive",
-    "image",   "timeout",     "directory", NULL};
-
-static int
-check_values(const json_t *one, struct error *err)
-{
-    static const char *const texts[] = {"description", "checker",   "generator",
-                                        "model",       "directory", "image"};
-    const json_t *params = json_object_get(one, "params");
-    int64_t timeout_ns = 1;
-
-    for (size_t i = 0; i < ARRAY_LEN(texts); i++)
-        if (json_object_get(one, texts[i]) != NULL &&
-            json_get_text(one, texts[i])[0] == '\0')
-            return error_set(err, ERROR_CONFIG, "'%s' must be text", texts[i]);
-    if (params != NULL && !json_is_object(params))
-        return error_set(err, ERROR_CONFIG, "'params' must be a map");
-    if (params_duration(one, "timeout", &timeout_ns, err) < 0)
-        return -1;
-    if (timeout_ns <= 0 || timeout_ns > CHECK_TIMEOUT_MAX_NS)
-        return error_set(err, ERROR_CONFIG,
-                         "'timeout' must be above 0, and at most 24h");
-    return 0;
-}
 
 static int
 check_stock(const struct system *s, const struct workload_ops *stock,
@@ -55,7 +17,7 @@ check_stock(const struct system *s, const struct workload_ops *stock,
                          "'%s' is a stock workload, which takes only a "
                          "checker and params; give yours another name",
                          stock->name);
-    if (params_check_keys(one, check_stock_keys, err) < 0)
+    if (keys_check(one, AT_STOCK_WORKLOAD, err) < 0)
         return -1;
     if (json_object_get(one, "checker") == NULL &&
         json_object_get(one, "params") == NULL)
@@ -108,16 +70,11 @@ check_one(const struct system *s, const char *name, const json_t *one,
         return error_set(err, ERROR_CONFIG,
                          "a name has at most %d small letters, digits, _ and -",
                          OWN_NAME_MAX);
-    if (check_values(one, err) < 0)
-        return -1;
     if (stock != NULL && json_is_object(one))
         return check_stock(s, stock, one, err);
     if (json_is_object(one) && generates + declares + own_is_command(one) < 2 &&
-        params_check_keys(one,
-                          own_is_command(one) ? check_command_keys
-                          : generates         ? check_generated_keys
-                                              : check_declared_keys,
-                          err) < 0)
+        keys_check(one, key_nested_place(key_row(AT_TOP, OWN_KEY), one), err) <
+            0)
         return -1;
     if (generates + declares + own_is_command(one) != 1)
         return error_set(err, ERROR_CONFIG,
@@ -133,11 +90,8 @@ workloads_check(const struct system *s, struct error *err)
     json_t *all = json_object_get(s->params, OWN_KEY), *one;
     const char *name;
 
-    if (all != NULL &&
-        (!json_is_object(all) || json_object_size(all) > CHECK_WORKLOADS_MAX))
-        return error_set(err, ERROR_CONFIG,
-                         "'" OWN_KEY "' must map at most %d names to workloads",
-                         CHECK_WORKLOADS_MAX);
+    if (keys_check_one(s->params, AT_TOP, OWN_KEY, err) < 0)
+        return -1;
     json_object_foreach (all, name, one) {
         size_t len = strlen(name);
 

@@ -63,22 +63,10 @@ int
 own_command_check(const struct system *s, const json_t *declaration,
                   struct error *err)
 {
-    const json_t *list = json_object_get(declaration, "inconclusive");
     CLEANUP(buf_release) struct buf text = {.max = WORDS_COMMAND_MAX};
-    struct cluster none;
+    struct cluster none = {0};
     struct words_place place = program_place(&none, 0, s->params);
-    bool good = list == NULL || json_is_array(list);
-    unsigned parallel;
-    json_t *status;
-    size_t i;
 
-    json_array_foreach ((json_t *)list, i, status)
-        good &=
-            json_integer_value(status) > 0 && json_integer_value(status) < 256;
-    if (!good)
-        return error_set(err, ERROR_CONFIG,
-                         "'inconclusive' must be a list of exit statuses from "
-                         "1 to 255");
     if (json_get_string(declaration, "image") != NULL &&
         oci_check(json_get_string(declaration, "image"),
                   json_get_string_or(declaration, "directory",
@@ -86,9 +74,7 @@ own_command_check(const struct system *s, const json_t *declaration,
                   err) < 0)
         return error_wrap(err, "'image'");
     words_place_any(&place, &none);
-    if (params_whole(declaration, "parallel", 1, CLIENT_COUNT_MAX, &parallel,
-                     err) < 0 ||
-        command_fill(s, declaration, place, &text, err) < 0)
+    if (command_fill(s, declaration, place, &text, err) < 0)
         return -1;
     if (buf_text(&text)[strspn(buf_text(&text), " \n")] == '\0')
         return error_set(err, ERROR_CONFIG, "'command' is empty");

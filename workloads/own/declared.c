@@ -2,7 +2,7 @@
 /* A workload whose operations, setup and final reads stand in YAML. */
 #include "config.h"
 
-#include "base/params.h"
+#include "base/keys/keys.h"
 #include "base/suggest.h"
 #include "workloads/own/own.h"
 
@@ -51,21 +51,9 @@ static int
 declared_check_operation(const char *name, const json_t *one, json_t *sources,
                          struct error *err)
 {
-    static const char *const keys[] = {"weight", "mutation", "args", NULL};
-    const json_t *mutation = json_object_get(one, "mutation");
     const json_t *args = json_object_get(one, "args");
-    unsigned weight;
 
-    if (!json_is_object(one) && !json_is_null(one))
-        return error_set(err, ERROR_CONFIG,
-                         "it must be a map of weight, mutation and args");
-    if (mutation != NULL && !json_is_boolean(mutation))
-        return error_set(err, ERROR_CONFIG, "'mutation' must be true or false");
-    if (json_is_object(one) && params_check_keys(one, keys, err) < 0)
-        return -1;
-    if (params_whole(one, "weight", 0, GENERATOR_WEIGHT_MAX, &weight, err) <
-            0 ||
-        own_check_call(name, args, err) < 0)
+    if (own_check_call(name, args, err) < 0)
         return -1;
     return arguments_check(args, false, sources, err);
 }
@@ -73,9 +61,7 @@ declared_check_operation(const char *name, const json_t *one, json_t *sources,
 static int
 declared_weight(const json_t *one)
 {
-    return json_object_get(one, "weight") == NULL
-               ? 1
-               : (int)json_get_int(one, "weight");
+    return (int)keys_whole(one, AT_OPERATION, "weight");
 }
 
 static int
@@ -109,26 +95,18 @@ static int
 declared_check_steps(const json_t *declaration, const char *key,
                      json_t *sources, struct error *err)
 {
-    static const char *const keys[] = {"function", "args", NULL};
     const json_t *list = json_object_get(declaration, key);
     bool final = strcmp(key, "final") == 0;
     json_auto_t *own = json_object(), *all = NULL;
     json_t *entry;
     size_t i;
 
-    if (list != NULL && !json_is_array(list))
-        return error_set(err, ERROR_CONFIG,
-                         "'%s' must be a list of {function, args}", key);
     json_array_foreach ((json_t *)list, i, entry) {
         const char *function = json_get_text(entry, "function");
         const json_t *args = json_object_get(entry, "args");
         const json_t *one = json_get_path(declaration, "operations", function);
 
-        if (!json_is_object(entry))
-            return error_set(err, ERROR_CONFIG,
-                             "'%s' must be a list of {function, args}", key);
-        if (params_check_keys(entry, keys, err) < 0 ||
-            own_check_call(function, args, err) < 0 ||
+        if (own_check_call(function, args, err) < 0 ||
             arguments_check(args, true, own, err) < 0)
             return error_wrap(err, "%s", key);
         if (final && one != NULL &&

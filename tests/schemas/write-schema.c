@@ -1,0 +1,280 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Prints docs/schemas/system.json: the table of keys as a JSON schema. */
+#include "config.h"
+
+#include <fnmatch.h>
+#include <stdio.h>
+
+#include "base/json-get.h"
+#include "base/keys/keys.h"
+#include "base/yaml.h"
+
+#define DURATION "^([0-9][0-9.e]*|([0-9][0-9.e]*(us|ms|s|m|h))+)$"
+#define PROTOCOLS "systems/protocols/protocols.yaml"
+
+static json_t *
+load(const char *relative)
+{
+    struct error err = {0};
+    json_t *json = yaml_load_data(relative, &err);
+
+    if (json == NULL) {
+        fprintf(stderr, "%s\n", err.text);
+        abort();
+    }
+    return json;
+}
+
+static json_t *
+add_names(json_t *list, json_t *map)
+{
+    const char *name;
+    json_t *unused;
+
+    json_object_foreach (map, name, unused)
+        if (!json_array_has(list, name))
+            json_array_append_new(list, json_string(name));
+    return list;
+}
+
+/* Returns the words of a text that a data file lists, which may be none. */
+static json_t *
+listed_words(const struct key *k)
+{
+    json_auto_t *protocols = load(PROTOCOLS);
+    json_auto_t *classes = load("scenarios/derived/fault-classes.yaml");
+    json_t *words = json_array(), *one;
+    const char *name;
+
+    if (k == key_row(AT_TOP, "tolerates"))
+        add_names(words, classes);
+    if (k == key_row(AT_TOP, "protocol") || k == key_row(AT_PROTOCOL, "name"))
+        add_names(words, protocols);
+    json_object_foreach (k->places == AT_PROTOCOL ? protocols : NULL, name, one)
+        add_names(words, json_get_path(one, "choices", k->name));
+    return words;
+}
+
+static json_t *
+row_words(const struct key *k)
+{
+    json_t *words = json_array();
+
+    for (size_t i = 0; k->words != NULL && k->words[i] != NULL; i++)
+        json_array_append_new(words, json_string(k->words[i]));
+    if (k == key_row(AT_TOP, "capabilities")) {
+        json_auto_t *functions = load("systems/functions.yaml");
+
+        add_names(words, json_object_get(functions, "stock"));
+    }
+    return words;
+}
+
+static json_t *
+reference(const char *name)
+{
+    return json_pack("{s:s+}", "$ref", "#/definitions/", name);
+}
+
+static json_t *
+typed(const char *type)
+{
+    return json_pack("{s:s}", "type", type);
+}
+
+static json_t *
+text_schema(const struct key *k)
+{
+    json_auto_t *listed = listed_words(k), *examples = row_words(k);
+
+    if (json_array_size(listed) > 0)
+        return json_pack("{s:O}", "enum", listed);
+    return json_pack("{s:s, s:O*}", "type", "string", "examples",
+                     json_array_size(examples) > 0 ? examples : NULL);
+}
+
+/* A map without a marker is the unmarked place, or else the last one. */
+static json_t *
+map_schema(const struct key *k)
+{
+    const struct key_place *other = NULL, *p;
+    json_t *schema;
+
+    for (p = key_places; p->name != NULL; p++)
+        if ((k->nested & p->place) != 0 &&
+            (other == NULL || other->marker != NULL))
+            other = p;
+    schema = other == NULL ? typed("object") : reference(other->name);
+    for (p = key_places; p->name != NULL; p++)
+        if ((k->nested & p->place) != 0 && p != other)
+            schema =
+                json_pack("{s:{s:[s]}, s:o, s:o}", "if", "required", p->marker,
+                          "then", reference(p->name), "else", schema);
+    return schema;
+}
+
+/* Returns a schema for each type but the map. */
+static json_t *
+alternatives(const struct key *k)
+{
+    bool has_unit = fnmatch("*_?(m)s", k->name, FNM_EXTMATCH) == 0;
+    const struct {
+        unsigned type;
+        json_t *schema;
+    } all[] = {
+        {KEY_FLAG, typed("boolean")},
+        {KEY_WHOLE, json_pack("{s:s, s:I, s:o*}", "type", "integer", "minimum",
+                              (json_int_t)k->min, "maximum",
+                              k->max == 0 ? NULL : json_integer(k->max))},
+        {KEY_DURATION | (has_unit ? KEY_WHOLE : 0), reference("duration")},
+        {KEY_WORD, json_pack("{s:o}", "enum", row_words(k))},
+        {KEY_TEXT | KEY_PATH | KEY_IMAGE, text_schema(k)},
+        {KEY_COMMAND, reference("command")},
+        {KEY_ARRAY, typed("array")},
+        {KEY_REAL, typed("number")},
+        {KEY_NULL, typed("null")}};
+    json_t *list = json_array();
+
+    for (size_t i = 0; i < ARRAY_LEN(all); i++) {
+        if ((k->type & all[i].type) != 0)
+            json_array_append(list, all[i].schema);
+        json_decref(all[i].schema);
+    }
+    return list;
+}
+
+/* Under "if", an editor names the wrong key of a map, unlike under "anyOf". */
+static json_t *
+item_schema(const struct key *k)
+{
+    json_auto_t *list = alternatives(k);
+    json_t *schema;
+
+    if (json_array_size(list) == 0)
+        return map_schema(k);
+    schema = json_array_size(list) == 1 ? json_incref(json_array_get(list, 0))
+                                        : json_pack("{s:O}", "anyOf", list);
+    if ((k->type & KEY_MAP) == 0)
+        return schema;
+    return json_pack("{s:o, s:o, s:o}", "if", typed("object"), "then",
+                     map_schema(k), "else", schema);
+}
+
+static json_t *
+key_schema(const struct key *k)
+{
+    json_t *schema = json_pack("{s:s}", "description", k->help);
+    json_t *value = item_schema(k);
+    bool list = k->shape == KEY_LIST;
+
+    if (k->shape != KEY_ONE)
+        value =
+            json_pack("{s:s, s:o, s:o*}", "type", list ? "array" : "object",
+                      list ? "items" : "additionalProperties", value,
+                      list ? "maxItems" : "maxProperties",
+                      k->count_max == 0 ? NULL : json_integer(k->count_max));
+    else if (json_object_get(value, "$ref") != NULL) /* it hides its siblings */
+        value = json_pack("{s:[o]}", "allOf", value);
+    json_object_update_new(schema, value);
+    if (k->fallback != NULL)
+        json_object_set_new(schema, "default",
+                            json_loads(k->fallback, JSON_DECODE_ANY, NULL)
+                                ?: json_string(k->fallback));
+    return schema;
+}
+
+/* Takes 'json', and prints it on one line. */
+static void
+print_compact(json_t *json)
+{
+    json_dumpf(json, stdout, 0);
+    json_decref(json);
+}
+
+static void
+print_options_of_protocols(void)
+{
+    json_auto_t *protocols = load(PROTOCOLS);
+    const char *name, *comma = "";
+    json_t *one;
+
+    printf("      \"allOf\": [");
+    json_object_foreach (protocols, name, one) {
+        printf("%s\n        ", comma);
+        print_compact(json_pack("{s:{s:[s], s:{s:{s:s}}}, s:{s:{s:o}}}", "if",
+                                "required", "name", "properties", "name",
+                                "const", name, "then", "propertyNames", "enum",
+                                add_names(json_pack("[s]", "name"),
+                                          json_object_get(one, "options"))));
+        comma = ",";
+    }
+    printf("\n      ],\n");
+}
+
+static void
+print_place(const struct key_place *p)
+{
+    json_t *required = json_array();
+    const char *comma = "";
+
+    printf("    \"%s\": {\n      \"type\": \"object\",\n"
+           "      \"additionalProperties\": false,\n      \"properties\": {",
+           p->name);
+    FOR_EACH_KEY (k, p->place) {
+        const struct key_place *first = key_places;
+
+        while ((k->places & first->place) == 0)
+            first++;
+        printf("%s\n        \"%s\": ", comma, k->name);
+        print_compact(first == p
+                          ? key_schema(k)
+                          : json_pack("{s:s+++}", "$ref", "#/definitions/",
+                                      first->name, "/properties/", k->name));
+        if ((k->flags & KEY_REQUIRED) != 0)
+            json_array_append_new(required, json_string(k->name));
+        comma = ",";
+    }
+    printf("\n      },\n");
+    if (p->place == AT_PROTOCOL)
+        print_options_of_protocols();
+    printf("      \"required\": ");
+    print_compact(required);
+    printf("\n    },\n");
+}
+
+int
+main(void)
+{
+    printf("{\n"
+           "  \"$schema\": \"http://json-schema.org/draft-07/schema#\",\n"
+           "  \"$comment\": \"Generated from base/keys/table.c by 'make "
+           "schema'.\",\n"
+           "  \"title\": \"Ordeal's system.yaml\",\n"
+           "  \"description\": \"How a system under test is installed, started "
+           "and reached.\",\n"
+           "  \"type\": \"object\",\n"
+           "  \"required\": [\"name\"],\n"
+           "  \"allOf\": [{\"$ref\": \"#/definitions/any_system\"}],\n"
+           "  \"definitions\": {\n"
+           "    \"any_system\": ");
+    print_compact(json_pack(
+        "{s:s, s:{s:[s], s:{s:{s:[ssss]}}, s:{s:[{s:[s]}, {s:[s]}]}}, s:o}",
+        "$comment",
+        "Built-in systems have parameters of their own, which only Ordeal "
+        "checks.",
+        "if", "required", "name", "properties", "name", "enum", "replica",
+        "etcd", "custom", "allocdb", "not", "anyOf", "required", "client",
+        "required", "protocol", "else", reference("system")));
+    printf(",\n");
+    for (const struct key_place *p = key_places; p->name != NULL; p++)
+        print_place(p);
+    printf("    \"command\": ");
+    print_compact(json_pack("{s:o, s:o, s:{s:[ss], s:o}}", "if",
+                            typed("object"), "then", reference("each"), "else",
+                            "type", "string", "array", "items",
+                            reference("command")));
+    printf(
+        ",\n    \"duration\": {\"type\": \"string\", \"pattern\": \"" DURATION
+        "\"}\n  }\n}\n");
+    return 0;
+}
