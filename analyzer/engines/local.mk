@@ -4,7 +4,9 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/search/brute.c \
 	%D%/search/configurations.c \
 	%D%/exact/chains.c %D%/exact/chains.h \
+	%D%/exact/chains-deletes.c \
 	%D%/exact/chains-order.c \
+	%D%/exact/chains-trail.c %D%/exact/chains-trail.h \
 	%D%/exact/chains-witness.c \
 	%D%/exact/container.c %D%/exact/container.h \
 	%D%/exact/counter-totals.c %D%/exact/counter-totals.h \

@@ -6,9 +6,10 @@
  * few that show the bug on key 0, AFTER more, and final reads. PERCENT of the
  * changes are indeterminate, and half of those take effect.
  *
- * TYPE is register, chain (no plain writes), set, counter, queue or
- * list-append. BUG is none, lost (a change is dropped), or stale (a response is
- * outdated).
+ * TYPE is register, stock (the mix of the workload register), stock-twin (the
+ * same with writes for its deletes), chain (no plain writes), set, counter,
+ * queue or list-append. BUG is none, lost (a change is dropped), or stale (a
+ * response is outdated). With forgetting, a tenth of the later reads find nil.
  * With refusing, a tenth of the later compare-and-sets fail without a reason.
  */
 #include "config.h"
@@ -24,11 +25,12 @@
 #define LIST_MAX 32 /* elements, after which a new key takes over */
 #define SET_READS 5 /* of each key, on average */
 
-enum type { REGISTER, CHAIN, SET, COUNTER, QUEUE, LIST };
-enum function { READ, WRITE, CAS, ADD, ENQUEUE, DEQUEUE, APPEND };
+enum type { REGISTER, STOCK, STOCK_TWIN, CHAIN, SET, COUNTER, QUEUE, LIST };
+enum function { READ, WRITE, CAS, ADD, ENQUEUE, DEQUEUE, DELETE, APPEND };
 
 struct object {
-    unsigned value; /* of a queue: how many elements were dequeued */
+    unsigned value;        /* of a queue: how many elements were dequeued */
+    unsigned seen, before; /* the last two values that clients saw */
     unsigned *items, count, cap;
 };
 
@@ -50,7 +52,7 @@ struct store {
     struct object *objects;
     unsigned object_count, object_cap, live[KEYS_MAX];
     unsigned keys, clients, operations, serial;
-    double indeterminate, refusing;
+    double indeterminate, refusing, forgetting;
 };
 
 static unsigned
@@ -83,9 +85,11 @@ put_value(const struct store *s, const struct step *p, bool ok)
         put("[", p->expected);
         put(",", p->value);
         putchar(']');
-    } else if (p->function != READ && p->function != DEQUEUE) {
+    } else if (p->function != READ && p->function != DELETE &&
+               p->function != DEQUEUE) {
         put("", p->value);
-    } else if (!ok || (p->function == DEQUEUE && p->result == 0)) {
+    } else if (!ok ||
+               ((s->type == QUEUE || s->type <= CHAIN) && p->result == 0)) {
         fputs("null", stdout);
     } else if (s->type == SET || s->type == LIST) {
         putchar('[');
@@ -100,8 +104,8 @@ put_value(const struct store *s, const struct step *p, bool ok)
 static void
 put_event(const struct store *s, const struct call *c, const char *type)
 {
-    static const char *const names[] = {"read", "write",   "cas",
-                                        "add",  "enqueue", "dequeue"};
+    static const char *const names[] = {"read",    "write",   "cas",   "add",
+                                        "enqueue", "dequeue", "delete"};
     bool list = s->type == LIST;
 
     put("{\"process\":", c->process);
@@ -131,6 +135,8 @@ apply(struct store *s, struct step *p)
         (o->value != p->expected || rng_chance(&s->rng, s->refusing)))
         return false;
     if (p->function == READ) {
+        if (s->forgetting > 0 && rng_chance(&s->rng, s->forgetting))
+            o->value = 0;
         p->result = s->type == SET || s->type == LIST ? o->count : o->value;
     } else if (p->function == DEQUEUE) {
         p->result = o->value < o->count ? o->items[o->value++] : 0;
@@ -146,8 +152,8 @@ apply(struct store *s, struct step *p)
 static struct step
 change(struct store *s, unsigned key)
 {
-    static const enum function functions[] = {WRITE, CAS,     ADD,
-                                              ADD,   ENQUEUE, APPEND};
+    static const enum function functions[] = {WRITE, WRITE, WRITE,   CAS,
+                                              ADD,   ADD,   ENQUEUE, APPEND};
 
     return (struct step){functions[s->type], key,
                          s->type == COUNTER ? 1 : ++s->serial,
@@ -161,12 +167,43 @@ look(const struct store *s, unsigned key)
                          .key = key};
 }
 
+/* The weights are those of workloads/register.c. */
+static struct step
+draw_stock(struct store *s, unsigned key)
+{
+    const struct object *o = &s->objects[key];
+    uint64_t n = rng_below(&s->rng, 45 + 30 + 18 + 7 + 3);
+    struct step p = n < 45 ? look(s, key) : change(s, key);
+
+    if (n >= 100 && s->type == STOCK)
+        return (struct step){.function = DELETE, .key = key};
+    if (n >= 45 + 30 && n < 100) {
+        p.function = CAS;
+        p.expected = (n < 45 + 30 + 18 ? o->seen : o->before) ?: 1;
+    }
+    return p;
+}
+
+static void
+remember(struct store *s, const struct step *p)
+{
+    struct object *o = &s->objects[p->key];
+    unsigned value = p->function == READ ? p->result : p->value;
+
+    if (value != 0 && value != o->seen) {
+        o->before = o->seen;
+        o->seen = value;
+    }
+}
+
 static struct step
 draw(struct store *s)
 {
     unsigned *key = &s->live[rng_below(&s->rng, s->keys)];
     struct step p;
 
+    if (s->type == STOCK || s->type == STOCK_TWIN)
+        return draw_stock(s, *key);
     if (s->type == LIST && s->objects[*key].count >= LIST_MAX)
         *key = new_key(s);
     if (rng_chance(&s->rng, s->type == SET
@@ -211,6 +248,8 @@ load(struct store *s, unsigned count)
             execute(s, c);
         } else if (c->count > 0) {
             put_event(s, c, c->outcome);
+            if (strcmp(c->outcome, "ok") == 0)
+                remember(s, &c->steps[0]);
             *c = (struct call){
                 .process = strcmp(c->outcome, "info") == 0 ? 0 : c->process};
             open--;
@@ -241,7 +280,7 @@ plant(struct store *s, bool lost)
     old = alone(s, look(s, key), false);
     alone(s, change(s, key), lost);
     next = change(s, key);
-    next.function = s->type == REGISTER ? CAS : next.function;
+    next.function = s->type < CHAIN ? CAS : next.function;
     alone(s, lost ? next : old, !lost);
     alone(s, look(s, key), false);
 }
@@ -249,8 +288,9 @@ plant(struct store *s, bool lost)
 int
 main(int argc, char **argv)
 {
-    static const char *const types[] = {"register", "chain", "set",
-                                        "counter",  "queue", "list-append"};
+    static const char *const types[] = {"register", "stock",      "stock-twin",
+                                        "chain",    "set",        "counter",
+                                        "queue",    "list-append"};
     static struct store s;
     unsigned n[6];
 
@@ -276,6 +316,8 @@ main(int argc, char **argv)
     load(&s, n[0]);
     if (strcmp(argv[2], "refusing") == 0)
         s.refusing = 0.1;
+    else if (strcmp(argv[2], "forgetting") == 0)
+        s.forgetting = 0.1;
     else if (strcmp(argv[2], "none") != 0)
         plant(&s, strcmp(argv[2], "lost") == 0);
     load(&s, n[1]);

@@ -1,480 +1,633 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Orders the chains, depth first. Each version takes effect as late as it can,
- * which loses no order. A refusal that began before then is explained; a later
- * one sets a deadline by which the version must be replaced. The last version
- * of a chain can be replaced by
+ * Orders the chains in one sweep through time. docs/dev/ENGINES.md has the
+ * argument. A state says how long the register's content can last, and which
+ * pending writes were spent on the way. The content changes at two events:
  *
- *   an unsettled compare-and-set, which is of no use elsewhere,
- *   another chain, or
- *   a spare: a plain write that is not settled. Spares that no later refusal
- *   names are interchangeable, so only their number matters.
+ *   a chain is due   at zone.first, its last chance to take effect
+ *   a state ends     a refusal or an empty read needs a pending write early
  *
- * Cuts divide the chains into groups. The last chain of a group must last until
- * a later one or a spare begins, so the search keeps one such closer back.
+ * A chain that never becomes the content is hidden at some change within its
+ * zone, so the order of concurrent writes is no part of a state. The sweep
+ * keeps the states that no other one dominates, which are few. Beyond its width
+ * it drops states, and can only prove VALID; or it merges them into better
+ * ones, and can only prove INVALID. If neither succeeds, the width grows.
  *
- * Failure modes: many concurrent plain writes whose order only refusals decide
- * can exceed the limit of steps; the verdict is then UNKNOWN.
+ * Failure modes: many pending writes that later refusals name can exceed the
+ * limit of comparisons; the verdict is then UNKNOWN.
  */
 #include "config.h"
 
 #include <sys/param.h>
 
-#include "analyzer/engines/exact/chains.h"
-#include "base/rng.h"
+#include "analyzer/engines/exact/chains-trail.h"
+#include "base/compare.h"
 
-#define ORDER_DEAD_ENDS_MIN 1000000u
-#define ORDER_DEAD_ENDS_PER_CHAIN 16u
-#define ORDER_DEAD_END_BYTES 56u
-#define ORDER_DEPTH_MAX 1000u /* of unsettled compare-and-sets in a row */
+/* A short history begins narrower, since another sweep of it costs little. */
+#define ORDER_WIDTH_FIRST 32u
+#define ORDER_RESPONSES_PER_WIDTH 32u
+#define ORDER_WIDTH_GROWTH 4u
+/* Of all sweeps together; one takes a few nanoseconds. */
+#define ORDER_COMPARISONS_MIN 200000000u
+#define ORDER_COMPARISONS_PER_RESPONSE 4000u
 
-/* A node of a circular list. It can be taken out and put back. */
-struct link {
-    uint32_t before, after;
+/* Stands for any spare write that no later refusal names. */
+#define ORDER_ANY_SPARE EXACT_NONE
+
+/* A cell of an immutable list. States share their tails. 0 ends a list. */
+struct order_cell {
+    uint32_t time, item, next;
 };
 
-/* What the search knows of a version. 0 ends each list. */
-struct order_version {
-    uint32_t refusals;       /* the first response, plus one */
-    uint32_t child, sibling; /* unsettled compare-and-sets */
-    uint32_t best_child;     /* chosen by order_prolong */
-    uint32_t place;          /* in the trail */
-    /* Of heads only. */
-    uint32_t group;   /* the head of its last chain */
-    uint32_t closers; /* at that head: how many are left */
-    bool closes;
+struct order_state {
+    uint32_t from, until; /* when the content can be replaced */
+    /* The first response of an empty read that the content does not explain. */
+    uint32_t read_due;
+    uint32_t spares, deletes; /* spent from the two pools */
+    uint32_t spent; /* other pending heads, as a rising list of order_expiry */
+    uint32_t path;  /* the heads so far, as a list with the last one first */
+    bool empty;
 };
 
-/* A state between two chains. */
-struct order_frame {
-    struct id128
-        taken;     /* a hash of the chains, and of the spares with refusals */
-    uint32_t head; /* of the chain or the spare that led here */
-    uint32_t time; /* at which the next one must take effect */
-    uint32_t trail_count, chain_count, plain_spares;
-    uint32_t tried_chain, tried_spare;
-    bool tried_plain, used_spare;
+struct order_states {
+    struct order_state *items;
+    uint32_t count, cap;
+};
+
+/* Heads by invocation. Those in [first, begun) are pending. */
+struct order_queue {
+    struct exact_list heads;
+    uint32_t first, begun;
 };
 
 struct order {
     struct chains *s;
-    struct order_version *versions;
-    uint32_t *next_refusal;
-    /* What is left: chains by number, their heads and the spares by version. */
-    struct link *chains, *heads, *spares;
-    bool *cut; /* by n: the first n chains precede all others in any order */
-    struct order_step {
-        uint32_t version, time;
-    } * trail;
-    struct order_frame *frames;
-    uint32_t trail_count, depth, reached;
-    struct map
-        dead_ends; /* to the fewest plain spares with which they failed */
-    bool refuted, too_deep;
+    struct trail trail;
+    /* The pools. A spare write joins when no later refusal names it. */
+    uint64_t *spares; /* that time and the version, rising */
+    uint32_t spare_count;
+    struct exact_list spare_deletes;
+    struct exact_list reads; /* empty ones that contain no other */
+    uint64_t comparisons;
+    uint32_t width, reached;
+    bool conclude, exhausted;
     size_t bytes;
+    /* Of one sweep. */
+    struct order_queue writes, deletes;
+    struct order_states states, next;
+    struct order_cell *cells;
+    uint32_t cell_count, cell_cap;
+    uint32_t now;
+    uint64_t event;    /* heads that expire up to here are no longer pending */
+    uint32_t ahead[2]; /* the first chains with an invocation after now */
+    bool merging, overflowed;
 };
 
-static void
-link_restore(struct link *list, uint32_t node)
+static bool
+order_take(struct order *o, size_t bytes)
 {
-    list[list[node].before].after = list[list[node].after].before = node;
+    if (exact_take(o->s->b, bytes, o->s->d))
+        o->bytes += bytes;
+    else
+        o->exhausted = true;
+    return !o->exhausted;
 }
 
-static void
-link_remove(struct link *list, uint32_t node)
-{
-    list[list[node].before].after = list[node].after;
-    list[list[node].after].before = list[node].before;
-}
-
-static void
-link_append(struct link *list, uint32_t node)
-{
-    list[node] = (struct link){list[0].before, 0};
-    link_restore(list, node);
-}
-
-static void
-order_index(struct order *o)
+/* Returns the event at which a chain is due, or a spare joins its pool. */
+static uint64_t
+order_expiry(const struct order *o, uint32_t head)
 {
     const struct chains *s = o->s;
-    uint32_t least = CHAINS_NEVER;
+    uint32_t chain = s->versions[head].chain;
 
-    for (uint32_t i = 0; i < s->applied; i++) {
-        uint32_t call = (uint32_t)s->responses[i], v;
-
-        if (!chains_is_refusal(s->c, call) ||
-            (v = chains_version_of(s, call)) == CHAINS_UNWRITTEN)
-            continue;
-        o->next_refusal[i] = o->versions[v].refusals;
-        o->versions[v].refusals = i + 1;
-    }
-    for (uint32_t i = 1; i < s->version_count; i++) {
-        const struct chain_version *v = &s->versions[i];
-
-        if (v->parent == EXACT_NONE) {
-            link_append(v->chain == EXACT_NONE ? o->spares : o->heads, i);
-        } else if (v->chain == EXACT_NONE && v->parent != CHAINS_UNWRITTEN) {
-            o->versions[i].sibling = o->versions[v->parent].child;
-            o->versions[v->parent].child = i;
-        }
-    }
-    for (uint32_t i = 1; i < s->chain_count; i++)
-        link_append(o->chains, i);
-    for (uint32_t i = s->chain_count; i-- > 1;) {
-        least = MIN(least, s->chains[i].zone.last);
-        o->cut[i] = s->chains[i - 1].zone.first < least;
-    }
+    return chain != EXACT_NONE ? heap_pair(s->chains[chain].zone.first, chain)
+                               : heap_pair(trail_last_named(&o->trail, head),
+                                           s->chain_count + head);
 }
 
 static bool
 order_init(struct order *o)
 {
     const struct chains *s = o->s;
-    size_t count = s->version_count + 1ul;
-    size_t bytes = count * (sizeof(*o->versions) + 3 * sizeof(struct link) + 1 +
-                            sizeof(*o->trail) + sizeof(*o->frames)) +
-                   3 * sizeof(uint32_t) * s->p->count;
+    uint32_t began = 0;
 
-    if (!exact_take(s->b, bytes, s->d))
+    if (!trail_init(&o->trail, s) ||
+        !order_take(o, sizeof(uint64_t) * (s->version_count + s->p->count)))
         return false;
-    o->bytes = bytes;
-    o->versions = xcalloc(count, sizeof(*o->versions));
-    o->next_refusal = xcalloc(s->applied + 1ul, sizeof(*o->next_refusal));
-    o->chains = xcalloc(3 * count, sizeof(*o->chains));
-    o->heads = o->chains + count;
-    o->spares = o->heads + count;
-    o->cut = xcalloc(count, sizeof(*o->cut));
-    o->trail = xcalloc(count, sizeof(*o->trail));
-    o->frames = xcalloc(count, sizeof(*o->frames));
-    order_index(o);
-    return true;
+    o->spares = xcalloc(s->version_count, sizeof(*o->spares));
+    for (uint32_t v = 1; v < s->version_count; v++) {
+        if (s->versions[v].parent != EXACT_NONE ||
+            s->versions[v].chain != EXACT_NONE)
+            continue;
+        uint32_t named = trail_last_named(&o->trail, v);
+
+        if (chains_is_empty(s, v))
+            exact_list_add(&o->spare_deletes, v);
+        else
+            o->spares[o->spare_count++] =
+                heap_pair(MAX(named, chains_written(s, v)), v);
+    }
+    for (uint32_t i = 0; i < s->applied && !s->skips_empty_reads; i++) {
+        uint32_t call = (uint32_t)s->responses[i];
+
+        if (chains_is_empty_read(s, call) && chains_began(s, call) > began) {
+            began = chains_began(s, call);
+            exact_list_add(&o->reads, call);
+        }
+    }
+    return exact_sort(o->spares, o->spare_count, s->b, s->d);
 }
 
 static void
 order_release(struct order *o)
 {
-    free(o->versions);
-    free(o->next_refusal);
-    free(o->chains);
-    free(o->cut);
-    free(o->trail);
-    free(o->frames);
-    map_release(&o->dead_ends);
+    trail_release(&o->trail);
+    exact_list_release(&o->spare_deletes);
+    exact_list_release(&o->reads);
+    exact_list_release(&o->writes.heads);
+    exact_list_release(&o->deletes.heads);
+    free(o->spares);
+    free(o->states.items);
+    free(o->next.items);
+    free(o->cells);
     budget_give(o->s->b, o->bytes);
 }
 
-/* ---- one chain ---- */
-
+/* Returns the first response of an empty read that began after the time. */
 static uint32_t
-order_began(const struct order *o, uint32_t version)
+order_read_due(const struct order *o, uint32_t time)
 {
-    return chains_began(o->s, o->s->versions[version].writer);
+    const struct exact_list *l = &o->reads;
+    uint32_t at =
+        LOWER_BOUND(l->count, i, chains_began(o->s, l->items[i]) <= time);
+
+    return at == l->count ? CHAINS_NEVER : chains_ended(o->s, l->items[at]);
 }
 
-/* Returns the time by which one of the remaining chains must have begun. */
+/* Returns when the first chain is due that cannot be hidden now, but for the
+ * one with this head. */
 static uint32_t
-order_horizon(const struct order *o)
-{
-    uint32_t chain = o->chains[0].after;
-
-    return chain == 0 ? CHAINS_NEVER : o->s->chains[chain].zone.first;
-}
-
-/* Returns when a version that took effect at 'time' must be gone. */
-static uint32_t
-order_deadline(const struct order *o, uint32_t version, uint32_t time)
-{
-    uint32_t deadline = CHAINS_NEVER;
-
-    for (uint32_t i = o->versions[version].refusals; i != 0;
-         i = o->next_refusal[i - 1]) {
-        uint32_t call = (uint32_t)o->s->responses[i - 1];
-
-        if (chains_began(o->s, call) > time)
-            deadline = MIN(deadline, chains_ended(o->s, call));
-    }
-    return deadline;
-}
-
-/* Returns how long a version and its unsettled successors can last. */
-static uint32_t
-order_prolong(struct order *o, uint32_t version, uint32_t time, unsigned depth)
-{
-    uint32_t horizon = order_horizon(o);
-    uint32_t deadline = order_deadline(o, version, time), best = deadline;
-
-    o->versions[version].best_child = 0;
-    o->too_deep |= depth == ORDER_DEPTH_MAX;
-    for (uint32_t v = o->versions[version].child;
-         v != 0 && best < horizon && !o->too_deep; v = o->versions[v].sibling) {
-        uint32_t until = order_began(o, v) <= deadline
-                             ? order_prolong(o, v, deadline, depth + 1)
-                             : 0;
-
-        if (until > best) {
-            best = until;
-            o->versions[version].best_child = v;
-        }
-    }
-    return MIN(best, horizon);
-}
-
-/* Appends a chain or a spare to the trail. Returns the time at which the next
- * one must follow, or 0 if a refusal ends one of its versions too soon. */
-static uint32_t
-order_run(struct order *o, uint32_t at, uint32_t time)
-{
-    const struct chain_version *all = o->s->versions;
-    uint32_t until;
-
-    for (;; at = all[at].next, time = until) {
-        uint32_t next = all[at].next;
-
-        o->trail[o->trail_count++] = (struct order_step){at, time};
-        until = order_deadline(o, at, time);
-        until = MIN(until, order_horizon(o));
-        if (next != EXACT_NONE)
-            until = MIN(until, chains_ended(o->s, all[next].settler));
-        o->reached = MAX(o->reached, until);
-        if (all[at].last_read > until ||
-            (next != EXACT_NONE && order_began(o, next) > until))
-            return 0;
-        if (next == EXACT_NONE)
-            break;
-    }
-    until = order_prolong(o, at, time, 0);
-    while (o->versions[at].best_child != 0) {
-        time = order_deadline(o, at, time);
-        at = o->versions[at].best_child;
-        o->trail[o->trail_count++] = (struct order_step){at, time};
-    }
-    return until;
-}
-
-/* ---- the search ---- */
-
-static void
-order_find_closers(struct order *o)
+order_horizon(struct order *o, uint32_t head)
 {
     const struct chains *s = o->s;
-    uint32_t spare = o->spares[0].after, group = 0, relief = 0;
-    uint32_t earliest = spare == 0 ? CHAINS_NEVER : order_began(o, spare);
 
-    for (uint32_t i = s->chain_count; i-- > 1;) {
-        uint32_t head = s->chains[i].head, tail = head;
-
-        if (group == 0 || o->cut[i + 1]) {
-            group = head;
-            relief = earliest;
-        }
-        while (s->versions[tail].next != EXACT_NONE)
-            tail = s->versions[tail].next;
-        uint32_t latest = chains_ended(s, s->versions[tail].settler);
-
-        o->versions[head].group = group;
-        o->versions[head].closes = o->versions[tail].child != 0 ||
-                                   order_deadline(o, tail, latest) >= relief;
-        o->versions[group].closers += o->versions[head].closes;
-        earliest = MIN(earliest, order_began(o, head));
+    for (uint32_t i = 0, chain = 1;; i++, chain++) {
+        chain = MAX(chain, o->ahead[i]);
+        while (chain < s->chain_count && s->chains[chain].zone.last <= o->now)
+            chain++;
+        o->ahead[i] = chain;
+        if (chain == s->chain_count)
+            return CHAINS_NEVER;
+        if (s->chains[chain].head != head)
+            return s->chains[chain].zone.first;
     }
 }
 
-/* Returns whether none of the current group's remaining chains can end it. */
-static bool
-order_lacks_closer(const struct order *o)
-{
-    uint32_t chain = o->chains[0].after;
+/* ---- pending heads ---- */
 
-    return chain != 0 &&
-           o->versions[o->versions[o->s->chains[chain].head].group].closers ==
-               0;
+static void
+order_update_queue(const struct order *o, struct order_queue *q)
+{
+    uint32_t *heads = q->heads.items, kept;
+
+    while (q->begun < q->heads.count &&
+           chains_written(o->s, heads[q->begun]) <= o->now)
+        q->begun++;
+    for (uint32_t i = kept = q->begun; i-- > q->first;)
+        if (order_expiry(o, heads[i]) > o->event)
+            heads[--kept] = heads[i];
+    q->first = kept;
 }
 
-/* Returns the next head to try, or 0: chains by urgency, and then spares. */
 static uint32_t
-order_choose(const struct order *o, struct order_frame *f)
+order_new_cell(struct order *o, struct order_cell cell)
 {
-    uint32_t best = EXACT_NONE;
+    uint32_t cap = o->cell_cap;
 
-    for (uint32_t v = o->heads[0].after; v != 0 && order_began(o, v) <= f->time;
-         v = o->heads[v].after)
-        if (o->s->versions[v].chain > f->tried_chain)
-            best = MIN(best, o->s->versions[v].chain);
-    f->tried_chain = best;
-    if (best != EXACT_NONE)
-        return o->s->chains[best].head;
-    if (f->time == order_horizon(o))
-        return 0;
-    for (uint32_t v = o->spares[f->tried_spare].after;
-         v != 0 && order_began(o, v) <= f->time; v = o->spares[v].after) {
-        bool plain = order_deadline(o, v, f->time) == CHAINS_NEVER;
+    ARRAY_GROW(o->cells, o->cell_count, o->cell_cap, 64);
+    if (o->cell_cap > cap)
+        order_take(o, (o->cell_cap - cap) * sizeof(cell));
+    o->cells[o->cell_count] = cell;
+    return o->cell_count++;
+}
 
-        if (!plain || !f->tried_plain) {
-            f->tried_plain |= plain;
-            return f->tried_spare = v;
+static uint64_t
+order_first_expiry(const struct order *o, uint32_t list)
+{
+    return list == 0 ? UINT64_MAX
+                     : heap_pair(o->cells[list].time, o->cells[list].item);
+}
+
+/* Returns the rest of a list from this expiry on. */
+static uint32_t
+order_seek(struct order *o, uint32_t list, uint64_t expiry)
+{
+    for (; order_first_expiry(o, list) < expiry; o->comparisons++)
+        list = o->cells[list].next;
+    return list;
+}
+
+static bool
+order_has_spent(struct order *o, const struct order_state *x, uint64_t expiry)
+{
+    return order_first_expiry(o, order_seek(o, x->spent, expiry)) == expiry;
+}
+
+static void
+order_spend(struct order *o, struct order_state *x, uint64_t expiry)
+{
+    uint32_t rest = x->spent;
+
+    x->spent = o->cell_count;
+    while (order_first_expiry(o, rest) < expiry) {
+        struct order_cell copy = o->cells[rest];
+
+        rest = copy.next;
+        copy.next = o->cell_count + 1;
+        order_new_cell(o, copy);
+    }
+    order_new_cell(o, (struct order_cell){(uint32_t)(expiry >> 32),
+                                          (uint32_t)expiry, rest});
+}
+
+/* Moves a state on to the current event. */
+static void
+order_age(const struct order *o, struct order_state *x)
+{
+    x->from = MAX(x->from, o->now);
+    while (order_first_expiry(o, x->spent) <= o->event) {
+        x->spares += o->cells[x->spent].item >= o->s->chain_count;
+        x->spent = o->cells[x->spent].next;
+    }
+}
+
+/* ---- the set of states ---- */
+
+/* Returns whether 'x' can go on in every way that 'y' can. A spare delete can
+ * stand in for a spare write. */
+static bool
+order_dominates(struct order *o, const struct order_state *x,
+                const struct order_state *y)
+{
+    o->comparisons++;
+    if (x->from > y->from || x->until < y->until || x->deletes > y->deletes ||
+        x->deletes + x->spares > y->deletes + y->spares ||
+        (!x->empty && x->read_due < y->read_due))
+        return false;
+    for (uint32_t a = x->spent, b = y->spent; a != 0; a = o->cells[a].next) {
+        b = order_seek(o, b, order_first_expiry(o, a));
+        if (order_first_expiry(o, b) != order_first_expiry(o, a))
+            return false;
+    }
+    return true;
+}
+
+static bool
+order_is_dominated(struct order *o, const struct order_state *x)
+{
+    for (uint32_t i = 0; i < o->next.count; i++)
+        if (order_dominates(o, &o->next.items[i], x))
+            return true;
+    return false;
+}
+
+/* Removes the state that spent most from the pools, or else ends first. */
+static struct order_state
+order_remove_worst(struct order_states *set)
+{
+    struct order_state *worst = set->items, removed;
+
+    for (struct order_state *x = worst; x < set->items + set->count; x++)
+        if (heap_pair(2 * x->deletes + x->spares, ~x->until) >=
+            heap_pair(2 * worst->deletes + worst->spares, ~worst->until))
+            worst = x;
+    removed = *worst;
+    *worst = set->items[--set->count];
+    return removed;
+}
+
+/* Returns a state that dominates both, though no order may lead to it. */
+static struct order_state
+order_merge(const struct order *o, struct order_state x, struct order_state y)
+{
+    struct order_state both = {.from = MIN(x.from, y.from),
+                               .until = MAX(x.until, y.until),
+                               .deletes = MIN(x.deletes, y.deletes),
+                               .empty = x.empty || y.empty};
+
+    both.spares =
+        MIN(x.deletes + x.spares, y.deletes + y.spares) - both.deletes;
+    both.read_due = both.empty ? order_read_due(o, both.until)
+                               : MAX(x.read_due, y.read_due);
+    return both;
+}
+
+/* Adds a state that none of the next ones dominates. */
+static void
+order_add(struct order *o, struct order_state x)
+{
+    struct order_states *set = &o->next;
+
+    for (uint32_t i = set->count; i-- > 0;)
+        if (order_dominates(o, &x, &set->items[i]))
+            set->items[i] = set->items[--set->count];
+    ARRAY_GROW(set->items, set->count, set->cap, 8);
+    set->items[set->count++] = x;
+    if (set->count <= o->width)
+        return;
+    o->overflowed = true;
+    x = order_remove_worst(set);
+    if (o->merging)
+        order_add(o, order_merge(o, x, order_remove_worst(set)));
+}
+
+/* ---- a change of the content ---- */
+
+/* A head that takes effect now. */
+struct order_change {
+    uint32_t head, from;
+    struct lifetime life;
+};
+
+static struct order_change
+order_change(struct order *o, uint32_t head)
+{
+    struct order_change c = {
+        head, o->now, {.until = order_horizon(o, head), .whole = true}};
+
+    if (head == ORDER_ANY_SPARE)
+        return c;
+    uint32_t chain = o->s->versions[head].chain;
+
+    if (chain != EXACT_NONE)
+        c.from = MAX(c.from, o->s->chains[chain].zone.last);
+    c.life = trail_lifetime(&o->trail, (struct trail_step){head, o->now},
+                            c.life.until);
+    return c;
+}
+
+static void
+order_record(struct order *o, struct order_state *x, uint32_t head)
+{
+    if (o->conclude && !o->merging)
+        x->path = order_new_cell(o, (struct order_cell){o->now, head, x->path});
+}
+
+/* Adds the state behind a change, if it lasts beyond now. */
+static void
+order_apply(struct order *o, struct order_state x, const struct order_change *c)
+{
+    bool empty = c->head != ORDER_ANY_SPARE && chains_is_empty(o->s, c->head);
+
+    if (empty || x.empty)
+        x.read_due = order_read_due(o, empty ? c->life.until : o->now);
+    x.empty = empty;
+    x.from = c->from;
+    x.until = MIN(c->life.until, x.read_due);
+    if (!o->merging)
+        o->reached = MAX(o->reached, x.until);
+    /* Even the briefest delete explains reads, for a chain that is due too. */
+    if (!c->life.whole || x.until < x.from || (x.until == o->now && !empty) ||
+        order_is_dominated(o, &x))
+        return;
+    order_record(o, &x, c->head);
+    order_add(o, x);
+}
+
+/* Spends the pending delete that is due first, and returns it. Returns 0 if
+ * none is due by the time; a spare one is due at CHAINS_NEVER. */
+static uint32_t
+order_spend_delete(struct order *o, struct order_state *x, uint32_t time)
+{
+    uint64_t first = heap_pair(time, UINT32_MAX);
+    uint32_t best = 0;
+
+    order_update_queue(o, &o->deletes);
+    for (uint32_t i = o->deletes.first; i < o->deletes.begun; i++) {
+        uint32_t head = o->deletes.heads.items[i];
+        uint64_t expiry = order_expiry(o, head);
+
+        if (expiry < first && !order_has_spent(o, x, expiry)) {
+            first = expiry;
+            best = head;
         }
     }
-    return 0;
+    if (best != 0)
+        order_spend(o, x, first);
+    else if (time == CHAINS_NEVER && x->deletes < o->spare_deletes.count &&
+             chains_written(o->s, o->spare_deletes.items[x->deletes]) <= o->now)
+        best = o->spare_deletes.items[x->deletes++];
+    return best;
 }
 
-/* Takes a head out of what is left, or puts it back. */
+/* The next chain stays until 'end'. Puts a delete in front of it, if the delete
+ * or an empty read cannot wait that long. */
 static void
-order_set_taken(struct order *o, uint32_t head, bool taken)
+order_delete_before(struct order *o, struct order_state *x, uint32_t end)
 {
-    void (*change)(struct link *, uint32_t) =
-        taken ? link_remove : link_restore;
-    uint32_t chain = o->s->versions[head].chain;
-    uint32_t *closers = &o->versions[o->versions[head].group].closers;
+    if (x->empty || end == o->now || x->read_due == CHAINS_NEVER)
+        return;
+    uint32_t head =
+        order_spend_delete(o, x, x->read_due < end ? CHAINS_NEVER : end - 1);
 
-    change(chain == EXACT_NONE ? o->spares : o->heads, head);
-    if (chain != EXACT_NONE)
-        change(o->chains, chain);
-    if (o->versions[head].closes)
-        *closers = taken ? *closers - 1 : *closers + 1;
+    if (head != 0) {
+        order_record(o, x, head);
+        x->empty = true;
+    }
 }
 
-static struct id128
-order_key(const struct order_frame *f)
-{
-    return (struct id128){f->taken.hi, f->taken.lo + f->time};
-}
-
-/* Pushes the state behind a chain or a spare, unless that is a dead end. */
+/* Tries each pending write. Those that can end at any time and last forever
+ * differ only in when they are due, so the first stands for all. */
 static void
-order_try(struct order *o, const struct order_frame *f, uint32_t head)
+order_try_writes(struct order *o, struct order_state x)
 {
-    uint32_t chain = o->s->versions[head].chain;
-    bool spare = chain == EXACT_NONE;
-    struct order_frame next = {.taken = f->taken,
-                               .head = head,
-                               .chain_count = f->chain_count + !spare,
-                               .plain_spares = f->plain_spares,
-                               .used_spare = f->used_spare || spare};
+    struct order_change plain = order_change(o, ORDER_ANY_SPARE);
+    uint64_t first = UINT64_MAX;
 
-    order_set_taken(o, head, true);
-    o->trail_count = f->trail_count;
-    if (spare || o->s->chains[chain].zone.last <= order_horizon(o)) {
-        next.time = order_run(o, head, f->time);
-        /* No other order lets the chain begin later. */
-        o->refuted = !spare && next.time == 0 &&
-                     f->time == o->s->chains[chain].zone.first;
-    }
-    next.trail_count = o->trail_count;
-    if (spare && order_deadline(o, head, f->time) == CHAINS_NEVER) {
-        next.plain_spares++;
-    } else {
-        struct rng hash;
+    order_update_queue(o, &o->writes);
+    for (uint32_t i = o->writes.first; i < o->writes.begun; i++) {
+        uint32_t head = o->writes.heads.items[i];
+        uint64_t expiry = order_expiry(o, head);
 
-        rng_init(&hash, head);
-        next.taken.hi ^= rng_u64(&hash);
-        next.taken.lo ^= rng_u64(&hash);
+        o->comparisons++;
+        if (order_has_spent(o, &x, expiry))
+            continue;
+        struct order_change c = order_change(o, head);
+        struct order_state y = x;
+
+        if (c.life.plain && c.from == o->now) {
+            plain = expiry < first ? c : plain;
+            first = MIN(first, expiry);
+        } else if (c.life.whole) {
+            order_spend(o, &y, expiry);
+            order_apply(o, y, &c);
+        }
     }
-    if (next.time != 0 &&
-        (o->cut[next.chain_count] || !order_lacks_closer(o)) &&
-        next.plain_spares < map_get(&o->dead_ends, order_key(&next)))
-        o->frames[++o->depth] = next;
+    if (first != UINT64_MAX)
+        order_spend(o, &x, first);
+    else if (x.spares < o->spare_count && o->spares[x.spares] >> 32 <= o->now)
+        x.spares++;
     else
-        order_set_taken(o, head, false);
+        return;
+    order_apply(o, x, &plain);
 }
 
-/* Returns whether every order passes a state that is no better than this. */
-static bool
-order_is_forced(const struct order *o, const struct order_frame *f)
+/* ---- the sweep ---- */
+
+/* Carries the states that last until the time over to the next ones. */
+static void
+order_keep(struct order *o, uint32_t time)
 {
-    return o->depth == 0 || (o->cut[f->chain_count] && !f->used_spare &&
-                             f->time == order_horizon(o));
+    for (uint32_t i = 0; i < o->states.count; i++) {
+        struct order_state *x = &o->states.items[i];
+
+        order_age(o, x);
+        if (x->until >= time && !order_is_dominated(o, x))
+            order_add(o, *x);
+    }
 }
 
-static enum verdict
-order_search(struct order *o)
+static void
+order_chain_is_due(struct order *o, uint32_t chain)
 {
-    struct chains *s = o->s;
-    uint64_t left = ORDER_DEAD_ENDS_MIN +
-                    (uint64_t)ORDER_DEAD_ENDS_PER_CHAIN * s->chain_count;
+    o->now = o->s->chains[chain].zone.first;
+    o->event = heap_pair(o->now, chain);
+    struct order_change c = order_change(o, o->s->chains[chain].head);
 
-    order_find_closers(o);
-    o->frames[0].time = order_run(o, 0, 0);
-    o->frames[0].trail_count = o->trail_count;
-    o->frames[0].chain_count = 1;
-    o->refuted = o->frames[0].time == 0;
-    while (left > 0 && !o->too_deep) {
-        struct order_frame *f = &o->frames[o->depth];
+    for (uint32_t i = 0; i < o->states.count; i++) {
+        struct order_state x = o->states.items[i];
+
+        if (x.from > o->now || order_has_spent(o, &x, o->event))
+            continue;
+        order_age(o, &x);
+        order_delete_before(o, &x, c.from);
+        order_apply(o, x, &c);
+    }
+    order_keep(o, o->now);
+}
+
+static void
+order_states_end(struct order *o, uint32_t time)
+{
+    o->now = time;
+    o->event = heap_pair(time, UINT32_MAX);
+    order_keep(o, time + 1);
+    if (order_horizon(o, ORDER_ANY_SPARE) <= time)
+        return; /* The chain that was due has to be the content. */
+    for (uint32_t i = 0; i < o->states.count && !o->exhausted; i++) {
+        struct order_state x = o->states.items[i];
         uint32_t head;
 
-        if (o->refuted || f->time == CHAINS_NEVER)
-            return o->refuted ? VERDICT_INVALID : VERDICT_VALID;
-        if (exact_expired(s->b, s->d))
-            return VERDICT_UNKNOWN;
-        if ((head = order_choose(o, f)) != 0) {
-            order_try(o, f, head);
+        if (x.until > time || order_is_dominated(o, &x))
             continue;
+        if (x.read_due > time)
+            order_try_writes(o, x);
+        if ((head = order_spend_delete(o, &x, CHAINS_NEVER)) != 0) {
+            struct order_change c = order_change(o, head);
+
+            order_apply(o, x, &c);
         }
-        if (order_is_forced(o, f))
-            return VERDICT_INVALID;
-        if (!exact_take(s->b, ORDER_DEAD_END_BYTES, s->d))
+        o->exhausted |= exact_expired(o->s->b, o->s->d);
+    }
+}
+
+static void
+order_rewind(struct order *o)
+{
+    const struct chains *s = o->s;
+
+    o->writes.heads.count = o->writes.first = o->writes.begun = 0;
+    o->deletes.heads.count = o->deletes.first = o->deletes.begun = 0;
+    for (uint32_t v = 1; v < s->version_count; v++)
+        if (s->versions[v].parent == EXACT_NONE)
+            exact_list_add(chains_is_empty(s, v) ? &o->deletes.heads
+                                                 : &o->writes.heads,
+                           v);
+    o->cell_count = o->next.count = o->now = o->ahead[0] = o->ahead[1] = 0;
+    o->overflowed = false;
+    order_new_cell(o, (struct order_cell){0});
+    struct order_change initial = order_change(o, 0);
+
+    order_apply(o, (struct order_state){.read_due = order_read_due(o, 0)},
+                &initial);
+}
+
+/* If a state lasts forever, the verdict is VALID and *ret_path is its path. */
+static enum verdict
+order_sweep(struct order *o, bool merging, uint32_t *ret_path)
+{
+    const struct chains *s = o->s;
+    uint64_t limit = ORDER_COMPARISONS_MIN +
+                     (uint64_t)ORDER_COMPARISONS_PER_RESPONSE * s->applied;
+
+    o->merging = merging;
+    order_rewind(o);
+    for (uint32_t chain = 1; o->comparisons < limit && !o->trail.too_deep;) {
+        struct order_states old = o->states;
+        uint32_t end = CHAINS_NEVER;
+
+        if (o->exhausted || exact_expired(s->b, s->d))
             return VERDICT_UNKNOWN;
-        o->bytes += ORDER_DEAD_END_BYTES;
-        *map_put(&o->dead_ends, order_key(f)) = f->plain_spares;
-        order_set_taken(o, f->head, false);
-        o->depth--;
-        left--;
+        o->states = o->next;
+        o->next = (struct order_states){old.items, 0, old.cap};
+        if (o->states.count == 0)
+            return VERDICT_INVALID;
+        for (uint32_t i = 0; i < o->states.count; i++) {
+            if (o->states.items[i].until == CHAINS_NEVER) {
+                *ret_path = o->states.items[i].path;
+                return VERDICT_VALID;
+            }
+            end = MIN(end, o->states.items[i].until);
+        }
+        if (chain < s->chain_count && s->chains[chain].zone.first <= end)
+            order_chain_is_due(o, chain++);
+        else
+            order_states_end(o, end);
     }
     exact_unknown(s->d, "too many orders of writes could explain the refusals");
     return VERDICT_UNKNOWN;
 }
 
-/* Sorts the calls by the version that they saw, with its writer first. */
+/* Chooses the spares that a path took from their pool, and gives its order. */
 static void
-order_conclude(struct order *o)
+order_conclude(struct order *o, uint32_t path)
 {
-    const struct chains *s = o->s;
-    CLEANUP_FREE uint32_t *places = xcalloc(s->p->count, sizeof(*places));
-    CLEANUP_FREE uint32_t *slots = xcalloc(o->trail_count, sizeof(*slots));
-    uint32_t *order = xcalloc(s->p->count, sizeof(*order));
-    uint32_t now = 0, count = 0;
+    uint32_t count = o->s->version_count, first = count, spare = 0;
+    CLEANUP_FREE struct trail_step *heads = xcalloc(count, sizeof(*heads));
+    CLEANUP_FREE bool *taken = xcalloc(count, sizeof(*taken));
 
-    for (uint32_t i = 0; i < o->trail_count; i++)
-        o->versions[o->trail[i].version].place = i;
-    for (uint32_t i = 0; i < s->p->count; i++) {
-        uint32_t call = problem_call(s->p, i);
-        bool refusal = chains_is_refusal(s->c, call);
-
-        places[i] = EXACT_NONE;
-        if (s->c->complete[call] == CALL_OPEN ||
-            (!refusal && s->c->function[call] != REGISTER_READ))
-            continue;
-        while (now + 1 < o->trail_count &&
-               o->trail[now + 1].time < chains_began(s, call))
-            now++;
-        uint32_t v = chains_version_of(s, call);
-
-        places[i] =
-            refusal ? now + (o->trail[now].version == v) : o->versions[v].place;
-        slots[places[i]]++;
+    for (; path != 0; path = o->cells[path].next)
+        heads[--first] =
+            (struct trail_step){o->cells[path].item, o->cells[path].time};
+    for (uint32_t i = first; i < count; i++) {
+        while (heads[i].version == ORDER_ANY_SPARE || taken[heads[i].version])
+            heads[i].version = (uint32_t)o->spares[spare++];
+        taken[heads[i].version] = true;
     }
-    for (uint32_t i = 0; i < o->trail_count; i++) {
-        uint32_t readers = slots[i];
-
-        if (i > 0)
-            order[count++] = s->versions[o->trail[i].version].writer;
-        slots[i] = count;
-        count += readers;
-    }
-    for (uint32_t i = 0; i < s->p->count; i++)
-        if (places[i] != EXACT_NONE)
-            order[slots[places[i]]++] = problem_call(s->p, i);
-    exact_valid(s->d, order, count);
+    trail_conclude(&o->trail, heads + first, count - first);
 }
 
 enum verdict
 chains_order(struct chains *s, bool conclude, uint32_t *ret_reached)
 {
-    CLEANUP(order_release) struct order o = {.s = s};
-    enum verdict verdict = order_init(&o) ? order_search(&o) : VERDICT_UNKNOWN;
+    CLEANUP(order_release) struct order o = {.s = s, .conclude = conclude};
+    enum verdict verdict;
+    uint32_t path = 0;
 
+    if (!order_init(&o))
+        return VERDICT_UNKNOWN;
+    o.width =
+        MIN(ORDER_WIDTH_FIRST, 1 + s->applied / ORDER_RESPONSES_PER_WIDTH);
+    for (;; o.width *= ORDER_WIDTH_GROWTH) {
+        verdict = order_sweep(&o, false, &path);
+        if (verdict != VERDICT_INVALID || !o.overflowed)
+            break;
+        verdict = order_sweep(&o, true, &path);
+        if (verdict != VERDICT_VALID)
+            break;
+    }
     if (verdict == VERDICT_VALID && conclude)
-        order_conclude(&o);
+        order_conclude(&o, path);
     *ret_reached = o.reached;
     return verdict;
 }

@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 #include "analyzer/engines/exact/chains.h"
+#include "base/compare.h"
 
 #define WITNESS_FIRM_MAX 8
 /* A longer ancestry is not shown, but for the writer of the value itself. */
@@ -40,26 +41,37 @@ witness_add_writers(const struct chains *s, uint32_t call,
     }
 }
 
-/* 'context' is a further call to show, or EXACT_NONE. */
-static void
-witness_store(const struct chains *s, const struct witness *w, uint32_t context,
-              struct decision *d)
+void
+chains_witness_store(const struct chains *s, const struct exact_list *firm,
+                     const struct exact_list *context, struct decision *d)
 {
     CLEANUP(exact_list_release) struct exact_list core = {0};
 
-    exact_list_add(&core, context);
-    for (uint32_t i = 0; i < w->count; i++) {
-        exact_list_add(&core, w->firm[i]);
-        if (w->firm[i] != EXACT_NONE && w->count > 1)
-            witness_add_writers(s, w->firm[i], &core);
+    for (uint32_t i = 0; i < context->count; i++)
+        exact_list_add(&core, context->items[i]);
+    for (uint32_t i = 0; i < firm->count; i++) {
+        exact_list_add(&core, firm->items[i]);
+        if (firm->items[i] != EXACT_NONE && firm->count > 1)
+            witness_add_writers(s, firm->items[i], &core);
     }
     exact_invalid(d, core.items, core.count, "no order explains '%s'",
-                  exact_call(s->c, w->firm[0]).text);
-    d->culprit = w->firm[0] + 1;
+                  exact_call(s->c, firm->items[0]).text);
+    d->culprit = firm->items[0] + 1;
     d->core_firm = xcalloc(d->core_count, sizeof(*d->core_firm));
-    for (uint32_t i = 0; i < d->core_count; i++)
-        for (uint32_t k = 0; k < w->count; k++)
-            d->core_firm[i] |= d->core[i] == w->firm[k];
+    for (uint32_t i = 0; i < firm->count; i++)
+        if (firm->items[i] != EXACT_NONE)
+            d->core_firm[LOWER_BOUND(d->core_count, k,
+                                     d->core[k] < firm->items[i])] = true;
+}
+
+/* 'context' is a further call to show, or EXACT_NONE. */
+static void
+witness_store(const struct chains *s, struct witness *w, uint32_t context,
+              struct decision *d)
+{
+    chains_witness_store(
+        s, &(struct exact_list){.items = w->firm, .count = w->count},
+        &(struct exact_list){.items = &context, .count = 1}, d);
 }
 
 /* Returns the settled version that a call shows, or NULL. */
@@ -76,7 +88,8 @@ witness_version(const struct chains *s, uint32_t call)
 }
 
 /* Returns whether the calls put the flaw's chain both before and after another
- * one. They must not be of more than these two chains. */
+ * one. They must not be of more than these two chains, and an empty read
+ * counts as one. */
 static bool
 witness_overlaps(const struct chains *s, const struct chain_flaw *f,
                  const struct witness *w)
@@ -88,6 +101,9 @@ witness_overlaps(const struct chains *s, const struct chain_flaw *f,
     for (uint32_t i = 1; i < w->count; i++) {
         const struct chain_version *v = witness_version(s, w->firm[i]);
 
+        if (w->firm[i] != EXACT_NONE && chains_is_empty_read(s, w->firm[i]))
+            other = (struct zone){chains_ended(s, w->firm[i]),
+                                  chains_began(s, w->firm[i])};
         if (v == NULL)
             continue;
         struct zone *z = v->chain == base->chain ? &own : &other;

@@ -5,7 +5,7 @@
  * and counts a wrong compare-and-set as a plain write.
  *
  * Failure modes: a value that is written twice leaves the problem to the
- * general engines.
+ * general engines. So does a compare-and-set from or to nil among deletes.
  */
 #include "config.h"
 
@@ -30,6 +30,8 @@ chains_find(const struct chains *s, uint32_t value)
 {
     const uint32_t *slot;
 
+    if (value == VALUE_NIL && s->deletes)
+        return CHAINS_UNWRITTEN;
     if (value == s->versions[0].value)
         return 0;
     slot = exact_index_slot(&s->by_value, value, chains_same_value, s);
@@ -46,9 +48,19 @@ chains_value_of(const struct calls *c, uint32_t call)
                : c->b[call];
 }
 
+static bool
+chains_is_delete(const struct chains *s, uint32_t call)
+{
+    return s->deletes && s->c->function[call] == REGISTER_WRITE &&
+           s->c->a[call] == VALUE_NIL;
+}
+
 uint32_t
 chains_version_of(const struct chains *s, uint32_t call)
 {
+    if (chains_is_delete(s, call))
+        return LOWER_BOUND(s->version_count, i,
+                           i == 0 || s->versions[i].writer < call);
     return chains_find(s, chains_value_of(s->c, call));
 }
 
@@ -86,7 +98,7 @@ chains_applies(const struct problem *p)
 }
 
 static bool
-chains_allocate(struct chains *s)
+chains_allocate(struct chains *s, uint32_t initial)
 {
     uint32_t low = UINT32_MAX, high = 0;
     size_t count = 1, bytes;
@@ -94,11 +106,22 @@ chains_allocate(struct chains *s)
     for (uint32_t i = 0; i < s->p->count; i++) {
         uint32_t call = problem_call(s->p, i);
 
-        if (chains_writes(s->c, call)) {
-            low = MIN(low, chains_value_of(s->c, call));
-            high = MAX(high, chains_value_of(s->c, call));
-            count++;
+        if (!chains_writes(s->c, call))
+            continue;
+        uint32_t value = chains_value_of(s->c, call);
+
+        count++;
+        if (value == VALUE_NIL) {
+            s->empty_count++;
+        } else {
+            low = MIN(low, value);
+            high = MAX(high, value);
         }
+    }
+    s->deletes = s->empty_count + (initial == VALUE_NIL) > 1;
+    if (s->empty_count > 0 && !s->deletes) {
+        low = MIN(low, VALUE_NIL);
+        high = MAX(high, VALUE_NIL);
     }
     bytes = count * (sizeof(*s->versions) + sizeof(*s->chains) +
                      2 * sizeof(*s->latest)) +
@@ -117,18 +140,24 @@ static bool
 chains_init(struct chains *s)
 {
     const struct calls *c = s->c;
+    uint32_t initial = c->initial == VALUE_ABSENT ? VALUE_NIL : c->initial;
 
-    if (!chains_allocate(s))
+    if (!chains_allocate(s, initial))
         return false;
-    s->versions[s->version_count++] = (struct chain_version){
-        .value = c->initial == VALUE_ABSENT ? VALUE_NIL : c->initial,
-        .writer = EXACT_NONE};
+    s->versions[s->version_count++] =
+        (struct chain_version){.value = initial, .writer = EXACT_NONE};
     for (uint32_t i = 0; i < s->p->count; i++) {
         uint32_t call = problem_call(s->p, i), value = chains_value_of(c, call);
 
         if (c->complete[call] != CALL_OPEN)
             s->responses[s->response_count++] =
                 heap_pair(c->complete[call], call);
+        if (s->deletes && c->function[call] == REGISTER_CAS &&
+            (c->a[call] == VALUE_NIL || value == VALUE_NIL)) {
+            exact_unknown(s->d, "'%s' names nil, which is written twice",
+                          exact_call(c, call).text);
+            return false;
+        }
         if (!chains_writes(c, call))
             continue;
         if (chains_find(s, value) != CHAINS_UNWRITTEN) {
@@ -136,8 +165,9 @@ chains_init(struct chains *s)
                           exact_value(c, value).text);
             return false;
         }
-        *exact_index_slot(&s->by_value, value, chains_same_value, s) =
-            s->version_count;
+        if (!chains_is_delete(s, call))
+            *exact_index_slot(&s->by_value, value, chains_same_value, s) =
+                s->version_count;
         s->versions[s->version_count++] =
             (struct chain_version){.value = value, .writer = call};
     }
@@ -227,6 +257,8 @@ chains_examine(struct chains *s, uint32_t call)
     struct chain_version *v;
 
     s->path.count = 0;
+    if (chains_is_empty_read(s, call))
+        return f;
     if (chains_is_refusal(s->c, call)) {
         /* Its list says that it found the value that it expected. */
         f.kind = s->c->list[call] != 0 ? FLAW_IMPOSSIBLE : FLAW_NONE;
@@ -311,7 +343,7 @@ chains_advance(struct chains *s, uint32_t end, struct chain_flaw *ret)
         *ret = chains_examine(s, call);
         if (ret->kind != FLAW_NONE)
             break;
-        if (!chains_is_refusal(s->c, call))
+        if (!chains_is_refusal(s->c, call) && !chains_is_empty_read(s, call))
             chains_settle(s, call, ret->version, ret->last);
     }
     return true;
@@ -328,7 +360,7 @@ chains_skip(struct chains *s, uint32_t call)
     s->applied++;
 }
 
-/* ---- refusals ---- */
+/* ---- empty reads and refusals ---- */
 
 /* Applies exactly the first 'end' responses, and skips the wrong ones. */
 static bool
@@ -343,29 +375,67 @@ chains_seek(struct chains *s, uint32_t end)
     return s->applied == end;
 }
 
+static enum verdict
+chains_probe_deletes(struct chains *s)
+{
+    return chains_match_deletes(s, NULL, &(uint32_t){0});
+}
+
+static enum verdict
+chains_probe_order(struct chains *s)
+{
+    return chains_order(s, false, &(uint32_t){0});
+}
+
+/* The applied responses fail the probe, and those before the time 'reached'
+ * pass it. Applies the fewest that fail, which are seldom many more. Returns
+ * false at a limit. */
+static bool
+chains_seek_failure(struct chains *s, enum verdict (*probe)(struct chains *),
+                    uint32_t reached)
+{
+    uint32_t bad = s->applied;
+    uint32_t good = LOWER_BOUND(
+        bad, i, chains_ended(s, (uint32_t)s->responses[i]) < reached);
+
+    for (uint64_t step = 1; good + 1 < bad; step = MIN(4 * step, bad)) {
+        uint32_t end = good + (uint32_t)MIN(step, (bad - good) / 2);
+        enum verdict verdict = chains_seek(s, end) ? probe(s) : VERDICT_UNKNOWN;
+
+        if (verdict == VERDICT_UNKNOWN)
+            return false;
+        *(verdict == VERDICT_VALID ? &good : &bad) = end;
+    }
+    return chains_seek(s, bad);
+}
+
+/* If the applied responses need more deletes than there are, 'd' gets the first
+ * such response, and it is the last one that stays applied. */
+static enum verdict
+chains_check_deletes(struct chains *s, struct decision *d)
+{
+    uint32_t reached;
+    enum verdict verdict = chains_match_deletes(s, NULL, &reached);
+
+    if (verdict != VERDICT_INVALID)
+        return verdict;
+    return chains_seek_failure(s, chains_probe_deletes, reached)
+               ? chains_match_deletes(s, d, &reached)
+               : VERDICT_UNKNOWN;
+}
+
 /* Orders the applied responses. If there is no order, 'd' gets the first
- * response that has none, which is seldom far behind the search's dead end. */
+ * response that has none. */
 static enum verdict
 chains_check_refusals(struct chains *s, bool conclude, struct decision *d)
 {
-    uint32_t reached, good, bad = s->applied;
+    uint32_t reached;
     bool only = s->applied == s->response_count;
     enum verdict verdict = chains_order(s, conclude, &reached);
 
     if (verdict != VERDICT_INVALID)
         return verdict;
-    good = LOWER_BOUND(bad, i,
-                       chains_ended(s, (uint32_t)s->responses[i]) < reached);
-    for (uint64_t step = 1; good + 1 < bad; step = MIN(4 * step, bad)) {
-        uint32_t end = good + (uint32_t)MIN(step, (bad - good) / 2);
-
-        verdict = chains_seek(s, end) ? chains_order(s, false, &reached)
-                                      : VERDICT_UNKNOWN;
-        if (verdict == VERDICT_UNKNOWN)
-            break;
-        *(verdict == VERDICT_VALID ? &good : &bad) = end;
-    }
-    if (verdict != VERDICT_UNKNOWN && chains_seek(s, bad))
+    if (chains_seek_failure(s, chains_probe_order, reached))
         chains_witness_refusal(s, only, d);
     else
         exact_invalid_all(exact_found(d, FOUND_REFUSED_CAS), s->p,
@@ -380,16 +450,28 @@ chains_decide(const struct problem *p, struct budget *b, struct decision *ret)
 {
     CLEANUP(chains_release)
     struct chains s = {.p = p, .c = p->calls, .b = b, .d = ret};
+    CLEANUP(decision_release) struct decision later = {0};
     struct chain_flaw f;
+    enum verdict deletes;
 
     if (!chains_init(&s))
         return;
     chains_reset(&s);
-    if (chains_advance(&s, s.response_count, &f) &&
-        chains_check_refusals(&s, f.kind == FLAW_NONE, ret) !=
-            VERDICT_INVALID &&
-        f.kind != FLAW_NONE)
-        chains_witness(&s, &f, ret);
+    if (!chains_advance(&s, s.response_count, &f) ||
+        (deletes = chains_check_deletes(&s, &later)) == VERDICT_UNKNOWN)
+        return;
+    if (deletes == VERDICT_VALID && f.kind == FLAW_NONE) {
+        chains_check_refusals(&s, true, ret);
+        return;
+    }
+    if (deletes == VERDICT_VALID)
+        chains_witness(&s, &f, &later);
+    /* A refusal may be wrong before that response. */
+    if (!chains_seek(&s, s.applied - (deletes == VERDICT_INVALID)) ||
+        chains_check_refusals(&s, false, ret) != VERDICT_INVALID) {
+        *ret = later;
+        later = (struct decision){0};
+    }
 }
 
 /* Returns a bit that flaws share only if they get the same name. */
@@ -409,7 +491,7 @@ chains_flaw_class(const struct chains *s, const struct chain_flaw *f)
 static bool
 chains_survey(const struct problem *p, struct budget *b, struct survey *ret)
 {
-    struct decision undecided = {0}, refusal = {0};
+    struct decision undecided = {0}, empty = {0}, refusal = {0};
     CLEANUP(chains_release)
     struct chains s = {.p = p, .c = p->calls, .b = b, .d = &undecided};
     struct chain_flaw f;
@@ -429,15 +511,25 @@ chains_survey(const struct problem *p, struct budget *b, struct survey *ret)
     }
     if (s.applied < s.response_count)
         return false;
+    verdict = chains_check_deletes(&s, &empty);
+    if (verdict == VERDICT_INVALID) {
+        *survey_add(ret) = empty;
+        s.skips_empty_reads = true;
+    }
+    if (verdict == VERDICT_UNKNOWN || !chains_seek(&s, s.response_count))
+        return false;
     verdict = chains_check_refusals(&s, false, &refusal);
     if (verdict == VERDICT_INVALID)
         *survey_add(ret) = refusal;
-    return verdict != VERDICT_UNKNOWN;
+    /* Each skipped read could have been a stale one. */
+    return verdict != VERDICT_UNKNOWN &&
+           (!s.skips_empty_reads || empty.anomaly == FOUND_STALE_READ);
 }
 
 const struct engine_ops engine_chains = {
     .name = "register-chains",
-    .description = "one register with unique values and compare-and-set",
+    .description =
+        "one register with unique values, compare-and-set and deletes",
     .applies = chains_applies,
     .decide = chains_decide,
     .survey = chains_survey,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * One register with unique values and compare-and-set.
+ * One register with unique values, compare-and-set and deletes.
  *
  * Each written value is a version. A compare-and-set names its predecessor, so
  * versions form chains, each of which begins with a plain write or the initial
@@ -9,9 +9,14 @@
  * write can take effect inside a chain, so chains take the place of values in
  * the zones of Gibbons and Korach (register.c).
  *
+ * Each delete is a version and a chain of its own. An empty read, one of nil,
+ * does not say which delete it saw, so it settles nothing.
+ *
  *   chains.c          settles versions, response by response, in O(n log n).
- *                     That decides all but refused compare-and-sets.
- *   chains-order.c    orders the chains. Only refusals make it backtrack.
+ *                     That decides all but empty reads and refusals.
+ *   chains-deletes.c  matches empty reads with deletes, in O(n log n).
+ *   chains-order.c    orders the chains, which decides the refusals.
+ *   chains-trail.c    orders the calls inside the chains.
  *   chains-witness.c  picks the few calls that contradict a wrong response.
  *
  * A time here is a rank plus one. The initial value is written at time 0.
@@ -65,6 +70,9 @@ struct chains {
     uint32_t applied;       /* responses; later calls count as indeterminate */
     uint32_t *latest;       /* a tree of the maxima of the chains' zone.last */
     struct exact_list path; /* versions that the current response settles */
+    uint32_t empty_count;   /* writers of nil */
+    bool deletes; /* several versions are nil; else it is like any value */
+    bool skips_empty_reads; /* in chains_order */
     size_t bytes;
 };
 
@@ -104,7 +112,28 @@ chains_is_refusal(const struct calls *c, uint32_t call)
     return c->function[call] == REGISTER_CAS && c->result[call] == 0;
 }
 
-/* Returns the version that a call wrote or read, or that a refusal expected. */
+/* Returns when the writer of a version began. */
+static inline uint32_t
+chains_written(const struct chains *s, uint32_t version)
+{
+    return chains_began(s, s->versions[version].writer);
+}
+
+static inline bool
+chains_is_empty(const struct chains *s, uint32_t version)
+{
+    return s->deletes && s->versions[version].value == VALUE_NIL;
+}
+
+static inline bool
+chains_is_empty_read(const struct chains *s, uint32_t call)
+{
+    return s->deletes && s->c->function[call] == REGISTER_READ &&
+           s->c->result[call] == VALUE_NIL;
+}
+
+/* Returns the version that a call wrote or read, or that a refusal expected.
+ * That of an empty read is CHAINS_UNWRITTEN. */
 uint32_t chains_version_of(const struct chains *s, uint32_t call);
 
 /*
@@ -114,6 +143,17 @@ uint32_t chains_version_of(const struct chains *s, uint32_t call);
  */
 enum verdict chains_order(struct chains *s, bool conclude,
                           uint32_t *ret_reached);
+
+/* The same without refusals and without an order. If it is INVALID, 'witness'
+ * blames the last applied response, unless it is NULL. */
+enum verdict chains_match_deletes(const struct chains *s,
+                                  struct decision *witness,
+                                  uint32_t *ret_reached);
+
+/* Fills 'd' with the firm calls, of which the first is the culprit, with their
+ * writers, and with the context. Items may be EXACT_NONE. */
+void chains_witness_store(const struct chains *s, const struct exact_list *firm,
+                          const struct exact_list *context, struct decision *d);
 
 /* Fills 'd' with the witness of the flaw. */
 void chains_witness(const struct chains *s, const struct chain_flaw *f,

@@ -7,6 +7,7 @@
 
 #include "analyzer/calls/functions.h"
 #include "analyzer/explain/suppose.h"
+#include "base/heap.h"
 #include "tests/lib/exact-trial.h"
 
 /* Values 1, 2, ... are written once each; reads see one of them or the initial
@@ -143,9 +144,8 @@ chains_fill(struct calls *c, struct rng *rng)
 }
 
 static void
-chains_fill_texts(struct calls *c, struct rng *rng)
+values_to_texts(struct calls *c)
 {
-    chains_fill(c, rng);
     for (uint32_t i = 0; i < c->count; i++) {
         uint32_t *values[] = {&c->a[i], c->function[i] == REGISTER_READ
                                             ? &c->result[i]
@@ -156,6 +156,13 @@ chains_fill_texts(struct calls *c, struct rng *rng)
                 *values[k] =
                     value_of_text(c, (char[]){'v', (char)*values[k]}, 2);
     }
+}
+
+static void
+chains_fill_texts(struct calls *c, struct rng *rng)
+{
+    chains_fill(c, rng);
+    values_to_texts(c);
 }
 
 static void
@@ -189,8 +196,25 @@ witness_holds(const struct problem *p, const struct decision *d)
            VERDICT_INVALID;
 }
 
+/* Returns whether the responses before the culprit's have an order. */
 static bool
-chains_agree(const struct problem *p)
+culprit_is_first(const struct problem *p, const struct decision *d)
+{
+    CLEANUP_FREE uint8_t *role = xcalloc(p->count, 1);
+    CLEANUP(suppose_release) struct suppose s;
+    const uint32_t *complete = p->calls->complete;
+    struct budget b = agree_budget();
+
+    suppose_init(&s, p);
+    for (uint32_t i = 0; i < p->count; i++)
+        role[i] = complete[i] < complete[d->culprit - 1] ? SUPPOSED_FIRM
+                                                         : SUPPOSED_MAYBE;
+    return suppose_decide(&s, role, CALL_OPEN - 1, &b, NULL, NULL) ==
+           VERDICT_VALID;
+}
+
+static bool
+chains_agree(const struct problem *p, bool deletes, uint64_t *valid_count)
 {
     CLEANUP(decision_release) struct decision d, search, examples = {0};
     struct budget b = agree_budget();
@@ -199,13 +223,15 @@ chains_agree(const struct problem *p)
 
     engine_decide(&engine_chains, p, &b, &d);
     engine_decide(&engine_configurations, p, &b, &search);
-    bool good = engine_chains.survey(p, &b, &survey) &&
-                d.verdict == search.verdict &&
+    bool whole = engine_chains.survey(p, &b, &survey);
+    bool good = (whole || (deletes && d.verdict == VERDICT_INVALID)) &&
+                d.verdict == search.verdict && d.verdict != VERDICT_UNKNOWN &&
                 (survey.examples == NULL) == (d.verdict == VERDICT_VALID) &&
                 (d.verdict == VERDICT_VALID
                      ? problem_replay(p, d.order, d.order_count, reason)
-                     : witness_holds(p, &d));
+                     : witness_holds(p, &d) && culprit_is_first(p, &d));
 
+    *valid_count += d.verdict == VERDICT_VALID;
     examples.more = survey.examples;
     for (const struct decision *e = examples.more; e != NULL; e = e->more)
         good = good && witness_holds(p, e);
@@ -232,12 +258,170 @@ test_chains_agree_with_the_search(void)
             calls_append(c, REGISTER_READ, i, 8 * i,
                          8 * i + 1 + 9 * (uint32_t)rng_below(&rng, width));
         chains_fill(c, &rng);
-        good = chains_agree(&(struct problem){c, NULL, count, VALUE_ABSENT});
+        good = chains_agree(&(struct problem){c, NULL, count, VALUE_ABSENT},
+                            false, &(uint64_t){0});
         if (!good)
             printf("# trial %llu\n", (unsigned long long)seed);
         calls_free(c);
     }
     CHECK(good);
+}
+
+/* ---- deletes ---- */
+
+struct store {
+    struct rng *rng;
+    uint32_t value, written;
+    double lying;
+};
+
+/* Returns a value that was written lately, or will be soon. */
+static uint32_t
+store_nearby(struct store *s)
+{
+    return s->written + 1 - (uint32_t)rng_below(s->rng, 4);
+}
+
+/* The kinds are read, write, delete, compare-and-set, and failing one. */
+static void
+store_execute(struct store *s, struct calls *c, uint32_t i, char kind)
+{
+    bool open = c->complete[i] == CALL_OPEN, lie = rng_chance(s->rng, s->lying);
+    bool effect = open ? rng_chance(s->rng, 0.7) : !lie;
+
+    if (kind == 'r') {
+        uint32_t wrong = rng_chance(s->rng, 0.7) ? VALUE_NIL : store_nearby(s);
+
+        c->result[i] = open ? VALUE_ABSENT : lie ? wrong : s->value;
+    } else if (kind == 'w' || kind == 'd') {
+        c->function[i] = REGISTER_WRITE;
+        c->a[i] = kind == 'd' ? VALUE_NIL : ++s->written;
+        s->value = effect ? c->a[i] : s->value;
+    } else {
+        c->function[i] = REGISTER_CAS;
+        c->a[i] = (kind == 'c' || lie) && s->value != VALUE_NIL
+                      ? s->value
+                      : store_nearby(s);
+        effect &= c->a[i] == s->value;
+        c->result[i] = open ? VALUE_ABSENT : effect;
+        c->b[i] = c->result[i] == 0 ? 99 : ++s->written;
+        s->value = effect ? c->b[i] : s->value;
+    }
+}
+
+/* Each call reaches a store at some time of its interval. The store lies at
+ * times, so that most histories are close to the other verdict. */
+static void
+deletes_fill(struct calls *c, struct rng *rng)
+{
+    static const char *const mixes[] = {"rrrrwwwccfd", "rrwd",     "rrrrwwd",
+                                        "wwffffd",     "rrwwfffd", "rwccffd"};
+    const char *mix = mixes[rng_below(rng, ARRAY_LEN(mixes))];
+    struct store s = {rng, VALUE_NIL, 3, 0.1 * (double)rng_below(rng, 7)};
+    uint64_t sure_delete = rng_below(rng, c->count);
+    struct heap moments = {0};
+
+    if (c->model != model_find("kv") && rng_chance(rng, 0.2))
+        s.value = c->initial = s.written;
+    for (uint32_t i = 0; i < c->count; i++) {
+        uint32_t span = c->complete[i] == CALL_OPEN
+                            ? c->rank_count / 2
+                            : c->complete[i] - c->invoke[i];
+
+        heap_push(
+            &moments,
+            heap_pair(c->invoke[i] + (uint32_t)rng_below(rng, span + 1), i));
+    }
+    while (moments.count > 0) {
+        uint32_t i = (uint32_t)heap_pop(&moments);
+
+        store_execute(&s, c, i,
+                      i == sure_delete ? 'd'
+                                       : mix[rng_below(rng, strlen(mix))]);
+    }
+    free(moments.items);
+    if (c->model == model_find("kv"))
+        values_to_texts(c);
+}
+
+/* Some calls are slow, and some stay open. */
+static struct calls *
+deletes_intervals(struct rng *rng)
+{
+    struct calls *c = calls_new_raw(model_find("cas-register"));
+    uint32_t count = 4 + (uint32_t)rng_below(rng, 33);
+    uint64_t width = 1 + rng_below(rng, 4);
+    double slow = 0.15 * (double)rng_below(rng, 3);
+    double open = 0.1 * (double)rng_below(rng, 3);
+
+    /* The ranks all differ. */
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t span =
+            (uint32_t)rng_below(rng, rng_chance(rng, slow) ? 15 : width);
+
+        calls_append(c, REGISTER_READ, i, 16 * i,
+                     rng_chance(rng, open)
+                         ? CALL_OPEN
+                         : 16 * (i + span) + 1 + (7 * span + count) % 15);
+    }
+    c->rank_count = 16 * (count + 15);
+    return c;
+}
+
+static void
+test_deletes_agree_with_brute_force(void)
+{
+    struct trial t = {.model = model_find("kv"),
+                      .engine = &engine_chains,
+                      .fill = deletes_fill};
+
+    CHECK(trial_run(&t, 5000));
+}
+
+static void
+test_deletes_agree_with_the_search(void)
+{
+    uint64_t count = 10 * test_trials(1000), valid = 0;
+    bool good = true;
+
+    for (uint64_t seed = 0; good && seed < count; seed++) {
+        struct rng rng;
+
+        rng_init(&rng, test_case_seed(seed));
+        struct calls *c = deletes_intervals(&rng);
+
+        deletes_fill(c, &rng);
+        good = chains_agree(&(struct problem){c, NULL, c->count, VALUE_ABSENT},
+                            true, &valid);
+        if (!good)
+            printf("# trial %" PRIu64 "\n", seed);
+        calls_free(c);
+    }
+    printf("# %" PRIu64 " histories with deletes, %" PRIu64 " valid\n", count,
+           valid);
+    CHECK(good);
+    CHECK(valid > count / 4 && valid < count - count / 4);
+}
+
+/* Some compare-and-sets expect or write nil. The engine may hand those over. */
+static void
+nil_cas_fill(struct calls *c, struct rng *rng)
+{
+    deletes_fill(c, rng);
+    for (uint32_t i = 0; i < c->count; i++)
+        if (c->function[i] == REGISTER_CAS && rng_chance(rng, 0.3))
+            (rng_chance(rng, 0.5) ? c->a : c->b)[i] = VALUE_NIL;
+}
+
+static void
+test_cas_of_nil_is_never_guessed(void)
+{
+    struct trial t = {.model = model_find("cas-register"),
+                      .engine = &engine_chains,
+                      .fill = nil_cas_fill,
+                      .unknown_max_percent = 40};
+
+    CHECK(trial_run(&t, 5000));
 }
 
 /* ---- long histories ---- */
@@ -466,6 +650,9 @@ main(void)
     RUN(test_agrees_on_texts);
     RUN(test_chains_agree_with_brute_force);
     RUN(test_chains_agree_with_the_search);
+    RUN(test_deletes_agree_with_brute_force);
+    RUN(test_deletes_agree_with_the_search);
+    RUN(test_cas_of_nil_is_never_guessed);
     RUN(test_long_one_key);
     RUN(test_long_many_keys);
     RUN(test_many_at_one_rank);
