@@ -47,6 +47,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/runtime/crash.c \
 	%D%/runtime/deaths.c \
 	%D%/runtime/forbidden-error.c \
+	%D%/runtime/replica-repair.c \
 	%D%/runtime/fatal-log.c \
 	%D%/runtime/host.c \
 	%D%/runtime/runtime.h \

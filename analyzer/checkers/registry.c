@@ -38,6 +38,7 @@
     X(availability)                                                            \
     X(quorum_liveness)                                                         \
     X(agreement)                                                               \
+    X(replica_repair)                                                          \
     X(forbidden_error)                                                         \
     X(failure_outcome)
 

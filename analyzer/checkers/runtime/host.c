@@ -131,7 +131,7 @@ host_starved_exit(const struct table *t, int64_t time_ns, bool reported,
 
 /* The kernel's victim ends by SIGKILL like a fault's, but no heal restarts it.
  */
-static bool
+bool
 host_killed(const struct table *t, int64_t to_ns, struct buf *why)
 {
     for (uint32_t i = 0; i < t->remark_count; i++) {

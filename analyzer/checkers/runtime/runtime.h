@@ -91,6 +91,9 @@ bool exits_last_is_own(const struct table *t, const char *node);
 bool host_was_full(const struct table *t, int64_t time_ns,
                    const struct remark *about, struct buf *why);
 
+/* The host's OOM killer may have ended a daemon by then. */
+bool host_killed(const struct table *t, int64_t to_ns, struct buf *why);
+
 /* The host was starved when a process exited. An exit that is 'reported' with a
  * panic or an exception needs more to be explained. */
 bool host_starved_exit(const struct table *t, int64_t time_ns, bool reported,
