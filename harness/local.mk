@@ -59,6 +59,12 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/gate/matrix-load.c \
 	%D%/suites/gate/matrix.h \
 	%D%/suites/gate/metrics.c \
+	%D%/suites/gate/page/candidate.c %D%/suites/gate/page/failures.c \
+	%D%/suites/gate/page/commit.c %D%/suites/gate/page/commit.h \
+	%D%/suites/gate/page/page.c %D%/suites/gate/page/page.h \
+	%D%/suites/gate/providers/list.c %D%/suites/gate/providers/list.h \
+	%D%/suites/gate/providers/subjects.c \
+	%D%/suites/gate/providers/subjects.h \
 	%D%/suites/gate/part-file.c \
 	%D%/suites/gate/part.c %D%/suites/gate/part.h \
 	%D%/suites/gate/promises.c %D%/suites/gate/promises.h \

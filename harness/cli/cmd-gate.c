@@ -20,6 +20,7 @@
 #include "harness/suites/gate/derive.h"
 #include "harness/suites/gate/gate.h"
 #include "harness/suites/gate/matrix.h"
+#include "harness/suites/gate/providers/subjects.h"
 #include "harness/suites/gate/test-results.h"
 #include "harness/suites/hunt/hunt.h"
 #include "harness/suites/ledger/known.h"
@@ -59,38 +60,56 @@ gate_check(const struct command *self, struct gate_options *o, char **argv,
     return target_check_resume(self, &o->target, o->resume);
 }
 
+/* Adds the subject's classes that the word names, or that have its faults.
+ * Returns whether there is one. */
+static bool
+gate_add_classes(const struct subject *s, json_t *names, const char *word,
+                 struct strings *classes)
+{
+    const json_t *exact = json_object_get(s->classes, word);
+    const char *class, *fault;
+    json_t *row, *unused;
+    bool found = false;
+
+    json_object_foreach (s->classes, class, row)
+        json_object_foreach (json_object_get(names, word), fault, unused)
+            if ((exact == NULL || exact == row) &&
+                !json_object_get(row, "untested") &&
+                json_get_path(names, class, fault)) {
+                strings_add(classes, class);
+                found = true;
+            }
+    return found;
+}
+
 /* Sets 'only' to the canaries, and the classes of the named faults. */
 static int
 gate_choose_classes(const struct command *self, struct gate_options *o,
                     const char *list, struct buf *only)
 {
     json_auto_t *names = fault_names_load(&(struct error){0});
-    CLEANUP(subject_release) struct subject s = {0};
+    CLEANUP(subjects_release) struct subjects all = {0};
+    CLEANUP(strings_release) struct strings classes = {0};
     CLEANUP_FREE char *words = fault_names_translate(list, "hunt");
-    const char *class, *fault;
     struct error err = {0};
-    json_t *row, *unused;
 
     if (o->only != NULL || !derive_applies(o->suite, &o->target))
         return usage_error(self, "--nemesis needs a derived suite, as in "
                                  "'ordeal gate ./kv', and no --only");
-    if (subject_open(&s, &o->target, &err) < 0)
+    if (subjects_open(&all, &o->target, &err) < 0)
         return command_failed(self, &err);
-    buf_puts(only, "*-@(canary");
     for (char *rest = words, *word; (word = strsep(&rest, ",")) != NULL;) {
-        size_t before = only->len;
-        const json_t *exact = json_object_get(s.classes, word);
+        bool found = false;
 
-        json_object_foreach (s.classes, class, row)
-            json_object_foreach (json_object_get(names, word), fault, unused)
-                if ((exact == NULL || exact == row) &&
-                    !json_object_get(row, "untested") &&
-                    json_get_path(names, class, fault))
-                    buf_printf(only, "|%s", class);
-        if (only->len == before)
+        for (size_t i = 0; i < all.count; i++)
+            found |= gate_add_classes(&all.items[i], names, word, &classes);
+        if (!found)
             return usage_error(self, "--nemesis: no row has '%s'%s", word,
                                fault_names_suggest(word).text);
     }
+    buf_puts(only, "*-@(canary");
+    FOR_EACH (class, classes)
+        buf_printf(only, "|%s", class);
     buf_puts(only, ")");
     o->only = buf_text(only);
     return 0;
@@ -238,6 +257,7 @@ const struct command command_gate = {
         "prints the rows. A run that ends as 'infra' is retried once.\nCtrl-C "
         "ends the runs under way; --resume last runs the missing rows.\nThe "
         "exit status is that of the worst row; a missing, blocked or shortened "
-        "row makes\na release at best 'insufficient'.",
+        "row makes\na release at best 'insufficient'.\n\nWith --provider A,B, "
+        "provider B adds the rows whose faults A cannot inject.",
     .run = gate_main,
 };

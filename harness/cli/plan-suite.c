@@ -13,6 +13,7 @@
 #include "harness/suites/gate/budget.h"
 #include "harness/suites/gate/derive.h"
 #include "harness/suites/gate/promises.h"
+#include "harness/suites/gate/providers/subjects.h"
 #include "harness/suites/gate/results.h"
 #include "harness/suites/gate/state.h"
 #include "harness/suites/gate/suite-file.h"
@@ -82,9 +83,10 @@ plan_print_text(const struct gate_state *state, const char *basis,
     FOR_EACH (row, state->rows)
         plan_print_row(row);
     if (basis != NULL)
-        printf("\n%s\nThe rows take about %lld min in %u %s.\n", basis,
-               (long long)(total_ns / NS_PER_S + 59) / 60, lanes,
-               lanes == 1 ? "lane" : "lanes");
+        printf("\n%s", basis);
+    printf("\nThe rows take about %lld min in %u %s.\n",
+           (long long)(total_ns / NS_PER_S + 59) / 60, lanes,
+           lanes == 1 ? "lane" : "lanes");
     if (!state->plan.scope.release)
         printf("\nSuite '%s' counts for no release.\n", state->plan.suite);
 }
@@ -163,20 +165,21 @@ static json_t *
 plan_derive(const struct plan_suite *o, struct calibration *c, char **ret_basis,
             struct error *err)
 {
-    CLEANUP(subject_release) struct subject s = {0};
+    CLEANUP(subjects_release) struct subjects all = {0};
     CLEANUP_FREE char *figures = NULL;
 
-    if (subject_open(&s, &o->matrix.target, err) < 0)
+    if (subjects_open(&all, &o->matrix.target, err) < 0)
         return NULL;
-    *c = calibration_assumed(&s);
-    if (o->measure && plan_measure(&s, c, err) < 0)
-        return NULL;
+    for (size_t i = 0; o->measure && i < all.count; i++)
+        if (plan_measure(&all.items[i], &all.calibrations[i], err) < 0)
+            return NULL;
+    *c = subjects_calibration(&all);
     figures = calibration_text(c);
     *ret_basis = c->measured ? xasprintf("Measured: %s.", figures)
                              : xasprintf("Assumed: %s; 'ordeal plan --measure' "
                                          "measures them, as a gate does.",
                                          figures);
-    return derive_suite(o->matrix.suite, &s, c, err);
+    return subjects_derive(&all, o->matrix.suite, err);
 }
 
 int

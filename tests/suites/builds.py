@@ -4,8 +4,8 @@
 import sys
 
 sys.dont_write_bytecode = True
-from simulated import (INSUFFICIENT, PASSED, ROWS, VIOLATION, Json, World, attempt,  # noqa: E402
-                       bug, print_point, scenario)
+from simulated import (INSUFFICIENT, PASSED, ROWS, VIOLATION, Json, World, bug,  # noqa: E402
+                       run_tests, scenario)
 
 CRASH = "unexpected_exit: kv, signal 11"
 
@@ -290,16 +290,5 @@ def test_a_violation_of_an_older_build_adds_no_opportunity(w: World) -> None:
     assert merged[1]["opportunities"] == own[1]["opportunities"] > 0, merged
 
 
-def main() -> int:
-    tests = [test for name, test in globals().items() if name.startswith("test_")]
-    failed = False
-    for number, test in enumerate(tests, 1):
-        problems = attempt(test, number)
-        print_point(number, test, problems)
-        failed |= bool(problems)
-    print(f"1..{len(tests)}")
-    return int(failed)
-
-
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(run_tests(globals()))

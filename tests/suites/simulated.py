@@ -125,3 +125,14 @@ def attempt(test: Callable[[World], None], seed: int) -> list[str]:
 def print_point(number: int, test: Callable[..., None], problems: list[str]) -> None:
     print(f"{'not ok' if problems else 'ok'} {number} - {test.__name__}",
           *(f"#   {line}" for line in problems), sep="\n", flush=True)
+
+
+def run_tests(names: dict[str, Any]) -> int:
+    tests = [test for name, test in names.items() if name.startswith("test_")]
+    failed = False
+    for number, test in enumerate(tests, 1):
+        problems = attempt(test, number)
+        print_point(number, test, problems)
+        failed |= bool(problems)
+    print(f"1..{len(tests)}")
+    return int(failed)

@@ -4,6 +4,8 @@
 
 #include "base/log.h"
 #include "harness/suites/gate/gate-internal.h"
+#include "harness/suites/gate/page/commit.h"
+#include "harness/suites/gate/providers/list.h"
 #include "harness/suites/ledger/builds.h"
 
 struct checkout {
@@ -15,7 +17,7 @@ struct checkout {
 struct checkouts {
     DICT_OF(struct checkout) by_params;
     struct arena arena;
-    bool has_old_fingerprint;
+    bool has_old_fingerprint, changed;
 };
 
 static void
@@ -60,6 +62,7 @@ gate_check_build(struct gate *g, struct checkouts *seen, const json_t *params,
         pool_fail(&g->pool, &err);
     else
         string_set(fingerprint, noted);
+    seen->changed |= build_differs(&before, &now->build);
     return !build_differs(&before, &now->build);
 }
 
@@ -90,8 +93,8 @@ gate_check_coverage(struct gate *g, const struct subject *s)
 static void
 gate_check_given_system(struct gate *g, struct checkouts *seen)
 {
-    const struct target target =
-        gate_target_borrow(&g->state->plan.target, NULL);
+    const struct target target = provider_list_narrow(
+        gate_target_borrow(&g->state->plan.target, NULL), NULL);
     CLEANUP(subject_release) struct subject s = {0};
     struct error why = {0};
     bool loaded = subject_open(&s, &target, &why) == 0;
@@ -140,6 +143,8 @@ gate_check_builds(struct gate *g)
         gate_check_given_system(g, &seen);
     else
         gate_check_row_systems(g, &seen);
+    if (seen.changed)
+        commit_note(&g->state->plan);
     if (seen.has_old_fingerprint)
         log_warning("gate",
                     "an older release began this gate, and recorded no knobs, "

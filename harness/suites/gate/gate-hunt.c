@@ -16,6 +16,7 @@
 #include "harness/nodes/provider/provider.h"
 #include "harness/suites/gate/budget.h"
 #include "harness/suites/gate/gate-internal.h"
+#include "harness/suites/gate/providers/list.h"
 #include "harness/suites/gate/state.h"
 #include "harness/suites/jobs/work-dir.h"
 
@@ -98,6 +99,8 @@ static void
 gate_hunt_run(struct gate *g, struct gate_hunt *hunt)
 {
     const struct gate_plan *plan = &g->state->plan;
+    const struct provider_list providers =
+        provider_list_of(plan->target.provider);
     json_auto_t *begun = gate_hunt_load(hunt);
     CLEANUP_FREE char *beside = known_path(plan->target.system);
     struct gate_hunt_order order = {
@@ -111,6 +114,9 @@ gate_hunt_run(struct gate *g, struct gate_hunt *hunt)
     struct error failure = {0}, unread = {0};
     bool failed;
 
+    provider_list_assign(&providers, &order.part);
+    order.target =
+        provider_list_narrow(order.target, provider_list_hunter(&providers));
     order.target.provider = order.target.provider ?: PROVIDER_DEFAULT;
     order.part.of_gate = true;
     if (path_exists(plan->known_file) && strcmp(plan->known_file, beside) != 0)

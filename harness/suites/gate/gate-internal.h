@@ -33,6 +33,9 @@ void gate_import(struct gate *g);
 /* Brings the state up to date with ledger and clock, and writes gate.json. */
 void gate_save(struct gate *g);
 
+/* Saves and reports a gate that cannot run its rows, as infra. */
+void gate_give_up(struct gate *g, const struct error *why);
+
 /* Runs the rows that wait. */
 void gate_run_rows(struct gate *g);
 

@@ -9,10 +9,13 @@
 #include "base/parse.h"
 #include "base/rng.h"
 #include "base/signals.h"
+#include "harness/deployment/readiness.h"
 #include "harness/suites/gate/budget.h"
 #include "harness/suites/gate/derive.h"
 #include "harness/suites/gate/gate-internal.h"
+#include "harness/suites/gate/page/commit.h"
 #include "harness/suites/gate/promises.h"
+#include "harness/suites/gate/providers/subjects.h"
 #include "harness/suites/jobs/work-dir.h"
 
 static uint64_t
@@ -55,7 +58,8 @@ gate_make_state(struct gate *g, const struct gate_options *o, json_t *derived,
     CLEANUP(matrix_release) struct matrix m = {0};
     struct gate_plan *plan;
 
-    if (matrix_load(&options, &m, err) < 0)
+    /* A full disk would block the rows for good. */
+    if (matrix_load(&options, &m, err) < 0 || readiness_disk(err) < 0)
         return -1;
     g->state = gate_state_new(&m, gate_seed(o, &m), g->opened_ns);
     promises_begin_suite(g->state, &m);
@@ -71,6 +75,7 @@ gate_make_state(struct gate *g, const struct gate_options *o, json_t *derived,
                          o->only, o->suite, derived == NULL ? "" : " --system ",
                          derived == NULL ? "" : o->target.system);
     gate_note_sources(g->state, o->suite);
+    commit_note(plan);
     return gate_keep_share(g, o, &m, err);
 }
 
@@ -78,14 +83,13 @@ gate_make_state(struct gate *g, const struct gate_options *o, json_t *derived,
 
 static int
 gate_derive_state(struct gate *g, const struct gate_options *o,
-                  const struct subject *s, const struct calibration *c,
-                  struct error *err)
+                  const struct subjects *all, struct error *err)
 {
-    json_auto_t *suite = derive_suite(o->suite, s, c, err);
+    json_auto_t *suite = subjects_derive(all, o->suite, err);
 
     if (suite == NULL || gate_make_state(g, o, suite, err) < 0)
         return -1;
-    g->state->plan.calibration = *c;
+    g->state->plan.calibration = subjects_calibration(all);
     return 0;
 }
 
@@ -95,13 +99,10 @@ static int
 gate_derive_first(struct gate *g, struct error *err)
 {
     const struct gate_options *o = g->options;
-    CLEANUP(subject_release) struct subject s = {0};
-    struct calibration c;
+    CLEANUP(subjects_release) struct subjects all = {0};
 
-    if (subject_open(&s, &o->target, err) < 0)
-        return -1;
-    c = calibration_assumed(&s);
-    if (gate_derive_state(g, o, &s, &c, err) < 0)
+    if (subjects_open(&all, &o->target, err) < 0 ||
+        gate_derive_state(g, o, &all, err) < 0)
         return -1;
     if (gate_state_next(g->state) == NULL && o->part.count == 0)
         return error_set(err, ERROR_ENVIRONMENT, "%s",
@@ -118,8 +119,7 @@ gate_derive_first(struct gate *g, struct error *err)
 
 /* Replaces the state with one for the measured figures. */
 static int
-gate_derive_again(struct gate *g, const struct subject *s,
-                  const struct calibration *c, struct error *err)
+gate_derive_again(struct gate *g, const struct subjects *all, struct error *err)
 {
     CLEANUP(gate_state_free_p) struct gate_state *first = TAKE(g->state);
     const struct gate_pending *pending = first->plan.pending;
@@ -132,7 +132,7 @@ gate_derive_again(struct gate *g, const struct subject *s,
         .budget_ns = first->plan.budget_ns,
         .part = first->plan.part};
 
-    if (gate_derive_state(g, &o, s, c, err) < 0)
+    if (gate_derive_state(g, &o, all, err) < 0)
         return -1;
     string_set(&g->state->started_at, first->started_at);
     string_set(&g->state->plan.seed, first->plan.seed);
@@ -141,35 +141,55 @@ gate_derive_again(struct gate *g, const struct subject *s,
     return 0;
 }
 
+/* Leaves the assumed figures if no row runs on the subject's provider. */
+static int
+gate_measure(struct gate *g, const struct subject *s, struct calibration *c,
+             struct error *err)
+{
+    CLEANUP_FREE char *text = NULL;
+    bool used = false;
+
+    FOR_EACH (row, g->state->rows)
+        used |= string_is(row->provider, s->provider->name);
+    if (!used)
+        return 0;
+    if (!g->options->quiet)
+        fprintf(stderr, "calibrating %s on %u %s of provider %s\n",
+                s->system->name, (unsigned)s->target.node_count,
+                s->target.node_count == 1 ? "node" : "nodes",
+                s->provider->name);
+    if (calibration_measure(s, &g->pool, c, err) < 0)
+        return -1;
+    text = calibration_text(c);
+    if (!g->options->quiet)
+        fprintf(stderr, "measured %s\n", text);
+    return 0;
+}
+
 static int
 gate_calibrate(struct gate *g, struct error *err)
 {
-    CLEANUP(subject_release) struct subject s = {0};
+    CLEANUP(subjects_release) struct subjects all = {0};
     const struct target target = gate_target_borrow(
         &g->state->plan.pending->target, g->options->target.uri);
-    struct calibration c;
+    size_t i = 0;
 
-    if (subject_open(&s, &target, err) < 0)
+    if (subjects_open(&all, &target, err) < 0)
         return -1;
-    if (!g->options->quiet)
-        fprintf(stderr, "calibrating %s on %u %s of provider %s\n",
-                s.system->name, (unsigned)s.target.node_count,
-                s.target.node_count == 1 ? "node" : "nodes", s.provider->name);
-    if (calibration_measure(&s, &g->pool, &c, err) == 0) {
-        CLEANUP_FREE char *text = calibration_text(&c);
-
-        if (!g->options->quiet)
-            fprintf(stderr, "measured %s\n", text);
-        return gate_derive_again(g, &s, &c, err);
-    }
+    while (i < all.count &&
+           gate_measure(g, &all.items[i], &all.calibrations[i], err) == 0)
+        i++;
+    if (i == all.count)
+        return gate_derive_again(g, &all, err);
     /* Then it ends as any gate does, with what it has found so far. */
     g->pool.stopping =
         signals_came() || calibration_violation(&g->pool.ledger) != NULL;
     if (g->pool.stopping)
         return 0;
-    g->state->progress = GATE_FINISHED;
-    g->state->outcome = gate_outcome_of(STATUS_INFRA);
-    gate_save(g);
+    g->state->progress = readiness_disk(&(struct error){0}) < 0
+                             ? GATE_INTERRUPTED
+                             : GATE_FINISHED;
+    gate_give_up(g, err);
     return -1;
 }
 

@@ -136,8 +136,7 @@ gate_job(const struct gate *g, struct gate_row *row, struct arena *a)
                     : arena_printf(a, "%" PRIu64, gate_row_seed(g->state, row)),
         .bug = row->bug,
         .window_ns = row->window_ns,
-        .target =
-            gate_target_borrow(&g->state->plan.target, g->options->target.uri),
+        .target = gate_row_target(g->state, row, g->options->target.uri),
         .ctx = row};
 }
 
@@ -213,17 +212,19 @@ gate_tick(void *ctx)
 static unsigned
 gate_lane_count(const struct gate *g)
 {
-    const struct provider_ops *provider =
-        provider_find(g->state->plan.target.provider ?: "");
+    bool automatic = g->state->promises.count > 0;
 
-    if (provider != NULL && provider->host_count != NULL)
-        return 1;
+    FOR_EACH (row, g->state->rows) {
+        const struct provider_ops *provider =
+            provider_find(gate_row_target(g->state, row, NULL).provider ?: "");
+
+        if (provider != NULL && provider->host_count != NULL)
+            return 1;
+        automatic &= provider != NULL && (provider->traits & NODE_MACHINE) == 0;
+    }
     if (g->options->lanes != GATE_LANES_DEFAULT)
         return g->options->lanes;
-    return g->state->promises.count > 0 && provider != NULL &&
-                   (provider->traits & NODE_MACHINE) == 0
-               ? LANES_AUTO
-               : 1;
+    return automatic ? LANES_AUTO : 1;
 }
 
 void

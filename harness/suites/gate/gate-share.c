@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "harness/suites/gate/gate-internal.h"
+#include "harness/suites/gate/providers/list.h"
 
 /* Stored parts have the digest of this list, so its form must not change. */
 static json_t *
@@ -44,6 +45,31 @@ share_settings(const struct gate_state *state, const struct gate_options *o,
     return digest_of_json(settings);
 }
 
+static int
+share_remove_others(struct gate_state *state, struct error *err)
+{
+    const struct provider_list list =
+        provider_list_of(state->plan.target.provider);
+    struct part part = state->plan.part;
+    const char *provider = provider_list_assign(&list, &part);
+
+    for (size_t i = state->rows.count; provider != NULL && i-- > 0;)
+        if (!string_is(state->rows.items[i]->provider, provider))
+            gate_row_free(list_remove(&state->rows.list, i));
+    if ((size_t)part.count > state->rows.count)
+        return error_set(err, ERROR_CONFIG,
+                         "--part: more parts than rows; the suite has %zu%s%s",
+                         state->rows.count,
+                         provider == NULL ? "" : " on provider ",
+                         provider ?: "");
+    for (size_t i = state->rows.count; i-- > 0;)
+        if (!part_owns(&part, i))
+            gate_row_free(list_remove(&state->rows.list, i));
+    if (provider != NULL)
+        state->plan.hunts &= string_is(provider, provider_list_hunter(&list));
+    return 0;
+}
+
 int
 gate_keep_share(struct gate *g, const struct gate_options *o,
                 const struct matrix *m, struct error *err)
@@ -53,10 +79,6 @@ gate_keep_share(struct gate *g, const struct gate_options *o,
 
     if (o->part.count == 0)
         return 0;
-    if ((size_t)o->part.count > state->rows.count)
-        return error_set(err, ERROR_CONFIG,
-                         "--part: more parts than rows; the suite has %zu",
-                         state->rows.count);
     plan->part = o->part;
     part_begin(&plan->part, share_outline(state), o->target.system,
                o->part.started_ns ?: g->opened_ns);
@@ -68,14 +90,11 @@ gate_keep_share(struct gate *g, const struct gate_options *o,
     /* Only the merge can count for a release, or reach every role. */
     plan->share.gate = plan->scope;
     plan->scope = (struct gate_scope){0};
-    for (size_t i = state->rows.count; i-- > 0;) {
-        const struct gate_row *row = state->rows.items[i];
+    FOR_EACH (row, state->rows) {
         CLEANUP_FREE char *number = xasprintf("%" PRId64, row->number);
 
         if (row->must != NULL)
             counts_add(&plan->share.expecting, number, 1);
-        if (!part_owns(&plan->part, i))
-            gate_row_free(list_remove(&state->rows.list, i));
     }
-    return 0;
+    return share_remove_others(state, err);
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "artifacts/page/page.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "base/print.h"
@@ -13,6 +14,7 @@
 #include "base/text/terminal.h"
 #include "harness/suites/gate/claims.h"
 #include "harness/suites/gate/gate-internal.h"
+#include "harness/suites/gate/page/page.h"
 #include "harness/suites/gate/reports.h"
 #include "harness/suites/gate/results.h"
 
@@ -66,14 +68,32 @@ gate_write(const struct gate *g, const char *path,
 }
 
 static int
-gate_write_reports(const struct gate *g, struct error *err)
+gate_write_pages(const struct gate *g, struct error *err)
 {
     CLEANUP_FREE char *summary = xasprintf("%s/summary.md", g->dir);
+    CLEANUP_FREE char *page = xasprintf("%s/" PAGE_FILE, g->dir);
+    CLEANUP(buf_release) struct buf out = {.max = SIZE_MAX / 2};
+
+    gate_summary(&out, g->state, g->dir);
+    if (file_write_atomic(summary, buf_text(&out), out.len, 0644, err) < 0)
+        return -1;
+    buf_reset(&out);
+    gate_page_render(&(struct gate_page){.out = &out,
+                                         .state = g->state,
+                                         .ledger = &g->pool.ledger,
+                                         .dir = g->dir,
+                                         .failure = &g->pool.failure});
+    return file_write_atomic(page, buf_text(&out), out.len, 0644, err);
+}
+
+static int
+gate_write_reports(const struct gate *g, struct error *err)
+{
     CLEANUP_FREE char *junit = xasprintf("%s/junit.xml", g->dir);
     CLEANUP_FREE char *metrics = xasprintf("%s/metrics.prom", g->dir);
     struct error why = {0};
 
-    if (gate_write(g, summary, gate_summary, err) < 0 ||
+    if (gate_write_pages(g, err) < 0 ||
         gate_write(g, junit, gate_junit, err) < 0 ||
         gate_write(g, metrics, gate_metrics, err) < 0)
         return -1;
@@ -81,6 +101,28 @@ gate_write_reports(const struct gate *g, struct error *err)
         gate_write(g, g->options->metrics, gate_metrics, &why) < 0)
         log_warning("gate", "--metrics: %s, continuing", why.text);
     return 0;
+}
+
+static void
+gate_note_end(struct gate_state *state)
+{
+    char ended[21];
+
+    clock_format_utc(clock_wall_ns(), ended);
+    string_set(&state->ended_at, ended);
+}
+
+void
+gate_give_up(struct gate *g, const struct error *why)
+{
+    struct error err = {0};
+
+    pool_fail(&g->pool, why);
+    g->state->outcome = gate_outcome_of(STATUS_INFRA);
+    gate_note_end(g->state);
+    gate_save(g);
+    if (gate_write_reports(g, &err) < 0)
+        log_warning("gate", "%s", err.text);
 }
 
 static void
@@ -152,7 +194,6 @@ gate_run(const struct gate_options *options, enum run_status *ret,
     CLEANUP(gate_close)
     struct gate g = {.options = options, .opened_ns = clock_wall_ns()};
     size_t earlier_count;
-    char ended[21];
 
     pool_init(&g.pool, options->runner);
     if (gate_open(&g, err) < 0)
@@ -165,10 +206,11 @@ gate_run(const struct gate_options *options, enum run_status *ret,
     if (g.pool.ledger.count > MAX(earlier_count, 1))
         gate_check_builds(&g);
     *ret = gate_update(&g);
+    if (g.pool.failure.kind == ERROR_ENVIRONMENT)
+        *ret = run_status_worst(*ret, STATUS_INFRA);
     g.state->progress =
         gate_is_finished(g.state) ? GATE_FINISHED : GATE_INTERRUPTED;
-    clock_format_utc(clock_wall_ns(), ended);
-    string_set(&g.state->ended_at, ended);
+    gate_note_end(g.state);
     part_seal(&g.state->plan.part, g.dir, &g.known);
     return gate_conclude(&g, *ret, err);
 }

@@ -8,7 +8,7 @@
  *       row-NNN.yaml   the scenario of a row, if the suite defines it
  *       row-NNN-K.in   that scenario without the target, which options give
  *       row-NNN-K.out, .log   what each run printed
- *       summary.md, junit.xml at the end
+ *       report.html, summary.md, junit.xml at the end
  *
  * Bundles of its runs are where those of 'ordeal run' are.  A gate that was
  * interrupted, by Ctrl-C, kill -9 or a reboot, is continued with 'resume'.

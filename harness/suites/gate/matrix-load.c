@@ -20,6 +20,7 @@
 #include "harness/scenario/system-path.h"
 #include "harness/scenario/yaml-line.h"
 #include "harness/suites/gate/matrix.h"
+#include "harness/suites/gate/providers/list.h"
 #include "harness/suites/ledger/build.h"
 #include "nemesis/plan/schedule.h"
 #include "workloads/catalog.h"
@@ -303,6 +304,41 @@ matrix_row_identify(struct matrix_row *row, const json_t *run,
             build_subject(json_get_path(written, "scenario", "system"), &a));
 }
 
+static struct scenario *
+matrix_scenario(const json_t *named, const char *where, struct error *err)
+{
+    return json_is_object(named) ? scenario_from_json(where, named, err)
+                                 : scenario_load(json_string_value(named), err);
+}
+
+/* Of several providers, a row gets the one that the suite names for it, or else
+ * the first that can inject its faults. */
+static struct target
+matrix_row_target(const json_t *named, const struct target *target)
+{
+    const struct provider_list list = provider_list_of(target->provider);
+    const char *own =
+        json_get_string(named, "provider")
+            ?: json_string_value(json_get_path(named, "provider", "name"));
+
+    for (size_t i = 0; i < list.count; i++)
+        if (string_is(own, list.items[i]->name))
+            return provider_list_narrow(*target, own);
+    for (size_t i = 0; i < list.count; i++) {
+        const struct target one =
+            provider_list_narrow(*target, list.items[i]->name);
+        CLEANUP(scenario_free_p)
+        struct scenario *s = matrix_scenario(named, "", &(struct error){0});
+        CLEANUP_FREE char *blocked = NULL;
+
+        if (s != NULL && target_apply(&one, s, &(struct error){0}) == 0 &&
+            (blocked = matrix_blocked(s)
+                           ?: matrix_blocked_plan(s, s->window_ns)) == NULL)
+            return one;
+    }
+    return provider_list_narrow(*target, NULL);
+}
+
 static int
 matrix_row_load(const json_t *run, size_t number,
                 const struct matrix_options *o, struct matrix_row *ret,
@@ -310,6 +346,7 @@ matrix_row_load(const json_t *run, size_t number,
 {
     const json_t *named = json_object_get(run, "scenario");
     CLEANUP_FREE char *where = xasprintf("run %zu of the suite", number);
+    struct target target;
     struct scenario *s;
     int result;
 
@@ -317,11 +354,11 @@ matrix_row_load(const json_t *run, size_t number,
         return error_set(err, ERROR_CONFIG, "%s names no scenario", where);
     if (matrix_row_check_keys(run, number, err) < 0)
         return -1;
-    s = json_is_object(named) ? scenario_from_json(where, named, err)
-                              : scenario_load(json_string_value(named), err);
+    s = matrix_scenario(named, where, err);
     if (s == NULL)
         return -1;
-    result = matrix_use_target(s, &o->target, err);
+    target = matrix_row_target(named, &o->target);
+    result = matrix_use_target(s, &target, err);
     if (result == 0 && matrix_row_fill(run, s, o->window_ns, ret, err) < 0)
         result = error_wrap(err, "%s (%s)", where,
                             json_get_string_or(run, "scenario", s->id));
@@ -417,7 +454,7 @@ matrix_target(const json_t *suite, const char *file, struct target *t,
     t->system = t->system == NULL ? system : t->system;
     t->provider = t->provider == NULL ? provider : t->provider;
     t->node_count = t->node_count == 0 ? node_count : t->node_count;
-    return 0;
+    return provider_list_parse(t->provider, &(struct provider_list){0}, err);
 }
 
 /* Each provider is asked once whether this machine has what it needs. */

@@ -6,6 +6,7 @@
 #include "harness/run/walk.h"
 #include "harness/suites/gate/derive.h"
 #include "harness/suites/gate/promises.h"
+#include "harness/suites/gate/providers/subjects.h"
 #include "harness/suites/gate/reports.h"
 
 #define PROMISES_NAME_WIDTH 16
@@ -54,15 +55,22 @@ promises_begin(struct gate_state *state, const struct subject *s)
 void
 promises_begin_suite(struct gate_state *state, const struct matrix *m)
 {
-    CLEANUP(subject_release) struct subject subject = {0};
+    CLEANUP(subjects_release) struct subjects all = {0};
     struct error ignored = {0}; /* each row is blocked for the same reason */
     size_t i = 0;
 
     while (i < m->row_count && m->rows[i].class == NULL)
         i++;
-    if (i < m->row_count && m->target.system != NULL &&
-        subject_open(&subject, &m->target, &ignored) == 0)
-        promises_begin(state, &subject);
+    if (i == m->row_count || m->target.system == NULL ||
+        subjects_open(&all, &m->target, &ignored) < 0)
+        return;
+    promises_begin(state, &all.items[0]);
+    for (i = 1; i < all.count; i++)
+        FOR_EACH (p, state->promises)
+            FOR_EACH (cell, p->cells)
+                if (subject_untested(&all.items[i], p->workload, cell->name) ==
+                    NULL)
+                    string_set(&cell->untestable, NULL);
 }
 
 /* ---- from the rows ---- */

@@ -22,11 +22,15 @@
 void gate_screen(struct buf *out, const struct gate_state *state,
                  const char *dir, unsigned width, bool claims);
 
-void gate_summary(struct buf *out,
-                  const struct gate_state *state); /* Markdown */
+void gate_summary(struct buf *out, const struct gate_state *state,
+                  const char *dir); /* Markdown */
 void gate_junit(struct buf *out, const struct gate_state *state);
 void gate_metrics(struct buf *out,
                   const struct gate_state *state); /* Prometheus */
+
+/* Returns a URL that leads from the gate's directory to the page in 'to' (may
+ * be NULL), or NULL if there is no such page. The caller frees. */
+char *gate_report_url(const char *dir, const char *to);
 
 /* Markdown: a cell with its closing bar; row numbers as " row 1, row 4". */
 void table_cell(struct buf *out, const char *text);

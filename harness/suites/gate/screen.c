@@ -18,7 +18,7 @@
 
 /* What is left of the screen below the rows: counts, claims, notes, the report,
  * the verdict, the prompt. */
-#define SCREEN_LINES_BELOW 8u
+#define SCREEN_LINES_BELOW 9u
 #define SCREEN_LEFT_OUT_MAX 5u
 #define SCREEN_LINE_MAX 4096u
 
@@ -245,6 +245,7 @@ gate_screen(struct buf *out, const struct gate_state *state, const char *dir,
                     state->never_ran.count > 0 ? "rows are missing"
                                                : "not finished",
                     dir);
+    screen_line(&v, "page     %s/" PAGE_FILE, dir);
     screen_line(&v, "report   %s/summary.md", dir);
     buf_printf(out, "%s  gate %s  (seed %s)", gate_outcome_name(state->outcome),
                state->plan.suite, gate_state_seed(state));

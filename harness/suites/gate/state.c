@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/rng.h"
+#include "harness/suites/gate/providers/list.h"
 #include "harness/suites/gate/state.h"
 
 static void
@@ -74,6 +75,14 @@ gate_target_borrow(const struct gate_target *t, const char *uri)
                            .uri = uri,
                            .knobs = t->knobs,
                            .node_count = (uint64_t)t->nodes};
+}
+
+struct target
+gate_row_target(const struct gate_state *state, const struct gate_row *row,
+                const char *uri)
+{
+    return provider_list_narrow(gate_target_borrow(&state->plan.target, uri),
+                                row->provider);
 }
 
 size_t

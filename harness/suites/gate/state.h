@@ -47,6 +47,11 @@ struct gate_share {
     struct texts systems; /* a fingerprint for each subject of its rows */
 };
 
+struct gate_commit {
+    char *id, *subject; /* or NULL */
+    bool dirty;         /* tracked files differ from it */
+};
+
 struct gate_plan {
     char *suite, *description, *seed;
     char *only; /* the pattern of --only, or NULL */
@@ -64,6 +69,7 @@ struct gate_plan {
     char *cwd;         /* where it began, or NULL */
     struct texts sources; /* a digest for each suite or scenario file */
     char *coverage; /* a digest of what its rows were derived for, or NULL */
+    struct gate_commit commit;
     struct part part;
     struct gate_share share;
 };
@@ -179,6 +185,10 @@ struct gate_state *gate_state_new(const struct matrix *m, uint64_t seed,
 
 struct gate_target gate_target_copy(const struct target *t);
 struct target gate_target_borrow(const struct gate_target *t, const char *uri);
+
+/* Returns the target with the provider that the row runs on. */
+struct target gate_row_target(const struct gate_state *state,
+                              const struct gate_row *row, const char *uri);
 
 /* Keeps the rows whose scenario fits the pattern of fnmatch(3), and counts
  * them. What is left is no release's suite. */

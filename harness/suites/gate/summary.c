@@ -6,7 +6,9 @@
 
 #include "artifacts/held.h"
 #include "artifacts/never-ran.h"
+#include "artifacts/page/page.h"
 #include "artifacts/suspects.h"
+#include "base/paths.h"
 #include "base/text/quote.h"
 #include "harness/suites/gate/findings.h"
 #include "harness/suites/gate/promises.h"
@@ -32,10 +34,24 @@ table_numbers(struct buf *out, const struct row_numbers *numbers)
                    (long long)*numbers->items[i]);
 }
 
+char *
+gate_report_url(const char *dir, const char *to)
+{
+    CLEANUP_FREE char *page = xasprintf("%s/" PAGE_FILE, to ?: "");
+    CLEANUP_FREE char *path = to == NULL ? NULL : path_between(dir, page);
+    struct buf url = {.max = GATE_REPORT_BYTES_MAX};
+
+    if (path == NULL)
+        return NULL;
+    text_url(&url, path, "/");
+    return buf_take(&url);
+}
+
 static void
-summary_row(struct buf *out, const struct gate_row *row)
+summary_row(struct buf *out, const struct gate_row *row, const char *dir)
 {
     const struct gate_attempt *attempt = gate_row_attempt(row);
+    CLEANUP_FREE char *url = gate_report_url(dir, attempt->bundle);
 
     buf_printf(out, "| %" PRId64 " |", row->number);
     table_cell(out, gate_row_word(row));
@@ -52,7 +68,10 @@ summary_row(struct buf *out, const struct gate_row *row)
             buf_printf(out, " %" PRId64 " |", value);
     }
     table_cell(out, gate_row_reason(row));
-    table_cell(out, attempt->bundle ?: "");
+    if (url != NULL)
+        buf_printf(out, " [report](%s) |", url);
+    else
+        table_cell(out, attempt->bundle ?: "");
     buf_puts(out, "\n");
 }
 
@@ -103,7 +122,7 @@ summary_hunt(struct buf *out, const struct gate_hunt *hunt)
 }
 
 void
-gate_summary(struct buf *out, const struct gate_state *state)
+gate_summary(struct buf *out, const struct gate_state *state, const char *dir)
 {
     CLEANUP(buf_release) struct buf untested = {.max = GATE_REPORT_BYTES_MAX};
     json_auto_t *saved = gate_state_to_json(state);
@@ -134,7 +153,7 @@ gate_summary(struct buf *out, const struct gate_state *state)
     buf_puts(out, " why | bundle |\n|---|---|---|---|---|---|---|---|---|---|"
                   "---|---|\n");
     FOR_EACH (item, state->rows) {
-        summary_row(out, item);
+        summary_row(out, item, dir);
     }
     held_markdown(out, json_object_get(saved, "properties"));
     suspects_markdown(out, state->suspects);

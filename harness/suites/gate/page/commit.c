@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include <libgen.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/process.h"
+#include "base/text/quote.h"
+#include "harness/suites/gate/page/commit.h"
+
+#define COMMIT_TIMEOUT_NS (30 * NS_PER_S)
+#define COMMIT_OUTPUT_MAX (64u << 10)
+#define COMMIT_GIT(...)                                                        \
+    ((const char *const[]){"git", "--no-optional-locks", "-c",                 \
+                           "log.showSignature=false", __VA_ARGS__, NULL})
+
+/* Returns the directory of the user's system or suite; NULL if both ship. */
+static char *
+commit_find_checkout(const struct gate_plan *plan)
+{
+    CLEANUP_FREE char *path = NULL;
+    struct stat st;
+
+    if (plan->target.system != NULL && scenario_is_file(plan->target.system))
+        path = realpath(plan->target.system, NULL);
+    else if (plan->sources.count > 0)
+        path = realpath(plan->sources.items[0]->name, NULL);
+    if (path == NULL || stat(path, &st) < 0)
+        return NULL;
+    return xstrdup(S_ISDIR(st.st_mode) ? path : dirname(path));
+}
+
+/* Each line becomes printable UTF-8, which a state file can hold. */
+static struct strings
+commit_split_lines(const char *text)
+{
+    struct strings lines = {0};
+
+    for (size_t len; *text != '\0'; text += len + (text[len] == '\n')) {
+        CLEANUP(buf_release) struct buf line = {.max = SIZE_MAX / 2};
+
+        len = strcspn(text, "\n");
+        text_plain(&line, text, len);
+        strings_append(&lines, buf_text(&line));
+    }
+    return lines;
+}
+
+/* Returns the lines of git's output; none if it fails or is not installed. */
+static struct strings
+commit_ask_git(const struct gate_plan *plan, const char *const argv[])
+{
+    CLEANUP_FREE char *dir = commit_find_checkout(plan);
+    const struct process_options o = {.directory = dir,
+                                      .output_max = COMMIT_OUTPUT_MAX};
+    int64_t deadline_ns = clock_now_ns(clock_monotonic()) + COMMIT_TIMEOUT_NS;
+    CLEANUP(process_result_release) struct process_result result;
+
+    process_result_init(&result);
+    if (dir == NULL ||
+        process_run(argv, &o, deadline_ns, &result, &(struct error){0}) < 0 ||
+        result.status != 0)
+        return (struct strings){0};
+    return commit_split_lines(buf_text(&result.out));
+}
+
+void
+commit_note(struct gate_plan *plan)
+{
+    CLEANUP(strings_release)
+    struct strings head =
+        commit_ask_git(plan, COMMIT_GIT("log", "-1", "--format=%H%n%s"));
+    CLEANUP(strings_release) struct strings edits = {0};
+
+    if (head.count > 0)
+        edits =
+            commit_ask_git(plan, COMMIT_GIT("status", "--porcelain", "-uno"));
+    else
+        head = commit_split_lines(getenv("ORDEAL_COMMIT") ?: "");
+    string_set(&plan->commit.id, head.count > 0 ? head.items[0] : NULL);
+    string_set(&plan->commit.subject, head.count > 1 ? head.items[1] : NULL);
+    plan->commit.dirty = edits.count > 0;
+}
+
+struct strings
+commit_log_since(const struct gate_plan *plan, const char *older)
+{
+    CLEANUP_FREE char *limit = xasprintf("-%d", COMMIT_LOG_MAX);
+    CLEANUP_FREE char *range = NULL;
+
+    if (older == NULL || plan->commit.id == NULL)
+        return (struct strings){0};
+    range = xasprintf("%s..%s", older, plan->commit.id);
+    return commit_ask_git(plan, COMMIT_GIT("log", limit, "--format=%h %s",
+                                           "--end-of-options", range, "--"));
+}

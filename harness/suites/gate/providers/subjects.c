@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include "base/json-get.h"
+#include "harness/suites/gate/derive.h"
+#include "harness/suites/gate/providers/subjects.h"
+
+int
+subjects_open(struct subjects *all, const struct target *target,
+              struct error *err)
+{
+    struct provider_list list;
+
+    *all = (struct subjects){.names = target->provider};
+    if (provider_list_parse(target->provider, &list, err) < 0)
+        return -1;
+    for (size_t i = 0; i == 0 || i < list.count; i++) {
+        const struct target one =
+            provider_list_narrow(*target, i == 0 ? NULL : list.items[i]->name);
+
+        if (subject_open(&all->items[all->count++], &one, err) < 0)
+            return -1;
+        all->calibrations[i] = calibration_assumed(&all->items[i]);
+    }
+    return 0;
+}
+
+void
+subjects_release(struct subjects *all)
+{
+    while (all->count > 0)
+        subject_release(&all->items[--all->count]);
+}
+
+struct calibration
+subjects_calibration(const struct subjects *all)
+{
+    struct calibration c = all->calibrations[0];
+
+    for (size_t i = 1; i < all->count; i++) {
+        if (!c.measured && all->calibrations[i].measured)
+            c = all->calibrations[i];
+        c.stalled |= all->calibrations[i].stalled;
+    }
+    return c;
+}
+
+/* Notes each kind of fault in the schedule of the row 'id', with the kind of
+ * its trigger. */
+static void
+subjects_note_faults(struct counts *seen, const char *id, json_t *schedule)
+{
+    json_t *on = json_object_get(schedule, "on"), *inner;
+    const char *key;
+    size_t i;
+
+    if (json_get_string(schedule, "fault") != NULL) {
+        json_t *trigger = json_array_get(on, json_array_size(on) - 1) ?: on;
+        CLEANUP_FREE char *name =
+            xasprintf("%s %s %s", id, json_get_text(schedule, "fault"),
+                      json_object_iter_key(json_object_iter(trigger)) ?: "");
+
+        counts_add(seen, name, 1);
+        return;
+    }
+    json_object_foreach (schedule, key, inner)
+        subjects_note_faults(seen, id, inner);
+    json_array_foreach (schedule, i, inner)
+        subjects_note_faults(seen, id, inner);
+}
+
+/* Appends the rows of one provider's suite that add something. */
+static void
+subjects_add_rows(json_t *runs, struct counts *seen, const json_t *suite)
+{
+    const char *provider = json_get_text(suite, "provider");
+    bool is_first = json_array_size(runs) == 0;
+    json_t *row;
+    size_t i;
+
+    json_array_foreach (json_object_get(suite, "runs"), i, row) {
+        json_t *scenario = json_object_get(row, "scenario");
+        const char *id = json_get_text(scenario, "id");
+        size_t before = seen->count;
+
+        subjects_note_faults(seen, id, json_object_get(scenario, "nemesis"));
+        if (!is_first && seen->count == before)
+            continue;
+        if (!is_first)
+            json_object_set_new(scenario, "id",
+                                json_sprintf("%s-%s", provider, id));
+        json_object_set_new(scenario, "provider", json_string(provider));
+        json_array_append(runs, row);
+    }
+}
+
+json_t *
+subjects_derive(const struct subjects *all, const char *suite,
+                struct error *err)
+{
+    json_auto_t *whole =
+        derive_suite(suite, &all->items[0], &all->calibrations[0], err);
+    json_auto_t *runs = json_array();
+    CLEANUP(counts_release) struct counts seen = {0};
+
+    if (whole == NULL || all->count == 1)
+        return TAKE(whole);
+    subjects_add_rows(runs, &seen, whole);
+    for (size_t i = 1; i < all->count; i++) {
+        json_auto_t *further =
+            derive_suite(suite, &all->items[i], &all->calibrations[i], err);
+
+        if (further == NULL)
+            return NULL;
+        subjects_add_rows(runs, &seen, further);
+    }
+    json_object_set(whole, "runs", runs);
+    json_object_set_new(whole, "provider", json_string(all->names));
+    return TAKE(whole);
+}
