@@ -40,6 +40,7 @@ libordeal_base_a_SOURCES = \
 	%D%/parse.c %D%/parse.h %D%/parse-json.c \
 	%D%/paths.c %D%/paths.h \
 	%D%/print.c %D%/print.h \
+	%D%/proc-stat.c %D%/proc-stat.h \
 	%D%/process.c %D%/process.h \
 	%D%/program/any-json.c %D%/program/any-json.h \
 	%D%/program/python.c %D%/program/python.h \

@@ -20,7 +20,6 @@
 #include <sys/wait.h>
 
 #include "base/arena.h"
-#include "base/file.h"
 #include "base/process.h"
 
 #define PROCESS_LOOK_NS (200 * NS_PER_MS) /* between two calls of given_up */
@@ -260,44 +259,6 @@ process_run(const char *const argv[], const struct process_options *o,
     process_reap(&p, ret);
     process_release(&p);
     return rc;
-}
-
-bool
-process_start_ticks(int pid, uint64_t *ret)
-{
-    CLEANUP_FREE char *path = xasprintf("/proc/%d/stat", pid);
-    struct error err = {0};
-    CLEANUP_FREE char *text = file_read(path, 8192, NULL, &err);
-    char *p = text == NULL ? NULL : strrchr(text, ')');
-
-    /* after the name: field 3 is the state, field 22 the start time */
-    if (p != NULL && (strncmp(p, ") Z", 3) == 0 || strncmp(p, ") X", 3) == 0))
-        return false;
-    for (int field = 3; p != NULL && field <= 22; field++)
-        p = strchr(p + 1, ' ');
-    if (p == NULL)
-        return false;
-    *ret = strtoull(p + 1, NULL, 10);
-    return true;
-}
-
-bool
-process_is_dying(int pid)
-{
-    const unsigned long exiting = 0x4, signalled = 0x400; /* linux/sched.h */
-    CLEANUP_FREE char *path = xasprintf("/proc/%d/stat", pid);
-    struct error err = {0};
-    CLEANUP_FREE char *text = file_read(path, 8192, NULL, &err);
-    char *p = text == NULL ? NULL : strrchr(text, ')');
-    unsigned long fields[32] = {0}; /* 9: flags; 31: pending signals */
-
-    if (p == NULL || strncmp(p, ") Z", 3) == 0)
-        return false;
-    for (size_t i = 3;
-         i < ARRAY_LEN(fields) && (p = strchr(p + 1, ' ')) != NULL; i++)
-        fields[i] = strtoul(p + 1, NULL, 10);
-    return (fields[9] & (exiting | signalled)) != 0 ||
-           (fields[31] >> (SIGKILL - 1) & 1) != 0;
 }
 
 char *

@@ -15,6 +15,7 @@
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/proc-stat.h"
 
 struct process_options {
     const char *input; /* standard input; NULL: none */
@@ -57,15 +58,6 @@ int process_must(const char *const argv[], int64_t timeout_ns,
  */
 int process_launch(const char *const argv[], const char *const *environment,
                    const posix_spawn_file_actions_t *actions, pid_t *ret);
-
-/*
- * Field 22 of /proc/PID/stat, which tells a process from its successor.  One
- * that has ended is none, also where nobody reaps it (as in containers).
- */
-bool process_start_ticks(int pid, uint64_t *ret);
-
-/* Whether it was killed or has begun to exit, and has not ended yet. */
-bool process_is_dying(int pid);
 
 /* A program's file in PATH, which the caller frees; NULL: there is none. */
 char *process_find_program(const char *name);
