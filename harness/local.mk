@@ -409,6 +409,8 @@ dist_nemeses_DATA = \
 	scenarios/nemesis/each-kind.yaml \
 	scenarios/nemesis/long-pause.yaml \
 	scenarios/nemesis/node-clock.yaml \
+	scenarios/nemesis/machine-kill.yaml \
+	scenarios/nemesis/machine-reset.yaml \
 	scenarios/nemesis/machines.yaml \
 	scenarios/nemesis/outages.yaml \
 	scenarios/nemesis/backup_crash_during_catch_up.yaml \
