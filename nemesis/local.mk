@@ -21,6 +21,7 @@ libordeal_nemesis_a_SOURCES = \
 	%D%/fault/file-calls.c %D%/fault/file-calls.h \
 	%D%/disk/file-faults.c \
 	%D%/disk/io-faults.c \
+	%D%/disk/flush-trigger.c \
 	%D%/disk/fs-freeze.c \
 	%D%/node/guest.c %D%/node/guest.h \
 	%D%/node/held.c %D%/node/held.h \
@@ -44,6 +45,7 @@ libordeal_nemesis_a_SOURCES = \
 	%D%/fault/others.c %D%/fault/others.h \
 	%D%/net/partition.c \
 	%D%/process/pause.c \
+	%D%/plan/plan-machines.c %D%/plan/plan-machines.h \
 	%D%/plan/plan.c %D%/plan/plan-needs.c %D%/plan/planner.c \
 	%D%/disk/disk.c %D%/disk/disk.h \
 	%D%/disk/data-rollback.c \

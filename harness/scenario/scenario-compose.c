@@ -100,11 +100,10 @@ compose_evidence(json_t *into, const json_t *per_minute, double minutes)
     json_t *v;
 
     json_object_foreach ((json_t *)per_minute, key, v) {
-        if (json_is_integer(v))
+        if (json_is_number(v))
             json_object_set_new(
                 into, key,
-                json_integer(
-                    (json_int_t)((double)json_integer_value(v) * minutes)));
+                json_integer((json_int_t)(json_number_value(v) * minutes)));
         else
             json_object_set(into, key, v); /* to be refused by name */
     }

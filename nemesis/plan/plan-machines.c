@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include "nemesis/plan/plan-machines.h"
+
+int
+plan_check_machines(const struct plan *p, const struct system *system,
+                    const struct provider_ops *provider, const json_t *settings,
+                    struct error *err)
+{
+    const struct cluster cluster = {.node_count = p->node_count};
+    const struct fault_ops *lacking = NULL;
+    struct provider opened;
+    const struct fault_world world = {
+        .provider = &opened, .cluster = &cluster, .system = system};
+
+    if ((provider->traits & NODE_MACHINE) == 0 ||
+        provider_open(&opened, provider, clock_monotonic(), settings,
+                      &(struct error){0}) < 0)
+        return 0;
+    for (size_t i = 0; i < p->entry_count && lacking == NULL; i++) {
+        const struct fault_ops *ops = p->entries[i].ops;
+
+        if ((ops->nodes & (NODE_MACHINE | NODE_LOSES)) != 0 &&
+            !fault_available(ops, &world))
+            lacking = ops;
+    }
+    provider_close(&opened);
+    if (lacking == NULL)
+        return 0;
+    return error_set(err, ERROR_CONFIG,
+                     "provider '%s' cannot inject '%s' into these machines",
+                     provider->name, lacking->name);
+}
