@@ -10,15 +10,11 @@
 #include "analyzer/checkers/report.h"
 #include "analyzer/formats/names.h"
 #include "analyzer/judge/claims.h"
+#include "base/fault-traits.h"
 #include "base/json-get.h"
 
 /* So many attempts of a function do not all fail by chance. */
 #define CLAIMS_ATTEMPTS_MIN 50
-
-#define CLAIMS_PARTITIONS                                                      \
-    "partition net-drop net-hold vm-partition vm-link-down vm-unplug"
-#define CLAIMS_RESTARTS                                                        \
-    "kill stop crash-point power-cut upgrade vm-kill vm-stop vm-reset vm-nmi"
 
 /* The sum of a checker's anomalies (struct anomaly_info). */
 struct effect {
@@ -140,10 +136,10 @@ claims_decide(const json_t *result, struct opportunities *o, enum property p,
 
 static bool
 claims_has_met(const struct opportunities *o, enum property p,
-               const char *faults)
+               enum fault_trait trait)
 {
     for (unsigned i = 0; i < o->risks.name_count; i++)
-        if (o->of[p].by_fault[i] > 0 && names_have(faults, o->risks.names[i]))
+        if (o->of[p].by_fault[i] > 0 && fault_has(o->risks.names[i], trait))
             return true;
     return false;
 }
@@ -161,9 +157,9 @@ claims_add_unmet_faults(const struct opportunities *o, enum property p,
     /* Durability counts its writes only under their crashes. */
     if (o->nodes != NULL &&
         !claims_has_met(o, durability ? PROPERTY_LOST_WRITE : p,
-                        CLAIMS_PARTITIONS))
+                        FAULT_PARTITIONS))
         json_array_append_new(parts, json_string(PROPERTY_PARTITIONS));
-    if (!claims_has_met(o, p, CLAIMS_RESTARTS))
+    if (!claims_has_met(o, p, FAULT_RESTARTS))
         json_array_append_new(parts, json_string(PROPERTY_RESTARTS));
 }
 
