@@ -214,6 +214,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/shrink/report-save.c %D%/suites/shrink/scenario-save.c \
 	%D%/trial/live-judge.c %D%/trial/live-judge.h \
 	%D%/trial/model.c %D%/trial/model.h \
+	%D%/trial/trial-upgrade.c \
 	%D%/trial/trial-disks.c %D%/trial/trial-walk.c \
 	%D%/trial/trial-first-start.c \
 	%D%/trial/trial-internal.h \

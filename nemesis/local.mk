@@ -53,6 +53,9 @@ libordeal_nemesis_a_SOURCES = \
 	%D%/disk/disk-faults.c \
 	%D%/machine/power-cut.c \
 	%D%/process/pressure.c \
+	%D%/process/release.c \
+	%D%/process/start-crashes.c \
+	%D%/process/start-crashes.h \
 	%D%/node/probe.c %D%/node/probe.h \
 	%D%/fault/registry.c %D%/fault/registry.h \
 	%D%/plan/schedule.c %D%/plan/schedule.h %D%/plan/schedule-internal.h \

@@ -236,6 +236,21 @@ knobs_from_words(const json_t *words)
     return chosen;
 }
 
+size_t
+knobs_choose_small(const json_t *values, double limit)
+{
+    size_t chosen = 0;
+
+    for (size_t i = 1; i < json_array_size(values); i++) {
+        double best = json_number_value(json_array_get(values, chosen));
+        double value = json_number_value(json_array_get(values, i));
+
+        if (best > limit ? value <= best : value >= best && value <= limit)
+            chosen = i;
+    }
+    return chosen;
+}
+
 json_t *
 knobs_apply(json_t *system, const json_t *chosen)
 {

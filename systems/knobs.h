@@ -25,6 +25,10 @@ json_t *system_knobs(const struct system *s);
 /* Returns {NAME: its last value} for the timeouts, a new reference. */
 json_t *system_short_timeouts(const struct system *s);
 
+/* Returns the index of a knob's largest value up to 'limit', or else of its
+ * least one. */
+size_t knobs_choose_small(const json_t *values, double limit);
+
 /* Returns {NAME: {"target"?, "except"?: [WORKLOAD, ...]}}, a new reference. */
 json_t *system_actions(const struct system *s);
 

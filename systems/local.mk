@@ -52,6 +52,8 @@ libordeal_systems_a_SOURCES = \
 	%D%/replica/client.c \
 	%D%/replica/memory.c \
 	%D%/replica/replica.c %D%/replica/replica.h \
+	%D%/release.c \
+	%D%/release.h \
 	%D%/service.c %D%/service.h \
 	%D%/system.c %D%/system.h \
 	%D%/words.c %D%/words.h

@@ -7,6 +7,7 @@
 #include "base/json-get.h"
 #include "harness/devices/datafs/board.h"
 #include "systems/crash-rules.h"
+#include "systems/release.h"
 #include "systems/system.h"
 
 int
@@ -273,6 +274,8 @@ system_tolerates(const struct system *s, const char *class)
     const json_t *list = json_object_get(s->params, "tolerates");
     bool some = s->parts == NULL;
 
+    if (release_declares(s, class))
+        return true;
     for (unsigned i = 0; !some && i < s->layout.role_count; i++)
         some =
             !s->parts[i].role->helper && system_tolerates(&s->parts[i], class);

@@ -45,6 +45,7 @@ struct system_options {
     uint64_t seed;
     /* What clients will ask of it; NULL: the system's first. */
     const char *capability;
+    bool previous; /* the nodes begin on the previous release */
 };
 
 /* What a system promises its clients; stands in the history's meta. */
@@ -271,7 +272,8 @@ struct system_ops {
                    int64_t timeout_ns, char missing[static SYSTEM_MISSING_MAX]);
 };
 
-struct system_keeper_ops; /* systems/keeper.h */
+struct system_keeper_ops;  /* systems/keeper.h */
+struct system_release_ops; /* systems/release.h */
 
 struct system {
     const struct system_ops *ops;
@@ -282,6 +284,7 @@ struct system {
     struct layout layout;    /* a part has that of the whole */
     struct system *parts;    /* by role; NULL: no roles, or it is a part */
     const struct role *role; /* NULL: it is no part */
+    bool is_previous; /* the parameters are those of the previous release */
 
     /* The first is the main service, and has the name of the system. */
     const struct service *services;
@@ -309,6 +312,7 @@ struct system {
     const struct system_crash_ops *crash;
     const struct system_member_ops *members;
     const struct system_keeper_ops *keeper;
+    const struct system_release_ops *releases;
     const struct system_data *data; /* of all services */
     const struct system_exits *exits;
     /* The knobs and actions of a built-in system, as JSON (systems/knobs.h). */

@@ -125,8 +125,11 @@ deployment_put(struct deployment *d, const char *capability, const char *bug,
 {
     CLEANUP_FREE char *replica =
         provider_node_program(d->spec.provider, "ordeal-replica");
-    const struct system_options options = {
-        .bug = bug, .binary = replica, .seed = seed, .capability = capability};
+    const struct system_options options = {.bug = bug,
+                                           .binary = replica,
+                                           .seed = seed,
+                                           .capability = capability,
+                                           .previous = d->installs_previous};
 
     return (start ? deploy_start : deploy_install)(
         &d->provider.cluster, d->spec.system, &options, d->remotes,

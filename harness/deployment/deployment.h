@@ -38,6 +38,7 @@ struct deployment {
     struct monitor *monitor;               /* NULL: the logs are not followed */
     struct workers *workers; /* of the protocol's clients, or NULL */
     bool provider_opened, has_nodes;
+    bool installs_previous; /* the release; the owner sets it */
     /* A fault is not healed: the next provision replaces the nodes. */
     bool dirty;
 };

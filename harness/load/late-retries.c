@@ -165,6 +165,18 @@ late_try_node(struct load_client *c, struct kept *k)
         k->pending = 0;
 }
 
+/* Half of the old mutations stay after a retry, so that their ages vary. In an
+ * upgrade, some clients keep theirs from the previous release to the end. */
+static bool
+late_stays(struct load_client *c)
+{
+    const struct load_faults *faults = c->load->o.faults;
+
+    return (faults != NULL && faults->upgrades &&
+            (c->index % 2 == 0 || late_is_keeper(c, KEPT_OLD))) ||
+           rng_below(&c->rng, 2) == 0;
+}
+
 /* Returns whether the client must wait with its mutation of this kind. */
 static bool
 late_serve(struct load_client *c, enum kept_kind kind)
@@ -182,9 +194,7 @@ late_serve(struct load_client *c, enum kept_kind kind)
     }
     if (may_send && k->pending != 0 && load_now(l) >= k->next_ns) {
         late_try_node(c, k);
-        /* Half of the old ones stay, so that their ages vary. */
-        k->used =
-            k->pending != 0 || (kind == KEPT_OLD && rng_below(&c->rng, 2) == 0);
+        k->used = k->pending != 0 || (kind == KEPT_OLD && late_stays(c));
     } else if (may_send && !waits && l->remembers.requests_per_client != 1 &&
                window_fades(c, &k->mark)) {
         late_repeat(c, k, load_first_node(c, ROUTE_PRIMARY));

@@ -49,6 +49,7 @@ struct load_faults {
     _Atomic uint64_t active; /* a bit for each */
     _Atomic uint64_t ended;
     _Atomic size_t crashed; /* how many nodes the newest one kills */
+    bool upgrades; /* the nodes change their release; set before the load */
 };
 
 /* Call it with each event of the history, from any thread. */

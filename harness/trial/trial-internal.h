@@ -53,6 +53,12 @@ int trial_start_nemesis(struct trial *t, bool early, struct error *err);
  * verdict.cut_short if it does not serve after them. */
 int trial_first_start(struct trial *t, int64_t timeout_ns, struct error *err);
 
+/* Returns whether the plan changes releases (trial-upgrade.c). The other two do
+ * nothing otherwise. They run before the load, and after the recovery. */
+bool trial_upgrades(const struct trial *t);
+int trial_begin_upgrade(struct trial *t, struct error *err);
+void trial_end_upgrade(struct trial *t);
+
 /* Records which node is the primary of each term. */
 void trial_primaries_start(struct trial *t);
 void trial_primaries_see(void *trial, unsigned node,

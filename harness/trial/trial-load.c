@@ -570,6 +570,7 @@ trial_phase_heal(struct trial *t, struct error *err)
             return 0;
     }
     trial_await_recovery(t);
+    trial_end_upgrade(t);
     return 0;
 }
 

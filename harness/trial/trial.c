@@ -408,11 +408,14 @@ trial_phase_deploy(struct trial *t, struct error *err)
 
     d->monitor = monitor_new(d, t->records.history, t->records.logs_path,
                              &t->since.clock);
+    d->installs_previous = trial_upgrades(t);
     if (trial_start_system(t, err) < 0)
         return -1;
     monitor_end_start(d->monitor);
     if (t->verdict.cut_short)
         return 0;
+    if (trial_begin_upgrade(t, err) < 0)
+        return -1;
     primaries = deployment_primaries(d);
     names = trial_node_names(t, primaries);
     log_info("run", "%s serves%s%s", trial_system(t)->name,

@@ -138,6 +138,8 @@ enum fault_need {
     FAULT_NEEDS_MEMBERS = 8,
     FAULT_NEEDS_OTHER_PROGRAM = 16, /* and the parameter that gives it */
     FAULT_NEEDS_ACTIONS = 32,
+    FAULT_NEEDS_PREVIOUS = 64, /* a trial with it begins on that release */
+    FAULT_NEEDS_ROLLBACK = 128,
 };
 
 /* Which of the system's own exit statuses (systems/system.h). */

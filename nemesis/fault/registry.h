@@ -12,6 +12,8 @@ extern const struct fault_ops fault_pause_ops;
 extern const struct fault_ops fault_crash_point_ops;
 extern const struct fault_ops fault_member_replace_ops;
 extern const struct fault_ops fault_upgrade_ops;
+extern const struct fault_ops fault_release_upgrade_ops;
+extern const struct fault_ops fault_release_rollback_ops;
 extern const struct fault_ops fault_command_ops;
 extern const struct fault_ops fault_action_ops;
 extern const struct fault_ops fault_partition_ops;

@@ -14,6 +14,7 @@
 #include "nemesis/plan/fault-names.h"
 #include "nemesis/plan/schedule.h"
 #include "systems/knobs.h"
+#include "systems/release.h"
 
 static const struct {
     enum fault_need need;
@@ -25,6 +26,8 @@ static const struct {
     {FAULT_NEEDS_MEMBERS, "commands that change its 'members'"},
     {FAULT_NEEDS_OTHER_PROGRAM, "the parameter '" SYSTEM_OTHER_PROGRAM "'"},
     {FAULT_NEEDS_ACTIONS, "'" ACTIONS_KEY "'"},
+    {FAULT_NEEDS_PREVIOUS, "a '" RELEASE_KEY "' release"},
+    {FAULT_NEEDS_ROLLBACK, "the promise 'rollback' under '" RELEASE_KEY "'"},
 };
 
 static bool
@@ -41,6 +44,10 @@ plan_system_has(const struct system *s, enum fault_need need)
         return s->members != NULL;
     case FAULT_NEEDS_ACTIONS:
         return s->act != NULL;
+    case FAULT_NEEDS_PREVIOUS:
+        return s->releases != NULL;
+    case FAULT_NEEDS_ROLLBACK:
+        return release_promises(s).rollback != ROLLBACK_NEVER;
     case FAULT_NEEDS_OTHER_PROGRAM:
         return s->choose_program != NULL &&
                (s->params == NULL || s->parts != NULL ||
@@ -93,6 +100,7 @@ plan_spares(const struct plan_entry *e, const struct system *s,
     size_t i;
 
     if (list == NULL || e->ops == &fault_action_ops || e->ops->control ||
+        (e->ops->needs & FAULT_NEEDS_PREVIOUS) != 0 ||
         (e->spec.nodes & r->nodes) != 0 ||
         (e->spec.scope != layout_targets(&s->layout, s->layout.node_count) &&
          (e->spec.scope & r->nodes) != 0))

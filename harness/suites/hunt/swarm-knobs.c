@@ -60,21 +60,6 @@ swarm_set_knobs(const struct swarm *s, struct draft *draft,
     }
 }
 
-static size_t
-swarm_choose_small(const json_t *values, double limit)
-{
-    size_t chosen = 0;
-
-    for (size_t i = 1; i < json_array_size(values); i++) {
-        double best = json_number_value(json_array_get(values, chosen));
-        double value = json_number_value(json_array_get(values, i));
-
-        if (best > limit ? value <= best : value >= best && value <= limit)
-            chosen = i;
-    }
-    return chosen;
-}
-
 void
 swarm_shrink_knobs(const struct swarm *s, struct draft *draft, double limit)
 {
@@ -84,7 +69,7 @@ swarm_shrink_knobs(const struct swarm *s, struct draft *draft, double limit)
 
     strings_release(&draft->choices);
     json_object_foreach (knobs, name, values)
-        swarm_set_knob(draft, name, values, swarm_choose_small(values, limit));
+        swarm_set_knob(draft, name, values, knobs_choose_small(values, limit));
 }
 
 void
@@ -98,7 +83,7 @@ swarm_shrink_one_knob(const struct swarm *s, struct draft *draft, size_t place)
     strings_release(&draft->choices);
     json_object_foreach (knobs, name, values)
         swarm_set_knob(draft, name, values,
-                       i++ == place ? swarm_choose_small(values, 0) : 0);
+                       i++ == place ? knobs_choose_small(values, 0) : 0);
 }
 
 void
