@@ -43,6 +43,38 @@ key_nested_place(const struct key *k, const json_t *value)
     return unmarked;
 }
 
+bool
+key_is_one_path(const struct key *k)
+{
+    return (k->type & KEY_PATH) != 0 && k->shape == KEY_ONE;
+}
+
+/* 'entered' has the places above, because a map may contain its own kind. */
+static void
+keys_add_paths(json_t *all, json_t *above, unsigned places, unsigned entered)
+{
+    FOR_EACH_KEY (k, places & ~entered) {
+        json_auto_t *steps = json_copy(above);
+
+        json_array_append_new(steps, json_string(k->name));
+        if (k->shape != KEY_ONE)
+            json_array_append_new(steps, json_string("*"));
+        if ((k->type & KEY_PATH) != 0)
+            json_array_append(all, steps);
+        keys_add_paths(all, steps, k->nested, entered | places);
+    }
+}
+
+json_t *
+keys_list_paths(unsigned place)
+{
+    json_auto_t *none = json_array();
+    json_t *all = json_array();
+
+    keys_add_paths(all, none, place, 0);
+    return all;
+}
+
 /* ---- values ---- */
 
 const char *

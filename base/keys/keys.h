@@ -86,7 +86,7 @@ enum key_build {
     KEY_BUILD_PROGRAM,    /* also the files that this host's command names */
     KEY_BUILD_TEST,       /* the same for a command that writes reports */
     KEY_BUILD_CREDENTIAL, /* its text, and never the file at the path */
-    KEY_BUILD_NOTHING,    /* builds that differ in it have one definition */
+    KEY_BUILD_NOTHING,    /* this text or map is not in the definition */
 };
 
 struct key {
@@ -115,6 +115,13 @@ extern const struct key_place key_places[];
 /* Returns the row, or NULL. key_row() asserts that it exists. */
 const struct key *key_find(unsigned place, const char *name);
 const struct key *key_row(unsigned place, const char *name);
+
+/* Whether its value is a single path of this host. */
+bool key_is_one_path(const struct key *k);
+
+/* Returns the keys that lead to each path below a place, for programs in other
+ * languages: [["binary"], ["files", "*"], ...]. */
+json_t *keys_list_paths(unsigned place);
 
 /* Returns which of the row's nested places the value is, or 0. */
 unsigned key_nested_place(const struct key *k, const json_t *value);
