@@ -10,7 +10,7 @@ fi
 need root namespaces local-nodes
 cd "${work:?}" || exit 99
 export ORDEAL_OUTPUT="$work/disk/runs"
-row='{scenario: {id: row, provider: local, nodes: 1, workload: {name: register, clients: 1}, window: 2s}}'
+row='{scenario: {id: row, provider: local, workload: {name: quota, clients: 1, rate: 20}, window: 2s}}'
 echo "{id: rows, runs: [$row, $row, $row]}" >rows.yaml
 mkdir disk
 mount -t tmpfs -o size=16g none disk || bail_out 'no tmpfs'
