@@ -45,6 +45,8 @@ EXTRA_DIST += CHANGELOG.md HACKING.md docs/dev/ARCHITECTURE.md docs/dev/GUEST.md
 	docs/ci/github-parts.yml docs/ci/gitlab-parts.yml \
 	docs/ci/kubernetes-parts.yml docs/ci/kubernetes-merge.yml \
 	docs/ci/ordeal-nightly.service docs/ci/ordeal-nightly.timer \
+	docs/ci/ordeal-release@.service docs/ci/ordeal-notify@.service \
+	docs/ci/github-machines.yml docs/ci/gitlab-machines.yml \
 	docs/BOOKING.md \
 	docs/RESULTS.md docs/SERVE.md docs/TROUBLESHOOTING.md docs/TUTORIAL.md \
 	docs/CLIENTS.md docs/FOUND.md docs/GATE.md docs/SCENARIOS.md \

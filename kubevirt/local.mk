@@ -42,5 +42,6 @@ dist_push_DATA = %D%/push.py %D%/registry.py %D%/registry_login.py \
 manifestsdir = $(pkgdatadir)/kubevirt
 dist_manifests_DATA = %D%/manifests/Containerfile %D%/manifests/account.yaml \
 	%D%/manifests/migrate.yaml %D%/manifests/nightly.yaml \
+	%D%/manifests/release.yaml \
 	%D%/manifests/role.yaml
 EXTRA_DIST += docs/KUBEVIRT.md

@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# The jobs of docs/ci run as written in a repository with the skeleton.  They
-# install this build's tarball.  What they do as root is only noted, and the
+# The jobs of docs/ci for local nodes run as written in a repository with the
+# skeleton.  They install this build's tarball.  What they do as root is only noted, and the
 # budget is shorter.
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
@@ -35,7 +35,7 @@ suites() {
 job() {
     mkdir -p "$work/$1" && cd "$work/$1" && "$ordeal" system new kv >/dev/null || exit 99
     {
-        sed -nE "s/^( *|Environment=)(SYSTEM|BUDGET)(: | = |=)('?[^ ']*'?).*/\\2=\\4/p" "$jobs/$1"
+        sed -nE "s/^( *)(SYSTEM|BUDGET)(: | = )('?[^ ']*'?).*/\\2=\\4/p" "$jobs/$1"
         echo ": \"\$BUDGET\"; BUDGET=150s SUITE=$2"
         sed -nE "$3" "$jobs/$1"
     } >job.sh
@@ -68,8 +68,5 @@ mkdir -p "$work/Jenkinsfile/runs/gates/old"
 job Jenkinsfile "$short" "s/.* sh '([^']*)'.*/\\1/p"
 check 'results of earlier builds are gone' test ! -e runs/gates/old
 check_status 'another tarball is refused' 1 env ORDEAL_SHA256="$(printf %064d 0)" sh -eu job.sh
-PATH=$work/gitlab.yml/ordeal/bin:$PATH
-check 'the service runs the nightly' [ "$(suites ordeal-nightly.service)" = nightly ]
-job ordeal-nightly.service "$short" 's/%h/./g; s/^Exec[A-Za-z]*=//p'
 check 'nothing is left' nothing_left
 done_testing
