@@ -14,7 +14,7 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/hunt/pictures.c %D%/hunt/pictures.h \
 	%D%/hunt/markup.c %D%/hunt/report.h %D%/hunt/text.c \
 	%D%/issue/archive.c %D%/issue/issue.h %D%/issue/markdown.c \
-	%D%/junit.c \
+	%D%/junit.c %D%/junit.h %D%/junit-run.c \
 	%D%/manifest.c %D%/manifest.h \
 	%D%/page/cycle.c \
 	%D%/page/excerpt.c \

@@ -10,6 +10,7 @@
 #include "artifacts/hunt/pair-table.h"
 #include "artifacts/hunt/pictures.h"
 #include "artifacts/hunt/report.h"
+#include "artifacts/junit.h"
 #include "artifacts/never-ran.h"
 #include "artifacts/page/html.h"
 #include "artifacts/page/page.h"
@@ -20,26 +21,21 @@
 #define HUNT_PATH_BYTES                                                        \
     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_/"
 
-/* Writes each label and text between the three strings; takes the facts. */
+/* Writes each label and text as an item of a <dl>; takes the facts. */
 static void
-hunt_facts_markup(json_t *facts, const char *const around[static 3],
-                  struct buf *out)
+hunt_facts_markup(json_t *facts, struct buf *out)
 {
     json_t *fact;
     size_t i;
 
     json_array_foreach (facts, i, fact) {
-        for (size_t k = 0; k < 2; k++) {
-            buf_puts(out, around[k]);
-            text_xml(out, json_string_value(json_array_get(fact, k)));
-        }
-        buf_puts(out, around[2]);
+        html_put(out, "<dt>", json_string_value(json_array_get(fact, 0)),
+                 "</dt>");
+        html_put(out, "<dd>", json_string_value(json_array_get(fact, 1)),
+                 "</dd>\n");
     }
     json_decref(facts);
 }
-
-static const char *const hunt_as_list[] = {"<dt>", "</dt><dd>", "</dd>\n"};
-static const char *const hunt_as_lines[] = {"", ": ", "\n"};
 
 json_t *
 hunt_report_manifest(const char *dir, const json_t *finding)
@@ -69,7 +65,7 @@ hunt_finding_html(const json_t *hunt, const json_t *finding,
         json_get_text(finding, "checker"),
         "The faults of the trial that found it, before shrinking.", out);
     buf_printf(out, "<dl%s>\n", known ? "" : " class=\"card\"");
-    hunt_facts_markup(hunt_report_finding(hunt, finding), hunt_as_list, out);
+    hunt_facts_markup(hunt_report_finding(hunt, finding), out);
     buf_puts(out, "</dl>\n");
     if (manifest != NULL)
         buf_printf(out,
@@ -124,7 +120,7 @@ hunt_report_body(const json_t *hunt, const struct hunt_location *at,
     html_properties(out, hunt);
     pair_report_html(hunt, out);
     buf_puts(out, "<h2>What was covered</h2>\n<dl>\n");
-    hunt_facts_markup(hunt_report_coverage(hunt), hunt_as_list, out);
+    hunt_facts_markup(hunt_report_coverage(hunt), out);
     buf_puts(out, "</dl>\n");
     if (json_array_size(never) == 0)
         return;
@@ -154,24 +150,25 @@ hunt_report_html(const json_t *hunt, struct buf *out)
     buf_puts(out, HTML_END);
 }
 
-/* 'element' NULL: the case passed. Takes the facts. */
+/* Takes the facts, which become the output of the case. */
 static void
-hunt_case(const json_t *hunt, const char *name, const char *element,
-          const char *message, json_t *facts, struct buf *out)
+hunt_add_case(struct junit *j, const json_t *hunt, struct junit_case c,
+              json_t *facts)
 {
-    buf_puts(out, "    <testcase classname=\"hunt.");
-    text_xml(out, json_get_text(hunt, "system"));
-    buf_puts(out, "\" name=\"");
-    text_xml(out, name);
-    buf_puts(out, "\" time=\"0\">\n");
-    if (element != NULL) {
-        buf_printf(out, "      <%s message=\"", element);
-        text_xml(out, message);
-        buf_puts(out, "\"/>\n");
-    }
-    buf_puts(out, "      <system-out>");
-    hunt_facts_markup(facts, hunt_as_lines, out);
-    buf_puts(out, "</system-out>\n    </testcase>\n");
+    CLEANUP_FREE char *classname =
+        xasprintf("hunt.%s", json_get_text(hunt, "system"));
+    CLEANUP(buf_release) struct buf output = {.max = REPORT_TEXT_BYTES_MAX};
+    json_t *fact;
+    size_t i;
+
+    json_array_foreach (facts, i, fact)
+        buf_printf(&output, "%s: %s\n",
+                   json_string_value(json_array_get(fact, 0)),
+                   json_string_value(json_array_get(fact, 1)));
+    json_decref(facts);
+    c.classname = classname;
+    c.output = buf_text(&output);
+    junit_add(j, &c);
 }
 
 void
@@ -183,25 +180,25 @@ hunt_report_junit(const json_t *hunt, struct buf *out)
     /* With --strict a violation may have no finding. */
     bool broke = strcmp(status, "passed") != 0 &&
                  (strcmp(status, "violation") != 0 || failures == 0);
+    struct junit j = {.name = "hunt",
+                      .seconds = (double)json_get_int(hunt, "spent_ms") / 1e3};
     json_t *finding;
     size_t i;
 
-    buf_printf(out,
-               "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>\n"
-               "  <testsuite name=\"hunt\" tests=\"%zu\" failures=\"%u\" "
-               "errors=\"%d\" skipped=\"%zu\" time=\"%.3f\">\n",
-               json_array_size(findings) + 1, failures, broke,
-               json_array_size(findings) - failures,
-               (double)json_get_int(hunt, "spent_ms") / 1e3);
-    hunt_case(hunt, "coverage", broke ? "error" : NULL, status,
-              hunt_report_coverage(hunt), out);
+    hunt_add_case(
+        &j, hunt,
+        (struct junit_case){.name = "coverage",
+                            .result = broke ? JUNIT_ERROR : JUNIT_PASSED,
+                            .message = status},
+        hunt_report_coverage(hunt));
     json_array_foreach ((json_t *)findings, i, finding) {
         const char *known = json_get_string(finding, "known");
+        const struct junit_case c = {
+            .name = json_get_text(finding, "title"),
+            .result = known == NULL ? JUNIT_FAILURE : JUNIT_SKIPPED,
+            .message = known ?: json_get_text(finding, "text")};
 
-        hunt_case(hunt, json_get_text(finding, "title"),
-                  known == NULL ? "failure" : "skipped",
-                  known == NULL ? json_get_text(finding, "text") : known,
-                  hunt_report_finding(hunt, finding), out);
+        hunt_add_case(&j, hunt, c, hunt_report_finding(hunt, finding));
     }
-    buf_puts(out, "  </testsuite>\n</testsuites>\n");
+    junit_finish(&j, out);
 }

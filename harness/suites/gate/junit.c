@@ -4,17 +4,10 @@
 
 #include <inttypes.h>
 
+#include "artifacts/junit.h"
 #include "artifacts/never-ran.h"
 #include "artifacts/suspects.h"
-#include "base/text/quote.h"
 #include "harness/suites/gate/reports.h"
-
-enum junit_result { JUNIT_PASSED, JUNIT_FAILURE, JUNIT_ERROR, JUNIT_SKIPPED };
-
-struct junit {
-    struct buf cases;
-    unsigned count, by_result[JUNIT_SKIPPED + 1];
-};
 
 static enum junit_result
 junit_result_of(struct gate_outcome o)
@@ -24,26 +17,15 @@ junit_result_of(struct gate_outcome o)
     return gate_outcome_is(o, STATUS_PASSED) ? JUNIT_PASSED : JUNIT_ERROR;
 }
 
-/* Negative seconds are left out. */
 static void
-junit_add(struct junit *j, const char *name, int64_t seconds,
-          enum junit_result result, const char *message)
+junit_add_case(struct junit *j, const char *name, int64_t seconds,
+               enum junit_result result, const char *message)
 {
-    static const char *const elements[] = {"", "failure", "error", "skipped"};
-
-    j->count++;
-    j->by_result[result]++;
-    buf_puts(&j->cases, "  <testcase classname=\"gate\" name=\"");
-    text_xml(&j->cases, name);
-    if (seconds >= 0)
-        buf_printf(&j->cases, "\" time=\"%" PRId64, seconds);
-    if (result == JUNIT_PASSED) {
-        buf_puts(&j->cases, "\"/>\n");
-        return;
-    }
-    buf_printf(&j->cases, "\">\n    <%s message=\"", elements[result]);
-    text_xml(&j->cases, message);
-    buf_puts(&j->cases, "\"/>\n  </testcase>\n");
+    junit_add(j, &(struct junit_case){.classname = "gate",
+                                      .name = name,
+                                      .seconds = (double)seconds,
+                                      .result = result,
+                                      .message = message});
 }
 
 static void
@@ -60,7 +42,7 @@ junit_add_row(struct junit *j, const struct gate_row *row)
         result = JUNIT_SKIPPED;
     else if (row->state == ROW_DONE)
         result = junit_result_of(row->outcome);
-    junit_add(j, name, gate_row_attempt(row)->seconds, result, message);
+    junit_add_case(j, name, gate_row_attempt(row)->seconds, result, message);
 }
 
 /* A gate can fail although none of its rows has, and a CI server that reads
@@ -77,31 +59,27 @@ junit_add_verdict(struct junit *j, const struct gate_state *state)
         buf_puts(&why, "\n");
         suspects_text(&why, state->suspects, 9);
     }
-    junit_add(j, "verdict", -1, JUNIT_ERROR, buf_text(&why));
+    junit_add_case(j, "verdict", JUNIT_UNTIMED, JUNIT_ERROR, buf_text(&why));
 }
 
 void
 gate_junit(struct buf *out, const struct gate_state *state)
 {
-    struct junit j = {.cases.max = GATE_REPORT_BYTES_MAX};
+    CLEANUP(buf_release) struct buf name = {.max = GATE_REPORT_BYTES_MAX};
+    struct junit j = {.seconds = JUNIT_UNTIMED, .is_root = true};
     json_auto_t *saved = gate_state_to_json(state);
 
     FOR_EACH (row, state->rows)
         junit_add_row(&j, row);
     if (state->hunt != NULL)
-        junit_add(&j, "hunt", -1, junit_result_of(state->hunt->outcome),
-                  state->hunt->text ?: "");
+        junit_add_case(&j, "hunt", JUNIT_UNTIMED,
+                       junit_result_of(state->hunt->outcome),
+                       state->hunt->text ?: "");
     if (j.by_result[JUNIT_FAILURE] + j.by_result[JUNIT_ERROR] == 0 &&
         !gate_outcome_is(state->outcome, STATUS_PASSED))
         junit_add_verdict(&j, state);
-    buf_puts(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
-                  "<testsuite name=\"gate ");
-    text_xml(out, state->plan.suite);
-    never_ran_put_knobs(out, saved, " ", text_xml);
-    buf_printf(out,
-               "\" tests=\"%u\" failures=\"%u\" errors=\"%u\" "
-               "skipped=\"%u\">\n%s</testsuite>\n",
-               j.count, j.by_result[JUNIT_FAILURE], j.by_result[JUNIT_ERROR],
-               j.by_result[JUNIT_SKIPPED], buf_text(&j.cases));
-    buf_release(&j.cases);
+    buf_printf(&name, "gate %s", state->plan.suite);
+    never_ran_put_knobs(&name, saved, " ", buf_puts);
+    j.name = buf_text(&name);
+    junit_finish(&j, out);
 }
