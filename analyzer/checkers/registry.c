@@ -75,7 +75,7 @@ checker_declaration(const char *name)
 bool
 checker_is(const char *name, unsigned kinds)
 {
-    return (checker_declaration(name)->kind & kinds) != 0;
+    return (checker_declaration(name ?: "")->kind & kinds) != 0;
 }
 
 bool

@@ -3,14 +3,9 @@
 #include "config.h"
 
 #include "analyzer/analyzer.h"
+#include "analyzer/checkers.h"
 #include "artifacts/diagnosis/inquiry.h"
 #include "base/json-get.h"
-
-static bool
-names_is_own(const char *checker)
-{
-    return strncmp(checker, "own_checker", strlen("own_checker")) == 0;
-}
 
 /* Older releases did not record the anomaly, so their history is checked again.
  * Returns "" if that does not find it. */
@@ -43,15 +38,15 @@ diagnosis_identify(struct inquiry *q, struct diagnosis *d)
         d->id = wrong;
     if (anomaly_info(anomaly_find(first, &suffix))->rank == RANK_RETRY)
         d->id = first;
-    d->found =
-        names_is_own(checker) ? FOUND_NONE : anomaly_find(d->id, &suffix);
+    d->found = checker_names_anomalies(checker) ? FOUND_NONE
+                                                : anomaly_find(d->id, &suffix);
 }
 
 void
 diagnosis_name(struct inquiry *q, struct diagnosis *d)
 {
     const char *checker = json_get_text(d->checker, "checker");
-    bool own = names_is_own(checker);
+    bool own = checker_names_anomalies(checker);
     bool by_model = strncmp(checker, q->model, strlen(q->model)) == 0 &&
                     strchr(checker, '_') == NULL;
     char *name;

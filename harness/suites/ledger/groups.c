@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "analyzer/checkers.h"
 #include "base/compare.h"
 #include "harness/suites/ledger/groups.h"
 
@@ -24,10 +25,7 @@ static const char *const groups_alike[][GROUPS_ALIKE_MAX] = {
 static const char *const groups_killing[] = {"power-cut", "member-replace",
                                              "upgrade", NULL};
 /* Checkers whose signatures have the text of a crash or an assertion. */
-static const char *const groups_naming[] = {"unexpected_exit", "fatal_log",
-                                            "sdk_assertions", NULL};
-static const char *const groups_outages[] = {"availability", "quorum_liveness",
-                                             NULL};
+#define GROUPS_NAMING (CHECKER_CRASH | CHECKER_PANIC | CHECKER_ASSERTION)
 
 struct grouping {
     const struct verdict_plan *plan;
@@ -52,7 +50,7 @@ groups_lists(const char *const *names, const char *name)
 bool
 finding_is_crash(const struct ledger_finding *f)
 {
-    return strcmp(f->checker, "unexpected_exit") == 0;
+    return checker_is(f->checker, CHECKER_CRASH);
 }
 
 bool
@@ -99,7 +97,7 @@ groups_explains(const struct finding_cause *a, const struct finding_cause *b)
 {
     bool same = strcmp(a->signature, b->signature) == 0;
 
-    if (same && groups_lists(groups_naming, b->checker))
+    if (same && checker_is(b->checker, GROUPS_NAMING))
         return true;
     return (same || strings_have(a->shows, b->signature)) &&
            groups_faults_suffice(b->needs, a);
@@ -184,7 +182,7 @@ groups_claim_of(const struct grouping *g, const struct finding_group *shrunk,
                 const struct ledger_finding *f, bool known)
 {
     const struct finding_cause *first = shrunk->causes.items[0];
-    bool named = groups_lists(groups_naming, f->checker);
+    bool named = checker_is(f->checker, GROUPS_NAMING);
     bool possible = named || groups_faults_suffice(&g->faults, first);
     bool shown = strings_have(first->shows, f->signature);
 
@@ -203,8 +201,8 @@ groups_claim_of(const struct grouping *g, const struct finding_group *shrunk,
     if (named || known)
         return strings_have(first->grouped, f->signature) ? CLAIM_RELATED
                                                           : CLAIM_NONE;
-    return groups_lists(groups_naming, first->checker) ? CLAIM_BESIDE_CRASH
-                                                       : CLAIM_RELATED;
+    return checker_is(first->checker, GROUPS_NAMING) ? CLAIM_BESIDE_CRASH
+                                                     : CLAIM_RELATED;
 }
 
 /* Returns the group with the strongest claim, or NULL. */
@@ -261,8 +259,7 @@ groups_join(struct grouping *g, struct finding_group *group,
         DICT_GET(g->result.signatures, f->signature)->unshrunk = group;
     /* Rules 1 and 5. */
     if (unseen && g->fresh == NULL && match.fit != KNOWN_ACCEPTED &&
-        !(shrunk &&
-          groups_lists(groups_naming, group->causes.items[0]->checker)))
+        !(shrunk && checker_is(group->causes.items[0]->checker, GROUPS_NAMING)))
         g->fresh = group;
 }
 
@@ -291,7 +288,7 @@ groups_add_unclaimed(struct grouping *g, const struct ledger_finding *f)
     struct finding_group *group =
         match.fit == KNOWN_ACCEPTED ? groups_claimant(g, f, true) : g->fresh;
 
-    if (g->crashed && groups_lists(groups_outages, f->checker))
+    if (g->crashed && checker_is(f->checker, CHECKER_OUTAGE))
         return;
     groups_join(g, group != NULL ? group : xcalloc(1, sizeof(*group)), f,
                 match);

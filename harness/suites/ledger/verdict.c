@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "analyzer/checkers.h"
 #include "harness/scenario/expectation.h"
 #include "harness/suites/ledger/builds.h"
 #include "harness/suites/ledger/suspects.h"
@@ -26,12 +27,14 @@ struct verdict_name {
 };
 
 /* A wrong response or a log line keeps no evidence from being gathered. */
-static const struct verdict_name verdict_disrupts[] = {
-    {"unexpected_exit", DISRUPTED_CRASH},
-    {"availability", DISRUPTED_OUTAGE},
-    {"quorum_liveness", DISRUPTED_OUTAGE},
-    {NULL, DISRUPTED_NOT},
-};
+static enum disruption
+verdict_disrupts(const struct ledger_finding *f)
+{
+    if (checker_is(f->checker, CHECKER_OUTAGE))
+        return DISRUPTED_OUTAGE;
+    return checker_is(f->checker, CHECKER_CRASH) ? DISRUPTED_CRASH
+                                                 : DISRUPTED_NOT;
+}
 
 /* The least disruption that prevents an item of evidence. */
 static const struct verdict_name verdict_prevents[] = {
@@ -45,15 +48,6 @@ static const struct verdict_name verdict_prevents[] = {
     {"faults_confirmed", DISRUPTED_OUTAGE},
     {"primary_hits", DISRUPTED_OUTAGE},
     {NULL, DISRUPTED_NEVER},
-};
-
-/* The same for a checker's verdict, which needs the final reads. The user's own
- * programs are unknown because they are missing or broken. */
-static const struct verdict_name verdict_undecides[] = {
-    {"own_checker", DISRUPTED_NEVER},
-    {"own_generator", DISRUPTED_NEVER},
-    {"test_command", DISRUPTED_NEVER},
-    {NULL, DISRUPTED_OUTAGE},
 };
 
 static enum disruption
@@ -84,8 +78,10 @@ verdict_explains(const struct ledger_trial *t, const struct report_reason *r)
         return verdict_level(verdict_prevents, r->name);
     for (size_t i = 0; i < t->reason_count; i++)
         unread |= verdict_lacks(&t->reasons[i], "objects_swept");
+    /* A checker's verdict needs the final reads. The user's own programs are
+     * unknown because they are missing or broken. */
     if (r->cause == CAUSE_CHECKER && unread)
-        return verdict_level(verdict_undecides, r->name);
+        return checker_is_users(r->name) ? DISRUPTED_NEVER : DISRUPTED_OUTAGE;
     return r->cause == CAUSE_FAULT ? DISRUPTED_OUTAGE : DISRUPTED_NEVER;
 }
 
@@ -97,7 +93,7 @@ verdict_status(const struct ledger_trial *t, const struct known *known)
 
     for (size_t i = 0; i < t->finding_count; i++) {
         const struct ledger_finding *f = &t->findings[i];
-        enum disruption level = verdict_level(verdict_disrupts, f->checker);
+        enum disruption level = verdict_disrupts(f);
 
         if (f->excused)
             continue;
@@ -124,8 +120,7 @@ verdict_is_canary_crash(const struct verdict_row *row,
                         const struct ledger_finding *f)
 {
     return row != NULL && row->canary && !f->excused &&
-           (strcmp(f->checker, "unexpected_exit") == 0 ||
-            strcmp(f->checker, "fatal_log") == 0) &&
+           checker_is(f->checker, CHECKER_CRASH | CHECKER_PANIC) &&
            !expectation_names(row->expectation, "must", f->checker) &&
            !expectation_names(row->expectation, "may", f->checker);
 }

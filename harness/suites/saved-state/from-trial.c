@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
+#include "analyzer/checkers.h"
 #include "artifacts/bundle.h"
 #include "base/file.h"
 #include "base/json-get.h"
@@ -126,11 +127,17 @@ live_take_crash(struct saved *s, const struct saved_fault *f, node_set nodes,
     return live_add_previous(s, f, err);
 }
 
+static bool
+live_is(const json_t *finding, enum checker_kind kind)
+{
+    return checker_is(json_get_text(finding, "checker"), kind);
+}
+
 /* A restart may fail for another reason than the trial did. */
 static bool
 live_is_repeated(struct saved *s, const json_t *finding)
 {
-    return json_get_is(finding, "checker", "unexpected_exit")
+    return live_is(finding, CHECKER_CRASH)
                ? saved_exit_is_logged(s, s->recording->bundle)
                : s->failure.symptom != SAVED_EXIT &&
                      s->failure.outcome.result == CRASH_VIOLATION;
@@ -145,7 +152,7 @@ live_keep(struct recording *r, const json_t *finding, struct error *err)
     const struct saved_fault *crash;
 
     for (unsigned i = 0; i < r->node_count; i++)
-        if (json_get_is(finding, "checker", "unexpected_exit") &&
+        if (live_is(finding, CHECKER_CRASH) &&
             json_array_has(json_object_get(finding, "nodes"),
                            arena_printf(&s.arena, "n%u", i + 1)))
             nodes = (node_set)1 << i;
@@ -165,20 +172,13 @@ live_keep(struct recording *r, const json_t *finding, struct error *err)
 static const json_t *
 live_choose_finding(const json_t *manifest)
 {
-    static const char *const others[] = {"availability", "quorum_liveness",
-                                         "fatal_log",    "sdk_assertions",
-                                         "dual_primary", "forbidden_error"};
     json_t *finding, *chosen = NULL;
     size_t i;
 
     json_array_foreach (json_object_get(manifest, "findings"), i, finding) {
-        bool counts = true;
-
-        for (size_t k = 0; k < ARRAY_LEN(others); k++)
-            counts &= !json_get_is(finding, "checker", others[k]);
-        if (counts && json_get_is(finding, "checker", "unexpected_exit"))
+        if (live_is(finding, CHECKER_CRASH))
             return finding;
-        if (counts && chosen == NULL)
+        if (chosen == NULL && live_is(finding, CHECKER_DATA))
             chosen = finding;
     }
     return chosen;
