@@ -31,6 +31,7 @@
 #include "artifacts/state-record.h"
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/keys/keys.h"
 #include "base/process.h"
 #include "base/text/quote.h"
 #include "base/text/redact.h"
@@ -241,10 +242,10 @@ pack_relocate_value(struct pack *p, json_t *value)
 
 /* Systems may share a client program: "python3 ../kv/client.py". */
 static void
-pack_relocate_client(struct pack *p, json_t *client)
+pack_relocate_program(struct pack *p, json_t *command)
 {
     CLEANUP(buf_release) struct buf text = {.max = REPORT_TEXT_BYTES_MAX};
-    CLEANUP_FREE char *words = xstrdup(json_string_value(client));
+    CLEANUP_FREE char *words = xstrdup(json_string_value(command));
     char *rest = words;
 
     for (char *word; (word = strsep(&rest, " ")) != NULL;) {
@@ -258,7 +259,7 @@ pack_relocate_client(struct pack *p, json_t *client)
         buf_printf(&text, "%s%s", moved == NULL ? word : moved,
                    rest == NULL ? "" : " ");
     }
-    json_string_set(client, buf_text(&text));
+    json_string_set(command, buf_text(&text));
 }
 
 /* JSON is YAML. */
@@ -286,22 +287,22 @@ pack_relocate_image(struct pack *p, json_t *image)
     json_string_set(image, whole);
 }
 
-/* 'keys' are those of the system, or of a role. */
+/* A value beside its own "directory" does not start at the system's. */
 static void
-pack_relocate_files(struct pack *p, json_t *keys)
+pack_relocate_key(const struct key_value *v, void *context)
 {
-    const char *name;
-    json_t *value;
+    struct pack *p = context;
 
-    pack_relocate_value(p, json_object_get(keys, "binary"));
-    pack_relocate_value(p, json_object_get(keys, "other_binary"));
-    json_object_foreach (json_object_get(keys, "files"), name, value)
-        pack_relocate_value(p, value);
-    pack_relocate_image(p, json_object_get(keys, "image"));
-    json_object_foreach (json_object_get(keys, "services"), name, value)
-        pack_relocate_files(p, value);
-    json_object_foreach (json_object_get(keys, "roles"), name, value)
-        pack_relocate_files(p, value);
+    if (!json_is_string(v->value) ||
+        json_object_get(v->map, "directory") != NULL)
+        return;
+    if ((v->key->type & KEY_IMAGE) != 0)
+        pack_relocate_image(p, v->value);
+    else if ((v->key->type & KEY_PATH) != 0 &&
+             v->key->build != KEY_BUILD_CREDENTIAL)
+        pack_relocate_value(p, v->value);
+    else if (v->key->build == KEY_BUILD_PROGRAM && p->directory != NULL)
+        pack_relocate_program(p, v->value);
 }
 
 /* Adds the system, and returns the value of "system" in the scenario. */
@@ -315,10 +316,9 @@ pack_system(struct pack *p)
     json_object_del(params, "directory");
     if (p->directory != NULL)
         pack_tree(p, p->directory, "system");
-    pack_relocate_files(p, params);
+    keys_visit(params, AT_TOP, pack_relocate_key, p);
     if (p->directory == NULL || json_get_string(params, "client") == NULL)
         return json_incref(params);
-    pack_relocate_client(p, json_object_get(params, "client"));
     pack_yaml(p, "system/system.yaml", params);
     return json_string("./system");
 }
@@ -373,17 +373,12 @@ pack_learn_secret(struct pack *p, json_t *value)
         pack_learn_secret(p, inner);
 }
 
+/* A protocol may have secrets below options whose keys the table lacks. */
 static void
-pack_learn_secrets(struct pack *p, const json_t *keys)
+pack_learn_secrets(const struct key_value *v, void *context)
 {
-    const char *name;
-    json_t *value;
-
-    json_object_foreach (json_object_get(keys, "roles"), name, value)
-        pack_learn_secrets(p, value);
-    json_object_foreach (json_object_get(keys, "env"), name, value)
-        pack_learn_secret(p, value);
-    pack_learn_secret(p, json_object_get(keys, "protocol"));
+    if ((v->key->nested & (AT_SECRET | AT_PROTOCOL)) != 0)
+        pack_learn_secret(context, v->value);
 }
 
 static void
@@ -495,7 +490,7 @@ pack_state(struct pack *p, json_t *system)
 static void
 pack_all(struct pack *p, json_t *scenario, struct buf *markdown)
 {
-    pack_learn_secrets(p, p->issue.params);
+    keys_visit(p->issue.params, AT_TOP, pack_learn_secrets, p);
     if (p->err->kind != ERROR_NONE)
         return;
     pack_compare_hashes(p);

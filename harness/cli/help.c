@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Help has no text of its own: it quotes the lists, the schemas and the manual.
- */
+/* Help has no text of its own: it quotes the lists, the table of keys, the
+ * schema of scenarios and the manual. */
 #include "config.h"
 
 #include <ctype.h>
@@ -11,6 +11,7 @@
 #include "artifacts/bundle.h"
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/keys/keys.h"
 #include "base/paths.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/help.h"
@@ -166,27 +167,41 @@ help_put_listed(const json_t *kind, struct suggestion *topic, struct buf *out)
     }
 }
 
-/* 'file' is "system" or "scenario". */
 static void
-help_put_key(const char *file, const char *word, struct buf *out)
+help_put_system_key(const char *word, unsigned places, struct buf *out)
 {
-    CLEANUP_FREE char *relative = xasprintf("docs/schemas/%s.json", file);
-    CLEANUP_FREE char *name = xasprintf("%s.yaml", file);
-    json_auto_t *schema = help_load(relative);
-    const json_t *key =
-        json_get_path(schema, "properties", word, "description");
-
-    key = key
-              ?: json_get_path(schema, "definitions", file, "properties", word,
-                               "description");
-    if (!json_is_string(key))
-        return;
-    buf_printf(out, "\n%s, in a %s: %s\n", word, name, json_string_value(key));
-    help_put_page(name, false, out);
+    FOR_EACH_KEY (k, places) {
+        if (strcmp(k->name, word) != 0)
+            continue;
+        buf_printf(out, "\n%s, in a system.yaml: %s\nwhere: ", k->name,
+                   k->help);
+        key_describe_places(k->places, out);
+        buf_puts(out, "\nvalue: ");
+        key_describe_type(k, out);
+        if (k->fallback != NULL)
+            buf_printf(out, " (default: %s)", k->fallback);
+        buf_puts(out, "\n");
+    }
+    if (key_find(places, word) != NULL)
+        help_put_page("system.yaml", false, out);
 }
 
-char *
-help_explain(struct suggestion *topic)
+static void
+help_put_scenario_key(const char *word, struct buf *out)
+{
+    json_auto_t *schema = help_load("docs/schemas/scenario.json");
+    const char *text = json_get_string(
+        json_get_path(schema, "properties", word), "description");
+
+    if (text == NULL)
+        return;
+    buf_printf(out, "\n%s, in a scenario.yaml: %s\n", word, text);
+    help_put_page("scenario.yaml", false, out);
+}
+
+/* 'places' are those of a system.yaml whose keys count. */
+static char *
+help_describe(struct suggestion *topic, unsigned places)
 {
     CLEANUP(buf_release) struct buf out = {.max = HELP_BYTES_MAX};
     CLEANUP_FREE char *page = help_find_page(basename(topic->word));
@@ -202,20 +217,28 @@ help_explain(struct suggestion *topic)
         buf_puts(&out, "\n");
         help_put_page(basename(topic->word), true, &out);
     }
-    help_put_key("system", topic->word, &out);
-    help_put_key("scenario", topic->word, &out);
+    help_put_system_key(topic->word, places, &out);
+    help_put_scenario_key(topic->word, &out);
     /* A path such as "system.nodes" stands for its last key. */
     if (out.len == 0 && dot != NULL && dot[1] != '\0' &&
         strchr(topic->word, '/') == NULL)
-        return help_explain(&(struct suggestion){.word = dot + 1});
+        return help_describe(&(struct suggestion){.word = dot + 1}, places);
     /* Each meaning begins with an empty line. */
     return out.len == 0 ? NULL : xstrdup(buf_text(&out) + 1);
 }
 
+char *
+help_explain(struct suggestion *topic)
+{
+    return help_describe(topic, ~0u);
+}
+
+/* Nested keys such as "add" would match too many guesses. */
 void
 help_suggest(struct suggestion *s, const char *word)
 {
-    CLEANUP_FREE char *help = help_explain(&(struct suggestion){.word = word});
+    CLEANUP_FREE char *help =
+        help_describe(&(struct suggestion){.word = word}, AT_TOP);
 
     if (help != NULL)
         snprintf(s->text, sizeof(s->text), "; see 'ordeal help %.80s'", word);

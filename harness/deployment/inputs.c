@@ -12,12 +12,12 @@
 #include "base/collections.h"
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/keys/keys.h"
 #include "base/output.h"
 #include "base/parse.h"
 #include "harness/deployment/hash-cache.h"
 #include "harness/deployment/inputs.h"
 #include "systems/knobs.h"
-#include "systems/program/program.h"
 
 #define INPUTS_DEFINITION "the definition"
 #define INPUTS_KNOBS "the knobs"
@@ -212,25 +212,6 @@ inputs_add_path(struct inputs *in, enum input_kind kind, json_t *value)
         inputs_add_below(in, root, "*");
 }
 
-static void
-inputs_add_paths(struct inputs *in, json_t *keys)
-{
-    const char *name;
-    json_t *value;
-    size_t i;
-
-    inputs_add_path(in, INPUT_COPIED, json_object_get(keys, "binary"));
-    inputs_add_path(in, INPUT_COPIED,
-                    json_object_get(keys, SYSTEM_OTHER_PROGRAM));
-    inputs_make_portable(json_object_get(keys, "image"));
-    json_object_foreach (json_object_get(keys, "files"), name, value)
-        inputs_add_path(in, INPUT_COPIED, value);
-    json_array_foreach (json_object_get(keys, "uses"), i, value)
-        inputs_add_path(in, INPUT_USED, value);
-    json_object_foreach (json_object_get(keys, ROLES_KEY), name, value)
-        inputs_add_paths(in, value);
-}
-
 /* ---- commands ---- */
 
 /* Without a hint, a test command writes its data files, and others read them.
@@ -376,22 +357,26 @@ inputs_add_command(struct inputs *in, const char *dir, const char *command,
     }
 }
 
+/* Adds the files that a value names, and makes its paths portable. */
 static void
-inputs_add_commands(struct inputs *in, const json_t *params)
+inputs_add_value(const struct key_value *v, void *context)
 {
-    const char *name;
-    json_t *one;
+    struct inputs *in = context;
+    enum key_build build = v->key->build;
+    const char *dir = json_get_is(v->map, "directory", in->directory)
+                          ? "."
+                          : json_get_string_or(v->map, "directory", ".");
 
-    inputs_add_command(in, ".", json_get_text(params, "client"), false);
-    json_object_foreach (json_object_get(params, "workloads"), name, one) {
-        const char *dir = json_get_is(one, "directory", in->directory)
-                              ? "."
-                              : json_get_string_or(one, "directory", ".");
-
-        inputs_add_command(in, dir, json_get_text(one, "generator"), false);
-        inputs_add_command(in, dir, json_get_text(one, "checker"), false);
-        inputs_add_command(in, dir, json_get_text(one, "command"), true);
-    }
+    if (build == KEY_BUILD_COPIED || build == KEY_BUILD_USED)
+        inputs_add_path(in, build == KEY_BUILD_USED ? INPUT_USED : INPUT_COPIED,
+                        v->value);
+    if (build == KEY_BUILD_PROGRAM || build == KEY_BUILD_TEST)
+        inputs_add_command(in, dir, json_string_value(v->value) ?: "",
+                           build == KEY_BUILD_TEST);
+    /* Stored builds have the whole path of the images in these places. */
+    if ((v->key->type & KEY_IMAGE) != 0 &&
+        (v->place & (AT_SERVICE | AT_TEST_COMMAND)) == 0)
+        inputs_make_portable(v->value);
 }
 
 /* ---- the lists ---- */
@@ -514,9 +499,12 @@ inputs_strip_definition(json_t *params)
     const char *key;
     json_t *inner;
 
-    json_object_del(params, KNOBS_KEY);
-    if (json_get_string(params, "directory") != NULL) /* a role is a map */
-        json_object_del(params, "directory");
+    FOR_EACH_KEY (k, ~0u) {
+        /* A role of that name is a map, and stays. */
+        if (k->build == KEY_BUILD_NOTHING &&
+            (k->shape != KEY_ONE || json_get_string(params, k->name) != NULL))
+            json_object_del(params, k->name);
+    }
     json_object_foreach (params, key, inner)
         inputs_strip_definition(inner);
 }
@@ -533,8 +521,7 @@ inputs_hash(const json_t *params, struct arena *a)
     const json_t *knobs = json_object_get(params, KNOBS_KEY);
     struct input_hashes hashes;
 
-    inputs_add_paths(&in, definition);
-    inputs_add_commands(&in, params);
+    keys_visit(definition, AT_TOP, inputs_add_value, &in);
     inputs_hash_files(&in);
     inputs_strip_definition(definition);
     inputs_add(&in, (struct input){.kind = INPUT_USED,

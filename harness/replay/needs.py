@@ -33,8 +33,6 @@ CONTAINERS = "/root/.cache/ordeal/containers"
 OUTPUTS = (".*", "__pycache__", "runs", "issue-*", "at-[0-9]*s")
 NODE_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin"
 OF_NODES = re.compile(r"/(data|dev|proc|run|sys|var|etc)(/|$)")
-NO_COMMANDS = ("description", "name", "fatal", "ignore", "knobs", "data", "files", "image", "uses",
-               "entrypoint", "command", "volumes", "packages", "capabilities", "directory", "env")
 COMMAND_WORD = re.compile(r"(?:^#!|^|[;|&(`]|\b(?:exec|then|else|do|if|until|while|env)\s)"
                           r"\s*(?:\w+=\S*\s+)*(?=([\w.+/-]+)(?:\s|$))", re.M)
 PATH_WORD = re.compile(r"(?<![\w.+/}-])([\w.+-]*/[\w.+/-]+|[\w+-]+\.\w+)")
@@ -64,22 +62,14 @@ def owners(paths: set[str]) -> dict[str, str]:
     return found
 
 
-def values(tree: object, key: str) -> Iterator:
-    """Yields the value of each such key, at any depth."""
-    if isinstance(tree, dict):
-        yield from ([tree[key]] if key in tree else [])
-        for inner in tree.values():
-            yield from values(inner, key)
-
-
 def _commands(tree: object) -> Iterator[str]:
     if isinstance(tree, str):
         yield tree
     elif isinstance(tree, list):
         yield " ".join(part for part in tree if isinstance(part, str))
     elif isinstance(tree, dict):
-        for key, inner in tree.items():
-            yield from _commands(inner) if key not in NO_COMMANDS else ()
+        for inner in tree.values():
+            yield from _commands(inner)
 
 
 def secret_references(tree: object) -> Iterator[Json]:
@@ -285,7 +275,7 @@ class Needs:
             self.uses_working_directory |= directory is None and not os.path.isabs(image["path"])
 
     def add_system(self, request: Json) -> None:
-        params = request["params"]
+        params, listed = request["params"], request["needs"]
         directory = params.get("directory")
         base = directory or os.getcwd()
         self.packages |= set(request["packages"])
@@ -301,10 +291,7 @@ class Needs:
                 for entry in os.scandir(path):  # Ordeal's layer has them
                     with open(entry.path if entry.is_file() else os.devnull, "rb") as stream:
                         self._read_script(entry.path, stream.read())
-        paths = [*values(params, "binary"), *values(params, "other_binary")]
-        paths += [path for files in values(params, "files") if isinstance(files, dict)
-                  for path in files.values()]
-        for path in paths:
+        for path in listed["copied"]:
             whole = os.path.join(base, path) if isinstance(path, str) else shipped
             if not (os.path.realpath(whole) + "/").startswith(shipped + "/"):
                 self.add(whole)
@@ -312,11 +299,14 @@ class Needs:
                 self.uses_working_directory |= (
                     directory is None and not os.path.isabs(path)
                     and f"/./{path.removeprefix('./')}" not in request["scenario"])
-        for word in params.get("uses", []):
+        for word in listed["used"]:
             self._add_use(word, base)
-        for command in _commands(params) if not request["images"] else _commands(
-                {key: params.get(key) for key in ("client", "workloads")}):
-            self._add_programs(command, base)
+        self.candidates |= {os.path.join(base, path) for path in listed["credentials"]
+                            if isinstance(path, str) and not OF_NODES.match(path)}
+        on_nodes = [] if request["images"] else listed["node_commands"]
+        for value in listed["host_commands"] + on_nodes:
+            for command in _commands(value):
+                self._add_programs(command, base)
         self._add_programs(request["checker"] or "", os.getcwd())
         if "protocol" in params:
             protocol = params["protocol"]

@@ -14,6 +14,7 @@
 
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/keys/keys.h"
 #include "base/params.h"
 #include "base/signals.h"
 #include "harness/run/guest.h"
@@ -22,38 +23,77 @@
 #include "systems/oci/oci.h"
 #include "systems/program/environment.h"
 
-/* Unpacks each image below 'keys' on the host, where that is fast. */
+/* Unpacks each image on the host, where that is fast. */
 static int
-run_guest_images(json_t *keys, const char *directory, json_t *images,
-                 struct error *err)
+run_guest_images(const json_t *references, const char *directory,
+                 json_t *images, struct error *err)
 {
-    const struct oci_request request = {.reference =
-                                            json_get_string(keys, "image"),
-                                        .directory = directory,
-                                        .given_up = signals_came};
-    CLEANUP(oci_release) struct oci_image image = {0};
-    const char *name;
-    json_t *inner;
+    for (size_t i = 0; i < json_array_size(references); i++) {
+        const struct oci_request request = {
+            .reference = json_string_value(json_array_get(references, i)),
+            .directory = directory,
+            .given_up = signals_came};
+        CLEANUP(oci_release) struct oci_image image = {0};
 
-    json_object_foreach (json_object_get(keys, "roles"), name, inner)
-        if (run_guest_images(inner, directory, images, err) < 0)
+        if (request.reference == NULL)
+            continue;
+        if (oci_open(&request, &image, err) < 0)
             return -1;
-    json_object_foreach (json_object_get(keys, "services"), name, inner)
-        if (run_guest_images(inner, directory, images, err) < 0)
-            return -1;
-    if (request.reference == NULL)
-        return 0;
-    if (oci_open(&request, &image, err) < 0)
-        return -1;
-    return json_array_append_new(
-        images, json_pack("{s:s, s:s%, s:O}", "reference", request.reference,
-                          "path", request.reference,
-                          oci_path_length(request.reference, directory),
-                          "facts", image.facts));
+        json_array_append_new(
+            images, json_pack("{s:s, s:s%, s:O}", "reference",
+                              request.reference, "path", request.reference,
+                              oci_path_length(request.reference, directory),
+                              "facts", image.facts));
+    }
+    return 0;
+}
+
+/* Sorts a value into the lists from which needs.py equips the guest. */
+static void
+run_guest_add_need(const struct key_value *v, void *needs)
+{
+    const struct key *k = v->key;
+    const char *list = NULL;
+
+    if ((k->type & KEY_IMAGE) != 0 && v->place != AT_TEST_COMMAND)
+        list = "images";
+    else if (k->build == KEY_BUILD_COPIED)
+        list = "copied";
+    else if (k->build == KEY_BUILD_USED)
+        list = "used";
+    else if (k->build == KEY_BUILD_CREDENTIAL && v->place != AT_SECRET)
+        list = "credentials"; /* a secret reaches the guest as a variable */
+    else if (k->build == KEY_BUILD_PROGRAM ||
+             (k->build == KEY_BUILD_TEST &&
+              json_object_get(v->map, "image") == NULL))
+        list = "host_commands";
+    else if ((k->type & KEY_COMMAND) != 0 && k->build == KEY_BUILD_VALUE &&
+             (k->flags & KEY_OF_IMAGE) == 0)
+        list = "node_commands";
+    if (list != NULL)
+        json_array_append(json_object_get(needs, list), v->value);
+}
+
+/* Any parameter of a built-in system may name a program or a file. */
+static json_t *
+run_guest_needs(json_t *params)
+{
+    json_t *needs =
+        json_pack("{s:[], s:[], s:[], s:[], s:[], s:[]}", "images", "copied",
+                  "used", "credentials", "host_commands", "node_commands");
+    const char *name;
+    json_t *value;
+
+    keys_visit(params, AT_TOP, run_guest_add_need, needs);
+    json_object_foreach (params, name, value) {
+        if (key_find(AT_TOP, name) == NULL)
+            json_array_append(json_object_get(needs, "node_commands"), value);
+    }
+    return needs;
 }
 
 static json_t *
-run_guest_request(const struct run *r, json_t *images)
+run_guest_request(const struct run *r, json_t *needs, json_t *images)
 {
     const struct scenario *s = r->scenario;
     json_auto_t *trial = trial_describe(r->trial), *packages = json_array();
@@ -68,17 +108,17 @@ run_guest_request(const struct run *r, json_t *images)
         json_array_append_new(packages, json_string(*p));
     return json_pack(
         "{s:s, s:s, s:b, s:b, s:b, s:o, s:O, s:s, s:O?, s:s?, s:s?, s:O, s:O, "
-        "s:O, s:{s:I, s:i, s:i, s:i, s:b}}",
+        "s:O, s:O, s:{s:I, s:i, s:i, s:i, s:b}}",
         "bundle", bundle_dir(r->trial->records.bundle), "output",
         r->options->output, "quiet", r->spec.quiet, "record_disks",
         r->spec.record_disks, "stop", r->spec.stop, "seed",
         json_sprintf("%" PRIu64, r->spec.seed), "options",
         json_object_get(trial, "options"), "scenario", text, "plan", r->plan,
         "checker", s->checker, "description", s->system_path, "params",
-        s->system_params, "packages", packages, "images", images, "nodes",
-        "count", (json_int_t)s->node_count, "memory_mib", size.memory_mib,
-        "data_disk_mib", size.data_disk_mib, "vcpus", size.vcpus,
-        "rate_is_limited", s->rate > 0);
+        s->system_params, "packages", packages, "needs", needs, "images",
+        images, "nodes", "count", (json_int_t)s->node_count, "memory_mib",
+        size.memory_mib, "data_disk_mib", size.data_disk_mib, "vcpus",
+        size.vcpus, "rate_is_limited", s->rate > 0);
 }
 
 static void
@@ -128,10 +168,12 @@ run_in_guest(struct run *r, struct error *err)
 {
     json_t *params = r->scenario->system_params;
     json_auto_t *images = json_array(), *answer = NULL;
+    json_auto_t *needs = run_guest_needs(params);
 
-    if (run_guest_images(params, json_get_string(params, "directory"), images,
+    if (run_guest_images(json_object_get(needs, "images"),
+                         json_get_string(params, "directory"), images,
                          err) == 0)
-        answer = guest_call("run", run_guest_request(r, images), err);
+        answer = guest_call("run", run_guest_request(r, needs, images), err);
     if (answer == NULL) {
         bundle_discard(r->trial->records.bundle);
         return -1;

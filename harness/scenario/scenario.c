@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/keys/keys.h"
 #include "base/limits.h"
 #include "base/output.h"
 #include "base/paths.h"
@@ -549,20 +550,17 @@ scenario_change_protocol(json_t *params, json_t *own)
 static void
 scenario_change_system(json_t *params, json_t *own)
 {
-    static const char *const keys[] = {"binary", "other_binary"};
     CLEANUP_FREE char *here = get_current_dir_name();
 
-    for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
-        const char *path = json_get_string(own, keys[i]);
+    FOR_EACH_KEY (k, AT_TOP) {
+        const char *path = json_get_string(own, k->name);
 
-        if (path != NULL && path[0] != '/')
-            json_object_set_new(own, keys[i],
+        if (path != NULL &&
+            (key_is_one_path(k) ? path[0] != '/'
+                                : (k->type & KEY_IMAGE) != 0 && path[0] == '.'))
+            json_object_set_new(own, k->name,
                                 json_sprintf("%s/%s", here, path));
     }
-    if (json_get_text(own, "image")[0] == '.')
-        json_object_set_new(
-            own, "image",
-            json_sprintf("%s/%s", here, json_get_text(own, "image")));
     if (json_object_get(own, "binary") != NULL)
         json_object_del(params, "packages");
     scenario_add_workloads(params, own, here);

@@ -9,6 +9,7 @@
 
 #include "base/arena.h"
 #include "base/file.h"
+#include "base/keys/keys.h"
 #include "base/log.h"
 #include "harness/scenario/scenario.h"
 #include "harness/scenario/system-path.h"
@@ -27,18 +28,19 @@ struct system_path {
     const char *inside;   /* of a pinned or portable path, or NULL */
 };
 
-static const char *const path_keys[] = {"name", "binary", "other_binary"};
-
 /* Returns false if that key of the system has no path. */
 static bool
-path_parse(json_t *system, size_t key, struct arena *a, struct system_path *p)
+path_parse(json_t *system, const struct key *k, struct arena *a,
+           struct system_path *p)
 {
     const char *pin;
 
-    *p = (struct system_path){.is_name = key == 0};
+    *p = (struct system_path){.is_name = strcmp(k->name, "name") == 0};
+    if (!p->is_name && !key_is_one_path(k))
+        return false;
     p->value = p->is_name && json_is_string(system)
                    ? system
-                   : json_object_get(system, path_keys[key]);
+                   : json_object_get(system, k->name);
     if (!json_is_string(p->value))
         return false;
     p->text = arena_strdup(a, json_string_value(p->value));
@@ -192,8 +194,8 @@ system_paths_resolve(json_t *system, const char *file, struct error *err)
     CLEANUP(arena_release) struct arena a = {0};
     struct system_path p;
 
-    for (size_t i = 0; i < ARRAY_LEN(path_keys); i++) {
-        if (!path_parse(system, i, &a, &p))
+    FOR_EACH_KEY (k, AT_TOP) {
+        if (!path_parse(system, k, &a, &p))
             continue;
         if (p.checkout != NULL)
             path_resolve_pinned(&p, file, &a);
@@ -240,8 +242,10 @@ system_paths_pin(json_t *system)
     CLEANUP_FREE char *cwd = get_current_dir_name();
     struct system_path p;
 
-    for (size_t i = 0; cwd != NULL && i < ARRAY_LEN(path_keys); i++) {
-        if (!path_parse(system, i, &a, &p) || p.text[0] == '/' ||
+    if (cwd == NULL)
+        return;
+    FOR_EACH_KEY (k, AT_TOP) {
+        if (!path_parse(system, k, &a, &p) || p.text[0] == '/' ||
             !path_exists(p.text))
             continue;
         if (!path_split_from_within(&p, &a)) {
@@ -343,8 +347,8 @@ system_paths_make_portable(json_t *system, const char *file, bool in_output)
     const char *noted = NULL;
     struct system_path p;
 
-    for (size_t i = 0; i < ARRAY_LEN(path_keys); i++) {
-        if (!path_parse(system, i, &a, &p) ||
+    FOR_EACH_KEY (k, AT_TOP) {
+        if (!path_parse(system, k, &a, &p) ||
             (p.checkout == NULL && !path_find_checkout(&p, &a)))
             continue;
         if (!path_is_found_from(&p, file, &a) &&

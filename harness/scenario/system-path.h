@@ -9,7 +9,7 @@
  *   /checkout/./raft   pinned: in bundles, which also record where it was
  *
  * Other paths are relative to the working directory, and are not searched.
- * 'system' is the value of that key, or NULL. Its "binary" and "other_binary"
+ * 'system' is the value of that key, or NULL. Its paths, such as "binary",
  * are treated as its name is.
  *
  * Threads: any.

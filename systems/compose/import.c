@@ -7,6 +7,7 @@
 #include "base/arena.h"
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/keys/keys.h"
 #include "base/limits.h"
 #include "base/program/python.h"
 #include "base/signals.h"
@@ -109,12 +110,13 @@ import_request(const struct compose_options *o)
 
     for (const struct system_entry *e = system_registry; e->system; e++)
         json_array_append_new(built_in, json_string(e->system->name));
-    return json_pack("{s:o, s:o, s:o, s:o, s:s, s:o, s:b, s:O?, s:o}", "files",
-                     import_words(o->files), "found", import_optional(found),
-                     "env_file", import_optional(o->env_file), "profiles",
-                     import_words(o->profiles), "output", o->output, "connect",
-                     import_optional(o->connect), "pull", o->pull, "protocols",
-                     protocol_table(), "built_in", built_in);
+    return json_pack(
+        "{s:o, s:o, s:o, s:o, s:s, s:o, s:b, s:O?, s:o, s:o}", "files",
+        import_words(o->files), "found", import_optional(found), "env_file",
+        import_optional(o->env_file), "profiles", import_words(o->profiles),
+        "output", o->output, "connect", import_optional(o->connect), "pull",
+        o->pull, "protocols", protocol_table(), "built_in", built_in,
+        "path_keys", keys_list_paths(AT_TOP));
 }
 
 static bool

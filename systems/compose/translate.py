@@ -129,20 +129,26 @@ def add_life_cycle(service: Service, values: Values) -> None:
         service.note(WARNING, "healthcheck: it has none, so others wait for its port")
 
 
+def rebased(value: Any, steps: list[str], base: str) -> Any:
+    """Puts 'base' before the paths that these keys lead to; "*" stands for each item."""
+    if not steps:
+        return os.path.join(base, value) if value and isinstance(value, str) else value
+    if isinstance(value, list) and steps[0] == "*":
+        return [rebased(item, steps[1:], base) for item in value]
+    if isinstance(value, dict):
+        return {key: rebased(item, steps[1:], base) if steps[0] in (key, "*") else item
+                for key, item in value.items()}
+    return value
+
+
 def own_keys(project: Project, keys: Any) -> Json:
     """The paths of x-ordeal start at the project, and those of system.yaml beside that file."""
     own: Json = typed(mapping(keys))
     if project.output == project.directory:
         return own
     here = project.relative(project.directory)
-    tls = mapping(mapping(own.get("protocol")).get("tls"))
-    paths = [(own, "binary"), (own, "other_binary"), (tls, "ca"), (tls, "cert"), (tls, "key")]
-    paths += [(own["files"], key) for key in mapping(own.get("files"))]
-    paths += [(mapping(value), "file") for key in ("env", "protocol")
-              for value in mapping(own.get(key)).values()]
-    for parent, key in paths:
-        if text(parent.get(key)):
-            parent[key] = os.path.join(here, parent[key])
+    for steps in project.given["path_keys"]:
+        own = rebased(own, steps, here)
     if text(own.get("client")):
         own["client"] = f"cd {shlex.quote(here)} && {own['client']}"
     for workload in map(mapping, mapping(own.get("workloads")).values()):

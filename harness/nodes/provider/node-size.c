@@ -2,23 +2,22 @@
 /* How large a node is: the parameters that every provider takes. */
 #include "config.h"
 
-#include "base/params.h"
+#include "base/keys/keys.h"
 #include "harness/nodes/provider/provider.h"
 
 int
 provider_node_size(const json_t *params, struct node_size *ret,
                    struct error *err)
 {
-    struct node_size size = {
-        .memory_mib = 192, .vcpus = 1, .data_disk_mib = 256};
+    static const char *const keys[] = {NODE_SIZE_KEYS};
 
-    if (params_whole(params, "memory_mib", 64, 65536, &size.memory_mib, err) <
-            0 ||
-        params_whole(params, "vcpus", 1, 64, &size.vcpus, err) < 0 ||
-        params_whole(params, "data_disk_mib", 16, 65536, &size.data_disk_mib,
-                     err) < 0)
-        return -1;
-    *ret = size;
+    for (size_t i = 0; i < ARRAY_LEN(keys); i++)
+        if (keys_check_one(params, AT_TOP, keys[i], err) < 0)
+            return -1;
+    *ret = (struct node_size){
+        .memory_mib = (unsigned)keys_whole(params, AT_TOP, "memory_mib"),
+        .vcpus = (unsigned)keys_whole(params, AT_TOP, "vcpus"),
+        .data_disk_mib = (unsigned)keys_whole(params, AT_TOP, "data_disk_mib")};
     return 0;
 }
 
