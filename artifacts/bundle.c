@@ -476,9 +476,8 @@ bundle_has_driver(const json_t *status)
 {
     int pid = (int)json_get_int(status, "pid");
     uint64_t then = (uint64_t)json_get_int(status, "start_ticks");
-    uint64_t now = 0;
 
-    return pid > 0 && process_start_ticks(pid, &now) && now == then;
+    return process_is_alive(pid, then);
 }
 
 json_t *

@@ -17,19 +17,10 @@
 #include <sys/syscall.h>
 
 #include "base/error.h"
+#include "base/proc-stat.h"
 
 /* A branch that still forks after so many passes fails its proof. */
 #define TREE_BRANCH_PASSES 3
-
-/* Fields of /proc/PID/stat, numbered as in proc(5). */
-enum {
-    STAT_STATE = 3,
-    STAT_PARENT = 4,
-    STAT_GROUP = 5,
-    STAT_THREADS = 20,
-    STAT_START = 22,
-    STAT_EXIT_CODE = 52,
-};
 
 static bool
 tree_read_file(const char *path, char *ret, size_t size)
@@ -42,40 +33,27 @@ tree_read_file(const char *path, char *ret, size_t size)
     return n > 0;
 }
 
-static bool
-tree_read_stat(const char *path, struct tree_process *ret)
-{
-    char text[2048], *name, *rest;
-    uint64_t fields[STAT_EXIT_CODE + 1] = {0};
-
-    /* The name may contain any character, also parentheses. */
-    if (!tree_read_file(path, text, sizeof(text)) ||
-        (name = strchr(text, '(')) == NULL ||
-        (rest = strrchr(name, ')')) == NULL || strlen(rest) < 3)
-        return false;
-    *ret = (struct tree_process){.pid = (pid_t)strtol(text, NULL, 10),
-                                 .state = rest[2]};
-    for (size_t i = 0; ++name < rest && i < sizeof(ret->name) - 1; i++)
-        ret->name[i] =
-            *name < ' ' || *name > '~' || strchr("(),", *name) ? '?' : *name;
-    rest += 3;
-    for (int i = STAT_STATE + 1; i <= STAT_EXIT_CODE; i++)
-        fields[i] = strtoull(rest, &rest, 10);
-    ret->parent = (pid_t)fields[STAT_PARENT];
-    ret->group = (pid_t)fields[STAT_GROUP];
-    ret->start_ticks = fields[STAT_START];
-    ret->ended = strchr("ZX", ret->state) != NULL && fields[STAT_THREADS] <= 1;
-    ret->wait_status = ret->ended ? (int)fields[STAT_EXIT_CODE] : 0;
-    return true;
-}
-
 bool
 tree_process_read(pid_t pid, struct tree_process *ret)
 {
-    char path[32];
+    struct proc_stat s;
 
-    snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
-    return tree_read_stat(path, ret);
+    if (!proc_stat_read(pid, &s))
+        return false;
+    *ret = (struct tree_process){.pid = s.pid,
+                                 .parent = s.parent,
+                                 .group = s.group,
+                                 .state = s.state,
+                                 .start_ticks = s.start_ticks,
+                                 .ended = proc_stat_has_ended(&s) &&
+                                          s.thread_count <= 1};
+    ret->wait_status = ret->ended ? s.wait_status : 0;
+    for (size_t i = 0; s.name[i] != '\0' && i < sizeof(ret->name) - 1; i++) {
+        char c = s.name[i];
+
+        ret->name[i] = c < ' ' || c > '~' || strchr("(),", c) ? '?' : c;
+    }
+    return true;
 }
 
 bool
@@ -128,18 +106,17 @@ tree_process_is_stopped(const struct tree_process *p)
 {
     bool runs = false, stops = false;
     struct dirent *entry;
-    char path[320];
+    char path[32];
     DIR *threads;
 
     snprintf(path, sizeof(path), "/proc/%d/task", (int)p->pid);
     if (strchr("RS", p->state) != NULL || (threads = opendir(path)) == NULL)
         return false;
     while ((entry = readdir(threads)) != NULL) {
-        struct tree_process thread;
+        struct proc_stat thread;
 
-        snprintf(path, sizeof(path), "/proc/%d/task/%s/stat", (int)p->pid,
-                 entry->d_name);
-        if (entry->d_name[0] == '.' || !tree_read_stat(path, &thread))
+        if (entry->d_name[0] == '.' ||
+            !proc_stat_read_at(dirfd(threads), entry->d_name, &thread))
             continue;
         runs = runs || strchr("RS", thread.state) != NULL;
         stops = stops || strchr("Tt", thread.state) != NULL;

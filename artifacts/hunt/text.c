@@ -48,14 +48,11 @@ hunt_duration(struct buf *out, int64_t ms)
 const char *
 hunt_report_status(const json_t *hunt)
 {
-    uint64_t ticks = 0;
-
     if (json_get_is(hunt, "state", "finished"))
         return json_get_string_or(hunt, "status", "unknown");
     return json_get_is(hunt, "state", "running") &&
-                   process_start_ticks((int)json_get_int(hunt, "pid"),
-                                       &ticks) &&
-                   ticks == (uint64_t)json_get_int(hunt, "start_ticks")
+                   process_is_alive((pid_t)json_get_int(hunt, "pid"),
+                                    (uint64_t)json_get_int(hunt, "start_ticks"))
                ? "running"
                : "interrupted";
 }

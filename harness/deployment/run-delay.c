@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <sched.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,6 +10,7 @@
 
 #include "base/cleanup.h"
 #include "base/clock.h"
+#include "base/proc-stat.h"
 #include "harness/deployment/run-delay.h"
 
 /* Nine JVMs with their clients have fewer. */
@@ -53,15 +55,11 @@ delay_step(const struct map *before, struct map *now, int tid, long long ns)
 static bool
 delay_is_runnable(int pid, int tid)
 {
-    FILE *f = delay_open(pid, tid, "stat");
-    char line[128] = "", *end;
+    struct proc_stat s;
+    char path[64];
 
-    if (f == NULL)
-        return false;
-    (void)!fgets(line, sizeof(line), f);
-    fclose(f);
-    end = strrchr(line, ')');
-    return end != NULL && strncmp(end, ") R", 3) == 0;
+    snprintf(path, sizeof(path), "/proc/%d/task/%d", pid, tid);
+    return proc_stat_read_at(AT_FDCWD, path, &s) && s.state == 'R';
 }
 
 static void

@@ -55,8 +55,7 @@ recover_dead_status(const char *path)
     const char *runtime = json_get_text(status, "runtime_dir");
     int pid = (int)json_get_int(status, "pid");
     uint64_t then = (uint64_t)json_get_int(status, "start_ticks");
-    uint64_t now = 0;
-    bool alive = pid > 0 && process_start_ticks(pid, &now) && now == then;
+    bool alive = process_is_alive(pid, then);
 
     if (state != NULL && !path_exists(manifest) && !alive &&
         (runtime[0] == '\0' || !runtime_dir_is_foreign(runtime)))

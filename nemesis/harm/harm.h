@@ -107,9 +107,6 @@ int harm_note_write(const char *name, const struct harm_note *note,
 int64_t harm_lease_read(const char *name);
 int harm_lease_write(const char *name, int64_t end_s, struct error *err);
 
-/* Field 22 of /proc/PID/stat; 0: no such process. */
-uint64_t harm_start_ticks(int32_t pid);
-
 /* ---- single acts; each prints its answer ---- */
 
 int64_t harm_clock_ns(int clock_id);

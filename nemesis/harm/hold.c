@@ -24,6 +24,7 @@
 #include <time.h>
 
 #include "base/file.h"
+#include "base/proc-stat.h"
 #include "nemesis/harm/harm.h"
 
 #define NS_PER_S INT64_C(1000000000)
@@ -52,9 +53,7 @@ hold_print(const char *name, const struct harm_note *note)
         "{\"name\":\"%s\",\"state\":\"%s\",\"kind\":\"%s\",\"pid\":%" PRId32
         ",\"running\":%s,\"steps\":%" PRId64 ",\"lease_left_s\":%" PRId64 "}\n",
         name, harm_state_name(note->state), note->kind, note->pid,
-        note->pid != 0 && harm_start_ticks(note->pid) == note->start_ticks
-            ? "true"
-            : "false",
+        process_is_alive(note->pid, note->start_ticks) ? "true" : "false",
         note->steps,
         note->state == HARM_ACTING ? harm_lease_read(name) - hold_boot_s() : 0);
 }
@@ -152,7 +151,7 @@ hold_run(const char *name, const struct harm_kind *kind, struct harm *h,
     hold_detach();
     hold_protect();
     note->pid = getpid();
-    note->start_ticks = harm_start_ticks(note->pid);
+    process_start_ticks(note->pid, &note->start_ticks);
     acted = harm_note_write(name, note, &err) == 0 && kind->act(h, &err) == 0;
     if (acted) {
         note->state = HARM_ACTING;
@@ -174,8 +173,7 @@ hold_run(const char *name, const struct harm_kind *kind, struct harm *h,
 static bool
 hold_lives(const struct harm_note *note)
 {
-    return note->pid != 0 && note->start_ticks != 0 &&
-           harm_start_ticks(note->pid) == note->start_ticks;
+    return process_is_alive(note->pid, note->start_ticks);
 }
 
 static void

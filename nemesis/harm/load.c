@@ -25,6 +25,7 @@
 #include <time.h>
 
 #include "base/file.h"
+#include "base/proc-stat.h"
 #include "nemesis/harm/harm.h"
 
 #define NS_PER_MS INT64_C(1000000)
@@ -179,29 +180,16 @@ struct load_sum {
 
 /* Adds the process if it is a burner: user and system time, resident pages. */
 static void
-load_add(const char *pid, struct load_sum *sum)
+load_add(pid_t pid, struct load_sum *sum)
 {
-    struct error ignored = {0};
-    CLEANUP_FREE char *text = NULL;
-    char path[300], state;
-    int64_t user, system, rss;
-    int32_t session;
-    char *p;
+    struct proc_stat s;
 
-    snprintf(path, sizeof(path), "/proc/%s/stat", pid);
-    text = file_read(path, LOAD_TEXT_MAX, NULL, &ignored);
-    if (text == NULL || strstr(text, "(" LOAD_NAME ")") == NULL)
-        return;
-    p = strrchr(text, ')');
-    if (sscanf(p,
-               ") %c %*d %*d %" SCNd32 " %*d %*d %*u %*u %*u %*u %*u %" SCNd64
-               " %" SCNd64 " %*d %*d %*d %*d %*d %*d %*u %*u %" SCNd64,
-               &state, &session, &user, &system, &rss) != 5 ||
-        state == 'Z' || session != sum->session)
+    if (!proc_stat_read(pid, &s) || strcmp(s.name, LOAD_NAME) != 0 ||
+        proc_stat_has_ended(&s) || s.session != sum->session)
         return;
     sum->count++;
-    sum->ticks += user + system;
-    sum->rss_pages += rss;
+    sum->ticks += (int64_t)s.cpu_ticks;
+    sum->rss_pages += (int64_t)s.rss_pages;
 }
 
 int
@@ -222,7 +210,7 @@ harm_load_look(const char *name, struct error *err)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "/proc");
     while ((e = readdir(dir)) != NULL)
         if (e->d_name[0] >= '1' && e->d_name[0] <= '9')
-            load_add(e->d_name, &sum);
+            load_add((pid_t)strtol(e->d_name, NULL, 10), &sum);
     closedir(dir);
     printf("{\"burners\":%u,\"cpu_ms\":%" PRId64 ",\"rss_kib\":%" PRId64
            ",\"available_kib\":%" PRId64 ",\"total_kib\":%" PRId64

@@ -114,24 +114,3 @@ harm_lease_write(const char *name, int64_t end_s, struct error *err)
     harm_file(name, "lease", path);
     return file_write_atomic(path, text, (size_t)len, 0600, err);
 }
-
-uint64_t
-harm_start_ticks(int32_t pid)
-{
-    struct error ignored = {0};
-    CLEANUP_FREE char *text = NULL;
-    char path[64], *p;
-
-    snprintf(path, sizeof(path), "/proc/%" PRId32 "/stat", pid);
-    text = file_read(path, NOTE_BYTES_MAX, NULL, &ignored);
-    p = text == NULL ? NULL : strrchr(text, ')');
-    /* The state is field 3. */
-    if (p == NULL || p[1] != ' ' || p[2] == 'Z' || p[2] == 'X')
-        return 0;
-    p++;
-    for (int field = 3; field < 22; field++) {
-        p += strspn(p, " ");
-        p += strcspn(p, " ");
-    }
-    return strtoull(p, NULL, 10);
-}

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "base/json-get.h"
+#include "base/proc-stat.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/guest.h"
 
@@ -77,26 +78,15 @@ guest_script(struct remote *r, const struct guest_script *script,
 
 /* ---- processes ---- */
 
-/* State and field 22 of a stat line; the name in it may hold anything. */
 static bool
 guest_parse_stat(const char *line, struct guest_process *ret)
 {
-    const char *p = strrchr(line, ')');
-    char state;
-    uint64_t ticks;
+    struct proc_stat s;
 
-    if (p == NULL || p[1] != ' ' || p[2] < 'A' || p[2] > 'z')
+    if (!proc_stat_parse(line, &s))
         return false;
-    state = p[2];
-    p += 3;
-    for (int field = 4; field < 22; field++) {
-        p += strspn(p, " ");
-        p += strcspn(p, " ");
-    }
-    if (sscanf(p, " %" SCNu64, &ticks) != 1)
-        return false;
-    ret->state = state;
-    ret->start_ticks = ticks;
+    ret->state = s.state;
+    ret->start_ticks = s.start_ticks;
     ret->exists = true;
     return true;
 }

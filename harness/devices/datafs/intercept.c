@@ -11,6 +11,7 @@
 
 #include "base/arena.h"
 #include "base/log-template.h"
+#include "base/proc-stat.h"
 #include "harness/devices/datafs/coverage.h"
 #include "harness/devices/datafs/intercept.h"
 
@@ -18,26 +19,17 @@
     (2 * NS_PER_MS) /* for the end of a waiting caller                         \
                      */
 #define INTERCEPT_LINE_MAX 4096
-#define INTERCEPT_STAT_BYTES 1024
 #define INTERCEPT_ANCESTORS_MAX 64
-#define INTERCEPT_PF_EXITING 0x4 /* in the flags of proc_pid_stat(5) */
 
 /* ---- the caller ---- */
 
-/* Reads proc_pid_stat(5). Returns false with errno. */
 static bool
-intercept_read_stat(int proc, long thread,
-                    char ret[static INTERCEPT_STAT_BYTES])
+intercept_read_stat(int proc, long thread, struct proc_stat *ret)
 {
-    char path[32];
-    CLEANUP_CLOSE int fd = -1;
-    ssize_t size;
+    char path[24];
 
-    snprintf(path, sizeof(path), "%ld/stat", thread);
-    fd = openat(proc, path, O_RDONLY | O_CLOEXEC);
-    size = fd < 0 ? -1 : read(fd, ret, INTERCEPT_STAT_BYTES - 1);
-    ret[size < 0 ? 0 : size] = '\0';
-    return size >= 0;
+    snprintf(path, sizeof(path), "%ld", thread);
+    return proc_stat_read_at(proc, path, ret);
 }
 
 /* Services descend from the node's first process. The driver's commands enter
@@ -45,13 +37,14 @@ intercept_read_stat(int proc, long thread,
 bool
 intercept_is_daemon(const struct intercept *i, long thread)
 {
-    char text[INTERCEPT_STAT_BYTES];
+    struct proc_stat s;
 
-    for (int depth = 0; thread > 1 && depth < INTERCEPT_ANCESTORS_MAX; depth++)
-        if (!intercept_read_stat(i->proc, thread, text) ||
-            strrchr(text, ')') == NULL ||
-            sscanf(strrchr(text, ')'), ") %*s %ld", &thread) != 1)
+    for (int depth = 0; thread > 1 && depth < INTERCEPT_ANCESTORS_MAX;
+         depth++) {
+        if (!intercept_read_stat(i->proc, thread, &s))
             break;
+        thread = s.parent;
+    }
     return thread != 0;
 }
 
@@ -59,32 +52,22 @@ intercept_is_daemon(const struct intercept *i, long thread)
 static bool
 intercept_is_text_tool(const struct intercept *i, long thread)
 {
-    char text[INTERCEPT_STAT_BYTES];
+    struct proc_stat s;
 
-    return intercept_read_stat(i->proc, thread, text) &&
-           fnmatch("* (@(*grep|*awk|sed|cat|head|tail|wc|cp|gzip|busybox)) *",
-                   text, FNM_EXTMATCH) == 0;
+    return intercept_read_stat(i->proc, thread, &s) &&
+           fnmatch("@(*grep|*awk|sed|cat|head|tail|wc|cp|gzip|busybox)", s.name,
+                   FNM_EXTMATCH) == 0;
 }
 
 static bool
 intercept_thread_is_dying(int proc, long thread)
 {
-    char text[INTERCEPT_STAT_BYTES];
-    unsigned long long flags, pending;
-    const char *rest;
+    struct proc_stat s;
 
-    if (!intercept_read_stat(proc, thread, text))
+    if (!intercept_read_stat(proc, thread, &s))
         return errno == ENOENT || errno == ESRCH;
-    rest = strrchr(text, ')');
-    /* Fields 9 and 31. Each fatal signal shows as SIGKILL in every thread. */
-    return rest != NULL &&
-           sscanf(
-               rest,
-               ") %*s %*s %*s %*s %*s %*s %llu %*s %*s %*s %*s %*s %*s %*s "
-               "%*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %llu",
-               &flags, &pending) == 2 &&
-           ((flags & INTERCEPT_PF_EXITING) != 0 ||
-            (pending >> (SIGKILL - 1) & 1) != 0);
+    /* Each fatal signal shows as SIGKILL in every thread. */
+    return s.exiting || s.killed;
 }
 
 static bool
@@ -377,10 +360,11 @@ intercept_find_output(struct board *b, const char *path)
 void
 intercept_note_append(const struct intercept *i, pid_t caller, const char *path)
 {
-    char text[INTERCEPT_STAT_BYTES], *entry;
+    struct proc_stat s;
+    char *entry;
 
-    if (!file_is_own(path) || !intercept_read_stat(i->proc, caller, text) ||
-        fnmatch("* (ordeal-@(node|shim|output)) *", text, FNM_EXTMATCH) != 0)
+    if (!file_is_own(path) || !intercept_read_stat(i->proc, caller, &s) ||
+        fnmatch("ordeal-@(node|shim|output)", s.name, FNM_EXTMATCH) != 0)
         return;
     board_lock(i->board);
     entry = intercept_find_output(i->board, path);

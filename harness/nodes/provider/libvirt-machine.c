@@ -28,6 +28,7 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/orphans.h"
+#include "base/proc-stat.h"
 #include "harness/nodes/provider/libvirt-connection.h"
 #include "harness/nodes/provider/libvirt-machine.h"
 
@@ -270,12 +271,9 @@ libvirt_machine_throttle(struct provider *p, unsigned node, unsigned percent,
 static bool
 libvirt_process_is_stopped(int pid)
 {
-    CLEANUP_FREE char *path = xasprintf("/proc/%d/stat", pid);
-    struct error ignored;
-    CLEANUP_FREE char *text = file_read(path, 4096, NULL, &ignored);
-    const char *name_end = text == NULL ? NULL : strrchr(text, ')');
+    struct proc_stat s;
 
-    return name_end != NULL && name_end[1] == ' ' && name_end[2] == 'T';
+    return proc_stat_read(pid, &s) && s.state == 'T';
 }
 
 static int

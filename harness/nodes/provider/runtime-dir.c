@@ -126,11 +126,11 @@ runtime_dir_read_mark(const char *path, int *ret_pid, uint64_t *ret_ticks)
 bool
 runtime_dir_is_foreign(const char *path)
 {
-    uint64_t noted, ticks;
+    uint64_t noted;
     int pid = -1, holder;
 
     if (runtime_dir_read_mark(path, &pid, &noted) &&
-        process_start_ticks(pid, &ticks) && ticks == noted)
+        process_is_alive(pid, noted))
         return false;
     /* An owner that is dying here may still hold the lock. */
     holder = runtime_lock_holder(path);
@@ -280,7 +280,7 @@ bool
 runtime_dir_owner(const char *path, int *ret_pid)
 {
     struct clock *clock = clock_monotonic();
-    uint64_t noted, ticks;
+    uint64_t noted;
     int pid;
 
     clock_poll(clock, clock_now_ns(clock) + RUNTIME_MARK_S * NS_PER_S,
@@ -290,7 +290,7 @@ runtime_dir_owner(const char *path, int *ret_pid)
     /* A busy host needs a moment to end a driver that was killed. */
     clock_poll(clock, clock_now_ns(clock) + 10 * NS_PER_S, 5 * NS_PER_MS,
                runtime_dir_owner_is_decided, &pid);
-    if (pid <= 0 || !process_start_ticks(pid, &ticks) || ticks != noted)
+    if (!process_is_alive(pid, noted))
         return false;
     *ret_pid = pid;
     return true;

@@ -13,6 +13,7 @@
 
 #include "base/arena.h"
 #include "base/log.h"
+#include "base/proc-stat.h"
 #include "harness/nodes/provider/machine.h"
 #include "harness/nodes/provider/standstill.h"
 #include "harness/nodes/remote/local.h"
@@ -52,37 +53,13 @@ standstill_namespace(pid_t pid, char ret[static 64])
     return len > 0;
 }
 
-/* False: it has ended. */
-static bool
-standstill_stat(pid_t pid, char *ret_state, pid_t *ret_parent)
-{
-    char path[64], line[512] = "";
-    const char *after = NULL;
-    int parent = 0;
-    FILE *file;
-
-    snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
-    file = fopen(path, "re");
-    if (file == NULL)
-        return false;
-    if (fgets(line, sizeof(line), file) != NULL)
-        after = strrchr(line, ')');
-    fclose(file);
-    if (after == NULL || sscanf(after, ") %c %d", ret_state, &parent) != 2)
-        return false;
-    *ret_parent = parent;
-    return true;
-}
-
 /* Whether it runs, or may: 'T' is stopped, 'Z' has ended. */
 static bool
 standstill_runs(pid_t pid)
 {
-    char state;
-    pid_t parent;
+    struct proc_stat s;
 
-    return standstill_stat(pid, &state, &parent) &&
-           strchr("TtZX", state) == NULL;
+    return proc_stat_read(pid, &s) && strchr("TtZX", s.state) == NULL;
 }
 
 static void
@@ -152,12 +129,13 @@ standstill_begin_node(void *arg)
 static void
 standstill_continue(const struct standstill_node *n, pid_t pid)
 {
-    char state, other[64];
-    pid_t parent;
+    struct proc_stat s;
+    char other[64];
 
-    if (standstill_stat(pid, &state, &parent) && parent > 1 &&
-        standstill_namespace(parent, other) && strcmp(other, n->namespace) != 0)
-        kill(parent, SIGCONT);
+    if (proc_stat_read(pid, &s) && s.parent > 1 &&
+        standstill_namespace(s.parent, other) &&
+        strcmp(other, n->namespace) != 0)
+        kill(s.parent, SIGCONT);
     kill(pid, SIGCONT);
 }
 

@@ -59,11 +59,11 @@ local_find_process(const char *dir, pid_t *ret)
     CLEANUP_FREE char *path = xasprintf("%s/pid", dir);
     struct error err = {0};
     CLEANUP_FREE char *text = file_read(path, LOCAL_PID_BYTES_MAX, NULL, &err);
-    uint64_t noted, ticks;
+    uint64_t noted;
     int pid;
 
     if (text == NULL || sscanf(text, "%d %" SCNu64, &pid, &noted) != 2 ||
-        pid <= 0 || !process_start_ticks(pid, &ticks) || ticks != noted)
+        !process_is_alive(pid, noted))
         return false;
     *ret = pid;
     return true;

@@ -19,6 +19,7 @@
 
 #include "base/file.h"
 #include "base/log-template.h"
+#include "base/proc-stat.h"
 #include "base/signals.h"
 #include "harness/deployment/deployment.h"
 #include "harness/deployment/logs/scan.h"
@@ -116,16 +117,14 @@ alone_measure(const struct system_node *n)
     snprintf(line, sizeof(line), "/proc/%d/root/proc", (int)pid);
     dir_glob(line, "[0-9]*/task/*", &tasks);
     for (size_t i = 0; i < tasks.gl_pathc; i++) {
-        const char *state;
+        struct proc_stat s;
 
         alone_read_line(tasks.gl_pathv[i], "schedstat", line);
         all.ran_ns += strtoll(line, NULL, 10);
         if (all.busy)
             continue;
-        alone_read_line(tasks.gl_pathv[i], "stat", line);
-        state = strrchr(line, ')');
-        all.busy = state != NULL && (strncmp(state, ") R", 3) == 0 ||
-                                     strncmp(state, ") D", 3) == 0);
+        all.busy = proc_stat_read_at(AT_FDCWD, tasks.gl_pathv[i], &s) &&
+                   (s.state == 'R' || s.state == 'D');
         /* A thread sleeps there while it waits for a FUSE server. */
         alone_read_line(tasks.gl_pathv[i], "wchan", line);
         all.busy |= strcmp(line, "request_wait_answer") == 0;

@@ -8,34 +8,22 @@
 #include <sys/resource.h>
 
 #include "base/cleanup.h"
+#include "base/proc-stat.h"
 #include "harness/suites/jobs/foreign-cpu.h"
 
 #define FOREIGN_DEPTH_MAX 64
-#define FOREIGN_PF_KTHREAD 0x200000 /* in the flags of proc_pid_stat(5) */
 
 /* Kernel threads work for the lanes, too, and are left out. */
 static void
 foreign_read_process(long pid, struct map *parents, struct map *ticks)
 {
-    unsigned long long user, system;
-    unsigned parent, flags;
-    char path[32], line[512] = "";
-    const char *rest;
-    FILE *file;
+    struct proc_stat s;
 
-    snprintf(path, sizeof(path), "/proc/%ld/stat", pid);
-    if (pid <= 0 || (file = fopen(path, "re")) == NULL)
+    if (pid <= 0 || !proc_stat_read((pid_t)pid, &s) || s.kernel_thread)
         return;
-    rest = fgets(line, sizeof(line), file) == NULL ? NULL : strrchr(line, ')');
-    fclose(file);
-    if (rest == NULL ||
-        sscanf(rest, ") %*s %u %*s %*s %*s %*s %u %*s %*s %*s %*s %llu %llu",
-               &parent, &flags, &user, &system) != 4 ||
-        (flags & FOREIGN_PF_KTHREAD) != 0)
-        return;
-    *map_put(parents, map_key((uint64_t)pid)) = parent;
+    *map_put(parents, map_key((uint64_t)pid)) = (uint32_t)s.parent;
     *map_put(ticks, map_key((uint64_t)pid)) =
-        (uint32_t)((user + system) % MAP_NONE);
+        (uint32_t)(s.cpu_ticks % MAP_NONE);
 }
 
 static bool

@@ -77,11 +77,8 @@ host_reap(struct runner *r, pid_t pid, int *ret_wait_status)
 static bool
 host_signal(struct runner *r, struct runner_process process, int signo)
 {
-    uint64_t ticks;
-
     (void)r;
-    if (process.pid <= 1 || !process_start_ticks(process.pid, &ticks) ||
-        ticks != process.start_ticks)
+    if (process.pid <= 1 || !process_is_alive(process.pid, process.start_ticks))
         return false;
     return kill(signo == SIGKILL ? -process.pid : process.pid, signo) == 0 ||
            errno == EPERM;

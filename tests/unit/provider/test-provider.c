@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -118,6 +119,41 @@ test_start_ticks_name_a_process(void)
     CHECK(process_start_ticks(getpid(), &a) && a > 0);
     CHECK(process_start_ticks(getpid(), &b) && a == b);
     CHECK(!process_start_ticks(-1, &a));
+    CHECK(process_is_alive(getpid(), b));
+    CHECK(!process_is_alive(getpid(), b + 1));
+}
+
+static void
+test_a_name_cannot_forge_fields(void)
+{
+    static const char *const names[] = {"a) Z 1 2 3", "(\n) T 0", ""};
+    struct proc_stat own, s;
+
+    CHECK(proc_stat_read(getpid(), &own));
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        CHECK(prctl(PR_SET_NAME, names[i]) == 0);
+        CHECK(proc_stat_read(getpid(), &s));
+        CHECK_STR(s.name, names[i]);
+        CHECK(s.state == 'R' && s.parent == getppid() && s.group == getpgrp());
+        CHECK(s.session == getsid(0) && s.start_ticks == own.start_ticks);
+    }
+    CHECK(prctl(PR_SET_NAME, own.name) == 0);
+}
+
+static void
+test_a_cut_stat_line_is_refused(void)
+{
+    static const char line[] =
+        "7 (x) S 4 5 6 0 -1 4 0 0 0 0 14 15 0 0 20 -5 2 0 9";
+    struct proc_stat s;
+
+    for (size_t len = 0; len < strlen(line); len++) {
+        CLEANUP_FREE char *cut = xasprintf("%.*s", (int)len, line);
+
+        CHECK(!proc_stat_parse(cut, &s));
+    }
+    CHECK(proc_stat_parse(line, &s) && s.exiting && !s.killed);
+    CHECK(s.cpu_ticks == 29 && s.thread_count == 2 && s.start_ticks == 9);
 }
 
 /* Else what a killed driver left is its own for as long as nobody reaps it. */
@@ -753,7 +789,7 @@ test_a_provider_checks_its_params(void)
                                     "\"data_disk_mib\":65536}"),
                   "");
         CHECK(strstr(params_refused(p, "{\"memory_mib\":63}"), "64 to 65536"));
-        CHECK(strstr(params_refused(p, "{\"vcpus\":1.5}"), "vcpus: not a"));
+        CHECK(strstr(params_refused(p, "{\"vcpus\":1.5}"), "'vcpus' must be"));
         CHECK(strstr(params_refused(p, "{\"data_disk_mib\":\"9\"}"), "16 to"));
         CHECK(strstr(params_refused(p, "{\"disk\":1}"), "unknown key 'disk'"));
     }
@@ -796,6 +832,8 @@ main(void)
     RUN(test_programs_run_and_are_told_apart);
     RUN(test_programs_end_at_their_deadline);
     RUN(test_start_ticks_name_a_process);
+    RUN(test_a_name_cannot_forge_fields);
+    RUN(test_a_cut_stat_line_is_refused);
     RUN(test_a_process_that_nobody_reaped_is_none);
     RUN(test_runtime_dir_is_private_and_short);
     RUN(test_runtime_dir_follows_tmpdir_when_it_can);
