@@ -230,6 +230,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/trial/trial-records.c \
 	%D%/trial/trial-remarks.c \
 	%D%/trial/trial-report.c \
+	%D%/trial/trial-restart.c %D%/trial/trial-restart.h \
 	%D%/trial/trial-settle.c \
 	%D%/trial/trial-status.c \
 	%D%/trial/trial-stop.c \

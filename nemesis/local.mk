@@ -29,7 +29,8 @@ libordeal_nemesis_a_SOURCES = \
 	%D%/process/kill.c \
 	%D%/process/members.c \
 	%D%/nemesis.c %D%/nemesis.h %D%/nemesis-internal.h \
-	%D%/nemesis-aim.c %D%/nemesis-hand.c %D%/nemesis-pace.c %D%/nemesis-reboot.c \
+	%D%/nemesis-aim.c %D%/nemesis-hand.c %D%/nemesis-operator.c \
+	%D%/nemesis-pace.c %D%/nemesis-reboot.c \
 	%D%/nemesis-record.c %D%/nemesis-recover.c \
 	%D%/nemesis-due.c %D%/nemesis-end.c %D%/nemesis-steps.c \
 	%D%/nemesis-triggers.c %D%/nemesis-walk.c \

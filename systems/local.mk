@@ -18,7 +18,8 @@ libordeal_systems_a_SOURCES = \
 	%D%/functions.c %D%/functions.h \
 	%D%/http.c %D%/http.h \
 	%D%/http-parser.c %D%/http-parser.h \
-	%D%/keeper.h \
+	%D%/interlock.c %D%/interlock.h \
+	%D%/keeper.c %D%/keeper.h \
 	%D%/knobs.c %D%/knobs.h \
 	%D%/layout.c %D%/layout.h \
 	%D%/memory.h \
@@ -36,6 +37,7 @@ libordeal_systems_a_SOURCES = \
 	%D%/program/containers.c %D%/program/containers.h \
 	%D%/program/description.c \
 	%D%/program/environment.c %D%/program/environment.h \
+	%D%/program/failover.c \
 	%D%/program/files.c \
 	%D%/program/members.c \
 	%D%/program/prepared.c \

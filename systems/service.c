@@ -62,6 +62,17 @@ service_make_dirs(const struct system_node *n, const char *const dirs[],
     return remote_run(n->remote, argv, err);
 }
 
+/* The file system of a local node gets no sync(2), which would flush the host;
+ * it takes an fsync of its root for one. */
+int
+service_flush(const struct system_node *n, struct error *err)
+{
+    const char *const argv[] = {
+        "sync", n->cluster->shared_dir[0] != '\0' ? "/data" : NULL, NULL};
+
+    return remote_run(n->remote, argv, err);
+}
+
 int
 service_install(const struct system_node *n, const struct service *s,
                 const struct buf *words, const struct buf *first,

@@ -38,6 +38,9 @@ int service_add_word(struct buf *out, const char *word, const char *where,
 int service_make_dirs(const struct system_node *n, const char *const dirs[],
                       struct error *err);
 
+/* Makes all files of the node durable. */
+int service_flush(const struct system_node *n, struct error *err);
+
 /* A small file on the node. */
 int service_put_text(const struct system_node *n, const char *text,
                      const char *path, struct error *err);

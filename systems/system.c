@@ -7,6 +7,7 @@
 #include "base/json-get.h"
 #include "harness/devices/datafs/board.h"
 #include "systems/crash-rules.h"
+#include "systems/interlock.h"
 #include "systems/release.h"
 #include "systems/system.h"
 
@@ -300,6 +301,10 @@ system_ready(const struct system *s, const struct cluster *c,
 {
     bool ready = s->ops->ready(s, c, timeout_ns, missing);
 
+    if (ready && (interlock_is_taken(c) || interlock_fenced(c) != 0)) {
+        snprintf(missing, SYSTEM_MISSING_MAX, "the operator is still at work");
+        return false;
+    }
     for (unsigned i = 0; ready && i < c->node_count; i++)
         board_note_serving(c->nodes[i].endpoint.directory);
     return ready;

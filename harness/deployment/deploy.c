@@ -16,6 +16,7 @@
 #include "harness/deployment/order.h"
 #include "harness/devices/datafs/board.h"
 #include "systems/program/environment.h"
+#include "systems/service.h"
 
 #define DEPLOY_STATUS_TIMEOUT_NS (2 * NS_PER_S)
 #define DEPLOY_POLL_NS (200 * NS_PER_MS)
@@ -98,13 +99,8 @@ static void *
 deploy_flush_one(void *arg)
 {
     struct deploy_job *job = arg;
-    /* The file system of a local node gets no sync(2), which would flush the
-     * host; it takes an fsync of its root for one. */
-    const char *const argv[] = {
-        "sync", job->node.cluster->shared_dir[0] != '\0' ? "/data" : NULL,
-        NULL};
 
-    job->result = remote_run(job->node.remote, argv, &job->err);
+    job->result = service_flush(&job->node, &job->err);
     return NULL;
 }
 

@@ -352,6 +352,12 @@ monitor_record(void *ctx, struct note *note)
 
     if (fields_get(&note->fields, "starved") != NULL)
         atomic_store(&m->starved, true);
+    monitor_add_note(m, note);
+}
+
+void
+monitor_add_note(struct monitor *m, struct note *note)
+{
     pthread_mutex_lock(&m->lock);
     note_record(note, m->history);
     pthread_mutex_unlock(&m->lock);

@@ -18,6 +18,7 @@
 #define MONITOR_STATUS_TIMEOUT_NS (2 * NS_PER_S)
 
 struct monitor;
+struct note;
 
 /* Writes all log lines to 'logs_path', with the times of 'clock'. */
 struct monitor *monitor_new(struct deployment *d,
@@ -35,6 +36,9 @@ void monitor_tap(struct monitor *m, monitor_tap_fn *tap, void *ctx);
 
 /* From now on a role with "restart" does not exit by design. */
 void monitor_end_start(struct monitor *m);
+
+/* note_record() into the current history, from any thread. */
+void monitor_add_note(struct monitor *m, struct note *note);
 
 /* Whether the host has been starved at some time. */
 bool monitor_was_starved(struct monitor *m);

@@ -172,6 +172,16 @@ board_note_start(const char *dir)
                                : BOARD_RESTART);
 }
 
+void
+board_note_operator(const char *dir, bool begins)
+{
+    struct error none = {0};
+    CLEANUP(board_close_p) struct board *b = board_open(dir, &none);
+
+    if (b != NULL)
+        b->operators += begins ? 1 : -1;
+}
+
 bool
 board_is_starting(const char *dir)
 {

@@ -102,6 +102,7 @@ struct board {
     atomic_bool power_off;    /* no call returns until its caller is killed */
     _Atomic uint32_t changes; /* counts board_wake() */
     _Atomic unsigned rule_count;
+    atomic_int operators; /* while not 0, calls are neither counted nor held */
     pthread_mutex_t lock; /* board_lock(); guards: */
     bool installed;       /* the installation was made durable */
     uint64_t serial;      /* the last number of a rule or a held call */
@@ -149,6 +150,7 @@ void board_wake(struct board *b);
 /* These do nothing if 'dir' is NULL or has no board. */
 void board_note_start(const char *dir);
 void board_note_serving(const char *dir);
+void board_note_operator(const char *dir, bool begins);
 bool board_is_starting(const char *dir);
 void board_set_context(const char *dir, const char *preceding);
 

@@ -187,6 +187,8 @@ visit_match(struct visit *v, enum board_action action)
 
         if (r->action != action || !visit_is_meant(v, &r->match) ||
             (r->match.limit != 0 && r->hits >= r->match.limit) ||
+            (action == BOARD_HOLD && b->operators > 0 &&
+             r->match.line[0] == '\0') ||
             !intercept_matches(b, &r->match, v->call))
             continue;
         if (action != BOARD_HOLD)
@@ -309,7 +311,8 @@ intercept_before(const struct intercept *i, struct intercept_call *c)
         board_lock(b);
         if (c->operation == FILE_WRITE)
             coverage_note_write(b, c->path);
-        c->point = board_count(b, c->operation, c->path, c->multi_sector);
+        if (b->operators == 0)
+            c->point = board_count(b, c->operation, c->path, c->multi_sector);
         board_unlock(b);
     }
     if (!visit_pause(&v, c->latency_ns))

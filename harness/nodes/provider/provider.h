@@ -54,8 +54,9 @@ struct cluster {
     /* A directory here that each node sees as NODE_SHARED_DIR and cannot
      * change; "": nodes see nothing of this host. */
     char shared_dir[80];
-    struct dialer *dialer;     /* the one way to a port of a node */
-    struct cluster_kept *kept; /* cluster_keep()'s (cluster.h) */
+    struct dialer *dialer;       /* the one way to a port of a node */
+    struct cluster_kept *kept;   /* cluster_keep()'s (cluster.h) */
+    struct interlock *interlock; /* while an operator tends it, else NULL */
     /*
      * The hosts from which clients dial: each has an address and links of its
      * own in the cluster network.  0: clients dial as the driver does, and
