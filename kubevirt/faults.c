@@ -32,6 +32,8 @@ faults_allow(struct provider *p, enum machine_act act)
     if (k->settings.machines != NULL)
         return act == MACHINE_LOOK || act == MACHINE_RESET ||
                act == MACHINE_PAUSE || act == MACHINE_MIGRATE;
+    if (act == MACHINE_SHARE_DISK)
+        return k->settings.disk == DISK_SHARED;
     return act != MACHINE_CYCLE || k->settings.disk != DISK_SCRATCH;
 }
 

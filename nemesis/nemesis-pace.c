@@ -12,6 +12,7 @@
 
 #include <sys/param.h>
 
+#include "nemesis/fault/registry.h"
 #include "nemesis/nemesis-internal.h"
 #include "nemesis/node/boot.h"
 
@@ -25,10 +26,12 @@ pace_is_restart(const struct nemesis_active *a)
            (a->entry->ops->hides & FAULT_HOLDS_DAEMON) != 0;
 }
 
+/* A migration takes as long as a boot, and counts as one. */
 static bool
 pace_reboots_machine(const struct nemesis_active *a)
 {
-    return a->entry->ops->reboots && (a->entry->ops->nodes & NODE_MACHINE) != 0;
+    return (a->entry->ops->reboots || a->entry->ops == &fault_vm_migrate_ops) &&
+           (a->entry->ops->nodes & NODE_MACHINE) != 0;
 }
 
 static void

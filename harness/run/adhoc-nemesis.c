@@ -15,7 +15,7 @@
 #include "harness/scenario/catalog.h"
 #include "harness/scenario/scenario-compose.h"
 #include "nemesis/plan/fault-names.h"
-#include "nemesis/plan/schedule.h"
+#include "nemesis/plan/plan-machines.h"
 
 #define ADHOC_INTERVAL_NS (8 * NS_PER_S)
 #define ADHOC_INTERVAL_NS_MIN NS_PER_S
@@ -110,6 +110,8 @@ adhoc_try_entry(struct adhoc_schedule *s, json_t *entry, struct error *lack)
                           &why) == 0 &&
            plan_check_system(&p, s->system, &why) == 0 &&
            plan_check_provider(&p, s->provider, lack ?: &why) == 0 &&
+           plan_check_machines(&p, s->system, s->provider, NULL,
+                               lack ?: &why) == 0 &&
            json_array_append(s->kinds, entry) == 0;
 }
 

@@ -7,6 +7,8 @@
 
 #include "nemesis/fault/registry.h"
 
+extern const struct trigger_source trigger_source_disk;
+
 /* One line each, so that additions do not collide. */
 /* clang-format off */
 static const struct fault_ops *const registry_faults[] = {
@@ -84,6 +86,7 @@ static const struct trigger_source *const registry_sources[] = {
     &trigger_source_status,
     &trigger_source_log,
     &trigger_source_net,
+    &trigger_source_disk,
     &trigger_source_file,
     &trigger_source_crash_point,
     &trigger_source_episode,

@@ -2,7 +2,7 @@
 # The classes of faults that a system's promises must survive (docs/GATE.md).
 # Each entry is one of a schedule (docs/FAULTS.md), the most important first.
 # Entries that the system, its nodes or the provider cannot have are left out.
-# 'min_nodes' and 'not_on' (a provider) say so where the fault itself cannot.
+# 'min_nodes' says so where the fault itself cannot.
 # An entry without a duration lasts longer than a failover. None of them breaks
 # durability. Combined rows overlap the classes with 'background' and those
 # without it; a class with 'alone' never overlaps another. A single node need
@@ -26,17 +26,27 @@ partition:
     - {fault: partition, target: primary, shape: one_way, direction: out}
     - {fault: partition, target: one, shape: one_way, direction: in}
     - {fault: partition, target: all, shape: majorities-ring, min_nodes: 4}
+    - {fault: vm-link-down, target: one, min_nodes: 2}
+    - {fault: vm-unplug, target: one, min_nodes: 2}
 pause:
   faults:
     - {fault: pause, target: primary}
     - {fault: pause, target: one}
     - {fault: pause, target: majority, min_nodes: 3}
+    - {fault: vm-pause, target: primary}
+    - {fault: vm-pause, target: one}
+    - {fault: vm-migrate, target: one, duration: 1s}
 power:
+  hint: SSH hosts need 'power_off' and 'power_on' in $ORDEAL_SSH
   faults:
     - {fault: power-cut, target: all, policy: drop, duration: 1s}
     - {fault: power-cut, target: all, policy: tear, flush_latency: 20ms, duration: 1s}
     - {fault: power-cut, target: majority, policy: subset, flush_latency: 20ms, duration: 1s, min_nodes: 3}
     - {fault: power-cut, target: primary, policy: drop}
+    - {fault: vm-kill, target: all, duration: 1s}
+    - {fault: vm-reset, target: all, duration: 1s}
+    - {fault: vm-kill, target: primary}
+    - {fault: vm-evict, target: one, duration: 1s}
 clock:
   background: true
   faults:
@@ -59,9 +69,9 @@ disk:
   hint: local nodes delay file operations instead, if 'tolerates' names the class
   background: true
   faults:
-    - {fault: disk-stall, target: primary, not_on: kubevirt}
-    - {fault: disk-slow, target: one, delay: 100ms, not_on: kubevirt}
-    - {fault: disk-stall, target: one, not_on: kubevirt}
+    - {fault: disk-stall, target: primary}
+    - {fault: disk-slow, target: one, delay: 100ms}
+    - {fault: disk-stall, target: one}
     - {fault: fs-freeze, target: one}
   # These cannot be proven on a system that writes no file.
   if_declared:

@@ -30,6 +30,11 @@ kinds:
     weight: 10
     targets: [all, all, majority]
     entry: {fault: power-cut, policy: [drop, drop, torn-tail, prefix, subset, tear]}
+    fallback: [{fault: vm-kill}, {fault: vm-reset}]
+  vm-evict: {class: power, weight: 2, targets: [primary, one], entry: {fault: vm-evict}}
+  vm-pause: {class: pause, weight: 3, targets: [primary], entry: {fault: vm-pause}}
+  vm-migrate: {class: pause, weight: 2, targets: [primary, one], entry: {fault: vm-migrate}}
+  unplug: {class: partition, weight: 2, min_nodes: 2, targets: [primary], entry: {fault: vm-link-down}, fallback: {fault: vm-unplug}}
   clock:
     class: clock
     weight: 6

@@ -7,6 +7,6 @@ workload:
   rate: 100
 nodes: 3
 nemeses: [control, crash-restart, partition-heal, fabric-partition, power-cut, clock,
-          corrupted-frames, disks-and-files, machines]
+          corrupted-frames, disks-and-files, machines, machine-kill, machine-reset]
 evidence: # a minute
   operations: 600 # a tenth of what is offered

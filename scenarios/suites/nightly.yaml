@@ -72,10 +72,12 @@ runs:
     window: 5m
   - scenario: block_register-acknowledged-failover
     window: 5m
-  # Harm that only machines and the fabric of this provider can do.
+  # These need Ordeal's own switch and disks. Other providers do what is closest.
   - scenario: reservation_contention-fabric-partition
+    fallback: [reservation_contention-partition-heal]
     window: 5m
   - scenario: reservation_contention-power-cut
+    fallback: [reservation_contention-machine-kill, reservation_contention-machine-reset]
     window: 5m
   # Canaries.
   - scenario: reservation_contention-partition-heal
@@ -94,6 +96,7 @@ runs:
     bug: ack-before-commit
     window: 60s
   - scenario: reservation_contention-power-cut
+    fallback: [reservation_contention-machine-kill, reservation_contention-machine-reset]
     bug: no-fsync
     window: 60s
   - scenario: reservation_contention-control

@@ -355,6 +355,9 @@ control_add(struct server *s, const struct rule *rule, struct buf *reply)
 
     if (id == 0)
         control_refuse(reply, "there are too many rules", NULL);
+    else if (rule->act == RULE_HOLD)
+        buf_printf(reply, "{\"ok\":true,\"rule\":%u,\"flush\":%" PRIu64 "}", id,
+                   rule->passed);
     else
         buf_printf(reply, "{\"ok\":true,\"rule\":%u}", id);
 }
@@ -435,6 +438,40 @@ control_unstall(struct server *s, struct control_args *a, struct buf *reply)
         return;
     rules_spare(&s->rules, owner, RULE_STALL, kinds);
     control_ok(reply);
+}
+
+static void
+control_hold(struct server *s, struct control_args *a, struct buf *reply)
+{
+    struct rule rule = {.act = RULE_HOLD,
+                        .kinds = 1u << REQUEST_FLUSH,
+                        .passed = s->rules.last_flush};
+
+    control_owner(a, rule.owner);
+    if (control_good(a, reply))
+        control_add(s, &rule, reply);
+}
+
+static void
+control_pass(struct server *s, struct control_args *a, struct buf *reply)
+{
+    uint64_t id = control_number(a, "rule", 0, UINT32_MAX);
+    uint64_t flush = control_number(a, "flush", 0, s->rules.last_flush);
+    struct rule *hold = NULL;
+
+    for (unsigned i = 0; i < s->rules.count; i++)
+        if (s->rules.rules[i].id == id && s->rules.rules[i].act == RULE_HOLD)
+            hold = &s->rules.rules[i];
+    if (hold == NULL) {
+        control_refuse(reply, "bad value of", "rule");
+        return;
+    }
+    if (!control_good(a, reply))
+        return;
+    if (flush > hold->passed)
+        hold->passed = flush;
+    buf_printf(reply, "{\"ok\":true,\"flush\":%" PRIu64 "}",
+               s->rules.last_flush);
 }
 
 /* ---- lies and corruption ---- */
@@ -594,6 +631,8 @@ static const struct control_command control_commands[] = {
     {"latency", " kind ns jitter_ns owner ", control_latency},
     {"stall", " kind owner ", control_stall},
     {"unstall", " kind owner ", control_unstall},
+    {"hold", " owner ", control_hold},
+    {"pass", " rule flush ", control_pass},
     {"lie", " on off owner ", control_lie},
     {"flip", " offset bit ", control_flip},
     {"unflip", " ", control_unflip},

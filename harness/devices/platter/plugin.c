@@ -193,6 +193,30 @@ plugin_leave(struct connection *c)
         nanosleep(&later, NULL);
 }
 
+/* Holds the response to a flush that is done. Returns 0 or an errno. */
+static int
+plugin_hold_flush(const struct connection *c)
+{
+    struct server *s = &plugin.server;
+    bool dead = false; /* a cut came meanwhile */
+    uint64_t number;
+    int gone = 0;
+
+    pthread_mutex_lock(&s->gate_lock);
+    number = ++s->rules.last_flush;
+    s->waiting++;
+    while (gone == 0 &&
+           (dead ? !s->release : rules_hold_flush(&s->rules, number))) {
+        pthread_mutex_unlock(&s->gate_lock);
+        gone = nbdkit_nanosleep(0, PLUGIN_LOOK_AGAIN_NS);
+        pthread_mutex_lock(&s->gate_lock);
+        dead = c->generation != s->store.generation;
+    }
+    s->waiting--;
+    pthread_mutex_unlock(&s->gate_lock);
+    return gone != 0 || dead ? ESHUTDOWN : 0;
+}
+
 static int
 plugin_request(struct connection *c, struct plugin_request *r)
 {
@@ -211,6 +235,8 @@ plugin_request(struct connection *c, struct plugin_request *r)
     if (error == 0 && plugin.sync && (r->kind == REQUEST_FLUSH || r->fua) &&
         fdatasync(plugin.fd) < 0)
         error = errno;
+    if (error == 0 && r->kind == REQUEST_FLUSH)
+        error = plugin_hold_flush(c);
     if (error == ESHUTDOWN)
         plugin_leave(c);
     if (error != 0)

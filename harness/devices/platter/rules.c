@@ -10,8 +10,8 @@
 static const char *const request_names[REQUEST_COUNT] = {
     "read", "write", "flush", "zero", "trim"};
 
-static const char *const rule_act_names[] = {"error", "delay", "stall", "lie",
-                                             "stale"};
+static const char *const rule_act_names[] = {"error", "delay", "stall",
+                                             "lie",   "stale", "hold"};
 
 void
 rules_init(struct rules *r, uint64_t seed)
@@ -125,6 +125,15 @@ rules_note_stalled(struct rules *r, enum request kind)
         rule->seen += mine;
         rule->hit += mine;
     }
+}
+
+bool
+rules_hold_flush(const struct rules *r, uint64_t number)
+{
+    for (unsigned i = 0; i < r->count; i++)
+        if (r->rules[i].act == RULE_HOLD && r->rules[i].passed < number)
+            return true;
+    return false;
 }
 
 static bool

@@ -43,6 +43,7 @@ enum rule_act {
     RULE_STALL,
     RULE_LIE,   /* the store does it, while there is such a rule */
     RULE_STALE, /* the same */
+    RULE_HOLD,  /* a flush is done, and its response waits */
 };
 
 struct rule {
@@ -57,6 +58,7 @@ struct rule {
     uint64_t nth;        /* the first to hit of those seen, from 1 */
     uint64_t count;      /* hits in all; 0: no end */
     bool lose;           /* a flush: the log is lost as well */
+    uint64_t passed;     /* a hold: the last flush that may return */
     uint64_t seen, hit;
 };
 
@@ -64,6 +66,7 @@ struct rules {
     struct rule rules[RULE_COUNT_MAX];
     unsigned count, last_id;
     uint64_t ops[REQUEST_COUNT], errors[REQUEST_COUNT], delayed[REQUEST_COUNT];
+    uint64_t last_flush; /* flushes are numbered as they are done, from 1 */
     struct rng rng;
 };
 
@@ -100,6 +103,9 @@ unsigned rules_kinds(const struct rules *r, enum rule_act act);
 
 /* A request of this kind begins to wait for a stall to end. */
 void rules_note_stalled(struct rules *r, enum request kind);
+
+/* Returns whether some rule holds the response to the flush of this number. */
+bool rules_hold_flush(const struct rules *r, uint64_t number);
 
 struct rule_decision rules_decide(struct rules *r, enum request kind,
                                   uint64_t offset, uint64_t length);

@@ -357,6 +357,7 @@ const struct machine_ops libvirt_machine_ops = {
     .nmi = libvirt_machine_nmi,
     .console = libvirt_console,
     .link = libvirt_machine_link,
+    .allows = libvirt_allows,
     .platter = libvirt_machine_platter,
     .disk = libvirt_machine_disk,
 };

@@ -31,6 +31,9 @@ struct libvirt_machine {
     struct libvirt_throttle throttle;
 };
 
+/* In libvirt.c: also before the cluster is created. */
+bool libvirt_allows(struct provider *p, enum machine_act act);
+
 /* In libvirt.c: of a cluster that was created. */
 struct libvirt_machine *libvirt_machine_of(struct provider *p, unsigned node);
 char *libvirt_console(struct provider *p, unsigned node, size_t *ret_len,

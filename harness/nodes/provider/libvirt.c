@@ -766,6 +766,16 @@ libvirt_fabric(struct provider *p)
     return ((struct libvirt *)p->state)->fabric;
 }
 
+bool
+libvirt_allows(struct provider *p, enum machine_act act)
+{
+    const struct libvirt *l = p->state;
+
+    if (act != MACHINE_PLATTER)
+        return true;
+    return l->created ? l->nodes[0].machine.platter.pid != 0 : l->uri == NULL;
+}
+
 struct libvirt_machine *
 libvirt_machine_of(struct provider *p, unsigned node)
 {

@@ -52,7 +52,8 @@ machine_can(struct provider *p, enum machine_act act)
     case MACHINE_LINK:
         return ops->link != NULL;
     case MACHINE_PLATTER:
-        return ops->platter != NULL && ops->platter(p, 0) != NULL;
+        return ops->platter != NULL &&
+               (ops->allows != NULL || ops->platter(p, 0) != NULL);
     case MACHINE_CUT:
         return ops->loses != NULL && ops->loses(p);
     case MACHINE_CYCLE:
@@ -60,6 +61,7 @@ machine_can(struct provider *p, enum machine_act act)
     case MACHINE_BLANK:
         return ops->blank != NULL;
     case MACHINE_MIGRATE:
+    case MACHINE_SHARE_DISK:
         return ops->migrate != NULL;
     case MACHINE_EVICT:
         return ops->evict != NULL;

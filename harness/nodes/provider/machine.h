@@ -5,7 +5,7 @@
  *
  * Capability is asked: machine_can() says before anything is done whether a
  * provider's nodes can be treated so.  Nothing else here may be called where
- * it says no.
+ * it says no.  A provider of machines answers as soon as it is open.
  *
  * A power cut of a node, in the only order that loses what was not flushed
  * (docs/dev/PLATTER.md):
@@ -47,6 +47,7 @@ enum machine_act {
     MACHINE_CYCLE,   /* off and on again, it has its data disk */
     MACHINE_BLANK,
     MACHINE_MIGRATE,
+    MACHINE_SHARE_DISK, /* two hosts are known to reach it, for a migration */
     MACHINE_EVICT,
     MACHINE_UNPLUG, /* and plug */
     MACHINE_WALL,

@@ -218,7 +218,10 @@ derive_class(struct derive *d, const char *family, const char *name)
     if (subject_untested(d->subject, family, name) != NULL)
         return;
     json_array_foreach (json_object_get(class, "faults"), i, entry)
-        json_array_append_new(faults, derive_entry(d, entry));
+        if (subject_may_choose(d->subject, family,
+                               json_get_text(entry, "fault")))
+            json_array_append_new(faults, derive_entry(d, entry));
+    i = json_array_size(faults);
     if (!json_get_bool(class, "alone"))
         derive_reach_roles(d, faults);
     schedule = derive_track(faults, d->period_ns);
@@ -246,6 +249,8 @@ derive_deal(const struct derive *d, const char *family, size_t rank,
 
         if (entry == NULL || json_get_bool(class, "alone") ||
             json_get_bool(class, "blocked") ||
+            !subject_may_choose(d->subject, family,
+                                json_get_text(entry, "fault")) ||
             subject_untested(d->subject, family, name) != NULL)
             continue;
         json_array_append_new(tracks[json_get_bool(class, "background")],

@@ -22,12 +22,12 @@
 #include "harness/suites/gate/matrix.h"
 #include "harness/suites/gate/providers/list.h"
 #include "harness/suites/ledger/build.h"
-#include "nemesis/plan/schedule.h"
+#include "nemesis/plan/plan-machines.h"
 #include "workloads/catalog.h"
 
 static const char *const matrix_row_keys[] = {
-    "scenario", "window", "bug",   "blocking", "min_window",
-    "class",    "canary", "needs", "may",      NULL};
+    "scenario", "window", "bug", "blocking", "min_window", "class",
+    "canary",   "needs",  "may", "fallback", NULL};
 
 /* What a budget leaves of a row without a 'min_window'. */
 #define MATRIX_MIN_WINDOW_NS (60 * NS_PER_S)
@@ -43,10 +43,11 @@ matrix_blocked(const struct scenario *s)
                : NULL;
 }
 
+/* A planted bug that is found in a short window proves as much. */
 bool
 matrix_row_shortened(const struct matrix_row *row)
 {
-    return row->window_ns < row->full_window_ns;
+    return row->bug == NULL && row->window_ns < row->full_window_ns;
 }
 
 /* The same of its faults: one that this program does not know, or that the
@@ -62,8 +63,10 @@ matrix_blocked_plan(const struct scenario *s, int64_t window_ns)
     if (system != NULL &&
         plan_build_for(system, s->schedule, 0, window_ns,
                        (unsigned)s->node_count, &plan, &err) == 0 &&
-        plan_check_system(&plan, system, &err) == 0)
-        plan_check_provider(&plan, provider_find(s->provider), &err);
+        plan_check_system(&plan, system, &err) == 0 &&
+        plan_check_provider(&plan, provider_find(s->provider), &err) == 0)
+        plan_check_machines(&plan, system, provider_find(s->provider),
+                            s->provider_params, &err);
     return err.kind == ERROR_NONE ? NULL : xstrdup(err.text);
 }
 
@@ -368,6 +371,56 @@ matrix_row_load(const json_t *run, size_t number,
     return result;
 }
 
+static void
+matrix_row_release(struct matrix_row *row)
+{
+    free(row->scenario);
+    free(row->system);
+    free(row->workload);
+    free(row->provider);
+    free(row->bug);
+    free(row->blocked);
+    free(row->unavailable);
+    free(row->subject);
+    free(row->class);
+    free(row->canary);
+    json_decref(row->definition);
+    json_decref(row->must);
+    json_decref(row->may);
+}
+
+/* Replaces a blocked row by the first of its fallbacks that can run. */
+static int
+matrix_row_fall_back(json_t *run, size_t number, const struct matrix_options *o,
+                     struct matrix_row *row, struct error *err)
+{
+    json_t *list = json_object_get(run, "fallback"), *scenario;
+    size_t i;
+
+    if (list != NULL && !json_is_array(list))
+        return error_set(err, ERROR_CONFIG,
+                         "'fallback' must be a list of scenarios");
+    json_array_foreach (list, i, scenario) {
+        CLEANUP(matrix_row_release) struct matrix_row other = {0};
+        json_auto_t *copy = json_copy(run);
+
+        json_object_set(copy, "scenario", scenario);
+        if (matrix_row_load(copy, number, o, &other, err) < 0)
+            return -1;
+        if (row->blocked != NULL && other.blocked == NULL) {
+            matrix_row_release(row);
+            *row = other;
+            other = (struct matrix_row){0};
+        } else if (row->blocked != NULL && i == 0 &&
+                   !string_is(row->blocked, other.blocked)) {
+            CLEANUP_FREE char *own = row->blocked;
+
+            row->blocked = xasprintf("%s; %s", own, other.blocked);
+        }
+    }
+    return 0;
+}
+
 static int
 matrix_locate_error(const char *suite, size_t index, struct error *err)
 {
@@ -387,10 +440,42 @@ matrix_rows_load(json_t *runs, const struct matrix_options *o, struct matrix *m,
     size_t i;
 
     json_array_foreach (runs, i, run) {
-        if (matrix_row_load(run, i + 1, o, &m->rows[m->row_count++], err) < 0)
+        struct matrix_row *row = &m->rows[m->row_count++];
+
+        if (matrix_row_load(run, i + 1, o, row, err) < 0 ||
+            matrix_row_fall_back(run, i + 1, o, row, err) < 0)
             return matrix_locate_error(o->suite, i, err);
     }
     return 0;
+}
+
+/* Loads a suite, with the rows of the shipped one that it includes after its
+ * own. Only full windows are evidence for a release. New reference. */
+static json_t *
+matrix_expand_suite(const char *name, struct error *err)
+{
+    json_auto_t *suite = suite_load(name, err), *other = NULL;
+    const char *include = NULL;
+    json_t *run;
+    size_t i;
+
+    if (suite == NULL || params_string(suite, "include", &include, err) < 0)
+        return NULL;
+    if (include != NULL && scenario_is_file(include)) {
+        error_set(err, ERROR_CONFIG,
+                  "'include' must name a suite of 'ordeal list suites'");
+        return NULL;
+    }
+    if (include != NULL && (other = matrix_expand_suite(include, err)) == NULL)
+        return NULL;
+    json_array_foreach (json_object_get(other, "runs"), i, run) {
+        if (json_get_bool(suite, "release") &&
+            json_object_get(run, "bug") == NULL)
+            json_object_del(run, "window");
+        json_array_append(json_object_get(suite, "runs"), run);
+    }
+    json_object_del(suite, "include");
+    return TAKE(suite);
 }
 
 /* The suite's own object, or one made of all scenarios.  New reference. */
@@ -401,7 +486,7 @@ matrix_suite(const char *name, struct error *err)
     size_t i;
 
     if (name != NULL)
-        return suite_load(name, err);
+        return matrix_expand_suite(name, err);
     ids = scenario_ids(err);
     if (ids == NULL)
         return NULL;
@@ -559,23 +644,8 @@ matrix_load(const struct matrix_options *o, struct matrix *ret,
 void
 matrix_release(struct matrix *m)
 {
-    for (size_t i = 0; i < m->row_count; i++) {
-        struct matrix_row *row = &m->rows[i];
-
-        free(row->scenario);
-        free(row->system);
-        free(row->workload);
-        free(row->provider);
-        free(row->bug);
-        free(row->blocked);
-        free(row->unavailable);
-        free(row->subject);
-        free(row->class);
-        free(row->canary);
-        json_decref(row->definition);
-        json_decref(row->must);
-        json_decref(row->may);
-    }
+    for (size_t i = 0; i < m->row_count; i++)
+        matrix_row_release(&m->rows[i]);
     free(m->rows);
     json_decref(m->object);
     free(m->suite);

@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include "base/fault-traits.h"
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/paths.h"
 #include "base/yaml.h"
+#include "harness/nodes/provider/machine.h"
 #include "harness/run/parts.h"
 #include "harness/run/slips.h"
 #include "harness/suites/gate/subject.h"
-#include "nemesis/plan/schedule.h"
+#include "nemesis/fault/registry.h"
+#include "nemesis/plan/plan-machines.h"
 #include "systems/knobs.h"
 #include "systems/program/requests.h"
 #include "workloads/catalog.h"
@@ -111,6 +114,34 @@ subject_node_count(const struct subject *s)
         layout_targets(&s->system->layout, (unsigned)s->target.node_count));
 }
 
+static bool
+subject_shares_disks(const struct subject *s)
+{
+    struct provider p;
+    bool shares;
+
+    if (provider_open(&p, s->provider, clock_monotonic(), s->provider_params,
+                      &(struct error){0}) < 0)
+        return false;
+    shares = machine_can(&p, MACHINE_SHARE_DISK);
+    provider_close(&p);
+    return shares;
+}
+
+/* A paused machine's clocks may stop, which breaks a correct lease. */
+bool
+subject_may_choose(const struct subject *s, const char *family,
+                   const char *fault)
+{
+    if (fault_has(fault, FAULT_MAY_MOVE_CLOCKS) &&
+        (!system_tolerates(s->system, "clock") ||
+         (family != NULL &&
+          json_get_path(s->families, family, "exempt", "clock") != NULL)))
+        return false;
+    return fault_find(fault) != &fault_vm_migrate_ops ||
+           subject_shares_disks(s);
+}
+
 static int
 subject_check_entry(const struct subject *s, json_t *entry, struct error *err)
 {
@@ -123,11 +154,7 @@ subject_check_entry(const struct subject *s, json_t *entry, struct error *err)
     if (subject_node_count(s) < node_count_min)
         return error_set(err, ERROR_CONFIG, "it needs at least %d nodes",
                          (int)node_count_min);
-    if (json_get_is(entry, "not_on", s->provider->name))
-        return error_set(err, ERROR_CONFIG, "provider '%s' cannot inject it",
-                         s->provider->name);
     json_object_del(entry, "min_nodes");
-    json_object_del(entry, "not_on");
     if (plan_build_for(s->system, schedule, 0, 20 * NS_PER_S,
                        (unsigned)s->target.node_count, &plan, err) < 0)
         return -1;
@@ -137,8 +164,13 @@ subject_check_entry(const struct subject *s, json_t *entry, struct error *err)
         *err = lack;
         return -1;
     }
-    if (plan_check_system(&plan, s->system, err) < 0)
+    if (plan_check_system(&plan, s->system, err) < 0 ||
+        plan_check_machines(&plan, s->system, s->provider, s->provider_params,
+                            err) < 0)
         return -1;
+    if (!subject_may_choose(s, NULL, json_get_text(entry, "fault")))
+        return error_set(err, ERROR_CONFIG, "only a scenario can ask for '%s'",
+                         json_get_text(entry, "fault"));
     *err = lack;
     return lack.kind == ERROR_NONE ? 0 : -1;
 }
@@ -231,19 +263,23 @@ subject_is_exposed(const struct subject *s, const char *class)
     return false;
 }
 
+bool
+subject_lacks_class(const struct subject *s, const char *class)
+{
+    return json_get_path(s->classes, class, "untested") != NULL &&
+           subject_declares(s, class) && subject_is_exposed(s, class);
+}
+
 void
 subject_list_untestable(const struct subject *s, struct texts *classes)
 {
     const char *name;
     json_t *class;
 
-    json_object_foreach (s->classes, name, class) {
-        const char *why = json_get_string(class, "untested");
-
-        if (why != NULL && subject_declares(s, name) &&
-            subject_is_exposed(s, name))
-            string_set(&DICT_PUT(*classes, name)->text, why);
-    }
+    json_object_foreach (s->classes, name, class)
+        if (subject_lacks_class(s, name))
+            string_set(&DICT_PUT(*classes, name)->text,
+                       json_get_text(class, "untested"));
 }
 
 const char *
@@ -311,6 +347,7 @@ subject_resolve(struct subject *s, struct scenario *probe, struct error *err)
     if (s->provider == NULL)
         return -1;
     s->target.provider = s->provider->name;
+    s->provider_params = json_incref(probe->provider_params);
     s->target.node_count = probe->node_count;
     s->system = system_new(probe->system, probe->system_params, err);
     if (s->system == NULL || system_check(s->system, err) < 0 ||
@@ -343,6 +380,7 @@ subject_release(struct subject *s)
     json_decref(s->families);
     json_decref(s->classes);
     json_decref(s->knobs);
+    json_decref(s->provider_params);
     *s = (struct subject){0};
 }
 

@@ -22,6 +22,7 @@ struct subject {
     struct target target; /* with provider and node count filled in */
     struct system *system;
     const struct provider_ops *provider;
+    json_t *provider_params;
     /*
      * By name, the most important first: {"workload": its map in a scenario,
      * "promise": TEXT, "exempt": {CLASS: why it need not survive that}}.
@@ -66,11 +67,18 @@ int64_t subject_window_operations(const struct subject *s, const char *family,
 bool subject_is_command(const struct subject *s, const char *family);
 bool subject_has_canary(const struct subject *s, const char *family);
 
+/* Returns whether a gate or a hunt may inject the fault without being asked to:
+ * the workload (NULL: the system) must survive its side effects, and the
+ * cluster must be known to permit it. */
+bool subject_may_choose(const struct subject *s, const char *family,
+                        const char *fault);
+
 /* Returns why this host cannot inject a tolerated class, or NULL. */
 const char *subject_host_lack(const struct subject *s);
 
-/* Adds each class that 'tolerates' names and no row on these nodes can test,
- * with the reason. */
+/* Returns whether 'tolerates' names the class, and no row can test it here. */
+bool subject_lacks_class(const struct subject *s, const char *class);
+/* Adds each such class, with the reason. */
 void subject_list_untestable(const struct subject *s, struct texts *classes);
 
 /* Returns the number of nodes that faults may hit. */

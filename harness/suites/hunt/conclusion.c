@@ -78,7 +78,8 @@ hunt_list_asked(const struct swarm *s, const json_t *fault_names)
                     named ? kind : DICT_GET(s->tables.kinds, kind)->class);
     }
     FOR_EACH (class, s->tables.classes)
-        if (class->blocked && hunt_has_default_faults(s))
+        if ((class->blocked || subject_lacks_class(s->subject, class->name)) &&
+            hunt_has_default_faults(s))
             strings_add(&asked, class->name);
     if (s->first_start)
         strings_add(&asked, WALK_FIRST_START);

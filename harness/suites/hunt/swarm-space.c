@@ -10,7 +10,7 @@
 #include "harness/scenario/more-workloads.h"
 #include "harness/suites/hunt/swarm-internal.h"
 #include "nemesis/plan/fault-names.h"
-#include "nemesis/plan/schedule.h"
+#include "nemesis/plan/plan-machines.h"
 #include "systems/knobs.h"
 #include "workloads/catalog.h"
 
@@ -29,7 +29,9 @@ swarm_check_schedule(const struct swarm *s, const json_t *schedule,
 
     if (plan_build_for(s->subject->system, schedule, 0, window_ns, node_count,
                        &plan, err) < 0 ||
-        plan_check_provider(&plan, s->subject->provider, err) < 0)
+        plan_check_provider(&plan, s->subject->provider, err) < 0 ||
+        plan_check_machines(&plan, s->subject->system, s->subject->provider,
+                            s->subject->provider_params, err) < 0)
         return -1;
     return plan_check_system(&plan, s->subject->system, err);
 }
@@ -306,6 +308,31 @@ swarm_is_promised(const struct swarm *s, const char *class)
             system_tolerates(s->subject->system, class));
 }
 
+/* Keeps those variants of the fallback that the nodes can have. */
+static void
+swarm_use_fallback(const struct swarm *s, struct swarm_kind *kind)
+{
+    swarm_set_entry(kind, TAKE(kind->fallback));
+    for (size_t i = json_array_size(kind->entry); i-- > 0;)
+        if (json_array_size(kind->entry) > 1 &&
+            !swarm_can_draw(s, json_array_get(kind->entry, i)))
+            json_array_remove(kind->entry, i);
+}
+
+/* Enables a kind because of its class, for the workloads that it suits. */
+static void
+swarm_choose_kind(struct swarm *s, struct swarm_kind *kind)
+{
+    const char *fault = json_get_string(kind->entry, "fault");
+
+    if (fault != NULL && !subject_may_choose(s->subject, NULL, fault))
+        return;
+    strings_add(&s->kinds, kind->name);
+    FOR_EACH (family, s->families)
+        if (fault != NULL && !subject_may_choose(s->subject, family, fault))
+            strings_add(&kind->except, family);
+}
+
 static int
 swarm_find_kinds(struct swarm *s, const char *wanted, struct error *err)
 {
@@ -323,16 +350,17 @@ swarm_find_kinds(struct swarm *s, const char *wanted, struct error *err)
     swarm_define_actions(s);
     FOR_EACH (kind, s->tables.kinds) {
         if (kind->fallback != NULL && !swarm_can_draw(s, kind->entry))
-            swarm_set_entry(kind, TAKE(kind->fallback));
+            swarm_use_fallback(s, kind);
         if (!swarm_can_draw(s, kind->entry))
             continue;
         strings_add(&valid, kind->class);
         strings_add(&valid, kind->name);
-        if (swarm_lists(wanted, kind->name) ||
-            swarm_lists(wanted, kind->class) ||
-            (swarm_lists(wanted, SWARM_DEFAULT_KINDS) &&
-             swarm_is_promised(s, kind->class)))
+        if (swarm_lists(wanted, kind->name))
             strings_add(&s->kinds, kind->name);
+        else if (swarm_lists(wanted, kind->class) ||
+                 (swarm_lists(wanted, SWARM_DEFAULT_KINDS) &&
+                  swarm_is_promised(s, kind->class)))
+            swarm_choose_kind(s, kind);
         swarm_narrow_kind(s, kind, wanted, &valid);
     }
     /* A fault that no kind has is a kind of its own. */

@@ -212,6 +212,9 @@ swarm_add_fault(const struct swarm *s, struct draft *draft, const char *name,
     entry = swarm_fill(s, kind->entry, rng);
     if (json_object_get(entry, "target") != NULL)
         json_object_del(given, "target");
+    /* What stands in for a power cut cannot choose the surviving writes. */
+    if (json_object_get(entry, "policy") == NULL)
+        json_object_del(given, "policy");
     json_object_update(entry, given);
     json_array_append(faults, entry);
     if (swarm_check(s, draft, &ignored) < 0) {
