@@ -2,11 +2,15 @@
 """Histories of runs: written step by step, or by seeded clients of an honest store."""
 import copy
 import json
+import os
 import random
+import subprocess
+import tempfile
 from typing import Any, Iterator, Optional
 
 Json = dict[str, Any]
 READS = ("read", "get", "poll")
+STAGES = ("journalled", "injected", "proved", "proved_before_heal", "healed", "proved_healed")
 
 
 class History:
@@ -26,6 +30,21 @@ class History:
         same: Json = {"f": f, "process": len(self.events), "node": node}
         self.record("invoke", fields={**args, "mutation": f not in READS}, **same)
         return same
+
+    def done(self, f: str, args: Json, result: Optional[Json] = None) -> None:
+        self.record("ok", fields=result or {}, **self.invoke(f, args))
+
+    def fault(self, name: str) -> None:
+        fields = {"id": len(self.events), "nodes": ["n1"], "result": "confirmed"}
+        for stage in STAGES:
+            self.record("fault", name, {**fields, "stage": stage})
+
+    def check(self) -> Json:
+        with tempfile.NamedTemporaryFile(suffix=".jsonl") as file:
+            self.save(file.name)
+            return dict(json.loads(subprocess.run(
+                [f"{os.environ['ORDEAL_BUILDDIR']}/ordeal", "check", "--format=json", "--jobs=1",
+                 file.name], stdout=subprocess.PIPE, check=False).stdout))
 
     def save(self, path: str) -> None:
         lines = [{"ordeal-history": 1, "meta": self.meta}, *self.events,
