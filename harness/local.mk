@@ -79,6 +79,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/gate/subject.h \
 	%D%/suites/gate/suite-file.c %D%/suites/gate/suite-file.h \
 	%D%/suites/gate/summary.c \
+	%D%/suites/gate/upgrades.c %D%/suites/gate/upgrades.h \
 	%D%/suites/gate/test-results-file.c \
 	%D%/suites/gate/test-results.h \
 	%D%/suites/hunt/aim.c \

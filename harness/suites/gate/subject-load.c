@@ -14,6 +14,7 @@
 #include "nemesis/plan/plan-machines.h"
 #include "systems/knobs.h"
 #include "systems/program/requests.h"
+#include "systems/release.h"
 #include "workloads/catalog.h"
 
 static json_t *
@@ -142,7 +143,7 @@ subject_may_choose(const struct subject *s, const char *family,
            subject_shares_disks(s);
 }
 
-static int
+int
 subject_check_entry(const struct subject *s, json_t *entry, struct error *err)
 {
     json_auto_t *schedule = json_pack("{s:{s:s}, s:[O]}", "budget",
@@ -238,6 +239,9 @@ subject_find_faults(struct subject *s, struct error *err)
     s->classes = subject_table("derived/fault-classes", err);
     if (s->classes == NULL)
         return -1;
+    if (s->system->releases == NULL &&
+        !subject_declares(s, RELEASE_CLASS_ROLLBACK))
+        json_object_del(s->classes, RELEASE_CLASS_ROLLBACK);
     json_object_foreach (s->classes, name, class) {
         if (subject_declares(s, name))
             json_array_extend(json_object_get(class, "faults"),

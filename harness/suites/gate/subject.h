@@ -81,6 +81,10 @@ bool subject_lacks_class(const struct subject *s, const char *class);
 /* Adds each such class, with the reason. */
 void subject_list_untestable(const struct subject *s, struct texts *classes);
 
+/* Checks that the nodes can have this entry of a schedule. */
+int subject_check_entry(const struct subject *s, json_t *entry,
+                        struct error *err);
+
 /* Returns the number of nodes that faults may hit. */
 unsigned subject_node_count(const struct subject *s);
 

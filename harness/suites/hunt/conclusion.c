@@ -81,6 +81,9 @@ hunt_list_asked(const struct swarm *s, const json_t *fault_names)
         if ((class->blocked || subject_lacks_class(s->subject, class->name)) &&
             hunt_has_default_faults(s))
             strings_add(&asked, class->name);
+    for (enum upgrade_path path = 0; path < UPGRADE_PATH_COUNT; path++)
+        if (s->upgrade_paths >> path & 1)
+            strings_add(&asked, upgrades_class(path));
     if (s->first_start)
         strings_add(&asked, WALK_FIRST_START);
     if (s->whole_walk)
@@ -131,7 +134,7 @@ hunt_judge(struct hunt *h)
             s->workloads.count >= json_object_size(h->subject.families),
         .partial = s->part.count > 0,
         .faults = h->swarm.kinds.count > 0 || h->swarm.first_start ||
-                  h->swarm.whole_walk,
+                  h->swarm.whole_walk || h->swarm.upgrade_paths != 0,
         .unfinished = signals_came(),
         .stalled = s->calibration.stalled,
         .aimed = h->subject.system->status != NULL && s->workloads.count > 0 &&

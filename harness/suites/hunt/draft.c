@@ -109,6 +109,12 @@ draft_faults(const struct draft *d)
     return json_object_get(draft_schedule(d), "faults");
 }
 
+bool
+draft_changes_release(const struct draft *d)
+{
+    return json_array_find(draft_faults(d), "fault", "release-upgrade") != NULL;
+}
+
 json_t *
 draft_knobs(const struct draft *d)
 {

@@ -61,6 +61,8 @@ json_t *draft_schedule(const struct draft *d);
 json_t *draft_faults(const struct draft *d); /* the schedule's entries */
 json_t *draft_knobs(const struct draft *d);
 
+bool draft_changes_release(const struct draft *d);
+
 /* Returns a new array of all its workloads. */
 json_t *draft_workloads(const struct draft *d);
 

@@ -34,6 +34,7 @@ struct hunt {
         unsigned controls; /* trials without faults */
         unsigned searches;
         unsigned blackouts;
+        unsigned upgrades;
     } turns;
     struct {
         double debt; /* lane time that basic pairs had beyond their share */

@@ -118,8 +118,9 @@ hunt_learn(struct hunt *h, const struct hunt_trial *t, enum run_status status)
     pairs_cover(&h->swarm, t->draft, &t->bundle);
     swarm_record_knobs(&h->swarm, t->draft, &h->state.knobs);
     swarm_record(&h->swarm, t->draft, status == STATUS_VIOLATION);
-    /* The plan of a new finding would lead aimed trials to it again. */
-    if (status != STATUS_VIOLATION)
+    /* The plan of a new finding would lead aimed trials to it again. That of an
+     * upgrade would aim them at the previous release. */
+    if (status != STATUS_VIOLATION && !draft_changes_release(t->draft))
         fruitful |=
             catalogue_learn(&h->catalogue, t->draft, &t->bundle, &h->rng) > 0;
     if (fruitful)

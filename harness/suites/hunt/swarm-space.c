@@ -105,6 +105,8 @@ swarm_may_adopt(const struct swarm *s, const struct draft *old, bool walks)
         nodes > NODE_COUNT_MAX ||
         (s->options->nodes != 0 && nodes != s->subject->target.node_count))
         return false;
+    if (draft_changes_release(old) && s->upgrade_paths == 0)
+        return false;
     FOR_EACH (feature, old->features)
         if (strncmp(feature->name, "kind ", 5) == 0 &&
             swarm_kind(s, feature->name + 5) == NULL)
@@ -135,8 +137,9 @@ swarm_adopt_workloads(const struct swarm *s, struct draft *draft,
 struct draft *
 swarm_adopt(const struct swarm *s, const struct draft *old)
 {
-    static const char *const kept[] = {"workload", "window", "links", "nemesis",
-                                       "skip_crash_points"};
+    static const char *const kept[] = {
+        "workload",          "window",        "links", "nemesis",
+        "skip_crash_points", "await_restarts"};
     bool walks = old->leg != NULL || old->of_walk;
     CLEANUP_DRAFT struct draft *draft = NULL;
     const char *name;
@@ -333,6 +336,19 @@ swarm_choose_kind(struct swarm *s, struct swarm_kind *kind)
             strings_add(&kind->except, family);
 }
 
+static void
+swarm_find_upgrades(struct swarm *s, const char *wanted, struct strings *valid)
+{
+    for (enum upgrade_path path = 0; path < UPGRADE_PATH_COUNT; path++) {
+        if (!upgrades_allow(s->subject, path))
+            continue;
+        strings_add(valid, upgrades_class(path));
+        if (swarm_lists(wanted, upgrades_class(path)) ||
+            swarm_lists(wanted, SWARM_DEFAULT_KINDS))
+            s->upgrade_paths |= 1u << path;
+    }
+}
+
 static int
 swarm_find_kinds(struct swarm *s, const char *wanted, struct error *err)
 {
@@ -348,6 +364,7 @@ swarm_find_kinds(struct swarm *s, const char *wanted, struct error *err)
     if (s->can_walk)
         strings_add(&valid, WALK_NAME);
     swarm_define_actions(s);
+    swarm_find_upgrades(s, wanted, &valid);
     FOR_EACH (kind, s->tables.kinds) {
         if (kind->fallback != NULL && !swarm_can_draw(s, kind->entry))
             swarm_use_fallback(s, kind);

@@ -10,6 +10,7 @@
 #include "harness/suites/hunt/swarm-internal.h"
 #include "nemesis/plan/schedule.h"
 
+#define SWARM_UPGRADE_KNOB_MAX 10000 /* no trial reaches a larger threshold */
 #define SWARM_TRIES 50
 #define SWARM_FAULTS_MAX 40
 #define SWARM_BLOWS_MAX 4
@@ -562,6 +563,29 @@ swarm_draw_blackout(const struct swarm *s, bool shared, struct rng *rng)
             rng))
         return NULL;
     return TAKE(draft);
+}
+
+struct draft *
+swarm_draw_upgrade(const struct swarm *s, enum upgrade_path path, bool drawn,
+                   struct rng *rng)
+{
+    CLEANUP(setting_release) struct setting set = {0};
+    struct draft *draft;
+
+    if (!drawn)
+        swarm_add_first_workload(s, &set);
+    draft = swarm_draw_setting(s, &set, SWARM_DEFAULTS, rng);
+    swarm_shrink_knobs(
+        s, draft, drawn ? swarm_between(rng, 1, SWARM_UPGRADE_KNOB_MAX) : 0);
+    upgrades_plan(&(struct upgrade_spec){.subject = s->subject,
+                                         .calibration = &s->calibration,
+                                         .family = draft->family,
+                                         .path = path,
+                                         .rounds = drawn,
+                                         .rng = rng},
+                  draft->scenario);
+    draft_add_feature(draft, "path", upgrades_name(path));
+    return draft;
 }
 
 struct draft *

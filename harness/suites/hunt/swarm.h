@@ -12,6 +12,7 @@
 #include "artifacts/hunt/pair-table.h"
 #include "base/rng.h"
 #include "harness/suites/gate/calibration.h"
+#include "harness/suites/gate/upgrades.h"
 #include "harness/suites/hunt/draft.h"
 #include "harness/suites/hunt/tables.h"
 
@@ -55,6 +56,7 @@ struct swarm {
     struct swarm_tables tables;
     /* Those of the tables that are enabled and possible. */
     struct strings kinds, families, targets;
+    unsigned upgrade_paths; /* a bit for each enum upgrade_path */
     struct yields features; /* a trial is fruitful if it has a finding */
     struct counts running;  /* the features of the drafts under way */
     struct strings sharing; /* the families that can share a trial */
@@ -128,6 +130,11 @@ const struct swarm_kind *swarm_blackout_kind(const struct swarm *s);
  * after writes. NULL if the system allows no such crash. */
 struct draft *swarm_draw_blackout(const struct swarm *s, bool shared,
                                   struct rng *rng);
+
+/* Returns a draft that takes this path, for the first workload or a drawn one.
+ */
+struct draft *swarm_draw_upgrade(const struct swarm *s, enum upgrade_path path,
+                                 bool drawn, struct rng *rng);
 
 /* Counts the draft's features. */
 void swarm_record(struct swarm *s, const struct draft *draft, bool found);

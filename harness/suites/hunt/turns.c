@@ -22,6 +22,10 @@
 #define HUNT_OPENING_MIN_MS 120000
 /* Drafts between two tries to put durability at risk. */
 #define HUNT_BLACKOUT_TURN 8
+/* Drafts between two upgrades, which are long: until each path has had one, and
+ * later. */
+#define HUNT_FIRST_UPGRADE_TURN 3
+#define HUNT_UPGRADE_TURN 10
 
 enum turn {
     TURN_INDEPENDENT = SWARM_INDEPENDENT,
@@ -148,6 +152,23 @@ turns_next_blackout(struct hunt *h)
                                      &h->rng);
 }
 
+static struct draft *
+turns_next_upgrade(struct hunt *h)
+{
+    unsigned paths = h->swarm.upgrade_paths, done = h->turns.upgrades;
+    unsigned count = (unsigned)__builtin_popcount(paths);
+    unsigned turn = done < count ? HUNT_FIRST_UPGRADE_TURN : HUNT_UPGRADE_TURN;
+    bool alone = h->swarm.kinds.count == 0 && !h->swarm.whole_walk;
+
+    if (count == 0 || (!alone && h->turns.drafts < done * turn))
+        return NULL;
+    for (unsigned i = done % count; i > 0; i--)
+        paths &= paths - 1;
+    h->turns.upgrades++;
+    return swarm_draw_upgrade(&h->swarm, (unsigned)__builtin_ctz(paths),
+                              done >= count, &h->rng);
+}
+
 static enum turn
 turns_advance(struct hunt *h)
 {
@@ -180,7 +201,8 @@ turns_next_search(struct hunt *h, int64_t left_ns)
 static struct draft *
 turns_next(struct hunt *h, int64_t left_ns)
 {
-    bool only_walks = h->swarm.whole_walk && h->swarm.kinds.count == 0;
+    bool only_walks = h->swarm.whole_walk && h->swarm.kinds.count == 0 &&
+                      h->swarm.upgrade_paths == 0;
     struct draft *draft = turns_next_retry(h);
 
     if (draft == NULL && !only_walks &&
@@ -188,6 +210,8 @@ turns_next(struct hunt *h, int64_t left_ns)
         draft = turns_next_control(h);
     if (draft == NULL)
         draft = turns_next_blackout(h);
+    if (draft == NULL)
+        draft = turns_next_upgrade(h);
     if (draft == NULL)
         draft = hunt_next_episode(h, left_ns);
     if (draft == NULL && h->state.options.strategy != HUNT_SWARM &&

@@ -1,0 +1,435 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A path is a list of steps at fixed times, one after the other. So each waits
+ * until the nodes of the one before serve again, as an operator would.
+ */
+#include "config.h"
+
+#include <sys/param.h>
+
+#include "base/json-get.h"
+#include "base/params.h"
+#include "harness/run/walk.h"
+#include "harness/scenario/more-workloads.h"
+#include "harness/suites/gate/upgrades.h"
+#include "nemesis/plan/schedule.h"
+#include "systems/knobs.h"
+#include "systems/release.h"
+
+#define UPGRADES_FILL_NS (3 * NS_PER_S)
+#define UPGRADES_FILL_ROUND_NS (2 * NS_PER_S)
+#define UPGRADES_ACTION_NS (300 * NS_PER_MS)
+#define UPGRADES_DOWN_NS (100 * NS_PER_MS)
+#define UPGRADES_CRASHES_MIN 12
+#define UPGRADES_CRASHES_ROUND 8
+#define UPGRADES_LAST_LABEL "last-step"
+
+struct steps {
+    const struct upgrade_spec *spec;
+    const struct subject *subject;
+    json_t *entries;
+    int64_t at_ns;     /* of the next step */
+    int64_t hold_ns;   /* a fault of this length causes a failover */
+    int64_t settle_ns; /* from a heal to the next step */
+    int64_t spare_ns;  /* for steps whose length is not known */
+    unsigned order[NODE_COUNT_MAX], node_count; /* of the nodes to upgrade */
+    json_t *faults;                             /* for mixed versions */
+    size_t next_fault;
+};
+
+const char *
+upgrades_name(enum upgrade_path path)
+{
+    static const char *const names[] = {
+        [UPGRADE_FULL_STOP] = "full-stop-upgrade",
+        [UPGRADE_ROLLING] = "rolling-upgrade",
+        [UPGRADE_INTERRUPTED] = "interrupted-upgrade",
+        [UPGRADE_ROLLBACK] = "rollback",
+        [UPGRADE_OTHER_BINARY] = "all-nodes-upgrade"};
+
+    return names[path];
+}
+
+const char *
+upgrades_class(enum upgrade_path path)
+{
+    return path == UPGRADE_ROLLBACK ? RELEASE_CLASS_ROLLBACK
+                                    : RELEASE_CLASS_UPGRADE;
+}
+
+static bool
+upgrades_can_mix(const struct subject *s)
+{
+    return release_promises(s->system).rolling &&
+           node_set_count(
+               release_nodes(s->system, (unsigned)s->target.node_count)) > 1;
+}
+
+/* A system that does not survive crashes may keep its data only in memory. */
+static bool
+upgrades_can_stop(const struct subject *s)
+{
+    return system_tolerates(s->system, "crash") || !upgrades_can_mix(s);
+}
+
+bool
+upgrades_allow(const struct subject *s, enum upgrade_path path)
+{
+    enum release_rollback rollback = release_promises(s->system).rollback;
+
+    if (s->system->releases == NULL)
+        return path == UPGRADE_OTHER_BINARY && subject_node_count(s) > 1 &&
+               subject_untested(s, "", RELEASE_CLASS_UPGRADE) == NULL;
+    if (path == UPGRADE_ROLLBACK)
+        return rollback == ROLLBACK_ALWAYS ||
+               (rollback == ROLLBACK_MIXED && upgrades_can_mix(s));
+    return (path == UPGRADE_FULL_STOP && upgrades_can_stop(s)) ||
+           (path == UPGRADE_ROLLING && upgrades_can_mix(s)) ||
+           (path == UPGRADE_INTERRUPTED &&
+            system_tolerates(s->system, "crash"));
+}
+
+/* ---- steps ---- */
+
+static json_t *
+steps_duration(int64_t ns)
+{
+    return json_sprintf("%lldms", (long long)(ns / NS_PER_MS));
+}
+
+static json_t *
+steps_entry_at(const char *fault, unsigned node)
+{
+    return json_pack("{s:s, s:o}", "fault", fault, "target",
+                     json_sprintf("n%u", node + 1));
+}
+
+static json_t *
+steps_entry_at_all(const char *fault)
+{
+    return json_pack("{s:s, s:s}", "fault", fault, "target", "all");
+}
+
+/* Takes the entry, and returns it. One that has a duration keeps it. */
+static json_t *
+steps_add(struct steps *s, json_t *entry, int64_t duration_ns, int64_t rest_ns)
+{
+    params_duration(entry, "duration", &duration_ns, &(struct error){0});
+    json_object_set_new(entry, "at", steps_duration(s->at_ns));
+    json_object_set_new(entry, "duration", steps_duration(duration_ns));
+    json_array_append_new(s->entries, entry);
+    s->at_ns += duration_ns + rest_ns;
+    return entry;
+}
+
+static json_t *
+steps_add_restart(struct steps *s, json_t *entry)
+{
+    return steps_add(s, entry, UPGRADES_DOWN_NS, s->settle_ns);
+}
+
+/* A hunt scales a time by a factor from 1/4 to 2. */
+static int64_t
+steps_vary(const struct steps *s, int64_t ns)
+{
+    return s->spec->rng == NULL
+               ? ns
+               : ns / 4 * (1 + (int64_t)rng_below(s->spec->rng, 8));
+}
+
+/* Takes the entry. An action may exist in only one of the releases. */
+static void
+steps_add_action(struct steps *s, const char *name, json_t *entry)
+{
+    json_object_set_new(entry, "name", json_string(name));
+    json_object_set_new(entry, "optional", json_true());
+    if (subject_check_entry(s->subject, entry, &(struct error){0}) == 0)
+        steps_add(s, json_incref(entry), NS_PER_MS, UPGRADES_ACTION_NS);
+    json_decref(entry);
+}
+
+/* Writes, actions and more writes leave a snapshot and a log on each node. */
+static void
+steps_fill(struct steps *s)
+{
+    json_auto_t *actions = system_actions(s->subject->system);
+    const char *name;
+    json_t *action;
+
+    s->at_ns += UPGRADES_FILL_NS +
+                steps_vary(s, s->spec->rounds * UPGRADES_FILL_ROUND_NS);
+    json_object_foreach (actions, name, action) {
+        const char *target = json_get_string_or(action, "target", "one");
+
+        if (json_array_has(json_object_get(action, "except"), s->spec->family))
+            continue;
+        if (strcmp(target, "one") != 0)
+            steps_add_action(
+                s, name,
+                json_pack("{s:s, s:s}", "fault", "action", "target", target));
+        else
+            for (unsigned i = 0; i < s->node_count; i++)
+                steps_add_action(s, name,
+                                 steps_entry_at("action", s->order[i]));
+    }
+    if (json_object_size(actions) > 0)
+        s->at_ns += s->settle_ns;
+}
+
+/* Returns the entries of a class that this trial may have, or NULL. */
+static json_t *
+steps_class(const struct steps *s, const char *name)
+{
+    const json_t *class = json_object_get(s->subject->classes, name);
+
+    return json_get_bool(class, "alone") || json_get_bool(class, "blocked") ||
+                   subject_untested(s->subject, s->spec->family, name) != NULL
+               ? NULL
+               : json_object_get(class, "faults");
+}
+
+/* Lists the first fault of each class, then the second, and so on. */
+static void
+steps_list_faults(struct steps *s)
+{
+    for (size_t rank = 0; rank <= json_array_size(s->faults); rank++) {
+        const char *name;
+        json_t *unused;
+
+        json_object_foreach (s->subject->classes, name, unused)
+            json_array_append(s->faults,
+                              json_array_get(steps_class(s, name), rank));
+    }
+}
+
+/* The node is the only one of its role with its release. After an outage, it
+ * must catch up from the other release. The further faults let either lead. */
+static void
+steps_harm_mixed(struct steps *s, unsigned node)
+{
+    size_t count = json_array_size(s->faults);
+    const struct system *part = system_at(s->subject->system, node);
+
+    if (system_tolerates(part, "crash") && steps_class(s, "crash") != NULL)
+        steps_add(s, steps_entry_at("kill", node), s->hold_ns, s->settle_ns);
+    for (unsigned i = 0; count > 0 && i < 1 + 2 * s->spec->rounds; i++) {
+        size_t at = s->spec->rng != NULL ? rng_below(s->spec->rng, count)
+                                         : s->next_fault++ % count;
+        json_t *entry = json_deep_copy(json_array_get(s->faults, at));
+
+        if (json_object_get(entry, "on") == NULL)
+            steps_add(s, json_incref(entry), steps_vary(s, s->hold_ns),
+                      s->settle_ns);
+        json_object_set_new(entry, "optional", json_true());
+        json_decref(entry);
+    }
+}
+
+/* Returns whether the nodes at this place of the order and the next one have
+ * the same role. */
+static bool
+steps_role_goes_on(const struct steps *s, unsigned place)
+{
+    return place + 1 < s->node_count &&
+           system_at(s->subject->system, s->order[place]) ==
+               system_at(s->subject->system, s->order[place + 1]);
+}
+
+/* Faults come after the first node of each role, and before its last. */
+static void
+steps_roll_with_faults(struct steps *s)
+{
+    for (unsigned i = 0; i < s->node_count; i++) {
+        steps_add_restart(s, steps_entry_at("release-upgrade", s->order[i]));
+        if (i + 1 < s->node_count && (i == 0 || !steps_role_goes_on(s, i - 1)))
+            steps_harm_mixed(s, s->order[i]);
+        if (steps_role_goes_on(s, i) && !steps_role_goes_on(s, i + 1))
+            steps_harm_mixed(s, s->order[i + 1]);
+    }
+}
+
+/* Gives the fault to the first nodes of the order, one by one. */
+static void
+steps_roll(struct steps *s, const char *fault, unsigned count)
+{
+    for (unsigned i = 0; i < count; i++)
+        steps_add_restart(s, steps_entry_at(fault, s->order[i]));
+}
+
+static void
+steps_switch_all(struct steps *s, const char *fault)
+{
+    if (upgrades_can_stop(s->subject))
+        steps_add_restart(s, steps_entry_at_all(fault));
+    else
+        steps_roll(s, fault, s->node_count);
+}
+
+static void
+steps_roll_back(struct steps *s)
+{
+    if (upgrades_can_mix(s->subject)) {
+        steps_roll(s, "release-upgrade", s->node_count - 1);
+        steps_fill(s);
+        for (unsigned i = s->node_count - 1; i-- > 0;)
+            steps_add_restart(s,
+                              steps_entry_at("release-rollback", s->order[i]));
+    }
+    if (release_promises(s->subject->system).rollback == ROLLBACK_ALWAYS) {
+        steps_switch_all(s, "release-upgrade");
+        steps_fill(s);
+        steps_switch_all(s, "release-rollback");
+        s->at_ns += UPGRADES_FILL_NS;
+    }
+    steps_switch_all(s, "release-upgrade");
+}
+
+/* The power fails as soon as the nodes serve, before the kernel would flush a
+ * migration that lacks an fsync. */
+static void
+steps_interrupt(struct steps *s)
+{
+    unsigned crashes =
+        UPGRADES_CRASHES_MIN + s->spec->rounds * UPGRADES_CRASHES_ROUND;
+    const json_t *cut =
+        json_array_find(steps_class(s, "power"), "target", "all");
+
+    if (s->spec->rng != NULL)
+        crashes = 1 + (unsigned)rng_below(s->spec->rng, 2 * crashes);
+    json_object_set_new(
+        steps_add_restart(s, steps_entry_at_all("release-upgrade")), "crashes",
+        json_integer(crashes));
+    s->spare_ns += crashes * s->settle_ns / 2;
+    if (cut != NULL)
+        steps_add_restart(s, json_deep_copy(cut));
+}
+
+static void
+steps_switch_binary(struct steps *s)
+{
+    json_t *entry = steps_entry_at_all("upgrade");
+    int64_t switch_ns = s->settle_ns;
+
+    if (!system_tolerates(s->subject->system, "crash")) {
+        json_object_set_new(entry, "step", json_string("4s"));
+        switch_ns = subject_node_count(s->subject) * (switch_ns + 4 * NS_PER_S);
+    }
+    steps_add(s, entry, switch_ns + s->hold_ns, switch_ns);
+}
+
+/* The candidate must read what it has made of the old data. */
+static void
+steps_restart(struct steps *s)
+{
+    if (system_tolerates(s->subject->system, "crash"))
+        json_object_set_new(steps_add_restart(s, steps_entry_at_all("stop")),
+                            "timeout", json_string("60s"));
+}
+
+/* Roles keep their order. */
+static void
+steps_order_nodes(struct steps *s)
+{
+    const struct system *system = s->subject->system;
+    unsigned count = (unsigned)s->subject->target.node_count, role_begin = 0;
+    node_set nodes = release_nodes(system, count) ?: node_set_all(count);
+
+    s->node_count = node_set_count(nodes);
+    for (unsigned i = 0; i < s->node_count; i++) {
+        unsigned node = node_set_at(nodes, i), at = i;
+
+        if (system_at(system, node) != system_at(system, s->order[role_begin]))
+            role_begin = i;
+        if (s->spec->rng != NULL)
+            at -= (unsigned)rng_below(s->spec->rng, i - role_begin + 1);
+        s->order[i] = s->order[at];
+        s->order[at] = node;
+    }
+}
+
+static void
+steps_follow_path(struct steps *s)
+{
+    enum upgrade_path path = s->spec->path;
+
+    steps_fill(s);
+    if (path == UPGRADE_OTHER_BINARY) {
+        steps_switch_binary(s);
+        return;
+    }
+    if (path == UPGRADE_ROLLING)
+        steps_roll_with_faults(s);
+    else if (path == UPGRADE_INTERRUPTED)
+        steps_interrupt(s);
+    else if (path == UPGRADE_ROLLBACK)
+        steps_roll_back(s);
+    else
+        steps_switch_all(s, "release-upgrade");
+    steps_restart(s);
+}
+
+/* ---- the scenario ---- */
+
+/* Small thresholds cause snapshots, also in systems without an action for them.
+ */
+static void
+upgrades_lower_knobs(const struct subject *s, json_t *scenario)
+{
+    json_auto_t *timeouts = system_short_timeouts(s->system);
+    json_auto_t *knobs = system_knobs(s->system), *chosen = json_object();
+    const char *name;
+    json_t *values;
+
+    json_object_foreach (knobs, name, values) {
+        size_t least = knobs_choose_small(values, 0);
+
+        if (least > 0 && json_is_number(json_array_get(values, least)) &&
+            json_object_get(timeouts, name) == NULL)
+            json_object_set(chosen, name, json_array_get(values, least));
+    }
+    if (json_object_size(chosen) > 0)
+        json_object_set_new(scenario, "system",
+                            knobs_apply(json_string(s->target.system), chosen));
+}
+
+void
+upgrades_plan(const struct upgrade_spec *spec, json_t *scenario)
+{
+    const struct calibration *c = spec->calibration;
+    json_auto_t *entries = json_array(), *faults = json_array();
+    struct steps s = {.spec = spec,
+                      .subject = spec->subject,
+                      .entries = entries,
+                      .faults = faults,
+                      .hold_ns = c->scale_ns * 3 / 2 + NS_PER_S,
+                      .settle_ns = c->scale_ns + c->start_ns / 2 + NS_PER_S};
+    int64_t window_ns;
+
+    steps_order_nodes(&s);
+    steps_list_faults(&s);
+    steps_follow_path(&s);
+    json_object_set_new(json_array_get(entries, json_array_size(entries) - 1),
+                        "label", json_string(UPGRADES_LAST_LABEL));
+    json_array_append_new(
+        entries,
+        json_pack("{s:s, s:b, s:s, s:{s:s, s:s, s:o}}", "fault", "end-window",
+                  "optional", true, "duration", "1ms", "on", "fault",
+                  UPGRADES_LAST_LABEL, "step", "proved_healed", "after",
+                  steps_duration(s.hold_ns)));
+    window_ns = s.at_ns * 3 / 2 + s.spare_ns + PLAN_HEAL_RESERVE_NS;
+    json_object_update_new(
+        scenario,
+        json_pack("{s:o, s:b, s:{s:I}, s:{s:s, s:{s:s}, s:O}}", "window",
+                  json_sprintf("%llds", (long long)(window_ns / NS_PER_S + 1)),
+                  "await_restarts", true, "evidence", "window_operations",
+                  (json_int_t)subject_window_operations(spec->subject,
+                                                        spec->family, s.at_ns),
+                  "nemesis", "start_after", "0s", "budget", "nodes_down", "all",
+                  "faults", entries));
+    /* The actions and faults suit one workload. */
+    json_object_del(scenario, MORE_WORKLOADS_KEY);
+    walk_adapt_workload(json_object_get(scenario, "workload"));
+    if (spec->rng == NULL &&
+        (spec->path == UPGRADE_FULL_STOP || spec->path == UPGRADE_ROLLING))
+        upgrades_lower_knobs(spec->subject, scenario);
+}
