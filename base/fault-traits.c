@@ -59,6 +59,8 @@ static const struct fault_kind fault_table[] = {
     {"partition", FAULT_PARTITIONS, "net-drop"},
     {"pause", 0, "net-drop"},
     {"power-cut", POWER_CUT, NULL},
+    {"release-rollback", STOP | FAULT_CHANGES_BUILD, NULL},
+    {"release-upgrade", STOP | FAULT_CHANGES_BUILD, NULL},
     {"stop", STOP, "kill"},
     {"upgrade", RESTART | FAULT_CHANGES_BUILD, NULL},
     {"vm-balloon", FAULT_MAY_END_DAEMON, NULL},

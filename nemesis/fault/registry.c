@@ -19,6 +19,8 @@ static const struct fault_ops *const registry_faults[] = {
     &fault_crash_point_ops,
     &fault_member_replace_ops,
     &fault_upgrade_ops,
+    &fault_release_upgrade_ops,
+    &fault_release_rollback_ops,
     &fault_command_ops,
     &fault_action_ops,
     &fault_partition_ops,

@@ -83,8 +83,14 @@ membership:
   faults:
     - {fault: member-replace, target: one, min_nodes: 3}
     - {fault: member-replace, target: primary, min_nodes: 3}
+# With a 'previous' release, harness/suites/gate/upgrades.c plans the rows of these two.
 upgrade:
   alone: true
   faults:
+    - {fault: release-upgrade, target: all}
     - {fault: upgrade, target: one}
     - {fault: upgrade, target: primary}
+rollback:
+  alone: true
+  faults:
+    - {fault: release-rollback, target: all}

@@ -26,6 +26,8 @@ hunt:
 defaults:
   # A quorum hides the lost writes of one node.
   power-cut: {target: all, duration: 1s, policy: tear, flush_latency: 5ms}
+  release-upgrade: {target: all, duration: 100ms}
+  release-rollback: {target: all, duration: 100ms}
   net-delay: {delay: 200ms}
   net-loss: {loss: 0.3}
   net-duplicate: {duplicate: 0.3}

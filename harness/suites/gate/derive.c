@@ -12,7 +12,9 @@
 #include "base/yaml.h"
 #include "harness/run/walk.h"
 #include "harness/suites/gate/derive.h"
+#include "harness/suites/gate/upgrades.h"
 #include "nemesis/plan/schedule.h"
+#include "systems/release.h"
 
 #define DERIVE_TABLE "scenarios/derived/suites.yaml"
 #define DERIVE_QUIET_NS (2 * NS_PER_S)
@@ -205,6 +207,30 @@ derive_reach_roles(struct derive *d, json_t *faults)
     d->roles_reached = true;
 }
 
+/* A shorter window would leave an upgrade unfinished. */
+static void
+derive_upgrades(struct derive *d, const char *family, const char *class)
+{
+    struct upgrade_spec spec = {.subject = d->subject,
+                                .calibration = d->calibration,
+                                .family = family,
+                                .rounds =
+                                    (unsigned)json_get_int(d->spec, "rounds")};
+
+    for (; spec.path < UPGRADE_PATH_COUNT; spec.path++) {
+        json_t *row;
+
+        if (strcmp(upgrades_class(spec.path), class) != 0 ||
+            !upgrades_allow(d->subject, spec.path))
+            continue;
+        row = derive_add(d, family, upgrades_name(spec.path), 0, 0);
+        upgrades_plan(&spec, json_object_get(row, "scenario"));
+        json_object_set_new(row, "class", json_string(class));
+        json_object_set(row, "min_window",
+                        json_get_path(row, "scenario", "window"));
+    }
+}
+
 /* The default budget, a minority, keeps a change of members from starting while
  * another node is down. */
 static void
@@ -216,6 +242,9 @@ derive_class(struct derive *d, const char *family, const char *name)
     size_t i;
 
     if (subject_untested(d->subject, family, name) != NULL)
+        return;
+    derive_upgrades(d, family, name);
+    if (release_declares(d->subject->system, name))
         return;
     json_array_foreach (json_object_get(class, "faults"), i, entry)
         if (subject_may_choose(d->subject, family,
