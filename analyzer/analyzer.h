@@ -73,6 +73,8 @@ struct analyzer_options {
     /* The field of an imported history's completions that orders the commits
      * of transactions, or NULL. */
     const char *version_order;
+    const char
+        *idempotency_key; /* that field of an imported history, or NULL */
     struct check_progress *progress; /* is told how far the check is, or NULL */
     bool joined; /* the file is the logs of several clients in a row */
     /* Adds the minimal core (docs/CHECKERS.md) to whatever is invalid. */

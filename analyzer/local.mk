@@ -19,11 +19,17 @@ libordeal_analyzer_a_SOURCES = \
 	%D%/calls/txn.c %D%/calls/txn.h \
 	%D%/calls/txn-level.c %D%/calls/txn-level.h \
 	%D%/calls/unused.c %D%/calls/unused.h \
+	%D%/calls/versions.c %D%/calls/versions.h \
+	%D%/imports/fencing.c \
+	%D%/imports/import.c %D%/imports/import.h \
+	%D%/imports/reservations.c \
+	%D%/imports/retries.c \
 	%D%/judge/claims.c %D%/judge/claims.h \
 	%D%/judge/coverage.c \
 	%D%/judge/findings.c %D%/judge/findings.h \
 	%D%/judge/suspects.c %D%/judge/suspects.h \
 	%D%/judge/guess.c \
+	%D%/judge/judge-import.c %D%/judge/judge-import.h \
 	%D%/judge/judge-model.c %D%/judge/judge-model.h \
 	%D%/judge/judge-result.c %D%/judge/judge-result.h \
 	%D%/judge/judge-run.c \

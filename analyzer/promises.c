@@ -34,21 +34,25 @@ struct promises
 promises_of(const json_t *meta)
 {
     bool run = json_is_string(json_object_get(meta, "scenario"));
-    bool own = run && json_object_get(meta, "own") != NULL;
-    bool reservations = run && json_get_is(meta, "model", "reservations");
+    bool imported = json_get_bool(meta, PROMISES_IMPORTED);
+    bool typed = run || imported;
+    bool own = typed && json_object_get(meta, "own") != NULL;
+    bool reservations = typed && json_get_is(meta, "model", "reservations");
     bool otherwise = !run || json_object_get(meta, "system") == NULL ||
                      json_get_is(meta, "system", "replica") ||
                      json_get_is(meta, "system", "custom");
 
     return (struct promises){
         .remembers = promises_said(meta, "remembers", otherwise),
-        .retries = run && json_object_get(meta, REMEMBERS_META) != NULL,
+        .retries = typed && json_object_get(meta, REMEMBERS_META) != NULL,
         .positions = json_get_is(meta, "positions", "total"),
         .primary = promises_said(meta, "primary", otherwise),
         .run = run,
+        .exported = json_get_bool(meta, PROMISES_EXPORTED),
+        .imported = imported,
         .registers = json_get_is(meta, "model", "register") ||
                      json_get_is(meta, "model", "cas-register"),
-        .modeled = run && promises_modeled(meta),
+        .modeled = typed && promises_modeled(meta),
         .own = own,
         .no_model = reservations || (own && json_get_is(meta, "model", "none")),
         .allocations = reservations ||

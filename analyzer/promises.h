@@ -12,6 +12,10 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+/* Keys of the meta that no run writes. */
+#define PROMISES_EXPORTED "exported"
+#define PROMISES_IMPORTED "imported"
+
 struct promises {
     bool remembers; /* operation ids: retries of one execute once */
     /* It states its window, and duplicate_execution alone compares responses.
@@ -20,6 +24,9 @@ struct promises {
     bool positions; /* are one order of all writes */
     bool primary;   /* who answers a write is the only primary of its term */
     bool run;       /* the history is a run's, which names its scenario */
+    bool exported;  /* it lacks the notes about the nodes
+                       (formats/ordeal/export.h) */
+    bool imported; /* no run, but it has the events of one (imports/import.h) */
     bool registers; /* its events are those of a register for each key */
     /* Only a model judges it: of its events the table needs no contents. */
     bool modeled;

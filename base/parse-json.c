@@ -133,7 +133,7 @@ json_number(struct parse *ps, struct tree *ret)
     if (p == ps->end && (!ps->complete || p[-1] < '0' || p[-1] > '9'))
         return parse_short(ps, "a number");
     *ret = (struct tree){.kind = TREE_INT};
-    if (real) {
+    if (real && !parse_is_exact(ps)) {
         ret->kind = TREE_REAL;
         if (!parse_real(ps, text, (size_t)(p - text), &ret->real))
             return parse_fail(ps, "a malformed number");

@@ -26,9 +26,10 @@ enum parsed {
 #define PARSE_BLOCK_BYTES ((size_t)32 << 10)
 
 struct parse {
-    const char *p, *end; /* *end is a NUL */
-    bool complete;       /* nothing follows 'end' */
-    bool text_keys;      /* JSON: keys that are integers stay text */
+    const char *p, *end;   /* *end is a NUL */
+    bool complete;         /* nothing follows 'end' */
+    bool text_keys;        /* JSON: keys that are integers stay text */
+    const char *exact_key; /* its real numbers stay text; or NULL */
     char what[128];
     /* Trees of the value; gone with the next parse_begin. */
     char *block;
@@ -50,6 +51,14 @@ parse_is_used(const struct parse *ps)
 {
     return ps->block_used > 0 || ps->stack_count > 0 ||
            ps->arena.used_bytes > 0;
+}
+
+/* Returns whether the next value is that of 'exact_key'. */
+static inline bool
+parse_is_exact(const struct parse *ps)
+{
+    return ps->exact_key != NULL && ps->stack_count > 0 &&
+           tree_is(&ps->stack[ps->stack_count - 1], ps->exact_key);
 }
 
 /* Memory that lives as long as the trees; aligned to 8, not zeroed. */

@@ -135,7 +135,7 @@ analyzer/models analyzer/table analyzer/engines/search analyzer/engines/txn
 analyzer/engines/exact analyzer/losses
 analyzer/explain analyzer/opportunities
 analyzer/checkers
-analyzer/own
+analyzer/own analyzer/imports
 analyzer/judge
 analyzer/cli
 END

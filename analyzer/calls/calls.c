@@ -33,6 +33,7 @@
 #include "analyzer/calls/txn-level.h"
 #include "analyzer/calls/txn.h"
 #include "analyzer/calls/unused.h"
+#include "analyzer/calls/versions.h"
 #include "analyzer/formats/names.h"
 #include "analyzer/formats/values.h"
 #include "base/array.h"
@@ -314,6 +315,7 @@ calls_free(struct calls *c)
     if (c->position != NULL)
         COLUMN_FREE(c->position, c->cap);
     free(c->lists);
+    free(c->versions);
     free(c->failed);
     free(c->mismatch);
     free(c->wording);
@@ -462,7 +464,7 @@ static void
 slot_keep(struct slot *s, const struct record *r, const char *name)
 {
     s->invoke = *r;
-    s->invoke.error = NULL;
+    s->invoke.error = s->invoke.map = NULL;
     s->invoke.function = name;
     s->invoke.operation_id = NULL;
     if (name == NULL || !tree_is_flat(r->value) ||
@@ -703,7 +705,7 @@ row_settle(struct calls *c, uint32_t row, const struct record *invoke,
     struct building *b = c->building;
     struct operation_key key;
     uint64_t *cell;
-    bool read;
+    bool read, issues;
 
     if (!has_operation(invoke)) {
         if (o->decoded == DECODED_DROP)
@@ -712,7 +714,8 @@ row_settle(struct calls *c, uint32_t row, const struct record *invoke,
             row_fill(c, row, o);
         return 0;
     }
-    if (o->decoded == DECODED_DROP && !failed) {
+    issues = c->model->issues && !names_have(NAMES_READ, invoke->function);
+    if (o->decoded == DECODED_DROP && !failed && !issues) {
         row_drop(c, row);
         return 0;
     }
@@ -726,7 +729,7 @@ row_settle(struct calls *c, uint32_t row, const struct record *invoke,
     }
     if (is_read(c, invoke, &read, err) < 0)
         return -1;
-    if (!read || invoke->first_counts)
+    if (!read || issues || invoke->first_counts)
         operation_merge(c, cell, row, o, !invoke->first_counts);
     else if (o->decoded == DECODED_DROP)
         row_drop(c, row);
@@ -951,8 +954,14 @@ attempt_end(struct calls *c, struct slot *s, const struct record *end,
     bool failed = end != NULL && end->type == RECORD_FAIL;
     const struct record *ok =
         end != NULL && end->type == RECORD_OK ? end : NULL;
+    /* A retry may be refused because its first attempt has taken effect. */
+    bool unreached =
+        failed && (end->attempt_only || (c->reading.idempotency_key != NULL &&
+                                         has_operation(invoke)));
 
-    if (failed && end->attempt_only)
+    if (ok != NULL && c->reading.version_order != NULL)
+        o.position = versions_position(c, ok);
+    if (unreached)
         o.decoded = DECODED_DROP;
     else
         o.decoded = c->model->decode(c, invoke, end, &o.call, err);
@@ -979,7 +988,7 @@ attempt_end(struct calls *c, struct slot *s, const struct record *end,
         failed && (o.decoded == DECODED_DROP || c->model->step == NULL);
     if (c->lenient && attempt_weaken(c, invoke, end, &o, err) < 0)
         return -1;
-    if (failed && end->attempt_only)
+    if (unreached)
         failed_note_attempt(c, invoke, o.call);
     else if (failed && o.decoded == DECODED_DROP)
         failed_note(c, invoke, &o.call);
@@ -1166,6 +1175,8 @@ calls_finish(struct calls *c, struct error *err)
     unused_settle(b->unused, c);
     model_passed_settle(c);
     calls_compact(c);
+    if (c->reading.version_order != NULL && versions_rank(c, err) < 0)
+        return -1;
     if (c->answers_only)
         calls_overlap(c);
     building_free(b);

@@ -61,6 +61,7 @@ struct calls {
     CALL_COLUMNS(CALL_COLUMN)
     uint64_t *position; /* NULL: no call has one; else per call, or
                            RECORD_POSITION_NONE */
+    uint64_t *versions; /* by position, if those are ranks (versions.h) */
     uint32_t common;    /* a list that prepare made for all calls; 0: none */
     /* lists[call.list] is the length, the words follow. */
     uint32_t *lists;

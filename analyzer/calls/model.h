@@ -118,6 +118,10 @@ struct model_ops {
      * has no result it tells nothing. */
     uint32_t mute;
 
+    /* Its mutations issue values, and tell nothing without their response.
+     * Their attempts are still one operation, unlike those of a read. */
+    bool issues;
+
     /* Values may be pairs of a key and the value (keying.h): decode gets them
      * apart. */
     bool pairs;

@@ -41,6 +41,7 @@ const struct checker_ops checker_agreement_ops = {
     .description = "eventually consistent nodes converge after the last heal",
     .model = CHECKER_EVERY_MODEL,
     .note = "converged",
+    .applies = table_knows_nodes,
     .expects = "Replicas converge after the last write.",
     .kind = CHECKER_DATA,
     .setting = "recovery_s",

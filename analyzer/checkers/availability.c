@@ -198,6 +198,7 @@ const struct checker_ops checker_availability_ops = {
     .anomaly = FOUND_NO_PROGRESS,
     .model = CHECKER_EVERY_MODEL,
     .note = "ready",
+    .applies = table_knows_nodes,
     .expects = "The cluster serves again after all faults are healed.",
     .kind = CHECKER_OUTAGE,
     .setting = "recovery_s",

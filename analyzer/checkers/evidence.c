@@ -538,6 +538,8 @@ evidence_new(const struct table *t)
     evidence_terms(t, ret);
     evidence_errors(t, ret);
     json_object_set_new(ret, "faults", evidence_faults(t));
+    if (t->promises.exported)
+        json_object_set_new(ret, "exported", json_true());
     if (table_last_note(t, "assertions_empty") != NULL)
         json_object_set_new(ret, "assertions_empty", json_true());
     if (table_last_note(t, "exit") != NULL)

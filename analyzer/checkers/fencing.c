@@ -19,6 +19,8 @@ fencing_applies(const struct table *t)
 {
     const struct operations *o = &t->operations;
 
+    if (t->promises.imported)
+        return t->promises.registers;
     return t->promises.run && t->promises.registers && !t->promises.own &&
            o->count > 0 &&
            memchr(o->function, FUNCTION_ACQUIRE, o->count) != NULL;
@@ -91,7 +93,7 @@ fencing_check(struct checker_run *run)
     for (uint32_t op = 0; op < o->count && !checker_expired(run); op++) {
         while (at < t->answer_count && t->answers[at].event < o->invoke[op])
             fencing_add_answer(&f, t, &t->answers[at++]);
-        if (o->function[op] == FUNCTION_CAS && o->holder[op] != TABLE_NONE)
+        if (o->function[op] != FUNCTION_ACQUIRE && o->holder[op] != TABLE_NONE)
             fencing_check_write(run, &f, op);
     }
     map_release(&f.granted);
@@ -114,5 +116,9 @@ const struct checker_ops checker_fencing_ops = {
                      "raise 'late_percent', and return 'fail' for an old token",
                  .flags = PROPERTY_OF_DATA | PROPERTY_MAJOR |
                           PROPERTY_COUNTED_IN_CHECK},
+    .anomalies = {{.id = "nonmonotonic-grant",
+                   .signature = "nonmonotonic token",
+                   .name = "nonmonotonic lock token",
+                   .rank = RANK_CAUSE}},
     .check = fencing_check,
 };

@@ -21,6 +21,8 @@
 #include "analyzer/cli/progress-line.h"
 #include "analyzer/cli/sources.h"
 #include "analyzer/formats/formats.h"
+#include "analyzer/formats/ordeal/export.h"
+#include "analyzer/imports/import.h"
 #include "analyzer/judge/judge-model.h"
 #include "analyzer/properties.h"
 #include "artifacts/held.h"
@@ -117,6 +119,9 @@ cli_list_registry(const struct cli *cli)
     for (unsigned i = 0; cli->list_models && model_registry[i] != NULL; i++)
         cli_list_entry(all, "model", model_registry[i]->name,
                        model_registry[i]->description);
+    for (unsigned i = 0; cli->list_models && import_models[i] != NULL; i++)
+        cli_list_entry(all, "model", import_models[i]->name,
+                       import_models[i]->description);
     for (unsigned i = 0; cli->list_formats && format_registry[i] != NULL; i++)
         cli_list_entry(all, "format", format_registry[i]->name,
                        format_registry[i]->description);
@@ -162,6 +167,8 @@ cli_apply(struct cli *cli)
         *name += **name == ':';
     if (o->version_order != NULL)
         o->version_order += *o->version_order == ':';
+    if (o->idempotency_key != NULL)
+        o->idempotency_key += *o->idempotency_key == ':';
     o->checkers = cli->checkers.count > 0 ? cli->checkers.items : NULL;
     o->ignore = cli->ignored.count > 0 ? cli->ignored.items : NULL;
     o->knossos = strcmp(cli->semantics, "knossos") == 0;
@@ -216,6 +223,10 @@ cli_parse(struct cli *cli, int argc, char **argv, int *ret_count,
         {"version-order", 0, OPTION_STRING, &o->version_order, "FIELD",
          "the field with each transaction's commit timestamp or revision, "
          "which orders the writes to a key"},
+        {"idempotency-key", 0, OPTION_STRING, &o->idempotency_key, "FIELD",
+         "the field that the retries of an operation share; each operation "
+         "must "
+         "be executed once"},
         {"negative-balances", 0, OPTION_FLAG, &o->overdrafts, NULL,
          "a bank whose accounts may be overdrawn"},
         {"ignore", 0, OPTION_LIST, &cli->ignored, "FIELD",
@@ -248,60 +259,6 @@ cli_parse(struct cli *cli, int argc, char **argv, int *ret_count,
 
     return options_parse(&cli_command, specs, ARRAY_LEN(specs), false, argc,
                          argv, ret_count, ret_status);
-}
-
-/* The descriptor that a path stands for, as those of '<(command)' do; -1:
- * none. */
-static int
-cli_descriptor(const char *path)
-{
-    static const char *const directories[] = {"/dev/fd/", "/proc/self/fd/"};
-    int fd;
-    char end;
-
-    if (strcmp(path, "/dev/stdin") == 0)
-        return STDIN_FILENO;
-    for (size_t i = 0; i < ARRAY_LEN(directories); i++) {
-        size_t len = strlen(directories[i]);
-
-        if (strncmp(path, directories[i], len) == 0 &&
-            sscanf(path + len, "%d%c", &fd, &end) == 1)
-            return fd;
-    }
-    return -1;
-}
-
-/* A history is read more than once: for its model, its verdict and its core.
- * What can be read only once becomes a file in the place of its descriptor. */
-static int
-cli_settle(const char *path, struct read_limit *limit, struct error *err)
-{
-    int fd = cli_descriptor(path), status = -1;
-    char bytes[1 << 16];
-    struct stat st;
-    ssize_t n;
-    FILE *file;
-
-    if (fd < 0 || fstat(fd, &st) < 0 ||
-        (S_ISREG(st.st_mode) && lseek(fd, 0, SEEK_CUR) == 0))
-        return 0;
-    file = tmpfile();
-    if (file != NULL) {
-        while ((n = read(fd, bytes, sizeof(bytes))) != 0)
-            if (n < 0 ? errno != EINTR
-                      : read_limit_write(limit, fileno(file), bytes, (size_t)n,
-                                         err) < 0)
-                break;
-        if (n == 0 && lseek(fileno(file), 0, SEEK_SET) == 0 &&
-            dup2(fileno(file), fd) >= 0)
-            status = 0;
-    }
-    if (status < 0)
-        error_errno(err, ERROR_ENVIRONMENT, errno, "%s: copying it to a file",
-                    path);
-    if (file != NULL)
-        fclose(file);
-    return status;
 }
 
 /* A violation is never masked; a history that cannot be read is no verdict,
@@ -418,8 +375,39 @@ cli_expect_seal(const struct source *s, const struct bundle_look *look,
         json_get_is(look->found, "state", "running"))
         return;
     in = input_open(s->path, &ignored);
-    if (in != NULL && format_guess(in, &ignored) == &format_ordeal)
+    if (json_get_bool(evidence, "exported") ||
+        (in != NULL && format_guess(in, &ignored) == &format_ordeal))
         report_undecided(result, UNSEALED_REASON);
+}
+
+/* The export of a run is checked as that run, unless it has been edited or an
+ * option asks for another reading of its op maps. */
+static int
+cli_analyze(const struct source *s, struct analyzer_options o, json_t **ret,
+            struct error *err)
+{
+    CLEANUP(export_release) struct run_export export = {0};
+    json_auto_t *certified = NULL;
+
+    if (!o.joined && o.idempotency_key == NULL && o.version_order == NULL &&
+        export_restore(&export, s->path, o.limit, err) < 0)
+        return -1;
+    if (export.file == NULL ||
+        (o.model != NULL && strcmp(o.model, export.model) != 0))
+        return analyzer_run(s->path, &o, ret, err);
+    o.model = export.model;
+    if (export.edited_line != 0) {
+        fprintf(stderr,
+                "ordeal check: %s:%llu differs from the run's event, so the "
+                "file is checked like any other history\n",
+                s->name, (unsigned long long)export.edited_line);
+        return analyzer_run(s->path, &o, ret, err);
+    }
+    /* A certificate is about the bytes of the given file. */
+    if (o.certificate != NULL && analyzer_run(s->path, &o, &certified, err) < 0)
+        return -1;
+    o.from = o.model = o.certificate = NULL;
+    return analyzer_run(export.path, &o, ret, err);
 }
 
 static void
@@ -442,7 +430,7 @@ cli_check_source(void *arg, const struct source *s)
     options.recorded = look.checkers;
     progress_line_start(&line);
     options.progress = &line.progress;
-    int status = analyzer_run(s->path, &options, &result, &err);
+    int status = cli_analyze(s, options, &result, &err);
     progress_line_stop(&line);
     if (status < 0) {
         cli_fail(cli, s, &err);
@@ -507,7 +495,7 @@ cli_check(struct cli *cli, const char *given)
     struct error err = {0};
 
     read_limit_start(&cli->limit);
-    if (cli_settle(path, &cli->limit, &err) < 0 ||
+    if (sources_spool(path, &cli->limit, &err) < 0 ||
         sources_each(&sources, path, &err) < 0)
         cli_fail(cli, &(struct source){.name = path, .path = path}, &err);
 }

@@ -7,9 +7,13 @@
 #include "analyzer/cli/sources.h"
 #include "analyzer/formats/format.h"
 #include "analyzer/formats/input.h"
+#include "analyzer/formats/ordeal/export.h"
 #include "analyzer/history-tool.h"
 #include "analyzer/judge/judge-model.h"
+#include "analyzer/promises.h"
+#include "analyzer/workloads.h"
 #include "base/cleanup.h"
+#include "base/json-get.h"
 
 static int
 history_write_record(void *arg, const struct record *r, struct error *err)
@@ -23,11 +27,20 @@ history_skip_record(void *arg, const struct record *r, struct error *err)
     return 0;
 }
 
+static bool
+history_can_reread(const char *path)
+{
+    struct stat st;
+
+    return stat(path, &st) == 0 && (S_ISREG(st.st_mode) || S_ISDIR(st.st_mode));
+}
+
 /* What a file is about, and whether its lines are in the order of time, is
  * known at its end: so it is read twice, unless it is a pipe. */
-int
-history_rewrite(FILE *out, const char *path, const char *read_as,
-                const char *as, const char *const *ignore, struct error *err)
+static int
+history_rewrite_records(FILE *out, const char *path, const char *read_as,
+                        const char *as, const char *const *ignore,
+                        struct error *err)
 {
     struct record_writer *writer =
         record_writer_new(out, as == NULL ? "jsonl" : as, err);
@@ -35,12 +48,11 @@ history_rewrite(FILE *out, const char *path, const char *read_as,
     const struct format_ops *format;
     struct record_file file = {.reading.ignore = ignore};
     struct error ignored;
-    struct stat st;
     int result;
 
     if (writer == NULL)
         return -1;
-    if (stat(from, &st) == 0 && (S_ISREG(st.st_mode) || S_ISDIR(st.st_mode))) {
+    if (history_can_reread(from)) {
         format_read(from, read_as, &format, &file, history_skip_record, NULL,
                     &ignored);
         sources_settings(from, NULL, &file.run);
@@ -58,5 +70,50 @@ history_rewrite(FILE *out, const char *path, const char *read_as,
     if (result == 0 && file.unjudged.names[0] != '\0')
         fprintf(stderr, "ordeal history: unknown fields, left out: %s\n",
                 file.unjudged.names);
+    return result;
+}
+
+/* Says what of the bundle's verdict no export holds. */
+static void
+history_warn_unexported(const json_t *meta)
+{
+    if (json_array_size(json_object_get(meta, ANALYZER_WORKLOADS)) > 1)
+        fprintf(stderr,
+                "ordeal history: this is only the workload '%s'; each further "
+                "one is in BUNDLE/" ANALYZER_WORKLOADS "/NAME\n",
+                json_get_text(meta, "workload"));
+    if (json_object_get(meta, "checker_program") != NULL)
+        fputs("ordeal history: the export lacks the verdict of the run's "
+              "checker program; check it with --program\n",
+              stderr);
+}
+
+int
+history_rewrite(FILE *out, const char *path, const char *read_as,
+                const char *as, const char *const *ignore, struct error *err)
+{
+    CLEANUP(export_release) struct run_export export = {0};
+    struct history_reader *run = NULL;
+    const struct format_ops *format;
+    int result;
+
+    if (sources_spool(path, NULL, err) < 0)
+        return -1;
+    CLEANUP_FREE char *from = input_resolve(path);
+
+    if (history_can_reread(from) &&
+        (export_restore(&export, from, NULL, err) < 0 ||
+         format_open_ours(export.file != NULL && export.edited_line == 0
+                              ? export.path
+                              : from,
+                          NULL, &format, &run, err) < 0))
+        return -1;
+    if (run != NULL && promises_of(history_reader_meta(run)).run) {
+        history_warn_unexported(history_reader_meta(run));
+        result = export_write(run, out, as ?: "jsonl", err);
+    } else {
+        result = history_rewrite_records(out, path, read_as, as, ignore, err);
+    }
+    history_reader_free(run);
     return result;
 }

@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "analyzer/cli/join.h"
 #include "analyzer/cli/runs.h"
@@ -322,6 +323,58 @@ each_of_archive(const struct sources *all, const char *operand,
             status = -1;
     } while (status > 0);
     reports_free(reports, l.count);
+    return status;
+}
+
+/* The descriptor that a path stands for, as those of '<(command)' do; -1:
+ * none. */
+static int
+sources_descriptor(const char *path)
+{
+    static const char *const directories[] = {"/dev/fd/", "/proc/self/fd/"};
+    int fd;
+    char end;
+
+    if (strcmp(path, "/dev/stdin") == 0)
+        return STDIN_FILENO;
+    for (size_t i = 0; i < ARRAY_LEN(directories); i++) {
+        size_t len = strlen(directories[i]);
+
+        if (strncmp(path, directories[i], len) == 0 &&
+            sscanf(path + len, "%d%c", &fd, &end) == 1)
+            return fd;
+    }
+    return -1;
+}
+
+int
+sources_spool(const char *path, struct read_limit *limit, struct error *err)
+{
+    int fd = sources_descriptor(path), status = -1;
+    char bytes[1 << 16];
+    struct stat st;
+    ssize_t n;
+    FILE *file;
+
+    if (fd < 0 || fstat(fd, &st) < 0 ||
+        (S_ISREG(st.st_mode) && lseek(fd, 0, SEEK_CUR) == 0))
+        return 0;
+    file = tmpfile();
+    if (file != NULL) {
+        while ((n = read(fd, bytes, sizeof(bytes))) != 0)
+            if (n < 0 ? errno != EINTR
+                      : read_limit_write(limit, fileno(file), bytes, (size_t)n,
+                                         err) < 0)
+                break;
+        if (n == 0 && lseek(fileno(file), 0, SEEK_SET) == 0 &&
+            dup2(fileno(file), fd) >= 0)
+            status = 0;
+    }
+    if (status < 0)
+        error_errno(err, ERROR_ENVIRONMENT, errno, "%s: copying it to a file",
+                    path);
+    if (file != NULL)
+        fclose(file);
     return status;
 }
 

@@ -36,6 +36,11 @@ struct sources {
     struct read_limit *limit; /* started for each history, and for a listing */
 };
 
+/* A history is read more than once: for its model, its verdict and its core.
+ * What can be read only once becomes a file in the place of its descriptor. */
+int sources_spool(const char *path, struct read_limit *limit,
+                  struct error *err);
+
 /* Calls the sink for each history.  -1: there is none, the archive is damaged,
  * or the limit was reached; those before that were delivered. */
 int sources_each(const struct sources *all, const char *operand,

@@ -226,6 +226,10 @@ explain_certificate(const struct calls *c, const struct check_result *r,
         fputs(",\n \"version-order\": ", out);
         put_string(out, c->reading.version_order);
     }
+    if (c->reading.idempotency_key != NULL) {
+        fputs(",\n \"idempotency-key\": ", out);
+        put_string(out, c->reading.idempotency_key);
+    }
     if (c->reading.literal)
         fputs(",\n \"literal\": true", out);
     if (c->unjudged.names[0] != '\0') {

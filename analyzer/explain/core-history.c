@@ -50,6 +50,10 @@ picking_write(struct picking *p, const struct record *r, struct error *err)
 
     if (p->calls->bare_names && r->key == NULL)
         keyed.key = &lock;
+    for (uint32_t i = 0;
+         p->calls->versions != NULL && i < p->decision->core_count; i++)
+        if (p->calls->complete[p->decision->core[i]] + 1 == p->rank)
+            keyed.position = p->calls->position[p->decision->core[i]];
     return record_writer_add(p->writer, &keyed, err);
 }
 

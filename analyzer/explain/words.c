@@ -517,7 +517,8 @@ lock_headline(struct story *s)
     const struct calls *c = s->c;
     bool acquired = c->function[s->last] == LOCK_ACQUIRE;
 
-    if (acquired && model_is(s, "fenced-lock"))
+    if (acquired &&
+        (model_is(s, "fenced-lock") || model_is(s, "reentrant-fenced-lock")))
         lock_tokens(s);
     subject(s, model_is(s, "slots") ? "slot" : "lock");
     buf_puts(&s->out, acquired ? " was granted to " : " was released by ");
@@ -581,7 +582,8 @@ headline_of_family(struct story *s)
     if (model_is(s, "lease-kernel"))
         return story_kernel(s);
     if (model_is(s, "mutex") || model_is(s, "reentrant-mutex") ||
-        model_is(s, "fenced-lock") || model_is(s, "slots"))
+        model_is(s, "fenced-lock") || model_is(s, "reentrant-fenced-lock") ||
+        model_is(s, "slots"))
         return lock_headline(s);
     return false;
 }

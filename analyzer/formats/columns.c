@@ -169,8 +169,8 @@ columns_line(struct columns *c, struct parse *ps, char *line, struct tree *ret)
     for (unsigned i = 0; i < n; i++) {
         key.text = c->names[i];
         key.count = (uint32_t)strlen(key.text);
-        cell = cell_tree(ps, cells[i]);
         parse_push(ps, &key);
+        cell = cell_tree(ps, cells[i]);
         parse_push(ps, &cell);
     }
     return parse_close(ps, TREE_MAP, 0, ret);

@@ -236,6 +236,11 @@ edn_number(struct parse *ps, struct tree *ret)
         ps->p = end;
         return status;
     }
+    if (parse_is_exact(ps)) {
+        status = edn_text(ps, TREE_KEYWORD, text, text + len, ret);
+        ps->p = end;
+        return status;
+    }
     ret->kind = TREE_REAL;
     if (!parse_real(ps, text, len, &ret->real))
         return parse_fail(ps, "a malformed number");

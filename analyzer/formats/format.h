@@ -39,6 +39,7 @@ struct record {
     const struct tree *value; /* never NULL; TREE_NIL when absent */
     const struct tree *key;   /* of key-value formats, or NULL */
     const struct tree *error; /* or NULL */
+    const struct tree *map;   /* all its fields as the file has them, or NULL */
     /* Stable over retries; which of the two, if any, is the format's choice. */
     const char *operation_id; /* or NULL */
     struct id128 operation;   /* or zero */
@@ -54,6 +55,7 @@ struct record {
     bool unsure;       /* an unknown field may change the outcome */
     uint32_t object;   /* a hash of the fields in record_reading.split */
     uint64_t term, position; /* position RECORD_POSITION_NONE: none */
+    const char *version;     /* of version_order, if no integer; or NULL */
     int64_t time_ns;         /* -1: none */
     uint64_t line;           /* of the file, from 1; of binary ones the
                                 number of the event */
@@ -80,10 +82,11 @@ record_function(const char *name)
 
 /* How to read a file.  The pointers are borrowed, and may be NULL. */
 struct record_reading {
-    const char *const *ignore; /* --ignore, NULL-terminated */
-    const char *split;         /* unknown fields that name the object */
-    const char *version_order; /* the field that gives record.position */
-    bool by_time;              /* deliver records in the order of their times */
+    const char *const *ignore;   /* --ignore, NULL-terminated */
+    const char *split;           /* unknown fields that name the object */
+    const char *version_order;   /* the field that gives record.position */
+    const char *idempotency_key; /* the field that gives operation_id */
+    bool by_time; /* deliver records in the order of their times */
     bool literal; /* an op map's 'value' is the value, whatever it holds and
                      whatever stands beside it */
     bool joined;  /* the file is several files, so each record needs a time */
@@ -179,6 +182,16 @@ void record_writer_describe(struct record_writer *w,
                             const struct record_file *file);
 int record_writer_add(struct record_writer *w, const struct record *r,
                       struct error *err); /* a record_sink */
+/* For op maps: adds a field of text to the record, or without a record to an
+ * event of the nemesis with this function. A negative time makes it a header,
+ * which has no index. */
+struct record_extra {
+    const char *name, *text, *function;
+    int64_t time_ns;
+};
+int record_writer_add_extra(struct record_writer *w, const struct record *r,
+                            const struct record_extra *extra,
+                            struct error *err);
 int record_writer_close(struct record_writer *w, struct error *err); /* frees */
 
 #endif

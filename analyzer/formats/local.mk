@@ -7,6 +7,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/encoding.c %D%/encoding.h \
 	%D%/format.h \
 	%D%/formats.h \
+	%D%/idempotency-key.c %D%/idempotency-key.h \
 	%D%/input.c %D%/input.h \
 	%D%/fressian.c %D%/fressian.h \
 	%D%/jepsen-edn.c \
@@ -16,6 +17,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/limit.c %D%/limit.h \
 	%D%/limo.c \
 	%D%/names.c %D%/names.h \
+	%D%/ordeal/export.c %D%/ordeal/export.h \
 	%D%/ordeal/ordeal.c \
 	%D%/ordeal/ordeal-jsonl.c \
 	%D%/op-map.c %D%/op-map.h %D%/op-map-read.c %D%/op-map-sniff.c \
@@ -34,8 +36,9 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/unjudged.c %D%/unjudged.h \
 	%D%/ordeal/typed.c %D%/ordeal/typed.h \
 	%D%/values.c %D%/values.h \
+	%D%/version.c %D%/version.h \
 	%D%/words.c \
 	%D%/ordeal/writer.c
-EXTRA_DIST += docs/FORMATS.md
+EXTRA_DIST += docs/FORMATS.md docs/IMPORTS.md
 libordeal_analyzer_a_CPPFLAGS += $(ZLIB_CFLAGS) $(ZSTD_CFLAGS)
 ORDEAL_ANALYZER_LIBS += $(ZLIB_LIBS)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "analyzer/formats/formats.h"
+#include "analyzer/formats/idempotency-key.h"
 #include "base/compare.h"
 
 /* Processes whose times are known at once; of two in one place the later. */
@@ -44,7 +45,7 @@ struct op_map_reader {
     bool again;     /* a second history follows the first */
     bool unindexed; /* no numbers that rise with the lines */
     const char *functions[OP_MAP_FUNCTIONS];
-    struct arena arena;
+    struct arena arena, keyless; /* the latter has one map without its key */
     struct op_map_kept *kept;
     uint32_t kept_count, kept_cap;
 };
@@ -124,15 +125,22 @@ static int
 op_map_deliver(struct op_map_reader *o, const struct tree *map, uint64_t line,
                bool keep, struct error *err)
 {
+    const char *field = o->file->reading.idempotency_key, *key = NULL;
+    struct tree rest = *map;
     struct record r;
     enum op_map_status is;
 
     o->scratch.line = line;
-    is = op_map_record(map, &o->scratch, &r);
+    if (field != NULL) {
+        arena_reset(&o->keyless);
+        key = idempotency_key_remove(&o->keyless, field, &rest);
+    }
+    is = op_map_record(&rest, &o->scratch, &r);
     if (is == OP_MAP_SKIP)
         return 0;
     if (is == OP_MAP_ERROR)
         return input_error(o->in, line, err, "%s", o->scratch.what);
+    idempotency_key_apply(key, &r);
     if (o->adjust != NULL)
         o->adjust(&r);
     r.function_number = op_map_function_number(o, r.function);
@@ -182,7 +190,9 @@ op_map_read(struct input *in, enum syntax syntax, struct record_file *file,
     o->scratch.file = file;
     o->last_index = -1;
     arena_init(&o->arena);
+    arena_init(&o->keyless);
     parse_stream_init(&s, in, syntax);
+    s.parse.exact_key = file->reading.version_order;
     while ((status = parse_stream_next(&s, &map, err)) > 0) {
         status = op_map_deliver(o, &map, s.line, file->reading.by_time, err);
         if (status < 0)
@@ -198,6 +208,7 @@ op_map_read(struct input *in, enum syntax syntax, struct record_file *file,
     parse_stream_release(&s);
     op_map_scratch_release(&o->scratch);
     arena_release(&o->arena);
+    arena_release(&o->keyless);
     free(o->kept);
     free(o);
     return status;

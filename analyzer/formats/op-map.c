@@ -598,10 +598,16 @@ op_map_version(const struct tree *map, struct op_map_scratch *s,
     const struct tree *version = name == NULL ? NULL : tree_get(map, name);
 
     if (ret->type != RECORD_OK || tree_is_nil(version) ||
-        op_map_u64(version, &ret->position))
+        (op_map_u64(version, &ret->position) &&
+         ret->position != RECORD_POSITION_NONE))
         return OP_MAP_RECORD;
-    return op_map_wrong(
-        s, "--version-order: '%.40s' is not an integer from 0 to 2^64", name);
+    if (!tree_is_text(version) || strlen(version->text) != version->count)
+        return op_map_wrong(s,
+                            "--version-order: '%.40s' must be a non-negative "
+                            "number, an RFC 3339 time or an LSN",
+                            name);
+    ret->version = version->text;
+    return OP_MAP_RECORD;
 }
 
 enum op_map_status
@@ -621,6 +627,7 @@ op_map_record(const struct tree *map, struct op_map_scratch *s,
         .value = found[KEY_VALUE] != NULL ? found[KEY_VALUE] : &s->nil,
         .key = found[KEY_KEY],
         .error = found[KEY_ERROR],
+        .map = map,
         .position = RECORD_POSITION_NONE,
         .time_ns = -1,
         .valueless = s->held_back ||

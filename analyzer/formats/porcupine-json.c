@@ -35,6 +35,7 @@
 #include <time.h>
 
 #include "analyzer/formats/formats.h"
+#include "analyzer/formats/idempotency-key.h"
 #include "analyzer/formats/names.h"
 #include "base/array.h"
 #include "base/cleanup.h"
@@ -46,7 +47,8 @@ struct operation {
     long double begin, end;
     bool open;
     uint64_t line;
-    struct tree input, output; /* in the arena */
+    struct tree input, output;   /* in the arena */
+    const char *idempotency_key; /* or NULL */
 };
 
 struct moment {
@@ -220,6 +222,7 @@ static int
 read_all(struct input *in, enum syntax syntax, struct operations *all,
          struct error *err)
 {
+    const char *name = all->scratch.file->reading.idempotency_key;
     struct parse_stream s;
     struct tree t;
     int64_t now = 0;
@@ -227,6 +230,9 @@ read_all(struct input *in, enum syntax syntax, struct operations *all,
 
     parse_stream_init(&s, in, syntax);
     while ((status = parse_stream_next(&s, &t, err)) > 0) {
+        uint32_t before = all->count;
+        const char *key =
+            name == NULL ? NULL : idempotency_key_remove(&all->arena, name, &t);
         const char *what =
             field(&t, begin_names) != NULL ? read_operation(all, &t, s.line)
             : field(&t, "kind") != NULL && field(&t, "id") != NULL
@@ -239,6 +245,8 @@ read_all(struct input *in, enum syntax syntax, struct operations *all,
             status = input_error(in, s.line, err, "%s", what);
             break;
         }
+        if (all->count > before)
+            all->items[before].idempotency_key = key;
     }
     parse_stream_release(&s);
     return status;
@@ -658,6 +666,7 @@ record_finish(struct operations *all, const struct operation *o, bool end,
     static const struct tree nil = {0};
     const struct tree *map = end ? &o->output : &o->input;
 
+    r->map = map;
     if (r->value == NULL)
         r->value = &nil;
     if (end)
@@ -717,6 +726,7 @@ tell(struct input *in, struct operations *all, record_sink *sink, void *arg,
         if (moments[i].end && !wait)
             busy[o->client] = false;
         record_finish(all, o, moments[i].end, room, &r);
+        idempotency_key_apply(o->idempotency_key, &r);
         status = sink(arg, &r, err);
     }
     free(busy);

@@ -107,7 +107,7 @@ printed_word(struct parse *ps, const char *text, size_t len)
         return t;
     t.kind = TREE_REAL;
     if ((isdigit((unsigned char)*text) || *text == '-') &&
-        parse_real(ps, text, len, &t.real))
+        !parse_is_exact(ps) && parse_real(ps, text, len, &t.real))
         return t;
     t.kind = TREE_STRING;
     t.text = parse_text(ps, text, len);

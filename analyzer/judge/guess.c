@@ -433,10 +433,14 @@ guess_fails(const struct guess *g, const char *path, struct error *err)
     for (unsigned i = 0; i < g->count && len < sizeof(functions); i++)
         len += (size_t)snprintf(functions + len, sizeof(functions) - len,
                                 "%s'%s'", i == 0 ? "" : ", ", g->names[i]);
-    return error_set(err, ERROR_CONFIG,
-                     "%s: no model fits its functions %s; say which with "
-                     "--model ('ordeal check --list-models')",
-                     path, functions);
+    return error_set(
+        err, ERROR_CONFIG,
+        "%s: no model fits its functions %s; say which with "
+        "--model ('ordeal check --list-models')%s",
+        path, functions,
+        g->file.reading.idempotency_key == NULL
+            ? ""
+            : "; --model none compares only the results of retries");
 }
 
 static int
@@ -471,6 +475,7 @@ guess_first(struct guess **ret_guess, const char *path,
     int count;
 
     g->file.reading.ignore = o->ignore;
+    g->file.reading.idempotency_key = o->idempotency_key;
     g->file.reading.limit = o->limit;
     g->file.reading.joined = o->joined;
     if (format_read(path, o->from, &g->format, &g->file, guess_add, g, err) <

@@ -16,7 +16,7 @@
 
 #include "analyzer/calls/txn.h"
 #include "analyzer/explain/explain.h"
-#include "analyzer/judge/judge-result.h"
+#include "analyzer/judge/judge-import.h"
 #include "analyzer/models/registry.h"
 #include "analyzer/opportunities/opportunities.h"
 
@@ -54,6 +54,7 @@ judge_reading(const struct analyzer_options *o, const struct model_ops *model,
                                   .reading.ignore = o->ignore,
                                   .reading.limit = o->limit,
                                   .reading.version_order = o->version_order,
+                                  .reading.idempotency_key = o->idempotency_key,
                                   .reading.joined = o->joined,
                                   .reading.by_time = o->joined,
                                   .reading.unversioned =
@@ -385,7 +386,9 @@ judge_names(const char *path, const struct analyzer_options *o,
     const char *const *names = o->checkers;
 
     for (; names != NULL && *names != NULL; names++)
-        if (strcmp(*names, "linearizable") != 0)
+        if (strcmp(*names, "linearizable") != 0 &&
+            (o->idempotency_key == NULL ||
+             strcmp(*names, "duplicate_execution") != 0))
             return error_set(err, ERROR_CONFIG,
                              "%s: the checker '%s' is for runs of allocators "
                              "recorded by Ordeal; a model checks this history: "
@@ -410,7 +413,12 @@ judge_conclude(const struct judgement *j, json_t **ret, struct error *err)
     if (j->options->opportunities != NULL)
         opportunities_count_calls(j->options->opportunities, j->calls,
                                   j->format->untimed);
-    *ret = judge_result(j);
+    json_auto_t *result = judge_result(j);
+
+    if (j->options->idempotency_key != NULL &&
+        judge_import_retries(j, result, err) < 0)
+        return -1;
+    *ret = json_incref(result);
     return 0;
 }
 

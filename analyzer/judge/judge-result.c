@@ -623,13 +623,23 @@ judge_model_print(const json_t *result, const char *path, FILE *out)
     size_t i;
 
     fprintf(out, "%s: %s\n", json_get_string(result, "verdict"), path);
+    if (json_get_string(result, "reason") != NULL)
+        fprintf(out, "  %s\n", json_get_string(result, "reason"));
     json_array_foreach (json_object_get(result, "checkers"), i, checker) {
         const char *text =
             json_get_string(json_object_get(checker, "witness"), "text");
 
+        if (json_get_is(checker, "verdict", "not_applicable")) {
+            fprintf(out, "  %-8s %s: not applicable: %s\n", "-",
+                    json_get_text(checker, "checker"),
+                    json_get_text(checker, "reason"));
+            continue;
+        }
         fprintf(out, "  %-8s %s\n", json_get_string(checker, "verdict"),
                 json_get_string(checker, "checker"));
-        if (text != NULL && json_object_get(result, "explanation") == NULL)
+        /* The explanation is about the first checker, which is the model. */
+        if (text != NULL &&
+            (i > 0 || json_object_get(result, "explanation") == NULL))
             fprintf(out, "           %s\n", text);
     }
     fprintf(

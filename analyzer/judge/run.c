@@ -20,7 +20,7 @@
 #include "analyzer/formats/formats.h"
 #include "analyzer/judge/claims.h"
 #include "analyzer/judge/findings.h"
-#include "analyzer/judge/judge-model.h"
+#include "analyzer/judge/judge-import.h"
 #include "analyzer/judge/suspects.h"
 #include "analyzer/losses/losses.h"
 #include "analyzer/own/own.h"
@@ -248,6 +248,25 @@ run_asks_model(const struct analyzer_options *o)
            o->version_order != NULL;
 }
 
+/* A run has its operation ids, and needs no option for a model that only
+ * checkers decide. */
+static int
+run_settle_options(const char *path, const struct table *t,
+                   struct analyzer_options *o, struct error *err)
+{
+    if (t == NULL)
+        return 0;
+    if (t->promises.no_model && o->model != NULL &&
+        strcmp(o->model, t->model) == 0)
+        o->model = NULL;
+    if (o->idempotency_key != NULL)
+        return error_set(err, ERROR_CONFIG,
+                         "%s: Ordeal's own histories have operation ids; leave "
+                         "out --idempotency-key",
+                         path);
+    return 0;
+}
+
 static struct analyzer_options
 run_model_options(const struct table *t, const struct analyzer_options *options)
 {
@@ -362,12 +381,14 @@ analyzer_run(const char *path, const struct analyzer_options *given,
     CLEANUP(opportunities_free_p) struct opportunities *o = NULL;
     CLEANUP(load_release) struct load l = {.limit = options->limit};
     CLEANUP_FREE char *history = analyzer_history_path(path);
-    bool asked = run_asks_model(options), by_model;
+    bool asked, by_model;
     const struct table *t;
     json_t *result = NULL;
 
-    if (load_open(&l, path, options->origin == ORIGIN_RUN, err) < 0)
+    if (load_open(&l, path, options->origin == ORIGIN_RUN, err) < 0 ||
+        run_settle_options(path, l.table, options, err) < 0)
         return -1;
+    asked = run_asks_model(options);
     by_model = l.table != NULL && (asked || run_needs_model(l.table, options));
     if (by_model || (l.table != NULL && l.table->promises.modeled &&
                      !l.table->promises.no_model)) {
@@ -384,7 +405,7 @@ analyzer_run(const char *path, const struct analyzer_options *given,
                          "%s: --program needs the history of an Ordeal run",
                          path);
     if (t == NULL) {
-        if (judge_model(history, options, ret, err) < 0)
+        if (judge_import(history, options, ret, err) < 0)
             return -1;
         findings_add(*ret, NULL);
         claims_add_properties(*ret, o);

@@ -149,3 +149,66 @@ const struct model_ops model_fenced_lock = {
     .describe_state = fenced_lock_describe_state,
     .exact = fenced_lock_exact,
 };
+
+/* ---- one that its owner may take again ---- */
+
+/* A further word of the state counts how often the owner has done so. */
+enum { FENCED_REENTRIES = FENCED_WORDS };
+
+static enum decoded
+reentrant_fenced_decode(struct calls *c, const struct record *invoke,
+                        const struct record *end, struct call *ret,
+                        struct error *err)
+{
+    enum decoded decoded = fenced_lock_decode(c, invoke, end, ret, err);
+
+    if (ret->a == VALUE_ABSENT)
+        ret->a = value_of_int(c, invoke->process);
+    return decoded;
+}
+
+static void
+reentrant_fenced_init(const struct calls *c, uint32_t key,
+                      struct model_state *out)
+{
+    fenced_lock_init(c, key, out);
+    model_state_resize(out, FENCED_WORDS + 1);
+}
+
+/* A reentry repeats the token, or gets a greater one. */
+static bool
+reentrant_fenced_step(const struct calls *c, uint32_t call,
+                      const struct model_state *in, struct model_state *out)
+{
+    int64_t last = model_get64(in->words + FENCED_TOKEN), token = last;
+    bool acquires = c->function[call] == LOCK_ACQUIRE;
+
+    model_state_copy(out, in);
+    if (in->words[FENCED_HOLDER] != c->a[call])
+        return acquires && fenced_lock_acquire(c, call, in, out);
+    if (acquires) {
+        if (c->result[call] != VALUE_ABSENT)
+            value_to_int(c, c->result[call], &token);
+        model_put64(out->words + FENCED_TOKEN, token);
+        out->words[FENCED_REENTRIES]++;
+    } else if (in->words[FENCED_REENTRIES] > 0) {
+        out->words[FENCED_REENTRIES]--;
+    } else {
+        out->words[FENCED_HOLDER] = VALUE_NIL;
+    }
+    return token >= last;
+}
+
+const struct model_ops model_reentrant_fenced_lock = {
+    .name = "reentrant-fenced-lock",
+    .description = "a fenced lock that its owner may acquire again",
+    .functions = fenced_lock_functions,
+    .pairs = true,
+    .fields = LOCK_FIELDS,
+    .decode = reentrant_fenced_decode,
+    .prepare = fenced_lock_prepare,
+    .init = reentrant_fenced_init,
+    .step = reentrant_fenced_step,
+    .describe = lock_describe,
+    .describe_state = fenced_lock_describe_state,
+};

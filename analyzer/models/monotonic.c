@@ -184,6 +184,7 @@ const struct model_ops model_monotonic = {
     .description = "values that only grow: increments, timestamps, logs",
     .functions = monotonic_functions,
     .pairs = true,
+    .issues = true,
     .decode = monotonic_decode,
     .describe = monotonic_describe,
     .exact = monotonic_exact,

@@ -95,6 +95,14 @@ mutex_decode(struct calls *c, const struct record *invoke,
 {
     enum decoded decoded = lock_decode(c, invoke, end, ret, err);
 
+    if (ret->result != VALUE_ABSENT && end->value->kind == TREE_MAP &&
+        !c->from_empty) {
+        c->remark = c->model == &model_mutex
+                        ? "the fencing tokens were not checked; --model "
+                          "fenced-lock checks them"
+                        : "the fencing tokens were not checked; --model "
+                          "reentrant-fenced-lock checks them";
+    }
     ret->b = lock_name(c, invoke, ret);
     ret->result = VALUE_ABSENT;
     return decoded;
@@ -285,6 +293,7 @@ const struct model_ops model_slots = {
     .name = "slots",
     .description = "slots that the system chooses; one client has each",
     .functions = slots_functions,
+    .issues = true,
     .decode = slots_decode,
     .init = mutex_init,
     .step = mutex_step,

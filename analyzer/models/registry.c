@@ -47,6 +47,7 @@ const struct model_ops *const model_registry[] = {
     &model_kv_versioned,
     &model_etcd,
     &model_echo,
+    &model_reentrant_fenced_lock,
     NULL,
 };
 

@@ -17,6 +17,7 @@ extern const struct model_ops model_etcd;
 extern const struct model_ops model_echo;
 extern const struct model_ops model_mutex;
 extern const struct model_ops model_reentrant_mutex;
+extern const struct model_ops model_reentrant_fenced_lock;
 extern const struct model_ops model_slots;
 extern const struct model_ops model_fenced_lock;
 extern const struct model_ops model_lease;

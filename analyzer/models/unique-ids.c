@@ -228,6 +228,7 @@ const struct model_ops model_unique_ids = {
     .name = "unique-ids",
     .description = "ids that are never given out twice",
     .functions = unique_ids_functions,
+    .issues = true,
     .decode = unique_ids_decode,
     .prepare = unique_ids_prepare,
     .exact = unique_ids_exact,

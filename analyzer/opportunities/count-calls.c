@@ -328,7 +328,8 @@ static const struct {
     {"total-queue fifo-queue stack", count_queues, access_queue},
     {"kafka", count_logs, access_log},
     {"unique-ids", count_ids, access_id},
-    {"mutex reentrant-mutex fenced-lock lease", count_locks, NULL},
+    {"mutex reentrant-mutex fenced-lock reentrant-fenced-lock lease",
+     count_locks, NULL},
     {"slots", count_slots, NULL},
 };
 

@@ -105,7 +105,7 @@ register_decode_lock(struct table *t, const struct event *e,
     int64_t lock;
 
     if ((ret->function == FUNCTION_ACQUIRE ||
-         (ret->function == FUNCTION_CAS &&
+         ((ret->function == FUNCTION_CAS || ret->function == FUNCTION_WRITE) &&
           fields_get(&e->fields, "token") != NULL)) &&
         fields_int(&e->fields, "lock", &lock))
         ret->holder = table_intern(t, (struct id128){0, (uint64_t)lock});

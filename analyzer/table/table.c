@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "analyzer/calls/column.h"
+#include "analyzer/formats/values.h"
 #include "analyzer/table/results.h"
 #include "analyzer/table/table.h"
 #include "base/json-get.h"
@@ -321,6 +322,9 @@ table_free(struct table *t)
     COLUMN_FREE(t->names, t->name_cap);
     COLUMN_FREE(t->remarks, t->remark_cap);
     free(t->results);
+    free(t->lines);
+    if (t->labels != NULL)
+        values_free(t->labels);
     table_free_building(t);
     json_decref(t->meta);
     arena_release(&t->arena);

@@ -352,6 +352,11 @@ struct table {
     struct remark *remarks;
     uint32_t remark_count, remark_cap;
 
+    /* Of an imported history, or NULL: the line of each event, and the values
+     * whose numbers are the low halves of its ids. */
+    uint32_t *lines;
+    struct values *labels;
+
     uint32_t event_count;
     int64_t first_ns, last_ns;
     bool sealed;
@@ -393,6 +398,26 @@ const struct remark *table_last_note(const struct table *t, const char *name);
 /* Returns the event after which only final reads begin, or TABLE_NONE. The
  * first sweep is not final: the test of progress and retries follow it. */
 uint32_t table_final_event(const struct table *t);
+
+/* Return what a text calls an event, and the number that it gives it. */
+static inline const char *
+table_unit(const struct table *t)
+{
+    return t->lines == NULL ? "event" : "line";
+}
+
+static inline uint32_t
+table_place(const struct table *t, uint32_t event)
+{
+    return t->lines == NULL || event == TABLE_NONE ? event : t->lines[event];
+}
+
+/* Returns whether the history has the run's notes about its nodes. */
+static inline bool
+table_knows_nodes(const struct table *t)
+{
+    return !t->promises.exported;
+}
 
 /* ---- what stands in numbers ---- */
 

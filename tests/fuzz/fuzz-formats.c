@@ -21,9 +21,11 @@
 #include "analyzer/formats/archive.h"
 #include "analyzer/formats/formats.h"
 #include "analyzer/formats/fressian.h"
+#include "analyzer/formats/ordeal/export.h"
 #include "analyzer/formats/print.h"
 #include "analyzer/formats/values.h"
-#include "analyzer/judge/judge-model.h"
+#include "analyzer/formats/version.h"
+#include "analyzer/judge/judge-import.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/rng.h"
@@ -211,6 +213,50 @@ fuzz_model(int fd, const char *from, size_t len)
     calls_free(c);
 }
 
+/* The same as an export, and through the checkers of imported histories. */
+static void
+fuzz_import(int fd, const char *from, size_t len)
+{
+    static const char *const models[] = {"reservations", "fencing", "none"};
+    const struct analyzer_options options = {
+        .from = from,
+        .model = models[len % 3],
+        .jobs = 1,
+        .idempotency_key = len % 2 == 0 ? "request" : NULL};
+    CLEANUP(export_release) struct run_export export = {0};
+    json_auto_t *result = NULL;
+    struct error err = {0};
+    char path[64];
+
+    fuzz_fd_path(path, sizeof(path), fd);
+    if ((export_restore(&export, path, NULL, &err) < 0 ||
+         judge_import(path, &options, &result, &err) < 0) &&
+        (err.kind == ERROR_NONE || err.kind == ERROR_BUG))
+        abort();
+}
+
+/* Each text between quotes is a version or not; rounding keeps the order of
+ * those that are numbers. */
+static void
+fuzz_versions(const uint8_t *data, size_t len)
+{
+    CLEANUP_FREE char *all = xasprintf("%.*s", (int)len, (const char *)data);
+    struct commit_version last = {0}, v;
+    double rounded = 0;
+
+    for (char *rest = all, *word; (word = strsep(&rest, "\"")) != NULL;) {
+        CLEANUP_FREE char *text = xstrdup(word);
+
+        if (!version_parse(text, &v) || v.kind != VERSION_NUMBER)
+            continue;
+        if (strtod(text, NULL) != rounded &&
+            version_order(&v, &last) != (strtod(text, NULL) < rounded ? -1 : 1))
+            abort();
+        last = v;
+        rounded = strtod(text, NULL);
+    }
+}
+
 static void
 fuzz_format(const char *from, const uint8_t *data, size_t len)
 {
@@ -236,6 +282,8 @@ fuzz_format(const char *from, const uint8_t *data, size_t len)
         abort();
     fuzz_again(out, &f);
     fuzz_model(fd, from, len);
+    fuzz_import(fd, from, len);
+    fuzz_versions(data, len);
     if (f.calls != NULL) {
         if (calls_finish(f.calls, &err) < 0 && err.kind != ERROR_CONFIG)
             abort();
@@ -453,6 +501,26 @@ static const char *const fuzz_seeds[] = {
     "time=1 type=ok process=0 f=read value=[1 2]\n('ok', 0, 'read', 1)\n",
     "- type: ok # a\n  process: 0\n  value:\n  - - r\n    - x\n---\nf: a\n",
     "|a|type|\n|-|-|\n| 1 | ok |\n(1 row)\n",
+    "\"17.0000000001\" \"1.7e+1\" \"170E-1\" \"16/B374D848\" \"2016-12-31T"
+    "23:59:60.5+01:00\"",
+    "{:process 0 :type :invoke :f :reserve :time 0 :value {:seat "
+    "1 :ttl 5 :request [1 2]}}\n{:process 0 :type :ok :f :reserve "
+    ":time 1 :value {:id \"a\" :token 2}}\n{:process 1 :type :invoke"
+    " :f :reserve :time 2 :value [1 :b]}\n{:process 1 :type :ok :f"
+    " :reserve :time 3 }\n{:process 1 :type :invoke :f :release :t"
+    "ime 4 :value {:id \"a\"}}\n{:process 0 :type :invoke :f :read :"
+    "time 5 :key 1}\n{:process 0 :type :ok :f :read :time 6 :value"
+    " :b}\n",
+    "{:process 0 :type :invoke :f :acquire :time 0 :request 1}\n{:"
+    "process 0 :type :ok :f :acquire :time 1 :value 2}\n{:process "
+    "1 :type :invoke :f :cas :time 2 :value [1 2] :token 2}\n{:pro"
+    "cess 1 :type :ok :f :cas :time 3 }\n{:process 0 :type :invoke"
+    " :f :write :time 4 :value {:token 1 :lock 1}}\n{:process 0 :t"
+    "ype :ok :f :write :time 5 }\n",
+    "{:process :nemesis :type :info :f :run :time 0 :ordeal/event"
+    " \"{\\\"ordeal-history\\\":1,\\\"meta\\\":{}}\"}\n{:process 0 :type :in"
+    "voke :f :read :time 1 :ordeal/event \"{\\\"time\\\":1,\\\"process\\\""
+    ":0,\\\"type\\\":\\\"invoke\\\",\\\"f\\\":\\\"read\\\"}\"}\n",
 };
 
 static const char *const fuzz_words[] = {

@@ -228,6 +228,18 @@ random_reentrant_answer(struct random_calls *g, struct random_client *client,
 }
 
 static inline bool
+random_reentrant_fenced_answer(struct random_calls *g,
+                               struct random_client *client,
+                               const struct model_state *s, uint32_t call)
+{
+    uint32_t last = s->words[1] == 0 ? 0 : (uint32_t)model_get64(s->words + 2);
+
+    if (g->c->function[call] == LOCK_ACQUIRE)
+        g->c->result[call] = last + (s->words[0] == VALUE_NIL);
+    return random_reentrant_answer(g, client, s, call);
+}
+
+static inline bool
 random_fenced_lock_answer(struct random_calls *g, struct random_client *client,
                           const struct model_state *s, uint32_t call)
 {
@@ -513,6 +525,8 @@ static const struct random_model random_models[] = {
     {&model_lease, random_lease_draw, random_lease_answer,
      random_lease_corrupt},
     {&model_block, random_block_draw, random_block_answer, NULL},
+    {&model_reentrant_fenced_lock, random_reentrant_draw,
+     random_reentrant_fenced_answer, NULL},
 };
 
 #define RANDOM_MODEL_COUNT (sizeof(random_models) / sizeof(random_models[0]))

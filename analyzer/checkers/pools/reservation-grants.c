@@ -52,6 +52,8 @@ grants_check_token(struct checker_run *run, const struct reservations *r,
 
     if (a == NULL || b->of->token == SLOT_NONE || a->of == b->of ||
         a->of->token < b->of->token ||
+        (a->of->holder == b->of->holder && a->of->token == b->of->token) ||
+        (confirms && b->of->reused) ||
         (confirms && a->of->granted < b->of->granted))
         return;
     checker_rule(run,
@@ -74,7 +76,7 @@ grants_check_refusal(struct checker_run *run, const struct tenure *a)
     uint32_t op = a->of->confirm;
 
     if (op == TABLE_NONE || o->invoke[op] < a->from || o->end[op] >= a->until ||
-        operation_accepted(t, op) != NULL)
+        operation_accepted(t, op) != NULL || a->of->reused)
         return;
     checker_rule(run, FOUND_OWN(LOST_RESERVATION));
     if (checker_violation_at(
@@ -83,6 +85,7 @@ grants_check_refusal(struct checker_run *run, const struct tenure *a)
             describe_operation(t, op).s, describe_id(t, a->of->holder).s,
             describe_id(t, a->of->resource).s, describe_operation(t, a->op).s,
             reservation_ttl_ns(t, a->of) > 0 ? "its TTL had not passed"
+            : t->promises.imported           ? "it has no 'ttl_ms'"
                                              : "the workload has no 'ttl_ms'"))
         grants_add_witness(run, a,
                            &(struct tenure){.op = op, .from = o->end[op]});
@@ -126,7 +129,10 @@ grants_list_untested(struct checker_run *run, const struct reservations *r)
     if (!tested[0] && !tested[1])
         checker_not_applicable(run,
                                "no reserve met a resource that was certainly "
-                               "held; lower 'keys', or raise 'ttl_ms'");
+                               "held%s",
+                               run->table->promises.imported
+                                   ? ""
+                                   : "; lower 'keys', or raise 'ttl_ms'");
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
         if (exists[i] && !tested[i])
             json_array_append_new(untested, json_string(kinds[i]));
@@ -160,7 +166,9 @@ grants_count(struct opportunities *out, const struct reservations *r)
 
     opportunities_list(out, PROPERTY_DOUBLE_ALLOCATION, true);
     opportunities_explain(out, PROPERTY_DOUBLE_ALLOCATION,
-                          "lower 'keys', or raise 'ttl_ms'",
+                          r->table->promises.imported
+                              ? "record refused reserves, too"
+                              : "lower 'keys', or raise 'ttl_ms'",
                           "no reserve met a resource that was certainly held");
     /* A lost release shows as a leak. */
     FOR_EACH_PROPERTY (p, PROPERTY_NO_LOSS)

@@ -44,7 +44,9 @@ reads_classify(const struct reservations *r, const struct answer *read)
     const struct operations *o = &t->operations;
     uint32_t op = read->operation, holder = answer_details(t, read)->holder;
     uint32_t resource = operation_resource(t, op);
-    const struct reservation *v = reservations_find(r, resource, holder);
+    const struct reservation *last =
+        reservations_find(r, resource, holder, read->event);
+    const struct reservation *v = last == NULL ? NULL : last->lasting;
     const struct tenure *held = reservations_before(r, resource, o->invoke[op]);
     uint32_t refused = map_get(&r->refused, (struct id128){resource, holder});
     struct wrong_read right = {.retry = TABLE_NONE};
@@ -54,8 +56,7 @@ reads_classify(const struct reservations *r, const struct answer *read)
     if (v == NULL && refused != MAP_NONE)
         return (struct wrong_read){.anomaly = FOUND_DUPLICATE_EXECUTION,
                                    .op = refused};
-    if (holder != TABLE_NONE &&
-        (v == NULL || o->invoke[v->reserve] > read->event))
+    if (holder != TABLE_NONE && v == NULL)
         return (struct wrong_read){.anomaly = FOUND_NEVER_WRITTEN};
     if (o->claim[op] != CLAIM_LINEARIZABLE ||
         json_get_bool(t->meta, "stale_reads"))
@@ -64,8 +65,8 @@ reads_classify(const struct reservations *r, const struct answer *read)
         return (struct wrong_read){FOUND_STALE_READ, v, v->gone_by, v->gone,
                                    reads_find_retry(t, v, read->event)};
     held = held == NULL ? NULL : held->longest;
-    if (held == NULL || held->of == v || held->until <= read->event ||
-        held->of->contested)
+    if (held == NULL || held->of->holder == holder ||
+        held->until <= read->event || held->of->contested)
         return right;
     return (struct wrong_read){FOUND_STALE_READ, held->of, held->op, held->from,
                                TABLE_NONE};
@@ -96,8 +97,8 @@ reads_report(struct checker_run *run, const struct answer *read,
                    describe_operation(t, w->op).s,
                    describe_id(t, w->of->holder).s);
     if (w->of != NULL && again)
-        buf_printf(&why, "; another attempt of its reserve is event %u",
-                   t->attempts.invoke[w->retry]);
+        buf_printf(&why, "; another attempt of its reserve is %s %u",
+                   table_unit(t), table_place(t, t->attempts.invoke[w->retry]));
     checker_rule(run, w->anomaly);
     if (!checker_violation_at(
             run, read->event, TABLE_NONE, "%s of resource %s returned %s",

@@ -46,11 +46,20 @@ reservation_may_be_shorter(const struct table *t, uint32_t op, uint32_t event)
 
 struct reservation *
 reservations_find(const struct reservations *r, uint32_t resource,
-                  uint32_t holder)
+                  uint32_t holder, uint32_t event)
 {
-    uint32_t i = map_get(&r->by_holder, (struct id128){resource, holder});
+    struct reservation **all = r->sorted;
+    uint32_t end =
+        LOWER_BOUND(r->count, i,
+                    all[i]->resource != resource ? all[i]->resource < resource
+                    : all[i]->holder != holder
+                        ? all[i]->holder < holder
+                        : r->table->operations.invoke[all[i]->reserve] < event);
 
-    return i == MAP_NONE ? NULL : &r->all[i];
+    return end > 0 && all[end - 1]->resource == resource &&
+                   all[end - 1]->holder == holder
+               ? all[end - 1]
+               : NULL;
 }
 
 const struct tenure *
@@ -85,7 +94,6 @@ reservations_add_reserve(struct reservations *r, uint32_t op)
         .token = grant == NULL
                      ? SLOT_NONE
                      : table_slot(t, answer_details(t, grant)->created)};
-    uint32_t *place;
 
     if (grant == NULL && !operation_is_pending(t, op)) {
         for (uint32_t at = attempt_first(t, op); at != TABLE_NONE;
@@ -95,12 +103,7 @@ reservations_add_reserve(struct reservations *r, uint32_t op)
                     op;
         return;
     }
-    place = map_put(&r->by_holder, (struct id128){v.resource, v.holder});
-    if (*place != MAP_NONE) {
-        r->all[*place].reused = true;
-        return;
-    }
-    *place = r->count;
+    r->sorted[r->count] = &r->all[r->count];
     r->all[r->count++] = v;
 }
 
@@ -111,9 +114,9 @@ reservations_add_read(struct reservations *r, const struct answer *read)
     const struct table *t = r->table;
     struct reservation *v =
         reservations_find(r, operation_resource(t, read->operation),
-                          answer_details(t, read)->holder);
+                          answer_details(t, read)->holder, read->event);
 
-    if (v != NULL && t->operations.invoke[v->reserve] < read->event)
+    if (v != NULL && v->previous == NULL)
         v->granted = MIN(v->granted, read->event);
 }
 
@@ -135,6 +138,47 @@ reservations_expiry(const struct reservations *r, const struct reservation *v)
     return MIN(event, r->clocks_moved);
 }
 
+static int
+reservation_compare(const void *x, const void *y)
+{
+    const struct reservation *a = *(struct reservation *const *)x;
+    const struct reservation *b = *(struct reservation *const *)y;
+
+    return a->resource != b->resource ? (a->resource < b->resource ? -1 : 1)
+           : a->holder != b->holder   ? (a->holder < b->holder ? -1 : 1)
+                                      : (a > b) - (a < b);
+}
+
+static void
+reservations_link_holders(struct reservations *r)
+{
+    qsort(r->sorted, r->count, sizeof(*r->sorted), reservation_compare);
+    for (struct reservation *v = r->all; v < r->all + r->count; v++) {
+        v->previous = reservations_find(
+            r, v->resource, v->holder, r->table->operations.invoke[v->reserve]);
+        v->expiry = reservations_expiry(r, v);
+        if (v->previous != NULL)
+            v->reused = v->previous->reused = true;
+    }
+}
+
+/* A holder that still has the resource may be granted it again without a new
+ * TTL. */
+static void
+reservations_inherit(const struct table *t, struct reservation *v)
+{
+    const struct reservation *before = v->previous;
+    const uint32_t *invoke = t->operations.invoke;
+
+    v->lasting =
+        before != NULL && before->lasting->gone > v->gone ? before->lasting : v;
+    if (before != NULL && before->gone > invoke[v->reserve] &&
+        (before->granted == TABLE_NONE ||
+         table_time(t, invoke[v->reserve]) - table_time(t, before->granted) <=
+             reservation_ttl_ns(t, before)))
+        v->expiry = MIN(v->expiry, before->expiry);
+}
+
 /* A release need not remove an expired reservation. A late confirm, or a clock
  * that jumps back, can then revive it. */
 static bool
@@ -143,7 +187,7 @@ reservations_may_revive(const struct reservations *r,
 {
     const struct operations *o = &r->table->operations;
 
-    if (o->end[release] < reservations_expiry(r, v))
+    if (o->end[release] < v->expiry)
         return false;
     if (v->confirm != TABLE_NONE && o->end[v->confirm] > o->invoke[release])
         return true;
@@ -157,24 +201,33 @@ reservations_add_follow_up(struct reservations *r, uint32_t op)
 {
     const struct table *t = r->table;
     const struct operations *o = &t->operations;
+    uint32_t resource = operation_resource(t, op);
+    struct reservation *last =
+        reservations_find(r, resource, o->holder[op], o->end[op]);
     struct reservation *v =
-        reservations_find(r, operation_resource(t, op), o->holder[op]);
-    const struct answer *grant;
+        reservations_find(r, resource, o->holder[op], o->invoke[op]);
 
-    if (v == NULL || v->reused || o->outcome[op] == OUTCOME_FAIL)
+    if (last == NULL || o->outcome[op] == OUTCOME_FAIL)
         return;
     if (o->function[op] == FUNCTION_CONFIRM) {
+        v = v ?: last;
         v->confirm = MIN(v->confirm, op);
         return;
     }
-    v->release_sent = MIN(v->release_sent, o->invoke[op]);
-    /* An earlier release may have overtaken the reserve. */
-    grant = operation_accepted(t, v->reserve);
-    if (grant == NULL || grant->event > o->invoke[op] ||
-        o->end[op] >= v->gone || reservations_may_revive(r, v, op))
-        return;
-    v->gone = o->end[op];
-    v->gone_by = op;
+    /* It can end each reservation that is asked for before its response. */
+    for (; last != NULL && last->release_sent == TABLE_NONE;
+         last = last->previous)
+        last->release_sent = o->invoke[op];
+    for (; v != NULL; v = v->previous) {
+        const struct answer *grant = operation_accepted(t, v->reserve);
+
+        /* An earlier release may have overtaken the reserve. */
+        if (grant == NULL || grant->event > o->invoke[op] ||
+            o->end[op] >= v->gone || reservations_may_revive(r, v, op))
+            return;
+        v->gone = o->end[op];
+        v->gone_by = op;
+    }
 }
 
 /* ---- tenures ---- */
@@ -215,7 +268,8 @@ reservations_link_tenures(struct reservations *r)
             b->newest = b[-1].newest;
         while (oldest < b && oldest->until <= b->from)
             oldest++;
-        for (a = oldest; a < b && (a->of == b->of || a->until <= b->from);)
+        for (a = oldest;
+             a < b && (a->of->holder == b->of->holder || a->until <= b->from);)
             a++;
         if (a < b && a->from < b->until) {
             b->conflict = a;
@@ -245,11 +299,13 @@ reservations_init(struct reservations *r, const struct table *t)
     *r = (struct reservations){
         .table = t,
         .all = xcalloc(o->count + 1ul, sizeof(*r->all)),
+        .sorted = xcalloc(o->count + 1ul, sizeof(*r->sorted)),
         .tenures = xcalloc(o->count + 1ul, sizeof(*r->tenures)),
         .clocks_moved = reservations_first_clock_fault(t)};
     for (uint32_t op = 0; op < o->count; op++)
         if (o->function[op] == FUNCTION_RESERVE)
             reservations_add_reserve(r, op);
+    reservations_link_holders(r);
     for (uint32_t op = 0; op < o->count; op++)
         if (o->function[op] == FUNCTION_READ && o->answer[op] != TABLE_NONE)
             reservations_add_read(r, &t->answers[o->answer[op]]);
@@ -260,9 +316,9 @@ reservations_init(struct reservations *r, const struct table *t)
         const struct answer *confirmed =
             v->confirm == TABLE_NONE ? NULL : operation_accepted(t, v->confirm);
 
-        if (v->granted != TABLE_NONE && !v->reused)
-            reservations_add_tenure(r, v, v->reserve, v->granted,
-                                    reservations_expiry(r, v));
+        reservations_inherit(t, v);
+        if (v->granted != TABLE_NONE)
+            reservations_add_tenure(r, v, v->reserve, v->granted, v->expiry);
         if (confirmed != NULL)
             reservations_add_tenure(r, v, v->confirm, confirmed->event,
                                     TABLE_NONE);
@@ -275,6 +331,6 @@ reservations_release(struct reservations *r)
 {
     free(r->all);
     free(r->tenures);
-    map_release(&r->by_holder);
+    free(r->sorted);
     map_release(&r->refused);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What a history of the workload "reservations" proves about each reservation.
- * A holder reserves once, so no search is needed. Two spans bound its life:
+ * Each request names its holder, so no search is needed. Two spans bound its
+ * life:
  *
  *   reserve sent   acknowledged       release sent   acknowledged
  *        |--------------|==================|--------------|
@@ -26,7 +27,11 @@ struct reservation {
     uint32_t gone, gone_by;    /* the response that ends it; its operation */
     uint32_t confirm;          /* the first that did not fail, or NONE */
     int64_t token;             /* SLOT_NONE: none */
-    bool reused;    /* its holder reserved twice, so nothing is certain */
+    uint32_t expiry; /* the first event at which it may have expired */
+    /* Of its holder's reservations of the resource up to this one: the one
+     * before it or NULL, and that which is gone last. */
+    struct reservation *previous, *lasting;
+    bool reused;    /* its holder has others, which a confirm may mean */
     bool contested; /* it is part of a double allocation */
 };
 
@@ -45,9 +50,9 @@ struct reservations {
     const struct table *table;
     struct reservation *all; /* those that may have been granted */
     uint32_t count;
-    struct map by_holder;
-    struct map refused;     /* by resource and holder too: retried reserves */
-    struct tenure *tenures; /* by resource, then by 'from' */
+    struct reservation **sorted; /* by resource, holder and reserve */
+    struct map refused;          /* by resource and holder: retried reserves */
+    struct tenure *tenures;      /* by resource, then by 'from' */
     uint32_t tenure_count;
     uint32_t clocks_moved; /* the first fault that can move a clock */
 };
@@ -55,9 +60,10 @@ struct reservations {
 void reservations_init(struct reservations *r, const struct table *t);
 void reservations_release(struct reservations *r);
 
-/* Returns NULL if the holder cannot have got the resource. */
+/* Returns the last one that the holder asked for before the event, or NULL. */
 struct reservation *reservations_find(const struct reservations *r,
-                                      uint32_t resource, uint32_t holder);
+                                      uint32_t resource, uint32_t holder,
+                                      uint32_t event);
 
 /* Returns the last tenure that began before the event, or NULL. */
 const struct tenure *reservations_before(const struct reservations *r,

@@ -84,8 +84,10 @@ report_two_results(struct checker_run *run, uint32_t first, uint32_t second)
 
     if (!checker_violation_at(run, a->event, b->event,
                               "%s was executed twice: one attempt was answered "
-                              "%s (event %u), another %s (event %u)",
-                              who.s, one.s, a->event, other.s, b->event))
+                              "%s (%s %u), another %s (%s %u)",
+                              who.s, one.s, table_unit(t),
+                              table_place(t, a->event), other.s, table_unit(t),
+                              table_place(t, b->event)))
         return;
     witness_event(run, t->attempts.invoke[answer_attempt(t, a)]);
     witness_event(run, a->event);

@@ -103,12 +103,13 @@ effects_report(const struct effects *e, enum anomaly rule, uint32_t write,
     va_end(ap);
     checker_rule(e->run, rule);
     if (!checker_violation_at(
-            e->run, effects_end(e, read), TABLE_NONE, "%s %s: %s (event %u)",
+            e->run, effects_end(e, read), TABLE_NONE, "%s %s: %s (%s %u)",
             who.s,
             rule == FOUND_EFFECT_TWICE
                 ? "was retried, and took effect twice"
                 : "was acknowledged to a retry, but never took effect",
-            shown, effects_end(e, read)))
+            shown, table_unit(e->run->table),
+            table_place(e->run->table, effects_end(e, read))))
         return;
     effects_witness(e->run, op, effects_end(e, read));
     witness_event(e->run, effects_begin(e, read));
@@ -135,7 +136,8 @@ effects_check(struct checker_run *run, bool *observed)
                               .final_event = table_final_event(run->table),
                               .fresh_reads = effects_reads_are_fresh(run)};
 
-    if (e.calls == NULL || run->table->cut != NULL || !run->table->promises.run)
+    if (e.calls == NULL || run->table->cut != NULL ||
+        !(run->table->promises.run || run->table->promises.imported))
         return;
     elements_check(&e);
     amounts_check(&e);

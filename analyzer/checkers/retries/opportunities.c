@@ -207,7 +207,7 @@ explain_lack(struct checker_run *run, const struct retried *o)
 /* Some workloads cannot show a second execution, whatever the system does. They
  * make no promise. */
 static void
-list_property(const struct retried *o)
+list_property(const struct retried *o, bool sees_effects)
 {
     struct property_count *n = opportunities_list(
         o->out, PROPERTY_DUPLICATE_EXECUTION,
@@ -217,7 +217,7 @@ list_property(const struct retried *o)
     /* Other anomalies of the model can hide a second effect. */
     n->by_model = results_are_kept(o->table);
     /* Without a model, a result that the key determines looks the same. */
-    if (o->opaque)
+    if (o->opaque && !sees_effects)
         n->text = "one result for all retries";
 }
 
@@ -238,12 +238,12 @@ opportunities_count(struct checker_run *run, const bool *observed)
     for (uint32_t op = 0; op < t->operations.count; op++)
         count_operation(&o, op, observed[op]);
     run->finding.details = opportunities_to_json(&o);
-    list_property(&o);
+    list_property(&o, run->calls != NULL);
     if (o.count == 0)
         explain_lack(run, &o);
     /* This may be a timestamp, or the very bug. */
     for (const struct function_facts *f = functions; f < functions + count; f++)
-        if (f->unstable[0] != NULL &&
+        if (f->unstable[0] != NULL && !t->promises.imported &&
             (o.count == 0 || t->remembers.same == NULL))
             checker_not_applicable(
                 run,

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include <inttypes.h>
-
+#include "analyzer/calls/versions.h"
 #include "analyzer/engines/txn/txn-versions.h"
 #include "base/compare.h"
 
@@ -95,13 +94,13 @@ versions_later(const struct txn_case *t, uint32_t write, uint32_t txn)
 static void
 versions_describe(struct txn_case *t, uint32_t write, struct buf *out)
 {
-    char name[TXN_NAME_MAX];
+    char name[TXN_NAME_MAX], text[VERSIONS_TEXT_SIZE];
 
     buf_printf(out, "%s's write of ",
                txn_case_name(t, t->writes[write].txn, name));
     txn_case_words(t, write, out);
-    buf_printf(out, " (%s %" PRIu64 ")", t->calls->reading.version_order,
-               version_of(t, write).position);
+    buf_printf(out, " (%s %s)", t->calls->reading.version_order,
+               versions_text(t->calls, version_of(t, write).position, text));
 }
 
 bool

@@ -161,8 +161,8 @@ ordeal_record(struct parse *ps, const struct event *e, struct typed *t,
     r->client = 0;
     r->function = record_function(e->function);
     r->function_number = e->function_number;
-    r->value = r->key = r->error = NULL;
-    r->operation_id = NULL;
+    r->value = r->key = r->error = r->map = NULL;
+    r->operation_id = r->version = NULL;
     r->operation = e->operation;
     r->unremembered = !t->promises.remembers;
     r->first_counts = t->promises.retries;

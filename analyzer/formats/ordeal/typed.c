@@ -312,7 +312,7 @@ typed_fields(struct parse *ps, const struct tree *fields, struct typed *t,
                    : typed_wrong(ps, "'edn' is not one EDN value");
     t->value = (struct tree){.kind = TREE_MAP, .count = count};
     t->value.items = kept;
-    if (t->promises.modeled)
+    if (t->promises.modeled && !t->promises.reservations)
         typed_modeled(t, r);
     if (t->promises.registers) {
         struct tree all = t->value;

@@ -51,7 +51,8 @@ struct typed {
 static inline bool
 typed_ignores(const struct typed *t, const char *function)
 {
-    if (t->promises.allocations && strcmp(function, "read") == 0)
+    if (t->promises.allocations && !t->promises.reservations &&
+        strcmp(function, "read") == 0)
         return true;
     return t->promises.registers && t->promises.run &&
            (strcmp(function, "acquire") == 0 ||

@@ -21,6 +21,7 @@ struct record_writer {
     FILE *out;
     enum writing writing;
     uint64_t count;
+    bool begun;
     struct buf line;
     struct arena arena;
 };
@@ -127,10 +128,7 @@ write_edn(struct record_writer *w, const struct record *r)
     const char *op = record_id(r, id);
 
     f.text = r->function;
-    buf_printf(b, "{:index %llu", (unsigned long long)w->count);
-    if (r->time_ns >= 0)
-        buf_printf(b, ", :time %lld", (long long)r->time_ns);
-    buf_printf(b, ", :type :%s, :process %lld", record_type_names[r->type],
+    buf_printf(b, ":type :%s, :process %lld", record_type_names[r->type],
                (long long)r->process);
     edn_pair(b, "f", &f);
     if (r->key != NULL)
@@ -152,7 +150,6 @@ write_edn(struct record_writer *w, const struct record *r)
         buf_printf(b, ", :" OP_MAP_POSITION " [%llu %llu]",
                    (unsigned long long)r->term,
                    (unsigned long long)r->position);
-    buf_puts(b, "}\n");
 }
 
 static bool
@@ -169,11 +166,7 @@ write_json(struct record_writer *w, const struct record *r, struct error *err)
     char id[ID128_TEXT_SIZE];
     const char *op = record_id(r, id);
 
-    buf_printf(b, "%s{\"index\":%llu", w->count == 0 ? "[" : ",\n",
-               (unsigned long long)w->count);
-    if (r->time_ns >= 0)
-        buf_printf(b, ",\"time\":%lld", (long long)r->time_ns);
-    buf_printf(b, ",\"type\":\"%s\",\"process\":%lld,\"f\":",
+    buf_printf(b, "\"type\":\"%s\",\"process\":%lld,\"f\":",
                record_type_names[r->type], (long long)r->process);
     json_print_text(b, r->function, strlen(r->function));
     if ((r->key != NULL && !json_pair(b, "key", r->key)) ||
@@ -198,7 +191,56 @@ write_json(struct record_writer *w, const struct record *r, struct error *err)
         buf_printf(b, ",\"" OP_MAP_POSITION "\":[%llu,%llu]",
                    (unsigned long long)r->term,
                    (unsigned long long)r->position);
-    buf_puts(b, "}");
+    return 0;
+}
+
+static void
+write_nemesis(struct record_writer *w, const char *function)
+{
+    struct tree f = {.kind = TREE_KEYWORD, .count = (uint32_t)strlen(function)};
+
+    f.text = function;
+    if (w->writing == WRITING_EDN) {
+        buf_puts(&w->line, ":type :info, :process :nemesis");
+        edn_pair(&w->line, "f", &f);
+        edn_pair(&w->line, "value", &(struct tree){0});
+    } else {
+        buf_puts(&w->line, "\"type\":\"info\",\"process\":\"nemesis\"");
+        json_pair(&w->line, "f", &f);
+        json_pair(&w->line, "value", &(struct tree){0});
+    }
+}
+
+int
+record_writer_add_extra(struct record_writer *w, const struct record *r,
+                        const struct record_extra *extra, struct error *err)
+{
+    int64_t time_ns = r != NULL ? r->time_ns : extra->time_ns;
+    bool edn = w->writing == WRITING_EDN, counts = r != NULL || time_ns >= 0;
+    struct buf *b = &w->line;
+
+    buf_puts(b, edn ? "{" : w->begun ? ",\n{" : "[{");
+    w->begun = true;
+    if (counts)
+        buf_printf(b, edn ? ":index %llu, " : "\"index\":%llu,",
+                   (unsigned long long)w->count);
+    if (time_ns >= 0)
+        buf_printf(b, edn ? ":time %lld, " : "\"time\":%lld,",
+                   (long long)time_ns);
+    if (r == NULL)
+        write_nemesis(w, extra->function);
+    else if (edn)
+        write_edn(w, r);
+    else if (write_json(w, r, err) < 0)
+        return -1;
+    if (extra->name != NULL) {
+        buf_printf(b, edn ? ", :%s " : ",\"%s\":", extra->name);
+        json_print_text(b, extra->text, strlen(extra->text));
+    }
+    buf_puts(b, edn ? "}\n" : "}");
+    if (writer_flush_line(w, err) < 0)
+        return -1;
+    w->count += counts;
     return 0;
 }
 
@@ -206,20 +248,9 @@ int
 record_writer_add(struct record_writer *w, const struct record *r,
                   struct error *err)
 {
-    int status = 0;
-
-    switch (w->writing) {
-    case WRITING_JSONL:
-        status = write_jsonl(w, r, err);
-        break;
-    case WRITING_EDN:
-        write_edn(w, r);
-        break;
-    case WRITING_JSON:
-        status = write_json(w, r, err);
-        break;
-    }
-    if (status < 0 || writer_flush_line(w, err) < 0)
+    if (w->writing != WRITING_JSONL)
+        return record_writer_add_extra(w, r, &(struct record_extra){0}, err);
+    if (write_jsonl(w, r, err) < 0 || writer_flush_line(w, err) < 0)
         return -1;
     w->count++;
     return 0;
@@ -234,7 +265,7 @@ record_writer_close(struct record_writer *w, struct error *err)
         buf_printf(&w->line, "{\"ordeal-history-seal\":{\"events\":%llu}}\n",
                    (unsigned long long)w->count);
     else if (w->writing == WRITING_JSON)
-        buf_puts(&w->line, w->count == 0 ? "[]\n" : "]\n");
+        buf_puts(&w->line, w->begun ? "]\n" : "[]\n");
     status = writer_flush_line(w, err);
     if (status == 0)
         status = print_finish(w->out, err);

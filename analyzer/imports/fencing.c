@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The models "fencing" and "fencing:storage": writes under a lock. Each grant
+ * becomes a client of the workload locked_register, and makes the writes that
+ * have its token; checkers/fencing.c has that rule. Runs take tokens as opaque.
+ * Here, those that are integers must also not fall.
+ */
+#include "config.h"
+
+#include "analyzer/checkers/checker.h"
+#include "analyzer/imports/import.h"
+#include "analyzer/models/registry.h"
+
+enum { ACQUIRE, WRITE, READ, RELEASE };
+
+static const struct import_function fencing_functions[] = {
+    [ACQUIRE] = {"acquire", "acquire lock try-lock try-acquire", true},
+    [WRITE] = {"write", "write put set " NAMES_CAS, true},
+    [READ] = {"read", NAMES_READ},
+    [RELEASE] = {"release", "release unlock expire renew refresh keepalive"},
+    {0},
+};
+
+/* A grant is known by the event that invoked it. */
+enum fact {
+    FACT_LOCK,        /* by 1 + process, or 0 for any: the last one asked for */
+    FACT_IS_LOCK,     /* by name */
+    FACT_OWN_GRANT,   /* by lock and process: the last one */
+    FACT_TOKEN_GRANT, /* by lock and token */
+    FACT_TOKEN,       /* by the event of an invocation */
+    FACT_SCOPE,       /* by the same: the process of a grant, a write's key */
+    FACT_SEVERAL,     /* there is more than one lock */
+    FACT_KEYLESS,     /* the line of an access that then names only its lock */
+    FACT_OBSERVED,    /* a read or compare-and-set has seen a value */
+};
+
+static void
+fencing_invoke(struct import *im, struct import_attempt *a,
+               const struct record *r, struct event *e)
+{
+    const struct tree *named = import_field(im, r, "lock");
+    uint32_t token = import_label(im, import_field(im, r, IMPORT_TOKENS));
+    uint32_t scope = import_label(im, r->key), grant = (uint32_t)e->index;
+
+    a->id = grant;
+    a->object = import_label(im, named ?: r->key);
+    if (a->function == &fencing_functions[ACQUIRE]) {
+        if (a->object == VALUE_NIL && r->value->kind != TREE_MAP)
+            a->object = import_label(im, r->value);
+        if (import_recall(im, FACT_LOCK, 0, 0) != VALUE_NIL &&
+            import_recall(im, FACT_LOCK, 0, 0) != a->object)
+            *import_fact(im, FACT_SEVERAL, 0, 0) = true;
+        *import_fact(im, FACT_IS_LOCK, a->object, 0) = true;
+        *import_fact(im, FACT_LOCK, e->process + 1, 0) = a->object;
+        *import_fact(im, FACT_LOCK, 0, 0) = a->object;
+        scope = e->process;
+    } else {
+        if (named == NULL &&
+            *import_fact(im, FACT_IS_LOCK, a->object, 0) != true) {
+            a->object = *import_fact(im, FACT_LOCK, e->process + 1, 0);
+            if (a->object == VALUE_NIL)
+                a->object = *import_fact(im, FACT_LOCK, 0, 0);
+        }
+        grant = *import_fact(im, FACT_OWN_GRANT, a->object, e->process);
+        if (*import_fact(im, FACT_TOKEN, grant, 0) != token)
+            grant = *import_fact(im, FACT_TOKEN_GRANT, a->object, token);
+        *import_fact(im, FACT_TOKEN, a->id, 0) = token;
+    }
+    *import_fact(im, FACT_SCOPE, a->id, 0) = scope;
+    if (token != VALUE_NIL)
+        fields_set_int(&im->arena, &e->fields, "token", token);
+    fields_set_int(&im->arena, &e->fields, "lock",
+                   (int64_t)(r->object >> 1) << 32 | a->object);
+    fields_set_int(&im->arena, &e->fields, "client", grant);
+}
+
+static void
+fencing_grant(struct import *im, const struct import_attempt *a,
+              const struct record *r, const struct event *e)
+{
+    uint32_t token = import_label(im, import_field(im, r, IMPORT_TOKENS));
+
+    if (token == VALUE_NIL && r->value->kind != TREE_MAP &&
+        import_label(im, r->value) != a->object)
+        token = import_label(im, r->value);
+    *import_fact(im, FACT_TOKEN, a->id, 0) = token;
+    *import_fact(im, FACT_OWN_GRANT, a->object, e->process) = a->id;
+    *import_fact(im, FACT_TOKEN_GRANT, a->object, token) = a->id;
+}
+
+/* Hands a read or write to the model of the registers, without its token. */
+static int
+fencing_add_call(struct import *im, struct record r, struct error *err)
+{
+    const struct tree *expected = import_field(im, &r, "expected");
+    struct tree pair[2] = {0},
+                both = {.kind = TREE_LIST, .count = 2, .items = pair};
+
+    if (r.type == RECORD_INVOKE && r.key == NULL &&
+        import_field(im, &r, "lock") != NULL &&
+        *import_fact(im, FACT_SEVERAL, 0, 0) == true)
+        *import_fact(im, FACT_KEYLESS, 0, 0) = calls_line(r.line);
+    if (r.value->kind == TREE_MAP)
+        r.value = tree_get(r.value, "value") ?: tree_get(r.value, "val") ?: &pair[1];
+    if (expected != NULL && r.value->kind != TREE_LIST) {
+        pair[0] = *expected;
+        pair[1] = *r.value;
+        r.value = &both;
+    }
+    r.attempt_only = true; /* it may have failed for its token */
+    r.function = names_plain(r.function);
+    if (r.type == RECORD_OK && names_have("read cas", r.function))
+        *import_fact(im, FACT_OBSERVED, 0, 0) = true;
+    return calls_add(im->calls, &r, err);
+}
+
+static int
+fencing_translate(struct import *im, struct import_attempt *a,
+                  const struct record *r, struct event *e, struct error *err)
+{
+    ptrdiff_t f = a->function - fencing_functions;
+    struct record call = *r;
+
+    if (f != READ && r->type == RECORD_OK && import_is_refusal(r)) {
+        e->kind = EVENT_FAIL;
+        call.type = RECORD_FAIL;
+    }
+    if (e->kind == EVENT_INVOKE && (f == ACQUIRE || f == WRITE))
+        fencing_invoke(im, a, r, e);
+    if (e->kind == EVENT_OK && f == ACQUIRE)
+        fencing_grant(im, a, r, e);
+    return im->calls != NULL && (f == READ || f == WRITE)
+               ? fencing_add_call(im, call, err)
+               : 0;
+}
+
+static int
+fencing_finish(struct import *im, struct error *err)
+{
+    const struct operations *o = &im->table->operations;
+    uint32_t op = 0;
+
+    while (op < o->count &&
+           (o->function[op] != FUNCTION_WRITE || o->holder[op] == TABLE_NONE))
+        op++;
+    if (op == o->count)
+        return error_set(
+            err, ERROR_CONFIG,
+            "model '%s' needs writes that are invoked with a 'token'",
+            im->model->name);
+    if (*import_fact(im, FACT_OBSERVED, 0, 0) == MAP_NONE)
+        calls_free(TAKE(im->calls));
+    if (im->calls != NULL && import_recall(im, FACT_KEYLESS, 0, 0) != MAP_NONE)
+        return error_set(err, ERROR_CONFIG,
+                         "there are several locks, so line %u needs a 'key'",
+                         import_recall(im, FACT_KEYLESS, 0, 0));
+    return im->calls == NULL ? 0 : calls_finish(im->calls, err);
+}
+
+/* ---- the order of tokens ---- */
+
+/* An operation with an integer token. The grants of a lock are one series, and
+ * so are its writes of one key. */
+struct fence {
+    bool known, grants;
+    int64_t token;
+    uint32_t scope;
+    struct id128 series;
+};
+
+static struct fence
+fence_of(const struct import *im, uint32_t op)
+{
+    const struct operations *o = &im->table->operations;
+    uint32_t token = import_recall(im, FACT_TOKEN, o->invoke[op], 0);
+    struct fence f = {.grants = o->function[op] == FUNCTION_ACQUIRE,
+                      .scope = import_recall(im, FACT_SCOPE, o->invoke[op], 0)};
+
+    f.known =
+        token != VALUE_NIL && values_to_int(im->table->labels, token, &f.token);
+    f.series = (struct id128){o->holder[op], f.grants ? UINT64_MAX : f.scope};
+    return f;
+}
+
+/* 'before' is the operation with the highest token that ended before 'op'
+ * began. */
+static void
+fencing_compare(const struct import *im, struct checker_run *run,
+                uint32_t before, uint32_t op)
+{
+    const struct table *t = run->table;
+    struct fence a = fence_of(im, before), b = fence_of(im, op);
+
+    if (b.token > a.token || (b.token == a.token && a.scope == b.scope))
+        return;
+    if (t->operations.outcome[op] == OUTCOME_FAIL && im->model->weaker == NULL)
+        opportunities_add(run->opportunities, run->property,
+                          t->operations.end[before], t->operations.invoke[op]);
+    if (t->operations.outcome[op] != OUTCOME_OK)
+        return;
+    if (b.grants)
+        checker_rule(run, FOUND_OWN(0) /* the nonmonotonic token */);
+    if (!checker_violation_at(
+            run, t->operations.end[op], TABLE_NONE,
+            "%s succeeded with fencing token %lld, after %s with token %lld",
+            describe_operation(t, op).s, (long long)b.token,
+            describe_operation(t, before).s, (long long)a.token))
+        return;
+    witness_operation(run, before);
+    witness_operation(run, op);
+}
+
+static void
+fencing_check(const struct import *im, struct checker_run *run,
+              void (*rule)(struct checker_run *run))
+{
+    const struct table *t = run->table;
+    CLEANUP(map_release) struct map highest = {0};
+    uint32_t at = 0;
+
+    if (im->model->weaker != NULL)
+        rule(run);
+    for (uint32_t op = 0; op < t->operations.count && !checker_expired(run);
+         op++) {
+        struct fence f = fence_of(im, op);
+
+        while (at < t->answer_count &&
+               t->answers[at].event < t->operations.invoke[op]) {
+            uint32_t ended = t->answers[at++].operation;
+            struct fence e = fence_of(im, ended);
+            uint32_t *top = map_put(&highest, e.series);
+
+            if (e.known &&
+                (*top == MAP_NONE || fence_of(im, *top).token < e.token))
+                *top = ended;
+        }
+        if (f.known && map_get(&highest, f.series) != MAP_NONE)
+            fencing_compare(im, run, map_get(&highest, f.series), op);
+    }
+}
+
+#define FENCING_MODEL                                                          \
+    .meta =                                                                    \
+        "{\"model\": \"cas-register\", \"retries\": {\"for\": \"forever\"}}",  \
+    .functions = fencing_functions,                                            \
+    .fields = IMPORT_TOKENS " lock expected owner holder ttl ttl-ms ttl-s",    \
+    .checkers = "fencing", .values = &model_cas_register,                      \
+    .translate = fencing_translate, .finish = fencing_finish,                  \
+    .check = fencing_check
+
+const struct import_model import_fencing = {
+    .name = "fencing",
+    .description =
+        "no write succeeds after its lock has passed to another owner",
+    .weaker = &import_fencing_storage,
+    FENCING_MODEL,
+};
+
+const struct import_model import_fencing_storage = {
+    .name = "fencing:storage",
+    .description = "no write succeeds after one with a higher fencing token",
+    FENCING_MODEL,
+};

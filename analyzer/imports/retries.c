@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The model "none": any functions, of which only the results of retries are
+ * compared. The history becomes that of a user's own workload, whose
+ * "remembers" lists each field of a result as "same".
+ */
+#include "config.h"
+
+#include "analyzer/formats/print.h"
+#include "analyzer/imports/import.h"
+#include "base/cleanup.h"
+#include "base/json-get.h"
+#include "base/program/any-json.h"
+
+/* These describe a response, and not the execution. */
+#define RETRIES_REPLAY_MARKS                                                   \
+    "duplicate replayed replay idempotent-replayed cached deduplicated"
+#define RETRIES_VOLATILE                                                       \
+    RETRIES_REPLAY_MARKS                                                       \
+    " " NAMES_SUCCESS                                                          \
+    " status status-code message headers request-id trace-id msg-id "          \
+    "in-reply-to attempt time timestamp ts date latency duration elapsed "     \
+    "node server"
+#define RETRIES_ACKNOWLEDGEMENTS                                               \
+    RETRIES_REPLAY_MARKS " ok done created accepted exists already-exists"
+
+/* Returns the value as JSON, or its hash if JSON or an event cannot hold it. */
+static json_t *
+retries_to_json(const struct tree *t)
+{
+    CLEANUP(buf_release) struct buf text = {.max = ANY_JSON_BYTES_MAX / 8};
+    json_t *json = json_print(&text, t) && !text.truncated
+                       ? json_loads(buf_text(&text), JSON_DECODE_ANY, NULL)
+                       : NULL;
+
+    return json
+               ?: json_sprintf("hash %llx",
+                               (unsigned long long)tree_hash(t, 0));
+}
+
+static void
+retries_drop_volatile(const struct import *im, json_t *json)
+{
+    const char *key;
+    json_t *item;
+    void *next;
+    size_t i;
+
+    json_array_foreach (json, i, item)
+        retries_drop_volatile(im, item);
+    json_object_foreach_safe(json, next, key, item)
+    {
+        if (names_have(RETRIES_VOLATILE, key) || names_listed(im->ignore, key))
+            json_object_del(json, key);
+        else
+            retries_drop_volatile(im, item);
+    }
+}
+
+/* Returns the fields that a retry must repeat, or NULL. */
+static json_t *
+retries_result(struct import *im, const struct tree *value)
+{
+    json_t *same = json_get_path(im->table->meta, REMEMBERS_META, "same");
+    json_t *json, *item;
+    const char *key;
+
+    if (value->kind == TREE_NIL || value->kind == TREE_BOOL ||
+        tree_denies(value) || names_listed(im->ignore, "answer") ||
+        (tree_is_text(value) &&
+         names_have(RETRIES_ACKNOWLEDGEMENTS, value->text)))
+        return NULL;
+    json = retries_to_json(value);
+    retries_drop_volatile(im, json);
+    if (!json_is_object(json) || json_object_size(json) > ANY_JSON_KEYS_MAX)
+        return json_pack("{s:o}", "value", json);
+    json_object_foreach (json, key, item) {
+        if (json_array_has(same, key))
+            continue;
+        if (json_array_size(same) == REMEMBERS_LIST_MAX ||
+            strchr(key, '.') != NULL)
+            return json_pack("{s:o}", "value", json);
+        json_array_append_new(same, json_string(key));
+    }
+    return json;
+}
+
+static int
+retries_translate(struct import *im, struct import_attempt *a,
+                  const struct record *r, struct event *e, struct error *err)
+{
+    json_auto_t *fields = NULL;
+
+    if (id128_is_zero(a->operation))
+        return 0;
+    if (r->type == RECORD_INVOKE) {
+        /* The table tells the requests of one key apart by this field. */
+        uint64_t request =
+            bytes_hash(r->function, strlen(r->function),
+                       tree_hash(r->value, import_label(im, r->key) |
+                                               (uint64_t)r->object << 32));
+
+        fields = json_pack("{s:b, s:I, s:o}", "mutation", true, "key",
+                           (json_int_t)(request >> 1), "arguments",
+                           retries_to_json(r->value));
+    } else if (r->type == RECORD_OK && !a->unsure) {
+        fields = retries_result(im, r->value);
+    }
+    return any_json_to_fields(&im->arena, fields, &e->fields, err);
+}
+
+static int
+retries_finish(struct import *im, struct error *err)
+{
+    return im->keyed ? 0
+                     : error_set(err, ERROR_CONFIG,
+                                 "--model none needs --idempotency-key FIELD");
+}
+
+const struct import_model import_none = {
+    .name = "none",
+    .description = "any functions; all retries of one have the same result",
+    .meta = "{\"model\": \"none\", \"own\": \"operations\","
+            " \"retries\": {\"for\": \"forever\", \"same\": [\"value\"]}}",
+    .checkers = "",
+    .translate = retries_translate,
+    .finish = retries_finish,
+};

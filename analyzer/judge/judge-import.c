@@ -1,0 +1,329 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include "analyzer/calls/txn.h"
+#include "analyzer/checkers/report.h"
+#include "analyzer/imports/import.h"
+#include "analyzer/judge/judge-import.h"
+#include "base/json-get.h"
+
+#define IMPORT_RETRIES "duplicate_execution"
+
+/* An import, and how it is to be checked. */
+struct inquiry {
+    const char *path;
+    const struct analyzer_options *options;
+    struct import import;
+    const struct calls *effects; /* with events as lines; or NULL */
+    char doubt[REASON_TEXT_MAX]; /* why a violation is not proven, or "" */
+};
+
+static void
+inquiry_release(struct inquiry *q)
+{
+    import_release(&q->import);
+}
+
+static bool
+inquiry_wants(const struct inquiry *q, const struct checker_ops *ops)
+{
+    const struct import *im = &q->import;
+
+    return (strcmp(ops->name, IMPORT_RETRIES) == 0
+                ? im->keyed
+                : names_have(im->model->checkers, ops->name)) &&
+           (q->options->checkers == NULL ||
+            names_listed(q->options->checkers, ops->name)) &&
+           checker_judges(ops, im->table);
+}
+
+/* The witnesses of an imported history have lines in place of events. */
+static void
+inquiry_name_lines(const struct table *t, json_t *witness)
+{
+    json_t *events = json_object_get(witness, "events"), *event;
+    size_t i;
+
+    json_array_foreach (events, i, event)
+        json_integer_set(event,
+                         table_place(t, (uint32_t)json_integer_value(event)));
+    json_object_set(witness, "lines", events);
+    json_object_del(witness, "events");
+}
+
+static void
+inquiry_report(const struct inquiry *q, const struct checker_ops *ops,
+               struct finding *f, json_t *result)
+{
+    json_t *all = json_object_get(result, "checkers"), *entry, *witness;
+    size_t i;
+
+    if (f->verdict == VERDICT_INVALID && q->doubt[0] != '\0') {
+        f->verdict = VERDICT_UNKNOWN;
+        memcpy(f->reason, q->doubt, sizeof(f->reason));
+    }
+    report_add(result, ops, f);
+    entry = json_array_get(all, json_array_size(all) - 1);
+    inquiry_name_lines(q->import.table, json_object_get(entry, "witness"));
+    json_array_foreach (json_object_get(entry, "witnesses"), i, witness)
+        inquiry_name_lines(q->import.table, witness);
+}
+
+/* Returns whether a checker finds a violation. Without a result, nothing is
+ * reported or counted. */
+static bool
+inquiry_check(const struct inquiry *q, json_t *result)
+{
+    CLEANUP(opportunities_free_p)
+    struct opportunities *scratch = opportunities_new(NULL);
+    const struct analyzer_options *o = q->options;
+    const struct import *im = &q->import;
+    int64_t deadline_ns =
+        clock_now_ns(clock_monotonic()) +
+        read_limit_left_ns(o->limit,
+                           o->deadline_ns ?: ANALYZER_DEADLINE_DEFAULT_NS);
+    bool invalid = false;
+
+    for (unsigned i = 0; checker_registry[i] != NULL; i++) {
+        const struct checker_ops *ops = checker_registry[i];
+        struct checker_run run = {
+            .table = im->table,
+            .calls = q->effects,
+            .opportunities = result == NULL ? scratch : o->opportunities ?: scratch,
+            .property = checker_property(ops),
+            .clock = clock_monotonic(),
+            .deadline_ns = deadline_ns};
+
+        if (!inquiry_wants(q, ops))
+            continue;
+        if (im->model->check != NULL && strcmp(ops->name, IMPORT_RETRIES) != 0)
+            im->model->check(im, &run, ops->check);
+        else
+            ops->check(&run);
+        invalid |= run.finding.verdict == VERDICT_INVALID;
+        if (result != NULL)
+            inquiry_report(q, ops, &run.finding, result);
+        else
+            json_decref(run.finding.details);
+    }
+    return invalid;
+}
+
+/* Returns whether the history is invalid in another reading, too. */
+static bool
+inquiry_stays_invalid(const struct inquiry *q, const struct import_model *model,
+                      bool lenient, const char *split)
+{
+    CLEANUP(inquiry_release)
+    struct inquiry other = {.options = q->options,
+                            .import = {.model = model,
+                                       .file.reading = q->import.file.reading,
+                                       .lenient = lenient,
+                                       .validated = q->import.validated}};
+    struct error ignored;
+
+    other.import.file.reading.split = split;
+    return import_read(&other.import, q->path, q->import.format->name,
+                       &ignored) == 0 &&
+           inquiry_check(&other, NULL);
+}
+
+/* A violation that an unknown field could explain is not proven. */
+static void
+inquiry_find_doubt(struct inquiry *q)
+{
+    const struct import *im = &q->import;
+    const struct unjudged *u = &im->file.unjudged;
+    const char *why = u->why[DOUBT_HISTORY];
+
+    if ((!unjudged_has_doubt(u) && im->qualifiers[0] == '\0') ||
+        !inquiry_check(q, NULL))
+        return;
+    if (*why == '\0' && u->why[DOUBT_OUTCOME][0] != '\0' &&
+        !inquiry_stays_invalid(q, im->model, true, NULL))
+        why = u->why[DOUBT_OUTCOME];
+    if (*why != '\0') {
+        snprintf(q->doubt, sizeof(q->doubt), "invalid only as it was read; %s",
+                 why);
+        return;
+    }
+    CLEANUP_FREE char *both = xasprintf("%s %s", im->qualifiers, u->objects);
+    const char *fields = both + (*both == ' ');
+
+    if (*fields != '\0' && !inquiry_stays_invalid(q, im->model, true, fields))
+        snprintf(
+            q->doubt, sizeof(q->doubt),
+            "invalid only if the field '%.*s' does not name the object; if "
+            "it does, rename it to 'key'; if not: --ignore '%.*s'",
+            (int)strcspn(fields, " "), fields, (int)strcspn(fields, " "),
+            fields);
+}
+
+/* ---- beside a model ---- */
+
+int
+judge_import_retries(const struct judgement *j, json_t *result,
+                     struct error *err)
+{
+    const struct calls *c = j->calls;
+    CLEANUP(inquiry_release)
+    struct inquiry q = {.path = j->path,
+                        .options = j->options,
+                        .import = {.model = &import_none,
+                                   .file.reading = c->reading,
+                                   .validated = true}};
+    struct calls by_event = *c;
+
+    q.import.file.reading.limit = NULL; /* a verdict must not be lost */
+    if (import_read(&q.import, j->path, j->format->name, err) < 0)
+        return -1;
+    inquiry_find_doubt(&q);
+    json_object_set_new(q.import.table->meta, "stale_reads",
+                        json_boolean(c->model->step == NULL &&
+                                     !model_has_transactions(c->model)));
+    by_event.line = c->invoke;
+    by_event.end_line = c->complete;
+    if (!q.import.padded)
+        q.effects = &by_event;
+    /* The rules for effects assume the unique values of a run. So here they
+     * only explain what the model has found. */
+    if (j->result.verdict != VERDICT_INVALID && inquiry_check(&q, NULL))
+        q.effects = NULL;
+    inquiry_check(&q, result);
+    return 0;
+}
+
+/* ---- models that checkers decide ---- */
+
+static struct record_reading
+import_reading(const struct analyzer_options *o)
+{
+    return (struct record_reading){.ignore = o->ignore,
+                                   .limit = o->limit,
+                                   .idempotency_key = o->idempotency_key,
+                                   .joined = o->joined,
+                                   .by_time = o->joined};
+}
+
+static int
+inquiry_read(struct inquiry *q, const struct import_model *model,
+             struct record_reading reading, struct error *err)
+{
+    const struct calls_options values = {.model = model->values,
+                                         .knossos = q->options->knossos,
+                                         .initial = q->options->initial,
+                                         .reading = reading};
+    int status;
+
+    import_release(&q->import);
+    q->import = (struct import){.model = model, .file.reading = reading};
+    if (values.model != NULL &&
+        (q->import.calls = calls_new(&values, err)) == NULL)
+        return -1;
+    status = import_read(&q->import, q->path, q->options->from, err);
+    if (!q->import.file.late || reading.by_time)
+        return status;
+    reading.by_time = true;
+    return inquiry_read(q, model, reading, err);
+}
+
+static int
+import_refuse_options(const char *path, const struct analyzer_options *o,
+                      const struct import_model *model, struct error *err)
+{
+    const char *option = o->certificate != NULL     ? "certificate"
+                         : o->core != NULL          ? "core"
+                         : o->html != NULL          ? "html"
+                         : o->version_order != NULL ? "version-order"
+                         : o->initial != NULL && model->values == NULL
+                             ? "initial"
+                             : NULL;
+
+    if (option != NULL)
+        return error_set(err, ERROR_CONFIG, "%s: model '%s' does not take --%s",
+                         path, model->name, option);
+    for (const char *const *name = o->checkers; name != NULL && *name != NULL;
+         name++)
+        if (!names_have(model->checkers, *name) &&
+            strcmp(*name, IMPORT_RETRIES) != 0)
+            return error_set(err, ERROR_CONFIG,
+                             "%s: '%s' does not check histories of model '%s'",
+                             path, *name, model->name);
+    return 0;
+}
+
+/* Returns the result before the checkers, with the verdict on the values. */
+static json_t *
+inquiry_begin_result(struct inquiry *q, struct error *err)
+{
+    struct import *im = &q->import;
+    json_auto_t *counts = report_new(im->table);
+    struct analyzer_options own = *q->options;
+    json_t *result = NULL;
+
+    own.idempotency_key = NULL;
+    if (im->calls != NULL && own.checkers == NULL &&
+        judge_calls(q->path, &own, im->format, TAKE(im->calls), &result, err) <
+            0)
+        return NULL;
+    if (result == NULL)
+        result = json_pack("{s:s, s:[]}", "verdict", "valid", "checkers");
+    json_object_update_new(
+        result,
+        json_pack("{s:s, s:s, s:s, s:O, s:s*}", "model", im->model->name,
+                  "format", im->format->name, "semantics",
+                  own.knossos ? "knossos" : "strict", "operations",
+                  json_object_get(counts, "operations"), "unjudged_fields",
+                  im->file.unjudged.names[0] == '\0'
+                      ? NULL
+                      : im->file.unjudged.names));
+    return result;
+}
+
+static int
+judge_by_checkers(const char *path, const struct analyzer_options *o,
+                  const struct import_model *model, json_t **ret,
+                  struct error *err)
+{
+    CLEANUP(inquiry_release) struct inquiry q = {.path = path, .options = o};
+    int64_t started_ns = clock_now_ns(clock_monotonic()), read_ns;
+    json_t *result;
+
+    if (import_refuse_options(path, o, model, err) < 0 ||
+        inquiry_read(&q, model, import_reading(o), err) < 0)
+        return -1;
+    read_ns = clock_now_ns(clock_monotonic());
+    if (o->model == NULL && model->weaker != NULL && inquiry_check(&q, NULL) &&
+        !inquiry_stays_invalid(&q, model->weaker, false, NULL))
+        return error_set(err, ERROR_CONFIG,
+                         "%s: invalid as %s, but not as %s; say with --model "
+                         "which of them the system promises",
+                         path, model->name, model->weaker->name);
+    inquiry_find_doubt(&q);
+    if ((result = inquiry_begin_result(&q, err)) == NULL)
+        return -1;
+    inquiry_check(&q, result);
+    if (!q.import.changed && analyzer_exit_status(result) == 0)
+        report_undecided(result, "nothing was tested: no change succeeded");
+    json_object_set_new(
+        result, "timings",
+        json_pack("{s:f, s:f}", "read_seconds",
+                  (double)(read_ns - started_ns) / NS_PER_S, "check_seconds",
+                  (double)(clock_now_ns(clock_monotonic()) - read_ns) /
+                      NS_PER_S));
+    *ret = result;
+    return 0;
+}
+
+int
+judge_import(const char *path, const struct analyzer_options *o, json_t **ret,
+             struct error *err)
+{
+    const struct import_model *model = import_model_find(o->model);
+
+    if (model == NULL && judge_model(path, o, ret, err) == 0)
+        return 0;
+    if (o->model == NULL)
+        model = import_model_guess(path, o->from, import_reading(o));
+    return model == NULL ? -1 : judge_by_checkers(path, o, model, ret, err);
+}
