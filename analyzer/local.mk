@@ -42,6 +42,7 @@ libordeal_analyzer_a_SOURCES = \
 	%D%/opportunities/count-calls.c \
 	%D%/opportunities/count-reference.c \
 	%D%/opportunities/count-table.c \
+	%D%/opportunities/count-upgrade.c \
 	%D%/opportunities/opportunities.c \
 	%D%/opportunities/opportunities.h \
 	%D%/opportunities/risks.c \

@@ -42,6 +42,7 @@ enum property {
     PROPERTY_UNIQUE_IDS,
     PROPERTY_DUPLICATE_DELIVERY,
     PROPERTY_DUPLICATE_EXECUTION,
+    PROPERTY_UPGRADE,
     PROPERTY_FUNCTIONS,
     /* From here on, each checker has a number for the property that it
        declares. */

@@ -106,6 +106,7 @@ opportunities_count_table(struct opportunities *o)
         opportunities_count_reference(o);
     else if (t->promises.run && !t->promises.own)
         count_discard_unchanged(o);
+    opportunities_count_upgrade(o);
     if (t->promises.run)
         count_list_unchecked(o);
     for (enum property p = 0; p < PROPERTY_COUNT; p++)

@@ -17,6 +17,7 @@ opportunities_new(const struct table *t)
     if (t == NULL)
         return o;
     risks_init(&o->risks, t);
+    opportunities_find_upgrade(o);
     if (json_array_size(json_object_get(t->meta, "nodes")) < 2)
         return o;
     o->nodes = xcalloc(t->event_count + 1ul, sizeof(*o->nodes));
@@ -139,6 +140,7 @@ opportunities_add_write(struct opportunities *o, uint32_t acknowledged,
         risks_between(&o->risks, acknowledged, read, false));
     if (crash != 0)
         opportunities_increment(&o->of[PROPERTY_DURABILITY], crash);
+    opportunities_add_old_write(o, acknowledged, read);
 }
 
 bool

@@ -46,6 +46,9 @@ struct opportunities {
      */
     bool *inconclusive;
     bool partial; /* only the beginning of the history was counted */
+    /* The events at which the first node left the previous release, and the
+     * last got the candidate. Both are 0 without a complete upgrade. */
+    uint32_t upgrade_begun, upgrade_done;
     struct property_count of[PROPERTY_COUNT];
     /* Is called for each opportunity among the calls. Optional. */
     void (*visit)(void *arg, const struct opportunity *one);
@@ -109,6 +112,12 @@ struct response {
     bool early_tick;   /* it ticks before the deadline of a reserved lease */
     bool other_member; /* its lease was last read through another resource */
 };
+
+/* count-upgrade.c: before the first write, for each, and after the last. */
+void opportunities_find_upgrade(struct opportunities *o);
+void opportunities_add_old_write(struct opportunities *o, uint32_t acknowledged,
+                                 uint32_t read);
+void opportunities_count_upgrade(struct opportunities *o);
 
 /* Counts what a model checks. 'untimed': the calls have no real-time order. */
 void opportunities_count_calls(struct opportunities *o, const struct calls *c,

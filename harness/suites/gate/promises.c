@@ -8,6 +8,7 @@
 #include "harness/suites/gate/promises.h"
 #include "harness/suites/gate/providers/subjects.h"
 #include "harness/suites/gate/reports.h"
+#include "systems/release.h"
 
 #define PROMISES_NAME_WIDTH 16
 #define PROMISES_CELL_WIDTH 12
@@ -98,6 +99,10 @@ promises_lacks(const struct exposure_item *item, const char *class)
     if (property_find(item->property) == PROPERTY_MUTUAL_EXCLUSION &&
         string_is(class, "crash") && counts_get(&item->by_class, class) == 0)
         return true;
+    if (property_find(item->property) == PROPERTY_UPGRADE)
+        return (string_is(class, RELEASE_CLASS_UPGRADE) ||
+                string_is(class, RELEASE_CLASS_ROLLBACK)) &&
+               counts_get(&item->by_class, class) == 0;
     if (!string_is(item->property, EXPOSURE_DURABILITY))
         return item->owed;
     return string_is(class, CLASS_POWER) &&

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The opportunities of an upgrade: writes that were acknowledged before any
+ * node left the previous release, and read after all ran the candidate.
+ */
+#include "config.h"
+
+#include <sys/param.h>
+
+#include "analyzer/opportunities/opportunities.h"
+#include "base/fault-traits.h"
+
+void
+opportunities_find_upgrade(struct opportunities *o)
+{
+    const struct table *t = o->table;
+    const struct remark *note = table_last_note(t, "upgrade");
+
+    if (note == NULL || !fields_flag(&note->fields, "complete"))
+        return;
+    for (const struct remark *r = t->remarks; r < note; r++) {
+        const char *stage = fields_text(&r->fields, "stage");
+
+        if (!r->fault || !fault_has(r->function, FAULT_CHANGES_BUILD))
+            continue;
+        if (o->upgrade_begun == 0 && strcmp(stage, "journalled") == 0)
+            o->upgrade_begun = r->event;
+        if (strcmp(stage, "injected") == 0)
+            o->upgrade_done = r->event;
+    }
+}
+
+void
+opportunities_add_old_write(struct opportunities *o, uint32_t acknowledged,
+                            uint32_t read)
+{
+    if (acknowledged < o->upgrade_begun && read > o->upgrade_done)
+        opportunities_add(o, PROPERTY_UPGRADE, acknowledged, read);
+}
+
+/* Locks, ids and users' checkers have no reads that Ordeal can match to writes.
+ * Their checker holds each later response against the earlier ones. */
+static void
+upgrade_count_responses(struct opportunities *o)
+{
+    const struct operations *ops = &o->table->operations;
+    uint32_t first = TABLE_NONE;
+
+    for (uint32_t op = 0; op < ops->count; op++) {
+        first = MIN(first, ops->end[op]);
+        if (ops->end[op] != TABLE_NONE)
+            opportunities_add_old_write(o, first, ops->invoke[op]);
+    }
+    o->of[PROPERTY_UPGRADE].text = "consistent across the upgrade";
+    opportunities_explain(o, PROPERTY_UPGRADE, "raise the rate",
+                          "one of the releases answered no operation");
+}
+
+void
+opportunities_count_upgrade(struct opportunities *o)
+{
+    const struct property_count *writes = &o->of[PROPERTY_LOST_WRITE];
+    struct property_count *n = &o->of[PROPERTY_UPGRADE];
+
+    if (table_last_note(o->table, "upgrade") == NULL)
+        return;
+    opportunities_list(o, PROPERTY_UPGRADE,
+                       o->upgrade_done != 0 &&
+                           o->of[PROPERTY_DURABILITY].promised);
+    n->by_model = true;
+    n->helpers = writes->listed ? writes->helpers : "own_checker test_command";
+    if (o->upgrade_done == 0)
+        opportunities_explain(o, PROPERTY_UPGRADE, "upgrade all nodes",
+                              "not all nodes served on the candidate");
+    else if (!writes->listed)
+        upgrade_count_responses(o);
+}
