@@ -98,7 +98,8 @@ due_is_patient(const struct nemesis *n, const struct plan_entry *e)
 static bool
 due_has_slot(const struct nemesis *n, const struct plan_entry *e)
 {
-    unsigned used = 0;
+    unsigned used =
+        due_is_patient(n, e) && interlock_fenced(n->world.cluster) != 0;
 
     for (unsigned i = 0; i < n->active_count; i++)
         used += !n->active[i]->entry->ops->control &&
@@ -142,7 +143,8 @@ due_limit_ns(const struct nemesis *n, struct nemesis_pending *p, bool has_slot,
     const struct plan_entry *e = p->entry;
     int64_t limit_ns =
         p->due_ns + (e->has_wait ? e->wait_ns : NEMESIS_TARGET_WAIT_NS);
-    bool blocked = !has_slot;
+    bool blocked =
+        !has_slot || (e->on == NULL && interlock_fenced(n->world.cluster) != 0);
 
     if (p->hold != NULL)
         return nemesis_min(limit_ns, p->hold->until_ns);
@@ -164,6 +166,19 @@ due_skip(struct nemesis *n, struct nemesis_pending *p, const char *reason)
 {
     nemesis_let_go(n, &p->hold, false);
     nemesis_skip(n, p->entry, reason);
+}
+
+/* A fenced node has no daemon, so only its links can be hit. */
+static bool
+due_awaits_operator(const struct nemesis *n, const struct plan_entry *e,
+                    node_set targets)
+{
+    node_set fenced = interlock_fenced(n->world.cluster);
+
+    if (e->ops->control)
+        return false;
+    return interlock_is_taken(n->world.cluster) ||
+           (e->ops->touches == NULL && (targets & fenced) != 0);
 }
 
 /* Returns when to try it again; 0: it is active or skipped. */
@@ -188,10 +203,16 @@ due_try(struct nemesis *n, struct nemesis_pending *p)
         due_skip(n, p, "too little of the window is left");
         return 0;
     }
+    if (p->hold == NULL && due_awaits_operator(n, e, 0)) {
+        p->blocked_ns = INT64_MAX;
+        return now_ns + NEMESIS_OPERATOR_POLL_NS;
+    }
     if (has_slot && !due_look(n, p, now_ns))
         return p->try_ns;
     if (has_slot)
         reason = nemesis_aim(n, p, !due_is_patient(n, e), &targets, &primary);
+    if (reason == NULL && due_awaits_operator(n, e, targets))
+        reason = "the operator has fenced a node that it needs";
     if (reason == NULL) {
         nemesis_admit(n, p, targets, primary);
         return 0;

@@ -10,6 +10,7 @@
  *   nemesis-reboot.c    faults on nodes that another fault reboots
  *   nemesis-end.c       heals after the window
  *   nemesis-record.c    the record, and what others see
+ *   nemesis-operator.c  the interlock with the operator of a system
  *   nemesis-hand.c      faults by hand
  *
  * Locks: 'state' guards everything but what 'lock' guards, and is taken first.
@@ -26,8 +27,10 @@
 #include "nemesis/fault/view.h"
 #include "nemesis/fault/watch.h"
 #include "nemesis/nemesis.h"
+#include "systems/interlock.h"
 
 #define NEMESIS_HEAL_RETRY_NS (1 * NS_PER_S)
+#define NEMESIS_OPERATOR_POLL_NS (20 * NS_PER_MS)
 #define NEMESIS_STATUS_COUNT 256 /* of a process */
 /* Faults due at once; more wait in the plan. */
 #define NEMESIS_PENDING_MAX 64
@@ -79,7 +82,8 @@ struct nemesis_active {
     bool primary; /* the primary was hit */
     /* Of its targets when it began, joined by ", "; "": none. */
     char roles[NEMESIS_CAUSE_MAX], shards[NEMESIS_CAUSE_MAX];
-    bool busy; /* a step runs, and owns 'fault' */
+    bool busy;     /* a step runs, and owns 'fault' */
+    bool changing; /* that step injects or heals */
 
     bool begun;    /* its undo is in the journal */
     bool injected; /* inject said so */
@@ -149,7 +153,8 @@ struct nemesis {
     pthread_mutex_t state;
     char why[NEMESIS_CAUSE_MAX]; /* why the last fault could not begin */
     struct rng rng;
-    size_t next; /* in the plan, of those with a moment */
+    uint64_t changes; /* injections and heals so far */
+    size_t next;      /* in the plan, of those with a moment */
     struct nemesis_outcome *outcomes;
     size_t entry_count; /* the plan has so many; 0 in interactive use */
     struct nemesis_pending pending[NEMESIS_PENDING_MAX];
@@ -331,6 +336,15 @@ const char *nemesis_walk_offer(struct nemesis *n, const json_t *spec,
                                unsigned node, const char *call);
 void nemesis_walk_claim(struct nemesis *n, unsigned node, const char *point,
                         const struct plan_entry *e);
+
+/* ---- nemesis-operator.c ---- */
+
+fault_survey_fn nemesis_survey; /* takes 'state' itself */
+/* Releases 'state' until the current intervention has ended. */
+void nemesis_await_operator(struct nemesis *n);
+/* Whether a change of status comes from the operator's kill.  Needs no lock. */
+bool nemesis_operator_caused(const struct nemesis *n, unsigned node,
+                             const char *change);
 
 /* ---- nemesis-hand.c ---- */
 

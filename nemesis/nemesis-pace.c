@@ -78,6 +78,22 @@ pace_follow_faults(struct nemesis *n)
     return healing;
 }
 
+/* A rejoin after the last heal is a restart too. */
+static void
+pace_follow_operator(struct nemesis *n)
+{
+    node_set fenced = interlock_fenced(n->world.cluster);
+
+    if (fenced == 0)
+        return;
+    for (unsigned i = 0; i < n->active_count; i++)
+        if (!n->active[i]->gone)
+            return;
+    if (n->restarting == 0)
+        n->restarting_since_ns = nemesis_now_ns(n);
+    n->restarting |= fenced;
+}
+
 /* The proof of a heal gives up on a silent daemon, and without 'status' it
  * needs only a process. This asks whether the nodes respond. */
 static bool
@@ -143,8 +159,10 @@ int64_t
 nemesis_pace(struct nemesis *n)
 {
     bool healing = pace_follow_faults(n);
-    int64_t since_ns = n->restarting_since_ns, took_ns;
+    int64_t since_ns, took_ns;
 
+    pace_follow_operator(n);
+    since_ns = n->restarting_since_ns;
     if (!n->parallel || n->start_ns == NEMESIS_NOT_OPEN_NS ||
         (!healing && n->restarting == 0))
         return INT64_MAX;

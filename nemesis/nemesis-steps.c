@@ -48,9 +48,17 @@ nemesis_call(struct nemesis *n, struct nemesis_active *a,
 {
     int result;
 
+    a->changing = call != fault_renew && !a->entry->ops->control;
+    if (a->changing) {
+        nemesis_await_operator(n);
+        n->changes++;
+    }
+    if (call == fault_heal && a->injected && a->entry->ops->breaks_durability)
+        interlock_note_damage(n->world.cluster, a->fault.targets);
     pthread_mutex_unlock(&n->state);
     result = call(&a->fault, err);
     pthread_mutex_lock(&n->state);
+    a->changing = false;
     return result;
 }
 

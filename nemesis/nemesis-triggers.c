@@ -376,7 +376,7 @@ nemesis_note_status(void *ctx, unsigned node, const char *change)
                               .nodes = (node_set)1 << node,
                               .name = change};
 
-    if (change == NULL) {
+    if (change == NULL || nemesis_operator_caused(n, node, change)) {
         nemesis_wake(n);
         return;
     }

@@ -316,6 +316,7 @@ nemesis_new(const struct nemesis_options *options)
     nemesis_workers_init(n);
     nemesis_triggers_init(n);
     nemesis_walk_init(n);
+    interlock_set_survey(n->world.cluster, nemesis_survey, n);
     if (fault_nodes_end_with_driver(&n->world))
         journal_skip_sync(options->journal);
     return n;
@@ -327,6 +328,7 @@ nemesis_free(struct nemesis *n)
     if (n == NULL)
         return;
     assert(!n->threaded);
+    interlock_set_survey(n->world.cluster, NULL, NULL);
     for (unsigned i = 0; i < n->active_count; i++)
         nemesis_active_free(n->active[i]);
     for (unsigned k = 0; k < NEMESIS_ACTIVE_MAX; k++)

@@ -132,6 +132,10 @@ words_value(const struct words_place *p, const char *name, size_t len,
         {"node_count", NULL, (uint16_t)p->cluster->node_count},
     };
 
+    if (p->primary != NULL && words_is(name, len, "primary"))
+        return p->primary->name;
+    if (p->primary != NULL && words_is(name, len, "primary_address"))
+        return p->primary->cluster_address;
     if (knob_value(p->knobs, name, len, number))
         return number;
     of_role = words_of_own_role(p, name, len, number);

@@ -25,7 +25,8 @@
 struct words_place {
     const struct cluster *cluster;
     unsigned node;
-    const struct node *member; /* {member} {member_address}; NULL: none */
+    const struct node *member;  /* {member} {member_address}; NULL: none */
+    const struct node *primary; /* {primary} {primary_address}; NULL: none */
     const char *data, *capability;
     const json_t *knobs;             /* each is a {NAME}, too; NULL: none */
     uint16_t client_port, peer_port; /* where there are no roles */

@@ -36,6 +36,7 @@ enum {
     AT_ARGUMENT = 1 << 15,
     AT_EACH = 1 << 16,
     AT_SECRET = 1 << 17,
+    AT_FAILOVER = 1 << 18,
 };
 
 struct key_place {

@@ -25,6 +25,7 @@ const struct key_place key_places[] = {
     {AT_SERVICE, "daemon", "in a service", NULL},
     {AT_PROCESS, "process", "in a service with 'process'", "process"},
     {AT_MEMBERS, "members", "in 'members'", NULL},
+    {AT_FAILOVER, "failover", "in 'failover'", NULL},
     {AT_ACTION, "action", "in an action", NULL},
     {AT_REMEMBERS, "remembers", "in 'remembers'", NULL},
     {AT_PROTOCOL, "protocol", "in 'protocol'", NULL},
@@ -84,9 +85,11 @@ const struct key key_table[] = {
                     "read-committed", "read-uncommitted"),
      .help = "The isolation level that transactions claim (default: "
              "strict-serializable)."},
-    {"failover", AT_TOP, KEY_FLAG, .fallback = "true",
-     .help =
-         "false: by design no node takes over from a primary that is gone."},
+    {"failover", AT_TOP, KEY_FLAG | KEY_MAP, .nested = AT_FAILOVER,
+     .fallback = "true",
+     .help = "For a system without elections: the commands 'promote' and "
+             "'rejoin', with which Ordeal fails it over. false: by design no "
+             "node takes over from a primary that is gone."},
     {"recovery_s", AT_TOP, KEY_WHOLE, .min = 1, .max = 600, .fallback = "45",
      .help = "The seconds that nodes may take to accept a write after the last "
              "heal."},
@@ -268,6 +271,16 @@ const struct key key_table[] = {
     {"exits", AT_MEMBERS, KEY_WHOLE, .shape = KEY_LIST, .min = 1, .max = 255,
      .count_max = SYSTEM_LIST_MAX,
      .help = "Exit statuses with which a removed daemon may end."},
+
+    {"promote", AT_FAILOVER, KEY_COMMAND, .flags = KEY_REQUIRED,
+     .help =
+         "Makes this running standby the primary, also for its later starts."},
+    {"rejoin", AT_FAILOVER, KEY_COMMAND, .flags = KEY_REQUIRED,
+     .help = "Makes this stopped node a standby of {primary} at "
+             "{primary_address}."},
+    {"position", AT_FAILOVER, KEY_COMMAND,
+     .help = "Prints this node's log position as a whole number (default: the "
+             "'commit' of its status)."},
 
     /* ---- actions ---- */
     {"run", AT_ACTION, KEY_COMMAND, .flags = KEY_REQUIRED,

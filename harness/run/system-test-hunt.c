@@ -10,6 +10,7 @@
 
 #include "base/json-get.h"
 #include "base/signals.h"
+#include "harness/deployment/keeper.h"
 #include "harness/run/system-test-internal.h"
 #include "systems/knobs.h"
 
@@ -105,6 +106,62 @@ hunt_try_members(struct system_test *t, struct nemesis *n, struct error *err)
     return 0;
 }
 
+static bool
+hunt_failover_is_over(void *ctx)
+{
+    const struct keeper_summary s = keeper_summary(ctx);
+
+    return s.counts[KEEPER_PROMOTE] + s.counts[KEEPER_FAILED] > 0 ||
+           signals_came();
+}
+
+static bool
+hunt_rejoin_is_over(void *ctx)
+{
+    struct trial *trial = ctx;
+
+    return interlock_fenced(&trial->deployment->provider.cluster) == 0 ||
+           keeper_summary(trial->keeper).failure[0] != '\0' || signals_came();
+}
+
+static int
+hunt_try_failover(struct system_test *t, struct trial *trial, struct error *err)
+{
+    json_auto_t *params = json_object(), *killed = NULL;
+    struct clock *clock = clock_monotonic();
+    struct keeper_summary s;
+
+    system_awaits(t, "a failover");
+    keeper_start(trial->keeper);
+    killed =
+        nemesis_hand_inject(trial->nemesis, "kill", "primary", params, err);
+    if (killed == NULL)
+        return error_wrap(err, "failover");
+    clock_poll(clock, clock_now_ns(clock) + HUNT_HEAL_NS, NS_PER_S / 10,
+               hunt_failover_is_over, trial->keeper);
+    if (nemesis_heal_all(trial->nemesis, clock_now_ns(clock) + HUNT_HEAL_NS,
+                         err) < 0)
+        return error_wrap(err, "failover");
+    clock_poll(clock, clock_now_ns(clock) + HUNT_HEAL_NS, NS_PER_S / 10,
+               hunt_rejoin_is_over, trial);
+    s = keeper_summary(trial->keeper);
+    if (s.failure[0] != '\0' || s.counts[KEEPER_PROMOTE] == 0)
+        return error_set(
+            err, ERROR_ENVIRONMENT, "failover: %s",
+            s.failure[0] != '\0'
+                ? s.failure
+                : "no node was promoted; the status of each standby must be "
+                  "'backup' while its primary is down");
+    if (hunt_await_serving(t, "a failover", err) < 0)
+        return -1;
+    if (keeper_summary(trial->keeper).counts[KEEPER_REPAIR] > 0)
+        return error_set(err, ERROR_ENVIRONMENT,
+                         "failover: a replica needed a repair");
+    system_point(t, true,
+                 "a standby was promoted, and the old primary rejoined");
+    return 0;
+}
+
 int
 system_try_faults(struct system_test *t, struct error *err)
 {
@@ -114,7 +171,8 @@ system_try_faults(struct system_test *t, struct error *err)
     const char *name;
     json_t *action;
 
-    if (json_object_size(actions) == 0 && t->system->members == NULL)
+    if (json_object_size(actions) == 0 && t->system->members == NULL &&
+        t->system->keeper == NULL)
         return 0;
     trial = trial_new(&t->deployment, &spec, err);
     if (trial == NULL || trial_open_scratch(trial, NULL, err) < 0)
@@ -123,6 +181,7 @@ system_try_faults(struct system_test *t, struct error *err)
                                 .layout = t->system->layout,
                                 .concurrent_max = 1,
                                 .nodes_down_max = t->node_count};
+    trial->keeper = keeper_new(&t->deployment);
     trial_open_nemesis(trial, (struct nemesis_options){0});
     json_object_foreach (actions, name, action) {
         if (hunt_try_action(t, trial->nemesis, name,
@@ -130,9 +189,12 @@ system_try_faults(struct system_test *t, struct error *err)
                             err) < 0)
             return -1;
     }
-    return t->system->members == NULL || signals_came()
+    if (t->system->members != NULL && !signals_came() &&
+        hunt_try_members(t, trial->nemesis, err) < 0)
+        return -1;
+    return trial->keeper == NULL || t->node_count < 2 || signals_came()
                ? 0
-               : hunt_try_members(t, trial->nemesis, err);
+               : hunt_try_failover(t, trial, err);
 }
 
 /* ---- knobs ---- */

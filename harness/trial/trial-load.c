@@ -13,11 +13,11 @@
 #include "base/log.h"
 #include "base/signals.h"
 #include "harness/deployment/deploy.h"
+#include "harness/deployment/keeper.h"
 #include "harness/deployment/monitor.h"
 #include "harness/deployment/note.h"
 #include "harness/trial/trial-internal.h"
 #include "nemesis/node/fanout.h"
-#include "systems/keeper.h"
 
 #define TRIAL_SETUP_TIMEOUT_NS (30 * NS_PER_S)
 #define TRIAL_POLL_NS (100 * NS_PER_MS)
@@ -116,7 +116,7 @@ trial_lower_minimum(struct trial *t)
     const struct system_keeper_ops *keeper = trial_system(t)->keeper;
     uint64_t enough;
 
-    if (keeper == NULL)
+    if (keeper == NULL || keeper->operations_a_minute == 0)
         return;
     enough = keeper->operations_a_minute *
              (uint64_t)(t->spec.window_ns / NS_PER_S) / 60;
@@ -479,6 +479,18 @@ trial_note_missing(struct trial *t, struct note *note, const char *missing)
     note_text(note, "missing", missing);
 }
 
+/* A node that a failed command keeps fenced says nothing about the system. */
+static bool
+trial_blame_operator(struct trial *t)
+{
+    const struct keeper_summary s = keeper_summary(t->keeper);
+
+    if (s.failure[0] == '\0' || interlock_fenced(trial_cluster(t)) == 0)
+        return false;
+    trial_mark(t, STATUS_INFRA, "failover: %s", s.failure);
+    return true;
+}
+
 /* Records whether all nodes serve again, for the checker availability. */
 static void
 trial_await_recovery(struct trial *t)
@@ -490,7 +502,7 @@ trial_await_recovery(struct trial *t)
                    trial_cluster(t), trial_system(t), t->deployment->remotes,
                    trial_recovery_ns(t), signals_hurry, &err) == 0;
 
-    if (!all && signals_hurry())
+    if (!all && (signals_hurry() || trial_blame_operator(t)))
         return;
     /* A cluster that lacks a node still answers the sweeps; one that reports no
      * primary is asked by them. */

@@ -17,6 +17,7 @@
 #include "harness/deployment/monitor.h"
 #include "harness/deployment/note.h"
 #include "harness/trial/trial-internal.h"
+#include "harness/trial/trial-restart.h"
 #include "workloads/catalog.h"
 
 #define TRIAL_READY_TIMEOUT_NS (120 * NS_PER_S) /* emulated machines */
@@ -111,20 +112,31 @@ trial_new(struct deployment *d, const struct trial_spec *spec,
     return !spec->manual && trial_plan(t, err) < 0 ? NULL : TAKE(t);
 }
 
+static void
+trial_report_operator(struct trial *t)
+{
+    const struct keeper_summary s = keeper_summary(t->keeper);
+
+    if (s.counts[KEEPER_FENCE] + s.counts[KEEPER_REPAIR] > 0)
+        trial_remark(t,
+                     "the operator's promotions: %u, rejoins: %u, repairs: %u",
+                     s.counts[KEEPER_PROMOTE], s.counts[KEEPER_REJOIN],
+                     s.counts[KEEPER_REPAIR]);
+    if (s.failure[0] != '\0' && s.counts[KEEPER_FENCE] == 0)
+        trial_mark(t, STATUS_INSUFFICIENT, "no failover was possible: %s",
+                   s.failure);
+}
+
 void
 trial_end_observers(struct trial *t)
 {
-    unsigned acts;
-
     trial_primaries_stop(t);
     /* It still runs if it started early and the load never did. */
     if (t->nemesis != NULL && !t->spec.manual)
         nemesis_stop(t->nemesis);
     trial_status_stop(t);
-    acts = keeper_stop(TAKE(t->keeper));
-    if (acts > 0)
-        trial_remark(t, "the operator of %s intervened %u times",
-                     trial_system(t)->name, acts);
+    if (keeper_stop(t->keeper))
+        trial_report_operator(t);
 }
 
 void
@@ -147,6 +159,7 @@ trial_free(struct trial *t)
         for (unsigned i = 0; i < trial_cluster(t)->node_count; i++)
             remote_close(&t->remotes[i]);
     }
+    keeper_free(t->keeper);
     t->deployment->dirty |= faults.under_way > 0;
     trial_network_close(t);
     trial_close_records(&t->records);
@@ -288,6 +301,7 @@ trial_describe_phase(const char *name)
         {"collect", "collecting the nodes' logs"},
         {"seal", "saving the history"},
         {"analyse", "checking the history"},
+        {TRIAL_PHASE_RESTART, "timing a restart"},
         {"report", "writing the report"}};
 
     for (size_t i = 0; i < ARRAY_LEN(texts); i++)
@@ -406,6 +420,7 @@ trial_phase_deploy(struct trial *t, struct error *err)
     CLEANUP_FREE char *names = NULL;
     node_set primaries;
 
+    t->keeper = keeper_new(d);
     d->monitor = monitor_new(d, t->records.history, t->records.logs_path,
                              &t->since.clock);
     d->installs_previous = trial_upgrades(t);
@@ -423,7 +438,7 @@ trial_phase_deploy(struct trial *t, struct error *err)
              : node_set_count(primaries) == 1 ? "; primary: "
                                               : "; primaries: ",
              names);
-    t->keeper = keeper_start(&d->provider, trial_system(t), clock_monotonic());
+    keeper_start(t->keeper);
     return 0;
 }
 
@@ -473,8 +488,9 @@ trial_finish(struct trial *t)
         {"collect", trial_phase_collect, 120 * NS_PER_S, true, STATUS_INFRA},
         {"seal", trial_phase_seal, 10 * NS_PER_S, true, STATUS_INFRA},
         {"analyse", trial_phase_analyse, 300 * NS_PER_S, true, STATUS_INTERNAL},
-        {"report", trial_phase_report, 60 * NS_PER_S, true, STATUS_INTERNAL},
     };
+    static const struct trial_phase report = {
+        "report", trial_phase_report, 60 * NS_PER_S, true, STATUS_INTERNAL};
 
     assert(t->records.bundle != NULL);
     if (t->spec.scenario->quorum_liveness && t->nemesis != NULL)
@@ -482,4 +498,6 @@ trial_finish(struct trial *t)
     if (!t->verdict.cut_short)
         trial_run_phase(t, &heal);
     trial_run_phases(t, phases, ARRAY_LEN(phases));
+    trial_time_restart(t);
+    trial_run_phase(t, &report);
 }

@@ -6,6 +6,7 @@
 
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/target.h"
+#include "systems/interlock.h"
 
 void
 others_remove(struct others *o, struct fault *f)
@@ -44,6 +45,8 @@ others_hide(const struct fault *f, unsigned what)
 
     if (o == NULL)
         return 0;
+    if (what & (FAULT_HIDES_SERVICE | FAULT_HOLDS_DAEMON))
+        nodes = interlock_fenced(f->world->cluster);
     if (what != FAULT_HOLDS_DAEMON) /* which cannot be seen either */
         what |= FAULT_HIDES_GUEST;
     pthread_mutex_lock(&o->lock);

@@ -26,7 +26,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
@@ -34,6 +33,7 @@
 
 #include "base/arena.h"
 #include "base/file.h"
+#include "harness/devices/datafs/board.h"
 #include "systems/allocdb/allocdb.h"
 #include "systems/allocdb/codec.h"
 
@@ -42,10 +42,19 @@
 #define KEEPER_STUCK_NS (2 * NS_PER_S)
 /* A replica that is cut off stays behind: not for this alone, all the time. */
 #define KEEPER_PAUSE_NS (4 * NS_PER_S)
-#define KEEPER_END_NS (5 * NS_PER_S)
-#define KEEPER_POLL_NS (10 * NS_PER_MS)
 #define KEEPER_LOG_BYTES_MAX COLLECT_FILE_BYTES_MAX
 #define KEEPER_PREPARED_EMPTY_BYTES 13
+
+/* What is kept between two looks. */
+enum keeper_seen {
+    SEEN_COMMIT,  /* the primary's */
+    SEEN_HELD_NS, /* since when it holds a write with that; 0: it does not */
+    SEEN_ACTED_NS,
+    SEEN_LOWEST,    /* commit of the replica that is furthest behind */
+    SEEN_LOWEST_NS, /* since when that is so */
+    SEEN_OUTDATED,  /* the nodes that did not get the files of this view */
+    SEEN_COUNT
+};
 
 /* ---- what all agree on ---- */
 
@@ -135,9 +144,10 @@ keeper_put_metadata(const struct system_node *n,
 
     buf_init(&bytes, 256);
     allocdb_encode_metadata(&bytes, m);
-    if (remote_run(n->remote, remove, err) < 0)
+    if (remote_run(n->remote, remove, err) < 0 ||
+        keeper_put(n, &bytes, ALLOCDB_METADATA, err) < 0)
         return -1;
-    return keeper_put(n, &bytes, ALLOCDB_METADATA, err);
+    return service_flush(n, err);
 }
 
 int
@@ -146,6 +156,7 @@ allocdb_catch_up(const struct system_node *n, struct error *err)
     struct allocdb_metadata m = {.replica = n->index + 1};
     struct allocdb_view view;
     CLEANUP(buf_release) struct buf bytes;
+    int result;
 
     buf_init(&bytes, 4096);
     if (!allocdb_view_read(n->cluster, &view) || view.number == 1)
@@ -159,7 +170,10 @@ allocdb_catch_up(const struct system_node *n, struct error *err)
     m.view = view.number;
     m.normal_view = (struct allocdb_number){true, view.number};
     m.role = ALLOCDB_BACKUP;
-    return keeper_put_metadata(n, &m, err);
+    board_note_operator(service_node(n)->endpoint.directory, true);
+    result = keeper_put_metadata(n, &m, err);
+    board_note_operator(service_node(n)->endpoint.directory, false);
+    return result;
 }
 
 /* ---- the best log ---- */
@@ -224,30 +238,6 @@ keeper_find_log(const struct system_node nodes[], struct keeper_log *best,
 }
 
 /* ---- a new view ---- */
-
-static bool
-keeper_has_ended(void *ctx)
-{
-    struct process_id process = {0};
-    struct error ignored = {0};
-
-    return service_process(ctx, &allocdb_service, &process, &ignored) == 0 &&
-           process.pid == 0;
-}
-
-static int
-keeper_end(struct system_node *n, struct error *err)
-{
-    int64_t until_ns = clock_now_ns(clock_monotonic()) + KEEPER_END_NS;
-
-    if (service_signal(n, &allocdb_service, SIGKILL, err) < 0)
-        return -1;
-    if (clock_poll(clock_monotonic(), until_ns, KEEPER_POLL_NS,
-                   keeper_has_ended, n))
-        return 0;
-    return error_set(err, ERROR_ENVIRONMENT, "%s: the daemon does not end",
-                     service_node(n)->name);
-}
 
 static int
 keeper_rewrite(const struct system_node *n, const struct keeper_log *log,
@@ -321,48 +311,52 @@ keeper_may_act(struct system_node nodes[], unsigned *ret_run)
     return count >= 2;
 }
 
-/* Keeps the primary, or moves on to the next that runs.  Tells what it did. */
-static int
-keeper_change_view(struct system_node nodes[], struct allocdb_view view,
-                   bool move, const char *why,
-                   char said[static SYSTEM_MISSING_MAX], struct error *err)
+/* A replica that missed a view is due for new files anyway, and the operator
+ * has changed its metadata. Any other that is faulted has failed its recovery.
+ */
+static void
+keeper_report_repairs(const struct keeper_site *k,
+                      const struct allocdb_status status[], node_set run)
 {
-    int lock = allocdb_lock(nodes[0].cluster, err), result = 0;
-    unsigned run;
+    const uint64_t *seen = k->memory;
 
-    if (lock < 0)
-        return -1;
-    if (!keeper_may_act(nodes, &run)) {
-        close(lock);
-        return 0;
+    for (unsigned i = 0; i < ALLOCDB_NODES; i++) {
+        CLEANUP_FREE char *why =
+            xasprintf("it is faulted: %s", status[i].fault);
+
+        if (status[i].faulted &&
+            node_set_has(run & ~(node_set)seen[SEEN_OUTDATED], i))
+            k->report(k, KEEPER_REPAIR, i, why);
     }
+}
+
+/* Keeps the primary, or moves on to the next that runs. */
+static int
+keeper_change_view(const struct keeper_site *k, struct system_node nodes[],
+                   node_set run, struct allocdb_view view, bool move,
+                   struct error *err)
+{
+    uint64_t *seen = k->memory;
+    unsigned former = view.primary;
+
     view.number++;
-    if (move)
-        view.primary = (view.primary + 1) % ALLOCDB_NODES;
-    while (!(run >> view.primary & 1))
-        view.primary = (view.primary + 1) % ALLOCDB_NODES;
-    for (unsigned i = 0; i < ALLOCDB_NODES && result == 0; i++)
-        if (run >> i & 1)
-            result = keeper_end(&nodes[i], err);
-    if (result == 0)
-        result = keeper_form(nodes, run, view, err);
-    close(lock);
-    if (result == 0)
-        snprintf(said, SYSTEM_MISSING_MAX, "%.150s: view %" PRIu64 ", %s leads",
-                 why, view.number, service_node(&nodes[view.primary])->name);
-    return result;
+    view.primary = node_set_from(run, (former + move) % ALLOCDB_NODES);
+    seen[SEEN_OUTDATED] = node_set_all(ALLOCDB_NODES);
+    for (unsigned i = 0; i < ALLOCDB_NODES; i++)
+        if (node_set_has(run, i) && keeper_kill(&nodes[i], err) < 0)
+            return -1;
+    if (keeper_form(nodes, run, view, err) < 0)
+        return -1;
+    seen[SEEN_OUTDATED] &= ~run;
+    if (view.primary != former)
+        k->report(k, KEEPER_PROMOTE, view.primary, "");
+    for (unsigned i = 0; i < ALLOCDB_NODES; i++)
+        if (node_set_has(run, i) && i != view.primary)
+            k->report(k, KEEPER_REJOIN, i, "");
+    return 0;
 }
 
 /* ---- looking ---- */
-
-/* What is kept between two looks: places in system_watch.seen. */
-enum keeper_seen {
-    SEEN_COMMIT,  /* the primary's */
-    SEEN_HELD_NS, /* since when it holds a write with that; 0: it does not */
-    SEEN_ACTED_NS,
-    SEEN_LOWEST,    /* commit of the replica that is furthest behind */
-    SEEN_LOWEST_NS, /* since when that is so */
-};
 
 static bool
 keeper_holds_write(const struct system_node *n)
@@ -442,22 +436,26 @@ keeper_one_stands(const struct allocdb_status status[], uint64_t commit,
 }
 
 static int
-keeper_tend(const struct system *system, const struct cluster *c,
-            struct remote *remotes, struct system_watch *memory,
-            char said[static SYSTEM_MISSING_MAX], struct error *err)
+keeper_tend(const struct keeper_site *k, struct error *err)
 {
+    const struct cluster *c = k->cluster;
+    const struct fault_survey faults = interlock_survey(c);
     struct system_node nodes[ALLOCDB_NODES];
     struct allocdb_status status[ALLOCDB_NODES];
-    uint64_t *seen = memory->seen, commit = seen[SEEN_COMMIT];
+    uint64_t *seen = k->memory, commit = seen[SEEN_COMMIT];
     int64_t now_ns = clock_now_ns(clock_monotonic());
     char why[SYSTEM_MISSING_MAX];
     struct allocdb_view view;
+    CLEANUP_CLOSE int lock = -1;
     bool lost, act;
+    unsigned run;
+    int result = -1;
 
+    /* Nodes that start on recorded disks have had no installation. */
     if (!allocdb_view_read(c, &view))
-        return 0;
+        return allocdb_view_write(c, (struct allocdb_view){.number = 1}, err);
     for (unsigned i = 0; i < ALLOCDB_NODES; i++) {
-        nodes[i] = (struct system_node){c, i, &remotes[i], system, NULL};
+        nodes[i] = keeper_node(k, i);
         allocdb_ask(c, i, KEEPER_ASK_NS, &status[i]);
     }
     if (!keeper_one_stands(status, commit, seen, now_ns))
@@ -468,11 +466,19 @@ keeper_tend(const struct system *system, const struct cluster *c,
         for (unsigned i = 0; !act && i < ALLOCDB_NODES; i++)
             act =
                 keeper_is_left_behind(&nodes[i], &status[i], view, commit, why);
-    if (!act)
+    if (!act || !keeper_may_act(nodes, &run) || (run & faults.impaired) != 0 ||
+        !interlock_begin(c, &faults))
         return 0;
     seen[SEEN_HELD_NS] = 0;
     seen[SEEN_ACTED_NS] = (uint64_t)now_ns;
-    return keeper_change_view(nodes, view, lost, why, said, err);
+    lock = allocdb_lock(c, err);
+    if (lock >= 0) {
+        keeper_report_repairs(k, status, run);
+        k->report(k, KEEPER_FENCE, view.primary, why);
+        result = keeper_change_view(k, nodes, run, view, lost, err);
+    }
+    interlock_end(c);
+    return result;
 }
 
 /* Its daemon does one thing after the other, and a write takes a quarter of a
@@ -482,5 +488,6 @@ const struct system_keeper_ops allocdb_keeper_ops = {
     .attempt_timeout_ns = 10 * NS_PER_S,
     .give_up_ns = 60 * NS_PER_S,
     .operations_a_minute = 200,
+    .memory_size = SEEN_COUNT * sizeof(uint64_t),
     .tend = keeper_tend,
 };

@@ -68,7 +68,7 @@ program_check_ports(const json_t *keys, bool required, struct error *err)
 
 int
 program_check_command(const json_t *params, const json_t *map, const char *key,
-                      bool of_member, struct error *err)
+                      unsigned at, struct error *err)
 {
     const json_t *command = json_object_get(map, key);
     CLEANUP(buf_release) struct buf ignored = {.max = WORDS_COMMAND_MAX};
@@ -77,7 +77,8 @@ program_check_command(const json_t *params, const json_t *map, const char *key,
     struct words_place place = program_place(&none, 0, params);
 
     words_place_any(&place, &none);
-    place.member = of_member ? none.nodes : NULL;
+    place.member = at == AT_MEMBERS ? none.nodes : NULL;
+    place.primary = at == AT_FAILOVER ? none.nodes : NULL;
     if (command != NULL &&
         words_fill_command(&ignored, command, &place, where, err) < 0)
         return error_at(err, key);
@@ -101,12 +102,11 @@ program_check_templates(const json_t *params, const json_t *map, unsigned place,
         if (k->type != KEY_COMMAND)
             continue;
         if (k->shape != KEY_NAMED &&
-            program_check_command(params, map, k->name, place == AT_MEMBERS,
-                                  err) < 0)
+            program_check_command(params, map, k->name, place, err) < 0)
             return -1;
         json_object_foreach (k->shape == KEY_NAMED ? value : NULL, name,
                              unused) {
-            if (program_check_command(params, value, name, false, err) < 0)
+            if (program_check_command(params, value, name, place, err) < 0)
                 return error_wrap_key(err, k->name);
         }
     }
@@ -251,7 +251,7 @@ program_check_knob_names(const json_t *params, struct error *err)
         json_auto_t *map = json_pack("{s:s++}", "run", "{", name, "}");
         struct error unknown = {0};
 
-        if (program_check_command(NULL, map, "run", true, &unknown) == 0)
+        if (program_check_command(NULL, map, "run", AT_MEMBERS, &unknown) == 0)
             return error_set(err, ERROR_CONFIG,
                              "knob '%s': {%s} has a meaning already", name,
                              name);
@@ -270,7 +270,8 @@ program_check(const struct system *s, struct error *err)
     if (knobs_check(s, err) < 0 ||
         program_check_knob_names(s->params, err) < 0 ||
         program_check_keys(s->params, keys, AT_TOP, err) < 0 ||
-        program_check_top(s->params, err) < 0)
+        program_check_top(s->params, err) < 0 ||
+        program_check_failover(s, err) < 0)
         return -1;
     if (has_parts)
         return program_check_roles(s, err);

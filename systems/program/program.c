@@ -20,6 +20,7 @@
 #include "base/text/quantity.h"
 #include "base/text/redact.h"
 #include "harness/devices/wallclock/wallclock.h"
+#include "systems/interlock.h"
 #include "systems/knobs.h"
 #include "systems/program/containers.h"
 #include "systems/program/environment.h"
@@ -289,14 +290,23 @@ program_init(const struct system_node *n, bool of_cluster, struct error *err)
     return program_exec(n, "init", once, path, err);
 }
 
-static int
-program_start(const struct system_node *n, struct error *err)
+int
+program_restore(const struct system_node *n, struct error *err)
 {
     /* The node may have begun with the data of another cluster. */
     if ((n->cluster->shared_dir[0] != '\0' &&
          program_put_binary(n, n->system->params, err) < 0) ||
-        container_restore(n, err) < 0 || environment_put(n, false, err) < 0 ||
-        service_start_selected(n, err) < 0)
+        container_restore(n, err) < 0)
+        return -1;
+    return environment_put(n, false, err);
+}
+
+static int
+program_start(const struct system_node *n, struct error *err)
+{
+    if (node_set_has(interlock_fenced(n->cluster), n->index))
+        return 0;
+    if (program_restore(n, err) < 0 || service_start_selected(n, err) < 0)
         return -1;
     /* Only the first start finds the file, so no fault waits for it. */
     return program_is_main(n) ? program_setup(n, PROGRAM_SETUP_FILE, err) : 0;
@@ -501,6 +511,7 @@ program_describe(struct system *s, const char *name)
     *exits = (struct system_exits){.stopped = program_stopped};
     s->exits = exits;
     program_describe_members(s, exits);
+    program_describe_failover(s);
     program_describe_services(s);
     if (s->role == NULL && s->layout.role_count > 0)
         program_describe_roles(s);

@@ -28,7 +28,7 @@ const char *const *program_list(struct system *s, const json_t *list);
 /* description.c.  A command is the value of 'key' in 'map', if it has one. */
 int program_check(const struct system *s, struct error *err);
 int program_check_command(const json_t *params, const json_t *map,
-                          const char *key, bool of_member, struct error *err);
+                          const char *key, unsigned at, struct error *err);
 /* keys_check(), and the templates of the commands. */
 int program_check_keys(const json_t *params, const json_t *map, unsigned place,
                        struct error *err);
@@ -70,6 +70,10 @@ int program_check_actions(const struct system *s, struct error *err);
 int program_act(const struct system_node *n, const char *name,
                 struct error *err);
 
+/* failover.c */
+void program_describe_failover(struct system *s);
+int program_check_failover(const struct system *s, struct error *err);
+
 /* members.c */
 int program_check_members(const json_t *params, struct error *err);
 void program_describe_members(struct system *s, struct system_exits *exits);
@@ -92,6 +96,9 @@ int program_run(const struct system_node *n, const char *what, const char *path,
                 struct error *err);
 int program_exec(const struct system_node *n, const char *what,
                  const char *script, const char *path, struct error *err);
+
+/* Puts back what commands and the daemon need, and a reboot may have lost. */
+int program_restore(const struct system_node *n, struct error *err);
 
 /* Fills an empty {data}: with the data of "prepare", then by "install". */
 int program_make_data(const struct system_node *n, const json_t *params,

@@ -9,6 +9,7 @@
 #include "analyzer/workloads.h"
 #include "base/json-get.h"
 #include "base/params.h"
+#include "harness/deployment/keeper.h"
 #include "harness/devices/datafs/disk-log.h"
 #include "harness/nodes/provider/runtime-dir.h"
 #include "harness/scenario/more-workloads.h"
@@ -104,17 +105,27 @@ recording_note_read(struct recording *r, const struct event *e)
     r->read_count++;
 }
 
-/* After such a fault the system need not survive a crash, or its disks do not
- * have all that a start needs: the memory of its operator is not recorded. */
+/* After such a fault the system need not survive a crash. */
 static bool
-recording_is_damage(const struct recording *r, const struct event *e)
+recording_is_damage(const struct event *e)
 {
     const struct fault_ops *fault = fault_find(e->function);
 
     return strcmp(fields_text(&e->fields, "stage"), "journalled") == 0 &&
            (fault == NULL || fault->breaks_durability || fault->may_exit != 0 ||
-            (fault->needs & FAULT_NEEDS_OTHER_PROGRAM) != 0 ||
-            r->system->keeper != NULL);
+            (fault->needs & FAULT_NEEDS_OTHER_PROGRAM) != 0);
+}
+
+/* The disks do not tell which nodes the operator has fenced, and its copies are
+ * not crash-safe. Without its notes, any fault may have made it intervene. */
+static bool
+recording_is_intervention(const struct recording *r, const struct event *e,
+                          bool has_notes)
+{
+    if (has_notes)
+        return keeper_noted(e, KEEPER_FENCE) || keeper_noted(e, KEEPER_REPAIR);
+    return r->system->keeper != NULL && e->kind == EVENT_FAULT &&
+           strcmp(fields_text(&e->fields, "stage"), "journalled") == 0;
 }
 
 static int
@@ -122,6 +133,7 @@ recording_read_history(struct recording *r, struct error *err)
 {
     struct history_reader *reader = history_reader_open(r->bundle, err);
     struct event e;
+    bool has_notes = false;
     int more;
 
     if (reader == NULL)
@@ -130,7 +142,9 @@ recording_read_history(struct recording *r, struct error *err)
     json_object_del(r->meta, ANALYZER_WORKLOADS);
     while ((more = history_next(reader, &e, err)) == 1) {
         recording_note_read(r, &e);
-        if (e.kind == EVENT_FAULT && recording_is_damage(r, &e))
+        has_notes |= keeper_noted(&e, KEEPER_WATCH);
+        if ((e.kind == EVENT_FAULT && recording_is_damage(&e)) ||
+            recording_is_intervention(r, &e, has_notes))
             r->intact_ns = MIN(r->intact_ns, e.time_ns);
         if (e.process != HISTORY_PROCESS_NONE && e.process >= r->process)
             r->process = e.process + 1;

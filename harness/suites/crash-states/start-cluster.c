@@ -20,6 +20,7 @@
 #include "base/process.h"
 #include "base/signals.h"
 #include "harness/deployment/deploy.h"
+#include "harness/deployment/keeper.h"
 #include "harness/deployment/monitor.h"
 #include "harness/suites/crash-states/crash-start.h"
 #include "harness/trial/live-judge.h"
@@ -259,6 +260,7 @@ restart_run(struct restart *r, struct error *err)
     options.attempt_timeout_ns = CLUSTER_READ_TIMEOUT_NS;
     if (restart_carry_over(r, err) < 0)
         return -1;
+    t->keeper = keeper_new(d);
     d->monitor = monitor_new(d, t->records.history, t->records.logs_path,
                              &t->since.clock);
     /* Only a start in order waits for nodes to serve. */
@@ -272,6 +274,7 @@ restart_run(struct restart *r, struct error *err)
     if (system->parts != NULL && why.kind == ERROR_NONE)
         deployment_wait_ready(d, trial_recovery_ns(t), &why);
     monitor_end_start(d->monitor);
+    keeper_start(t->keeper);
     if (trial_open_load(t, &options, err) < 0 || trial_phase_heal(t, err) < 0 ||
         (t->ending.all_serve && restart_read_all(r, err) < 0))
         return -1;
@@ -330,6 +333,7 @@ restart_in_scratch(struct restart *r, struct cluster_start *start,
     if (trial_open_scratch(t, r->recording->meta, err) < 0 ||
         restart_run(r, err) < 0)
         return -1;
+    keeper_stop(t->keeper);
     start->all_serve = t->ending.all_serve;
     if (!start->all_serve)
         start->outcome.exited = system_exited_nodes(

@@ -4,16 +4,17 @@
 
 #include "base/json-get.h"
 #include "harness/suites/gate/calibration.h"
+#include "harness/trial/trial-restart.h"
 
 json_t *
 calibration_to_json(const struct calibration *c)
 {
-    return json_pack("{s:b, s:b, s:I, s:I, s:I, s:I, s:f}", "measured",
-                     c->measured, "stalled", c->stalled, "start_ns",
-                     (json_int_t)c->start_ns, "overhead_ns",
-                     (json_int_t)c->overhead_ns, "failover_ns",
-                     (json_int_t)c->failover_ns, "scale_ns",
-                     (json_int_t)c->scale_ns, "throughput", c->throughput);
+    return json_pack(
+        "{s:b, s:b, s:I, s:I, s:I, s:I, s:I, s:f}", "measured", c->measured,
+        "stalled", c->stalled, "start_ns", (json_int_t)c->start_ns,
+        "restart_ns", (json_int_t)c->restart_ns, "overhead_ns",
+        (json_int_t)c->overhead_ns, "failover_ns", (json_int_t)c->failover_ns,
+        "scale_ns", (json_int_t)c->scale_ns, "throughput", c->throughput);
 }
 
 struct calibration
@@ -23,6 +24,7 @@ calibration_from_json(const json_t *json)
         .measured = json_get_bool(json, "measured"),
         .stalled = json_get_bool(json, "stalled"),
         .start_ns = json_get_int(json, "start_ns"),
+        .restart_ns = json_get_int(json, "restart_ns"),
         .overhead_ns = json_get_int(json, "overhead_ns"),
         .failover_ns = json_get_int(json, "failover_ns"),
         .scale_ns = json_get_int(json, "scale_ns"),
@@ -39,10 +41,11 @@ calibration_read_phases(const json_t *manifest, struct calibration *c)
     json_array_foreach (json_object_get(manifest, "phases"), i, phase) {
         int64_t ns = json_get_int(phase, "duration_ns");
 
-        if (json_get_is(phase, "phase", "deploy") ||
-            json_get_is(phase, "phase", "verify"))
+        if (trial_phase_is_start(json_get_text(phase, "phase")))
             c->start_ns += ns;
-        if (!json_get_is(phase, "phase", "load"))
+        if (json_get_is(phase, "phase", TRIAL_PHASE_RESTART))
+            c->restart_ns = ns < c->start_ns ? ns : 0;
+        else if (!json_get_is(phase, "phase", "load"))
             c->overhead_ns += ns;
     }
 }

@@ -15,7 +15,9 @@
 #include "base/json-get.h"
 #include "base/rng.h"
 #include "base/signals.h"
+#include "harness/deployment/keeper.h"
 #include "harness/suites/gate/calibration.h"
+#include "harness/trial/trial-restart.h"
 
 #define CALIBRATION_POLL_NS (250 * NS_PER_MS)
 #define CALIBRATION_CALM_S 2
@@ -24,6 +26,9 @@
 #define CALIBRATION_TIMEOUT_MS 300
 #define CALIBRATION_SCALE_MIN_NS (500 * NS_PER_MS)
 #define CALIBRATION_SCALE_UNSURE_NS (2 * NS_PER_S)
+/* A new primary may take no write until the old one has rejoined. */
+#define CALIBRATION_PROMOTED_NS (15 * NS_PER_S)
+#define CALIBRATION_FAILURES_MAX 3
 
 /* ---- the history ---- */
 
@@ -31,6 +36,9 @@ struct calibration_scan {
     int64_t load_ns, calm_end_ns, paused_ns, served_ns,
         last_ns; /* 0: not yet */
     bool loading, skipped, aimed;
+    int64_t promoted_ns; /* by the operator */
+    unsigned failures;   /* of its commands */
+    char *failure;       /* gets the last of too many */
     uint64_t calm_count;
     json_t *writers; /* processes whose open attempt is a write in the pause */
     char shard[SYSTEM_SHARD_SIZE]; /* of the paused node, or "" */
@@ -67,6 +75,15 @@ calibration_scan_event(struct calibration_scan *s, const struct event *e)
     s->skipped |= e->kind == EVENT_FAULT &&
                   strcmp(fields_text(&e->fields, "stage"), "skipped") == 0;
     s->last_ns = e->time_ns;
+    if (keeper_noted(e, KEEPER_FAILED) &&
+        ++s->failures == CALIBRATION_FAILURES_MAX)
+        snprintf(s->failure, ERROR_TEXT_MAX, "%s",
+                 fields_text(&e->fields, "text"));
+    if (s->paused_ns != 0 && keeper_noted(e, KEEPER_PROMOTE))
+        s->promoted_ns = e->time_ns;
+    if (s->promoted_ns != 0 &&
+        e->time_ns > s->promoted_ns + CALIBRATION_PROMOTED_NS)
+        s->served_ns = s->promoted_ns;
     if (e->kind == EVENT_OK && s->load_ns != 0 && s->paused_ns == 0) {
         s->calm_count++;
         s->calm_end_ns = e->time_ns;
@@ -88,7 +105,8 @@ calibration_read_history(const char *path, struct calibration *c)
     struct error ignored = {0}; /* it may not exist yet, and is not sealed */
     struct history_reader *reader = history_reader_open(path, &ignored);
     json_auto_t *writers = json_object();
-    struct calibration_scan s = {.writers = writers};
+    struct calibration_scan s = {.writers = writers,
+                                 .failure = c->operator_failure};
     struct event e;
 
     if (reader == NULL)
@@ -106,7 +124,8 @@ calibration_read_history(const char *path, struct calibration *c)
     c->stalled =
         s.aimed && s.served_ns == 0 &&
         s.last_ns - s.paused_ns > CALIBRATION_PAUSE_S * NS_PER_S * 3 / 4;
-    return s.served_ns != 0 || s.skipped;
+    return s.served_ns != 0 || s.skipped ||
+           s.failures >= CALIBRATION_FAILURES_MAX;
 }
 
 /* ---- the run ---- */
@@ -135,7 +154,10 @@ calibration_fault(const struct subject *s)
 
     if (!calibration_can_fail_over(s) || s->system->process == NULL)
         return NULL;
-    for (size_t i = 0; i < ARRAY_LEN(faults); i++)
+    if (s->system->keeper != NULL &&
+        json_get_path(s->classes, "crash", "untested") == NULL)
+        return "kill";
+    for (size_t i = s->system->keeper != NULL; i < ARRAY_LEN(faults); i++)
         if (json_get_path(s->classes, faults[i][0], "untested") == NULL)
             return faults[i][1];
     return NULL;
@@ -148,7 +170,7 @@ calibration_scenario(const struct subject *s, bool again)
     bool impatient = !again && (s->provider->traits & NODE_MACHINE) == 0;
     int calm_s = again ? CALIBRATION_CALM_AGAIN_S : CALIBRATION_CALM_S;
     json_t *scenario =
-        subject_scenario(s, subject_first_family(s), "calibration");
+        subject_scenario(s, subject_first_family(s), TRIAL_CALIBRATION);
     json_t *workload = json_object_get(scenario, "workload");
     const char *fault = calibration_fault(s);
     bool pauses = fault != NULL;
@@ -252,6 +274,9 @@ calibration_run(const struct subject *s, struct pool *pool, bool again,
         return error_set(err, ERROR_TRANSIENT, "interrupted by a signal");
     if (r.trial->reason_count > 0)
         why = r.trial->reasons[0].text;
+    if (r.figures.operator_failure[0] != '\0')
+        return error_set(err, ERROR_CONFIG, "failover: %s",
+                         r.figures.operator_failure);
     if (!r.figures.measured)
         return error_set(err, ERROR_ENVIRONMENT, "%s", why);
     if (!ledger_trial_violates(r.trial) && r.figures.throughput == 0)
@@ -297,7 +322,9 @@ calibration_measure(const struct subject *s, struct pool *pool,
         *ret = calibration_assumed(s);
         return 0;
     }
-    for (int i = 0; i < 2 && why.kind != ERROR_TRANSIENT; i++) {
+    for (int i = 0;
+         i < 2 && why.kind != ERROR_TRANSIENT && why.kind != ERROR_CONFIG;
+         i++) {
         why = (struct error){0};
         if (calibration_run(s, pool, i > 0, &c, &found, &why) == 0 &&
             (c.failover_ns > 0 || found || calibration_fault(s) == NULL ||
@@ -334,12 +361,15 @@ calibration_assumed(const struct subject *s)
 char *
 calibration_text(const struct calibration *c)
 {
-    char failover[32] = "no failover";
+    char failover[32] = "no failover", restart[32] = "";
 
+    if (c->restart_ns > 0)
+        snprintf(restart, sizeof(restart), "restart %.1f s, ",
+                 (double)c->restart_ns / (double)NS_PER_S);
     if (c->failover_ns > 0)
         snprintf(failover, sizeof(failover), "failover %.1f s",
                  (double)c->failover_ns / (double)NS_PER_S);
-    return xasprintf("start %.1f s, %s, %.0f operations/s",
-                     (double)c->start_ns / (double)NS_PER_S, failover,
+    return xasprintf("start %.1f s, %s%s, %.0f operations/s",
+                     (double)c->start_ns / (double)NS_PER_S, restart, failover,
                      c->throughput);
 }

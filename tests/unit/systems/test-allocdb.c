@@ -521,14 +521,19 @@ test_operator_waits_for_who_gets_on(void)
 {
     const struct allocdb_view view = {.number = 1};
     struct remote remotes[ALLOCDB_NODES];
-    struct system_watch memory = {0};
-    char said[SYSTEM_MISSING_MAX];
+    CLEANUP_FREE void *memory = xcalloc(1, allocdb_keeper_ops.memory_size);
+    struct interlock interlock = {.lock = PTHREAD_MUTEX_INITIALIZER};
     struct eof_server backups;
     struct error err = {0};
     unsigned looks = 0;
     struct fixture f;
+    const struct keeper_site site = {.system = &system_allocdb,
+                                     .cluster = &f.cluster,
+                                     .remotes = remotes,
+                                     .memory = memory};
 
     setup(&f);
+    f.cluster.interlock = &interlock;
     eof_server_start(&backups);
     f.cluster.node_count = ALLOCDB_NODES;
     for (unsigned i = 0; i < ALLOCDB_NODES; i++) {
@@ -540,13 +545,11 @@ test_operator_waits_for_who_gets_on(void)
     for (unsigned commit = 5; commit < 10; commit++) {
         say_status(&f.server, "primary", commit);
         say_status(&backups, "backup", commit - 2);
-        allocdb_keeper_ops.tend(&system_allocdb, &f.cluster, remotes, &memory,
-                                said, &err);
+        allocdb_keeper_ops.tend(&site, &err);
         CHECK_INT(looks, 0);
     }
     for (unsigned i = 0; i < 200 && looks == 0; i++) {
-        allocdb_keeper_ops.tend(&system_allocdb, &f.cluster, remotes, &memory,
-                                said, &err);
+        allocdb_keeper_ops.tend(&site, &err);
         clock_sleep_ns(clock_monotonic(), 50 * NS_PER_MS);
     }
     CHECK(looks > 0);
