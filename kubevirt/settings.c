@@ -18,7 +18,7 @@ settings_copy(const json_t *params, const char *key, char **ret,
     if (params_string(params, key, &text, err) < 0)
         return -1;
     if (text != NULL && text[0] == '\0')
-        return error_set(err, ERROR_CONFIG, "%s: empty", key);
+        return error_key(err, key, "%s: empty", key);
     *ret = text == NULL ? NULL : xstrdup(text);
     return 0;
 }
@@ -34,7 +34,7 @@ settings_read_command(struct settings *s, const json_t *params,
         if (!json_is_string(word))
             words = NULL;
     if ((s->way == WAY_COMMAND) != (json_array_size(words) > 0))
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "command",
                          "command: a list of words, with 'transport: command' "
                          "and only there");
     s->command = s->way == WAY_COMMAND ? json_deep_copy(words) : NULL;
@@ -53,11 +53,11 @@ settings_read_cloud(struct settings *s, const json_t *params, struct error *err)
     if (cloud == NULL)
         return 0;
     if (!json_is_object(cloud) && json_string_length(cloud) == 0)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "cloud_image",
                          "cloud_image: the name of a container disk, or the "
                          "source of a DataVolume");
     if (s->image != NULL)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "image",
                          "'image' and 'cloud_image': only one of them");
     s->cloud = json_incref(cloud);
     if (json_object_get(params, "memory_mib") == NULL)
@@ -79,24 +79,24 @@ settings_read_machines(struct settings *s, const json_t *params,
     if (machines == NULL)
         return 0;
     if (json_array_size(machines) == 0)
-        return error_set(err, ERROR_CONFIG, "machines: a list of them");
+        return error_key(err, "machines", "machines: a list of them");
     json_array_foreach (machines, i, machine) {
         if (params_check_keys(machine, keys, err) < 0)
-            return error_wrap(err, "machines");
+            return error_wrap_key(err, "machines");
         for (size_t k = 0; keys[k] != NULL; k++)
             if (json_string_length(json_object_get(machine, keys[k])) == 0)
-                return error_set(err, ERROR_CONFIG,
+                return error_key(err, "machines",
                                  "machines: one has no '%s': 'ordeal kubevirt "
                                  "capture' writes them",
                                  keys[k]);
     }
     s->machines = json_incref(machines);
     if (s->name_space == NULL || s->user == NULL || s->key == NULL)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "machines",
                          "machines: 'namespace', 'user' and 'key' go with "
                          "them");
     if (s->way == WAY_SERVICE || s->image != NULL || s->cloud != NULL)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "machines",
                          "machines: they are used as they are, without "
                          "'image', 'cloud_image' and 'transport: service'");
     return 0;
@@ -133,7 +133,7 @@ settings_fill(struct settings *s, const json_t *params, struct error *err)
         return -1;
     if (json_object_get(params, "cordon") != NULL &&
         !json_is_boolean(json_object_get(params, "cordon")))
-        return error_set(err, ERROR_CONFIG, "cordon: true or false");
+        return error_key(err, "cordon", "cordon: true or false");
     s->cordon = json_get_bool(params, "cordon");
     s->balanced = service == 1;
     s->block = mode == 1;

@@ -76,15 +76,18 @@ rules_read_patterns(const json_t *params, const char *key,
     while ((item = rules_item(list, ret->count)) != NULL) {
         if (ret->count == CRASH_RULES_PATTERNS_MAX || !json_is_string(item) ||
             json_string_length(item) > RULES_PATTERN_BYTES_MAX)
-            return error_set(err, ERROR_CONFIG,
+            return error_key(err, key,
                              "'%s' must be a list of at most %d regular "
                              "expressions of at most %d bytes; quote one that "
                              "contains ': ' or begins with '['",
                              key, CRASH_RULES_PATTERNS_MAX,
                              RULES_PATTERN_BYTES_MAX);
         if (rules_compile(json_string_value(item), &ret->items[ret->count],
-                          err) < 0)
-            return error_wrap(err, "'%s': pattern %zu", key, ret->count + 1);
+                          err) < 0) {
+            error_wrap(err, "'%s': pattern %zu", key, ret->count + 1);
+            error_at_index(err, ret->count);
+            return error_at(err, key);
+        }
         ret->count++;
     }
     return 0;
@@ -117,7 +120,7 @@ rules_read_exits(const json_t *list, struct crash_rules *r, struct error *err)
                  status < RULES_STATUS_COUNT)
             r->statuses[status] = true;
         else
-            return error_set(err, ERROR_CONFIG,
+            return error_key(err, "exits",
                              "'exits' must be a list of exit statuses from 0 "
                              "to 255 and of signals other than SIGKILL and "
                              "SIGTERM, for example [3, SIGABRT]");

@@ -107,11 +107,12 @@ knob_check(const char *name, const json_t *values, struct error *err)
         good = good && knob_text(json_array_get(values, i), text);
     if (good)
         return 0;
-    return error_set(err, ERROR_CONFIG,
-                     "knob '%.64s' must have a name of letters, digits, _ and "
-                     "-, and 1 to %d values: numbers, or strings of one line "
-                     "and at most %d bytes",
-                     name, KNOB_VALUES_MAX, KNOB_VALUE_MAX);
+    error_key(err, name,
+              "knob '%.64s' must have a name of letters, digits, _ and "
+              "-, and 1 to %d values: numbers, or strings of one line "
+              "and at most %d bytes",
+              name, KNOB_VALUES_MAX, KNOB_VALUE_MAX);
+    return error_at(err, KNOBS_KEY);
 }
 
 int
@@ -126,23 +127,25 @@ knobs_check(const struct system *s, struct error *err)
 
     if (given != NULL &&
         (!json_is_object(given) || json_object_size(given) > KNOBS_MAX))
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, KNOBS_KEY,
                          "'" KNOBS_KEY "' must map at most %d names to lists "
                          "of values",
                          KNOBS_MAX);
     json_object_foreach (all, name, values) {
-        if (s->knobs != NULL && json_object_get(own, name) == NULL)
-            return error_set(err, ERROR_CONFIG,
-                             "system %s has no knob '%.64s' "
-                             "(docs/SYSTEM-YAML.md)",
-                             s->name, name);
+        if (s->knobs != NULL && json_object_get(own, name) == NULL) {
+            error_key(err, name,
+                      "system %s has no knob '%.64s' "
+                      "(docs/SYSTEM-YAML.md)",
+                      s->name, name);
+            return error_at(err, KNOBS_KEY);
+        }
         if (knob_check(name, values, err) < 0)
             return -1;
     }
     if (listed != NULL &&
         (!json_is_array(listed) ||
          json_array_size(listed) != json_object_size(timeouts)))
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, TIMEOUTS_KEY,
                          "'" TIMEOUTS_KEY
                          "' must be a list of names from '" KNOBS_KEY "'");
     return 0;

@@ -48,7 +48,7 @@ allocator_params(struct allocator *w, const json_t *params, struct error *err)
                          w->mixes, w->phase_count, err) < 0)
         return -1;
     if (w->ttl_min > w->ttl_max)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "ttl_min",
                          "%s: 'ttl_min' is greater than 'ttl_max'",
                          w->base.ops->name);
     return 0;

@@ -52,7 +52,7 @@ generator_integer(const char *workload, const json_t *v, const char *key,
     int64_t n;
 
     if (!quantity_whole(key, v, &n) || n < min || n > max)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, key,
                          "%s: '%s' must be an integer from %" PRId64
                          " to %" PRId64 "%s",
                          workload, key, min, max, quantity_advice(v));
@@ -72,8 +72,8 @@ generator_weight(const char *workload, const json_t *v, const char *key,
     while (at < mixes->count && strcmp(mixes->names[at], key) != 0)
         suggest_consider(&close, mixes->names[at++]);
     if (at == mixes->count)
-        return error_set(err, ERROR_CONFIG, "%s: unknown weight '%s'%s",
-                         workload, key, close.text);
+        return error_key(err, key, "%s: unknown weight '%s'%s", workload, key,
+                         close.text);
     if (generator_integer(workload, v, key, 0, GENERATOR_WEIGHT_MAX, &weight,
                           err) < 0)
         return -1;
@@ -93,7 +93,7 @@ generator_weights(const char *workload, const json_t *object,
     json_t *v;
 
     if (!json_is_object(object))
-        return error_set(err, ERROR_CONFIG, "%s: 'weights' must be a map",
+        return error_key(err, "weights", "%s: 'weights' must be a map",
                          workload);
     json_object_foreach ((json_t *)object, key, v)
         positive += json_integer_value(v) > 0;
@@ -101,13 +101,12 @@ generator_weights(const char *workload, const json_t *object,
         memset(mixes[i].weights, 0, sizeof(mixes[i].weights));
     json_object_foreach ((json_t *)object, key, v) {
         if (generator_weight(workload, v, key, mixes, mix_count, err) < 0)
-            return -1;
+            return error_at(err, "weights");
     }
     for (unsigned i = 0; i < mix_count; i++) {
         generator_mix_sum(&mixes[i]);
         if (mixes[i].sum == 0)
-            return error_set(err, ERROR_CONFIG, "%s: all weights are 0",
-                             workload);
+            return error_key(err, "weights", "%s: all weights are 0", workload);
     }
     return 0;
 }
@@ -136,8 +135,8 @@ generator_params(const char *workload, const json_t *params,
         suggest_consider(&close, "clients");
         suggest_consider(&close, "rate");
         if (i == known_count)
-            return error_set(err, ERROR_CONFIG, "%s: unknown parameter '%s'%s",
-                             workload, key, close.text);
+            return error_key(err, key, "%s: unknown parameter '%s'%s", workload,
+                             key, close.text);
         if (generator_integer(workload, v, key, known[i].min, known[i].max,
                               known[i].ret, err) < 0)
             return -1;

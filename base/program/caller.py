@@ -12,6 +12,10 @@ from typing import Any
 class Failure(Exception):
     """The host or a server is at fault."""
 
+    def __init__(self, text: str, *path: str) -> None:
+        super().__init__(text)
+        self.path = path  # the keys that lead to the mistake in the user's file
+
 
 class Refusal(Failure):
     """The user's input is at fault."""
@@ -23,7 +27,7 @@ def within(place: str) -> Iterator[None]:
     try:
         yield
     except Failure as error:
-        raise type(error)(f"{place}: {error}") from None
+        raise type(error)(f"{place}: {error}", *error.path) from None
 
 
 def send(message: dict[str, Any]) -> None:
@@ -62,4 +66,4 @@ def serve(work: Callable[[Any], Any], limit_s: int) -> None:
         send({"result": work(receive())})
     except Failure as error:
         send({"error": str(error).replace("\0", "?").encode(errors="replace").decode(),
-              "usage": isinstance(error, Refusal)})
+              "usage": isinstance(error, Refusal), "path": error.path})

@@ -147,6 +147,15 @@ python_exchange(FILE *link, json_t *result, const struct error *failure)
     return json_loads(line, 0, NULL);
 }
 
+void
+python_add_path(const json_t *message, struct error *err)
+{
+    const json_t *path = json_object_get(message, "path");
+
+    for (size_t i = json_array_size(path); i-- > 0;)
+        error_at(err, json_string_value(json_array_get(path, i)) ?: "");
+}
+
 json_t *
 python_call(const char *program, json_t *request, python_answer *answer,
             struct error *err)
@@ -179,5 +188,6 @@ python_call(const char *program, json_t *request, python_answer *answer,
                   json_get_bool(said, "usage") ? ERROR_CONFIG
                                                : ERROR_ENVIRONMENT,
                   "%s", json_get_text(said, "error"));
+    python_add_path(said, err);
     return NULL;
 }

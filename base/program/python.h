@@ -10,8 +10,9 @@
  *   we       {"result": ...} or {"error": TEXT, "usage": BOOL}
  *   program  {"result": ...} or {"error": TEXT, "usage": BOOL}
  *
- * "usage" stands for ERROR_CONFIG. The program bounds its own time, and dies
- * with the thread that called it.
+ * "usage" stands for ERROR_CONFIG. The program's error may have a "path", the
+ * keys that lead to the mistake. The program bounds its own time, and dies with
+ * the thread that called it.
  */
 #ifndef ORDEAL_BASE_PROGRAM_PYTHON_H
 #define ORDEAL_BASE_PROGRAM_PYTHON_H
@@ -36,5 +37,8 @@ typedef json_t *python_answer(json_t *question, struct error *err);
 /* 'request' is NULL if json_pack() refused one of its strings. */
 json_t *python_call(const char *program, json_t *request, python_answer *answer,
                     struct error *err);
+
+/* Puts the keys in the "path" of a message before the path of the error. */
+void python_add_path(const json_t *message, struct error *err);
 
 #endif

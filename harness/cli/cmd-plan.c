@@ -74,7 +74,7 @@ plan_scenario(const char *name, const struct plan_options *o, struct error *err)
     if (result == 0)
         result = plan_check_provider(&plan, provider_find(s->provider), err);
     if (result < 0) {
-        error_wrap(err, "nemesis");
+        error_wrap_key(err, "nemesis");
         scenario_locate_error(s, err);
     } else if (o->as_json) {
         json_auto_t *json = plan_to_json(&plan);

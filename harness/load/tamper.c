@@ -28,12 +28,12 @@ tamper_check(const json_t *tamper, struct error *err)
         return 0;
     if (json_get_string(tamper, "function") == NULL ||
         (args == NULL) == (json_object_get(tamper, "how") == NULL))
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "tamper",
                          "'tamper' needs 'function', and 'args' or 'how'");
     if (params_check_keys(tamper, keys, err) < 0 ||
         params_choice(tamper, "how", hows, &how, err) < 0 ||
         (args != NULL && fields_from_json(&a, args, &fields, err) < 0))
-        return error_wrap(err, "tamper");
+        return error_wrap_key(err, "tamper");
     return 0;
 }
 

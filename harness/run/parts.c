@@ -84,9 +84,8 @@ parts_refuse_workload(json_t *own, const char *name, struct error *err)
             strcmp(w->model, name) == 0 && strcmp(w->name, w->capability) == 0)
             s = suggest(w->name, (const char *const[]){w->name, NULL});
     }
-    return error_set(err, ERROR_CONFIG,
-                     "no workload '%s' ('ordeal list workloads')%s", name,
-                     s.text);
+    return error_key(err, name, "no workload '%s' ('ordeal list workloads')%s",
+                     name, s.text);
 }
 
 int
@@ -148,9 +147,8 @@ parts_check_nodes(const struct scenario *s, const struct system *system,
             break;
         }
     }
-    return error_set(err, ERROR_CONFIG,
-                     "system '%s' runs on %s nodes, not on %u", s->system,
-                     buf_text(&counts), (unsigned)s->node_count);
+    return error_key(err, "nodes", "system '%s' runs on %s nodes, not on %u",
+                     s->system, buf_text(&counts), (unsigned)s->node_count);
 }
 
 int
@@ -171,7 +169,7 @@ parts_check_served(const struct system *system, const char *name,
     json_object_foreach (all, key, one)
         buf_printf(&served, "%s%s", served.len == 0 ? "; it serves " : ", ",
                    key);
-    return error_set(err, ERROR_CONFIG,
+    return error_key(err, name,
                      "system '%s' has no capability '%s', which workload '%s' "
                      "needs%s",
                      system->name, workload->capability, workload->name,
@@ -187,15 +185,15 @@ parts_check_typos(const struct system *system, struct error *err)
     if (workload_first_own(system) != NULL)
         return 0;
     if (s.word == NULL)
-        return error_set(
-            err, ERROR_CONFIG,
+        return error_key(
+            err, "capabilities",
             "the system has no 'capabilities' and no workload of its own");
     for (size_t i = 0; workload_registry[i] != NULL; i++) {
         if (system_serves(system, workload_registry[i]->capability))
             return 0;
         suggest_consider(&s, workload_registry[i]->capability);
     }
-    return error_set(err, ERROR_CONFIG,
+    return error_key(err, "capabilities",
                      "capabilities: no workload asks for the capability '%s' "
                      "(docs/WORKLOADS.md has them all)%s",
                      s.word, s.text);
@@ -212,9 +210,13 @@ parts_check_own(const struct system *system, struct error *err)
     json_object_foreach (json_object_get(system->params, OWN_KEY), name, one) {
         const json_t *canary = json_object_get(one, "canary");
 
-        if (!json_is_false(canary) && tamper_check(canary, err) < 0)
-            return error_wrap(
-                err, OWN_KEY ": %s: 'canary' is false or a tamper", name);
+        if (!json_is_false(canary) && tamper_check(canary, err) < 0) {
+            error_wrap(err, OWN_KEY ": %s: 'canary' is false or a tamper",
+                       name);
+            error_at(err, "canary");
+            error_at(err, name);
+            return error_at(err, OWN_KEY);
+        }
     }
     return trial_check_own_models(system, err);
 }
@@ -231,8 +233,11 @@ parts_check_tolerates(const json_t *keys, struct error *err)
     size_t i;
 
     json_object_foreach (json_object_get(keys, ROLES_KEY), name, item) {
-        if (parts_check_tolerates(item, err) < 0)
-            return error_wrap(err, ROLES_KEY ": %s", name);
+        if (parts_check_tolerates(item, err) < 0) {
+            error_wrap(err, ROLES_KEY ": %s", name);
+            error_at(err, name);
+            return error_at(err, ROLES_KEY);
+        }
     }
     if (list == NULL)
         return 0;
@@ -244,13 +249,13 @@ parts_check_tolerates(const json_t *keys, struct error *err)
     json_array_foreach (list, i, item) {
         name = json_string_value(item) ?: "";
         if (json_object_get(classes, name) == NULL)
-            return error_set(err, ERROR_CONFIG,
+            return error_key(err, "tolerates",
                              "tolerates: no fault class '%.64s'; there are %s",
                              name, buf_text(&names));
     }
     return json_is_array(list)
                ? 0
-               : error_set(err, ERROR_CONFIG,
+               : error_key(err, "tolerates",
                            "'tolerates' must be a list of fault classes: %s",
                            buf_text(&names));
 }
@@ -261,7 +266,7 @@ parts_check_description(const struct system *system, struct error *err)
     const struct system *builtin = system_find(system->name);
 
     if (builtin != NULL && builtin->ops != system->ops)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "name",
                          "'%s' is a system of Ordeal's own: yours needs "
                          "another name",
                          system->name);
@@ -281,7 +286,7 @@ parts_system(const struct scenario *s, struct error *err)
     if (system == NULL && s->system_path == NULL)
         parts_check_system_name(s->system, err);
     else if (system == NULL)
-        error_set(err, ERROR_CONFIG,
+        error_key(err, "name",
                   "'%s' is no system that ships, so 'client' must be the "
                   "command that runs its client program, or 'protocol' its "
                   "protocol",
@@ -304,10 +309,10 @@ parts_check_more_workloads(const struct scenario *s,
         json_pack("[s]", workload_capability(system, s->workload));
 
     if (s->more_count > MORE_WORKLOADS_MAX)
-        return error_set(err, ERROR_CONFIG, MORE_WORKLOADS_KEY ": at most %d",
-                         MORE_WORKLOADS_MAX);
+        return error_key(err, MORE_WORKLOADS_KEY,
+                         MORE_WORKLOADS_KEY ": at most %d", MORE_WORKLOADS_MAX);
     if (s->tamper != NULL || s->checker != NULL)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, MORE_WORKLOADS_KEY,
                          MORE_WORKLOADS_KEY
                          ": a scenario with '%s' has only one workload",
                          s->tamper != NULL ? "tamper" : "checker");
@@ -316,7 +321,7 @@ parts_check_more_workloads(const struct scenario *s,
         const char *capability = workload_capability(system, view.workload);
 
         if (json_array_has(seen, capability))
-            return error_set(err, ERROR_CONFIG,
+            return error_key(err, MORE_WORKLOADS_KEY,
                              MORE_WORKLOADS_KEY
                              ": two workloads have the capability '%s', and "
                              "would use the same keys",
@@ -324,9 +329,11 @@ parts_check_more_workloads(const struct scenario *s,
         json_array_append_new(seen, json_string(capability));
         if (parts_check_served(system, view.workload, err) < 0 ||
             workload_check_sharing(system, view.workload, err) < 0)
-            return error_wrap(err, MORE_WORKLOADS_KEY);
-        if (parts_check_workload(&view, system, MORE_WORKLOADS_KEY, err) < 0)
-            return -1;
+            return error_wrap_key(err, MORE_WORKLOADS_KEY);
+        if (parts_check_workload(&view, system, MORE_WORKLOADS_KEY, err) < 0) {
+            error_at_index(err, i);
+            return error_at(err, MORE_WORKLOADS_KEY);
+        }
     }
     return workload_check_sharing(system, s->workload, err);
 }
@@ -340,11 +347,13 @@ parts_check(const struct scenario *s, struct error *err)
     if (provider == NULL || parts_check_provider(s, provider, err) < 0 ||
         (system = parts_system(s, err)) == NULL)
         return -1;
-    if (parts_check_served(system, s->workload, err) < 0 ||
-        parts_check_nodes(s, system, err) < 0)
+    if (parts_check_served(system, s->workload, err) < 0)
+        return error_at(err, "workload");
+    if (parts_check_nodes(s, system, err) < 0)
         return -1;
-    if (tamper_check(s->tamper, err) < 0 ||
-        parts_check_workload(s, system, "workload", err) < 0)
+    if (tamper_check(s->tamper, err) < 0)
         return -1;
+    if (parts_check_workload(s, system, "workload", err) < 0)
+        return error_at(err, "workload");
     return s->more_count == 0 ? 0 : parts_check_more_workloads(s, system, err);
 }

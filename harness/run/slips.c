@@ -46,10 +46,12 @@ slips_ask(const json_t *params, struct error *err)
 static void
 slips_locate(const struct scenario *s, struct error *err)
 {
-    if (s->system_path != NULL)
+    if (s->system_path != NULL) {
         yaml_locate_error(s->system_path, err);
-    else
+    } else {
+        error_at(err, "system");
         scenario_locate_error(s, err);
+    }
 }
 
 static bool
@@ -90,6 +92,7 @@ slips_find(const struct scenario *s, struct error *err)
             slips_has_one_key(s, json_get_text(slip, "workload")))
             continue;
         error_set(&located, ERROR_CONFIG, "%s", json_get_text(slip, "text"));
+        python_add_path(slip, &located);
         slips_locate(s, &located);
         json_object_set_new(slip, "text", json_string_nocheck(located.text));
         json_array_append(found, slip);

@@ -48,8 +48,7 @@ scenario_reader_fail(struct scenario_reader *r, const char *key,
                      const char *expected)
 {
     if (r->err->kind == ERROR_NONE)
-        error_set(r->err, ERROR_CONFIG, "%s'%s' must be %s", r->where, key,
-                  expected);
+        error_key(r->err, key, "%s'%s' must be %s", r->where, key, expected);
 }
 
 /* The value of key, taken out of the object; NULL when absent. */
@@ -143,10 +142,10 @@ scenario_reader_end(struct scenario_reader *r)
     struct suggestion close = suggest(key == NULL ? "" : key, r->keys);
 
     if (key != NULL && (r->err->kind == ERROR_NONE || close.text[0] != '\0'))
-        error_set(
-            r->err, ERROR_CONFIG, "%sunknown key '%.80s'%s", r->where, key,
-            close.text[0] != '\0' ? close.text
-                                  : " (docs/SCENARIOS.md lists the keys)");
+        error_key(r->err, key, "%sunknown key '%.80s'%s", r->where, key,
+                  close.text[0] != '\0'
+                      ? close.text
+                      : " (docs/SCENARIOS.md lists the keys)");
 }
 
 /*
@@ -217,8 +216,10 @@ scenario_take_schedule(struct scenario_reader *r)
         return value;
     named = scenario_nemesis(json_string_value(value), &err);
     json_decref(value);
-    if (named == NULL && r->err->kind == ERROR_NONE)
+    if (named == NULL && r->err->kind == ERROR_NONE) {
         *r->err = err;
+        error_at(r->err, "nemesis");
+    }
     return named;
 }
 
@@ -397,9 +398,15 @@ scenario_take_more_workloads(struct scenario_reader *r, struct scenario *s)
                                         .err = r->err};
         struct scenario_workload *w = &s->more[s->more_count++];
 
+        if (r->err->kind != ERROR_NONE)
+            return;
         w->name = scenario_take_named(&inner, "workload", NULL, &w->params);
         scenario_read_load(MORE_WORKLOADS_KEY ": ", w->params, &w->client_count,
                            &w->rate, r->err);
+        if (r->err->kind != ERROR_NONE) {
+            error_at_index(r->err, i);
+            error_at(r->err, MORE_WORKLOADS_KEY);
+        }
     }
 }
 
@@ -442,7 +449,7 @@ scenario_read_program(json_t *params, const char *file, struct error *err)
 
     if (name == NULL || name[0] == '\0' || strlen(name) > 32 ||
         strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-") != strlen(name)) {
-        error_set(err, ERROR_CONFIG,
+        error_key(err, "name",
                   "'name' must be given, of at most 32 small letters, digits "
                   "and -");
         return yaml_locate_error(file, err);
@@ -614,7 +621,7 @@ scenario_load_changed(const char *file, struct error *err)
     if (params != NULL && json_get_string(own, "image") != NULL &&
         !scenario_is_file(ships_as) && json_object_get(own, "start") == NULL &&
         json_object_get(own, "roles") == NULL) {
-        error_set(err, ERROR_CONFIG,
+        error_key(err, "image",
                   "'image': the commands of %s run on the node, not in an "
                   "image; give 'binary', or describe a system with 'image' and "
                   "'protocol' (docs/IMAGES.md)",
@@ -696,7 +703,7 @@ scenario_read_system(struct scenario *s, struct error *err)
     if (file != NULL && scenario_use_system(s, file, err) == 0)
         scenario_change_system(s->system_params, own);
     else if (file != NULL)
-        error_wrap(err, "system");
+        error_wrap_key(err, "system");
     else if (json_object_get(own, "client") == NULL &&
              (scenario_protocol(own) != NULL ||
               scenario_describes_workloads(own)))
@@ -704,12 +711,27 @@ scenario_read_system(struct scenario *s, struct error *err)
     json_decref(own);
 }
 
+static int
+scenario_read_maps(struct scenario *s, json_t *links, json_t *evidence,
+                   struct error *err)
+{
+    scenario_read_links(s, links, err);
+    if (err->kind != ERROR_NONE)
+        return error_at(err, "links");
+    scenario_read_evidence(s, evidence, err);
+    if (err->kind != ERROR_NONE)
+        return error_at(err, "evidence");
+    scenario_read_load("workload: ", s->workload_params, &s->client_count,
+                       &s->rate, err);
+    return err->kind != ERROR_NONE ? error_at(err, "workload") : 0;
+}
+
 static void
 scenario_read(struct scenario *s, json_t *root, const char *file,
               struct error *err)
 {
     struct scenario_reader r = {.where = "", .object = root, .err = err};
-    json_t *evidence, *links;
+    json_auto_t *evidence = NULL, *links = NULL;
 
     s->id = scenario_take_string(&r, "id", NULL);
     if (s->id == NULL || s->id[0] == '\0' ||
@@ -752,13 +774,8 @@ scenario_read(struct scenario *s, json_t *root, const char *file,
     links = scenario_take(&r, "links");
     evidence = scenario_take(&r, "evidence");
     scenario_reader_end(&r);
-    scenario_read_links(s, links, err);
-    json_decref(links);
-    scenario_read_evidence(s, evidence, err);
-    json_decref(evidence);
-    scenario_read_load("workload: ", s->workload_params, &s->client_count,
-                       &s->rate, err);
-    if (err->kind != ERROR_NONE)
+    if (err->kind != ERROR_NONE ||
+        scenario_read_maps(s, links, evidence, err) < 0)
         scenario_locate_error(s, err);
 }
 

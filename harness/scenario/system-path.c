@@ -144,7 +144,7 @@ path_resolve_portable(const struct system_path *p, const char *file,
     else if (path_contains(dir, cwd) && path_is_in(p, cwd, a))
         path_set_checkout(p, cwd, a); /* the file is in no other checkout */
     else
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "system",
                          "system: no '%s' in the directory of this file or "
                          "above it; move the file into the system's checkout, "
                          "or give --system",

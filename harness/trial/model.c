@@ -20,7 +20,7 @@ trial_check_level(const char *key, const char *level, struct error *err)
 {
     if (level == NULL || trial_model_at(workload_rw_ops.model, level) != NULL)
         return 0;
-    return error_set(err, ERROR_CONFIG,
+    return error_key(err, key,
                      "'%s': there is no level '%s'; docs/TRANSACTIONS.md names "
                      "all, for example snapshot-isolation",
                      key, level);
@@ -61,10 +61,12 @@ trial_check_own_models(const struct system *system, struct error *err)
             continue;
         for (size_t i = 0; analyzer_model_listed(i) != NULL; i++)
             suggest_consider(&s, analyzer_model_listed(i));
-        return error_set(err, ERROR_CONFIG,
-                         OWN_KEY ": %s: no model '%.60s' ('ordeal check "
-                                 "--list-models')%s",
-                         name, s.word, s.text);
+        error_key(err, "model",
+                  OWN_KEY ": %s: no model '%.60s' ('ordeal check "
+                          "--list-models')%s",
+                  name, s.word, s.text);
+        error_at(err, name);
+        return error_at(err, OWN_KEY);
     }
     return 0;
 }

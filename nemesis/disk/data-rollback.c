@@ -144,7 +144,7 @@ backup_setup(struct fault *f, struct error *err)
     if (params_duration(f->params, "age", &b->age_ns, err) < 0)
         return -1;
     if (b->age_ns > BACKUP_AGE_MAX_NS)
-        return error_set(err, ERROR_CONFIG, "age must be at most 120s");
+        return error_key(err, "age", "age must be at most 120s");
     return 0;
 }
 

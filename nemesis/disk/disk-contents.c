@@ -71,8 +71,7 @@ contents_setup(struct fault *f, struct error *err)
         return -1;
     if (c->path != NULL && (strncmp(c->path, "/data/", 6) != 0 ||
                             strlen(c->path) >= CONTENTS_PATH_MAX))
-        return error_set(err, ERROR_CONFIG,
-                         "path must be a pattern below /data");
+        return error_key(err, "path", "path must be a pattern below /data");
     return 0;
 }
 

@@ -96,8 +96,8 @@ request_read_delay(const struct fault *f, struct disk_request_fault *d,
         return -1;
     if (d->delay_ns < DISK_DELAY_NS_MIN || d->delay_ns > DISK_DELAY_NS_MAX ||
         jitter_ns > DISK_DELAY_NS_MAX)
-        return error_set(
-            err, ERROR_CONFIG,
+        return error_key(
+            err, "delay",
             "delay must be from 10ms to 5s, and jitter at most 5s");
     snprintf(d->order, sizeof(d->order),
              "latency kind=%s ns=%" PRId64 " jitter_ns=%" PRId64,

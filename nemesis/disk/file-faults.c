@@ -85,16 +85,16 @@ file_setup(struct fault *f, struct error *err)
         params_duration(f->params, "age", &s->age_ns, err) < 0)
         return -1;
     if (s->daemon == 1 && s->heal == FILE_RESTORE)
-        return error_set(
-            err, ERROR_CONFIG,
+        return error_key(
+            err, "heal",
             "heal: a file cannot be restored while the daemon has it open");
     if (s->pattern != NULL &&
         (strlen(s->pattern) >= FILE_NAME_MAX ||
          strstr(s->pattern, "..") != NULL || s->pattern[0] == '/'))
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "file",
                          "file must be a path below the data directory");
     if (s->age_ns < 0 || s->age_ns > 30 * NS_PER_S)
-        return error_set(err, ERROR_CONFIG, "age: not 0s to 30s");
+        return error_key(err, "age", "age: not 0s to 30s");
     return 0;
 }
 

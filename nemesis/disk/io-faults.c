@@ -82,12 +82,12 @@ io_error_setup(struct fault *f, struct error *err)
         params_choice(f->params, "error", io_error_names, &error, err) < 0)
         return -1;
     if (restart != NULL && !json_is_boolean(restart))
-        return error_set(err, ERROR_CONFIG, "restart: must be true or false");
+        return error_key(err, "restart", "restart: must be true or false");
     s->restart = !json_is_false(restart);
     s->rule.code = io_errors[error].code;
     s->rule.match.operations &= io_errors[error].operations;
     if (s->rule.match.operations == 0)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "error",
                          "error: this operation never fails with %s; use EIO",
                          io_error_names[error]);
     return 0;
@@ -103,7 +103,7 @@ io_delay_setup(struct fault *f, struct error *err)
         return -1;
     if (json_object_get(f->params, "delay") != NULL &&
         (s->rule.delay_ns < NS_PER_MS || s->rule.delay_ns > IO_DELAY_NS_MAX))
-        return error_set(err, ERROR_CONFIG, "delay: must be from 1ms to 60s");
+        return error_key(err, "delay", "delay: must be from 1ms to 60s");
     return 0;
 }
 

@@ -24,8 +24,8 @@ control_load_setup(struct fault *f, struct error *err)
     if (isnan(*rate) || *rate >= CONTROL_RATE_MIN ||
         json_string_is(given, "none"))
         return 0;
-    return error_set(
-        err, ERROR_CONFIG,
+    return error_key(
+        err, "rate",
         "rate: must be 'usual', 'none', 'max' or a positive number of "
         "operations per second");
 }

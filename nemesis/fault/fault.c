@@ -119,7 +119,7 @@ fault_check_provider(const struct fault_ops *ops,
         if ((ops->nodes & traits[i].trait) == 0)
             continue;
         if ((provider->traits & traits[i].trait) == 0)
-            return error_set(err, ERROR_CONFIG,
+            return error_key(err, ops->name,
                              "fault '%s' needs %s, which provider '%s' does "
                              "not make",
                              ops->name, traits[i].text, provider->name);

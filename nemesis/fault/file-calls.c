@@ -29,17 +29,16 @@ file_calls_parse_glob(const char *glob, struct board_match *m,
     bool absolute = strncmp(glob, "/data/", strlen("/data/")) == 0;
 
     if (glob[0] == '\0' || strlen(glob) >= sizeof(m->file))
-        return error_set(err, ERROR_CONFIG,
-                         "file: must be a glob of 1 to %zu bytes",
+        return error_key(err, "file", "file: must be a glob of 1 to %zu bytes",
                          sizeof(m->file) - 1);
     if ((glob[0] == '/' && !absolute) || glob[strlen(glob) - 1] == '/' ||
         strncmp(glob, "./", 2) == 0)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "file",
                          "file: '%s' matches no path below /data; write it as "
                          "'wal/*.log' or '/data/db/wal'",
                          glob);
     if (absolute && file_is_own(glob + strlen("/data/")))
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "file",
                          "file: '%s' is one of Ordeal's own files; for a log "
                          "line use 'on: {log: PATTERN}'",
                          glob);
@@ -110,7 +109,7 @@ file_calls_parse_trigger(const json_t *spec, struct board_match *ret,
                       : 1u << BOARD_SERVING | 1u << BOARD_RESTART;
     if (ret->multi_sector &&
         (ret->operations & (1u << FILE_WRITE | 1u << FILE_FSYNC)) == 0)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "multi_sector",
                          "multi_sector: applies only to write and fsync");
     return 0;
 }

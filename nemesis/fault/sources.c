@@ -27,8 +27,7 @@ source_check_text(const json_t *spec, const char *key, struct error *err)
         return -1;
     if (text != NULL && (text[0] == '\0' || strlen(text) > SOURCE_TEXT_MAX ||
                          strchr(text, '\n') != NULL))
-        return error_set(err, ERROR_CONFIG,
-                         "%s: must be one line of 1 to %d bytes", key,
+        return error_key(err, key, "%s: must be one line of 1 to %d bytes", key,
                          SOURCE_TEXT_MAX);
     return 0;
 }

@@ -183,9 +183,9 @@ target_peers(const json_t *params, node_set *ret, struct error *err)
     if (json_object_get(params, "peers") == NULL)
         return 0;
     if (target_parse(text, NODE_COUNT_MAX, &spec, err) < 0)
-        return error_wrap(err, "peers");
+        return error_wrap_key(err, "peers");
     if (spec.kind != TARGET_NODES)
-        return error_set(err, ERROR_CONFIG, "peers: nodes, as n1 or [n1,n3]");
+        return error_key(err, "peers", "peers: nodes, as n1 or [n1,n3]");
     *ret = spec.nodes;
     return 0;
 }

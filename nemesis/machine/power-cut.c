@@ -58,9 +58,9 @@ power_cut_setup(struct fault *f, struct error *err)
             0)
         return -1;
     if (unit != 512 && unit != 4096)
-        return error_set(err, ERROR_CONFIG, "unit: 512 or 4096");
+        return error_key(err, "unit", "unit: 512 or 4096");
     if (c->flush_latency_ns > CUT_LATENCY_NS_MAX)
-        return error_set(err, ERROR_CONFIG, "flush_latency: at most 2s");
+        return error_key(err, "flush_latency", "flush_latency: at most 2s");
     cut_policy_parse(cut_policies[policy], &c->spec.policy);
     c->spec.percent = (unsigned)percent;
     c->spec.unit_bytes = (unsigned)unit;

@@ -54,7 +54,7 @@ rollback_setup(struct fault *f, struct error *err)
     if (params_duration(f->params, "age", &r->age_ns, err) < 0)
         return -1;
     if (r->age_ns > ROLLBACK_AGE_NS_MAX)
-        return error_set(err, ERROR_CONFIG, "age: at most 20s");
+        return error_key(err, "age", "age: at most 20s");
     return 0;
 }
 

@@ -29,7 +29,7 @@ messages_read_count(const struct fault *f, struct net_fault *n, double count,
     n->rule.hits_max = (uint64_t)count;
     return (double)n->rule.hits_max == count
                ? 0
-               : error_set(err, ERROR_CONFIG, "count must be a whole number");
+               : error_key(err, "count", "count must be a whole number");
 }
 
 static int

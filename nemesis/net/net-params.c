@@ -42,7 +42,7 @@ net_share(const struct fault *f, const char *key, double *ret,
           struct error *err)
 {
     if (json_object_get(f->params, key) == NULL)
-        return error_set(err, ERROR_CONFIG, "%s: a share is needed", key);
+        return error_key(err, key, "%s: a share is needed", key);
     return params_number(f->params, key, NET_SHARE_MIN, NET_SHARE_MAX, ret,
                          err);
 }
@@ -57,8 +57,8 @@ net_duration(const struct fault *f, const char *key, int64_t fallback_ns,
         return -1;
     if (*ret >= min_ns && *ret <= max_ns)
         return 0;
-    return error_set(err, ERROR_CONFIG, "%s must be from %lld ms to %lld ms",
-                     key, (long long)(min_ns / NS_PER_MS),
+    return error_key(err, key, "%s must be from %lld ms to %lld ms", key,
+                     (long long)(min_ns / NS_PER_MS),
                      (long long)(max_ns / NS_PER_MS));
 }
 
@@ -75,8 +75,8 @@ net_read_shape(const struct fault *f, struct net_fault *n, struct error *err)
         return -1;
     if (n->shape >= NET_SHAPES && n->shape != NET_SHAPES + SHAPE_ONE_WAY &&
         json_object_get(f->params, "direction") != NULL)
-        return error_set(err, ERROR_CONFIG,
-                         "direction: shape %s sets it itself", names[n->shape]);
+        return error_key(err, "direction", "direction: shape %s sets it itself",
+                         names[n->shape]);
     return 0;
 }
 
@@ -90,7 +90,7 @@ net_read_drop(const struct fault *f, struct net_fault *n, struct error *err)
         params_choice(f->params, "traffic", net_traffic, &n->traffic, err) < 0)
         return -1;
     if (n->traffic != NET_ALL && n->links_of != links[n->traffic])
-        return error_set(err, ERROR_CONFIG, "traffic: %s needs 'links: %s'",
+        return error_key(err, "traffic", "traffic: %s needs 'links: %s'",
                          net_traffic[n->traffic],
                          net_links_names[links[n->traffic]]);
     n->rule.drop = true;
@@ -126,7 +126,7 @@ net_read_corrupt(const struct fault *f, struct net_fault *n, struct error *err)
     if (net_share(f, "corrupt", &n->rule.corrupt, err) < 0)
         return -1;
     if (fix != NULL && !json_is_boolean(fix))
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "fix_checksums",
                          "fix_checksums must be true or false");
     n->rule.fix_checksums = json_is_true(fix);
     if (n->rule.fix_checksums && n->links_of != NET_LINKS_NODES)
@@ -141,8 +141,7 @@ net_read_rate(const struct fault *f, struct net_fault *n, struct error *err)
     double bits = 0;
 
     if (json_object_get(f->params, "rate") == NULL)
-        return error_set(err, ERROR_CONFIG,
-                         "rate must be given, in bits per second");
+        return error_key(err, "rate", "rate must be given, in bits per second");
     if (params_number(f->params, "rate", NET_RATE_BITS_MIN, NET_RATE_BITS_MAX,
                       &bits, err) < 0)
         return -1;
@@ -201,6 +200,6 @@ net_read(const struct fault *f, struct net_fault *n, struct error *err)
     if (net_read_links(f, n, err) < 0 || net_read_kind(f, n, err) < 0)
         return -1;
     if (n->peers != 0 && n->shape >= NET_SHAPES)
-        return error_set(err, ERROR_CONFIG, "peers: such a shape has none");
+        return error_key(err, "peers", "peers: such a shape has none");
     return link_rule_check(&n->rule, err);
 }

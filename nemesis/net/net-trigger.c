@@ -92,8 +92,7 @@ net_trigger_arm(struct trigger_wait *w, struct error *err)
     CLEANUP_FREE struct net_trigger *t = xcalloc(1, sizeof(*t));
 
     if (w->world->fabric == NULL)
-        return error_set(err, ERROR_CONFIG,
-                         "'net' needs nodes on Ordeal's switch");
+        return error_key(err, "net", "'net' needs nodes on Ordeal's switch");
     if (net_trigger_read(w->spec, t, err) < 0)
         return -1;
     t->watcher.data = net_trigger_see;

@@ -84,9 +84,9 @@ netem_setup(struct fault *f, struct error *err)
         n->delay_ns = 100 * NS_PER_MS;
     if (n->delay_ns != 0 &&
         (n->delay_ns < NETEM_DELAY_MIN_NS || n->delay_ns > NETEM_DELAY_MAX_NS))
-        return error_set(err, ERROR_CONFIG, "delay: not 50ms to 2s");
+        return error_key(err, "delay", "delay: not 50ms to 2s");
     if (n->jitter_ns > n->delay_ns)
-        return error_set(err, ERROR_CONFIG, "jitter must not exceed the delay");
+        return error_key(err, "jitter", "jitter must not exceed the delay");
     return 0;
 }
 

@@ -109,7 +109,7 @@ partition_setup(struct fault *f, struct error *err)
         return -1;
     if (p->shape >= PARTITION_DRAWN &&
         json_object_get(f->params, "peers") != NULL)
-        return error_set(err, ERROR_CONFIG, "peers: shape %s has none",
+        return error_key(err, "peers", "peers: shape %s has none",
                          partition_shapes[p->shape]);
     if (json_object_get(f->params, "direction") == NULL)
         p->drawn_direction = SHAPE_FROM_SEED;
@@ -119,7 +119,7 @@ partition_setup(struct fault *f, struct error *err)
     if (p->shape != PARTITION_ONE_WAY &&
         strcmp(partition_shapes[p->shape], "one-way") != 0 &&
         json_object_get(f->params, "direction") != NULL)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "direction",
                          "direction: only the shape one_way takes it");
     return 0;
 }

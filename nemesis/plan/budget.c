@@ -39,7 +39,7 @@ budget_parse(const json_t *budget, const char *key, unsigned node_count,
             return 0;
         }
     }
-    return error_set(err, ERROR_CONFIG,
+    return error_key(err, "budget",
                      "budget: %s must be none, one, minority, majority, all or "
                      "a number up to %d",
                      key, NODE_COUNT_MAX);
@@ -76,18 +76,25 @@ budget_read_parts(struct plan *p, const json_t *budget, struct error *err)
     json_t *roles = json_object_get(budget, ROLES_KEY), *part;
     const char *name;
 
-    if (each != NULL && budget_check_part(each, err) < 0)
-        return error_wrap(err, "budget: " BUDGET_EACH_SHARD);
+    if (each != NULL && budget_check_part(each, err) < 0) {
+        error_wrap(err, "budget: " BUDGET_EACH_SHARD);
+        error_at(err, BUDGET_EACH_SHARD);
+        return error_at(err, "budget");
+    }
     if (roles != NULL && !json_is_object(roles))
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "budget",
                          "budget: " ROLES_KEY " must map roles to budgets");
     json_object_foreach (roles, name, part) {
         if (layout_named(&p->layout, name) == 0)
-            return error_set(err, ERROR_CONFIG,
+            return error_key(err, "budget",
                              "budget: " ROLES_KEY ": there is no role '%.40s'",
                              name);
-        if (budget_check_part(part, err) < 0)
-            return error_wrap(err, "budget: " ROLES_KEY ": %s", name);
+        if (budget_check_part(part, err) < 0) {
+            error_wrap(err, "budget: " ROLES_KEY ": %s", name);
+            error_at(err, name);
+            error_at(err, ROLES_KEY);
+            return error_at(err, "budget");
+        }
     }
     if (each != NULL || roles != NULL)
         p->part_budgets =
@@ -106,13 +113,13 @@ budget_read(struct plan *p, const json_t *schedule, struct error *err)
     unsigned count = plan_target_count(p), f = (count - 1) / 2;
 
     if (beyond != NULL && !json_is_boolean(beyond))
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "beyond_budget",
                          "beyond_budget must be true or false");
     p->beyond_budget = json_is_true(beyond);
     p->nodes_down_max = budget_default_down(count, p->layout.role_count > 0);
     p->durability_max = p->beyond_budget ? count : f;
     if (budget != NULL && params_check_keys(budget, keys, err) < 0)
-        return error_wrap(err, "budget");
+        return error_wrap_key(err, "budget");
     if (budget_parse(budget, BUDGET_NODES_DOWN, count, &p->nodes_down_max,
                      err) < 0 ||
         budget_parse(budget, BUDGET_DURABILITY, count, &p->durability_max,
@@ -122,7 +129,7 @@ budget_read(struct plan *p, const json_t *schedule, struct error *err)
         json_get_is(budget, BUDGET_NODES_DOWN, "minority"))
         p->nodes_down_max = budget_default_down(count, true);
     if (p->durability_max > f && !p->beyond_budget)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "budget",
                          "budget: durability: %u of %u nodes is more than the "
                          "system promises to survive (%u); 'beyond_budget: "
                          "true' says that this is meant",

@@ -140,7 +140,7 @@ plan_check_process(const struct plan_entry *e, const struct system *s,
     if (service == NULL || service->process == NULL ||
         e->ops == &fault_kill_ops || e->ops == &fault_pause_ops)
         return 0;
-    return error_set(err, ERROR_CONFIG,
+    return error_key(err, e->ops->name,
                      "fault '%s': service '%s' is a process of the main "
                      "service; only 'kill' and 'pause' can hit it alone",
                      e->ops->name, service->name);
@@ -171,12 +171,12 @@ plan_check_hosts(const struct plan_entry *e, const struct system *s,
     for (unsigned i = 0; i < s->layout.role_count; i++)
         if (plan_part_has(e, &s->parts[i]) &&
             plan_spares(e, s, s->parts[i].role))
-            return error_set(err, ERROR_CONFIG,
+            return error_key(err, e->ops->name,
                              "fault '%s': target '%s' needs the role %s, whose "
                              "'tolerates' spares it",
                              e->ops->name, e->target, s->parts[i].name);
-    return error_set(
-        err, ERROR_CONFIG,
+    return error_key(
+        err, e->ops->name,
         "fault '%s': target '%s' means no node that has %s%.40s%s%s (%s%s)",
         e->ops->name, e->target,
         plan_service(e) != NULL ? "the service '" : "what the fault needs",
@@ -202,14 +202,14 @@ plan_check_service(const struct plan_entry *e, const struct system *s,
     for (unsigned i = 0; i < s->service_count; i++)
         buf_printf(&names, "%s, ", s->services[i].name);
     if (set == 0)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, e->ops->name,
                          "fault '%s': system '%s' has no service '%.40s' "
                          "(there are: %s" SERVICE_MAIN ", " SERVICE_ALL ")",
                          e->ops->name, s->name, word, buf_text(&names));
     if (plan_check_process(e, s, err) < 0)
         return -1;
     if (e->spec.kind == TARGET_NODES && absent != 0)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, e->ops->name,
                          "fault '%s': service '%s' does not run on n%d",
                          e->ops->name, word, __builtin_ctz(absent) + 1);
     return 0;
@@ -225,7 +225,7 @@ plan_check_clock(const struct plan_entry *e,
         (provider->traits & NODE_KERNEL) == 0 || word == NULL ||
         strcmp(word, SERVICE_ALL) == 0)
         return 0;
-    return error_set(err, ERROR_CONFIG,
+    return error_key(err, e->ops->name,
                      "fault '%s': all services of a machine share one clock; "
                      "leave out 'service', or use local nodes",
                      e->ops->name);
@@ -244,7 +244,7 @@ plan_check_action(const struct plan_entry *e, const struct system *s,
         return 0;
     json_object_foreach (actions, name, action)
         buf_printf(&names, "%s%s", names.len == 0 ? "" : ", ", name);
-    return error_set(err, ERROR_CONFIG,
+    return error_key(err, wanted,
                      "system '%s' has no action '%.64s' (there are: %s)",
                      s->name, wanted, buf_text(&names));
 }
@@ -308,7 +308,7 @@ plan_check_members(const struct plan *p, const struct plan_entry *e,
             (layout_group(&s->layout, p->node_count, i) & ~leaving) != 0)
             return 0;
     }
-    return error_set(err, ERROR_CONFIG,
+    return error_key(err, e->ops->name,
                      "fault '%s' of '%s' leaves no member that could remove "
                      "the target: aim it at fewer nodes, or use more",
                      e->ops->name, e->target);
@@ -324,20 +324,20 @@ plan_check_system(const struct plan *p, const struct system *s,
         for (size_t n = 0; n < ARRAY_LEN(plan_needs); n++)
             if ((e->ops->needs & plan_needs[n].need) != 0 &&
                 !plan_system_has(s, plan_needs[n].need))
-                return error_set(err, ERROR_CONFIG,
+                return error_key(err, e->ops->name,
                                  "fault '%s' needs %s, which system '%s' does "
                                  "not have",
                                  e->ops->name, plan_needs[n].what, s->name);
         if (e->ops == &fault_action_ops && plan_check_action(e, s, err) < 0)
             return -1;
         if (target_needs_roles(e->spec.kind) && s->status == NULL)
-            return error_set(err, ERROR_CONFIG,
+            return error_key(err, e->ops->name,
                              "fault '%s' targets '%s', but system '%s' does "
                              "not report its primary: aim it at 'one', "
                              "as nemeses do whose names begin with 'node-'",
                              e->ops->name, e->target, s->name);
         if (e->spec.shards != SHARDS_ALL && s->status == NULL)
-            return error_set(err, ERROR_CONFIG,
+            return error_key(err, e->ops->name,
                              "fault '%s' targets '%s', but shards need "
                              "'status: true' in system '%s'",
                              e->ops->name, e->target, s->name);

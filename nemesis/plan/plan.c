@@ -128,20 +128,21 @@ plan_entry_read(const json_t *json, const struct plan *p, struct plan_entry *e,
             suggest_consider(&close, (*f)->name);
         for (const struct fault_ops *const *f = fault_controls(); *f; f++)
             suggest_consider(&close, (*f)->name);
-        return error_set(err, ERROR_CONFIG,
-                         "fault: there is no fault '%.64s'%s", name,
-                         close.text);
+        return error_key(err, "fault", "fault: there is no fault '%.64s'%s",
+                         name, close.text);
     }
     if (strlen(label) >= sizeof(e->label) || fault_find(label) != NULL ||
         label[strspn(label, PLAN_LABEL_CHARS)] != '\0')
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "label",
                          "label: must have at most %d letters, digits, '_' and "
                          "'-', and differ from the names of faults",
                          PLAN_LABEL_MAX - 1);
     snprintf(e->label, sizeof(e->label), "%s", label);
-    if (target_read(json, "target", e->target, err) < 0 ||
-        scope_parse(e->target, &p->layout, p->node_count, &e->spec, err) < 0 ||
-        plan_entry_read_trigger(json, "on", p->node_count, &e->on, err) < 0)
+    if (target_read(json, "target", e->target, err) < 0)
+        return -1;
+    if (scope_parse(e->target, &p->layout, p->node_count, &e->spec, err) < 0)
+        return error_at(err, "target");
+    if (plan_entry_read_trigger(json, "on", p->node_count, &e->on, err) < 0)
         return -1;
     return plan_entry_read_trigger(json, "until", p->node_count, &e->until,
                                    err);
@@ -230,7 +231,7 @@ plan_check_trigger(const struct plan *p, size_t index, struct error *err)
         if (o->trigger != e->trigger)
             continue;
         if (!json_equal(o->on, e->on) || o->at_ns != e->at_ns)
-            return error_set(err, ERROR_CONFIG,
+            return error_key(err, "trigger",
                              "trigger: %u waits for other events in fault "
                              "%" PRIu64,
                              e->trigger, o->id);
@@ -265,7 +266,7 @@ plan_read_faults(struct plan *p, const json_t *faults, struct error *err)
     json_t *entry;
 
     if (!json_is_array(faults) || json_array_size(faults) > FAULT_PLAN_MAX)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "faults",
                          "faults must be a list of at most %d faults",
                          FAULT_PLAN_MAX);
     p->entries = xcalloc(json_array_size(faults) + 1, sizeof(*p->entries));
@@ -300,7 +301,7 @@ plan_read_budgets(struct plan *p, const json_t *json, struct error *err)
         (share != NULL && plan_check_share(share, err) < 0))
         return -1;
     if (beyond != NULL && !json_is_boolean(beyond))
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "beyond_budget",
                          "beyond_budget must be true or false");
     p->nodes_down_max = (unsigned)down;
     p->durability_max = (unsigned)durability;

@@ -80,25 +80,25 @@ plan_check_fit(const struct plan *p, const struct plan_entry *e,
 
     if (e->ops->control && strcmp(e->target, "one") != 0 &&
         e->spec.kind != TARGET_EVENT)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "target",
                          "'%s' acts on the whole run, and takes no target",
                          e->ops->name);
     if (target_needs_event(e->spec.kind) && e->on == NULL)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "target",
                          "target '%s' is for faults with 'on' only", e->target);
     if (count == 0)
-        return error_set(err, ERROR_CONFIG, "target '%s' means no node of %u%s",
+        return error_key(err, "target", "target '%s' means no node of %u%s",
                          e->target,
                          node_set_count(target_scope(&e->spec, p->node_count)),
                          limit == 0 ? " in this budget" : "");
     if (e->ops->takes_nodes_down && count > p->nodes_down_max)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "target",
                          "%s of '%s' takes %u of %u nodes down, the budget "
                          "nodes_down is %u",
                          e->ops->name, e->target, count, p->node_count,
                          p->nodes_down_max);
     if (e->ops->breaks_durability && count > p->durability_max)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "target",
                          "%s of '%s' breaks the durable state of %u of %u "
                          "nodes; the budget 'durability' allows %u",
                          e->ops->name, e->target, count, p->node_count,
@@ -113,17 +113,17 @@ plan_check_share(const json_t *share_nodes, struct error *err)
     json_t *group, *name;
 
     if (!json_is_array(share_nodes))
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "share_nodes",
                          "share_nodes: not a list of lists of faults");
     json_array_foreach ((json_t *)share_nodes, i, group) {
         if (!json_is_array(group) || json_array_size(group) < 2)
-            return error_set(err, ERROR_CONFIG,
+            return error_key(err, "share_nodes",
                              "share_nodes[%zu]: not a list of faults", i);
         json_array_foreach (group, j, name) {
             const char *text = json_string_value(name);
 
             if (text == NULL || fault_find(text) == NULL)
-                return error_set(err, ERROR_CONFIG,
+                return error_key(err, "share_nodes",
                                  "share_nodes[%zu]: there is no fault '%.64s'",
                                  i, text == NULL ? "" : text);
         }
@@ -534,10 +534,10 @@ plan_build_for(const struct system *s, const json_t *schedule, uint64_t seed,
     if (plan_check_layout(&p.plan, err) < 0)
         return -1;
     if (schedule != NULL && schedule_read(&p, schedule, err) < 0)
-        return error_wrap(err, "schedule");
+        return error_wrap_key(err, "schedule");
     rng_init(&p.root, seed);
     if (planner_place_all_at(&p, err) < 0)
-        return error_wrap(err, "schedule");
+        return error_wrap_key(err, "schedule");
     while (p.plan.overflow[0] == '\0' && (t = planner_first(&p)) != NULL)
         track_place(&p, t);
     planner_add_triggers(&p);

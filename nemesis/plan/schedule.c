@@ -47,16 +47,16 @@ schedule_read_duration(struct schedule_entry *e, const json_t *entry,
 
         if (!json_is_string(text) ||
             !duration_parse(json_string_value(text), bounds[i]))
-            return error_set(
-                err, ERROR_CONFIG,
+            return error_key(
+                err, "duration",
                 "duration must be like \"2s\" or [\"1s\",\"3s\"], or \"end\"");
     }
     if (json_is_array(value) && json_array_size(value) != 2)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "duration",
                          "duration must be one duration or two");
     if (e->duration_min_ns < NS_PER_MS ||
         e->duration_max_ns < e->duration_min_ns)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "duration",
                          "duration must be at least 1 ms, and the second of "
                          "two not shorter than the first");
     return 0;
@@ -76,6 +76,14 @@ schedule_read_params(const json_t *entry)
     return params;
 }
 
+static int
+schedule_wrap_item(struct error *err, const char *list, size_t index)
+{
+    error_wrap(err, "%s[%zu]", list, index);
+    error_at_index(err, index);
+    return error_at(err, list);
+}
+
 /* Reads "wait" and "optional" of an entry, or of the whole schedule. */
 static int
 schedule_read_patience(const json_t *json, struct plan_entry *e,
@@ -84,7 +92,7 @@ schedule_read_patience(const json_t *json, struct plan_entry *e,
     const json_t *optional = json_object_get(json, "optional");
 
     if (optional != NULL && !json_is_boolean(optional))
-        return error_set(err, ERROR_CONFIG, "optional must be true or false");
+        return error_key(err, "optional", "optional must be true or false");
     if (optional != NULL)
         e->required = json_is_false(optional);
     e->has_wait |= json_object_get(json, "wait") != NULL;
@@ -180,9 +188,9 @@ schedule_read_at(struct planner *p, const struct block *b, const json_t *entry,
 
     if (json_object_get(entry, "on") != NULL ||
         json_object_get(entry, "weight") != NULL)
-        return error_set(err, ERROR_CONFIG, "at: leave out 'on' and 'weight'");
+        return error_key(err, "at", "at: leave out 'on' and 'weight'");
     if (count > SCHEDULE_LIST_MAX)
-        return error_set(err, ERROR_CONFIG, "at: more than %d times",
+        return error_key(err, "at", "at: more than %d times",
                          SCHEDULE_LIST_MAX);
     for (size_t i = 0; i < count; i++) {
         const json_t *one = json_is_array(at) ? json_array_get(at, i) : at;
@@ -192,8 +200,8 @@ schedule_read_at(struct planner *p, const struct block *b, const json_t *entry,
             return -1;
         if (!json_is_string(one) ||
             !duration_parse(json_string_value(one), &e->at_ns))
-            return error_set(
-                err, ERROR_CONFIG,
+            return error_key(
+                err, "at",
                 "at must be a duration like \"12s\", or a list of them");
         e->at_ns += b->begin_ns;
     }
@@ -252,7 +260,7 @@ schedule_read_list(struct planner *p, const struct block *b,
             result = e == NULL ? -1 : schedule_read_entry(p, entry, e, err);
         }
         if (result < 0)
-            return error_wrap(err, "faults[%zu]", index);
+            return schedule_wrap_item(err, "faults", index);
     }
     t->count = p->entry_count - t->first;
     if (t->count == 0)
@@ -265,8 +273,7 @@ schedule_check_list(const json_t *list, const char *key, struct error *err)
 {
     if (json_is_array(list) && json_array_size(list) <= SCHEDULE_LIST_MAX)
         return 0;
-    return error_set(err, ERROR_CONFIG,
-                     "%s must be a list of at most %d entries", key,
+    return error_key(err, key, "%s must be a list of at most %d entries", key,
                      SCHEDULE_LIST_MAX);
 }
 
@@ -309,15 +316,15 @@ schedule_read_flip_flop(struct planner *p, const struct block *b,
     if (params_check_keys(flip, keys, err) < 0 ||
         params_duration(flip, "period", &inner.interval_ns, err) < 0 ||
         schedule_check_list(faults, "faults", err) < 0)
-        return error_wrap(err, "flip_flop");
+        return error_wrap_key(err, "flip_flop");
     if (inner.interval_ns < 100 * NS_PER_MS)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "flip_flop",
                          "flip_flop: period must be at least 100 ms");
     json_array_foreach ((json_t *)faults, index, entry) {
         if (entry_kind(entry) != TRACK_MIX ||
             json_object_get(entry, "weight") != NULL)
-            return error_set(
-                err, ERROR_CONFIG,
+            return error_key(
+                err, "flip_flop",
                 "flip_flop: faults[%zu]: leave out 'at', 'on' and 'weight'",
                 index);
     }
@@ -325,7 +332,7 @@ schedule_read_flip_flop(struct planner *p, const struct block *b,
                                                : inner.interval_ns;
     if (schedule_read_list(p, &inner, faults, TRACK_IN_TURN, from_ns,
                            duration_ns, err) < 0)
-        return error_wrap(err, "flip_flop");
+        return error_wrap_key(err, "flip_flop");
     return 0;
 }
 
@@ -352,16 +359,16 @@ schedule_read_stagger(struct planner *p, const struct block *b, int64_t from_ns,
         params_string(stagger, "target", &target, err) < 0 ||
         scope_parse(target, &p->plan.layout, p->plan.node_count, &spec, err) <
             0)
-        return error_wrap(err, "stagger");
+        return error_wrap_key(err, "stagger");
     if (spec.kind == TARGET_ALL && spec.shards == SHARDS_ALL)
         spec.nodes = target_scope(&spec, p->plan.node_count);
     else if (spec.kind != TARGET_NODES)
-        return error_set(
-            err, ERROR_CONFIG,
+        return error_key(
+            err, "stagger",
             "stagger: target must be all or a list of nodes, not '%s'", target);
     if (t->step_ns < 100 * NS_PER_MS || entry_kind(stagger) != TRACK_MIX ||
         json_object_get(stagger, "weight") != NULL)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "stagger",
                          "stagger: the step must be at least 100 ms; leave out "
                          "'at', 'on' and 'weight'");
     t->drawn_order = order == 0;
@@ -380,7 +387,7 @@ schedule_read_stagger(struct planner *p, const struct block *b, int64_t from_ns,
         result = e == NULL ? -1 : schedule_read_entry(p, copy, e, err);
         json_decref(copy);
         if (result < 0)
-            return error_wrap(err, "stagger");
+            return error_wrap_key(err, "stagger");
     }
     t->count = p->entry_count - t->first;
     return 0;
@@ -404,12 +411,12 @@ schedule_read_tracks(struct planner *p, const struct block *b,
     if (schedule_check_list(tracks, "tracks", err) < 0)
         return -1;
     json_array_foreach ((json_t *)tracks, index, track) {
-        if (json_object_get(track, "length") != NULL)
-            return error_set(err, ERROR_CONFIG,
-                             "tracks[%zu]: length: only phases have one",
-                             index);
+        if (json_object_get(track, "length") != NULL) {
+            error_key(err, "length", "length: only phases have one");
+            return schedule_wrap_item(err, "tracks", index);
+        }
         if (schedule_read_block(p, b, track, err) < 0)
-            return error_wrap(err, "tracks[%zu]", index);
+            return schedule_wrap_item(err, "tracks", index);
     }
     return 0;
 }
@@ -431,18 +438,18 @@ schedule_read_phases(struct planner *p, const struct block *b,
         int64_t length_ns = 0;
 
         if (params_duration(object, "length", &length_ns, err) < 0)
-            return error_wrap(err, "phases[%zu]", index);
-        if (length_ns <= 0 && index + 1 < json_array_size(phases))
-            return error_set(
-                err, ERROR_CONFIG,
-                "phases[%zu]: length must be given, except for the last phase",
-                index);
+            return schedule_wrap_item(err, "phases", index);
+        if (length_ns <= 0 && index + 1 < json_array_size(phases)) {
+            error_key(err, "length",
+                      "length must be given, except for the last phase");
+            return schedule_wrap_item(err, "phases", index);
+        }
         phase.until_ns =
             length_ns <= 0 ? b->until_ns : phase.begin_ns + length_ns;
         if (phase.until_ns > b->until_ns)
             phase.until_ns = b->until_ns; /* a shorter window ends it */
         if (schedule_read_block(p, &phase, object, err) < 0)
-            return error_wrap(err, "phases[%zu]", index);
+            return schedule_wrap_item(err, "phases", index);
         phase.begin_ns += length_ns;
     }
     return 0;
@@ -459,12 +466,11 @@ schedule_read_interval(struct block *b, const json_t *block, struct error *err)
         params_number(block, "jitter", 0, 1, &b->jitter, err) < 0)
         return -1;
     if (rate > 0 && json_object_get(block, "interval") != NULL)
-        return error_set(err, ERROR_CONFIG,
-                         "give 'rate' or 'interval', not both");
+        return error_key(err, "rate", "give 'rate' or 'interval', not both");
     if (rate > 0)
         b->interval_ns = (int64_t)(60 * (double)NS_PER_S / rate);
     if (b->interval_ns < 100 * NS_PER_MS)
-        return error_set(err, ERROR_CONFIG, "interval must be at least 100 ms");
+        return error_key(err, "interval", "interval must be at least 100 ms");
     return 0;
 }
 
@@ -495,7 +501,7 @@ schedule_read_block(struct planner *p, const struct block *outer,
         schedule_read_interval(&b, block, err) < 0)
         return -1;
     if (top && json_object_get(block, "length") != NULL)
-        return error_set(err, ERROR_CONFIG, "length: only phases have one");
+        return error_key(err, "length", "length: only phases have one");
     start_after_ns -= start_after_ns % NS_PER_MS;
     if (schedule_read_faults(p, &b, b.begin_ns + start_after_ns, block, err) <
             0 ||
@@ -536,7 +542,7 @@ schedule_check_backups(const struct planner *p, struct error *err)
             p->entries[i].fault.spec.kind != TARGET_OTHER_BACKUP &&
             p->entries[i].fault.spec.kind != TARGET_FURTHEST_BEHIND)
             return 0;
-    return error_set(err, ERROR_CONFIG,
+    return error_key(err, p->entries[0].fault.target,
                      "fault '%s' targets '%s', but one node has no backup: aim "
                      "it at 'one', or use more nodes",
                      p->entries[0].fault.ops->name, p->entries[0].fault.target);

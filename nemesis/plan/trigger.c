@@ -70,7 +70,7 @@ trigger_parse_node(struct trigger_link *l, unsigned node_count,
             return 0;
     if (target_parse(text, node_count, &spec, err) < 0 ||
         spec.kind != TARGET_NODES)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "node",
                          "node: '%s' is not one of n1..n%u, a list of them, "
                          "primary, backups, event, others",
                          text, node_count);
@@ -118,14 +118,18 @@ trigger_parse(const json_t *json, bool starts, unsigned node_count,
         l->spec = json_is_array(json) ? json_array_get(json, i) : json;
         if (trigger_parse_link(l, node_count,
                                starts && i + 1 == count ? &t->limit : NULL,
-                               err) < 0)
-            return count == 1 ? -1 : error_wrap(err, "trigger %zu", i + 1);
+                               err) < 0) {
+            if (count == 1)
+                return -1;
+            error_wrap(err, "trigger %zu", i + 1);
+            return error_at_index(err, i);
+        }
         if (!captured && json_object_get(l->spec, "same") != NULL)
-            return error_set(
-                err, ERROR_CONFIG,
+            return error_key(
+                err, "same",
                 "same: no earlier trigger of the chain has 'capture'");
         if (!has_file && json_get_bool(l->spec, "same_file"))
-            return error_set(err, ERROR_CONFIG,
+            return error_key(err, "same_file",
                              "same_file: no earlier trigger of the chain has "
                              "'file' or 'fault'");
         has_file |= l->source == &trigger_source_file ||
@@ -144,11 +148,11 @@ trigger_read(const json_t *json, const char *key, unsigned node_count,
     struct trigger t;
 
     if (trigger_parse(copy, starts, node_count, &t, err) < 0) {
-        error_wrap(err, "%s", key);
+        error_wrap_key(err, key);
         return NULL;
     }
     if (starts && t.links[0].where >= TRIGGER_AT_EVENT) {
-        error_set(err, ERROR_CONFIG,
+        error_key(err, "on",
                   "on: node: '%s' refers to a previous event, and this is the "
                   "first",
                   json_get_text(t.links[0].spec, "node"));

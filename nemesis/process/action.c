@@ -25,7 +25,7 @@ action_setup(struct fault *f, struct error *err)
     if (params_string(f->params, "name", &a->name, err) < 0)
         return -1;
     return a->name != NULL ? 0
-                           : error_set(err, ERROR_CONFIG,
+                           : error_key(err, "name",
                                        "name: one of the system's 'actions' "
                                        "is needed");
 }

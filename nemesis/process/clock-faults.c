@@ -97,8 +97,8 @@ clock_step(struct fault *f, unsigned doublings, int64_t *ret_ns,
     else if (step != NULL)
         ms = json_is_number(step) ? json_number_value(step) : INFINITY;
     if (fabs(ms) > CLOCK_STEP_MAX_MS)
-        return error_set(
-            err, ERROR_CONFIG,
+        return error_key(
+            err, "step",
             "step: not a duration from -24h to 24h, nor as many milliseconds%s",
             quantity_advice(step));
     if (step == NULL)
@@ -106,7 +106,7 @@ clock_step(struct fault *f, unsigned doublings, int64_t *ret_ns,
              (double)(1u << rng_below(&rng, doublings + 1));
     /* Less could not be told from a slow answer. */
     if (fabs(ms) < 1000.0)
-        return error_set(err, ERROR_CONFIG, "step: less than 1000 ms");
+        return error_key(err, "step", "step: less than 1000 ms");
     *ret_ns = (int64_t)(ms * (double)NS_PER_MS);
     return 0;
 }
@@ -132,7 +132,7 @@ clock_strobe_setup(struct fault *f, struct error *err)
         params_duration(f->params, "half_period", &c->args[1], err) < 0)
         return -1;
     if (c->args[1] < 10 * NS_PER_MS || c->args[1] > 5 * NS_PER_S)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "half_period",
                          "half_period must be from 10ms to 5s");
     c->args[0] = c->step_ns;
     return 0;
@@ -152,7 +152,7 @@ clock_drift_setup(struct fault *f, struct error *err)
         c->ppm = (rng_chance(&rng, 0.5) ? 1.0 : -1.0) *
                  (50000.0 + (double)rng_below(&rng, 50001));
     if (fabs(c->ppm) < CLOCK_PPM_MIN)
-        return error_set(err, ERROR_CONFIG, "ppm: less than 10000");
+        return error_key(err, "ppm", "ppm: less than 10000");
     c->args[0] = (int64_t)c->ppm;
     return 0;
 }
@@ -166,7 +166,7 @@ clock_freeze_setup(struct fault *f, struct error *err)
     if (params_duration(f->params, "grain", &c->args[0], err) < 0)
         return -1;
     if (c->args[0] < NS_PER_MS || c->args[0] > 200 * NS_PER_MS)
-        return error_set(err, ERROR_CONFIG, "grain: not 1ms to 200ms");
+        return error_key(err, "grain", "grain: not 1ms to 200ms");
     return 0;
 }
 

@@ -53,9 +53,9 @@ command_text(const json_t *params, const char *key, const char **ret,
     else if (params_string(params, key, ret, err) < 0)
         return -1;
     if (*ret == NULL || **ret == '\0')
-        return error_set(err, ERROR_CONFIG, "%s: a command is needed", key);
+        return error_key(err, key, "%s: a command is needed", key);
     if (strlen(*ret) > COMMAND_TEXT_MAX)
-        return error_set(err, ERROR_CONFIG, "%s: longer than %d bytes", key,
+        return error_key(err, key, "%s: longer than %d bytes", key,
                          COMMAND_TEXT_MAX);
     return 0;
 }
@@ -70,7 +70,7 @@ command_read(const json_t *params, struct command_fault *ret, struct error *err)
         params_duration(params, "timeout", &ret->timeout_ns, err) < 0)
         return -1;
     if (ret->timeout_ns < NS_PER_S || ret->timeout_ns > COMMAND_TIMEOUT_MAX_NS)
-        return error_set(err, ERROR_CONFIG, "timeout: not 1s to 120s");
+        return error_key(err, "timeout", "timeout: not 1s to 120s");
     return 0;
 }
 
@@ -129,7 +129,7 @@ command_ask(struct fault *f, unsigned node, bool *ret, struct error *err)
 
     exec_result_init(&result);
     if (command_run(f->world, node, c->proof, c->timeout_ns, &result, err) < 0)
-        return error_wrap(err, "proof");
+        return error_wrap_key(err, "proof");
     json_object_set_new(f->evidence, name,
                         json_pack("{s:i, s:s%}", "status", result.status,
                                   "output", buf_text(&result.out),

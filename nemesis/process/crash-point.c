@@ -40,11 +40,11 @@ crash_params(const struct fault *f, struct crash *ret, struct error *err)
         params_duration(f->params, "within", &ret->within_ns, err) < 0)
         return -1;
     if (ret->point == NULL)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "point",
                          "point: which one? 'ordeal-replica "
                          "--list-crash-points' prints the replica's");
     if (ret->within_ns < 0 || ret->within_ns > CRASH_WITHIN_MAX_NS)
-        return error_set(err, ERROR_CONFIG, "within: at most 120s");
+        return error_key(err, "within", "within: at most 120s");
     return 0;
 }
 
@@ -67,7 +67,7 @@ crash_setup(struct fault *f, struct error *err)
     if (crash_params(f, &c, err) < 0)
         return -1;
     if (f->world != NULL && !crash_point_is_known(f->world->system, c.point))
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "point",
                          "point: system '%s' has no crash point '%s'",
                          f->world->system->name, c.point);
     return 0;

@@ -25,7 +25,7 @@ stop_timeout(const struct fault *f, int64_t *ret_ns, struct error *err)
     if (params_duration(f->params, "timeout", ret_ns, err) < 0)
         return -1;
     if (*ret_ns < NS_PER_S || *ret_ns > 120 * NS_PER_S)
-        return error_set(err, ERROR_CONFIG, "timeout must be from 1s to 120s");
+        return error_key(err, "timeout", "timeout must be from 1s to 120s");
     return 0;
 }
 

@@ -41,7 +41,7 @@ upgrade_setup(struct fault *f, struct error *err)
     if (params_duration(f->params, "step", &s->step_ns, err) < 0)
         return -1;
     if (s->step_ns > UPGRADE_STEP_MAX_NS)
-        return error_set(err, ERROR_CONFIG, "step must be at most 10s");
+        return error_key(err, "step", "step must be at most 10s");
     return 0;
 }
 

@@ -58,7 +58,7 @@ allocdb_check_layout(const json_t *layout, struct error *err)
     json_t *value;
 
     if (layout != NULL && !json_is_object(layout))
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "layout",
                          "system allocdb: 'layout' must be a map of keys of "
                          "its layout file to numbers");
     json_object_foreach ((json_t *)layout, key, value) {
@@ -69,7 +69,7 @@ allocdb_check_layout(const json_t *layout, struct error *err)
         if (!known || !json_is_integer(value) ||
             json_integer_value(value) < 0 ||
             json_integer_value(value) > UINT32_MAX)
-            return error_set(err, ERROR_CONFIG,
+            return error_key(err, "layout",
                              "system allocdb: 'layout': '%s' is not one of "
                              "its numbers (docs/dev/ALLOCDB.md)",
                              key);
@@ -89,18 +89,18 @@ allocdb_check(const struct system *s, struct error *err)
     json_object_foreach ((json_t *)params, key, value) {
         if (strcmp(key, "binary") != 0 && strcmp(key, "layout") != 0 &&
             strcmp(key, "common_clock") != 0)
-            return error_set(err, ERROR_CONFIG,
+            return error_key(err, key,
                              "system allocdb: unknown parameter '%s'; it takes "
                              "'binary', 'layout' and 'common_clock'",
                              key);
     }
     value = json_object_get(params, "common_clock");
     if (value != NULL && !json_is_boolean(value))
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "common_clock",
                          "system allocdb: 'common_clock' must be true or "
                          "false");
     if (!json_is_string(json_object_get(params, "binary")))
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "binary",
                          "system allocdb: 'binary' must name your "
                          "allocdb-local-cluster, a program here");
     return allocdb_check_layout(json_object_get(params, "layout"), err);

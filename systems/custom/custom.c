@@ -45,19 +45,19 @@ custom_check_files(const json_t *files, struct error *err)
     json_t *from;
 
     if (files != NULL && !json_is_object(files))
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "files",
                          "system custom: 'files' must be a map of paths on the "
                          "node to files here");
     json_object_foreach ((json_t *)files, to, from) {
         if (!json_is_string(from) || to[0] != '/' || strstr(to, "..") != NULL)
-            return error_set(err, ERROR_CONFIG,
+            return error_key(err, "files",
                              "system custom: 'files': '%s' must be an absolute "
                              "path on the node, with a file here",
                              to);
         if (strcmp(to, CUSTOM_BINARY) == 0 ||
             strcmp(to, CUSTOM_BINARY ".arguments") == 0 ||
             strcmp(to, CUSTOM_BINARY ".new") == 0)
-            return error_set(err, ERROR_CONFIG,
+            return error_key(err, "files",
                              "system custom: 'files': '%s' is Ordeal's own; "
                              "choose another path",
                              to);
@@ -77,12 +77,12 @@ custom_check_keys(const json_t *params, struct error *err)
         for (size_t i = 0; i < ARRAY_LEN(custom_keys); i++)
             known = known || strcmp(key, custom_keys[i]) == 0;
         if (!known)
-            return error_set(
-                err, ERROR_CONFIG,
+            return error_key(
+                err, key,
                 "system custom: unknown parameter '%s' (docs/SYSTEMS.md)", key);
     }
     if (!json_is_string(json_object_get(params, "binary")))
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "binary",
                          "system custom: 'binary' must name a program here");
     return custom_check_files(json_object_get(params, "files"), err);
 }

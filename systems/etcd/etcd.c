@@ -58,7 +58,7 @@ etcd_check(const struct system *s, struct error *err)
             json_is_string(value))
             continue;
         if (strcmp(key, "arguments") != 0 || !json_is_array(value))
-            return error_set(err, ERROR_CONFIG,
+            return error_key(err, key,
                              "system etcd: '%s': it takes 'binary' and "
                              "'" SYSTEM_OTHER_PROGRAM "', paths of programs "
                              "here, 'arguments', a list, and 'knobs'",

@@ -17,8 +17,7 @@ actions_check_one(const json_t *action, struct error *err)
     const json_t *except = json_object_get(action, "except");
 
     if (except != NULL && !json_is_string(json_array_get(except, 0)))
-        return error_set(err, ERROR_CONFIG,
-                         "'except' must be a list of workloads");
+        return error_key(err, "except", "'except' must be a list of workloads");
     return 0;
 }
 
@@ -31,8 +30,11 @@ program_check_actions(const struct system *s, struct error *err)
 
     json_object_foreach (actions, name, action) {
         if (actions_check_one(action, err) < 0 ||
-            program_check_keys(s->params, action, AT_ACTION, err) < 0)
-            return error_wrap(err, "action '%.64s'", name);
+            program_check_keys(s->params, action, AT_ACTION, err) < 0) {
+            error_wrap(err, "action '%.64s'", name);
+            error_at(err, name);
+            return error_at(err, ACTIONS_KEY);
+        }
     }
     return 0;
 }

@@ -74,8 +74,7 @@ container_split(const char *text, json_t *words, const char *key,
                 buf_append(&word, text, 1);
         }
         if (quote != '\0')
-            return error_set(err, ERROR_CONFIG, "'%s': a %c is not closed", key,
-                             quote);
+            return error_key(err, key, "'%s': a %c is not closed", key, quote);
         json_array_append_new(words, json_string(buf_text(&word)));
     }
     return 0;
@@ -92,7 +91,7 @@ container_add_words(const json_t *part, bool split, json_t *words,
     if (json_is_integer(part))
         buf_printf(&text, "%" JSON_INTEGER_FORMAT, json_integer_value(part));
     else if (words_fill_command(&text, part, place, where, err) < 0)
-        return -1;
+        return error_at(err, key);
     if (split)
         return container_split(buf_text(&text), words, key, err);
     json_array_append_new(words, json_string(buf_text(&text)));
@@ -159,8 +158,8 @@ container_parse_volume(json_t *volumes, const char *service, char *text,
     if (to[0] != '/' || (strcmp(mode, "rw") != 0 && strcmp(mode, "ro") != 0) ||
         (from != NULL && from[0] != '/' &&
          (from[0] == '\0' || strchr(from, '/') != NULL)))
-        return error_set(
-            err, ERROR_CONFIG,
+        return error_key(
+            err, "each",
             "each must be /PATH, NAME:/PATH or /ON/THE/NODE:/PATH, "
             "with or without :ro");
     return container_add_volume(volumes, service, from, to, mode[1] == 'o',
@@ -186,7 +185,7 @@ container_volumes(const json_t *keys, const json_t *config, const char *service,
         buf_puts(&text, "");
         if (words_fill_command(&text, item, place, "each", err) < 0 ||
             container_parse_volume(volumes, service, text.data, err) < 0) {
-            error_wrap(err, "'volumes'");
+            error_wrap_key(err, "volumes");
             return NULL;
         }
     }
@@ -206,12 +205,12 @@ container_check_scalars(const json_t *params, const json_t *keys,
     if (program_check_command(params, keys, "hostname", false, err) < 0)
         return -1;
     if (oci_check(image, json_get_string(params, "directory"), err) < 0)
-        return error_wrap(err, "'image'");
+        return error_wrap_key(err, "image");
     if (dir[0] != '/')
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "working_dir",
                          "'working_dir' must be an absolute path");
     if (container_signal(signal) == 0)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "stop_signal",
                          "'stop_signal' must be a signal, such as SIGINT");
     return 0;
 }
@@ -227,12 +226,12 @@ container_check_env(const json_t *params, const json_t *keys, struct error *err)
     if (keys == params || env == NULL)
         return 0;
     if (!container_is(keys))
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "env",
                          "'env' needs an 'image'; without one, use the 'env' "
                          "of the system or role");
     json_object_foreach (env, name, value) {
         if (json_object_get(value, "secret") != NULL)
-            return error_set(err, ERROR_CONFIG,
+            return error_key(err, "env",
                              "env: the secret '%.80s' belongs into the 'env' "
                              "of the system or role",
                              name);

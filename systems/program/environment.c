@@ -88,7 +88,7 @@ environment_check_secret(const json_t *params, const json_t *value,
         return error_wrap(err, "a map is {secret: VARIABLE}, and text that "
                                "begins with { needs quotes");
     if (!environment_is_name(variable))
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "secret",
                          "'secret' must be the name of a variable in ordeal's "
                          "environment, without $");
     if (environment_read_secret(params, value, err) < 0)
@@ -118,18 +118,25 @@ environment_check(const json_t *params, struct error *err)
         /* No shell stands between Ordeal and a container: "discovery.type". */
         if (!environment_is_name(name) &&
             (!containers_exist(params) || name[0] == '\0' ||
-             strchr(name, '=') != NULL || json_object_get(value, "secret")))
-            return error_set(err, ERROR_CONFIG,
-                             "env: '%.80s' is no name of a variable", name);
-        if (json_is_array(value) || json_is_real(value))
-            return error_set(err, ERROR_CONFIG,
-                             "env: '%s' must be text in quotes", name);
+             strchr(name, '=') != NULL || json_object_get(value, "secret"))) {
+            error_key(err, name, "env: '%.80s' is no name of a variable", name);
+            return error_at(err, "env");
+        }
+        if (json_is_array(value) || json_is_real(value)) {
+            error_key(err, name, "env: '%s' must be text in quotes", name);
+            return error_at(err, "env");
+        }
         if (json_is_object(value) && !json_object_get(value, "each") &&
-            environment_check_secret(params, value, err) < 0)
-            return error_wrap(err, "env: %s", name);
+            environment_check_secret(params, value, err) < 0) {
+            error_wrap(err, "env: %s", name);
+            error_at(err, name);
+            return error_at(err, "env");
+        }
     }
     words_place_any(&place, &none);
-    return environment_begin(&text, params, &place, err);
+    return environment_begin(&text, params, &place, err) < 0
+               ? error_at(err, "env")
+               : 0;
 }
 
 /* ---- secrets ---- */
@@ -320,7 +327,7 @@ environment_save(const struct cluster *c, const json_t *params,
     if (json_object_size(secrets) == 0)
         return 0;
     return text == NULL
-               ? error_set(err, ERROR_CONFIG, "env: a secret is not UTF-8")
+               ? error_key(err, "env", "env: a secret is not UTF-8")
                : file_write_atomic(path, text, strlen(text), 0600, err);
 }
 
@@ -446,7 +453,7 @@ environment_put(const struct system_node *n, bool install, struct error *err)
     for (unsigned i = 0; i < c->node_count; i++)
         argv[4 + i] = environment_hosts_line(n->system, &c->nodes[i], &a);
     if (text.truncated)
-        return error_set(err, ERROR_CONFIG, "env: the secrets exceed %u KiB",
+        return error_key(err, "env", "env: the secrets exceed %u KiB",
                          ENVIRONMENT_SECRETS_BYTES_MAX >> 10);
     if (remote_exec(n->remote, argv,
                     &(struct exec_options){.input = buf_text(&text),
@@ -468,8 +475,9 @@ environment_fill(struct buf *out, const char *name, const json_t *value,
         buf_printf(out, "%" JSON_INTEGER_FORMAT, json_integer_value(value));
     else if (json_is_boolean(value))
         buf_puts(out, json_is_true(value) ? "true" : "false");
-    else if (!json_is_null(value))
-        return words_fill_command(out, value, place, where, err);
+    else if (!json_is_null(value) &&
+             words_fill_command(out, value, place, where, err) < 0)
+        return error_at(err, name);
     return 0;
 }
 
@@ -504,8 +512,7 @@ environment_begin(struct buf *out, const json_t *params,
     if (containers_exist(params))
         buf_puts(out, "PATH=$PATH:" PROGRAM_SCRIPTS "\n");
     buf_puts(out, program_find_binary(params));
-    return out->truncated ? error_set(err, ERROR_CONFIG, "'env' is too long")
-                          : 0;
+    return out->truncated ? error_key(err, "env", "'env' is too long") : 0;
 }
 
 static void

@@ -21,6 +21,7 @@
 
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/keys/keys.h"
 #include "base/output.h"
 #include "base/process.h"
 #include "base/text/redact.h"
@@ -45,42 +46,46 @@ program_file(const json_t *params, const char *path)
                : xasprintf("%s/%s", directory, path);
 }
 
-/* *ret: its name if it is one file, else NULL. */
 static int
-program_check_binary(const json_t *params, const char *key, const char **ret,
-                     struct error *err)
+program_check_paths(const json_t *params, struct error *err)
 {
-    const json_t *binary = json_object_get(params, key);
-    CLEANUP_FREE char *path = NULL;
+    FOR_EACH_KEY (k, AT_TOP) {
+        const char *given = json_get_string(params, k->name);
+        CLEANUP_FREE char *path = given != NULL && key_is_one_path(k)
+                                      ? program_file(params, given)
+                                      : NULL;
+
+        if (path != NULL && access(path, F_OK) < 0)
+            return error_key(err, k->name, "'%s': there is no '%s'", k->name,
+                             path);
+    }
+    return 0;
+}
+
+/* Returns its name if it is one file, else NULL. */
+static const char *
+program_binary_name(const json_t *params, const char *key)
+{
+    const char *binary = json_get_string(params, key);
+    CLEANUP_FREE char *path =
+        binary == NULL ? NULL : program_file(params, binary);
     struct stat st;
 
-    *ret = NULL;
-    if (binary == NULL)
-        return 0;
-    if (json_string_length(binary) == 0)
-        return error_set(err, ERROR_CONFIG,
-                         "'%s' must name a program here, or the directory "
-                         "of a release",
-                         key);
-    path = program_file(params, json_string_value(binary));
-    if (stat(path, &st) < 0)
-        return error_set(err, ERROR_CONFIG, "'%s': there is no '%s'", key,
-                         path);
-    if (!S_ISDIR(st.st_mode))
-        *ret = basename(json_string_value(binary));
-    return 0;
+    return path == NULL || stat(path, &st) < 0 || S_ISDIR(st.st_mode)
+               ? NULL
+               : basename(binary);
 }
 
 static int
 program_check_binaries(const json_t *params, struct error *err)
 {
-    const char *own, *other;
+    const char *own = program_binary_name(params, "binary");
+    const char *other = program_binary_name(params, SYSTEM_OTHER_PROGRAM);
 
-    if (program_check_binary(params, "binary", &own, err) < 0 ||
-        program_check_binary(params, SYSTEM_OTHER_PROGRAM, &other, err) < 0)
+    if (program_check_paths(params, err) < 0)
         return -1;
     if (own != NULL && other != NULL && strcmp(own, other) != 0)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "start",
                          "'start' runs both versions, so '%s' and '%s' need "
                          "the same name: put them into two directories",
                          own, other);
@@ -135,28 +140,30 @@ program_check_files(const struct system *s, struct error *err)
     const char *to, *own;
     json_t *from;
 
-    if (files != NULL && !json_is_object(files))
-        return error_set(err, ERROR_CONFIG,
-                         "'files' must be a map, path on the node: file here");
     json_object_foreach ((json_t *)files, to, from) {
         CLEANUP_FREE char *path =
             json_is_string(from) ? program_file(params, json_string_value(from))
                                  : NULL;
 
-        if (to[0] != '/' || path == NULL)
-            return error_set(err, ERROR_CONFIG,
-                             "'files': '%s' must be an absolute path on the "
-                             "node, and have the name of a file here",
-                             to);
-        if (!path_exists(path))
-            return error_set(err, ERROR_CONFIG, "'files': there is no '%s'",
-                             path);
+        if (to[0] != '/' || path == NULL) {
+            error_key(err, to,
+                      "'files': '%s' must be an absolute path on the "
+                      "node, and have the name of a file here",
+                      to);
+            return error_at(err, "files");
+        }
+        if (!path_exists(path)) {
+            error_key(err, to, "'files': there is no '%s'", path);
+            return error_at(err, "files");
+        }
         own = program_find_collision(s, path, to);
-        if (own != NULL)
-            return error_set(err, ERROR_CONFIG,
-                             "'files': '%s' collides with Ordeal's own %s; "
-                             "choose another path",
-                             to, own);
+        if (own != NULL) {
+            error_key(err, to,
+                      "'files': '%s' collides with Ordeal's own %s; "
+                      "choose another path",
+                      to, own);
+            return error_at(err, "files");
+        }
     }
     return program_check_binaries(params, err);
 }

@@ -217,12 +217,15 @@ protocol_check_option(const json_t *params, const char *option, json_t *value,
     }
     if (json_is_string(usual) && json_is_object(value))
         return environment_check_secret(params, value, err) < 0
-                   ? error_wrap(err, "'%s'", option)
+                   ? error_wrap_key(err, option)
                    : 0;
     json_object_foreach (value, key, item) {
         if (json_object_get(item, "secret") != NULL &&
-            environment_check_secret(params, item, err) < 0)
-            return error_wrap(err, "'%s': %.80s", option, key);
+            environment_check_secret(params, item, err) < 0) {
+            error_wrap(err, "'%s': %.80s", option, key);
+            error_at(err, key);
+            return error_at(err, option);
+        }
     }
     return 0;
 }
@@ -238,28 +241,28 @@ protocol_check(const json_t *params, struct error *err)
     if (given == NULL)
         return 0;
     if (json_get_text(params, "client")[0] != '\0')
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "protocol",
                          "'protocol' replaces 'client'; remove one of them");
     protocol_list_keys(protocol_table(), words + 1);
     if (name == NULL)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "protocol",
                          "'protocol' must be a name, or a map with 'name' and "
                          "the options");
     if (params_word(PROTOCOL_KEY, name, words + 1, &ignored, err) < 0)
         return -1;
     protocol_list_keys(protocol_entry(params, "options"), words + 1);
     if (json_is_object(given) && params_check_keys(given, words, err) < 0)
-        return error_wrap(err, PROTOCOL_KEY);
+        return error_wrap_key(err, PROTOCOL_KEY);
     json_object_foreach (given, option, value) {
         if (strcmp(option, "name") != 0 &&
             protocol_check_option(params, option, value, err) < 0)
-            return error_wrap(err, PROTOCOL_KEY);
+            return error_wrap_key(err, PROTOCOL_KEY);
     }
     if (keys_check(given, AT_PROTOCOL, err) < 0)
-        return error_wrap(err, PROTOCOL_KEY);
+        return error_wrap_key(err, PROTOCOL_KEY);
     if (strcmp(name, "http") == 0 &&
         json_object_size(json_object_get(given, "requests")) == 0)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "protocol",
                          "protocol: 'http' needs 'requests' "
                          "(docs/PROTOCOLS.md)");
     return 0;
@@ -361,7 +364,7 @@ protocol_probe(const struct system *s, struct error *err)
                         .output_max = 65536},
                     clock_now_ns(clock_monotonic()) + PROTOCOL_PROBE_NS, &r,
                     err) < 0)
-        return error_wrap(err, PROTOCOL_KEY);
+        return error_wrap_key(err, PROTOCOL_KEY);
     if (r.status == 0)
         return 0;
     said = r.err.len < 2 ? NULL : memrchr(r.err.data, '\n', r.err.len - 1);

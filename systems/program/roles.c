@@ -128,6 +128,17 @@ program_describe_roles(struct system *s)
 
 /* ---- check ---- */
 
+/* A key that the role inherits is wrong at the top level. */
+static int
+roles_wrap_error(const struct system *s, const char *role, struct error *err)
+{
+    if (err->path_size > 0 && json_object_get(s->params, err->path) != NULL &&
+        json_get_path(s->params, ROLES_KEY, role, err->path) == NULL)
+        return error_wrap(err, ROLES_KEY ": %.40s", role);
+    error_wrap_key(err, role);
+    return error_wrap_key(err, ROLES_KEY);
+}
+
 static int
 roles_check_after(const json_t *map, const struct layout *l,
                   const json_t *after, struct error *err)
@@ -144,9 +155,8 @@ roles_check_after(const json_t *map, const struct layout *l,
             continue;
         json_object_foreach ((json_t *)map, name, unused)
             suggest_consider(&close, name);
-        return error_set(err, ERROR_CONFIG,
-                         "'after': there is no role '%.40s'%s", close.word,
-                         close.text);
+        return error_key(err, "after", "'after': there is no role '%.40s'%s",
+                         close.word, close.text);
     }
     return 0;
 }
@@ -194,10 +204,10 @@ roles_check_aliases(const struct layout *l, json_t *taken, const char *role,
             (r == NULL ||
              layout_host(l, name) != (int)node_set_at(r->nodes, 0)) &&
             roles_claim_host(l, taken, name, err) < 0)
-            return error_wrap(err, "'aliases'");
+            return error_wrap_key(err, "aliases");
     }
     return good ? 0
-                : error_set(err, ERROR_CONFIG,
+                : error_key(err, "aliases",
                             "'aliases' must be a list of host names");
 }
 
@@ -220,7 +230,7 @@ roles_check_keys(const struct system *s, const char *name, const json_t *keys,
                           json_object_get(keys, "after"), err) < 0)
         return -1;
     return group != NULL && program_check_name(group, false, err) < 0
-               ? error_wrap(err, "'group'")
+               ? error_wrap_key(err, "group")
                : 0;
 }
 
@@ -233,7 +243,7 @@ roles_check_map(const struct system *s, struct error *err)
     uint64_t total = 0;
 
     if (json_object_size(map) == 0)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, ROLES_KEY,
                          "'" ROLES_KEY
                          "' must be a map of names to their keys");
     json_object_foreach (map, name, keys) {
@@ -242,16 +252,16 @@ roles_check_map(const struct system *s, struct error *err)
             roles_claim_host(&s->layout, hosts, name, err) < 0 ||
             roles_check_aliases(&s->layout, hosts, name,
                                 json_object_get(keys, "aliases"), err) < 0)
-            return error_wrap(err, ROLES_KEY ": %.40s", name);
+            return roles_wrap_error(s, name, err);
         total += (uint64_t)keys_whole(keys, AT_ROLE, "count");
     }
     if (total > NODE_COUNT_MAX)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, ROLES_KEY,
                          "the roles have %llu nodes; the limit is %d",
                          (unsigned long long)total, NODE_COUNT_MAX);
     if (json_object_get(s->params, "nodes") != NULL &&
         json_get_int(s->params, "nodes") != (json_int_t)total)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "nodes",
                          "'nodes' differs from the %u nodes of the roles; "
                          "leave it out",
                          (unsigned)total);
@@ -270,13 +280,14 @@ roles_check_part(const struct system *part, struct error *err)
         return -1;
     if (r->job && !container_is(part->params) &&
         json_get_path(part->params, ROLES_KEY, r->name, "setup") == NULL)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "job",
                          "a 'job' needs an 'image', or its command as 'setup'");
     if ((r->after & r->nodes) != 0)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "after",
                          "'after' has a cycle: the role waits for itself");
     if (r->port == 0 && (r->clients || program_has_status(part)))
-        return error_set(err, ERROR_CONFIG, "'%s' needs 'ports'",
+        return error_key(err, r->clients ? "clients" : "status",
+                         "'%s' needs 'ports'",
                          r->clients ? "clients" : "status");
     return 0;
 }
@@ -290,16 +301,16 @@ program_check_roles(const struct system *s, struct error *err)
         return -1;
     for (unsigned i = 0; i < l->role_count; i++)
         if (roles_check_part(&s->parts[i], err) < 0)
-            return error_wrap(err, ROLES_KEY ": %s", l->roles[i].name);
+            return roles_wrap_error(s, l->roles[i].name, err);
     if (layout_clients(l, 0) == 0)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, ROLES_KEY,
                          "no role gets operations; give one 'ports' and "
                          "'clients: true'");
     if (layout_targets(l, l->node_count) == 0)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, ROLES_KEY,
                          "every role is a helper, so no fault has a target");
     if (s->port_count > NODE_PORT_COUNT_MAX)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, ROLES_KEY,
                          "all roles together may have %d different 'ports'",
                          NODE_PORT_COUNT_MAX);
     return 0;

@@ -194,7 +194,7 @@ services_check_nodes(const json_t *nodes, struct error *err)
     json_array_foreach ((json_t *)nodes, i, node)
         good = good && services_node_index(node) >= 0;
     return good ? 0
-                : error_set(err, ERROR_CONFIG,
+                : error_key(err, "nodes",
                             "'nodes' must be a list of names from n1 to n%d",
                             NODE_COUNT_MAX);
 }
@@ -206,8 +206,8 @@ services_check_process(const json_t *keys, struct error *err)
     size_t len = json_string_length(json_object_get(keys, "process"));
 
     if (len == 0 || len > SERVICES_PROCESS_MAX)
-        return error_set(
-            err, ERROR_CONFIG,
+        return error_key(
+            err, "process",
             "'process' must be a name as 'ps -o comm' shows it, at "
             "most %d characters",
             SERVICES_PROCESS_MAX);
@@ -243,18 +243,21 @@ program_check_services(const struct system *s, struct error *err)
 
     json_object_foreach ((json_t *)map, name, keys) {
         if (program_check_name(name, strcmp(name, s->name) == 0, err) < 0 ||
-            services_check_one(s, keys, err) < 0)
-            return error_wrap(err, "service '%.40s'", name);
+            services_check_one(s, keys, err) < 0) {
+            error_wrap(err, "service '%.40s'", name);
+            error_at(err, name);
+            return error_at(err, "services");
+        }
     }
     while (s->data != NULL && s->data->files[file_count] != NULL)
         file_count++;
     if (s->port_count > NODE_PORT_COUNT_MAX || file_count > SYSTEM_LIST_MAX)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "services",
                          "all services together may have %d 'ports' and %d "
                          "patterns in 'data'",
                          NODE_PORT_COUNT_MAX, SYSTEM_LIST_MAX);
     if (s->node_counts != 0 && s->node_counts >> needed == 0)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "nodes",
                          "a service runs on n%u, but 'nodes' is less than %u",
                          needed, needed);
     return 0;

@@ -19,6 +19,13 @@ HANG_UP_SEND_MS = 900
 class BadOption(Exception):
     """The user's options cannot work."""
 
+    def __init__(self, text: str, *path: str) -> None:
+        super().__init__(text)
+        self.path = path  # the keys that lead to the mistake
+
+    def below(self, *keys: str) -> "BadOption":
+        return BadOption(": ".join([*keys, str(self)]), *keys, *self.path)
+
 
 class Secret(str):
     """An option's text that comes from a secret. It has no placeholders."""

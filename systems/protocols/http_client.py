@@ -57,7 +57,7 @@ class Protocol(WebClient):
     def __init__(self, greeting: Message, options: Message) -> None:
         super().__init__(greeting, options)
         declared = options["requests"].get(self.capability)
-        self.requests = parse_requests("requests", declared, options) if declared else {}
+        self.requests = parse_requests(["requests"], declared, options) if declared else {}
         self.statuses = parse_statuses(options["status"])
         self.stock: Message = greeting.get("functions", {})  # empty for a user's workload
         self.readers = {name: Reader(one["value"]) for name, one in self.stock.items()

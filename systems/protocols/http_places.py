@@ -65,7 +65,7 @@ class Condition:
         if not given or not all(map(is_place, self.places)) or not (
                 status is NOTHING or re.fullmatch(r"[1-5]\d\d", str(status))):
             raise BadOption(f"'{key}' must list HTTP statuses such as 404, or conditions such as "
-                            "{status: 409, /error: busy}")
+                            "{status: 409, /error: busy}", key)
         self.status = None if status is NOTHING else int(status)
 
     def holds(self, response: Response) -> bool:

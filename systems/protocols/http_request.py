@@ -30,29 +30,30 @@ def check(declared: Any) -> None:
         raise BadOption("it must be a map with a 'path' that begins with /")
     for key, value in declared.items():
         if key not in KEYS:
-            raise BadOption(f"unknown key '{key}'; {suggest(key, KEYS)}")
+            raise BadOption(f"unknown key '{key}'; {suggest(key, KEYS)}", key)
         if key in ("headers", "result") and not isinstance(value, dict):
-            raise BadOption(f"'{key}' must be a map")
+            raise BadOption(f"'{key}' must be a map", key)
         if key in ("method", "body", "match") and not isinstance(value, str):
-            raise BadOption(f"'{key}' must be text; text that begins with {{ needs quotes")
+            raise BadOption(f"'{key}' must be text; text that begins with {{ needs quotes", key)
         for place in value.values() if key == "result" else [value] if key in PLACES else []:
             if not is_place(place):
-                raise BadOption(f"'{key}' must be body, header:NAME, or a JSON pointer: /a/0/b")
+                raise BadOption(f"'{key}' must be body, header:NAME, or a JSON pointer: /a/0/b",
+                                key)
     if not str(declared.get("path")).startswith("/"):
-        raise BadOption("'path' must begin with /")
+        raise BadOption("'path' must begin with /", "path")
     if not re.fullmatch(r"[!-~]+", declared["path"]):
-        raise BadOption("'path' must be percent-encoded, and a placeholder has no spaces")
+        raise BadOption("'path' must be percent-encoded, and a placeholder has no spaces", "path")
     if not re.fullmatch("[A-Za-z]+", declared.get("method", "GET")):
-        raise BadOption("'method' must be a word, such as PUT")
+        raise BadOption("'method' must be a word, such as PUT", "method")
     if declared.get("decode", "base64") != "base64":
-        raise BadOption("'decode' must be base64")
+        raise BadOption("'decode' must be base64", "decode")
     if "body" in declared and "json" in declared:
         raise BadOption("it has 'body' or 'json', not both")
     try:
         if "match" in declared and re.compile(declared["match"]).groups != 1:
-            raise BadOption("'match' must have one group")
+            raise BadOption("'match' must have one group", "match")
     except re.error as error:
-        raise BadOption(f"'match': {error}") from error
+        raise BadOption(f"'match': {error}", "match") from error
 
 
 def parse_headers(given: Message) -> dict[str, Template]:
@@ -98,15 +99,15 @@ class Request:
         return MISSING in listed(self.declared.get(key))
 
 
-def parse_requests(where: str, functions: Any, options: Message) -> dict[str, Request]:
+def parse_requests(where: list[str], functions: Any, options: Message) -> dict[str, Request]:
     if not isinstance(functions, dict) or not functions:
-        raise BadOption(f"{where}: it must be a map of functions to their requests")
+        raise BadOption("it must be a map of functions to their requests").below(*where)
     parsed = {}
     for function, declared in functions.items():
         try:
             parsed[function] = Request(declared, options)
         except BadOption as error:
-            raise BadOption(f"{where}: {function}: {error}") from None
+            raise error.below(*where, function) from None
     return parsed
 
 
@@ -114,4 +115,4 @@ def parse_statuses(given: Message) -> dict[str, Request]:
     """Returns the status requests by role, or one for "all"."""
     if "path" in given:
         given = {"all": given}
-    return parse_requests("status", given, {}) if given else {}
+    return parse_requests(["status"], given, {}) if given else {}

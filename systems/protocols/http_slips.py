@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Compares declared HTTP requests with the functions of their workloads (harness/run/slips.h).
 
-A slip is fatal if no correct server could pass the workload, or if a pass would mean nothing. A
-text names keys from the outside in, up to its semicolon, which is how Ordeal finds its line.
+A slip is fatal if no correct server could pass the workload, or if a pass would mean nothing.
 """
 
 import difflib
@@ -26,6 +25,10 @@ class Slip(NamedTuple):
     text: str
     fatal: bool = False
     unsent: str = ""  # the argument that a request leaves out
+    path: tuple[str, ...] = ()  # the keys that lead to it
+
+    def below(self, *keys: str) -> "Slip":
+        return self._replace(text=": ".join([*keys, self.text]), path=keys + self.path)
 
 
 def own_functions(declaration: Message) -> Message:
@@ -43,18 +46,19 @@ def own_functions(declaration: Message) -> Message:
             for name, one in functions.items()}
 
 
-def misspelling(declared: Message, name: str) -> str:
-    """Explains what looks like the placeholder {name}, and is none. Returns "" without one."""
+def misspelling(declared: Message, name: str) -> Slip | None:
+    """Explains what looks like the placeholder {name}, and is none."""
     word = re.escape(name)
     for key in SENT:
         text = json.dumps(declared.get(key))
         if re.search(rf'\{{"{word}(\|\w+)?": null\}}', text):
-            return f"{key}: YAML reads {{{name}}} as a map; write it in quotes, '{{{name}}}'"
+            return Slip(f"YAML reads {{{name}}} as a map; "
+                        f"write it in quotes, '{{{name}}}'").below(key)
         if found := re.search(
                 rf"\{{\{{ *{word} *\}}\}}|\{{ +{word} *\}}|(?<=/):{word}\b|\${word}\b|<{word}>",
                 text):
-            return f"{key}: {found[0]} is no placeholder; write {{{name}}}"
-    return ""
+            return Slip(f"{found[0]} is no placeholder; write {{{name}}}").below(key)
+    return None
 
 
 def has_field(request: Request | None, field: str) -> bool:
@@ -71,8 +75,8 @@ def check_placeholders(name: str, function: Message, requests: dict[str, Request
     for word in unknown:
         key = next(key for key in SENT
                    if "{" + word in json.dumps(request.declared.get(key), ensure_ascii=False))
-        yield Slip(f"{key}: {{{word}}} is no argument; {suggest(word, known)}",
-                   not function.get("optional"))
+        yield Slip(f"{{{word}}} is no argument; {suggest(word, known)}",
+                   not function.get("optional")).below(key)
     for word, (source, field) in sources.items():
         if word in request.names and not has_field(requests.get(source), field):
             yield Slip(f"{{{word}}} is never known; '{source}' must say where its response has "
@@ -88,8 +92,8 @@ def check_placeholders(name: str, function: Message, requests: dict[str, Request
         why = misspelling(request.declared, word) or (
             word == "expected" and misspelling(request.declared, "version"))
         if why or needed:
-            yield Slip(why or f"the request never sends {{{word}}}",
-                       needed and word not in function.get("advised", []), word)
+            yield (why or Slip(f"the request never sends {{{word}}}"))._replace(
+                fatal=needed and word not in function.get("advised", []), unsent=word)
 
 
 def check_response(function: Message, request: Request, mutation: bool) -> Iterator[Slip]:
@@ -104,10 +108,10 @@ def check_response(function: Message, request: Request, mutation: bool) -> Itera
     for key in () if refusal or function.get("own") else ("mismatch", "refused", "absent"):
         if key in declared and not (key == "absent" and {"value", "removes"} & set(function)):
             yield Slip(f"'{key}' has no meaning for this function, so such a response is "
-                       "indeterminate; list it under 'fail' if nothing happened")
+                       "indeterminate; list it under 'fail' if nothing happened", path=(key,))
     if "refused" in declared and function.get("own", "none") not in ("none", "reservations"):
         yield Slip(f"'refused' gives the outcome ok, which the model {function['own']} may take "
-                   "for a success; list it under 'fail' if nothing happened")
+                   "for a success; list it under 'fail' if nothing happened", path=("refused",))
     rules = [rule for rule in request.rules
              if rule[0] != "ok" and (mutation or rule[0] not in RETRIES)]
     successes = [one.status for key, one in request.rules if key == "ok" and not one.places]
@@ -115,19 +119,20 @@ def check_response(function: Message, request: Request, mutation: bool) -> Itera
         if key in ("in_progress", "reused") and not one.places and one.status in (
                 successes if "ok" in declared else (200, 201, 204)):
             yield Slip(f"'{key}' lists {one.status}, which means success; tell them apart by the "
-                       "body, or list the successes under 'ok'", True)
+                       "body, or list the successes under 'ok'", True, path=(key,))
     for (first, one), (second, other) in itertools.combinations(rules, 2):
         alike = {first, second} in ({first}, {"absent", refusal}, {"fail", "in_progress"})
         if not alike and (one.status, one.places) == (other.status, other.places):
             yield Slip(f"'{first}' and '{second}' list the same response; tell them apart by the "
                        f"body, as in {{status: {one.status or 409}, /error: busy}}",
-                       second in RETRIES)
+                       second in RETRIES, path=(second,))
 
 
 def check_holder(requests: dict[str, Request], shared: set[str]) -> Iterator[Slip]:
     users = [name for name, one in requests.items() if name == "read" or "holder" in one.names]
     if users and "reserve" in requests and "holder" not in requests["reserve"].names | shared:
-        yield Slip(f"reserve: the request never sends {{holder}}; '{users[0]}' needs it", True)
+        yield Slip(f"reserve: the request never sends {{holder}}; '{users[0]}' needs it", True,
+                   path=("reserve",))
 
 
 def keys_of(request: Request, shared: Message) -> list[str]:
@@ -143,9 +148,9 @@ def check_essentials(name: str, requests: dict[str, Request]) -> None:
     """Raises what a function of this name cannot lack, in any workload."""
     declared = requests[name].declared
     if name in ("read", "get") and not {"value", "result"} & set(declared):
-        raise BadOption("'value' must say where the response has the value")
+        raise BadOption("'value' must say where the response has the value", "value")
     if name == "cas" and not {"mismatch", "succeeded"} & set(declared):
-        raise BadOption("'mismatch' or 'succeeded' must say when it did not swap")
+        raise BadOption("'mismatch' or 'succeeded' must say when it did not swap", "mismatch")
     if name == "cas" and "version" in requests[name].names and (
             "read" not in requests or "version" not in requests["read"].declared):
         raise BadOption("{version} needs a 'read' with a 'version'")
@@ -205,13 +210,13 @@ class Description:
 
     def check_workload(self, workload: str) -> Iterator[Slip]:
         declared, functions = self.options["requests"], self.functions(workload)
-        requests = (parse_requests(f"requests: {workload}", declared[workload], self.options)
+        requests = (parse_requests(["requests", workload], declared[workload], self.options)
                     if workload in declared else {})
         for name in requests:
             try:
                 check_essentials(name, requests)
             except BadOption as error:
-                raise BadOption(f"requests: {workload}: {name}: {error}") from None
+                raise error.below("requests", workload, name) from None
         if functions is None:
             if workload not in self.own and requests:
                 yield Slip("there is no such workload; "
@@ -222,14 +227,14 @@ class Description:
         for name, request in requests.items():
             if name not in functions:
                 yield Slip(f"the workload has no function '{name}'; {suggest(name, functions)}",
-                           bool(missing))
+                           bool(missing), path=(name,))
                 continue
             function, mutation = functions[name], not functions[name].get("reads")
             for slip in itertools.chain(
                     check_placeholders(name, function, requests, self.shared),
                     check_response(function, request, mutation),
                     self.check_retries(workload, name, function, request) if mutation else ()):
-                yield slip._replace(text=f"{name}: {slip.text}")
+                yield slip.below(name)
         if functions is self.given["stock"]["reservations"]:
             yield from check_holder(requests, self.shared)
         for name in missing if requests else functions:
@@ -239,18 +244,19 @@ class Description:
         parse_rules(self.options, RETRIES)
         for request in parse_statuses(self.options.get("status", {})).values():
             for word in sorted(request.names - set(BUILT_IN)):
-                raise BadOption(f"status: {{{word}}} is no argument; there is only {{node}}")
+                raise BadOption(f"status: {{{word}}} is no argument; there is only {{node}}",
+                                "status")
         known = {*BUILT_IN, *(word for workload in self.options["requests"]
                               for one in (self.functions(workload) or {}).values()
                               for word in one.get("args", {}))}
         if not any("generator" in one for one in self.own.values()):
             for word in sorted(self.shared - known):
                 yield Slip(f"headers: {{{word}}} is no argument, so it is sent as it stands; "
-                           + suggest(word, sorted(known)),
+                           + suggest(word, sorted(known)), path=("headers",),
                            unsent="".join(difflib.get_close_matches(word, ["operation"])))
         for word in sorted(known):
             if why := misspelling({"headers": self.headers}, word):
-                yield Slip(why, unsent=word)
+                yield why._replace(unsent=word)
 
     def check_same(self) -> None:
         fields = sorted({"code"}.union(*(
@@ -259,7 +265,7 @@ class Description:
         for name in self.given.get("remembers", {}).get("same", []):
             if not any(f"{name}.".startswith(f"{field}.") for field in fields):
                 raise caller.Refusal(f"remembers: same: no request declares the field '{name}'; "
-                                     + suggest(name, fields))
+                                     + suggest(name, fields), "remembers", "same")
 
     def slips(self) -> Iterator[Message]:
         workloads = dict.fromkeys([
@@ -269,10 +275,10 @@ class Description:
         # A server that deduplicates takes all requests with one literal key for the same.
         deduplicates = "remembers" in (*self.given, *self.given.get("promises", []))
         for workload in workloads:
-            for slip in shared + [one._replace(text=f"requests: {workload}: {one.text}")
+            for slip in shared + [one.below("requests", workload)
                                   for one in self.check_workload(workload)]:
                 yield {"workload": workload, "text": f"protocol: {slip.text}",
-                       "unsent": slip.unsent,
+                       "unsent": slip.unsent, "path": ["protocol", *slip.path],
                        "fatal": slip.fatal or (deduplicates and slip.unsent == "operation")}
         self.check_same()
 
@@ -281,7 +287,7 @@ def find_slips(given: Message) -> list[Message]:
     try:
         return list(Description(given).slips())
     except BadOption as error:
-        raise caller.Refusal(f"protocol: {error}") from None
+        raise caller.Refusal(f"protocol: {error}", "protocol", *error.path) from None
 
 
 if __name__ == "__main__":

@@ -40,13 +40,13 @@ replica_append_params(struct buf *out, const json_t *params, struct error *err)
         if (strcmp(key, "preload") == 0) {
             if (json_is_string(v) && json_string_value(v)[0] == '/')
                 continue;
-            return error_set(err, ERROR_CONFIG,
+            return error_key(err, "preload",
                              "system replica: preload: not the absolute path "
                              "of a shared library on this host");
         }
         if (strcmp(key, "arguments") != 0 || !json_is_array(v))
-            return error_set(
-                err, ERROR_CONFIG,
+            return error_key(
+                err, key,
                 "system replica: unknown parameter '%s'; it takes 'arguments', "
                 "a list of strings, 'knobs', and 'preload', a path",
                 key);

@@ -52,7 +52,7 @@ arguments_check_from(const json_t *from, json_t *sources, struct error *err)
     const char *dot = name == NULL ? NULL : strchr(name, '.');
 
     if (dot == NULL || dot[1] == '\0')
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "from",
                          "'from' must be FUNCTION.KEY, such as charge.order");
     return json_object_set_new(
         sources, name,
@@ -75,27 +75,29 @@ arguments_check_one(const json_t *t, bool listed, json_t *sources,
                          "and map");
     if (prefix != NULL && json_object_get(t, "range") == NULL &&
         json_object_get(t, "unique") == NULL)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "prefix",
                          "'prefix' must be text, beside range or unique");
     if ((v = json_object_get(t, "range")) != NULL)
         return arguments_is_range(v)
                    ? 0
-                   : error_set(err, ERROR_CONFIG,
+                   : error_key(err, "range",
                                "'range' must be [LOW, HIGH], two integers");
     if ((v = json_object_get(t, "unique")) != NULL)
         return json_is_true(v) && !listed
                    ? 0
-                   : error_set(err, ERROR_CONFIG, "'unique' %s",
+                   : error_key(err, "unique", "'unique' %s",
                                listed ? "is only for the operations"
                                       : "must be true");
     if ((v = json_object_get(t, "choice")) != NULL)
         return json_array_size(v) > 0
                    ? arguments_check_list(v, listed, sources, err)
-                   : error_set(err, ERROR_CONFIG,
+                   : error_key(err, "choice",
                                "'choice' must be a list of values");
     if ((v = json_object_get(t, "from")) != NULL)
         return arguments_check_from(v, sources, err);
-    return arguments_check(json_object_get(t, "map"), listed, sources, err);
+    return arguments_check(json_object_get(t, "map"), listed, sources, err) < 0
+               ? error_at(err, "map")
+               : 0;
 }
 
 int
@@ -107,7 +109,7 @@ arguments_check(const json_t *args, bool listed, json_t *sources,
 
     json_object_foreach ((json_t *)args, key, t) {
         if (arguments_check_one(t, listed, sources, err) < 0)
-            return error_wrap(err, "%.40s", key);
+            return error_wrap_key(err, key);
     }
     return 0;
 }

@@ -21,7 +21,7 @@ check_stock(const struct system *s, const struct workload_ops *stock,
         return -1;
     if (json_object_get(one, "checker") == NULL &&
         json_object_get(one, "params") == NULL)
-        return error_set(err, ERROR_CONFIG, "'params' or 'checker' is missing");
+        return error_key(err, "params", "'params' or 'checker' is missing");
     if ((w = workload_new(s, stock->name, NULL, 0, 1, err)) == NULL)
         return -1;
     w->ops->free(w);
@@ -97,10 +97,14 @@ workloads_check(const struct system *s, struct error *err)
 
         if (check_one(s, name, one, err) == 0)
             continue;
+        if (err->path_size > 0 &&
+            json_get_path(one, "params", err->path) != NULL)
+            error_at(err, "params");
+        error_at(err, name);
         /* Errors in parameters begin with the workload's name. */
         if (strncmp(err->text, name, len) != 0 || err->text[len] != ':')
             error_wrap(err, "%.40s", name);
-        return error_wrap(err, OWN_KEY);
+        return error_wrap_key(err, OWN_KEY);
     }
     return 0;
 }

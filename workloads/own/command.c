@@ -72,12 +72,12 @@ own_command_check(const struct system *s, const json_t *declaration,
                   json_get_string_or(declaration, "directory",
                                      json_get_string(s->params, "directory")),
                   err) < 0)
-        return error_wrap(err, "'image'");
+        return error_wrap_key(err, "image");
     words_place_any(&place, &none);
     if (command_fill(s, declaration, place, &text, err) < 0)
         return -1;
     if (buf_text(&text)[strspn(buf_text(&text), " \n")] == '\0')
-        return error_set(err, ERROR_CONFIG, "'command' is empty");
+        return error_key(err, "command", "'command' is empty");
     return 0;
 }
 

@@ -55,7 +55,9 @@ declared_check_operation(const char *name, const json_t *one, json_t *sources,
 
     if (own_check_call(name, args, err) < 0)
         return -1;
-    return arguments_check(args, false, sources, err);
+    return arguments_check(args, false, sources, err) < 0
+               ? error_at(err, "args")
+               : 0;
 }
 
 static int
@@ -74,19 +76,22 @@ declared_check_operations(json_t *operations, json_t *sources,
 
     if (json_object_size(operations) == 0 ||
         json_object_size(operations) > GENERATOR_MIX_MAX)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "operations",
                          "'operations' must be a map of 1 to %d functions",
                          GENERATOR_MIX_MAX);
     json_object_foreach (operations, name, one) {
         json_auto_t *own = json_object();
 
-        if (declared_check_operation(name, one, own, err) < 0)
-            return error_wrap(err, "operations: %.40s", name);
+        if (declared_check_operation(name, one, own, err) < 0) {
+            error_wrap(err, "operations: %.40s", name);
+            error_at(err, name);
+            return error_at(err, "operations");
+        }
         begins |= json_object_size(own) == 0 && declared_weight(one) > 0;
         json_object_update(sources, own);
     }
     return begins ? 0
-                  : error_set(err, ERROR_CONFIG,
+                  : error_key(err, "operations",
                               "'operations' needs a function with a weight "
                               "above 0 and without a from");
 }
@@ -107,24 +112,25 @@ declared_check_steps(const json_t *declaration, const char *key,
         const json_t *one = json_get_path(declaration, "operations", function);
 
         if (own_check_call(function, args, err) < 0 ||
-            arguments_check(args, true, own, err) < 0)
-            return error_wrap(err, "%s", key);
+            arguments_check(args, true, own, err) < 0) {
+            error_at_index(err, i);
+            return error_wrap_key(err, key);
+        }
         if (final && one != NULL &&
             !json_is_false(json_object_get(one, "mutation")))
-            return error_set(err, ERROR_CONFIG,
+            return error_key(err, "final",
                              "final: '%s' is a mutation; if it only reads, "
                              "give it mutation: false",
                              function);
     }
     if (!final && json_object_size(own) > 0)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "setup",
                          "setup: 'from' has no values before the operations");
     json_object_update(sources, own);
     all = declared_expand(declaration, key, sources);
     return all != NULL ? 0
-                       : error_set(err, ERROR_CONFIG,
-                                   "'%s' has more than %d operations", key,
-                                   OWN_STEPS_MAX);
+                       : error_key(err, key, "'%s' has more than %d operations",
+                                   key, OWN_STEPS_MAX);
 }
 
 /* The key of a "from" may be one of a result, so only its function is known. */
@@ -147,8 +153,8 @@ declared_check_source(const json_t *declaration, const char *from,
     if (json_array_find(json_object_get(declaration, "setup"), "function",
                         function))
         return 0;
-    return error_set(err, ERROR_CONFIG, "from: '%.80s' names no function%s",
-                     from, close.text);
+    return error_key(err, from, "from: '%.80s' names no function%s", from,
+                     close.text);
 }
 
 int

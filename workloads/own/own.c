@@ -142,7 +142,7 @@ own_check_call(const char *function, const json_t *args, struct error *err)
                          "the function 'status' is reserved; use another name");
     if (args != NULL &&
         (!json_is_object(args) || json_object_size(args) > ANY_JSON_KEYS_MAX))
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "args",
                          "'args' must be a map of at most %d arguments",
                          ANY_JSON_KEYS_MAX);
     for (size_t i = 0; i < ARRAY_LEN(taken); i++)
@@ -169,11 +169,11 @@ own_operation(const json_t *json, struct rng *rng, struct arena *a,
         return error_set(err, ERROR_CONFIG,
                          "an operation is an object with the key 'function'");
     if (mutation != NULL && !json_is_boolean(mutation))
-        return error_set(err, ERROR_CONFIG, "'mutation' must be true or false");
+        return error_key(err, "mutation", "'mutation' must be true or false");
     if (own_check_call(function, args, err) < 0)
         return -1;
     if (any_json_to_fields(a, args, &ret->args, err) < 0)
-        return error_wrap(err, "'args'");
+        return error_wrap_key(err, "args");
     ret->function = arena_strdup(a, function);
     ret->mutation = !json_is_false(mutation);
     ret->id = ret->mutation ? generator_fresh_id(rng) : (struct id128){0};

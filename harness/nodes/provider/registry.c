@@ -32,7 +32,7 @@ provider_need(const char *name, struct error *err)
     for (size_t i = 0; i < ARRAY_LEN(providers); i++)
         buf_printf(&names, "%s%s", i == 0 ? "" : ", ", providers[i]->name);
     if (found == NULL)
-        error_set(err, ERROR_CONFIG, "no provider '%s'; there are: %s", name,
+        error_key(err, "provider", "no provider '%s'; there are: %s", name,
                   buf_text(&names));
     return found;
 }
