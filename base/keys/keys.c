@@ -95,9 +95,10 @@ keys_flag(const json_t *map, unsigned place, const char *name)
 int64_t
 keys_whole(const json_t *map, unsigned place, const char *name)
 {
-    int64_t n = strtoll(key_row(place, name)->fallback ?: "0", NULL, 10);
+    json_auto_t *fallback = json_string(key_row(place, name)->fallback ?: "0");
+    int64_t n = strtoll(json_string_value(fallback), NULL, 10);
 
-    quantity_whole(name, json_object_get(map, name), &n);
+    quantity_whole(name, json_object_get(map, name) ?: fallback, &n);
     return n;
 }
 

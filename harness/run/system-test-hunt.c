@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 #include "base/json-get.h"
+#include "base/keys/keys.h"
 #include "base/signals.h"
 #include "harness/deployment/keeper.h"
 #include "harness/run/system-test-internal.h"
@@ -185,8 +186,7 @@ system_try_faults(struct system_test *t, struct error *err)
     trial_open_nemesis(trial, (struct nemesis_options){0});
     json_object_foreach (actions, name, action) {
         if (hunt_try_action(t, trial->nemesis, name,
-                            json_get_string_or(action, "target", "one"),
-                            err) < 0)
+                            keys_text(action, AT_ACTION, "target"), err) < 0)
             return -1;
     }
     if (t->system->members != NULL && !signals_came() &&

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/keys/keys.h"
 #include "base/log.h"
 #include "base/signals.h"
 #include "harness/deployment/deploy.h"
@@ -22,7 +23,6 @@
 #define TRIAL_SETUP_TIMEOUT_NS (30 * NS_PER_S)
 #define TRIAL_POLL_NS (100 * NS_PER_MS)
 /* How long after proven heals the system may take to serve again. */
-#define TRIAL_AVAILABLE_TIMEOUT_NS (45 * NS_PER_S)
 #define TRIAL_RESOLVE_TIMEOUT_NS (60 * NS_PER_S)
 
 /*
@@ -455,7 +455,8 @@ trial_recovery_ns(const struct trial *t)
 {
     int64_t ns = trial_system(t)->recovery_ns;
 
-    return trial_patience(t, ns > 0 ? ns : TRIAL_AVAILABLE_TIMEOUT_NS);
+    return trial_patience(
+        t, ns > 0 ? ns : keys_whole(NULL, AT_TOP, "recovery_s") * NS_PER_S);
 }
 
 /* Adds to 'missing' the first node whose daemon is not running. */

@@ -51,7 +51,7 @@ trial_plan(struct trial *t, struct error *err)
         plan_build_for(trial_system(t), s->scenario->schedule, s->seed,
                        s->window_ns, t->deployment->spec.node_count, &t->plan,
                        err) < 0) {
-        error_wrap(err, "nemesis");
+        error_wrap_key(err, "nemesis");
         return scenario_locate_error(s->scenario, err);
     }
     if (trial_plan_quorum(t, err) < 0 ||

@@ -133,7 +133,7 @@ program_check_service(const json_t *params, const json_t *keys,
         container_check(params, keys, err) < 0)
         return -1;
     if (json_object_get(keys, "start") == NULL && !container_is(keys))
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "start",
                          "'start' must be the command that runs the daemon "
                          "in the foreground");
     return 0;
@@ -208,10 +208,10 @@ program_check_remembered(const json_t *params, const json_t *listed,
         if (json_array_has(known, s.word))
             continue;
         suggest_consider_all(&s, json_incref(known));
-        return error_set(err, ERROR_CONFIG,
-                         "'" REMEMBERS_KEY
-                         "': 'functions': no workload has '%.80s'%s",
-                         s.word, s.text);
+        error_key(err, "functions",
+                  "'" REMEMBERS_KEY "': 'functions': no workload has '%.80s'%s",
+                  s.word, s.text);
+        return error_at(err, REMEMBERS_KEY);
     }
     return 0;
 }
@@ -225,13 +225,13 @@ program_check_top(const json_t *params, struct error *err)
         return -1;
     if (json_string_length(json_object_get(params, "client")) == 0 &&
         protocol_name(params) == NULL && !own_replaces_client(params))
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "client",
                          "'client' must be the command that runs the clients' "
                          "program, for example: python3 client.py; or name a "
                          "'protocol'");
     if (json_array_size(json_object_get(params, "capabilities")) == 0 &&
         json_object_get(params, OWN_KEY) == NULL)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "capabilities",
                          "'capabilities' must be a list of what clients may "
                          "ask, for example [register]");
     if (remembers_read(json_object_get(params, REMEMBERS_KEY), &remembers,
@@ -251,10 +251,12 @@ program_check_knob_names(const json_t *params, struct error *err)
         json_auto_t *map = json_pack("{s:s++}", "run", "{", name, "}");
         struct error unknown = {0};
 
-        if (program_check_command(NULL, map, "run", AT_MEMBERS, &unknown) == 0)
-            return error_set(err, ERROR_CONFIG,
-                             "knob '%s': {%s} has a meaning already", name,
-                             name);
+        if (program_check_command(NULL, map, "run", AT_MEMBERS, &unknown) ==
+            0) {
+            error_key(err, name, "knob '%s': {%s} has a meaning already", name,
+                      name);
+            return error_at(err, KNOBS_KEY);
+        }
     }
     return 0;
 }

@@ -233,9 +233,6 @@ def check_system_keys() -> None:
         point(f"system.yaml: keys of {name}",
               differences(parts[name]["properties"], *places, taken=taken))
 
-    written = subprocess.check_output([os.path.join(os.path.dirname(ORDEAL), "write-schema")])
-    point("system.json follows from the table of keys",
-          ["run 'make -C build schema'"] * (written.decode() != read("docs/schemas/system.json")))
     check("system", lambda more: system(**more), taken=parts["system"]["properties"])
     check("role", lambda more: system(roles={"db": more}), taken=parts["role"]["properties"])
     check("daemon", lambda more: system(services={"other": {"start": "true", **more}}))

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Prints docs/schemas/system.json: the table of keys as a JSON schema. */
+/* Checks the rows of the table of keys, and prints docs/schemas/system.json. */
 #include "config.h"
 
 #include <fnmatch.h>
@@ -161,6 +161,16 @@ item_schema(const struct key *k)
 }
 
 static json_t *
+default_value(const struct key *k)
+{
+    json_t *value = (k->type & (KEY_FLAG | KEY_WHOLE | KEY_REAL)) == 0
+                        ? NULL
+                        : json_loads(k->fallback, JSON_DECODE_ANY, NULL);
+
+    return value ?: json_string(k->fallback);
+}
+
+static json_t *
 key_schema(const struct key *k)
 {
     json_t *schema = json_pack("{s:s}", "description", k->help);
@@ -177,9 +187,7 @@ key_schema(const struct key *k)
         value = json_pack("{s:[o]}", "allOf", value);
     json_object_update_new(schema, value);
     if (k->fallback != NULL)
-        json_object_set_new(schema, "default",
-                            json_loads(k->fallback, JSON_DECODE_ANY, NULL)
-                                ?: json_string(k->fallback));
+        json_object_set_new(schema, "default", default_value(k));
     return schema;
 }
 
@@ -242,9 +250,44 @@ print_place(const struct key_place *p)
     printf("\n    },\n");
 }
 
+/* Returns what is wrong with a row, or NULL. */
+static const char *
+row_mistake(const struct key *k)
+{
+    json_auto_t *map = k->fallback == NULL
+                           ? NULL
+                           : json_pack("{s:o}", k->name, default_value(k));
+    unsigned known = 0;
+
+    for (const struct key_place *p = key_places; p->name != NULL; p++)
+        known |= p->place;
+    if (k->places == 0 || k->type == 0 || k->help == NULL)
+        return "needs its places, its type and .help";
+    if (((k->places | k->nested) & ~known) != 0)
+        return "names a place that key_places lacks";
+    if (key_find(k->places, k->name) != k)
+        return "has two rows for one place";
+    if ((k->type & KEY_WORD) != 0 && k->words == NULL)
+        return "needs .words";
+    if ((k->type & KEY_PATH) != 0 && k->build == KEY_BUILD_VALUE)
+        return "is a path, so it needs .build";
+    if (k->nested != 0 && (k->type & KEY_MAP) == 0)
+        return "has .nested, so it needs KEY_MAP";
+    if (keys_check_one(map, k->places, k->name, &(struct error){0}) < 0)
+        return "refuses its own .fallback";
+    return NULL;
+}
+
 int
 main(void)
 {
+    for (const struct key *k = key_table; k->name != NULL; k++) {
+        if (row_mistake(k) == NULL)
+            continue;
+        fprintf(stderr, "base/keys/table.c: '%s' %s\n", k->name,
+                row_mistake(k));
+        return 1;
+    }
     printf("{\n"
            "  \"$schema\": \"http://json-schema.org/draft-07/schema#\",\n"
            "  \"$comment\": \"Generated from base/keys/table.c by 'make "
