@@ -478,7 +478,7 @@ derive_suite(const char *suite, const struct subject *s,
         return NULL;
     d.period_ns = derive_whole_seconds(
         d.hold_ns * (json_get_bool(d.spec, "vary") ? 4 : 3) / 3 +
-        MAX(c->scale_ns, c->start_ns) + NS_PER_S / 2);
+        MAX(c->scale_ns, calibration_restart_ns(c)) + NS_PER_S / 2);
     d.runs = json_array();
     derive_rows(&d);
     return json_pack("{s:s, s:s, s:b, s:s, s:s, s:I, s:o}", "id", suite,

@@ -402,7 +402,8 @@ upgrades_plan(const struct upgrade_spec *spec, json_t *scenario)
                       .entries = entries,
                       .faults = faults,
                       .hold_ns = c->scale_ns * 3 / 2 + NS_PER_S,
-                      .settle_ns = c->scale_ns + c->start_ns / 2 + NS_PER_S};
+                      .settle_ns = c->scale_ns +
+                                   calibration_node_restart_ns(c) + NS_PER_S};
     int64_t window_ns;
 
     steps_order_nodes(&s);

@@ -173,7 +173,8 @@ sequence_add_next(const struct swarm *s, struct draft *draft,
     for (int64_t i = 0; i < MAX(next->tries, 1); i++)
         if (sequence_add(s, draft, next->steps, at_ms + ms, rng))
             ms += swarm_time_ms(s, rng, next->length, next->length) +
-                  next->restarts * s->calibration.start_ns / 2 / NS_PER_MS;
+                  next->restarts *
+                      calibration_node_restart_ns(&s->calibration) / NS_PER_MS;
     return ms;
 }
 

@@ -390,8 +390,8 @@ static int64_t
 swarm_draw_active_ms(const struct swarm *s, double low, double high,
                      struct rng *rng)
 {
-    int64_t ms =
-        swarm_time_ms(s, rng, low, high) + s->calibration.start_ns / NS_PER_MS;
+    int64_t ms = swarm_time_ms(s, rng, low, high) +
+                 calibration_restart_ns(&s->calibration) / NS_PER_MS;
 
     return ms < SWARM_ACTIVE_MIN_MS   ? SWARM_ACTIVE_MIN_MS
            : ms > SWARM_ACTIVE_MAX_MS ? SWARM_ACTIVE_MAX_MS
@@ -474,7 +474,7 @@ swarm_add_in_turn(const struct swarm *s, struct draft *draft,
             rng))
         return 0;
     return ms + swarm_time_ms(s, rng, 1, 2) +
-           s->calibration.start_ns / 2 / NS_PER_MS;
+           calibration_node_restart_ns(&s->calibration) / NS_PER_MS;
 }
 
 struct draft *
