@@ -160,6 +160,14 @@ def test_git_and_the_output_are_not_part_of_the_build(w: World) -> None:
     merge(w, PASSED, dirs="first second")
 
 
+def test_a_build_without_a_program_gets_a_warning(w: World) -> None:
+    two_rows(w)
+    assert "no server program" not in w.run(ROWS, PASSED).err
+    definition = w.last("kv/system.yaml")
+    definition.write_text(definition.read_text().replace("files:\n  /data/opt/server: server", ""))
+    assert w.run(ROWS, PASSED).err.count("no server program") == 1
+
+
 def test_declared_knobs_are_part_of_the_build_and_chosen_ones_are_not(w: World) -> None:
     definition = w.last("kv/system.yaml")
     text = definition.read_text().rstrip() + " {sync}\n"

@@ -2,6 +2,7 @@
 /* Looks at the checkout, to notice a rebuild that no trial has shown. */
 #include "config.h"
 
+#include "base/keys/keys.h"
 #include "base/log.h"
 #include "harness/suites/gate/gate-internal.h"
 #include "harness/suites/gate/page/commit.h"
@@ -91,6 +92,29 @@ gate_check_coverage(struct gate *g, const struct subject *s)
 }
 
 static void
+gate_note_program(const struct key_value *v, void *found)
+{
+    *(bool *)found |=
+        v->key->build == KEY_BUILD_COPIED || v->key->build == KEY_BUILD_USED ||
+        (v->key->type & KEY_IMAGE) != 0 || string_is(v->key->name, "packages");
+}
+
+/* Local nodes can start a program by its path on this host. */
+static void
+gate_warn_of_empty_build(const json_t *params)
+{
+    bool found = json_object_get(params, "client") == NULL &&
+                 json_object_get(params, "protocol") == NULL;
+
+    keys_visit(params, AT_TOP, gate_note_program, &found);
+    if (!found)
+        log_warning(
+            "gate",
+            "the build has no server program, so a resume or a merge cannot "
+            "notice a rebuild; name the program under 'binary' or 'uses'");
+}
+
+static void
 gate_check_given_system(struct gate *g, struct checkouts *seen)
 {
     const struct target target = provider_list_narrow(
@@ -99,6 +123,9 @@ gate_check_given_system(struct gate *g, struct checkouts *seen)
     struct error why = {0};
     bool loaded = subject_open(&s, &target, &why) == 0;
 
+    if (loaded && !g->checked_system)
+        gate_warn_of_empty_build(s.system->params);
+    g->checked_system = true;
     gate_check_build(g, seen, loaded ? s.system->params : NULL, &why, 0,
                      &g->state->plan.fingerprint);
     if (loaded && g->state->plan.calibration.scale_ns > 0)

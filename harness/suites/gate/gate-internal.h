@@ -20,7 +20,7 @@ struct gate {
     struct known known;
     int64_t opened_ns; /* wall clock */
     struct gate_live live;
-    bool told_of_signal;
+    bool told_of_signal, checked_system;
 };
 
 /* Sets directory, pool, state and known findings, of a new or resumed gate. */
