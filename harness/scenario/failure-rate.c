@@ -55,6 +55,22 @@ failure_rate_to_json(const struct failure_rate *rate)
                      json_object_size(rate->faults) > 0 ? rate->faults : NULL);
 }
 
+/* The rate is itself a sample, so each miss makes the next one likelier
+ * (Laplace's rule of succession). */
+unsigned
+failure_rate_tries(const struct failure_rate *rate)
+{
+    unsigned tries = 0;
+
+    if (rate->runs == 0)
+        return 1;
+    for (double all_miss = 1;
+         all_miss > 0.001 && tries < FAILURE_RATE_TRIES_MAX; tries++)
+        all_miss *= (rate->runs - rate->failed + tries + 1.0) /
+                    (rate->runs + tries + 2.0);
+    return tries;
+}
+
 void
 failure_rate_release(struct failure_rate *rate)
 {

@@ -31,6 +31,12 @@ int failure_rate_from_json(const json_t *json, struct failure_rate *ret,
 json_t *failure_rate_to_json(const struct failure_rate *rate);
 void failure_rate_release(struct failure_rate *rate);
 
+#define FAILURE_RATE_TRIES_MAX 30
+
+/* Returns how many runs all miss the failure at most once in 1,000 times, up to
+ * FAILURE_RATE_TRIES_MAX. Returns 1 for a rate without runs. */
+unsigned failure_rate_tries(const struct failure_rate *rate);
+
 /* Returns the rate of a scenario file; it has no runs if there is none. */
 struct failure_rate failure_rate_load(const char *path);
 

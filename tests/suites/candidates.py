@@ -83,6 +83,21 @@ def test_a_killed_gate_resumes_on_both_providers(w: World) -> None:
         assert providers(resumed.json) == providers(whole.json)
 
 
+# ---- expected violations ----
+
+def test_a_row_repeats_a_race_by_its_measured_rate(w: World) -> None:
+    race = {"scenario": scenario("race", "kill") | {"expect": "linearizable"}}
+    w.suite(race)
+    w.run(ROWS, INSUFFICIENT)
+    assert len(w.trials()) == 1
+    w.suite(*[race | {"failure_rate": {"failed": 7, "runs": 10}}] * 6)
+    rows = w.run(f"{ROWS} --format json", PASSED, bugs=[bug(STALE, probability=0.6)]).json["rows"]
+    assert any(len(row["attempts"]) > 1 for row in rows)
+    assert len({row["window_ns"] for row in rows}) == 1
+    rows = w.run(f"{ROWS} --format json", INSUFFICIENT).json["rows"]
+    assert {len(row["attempts"]) for row in rows} == {10}
+
+
 # ---- the page ----
 
 def page(w: World, output: str = "runs") -> str:

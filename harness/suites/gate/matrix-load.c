@@ -16,6 +16,7 @@
 #include "harness/run/parts.h"
 #include "harness/run/slips.h"
 #include "harness/scenario/expectation.h"
+#include "harness/scenario/failure-rate.h"
 #include "harness/scenario/scenario.h"
 #include "harness/scenario/system-path.h"
 #include "harness/scenario/yaml-line.h"
@@ -26,8 +27,8 @@
 #include "workloads/catalog.h"
 
 static const char *const matrix_row_keys[] = {
-    "scenario", "window", "bug", "blocking", "min_window", "class",
-    "canary",   "needs",  "may", "fallback", NULL};
+    "scenario", "window", "bug", "blocking", "min_window",     "class",
+    "canary",   "needs",  "may", "fallback", FAILURE_RATE_KEY, NULL};
 
 /* What a budget leaves of a row without a 'min_window'. */
 #define MATRIX_MIN_WINDOW_NS (60 * NS_PER_S)
@@ -238,6 +239,18 @@ matrix_row_may(struct matrix_row *row, json_t *may, struct error *err)
 }
 
 static int
+matrix_row_tries(struct matrix_row *row, const json_t *given, struct error *err)
+{
+    CLEANUP(failure_rate_release) struct failure_rate rate = {0};
+    bool is_race = row->must != NULL && row->bug == NULL && row->canary == NULL;
+
+    if (failure_rate_from_json(given, &rate, err) < 0)
+        return -1;
+    row->tries = is_race ? failure_rate_tries(&rate) : 0;
+    return 0;
+}
+
+static int
 matrix_row_fill(const json_t *run, const struct scenario *s, int64_t window_ns,
                 struct matrix_row *ret, struct error *err)
 {
@@ -267,6 +280,8 @@ matrix_row_fill(const json_t *run, const struct scenario *s, int64_t window_ns,
         .unavailable = matrix_unavailable(needs, s),
     };
     return matrix_expect(ret, s, err) < 0 ||
+                   matrix_row_tries(ret, json_object_get(run, FAILURE_RATE_KEY),
+                                    err) < 0 ||
                    matrix_row_may(ret, json_object_get(run, "may"), err) < 0
                ? -1
                : matrix_row_windows(ret, run, s, window_ns, err);

@@ -28,10 +28,11 @@ struct matrix_row {
     char *system, *workload, *provider;
     char *subject; /* of the system that its scenario names (ledger/build.h) */
     struct digest
-        written;  /* of the row and its scenario, as the files have them */
-    char *bug;    /* planted, or NULL */
-    json_t *must; /* checkers that must find a violation: array, or NULL */
-    json_t *may;  /* that may find one, too: array, or NULL */
+        written;   /* of the row and its scenario, as the files have them */
+    char *bug;     /* planted, or NULL */
+    json_t *must;  /* checkers that must find a violation: array, or NULL */
+    json_t *may;   /* that may find one, too: array, or NULL */
+    int64_t tries; /* to find what its scenario's 'expect' names; else 0 */
     int64_t window_ns, full_window_ns; /* of this row; the scenario's own */
     int64_t min_window_ns; /* to which a budget may shorten it; 0: not at all */
     bool faults;           /* it has a schedule */

@@ -45,6 +45,7 @@ gate_verdict_plan(const struct gate_state *state)
         p.rows[p.plan.row_count++] = (struct verdict_row){
             .number = row->number,
             .expectation = expectation,
+            .tries = row->tries,
             .workload = row->workload,
             .class = row->class,
             .derived = gate_row_is_derived(row),
@@ -110,7 +111,7 @@ results_explain(const struct gate_row *row, const struct verdict_row *planned,
         return xasprintf("%s found a violation that nothing explains",
                          came.checker);
     return xasprintf(
-        came.status == STATUS_INSUFFICIENT
+        t->status == STATUS_INSUFFICIENT && came.status == STATUS_INSUFFICIENT
             ? "%s found no violation, in a run with too little evidence"
             : "%s had to find a violation and did not",
         came.checker);
@@ -185,7 +186,8 @@ results_show_row(struct gate_row *row, const struct verdict_result *r,
     row->state = !r->open || (r->trial != NULL && row->no_retry) ? ROW_DONE
                                                                  : ROW_WAITING;
     /* Evidence can be missing by chance, or for want of time. */
-    if (row->state == ROW_WAITING && r->finished_count > 0 && !row->doubled) {
+    if (row->state == ROW_WAITING && r->finished_count > 0 && !row->doubled &&
+        row->tries == 0) {
         row->doubled = true;
         row->window_ns *= 2;
     }

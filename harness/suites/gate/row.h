@@ -54,7 +54,7 @@ struct gate_row {
     char *scenario, *system, *workload, *provider;
     char *bug, *class, *canary, *subject; /* or NULL */
     json_t *definition, *must, *may;      /* or NULL */
-    int64_t window_ns, min_window_ns;
+    int64_t window_ns, min_window_ns, tries;
     bool faults, blocking, shortened;
     bool doubled;      /* its window, for want of evidence */
     bool no_retry;     /* the budget has no time for one */

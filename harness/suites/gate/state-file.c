@@ -142,7 +142,7 @@ static const struct schema row_schema = SCHEMA(
     MEMBER_LIST(attempts, attempt_schema), TIME(min_window_ns), MEMBER(class),
     MEMBER(canary), MEMBER(definition), MEMBER(subject), MEMBER(fingerprint),
     MEMBER_WORD(skipped, row_skip_names), MEMBER_SPARSE(doubled),
-    MEMBER_SPARSE(no_retry), MEMBER_SPARSE(calibration),
+    MEMBER_SPARSE(no_retry), MEMBER_SPARSE(calibration), MEMBER_SPARSE(tries),
     MEMBER_SPARSE(other_build), CUSTOM("status", outcome, outcome),
     MEMBER_SPARSE(known), MEMBER_SPARSE(decisive_attempt));
 #undef SCHEMA_OF

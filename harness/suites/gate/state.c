@@ -29,6 +29,7 @@ gate_state_add_row(struct gate_state *state, const struct matrix_row *m)
         .may = m->may == NULL ? json_array() : json_incref(m->may),
         .window_ns = m->window_ns,
         .min_window_ns = m->min_window_ns,
+        .tries = m->tries,
         .faults = m->faults,
         .blocking = m->blocking,
         .shortened = matrix_row_shortened(m),

@@ -158,8 +158,8 @@ verdict_finding_is_suspect(const struct verdict_row *row,
     return verdict_is_canary_crash(row, f) && verdict_follows_damage(t, f);
 }
 
-/* A harness that misses a planted bug cannot be trusted, but a row that does
- * not block may look for a rare race. A canary raises no false alarm: the
+/* A harness that misses a planted bug cannot be trusted, but a row may
+ * miss a race in the system. A canary raises no false alarm: the
  * system is broken on purpose. */
 static struct verdict_trial
 verdict_expect(const struct ledger_trial *t, const struct verdict_row *row)
@@ -189,7 +189,7 @@ verdict_expect(const struct ledger_trial *t, const struct verdict_row *row)
     if (missed == NULL)
         return (struct verdict_trial){STATUS_PASSED, EXPECTED_FOUND, NULL,
                                       NULL};
-    if (row->canary || !row->blocking)
+    if (row->canary || !row->blocking || row->tries > 0)
         status = STATUS_INSUFFICIENT;
     return (struct verdict_trial){
         status == STATUS_INSUFFICIENT ? status : STATUS_INTERNAL,
@@ -273,7 +273,8 @@ verdict_add_to_row(struct verdict_result *r, const struct verdict_row *row,
                    bool counts)
 {
     bool infra = came.status == STATUS_INFRA;
-    bool missed = row->canary && came.expected == EXPECTED_MISSED;
+    bool missed =
+        (row->canary || row->tries > 0) && came.expected == EXPECTED_MISSED;
 
     for (size_t i = 0; i < t->finding_count; i++)
         r->known |= verdict_finding_counts(row, t, &t->findings[i]);
@@ -296,12 +297,14 @@ verdict_add_to_row(struct verdict_result *r, const struct verdict_row *row,
 }
 
 static bool
-verdict_has_attempts_left(const struct verdict_result *r)
+verdict_has_attempts_left(const struct verdict_result *r, int64_t tries)
 {
-    return r->interrupted_count < VERDICT_INTERRUPTIONS_MAX &&
-           r->infra_count <= VERDICT_RETRIES &&
-           r->missed_count <= VERDICT_RETRIES &&
-           r->finished_count <= VERDICT_EXTENSIONS;
+    if (r->interrupted_count >= VERDICT_INTERRUPTIONS_MAX ||
+        r->infra_count > VERDICT_RETRIES)
+        return false;
+    return tries > 0 ? r->finished_count < tries
+                     : r->missed_count <= VERDICT_RETRIES &&
+                           r->finished_count <= VERDICT_EXTENSIONS;
 }
 
 /* Returns what the row adds to the whole. */
@@ -313,7 +316,8 @@ verdict_close_row(struct verdict_result *r, const struct verdict_row *row,
 
     if (r->trial == NULL)
         r->status = given_up ? STATUS_INFRA : STATUS_INSUFFICIENT;
-    r->open = (r->open || r->trial == NULL) && verdict_has_attempts_left(r);
+    r->open = (r->open || r->trial == NULL) &&
+              verdict_has_attempts_left(r, row->tries);
     r->known &= r->status != STATUS_VIOLATION;
     if (!row->blocking || (row->skipped && r->trial == NULL && !release))
         return r->status >= STATUS_INTERNAL ? r->status : STATUS_PASSED;
@@ -331,12 +335,12 @@ verdict_limit_extensions(struct ledger_verdict *v,
     bool in_vain = false;
 
     for (size_t i = 0; i < plan->row_count; i++)
-        in_vain |= plan->rows[i].blocking &&
+        in_vain |= plan->rows[i].blocking && plan->rows[i].tries == 0 &&
                    v->rows[i].status == STATUS_INSUFFICIENT &&
                    v->rows[i].finished_count > VERDICT_EXTENSIONS;
     for (size_t i = 0; in_vain && i < plan->row_count; i++)
         v->rows[i].open &=
-            plan->rows[i].canary || v->rows[i].finished_count == 0;
+            plan->rows[i].expectation != NULL || v->rows[i].finished_count == 0;
 }
 
 /* ---- a search ---- */
@@ -456,7 +460,7 @@ verdict_extend_workload(struct ledger_verdict *v,
             first = r;
     }
     if (first != NULL)
-        first->open = verdict_has_attempts_left(first);
+        first->open = verdict_has_attempts_left(first, 0);
 }
 
 static void
@@ -466,7 +470,8 @@ verdict_check_promises(struct ledger_verdict *v,
     CLEANUP(strings_release) struct strings named = {0};
 
     for (size_t i = 0; i < plan->row_count; i++)
-        if (v->rows[i].missed_count > 0 && !v->rows[i].detected)
+        if (plan->rows[i].canary && v->rows[i].missed_count > 0 &&
+            !v->rows[i].detected)
             exposure_distrust(&v->exposure, plan->rows[i].workload);
     FOR_EACH (item, v->exposure) {
         item->owed = verdict_owes(&v->exposure, plan, item);

@@ -39,6 +39,7 @@ struct verdict_row {
     int64_t number;
     const json_t *expectation;    /* harness/scenario/expectation.h; or NULL */
     const char *workload, *class; /* may be NULL */
+    int64_t tries;  /* for a race in the system; 0: it expects none */
     bool derived;   /* its faults must put its workload's promises at risk */
     bool canary;    /* Ordeal itself causes the expected violation */
     bool faults;    /* its scenario has some */
