@@ -7,8 +7,6 @@
 
 #include "nemesis/fault/registry.h"
 
-extern const struct trigger_source trigger_source_disk;
-
 /* One line each, so that additions do not collide. */
 /* clang-format off */
 static const struct fault_ops *const registry_faults[] = {

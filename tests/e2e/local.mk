@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # Tests on virtual machines.
-EXTRA_DIST += %D%/bug-matrix %D%/disk-error-once.yaml \
+EXTRA_DIST += %D%/bug-matrix %D%/charges.py %D%/disk-error-once.yaml \
 	%D%/twelve-faults.yaml tests/lib/bare-root.sh tests/lib/fault-rows.sh \
-	tests/lib/guest.sh tests/lib/tap.sh
+	tests/lib/guest.sh tests/lib/power-gate.sh tests/lib/tap.sh
+
+check_PROGRAMS += registers
+registers_SOURCES = %D%/registers.c
 
 check_PROGRAMS += test-provider-vm
 test_provider_vm_SOURCES = %D%/test-provider-vm.c

@@ -416,6 +416,29 @@ test_stall_bites_and_heals(void)
 }
 
 static void
+test_a_held_flush_is_durable_and_unanswered(void)
+{
+    struct nbd_handle *h;
+    int64_t flush;
+
+    fixture_setup(&f);
+    h = client_open(&f);
+    tell(&f, "hold");
+    CHECK_INT(block_write(h, 1, 7, 0), 0);
+    for (int number = 1; number <= 2; number++) {
+        flush = nbd_aio_flush(h, NBD_NULL_COMPLETION, 0);
+        for (int i = 0; i < 100 && stat_of(&f, "waiting") == 0; i++)
+            CHECK(!answered(h, flush, 100));
+        CHECK_INT(stat_of(&f, "waiting"), 1);
+        CHECK_INT(stat_of(&f, "log_records"), 0);
+        tell(&f, number == 1 ? "pass rule=1 flush=1" : "clear rule=1");
+        CHECK(answered(h, flush, 5000));
+    }
+    nbd_close(h);
+    fixture_teardown(&f);
+}
+
+static void
 test_corruption_bites_and_heals(void)
 {
     struct nbd_handle *h;
@@ -650,6 +673,7 @@ main(void)
     RUN(test_a_failed_flush_may_lose_the_cache);
     RUN(test_latency_bites_and_heals);
     RUN(test_stall_bites_and_heals);
+    RUN(test_a_held_flush_is_durable_and_unanswered);
     RUN(test_corruption_bites_and_heals);
     RUN(test_decisions_are_written_and_replayed);
     RUN(test_one_image_one_platter);

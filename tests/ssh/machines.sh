@@ -1,40 +1,13 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 # The provider ssh as root on virtual machines, for what namespaces cannot show:
-# a disk image, netem, the kernel's clock and a real power cut.  The machines are
-# a cluster of 'ordeal up', whose replica stands for their owner's services.
+# a disk image, netem, the kernel's clock and a real power cut.
 # shellcheck source=tests/lib/tap.sh
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
-unset ORDEAL_PROVIDER
-need ssh
-need_vm
-export ORDEAL_SSH="$work/hosts.yaml"
-cd "$work" || exit 99
+# shellcheck source=tests/ssh/lab.sh
+. "$ORDEAL_SRCDIR/tests/ssh/lab.sh"
 
-"$ordeal" up --name lab >out 2>&1 || bail_out "$(tail -n 1 out)"
-lab=$(echo ordeal-*/*/cluster.json)
-json "$lab" '"\n".join(n["name"] + " " + n["host_key"] for n in j["nodes"])' >known_hosts
-cat >ssh_config <<END
-User root
-IdentityFile $(json "$lab" 'j["nodes"][0]["key"]')
-ProxyCommand $ordeal dial --cluster lab %h 22
-END
-cat >"$ORDEAL_SSH" <<END
-hosts:
-  - {host: n1, address: 10.77.0.11}
-  - {host: n2, address: 10.77.0.12}
-  - {host: n3, address: 10.77.0.13}
-ssh_config: ssh_config
-known_hosts: known_hosts
-directory: /data
-data_disk_mib: 48
-allow: [clock, pressure]
-power_off: $ordeal fault inject power-cut --cluster lab --target \$ORDEAL_HOST
-power_on: $ordeal fault heal power-cut --cluster lab
-END
-on() { "$ordeal" exec --cluster lab "$1" -- sh -c "$2"; }
-# The image has no udev to load the module on demand.
-for n in n1 n2 n3; do on $n 'echo modprobe loop >/data/boot; sync; modprobe loop'; done
+start_lab --nodes 3
 on n1 'tc qdisc add dev cluster root handle 7: prio'
 
 state() {

@@ -53,6 +53,7 @@ class World:
         self.transcript: list[str] = []
         self.now_ns = 0
         self.checkout(".")
+        self.write("kubevirt.yaml", {})
 
     def checkout(self, where: str) -> None:
         for file in (HERE / "kv").iterdir():
@@ -86,9 +87,10 @@ class World:
         """The keys change the world for this command. Its status must be one of those given."""
         self.write("world.yaml", self.keys | keys)
         environment = {name: value for name, value in os.environ.items()
-                       if name not in ("ORDEAL_OUTPUT", "ORDEAL_PROVIDER", "ORDEAL_KUBEVIRT")}
+                       if name not in ("ORDEAL_OUTPUT", "ORDEAL_PROVIDER")}
         environment |= {"ORDEAL_WORLD": f"{self.home}/world.yaml",
                         "ORDEAL_SSH": f"{self.home}/ssh.yaml",
+                        "ORDEAL_KUBEVIRT": f"{self.home}/kubevirt.yaml",
                         "ORDEAL_CACHE_DIR": f"{self.home}/cache"}
         done = subprocess.run([str(PROGRAM), *shlex.split(words)], cwd=self.home / where,
                               env=environment, stdin=subprocess.DEVNULL, capture_output=True,
