@@ -138,6 +138,13 @@ timeline_add_note(struct timeline *t, const struct remark *e)
                                   fields_text(f, whole ? "service" : "process"),
                                   how, fields_number(f, how)))
             ->more = json_boolean(whole);
+    if (remark_is_note(e, "operator") && e->node != 0)
+        timeline_add(t, MOMENT_PROCESS, time_ns, node,
+                     arena_printf(&t->arena, "operator: %s%s%s",
+                                  fields_text(f, "action"),
+                                  fields_get(f, "text") == NULL ? "" : ": ",
+                                  fields_text(f, "text")))
+            ->more = json_false();
     if (!remark_is_note(e, "digest"))
         return;
     m = timeline_add(t, MOMENT_DIGEST, time_ns, node,

@@ -63,6 +63,9 @@ keeper_report(const struct keeper_site *site, enum keeper_action action,
     if (why[0] != '\0')
         note_text(&note, "text", why);
     monitor_add_note(k->deployment->monitor, &note);
+    if (action ==
+        KEEPER_PROMOTE) /* the next regular sample may be seconds away */
+        monitor_sample(k->deployment->monitor, node, MONITOR_STATUS_TIMEOUT_NS);
 }
 
 static void *

@@ -501,6 +501,39 @@ test_a_failover_ends_with_a_write_of_the_paused_shard(void)
     CHECK_INT(c.failover_ns, 4 * NS_PER_S);
 }
 
+/* Returns the suite "ci" after a calibration with these times. */
+static json_t *
+derived_after(int64_t start_ns, int64_t restart_ns)
+{
+    const struct target target = {
+        .system = "etcd", .provider = "libvirt", .node_count = 3};
+    json_auto_t *manifest =
+        json_pack("{s:[{s:s, s:I}, {s:s, s:I}]}", "phases", "phase", "deploy",
+                  "duration_ns", (json_int_t)start_ns, "phase", "warm-restart",
+                  "duration_ns", (json_int_t)restart_ns);
+    struct calibration c = {.scale_ns = NS_PER_S, .throughput = 1000};
+    CLEANUP(subject_release) struct subject s = {0};
+    json_auto_t *stored = NULL;
+    struct error err = {0};
+
+    calibration_read_phases(manifest, &c);
+    stored = calibration_to_json(&c);
+    c = calibration_from_json(stored);
+    CHECK_OK(subject_open(&s, &target, &err), &err);
+    return derive_suite("ci", &s, &c, &err);
+}
+
+static void
+test_rows_are_paced_by_a_warm_restart(void)
+{
+    json_auto_t *cold = derived_after(28 * NS_PER_S, 3 * NS_PER_S);
+    json_auto_t *warm = derived_after(6 * NS_PER_S, 3 * NS_PER_S);
+    json_auto_t *slow = derived_after(28 * NS_PER_S, 12 * NS_PER_S);
+
+    CHECK(json_equal(cold, warm));
+    CHECK(!json_equal(cold, slow));
+}
+
 int
 main(void)
 {
@@ -524,6 +557,7 @@ main(void)
     RUN(test_a_missing_program_fails_no_gate);
     RUN(test_a_row_allows_consequences_of_its_violation);
     RUN(test_a_failover_ends_with_a_write_of_the_paused_shard);
+    RUN(test_rows_are_paced_by_a_warm_restart);
     fixture_begin(NULL);
     dir_remove(dir, &err);
     return tap_done();
