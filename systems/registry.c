@@ -8,6 +8,7 @@
 #include "systems/program/program.h"
 #include "systems/program/protocol.h"
 #include "systems/registry.h"
+#include "systems/release.h"
 
 const struct system_entry system_registry[] = {
     {&system_replica, "Ordeal's reference replica, with bugs to plant (--bug)"},
@@ -40,6 +41,8 @@ system_new(const char *name, const json_t *params, struct error *err)
     s = xcalloc(1, sizeof(*s));
     if (!described)
         *s = *builtin;
+    if (json_object_get(params, RELEASE_KEY) == NULL)
+        s->releases = NULL;
     s->params = params == NULL ? json_object() : json_deep_copy(params);
     if (described) {
         protocol_add_defaults(s->params);

@@ -37,6 +37,8 @@ enum {
     AT_EACH = 1 << 16,
     AT_SECRET = 1 << 17,
     AT_FAILOVER = 1 << 18,
+    AT_PREVIOUS = 1 << 19,
+    AT_PREVIOUS_SERVICE = 1 << 20,
 };
 
 struct key_place {

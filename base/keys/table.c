@@ -8,6 +8,7 @@
 
 #define AT_NODE (AT_TOP | AT_ROLE)
 #define AT_DAEMON (AT_NODE | AT_SERVICE)
+#define AT_ANY_DAEMON (AT_DAEMON | AT_PREVIOUS | AT_PREVIOUS_SERVICE)
 #define AT_FUNCTIONS (AT_DECLARED_WORKLOAD | AT_GENERATED_WORKLOAD)
 #define AT_OWN_WORKLOAD (AT_FUNCTIONS | AT_TEST_COMMAND)
 
@@ -24,6 +25,8 @@ const struct key_place key_places[] = {
     {AT_ROLE, "role", "in a role", NULL},
     {AT_SERVICE, "daemon", "in a service", NULL},
     {AT_PROCESS, "process", "in a service with 'process'", "process"},
+    {AT_PREVIOUS, "previous", "in 'previous'", NULL},
+    {AT_PREVIOUS_SERVICE, "previous_daemon", "in a service's 'previous'", NULL},
     {AT_MEMBERS, "members", "in 'members'", NULL},
     {AT_FAILOVER, "failover", "in 'failover'", NULL},
     {AT_ACTION, "action", "in an action", NULL},
@@ -138,20 +141,20 @@ const struct key key_table[] = {
      .fallback = "256", .help = "The size of a node's data disk, in MiB."},
 
     /* ---- a node: a role inherits these, and may replace them ---- */
-    {"binary", AT_NODE, KEY_PATH, .build = KEY_BUILD_COPIED,
+    {"binary", AT_NODE | AT_PREVIOUS, KEY_PATH, .build = KEY_BUILD_COPIED,
      .help = "Your program, or the directory of a release. Nodes have it first "
              "in their PATH."},
     {"other_binary", AT_NODE, KEY_PATH, .build = KEY_BUILD_COPIED,
      .help = "Another version of 'binary', for the fault 'upgrade'."},
-    {"files", AT_NODE, KEY_PATH | KEY_EMPTY, .shape = KEY_NAMED,
+    {"files", AT_NODE | AT_PREVIOUS, KEY_PATH | KEY_EMPTY, .shape = KEY_NAMED,
      .build = KEY_BUILD_COPIED, .example = "{/data/opt/my.conf: my.conf}",
      .flags = KEY_MERGED,
      .help = "Path on each node: file or directory beside this file. /data/opt "
              "is the place for them."},
-    {"prepare", AT_NODE, KEY_COMMAND,
+    {"prepare", AT_NODE | AT_PREVIOUS, KEY_COMMAND,
      .help =
          "A command that fills {data} once, for all nodes and for later runs."},
-    {"install", AT_NODE, KEY_COMMAND,
+    {"install", AT_NODE | AT_PREVIOUS, KEY_COMMAND,
      .help = "A command that runs once on each node, before its first start."},
     {"setup", AT_NODE, KEY_COMMAND,
      .help =
@@ -183,7 +186,7 @@ const struct key key_table[] = {
      .help = "The fault classes that the promises survive (default: all)."},
 
     /* ---- a daemon: the main service of a node, or a further one ---- */
-    {"start", AT_DAEMON, KEY_COMMAND,
+    {"start", AT_ANY_DAEMON, KEY_COMMAND,
      .help = "The command that runs the daemon in the foreground. Begin the "
              "last command with 'exec'."},
     {"stop", AT_DAEMON, KEY_COMMAND,
@@ -195,19 +198,20 @@ const struct key key_table[] = {
      .count_max = SYSTEM_LIST_MAX,
      .help =
          "Files below {data} that file faults may damage, as shell patterns."},
-    {"env", AT_DAEMON,
+    {"env", AT_ANY_DAEMON,
      KEY_TEXT | KEY_EMPTY | KEY_REAL | KEY_FLAG | KEY_NULL | KEY_MAP,
      .shape = KEY_NAMED, .nested = AT_EACH | AT_SECRET,
      .flags = KEY_MERGED | KEY_OWN_ITEM_CHECK,
      .help = "Environment variables of all commands. A value takes templates, "
              "or is {secret: VARIABLE}."},
-    {"image", AT_DAEMON, KEY_IMAGE | KEY_NULL,
+    {"image", AT_ANY_DAEMON, KEY_IMAGE | KEY_NULL,
      .help = "A container image to run: an archive, an OCI layout, or a name "
              "in a registry."},
-    {"entrypoint", AT_DAEMON, KEY_COMMAND | KEY_WHOLE | KEY_ARRAY | KEY_NULL,
+    {"entrypoint", AT_ANY_DAEMON,
+     KEY_COMMAND | KEY_WHOLE | KEY_ARRAY | KEY_NULL,
      .flags = KEY_OF_IMAGE | KEY_OWN_CHECK,
      .help = "Replaces the image's ENTRYPOINT, and discards its CMD."},
-    {"command", AT_DAEMON, KEY_COMMAND | KEY_WHOLE | KEY_ARRAY | KEY_NULL,
+    {"command", AT_ANY_DAEMON, KEY_COMMAND | KEY_WHOLE | KEY_ARRAY | KEY_NULL,
      .flags = KEY_OF_IMAGE | KEY_OWN_CHECK,
      .help = "Replaces the image's CMD."},
     {"user", AT_DAEMON, KEY_TEXT | KEY_WHOLE, .flags = KEY_OF_IMAGE,
@@ -254,6 +258,21 @@ const struct key key_table[] = {
     {"process", AT_PROCESS, KEY_TEXT,
      .help = "Instead of 'start': the name of a process that the main service "
              "starts, as 'ps -o comm' shows it."},
+
+    /* ---- the previous release ---- */
+    {"previous", AT_NODE, KEY_MAP, .nested = AT_PREVIOUS, .flags = KEY_MERGED,
+     .example = "{binary: releases/1.4/mydb}",
+     .help = "The release that upgrades start from: the keys in which it "
+             "differs from the candidate."},
+    {"previous", AT_SERVICE, KEY_MAP, .nested = AT_PREVIOUS_SERVICE,
+     .example = "{image: 'proxy:1.4'}",
+     .help = "The keys in which this service differs in the previous release."},
+    {"rolling", AT_PREVIOUS, KEY_FLAG, .fallback = "true",
+     .help = "false: the releases cannot run side by side, so an upgrade needs "
+             "a full stop."},
+    {"rollback", AT_PREVIOUS, KEY_FLAG | KEY_WORD, .words = WORDS("mixed"),
+     .help = "true: nodes can go back to the previous release. mixed: only "
+             "until the last node is upgraded."},
 
     /* ---- members ---- */
     {"list", AT_MEMBERS, KEY_COMMAND, .flags = KEY_REQUIRED,

@@ -16,6 +16,7 @@
 #include "harness/scenario/scenario-compose.h"
 #include "nemesis/plan/fault-names.h"
 #include "nemesis/plan/plan-machines.h"
+#include "systems/release.h"
 
 #define ADHOC_INTERVAL_NS (8 * NS_PER_S)
 #define ADHOC_INTERVAL_NS_MIN NS_PER_S
@@ -205,7 +206,12 @@ adhoc_add_word(struct adhoc_schedule *s, char *params, struct error *err)
                          "'" WALK_NAME
                          "' brings its own faults; name no other");
     buf_printf(&s->id, "-%s", word);
-    if (fault_find(word) != NULL)
+    if (release_declares(s->system, word)) {
+        json_array_append_new(s->kinds, fault_names_entry("release-upgrade"));
+        if (strcmp(word, RELEASE_CLASS_ROLLBACK) == 0)
+            json_array_append_new(s->kinds,
+                                  fault_names_entry("release-rollback"));
+    } else if (fault_find(word) != NULL)
         json_array_append_new(s->kinds, fault_names_entry(word));
     else if (strcmp(word, "all") == 0)
         adhoc_add_supported(s, true);

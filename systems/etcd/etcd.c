@@ -15,12 +15,15 @@
 #include <string.h>
 
 #include "base/json-get.h"
+#include "base/keys/keys.h"
+#include "base/params.h"
 #include "systems/crash-rules.h"
 #include "systems/etcd/etcd.h"
 #include "systems/http.h"
 #include "systems/knobs.h"
 #include "systems/own.h"
 #include "systems/program/program.h"
+#include "systems/release.h"
 #include "systems/service.h"
 
 #define ETCD_PROGRAM "/usr/bin/etcd" /* of Debian's package */
@@ -35,6 +38,32 @@
 #define ETCD_BUG "unsafe-no-fsync"
 
 /* ---- install ---- */
+
+static const char *
+etcd_previous_binary(const struct system *s)
+{
+    return json_string_value(json_get_path(s->params, RELEASE_KEY, "binary"));
+}
+
+static int
+etcd_check_previous(const struct system *s, struct error *err)
+{
+    static const char *const known[] = {"binary", "rolling", "rollback", NULL};
+    const json_t *keys = json_object_get(s->params, RELEASE_KEY);
+
+    if (keys == NULL)
+        return 0;
+    if (access(etcd_previous_binary(s) ?: "", X_OK) < 0 ||
+        json_object_get(s->params, SYSTEM_OTHER_PROGRAM) != NULL)
+        return error_key(err, RELEASE_KEY,
+                         "'" RELEASE_KEY
+                         "' needs a program of this host as its 'binary', and "
+                         "replaces '" SYSTEM_OTHER_PROGRAM "'");
+    return params_check_keys(keys, known, err) < 0 ||
+                   keys_check(keys, AT_PREVIOUS, err) < 0
+               ? error_wrap_key(err, RELEASE_KEY)
+               : 0;
+}
 
 /* {"binary": "/path/here", "arguments": ["--snapshot-count", "1000"]} */
 static int
@@ -51,25 +80,26 @@ etcd_check(const struct system *s, struct error *err)
         json_t *word;
 
         if (strcmp(key, KNOBS_KEY) == 0 || strcmp(key, OWN_KEY) == 0 ||
-            crash_rules_has_key(key))
+            strcmp(key, RELEASE_KEY) == 0 || crash_rules_has_key(key))
             continue;
         if ((strcmp(key, "binary") == 0 ||
              strcmp(key, SYSTEM_OTHER_PROGRAM) == 0) &&
             json_is_string(value))
             continue;
         if (strcmp(key, "arguments") != 0 || !json_is_array(value))
-            return error_key(err, key,
-                             "system etcd: '%s': it takes 'binary' and "
-                             "'" SYSTEM_OTHER_PROGRAM "', paths of programs "
-                             "here, 'arguments', a list, and 'knobs'",
-                             key);
+            return error_key(
+                err, key,
+                "system etcd: '%s': it takes 'binary' and "
+                "'" SYSTEM_OTHER_PROGRAM "', paths of programs "
+                "here, 'arguments', a list, 'previous' and 'knobs'",
+                key);
         json_array_foreach (value, i, word) {
             if (service_add_word(&ignored, json_string_value(word),
                                  "system etcd: 'arguments'", err) < 0)
                 return -1;
         }
     }
-    return knobs_check(s, err);
+    return etcd_check_previous(s, err) < 0 ? -1 : knobs_check(s, err);
 }
 
 char *
@@ -179,7 +209,8 @@ etcd_install(const struct system_node *n, const struct system_options *o,
                                        NULL};
     const char *binary = json_get_string(n->system->params, "binary");
     const char *other =
-        json_get_string(n->system->params, SYSTEM_OTHER_PROGRAM);
+        o->previous ? etcd_previous_binary(n->system)
+                    : json_get_string(n->system->params, SYSTEM_OTHER_PROGRAM);
     CLEANUP(buf_release) struct buf words;
     CLEANUP(buf_release) struct buf first;
 
@@ -195,7 +226,7 @@ etcd_install(const struct system_node *n, const struct system_options *o,
          remote_put(n->remote, other, ETCD_OTHER, 0755, err) < 0) ||
         service_install(n, service_selected(n), &words, &first, err) < 0)
         return error_wrap(err, "etcd: install");
-    return 0;
+    return o->previous ? release_choose(n, RELEASE_PREVIOUS, err) : 0;
 }
 
 /* A node that begins with recorded data has had no install. */
@@ -216,6 +247,26 @@ etcd_choose_program(const struct system_node *n, bool other, struct error *err)
     return service_choose_program(n, service_selected(n),
                                   other ? ETCD_OTHER : NULL, err);
 }
+
+static int
+etcd_choose_release(const struct system_node *n, enum release r,
+                    struct error *err)
+{
+    return etcd_choose_program(n, r == RELEASE_PREVIOUS, err);
+}
+
+static int
+etcd_runs_release(const struct system_node *n, enum release r,
+                  struct error *err)
+{
+    int previous = release_test(n, "ls -l /proc/[0-9]*/exe | grep -qF \"$1\"",
+                                ETCD_OTHER, err);
+
+    return previous < 0 ? -1 : previous == (r == RELEASE_PREVIOUS);
+}
+
+static const struct system_release_ops etcd_release_ops = {
+    .choose = etcd_choose_release, .runs = etcd_runs_release};
 
 /* ---- what a member says ---- */
 
@@ -437,5 +488,6 @@ const struct system system_etcd = {
     .actions = etcd_actions,
     .act = etcd_act,
     .choose_program = etcd_choose_program,
+    .releases = &etcd_release_ops,
     .digest = etcd_digest,
 };

@@ -24,6 +24,7 @@
 #include "systems/oci/source.h"
 #include "systems/program/containers.h"
 #include "systems/program/environment.h"
+#include "systems/program/previous.h"
 #include "systems/program/program.h"
 #include "systems/service.h"
 
@@ -79,7 +80,7 @@ container_open_image(const struct system *s, const json_t *keys, bool pull,
 /* 'sizes' maps the references so far to their bytes. */
 static int
 containers_fetch_part(const struct system *s, bool pull, bool (*given_up)(void),
-                      json_t *sizes, unsigned *ret_mib, struct error *err)
+                      json_t *sizes, unsigned *sum_mib, struct error *err)
 {
     int64_t bytes = 0;
 
@@ -99,8 +100,7 @@ containers_fetch_part(const struct system *s, bool pull, bool (*given_up)(void),
         bytes += name == NULL ? 0 : json_get_int(sizes, name);
     }
     bytes += bytes / 4; /* for the file system */
-    if (bytes >> 20 > *ret_mib)
-        *ret_mib = (unsigned)(bytes >> 20);
+    *sum_mib += (unsigned)(bytes >> 20);
     return 0;
 }
 
@@ -111,10 +111,19 @@ containers_fetch(const struct system *s, bool pull, bool (*given_up)(void),
     json_auto_t *sizes = json_object();
 
     *ret_mib = 0;
-    for (unsigned i = 0; i < NODE_COUNT_MAX; i++)
-        if (containers_fetch_part(system_at(s, i), pull, given_up, sizes,
-                                  ret_mib, err) < 0)
+    for (unsigned i = 0; i < NODE_COUNT_MAX; i++) {
+        const struct system *part = system_at(s, i);
+        CLEANUP(previous_close) struct system previous = previous_open(part);
+        unsigned mib = 0;
+
+        if (containers_fetch_part(part, pull, given_up, sizes, &mib, err) < 0 ||
+            (part->releases != NULL &&
+             containers_fetch_part(&previous, pull, given_up, sizes, &mib,
+                                   err) < 0))
             return -1;
+        if (mib > *ret_mib)
+            *ret_mib = mib;
+    }
     return 0;
 }
 
@@ -267,7 +276,9 @@ container_write_script(const struct container *c, struct buf *out,
     }
     buf_puts(out, "\nexec " CONTAINER_ENTER);
     container_option(out, "tree", "%s", c->tree);
-    container_option(out, "name", "%s", c->name);
+    /* Another image needs another overlay. */
+    container_option(out, "name", "%s%s", c->name,
+                     c->n->system->is_previous ? ".previous" : "");
     container_option(out, "user", "%u:%u", c->user.uid, c->user.gid);
     container_option(out, "hostname", "%s", buf_text(&c->hostname));
     container_option(

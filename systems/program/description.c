@@ -16,6 +16,7 @@
 #include "systems/own.h"
 #include "systems/program/containers.h"
 #include "systems/program/environment.h"
+#include "systems/program/previous.h"
 #include "systems/program/program.h"
 #include "systems/program/protocol.h"
 #include "systems/program/requests.h"
@@ -276,13 +277,13 @@ program_check(const struct system *s, struct error *err)
         program_check_failover(s, err) < 0)
         return -1;
     if (has_parts)
-        return program_check_roles(s, err);
+        return program_check_roles(s, err) < 0 ? -1 : previous_check(s, err);
     if (program_check_members(s->params, err) == 0 &&
         environment_check(s->params, err) == 0 &&
         program_check_service(s->params, s->params, err) == 0 &&
         program_check_files(s, err) == 0 &&
         program_check_actions(s, err) == 0 &&
         program_check_services(s, err) == 0)
-        return 0;
+        return previous_check(s, err);
     return -1;
 }

@@ -7,7 +7,7 @@
  * which tar takes apart on the node.  "binary" goes to one place, whatever its
  * name is, and commands look for programs there first; nodes that see a
  * directory of this host share one copy.  That place is a link, which an
- * upgrade turns to "other_binary".
+ * upgrade turns to another release.
  */
 #include "config.h"
 
@@ -26,11 +26,13 @@
 #include "base/process.h"
 #include "base/text/redact.h"
 #include "systems/program/program.h"
+#include "systems/release.h"
 #include "systems/service.h"
 
 #define PROGRAM_BINARY "/data/opt/binary"
 #define PROGRAM_OWN "/data/opt/own_binary"
 #define PROGRAM_OTHER "/data/opt/other_binary"
+#define PROGRAM_PREVIOUS "/data/opt/previous_binary"
 #define PROGRAM_KEY_FILE_BYTES_MAX (1u << 20)
 #define PROGRAM_COPY_TIMEOUT_NS (300 * NS_PER_S)
 #define PROGRAM_COPY_MIB_NS (3 * NS_PER_S) /* emulated machines, busy host */
@@ -76,14 +78,13 @@ program_binary_name(const json_t *params, const char *key)
                : basename(binary);
 }
 
-static int
-program_check_binaries(const json_t *params, struct error *err)
+int
+program_check_same_name(const json_t *params, const json_t *others,
+                        const char *key, struct error *err)
 {
     const char *own = program_binary_name(params, "binary");
-    const char *other = program_binary_name(params, SYSTEM_OTHER_PROGRAM);
+    const char *other = program_binary_name(others, key);
 
-    if (program_check_paths(params, err) < 0)
-        return -1;
     if (own != NULL && other != NULL && strcmp(own, other) != 0)
         return error_key(err, "start",
                          "'start' runs both versions, so '%s' and '%s' need "
@@ -116,8 +117,8 @@ static const char *
 program_find_collision(const struct system *s, const char *from, const char *to)
 {
     static const char *const own[] = {PROGRAM_SCRIPTS, "/run/ordeal",
-                                      PROGRAM_BINARY, PROGRAM_OWN,
-                                      PROGRAM_OTHER};
+                                      PROGRAM_BINARY,  PROGRAM_OWN,
+                                      PROGRAM_OTHER,   PROGRAM_PREVIOUS};
     size_t count = program_has_binary(s->params) ? ARRAY_LEN(own) : 2;
 
     for (size_t i = 0; i < count; i++)
@@ -165,7 +166,9 @@ program_check_files(const struct system *s, struct error *err)
             return error_at(err, "files");
         }
     }
-    return program_check_binaries(params, err);
+    if (program_check_paths(params, err) < 0)
+        return -1;
+    return program_check_same_name(params, params, SYSTEM_OTHER_PROGRAM, err);
 }
 
 /* ---- directories ---- */
@@ -313,10 +316,12 @@ program_put_version(const struct system_node *n, const json_t *params,
                     const char *key, const char *to, struct error *err)
 {
     const struct role *r = n->system->role;
+    bool previous = n->system->is_previous;
     CLEANUP_FREE char *name =
-        r != NULL && json_get_path(params, ROLES_KEY, r->name, key) != NULL
-            ? xasprintf("%s.%s", r->name, key)
-            : xstrdup(key);
+        r != NULL && (previous ||
+                      json_get_path(params, ROLES_KEY, r->name, key) != NULL)
+            ? xasprintf("%s.%s%s", r->name, previous ? "previous_" : "", key)
+            : xasprintf("%s%s", previous ? "previous_" : "", key);
     CLEANUP_FREE char *shared = xasprintf(NODE_SHARED_DIR "/%s", name);
     /* A new link at each restart would count as the daemon's file operation. */
     const char *const link[] = {
@@ -336,11 +341,19 @@ program_put_version(const struct system_node *n, const json_t *params,
                : remote_run(n->remote, link, err);
 }
 
+/* Returns where a node has the "binary" of this release. */
+static const char *
+program_binary_place(const struct system *s)
+{
+    return s->is_previous ? PROGRAM_PREVIOUS : PROGRAM_OWN;
+}
+
 int
 program_put_binary(const struct system_node *n, const json_t *params,
                    struct error *err)
 {
-    if (program_put_version(n, params, "binary", PROGRAM_OWN, err) < 0)
+    if (program_put_version(n, params, "binary",
+                            program_binary_place(n->system), err) < 0)
         return -1;
     return program_put_version(n, params, SYSTEM_OTHER_PROGRAM, PROGRAM_OTHER,
                                err);
@@ -352,9 +365,13 @@ program_choose(const struct system_node *n, bool other, struct error *err)
 {
     static const char script[] =
         "ln -sfn \"$1\" " PROGRAM_BINARY " && sync /data/opt";
-    const char *const argv[] = {
-        "sh", "-c", script, "choose", other ? PROGRAM_OTHER : PROGRAM_OWN,
-        NULL};
+    const char *const argv[] = {"sh",
+                                "-c",
+                                script,
+                                "choose",
+                                other ? PROGRAM_OTHER
+                                      : program_binary_place(n->system),
+                                NULL};
 
     return remote_run(n->remote, argv, err);
 }
@@ -375,6 +392,7 @@ bool
 program_has_binary(const json_t *params)
 {
     return json_object_get(params, "binary") != NULL ||
+           json_get_path(params, RELEASE_KEY, "binary") != NULL ||
            json_object_get(params, SYSTEM_OTHER_PROGRAM) != NULL;
 }
 

@@ -24,6 +24,7 @@
 #include "systems/knobs.h"
 #include "systems/program/containers.h"
 #include "systems/program/environment.h"
+#include "systems/program/previous.h"
 #include "systems/program/program.h"
 #include "systems/program/protocol.h"
 #include "systems/service.h"
@@ -121,26 +122,61 @@ program_command_file(const struct system_node *n, const char *key)
 }
 
 static int
-program_install_service(const struct system_node *n, struct error *err)
+program_each_service(const struct system_node *n,
+                     int (*act)(const struct system_node *n, struct error *err),
+                     struct error *err)
+{
+    struct system_node one = *n;
+
+    for (unsigned i = 0; i < n->system->service_count; i++) {
+        one.service = &n->system->services[i];
+        if (service_runs_on(one.service, n->index) &&
+            one.service->process == NULL && act(&one, err) < 0)
+            return -1;
+    }
+    return 0;
+}
+
+static int
+program_put_service_commands(const struct system_node *n, struct error *err)
 {
     const json_t *keys = program_service_keys(n->system, n->service);
     CLEANUP_FREE char *start = program_command_file(n, "start");
     CLEANUP_FREE char *stop = program_command_file(n, "stop");
-    CLEANUP(buf_release) struct buf words = {.max = SERVICE_WORDS_BYTES_MAX};
-    const struct buf none = {0};
     json_auto_t *image = json_pack(
         "{s:s+}", "start", "exec " PROGRAM_SCRIPTS "/in-", n->service->name);
+
+    if (container_install(n, err) < 0 ||
+        program_put_command(n, json_object_get(keys, "start") ? keys : image,
+                            "start", start, err) < 0)
+        return -1;
+    return program_put_command(n, keys, "stop", stop, err);
+}
+
+int
+program_put_commands(const struct system_node *n, struct error *err)
+{
+    const json_t *params = n->system->params;
+
+    if ((program_has_binary(params) && program_choose(n, false, err) < 0) ||
+        program_put_command(n, params, "install", PROGRAM_INSTALL_FILE, err) <
+            0)
+        return -1;
+    return program_each_service(n, program_put_service_commands, err);
+}
+
+static int
+program_install_service(const struct system_node *n, struct error *err)
+{
+    CLEANUP_FREE char *start = program_command_file(n, "start");
+    CLEANUP(buf_release) struct buf words = {.max = SERVICE_WORDS_BYTES_MAX};
+    const struct buf none = {0};
 
     /* A shell that is given its command as a word becomes the last one. */
     buf_printf(&words,
                "sh\n-c\nexport " WALLCLOCK_SERVICE
                "=%d; exec sh -c \"$(cat %s)\"\n",
                (int)(n->service - n->system->services), start);
-    if (container_install(n, err) < 0 ||
-        program_put_command(n, json_object_get(keys, "start") ? keys : image,
-                            "start", start, err) < 0 ||
-        program_put_command(n, keys, "stop", stop, err) < 0)
-        return -1;
     return service_install(n, n->service, &words, &none, err);
 }
 
@@ -151,30 +187,23 @@ program_install(const struct system_node *n, const struct system_options *o,
     static const char *const dirs[] = {PROGRAM_SCRIPTS, "/data/log",
                                        PROGRAM_DATA, NULL};
     const json_t *params = n->system->params;
-    struct system_node one = *n;
+    bool previous = o->previous && n->system->releases != NULL;
 
     if (o->bug != NULL)
         return error_set(err, ERROR_CONFIG, "it has no planted bugs ('%s')",
                          o->bug);
     if (service_make_dirs(n, dirs, err) < 0 ||
         environment_put(n, true, err) < 0 ||
-        program_put_files(n, params, err) < 0 ||
+        (!previous && program_put_files(n, params, err) < 0) ||
         program_put_binary(n, params, err) < 0 ||
-        (program_has_binary(params) && program_choose(n, false, err) < 0) ||
-        program_put_command(n, params, "install", PROGRAM_INSTALL_FILE, err) <
-            0 ||
+        program_put_commands(n, err) < 0 ||
         program_put_command(n, params, "version", PROGRAM_SCRIPTS "/version.sh",
                             err) < 0 ||
-        program_put_command(n, params, "setup", PROGRAM_SETUP_FILE, err) < 0)
+        program_put_command(n, params, "setup", PROGRAM_SETUP_FILE, err) < 0 ||
+        program_each_service(n, program_install_service, err) < 0)
         return -1;
-    for (unsigned i = 0; i < n->system->service_count; i++) {
-        one.service = &n->system->services[i];
-        if (service_runs_on(one.service, n->index) &&
-            one.service->process == NULL &&
-            program_install_service(&one, err) < 0)
-            return -1;
-    }
-    return program_make_data(n, params, err);
+    return previous ? previous_install(n, err)
+                    : program_make_data(n, params, err);
 }
 
 /* ---- the daemon ---- */
@@ -513,6 +542,7 @@ program_describe(struct system *s, const char *name)
     program_describe_members(s, exits);
     program_describe_failover(s);
     program_describe_services(s);
+    previous_describe(s);
     if (s->role == NULL && s->layout.role_count > 0)
         program_describe_roles(s);
 }

@@ -127,6 +127,13 @@ int program_put_binary(const struct system_node *n, const json_t *params,
 bool program_has_binary(const json_t *params);
 const char *program_find_binary(const json_t *params);
 
+/* One "start" needs one name for "binary" and for that key of 'others'. */
+int program_check_same_name(const json_t *params, const json_t *others,
+                            const char *key, struct error *err);
+
+/* Gives the node the commands, containers and binary link of n->system. */
+int program_put_commands(const struct system_node *n, struct error *err);
+
 /* system.choose_program and .which_program. */
 int program_choose(const struct system_node *n, bool other, struct error *err);
 extern const char program_which[];

@@ -13,6 +13,7 @@
 #include "base/keys/keys.h"
 #include "base/suggest.h"
 #include "systems/program/containers.h"
+#include "systems/program/previous.h"
 #include "systems/program/program.h"
 
 #define ROLES_HOST_MAX 253 /* RFC 1035 */
@@ -38,6 +39,7 @@ roles_params(const struct system *whole, const struct role *r)
     json_t *params = json_deep_copy(whole->params), *value;
     const char *key;
 
+    previous_narrow_to_role(params, json_get_path(params, ROLES_KEY, r->name));
     if (r->port == 0)
         json_object_del(params, "status");
     if (r->job) {
@@ -82,6 +84,8 @@ roles_add_interfaces(struct system *whole, const struct system *part)
         whole->status = part->status;
     if (part->data != NULL)
         whole->data = part->data;
+    if (part->releases != NULL)
+        whole->releases = part->releases;
     if (part->act != NULL)
         whole->act = part->act;
     if (part->members != NULL) {

@@ -9,6 +9,7 @@
 #include <sys/mman.h>
 
 #include "nemesis/node/held.h"
+#include "systems/release.h"
 #include "tests/lib/fake-remote.h"
 
 #define FAKE_BOOT_ID "11111111-2222-3333-4444-555555555555"
@@ -430,6 +431,10 @@ fake_exec(struct remote *r, const char *const argv[],
         ret->status = 0;
     else if (strcmp(argv[0], "rm") == 0 && strcmp(argv[2], fake_data.dir) == 0)
         n->outdated = false;
+    else if (argc == 5 && strcmp(argv[3], "mark") == 0)
+        ret->status = 0;
+    else if (argc == 5 && strstr(argv[4], "previous-release") != NULL)
+        ret->status = n->upgraded;
     else if (strcmp(argv[0], "readlink") == 0)
         buf_puts(&ret->out, n->runs_other ? "/opt/other\n" : "/opt/fake\n");
     else if (strcmp(argv[0], "nft") == 0 && strcmp(argv[1], "-f") == 0)
@@ -684,6 +689,21 @@ fake_choose_program(const struct system_node *sn, bool other, struct error *err)
     return fake_end(f, err);
 }
 
+static int
+fake_choose_release(const struct system_node *sn, enum release r,
+                    struct error *err)
+{
+    struct fake *f;
+    struct fake_node *n = fake_of(sn, &f);
+
+    if (fake_begin(f, err) < 0)
+        return -1;
+    n->upgraded = r == RELEASE_CANDIDATE;
+    return fake_end(f, err);
+}
+
+static const struct system_release_ops fake_release_ops = {
+    .choose = fake_choose_release};
 static const struct system_member_ops fake_member_ops = {
     .dir = "/data/fake",
     .look = fake_member_look,
@@ -714,6 +734,7 @@ static const struct system fake_system = {
     .data = &fake_data,
     .exits = &fake_exits,
     .choose_program = fake_choose_program,
+    .releases = &fake_release_ops,
 };
 
 /* ---- set-up ---- */

@@ -68,6 +68,7 @@ struct fake_node {
     /* No member; was one, and still has its data. */
     bool removed, outdated;
     bool commanded; /* by the shell commands "do" and "undo"; "done" asks */
+    bool upgraded;  /* it has the candidate, and keeps it after a heal */
     bool other, runs_other; /* program: the next start's, the daemon's */
 };
 

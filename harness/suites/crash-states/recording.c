@@ -141,6 +141,13 @@ recording_read_history(struct recording *r, struct error *err)
     r->meta = json_deep_copy(history_reader_meta(reader));
     json_object_del(r->meta, ANALYZER_WORKLOADS);
     while ((more = history_next(reader, &e, err)) == 1) {
+        if (e.kind == EVENT_NOTE && strcmp(e.function, "upgrade") == 0) {
+            history_reader_free(reader);
+            return error_set(err, ERROR_CONFIG,
+                             "%s: the run changed releases, so its disks "
+                             "cannot be restarted",
+                             r->bundle);
+        }
         recording_note_read(r, &e);
         has_notes |= keeper_noted(&e, KEEPER_WATCH);
         if ((e.kind == EVENT_FAULT && recording_is_damage(&e)) ||

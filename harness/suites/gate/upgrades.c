@@ -188,6 +188,13 @@ steps_class(const struct steps *s, const char *name)
                : json_object_get(class, "faults");
 }
 
+static bool
+steps_allow(const struct steps *s, const json_t *entry)
+{
+    return subject_may_choose(s->subject, s->spec->family,
+                              json_get_text(entry, "fault"));
+}
+
 /* Lists the first fault of each class, then the second, and so on. */
 static void
 steps_list_faults(struct steps *s)
@@ -217,7 +224,7 @@ steps_harm_mixed(struct steps *s, unsigned node)
                                          : s->next_fault++ % count;
         json_t *entry = json_deep_copy(json_array_get(s->faults, at));
 
-        if (json_object_get(entry, "on") == NULL)
+        if (steps_allow(s, entry))
             steps_add(s, json_incref(entry), steps_vary(s, s->hold_ns),
                       s->settle_ns);
         json_object_set_new(entry, "optional", json_true());
@@ -300,7 +307,7 @@ steps_interrupt(struct steps *s)
         steps_add_restart(s, steps_entry_at_all("release-upgrade")), "crashes",
         json_integer(crashes));
     s->spare_ns += crashes * s->settle_ns / 2;
-    if (cut != NULL)
+    if (cut != NULL && steps_allow(s, cut))
         steps_add_restart(s, json_deep_copy(cut));
 }
 

@@ -18,6 +18,8 @@ static const struct pair_fault faults[] = {
     {"pause", "{}"},
     {"member-replace", "{}"},
     {"upgrade", "{}"},
+    {"release-upgrade", "{}"},
+    {"release-rollback", "{}"},
     {"command", "{\"act\":\"do\",\"proof\":\"done\",\"heal\":\"undo\"}"},
     {"partition", "{}"},
     {"partition", "{\"shape\":\"one_way\"}"},
