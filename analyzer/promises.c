@@ -60,23 +60,3 @@ promises_of(const json_t *meta)
         .reservations = reservations,
     };
 }
-
-bool
-promises_fault_moves_clocks(const char *fault)
-{
-    return strncmp(fault, "clock-", 6) == 0 || strncmp(fault, "vm-", 3) == 0;
-}
-
-bool
-promises_fault_crashes(const char *fault)
-{
-    return strcmp(fault, "kill") == 0 || strcmp(fault, "crash-point") == 0 ||
-           promises_fault_cuts_power(fault);
-}
-
-bool
-promises_fault_cuts_power(const char *fault)
-{
-    return strcmp(fault, "power-cut") == 0 || strcmp(fault, "vm-kill") == 0 ||
-           strcmp(fault, "vm-reset") == 0 || strcmp(fault, "vm-nmi") == 0;
-}

@@ -39,12 +39,4 @@ struct promises {
 /* 'meta' is an object, or NULL. */
 struct promises promises_of(const json_t *meta);
 
-/* Returns whether a node's clock can jump or drift under this fault. */
-bool promises_fault_moves_clocks(const char *fault);
-
-/* Return whether the fault ends its nodes without warning, and whether they
- * also lose their page cache. */
-bool promises_fault_crashes(const char *fault);
-bool promises_fault_cuts_power(const char *fault);
-
 #endif

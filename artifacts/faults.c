@@ -42,20 +42,36 @@ faults_place(const json_t *fault)
     return xasprintf("%s%s", buf_text(&text), text.len == 0 ? "" : ")");
 }
 
-/* 'begun' has the time of each "journalled" stage, by id. */
-static json_t *
-faults_fold_line(json_t *faults, json_t *begun, const json_t *line)
+static void
+faults_set_time(json_t *fault, const char *key, const struct fault_step *s)
 {
-    CLEANUP_FREE char *id =
-        xasprintf("%lld", (long long)json_get_int(line, "id"));
-    const char *stage = json_get_string(line, "stage");
-    json_t *result = json_object_get(line, "result"), *fault;
-    json_int_t at = json_get_int(line, "time_ns");
+    if (s->event != FAULT_NEVER)
+        json_object_set_new(fault, key, json_integer(s->time_ns));
+}
 
-    if (json_get_is(line, "stage", "journalled"))
-        json_object_set_new(begun, id, json_integer(at));
-    if (stage == NULL || strcmp(stage, "planned") == 0 ||
-        strcmp(stage, "skipped") == 0 || strcmp(stage, "journalled") == 0)
+static const struct fault_record *
+faults_add_stage(struct fault_timeline *t, const json_t *line)
+{
+    CLEANUP(arena_release) struct arena a = {0};
+    struct event e = {.index = t->last_event + 1,
+                      .time_ns = json_get_int(line, "time_ns"),
+                      .function = json_get_text(line, "fault")};
+
+    if (json_get_string(line, "stage") == NULL)
+        return NULL;
+    fields_set_int(&a, &e.fields, "id", json_get_int(line, "id"));
+    fields_set_string(&a, &e.fields, "stage", json_get_text(line, "stage"));
+    fields_set_string(&a, &e.fields, "result", json_get_text(line, "result"));
+    return fault_timeline_add(t, &e);
+}
+
+static json_t *
+faults_fold_line(json_t *faults, struct fault_timeline *t, const json_t *line)
+{
+    const struct fault_record *f = faults_add_stage(t, line);
+    json_t *result = json_object_get(line, "result"), *fault;
+
+    if (f == NULL || json_get_is(line, "stage", "journalled"))
         return NULL;
     fault = faults_by_id(faults, json_object_get(line, "id"));
     json_object_set(fault, "fault", json_object_get(line, "fault"));
@@ -64,26 +80,25 @@ faults_fold_line(json_t *faults, json_t *begun, const json_t *line)
     for (size_t i = 0; i < ARRAY_LEN(faults_place_keys); i++)
         json_object_set(fault, faults_place_keys[i],
                         json_object_get(line, faults_place_keys[i]));
-    json_object_set(fault, "begun_ns", json_object_get(begun, id));
-    if (strcmp(stage, "injected") == 0)
-        json_object_set_new(fault, "injected_ns", json_integer(at));
-    else if (strcmp(stage, "healed") == 0)
-        json_object_set_new(fault, "healed_ns", json_integer(at));
-    else if (strcmp(stage, "proved_healed") == 0)
+    if (f->begun.event != f->injected.event)
+        faults_set_time(fault, "begun_ns", &f->begun);
+    faults_set_time(fault, "injected_ns", &f->injected);
+    faults_set_time(fault, "healed_ns", &f->healed);
+    if (f->recovered.event == t->last_event)
         json_object_set(fault, "heal", result);
-    else if (strcmp(stage, "proved") == 0 ||
+    else if (f->proved.event == t->last_event ||
              json_get_is(fault, "effect", "confirmed"))
         json_object_set(fault, "effect", result);
     return fault;
 }
 
-json_t *
-faults_fold(const char *bundle_dir, faults_visitor *visit, void *arg)
+static json_t *
+faults_read(const char *bundle_dir, struct fault_timeline *t,
+            faults_visitor *visit, void *arg)
 {
     CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_FAULTS, bundle_dir);
     CLEANUP_FREE char *text = NULL;
     json_t *faults = json_array();
-    json_auto_t *begun = json_object();
     FILE *in = fopen(path, "re");
     size_t cap = 0;
 
@@ -91,11 +106,28 @@ faults_fold(const char *bundle_dir, faults_visitor *visit, void *arg)
         return faults;
     while (getline(&text, &cap, in) > 0) {
         json_auto_t *line = json_loads(text, 0, NULL);
-        json_t *fault = faults_fold_line(faults, begun, line);
+        json_t *fault = faults_fold_line(faults, t, line);
 
         if (line != NULL && visit != NULL)
             visit(arg, line, fault);
     }
     fclose(in);
     return faults;
+}
+
+json_t *
+faults_fold(const char *bundle_dir, faults_visitor *visit, void *arg)
+{
+    CLEANUP(fault_timeline_release) struct fault_timeline t = {0};
+
+    return faults_read(bundle_dir, &t, visit, arg);
+}
+
+struct fault_timeline
+faults_timeline(const char *bundle_dir, faults_visitor *visit, void *arg)
+{
+    struct fault_timeline t = {0};
+
+    json_decref(faults_read(bundle_dir, &t, visit, arg));
+    return t;
 }

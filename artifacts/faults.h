@@ -5,6 +5,8 @@
 
 #include <jansson.h>
 
+#include "base/fault-timeline.h"
+
 /* 'fault' is the object that the line was folded into, or NULL. */
 typedef void faults_visitor(void *arg, const json_t *line, json_t *fault);
 
@@ -20,6 +22,10 @@ typedef void faults_visitor(void *arg, const json_t *line, json_t *fault);
  * JSON are skipped. 'visit' may be NULL; it is called after each line.
  */
 json_t *faults_fold(const char *bundle_dir, faults_visitor *visit, void *arg);
+
+/* The same file as a timeline, which the caller releases. */
+struct fault_timeline faults_timeline(const char *bundle_dir,
+                                      faults_visitor *visit, void *arg);
 
 /* Returns " (service x, role y, shard z)" with what the fault has of these, or
  * "". The caller frees it, and escapes it. */

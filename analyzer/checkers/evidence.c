@@ -166,104 +166,22 @@ overlap_add(json_t *sum, json_t *more)
 
 /* ---- faults ---- */
 
-/* When a fault was in force, for sure. */
-struct fault_span {
-    uint32_t fact;
-    int64_t from_ns, to_ns;
-};
-
-struct fault_spans {
-    struct fault_span *items;
-    size_t count;
-};
-
-/* proved_ns: when its effect was last proven, -1: it is not. */
-struct fault_fact {
-    int64_t id, injected_ns, proved_ns, healed_ns;
-    unsigned proofs, confirmations;
-    bool healed_proven, primary;
-    const struct value *nodes; /* known when it is injected; NULL before */
-    const struct remark *first;
-};
-
-static bool
-is_word(const struct fields *f, const char *key, const char *word)
-{
-    const char *text;
-
-    return fields_string(f, key, &text) && strcmp(text, word) == 0;
-}
-
-/* A span ends, and counts if the proof at this end holds too. */
-static void
-fault_span_end(struct fault_fact *fact, uint32_t index,
-               struct fault_spans *spans, bool confirmed, int64_t time_ns)
-{
-    if (confirmed && fact->proved_ns >= 0) {
-        spans->items =
-            xrealloc(spans->items, (spans->count + 1) * sizeof(*spans->items));
-        spans->items[spans->count++] =
-            (struct fault_span){index, fact->proved_ns, time_ns};
-    }
-    fact->proved_ns = -1;
-}
-
-static void
-fault_stage(struct fault_fact *fact, uint32_t index, struct fault_spans *spans,
-            const struct remark *r)
-{
-    const struct fields *f = &r->fields;
-    bool confirmed = is_word(f, "result", "confirmed"), primary;
-
-    if (fields_bool(f, "primary", &primary))
-        fact->primary = primary; /* a fault may land after a failover */
-    if (fact->nodes == NULL)
-        fact->nodes = fields_get(f, "nodes");
-    if (is_word(f, "stage", "injected") && fact->injected_ns < 0)
-        fact->injected_ns = r->time_ns;
-    if (is_word(f, "stage", "proved") ||
-        is_word(f, "stage", "proved_before_heal")) {
-        fact->proofs++;
-        fact->confirmations += confirmed;
-    }
-    if (is_word(f, "stage", "proved") ||
-        is_word(f, "stage", "proved_after_reboot"))
-        fact->proved_ns = confirmed ? r->time_ns : -1;
-    if (is_word(f, "stage", "proved_before_heal") ||
-        is_word(f, "stage", "proved_before_reboot"))
-        fault_span_end(fact, index, spans, confirmed, r->time_ns);
-    /* A guest's own timer ended it, and nobody knows when. */
-    if (is_word(f, "stage", "self_healed") && fact->healed_ns < 0) {
-        fact->proofs++;
-        fact->proved_ns = -1;
-    }
-    if (is_word(f, "stage", "healed") && fact->healed_ns < 0)
-        fact->healed_ns = r->time_ns;
-    if (is_word(f, "stage", "proved_healed"))
-        fact->healed_proven = confirmed;
-}
-
 static json_t *
-fault_json(const struct fault_fact *fact)
+fault_json(const struct fault_record *f)
 {
-    json_t *ret = json_object();
+    json_t *nodes = json_array();
 
-    json_object_set_new(ret, "id", json_integer(fact->id));
-    json_object_set_new(ret, "fault", json_string(fact->first->function));
-    json_object_set_new(ret, "nodes",
-                        fact->nodes == NULL ? json_array()
-                                            : value_to_json(fact->nodes));
-    json_object_set_new(ret, "primary", json_boolean(fact->primary));
-    json_object_set_new(
-        ret, "confirmed",
-        json_boolean(fact->proofs > 0 && fact->confirmations == fact->proofs));
-    json_object_set_new(ret, "healed", json_boolean(fact->healed_proven));
-    return ret;
+    for (size_t i = 0; i < f->node_count; i++)
+        json_array_append_new(nodes, json_string(f->nodes[i]));
+    return json_pack("{s:I, s:o*, s:o, s:b, s:b, s:b}", "id", (json_int_t)f->id,
+                     "fault", json_string(f->name), "nodes", nodes, "primary",
+                     f->primary, "confirmed", fault_record_is_proven(f),
+                     "healed", fault_step_confirms(&f->recovered));
 }
 
 /* Adds what the span covers to the fault's object. */
 static void
-fault_span_add(json_t *fault, const struct fault_span *span,
+fault_span_add(json_t *fault, const struct proven_span *span,
                const struct times times[static 3],
                const struct acknowledgements *a)
 {
@@ -287,51 +205,26 @@ fault_span_add(json_t *fault, const struct fault_span *span,
 json_t *
 evidence_faults(const struct table *t)
 {
+    const struct fault_timeline *all = &t->faults;
     json_t *ret = json_array();
-    CLEANUP_FREE json_t **objects =
-        xcalloc(t->remark_count + 1ul, sizeof(json_t *));
-    struct fault_spans spans = {0};
-    CLEANUP_FREE struct fault_fact *facts =
-        xcalloc(t->remark_count + 1ul, sizeof(*facts));
+    CLEANUP_FREE json_t **objects = xcalloc(all->count + 1ul, sizeof(json_t *));
     struct acknowledgements acknowledged = {0};
     struct times times[3] = {0};
-    struct map by_id = {0};
-    uint32_t count = 0;
 
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
-        uint32_t *at;
-        int64_t id;
-
-        if (!r->fault || !fields_int(&r->fields, "id", &id))
-            continue;
-        at = map_put(&by_id, (struct id128){0, (uint64_t)id});
-        if (*at == MAP_NONE) {
-            *at = count;
-            facts[count++] = (struct fault_fact){.id = id,
-                                                 .injected_ns = -1,
-                                                 .proved_ns = -1,
-                                                 .healed_ns = -1,
-                                                 .first = r};
-        }
-        fault_stage(&facts[*at], *at, &spans, r);
-    }
-    map_release(&by_id);
-    if (count > 0) {
+    if (all->count > 0) {
         times_init(times, t);
         acknowledgements_init(&acknowledged, t);
     }
-    for (uint32_t i = 0; i < count; i++) {
-        if (facts[i].injected_ns < 0)
+    for (uint32_t i = 0; i < all->count; i++) {
+        if (all->items[i].injected.event == FAULT_NEVER)
             continue;
-        objects[i] = fault_json(&facts[i]);
+        objects[i] = fault_json(&all->items[i]);
         json_array_append_new(ret, objects[i]);
     }
-    for (size_t i = 0; i < spans.count; i++)
-        if (objects[spans.items[i].fact] != NULL)
-            fault_span_add(objects[spans.items[i].fact], &spans.items[i], times,
+    for (uint32_t i = 0; i < all->span_count; i++)
+        if (objects[all->spans[i].fault] != NULL)
+            fault_span_add(objects[all->spans[i].fault], &all->spans[i], times,
                            &acknowledged);
-    free(spans.items);
     free(acknowledged.items);
     times_release(times);
     return ret;
@@ -504,7 +397,7 @@ evidence_window(const struct table *t)
             continue;
         if (from != TABLE_NONE)
             to = r->event;
-        else if (is_word(&r->fields, "name", "load"))
+        else if (strcmp(fields_text(&r->fields, "name"), "load") == 0)
             from = r->event;
     }
     for (uint32_t i = 0; from != TABLE_NONE && i < t->answer_count; i++)

@@ -52,15 +52,16 @@ exits_refused(const struct table *t, const char *node)
 static bool
 exits_fault_explains(const struct table *t, const struct remark *ended)
 {
-    const char *node = t->names[ended->node];
-    const struct value name = {.type = VALUE_STRING,
-                               .string = {node, strlen(node)}};
     const struct value *status = fields_get(&ended->fields, "status");
 
-    for (const struct remark *r = ended; r-- > t->remarks;)
-        if (r->fault && fields_list_has(&r->fields, "may_exit", *status) &&
-            fields_list_has(&r->fields, "nodes", name))
+    for (uint32_t i = 0; i < t->faults.count; i++) {
+        const struct fault_record *f = &t->faults.items[i];
+
+        if (f->begun.event < ended->event &&
+            fields_list_has(&f->begun.fields, "may_exit", *status) &&
+            fault_record_hits(f, t->names[ended->node]))
             return true;
+    }
     return false;
 }
 

@@ -291,18 +291,18 @@ suspects_add(json_t *result, const struct table *t)
 {
     json_auto_t *all = findings_excused(result, t), *routine = json_object();
     struct suspects s = {
-        t, INT64_MAX, all, routine, 0, json_object_get(result, "checkers")};
+        t,
+        t->faults.count == 0 ? INT64_MAX : t->faults.items[0].begun.time_ns,
+        all,
+        routine,
+        t->faults.last_event,
+        json_object_get(result, "checkers")};
     json_t *usual = json_array(), *unused;
     const char *signature;
 
     for (uint32_t i = 0; i < t->remark_count; i++) {
         const struct remark *r = &t->remarks[i];
 
-        if (r->fault && s.first_fault_ns == INT64_MAX &&
-            strcmp(fields_text(&r->fields, "stage"), "journalled") == 0)
-            s.first_fault_ns = r->time_ns;
-        if (r->fault)
-            s.last_fault = r->event;
         if (remark_is_note(r, "suspect") || remark_is_note(r, "repeated"))
             suspects_take_log(&s, r);
         else if (remark_is_note(r, "exit"))

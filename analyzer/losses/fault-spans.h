@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* When each injected fault of a run was active, and what it can destroy. */
+/* The injected faults of a run in the run's own time, to blame them. */
 #ifndef ORDEAL_ANALYZER_LOSSES_FAULT_SPANS_H
 #define ORDEAL_ANALYZER_LOSSES_FAULT_SPANS_H
 
@@ -23,8 +23,8 @@ struct fault_spans {
     size_t count;
 };
 
-/* Sets *ret to what a fault can destroy. Returns false for an unknown name. */
-bool fault_kind_destroys(const char *name, enum destroys *ret);
+/* Returns the most that a fault with these traits can destroy. */
+enum destroys fault_destroys(unsigned traits);
 
 /* Returns the faults that the history records. They live in the arena. */
 struct fault_spans fault_spans_of(const struct recall *r, struct arena *arena);

@@ -18,15 +18,14 @@ opportunities_find_upgrade(struct opportunities *o)
 
     if (note == NULL || !fields_flag(&note->fields, "complete"))
         return;
-    for (const struct remark *r = t->remarks; r < note; r++) {
-        const char *stage = fields_text(&r->fields, "stage");
+    for (uint32_t i = 0; i < t->faults.count; i++) {
+        const struct fault_record *f = &t->faults.items[i];
 
-        if (!r->fault || !fault_has(r->function, FAULT_CHANGES_BUILD))
+        if (!(f->traits & FAULT_CHANGES_BUILD) ||
+            f->injected.event > note->event)
             continue;
-        if (o->upgrade_begun == 0 && strcmp(stage, "journalled") == 0)
-            o->upgrade_begun = r->event;
-        if (strcmp(stage, "injected") == 0)
-            o->upgrade_done = r->event;
+        o->upgrade_begun = o->upgrade_begun ?: f->begun.event;
+        o->upgrade_done = MAX(o->upgrade_done, f->injected.event);
     }
 }
 

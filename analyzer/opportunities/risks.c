@@ -4,7 +4,6 @@
 #include <sys/param.h>
 
 #include "analyzer/opportunities/risks.h"
-#include "base/array.h"
 #include "base/compare.h"
 #include "base/json-get.h"
 
@@ -31,83 +30,47 @@ risks_data_nodes(const struct table *t)
     return nodes;
 }
 
+/* A fault of one service leaves the others running. */
 static uint64_t
-risks_targets(const struct table *t, const struct remark *e)
+risks_crashed_nodes(const struct table *t, const struct fault_record *f)
 {
-    const struct value *list = fields_get(&e->fields, "nodes");
     const json_t *all = json_object_get(t->meta, "nodes");
     uint64_t nodes = 0;
 
-    if (list == NULL || list->type != VALUE_LIST)
+    if (!(f->traits & FAULT_CRASHES) ||
+        fields_get(&f->injected.fields, "service") != NULL)
         return 0;
-    for (size_t i = 0; i < list->list.count; i++)
-        for (size_t k = 0; k < MIN(json_array_size(all), RISK_NODES_MAX); k++)
-            if (list->list.items[i].type == VALUE_STRING &&
-                json_string_is(json_array_get(all, k),
-                               list->list.items[i].string.text))
-                nodes |= UINT64_C(1) << k;
+    for (size_t k = 0; k < MIN(json_array_size(all), RISK_NODES_MAX); k++)
+        if (fault_record_hits(f,
+                              json_string_value(json_array_get(all, k)) ?: ""))
+            nodes |= UINT64_C(1) << k;
     return nodes;
 }
 
-static void
-risk_add_stage(struct risk *f, const struct table *t, const struct remark *e)
-{
-    const char *stage = fields_text(&e->fields, "stage");
-    bool first_proof = strcmp(stage, "proved") == 0;
-    int64_t covered;
-
-    f->no_files |=
-        fields_int(&e->fields, "covered_files", &covered) && covered == 0;
-    f->escaped = f->escaped ?: fields_get(&e->fields, "escaped_files");
-    if (first_proof || strcmp(stage, "proved_before_heal") == 0) {
-        *(first_proof ? &f->proven_from : &f->proven_to) = e->event;
-        f->doubted |=
-            strcmp(fields_text(&e->fields, "result"), "confirmed") != 0;
-    } else if (strcmp(stage, "self_healed") == 0) {
-        f->doubted |= f->healed == TABLE_NONE;
-    } else if (strcmp(stage, "healed") == 0) {
-        f->healed = MIN(f->healed, e->event);
-    } else if (strcmp(stage, "journalled") == 0) {
-        f->begun = e->event;
-    } else if (strcmp(stage, "injected") == 0 && f->injected == TABLE_NONE) {
-        f->injected = e->event;
-        f->begun = MIN(f->begun, e->event);
-        if (promises_fault_crashes(f->fault) &&
-            fields_get(&e->fields, "service") == NULL) {
-            f->crashed = risks_targets(t, e);
-            f->cuts_power = promises_fault_cuts_power(f->fault);
-        }
-    }
-}
-
-/* Fills 'items' with all faults, proven or not. Returns their number. */
+/* Fills 'items' with the proven faults. Returns their number. */
 static uint32_t
 risks_collect(struct risks *r)
 {
     const struct table *t = r->table;
-    CLEANUP(map_release) struct map ids = {0};
-    uint32_t count = 0, cap = 0;
+    uint32_t count = 0;
 
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *e = &t->remarks[i];
-        uint32_t at;
+    r->items = xcalloc(t->faults.count + 1ul, sizeof(*r->items));
+    for (uint32_t i = 0; i < t->faults.count; i++) {
+        const struct fault_record *f = &t->faults.items[i];
 
-        if (!e->fault || strcmp(e->function, "null") == 0)
+        if (!fault_record_is_proven(f) || f->traits & FAULT_DOES_NOTHING)
             continue;
-        at = map_intern(&ids,
-                        map_key((uint64_t)fields_number(&e->fields, "id")));
-        if (at >= count) {
-            ARRAY_GROW(r->items, count, cap, 16);
-            r->items[count++] = (struct risk){.fault = e->function,
-                                              .begun = TABLE_NONE,
-                                              .injected = TABLE_NONE,
-                                              .healed = TABLE_NONE,
-                                              .proven_from = TABLE_NONE};
-        }
-        risk_add_stage(&r->items[at], t, e);
+        r->items[count++] = (struct risk){
+            .fault = f,
+            .begun = f->begun.event,
+            .injected = f->injected.event,
+            .healed = f->healed.event,
+            .proven_to =
+                f->reproved.event == FAULT_NEVER ? 0 : f->reproved.event,
+            .crashed = risks_crashed_nodes(t, f),
+            .cuts_power = f->traits & FAULT_CUTS_POWER};
     }
-    if (count > 0)
-        qsort(r->items, count, sizeof(*r->items), risk_compare);
+    qsort(r->items, count, sizeof(*r->items), risk_compare);
     return count;
 }
 
@@ -146,7 +109,8 @@ risks_find_bypass(struct risks *r, const struct risk *f)
     const struct table *t = r->table;
     const struct operations *o = &t->operations;
 
-    for (uint32_t op = LOWER_BOUND(o->count, i, o->invoke[i] < f->proven_from);
+    for (uint32_t op =
+             LOWER_BOUND(o->count, i, o->invoke[i] < f->fault->proved.event);
          op < o->count && o->invoke[op] < f->proven_to; op++)
         if (o->end[op] < f->proven_to &&
             (o->mutation[op] ||
@@ -175,15 +139,17 @@ static bool
 risks_name_escaped(struct risks *r, const struct risk *f,
                    const struct remark *spared)
 {
-    size_t count = f->escaped != NULL && f->escaped->type == VALUE_LIST
-                       ? f->escaped->list.count
+    const struct value *escaped =
+        fields_get(&f->fault->proved.fields, "escaped_files");
+    size_t count = escaped != NULL && escaped->type == VALUE_LIST
+                       ? escaped->list.count
                        : 0;
     bool named = r->escaped.len > 0;
 
     for (size_t i = 0; !named && i < MIN(count, RISK_FILES_NAMED); i++)
-        if (f->escaped->list.items[i].type == VALUE_STRING)
+        if (escaped->list.items[i].type == VALUE_STRING)
             buf_printf(&r->escaped, "%s%s", i == 0 ? "" : ", ",
-                       f->escaped->list.items[i].string.text);
+                       escaped->list.items[i].string.text);
     if (spared != NULL && r->escaped.len == 0)
         buf_puts(&r->escaped, fields_text(&spared->fields, "file"));
     return count > 0 || spared != NULL;
@@ -202,22 +168,21 @@ risks_init(struct risks *r, const struct table *t)
     count = risks_collect(r);
     for (uint32_t i = 0; i < count; i++) {
         struct risk f = r->items[i];
+        int64_t files = -1;
 
-        if (f.injected == TABLE_NONE || f.proven_from == TABLE_NONE ||
-            f.doubted)
-            continue;
         f.total = risks_is_total(r, &f, nodes);
         r->any_total |= f.total;
         if (f.total && f.crashed == nodes &&
             json_get_bool(t->meta, "one_daemon"))
             risks_find_bypass(r, &f);
         /* A node without files may be a proxy, but some node must have them. */
-        r->cut_nothing |= f.no_files && (nodes & ~f.crashed) == 0;
+        fields_int(&f.fault->proved.fields, "covered_files", &files);
+        r->cut_nothing |= files == 0 && (nodes & ~f.crashed) == 0;
         if (f.cuts_power && risks_name_escaped(r, &f, spared))
             continue;
-        f.name = risks_intern_name(r, f.fault);
+        f.name = risks_intern_name(r, f.fault->name);
         r->power_names |= f.cuts_power ? f.name : 0;
-        if (f.crashed != 0 || strcmp(f.fault, "stop") == 0)
+        if (f.fault->traits & FAULT_RESTARTS)
             r->restart_names |= f.name;
         f.recovered = risks_find_recovery(t, f.healed);
         f.reach = reach = MAX(reach, f.recovered);

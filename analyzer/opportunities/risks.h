@@ -19,17 +19,15 @@
 #define RISK_NAMES_MAX 64
 
 struct risk {
-    const char *fault;
+    const struct fault_record *fault;
     uint64_t name; /* its bit */
     uint32_t begun, injected, healed;
     uint32_t recovered; /* clients have been served again for a while */
     uint32_t reach;     /* the latest 'recovered' up to this risk */
-    uint32_t proven_from, proven_to;
-    uint64_t crashed; /* the nodes that it ends without warning */
-    bool cuts_power, doubted;
-    bool total;                  /* with it, all nodes are down */
-    bool no_files;               /* the cut reached no file of the daemon */
-    const struct value *escaped; /* the paths that it missed, or NULL */
+    uint32_t proven_to; /* 0: it has only its first proof */
+    uint64_t crashed;   /* the nodes that it ends without warning */
+    bool cuts_power;
+    bool total; /* with it, all nodes are down */
 };
 
 struct risks {
@@ -39,7 +37,7 @@ struct risks {
     const char *names[RISK_NAMES_MAX];
     unsigned name_count;
     uint64_t power_names;
-    uint64_t restart_names; /* of the faults that crash or stop a node */
+    uint64_t restart_names; /* of the faults that restart a daemon */
     bool any_total;
     struct buf escaped; /* names files that a power cut missed */
     bool cut_nothing;   /* a cut of all nodes reached no file */

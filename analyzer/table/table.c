@@ -321,6 +321,7 @@ table_free(struct table *t)
     COLUMN_FREE(t->ids, t->id_cap);
     COLUMN_FREE(t->names, t->name_cap);
     COLUMN_FREE(t->remarks, t->remark_cap);
+    fault_timeline_release(&t->faults);
     free(t->results);
     free(t->lines);
     if (t->labels != NULL)
@@ -748,6 +749,8 @@ add_remark(struct table *t, const struct event *e)
     r->node = table_name(t, e->node);
     r->function = arena_strdup(&t->arena, e->function);
     r->fields = fields_copy(&t->arena, &e->fields);
+    if (r->fault)
+        fault_timeline_add(&t->faults, e);
     if (remark_is_note(r, REMEMBERS_UNRESOLVABLE) &&
         fields_id(&r->fields, "operation", &id) &&
         (after = index_get(&t->operation_index, t->operations.id, id)) != 0)

@@ -32,6 +32,7 @@
 #include <string.h>
 
 #include "analyzer/promises.h"
+#include "base/fault-timeline.h"
 #include "base/history.h"
 #include "base/map.h"
 #include "base/program/remembers.h"
@@ -351,6 +352,7 @@ struct table {
     uint32_t name_count, name_cap;
     struct remark *remarks;
     uint32_t remark_count, remark_cap;
+    struct fault_timeline faults;
 
     /* Of an imported history, or NULL: the line of each event, and the values
      * whose numbers are the low halves of its ids. */

@@ -8,6 +8,7 @@
 
 #include "artifacts/diagnosis/inquiry.h"
 #include "artifacts/faults.h"
+#include "base/fault-traits.h"
 #include "base/json-get.h"
 
 /* After this long, a later fault of the primary is the more likely cause. */
@@ -37,7 +38,7 @@ blame_span(struct arena *arena, const json_t *fault)
     f.nodes = arena_alloc(arena, (f.node_count + 1) * sizeof(*f.nodes));
     for (size_t i = 0; i < f.node_count; i++)
         f.nodes[i] = json_string_value(json_array_get(nodes, i)) ?: "";
-    fault_kind_destroys(json_get_text(fault, "fault"), &f.destroys);
+    f.destroys = fault_destroys(fault_traits(json_get_text(fault, "fault")));
     return f;
 }
 

@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include "artifacts/diagnosis/inquiry.h"
+#include "base/fault-traits.h"
 #include "base/json-get.h"
 #include "base/text/quote.h"
 
@@ -66,7 +67,7 @@ diagnosis_open(struct inquiry *q, const json_t *faults)
         xcalloc(json_array_size(faults) + 1, sizeof(*q->faults.items));
     json_array_foreach ((json_t *)faults, i, fault) {
         if (json_is_integer(json_object_get(fault, "injected_ns")) &&
-            !json_get_is(fault, "fault", "null"))
+            !fault_has(json_get_text(fault, "fault"), FAULT_DOES_NOTHING))
             q->faults.items[q->faults.count++] = blame_span(&q->arena, fault);
     }
 }

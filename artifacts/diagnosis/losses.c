@@ -11,6 +11,7 @@
 #include "config.h"
 
 #include "artifacts/diagnosis/inquiry.h"
+#include "base/fault-traits.h"
 #include "base/json-get.h"
 
 #define LOSSES_FAULT_STEPS_MAX 4
@@ -76,9 +77,7 @@ static bool
 losses_only_delays(const struct fault_span *f)
 {
     return f != NULL &&
-           blame_lists("cpu-pressure, disk-slow, io-delay, net-delay, "
-                       "net-duplicate, net-rate, net-reorder, vm-throttle",
-                       json_get_text(f->json, "fault"));
+           fault_has(json_get_text(f->json, "fault"), FAULT_ONLY_DELAYS);
 }
 
 static const struct fault_span *

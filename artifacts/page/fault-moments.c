@@ -10,6 +10,7 @@
 
 #include "artifacts/faults.h"
 #include "artifacts/page/timeline.h"
+#include "base/fault-traits.h"
 #include "base/file.h"
 #include "base/json-get.h"
 
@@ -139,8 +140,10 @@ timeline_add_fault(struct timeline *t, const json_t *fault, json_t *by_id)
     }
     m = timeline_add(t, MOMENT_FAULT, json_get_int(fault, "injected_ns"), "",
                      arena_strdup(&t->arena, buf_text(&words)));
-    m->more = json_pack("{s:s, s:O?, s:O?, s:o}", "fault", name, "to", healed,
-                        "nodes", nodes, "links", links);
+    m->more = json_pack("{s:s, s:O?, s:O?, s:o, s:b, s:b}", "fault", name, "to",
+                        healed, "nodes", nodes, "links", links, "cut",
+                        fault_has(name, FAULT_PARTITIONS), "off",
+                        fault_has(name, FAULT_CUTS_POWER));
     if (page_fault_covers(fault, t->anchors_ns[0], t->until_ns))
         m->cost = fmin(m->cost, 0.001);
     if (json_equal(json_object_get(fault, "id"),

@@ -77,8 +77,7 @@
   };
 
   /* A node is no primary while one of these faults has it down. */
-  const stops = data.faults[0].filter(f => f.injected_ns && !f.service &&
-    /^(power-cut|(vm-)?(kill|stop))$/.test(f.fault));
+  const stops = data.faults[0].filter(f => f.injected_ns && !f.service && f.stops);
 
   /** @param {any} u */
   const lanes = u => {

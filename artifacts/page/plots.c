@@ -18,6 +18,7 @@
 #include "artifacts/page/timeline.h"
 #include "base/clock.h"
 #include "base/compare.h"
+#include "base/fault-traits.h"
 #include "base/json-get.h"
 
 #define POINTS_MAX 24000u
@@ -231,8 +232,13 @@ faults_json(const json_t *faults)
 {
     json_t *first = json_array();
 
-    for (size_t i = 0; i < json_array_size(faults) && i < FAULTS_MAX; i++)
-        json_array_append(first, json_array_get(faults, i));
+    for (size_t i = 0; i < json_array_size(faults) && i < FAULTS_MAX; i++) {
+        json_t *fault = json_copy(json_array_get(faults, i));
+
+        if (fault_has(json_get_text(fault, "fault"), FAULT_STOPS))
+            json_object_set_new(fault, "stops", json_true());
+        json_array_append_new(first, fault);
+    }
     return json_pack("[o, I]", first, (json_int_t)json_array_size(faults));
 }
 

@@ -18,8 +18,6 @@
   const SIGNS = ["\u2713", "\u2717", "?", "?"];
   const OPEN = 3;
   const ROLES = ["unreachable", "primary", "backup", "other"];
-  const CUTS = /^(partition|net-drop|vm-partition|vm-unplug)$/;
-  const STOPS = /^(power-cut|vm-kill|vm-stop)$/;
   const { omitted } = data.timeline;
 
   /* ---- data, with times in seconds ---- */
@@ -61,7 +59,7 @@
 
   /** A node without power reports nothing, not even its exit. */
   const stops = (m, name) =>
-    m.kind === "fault" && STOPS.test(m.more.fault) && m.more.nodes?.includes(name);
+    m.kind === "fault" && m.more.off && m.more.nodes?.includes(name);
 
   /** A node's roles. Statuses come once a second, and only when they change.
    *  So an exit ends a role if one follows soon; else the role has outlived it. */
@@ -296,7 +294,7 @@
     for (const key of [...links.keys()].sort()) {
       const first = y;
       stacked(links.get(key), link => link.moment, ({ moment: m, words }) => {
-        const cut = CUTS.test(m.more.fault);
+        const { cut } = m.more;
         bar(m.time, healed(m), cut ? "link cut" : "link", m,
             `${cut ? "\u2715 " : ""}${words} ${m.more.fault}`);
       });

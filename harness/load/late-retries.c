@@ -14,7 +14,7 @@
  */
 #include "config.h"
 
-#include "analyzer/promises.h"
+#include "base/fault-traits.h"
 #include "harness/load/load-internal.h"
 
 /* A waiting client must leave enough others to contend with each other. */
@@ -41,7 +41,7 @@ late_count_crashed(const struct event *e)
 {
     const struct value *nodes = fields_get(&e->fields, "nodes");
 
-    return promises_fault_crashes(e->function) && nodes != NULL &&
+    return fault_has(e->function, FAULT_CRASHES) && nodes != NULL &&
                    nodes->type == VALUE_LIST
                ? nodes->list.count
                : 0;

@@ -7,7 +7,7 @@
  */
 #include "config.h"
 
-#include "analyzer/promises.h"
+#include "base/fault-traits.h"
 #include "base/signals.h"
 #include "harness/deployment/note.h"
 #include "harness/trial/trial-internal.h"
@@ -22,7 +22,7 @@ static bool
 audit_clocks_moved(const struct plan *p)
 {
     for (size_t i = 0; i < p->entry_count; i++)
-        if (promises_fault_moves_clocks(p->entries[i].ops->name))
+        if (fault_has(p->entries[i].ops->name, FAULT_MAY_MOVE_CLOCKS))
             return true;
     return false;
 }

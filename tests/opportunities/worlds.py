@@ -39,7 +39,7 @@ class History:
         for stage in STAGES:
             self.record("fault", name, {**fields, "stage": stage})
 
-    def check(self) -> Json:
+    def analyze(self) -> Json:
         with tempfile.NamedTemporaryFile(suffix=".jsonl") as file:
             self.save(file.name)
             return dict(json.loads(subprocess.run(

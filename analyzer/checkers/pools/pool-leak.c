@@ -279,24 +279,23 @@ leak_check_slots(struct checker_run *run, struct audit *audit)
 
 /* ---- both ---- */
 
-static const struct remark *
+/* Returns its event, or 0 if nothing was healed. */
+static uint32_t
 leak_first_heal(const struct table *t)
 {
-    for (uint32_t i = 0; i < t->remark_count; i++)
-        if (t->remarks[i].fault &&
-            strcmp(fields_text(&t->remarks[i].fields, "stage"), "healed") == 0)
-            return &t->remarks[i];
-    return NULL;
+    uint32_t first = FAULT_NEVER;
+
+    for (uint32_t i = 0; i < t->faults.count; i++)
+        first = MIN(first, t->faults.items[i].healed.event);
+    return first == FAULT_NEVER ? 0 : first;
 }
 
-/* 'healed' may be NULL, for the whole history. */
 static bool
-leak_granted_since(const struct table *t, const struct remark *healed)
+leak_granted_since(const struct table *t, uint32_t event)
 {
     const struct operations *o = &t->operations;
 
-    for (uint32_t op = o->count;
-         op-- > 0 && (healed == NULL || o->invoke[op] > healed->event);)
+    for (uint32_t op = o->count; op-- > 0 && o->invoke[op] >= event;)
         if ((o->function[op] == FUNCTION_ALLOCATE ||
              o->function[op] == FUNCTION_RESERVE) &&
             operation_accepted(t, op) != NULL)
@@ -311,7 +310,8 @@ pool_leak_check(struct checker_run *run)
     const struct operations *o = &t->operations;
     struct audit audit = {.note = table_last_note(t, "audit"),
                           .stuck = TABLE_NONE};
-    bool granted = leak_granted_since(t, table_last_note(t, "ready"));
+    const struct remark *ready = table_last_note(t, "ready");
+    bool granted = leak_granted_since(t, ready == NULL ? 0 : ready->event);
     bool used_up;
 
     if (fields_flag(&audit.note->fields, "stalled"))

@@ -281,14 +281,10 @@ reservations_link_tenures(struct reservations *r)
 static uint32_t
 reservations_first_clock_fault(const struct table *t)
 {
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *m = &t->remarks[i];
+    const struct fault_record *f =
+        fault_timeline_first(&t->faults, FAULT_MAY_MOVE_CLOCKS);
 
-        if (m->fault && promises_fault_moves_clocks(m->function) &&
-            strcmp(fields_text(&m->fields, "stage"), "planned") != 0)
-            return m->event;
-    }
-    return TABLE_NONE;
+    return f == NULL ? TABLE_NONE : f->begun.event;
 }
 
 void

@@ -14,44 +14,39 @@
 /* Exits and log lines are recorded when they reach the driver. */
 #define CRASH_LATE_S 2
 
-static bool
-crash_is_step(const struct remark *r, const struct remark *fault,
-              const char *stage)
+/* Returns the last fault before the note that may crash its node, or NULL. */
+static const struct fault_record *
+crash_find_fault(const struct table *t, const struct remark *r)
 {
-    return r->fault &&
-           fields_number(&r->fields, "id") ==
-               fields_number(&fault->fields, "id") &&
-           strcmp(fields_text(&r->fields, "stage"), stage) == 0;
+    for (uint32_t i = t->faults.count; i-- > 0;) {
+        const struct fault_record *f = &t->faults.items[i];
+
+        if (f->begun.event < r->event &&
+            fields_flag(&f->begun.fields, "may_crash") &&
+            fault_record_hits(f, t->names[r->node]))
+            return f;
+    }
+    return NULL;
 }
 
 bool
 crash_is_provoked(const struct table *t, const struct remark *r)
 {
-    const char *node = t->names[r->node];
-    const struct value name = {.type = VALUE_STRING,
-                               .string = {node, strlen(node)}};
-    const struct remark *fault = NULL;
-    bool healed = false, exited = false;
+    const struct fault_record *f = crash_find_fault(t, r);
+    bool exited = false;
 
-    if (crash_is_sanitizer(r) || fields_number(&r->fields, "signal") == SIGSEGV)
+    if (f == NULL || crash_is_sanitizer(r) ||
+        fields_number(&r->fields, "signal") == SIGSEGV ||
+        runtime_seconds(f->recovered.time_ns, r->time_ns) >
+            CRASH_LATE_S + runtime_late_seconds(r))
         return false;
-    for (const struct remark *e = r; fault == NULL && e-- > t->remarks;)
-        if (e->fault && fields_flag(&e->fields, "may_crash") &&
-            fields_list_has(&e->fields, "nodes", name))
-            fault = e;
-    for (const struct remark *e = fault; fault != NULL && e < r; e++) {
-        if (crash_is_step(e, fault, "proved_healed") &&
-            runtime_seconds(e->time_ns, r->time_ns) >
-                CRASH_LATE_S + runtime_late_seconds(r))
-            return false;
-        healed |= crash_is_step(e, fault, "healed");
+    for (const struct remark *e = r - 1; e->event > f->begun.event; e--)
         exited |= remark_is_note(r, "exit") && remark_is_note(e, "exit") &&
                   e->node == r->node &&
                   fields_get(&e->fields, "process") == NULL &&
                   strcmp(fields_text(&e->fields, "service"),
                          fields_text(&r->fields, "service")) == 0;
-    }
-    return fault != NULL && !(healed && exited);
+    return !(f->healed.event < r->event && exited);
 }
 
 bool

@@ -14,42 +14,27 @@
 /* An exit is recorded late, or before the step of the fault that caused it. */
 #define DEATHS_DISTANCE_S 5
 
-static bool
-deaths_fault_is_harmless(const char *name)
-{
-    return strcmp(name, "pause") == 0 || strstr(name, "partition") != NULL ||
-           strncmp(name, "net", 3) == 0 || strncmp(name, "clock-", 6) == 0;
-}
-
 /* Whether a fault that can end a daemon was active on the node. *ret_during is
  * another fault that was, or NULL. */
 static bool
 deaths_fault_explains(const struct table *t, const struct remark *ended,
                       const char **ret_during)
 {
-    const char *node = t->names[ended->node];
-    const struct value name = {.type = VALUE_STRING,
-                               .string = {node, strlen(node)}};
-    bool active = false;
-
     *ret_during = NULL;
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
-        double after_s = runtime_seconds(ended->time_ns, r->time_ns);
-        bool over;
+    for (uint32_t i = 0; i < t->faults.count; i++) {
+        const struct fault_record *f = &t->faults.items[i];
+        double begins_s = runtime_seconds(ended->time_ns, f->begun.time_ns);
+        double ends_s = runtime_seconds(ended->time_ns, f->recovered.time_ns);
 
-        if (after_s > DEATHS_DISTANCE_S)
-            break;
-        if (!r->fault || !fields_list_has(&r->fields, "nodes", name))
+        if (!fault_record_hits(f, t->names[ended->node]))
             continue;
-        over = strcmp(fields_text(&r->fields, "stage"), "proved_healed") == 0;
-        if (!deaths_fault_is_harmless(r->function))
-            active = !over ||
-                     after_s > -DEATHS_DISTANCE_S - runtime_late_seconds(ended);
-        else if (after_s <= 0)
-            *ret_during = over ? NULL : r->function;
+        if (f->traits & FAULT_MAY_END_DAEMON && begins_s <= DEATHS_DISTANCE_S &&
+            ends_s > -DEATHS_DISTANCE_S - runtime_late_seconds(ended))
+            return true;
+        if (begins_s <= 0 && ends_s > 0)
+            *ret_during = f->name;
     }
-    return active;
+    return false;
 }
 
 /* Other exits are crashes, or were asked for. */

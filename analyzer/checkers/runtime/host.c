@@ -67,13 +67,6 @@ host_starved_wait(const struct table *t, int64_t to_ns, double wait_s,
 }
 
 static bool
-host_is_disk_fault(const struct remark *r)
-{
-    return r->fault && (strncmp(r->function, "disk-", 5) == 0 ||
-                        strcmp(r->function, "io-error") == 0);
-}
-
-static bool
 host_no_space_counts(const struct table *t, const struct remark *r,
                      const struct remark *about)
 {
@@ -88,16 +81,17 @@ host_was_full(const struct table *t, int64_t time_ns,
               const struct remark *about, struct buf *why)
 {
     const struct remark *logged = NULL;
-    bool injected = false;
+    const struct fault_record *injected =
+        fault_timeline_first(&t->faults, FAULT_MAY_FAIL_WRITES);
 
     for (uint32_t i = 0; i < t->remark_count; i++) {
         const struct remark *r = &t->remarks[i];
 
         if (runtime_seconds(time_ns, r->time_ns) > HOST_LATE_S)
             break;
-        injected |= host_is_disk_fault(r);
-        if (remark_is_note(r, "no_space") && !injected && logged == NULL &&
-            host_no_space_counts(t, r, about))
+        if (remark_is_note(r, "no_space") &&
+            (injected == NULL || r->event < injected->begun.event) &&
+            logged == NULL && host_no_space_counts(t, r, about))
             logged = r;
         if (remark_is_note(r, "host") && fields_flag(&r->fields, "full")) {
             buf_printf(why,
@@ -157,11 +151,9 @@ host_at_quota(const struct table *t, struct buf *why)
 
     while (name < t->name_count && strcmp(t->names[name], "no_space") != 0)
         name++;
-    if (name == t->name_count)
+    if (name == t->name_count ||
+        fault_timeline_first(&t->faults, FAULT_MAY_FAIL_WRITES) != NULL)
         return false;
-    for (uint32_t i = 0; i < t->remark_count; i++)
-        if (host_is_disk_fault(&t->remarks[i]))
-            return false;
     buf_puts(why, "the system reached its space quota (error no_space) without "
                   "a disk fault");
     return true;

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/fault-traits.h"
 #include "base/file.h"
 #include "harness/suites/hunt/hunt-internal.h"
 #include "harness/suites/ledger/suspects.h"
@@ -65,7 +66,7 @@ hunt_keep_variant(struct hunt *h, const struct ledger_trial *t)
     if (json_object_size(set) == 0 || variants->count >= HUNT_VARIANTS_MAX)
         return;
     for (size_t i = 0; i < t->fault_count; i++)
-        json_object_set(set, groups_harm_of(t->faults[i].kind), json_true());
+        json_object_set(set, fault_harm(t->faults[i].kind), json_true());
     name = json_dumps(set, JSON_COMPACT | JSON_SORT_KEYS);
     if (DICT_GET(*variants, name) == NULL)
         hunt_assign_place(h, t->bundle, "variants",

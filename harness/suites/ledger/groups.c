@@ -7,23 +7,9 @@
 
 #include "analyzer/checkers.h"
 #include "base/compare.h"
+#include "base/fault-traits.h"
 #include "harness/suites/ledger/groups.h"
 
-#define GROUPS_ALIKE_MAX 12
-
-/* Faults that can do the same harm. */
-static const char *const groups_alike[][GROUPS_ALIKE_MAX] = {
-    {"net-drop", "partition", "pause", "net-hold", "net-delay", "net-loss",
-     "net-reorder", "net-duplicate", "net-reset", "net-drop-next", "netem"},
-    {"kill", "stop"},
-    {"clock-bump", "clock-freeze", "clock-strobe"},
-    {"io-delay", "disk-stall", "disk-slow", "fs-freeze"},
-    {"io-error", "disk-error", "disk-fill"},
-    {"file-flip", "file-truncate"},
-};
-/* Faults whose harm includes that of a kill. */
-static const char *const groups_killing[] = {"power-cut", "member-replace",
-                                             "upgrade", NULL};
 /* Checkers whose signatures have the text of a crash or an assertion. */
 #define GROUPS_NAMING (CHECKER_CRASH | CHECKER_PANIC | CHECKER_ASSERTION)
 
@@ -38,14 +24,6 @@ struct grouping {
     struct finding_group *fresh;      /* gets its unseen signatures; or NULL */
     bool crashed;                     /* it has a crash that is not known */
 };
-
-static bool
-groups_lists(const char *const *names, const char *name)
-{
-    while (*names != NULL && strcmp(*names, name) != 0)
-        names++;
-    return *names != NULL;
-}
 
 bool
 finding_is_crash(const struct ledger_finding *f)
@@ -64,27 +42,15 @@ groups_same_bundle(const char *a, const char *b)
 
 /* ---- causes ---- */
 
-const char *
-groups_harm_of(const char *kind)
-{
-    for (size_t i = 0; i < ARRAY_LEN(groups_alike); i++)
-        if (groups_lists(groups_alike[i], kind))
-            return groups_alike[i][0];
-    return kind;
-}
-
 static bool
 groups_faults_suffice(const struct strings *kinds,
                       const struct finding_cause *cause)
 {
     FOR_EACH (needed, *cause->needs) {
-        const char *harm = groups_harm_of(needed);
         bool met = false;
 
         FOR_EACH (kind, *kinds)
-            met |= strcmp(groups_harm_of(kind), harm) == 0 ||
-                   (strcmp(harm, "kill") == 0 &&
-                    groups_lists(groups_killing, kind));
+            met |= fault_can_replace(kind, needed);
         if (!met)
             return false;
     }

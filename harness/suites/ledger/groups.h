@@ -69,9 +69,6 @@ void groups_find(const struct ledger *l, const struct verdict_plan *plan,
                  struct finding_groups *ret);
 void groups_release(struct finding_groups *g);
 
-/* Returns one name for all kinds of fault that can do the same harm. */
-const char *groups_harm_of(const char *kind);
-
 /* Returns whether two paths name the same run: a bundle keeps its name when it
  * moves. Either may be NULL. */
 bool groups_same_bundle(const char *a, const char *b);

@@ -7,6 +7,7 @@
 
 #include "analyzer/analyzer.h"
 #include "analyzer/anomaly.h"
+#include "base/fault-traits.h"
 #include "base/json-get.h"
 #include "harness/suites/ledger/ledger.h"
 #include "nemesis/plan/fault-names.h"
@@ -30,7 +31,7 @@ static bool
 build_was_seen_whole(const struct ledger_trial *t)
 {
     for (size_t i = 0; i < t->fault_count; i++)
-        if (strcmp(t->faults[i].kind, "upgrade") == 0)
+        if (fault_has(t->faults[i].kind, FAULT_CHANGES_BUILD))
             return false;
     for (size_t i = 0; i < t->reason_count; i++)
         if (t->reasons[i].status >= STATUS_INFRA ||

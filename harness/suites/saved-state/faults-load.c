@@ -21,33 +21,39 @@ saved_read_nodes(struct saved_fault *f, const json_t *line)
 }
 
 static void
-saved_read_step(void *arg, const json_t *line, json_t *folded)
+saved_read_proof(void *arg, const json_t *line, json_t *folded)
 {
-    const struct fault_ops *ops = fault_find(json_get_text(line, "fault"));
-    int64_t time_ns = json_get_int(line, "time_ns");
-    struct saved_fault *f = NULL;
-    struct saved *s = arg;
+    if (json_get_is(line, "stage", "proved"))
+        json_array_append(arg, (json_t *)line);
+}
 
-    if (folded == NULL || ops == NULL)
-        return;
-    FOR_EACH (known, s->faults)
-        if (known->id == json_get_int(line, "id"))
-            f = known;
-    if (f == NULL)
-        f = LIST_ADD(s->faults, arena_alloc(&s->arena, sizeof(*f)));
-    f->id = json_get_int(line, "id");
-    f->begun_ns = json_get_int(folded, "begun_ns");
-    f->injected_ns = json_get_int(folded, "injected_ns");
-    if (json_get_is(line, "stage", "proved")) {
-        f->is_crash =
-            string_is(ops->name, "kill") || string_is(ops->name, "power-cut");
-        f->proved_ns = time_ns;
-        saved_read_nodes(f, line);
-    } else if (json_get_is(line, "stage", "proved_before_heal")) {
-        f->healing_ns = time_ns;
-    } else if (json_get_is(line, "stage", "proved_healed")) {
-        f->recovered_ns = time_ns;
-    }
+static int64_t
+saved_step_ns(const struct fault_step *s)
+{
+    return s->event == FAULT_NEVER ? 0 : s->time_ns;
+}
+
+/* Of the crashes, a saved state can repeat only these two. */
+static void
+saved_add_fault(struct saved *s, const struct fault_record *r,
+                const json_t *proofs)
+{
+    struct saved_fault *f =
+        LIST_ADD(s->faults, arena_alloc(&s->arena, sizeof(*f)));
+    const json_t *line;
+    size_t i;
+
+    *f = (struct saved_fault){.id = r->id,
+                              .is_crash = string_is(r->name, "kill") ||
+                                          string_is(r->name, "power-cut"),
+                              .begun_ns = saved_step_ns(&r->begun),
+                              .injected_ns = saved_step_ns(&r->injected),
+                              .proved_ns = saved_step_ns(&r->proved),
+                              .healing_ns = saved_step_ns(&r->reproved),
+                              .recovered_ns = saved_step_ns(&r->recovered)};
+    json_array_foreach (proofs, i, line)
+        if (json_get_int(line, "id") == f->id)
+            saved_read_nodes(f, line);
 }
 
 void
@@ -55,8 +61,15 @@ saved_load_faults(struct saved *s)
 {
     json_auto_t *plan = json_load_file(
         arena_printf(&s->arena, "%s/plan.json", s->recording->bundle), 0, NULL);
+    json_auto_t *proofs = json_array();
+    CLEANUP(fault_timeline_release)
+    struct fault_timeline t =
+        faults_timeline(s->recording->bundle, saved_read_proof, proofs);
 
-    json_decref(faults_fold(s->recording->bundle, saved_read_step, s));
+    for (uint32_t i = 0; i < t.count; i++)
+        if (t.items[i].injected.event != FAULT_NEVER &&
+            !(t.items[i].traits & FAULT_UNKNOWN))
+            saved_add_fault(s, &t.items[i], proofs);
     if (plan_from_json(plan, &s->plan, &(struct error){0}) < 0)
         return;
     FOR_EACH (f, s->faults) {

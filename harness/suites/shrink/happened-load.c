@@ -11,10 +11,11 @@
 #include "harness/suites/shrink/happened.h"
 
 static void
-happened_read_event(struct happened_run *h, const struct event *e)
+happened_read_event(struct happened_run *h, struct fault_timeline *t,
+                    const struct event *e)
 {
     size_t id = (size_t)fields_number(&e->fields, "id");
-    const char *stage = fields_text(&e->fields, "stage");
+    const struct fault_record *f;
     bool note = e->kind == EVENT_NOTE;
 
     h->has_primary |=
@@ -25,12 +26,11 @@ happened_read_event(struct happened_run *h, const struct event *e)
         h->window_ns = e->time_ns;
     if ((e->kind != EVENT_FAULT &&
          (!note || strcmp(e->function, "control") != 0)) ||
-        id < 1 || id > h->count)
+        id < 1 || id > h->count || (f = fault_timeline_add(t, e)) == NULL)
         return;
-    if (strcmp(stage, note ? "injected" : "journalled") == 0)
-        h->entries[id].begun_ns = e->time_ns;
-    else if (strcmp(stage, "healed") == 0)
-        h->entries[id].healed_ns = e->time_ns;
+    h->entries[id].begun_ns = f->begun.time_ns;
+    if (f->healed.event != FAULT_NEVER)
+        h->entries[id].healed_ns = f->healed.time_ns;
 }
 
 /* A finding is complete with the last response of its witness. */
@@ -43,6 +43,7 @@ happened_read_history(struct happened_run *h, const char *bundle,
         xcalloc(json_array_size(findings) + 1, sizeof(*times_ns));
     struct error ignored = {0};
     struct history_reader *reader = history_reader_open(path, &ignored);
+    CLEANUP(fault_timeline_release) struct fault_timeline faults = {0};
     struct event e = {0};
     json_t *finding, *index;
     size_t i, k;
@@ -50,7 +51,7 @@ happened_read_history(struct happened_run *h, const char *bundle,
     if (reader == NULL)
         return;
     while (history_next(reader, &e, &ignored) == 1) {
-        happened_read_event(h, &e);
+        happened_read_event(h, &faults, &e);
         json_array_foreach (findings, i, finding)
             json_array_foreach (json_object_get(finding, "events"), k, index)
                 if ((uint64_t)json_integer_value(index) == e.index &&

@@ -6,8 +6,8 @@
  */
 #include "config.h"
 
-#include "analyzer/losses/fault-spans.h"
 #include "base/arena.h"
+#include "base/fault-traits.h"
 #include "harness/devices/fabric/shape.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/target.h"
@@ -146,14 +146,39 @@ matrix_row(size_t i)
     teardown(&f);
 }
 
-static void
-test_the_analyzer_knows_what_each_fault_destroys(void)
+/* Returns what is wrong with the fault's row of traits, or "". */
+static const char *
+traits_problem(const struct fault_ops *f)
 {
-    enum destroys destroys;
+    unsigned traits = fault_traits(f->name);
 
+    if (traits & FAULT_UNKNOWN)
+        return "add its row to base/fault-traits.c";
+    if (f->breaks_durability && !(traits & FAULT_MAY_LOSE_FILES))
+        return "it breaks durability, so it may lose files";
+    if ((f->reboots || f->hides & FAULT_HOLDS_DAEMON) &&
+        !(traits & FAULT_MAY_LOSE_MEMORY))
+        return "it ends the daemon, so it may lose memory";
+    if (f->may_exit != 0 && !(traits & FAULT_MAY_END_DAEMON))
+        return "it explains exits, so it may end the daemon";
+    if (f->takes & FAULT_TAKES_CLOCK && !(traits & FAULT_MAY_MOVE_CLOCKS))
+        return "it takes the clock, so it may move it";
+    if (traits & (FAULT_STOPS | FAULT_PARTITIONS) && !f->takes_nodes_down)
+        return "it stops or partitions nodes, so it takes them down";
+    if (fault_find(fault_harm(f->name)) == NULL)
+        return "it is like a fault that does not exist";
+    return "";
+}
+
+static void
+test_each_fault_has_its_traits(void)
+{
     for (const struct fault_ops *const *f = fault_all(); *f != NULL; f++)
-        if (!fault_kind_destroys((*f)->name, &destroys))
-            CHECK_STR((*f)->name, "a row of analyzer/losses/fault-spans.c");
+        if (traits_problem(*f)[0] != '\0')
+            CHECK_STR((*f)->name, traits_problem(*f));
+    for (const struct fault_kind *k = fault_kinds(); k->name != NULL; k++)
+        if (fault_find(k->name) == NULL)
+            CHECK_STR(k->name, "register it in nemesis/fault/registry.c");
 }
 
 static void
@@ -1092,7 +1117,7 @@ test_a_long_way_hides_no_node(void)
 int
 main(void)
 {
-    RUN(test_the_analyzer_knows_what_each_fault_destroys);
+    RUN(test_each_fault_has_its_traits);
     RUN(test_matrix_of_all_faults);
     RUN(test_a_long_way_hides_no_node);
     RUN(test_lost_connection_is_inconclusive);
