@@ -8,6 +8,7 @@ libordeal_analyzer_a_SOURCES = \
 	%D%/properties.c %D%/properties.h \
 	%D%/progress.h \
 	%D%/verdict.h \
+	%D%/calls/access.c %D%/calls/access.h \
 	%D%/calls/calls.c %D%/calls/calls.h \
 	%D%/calls/calls-read.c \
 	%D%/calls/column.c %D%/calls/column.h \
@@ -35,10 +36,13 @@ libordeal_analyzer_a_SOURCES = \
 	%D%/judge/judge-run.c \
 	%D%/judge/run.c \
 	%D%/judge/workloads.c %D%/workloads.h \
+	%D%/losses/balances.c %D%/losses/balances.h \
 	%D%/losses/fault-spans.c %D%/losses/fault-spans.h \
 	%D%/losses/losses.c %D%/losses/losses.h \
+	%D%/losses/lost-sums.c \
 	%D%/losses/lost-values.c \
-	%D%/opportunities/accesses.c \
+	%D%/losses/run-calls.c %D%/losses/run-calls.h \
+	%D%/losses/sums.c %D%/losses/sums.h \
 	%D%/opportunities/count-calls.c \
 	%D%/opportunities/count-reference.c \
 	%D%/opportunities/count-table.c \

@@ -15,6 +15,7 @@
 
 #include "analyzer/calls/calls.h"
 
+struct access;
 struct buf;
 struct budget;
 struct engine_ops;
@@ -146,6 +147,11 @@ struct model_ops {
      * fill in what only all of them together tell (what a lease that a command
      * names consists of).  NULL: nothing. */
     void (*prepare)(struct calls *c);
+
+    /* Decodes its calls as reads and writes (access.h). NULL: no lost write is
+     * told apart from a stale read, and no retry's effect is found. */
+    bool (*access)(const struct calls *c, uint32_t call, uint32_t *at,
+                   struct access *ret);
 
     /* Text of --initial to a value number; NULL: the model takes none. */
     int (*initial)(struct calls *c, const char *text, uint32_t *ret,

@@ -9,33 +9,21 @@
  */
 #include "config.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 
-#include "analyzer/calls/functions.h"
-#include "analyzer/calls/model.h"
 #include "analyzer/checkers/checker.h"
+#include "analyzer/losses/balances.h"
 #include "analyzer/models/registry.h"
 #include "base/compare.h"
 
-/* Bounds the search for the transfers that explain one read. A read that needs
- * more steps passes, and is no opportunity. */
-#define BANK_STEPS_MAX 500
-
 /* ---- calls as events ---- */
-
-static uint32_t
-stale_event(const struct checker_run *run, uint32_t line)
-{
-    return line - run->line_offset;
-}
 
 /* Returns the response of a completed call, or NULL. */
 static const struct answer *
 stale_answer(const struct checker_run *run, uint32_t call)
 {
     const struct table *t = run->table;
-    uint32_t event = stale_event(run, run->calls->end_line[call]);
+    uint32_t event = call_end_event(run->calls, call);
     uint32_t low = LOWER_BOUND(t->answer_count, i, t->answers[i].event < event);
 
     return low < t->answer_count && t->answers[low].event == event
@@ -115,30 +103,31 @@ elements_find(const struct elements *all, uint32_t key, uint32_t value)
     return at == MAP_NONE ? NULL : &all->items[at];
 }
 
-/* Makes an element of each call of the function 'put'. */
+/* Makes an element of each addition. */
 static void
-elements_init(struct elements *all, const struct calls *c, uint8_t put)
+elements_init(struct elements *all, const struct calls *c)
 {
     uint32_t count = 0;
 
     all->items = xcalloc(c->count + 1ul, sizeof(*all->items));
     for (uint32_t i = 0; i < c->count; i++) {
-        if (c->function[i] != put ||
-            elements_find(all, c->key[i], c->a[i]) != NULL)
+        const struct access a = access_first(c, i);
+
+        if (a.kind != ACCESS_ADD || elements_find(all, a.key, a.value) != NULL)
             continue;
-        *map_put(&all->by_value, (struct id128){c->key[i], c->a[i]}) = count;
+        *map_put(&all->by_value, (struct id128){a.key, a.value}) = count;
         all->items[count++] = (struct element){
-            .value = c->a[i],
+            .value = a.value,
             .known = c->complete[i] == CALL_OPEN ? TABLE_NONE : i};
     }
 }
 
-/* Adds the element of a call to the list of its key. */
+/* Adds the element of an addition to the list of its key. */
 static void
-elements_link(struct elements *all, const struct calls *c, uint32_t call)
+elements_link(struct elements *all, const struct access *a)
 {
-    struct element *e = elements_find(all, c->key[call], c->a[call]);
-    uint32_t *head = map_put(&all->by_key, map_key(c->key[call]));
+    struct element *e = elements_find(all, a->key, a->value);
+    uint32_t *head = map_put(&all->by_key, map_key(a->key));
 
     if (e->next != 0) /* a retry of the same value */
         return;
@@ -181,10 +170,11 @@ elements_missed(struct elements *all, const struct calls *c, uint32_t call,
 static void
 set_find_last_reads(struct elements *all, const struct calls *c)
 {
-    for (uint32_t i = 0; i < c->count; i++)
-        for (uint32_t k = 0; k < call_list_count(c, i); k++) {
-            struct element *e =
-                elements_find(all, c->key[i], call_list(c, i)[k]);
+    for (uint32_t i = 0; i < c->count; i++) {
+        const struct access a = access_first(c, i);
+
+        for (uint32_t k = 0; k < a.count; k++) {
+            struct element *e = elements_find(all, a.key, a.elements[k]);
 
             if (e == NULL)
                 continue;
@@ -193,6 +183,7 @@ set_find_last_reads(struct elements *all, const struct calls *c)
                 c->complete[i] < c->complete[e->known])
                 e->known = i;
         }
+    }
 }
 
 static bool
@@ -203,23 +194,22 @@ set_check(struct checker_run *run)
     CLEANUP_FREE uint32_t *marks = xcalloc(c->count + 1ul, sizeof(*marks));
     bool any = false;
 
-    elements_init(&all, c, SET_FULL_ADD);
+    elements_init(&all, c);
     set_find_last_reads(&all, c);
     for (uint32_t i = 0; i < c->count && !checker_expired(run); i++) {
+        const struct access a = access_first(c, i);
         const struct element *e;
         const struct answer *read;
         char value[64], what[128];
         unsigned missed;
 
-        if (c->function[i] == SET_FULL_ADD)
-            elements_link(&all, c, i);
-        if (c->function[i] == SET_FULL_ADD ||
-            (read = stale_claimed(run, i)) == NULL)
+        if (a.kind == ACCESS_ADD)
+            elements_link(&all, &a);
+        if (a.kind == ACCESS_ADD || (read = stale_claimed(run, i)) == NULL)
             continue;
         any = true;
-        for (uint32_t k = 0; k < call_list_count(c, i); k++)
-            if ((e = elements_find(&all, c->key[i], call_list(c, i)[k])) !=
-                NULL)
+        for (uint32_t k = 0; k < a.count; k++)
+            if ((e = elements_find(&all, a.key, a.elements[k])) != NULL)
                 marks[e - all.items] = i;
         missed = elements_missed(&all, c, i, marks, &e);
         if (missed == 0)
@@ -287,19 +277,14 @@ hiders_count(struct hiders *h, const struct table *t, const struct answer *a)
 static void
 queue_find_takers(struct elements *all, const struct calls *c)
 {
-    for (uint32_t i = c->count; i-- > 0;) {
-        bool drain = c->function[i] == TOTAL_QUEUE_DRAIN;
-        const uint32_t *values = drain ? call_list(c, i) : &c->result[i];
+    struct element *e;
+    struct access a;
 
-        if (c->function[i] == TOTAL_QUEUE_ENQUEUE)
-            continue;
-        for (uint32_t k = 0; k < (drain ? call_list_count(c, i) : 1); k++) {
-            struct element *e = elements_find(all, c->key[i], values[k]);
-
-            if (e != NULL)
+    for (uint32_t i = c->count; i-- > 0;)
+        for (uint32_t at = 0; access_next(c, i, &at, &a);)
+            if (a.kind == ACCESS_READ &&
+                (e = elements_find(all, a.key, a.value)) != NULL)
                 e->last = i;
-        }
-    }
 }
 
 static bool
@@ -316,22 +301,21 @@ queue_check(struct checker_run *run)
         for (uint32_t at = attempt_first(t, op); at != TABLE_NONE;
              at = attempt_next(t, at))
             hiders.operations[at] = op;
-    elements_init(&all, c, TOTAL_QUEUE_ENQUEUE);
+    elements_init(&all, c);
     queue_find_takers(&all, c);
     for (uint32_t i = 0; i < c->count && !checker_expired(run); i++) {
+        const struct access a = access_first(c, i);
         const struct element *e;
         const struct answer *read;
         char value[64], what[128];
 
-        if (c->function[i] == TOTAL_QUEUE_ENQUEUE)
-            elements_link(&all, c, i);
-        if (c->function[i] != TOTAL_QUEUE_DEQUEUE ||
-            (read = stale_claimed(run, i)) == NULL)
+        if (a.kind == ACCESS_ADD)
+            elements_link(&all, &a);
+        if (!access_is_dequeue(c, i) || (read = stale_claimed(run, i)) == NULL)
             continue;
         any = true;
-        if (c->result[i] != VALUE_NIL ||
-            elements_missed(&all, c, i, NULL, &e) <=
-                hiders_count(&hiders, t, read))
+        if (a.value != VALUE_NIL || elements_missed(&all, c, i, NULL, &e) <=
+                                        hiders_count(&hiders, t, read))
             continue;
         snprintf(what, sizeof(what), "found the queue empty while it held %s",
                  value_print(c, e->value, value, sizeof(value)));
@@ -342,191 +326,6 @@ queue_check(struct checker_run *run)
 
 /* ---- banks ---- */
 
-struct transfer {
-    uint32_t from, to; /* accounts; 0 is the outside world */
-    uint32_t invoke, complete;
-    int64_t amount;
-};
-
-/* By account: the part of a read's balance that no settled transfer explains,
- * and what the remaining unsettled transfers can take and add. */
-struct account {
-    int64_t settled, rest, out, in;
-};
-
-struct bank {
-    struct map names;
-    struct account *accounts;
-    struct transfer *unsettled; /* in the order of invocation */
-    struct transfer newest;     /* of the settled ones */
-    uint32_t unsettled_count, next_call, steps;
-};
-
-static void
-bank_release(struct bank *b)
-{
-    map_release(&b->names);
-    free(b->accounts);
-    free(b->unsettled);
-}
-
-/* Integers of 32 bits keep all sums far from overflow. */
-static bool
-bank_number(const struct calls *c, uint32_t value, int64_t *ret)
-{
-    return value_to_int(c, value, ret) && *ret >= INT32_MIN &&
-           *ret <= INT32_MAX;
-}
-
-static bool
-bank_possible(const struct bank *b, uint32_t account)
-{
-    const struct account *a = &b->accounts[account];
-
-    return account == 0 || (a->rest >= -a->out && a->rest <= a->in);
-}
-
-/* Adds to what the transfer can still move, and to what is unexplained. */
-static void
-bank_adjust(struct bank *b, const struct transfer *x, int open, int rest)
-{
-    b->accounts[x->from].out += open * x->amount;
-    b->accounts[x->to].in += open * x->amount;
-    b->accounts[x->from].rest -= rest * x->amount;
-    b->accounts[x->to].rest += rest * x->amount;
-}
-
-/* Returns whether some of the first 'count' unsettled transfers explain the
- * rest. */
-static bool
-bank_search(struct bank *b, uint32_t count)
-{
-    const struct transfer *x;
-    bool found = false;
-
-    if (count == 0 || ++b->steps > BANK_STEPS_MAX)
-        return true;
-    x = &b->unsettled[count - 1];
-    bank_adjust(b, x, -1, 0);
-    for (int applied = 0; applied <= 1 && !found; applied++) {
-        bank_adjust(b, x, 0, -applied);
-        found = bank_possible(b, x->from) && bank_possible(b, x->to) &&
-                bank_search(b, count - 1);
-        bank_adjust(b, x, 0, applied);
-    }
-    bank_adjust(b, x, 1, 0);
-    return found;
-}
-
-/* Takes in the transfers that began before the read ended, and settles those
- * that were acknowledged before it began. False: an amount is out of range. */
-static bool
-bank_advance(struct checker_run *run, struct bank *b, uint32_t read)
-{
-    const struct calls *c = run->calls;
-    uint32_t kept = 0;
-
-    for (;
-         b->next_call < c->count && c->invoke[b->next_call] < c->complete[read];
-         b->next_call++) {
-        uint32_t i = b->next_call;
-        const uint32_t *list = call_list(c, i);
-        struct transfer *x = &b->unsettled[b->unsettled_count];
-        const struct answer *a;
-
-        if (c->function[i] != BANK_TRANSFER || list[0] == list[1])
-            continue;
-        a = stale_answer(run, i);
-        *x = (struct transfer){
-            map_get(&b->names, map_key(list[0])),
-            map_get(&b->names, map_key(list[1])), c->invoke[i],
-            a != NULL && a->code == CODE_OK ? c->complete[i] : CALL_OPEN, 0};
-        if (!bank_number(c, list[2], &x->amount) || x->amount < 0)
-            return false;
-        b->unsettled_count++;
-    }
-    for (uint32_t i = 0; i < b->unsettled_count; i++) {
-        const struct transfer *x = &b->unsettled[i];
-
-        if (x->complete < c->invoke[read]) {
-            b->accounts[x->from].settled -= x->amount;
-            b->accounts[x->to].settled += x->amount;
-            b->newest = *x;
-        } else {
-            b->unsettled[kept++] = *x;
-        }
-    }
-    b->unsettled_count = kept;
-    return true;
-}
-
-/* Returns whether the read is fresh; if not, 'why' has the cause. A wrong total
- * and a malformed balance are left to the model. */
-static bool
-bank_explains(struct bank *b, const struct calls *c, uint32_t read,
-              char why[static 200])
-{
-    const uint32_t *list = call_list(c, read);
-    uint32_t count = 0;
-    int64_t total = 0, balance;
-    char name[64];
-
-    for (uint32_t i = 0; i < b->names.count; i++)
-        b->accounts[i] = (struct account){.settled = b->accounts[i].settled,
-                                          .rest = -b->accounts[i].settled};
-    for (uint32_t k = 0; k + 1 < call_list_count(c, read); k += 2) {
-        uint32_t account = map_get(&b->names, map_key(list[k]));
-
-        if (!bank_number(c, list[k + 1], &balance))
-            return true;
-        if (account != MAP_NONE)
-            b->accounts[account].rest += balance;
-        total += account != MAP_NONE ? balance : 0;
-    }
-    if (total != -b->accounts[0].settled)
-        return true;
-    while (count < b->unsettled_count &&
-           b->unsettled[count].invoke < c->complete[read])
-        bank_adjust(b, &b->unsettled[count++], 1, 0);
-    for (uint32_t i = 1; i < b->names.count; i++) {
-        const struct account *a = &b->accounts[i];
-
-        if (bank_possible(b, i))
-            continue;
-        snprintf(
-            why, 200,
-            "shows %" PRId64 " in account %s; the transfers allow only "
-            "%" PRId64 " to %" PRId64,
-            a->settled + a->rest,
-            value_print(c, (uint32_t)b->names.keys[i].lo, name, sizeof(name)),
-            a->settled - a->out, a->settled + a->in);
-        return false;
-    }
-    b->steps = 0;
-    snprintf(why, 200,
-             "shows balances that the acknowledged transfers do not give, with "
-             "or without any of the %u concurrent or indeterminate ones",
-             count);
-    return bank_search(b, count);
-}
-
-/* Returns whether the read would also pass if it lacked the newest transfer.
- * That is the same as expecting the transfer twice. */
-static bool
-bank_is_inconclusive(struct bank *b, const struct calls *c, uint32_t read)
-{
-    const struct transfer *x = &b->newest;
-    char why[200];
-    bool passes;
-
-    b->accounts[x->from].settled -= x->amount;
-    b->accounts[x->to].settled += x->amount;
-    passes = bank_explains(b, c, read, why);
-    b->accounts[x->from].settled += x->amount;
-    b->accounts[x->to].settled -= x->amount;
-    return passes;
-}
-
 static bool
 bank_check(struct checker_run *run)
 {
@@ -536,25 +335,24 @@ bank_check(struct checker_run *run)
     bool any = false;
 
     run->opportunities->inconclusive = memset(inconclusive, true, c->count);
-    map_intern(&b.names, map_key(VALUE_NIL));
-    for (uint32_t i = 0; i < c->count; i++)
-        for (unsigned k = 0; c->function[i] == BANK_TRANSFER && k < 2; k++)
-            map_intern(&b.names, map_key(call_list(c, i)[k]));
-    b.accounts = xcalloc(b.names.count, sizeof(*b.accounts));
-    b.unsettled = xcalloc(c->count + 1ul, sizeof(*b.unsettled));
+    bank_init(&b, c, run->table);
     for (uint32_t i = 0; i < c->count && !checker_expired(run); i++) {
         const struct answer *read;
-        char why[200];
+        char why[BANK_WHY_MAX];
 
-        if (c->function[i] != BANK_READ ||
+        if (access_first(c, i).kind != ACCESS_READ ||
             (read = stale_claimed(run, i)) == NULL)
             continue;
-        if (!bank_advance(run, &b, i))
+        if (!bank_advance(&b, i))
             break;
         any = true;
-        if (!bank_explains(&b, c, i, why))
+        if (!bank_explains(&b, i, why))
             stale_report(run, read, why, TABLE_NONE);
-        inconclusive[i] = bank_is_inconclusive(&b, c, i);
+        /* A read without the newest transfer would pass if this one passes
+         * with that transfer counted twice. */
+        inconclusive[i] =
+            b.settled_count == 0 ||
+            bank_would_explain(&b, i, &b.settled[b.settled_count - 1], 1);
     }
     return any;
 }

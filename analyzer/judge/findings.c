@@ -17,6 +17,8 @@
 #include <sys/param.h>
 
 #include "analyzer/analyzer.h"
+#include "analyzer/calls/access.h"
+#include "analyzer/checkers/report.h"
 #include "analyzer/formats/names.h"
 #include "analyzer/judge/findings.h"
 #include "analyzer/losses/losses.h"
@@ -128,7 +130,7 @@ findings_first_stale_ns(const json_t *all)
     return first_ns;
 }
 
-void
+static void
 findings_backdate_loss(json_t *result, const struct table *t,
                        const char *history)
 {
@@ -143,6 +145,59 @@ findings_backdate_loss(json_t *result, const struct table *t,
     shown_ns = losses_first_shown_ns(history, json_get_int(t->meta, "zero_ns"));
     if (shown_ns < findings_first_stale_ns(json_object_get(result, "findings")))
         findings_backdate(loss, shown_ns);
+}
+
+/* Returns the invalid checker that can mistake a loss for a stale read, or
+ * NULL. */
+static const char *
+findings_loss_checker(const json_t *result, const struct model_ops *m)
+{
+    const char *name = m->step != NULL            ? "linearizable"
+                       : m->access == access_bank ? "stale_read"
+                                                  : m->name;
+
+    return report_is(result, name, VERDICT_INVALID) ? name : NULL;
+}
+
+static json_t *
+findings_of_retry(const json_t *all, enum anomaly a)
+{
+    CLEANUP_FREE char *signature =
+        xasprintf("duplicate_execution: %s", anomaly_info(a)->signature);
+
+    return json_array_find(all, "signature", signature);
+}
+
+void
+findings_add_loss(json_t *result, const struct table *t, const char *history)
+{
+    const struct model_ops *m = model_find(t->model);
+    const char *checker = m == NULL || m->access == NULL
+                              ? NULL
+                              : findings_loss_checker(result, m);
+    json_t *all = json_object_get(result, "findings"), *loss;
+    CLEANUP_FREE char *named =
+        xasprintf("%s: %s", checker ?: "", anomaly_info(FOUND_LOST)->signature);
+
+    findings_backdate_loss(result, t, history);
+    /* A repeated transfer looks like the loss of its reverse. */
+    if (checker == NULL || json_array_find(all, "signature", named) != NULL ||
+        (m->access == access_bank &&
+         findings_of_retry(all, FOUND_EFFECT_TWICE) != NULL))
+        return;
+    loss = losses_find(history, json_get_int(t->meta, "zero_ns"), checker);
+    /* A broken invariant already says that the balances are wrong. */
+    if (m->access == access_bank &&
+        report_is(result, m->name, VERDICT_INVALID) &&
+        !json_get_is(loss, "anomaly", anomaly_info(FOUND_LOST)->name))
+        json_decref(TAKE(loss));
+    /* A known retry without effect has always stood for its lost amount. */
+    if (m->access == access_bank || m->access == access_counter)
+        json_object_set(
+            loss, "former",
+            json_object_get(findings_of_retry(all, FOUND_EFFECT_MISSING),
+                            "signature"));
+    json_array_append_new(all, loss);
 }
 
 /* ---- signatures ---- */
@@ -332,9 +387,7 @@ findings_link_effects(json_t *all)
 
     for (size_t i = 0; i < ARRAY_LEN(links); i++) {
         const struct anomaly_info *symptom = anomaly_info(links[i][1]);
-        CLEANUP_FREE char *signature = xasprintf(
-            "duplicate_execution: %s", anomaly_info(links[i][0])->signature);
-        json_t *retry = json_array_find(all, "signature", signature);
+        json_t *retry = findings_of_retry(all, links[i][0]);
         json_t *model = json_array_find(all, "anomaly",
                                         symptom->name ?: symptom->signature);
 

@@ -14,9 +14,9 @@ void findings_add(json_t *result, const struct table *t);
 /* Returns the findings that the host can explain, as suspects by signature. */
 json_t *findings_excused(const json_t *result, const struct table *t);
 
-/* The witness of a lost element is a final read. This moves the finding's time
- * to the first read that lacked any lost element, unless it may be stale. */
-void findings_backdate_loss(json_t *result, const struct table *t,
-                            const char *history);
+/* Gives a lasting loss a finding of its own, with the time of the first read
+ * that showed it. It reads the history again. */
+void findings_add_loss(json_t *result, const struct table *t,
+                       const char *history);
 
 #endif

@@ -22,7 +22,6 @@
 #include "analyzer/judge/findings.h"
 #include "analyzer/judge/judge-import.h"
 #include "analyzer/judge/suspects.h"
-#include "analyzer/losses/losses.h"
 #include "analyzer/own/own.h"
 #include "analyzer/table/load.h"
 #include "analyzer/workloads.h"
@@ -429,12 +428,7 @@ analyzer_run(const char *path, const struct analyzer_options *given,
         run_add_core(history, t, options, result);
     findings_add(result, t);
     if (!options->growing)
-        findings_backdate_loss(result, t, history);
-    if (!options->growing &&
-        report_is(result, RUN_LINEARIZABLE, VERDICT_INVALID))
-        json_array_append_new(
-            json_object_get(result, "findings"),
-            losses_find(history, json_get_int(t->meta, "zero_ns")));
+        findings_add_loss(result, t, history);
     if (t->promises.run)
         suspects_add(result, t);
     claims_add_properties(result, o);

@@ -4,12 +4,62 @@
 #include <sys/param.h>
 
 #include "analyzer/anomaly.h"
+#include "analyzer/calls/txn-level.h"
+#include "analyzer/calls/txn.h"
 #include "analyzer/losses/losses.h"
+#include "analyzer/losses/run-calls.h"
 #include "analyzer/table/table.h"
 #include "base/json-get.h"
 #include "base/text/quote.h"
 
 #define LOSSES_TEXT_MAX 8192
+
+/* Returns whether a read must have all that was acknowledged before it. */
+static bool
+losses_reads_are_fresh(const struct recall *r, const struct model_ops *m)
+{
+    if (model_has_transactions(m))
+        return txn_level_info(txn_level_of(m))->order == ORDER_REAL_TIME &&
+               txn_level_info(txn_level_of(m))->base >= BASE_PREFIX;
+    return m->step != NULL || !json_get_bool(r->table->meta, "stale_reads");
+}
+
+/* The engines of logs and of eventually consistent counters report no stale
+ * reads, and name their losses themselves. */
+void
+losses_by_value(const struct loss_search *q, struct losses *ret)
+{
+    CLEANUP(run_calls_release) struct run_calls r;
+    enum shape shape;
+
+    run_calls_init(&r, q);
+    if (r.calls == NULL)
+        return;
+    ret->anomaly = FOUND_LOST;
+    ret->unproven = !losses_reads_are_fresh(q->recall, r.calls->model);
+    switch (shape = access_shape(r.calls)) {
+    case SHAPE_REGISTER:
+    case SHAPE_SET:
+    case SHAPE_LIST:
+    case SHAPE_QUEUE:
+        lost_values_find(&r, shape, ret);
+        break;
+    case SHAPE_SUM:
+        if (r.calls->model->step != NULL)
+            lost_sums_find(&r, ret);
+        break;
+    case SHAPE_ACCOUNTS:
+        lost_transfers_find(&r, ret);
+        break;
+    case SHAPE_MAXIMUM:
+        lost_maxima_find(&r, ret);
+        break;
+    case SHAPE_LOG:
+    case SHAPE_IDS:
+    case SHAPE_NONE:
+        break;
+    }
+}
 
 const struct recall_attempt *
 losses_voucher(const struct recall *r, const struct losses *all,
@@ -33,11 +83,13 @@ losses_witness(const struct recall *r, struct arena *arena,
 
 json_t *
 losses_finding(const struct recall *r, struct arena *arena,
-               const struct losses *all)
+               const struct losses *all, const char *checker)
 {
     const struct recall_attempt *a = r->attempts;
     const struct table *t = r->table;
-    const char *name = anomaly_info(FOUND_LOST)->name;
+    const struct anomaly_info *info = anomaly_info(all->anomaly);
+    const char *name = info->name ?: info->signature;
+    bool linearizable = strcmp(checker, "linearizable") == 0;
     const char *former =
         arena_printf(arena, "linearizable: %s",
                      json_get_string_or(t->meta, "workload", t->model));
@@ -51,15 +103,18 @@ losses_finding(const struct recall *r, struct arena *arena,
     witness = losses_witness(r, arena, all, l);
     text_plain(&text, witness, strlen(witness));
     return json_pack(
-        "{s:s++, s:s, s:s, s:s, s:[s*], s:[i, i], s:I, s:o}", "signature",
-        former, ", ", name, "former", former, "checker", "linearizable",
-        "anomaly", name, "nodes", recall_node(r, &a[l->missed]), "events",
+        "{s:s, s:s*, s:s, s:s, s:[s*], s:[i, i], s:I, s:o}", "signature",
+        linearizable ? arena_printf(arena, "%s, %s", former, name)
+                     : arena_printf(arena, "%s: %s", model_find(r->model)->name,
+                                    info->signature),
+        "former", linearizable ? former : NULL, "checker", checker, "anomaly",
+        name, "nodes", recall_node(r, &a[l->missed]), "events",
         (int)losses_voucher(r, all, l)->from, (int)a[l->missed].from, "time_ns",
         (json_int_t)a[l->missed].end_ns, "text", json_string(buf_text(&text)));
 }
 
 json_t *
-losses_find(const char *history, int64_t zero_ns)
+losses_find(const char *history, int64_t zero_ns, const char *checker)
 {
     struct recall *r = recall_new(history, zero_ns);
     const struct loss_search search = {
@@ -68,7 +123,9 @@ losses_find(const char *history, int64_t zero_ns)
     json_t *finding;
 
     losses_by_value(&search, &all);
-    finding = all.count == 0 ? NULL : losses_finding(r, &r->arena, &all);
+    finding = all.count == 0 || all.unproven
+                  ? NULL
+                  : losses_finding(r, &r->arena, &all, checker);
     free(all.items);
     recall_free(r);
     return finding;

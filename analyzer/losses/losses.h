@@ -9,6 +9,7 @@
 #ifndef ORDEAL_ANALYZER_LOSSES_LOSSES_H
 #define ORDEAL_ANALYZER_LOSSES_LOSSES_H
 
+#include "analyzer/anomaly.h"
 #include "analyzer/losses/fault-spans.h"
 #include "base/map.h"
 
@@ -39,9 +40,12 @@ struct losses {
     bool exact;    /* false: more may be lost */
     bool doubtful; /* the witness's read may be only stale */
     bool observed; /* the writes were read, but never acknowledged */
+    bool summed;   /* a number lacks them, so 'write' is only a candidate */
+    bool unproven; /* the model may allow that they are missing */
+    enum anomaly anomaly; /* FOUND_LOST, or a wrong sum whose cause is open */
 };
 
-/* Follows the values of registers, sets, lists and queues. The caller frees
+/* Finds the losses in any model that has accesses. The caller frees
  * ret->items. */
 void losses_by_value(const struct loss_search *q, struct losses *ret);
 
@@ -54,13 +58,13 @@ const struct recall_attempt *losses_voucher(const struct recall *r,
 const char *losses_witness(const struct recall *r, struct arena *arena,
                            const struct losses *all, const struct loss *l);
 
-/* Returns the first of the losses as a finding of the checker "linearizable".
- */
+/* Returns the first of the losses as a finding of the checker that proved the
+ * violation. */
 json_t *losses_finding(const struct recall *r, struct arena *arena,
-                       const struct losses *all);
+                       const struct losses *all, const char *checker);
 
 /* Returns that finding for a run's history, or NULL if no loss lasts. */
-json_t *losses_find(const char *history, int64_t zero_ns);
+json_t *losses_find(const char *history, int64_t zero_ns, const char *checker);
 
 /* For a set, list or queue whose reads are linearizable: returns the time of
  * the first response that lacks a lost element, or INT64_MAX. */

@@ -18,22 +18,16 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "analyzer/losses/losses.h"
-#include "analyzer/table/outline.h"
+#include "analyzer/formats/values.h"
+#include "analyzer/losses/run-calls.h"
 #include "base/array.h"
 #include "base/compare.h"
-#include "base/value-text.h"
 
-#define VALUES_TEXT_MAX 64
 /* Bounds the work for one read or one loss. */
 #define VALUES_WALK_MAX 256
-/* A new primary serves stale reads for less than this while it catches up. */
-#define VALUES_LASTING_NS NS_PER_S
-
-enum shape { SHAPE_REGISTER, SHAPE_SET, SHAPE_LIST, SHAPE_QUEUE };
 
 struct write {
-    struct value value;
+    uint32_t value;
     uint32_t key, previous;         /* the write to the key before it */
     uint32_t attempt, seen, missed; /* MAP_NONE: none */
     uint32_t instead;               /* the write that 'missed' returned */
@@ -41,100 +35,89 @@ struct write {
     uint32_t latest;  /* the last write acknowledged before 'missed' */
     int64_t done_ns;  /* it took effect by then */
     int64_t ended_ns; /* a concurrent write had replaced it by then */
-    bool repeated, replaced, piece;
+    bool repeated, replaced, piece, removed;
     bool missed_long, missed_finally;
 };
 
 struct key {
-    struct value name;
+    uint32_t name;
     uint32_t last_write;
     bool deleted;
     uint32_t *reads; /* attempts, in the order of their responses */
     size_t count, cap;
 };
 
-/* What an attempt asked for. */
-struct request {
-    uint32_t key, expected; /* 'expected' is a write */
-    bool weak;              /* it may read stale values */
-};
-
-struct values {
+struct tracing {
     const struct loss_search *q;
+    const struct run_calls *run;
     const struct recall_attempt *attempts;
     enum shape shape;
     struct map key_ids, write_ids;
     struct key *keys;
     struct write *writes;
-    struct request *requests; /* by attempt */
+    size_t open_takes; /* each can explain one missing message */
     size_t key_cap, write_cap;
     int64_t missing_ns; /* since when reads miss writes without a fault */
     size_t piece_len;   /* of the longest piece that was appended */
     bool came_back;     /* a missed write was read later */
 };
 
-static uint64_t
-values_hash(const struct value *v)
+/* A text goes by its hash, so that a piece of another text can be looked up. */
+static struct id128
+values_text_id(uint32_t key, const char *text, size_t len)
 {
-    uint64_t hash = UINT64_C(0xcbf29ce484222325); /* FNV-1a */
-
-    if (v != NULL && v->type == VALUE_INT)
-        return (uint64_t)v->integer;
-    for (size_t i = 0;
-         v != NULL && v->type == VALUE_STRING && i < v->string.len; i++)
-        hash = (hash ^ (uint8_t)v->string.text[i]) * UINT64_C(0x100000001b3);
-    return hash;
+    return (struct id128){key, bytes_hash(text, len, 0)};
 }
 
-/* Copies integers and strings; all else is nil. */
-static struct value
-values_keep(struct values *s, const struct value *v)
+static struct id128
+values_id(const struct tracing *s, uint32_t key, uint32_t value)
 {
-    struct value ret = {.type = VALUE_NULL};
+    size_t len;
+    const char *text = value_to_text(s->run->calls, value, &len);
 
-    if (v != NULL && (v->type == VALUE_INT || v->type == VALUE_STRING))
-        ret = *v;
-    if (ret.type == VALUE_STRING)
-        ret.string.text = arena_strdup(s->q->arena, v->string.text);
-    return ret;
+    return text == NULL ? (struct id128){key, value}
+                        : values_text_id(key, text, len);
 }
 
 static uint32_t
-values_key(struct values *s, const struct value *name)
+values_key(struct tracing *s, uint32_t call, const struct access *a)
 {
     uint32_t count = s->key_ids.count;
-    uint32_t key = map_intern(&s->key_ids, map_key(values_hash(name)));
+    uint32_t key = map_intern(&s->key_ids,
+                              (struct id128){s->run->calls->key[call], a->key});
 
     if (key == count) {
         ARRAY_GROW(s->keys, count, s->key_cap, 64);
-        s->keys[key] =
-            (struct key){.name = values_keep(s, name), .last_write = MAP_NONE};
+        s->keys[key] = (struct key){.name = a->key, .last_write = MAP_NONE};
     }
     return key;
 }
 
 static uint32_t
-values_find(const struct values *s, uint32_t key, const struct value *v)
+values_find(const struct tracing *s, uint32_t key, uint32_t value)
 {
-    return map_get(&s->write_ids,
-                   (struct id128){.hi = key, .lo = values_hash(v)});
+    return map_get(&s->write_ids, values_id(s, key, value));
 }
 
 static void
-values_write(struct values *s, uint32_t key, const struct value *v,
-             uint32_t attempt, bool piece)
+values_write(struct tracing *s, uint32_t call, const struct access *x)
 {
+    uint32_t key = values_key(s, call, x), attempt = s->run->of[call].attempt;
     const struct recall_attempt *a = &s->attempts[attempt];
+    bool piece = x->shape == SHAPE_REGISTER && x->kind == ACCESS_ADD;
+    bool deletes = x->kind == ACCESS_WRITE && x->value == VALUE_NIL;
     uint32_t count = s->write_ids.count, at;
+    size_t len = 0;
 
-    if (v == NULL ||
-        (v->type == VALUE_STRING ? piece && v->string.len > VALUES_TEXT_MAX
-                                 : piece || v->type != VALUE_INT) ||
-        (a->outcome != RECALL_UNKNOWN && a->outcome != RECALL_OPEN &&
-         !a->wrote))
+    s->keys[key].deleted |= deletes;
+    if ((a->outcome == RECALL_OK && !a->wrote) ||
+        (piece && (value_to_text(s->run->calls, x->value, &len) == NULL ||
+                   len > LOSSES_VALUE_MAX)))
         return;
-    at = map_intern(&s->write_ids,
-                    (struct id128){.hi = key, .lo = values_hash(v)});
+    /* A delete writes a value that no read returns. */
+    at = map_intern(&s->write_ids, deletes
+                                       ? (struct id128){key, UINT64_MAX - call}
+                                       : values_id(s, key, x->value));
     if (at < count) {
         s->writes[at].repeated = true;
         if (!s->attempts[s->writes[at].attempt].wrote)
@@ -143,7 +126,8 @@ values_write(struct values *s, uint32_t key, const struct value *v,
     }
     ARRAY_GROW(s->writes, count, s->write_cap, 1024);
     s->writes[at] = (struct write){
-        .value = values_keep(s, v),
+        .value = x->value,
+        .repeated = s->run->of[call].retried,
         .key = key,
         .piece = piece,
         .previous = piece ? MAP_NONE : s->keys[key].last_write,
@@ -155,7 +139,7 @@ values_write(struct values *s, uint32_t key, const struct value *v,
         .ended_ns = INT64_MAX,
     };
     if (piece)
-        s->piece_len = MAX(s->piece_len, v->string.len);
+        s->piece_len = MAX(s->piece_len, len);
     else
         s->keys[key].last_write = at;
 }
@@ -186,7 +170,7 @@ values_may_be_loss(const struct loss_search *q,
 
 /* Returns the last write that was acknowledged before the read, or MAP_NONE. */
 static uint32_t
-values_latest(const struct values *s, uint32_t key,
+values_latest(const struct tracing *s, uint32_t key,
               const struct recall_attempt *read)
 {
     uint32_t at = s->keys[key].last_write;
@@ -204,7 +188,8 @@ values_latest(const struct values *s, uint32_t key,
 
 /* The attempt found the register with this write, or empty (MAP_NONE). */
 static void
-values_observe(struct values *s, uint32_t key, uint32_t found, uint32_t attempt)
+values_observe(struct tracing *s, uint32_t key, uint32_t found,
+               uint32_t attempt)
 {
     const struct recall_attempt *read = &s->attempts[attempt];
     uint32_t at = s->keys[key].last_write;
@@ -258,13 +243,13 @@ values_observe(struct values *s, uint32_t key, uint32_t found, uint32_t attempt)
             fault_spans_active(&s->q->faults, NULL, s->missing_ns,
                                read->end_ns) != NULL)
             s->missing_ns = read->end_ns;
-        w->missed_long |= read->start_ns - s->missing_ns >= VALUES_LASTING_NS;
+        w->missed_long |= read->start_ns - s->missing_ns >= LOSSES_LASTING_NS;
         w->missed_finally = read->start_ns >= s->q->recall->final_ns;
     }
 }
 
 static bool
-values_is_lost(const struct values *s, const struct write *w)
+values_is_lost(const struct tracing *s, const struct write *w)
 {
     for (uint32_t at = s->keys[w->key].last_write; w->piece && at != MAP_NONE;
          at = s->writes[at].previous)
@@ -277,107 +262,59 @@ values_is_lost(const struct values *s, const struct write *w)
              s->attempts[w->seen].start_ns < s->q->recall->final_ns));
 }
 
-static void
-values_register(struct values *s, const struct event *e, uint32_t attempt)
-{
-    const struct request *p = &s->requests[attempt];
-    const struct value *v = fields_get(&e->fields, "value");
-    bool reads =
-        strcmp(e->function, "read") == 0 || strcmp(e->function, "get") == 0;
-    uint32_t found = values_find(s, p->key, v);
-
-    if (s->attempts[attempt].wrote) {
-        if (p->expected != MAP_NONE)
-            values_observe(s, p->key, p->expected, attempt);
-    } else if (!p->weak && (found != MAP_NONE ||
-                            (!s->keys[p->key].deleted &&
-                             (v == NULL ? reads : v->type == VALUE_NULL)))) {
-        values_observe(s, p->key, found, attempt);
-    }
-}
-
 /* ---- sets, lists and queues ---- */
 
 static void
-values_see(struct values *s, uint32_t key, const struct value *v,
-           uint32_t attempt)
+values_see(struct tracing *s, uint32_t write, uint32_t call)
 {
-    uint32_t at = values_find(s, key, v);
-
-    if (v != NULL && v->type == VALUE_LIST)
-        for (size_t i = 0; i < v->list.count; i++)
-            values_see(s, key, &v->list.items[i], attempt);
-    else if (at != MAP_NONE)
-        s->writes[at].seen = attempt;
+    if (write != MAP_NONE)
+        s->writes[write].seen = s->run->of[call].attempt;
 }
 
+/* The call has returned all that the key holds. */
 static void
-values_read(struct values *s, uint32_t key, const struct value *v,
-            uint32_t attempt)
+values_read_whole(struct tracing *s, uint32_t key, uint32_t call)
 {
     struct key *k = &s->keys[key];
 
-    values_see(s, key, v, attempt);
-    if (s->q->strict && s->requests[attempt].weak)
+    if (s->q->strict && s->run->of[call].weak)
         return;
     ARRAY_GROW(k->reads, k->count, k->cap, 8);
-    k->reads[k->count++] = attempt;
+    k->reads[k->count++] = s->run->of[call].attempt;
 }
 
 /* Splits a text into the longest pieces that were written. */
 static void
-values_pieces(struct values *s, uint32_t key, const struct value *v,
-              uint32_t attempt)
+values_pieces(struct tracing *s, uint32_t key, uint32_t value, uint32_t call)
 {
-    size_t len = v != NULL && v->type == VALUE_STRING ? v->string.len : 0;
+    size_t len = 0;
+    const char *text = value_to_text(s->run->calls, value, &len);
 
-    values_read(s, key, NULL, attempt);
-    for (size_t at = 0; at < len;) {
-        struct value piece = *v;
+    if (text != NULL || value == VALUE_NIL)
+        values_read_whole(s, key, call);
+    for (size_t at = 0, size; text != NULL && at < len; at += size) {
+        uint32_t piece = MAP_NONE;
 
-        piece.string.text += at;
-        piece.string.len = MIN(len - at, s->piece_len);
-        while (piece.string.len > 1 && values_find(s, key, &piece) == MAP_NONE)
-            piece.string.len--;
-        values_see(s, key, &piece, attempt);
-        at += MAX(piece.string.len, 1);
-    }
-}
-
-/* A transaction is a list of [function, key, value]. */
-static void
-values_transaction(struct values *s, const struct event *e, uint32_t attempt)
-{
-    const struct value *txn = fields_get(&e->fields, "value");
-
-    for (size_t i = 0;
-         txn != NULL && txn->type == VALUE_LIST && i < txn->list.count; i++) {
-        const struct value *op = &txn->list.items[i], *part;
-        bool appends;
-
-        if (op->type != VALUE_LIST || op->list.count != 3 ||
-            op->list.items[0].type != VALUE_STRING)
-            continue;
-        part = op->list.items;
-        appends = strcmp(part[0].string.text, "append") == 0;
-        if (appends && e->kind == EVENT_INVOKE)
-            values_write(s, values_key(s, &part[1]), &part[2], attempt, false);
-        else if (!appends && e->kind == EVENT_OK)
-            values_read(s, values_key(s, &part[1]), &part[2], attempt);
+        for (size = MIN(len - at, s->piece_len) + 1;
+             piece == MAP_NONE && size > 1;)
+            piece =
+                map_get(&s->write_ids, values_text_id(key, text + at, --size));
+        values_see(s, piece, call);
     }
 }
 
 /* Returns the first read that began after the element was last known to be
  * there, if the final reads lack it too. */
 static uint32_t
-values_first_miss(const struct values *s, const struct write *w)
+values_first_miss(const struct tracing *s, const struct write *w)
 {
     const struct key *k = &s->keys[w->key];
     int64_t after_ns = s->attempts[w->attempt].end_ns;
     int64_t final_ns = s->q->recall->final_ns;
     size_t low;
 
-    if (k->count == 0 || (s->shape == SHAPE_QUEUE && w->seen != MAP_NONE))
+    if (k->count == 0 || w->removed ||
+        (s->shape == SHAPE_QUEUE && w->seen != MAP_NONE))
         return MAP_NONE;
     if (final_ns == INT64_MAX) /* the run ended before its final reads */
         final_ns = s->attempts[k->reads[k->count - 1]].start_ns;
@@ -394,7 +331,7 @@ values_first_miss(const struct values *s, const struct write *w)
 
 /* Returns the nearest append to the list that survived and is concurrent. */
 static uint32_t
-values_rival(const struct values *s, uint32_t lost)
+values_rival(const struct tracing *s, uint32_t lost)
 {
     const struct write *w = &s->writes[lost];
     const struct recall_attempt *a = &s->attempts[w->attempt];
@@ -418,73 +355,93 @@ values_rival(const struct values *s, uint32_t lost)
 /* ---- the history ---- */
 
 static void
-values_invoke(struct values *s, const struct event *e, uint32_t attempt)
+values_read_register(struct tracing *s, uint32_t key, uint32_t call,
+                     const struct access *a)
 {
-    const char *claim = fields_text(&e->fields, "claim");
-    uint32_t key = values_key(s, fields_get(&e->fields, "key"));
-    bool deletes =
-        s->shape == SHAPE_REGISTER && strcmp(e->function, "delete") == 0;
+    uint32_t found = values_find(s, key, a->found);
 
-    s->requests[attempt] = (struct request){
-        .key = key,
-        .expected = values_find(s, key, fields_get(&e->fields, "expected")),
-        .weak = claim[0] != '\0' && strcmp(claim, "linearizable") != 0,
-    };
-    s->keys[key].deleted |= deletes;
-    if (deletes) /* it writes a value that no read returns */
-        values_write(
-            s, key,
-            &(struct value){.type = VALUE_INT, .integer = INT64_MIN + attempt},
-            attempt, false);
-    else if (s->shape == SHAPE_LIST)
-        values_transaction(s, e, attempt);
-    else
-        values_write(s, key, fields_get(&e->fields, "value"), attempt,
-                     s->shape == SHAPE_REGISTER &&
-                         strcmp(e->function, "append") == 0);
+    if (a->found == VALUE_ABSENT || s->run->of[call].weak)
+        return;
+    if (s->piece_len > 0 && a->kind != ACCESS_WRITE)
+        values_pieces(s, key, a->found, call);
+    if (found != MAP_NONE || (a->found == VALUE_NIL &&
+                              a->kind != ACCESS_WRITE && !s->keys[key].deleted))
+        values_observe(s, key, found, s->run->of[call].attempt);
 }
 
 static void
-values_visit(void *arg, const struct event *e, uint32_t attempt)
+values_respond(struct tracing *s, uint32_t call, const struct access *a)
 {
-    const struct value *v = fields_get(&e->fields, "value");
-    struct values *s = arg;
+    uint32_t key = values_key(s, call, a);
+    bool linearizable = s->q->strict || s->run->calls->model->step != NULL;
 
-    if (e->kind == EVENT_INVOKE)
-        values_invoke(s, e, attempt);
-    if (e->kind != EVENT_OK || attempt == TABLE_NONE)
-        return;
-    if (s->piece_len > 0 && !s->attempts[attempt].wrote &&
-        !s->requests[attempt].weak)
-        values_pieces(s, s->requests[attempt].key, v, attempt);
-    if (s->shape == SHAPE_REGISTER)
-        values_register(s, e, attempt);
-    else if (s->shape == SHAPE_LIST)
-        values_transaction(s, e, attempt);
-    else if (strcmp(e->function, "dequeue") == 0 && s->q->strict &&
-             (v == NULL || v->type == VALUE_NULL))
-        values_read(s, s->requests[attempt].key, NULL, attempt);
-    else if (strcmp(e->function, "dequeue") == 0)
-        values_see(s, s->requests[attempt].key, v, attempt);
-    else if (strcmp(e->function, "read") == 0 ||
-             strcmp(e->function, "drain") == 0)
-        values_read(s, s->requests[attempt].key, v, attempt);
+    if (a->shape == SHAPE_REGISTER) {
+        values_read_register(s, key, call, a);
+    } else if (a->kind == ACCESS_READ && a->shape == SHAPE_QUEUE) {
+        values_see(s, values_find(s, key, a->value), call);
+        if (a->value == VALUE_NIL && linearizable)
+            values_read_whole(s, key, call);
+    } else if (a->kind == ACCESS_READ || a->kind == ACCESS_END) {
+        for (uint32_t i = 0; i < a->count; i++)
+            values_see(s, values_find(s, key, a->elements[i]), call);
+        values_read_whole(s, key, call);
+    }
 }
 
-static const char *
-values_text(struct values *s, const struct value *v)
+/* Notes what may have taken an element away without returning it. */
+static void
+values_find_removals(struct tracing *s)
 {
-    CLEANUP(buf_release) struct buf text = {.max = VALUES_TEXT_MAX};
+    const struct calls *c = s->run->calls;
 
-    value_text(&text, v);
-    return arena_strdup(s->q->arena, buf_text(&text));
+    for (uint32_t call = 0; call < c->count; call++) {
+        const struct access a = access_first(c, call);
+        uint32_t at = a.kind != ACCESS_REMOVE
+                          ? MAP_NONE
+                          : values_find(s, values_key(s, call, &a), a.value);
+
+        if (at != MAP_NONE)
+            s->writes[at].removed = true;
+        if (a.shape == SHAPE_QUEUE && a.kind != ACCESS_ADD &&
+            c->complete[call] == CALL_OPEN)
+            s->open_takes += access_is_dequeue(c, call) ? 1 : c->count;
+    }
+}
+
+/* A write counts from its invocation, and a read at its response. */
+static void
+values_replay(struct tracing *s)
+{
+    const struct calls *c = s->run->calls;
+    uint32_t events = s->q->recall->table->event_count;
+    CLEANUP_FREE uint32_t *after = xcalloc(events + 1ul, sizeof(*after));
+    struct access a;
+
+    for (uint32_t call = 0; call < c->count; call++) {
+        after[call_begin_event(c, call)] = call + 1;
+        after[MIN(call_end_event(c, call), events)] = call + 1;
+    }
+    for (uint32_t event = 0; event < events; event++)
+        for (uint32_t call = after[event] - 1, at = 0;
+             after[event] != 0 && access_next(c, call, &at, &a);) {
+            if (a.shape != s->shape)
+                continue;
+            if (event != call_begin_event(c, call))
+                values_respond(s, call, &a);
+            else if (a.kind == ACCESS_WRITE || a.kind == ACCESS_ADD)
+                values_write(s, call, &a);
+        }
+    values_find_removals(s);
 }
 
 /* 'miss' has the read that lacks the write. */
 static struct loss
-values_loss(struct values *s, uint32_t at, const struct write *miss)
+values_loss(struct tracing *s, uint32_t at, const struct write *miss)
 {
-    static const char *const verbs[] = {"write", "add", "append", "enqueue"};
+    static const char *const verbs[] = {[SHAPE_REGISTER] = "write",
+                                        [SHAPE_SET] = "add",
+                                        [SHAPE_LIST] = "append",
+                                        [SHAPE_QUEUE] = "enqueue"};
     const struct write *w = &s->writes[at];
     struct arena *a = s->q->arena;
     uint32_t rival = s->shape == SHAPE_LIST ? values_rival(s, at) : MAP_NONE;
@@ -495,34 +452,34 @@ values_loss(struct values *s, uint32_t at, const struct write *miss)
         .rival = rival == MAP_NONE ? MAP_NONE : s->writes[rival].attempt,
         .what = arena_printf(a, "the %s of %s to key %s",
                              verbs[w->piece ? SHAPE_LIST : s->shape],
-                             values_text(s, &w->value),
-                             values_text(s, &s->keys[w->key].name)),
+                             run_calls_text(s->run, w->value),
+                             run_calls_text(s->run, s->keys[w->key].name)),
         .symptom = s->shape == SHAPE_QUEUE ? "drained the queue without it"
                                            : "served the first read without it",
     };
 
-    if (w->value.type == VALUE_INT &&
-        w->value.integer == INT64_MIN + w->attempt)
+    if (w->value == VALUE_NIL && s->shape == SHAPE_REGISTER)
         loss.what = arena_printf(a, "the delete of key %s",
-                                 values_text(s, &s->keys[w->key].name));
+                                 run_calls_text(s->run, s->keys[w->key].name));
     if (rival != MAP_NONE)
         loss.rival_what = arena_printf(
             a, "the concurrent append of %s to key %s, which survived",
-            values_text(s, &s->writes[rival].value),
-            values_text(s, &s->keys[w->key].name));
+            run_calls_text(s->run, s->writes[rival].value),
+            run_calls_text(s->run, s->keys[w->key].name));
     if (s->shape == SHAPE_REGISTER && !w->piece)
         loss.symptom =
             miss->instead == MAP_NONE
                 ? "found the key empty"
-                : arena_printf(a, "found the older value %s",
-                               values_text(s, &s->writes[miss->instead].value));
+                : arena_printf(
+                      a, "found the older value %s",
+                      run_calls_text(s->run, s->writes[miss->instead].value));
     return loss;
 }
 
 /* Returns the write to name for a read of the witness that misses 'w' and may
  * be only stale. MAP_NONE: that write is ambiguous, or it came back. */
 static uint32_t
-values_doubtful(const struct values *s, const struct write *w)
+values_doubtful(const struct tracing *s, const struct write *w)
 {
     const struct recall_attempt *read = &s->attempts[w->missed];
     const struct write *latest;
@@ -542,7 +499,7 @@ values_doubtful(const struct values *s, const struct write *w)
 }
 
 static void
-values_add_observed(struct values *s, struct losses *ret)
+values_add_observed(struct tracing *s, struct losses *ret)
 {
     for (uint32_t i = 0; i < s->write_ids.count; i++) {
         struct write *w = &s->writes[i];
@@ -560,25 +517,14 @@ values_add_observed(struct values *s, struct losses *ret)
 }
 
 void
-losses_by_value(const struct loss_search *q, struct losses *ret)
+lost_values_find(const struct run_calls *r, enum shape shape,
+                 struct losses *ret)
 {
-    static const struct {
-        const char *model;
-        enum shape shape;
-    } shapes[] = {
-        {"register", SHAPE_REGISTER}, {"cas-register", SHAPE_REGISTER},
-        {"kv", SHAPE_REGISTER},       {"set-full", SHAPE_SET},
-        {"list-append", SHAPE_LIST},  {"total-queue", SHAPE_QUEUE},
-    };
-    struct values s = {.q = q, .attempts = q->recall->attempts};
+    const struct loss_search *q = r->q;
+    struct tracing s = {
+        .q = q, .run = r, .attempts = q->recall->attempts, .shape = shape};
 
-    s.requests = xcalloc(q->recall->count + 1, sizeof(*s.requests));
-    for (size_t i = 0; i < ARRAY_LEN(shapes); i++)
-        if (strncmp(q->recall->model, shapes[i].model,
-                    strlen(shapes[i].model)) == 0) {
-            s.shape = shapes[i].shape;
-            outline_visit(q->recall->table, q->history, values_visit, &s);
-        }
+    values_replay(&s);
     ret->exact = s.shape != SHAPE_REGISTER;
     for (uint32_t i = 0; i < s.write_ids.count; i++)
         if ((ret->exact || s.writes[i].piece) &&
@@ -607,11 +553,13 @@ losses_by_value(const struct loss_search *q, struct losses *ret)
     }
     if (ret->count == 0)
         values_add_observed(&s, ret);
+    ret->unproven |=
+        ret->count <= s.open_takes ||
+        (shape != SHAPE_REGISTER && q->recall->final_ns == INT64_MAX);
     for (uint32_t i = 0; i < s.key_ids.count; i++)
         free(s.keys[i].reads);
     map_release(&s.key_ids);
     map_release(&s.write_ids);
     free(s.keys);
     free(s.writes);
-    free(s.requests);
 }

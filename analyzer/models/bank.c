@@ -6,6 +6,7 @@
  */
 #include "config.h"
 
+#include "analyzer/calls/access.h"
 #include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
 #include "analyzer/models/registry.h"
@@ -173,6 +174,7 @@ const struct model_ops model_bank = {
     .pairs = true,
     .fields = "from to amount",
     .decode = bank_decode,
+    .access = access_bank,
     .prepare = bank_prepare,
     .initial = model_initial_int,
     .describe = bank_describe,

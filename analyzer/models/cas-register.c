@@ -5,6 +5,7 @@
  */
 #include "config.h"
 
+#include "analyzer/calls/access.h"
 #include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
 #include "analyzer/models/registry.h"
@@ -29,6 +30,7 @@ const struct model_ops model_cas_register = {
     .pairs = true,
     .fields = MODEL_RUN_FIELDS,
     .decode = register_decode,
+    .access = access_register,
     .prepare = register_prepare,
     .initial = model_initial_value,
     .init = register_init,

@@ -8,6 +8,7 @@
 
 #include <inttypes.h>
 
+#include "analyzer/calls/access.h"
 #include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
 #include "analyzer/formats/names.h"
@@ -201,8 +202,9 @@ static const struct model_ops *const counter_answering[] = {
     {                                                                          \
         .name = its_name, .description = its_description,                      \
         .functions = counter_functions, .mute = 1u << COUNTER_ADD,             \
-        .pairs = true, .decode = counter_decode, .initial = model_initial_int, \
-        .init = counter_init, .step = counter_step, .pure = counter_pure,      \
+        .pairs = true, .decode = counter_decode, .access = access_counter,     \
+        .initial = model_initial_int, .init = counter_init,                    \
+        .step = counter_step, .pure = counter_pure,                            \
         .describe = counter_describe,                                          \
         .describe_state = counter_describe_state, .answering = its_answering,  \
         .exact = counter_exact,                                                \

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "analyzer/calls/access.h"
 #include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
 #include "analyzer/models/registry.h"
@@ -198,6 +199,7 @@ const struct model_ops model_fifo_queue = {
     .mute = 1u << QUEUE_ENQUEUE,
     .pairs = true,
     .decode = queue_decode,
+    .access = access_queue,
     .prepare = queue_prepare,
     .init = model_init_empty,
     .step = fifo_queue_step,

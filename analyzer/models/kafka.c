@@ -18,6 +18,7 @@
 
 #include <string.h>
 
+#include "analyzer/calls/access.h"
 #include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
 #include "analyzer/models/registry.h"
@@ -248,6 +249,7 @@ const struct model_ops model_kafka = {
                    "made up",
     .functions = kafka_functions,
     .decode = kafka_decode,
+    .access = access_log,
     .describe = kafka_describe,
     .exact = kafka_exact,
 };

@@ -19,6 +19,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "analyzer/calls/access.h"
 #include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
 #include "analyzer/models/registry.h"
@@ -326,9 +327,9 @@ static const struct model_ops *const kv_answering[] = {&model_kv_before,
 #define KV_OPS                                                                 \
     .functions = kv_functions,                                                 \
     .mute = 1u << REGISTER_WRITE | 1u << REGISTER_APPEND, .pairs = true,       \
-    .fields = MODEL_RUN_FIELDS, .decode = kv_decode, .prepare = kv_prepare,    \
-    .initial = model_initial_value, .init = kv_init, .step = kv_step,          \
-    .pure = register_pure, .describe = register_describe,                      \
+    .fields = MODEL_RUN_FIELDS, .decode = kv_decode, .access = access_kv,      \
+    .prepare = kv_prepare, .initial = model_initial_value, .init = kv_init,    \
+    .step = kv_step, .pure = register_pure, .describe = register_describe,     \
     .describe_state = kv_describe_state
 
 const struct model_ops model_kv = {

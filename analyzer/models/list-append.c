@@ -5,6 +5,7 @@
  */
 #include "config.h"
 
+#include "analyzer/calls/access.h"
 #include "analyzer/calls/txn.h"
 #include "analyzer/engines/engine.h"
 #include "analyzer/models/registry.h"
@@ -27,8 +28,8 @@ static const struct engine_ops *const list_append_engines[] = {
     {                                                                          \
         .name = level_name, .functions = list_append_functions,                \
         .description = "transactions that append to lists and read them",      \
-        .decode = list_append_decode, .describe = txn_describe,                \
-        .exact = list_append_engines,                                          \
+        .decode = list_append_decode, .access = access_lists,                  \
+        .describe = txn_describe, .exact = list_append_engines,                \
     }
 
 const struct model_ops model_list_append = LIST_APPEND("list-append");

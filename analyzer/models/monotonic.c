@@ -13,6 +13,7 @@
  */
 #include "config.h"
 
+#include "analyzer/calls/access.h"
 #include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
 #include "analyzer/formats/names.h"
@@ -186,6 +187,7 @@ const struct model_ops model_monotonic = {
     .pairs = true,
     .issues = true,
     .decode = monotonic_decode,
+    .access = access_monotonic,
     .describe = monotonic_describe,
     .exact = monotonic_exact,
 };

@@ -9,6 +9,7 @@
 
 #include <string.h>
 
+#include "analyzer/calls/access.h"
 #include "analyzer/calls/decode.h"
 #include "analyzer/calls/txn.h"
 #include "analyzer/engines/engine.h"
@@ -240,6 +241,7 @@ const struct model_ops model_multi_register = {
     .description = "registers read and written together, at one moment",
     .functions = multi_register_functions,
     .decode = multi_register_decode,
+    .access = access_registers,
     .prepare = multi_register_prepare,
     .initial = model_initial_value,
     .init = model_init_empty,

@@ -6,6 +6,7 @@
  */
 #include "config.h"
 
+#include "analyzer/calls/access.h"
 #include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
 #include "analyzer/models/registry.h"
@@ -59,6 +60,7 @@ const struct model_ops model_pn_counter = {
     .mute = 1u << PN_COUNTER_ADD,
     .pairs = true,
     .decode = pn_counter_decode,
+    .access = access_pn_counter,
     .initial = model_initial_int,
     .describe = pn_counter_describe,
     .exact = pn_counter_exact,

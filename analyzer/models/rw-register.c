@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "analyzer/calls/access.h"
 #include "analyzer/calls/decode.h"
 #include "analyzer/calls/txn.h"
 #include "analyzer/engines/engine.h"
@@ -292,9 +293,9 @@ static const struct engine_ops *const rw_register_engines[] = {
     {                                                                          \
         .name = level_name, .functions = rw_register_functions,                \
         .description = "transactions that read and write registers",           \
-        .decode = rw_register_decode, .prepare = rw_register_prepare,          \
-        .initial = model_initial_value, .describe = txn_describe,              \
-        .exact = rw_register_engines,                                          \
+        .decode = rw_register_decode, .access = access_registers,              \
+        .prepare = rw_register_prepare, .initial = model_initial_value,        \
+        .describe = txn_describe, .exact = rw_register_engines,                \
     }
 
 const struct model_ops model_rw_register = RW_REGISTER("rw-register");

@@ -5,6 +5,7 @@
  */
 #include "config.h"
 
+#include "analyzer/calls/access.h"
 #include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
 #include "analyzer/models/registry.h"
@@ -92,6 +93,7 @@ const struct model_ops model_set_full = {
     .pairs = true,
     .pairs_in_answers = true,
     .decode = set_full_decode,
+    .access = access_set_full,
     .describe = set_full_describe,
     .exact = set_full_exact,
 };

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "analyzer/calls/access.h"
 #include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
 #include "analyzer/models/registry.h"
@@ -295,6 +296,7 @@ const struct model_ops model_set = {
     .mute = 1u << SET_ADD | 1u << SET_REMOVE,
     .pairs = true,
     .decode = set_decode,
+    .access = access_set,
     .init = model_init_empty,
     .step = set_step,
     .apply = set_apply,

@@ -4,6 +4,7 @@
  */
 #include "config.h"
 
+#include "analyzer/calls/access.h"
 #include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
 #include "analyzer/models/registry.h"
@@ -76,6 +77,7 @@ const struct model_ops model_stack = {
     .mute = 1u << STACK_PUSH,
     .pairs = true,
     .decode = queue_decode,
+    .access = access_queue,
     .prepare = queue_prepare,
     .init = model_init_empty,
     .step = stack_step,

@@ -5,6 +5,7 @@
  */
 #include "config.h"
 
+#include "analyzer/calls/access.h"
 #include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
 #include "analyzer/models/registry.h"
@@ -102,8 +103,9 @@ static const struct engine_ops *const total_queue_exact[] = {
     {                                                                          \
         .name = its_name, .description = its_description,                      \
         .functions = total_queue_functions, .mute = 1u << TOTAL_QUEUE_ENQUEUE, \
-        .pairs = true, .decode = total_queue_decode, .prepare = queue_prepare, \
-        .describe = total_queue_describe, .exact = total_queue_exact,          \
+        .pairs = true, .decode = total_queue_decode, .access = access_queue,   \
+        .prepare = queue_prepare, .describe = total_queue_describe,            \
+        .exact = total_queue_exact,                                            \
     }
 
 const struct model_ops model_total_queue =

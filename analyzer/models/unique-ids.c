@@ -15,6 +15,7 @@
 
 #include <string.h>
 
+#include "analyzer/calls/access.h"
 #include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
 #include "analyzer/formats/names.h"
@@ -230,6 +231,7 @@ const struct model_ops model_unique_ids = {
     .functions = unique_ids_functions,
     .issues = true,
     .decode = unique_ids_decode,
+    .access = access_id,
     .prepare = unique_ids_prepare,
     .exact = unique_ids_exact,
 };

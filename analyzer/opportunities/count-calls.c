@@ -85,7 +85,8 @@ count_registers(struct scan *s)
     count_list_reads(s, true);
     s->out->of[PROPERTY_DURABILITY].promised &= !locked;
     scan_versions(s);
-    for (uint32_t i = 0; s->next != access_txn && i < c->count && !swapped;
+    for (uint32_t i = 0;
+         c->model->access != access_registers && i < c->count && !swapped;
          i++) {
         sent |= c->function[i] == REGISTER_CAS;
         swapped = c->function[i] == REGISTER_CAS &&
@@ -150,7 +151,7 @@ count_transactions(struct scan *s)
     struct access a;
 
     for (uint32_t call = 0; call < c->count && !several; call++)
-        for (uint32_t at = 0, n = 0; s->next(c, call, &at, &a);)
+        for (uint32_t at = 0, n = 0; access_next(c, call, &at, &a);)
             several = ++n > 1;
     count_list(s, PROPERTY_ISOLATION,
                several && opportunities_have_rivals(s->out))
@@ -312,25 +313,20 @@ count_responses(struct scan *s)
 static const struct {
     const char *models;
     void (*count)(struct scan *s);
-    access_next *next;
 } count_models[] = {
-    {"kv:versioned", count_responses, NULL},
-    {"register cas-register", count_registers, access_register},
-    {"kv", count_registers, access_kv},
-    {"multi-register", count_registers, access_txn},
-    {"counter", count_sums, access_counter},
-    {"pn-counter", count_sums, access_pn_counter},
-    {"monotonic", count_sums, access_monotonic},
-    {"set-full", count_sets, access_set},
-    {"list-append rw-register", count_transactions, access_txn},
-    {"bank", count_bank, access_bank},
-    {"long-fork", count_forks, NULL},
-    {"total-queue fifo-queue stack", count_queues, access_queue},
-    {"kafka", count_logs, access_log},
-    {"unique-ids", count_ids, access_id},
+    {"kv:versioned", count_responses},
+    {"register cas-register kv multi-register", count_registers},
+    {"counter pn-counter monotonic", count_sums},
+    {"set-full", count_sets},
+    {"list-append rw-register", count_transactions},
+    {"bank", count_bank},
+    {"long-fork", count_forks},
+    {"total-queue fifo-queue stack", count_queues},
+    {"kafka", count_logs},
+    {"unique-ids", count_ids},
     {"mutex reentrant-mutex fenced-lock reentrant-fenced-lock lease",
-     count_locks, NULL},
-    {"slots", count_slots, NULL},
+     count_locks},
+    {"slots", count_slots},
 };
 
 /* A user's workload need not use all that its model offers. */
@@ -358,24 +354,6 @@ count_prefix(struct scan s, void (*count)(struct scan *))
     return enough;
 }
 
-/* The bank's model keeps refused transfers as if they had succeeded. Returns
- * their responses by event, or NULL. */
-static bool *
-count_mark_refusals(const struct opportunities *o, access_next *next)
-{
-    const struct table *t = o->table;
-    bool *refused;
-
-    if (t == NULL || next != access_bank)
-        return NULL;
-    refused = xcalloc(t->event_count, sizeof(*refused));
-    for (uint32_t i = 0; i < t->answer_count; i++)
-        refused[t->answers[i].event] =
-            t->operations.mutation[t->answers[i].operation] &&
-            t->answers[i].code != CODE_OK;
-    return refused;
-}
-
 void
 opportunities_count_calls(struct opportunities *o, const struct calls *c,
                           bool untimed)
@@ -396,11 +374,11 @@ opportunities_count_calls(struct opportunities *o, const struct calls *c,
     for (size_t i = 0; i < ARRAY_LEN(count_models); i++)
         if (names_have(count_models[i].models, c->model->name) ||
             names_have(count_models[i].models, family)) {
-            s.next = count_models[i].next;
             count = count_models[i].count;
             break;
         }
-    s.refused = refused = count_mark_refusals(o, s.next);
+    if (o->table != NULL && count == count_bank)
+        s.refused = refused = calls_refused(c, o->table);
     o->partial = o->table == NULL && c->count > COUNT_PREFIX_CALLS &&
                  count_prefix(s, count);
     if (!o->partial)

@@ -3,7 +3,6 @@
  * messages. */
 #include "config.h"
 
-#include "analyzer/calls/functions.h"
 #include "analyzer/opportunities/scan.h"
 #include "base/array.h"
 
@@ -98,7 +97,7 @@ scan_messages(struct scan *s)
 
     for (uint32_t call = c->count; s->fresh && call-- > 0;)
         if (c->complete[call] == CALL_OPEN &&
-            c->function[call] != QUEUE_ENQUEUE)
+            access_first(c, call).kind != ACCESS_ADD)
             certain_until = c->invoke[call];
     for (uint32_t call = s->end; call-- > 0;)
         for (uint32_t at = 0; scan_next(s, call, &at, &a);) {
@@ -116,7 +115,7 @@ scan_messages(struct scan *s)
             d->call = 0;
             scan_count(s, one);
             one.property = PROPERTY_STALE_READ;
-            if (c->function[one.call] == QUEUE_DEQUEUE &&
+            if (access_is_dequeue(c, one.call) &&
                 c->complete[one.call] < certain_until)
                 scan_count(s, one);
         }

@@ -45,7 +45,7 @@ versions_enter_writes(struct versions *all, uint32_t rank)
          all->entered++) {
         uint32_t end = MIN(c->complete[all->entered], CALL_OPEN - 1) + 1;
 
-        for (uint32_t at = 0; all->scan->next(c, all->entered, &at, &a);) {
+        for (uint32_t at = 0; access_next(c, all->entered, &at, &a);) {
             uint32_t *gone = &all->gone[scan_cell(a.key, a.value)];
 
             if (a.kind == ACCESS_WRITE || a.kind == ACCESS_ADD)
@@ -147,7 +147,7 @@ static bool
 versions_is_shown(const struct scan *s, const struct version *v, uint32_t read,
                   uint32_t value)
 {
-    if (s->next != access_kv)
+    if (s->calls->model->access != access_kv)
         return value == v->value && (v->old != VALUE_NIL || s->calls->strict);
     if (!v->appends || v->old == VALUE_NIL)
         return value == v->value ||
@@ -236,7 +236,7 @@ scan_versions(struct scan *s)
         if (c->complete[call] == CALL_OPEN)
             continue;
         versions_enter_writes(&all, c->complete[call]);
-        for (uint32_t at = 0; s->next(c, call, &at, &a);)
+        for (uint32_t at = 0; access_next(c, call, &at, &a);)
             versions_access(&all, call, &a);
     }
     for (uint32_t key = 0; key < all.keys.count; key++)

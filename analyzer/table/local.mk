@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 libordeal_analyzer_a_SOURCES += \
+	%D%/call-events.c %D%/call-events.h \
 	%D%/decode-allocations.c \
 	%D%/decode-engines.c \
 	%D%/decode-registers.c \

@@ -388,7 +388,7 @@ losses_explain(struct inquiry *q, const struct losses *all, struct diagnosis *d)
     d->lost_write = true;
     d->count = (int64_t)all->count;
     if (json_get_is(d->checker, "checker", "linearizable"))
-        d->finding = losses_finding(q->recall, &q->arena, all);
+        d->finding = losses_finding(q->recall, &q->arena, all, "linearizable");
     if (all->observed) {
         d->anomaly = "lost write";
         buf_printf(&d->headline,
@@ -437,17 +437,18 @@ diagnosis_from_losses(struct inquiry *q, struct diagnosis *d)
                                                                     : NULL,
                                        false};
     struct losses all = {0};
-    bool explained;
+    bool lists = strncmp(checker, "list-append", 11) == 0, explained;
 
     /* Only the checkers prove a violation; the losses explain theirs. */
     if (strcmp(checker, "lost_write") == 0 ||
         strcmp(checker, "position_conflict") == 0)
         losses_by_position(q, &all);
-    else if (strcmp(checker, "linearizable") == 0 ||
-             strncmp(checker, "list-append", 11) == 0 || d->found == FOUND_LOST)
+    else if (strcmp(checker, "linearizable") == 0 || lists ||
+             strncmp(checker, "rw-register", 11) == 0 || d->found == FOUND_LOST)
         losses_by_value(&search, &all);
     explained =
-        all.count > 0 &&
+        all.count > 0 && !all.summed &&
+        (!all.unproven || lists || d->found == FOUND_LOST) &&
         (!all.doubtful || losses_blame(q, all.items, &(unsigned){0}) != NULL);
     if (explained)
         losses_explain(q, &all, d);

@@ -146,7 +146,7 @@ SEVERAL: list[tuple[str, list[Json], list[str]]] = [
      ["total-queue: duplicated", "total-queue: unexpected", "total-queue: lost"]),
     ("bank", serial(("read", {"0": 5, "1": 5}), ("read", {"0": -1, "1": 11}),
                     ("read", {"0": None, "1": 5}), ("read", {"0": 5, "1": 6})),
-     ["bank: negative balance", "bank: nil balance", "bank: wrong total"]),
+     ["bank: negative balance", "bank: nil balance", "bank: wrong total, too high"]),
     ("list-append:serializable",
      serial(("txn", [["append", 1, 1], ["r", 2, [1]]]), ("txn", [["append", 2, 1], ["r", 1, [1]]]),
             ("txn", [["r", 3, []], ["append", 4, 1]]), ("txn", [["r", 4, []], ["append", 3, 1]]),

@@ -156,6 +156,50 @@ grants_find_read(const struct reservations *r, uint32_t op)
                                                              : NULL;
 }
 
+/* A reservation that all final reads lack is lost, and not only stale. If no
+ * read has any holder, the client may not report them. */
+static void
+grants_check_final_reads(struct checker_run *run, const struct reservations *r)
+{
+    const struct table *t = run->table;
+    const struct operations *o = &t->operations;
+    CLEANUP_FREE struct final_reads {
+        uint32_t missed; /* the operation plus 1 */
+        bool shown;
+    } *of = xcalloc(r->tenure_count + 1ul, sizeof(*of));
+    bool any_holder = false;
+
+    for (uint32_t op = 0; op < o->count; op++) {
+        const struct tenure *a = grants_find_read(r, op);
+        uint32_t holder;
+
+        if (a == NULL || a->of->contested)
+            continue;
+        holder = answer_details(t, &t->answers[o->answer[op]])->holder;
+        any_holder |= holder != TABLE_NONE;
+        if (facts_in_sweep(run->facts, o->invoke[op]))
+            of[a - r->tenures].missed = op + 1;
+        if (holder == a->of->holder && of[a - r->tenures].missed != 0)
+            of[a - r->tenures].shown = true;
+    }
+    for (uint32_t i = 0; any_holder && i < r->tenure_count; i++) {
+        const struct tenure *a = &r->tenures[i];
+        uint32_t op = of[i].missed - 1;
+
+        if (of[i].missed == 0 || of[i].shown)
+            continue;
+        checker_rule(run, FOUND_OWN(LOST_RESERVATION));
+        if (checker_violation_at(run, o->end[op], TABLE_NONE,
+                                 "holder %s had got resource %s by %s, but no "
+                                 "final read shows that",
+                                 describe_id(t, a->of->holder).s,
+                                 describe_id(t, a->of->resource).s,
+                                 describe_operation(t, a->op).s))
+            grants_add_witness(run, a,
+                               &(struct tenure){.op = op, .from = o->end[op]});
+    }
+}
+
 /* A refusal or a read shows that the grant before it has survived. */
 static void
 grants_count(struct opportunities *out, const struct reservations *r)
@@ -193,6 +237,7 @@ grants_check(struct checker_run *run)
 {
     CLEANUP(reservations_release) struct reservations r;
     struct finding *f = &run->finding;
+    const char *excuse = reservations_unknown_excuse(run->table);
     bool overlaps = false, ttl_explains = true;
 
     reservations_init(&r, run->table);
@@ -210,6 +255,12 @@ grants_check(struct checker_run *run)
         grants_check_token(run, &r, one);
         grants_check_refusal(run, one);
     }
+    grants_check_final_reads(run, &r);
+    if (excuse != NULL && f->verdict == VERDICT_VALID)
+        checker_unknown(run,
+                        "two reservations overlap unless the unknown fault "
+                        "'%s' moved a clock",
+                        excuse);
     grants_count(run->opportunities, &r);
     f->anomaly = f->rules[f->first_rule].anomaly;
     f->details =

@@ -278,17 +278,10 @@ reservations_link_tenures(struct reservations *r)
     }
 }
 
-static uint32_t
-reservations_first_clock_fault(const struct table *t)
-{
-    const struct fault_record *f =
-        fault_timeline_first(&t->faults, FAULT_MAY_MOVE_CLOCKS);
-
-    return f == NULL ? TABLE_NONE : f->begun.event;
-}
-
-void
-reservations_init(struct reservations *r, const struct table *t)
+/* 'clock' is the first fault that can move a clock, or NULL. */
+static void
+reservations_build(struct reservations *r, const struct table *t,
+                   const struct fault_record *clock)
 {
     const struct operations *o = &t->operations;
 
@@ -297,7 +290,7 @@ reservations_init(struct reservations *r, const struct table *t)
         .all = xcalloc(o->count + 1ul, sizeof(*r->all)),
         .sorted = xcalloc(o->count + 1ul, sizeof(*r->sorted)),
         .tenures = xcalloc(o->count + 1ul, sizeof(*r->tenures)),
-        .clocks_moved = reservations_first_clock_fault(t)};
+        .clocks_moved = clock == NULL ? TABLE_NONE : clock->begun.event};
     for (uint32_t op = 0; op < o->count; op++)
         if (o->function[op] == FUNCTION_RESERVE)
             reservations_add_reserve(r, op);
@@ -320,6 +313,34 @@ reservations_init(struct reservations *r, const struct table *t)
                                     TABLE_NONE);
     }
     reservations_link_tenures(r);
+}
+
+void
+reservations_init(struct reservations *r, const struct table *t)
+{
+    reservations_build(r, t,
+                       fault_timeline_first(&t->faults, FAULT_MAY_MOVE_CLOCKS));
+}
+
+const char *
+reservations_unknown_excuse(const struct table *t)
+{
+    const struct fault_record *unknown = fault_timeline_first(&t->faults,
+                                                              FAULT_UNKNOWN),
+                              *clock = NULL;
+    CLEANUP(reservations_release) struct reservations r = {0};
+
+    if (unknown == NULL)
+        return NULL;
+    for (uint32_t i = t->faults.count; i-- > 0;)
+        if ((t->faults.items[i].traits &
+             (FAULT_MAY_MOVE_CLOCKS | FAULT_UNKNOWN)) == FAULT_MAY_MOVE_CLOCKS)
+            clock = &t->faults.items[i];
+    reservations_build(&r, t, clock);
+    for (uint32_t i = 0; i < r.tenure_count; i++)
+        if (r.tenures[i].conflict != NULL)
+            return unknown->name;
+    return NULL;
 }
 
 void

@@ -60,6 +60,10 @@ struct reservations {
 void reservations_init(struct reservations *r, const struct table *t);
 void reservations_release(struct reservations *r);
 
+/* Returns the name of a fault that this release does not know, if tenures
+ * conflict unless it moved a clock; otherwise NULL. */
+const char *reservations_unknown_excuse(const struct table *t);
+
 /* Returns the last one that the holder asked for before the event, or NULL. */
 struct reservation *reservations_find(const struct reservations *r,
                                       uint32_t resource, uint32_t holder,

@@ -6,8 +6,7 @@
  */
 #include "config.h"
 
-#include "analyzer/calls/functions.h"
-#include "analyzer/calls/txn.h"
+#include "analyzer/calls/access.h"
 #include "analyzer/checkers/retries/retries.h"
 #include "analyzer/models/registry.h"
 #include "base/array.h"
@@ -86,86 +85,16 @@ elements_see_list(struct elements *all, uint32_t call, uint32_t read,
     }
 }
 
-/* ---- each model's calls, first the insertions and then the reads ---- */
-
-static void
-elements_of_set(struct elements *all, const struct calls *c, uint32_t i,
-                bool reads)
-{
-    if (!reads && c->function[i] == SET_FULL_ADD)
-        elements_put(all, i, c->key[i], c->a[i]);
-    if (reads && c->function[i] == SET_FULL_READ)
-        elements_see_list(all, i, 0, c->key[i], call_list(c, i),
-                          call_list_count(c, i));
-}
-
-static void
-elements_of_queue(struct elements *all, const struct calls *c, uint32_t i,
-                  bool reads)
-{
-    bool drains = c->function[i] == TOTAL_QUEUE_DRAIN;
-    const uint32_t *values = drains ? call_list(c, i) : &c->result[i];
-
-    if (!reads && c->function[i] == TOTAL_QUEUE_ENQUEUE)
-        elements_put(all, i, c->key[i], c->a[i]);
-    if (!reads || c->function[i] == TOTAL_QUEUE_ENQUEUE)
-        return;
-    if (drains)
-        *map_put(&all->last_reads, map_key(c->key[i])) = i;
-    for (uint32_t k = 0; k < (drains ? call_list_count(c, i) : 1); k++) {
-        struct element *x = elements_find(all, c->key[i], values[k]);
-
-        if (x != NULL)
-            element_see(x, i, true);
-    }
-}
-
-static void
-elements_of_log(struct elements *all, const struct calls *c, uint32_t i,
-                bool reads)
-{
-    for (uint32_t k = 0;
-         c->function[i] == KAFKA_TXN && k < call_list_count(c, i);
-         k += KAFKA_MESSAGE_WORDS) {
-        const uint32_t *m = call_list(c, i) + k; /* kind, key, offset, value */
-        struct element *x = elements_find(all, m[1], m[3]);
-
-        if (!reads && m[0] == KAFKA_SENT)
-            elements_put(all, i, m[1], m[3]);
-        if (reads && m[0] == KAFKA_END)
-            *map_put(&all->last_reads, map_key(m[1])) = i;
-        if (reads && m[0] == KAFKA_POLLED && x != NULL) {
-            element_see(x, i, x->offset != m[2]);
-            x->offset = m[2];
-        }
-    }
-}
-
-static void
-elements_of_lists(struct elements *all, const struct calls *c, uint32_t i,
-                  bool reads)
-{
-    struct txn_op op;
-
-    for (uint32_t at = 0;
-         c->function[i] == TXN_DONE && txn_next(c, i, &at, &op);) {
-        if (!reads && op.kind == TXN_APPEND)
-            elements_put(all, i, op.key, op.value);
-        if (reads && op.kind == TXN_READ && op.known)
-            elements_see_list(all, i, at, op.key, op.elements, op.count);
-    }
-}
+/* ---- the accesses ---- */
 
 /* The stock workload appends "x1", "x2" and so on. */
 static void
-elements_of_strings(struct elements *all, const struct calls *c, uint32_t i,
-                    bool reads)
+elements_of_text(struct elements *all, uint32_t call, const struct access *a)
 {
+    bool reads = a->kind != ACCESS_ADD;
     size_t len;
     const char *text =
-        c->function[i] != (reads ? REGISTER_READ : REGISTER_APPEND)
-            ? NULL
-            : value_to_text(c, reads ? c->result[i] : c->a[i], &len);
+        value_to_text(all->e->calls, reads ? a->found : a->value, &len);
 
     for (size_t at = 0; text != NULL && at < len && text[at++] == 'x';) {
         uint32_t number = 0;
@@ -174,10 +103,57 @@ elements_of_strings(struct elements *all, const struct calls *c, uint32_t i,
         while (at < len && text[at] >= '0' && text[at] <= '9')
             number = (number * 10 + (uint32_t)(text[at++] - '0')) % 100000000;
         if (!reads)
-            elements_put(all, i, c->key[i], number);
-        else if ((x = elements_find(all, c->key[i], number)) != NULL)
-            element_see(x, i, x->seen == i);
+            elements_put(all, call, a->key, number);
+        else if ((x = elements_find(all, a->key, number)) != NULL)
+            element_see(x, call, x->seen == call);
     }
+}
+
+static void
+elements_add_insertions(struct elements *all, uint32_t call)
+{
+    struct access a;
+
+    for (uint32_t at = 0; access_next(all->e->calls, call, &at, &a);)
+        if (a.kind == ACCESS_ADD && a.shape == SHAPE_REGISTER)
+            elements_of_text(all, call, &a);
+        else if (a.kind == ACCESS_ADD)
+            elements_put(all, call, a.key, a.value);
+}
+
+static void
+elements_add_reads(struct elements *all, uint32_t call)
+{
+    struct element *x;
+    struct access a;
+
+    for (uint32_t at = 0; access_next(all->e->calls, call, &at, &a);) {
+        if (a.kind == ACCESS_END)
+            *map_put(&all->last_reads, map_key(a.key)) = call;
+        if (a.kind != ACCESS_READ && a.kind != ACCESS_REFUSED)
+            continue;
+        if (a.shape == SHAPE_REGISTER) {
+            elements_of_text(all, call, &a);
+        } else if (a.shape == SHAPE_SET || a.shape == SHAPE_LIST) {
+            elements_see_list(all, call, at, a.key, a.elements, a.count);
+        } else if ((x = elements_find(all, a.key, a.value)) != NULL) {
+            element_see(x, call,
+                        a.shape == SHAPE_QUEUE || x->offset != a.offset);
+            x->offset = a.offset;
+        }
+    }
+}
+
+/* Returns whether each element shows once, and nothing removes it unseen. */
+static bool
+elements_are_traceable(const struct effects *e, enum shape shape)
+{
+    const struct model_ops *m = e->calls->model;
+
+    if (shape == SHAPE_REGISTER)
+        return m == &model_kv && !e->run->table->promises.own;
+    return shape == SHAPE_LIST || shape == SHAPE_LOG || m == &model_set_full ||
+           (shape == SHAPE_QUEUE && m != &model_queue_repeats);
 }
 
 /* ---- the verdict ---- */
@@ -252,35 +228,24 @@ elements_check(const struct effects *e)
 {
     const struct calls *c = e->calls;
     CLEANUP(elements_release) struct elements all = {.e = e};
-    void (*collect)(struct elements *, const struct calls *, uint32_t, bool) =
-        NULL;
+    enum shape shape = access_shape(c);
     bool unseen_takes = false;
 
-    if (c->model == &model_set_full)
-        collect = elements_of_set;
-    else if (c->model == &model_total_queue)
-        collect = elements_of_queue;
-    else if (c->model == &model_kafka)
-        collect = elements_of_log;
-    else if (model_has_transactions(c->model))
-        collect = elements_of_lists;
-    else if (c->model == &model_kv && !e->run->table->promises.own)
-        collect = elements_of_strings;
-    else
+    if (!elements_are_traceable(e, shape))
         return;
     for (uint32_t i = 0; i < c->count; i++)
-        collect(&all, c, i, false);
+        elements_add_insertions(&all, i);
     for (uint32_t i = 0; i < c->count; i++) {
         if (c->complete[i] != CALL_OPEN)
-            collect(&all, c, i, true);
-        else if (collect == elements_of_queue)
-            unseen_takes |= c->function[i] != TOTAL_QUEUE_ENQUEUE;
+            elements_add_reads(&all, i);
+        else if (shape == SHAPE_QUEUE)
+            unseen_takes |= access_first(c, i).kind != ACCESS_ADD;
     }
     if (all.count == 0)
         return;
     elements_judge(&all, FOUND_EFFECT_TWICE);
     if (!unseen_takes && e->fresh_reads)
         elements_judge(&all, FOUND_EFFECT_MISSING);
-    if (collect != elements_of_set) /* a set absorbs a second insertion */
+    if (shape != SHAPE_SET) /* a set absorbs a second insertion */
         elements_mark_observed(&all);
 }

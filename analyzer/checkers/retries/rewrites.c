@@ -8,9 +8,8 @@
 
 #include <sys/param.h>
 
-#include "analyzer/calls/functions.h"
+#include "analyzer/calls/access.h"
 #include "analyzer/checkers/retries/retries.h"
-#include "analyzer/models/registry.h"
 #include "base/compare.h"
 
 struct write {
@@ -38,13 +37,21 @@ rewrites_release(struct rewrites *r)
     map_release(&r->last_reads);
 }
 
+/* Returns the key, and what the call wrote or else found. */
 static struct id128
 rewrites_value(const struct calls *c, uint32_t call)
 {
-    return (struct id128){c->key[call],
-                          c->function[call] == REGISTER_READ  ? c->result[call]
-                          : c->function[call] == REGISTER_CAS ? c->b[call]
-                                                              : c->a[call]};
+    const struct access a = access_first(c, call);
+
+    return (struct id128){a.key, a.kind == ACCESS_WRITE ? a.value : a.found};
+}
+
+static bool
+rewrites_is_read(const struct calls *c, uint32_t call)
+{
+    const struct access a = access_first(c, call);
+
+    return a.kind != ACCESS_WRITE && a.found != VALUE_ABSENT;
 }
 
 static void
@@ -56,10 +63,9 @@ rewrites_collect(struct rewrites *r)
     for (uint32_t i = 0; i < c->count; i++) {
         uint32_t *writer;
 
-        if (c->function[i] == REGISTER_READ)
+        if (rewrites_is_read(c, i))
             *map_put(&r->last_reads, rewrites_value(c, i)) = i;
-        if (c->function[i] == REGISTER_READ ||
-            (c->function[i] == REGISTER_CAS && c->result[i] == 0))
+        if (access_first(c, i).kind != ACCESS_WRITE)
             continue;
         writer = map_put(&r->writers, rewrites_value(c, i));
         *writer = *writer == MAP_NONE ? i : c->count;
@@ -97,11 +103,12 @@ rewrites_explain(const struct rewrites *r, uint32_t read, bool report)
     const struct effects *e = r->e;
     const struct calls *c = e->calls;
     uint32_t old = map_get(&r->writers, rewrites_value(c, read)), newer;
+    uint32_t found = access_first(c, read).found;
     struct sendings s;
     char value[64];
     bool twice;
 
-    if (old >= c->count || c->result[read] == VALUE_NIL ||
+    if (old >= c->count || found == VALUE_NIL ||
         (newer = rewrites_overwriter(r, old, effects_begin(e, read))) ==
             TABLE_NONE)
         return true;
@@ -119,7 +126,7 @@ rewrites_explain(const struct rewrites *r, uint32_t read, bool report)
             twice ? old : newer, read,
             twice ? "its value %s came back after it had been overwritten"
                   : "a later read returned the older value %s",
-            value_print(c, c->result[read], value, sizeof(value)));
+            value_print(c, found, value, sizeof(value)));
     return true;
 }
 
@@ -129,7 +136,7 @@ rewrites_check(const struct effects *e)
     const struct calls *c = e->calls;
     CLEANUP(rewrites_release) struct rewrites r = {.e = e};
 
-    if (c->model != &model_register && c->model != &model_cas_register)
+    if (c->model->access != access_register)
         return;
     rewrites_collect(&r);
     /* A value that was read after a retry shows that the retry did not replace
@@ -148,7 +155,6 @@ rewrites_check(const struct effects *e)
     }
     for (int report = 0; report <= 1; report++)
         for (uint32_t i = 0; i < c->count; i++)
-            if (c->function[i] == REGISTER_READ &&
-                !rewrites_explain(&r, i, report))
+            if (rewrites_is_read(c, i) && !rewrites_explain(&r, i, report))
                 return;
 }

@@ -244,6 +244,8 @@ static bool
 host_needs_convergence(const json_t *entry, const json_t *witness)
 {
     return json_get_is(witness, "anomaly", anomaly_info(FOUND_WRONG_SUM)->id) ||
+           json_get_is(witness, "anomaly", anomaly_info(FOUND_SUM_LOW)->id) ||
+           json_get_is(witness, "anomaly", anomaly_info(FOUND_SUM_HIGH)->id) ||
            (json_get_is(entry, "checker", "set-full") &&
             json_get_is(witness, "anomaly", anomaly_info(FOUND_LOST)->id));
 }

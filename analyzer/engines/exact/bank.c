@@ -77,7 +77,14 @@ bank_decide(const struct problem *p, struct budget *b, struct decision *ret)
             first = call;
         } else if (total != expected) {
             const uint32_t core[] = {first, call};
-            exact_invalid(exact_found(ret, FOUND_WRONG_TOTAL), core, 2,
+            struct decision *d = exact_found(
+                ret, total < expected ? FOUND_TOTAL_LOW : FOUND_TOTAL_HIGH);
+
+            if (d == NULL) {
+                continue;
+            }
+            d->former = FOUND_WRONG_TOTAL;
+            exact_invalid(d, core, 2,
                           "the total changed: reads saw %" PRId64
                           " and %" PRId64 " in all accounts together",
                           expected, total);

@@ -130,6 +130,28 @@ pn_counter_sums(struct pn_counter *k, struct sums *s)
     return true;
 }
 
+/* A value between two possible sums is neither too low nor too high. */
+static void
+pn_counter_report(struct pn_counter *k, const struct sums *s, uint32_t call,
+                  int64_t n)
+{
+    enum anomaly a = n < s->base ? FOUND_SUM_LOW
+                     : (uint64_t)n - (uint64_t)s->base >= s->size
+                         ? FOUND_SUM_HIGH
+                         : FOUND_WRONG_SUM;
+    struct decision *d = exact_found(k->d, a);
+
+    if (d == NULL) {
+        return;
+    }
+    d->former = a == FOUND_WRONG_SUM ? FOUND_NONE : FOUND_WRONG_SUM;
+    exact_invalid(d, &call, 1,
+                  "a final read shows %" PRId64
+                  ", which is no sum of the additions: those that were "
+                  "answered make %" PRId64,
+                  n, k->sure);
+}
+
 static void
 pn_counter_judge(struct pn_counter *k, const struct sums *s)
 {
@@ -156,16 +178,11 @@ pn_counter_judge(struct pn_counter *k, const struct sums *s)
                           n);
             return;
         }
-        exact_invalid(exact_found(k->d, FOUND_WRONG_SUM), &call, 1,
-                      "a final read shows %" PRId64
-                      ", which is no sum of the additions: those that were "
-                      "answered make %" PRId64,
-                      n, k->sure);
-        return;
+        pn_counter_report(k, s, call, n);
     }
     if (looked == 0) {
         exact_unknown(k->d, "nothing was read after the last addition");
-    } else {
+    } else if (k->d->verdict != VERDICT_INVALID) {
         exact_valid(k->d, NULL, 0);
     }
 }

@@ -9,6 +9,7 @@
  */
 #include "config.h"
 
+#include "analyzer/calls/access.h"
 #include "analyzer/calls/decode.h"
 #include "analyzer/models/registry.h"
 
@@ -131,6 +132,7 @@ const struct model_ops model_kv_versioned = {
     .functions = versioned_functions,
     .fields = "value version",
     .decode = versioned_decode,
+    .access = access_versioned,
     .init = versioned_init,
     .step = versioned_step,
     .pure = versioned_pure,

@@ -44,15 +44,17 @@ known_pattern(const struct known_entry *e, const char *signature)
     return NULL;
 }
 
-/* The oldest signatures of linearizability end before the anomaly. */
+/* The oldest signatures of these two checkers end before the anomaly. */
 static const char *
 known_former_pattern(const struct known_entry *e, const char *former)
 {
-    static const char checker[] = "linearizable: ";
+    static const char checker[] = "linearizable: ", sum[] = "pn-counter";
     CLEANUP_FREE char *oldest = NULL;
 
     if (former != NULL && strncmp(former, checker, strlen(checker)) == 0)
         oldest = xasprintf("%.*s", (int)strcspn(former, ","), former);
+    else if (former != NULL && strncmp(former, sum, strlen(sum)) == 0)
+        oldest = xstrdup(sum);
     return known_pattern(e, former) ?: known_pattern(e, oldest);
 }
 
