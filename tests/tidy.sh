@@ -207,6 +207,19 @@ replica_name() {
         search -nE '"replica"|\bsystem_(replica|custom)\b|[=!]= *SCENARIO_SYSTEM_DEFAULT|(strcmp|_is)\(.*SCENARIO_SYSTEM_DEFAULT'
 }
 
+# They ask base/fault-traits.h.  Names that are also common words count only
+# where a line compares them with a fault's.
+fault_names() {
+    all=$(sed -nE 's/^ *\{"([a-z-]+)",.*/\1/p' base/fault-traits.c)
+    compound=$(grep -e - <<<"$all" | paste -sd'|')
+    simple=$(grep -ve - <<<"$all" | paste -sd'|')
+    prefixes=$(sed -n 's/-.*/-/p' <<<"$all" | sort | uniq -d | paste -sd'|')
+    sources | grep -E '^(analyzer|harness/suites/ledger|artifacts/diagnosis)/' |
+        search -nE -e "\"(([a-z-]+,? )*($compound)(,? [a-z-]*)*|$prefixes|kill|pause|partition)\"" \
+            -e "(fault|kind|function|name)\"?\)?, \"($simple)\"" |
+        filter -vE '^[^:]*:[0-9]+: *(\*|/\*)'
+}
+
 # drawn HEADING ORDER
 drawn() {
     lines=$(sed -n "/^$1\$/,/^#/p" docs/dev/ARCHITECTURE.md | sed -n '/^```/,/^```/p' |
@@ -368,6 +381,7 @@ point 'unfinished work is called NEEDSWORK' unfinished
 point 'no layer includes or imports one above it' layers
 point 'the analyzer is used through its public headers' public_headers
 point 'no code tests for the name of the replica' replica_name
+point 'the analyzer and the ledger name no fault' fault_names
 point 'the manual draws these layers' picture
 point 'no folder has more than 35 .c files' crowded
 point 'every source file is built' built

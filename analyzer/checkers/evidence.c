@@ -179,6 +179,14 @@ fault_json(const struct fault_record *f)
                      "healed", fault_step_confirms(&f->recovered));
 }
 
+/* The evidence lists the faults in the order of the plan. */
+static size_t
+fault_place(const json_t *faults, int64_t id)
+{
+    return LOWER_BOUND(json_array_size(faults), i,
+                       json_get_int(json_array_get(faults, i), "id") < id);
+}
+
 /* Adds what the span covers to the fault's object. */
 static void
 fault_span_add(json_t *fault, const struct proven_span *span,
@@ -219,7 +227,8 @@ evidence_faults(const struct table *t)
         if (all->items[i].injected.event == FAULT_NEVER)
             continue;
         objects[i] = fault_json(&all->items[i]);
-        json_array_append_new(ret, objects[i]);
+        json_array_insert_new(ret, fault_place(ret, all->items[i].id),
+                              objects[i]);
     }
     for (uint32_t i = 0; i < all->span_count; i++)
         if (objects[all->spans[i].fault] != NULL)

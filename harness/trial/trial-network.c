@@ -21,6 +21,7 @@
 #include "harness/devices/fabric/switch.h"
 #include "harness/nodes/provider/runtime-dir.h"
 #include "harness/trial/trial-internal.h"
+#include "nemesis/fault/fault.h"
 
 /* One in so many: the kernel's table of sockets is read each time. */
 #define TRIAL_LOSS_LOOK_NS NS_PER_S
@@ -192,7 +193,7 @@ trial_network_poll(struct trial *t)
 static uint64_t
 trial_fault_stations(const struct trial *t, const json_t *fault)
 {
-    const char *name = json_get_string(fault, "fault");
+    const struct fault_ops *ops = fault_find(json_get_text(fault, "fault"));
     const struct cluster *c = trial_cluster(t);
     uint64_t stations = 0;
     size_t i;
@@ -204,7 +205,7 @@ trial_fault_stations(const struct trial *t, const json_t *fault)
                 strcmp(json_string_value(node), c->nodes[k].name) == 0)
                 stations |= UINT64_C(1) << k;
     }
-    if (name != NULL && strncmp(name, "net-", 4) == 0)
+    if (ops != NULL && ops->nodes & NODE_SWITCHED)
         for (unsigned k = 0; k < trial_cluster(t)->client_host_count; k++)
             stations |= UINT64_C(1) << (c->node_count + k);
     return stations;
