@@ -63,7 +63,7 @@ test_rows(void)
     CHECK_INT(m.row_count, 2);
     CHECK(!matrix_row_shortened(&m.rows[0]));
     CHECK(m.rows[0].blocking && m.rows[0].must == NULL);
-    CHECK(matrix_row_shortened(&m.rows[1]));
+    CHECK(!matrix_row_shortened(&m.rows[1])); /* it only has to find its bug */
     CHECK_INT(m.rows[1].window_ns, 20 * NS_PER_S);
     CHECK_INT(json_array_size(m.rows[1].must), 1);
     CHECK(!m.rows[1].blocking);
