@@ -22,17 +22,17 @@ repair_is_action(const struct remark *r, const char *action)
 static bool
 repair_follows_damage(const struct table *t, const struct remark *repair)
 {
-    const char *node = t->names[repair->node];
-    const struct value name = {.type = VALUE_STRING,
-                               .string = {node, strlen(node)}};
+    uint32_t rejoined = 0;
 
-    for (const struct remark *r = repair; r-- > t->remarks;) {
+    for (const struct remark *r = t->remarks; r < repair; r++)
         if (r->node == repair->node && repair_is_action(r, "rejoin"))
-            return false;
-        if (r->fault && fields_list_has(&r->fields, "nodes", name) &&
-            strcmp(fields_text(&r->fields, "stage"), "proved_healed") != 0 &&
-            fault_has(r->function, FAULT_MAY_LOSE_FILES) &&
-            !fault_has(r->function, FAULT_CUTS_POWER))
+            rejoined = r->event;
+    for (uint32_t i = 0; i < t->faults.count; i++) {
+        const struct fault_record *f = &t->faults.items[i];
+
+        if (f->begun.event < repair->event && f->healed.event > rejoined &&
+            fault_record_hits(f, t->names[repair->node]) &&
+            f->traits & FAULT_MAY_LOSE_FILES && !(f->traits & FAULT_CUTS_POWER))
             return true;
     }
     return false;
