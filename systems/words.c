@@ -250,8 +250,7 @@ words_each_nodes(const struct words_place *p, const json_t *role, node_set *ret,
         node_set nodes = name == NULL ? 0 : layout_named(&p->layout, name);
 
         if (nodes == 0)
-            return error_set(err, ERROR_CONFIG,
-                             "each: there is no role '%.40s'",
+            return error_key(err, "role", "each: there is no role '%.40s'",
                              name == NULL ? "" : name);
         *ret |= nodes;
     }
@@ -303,7 +302,7 @@ words_fill_command(struct buf *out, const json_t *command,
         if (i > 0)
             buf_puts(out, " ");
         if (words_fill_command(out, part, p, where, err) < 0)
-            return -1;
+            return error_at_index(err, i);
     }
     return 0;
 }

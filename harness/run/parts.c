@@ -58,11 +58,11 @@ parts_check_system_name(const char *name, struct error *err)
     if (scenario_is_file(name) || parts_has_system(name))
         return 0;
     if (path_exists(name))
-        return error_set(err, ERROR_CONFIG,
-                         "no system '%s'; did you mean './%s'?", name, name);
+        return error_key(err, "name", "no system '%s'; did you mean './%s'?",
+                         name, name);
     suggest_consider_all(&s, parts_system_names());
-    return error_set(err, ERROR_CONFIG,
-                     "no system '%s' ('ordeal list systems')%s", name, s.text);
+    return error_key(err, "name", "no system '%s' ('ordeal list systems')%s",
+                     name, s.text);
 }
 
 /* 'own' is the key "workloads" of a system, or NULL. */
@@ -122,9 +122,10 @@ parts_check_provider(const struct scenario *s, const struct provider_ops *ops,
 {
     struct provider provider;
 
+    /* The size of nodes may also stand at the top level. */
     if (provider_open(&provider, ops, clock_monotonic(), s->provider_params,
                       err) < 0)
-        return -1;
+        return yaml_line_of(s->path, err) != 0 ? -1 : error_at(err, "provider");
     provider_close(&provider);
     return 0;
 }
@@ -248,10 +249,12 @@ parts_check_tolerates(const json_t *keys, struct error *err)
         buf_printf(&names, "%s%s", names.len == 0 ? "" : ", ", name);
     json_array_foreach (list, i, item) {
         name = json_string_value(item) ?: "";
-        if (json_object_get(classes, name) == NULL)
-            return error_key(err, "tolerates",
-                             "tolerates: no fault class '%.64s'; there are %s",
-                             name, buf_text(&names));
+        if (json_object_get(classes, name) == NULL) {
+            error_key(err, name,
+                      "tolerates: no fault class '%.64s'; there are %s", name,
+                      buf_text(&names));
+            return error_at(err, "tolerates");
+        }
     }
     return json_is_array(list)
                ? 0
@@ -277,6 +280,19 @@ parts_check_description(const struct system *system, struct error *err)
     return trial_check_level("isolation", system->promises.isolation, err);
 }
 
+/* Whether the wrong key is one that the scenario sets for its system. A map may
+ * have entries of both files. */
+static bool
+parts_is_override(const struct scenario *s, const struct error *err)
+{
+    const json_t *own = err->path_size == 0 || strcmp(err->path, "name") == 0
+                            ? NULL
+                            : json_object_get(s->named_system, err->path);
+
+    return own != NULL &&
+           (!json_is_object(own) || yaml_line_of(s->system_path, err) == 0);
+}
+
 struct system *
 parts_system(const struct scenario *s, struct error *err)
 {
@@ -293,10 +309,9 @@ parts_system(const struct scenario *s, struct error *err)
                   s->system);
     else if (parts_check_description(system, err) == 0)
         return TAKE(system);
-    /* A scenario's own keys for the system override those of the file. */
-    if (s->system_path != NULL &&
-        (yaml_line_of(s->system_path, err->text) != 0 ||
-         yaml_line_of(s->path, err->text) == 0))
+    if (s->system_path == NULL || parts_is_override(s, err))
+        error_at(err, "system");
+    else
         yaml_locate_error(s->system_path, err);
     return NULL;
 }

@@ -29,16 +29,16 @@ failure_rate_from_json(const json_t *json, struct failure_rate *ret,
     const char *kind;
 
     if (json_is_object(json) && params_check_keys(json, keys, err) < 0)
-        return error_wrap(err, FAILURE_RATE_KEY);
+        return error_wrap_key(err, FAILURE_RATE_KEY);
     if (json != NULL && (failed == 0 || failed > runs))
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, FAILURE_RATE_KEY,
                          "'" FAILURE_RATE_KEY "' must be a map like {failed: "
                          "7, runs: 10}, with 1 <= failed <= runs <= %d",
                          FAILURE_RATE_COUNT_MAX);
     json_object_foreach (faults, kind, count)
         has_counts &= failure_rate_count(count) > 0;
     if (!has_counts)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, FAILURE_RATE_KEY,
                          FAILURE_RATE_KEY
                          ": 'faults' must be a map like {kill: 2}");
     *ret = (struct failure_rate){failed, runs, json_incref(faults)};

@@ -782,10 +782,7 @@ scenario_read(struct scenario *s, json_t *root, const char *file,
 int
 scenario_locate_error(const struct scenario *s, struct error *err)
 {
-    size_t len = s->system_path == NULL ? 0 : strlen(s->system_path);
-
-    if (s->path[0] == '\0' ||
-        (len > 0 && strncmp(err->text, s->system_path, len) == 0))
+    if (s->path[0] == '\0' || (err->located && err->path_size == 0))
         return -1;
     return yaml_locate_error(s->path, err);
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include <ctype.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <yaml.h>
@@ -11,107 +10,75 @@
 #include "base/yaml.h"
 #include "harness/scenario/yaml-line.h"
 
-struct yaml_search {
-    yaml_document_t document;
-    yaml_node_t *scope; /* later words are looked for below this node */
-    unsigned line;
-    const char *word;
-    size_t len;
-};
-
 static bool
-yaml_search_matches(struct yaml_search *s, const yaml_node_t *node)
+yaml_is_word(const yaml_node_t *node, const char *word)
 {
-    if (node->type != YAML_SCALAR_NODE || node->data.scalar.length != s->len ||
-        memcmp(node->data.scalar.value, s->word, s->len) != 0)
-        return false;
-    s->line = (unsigned)node->start_mark.line + 1;
-    return true;
+    return node->type == YAML_SCALAR_NODE &&
+           strcmp((const char *)node->data.scalar.value, word) == 0;
 }
 
-/* Looks for the word as a key or a value, exactly 'depth' levels down. */
-static bool
-yaml_search_at(struct yaml_search *s, yaml_node_t *node, unsigned depth)
+/* Returns an item of a list or a value of a map; NULL after the last. */
+static yaml_node_t *
+yaml_child(yaml_document_t *d, const yaml_node_t *node, long index)
 {
-    yaml_document_t *d = &s->document;
+    if (node->type == YAML_SEQUENCE_NODE &&
+        index < node->data.sequence.items.top - node->data.sequence.items.start)
+        return yaml_document_get_node(d,
+                                      node->data.sequence.items.start[index]);
+    if (node->type == YAML_MAPPING_NODE &&
+        index < node->data.mapping.pairs.top - node->data.mapping.pairs.start)
+        return yaml_document_get_node(
+            d, node->data.mapping.pairs.start[index].value);
+    return NULL;
+}
 
-    if (depth == 0)
-        return yaml_search_matches(s, node);
-    if (node->type == YAML_SEQUENCE_NODE)
-        for (yaml_node_item_t *item = node->data.sequence.items.start;
-             item < node->data.sequence.items.top; item++)
-            if (yaml_search_at(s, yaml_document_get_node(d, *item), depth - 1))
-                return true;
-    if (node->type != YAML_MAPPING_NODE)
-        return false;
-    for (yaml_node_pair_t *pair = node->data.mapping.pairs.start;
-         pair < node->data.mapping.pairs.top; pair++) {
-        yaml_node_t *value = yaml_document_get_node(d, pair->value);
+static yaml_node_t *
+yaml_find_value(yaml_document_t *d, const yaml_node_t *node, const char *word)
+{
+    yaml_node_t *child, *found = NULL;
 
-        if (depth == 1 &&
-            yaml_search_matches(s, yaml_document_get_node(d, pair->key))) {
-            s->scope = value->type == YAML_SCALAR_NODE ? node : value;
-            return true;
+    for (long i = 0; found == NULL && (child = yaml_child(d, node, i)) != NULL;
+         i++)
+        found =
+            yaml_is_word(child, word) ? child : yaml_find_value(d, child, word);
+    return found;
+}
+
+/* Returns the node that one step leads to, and sets its line. */
+static yaml_node_t *
+yaml_step(yaml_document_t *d, const yaml_node_t *node, const char *step,
+          unsigned *line)
+{
+    char *end;
+    long index = strtol(step, &end, 10);
+    yaml_node_t *next;
+
+    for (long i = 0; node->type == YAML_MAPPING_NODE &&
+                     (next = yaml_child(d, node, i)) != NULL;
+         i++) {
+        const yaml_node_t *key =
+            yaml_document_get_node(d, node->data.mapping.pairs.start[i].key);
+
+        if (yaml_is_word(key, step)) {
+            *line = (unsigned)key->start_mark.line + 1;
+            return next;
         }
-        if (yaml_search_at(s, value, depth - 1))
-            return true;
     }
-    return false;
-}
-
-static void
-yaml_search_word(struct yaml_search *s, const char *word, size_t len)
-{
-    s->word = word;
-    s->len = len;
-    for (unsigned depth = 1; depth <= YAML_DEPTH_MAX; depth++)
-        if (yaml_search_at(s, s->scope, depth))
-            return;
-}
-
-static void
-yaml_search_item(struct yaml_search *s, long index)
-{
-    const yaml_node_t *list = s->scope;
-
-    if (list->type != YAML_SEQUENCE_NODE || index < 0 ||
-        index >=
-            list->data.sequence.items.top - list->data.sequence.items.start)
-        return;
-    s->scope = yaml_document_get_node(&s->document,
-                                      list->data.sequence.items.start[index]);
-    s->line = (unsigned)s->scope->start_mark.line + 1;
-}
-
-/* Follows 'WORD', WORD: and WORD[N], up to where the advice begins. */
-static void
-yaml_search_message(struct yaml_search *s, const char *c)
-{
-    while (*c != '\0' && *c != ';' && strncmp(c, " must ", 6) != 0) {
-        size_t len = 0;
-
-        while (isalnum((unsigned char)c[len]) || c[len] == '_')
-            len++;
-        if (*c == '\'') {
-            len = 1 + strcspn(c + 1, "'");
-            yaml_search_word(s, c + 1, len - 1);
-            len += c[len] != '\0';
-        } else if (*c == '(') {
-            len = strcspn(c, ")");
-        } else if (*c == '[') {
-            yaml_search_item(s, strtol(c + 1, NULL, 10));
-        } else if (len > 0 && (c[len] == ':' || c[len] == '[')) {
-            yaml_search_word(s, c, len);
-        }
-        c += len == 0 ? 1 : len;
-    }
+    next = node->type == YAML_SEQUENCE_NODE && end != step && *end == '\0' &&
+                   index >= 0
+               ? yaml_child(d, node, index)
+               : yaml_find_value(d, node, step);
+    if (next != NULL)
+        *line = (unsigned)next->start_mark.line + 1;
+    return next;
 }
 
 unsigned
-yaml_line_of(const char *path, const char *message)
+yaml_line_of(const char *path, const struct error *err)
 {
     struct error ignored = {0};
-    struct yaml_search s = {0};
+    yaml_document_t document;
+    unsigned line = 0;
     CLEANUP_FREE char *text = NULL;
     json_auto_t *valid = NULL; /* no aliases, so the search is bounded */
     yaml_parser_t parser;
@@ -124,20 +91,28 @@ yaml_line_of(const char *path, const char *message)
         !yaml_parser_initialize(&parser))
         return 0;
     yaml_parser_set_input_string(&parser, (const unsigned char *)text, len);
-    if (yaml_parser_load(&parser, &s.document)) {
-        s.scope = yaml_document_get_root_node(&s.document);
-        yaml_search_message(&s, message);
-        yaml_document_delete(&s.document);
+    if (yaml_parser_load(&parser, &document)) {
+        const yaml_node_t *node = yaml_document_get_root_node(&document);
+
+        for (const char *step = err->path;
+             node != NULL && step < err->path + err->path_size;
+             step += strlen(step) + 1)
+            node = yaml_step(&document, node, step, &line);
+        yaml_document_delete(&document);
     }
     yaml_parser_delete(&parser);
-    return s.line;
+    return line;
 }
 
 int
 yaml_locate_error(const char *path, struct error *err)
 {
-    unsigned line = yaml_line_of(path, err->text);
+    unsigned line = yaml_line_of(path, err);
 
+    if (path_exists(path)) {
+        err->path_size = 0;
+        err->located = true;
+    }
     return line == 0 ? error_wrap(err, "%s", path)
                      : error_wrap(err, "%s:%u", path, line);
 }

@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds the line of a YAML file that an error message is about. */
+/* Finds the line of a YAML file that an error is about. */
 #ifndef ORDEAL_HARNESS_SCENARIO_YAML_LINE_H
 #define ORDEAL_HARNESS_SCENARIO_YAML_LINE_H
 
 #include "base/error.h"
 
 /*
- * Messages name keys and values from the outside in: "nemesis: faults[1]: fault
- * 'kill': unknown key 'x'". Returns the line of the innermost one that the file
- * has, or 0.
+ * Follows the error's path as far as the file has it, and returns that line, or
+ * 0. A step that is no key or index may be a name that the file has as a value
+ * further down, such as that of a fault.
  */
-unsigned yaml_line_of(const char *path, const char *message);
+unsigned yaml_line_of(const char *path, const struct error *err);
 
-/* Puts "PATH:LINE: " before the error, or "PATH: ". Returns -1. */
+/* Puts "PATH:LINE: " before the error, or "PATH: ". A file that exists uses up
+ * the error's path. Returns -1. */
 int yaml_locate_error(const char *path, struct error *err);
 
 #endif

@@ -22,7 +22,6 @@
 
 #define TRIAL_SETUP_TIMEOUT_NS (30 * NS_PER_S)
 #define TRIAL_POLL_NS (100 * NS_PER_MS)
-/* How long after proven heals the system may take to serve again. */
 #define TRIAL_RESOLVE_TIMEOUT_NS (60 * NS_PER_S)
 
 /*

@@ -126,8 +126,8 @@ target_parse(const char *spec, unsigned node_count, struct target_spec *ret,
         *ret = (struct target_spec){.kind = TARGET_NODES, .nodes = nodes};
         return 0;
     }
-    return error_set(
-        err, ERROR_CONFIG,
+    return error_key(
+        err, "target",
         "target '%.64s': not one of one, minority, majority, all, primary, "
         "one-backup, backups, random-subset, event, former-primary, "
         "last-returned, furthest-behind, others, other-backup, other-primary, "

@@ -534,10 +534,10 @@ plan_build_for(const struct system *s, const json_t *schedule, uint64_t seed,
     if (plan_check_layout(&p.plan, err) < 0)
         return -1;
     if (schedule != NULL && schedule_read(&p, schedule, err) < 0)
-        return error_wrap_key(err, "schedule");
+        return error_wrap(err, "schedule");
     rng_init(&p.root, seed);
     if (planner_place_all_at(&p, err) < 0)
-        return error_wrap_key(err, "schedule");
+        return error_wrap(err, "schedule");
     while (p.plan.overflow[0] == '\0' && (t = planner_first(&p)) != NULL)
         track_place(&p, t);
     planner_add_triggers(&p);

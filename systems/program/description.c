@@ -209,9 +209,10 @@ program_check_remembered(const json_t *params, const json_t *listed,
         if (json_array_has(known, s.word))
             continue;
         suggest_consider_all(&s, json_incref(known));
-        error_key(err, "functions",
+        error_key(err, s.word,
                   "'" REMEMBERS_KEY "': 'functions': no workload has '%.80s'%s",
                   s.word, s.text);
+        error_at(err, "functions");
         return error_at(err, REMEMBERS_KEY);
     }
     return 0;

@@ -159,8 +159,9 @@ roles_check_after(const json_t *map, const struct layout *l,
             continue;
         json_object_foreach ((json_t *)map, name, unused)
             suggest_consider(&close, name);
-        return error_key(err, "after", "'after': there is no role '%.40s'%s",
-                         close.word, close.text);
+        error_key(err, close.word, "'after': there is no role '%.40s'%s",
+                  close.word, close.text);
+        return error_at(err, "after");
     }
     return 0;
 }

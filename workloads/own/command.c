@@ -75,7 +75,7 @@ own_command_check(const struct system *s, const json_t *declaration,
         return error_wrap_key(err, "image");
     words_place_any(&place, &none);
     if (command_fill(s, declaration, place, &text, err) < 0)
-        return -1;
+        return error_at(err, "command");
     if (buf_text(&text)[strspn(buf_text(&text), " \n")] == '\0')
         return error_key(err, "command", "'command' is empty");
     return 0;

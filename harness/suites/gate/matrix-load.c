@@ -157,7 +157,7 @@ matrix_window(const json_t *run, const char *key, int64_t *ret,
         return 0;
     }
     if (text == NULL || !duration_parse(text, ret) || *ret <= 0)
-        return error_set(err, ERROR_CONFIG, "'%s' must be a duration", key);
+        return error_key(err, key, "'%s' must be a duration", key);
     return 0;
 }
 
@@ -231,7 +231,7 @@ matrix_row_may(struct matrix_row *row, json_t *may, struct error *err)
     json_array_foreach (may, i, name)
         good = good && json_is_string(name);
     if (!good || row->must == NULL || row->may != NULL)
-        return error_set(err, ERROR_CONFIG,
+        return error_key(err, "may",
                          "'may' must be a list of checkers, in a row whose "
                          "scenario has 'expect'");
     row->may = json_incref(may);
@@ -374,7 +374,7 @@ matrix_row_load(const json_t *run, size_t number,
         return -1;
     s = matrix_scenario(named, where, err);
     if (s == NULL)
-        return -1;
+        return error_at(err, "scenario");
     target = matrix_row_target(named, &o->target);
     result = matrix_use_target(s, &target, err);
     if (result == 0 && matrix_row_fill(run, s, o->window_ns, ret, err) < 0)
@@ -439,11 +439,12 @@ matrix_row_fall_back(json_t *run, size_t number, const struct matrix_options *o,
 static int
 matrix_locate_error(const char *suite, size_t index, struct error *err)
 {
-    CLEANUP_FREE char *message = xasprintf("runs[%zu]: %s", index, err->text);
-    unsigned line = suite != NULL && scenario_is_file(suite)
-                        ? yaml_line_of(suite, message)
-                        : 0;
+    unsigned line = 0;
 
+    error_at_index(err, index);
+    error_at(err, "runs");
+    if (suite != NULL && scenario_is_file(suite))
+        line = yaml_line_of(suite, err);
     return line == 0 ? -1 : error_wrap(err, "%s:%u", suite, line);
 }
 
